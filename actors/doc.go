@@ -29,6 +29,9 @@
 //	├─ shares                  hands out records of partitions that are led here to workers of share groups
 //	│  ├─ share-<group>-<...>  one partition for one group: who has which records in hand
 //	│  └─ letters              writes what they cannot process to dead-letter topics
+//	├─ recall                  with a bucket: fetches the old records that readers ask for into a cache
+//	├─ tier                    with a bucket: uploads records, frees the disk of them, removes what has expired
+//	├─ backup                  with a bucket: writes all but the records there; restores a cluster from it
 //	├─ listener-<name>         accepts sockets
 //	│  └─ conn-<n>             one Kafka connection, replies in request order
 //	│     ├─ write-<id>        one per produce request: gathers answers, owns the deadline
@@ -71,6 +74,9 @@
 //	consumers                  its coordinator reads it again from the log; members join again
 //	shares                     rebuilt; workers ask again, and get what was not acknowledged once more
 //	share, letters             the same, for one share-partition, and for letters that were on their way
+//	recall                     rebuilt; readers of records in the bucket get an error, and ask again
+//	tier                       rebuilt; uploads under way begin anew
+//	backup                     rebuilt; the next backup comes soon, and a restore has to be repeated
 //	transactions               rebuilt; its coordinators read the log and carry on with what was decided
 //	coordinator of these       the same, for one partition of __transaction_state
 //	link, server               rebuilt with growing back-off; what waited to be sent is lost, as on a network

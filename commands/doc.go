@@ -1,7 +1,7 @@
 // Package commands holds no code: the folders below it are what chronik-server can do besides running a node,
 // one package for each subject.
 //
-//	topics, records, groups, access, clients, settings, measure, bundle, imports, completion
+//	topics, records, groups, access, clients, settings, measure, bundle, imports, backup, completion
 //	          the commands; cmd/chronik-server lists them by name
 //	session   where the cluster is and who asks: flags, profiles, connections
 //	show      how answers look: tables, JSON, text that is safe for a terminal, progress

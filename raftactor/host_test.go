@@ -52,6 +52,30 @@ func TestAGroupOfOneLeadsAndApplies(t *testing.T) {
 	}
 }
 
+// Who asks for the status has missed the news, or it would not ask.
+func TestTheStatusHasALeaderBeforeTheNewsIsOut(t *testing.T) {
+	w := plainWorld(t)
+	spec, heard := w.spec(3), 0
+	spec.Events = kit.AddressFor("events", func(m any) {
+		told, is := m.(group.LeaderChanged)
+		if !is {
+			return
+		}
+		heard++
+		if got := w.inside.units[3].status.View(); got.Leader != told.Leader || got.Ready != told.Ready ||
+			got.Term != told.Term {
+			t.Errorf("got status %+v at the news %+v", got, told)
+		}
+	})
+	w.host.Tell(Start{Spec: spec, ReplyTo: kit.AddressFor("asker", func(any) {})})
+	w.Run()
+	w.host.Child("group-g-3").Tell(crashMessage())
+	w.Run()
+	if heard < 3 {
+		t.Errorf("got %d news, want those of a leader, its readiness and its end", heard)
+	}
+}
+
 func TestTheLogNamesLeadersAndNothingElse(t *testing.T) {
 	w := plainWorld(t)
 	var log bytes.Buffer

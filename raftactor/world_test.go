@@ -42,6 +42,7 @@ type world struct {
 	wal    kit.Address
 	tidy   kit.Address // the janitor
 	host   kit.Address
+	inside *host
 	fail   func(where string) // called at every place where a machine may fail
 	wrap   func(kit.Spec) kit.Spec
 
@@ -73,7 +74,7 @@ func newWorld(t *testing.T, seed uint64, disk *vfs.Mem, wrap func(kit.Spec) kit.
 		Rest: 1000 * time.Hour, // what groups do by themselves is looked at
 	}))
 	h := newHost(Config{WAL: w.wal, Janitor: w.tidy, Log: zerolog.Nop()})
-	h.wrap = wrap
+	h.wrap, w.inside = wrap, h
 	w.host = w.parent.Spawn(t, "raft", kit.Spec{New: func() kit.Actor { return h }, Log: kittest.NoLog})
 	w.Run()
 	return w

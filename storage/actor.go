@@ -40,6 +40,7 @@ type Config struct {
 	ReserveBytes    int64         // free room below which janitor.Space is Low; 0: when hardly any is left
 	Incarnation     func() uint64 // see wal.Options; for tests
 	SlowSync        time.Duration // see walactor.Config; for tests
+	Detours         int           // the same
 }
 
 // Spec says how to make the actor.
@@ -134,7 +135,7 @@ func (s *storage) onStarted(c *kit.Context) {
 		Int64("log", log.Stats().LiveBytes).Dur("took", c.Now().Sub(begun)).Msg("data directory is open")
 	s.wal = c.Spawn(nameWAL, walactor.Spec(walactor.Config{
 		Log: s.childLog(c, nameWAL), WAL: log, Metrics: s.config.Metrics,
-		PlaceBytes: s.config.PlaceBytes, SlowSync: s.config.SlowSync,
+		PlaceBytes: s.config.PlaceBytes, Detours: s.config.Detours, SlowSync: s.config.SlowSync,
 	}))
 	s.janitor = janitor.Spec(janitor.Config{
 		Log:             s.childLog(c, nameJanitor),

@@ -35,6 +35,9 @@ type Options struct {
 	// when it is done. The error is ErrUnderWay if the change goes on, or says why it is not possible. The
 	// same change may be requested again. Nil: changes are not served.
 	Change func(ctx context.Context, change any) error
+	// Job begins a Backup, a ListBackups or a Restore, or looks for a JobNumber, and does not wait for the job.
+	// The error says why there is none, or why it has failed. Nil: there are no such calls.
+	Job func(ctx context.Context, request any) (Job, error)
 	// Note is told who has asked for a change and what became of it, and who was not allowed to ask for one:
 	// the change is nil then, and the error ErrNotAllowed. Nil: nobody is told.
 	Note func(by Asker, change any, err error)

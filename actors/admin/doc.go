@@ -42,6 +42,14 @@
 //	POST /admin/raise-copies  adds replicas to partitions that have fewer than replication_factor
 //	POST /admin/found         {"without": [3]} founds a new cluster although some of its nodes are missing
 //
+// Backups and restores are jobs of the node that is asked. The answer is a Job: 202 with its id while it
+// runs, then 200 with its result, or 409. All four calls are for those who may make changes.
+//
+//	POST /admin/backup        writes a backup to the bucket
+//	GET /admin/backups        reads and lists the backups
+//	POST /admin/restore       {"from": "s3://bucket/prefix", "backup": "1-00000042", "dry_run": true}
+//	GET /admin/jobs/<id>      how far one of these is
+//
 // Whoever reaches the listener may read the rest without a login: names of topics and groups, offsets, sizes,
 // addresses of nodes. Records and secrets are shown to nobody.
 //

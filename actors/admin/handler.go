@@ -67,6 +67,9 @@ func newHandler(options Options) http.Handler {
 		mux.HandleFunc("POST /admin/raise-copies", raiseCopies(do))
 		mux.HandleFunc("POST /admin/found", found(do))
 	}
+	if options.Job != nil {
+		routeJobs(mux, options)
+	}
 	if options.Pprof {
 		mux.HandleFunc("GET /debug/pprof/", pprof.Index)
 		mux.HandleFunc("GET /debug/pprof/cmdline", pprof.Cmdline)

@@ -18,11 +18,12 @@ type Status struct {
 	Controller    int32   `json:"controller"` // node that leads the metadata, -1 while unknown
 	Elections     int     `json:"elections"`  // leaders that partitions have got in the last hour
 	Topics        int     `json:"topics"`
-	Partitions    int     `json:"partitions"`       // of all topics
-	Replicas      int     `json:"replicas"`         // on this node
-	Leaders       int     `json:"leaders"`          // replicas on this node that lead
-	Offline       int     `json:"offline_replicas"` // replicas on this node that were given up
-	Strays        int     `json:"stray_partitions"` // directories of partitions that this node does not know
+	Partitions    int     `json:"partitions"`               // of all topics
+	Replicas      int     `json:"replicas"`                 // on this node
+	Leaders       int     `json:"leaders"`                  // replicas on this node that lead
+	Offline       int     `json:"offline_replicas"`         // replicas on this node that were given up
+	Strays        int     `json:"stray_partitions"`         // directories of partitions that this node does not know
+	BucketProblem string  `json:"bucket_problem,omitempty"` // why uploads to the bucket fail
 	Connections   int     `json:"connections"`
 	Disk          Disk    `json:"disk"`
 	Traffic       Traffic `json:"traffic"`
@@ -141,6 +142,9 @@ func (s *Status) findProblems() []string {
 		if link.State != LinkUp {
 			add("the link to node %d at %s is %s%s", link.Node, link.Address, link.State, reason(link.Error))
 		}
+	}
+	if s.BucketProblem != "" {
+		add("node %d cannot upload records: %s", s.NodeID, s.BucketProblem)
 	}
 	if s.OfflineCount > 0 {
 		add("%d partitions have no leader", s.OfflineCount)

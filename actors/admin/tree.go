@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"encoding/json"
 	"net/http"
 	"sync/atomic"
 	"time"
@@ -34,10 +35,17 @@ type Tree struct {
 
 func adminTree(options Options) http.HandlerFunc {
 	rates := &rates{}
-	return func(w http.ResponseWriter, _ *http.Request) {
+	return func(w http.ResponseWriter, r *http.Request) {
 		nodes, now := options.Tree()
 		before := rates.turn(nodes, now)
-		writeJSON(w, http.StatusOK, Tree{NodeID: options.Status().NodeID, Actors: actorsOf(nodes, now, before)})
+		tree := Tree{NodeID: options.Status().NodeID, Actors: actorsOf(nodes, now, before)}
+		if r.Context().Value(userOf{}) == nil {
+			writeJSON(w, http.StatusOK, tree)
+			return
+		}
+		// The console asks again and again, and to indent a tree takes longer than to write it.
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(tree) // fails only when the client has gone
 	}
 }
 

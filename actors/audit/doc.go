@@ -7,7 +7,7 @@
 //	On panic  stopped; the broker builds another
 //	Loses     records that were not in the topic yet: their lines are in the log. Events that waited are
 //	          counted as left out. The counts since the last report, and what hosts may still have recorded
-//	Mailbox   one by one
+//	Mailbox   one by one; a node that stops in order lets it be emptied first
 //	Blocks    never, apart from writing to the log
 //	Receives  recorded (Recorder); report, flush, overdue (itself); metadata.Submitted, group.Proposed,
 //	          link.Returned; link.Incoming (the same actor on other nodes)

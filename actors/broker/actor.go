@@ -95,7 +95,8 @@ type Actor struct {
 	clients  *telemetry.Metrics
 	cluster  *cluster // the other nodes; nil for a cluster of one
 	handles  *partition.Options
-	doors    doors // for clients
+	remote   *remote // nil: the node has no bucket
+	doors    doors   // for clients
 	security *security
 	pages    console.Pages // nil: there are none
 	http     net.Addr
@@ -217,6 +218,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.pass(c, m)
 	case kit.Stopping:
 		a.onStopping()
+	case kit.Stopped:
+		a.leaveRemote()
 	case raftactor.Resigned:
 		a.onResigned(c, m)
 	case listener.Drained:
@@ -253,6 +256,7 @@ func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
 		nameRaft, nameMetadata, nameAudit, namePartitions, nameBrokers, nameGroups, nameTransactions, nameExporter,
 		nameTelemetry, nameShares,
 	}
+	parts = append(parts, a.remoteParts()...)
 	for _, name := range slices.Concat(parts, a.doors.names(), []string{nameLocal, nameConsole, nameAdmin}) {
 		if a.spawn(c, name); a.phase == failed {
 			return

@@ -4,7 +4,7 @@
 //	actor     broker
 //	parent    none, or whoever embeds the node
 //	children  storage, raft, metadata, audit, partitions, brokers, groups, transactions, exporter,
-//	          telemetry, local, console, listener-<name>, admin
+//	          telemetry, shares, recall, tier, backup, local, console, listener-<name>, admin
 //	owns      the order in which parts start and stop; the pace at which they are rebuilt
 //	on panic  the node stops
 //	loses     nothing that is not in the write-ahead log

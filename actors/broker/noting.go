@@ -28,6 +28,8 @@ func (a *Actor) noteChange() func(by admin.Asker, change any, err error) {
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.ID)}
 		case admin.RemoveNode:
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.ID)}
+		case admin.Backup, admin.Restore:
+			event.Outcome = admin.ErrUnderWay.Error() // the call only begins the job
 		}
 		goesOn := ""
 		switch {

@@ -68,6 +68,9 @@ func (a *Actor) prepare(c *kit.Context) error {
 	}
 	free, open := a.sockets, a.security.sockets.Open // whoever accepts a socket asks, also while the node ends
 	a.handles.Handles.Borrow(func() int { return free - open() })
+	if err := a.openRemote(c); err != nil {
+		return err
+	}
 	a.table.Meter(a.options.registry)
 	a.groups = groupactor.NewMetrics(a.options.registry)
 	a.clients = telemetry.NewMetrics(a.options.registry)
@@ -170,6 +173,12 @@ func (a *Actor) spawn(c *kit.Context, name string) {
 		c.Spawn(name, a.transactionsSpec(c))
 	case nameShares:
 		c.Spawn(name, a.sharesSpec(c))
+	case nameRecall:
+		c.Spawn(name, a.recallSpec())
+	case nameTier:
+		c.Spawn(name, a.tierSpec())
+	case nameBackup:
+		c.Spawn(name, a.backupSpec())
 	case nameExporter:
 		c.Spawn(name, exporter.Spec(a.table, a.options.Log))
 	case nameTelemetry:
@@ -371,6 +380,7 @@ func (a *Actor) adminSpec(c *kit.Context) kit.Spec {
 		Clients:  a.report.Clients,
 		Recent:   a.options.Recent,
 		Change:   a.changer(c),
+		Job:      a.jobStarter(c),
 		Note:     a.noteChange(),
 		Tree:     a.report.Tree,
 		Listen:   a.options.listen(),

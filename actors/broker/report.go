@@ -30,6 +30,7 @@ type report struct {
 	state   atomic.Pointer[reported]
 	strays  atomic.Pointer[func() int] // nil until the data directory is open
 	space   atomic.Pointer[janitor.Space]
+	bucket  atomic.Pointer[error] // why uploads fail; nil: they do not
 
 	elections elections
 }
@@ -81,6 +82,9 @@ func (r *report) Status() admin.Status {
 		status.Disk = admin.Disk{
 			Full: space.Low(), FreeBytes: space.Free(), TotalBytes: space.Total(), NeededBytes: space.Needed(),
 		}
+	}
+	if problem := r.bucket.Load(); problem != nil {
+		status.BucketProblem = (*problem).Error()
 	}
 	if state.connections != nil {
 		status.Connections = state.connections()

@@ -5,9 +5,12 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -76,12 +79,14 @@ func TestFirstUserWhoComesTooLateIsNamed(t *testing.T) {
 	}
 }
 
-// TestChangesByHTTPAreRecorded with who asked: they can remove a node.
+// TestChangesByHTTPAreRecorded with who asked: they can remove a node. The node stops while the events
+// still wait for a log that is slow.
 func TestChangesByHTTPAreRecorded(t *testing.T) {
 	network := memnet.New()
 	var log bytes.Buffer
+	slow := slowAudit{Writer: zerolog.SyncWriter(&log), until: make(chan struct{})}
 	node := embedded(t, t.TempDir(), network, "here", func(o *Options) {
-		o.Log, o.Config.Bind.Metrics = zerolog.New(zerolog.SyncWriter(&log)), "here:10001"
+		o.Log, o.Config.Bind.Metrics = zerolog.New(slow), "here:10001"
 		o.Config.Admin.APIKey = "the key"
 	})
 	client := &http.Client{Transport: &http.Transport{DialContext: network.DialContext}}
@@ -99,6 +104,12 @@ func TestChangesByHTTPAreRecorded(t *testing.T) {
 		_ = response.Body.Close()
 	}
 	client.CloseIdleConnections()
+	go func() {
+		defer close(slow.until)
+		for t.Context().Err() == nil && hasPart(node, nameRaft) { // the last one to stop before the audit
+			runtime.Gosched()
+		}
+	}()
 	stopNode(t, node)
 	got := log.String()
 	for _, want := range []string{`"action":"RemoveNode","resources":["BROKER:7"]`, `"audit":"refusal"`} {
@@ -106,6 +117,25 @@ func TestChangesByHTTPAreRecorded(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
+}
+
+// slowAudit is a log that takes no line of the audit until it is told to.
+type slowAudit struct {
+	io.Writer
+	until chan struct{}
+}
+
+func (s slowAudit) Write(line []byte) (int, error) {
+	if bytes.Contains(line, []byte(`"audit":`)) {
+		<-s.until
+	}
+	return s.Writer.Write(line)
+}
+
+func hasPart(node *Running, name string) bool {
+	return slices.ContainsFunc(node.System().Tree(), func(root kit.Node) bool {
+		return slices.ContainsFunc(root.Children, func(part kit.Node) bool { return part.Name == name })
+	})
 }
 
 // TestAStartWithoutACertificateLeavesNothing that keeps the node from being started again, and says which file

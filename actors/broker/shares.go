@@ -12,23 +12,23 @@ import (
 // sharesSpec is how records are handed out to the workers of share groups.
 func (a *Actor) sharesSpec(c *kit.Context) kit.Spec {
 	env := a.shared.Env
-	layers := func(group string) kafkaconfig.Layers {
+	configs := func(group string) kafkaconfig.Share {
 		current := env.Image()
-		all := env.Layers(current, nil)
-		all.Group = current.GroupConfigs(group)
-		return all
+		return kafkaconfig.ShareOf(current, env.NodeID, current.GroupConfigs(group))
 	}
 	options := letters.Options{
 		Node: env.NodeID, Image: env.Image, Replicas: env.Replicas, Leaders: env.Leaders, Metadata: env.Metadata,
-		Layers:   func(topic *image.Topic) kafkaconfig.Layers { return env.Layers(env.Image(), topic) },
-		Settings: func(group string) letters.Settings { return shares.LettersOf(layers(group)) },
-		Low:      env.Disk.Low, Metrics: letters.NewMetrics(a.options.registry), Log: a.options.Log,
+		Layers: func(topic *image.Topic) kafkaconfig.Layers { return env.Layers(env.Image(), topic) },
+		Settings: func(group string) letters.Settings {
+			return shares.LettersOf(configs(group), env.Layers(env.Image(), nil))
+		},
+		Low: env.Disk.Low, Metrics: letters.NewMetrics(a.options.registry), Log: a.options.Log,
 	}
 	if a.cluster != nil {
 		options.Links = a.cluster.peers
 	}
 	return shares.Spec(shares.Options{
-		Table: env.Replicas, Image: env.Image, Layers: layers, Letters: options,
+		Table: env.Replicas, Image: env.Image, Configs: configs, Letters: options,
 		Metrics: handout.NewMetrics(a.options.registry), Log: a.options.Log,
 	})
 }

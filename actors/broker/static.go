@@ -101,6 +101,9 @@ func brokerConfigs(c config.Config) map[string]string {
 		"log.index.interval.bytes":       size(c.Log.IndexIntervalBytes),
 		"log.index.size.max.bytes":       size(c.Log.IndexBytes),
 	}
+	if c.Remote.URL != "" {
+		configs[kafka.RemoteSystem] = "true"
+	}
 	if c.Rack != "" {
 		configs[kafka.BrokerRack] = c.Rack
 	}

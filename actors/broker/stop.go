@@ -16,8 +16,9 @@ import (
 // leaving is the order in which the parts stop after the listeners: those that ask others before those that
 // answer.
 var leaving = []string{
-	nameLocal, nameAdmin, nameConsole, nameExporter, nameTelemetry, nameShares, nameGroups, nameTransactions,
-	nameBrokers, namePartitions, nameMetadata, nameRaft, nameAudit, nameStorage,
+	nameLocal, nameAdmin, nameConsole, nameBackup, nameExporter, nameTelemetry, nameShares, nameGroups,
+	nameTransactions, nameTier, nameRecall, nameBrokers, namePartitions, nameMetadata, nameRaft, nameAudit,
+	nameStorage,
 }
 
 // onStop begins an orderly stop: requests under way first, then a checkpoint so that the next start has
@@ -128,10 +129,15 @@ func (a *Actor) maybeStopped(c *kit.Context) {
 		return
 	}
 	for _, name := range slices.Concat(a.doors.names(), leaving) {
-		if a.alive(c, name) {
+		switch {
+		case !a.alive(c, name):
+			continue
+		case name == nameAudit:
+			c.Poison(c.Self().Child(name)) // what clients did last is in its mailbox, and nowhere else
+		default:
 			c.Stop(c.Self().Child(name))
-			return
 		}
+		return
 	}
 	err := a.err
 	if err != nil {

@@ -32,6 +32,7 @@ type Config struct {
 	Audit        Audit        `toml:"audit"`
 	Limits       Limits       `toml:"limits"`
 	Storage      Storage      `toml:"storage"`
+	Remote       Remote       `toml:"remote"`
 	Memory       Memory       `toml:"memory"`
 	Admin        Admin        `toml:"admin"`
 
@@ -164,7 +165,7 @@ func (a *Access) Principals() []string {
 type Limits struct {
 	Connections      int32         `toml:"connections" default:"20000" help:"most client connections at once; further ones are closed. Fewer if the process may not open enough files"`
 	IdleTime         time.Duration `toml:"idle_time" default:"10m" help:"a connection without requests is closed after this time"`
-	StallTime        time.Duration `toml:"stall_time" default:"30s" help:"a connection is closed when a client stops for this long in the middle of a request or reply"`
+	StallTime        time.Duration `toml:"stall_time" default:"30s" help:"a connection is closed when a client stops for this long in the middle of a request or reply, or when the rest of a request gets no memory for this long, but at least 30s"`
 	RequestBytes     Size          `toml:"request_bytes" default:"100MiB" help:"largest request; a larger one closes its connection"`
 	RequestMemory    Size          `toml:"request_memory" default:"256MiB" help:"memory for the unanswered requests of all connections; further requests wait"`
 	ConnectionMemory Size          `toml:"connection_memory" default:"16MiB" help:"memory that the unanswered requests of one connection may take before its next one is read"`
@@ -186,8 +187,23 @@ type Storage struct {
 	WALDir          string `toml:"wal_dir" is:"path" default:"wal in data_dir" help:"folder for the write-ahead log, outside of data_dir and of this node alone; worth it on a disk of its own that syncs fast. To change it, stop the node and move the files"`
 	WALFileBytes    Size   `toml:"wal_file_bytes" default:"64MiB" help:"size of each file of the write-ahead log; files are allocated in full and reused"`
 	CheckpointBytes Size   `toml:"checkpoint_bytes" default:"256MiB" help:"bytes of write-ahead log between checkpoints; limits how long a start after a crash takes"`
-	PlaceBytes      Size   `toml:"place_bytes" default:"0" help:"a partition with at least this much to write at once writes its large batches straight to their segment, not to the log first; that costs another sync. 0 takes 256KiB, and 64KiB while many partitions share the disk; unlimited writes everything to the log first"`
+	PlaceBytes      Size   `toml:"place_bytes" default:"0" help:"a partition with at least this much to write at once writes its large batches straight to their segment, not to the log first; that costs another sync. 0 takes 256KiB, and 32KiB while many partitions share the disk; unlimited writes everything to the log first"`
 	ReserveBytes    Size   `toml:"reserve_bytes" default:"256MiB" help:"free disk space below which producers are refused; they are served again at 1.25 times this"`
+}
+
+// Remote names the bucket for tiered storage and backups, the same on all nodes.
+type Remote struct {
+	URL            string        `toml:"url" help:"bucket for the old segments of topics with remote.storage.enable, and for backups: s3://bucket/prefix, or a folder that all nodes share; empty: there is none"`
+	Endpoint       string        `toml:"endpoint" help:"URL of a service that speaks S3, such as https://s3.example.com:9000; empty: Amazon"`
+	Region         string        `toml:"region" help:"region of the bucket; empty: AWS_REGION, else Amazon is asked and other services get us-east-1"`
+	AccessKey      string        `toml:"access_key" help:"id of the key for the bucket; empty: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, else the shared credentials file"`
+	SecretKey      string        `toml:"secret_key" is:"secret" help:"secret of that key"`
+	Role           bool          `toml:"role" default:"false" help:"where no key is found, use the role of the machine or the pod (IAM)"`
+	CA             string        `toml:"ca" is:"path" help:"PEM file with authorities that sign the certificate of the endpoint, besides those of the system"`
+	CacheBytes     Size          `toml:"cache_bytes" default:"1GiB" help:"room in data_dir for what was read from the bucket; at least 32MiB; 0 takes the default"`
+	Lag            time.Duration `toml:"lag" default:"1h" help:"records of a segment that is still open are uploaded after waiting this long; unlimited waits until it is closed; 0 takes the default"`
+	Grace          time.Duration `toml:"grace" default:"1h" help:"how long an object that no partition refers to stays in the bucket; 0 takes the default"`
+	BackupInterval time.Duration `toml:"backup_interval" default:"5m" help:"how often topics, configs, users, ACLs and the positions of groups are written to the bucket; unlimited: never; 0 takes the default"`
 }
 
 // Memory steers the garbage collector. GOMEMLIMIT and GOGC in the environment win.

@@ -11,5 +11,6 @@
 // defaults. It does not read files or the environment itself (the program passes bytes and strings), and
 // settings do not change while the node runs.
 //
-// It is pure and imports no package of Chronik. Imported by cmd, actors/broker and tests.
+// It is pure. Of Chronik it imports only the parsers of the peers' secret and of a bucket's URL. Imported by
+// cmd, actors/broker and tests.
 package config

@@ -187,12 +187,15 @@ func (c *Config) expandPaths(home string, found *problems) {
 		}
 		field.SetString(path)
 	}
-	if keys := &c.OAuth.JWKS; strings.HasPrefix(*keys, "~") { // else it may be a URL
-		path, err := expandPath(*keys, home)
-		if err != nil {
-			found.add("", "oauth.jwks", err.Error())
+	for key, field := range map[string]*string{"oauth.jwks": &c.OAuth.JWKS, "remote.url": &c.Remote.URL} {
+		if !strings.HasPrefix(*field, "~") { // it may be a URL
+			continue
 		}
-		*keys = path
+		path, err := expandPath(*field, home)
+		if err != nil {
+			found.add("", key, err.Error())
+		}
+		*field = path
 	}
 	for i := range c.Listeners {
 		t := &c.Listeners[i].TLS

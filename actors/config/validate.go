@@ -53,6 +53,7 @@ func (c *Config) validate(found *problems) {
 	v.adminTLS(&c.Admin.TLS)
 	v.limits(c)
 	v.storage(&c.Storage)
+	v.remote(&c.Remote, c.DataDir)
 	v.size("memory.limit", c.Memory.Limit, 0, math.MaxInt64)
 	v.number("memory.gc_percent", int64(c.Memory.GCPercent), 10, 10_000)
 }

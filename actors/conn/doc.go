@@ -49,9 +49,13 @@
 //	before the login
 //	memory of strangers' requests  4 KiB each, and a 16th of       the reader waits
 //	                               Shared.Budget beside it
+//	TLS handshakes that lead to    login.Book.AwaitHandshake       the reader waits, or the connection
+//	no login                                                       closes
 //	use of what quotas limit       Env.Quotas                      the reader waits, see throttle.go
 //	time without a request         MaxIdle                         the connection closes
 //	time without progress          MaxStall, MaxWriteStall         the connection closes
+//	wait of a half-read request    MaxBudgetWait                   the same
+//	for memory
 //	time to read a reply that      MaxWriteStall                   the same; the segments leave the disk,
 //	holds deleted segments, or                                     and the memory is free
 //	memory that others wait for

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
 	"time"
@@ -32,6 +33,7 @@ type gate struct {
 	book      *login.Book
 	from      netip.Addr // of the client
 	left      func() bool
+	repay     func() // for the TLS handshake, when the client is in; nil: nothing is owed
 	now       func() time.Time
 	state     gateState
 	questions int // ApiVersions requests so far
@@ -74,6 +76,36 @@ func newGate(book *login.Book, client net.Addr, now func() time.Time) gate {
 	}
 	from, _ := netip.ParseAddr(HostOf(client)) // sockets in memory have addresses of another kind
 	return gate{book: book, from: from, now: now}
+}
+
+// errTooManyHandshakes closes a connection before its TLS handshake. Clients try again.
+var errTooManyHandshakes = errors.New("too many handshakes wait, since too many have led to no login")
+
+// awaitHandshake returns when the client may have its TLS handshake, or with the reason why it gets none.
+func (g *gate) awaitHandshake(ctx context.Context) error {
+	if g.book == nil {
+		return nil
+	}
+	repay, ok := g.book.AwaitHandshake(ctx, g.from)
+	switch {
+	case !ok && ctx.Err() != nil:
+		return net.ErrClosed
+	case !ok:
+		return errTooManyHandshakes
+	case g.left():
+		repay()
+		return io.EOF
+	}
+	g.repay = repay
+	return nil
+}
+
+// maybeRepay gives back what the TLS handshake has counted for, if that is still owed.
+func (g *gate) maybeRepay() {
+	if g.repay != nil {
+		g.repay()
+		g.repay = nil
+	}
 }
 
 // passes tells whether the actor answers a frame. The error says why it closes the connection instead.
@@ -243,5 +275,6 @@ func (g *gate) step(ctx context.Context, token []byte) (reply []byte, who *login
 		return nil, nil, &login.Error{Answer: change, Cause: change}
 	}
 	g.state, g.who, g.mechanism, g.exchange = inside, who, g.exchange.Mechanism(), nil
+	g.maybeRepay()
 	return reply, who, nil
 }

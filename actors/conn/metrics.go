@@ -144,7 +144,7 @@ func (m *Metrics) answered(key int16, took time.Duration) {
 const (
 	resultDone   = "done"
 	resultFailed = "failed"
-	resultBusy   = "busy" // nobody had time to check the password
+	resultBusy   = "busy" // nobody had time for the handshake, or to check the password
 )
 
 // shakenHands counts a TLS handshake.
@@ -152,6 +152,9 @@ func (m *Metrics) shakenHands(listener string, err error) {
 	result := resultDone
 	if err != nil {
 		result = resultFailed
+	}
+	if errors.Is(err, errTooManyHandshakes) {
+		result = resultBusy
 	}
 	m.handshakes.WithLabelValues(listener, result).Inc()
 }

@@ -132,9 +132,18 @@ func (r *reader) secure(s *secured) error {
 	if err := s.SetDeadline(r.until); err != nil {
 		return err
 	}
-	err := s.Handshake()
+	err := r.gate.awaitHandshake(r.stop)
+	if err == nil {
+		err = s.Handshake()
+	}
 	r.metrics.shakenHands(r.door.Name, err)
 	if err != nil {
+		if !s.wire.answered {
+			r.gate.maybeRepay()
+		}
+		if errors.Is(err, errTooManyHandshakes) {
+			Reset(s.wire.Conn)
+		}
 		if bad, is := errors.AsType[*tls.CertificateVerificationError](err); is {
 			r.noteCertificate(bad.UnverifiedCertificates[0])
 		}

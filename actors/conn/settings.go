@@ -16,7 +16,7 @@ type Settings struct {
 	MaxIdle          time.Duration // time without a request (connections.max.idle.ms); 10 min, below 0: no end
 	MaxLogin         time.Duration // from the connection to the end of the login; 30 s
 	MaxStall         time.Duration // a request that has begun to arrive and makes no progress; 30 s
-	MaxBudgetWait    time.Duration // a half-read request waits this long for memory; 30 s
+	MaxBudgetWait    time.Duration // a half-read request waits this long for memory; MaxStall, at least 30 s
 	MaxWriteStall    time.Duration // a reply that makes no progress, or keeps deleted segments; 30 s
 	HalfCloseTimeout time.Duration // for the replies to a client that has stopped sending; 10 s
 }
@@ -34,7 +34,7 @@ func (s Settings) withDefaults() Settings {
 	fill(&s.MaxIdle, 10*time.Minute)
 	fill(&s.MaxLogin, 30*time.Second)
 	fill(&s.MaxStall, 30*time.Second)
-	fill(&s.MaxBudgetWait, 30*time.Second)
+	fill(&s.MaxBudgetWait, max(s.MaxStall, 30*time.Second))
 	fill(&s.MaxWriteStall, 30*time.Second)
 	fill(&s.HalfCloseTimeout, 10*time.Second)
 	return s

@@ -17,3 +17,14 @@ func TestUnlimitedIdleTimeNeverEnds(t *testing.T) {
 		t.Errorf("got %s where nothing is set, want 10 minutes", got)
 	}
 }
+
+// Memory becomes free as fast as the disk syncs. Who allows for a slow machine allows for that, too.
+func TestRequestWaitsForMemoryAsLongAsAClientMayStall(t *testing.T) {
+	for stall, want := range map[time.Duration]time.Duration{
+		0: 30 * time.Second, time.Second: 30 * time.Second, 3 * time.Minute: 3 * time.Minute,
+	} {
+		if got := (Settings{MaxStall: stall}).withDefaults().MaxBudgetWait; got != want {
+			t.Errorf("with a stall of %v a request waits %v for memory, want %v", stall, got, want)
+		}
+	}
+}

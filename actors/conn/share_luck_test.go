@@ -66,7 +66,8 @@ func TestAnotherLeader(t *testing.T) {
 	s.Append("jobs", 0, "a", "b", "c")
 	one, two := s.worker("one"), s.worker("two")
 	one.fetch(one.ask("jobs", 0, 0))
-	if code := acknowledged(t, one.fetch(says(one.ask("jobs", 0), "jobs", 0, 1, 1, 2))); code != protocol.None {
+	release := says(sated(one.ask("jobs", 0)), "jobs", 0, 1, 1, 2)
+	if code := acknowledged(t, one.fetch(release)); code != protocol.None {
 		t.Fatalf("got %v", code)
 	}
 	waiting := two.ask("jobs", long, 0)
@@ -139,7 +140,7 @@ func TestDeadLetters(t *testing.T) {
 	s.Append("jobs", 0, "good", "bad", "worse", "more")
 	one := s.worker("one")
 	one.fetch(one.ask("jobs", 0, 0))
-	one.fetch(says(one.ask("jobs", 0), "jobs", 0, 3, 1, 3, 2, 1))
+	one.fetch(says(sated(one.ask("jobs", 0)), "jobs", 0, 3, 1, 3, 2, 1))
 	if got := one.ranges(one.fetch(one.ask("jobs", long))); !slices.Equal(got, []handed{{2, 2, 2}}) {
 		t.Fatalf("got %v", got)
 	}

@@ -99,6 +99,12 @@ func says(r *kmsg.ShareFetchRequest, topic string, first, last int64, outcomes .
 	return r
 }
 
+// sated makes a fetch take no records. One that releases a record may else get that very one again.
+func sated(r *kmsg.ShareFetchRequest) *kmsg.ShareFetchRequest {
+	r.MaxRecords = 0
+	return r
+}
+
 func shareServer(t *testing.T, partitions int32) *server {
 	s := serve(t, vfs.NewMem(), conn.Settings{})
 	s.CreateTopic("jobs", partitions, nil)
@@ -125,7 +131,7 @@ func TestWorkersShareThePartition(t *testing.T) {
 	}
 	waiting := two.ask("jobs", long)
 	correlation := two.send(waiting)
-	answer := one.fetch(says(one.ask("jobs", long), "jobs", 0, 2, 1, 2, 1))
+	answer := one.fetch(says(sated(one.ask("jobs", long)), "jobs", 0, 2, 1, 2, 1))
 	if got := one.ranges(answer); len(got) > 0 {
 		t.Fatalf("the first worker got %v", got)
 	}
@@ -239,6 +245,24 @@ func TestALockEnds(t *testing.T) {
 	late := one.fetch(says(one.ask("jobs", 0), "jobs", 0, 0, 1))
 	if got := protocol.Code(late.Topics[0].Partitions[0].AcknowledgeErrorCode); got != protocol.InvalidRecordState {
 		t.Errorf("got %v for an acknowledgement that comes too late", got)
+	}
+}
+
+// TestALockEndsAfterTheClockWasSetBack: also if it had been wrong by more than a window can tell apart.
+func TestALockEndsAfterTheClockWasSetBack(t *testing.T) {
+	const wrong = 100 * 24 * time.Hour
+	s := shareServer(t, 1)
+	s.Append("jobs", 0, "a")
+	one, two := s.worker("one"), s.worker("two")
+	s.ConfigureGroup("workers", map[string]string{"share.record.lock.duration.ms": "200"})
+	s.Clock.Jump(wrong)
+	one.fetch(one.ask("jobs", 0, 0))
+	s.Clock.Jump(-wrong)
+	if got := two.ranges(two.fetch(two.ask("jobs", long, 0))); !slices.Equal(got, []handed{{0, 0, 2}}) {
+		t.Fatalf("got %v, want the record for the second time", got)
+	}
+	if got := one.ranges(one.fetch(one.ask("jobs", long))); !slices.Equal(got, []handed{{0, 0, 3}}) {
+		t.Errorf("got %v, want it back from a lock that has begun since", got)
 	}
 }
 

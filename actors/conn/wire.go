@@ -57,6 +57,10 @@ type wire struct {
 	attempt attempt
 	pieces  [1][]byte // for the attempt
 
+	// answered says that the handshake has tried to write, as it does after all that is costly. It belongs to
+	// the reader.
+	answered bool
+
 	mu      sync.Mutex
 	held    *gathering // nil while there is nothing
 	sending bool       // a flush that waits is under way, with what was held then
@@ -83,6 +87,7 @@ var errKeys = errors.New("client changes its keys without end")
 // Write implements net.Conn for the library.
 func (w *wire) Write(data []byte) (int, error) {
 	if !w.gathers.Load() {
+		w.answered = true
 		return w.Conn.Write(data)
 	}
 	w.mu.Lock()

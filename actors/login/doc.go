@@ -12,5 +12,6 @@
 //   - An Error has two texts: one for the client, which says nothing that it does not know, and one for the
 //     log, which says who and why. Neither holds a password, a key or a token.
 //   - What clients can make a node compute is bounded by one Queue, in which no address holds up others.
+//     That goes for the TLS handshake before a login, too: see Book.AwaitHandshake.
 //   - Step may take long: it derives keys and waits for its turn. No actor that others wait for may call it.
 package login

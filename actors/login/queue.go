@@ -38,6 +38,8 @@ type Queue struct {
 	rate   float64 // processor time for each unit of time
 	clock  func() time.Duration
 
+	handshakes *Queue // where those of TLS wait, see Book.AwaitHandshake; nil in that one
+
 	mu      sync.Mutex
 	lines   map[netip.Prefix][]chan struct{}
 	order   []netip.Prefix // of the lines that are not empty; the first is next
@@ -51,6 +53,12 @@ type Queue struct {
 
 // NewQueue returns a queue for all listeners of a node.
 func NewQueue() *Queue {
+	q := newQueue()
+	q.handshakes = newQueue()
+	return q
+}
+
+func newQueue() *Queue {
 	cores := runtime.GOMAXPROCS(0)
 	return &Queue{
 		places:  max(1, cores/coresShare),
@@ -65,6 +73,16 @@ func NewQueue() *Queue {
 // do runs work when it is the caller's turn, and returns false if ctx ended before, or if too many wait. The
 // work should call rest every few microseconds.
 func (q *Queue) do(ctx context.Context, from netip.Addr, work func(rest func())) bool {
+	return q.inTurn(ctx, from, func() {
+		mine := shift{queue: q}
+		mine.begin()
+		defer mine.end()
+		work(mine.rest)
+	})
+}
+
+// inTurn is do for work that counts its processor time by itself.
+func (q *Queue) inTurn(ctx context.Context, from netip.Addr, work func()) bool {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	line := lineOf(from)
@@ -84,10 +102,7 @@ func (q *Queue) do(ctx context.Context, from netip.Addr, work func(rest func()))
 	if ctx.Err() != nil {
 		return false
 	}
-	mine := shift{queue: q}
-	mine.begin()
-	defer mine.end()
-	work(mine.rest)
+	work()
 	return true
 }
 
@@ -161,6 +176,14 @@ func (q *Queue) spend(used time.Duration) (pause time.Duration) {
 	defer q.mu.Unlock()
 	q.saved -= used
 	return q.save()
+}
+
+// repay gives back processor time that was counted, and lets those go on that have waited for it.
+func (q *Queue) repay(counted time.Duration) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.saved += counted
+	q.callNext()
 }
 
 // note keeps the mean of what the last logins have cost.

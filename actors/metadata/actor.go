@@ -57,6 +57,7 @@ type Actor struct {
 	opened      bool        // the group is started
 	unheard     bool        // the peers have had time enough to be heard
 	ready       bool        // this replica leads and takes proposals
+	informed    bool        // the group has told this actor who leads: its status may be older
 	image       *image.Image
 	caughtUp    bool // the image had everything of the log once
 	subscribers []kit.Address

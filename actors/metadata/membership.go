@@ -180,7 +180,9 @@ func (a *Actor) onStatus(c *kit.Context, status raftactor.GroupStatus) {
 	if status.CaughtUp {
 		a.catchUp()
 	}
-	a.lead(c, status.Leader, status.Ready)
+	if !a.informed {
+		a.lead(c, status.Leader, status.Ready)
+	}
 }
 
 // onOffline passes on that the metadata log has failed for good: without it nothing can change here.
@@ -190,6 +192,7 @@ func (a *Actor) onOffline(c *kit.Context, m raftactor.Offline) {
 }
 
 func (a *Actor) onLeaderChanged(c *kit.Context, m group.LeaderChanged) {
+	a.informed = true
 	a.lead(c, m.Leader, m.Ready)
 }
 

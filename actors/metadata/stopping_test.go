@@ -113,3 +113,13 @@ func TestWhatTheGroupToldBetweenTwoLivesIsAskedFor(t *testing.T) {
 		t.Errorf("got %+v, want that the group is offline", got)
 	}
 }
+
+// The status that was asked for may be older than news which the group has told since.
+func TestTheNewsOfALeaderCountsMoreThanAnOlderStatus(t *testing.T) {
+	s := newStage(t)
+	s.lead(true)
+	s.metadata.Tell(raftactor.Described{Groups: []raftactor.GroupStatus{{Group: image.MetadataGroup}}})
+	if got := s.current.Controller(); got != 1 {
+		t.Errorf("got controller %d, want 1", got)
+	}
+}

@@ -92,13 +92,15 @@ func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
 	}
 }
 
+// onDescribed takes over how the group stands, unless the group has told news since this actor was built: the
+// description may be older than that.
 func (a *Actor) onDescribed(c *kit.Context, m raftactor.Described) {
 	for _, status := range m.Groups {
-		if status.Group == a.replica.Group {
-			if status.State == raftactor.GivenUp {
-				a.onOffline(c, raftactor.Offline{Group: status.Group, Err: status.Err})
-				return
-			}
+		switch {
+		case status.Group != a.replica.Group:
+		case status.State == raftactor.GivenUp:
+			a.onOffline(c, raftactor.Offline{Group: status.Group, Err: status.Err})
+		case a.known == (group.LeaderChanged{}):
 			a.onLeaderChanged(c, group.LeaderChanged{
 				Group: status.Group, Leader: status.Leader, Term: status.Term, Ready: status.Ready,
 			})

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/partition/shares"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // The layout of commands is drawn in the package comment.
@@ -18,6 +19,7 @@ const (
 	kindAdvanceStart    = 1
 	kindExpireProducers = 2
 	kindShares          = 3
+	kindRemote          = 4
 
 	expireSize = commandSize + 8
 )
@@ -68,6 +70,14 @@ func encodeShares(c *shares.Command) []byte {
 	room := 32 + len(c.Group) + 4*len(c.Batches)
 	return c.Encode(append(make([]byte, 0, room), commandMark, commandVersion, kindShares))
 }
+
+// encodeRemote returns the entry that changes what the partition has in a bucket.
+func encodeRemote(c *partitionlog.RemoteChange) []byte {
+	return c.Encode([]byte{commandMark, commandVersion, kindRemote})
+}
+
+// isRemote tells whether an entry is such a one.
+func isRemote(data []byte) bool { return len(data) > commandHead && isKind(data, kindRemote) }
 
 // isShares tells whether an entry is a command about share groups. The log has no part in these.
 func isShares(data []byte) bool { return len(data) > commandHead && isKind(data, kindShares) }

@@ -20,6 +20,8 @@ type Config struct {
 	CompressionLevel     int    // of that codec, see batch.Options; 0: the usual one
 	Compact              bool   // records need keys
 	MinInsyncReplicas    int    // for acks=all
+	Tiered               bool   // remote.storage.enable
+	Restored             string // the backup that a tiered topic was restored from; "": it was not
 }
 
 // ConfigOf returns the configuration of a topic whose values are spread over these layers.
@@ -34,6 +36,8 @@ func ConfigOf(layers kafkaconfig.Layers) *Config {
 		Compression:          layers.TopicValue(kafkaconfig.CompressionType),
 		Compact:              effective.Compact,
 		MinInsyncReplicas:    int(effective.MinInsyncReplicas),
+		Tiered:               effective.Tiered,
+		Restored:             effective.Restored,
 	}
 	if name := levelOf[c.Compression]; name != "" {
 		c.CompressionLevel, _ = strconv.Atoi(layers.TopicValue(name)) // checked when it was set

@@ -28,6 +28,8 @@
 //	WriteShares         SharesWritten         the new states of its records are committed
 //	ReadShares          SharesRead            its state, once all that was written before is applied
 //	DeleteShares        SharesDeleted         it is forgotten, or was not there
+//	ChangeRemote        ChangedRemote         all replicas will know what is in the bucket, or left the disk
+//	SkipTo              Appended              a partition that is being restored has come closer to its end
 //
 // # The machine
 //
@@ -40,6 +42,7 @@
 //	           kind 1: new log start offset, int64 big endian
 //	           kind 2: expire producers silent since before a time, int64; offset of the next record, int64
 //	           kind 3: about share groups, as shares.Command.Encode has it
+//	           kind 4: about remote segments, as partitionlog.RemoteChange.Encode has it
 //
 // The leader's Preparer checks sequences and transactions and assigns offsets at the tail of the log (applied
 // plus proposed). The Machine appends what is committed. Both use the same producer rules, so every replica

@@ -149,6 +149,9 @@ func resultOf(b batch.Batch, start protocol.Offset) any {
 
 // applyCommand applies a command and returns its result.
 func (m *Machine) applyCommand(data []byte) (any, error) {
+	if isRemote(data) {
+		return m.applyRemote(data)
+	}
 	if before, at, ok := decodeExpireProducers(data); ok {
 		return ExpiredProducers{Count: m.log.ExpireProducers(at, before)}, nil
 	}
@@ -201,6 +204,8 @@ func (m *Machine) Lead(term uint64) applier.Preparer {
 		producers: producers,
 		known:     &m.replica.transactions,
 		shares:    m.shares.Tail(),
+		remote:    remoteTailOf(m.log.View()),
+		config:    m.replica.Config,
 	}
 }
 

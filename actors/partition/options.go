@@ -13,6 +13,7 @@ type Options struct {
 	FS      vfs.FS
 	LogDir  string                    // holds the directories of all partitions
 	Handles *partitionlog.HandleCache // bounds the open files of all logs
+	Cache   *partitionlog.PartCache   // of remote segments; nil: the node has no bucket
 	Raft    kit.Address               // host of the Raft groups
 	Scarce  func() bool               // tells whether the disk has no room for a copy; nil: it has
 	// Deleted tells whether a topic that is not known was deleted; nil: of none. The directories of others are
@@ -37,6 +38,7 @@ func (o *Options) SetAside(dir string, topicID [16]byte) {
 func (o *Options) logConfig(r *Replica, c *Config) partitionlog.Config {
 	config := c.Log
 	config.TopicID, config.Handles, config.Placer = r.TopicID, o.Handles, r.placer.Load()
+	config.Topic, config.Partition, config.Cache = r.Topic, r.Partition, o.Cache
 	return config
 }
 

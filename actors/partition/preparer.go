@@ -27,12 +27,20 @@ type Preparer struct {
 	strangers strangers
 	swept     protocol.Offset // of the next record, when producers expired last or this term began
 	shares    shares.Tail
+	remote    remoteTail
+	config    func() *Config // of the topic, as of now
 }
 
 var _ applier.Preparer = (*Preparer)(nil)
 
 // Prepare implements applier.Preparer.
 func (p *Preparer) Prepare(request any) applier.Prepared {
+	switch request.(type) {
+	case Append, EndTransaction, DeleteRecords:
+		if p.restoring() {
+			return applier.Prepared{Err: errRestoring}
+		}
+	}
 	switch r := request.(type) {
 	case Append:
 		return p.prepareAppend(r)
@@ -46,6 +54,10 @@ func (p *Preparer) Prepare(request any) applier.Prepared {
 		return applier.Prepared{Answer: DescribedProducers{Producers: p.producers.Clone()}}
 	case InitShares, WriteShares, ReadShares, DeleteShares:
 		return p.prepareShares(r)
+	case ChangeRemote:
+		return p.prepareChangeRemote(r)
+	case SkipTo:
+		return p.prepareSkipTo(r)
 	default:
 		panic(fmt.Sprintf("BUG: got request %T, want one that package partition lists", request))
 	}

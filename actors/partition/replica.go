@@ -133,6 +133,8 @@ func (r *Replica) Reconfigure(config *Config) { r.config.Store(config) }
 // publishLog is called by the machine once its log is open.
 func (r *Replica) publishLog(log *partitionlog.Log) { r.log.Store(log) }
 
+var _ walactor.Beginner = (*partitionlog.Placer)(nil)
+
 // startPlacer begins to follow the write-ahead log, for the log that is opened next.
 func (r *Replica) startPlacer(loaded []wal.Entry) walactor.Placer {
 	placer := partitionlog.NewPlacer(loaded, isShares)

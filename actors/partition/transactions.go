@@ -79,17 +79,19 @@ const (
 func (r *Replica) Verify(producer int64, epoch int16, sequence int32, first bool, now int64,
 ) (*Verification, error) {
 	t := &r.transactions
-	if known, open := t.open.Load(producer); open {
-		switch known := known.(int16); {
-		case epoch == known:
-			return nil, nil
-		case epoch < known:
-			return nil, protocol.Errorf(protocol.InvalidProducerEpoch,
-				"epoch of producer %d is %d, which is below the last seen epoch %d", producer, epoch, known)
-		}
-	}
 	for {
+		// The leader notes a transaction as open and then forgets its verification. Whoever looked in that
+		// order could miss both, and would ask the coordinator again.
 		before, known := t.verifying.Load(producer)
+		if seen, open := t.open.Load(producer); open {
+			switch seen := seen.(int16); {
+			case epoch == seen:
+				return nil, nil
+			case epoch < seen:
+				return nil, protocol.Errorf(protocol.InvalidProducerEpoch,
+					"epoch of producer %d is %d, which is below the last seen epoch %d", producer, epoch, seen)
+			}
+		}
 		if !known {
 			if !t.room(now) {
 				return nil, protocol.Errorf(protocol.NotEnoughReplicas, "too many transactions begin at once")

@@ -301,3 +301,23 @@ func TestVerificationThatIsNotedBesideAMarkerStays(t *testing.T) {
 		known.forget(7)
 	}
 }
+
+// The second batch of a transaction is looked at while the leader takes the first.
+func TestATransactionThatBeginsMeanwhileIsNotVerifiedAgain(t *testing.T) {
+	r := new(Replica)
+	for producer := range int64(5000) {
+		first, _ := r.Verify(producer, 0, 0, true, 0)
+		first.Confirm(0)
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			r.transactions.begun(producer, 0)
+		}()
+		for second := first; second != nil; runtime.Gosched() {
+			if second, _ = r.Verify(producer, 0, 1, true, 0); second != nil && second != first {
+				t.Fatalf("producer %d has to be verified again", producer)
+			}
+		}
+		<-done
+	}
+}

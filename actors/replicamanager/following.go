@@ -23,8 +23,7 @@ const (
 
 // onStarted subscribes to the image and to the links; everything else follows from that.
 func (a *Actor) onStarted(c *kit.Context) {
-	a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
-	c.Watch(a.options.Metadata)
+	a.subscribe(c)
 	c.Every(a.options.RetentionInterval, sweep{})
 	a.spawnCleaner(c)
 	if a.options.Peers != nil {
@@ -34,9 +33,13 @@ func (a *Actor) onStarted(c *kit.Context) {
 }
 
 // onResubscribe asks the rebuilt metadata actor for the image.
-func (a *Actor) onResubscribe(c *kit.Context) {
-	a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
+func (a *Actor) onResubscribe(c *kit.Context) { a.subscribe(c) }
+
+// subscribe watches the metadata actor and asks it for the image. In the other order one that is built in
+// between would be watched, and would not know of this actor.
+func (a *Actor) subscribe(c *kit.Context) {
 	c.Watch(a.options.Metadata)
+	a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
 }
 
 // onImageChanged makes this node follow the image.

@@ -20,7 +20,7 @@ import (
 type Options struct {
 	Table   *partition.Table
 	Image   func() *image.Image // the newest
-	Layers  func(group string) kafkaconfig.Layers
+	Configs func(group string) kafkaconfig.Share
 	Letters letters.Options // of the child for dead letters
 	Metrics *handout.Metrics
 	Log     zerolog.Logger
@@ -114,7 +114,7 @@ func (a *Actor) find(c *kit.Context, key handout.Key) kit.Address {
 	a.all[key] = c.Spawn(name, handout.Spec(handout.Options{
 		Key: key, Replica: replica, Letters: c.Self().Child(Letters), Metrics: a.options.Metrics,
 		Image:    a.options.Image,
-		Settings: func() handout.Settings { return SettingsOf(a.options.Layers(key.Group)) }, Log: c.Log(),
+		Settings: func() handout.Settings { return settingsOf(a.options.Configs(key.Group)) }, Log: c.Log(),
 	}))
 	a.keys[name] = key
 	return a.all[key]

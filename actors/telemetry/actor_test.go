@@ -44,10 +44,11 @@ type stage struct {
 	registry *prometheus.Registry
 	options  Options
 	token    uint64
+	written  chan struct{} // gets one when the actor has dealt with the end of a write to the collector
 }
 
 func newStage(t *testing.T, endpoint string, log io.Writer) *stage {
-	s := &stage{T: t, image: image.New(), registry: prometheus.NewRegistry()}
+	s := &stage{T: t, image: image.New(), registry: prometheus.NewRegistry(), written: make(chan struct{}, 1000)}
 	s.system, s.clock = kittest.NewInline(t)
 	s.clock.Advance(time.Hour) // Go's zero time is not long ago for it
 	s.probe = kittest.NewProbe(s.system, "conn")
@@ -60,7 +61,40 @@ func newStage(t *testing.T, endpoint string, log io.Writer) *stage {
 	return s
 }
 
-func (s *stage) start() { s.actor = s.probe.Spawn(s.T, "telemetry", Spec(s.options)) }
+func (s *stage) start() {
+	spec := Spec(s.options)
+	build := spec.New
+	spec.New = func() kit.Actor { return watched{build(), s.written} }
+	s.actor = s.probe.Spawn(s.T, "telemetry", spec)
+}
+
+// watched is the actor, whose writes end on other goroutines.
+type watched struct {
+	kit.Actor
+	written chan<- struct{}
+}
+
+func (w watched) Receive(c *kit.Context) {
+	w.Actor.Receive(c)
+	if _, ended := c.Message().(delivered); ended {
+		w.written <- struct{}{}
+	}
+}
+
+// awaitWrite returns when another write has ended, well or not.
+func (s *stage) awaitWrite() {
+	s.Helper()
+	await(s.T, s.written, "no write to the collector has ended")
+}
+
+func await(t *testing.T, event <-chan struct{}, otherwise string) {
+	t.Helper()
+	select {
+	case <-event:
+	case <-time.After(waitTime):
+		t.Fatal(otherwise)
+	}
+}
 
 func (s *stage) configure(name string, configs map[string]string) {
 	s.Helper()
@@ -193,11 +227,7 @@ func (m *mock) answer(status int) { m.mu.Lock(); defer m.mu.Unlock(); m.status =
 
 func (m *mock) await(t *testing.T) {
 	t.Helper()
-	select {
-	case <-m.came:
-	case <-time.After(waitTime):
-		t.Fatal("nothing has come to the collector")
-	}
+	await(t, m.came, "nothing has come to the collector")
 }
 
 // TestReportsAreAddedUpAndForwarded sends one report with each codec. The sums have all of them, and the collector
@@ -290,31 +320,21 @@ func TestDeadCollectorCostsClientsNothing(t *testing.T) {
 			t.Fatalf("got %s", code)
 		}
 	}
-	waitFor(t, func() bool { return log.count("cannot forward") == 1 })
+	s.awaitWrite()
 	for range 5 {
 		s.clock.Advance(longWait)
+		s.awaitWrite()
 	}
 	if lost, _ := s.shown("chronik_client_reports_lost_total"); lost < 4 {
 		t.Errorf("%v reports were dropped, want those beyond the bound", lost)
 	}
 	collector.answer(http.StatusOK)
-	waitFor(t, func() bool {
-		s.clock.Advance(longWait)
-		done, _ := s.shown("chronik_client_reports_forwarded_total")
-		return done >= maxOutbox/MaxPushBytes-1
-	})
+	s.clock.Advance(longWait)
+	for done := 0.0; done < maxOutbox/MaxPushBytes-1; done, _ = s.shown("chronik_client_reports_forwarded_total") {
+		s.awaitWrite() // the next one begins at once
+	}
 	if log.count("cannot forward") != 1 || log.count("forwarded again") != 1 {
 		t.Errorf("the log says %s", log.String())
-	}
-}
-
-// waitFor looks again until something has happened on another goroutine.
-func waitFor(t *testing.T, happened func() bool) {
-	t.Helper()
-	for end := time.Now().Add(waitTime); !happened(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("it has not happened")
-		}
 	}
 }
 

@@ -153,6 +153,26 @@ func (a *Client) Do(ctx context.Context, method, path string, request any) (admi
 	return changed, nil
 }
 
+// Job begins a backup or a restore, or asks how far it is. The result of one that is finished is decoded into
+// result. The error says why it is not possible, or has failed.
+func (a *Client) Job(ctx context.Context, method, path string, request, result any) (admin.Job, error) {
+	job := admin.Job{Result: result}
+	code, body, err := a.Call(ctx, changeTime, method, path, request)
+	switch {
+	case err != nil:
+		return job, err
+	case code != http.StatusOK && code != http.StatusAccepted:
+		return job, &RefusedError{Code: code, text: refusal(code, body)}
+	case len(body) == AnswerBytes:
+		return job, fmt.Errorf("node %d has finished, but its result has more than the %d MiB that this command "+
+			"reads", a.id, AnswerBytes>>20)
+	}
+	if err := json.Unmarshal(body, &job); err != nil {
+		return job, undecodable(a.base, err)
+	}
+	return job, nil
+}
+
 // Call sends a request and returns the status and the body of the answer, whatever they are.
 func (a *Client) Call(
 	ctx context.Context, within time.Duration, method, path string, content any,

@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/chronik-go/chronik/commands/session"
@@ -46,6 +47,7 @@ func (c *Show) Run(s *session.Session) error {
 		return err
 	}
 	topics, described := make([]shown, len(found)), describeAll(found, before, now)
+	noTiers := addTiers(s.Context, client, described, configs)
 	for i, one := range described {
 		topics[i] = shown{
 			topic: one, Details: one.details, Configs: c.wanted(configs[one.Name]), readBy: groups.names(one.Name),
@@ -57,8 +59,8 @@ func (c *Show) Run(s *session.Session) error {
 	}
 	now.noteUnknown(s, found, described)
 	groups.noteGaps(s)
-	if noConfigs != nil {
-		s.Note("Not all can be shown: %v", session.Explain(noConfigs))
+	if hidden := cmp.Or(noConfigs, noTiers); hidden != nil {
+		s.Note("Not all can be shown: %v", session.Explain(hidden))
 	}
 	for i := range topics {
 		if i > 0 {
@@ -92,20 +94,7 @@ func (t *shown) print(s *session.Session) error {
 		_ = s.Line("read by %s", show.Text(t.readBy))
 	}
 	_ = s.Line("")
-	table := s.Table("PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS", "SIZE")
-	for i := range t.Details {
-		p := &t.Details[i]
-		leader, inSync := show.Right(fmt.Sprint(p.Leader)), show.Marked(nodes(p.InSync), nil)
-		if p.Leader < 0 {
-			leader = show.Marked("none", s.Bad)
-		}
-		if len(p.InSync) < len(p.Replicas) {
-			inSync = show.Marked(nodes(p.InSync), s.Odd)
-		}
-		table.Row(p.Partition, leader, nodes(p.Replicas), inSync, countCell(p.Start), countCell(p.End),
-			countCell(p.records()), bytesCell(p.Bytes))
-	}
-	if err := table.End(); err != nil || len(t.Configs) == 0 {
+	if err := t.printPartitions(s); err != nil || len(t.Configs) == 0 {
 		return err
 	}
 	_ = s.Line("")
@@ -118,6 +107,33 @@ func (t *shown) print(s *session.Session) error {
 		configs.Row(one.Key, Readable(one.Key, one.Value), usual)
 	}
 	return configs.End()
+}
+
+func (t *shown) printPartitions(s *session.Session) error {
+	titles := []string{"PARTITION", "LEADER", "REPLICAS", "IN SYNC", "START", "END", "RECORDS", "SIZE"}
+	if len(t.Details) > 0 && t.Details[0].Tiers != nil {
+		titles = append(titles, "LOCAL START", "UPLOADED END")
+	}
+	table := s.Table(titles...)
+	for i := range t.Details {
+		p := &t.Details[i]
+		leader, inSync := show.Right(fmt.Sprint(p.Leader)), show.Marked(nodes(p.InSync), nil)
+		if p.Leader < 0 {
+			leader = show.Marked("none", s.Bad)
+		}
+		if len(p.InSync) < len(p.Replicas) {
+			inSync = show.Marked(nodes(p.InSync), s.Odd)
+		}
+		row := []any{
+			p.Partition, leader, nodes(p.Replicas), inSync, countCell(p.Start), countCell(p.End),
+			countCell(p.records()), bytesCell(p.Bytes),
+		}
+		if p.Tiers != nil {
+			row = append(row, countCell(p.Tiers.LocalStart), countCell(p.Tiers.UploadedEnd))
+		}
+		table.Row(row...)
+	}
+	return table.End()
 }
 
 // summary is the topic in one line.

@@ -39,6 +39,7 @@ type partition struct {
 	Start     *int64  `json:"start"`
 	End       *int64  `json:"end"`
 	Bytes     *int64  `json:"bytes"`
+	Tiers     *tiers  `json:"tiers,omitempty"` // nil without tiered storage
 }
 
 func (p *partition) records() *int64 {

@@ -28,6 +28,24 @@ groups:
           description: "Make room or add some, or shorten the retention of large topics. Records are taken again as soon as there is space."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#full-disks
 
+      - alert: ChronikUploadsFail
+        expr: chronik_remote_up == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot upload records to its bucket"
+          description: "They stay on its disk meanwhile, whatever retention says. `chronik-server cluster status` names the cause."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
+
+      - alert: ChronikBackupsFail
+        expr: increase(chronik_backup_failures_total[5m]) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write backups to its bucket"
+          description: "A restore would bring back older topics, users and positions of groups. The log of the node names the cause."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
+
       - alert: ChronikDiskFillsUp
         expr: predict_linear(chronik_disk_free_bytes[1h], 6 * 3600) < 0 and chronik_disk_full == 0
         for: 15m

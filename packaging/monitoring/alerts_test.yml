@@ -55,6 +55,23 @@ tests:
           - {labels: '{alertname="ChronikGroupStuck",consumergroup="stuck",instance="my"}', value: 1}
           - {labels: '{alertname="ChronikDiskFillsUp",instance="a"}', value: 1}
 
+  - name: one node does not reach the bucket, another one has missed it once
+    interval: 1m
+    input_series:
+      - {series: 'chronik_remote_up{instance="a"}', values: "1 0x60"}
+      - {series: 'chronik_remote_up{instance="b"}', values: "1x13 0 0 1x45"}
+      - {series: 'chronik_backup_failures_total{instance="a"}', values: "0+2x60"}
+      - {series: 'chronik_backup_failures_total{instance="b"}', values: "0x13 1x47"}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="ChronikUploadsFail",instance="a"}', value: 1}
+      - expr: count by (alertname, instance) (ALERTS{alertname="ChronikBackupsFail",alertstate="firing"})
+        eval_time: 45m
+        exp_samples:
+          - {labels: '{alertname="ChronikBackupsFail",instance="a"}', value: 1}
+
   - name: all is well
     interval: 1m
     input_series:

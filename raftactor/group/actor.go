@@ -380,8 +380,10 @@ func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 	}
 }
 
+// announce tells who leads. The status has it before: whoever is built too late for the message looks there.
 func (a *Actor) announce(c *kit.Context, change LeaderChanged) {
 	a.told = change
+	a.config.Status.publish(a.core)
 	a.config.Events.Tell(change)
 	event := c.Log().Debug()
 	text := fmt.Sprintf("replica %d leads at term %d", change.Leader, change.Term)

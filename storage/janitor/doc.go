@@ -10,9 +10,9 @@
 //	Loses     the current round; the next one starts with the next file of the log
 //	Mailbox   one by one
 //	Blocks    on disk: it runs the flushes of the groups, one per turn
-//	Receives  Register, Unregister, Captured (groups), Copied (catchup), Wanted (cleaner), CheckpointNow
-//	          (broker), walactor.Grown, Pinned, Appended, Released (wal), flush, sweep, again, look, late
-//	          (private)
+//	Receives  Register, Unregister, Captured (groups), Copied (catchup), Wanted (cleaner, tier),
+//	          CheckpointNow (broker), walactor.Grown, Pinned, Appended, Released (wal), flush, sweep, again,
+//	          look, late (private)
 //	Sends     Capture, Checkpointed (groups), CheckpointsMade (asker), walactor.Subscribe, Pins, Append,
 //	          Release (wal)
 //

@@ -19,6 +19,7 @@ type capture struct {
 	manifest  []manifestEntry // nil: as on disk
 	wanted    uint64          // manifestWanted at the time
 	producers *Producers
+	remote    *remoteTable
 }
 
 // Capture remembers where the log stands, which is cheap, and returns a function that makes all of that
@@ -44,10 +45,13 @@ func (l *Log) capture() (flush func() (State, error), err error) {
 		}
 	}
 	l.captures++
-	c := &capture{files: l.files, number: l.captures, producers: l.producers.Clone()}
+	c := &capture{files: l.files, number: l.captures, producers: l.producers.Clone(), remote: l.remote}
 	c.state = state{
 		start: l.start, end: l.end, first: l.segments[0].base, active: l.active,
 		producersEnd: l.producersEnd, epochs: l.epochs,
+	}
+	if l.remote != nil {
+		c.state.remote, c.state.remoteStart = l.remote.number, l.remote.start
 	}
 	if l.Behind() {
 		c.state.open = l.open
@@ -149,6 +153,9 @@ func (c *capture) write() error {
 	if err := c.files.settleMetadata(); err != nil {
 		return err
 	}
+	if err := c.writeRemote(); err != nil {
+		return err
+	}
 	snapshot, err := c.writeSnapshot()
 	if err != nil {
 		return err
@@ -162,6 +169,7 @@ func (c *capture) write() error {
 			return err
 		}
 	}
+	c.files.remoteDurable.Store(c.remote.count())
 	c.files.snapshot.Store(snapshot)
 	c.state.snapshotOffset = noOffset
 	if snapshot != nil {
@@ -241,6 +249,9 @@ func (l *Log) Checkpointed(checkpoint State) error {
 		l.retired = nil
 	}
 	if err := l.removeSnapshots(&s); err != nil {
+		return l.files.fail(err)
+	}
+	if err := l.files.removeRemotesBelow(s.remote); err != nil {
 		return l.files.fail(err)
 	}
 	if !slices.Equal(s.epochs, l.epochsWritten) {

@@ -32,12 +32,15 @@ import (
 //	open transactions       varint   number of those at the end, if the producers are behind it; else 0
 //	  producer id, first    varint, varint   in the order of the first offsets, each the difference from the
 //	                                 one before
-//	renewal                 uint8    from version 4 on: 1 or 2, the directory of a copy, see copy_renewal.go
+//	renewal                 uint8    from version 4 on: 1 or 2, the directory of a copy, see copy_renewal.go;
+//	                                 in version 5 also 0, none
+//	remote number, start    varint, varint   from version 5 on, see remote_file.go
 //	CRC-32C                 uint32   of everything before
 //
 // Version 2 is written only while the producer table is behind the log, that is when a Restore was
-// interrupted, version 3 only if there are data of transactions, and version 4 only from a new copy of the
-// log until its next checkpoint. So an older program can use the log nearly always.
+// interrupted, version 3 only if there are data of transactions, version 4 only from a new copy of the log
+// until its next checkpoint, and version 5 once the log has had segments in a bucket. So an older program can
+// use the log nearly always.
 type State []byte
 
 // The versions of a State.
@@ -46,6 +49,7 @@ const (
 	stateVersionBehind       = 2
 	stateVersionTransactions = 3
 	stateVersionRenewal      = 4
+	stateVersionRemote       = 5
 )
 
 // state is a decoded State.
@@ -58,6 +62,8 @@ type state struct {
 	snapshotOffset protocol.Offset
 	epochs         epochs
 	renewal        renewal
+	remote         uint64 // number of the table of remote segments; 0: there is none
+	remoteStart    protocol.Offset
 }
 
 // emptyState is that of a log to which nothing was ever appended.
@@ -92,12 +98,17 @@ func (s *state) encode() State {
 	if version >= stateVersionRenewal {
 		data = append(data, byte(s.renewal))
 	}
+	if version >= stateVersionRemote {
+		data = binary.AppendUvarint(binary.AppendUvarint(data, s.remote), uint64(s.remoteStart))
+	}
 	return binary.BigEndian.AppendUint32(data, crc32.Checksum(data, castagnoli))
 }
 
 // version returns the first version that has all fields in use.
 func (s *state) version() byte {
 	switch {
+	case s.remote != 0:
+		return stateVersionRemote
 	case s.renewal != noRenewal:
 		return stateVersionRenewal
 	case len(s.open) > 0 || s.active.current.abortedEntries > 0:
@@ -116,7 +127,7 @@ func decodeState(data State) (state, error) {
 	if n < 1 || crc32.Checksum(data[:n], castagnoli) != binary.BigEndian.Uint32(data[n:]) {
 		return state{}, errState
 	}
-	if data[0] < stateVersion || data[0] > stateVersionRenewal {
+	if data[0] < stateVersion || data[0] > stateVersionRemote {
 		return state{}, fmt.Errorf("%w that this version can read: it has version %d, written by a newer one",
 			errState, data[0])
 	}
@@ -142,6 +153,11 @@ func decodeState(data State) (state, error) {
 	}
 	if data[0] >= stateVersionRenewal {
 		s.renewal = d.renewal()
+		d.failed = d.failed || data[0] == stateVersionRenewal && s.renewal == noRenewal
+	}
+	if data[0] >= stateVersionRemote {
+		s.remote, s.remoteStart = uint64(d.offset()), d.offset()
+		d.failed = d.failed || s.remote == 0
 	}
 	if d.failed || len(d.data) > 0 || !s.sound() {
 		return state{}, errState
@@ -211,10 +227,10 @@ func (d *decoder) count() int32 {
 	return int32(value)
 }
 
-// renewal reads which of the two directories there may be.
+// renewal reads which of the two directories there may be, if any.
 func (d *decoder) renewal() renewal {
 	value := d.unsigned()
-	if value == 0 || value > uint64(len(renewalNames)) {
+	if value > uint64(len(renewalNames)) {
 		d.failed = true
 		return noRenewal
 	}

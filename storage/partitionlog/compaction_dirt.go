@@ -63,7 +63,8 @@ func (w *sweepable) dirt(to protocol.Offset) (d Dirt) {
 			}
 		}
 	}
-	if !c.Compact || d.Bytes == 0 {
+	// A tombstone that is removed here would bring back the older value in the bucket.
+	if !c.Compact || d.Bytes == 0 || len(v.Remote().Segments) > 0 {
 		return d
 	}
 	d.Ratio = float64(d.Bytes) / float64(clean+d.Bytes)

@@ -25,6 +25,10 @@ type Config struct {
 	RetentionBytes int64
 	// RetentionMs is for how long View.Expired keeps records; negative is for ever (retention.ms).
 	RetentionMs int64
+	// Uploads says that the records go to a bucket. View.Expired then keeps those that are not there yet.
+	Uploads bool
+	// LocalRetentionBytes and LocalRetentionMs are the same two for View.Evictable (local.retention.*).
+	LocalRetentionBytes, LocalRetentionMs int64
 	// Compact says that only the last record of each key counts (cleanup.policy=compact); the fields after it
 	// matter only then.
 	Compact bool
@@ -43,6 +47,11 @@ type Config struct {
 	MaxProducers int
 	// TopicID is written to partition.metadata when the partition is created and compared when it is opened.
 	TopicID [16]byte
+	// Topic and Partition name the log to those who recall its remote segments into Cache. Without that,
+	// reading them is an error.
+	Topic     string
+	Partition int32
+	Cache     *PartCache
 	// Handles bounds the open files and loaded indexes of all logs that share it; nil gives the log one of
 	// its own.
 	Handles *HandleCache

@@ -28,6 +28,9 @@ import (
 //	  purged                 varint
 //	  anew                   uint8    1: what the replica has is of no use, see copy_renewal.go
 //	  the rest               as in kind 1
+//	kind 5, header of a log that has had segments in a bucket, in place of kind 1; its start is the local one
+//	  table                  remoteTable.encode
+//	  the rest               as in kind 4, where purged may be 0
 //	kind 2, batches          whole record batches as they are in the segments, contiguous from piece to piece
 //	kind 3, producers, after all batches
 //	  last                   uint8    1 in the last piece, else 0
@@ -48,10 +51,11 @@ const (
 	pieceBatches   = 2
 	pieceProducers = 3
 	piecePurged    = 4
+	pieceRemote    = 5
 
 	// pieceFrame is what version, kind and checksum take.
 	pieceFrame = 2 + 4
-	// maxPieceBytes bounds a piece, unless a single batch is larger.
+	// maxPieceBytes bounds a piece, unless a single batch, or a table of remote segments, is larger.
 	maxPieceBytes = 1 << 20
 )
 
@@ -95,13 +99,23 @@ type header struct {
 	epochs       epochs
 	purged       protocol.Offset
 	anew         bool
+	remote       *remoteTable
 }
 
 func (h *header) encode() []byte {
-	data := newPiece(pieceHeader, 80+8*len(h.epochs))
-	if h.purged > 0 {
-		data = binary.AppendUvarint(newPiece(piecePurged, 80+8*len(h.epochs)), uint64(h.purged))
-		data = append(data, flag(h.anew))
+	kind := byte(pieceHeader)
+	switch {
+	case h.remote != nil:
+		kind = pieceRemote
+	case h.purged > 0:
+		kind = piecePurged
+	}
+	data := newPiece(kind, 80+8*len(h.epochs))
+	if kind == pieceRemote {
+		data = h.remote.encode(data)
+	}
+	if kind != pieceHeader {
+		data = append(binary.AppendUvarint(data, uint64(h.purged)), flag(h.anew))
 	}
 	data = append(data, h.topicID[:]...)
 	for _, offset := range []protocol.Offset{h.start, h.from, h.end, h.producersEnd} {
@@ -119,15 +133,20 @@ func flag(is bool) byte {
 }
 
 // isHeader tells whether pieces of a kind come first.
-func isHeader(kind byte) bool { return kind == pieceHeader || kind == piecePurged }
+func isHeader(kind byte) bool {
+	return kind == pieceHeader || kind == piecePurged || kind == pieceRemote
+}
 
 func decodeHeader(kind byte, body []byte) (header, error) {
 	var h header
 	d := decoder{data: body}
-	if kind == piecePurged {
+	if kind == pieceRemote {
+		h.remote = d.table()
+	}
+	if kind != pieceHeader {
 		h.purged = d.offset()
 		anew := d.unsigned()
-		d.failed = d.failed || anew > 1 || h.purged == 0
+		d.failed = d.failed || anew > 1 || h.purged == 0 && (kind == piecePurged || anew == 1)
 		h.anew = anew == 1
 	}
 	if d.failed || len(d.data) < len(h.topicID) {
@@ -144,6 +163,9 @@ func decodeHeader(kind byte, body []byte) (header, error) {
 
 func (h *header) sound() bool {
 	if h.start > h.end || h.from > h.end || h.producersEnd > h.end || !h.epochs.sound() {
+		return false
+	}
+	if h.remote != nil && (h.remote.end > h.end || h.remote.start > h.start) {
 		return false
 	}
 	return h.start == h.end || h.epochs.at(h.start) != protocol.NoLeaderEpoch

@@ -131,11 +131,13 @@ func (l *Log) beginRestore(kind byte, body []byte) error {
 	if !l.epochs.agrees(h.epochs, max(l.start, h.start), min(l.end, h.end)) {
 		return sourceError("its leader-epoch history %v is not that of this log, %v", h.epochs, l.epochs)
 	}
-	switch {
-	case h.from <= l.end:
-	case h.start <= l.end:
+	if h.from > l.end && h.start <= l.end {
 		return sourceError("it begins at %d and leaves a gap after %d", h.from, l.end)
-	default:
+	}
+	// The table comes first, since the local start is about to rely on it. But it must not name records that
+	// the log lacks: if the copy ends here and all other replicas are lost, others get their offsets.
+	l.remote = l.remote.newer(h.remote.upTo(max(l.end, h.start)))
+	if h.from > l.end {
 		if err := l.reset(h.from, h.epochAt(h.from)); err != nil {
 			return l.files.fail(err)
 		}
@@ -144,6 +146,9 @@ func (l *Log) beginRestore(kind byte, body []byte) error {
 		return err
 	}
 	l.restoring = &restore{header: h, next: h.from}
+	if l.remote != nil {
+		l.publish()
+	}
 	return l.followStart()
 }
 
@@ -341,6 +346,10 @@ func (l *Log) restored() (flush func() (State, error), err error) {
 	if l.producersEnd <= r.header.producersEnd {
 		r.producers.version = l.producers.version + 1 // no snapshot of the old table may pass for this one
 		l.producers, l.producersEnd = r.producers, r.header.producersEnd
+	}
+	if r.header.remote != nil {
+		l.remote = l.remote.newer(r.header.remote)
+		l.publish()
 	}
 	l.settleOpen()
 	return l.capture()

@@ -16,6 +16,7 @@ const (
 	suffixTime     = ".timeindex"
 	suffixTxn      = ".txnindex"
 	suffixSnapshot = ".snapshot"
+	suffixRemote   = ".remote" // named by a number in the place of an offset
 	suffixTemp     = ".tmp"
 	suffixCleaned  = ".cleaned" // follows one of the above: a segment that compaction is writing
 
@@ -55,7 +56,7 @@ func parseName(name string) (offset protocol.Offset, suffix string, ok bool) {
 		return 0, "", false
 	}
 	switch suffix {
-	case suffixLog, suffixIndex, suffixTime, suffixTxn, suffixSnapshot:
+	case suffixLog, suffixIndex, suffixTime, suffixTxn, suffixSnapshot, suffixRemote:
 		return protocol.Offset(value), suffix, true
 	}
 	return 0, "", false
@@ -76,5 +77,5 @@ func isTemporary(name string) bool {
 		return true
 	}
 	_, suffix, ok := parseName(target)
-	return ok && (suffix == suffixSnapshot || suffix == suffixLog)
+	return ok && (suffix == suffixSnapshot || suffix == suffixLog || suffix == suffixRemote)
 }

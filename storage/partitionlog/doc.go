@@ -19,6 +19,7 @@
 //	partition.metadata        text: version 0, topic id
 //	chronik-segments          not Kafka's: the manifest of closed segments (checkpoint_manifest.go)
 //	chronik-compaction        not Kafka's: how far compaction has come (compaction_progress.go)
+//	<number>.remote           not Kafka's: which segments are in a bucket (remote_file.go)
 //	<offset>.*.cleaned        a segment that compaction is writing
 //
 // Beside it there may be a directory that ends in .1-future or .2-future, into which the log is being copied
@@ -137,6 +138,21 @@
 //
 // The position of a batch is known only if everything before it is known (Placer.open). Where it is not,
 // after a start, a command or a new segment, batches go into the log until the owner has caught up.
+//
+// # Remote segments
+//
+// The older part of a log may be in a bucket. Which records those are is a table (remote_table.go) that all
+// replicas change by the same commands (ChangeRemote), and that a copy brings along in the place of the
+// records. This package never talks to the bucket:
+//
+//	uploader   Uploadable, Pack   the next run of committed batches, checked, with an index of its parts
+//	owner      ChangeRemote       it is there; later: the local files may go (Evictable)
+//	reader     Read and others    *NotHere if the part is not in the PartCache, which sends a Recall
+//	anybody    Recall.Store       checks the part and keeps it as a file; the reader is woken and reads again
+//
+// So a View shows one log from Start to End, and only LocalStart tells where the bucket ends. Remote segments
+// need not be cut like local ones: replicas may roll at different offsets, and the beginning of a segment
+// that is still open may be uploaded. A log with remote segments is not compacted.
 //
 // # Checks
 //

@@ -22,6 +22,7 @@ type HandleCache struct {
 	owning  sync.Mutex
 	tenures map[string]*tenure
 	parents parentNames
+	begun   atomic.Int64 // files that Placers keep open from Begin to Write
 }
 
 // Defaults of NewHandleCache.
@@ -56,6 +57,16 @@ func (c *HandleCache) Borrow(spare func() int) {
 
 // Fit closes the files that are too many since others have taken descriptors.
 func (c *HandleCache) Fit() { c.files.fit() }
+
+// mayBegin counts a file that a Placer keeps open while it waits for others, unless there are enough of them.
+// The cache cannot close these, so they may come on top of its limit.
+func (c *HandleCache) mayBegin() bool {
+	if c.begun.Add(1) <= c.files.limit/4 {
+		return true
+	}
+	c.begun.Add(-1)
+	return false
+}
 
 // OpenFiles returns how many files are open for reading or appending, apart from those that are being
 // closed.

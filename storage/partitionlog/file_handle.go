@@ -140,6 +140,16 @@ func (s *Segment) sync(h *handle) error {
 	return s.syncFailed
 }
 
+// writeBack makes the disk begin with a range that is about to be synced. A failure is one of that sync,
+// which might not hear of it again.
+func (s *Segment) writeBack(h *handle, from, to SegmentPosition) {
+	s.syncing.Lock()
+	defer s.syncing.Unlock()
+	if err := h.file.WriteBack(from, to-from); err != nil && s.syncFailed == nil {
+		s.syncFailed = fmt.Errorf("sync %s: %w", s.Name(), err)
+	}
+}
+
 // drop removes a handle from the cache. A deleted file needs no sync.
 func (s *Segment) drop(h *handle) {
 	s.handle.CompareAndSwap(h, nil)

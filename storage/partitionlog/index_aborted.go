@@ -68,6 +68,12 @@ func (v *View) Aborted(from protocol.Offset, r Region) ([]AbortedTransaction, er
 	if r.Length == 0 {
 		return nil, nil
 	}
+	if r.Remote() {
+		return r.Segment.files.part.abortedFrom(from), nil
+	}
+	if v.cold(from) { // nothing was found in the bucket
+		from = v.start
+	}
 	found, err := v.aborted(from, r)
 	for newer := v.newer(err); newer != nil; newer = newer.newer(err) {
 		found, err = newer.aborted(from, r)
@@ -76,37 +82,50 @@ func (v *View) Aborted(from protocol.Offset, r Region) ([]AbortedTransaction, er
 }
 
 func (v *View) aborted(from protocol.Offset, r Region) (found []AbortedTransaction, err error) {
-	if from < v.start || from >= v.end {
-		return nil, ErrOffsetOutOfRange
+	err = v.eachAborted(from, func() (protocol.Offset, error) { return v.upperBound(from, r) },
+		func(e abortedEntry) { found = append(found, AbortedTransaction{e.producer, e.first}) })
+	if err != nil {
+		return nil, err
 	}
-	to := protocol.NoOffset // found only if there are aborted transactions
+	return found, nil
+}
+
+// eachAborted visits the aborted transactions that reach into the local records from one offset to another.
+// That one is asked for only if there are any.
+func (v *View) eachAborted(
+	from protocol.Offset, end func() (protocol.Offset, error), visit func(abortedEntry),
+) (err error) {
+	if from < v.start || from >= v.end {
+		return ErrOffsetOutOfRange
+	}
+	to := protocol.NoOffset
 	for i := v.find(from); i < len(v.segments); i++ {
 		sp := v.span(i)
 		if aborts, err := sp.aborts(); err != nil {
-			return nil, err
+			return err
 		} else if !aborts {
 			continue
 		}
 		if to == protocol.NoOffset {
-			if to, err = v.upperBound(from, r); err != nil {
-				return nil, err
+			if to, err = end(); err != nil {
+				return err
 			}
 		}
 		x, err := sp.indexes()
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for n := x.aborted.reaching(from); n < x.aborted.entries(); n++ {
 			e := x.aborted.entry(n)
 			if e.first < to {
-				found = append(found, AbortedTransaction{e.producer, e.first})
+				visit(e)
 			}
 			if e.stable >= to {
-				return found, nil
+				return nil
 			}
 		}
 	}
-	return found, nil
+	return nil
 }
 
 // aborts tells whether the segment holds the end of an aborted transaction.

@@ -26,6 +26,7 @@ type Log struct {
 	loaded    bool         // active has the entries, not only their sums
 	tail      tail
 	epochs    epochs
+	remote    *remoteTable // what is in a bucket; start is that of the local part
 	producers *Producers
 	// producersEnd is the end of the batches that producers includes. It is the end of the log, except from
 	// when a Restore appends batches to the moment when its last piece, or the entries that it was ahead of,
@@ -84,7 +85,8 @@ func (l *Log) ExpireProducers(at protocol.Offset, before int64) int {
 	return expired
 }
 
-// Reconfigure applies a changed configuration from the next append on. TopicID and Handles do not change.
+// Reconfigure applies a changed configuration from the next append on. What names the log, and what it
+// shares with others, does not change.
 func (l *Log) Reconfigure(c Config) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -93,6 +95,7 @@ func (l *Log) Reconfigure(c Config) error {
 	}
 	c = c.withDefaults()
 	c.TopicID, c.Handles, c.Placer = l.config.TopicID, l.config.Handles, l.config.Placer
+	c.Topic, c.Partition, c.Cache = l.config.Topic, l.config.Partition, l.config.Cache
 	l.config = c
 	l.producers.limit = c.MaxProducers
 	l.files.indexInterval.Store(int64(c.IndexIntervalBytes))
@@ -120,7 +123,7 @@ func (l *Log) publish() {
 			size: l.active.size, maxTimestamp: l.active.maxTimestamp, maxOffset: l.active.maxOffset,
 			mark: l.active.current, index: l.active.indexes, behind: l.indexIsBehind(), tail: l.tail,
 		},
-		current: &l.view,
+		remote: l.remote, current: &l.view,
 	}
 	l.view.Store(v)
 	l.placer.follow(l)

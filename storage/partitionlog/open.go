@@ -35,6 +35,7 @@ func Open(fs vfs.FS, dir string, c Config, from State, how Mode) (*Log, error) {
 		}
 	}
 	o.log = &Log{files: &files{fs: fs, dir: dir, handles: c.Handles}, config: c, placer: c.Placer}
+	o.log.files.origin, o.log.files.cache = Origin{c.Topic, c.TopicID, c.Partition}, c.Cache
 	o.log.files.indexInterval.Store(int64(c.IndexIntervalBytes))
 	o.log.files.own()
 	if err := o.run(); err != nil {
@@ -73,6 +74,9 @@ func (o *opening) run() error {
 		return o.refuse()
 	}
 	if err := o.loadProducers(); err != nil {
+		return err
+	}
+	if err := o.loadRemote(); err != nil {
 		return err
 	}
 	if err := o.openSealed(); err != nil {
@@ -131,6 +135,8 @@ func (o *opening) list() error {
 			o.bases = append(o.bases, offset)
 		case suffix == suffixSnapshot:
 			o.log.files.addSnapshot(offset)
+		case suffix == suffixRemote:
+			o.log.files.addRemote(uint64(offset))
 		}
 	}
 	slices.Sort(o.bases)
@@ -348,6 +354,9 @@ func (o *opening) isStray(name string) bool {
 	}
 	if suffix == suffixSnapshot {
 		return offset != o.state.snapshotOffset
+	}
+	if suffix == suffixRemote {
+		return uint64(offset) != o.state.remote
 	}
 	if slices.Contains(o.between, offset) {
 		return true

@@ -1,7 +1,6 @@
 package partitionlog
 
 import (
-	"fmt"
 	"math"
 	"path"
 	"sort"
@@ -10,7 +9,6 @@ import (
 	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
-	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -32,8 +30,8 @@ import (
 // replaces pending batches, their replacements in the same round go into the log itself: until that round is
 // durable, a crash finds the old ones. Later rounds overwrite them.
 //
-// The write-ahead log calls Follow, Write and Forget, one after the other; the owner of the log calls
-// everything else.
+// The write-ahead log calls Follow, Begin, Write, Abandon and Forget, one after the other; the owner of the
+// log calls everything else.
 type Placer struct {
 	foreign  func(data []byte) bool // tells the entries in which the log has no part; nil: there are none
 	mu       sync.Mutex
@@ -55,6 +53,8 @@ type Placer struct {
 	// durable. Belongs to the caller of Follow and Write, without mu.
 	assigned []assignment
 	target   *Segment
+	file     *handle // of target, from the first write until the sync
+	begun    bool    // it counts in HandleCache.begun
 }
 
 // found has the references of the log when it was loaded.
@@ -158,74 +158,6 @@ func (p *Placer) push(one pendingBatch) {
 	p.bytes += int64(one.size)
 }
 
-// Write implements walactor.Placer. If a write fails its batches go into the log; the partly written data is
-// in a part of the segment that nobody reads.
-func (p *Placer) Write() error {
-	if len(p.assigned) == 0 {
-		return nil
-	}
-	err := p.writeTo(p.target, p.assigned)
-	p.assigned, p.target = nil, nil // not after a panic: see Abandon
-	return err
-}
-
-// Abandon implements walactor.Placer.
-func (p *Placer) Abandon() {
-	for _, one := range p.assigned {
-		one.entry.At = nil
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.leave(p.assigned)
-	p.assigned, p.target = nil, nil
-}
-
-func (p *Placer) writeTo(s *Segment, assigned []assignment) error {
-	h, err := s.acquire()
-	if err != nil {
-		p.giveUp(s, assigned, err)
-		return nil
-	}
-	defer h.release()
-	if err := s.files.syncNames(); err != nil { // the first time in a segment: its name is new
-		p.giveUp(s, assigned, err)
-		return nil
-	}
-	if p.write(h, s, assigned) == 0 {
-		return nil
-	}
-	return s.sync(h)
-}
-
-// write writes batches to their places, neighbours at once, and returns how many it has written.
-func (p *Placer) write(h *handle, segment *Segment, placed []assignment) int {
-	name := segment.Name()
-	for done := 0; done < len(placed); {
-		next := done + 1
-		for next < len(placed) && placed[next].position == placed[next-1].end() {
-			next++
-		}
-		run := placed[done:next]
-		if err := segment.write(h, func() error { return writeRun(h, run) }); err != nil {
-			p.giveUp(segment, placed[done:], err)
-			return done
-		}
-		for _, one := range run {
-			one.entry.At = &wal.Location{File: name, Position: one.position}
-		}
-		done = next
-	}
-	return len(placed)
-}
-
-// assignment is an entry and the position that it was given.
-type assignment struct {
-	entry    *wal.Entry
-	position SegmentPosition
-}
-
-func (a *assignment) end() SegmentPosition { return a.position + SegmentPosition(len(a.entry.Data)) }
-
 // Follow implements walactor.Placer: it takes note of an update and gives places to its large batches.
 func (p *Placer) Follow(u *wal.Update, round uint64, atLeast int) bool {
 	p.mu.Lock()
@@ -312,37 +244,6 @@ func (p *Placer) forgetAll() {
 	p.pending, p.bytes, p.blocked, p.other = nil, 0, 0, false
 	if p.found != nil {
 		p.found.begins = nil
-	}
-}
-
-// writeRun writes neighbours.
-func writeRun(h *handle, run []assignment) error {
-	buffers := make([][]byte, len(run))
-	for i := range run {
-		buffers[i] = run[i].entry.Data
-	}
-	_, err := h.file.WritevAt(buffers, run[0].position)
-	return err
-}
-
-// giveUp leaves batches to the log that could not be written. The disk may be full, which the owner will find
-// out as well; after any other error the log takes no more writes.
-func (p *Placer) giveUp(s *Segment, run []assignment, err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if !vfs.IsNoSpace(err) {
-		err = fmt.Errorf("append to %s at %d: %w", s.Name(), run[0].position, err)
-		_ = s.files.fail(err) // the owner tells it
-	}
-	p.leave(run)
-}
-
-// leave notes that batches are left to the log.
-func (p *Placer) leave(run []assignment) {
-	for _, one := range run {
-		if i := p.find(one.entry.Index); i >= 0 {
-			p.pending[i].segment = noOffset
-		}
 	}
 }
 

@@ -215,6 +215,9 @@ func (w *placerWorld) write(updates ...[]wal.Entry) error {
 		wrote = w.placer.Follow(&u, w.round, []int{0, 1, 200}[w.rng.IntN(3)]) || wrote
 		frame = append(frame, u)
 	}
+	if wrote && w.round%2 == 0 {
+		w.placer.Begin()
+	}
 	if cut == 0 {
 		return errPowerCut
 	}

@@ -40,12 +40,15 @@ func (p *Placer) forgetLoaded() {
 	p.found = nil
 }
 
-// attach begins to follow a log.
+// attach begins to follow a log. Its files come last: nothing is placed before its segment is known.
 func (p *Placer) attach(l *Log) {
 	p.mu.Lock()
-	p.files, p.segment = l.files, nil
+	p.files, p.segment = nil, nil
 	p.mu.Unlock()
 	p.follow(l)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.files = l.files
 }
 
 // detach ends that: nothing is placed any more.

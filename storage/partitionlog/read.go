@@ -36,7 +36,11 @@ func (r Region) Release() {
 }
 
 // Gone tells whether the segment was deleted: its bytes stay on the disk until the last region is released.
-func (r Region) Gone() bool { return r.Segment != nil && r.Segment.gone.Load() }
+// A part that has left the cache is too small to count.
+func (r Region) Gone() bool { return r.Segment != nil && r.Segment.gone.Load() && !r.Remote() }
+
+// Remote tells whether the bytes have come from a bucket.
+func (r Region) Remote() bool { return r.Segment != nil && r.Segment.files.part != nil }
 
 // ReadAt reads from the region; offset 0 is its first byte. It implements io.ReaderAt.
 func (r Region) ReadAt(p []byte, offset int64) (int, error) {
@@ -70,7 +74,7 @@ func (r Region) Fd() (uintptr, bool) {
 // atLeastOne is not set, or from is the end of the log, the region is empty.
 //
 // Errors: ErrOffsetOutOfRange; a *CorruptError if the batch is damaged; a failed read. A damaged batch
-// further on ends the region before it.
+// further on ends the region before it. For records in a bucket: a *NotHere, or why they could not be had.
 func (v *View) Read(from protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
 	return v.readBelow(v.end, from, maxBytes, atLeastOne)
 }
@@ -82,6 +86,9 @@ func (v *View) ReadCommitted(from protocol.Offset, maxBytes int, atLeastOne bool
 }
 
 func (v *View) readBelow(to, from protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
+	if v.cold(from) {
+		return v.readCold(to, from, maxBytes, atLeastOne)
+	}
 	if from < v.start || from > v.end {
 		return Region{}, ErrOffsetOutOfRange
 	}

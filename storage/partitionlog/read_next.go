@@ -13,6 +13,14 @@ import (
 //
 // Errors: ErrOffsetOutOfRange if the segment is not part of the log any more, and those of Read.
 func (v *View) Next(r Region) (protocol.Offset, error) {
+	if r.Remote() {
+		next, err := r.Segment.files.part.view.next(r)
+		return next, displaced(err)
+	}
+	return v.next(r)
+}
+
+func (v *View) next(r Region) (protocol.Offset, error) {
 	i := v.find(r.Segment.base)
 	if i < 0 || v.segments[i] != r.Segment {
 		return protocol.NoOffset, ErrOffsetOutOfRange

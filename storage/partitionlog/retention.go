@@ -12,9 +12,16 @@ import (
 func (l *Log) AdvanceStart(start protocol.Offset) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.usable() == nil && start <= l.end && l.remote != nil {
+		l.remote = l.remote.from(start)
+		if start <= l.start {
+			l.publish()
+		}
+	}
 	return l.advanceStart(start)
 }
 
+// advanceStart raises the start of the local part.
 func (l *Log) advanceStart(start protocol.Offset) error {
 	if err := l.usable(); err != nil {
 		return err
@@ -62,23 +69,47 @@ func (l *Log) retire() {
 // Expired returns the log start offset that retention asks for at a time (milliseconds since the epoch), and
 // false if nothing is due. As in Kafka a segment goes when all of its records are older than RetentionMs, or
 // when the log without it still has RetentionBytes; segments go oldest first, and the active one too.
-// Segments without timestamps go by the time of their file.
+// Segments without timestamps go by the time of their file. Those in a bucket count like local ones.
 func (v *View) Expired(now int64, c Config) (newStart protocol.Offset, ok bool) {
+	newStart = v.Start()
+	cold := v.coldSegments()
+	size := v.Size() + bytesOf(cold)
+	for _, s := range cold {
+		youngest := s.MaxTimestamp
+		if youngest < 0 {
+			youngest = s.Uploaded
+		}
+		tooMuch := c.RetentionBytes >= 0 && size-c.RetentionBytes >= s.Bytes
+		if !tooMuch && (c.RetentionMs < 0 || now-youngest <= c.RetentionMs) {
+			return newStart, newStart > v.Start()
+		}
+		size, newStart = size-s.Bytes, s.End
+	}
+	newStart = max(newStart, v.localExpired(now, c.RetentionMs, c.RetentionBytes, size))
+	if c.Uploads {
+		newStart = min(newStart, v.Remote().End)
+	}
+	return newStart, newStart > v.Start()
+}
+
+// localExpired returns where the local part starts without the segments that are older than some
+// milliseconds, or that a log of some size has beyond some bytes.
+func (v *View) localExpired(now, retentionMs, retentionBytes, size int64) (newStart protocol.Offset) {
 	newStart = v.start
-	excess := v.Size() - c.RetentionBytes
+	excess := size - retentionBytes
 	for i := range v.segments {
 		sp := v.span(i)
 		if sp.size == 0 || sp.end > v.end {
 			break
 		}
-		tooMuch := c.RetentionBytes >= 0 && excess >= sp.size
-		if !tooMuch && !sp.olderThan(now, c.RetentionMs) {
+		tooMuch := retentionBytes >= 0 && excess >= sp.size
+		if !tooMuch && !sp.olderThan(now, retentionMs) {
 			break
 		}
 		excess -= sp.size
 		newStart = sp.end
 	}
-	return newStart, newStart > v.start
+	return newStart
 }
 
 // olderThan tells whether all records are from more than retention milliseconds before now. Unreadable

@@ -10,9 +10,16 @@ import (
 // ByTimestamp finds the first record whose timestamp is at least ms (milliseconds since the epoch) and
 // returns its offset, its timestamp and its leader epoch. It reads one index interval of headers and
 // decompresses one batch. found is false if all records are older.
+//
+// Errors: those of Read.
 func (v *View) ByTimestamp(ms int64) (
 	offset protocol.Offset, timestamp int64, epoch protocol.LeaderEpoch, found bool, err error,
 ) {
+	if at, found, err := v.coldByTimestamp(ms); err != nil {
+		return notFound(err)
+	} else if found {
+		return at.offset, at.timestamp, at.epoch, true, nil
+	}
 	offset, timestamp, epoch, found, err = v.byTimestamp(ms)
 	for newer := v.newer(err); newer != nil; newer = newer.newer(err) {
 		offset, timestamp, epoch, found, err = newer.byTimestamp(ms)
@@ -117,6 +124,14 @@ func (v *View) MaxTimestamp() (
 	offset, timestamp, epoch, found, err = v.maxTimestamp()
 	for newer := v.newer(err); newer != nil; newer = newer.newer(err) {
 		offset, timestamp, epoch, found, err = newer.maxTimestamp()
+	}
+	if err != nil {
+		return notFound(err)
+	}
+	if at, older, err := v.coldMaxTimestamp(timestamp); err != nil {
+		return notFound(err)
+	} else if older {
+		return at.offset, at.timestamp, at.epoch, true, nil
 	}
 	return offset, timestamp, epoch, found, err
 }

@@ -14,6 +14,12 @@ type files struct {
 	fs      vfs.FS
 	dir     string
 	handles *HandleCache
+	origin  Origin
+	cache   *PartCache // nil: the node has no bucket
+	// part is set if the files are not of a log, but of a part of a remote segment. Their names begin with
+	// prefix then.
+	part   *cachedPart
+	prefix string
 	// indexInterval is Config.IndexIntervalBytes for readers that rebuild an index.
 	indexInterval atomic.Int64
 
@@ -47,9 +53,12 @@ type files struct {
 	exchanged bool
 	// snapshot is the producer snapshot that is on disk and durable, nil if there is none.
 	snapshot atomic.Pointer[snapshotRef]
+	// remoteDurable is the number of the table of remote segments that the last flush has made durable.
+	remoteDurable atomic.Uint64
 
 	mu        sync.Mutex
 	snapshots []protocol.Offset // of the .snapshot files that exist, ascending
+	remotes   []uint64          // the same of the .remote files
 	handed    handedOut
 	left      []protocol.Offset // segments that are of no use, see copy_parting.go
 }
@@ -60,7 +69,7 @@ type snapshotRef struct {
 	version uint64
 }
 
-func (f *files) path(name string) string { return path.Join(f.dir, name) }
+func (f *files) path(name string) string { return path.Join(f.dir, f.prefix+name) }
 
 // fail notes the first failure and returns it.
 func (f *files) fail(err error) error {

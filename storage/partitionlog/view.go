@@ -17,6 +17,7 @@ type View struct {
 	sealed     int64 // bytes of all segments but the active one
 	epochs     epochs
 	active     activeView
+	remote     *remoteTable          // start is that of the local part
 	current    *atomic.Pointer[View] // of the same Log, for readers that find a segment replaced
 }
 
@@ -46,8 +47,13 @@ func (v *View) newer(err error) *View {
 	return nil
 }
 
-// Start returns the log start offset: records below it are deleted.
-func (v *View) Start() protocol.Offset { return v.start }
+// Start returns the log start offset: records below it are deleted. It may lie in a bucket, see LocalStart.
+func (v *View) Start() protocol.Offset {
+	if v.tiered() {
+		return v.remote.start
+	}
+	return v.start
+}
 
 // End returns the offset after the last record. It is the high watermark: views contain only committed
 // records.
@@ -60,7 +66,7 @@ func (v *View) LastStable() protocol.Offset { return v.stable }
 // Producers returns how many producers the log remembers.
 func (v *View) Producers() int { return v.producers }
 
-// Size returns the bytes of all segments, including the part below the log start in the first one.
+// Size returns the bytes of all local segments, including the part below the log start in the first one.
 func (v *View) Size() int64 { return v.sealed + v.active.size }
 
 // Segments returns the number of segments.
@@ -71,11 +77,19 @@ func (v *View) LatestEpoch() protocol.LeaderEpoch { return v.epochs.latest() }
 
 // EpochAt returns the leader epoch in which the record at offset was written, NoLeaderEpoch if that is not
 // known.
-func (v *View) EpochAt(offset protocol.Offset) protocol.LeaderEpoch { return v.epochs.at(offset) }
+func (v *View) EpochAt(offset protocol.Offset) protocol.LeaderEpoch {
+	if v.cold(offset) {
+		return v.remote.epochs.at(offset)
+	}
+	return v.epochs.at(offset)
+}
 
 // EpochEnd answers OffsetsForLeaderEpoch: the largest epoch that is not above the asked one and the offset
 // at which it ends; NoLeaderEpoch and NoOffset if the epoch is not known here (KIP-101, KIP-279).
 func (v *View) EpochEnd(epoch protocol.LeaderEpoch) (protocol.LeaderEpoch, protocol.Offset) {
+	if len(v.epochs) > 0 && epoch < v.epochs[0].Epoch {
+		return v.history().end(epoch, v.end)
+	}
 	return v.epochs.end(epoch, v.end)
 }
 
@@ -103,12 +117,17 @@ func (v *View) find(offset protocol.Offset) int {
 }
 
 // Behind tells whether offset lies in an older segment than to does; both lie between start and end.
-func (v *View) Behind(offset, to protocol.Offset) bool { return v.find(offset) < v.find(to) }
+func (v *View) Behind(offset, to protocol.Offset) bool {
+	return v.cold(offset) || v.find(offset) < v.find(to)
+}
 
 // Available returns about how many bytes lie between offset and the end: exactly for the recent batches of
-// the active segment, within an index interval for its older ones, in proportion for closed segments. It is
-// 0 only where there is nothing, and it never touches a file.
+// the active segment, within an index interval for its older ones, in proportion for closed segments; what
+// is in a bucket counts as one part. It is 0 only where there is nothing, and it never touches a file.
 func (v *View) Available(from protocol.Offset) int {
+	if v.cold(from) {
+		return partBytes + v.Available(v.start)
+	}
 	if from < v.start || from >= v.end {
 		return 0
 	}

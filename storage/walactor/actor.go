@@ -30,9 +30,11 @@ type Config struct {
 	Metrics prometheus.Registerer // nil: not registered
 
 	// PlaceBytes is how much of large entries a group must have in a turn for its Placer to write them
-	// elsewhere than to the log, which costs a sync of another file; 0 means 256 KiB, and 64 KiB while many
+	// elsewhere than to the log, which costs a sync of another file; 0 means 256 KiB, and 32 KiB while many
 	// groups share the disk; negative never.
 	PlaceBytes int64
+	// Detours is how many children may do that at once; 0 means eight.
+	Detours int
 	// SlowSync is how long syncs must take for the log to write the next frame meanwhile; 0 means 500 µs,
 	// negative always.
 	SlowSync time.Duration
@@ -74,7 +76,7 @@ func newActor(c Config) *walActor {
 		flights: newFlights(c.SlowSync),
 		refused: map[wal.GroupID]error{},
 		lives:   lives{of: map[wal.GroupID]uint64{}},
-		detours: newDetours(c.PlaceBytes),
+		detours: newDetours(c.PlaceBytes, c.Detours),
 	}
 }
 
@@ -84,11 +86,13 @@ func (a *walActor) Receive(c *kit.Context) {
 	case kit.Started:
 		a.onStarted(c)
 	case kit.Batch:
-		a.onBatch(c, m)
+		a.turn(c, func() { a.onBatch(c, m) })
 	case kit.ChildFailed:
-		if !a.onSyncFailed(c, m) {
-			a.onChildFailed(c, m)
-		}
+		a.turn(c, func() {
+			if !a.onSyncFailed(c, m) {
+				a.onPlaceFailed(c, m)
+			}
+		})
 	case kit.Stopping:
 		a.loads.refuse(c.Failed())
 		a.onStopping(c.Failed())
@@ -104,18 +108,24 @@ func (a *walActor) onStarted(c *kit.Context) {
 	c.Log().Info().Int("groups", len(a.wal.Groups())).Msg("write-ahead log is open")
 }
 
-// onBatch is a turn: appends are gathered until something else needs the log, or until they are many.
-func (a *walActor) onBatch(c *kit.Context, b kit.Batch) {
+// turn runs whatever may handle messages, also those that have waited for a child: a Load among them may take
+// further turns.
+func (a *walActor) turn(c *kit.Context, work func()) {
 	a.busy = true
 	a.loads.begin()
+	work()
+	a.loads.end(c)
+	a.busy = false
+}
+
+// onBatch gathers appends until something else needs the log, or until they are many.
+func (a *walActor) onBatch(c *kit.Context, b kit.Batch) {
 	for _, message := range b.Messages {
 		a.handle(c, message)
 	}
 	if !a.crowded() {
 		a.commit(c)
 	}
-	a.loads.end(c)
-	a.busy = false
 }
 
 // handle takes one message. Load and Embed want to find everything durable that their group has sent before.

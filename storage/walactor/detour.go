@@ -6,8 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/rs/zerolog"
-
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/storage/wal"
 )
@@ -27,17 +25,18 @@ import (
 // the log ends, and could not tell torn data from data that was damaged later.
 type detours struct {
 	placing placing
+	most    int // children at once
 	of      map[wal.GroupID]*detour
 	open    []*detour // all of them, in the order in which they began
 	round   uint64    // of the frame that was begun last
 	made    uint64    // children so far
 }
 
-// maxDetours is how many files may be written and synced beside the log at once. More of them would be in
-// each other's way.
+// maxDetours is how many children write and sync files beside the log at once, unless it is set. More of them
+// would be in each other's way.
 const maxDetours = 8
 
-// detour is that of some groups, whose files one child writes one after the other.
+// detour is that of some groups, whose files one child writes.
 type detour struct {
 	child   kit.Address // none once it has answered
 	bytes   int64       // that the groups had when they were chosen
@@ -46,8 +45,9 @@ type detour struct {
 	waiting []kit.Refusable // later messages of these groups, in order
 }
 
-func newDetours(placeBytes int64) detours {
-	return detours{placing: newPlacing(placeBytes), of: map[wal.GroupID]*detour{}}
+func newDetours(placeBytes int64, most int) detours {
+	most = cmp.Or(most, maxDetours)
+	return detours{placing: newPlacing(placeBytes), most: most, of: map[wal.GroupID]*detour{}}
 }
 
 // depart removes the updates of groups on a detour from the collected ones, and begins detours for groups
@@ -79,7 +79,7 @@ func (a *walActor) depart(c *kit.Context) {
 // that has much more than the others so has a child for itself. If all children are busy the groups wait for
 // the one that has begun first.
 func (d *detours) deal(b *batch) []*detour {
-	free := maxDetours
+	free := d.most
 	for _, one := range d.open {
 		if one.child != (kit.Address{}) {
 			free--
@@ -169,9 +169,8 @@ func (a *walActor) comeBack(one *detour) {
 	one.writing.reset()
 }
 
-// onChildFailed has the log take the data that a child was writing elsewhere.
-func (a *walActor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
-	a.busy = true
+// onPlaceFailed has the log take the data that a child was writing elsewhere.
+func (a *walActor) onPlaceFailed(c *kit.Context, m kit.ChildFailed) {
 	if one := a.detours.by(m.Who); one != nil {
 		for _, placer := range one.placers {
 			placer.Abandon()
@@ -179,7 +178,6 @@ func (a *walActor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 		a.comeBack(one)
 	}
 	a.commit(c)
-	a.busy = false
 }
 
 // by returns the detour that a child writes for, nil if there is none: one that fails after its answer is
@@ -235,40 +233,4 @@ func (d *detours) end(err error) {
 	}
 	clear(d.of)
 	d.open = nil
-}
-
-const namePlace = "place"
-
-// write asks a child to have Placers write. It is answered with placed, and that is all the child ever does.
-type write struct{ placers []Placer }
-
-// placed answers write; after an error it is unknown what is durable.
-type placed struct {
-	who kit.Address
-	err error
-}
-
-// IsReply implements kit.Reply.
-func (placed) IsReply() {}
-
-func placeSpec(log zerolog.Logger) kit.Spec {
-	return kit.Spec{Log: &log, New: func() kit.Actor {
-		return kit.Func(func(c *kit.Context) {
-			m, asked := c.Message().(write)
-			if !asked {
-				return
-			}
-			stall := newStallWatch(log.With().Int("groups", len(m.placers)).Logger(),
-				"disk is slow to sync large writes of some raft groups; other groups are not affected")
-			var err error
-			for i := 0; i < len(m.placers) && err == nil; i++ {
-				stall.begin()
-				err = m.placers[i].Write()
-				stall.end()
-			}
-			stall.stop()
-			c.Parent().Tell(placed{c.Self(), err})
-			c.Stop(c.Self())
-		})
-	}}
 }

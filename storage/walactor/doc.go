@@ -25,9 +25,9 @@
 // Large entries bypass the log if their group has a Placer and there are enough of them in the turn to be
 // worth the sync of another file (place.go). The Placer writes their data to where the group's machine will
 // need it, that file is synced, and only then the frame is written, which refers to the data. Children do
-// that, each for some of the groups, while the log goes on for all others (detour.go). So partitions that are
-// flooded wait for their files, and those that are not do not. Whatever such a group sends meanwhile comes
-// next.
+// that, each for some of the groups, while the log goes on for all others (detour.go); a child writes several
+// files before it syncs the first (place_child.go). So partitions that are flooded wait for their files, and
+// those that are not do not. Whatever such a group sends meanwhile comes next.
 //
 // Embed copies such data into the log when its place is needed for something else.
 //

@@ -113,14 +113,14 @@ func (a *walActor) crowded() bool {
 // launch has a child sync what was just written, if that is worth it.
 func (a *walActor) launch(c *kit.Context) bool {
 	f := &a.flights
-	if f.usual < f.slow || !f.small() {
+	i := f.with(nil)
+	if f.usual < f.slow || !f.small() || i < 0 && len(f.syncers) == Syncs { // all sync the file before this one
 		return false
 	}
 	s := a.wal.BeginSync()
 	if s == nil {
 		return false
 	}
-	i := f.with(nil)
 	if i < 0 {
 		f.made++
 		i = len(f.syncers)
@@ -161,12 +161,10 @@ func (a *walActor) onSyncFailed(c *kit.Context, m kit.ChildFailed) bool {
 	if sync == nil {
 		return true
 	}
-	a.busy = true
 	if err := a.wal.EndSync(sync); err != nil {
 		a.fail(c, err)
 	}
 	a.settle(c)
-	a.busy = false
 	return true
 }
 

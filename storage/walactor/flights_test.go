@@ -116,6 +116,25 @@ func TestAnswersKeepTheirOrderWhileSeveralSyncsRun(t *testing.T) {
 	}
 }
 
+// TestNoMoreChildrenThanSyncs: while all of them sync, a Load may have the log begin another file, which has handles
+// for as many syncs again.
+func TestNoMoreChildrenThanSyncs(t *testing.T) {
+	for seed := range uint64(50) {
+		b := newSlowBench(t, seed)
+		b.writers(8, 40)
+		for token := range uint64(200) {
+			b.load(1, token)
+			for range 5 {
+				b.Step()
+			}
+		}
+		b.Run()
+		if n := syncers(b.System.Tree()); n > walactor.Syncs {
+			t.Errorf("seed %d: got %d children, want at most %d", seed, n, walactor.Syncs)
+		}
+	}
+}
+
 // TestNoAnswerIsLostWithThePower cuts the power at each operation of the disk in turn.
 func TestNoAnswerIsLostWithThePower(t *testing.T) {
 	for cut := 0; ; cut++ {

@@ -18,13 +18,21 @@ type Placer interface {
 	// stay.
 	Follow(u *wal.Update, round uint64, atLeast int) bool
 	// Write writes the data that has got a place, makes it durable, and records the place in Entry.At. It
-	// runs on another goroutine than the other methods, but never at the same time. After an error it is not
-	// tried again.
+	// runs on another goroutine than Follow and Forget, but no two methods run at the same time. After an
+	// error it is not tried again.
 	Write() error
 	// Abandon leaves to the log what Write has not made durable: it has panicked, or was never called.
 	Abandon()
 	// Forget says that the log refers to nothing any more that is not applied yet.
 	Forget()
+}
+
+// Beginner is a Placer that can do the first half of Write by itself. A child that has several lets all of
+// them begin before it waits for the first, so the disk writes their files side by side.
+type Beginner interface {
+	// Begin writes the data and has the disk begin with it, or leaves that to Write. Write or Abandon
+	// follows; Write reports what has failed.
+	Begin()
 }
 
 const (
@@ -37,9 +45,9 @@ const (
 	// manyGroups is how many groups with large entries share the disk when none of them may ever have so much at
 	// a time. Then leastShare is enough: all wait for the disk, which has less to do if they write once.
 	manyGroups = 16
-	leastShare = 64 << 10
+	leastShare = 32 << 10
 	// shares bounds the files that a large round syncs.
-	shares = 128
+	shares = 256
 )
 
 // placing decides which groups write their data elsewhere: another file costs another sync, so there must

@@ -184,8 +184,8 @@ func TestLessIsEnoughInAFloodOfManyGroups(t *testing.T) {
 		{"one group with a little", 0, 1, 200 << 10, false},
 		{"one group with much", 0, 1, 300 << 10, true},
 		{"few groups with a little", 0, 8, 200 << 10, false},
-		{"many groups with a little", 0, 20, 70 << 10, true},
-		{"many groups with too little", 0, 40, 40 << 10, false},
+		{"many groups with a little", 0, 20, 40 << 10, true},
+		{"many groups with too little", 0, 40, 30 << 10, false},
 		{"many groups with less than is set", 100 << 10, 20, 70 << 10, false},
 		{"never", -1, 20, 300 << 10, false},
 	} {

@@ -17,7 +17,7 @@ const (
 	// restTimes is how many times longer than they have worked all renderers together pause, each up to
 	// longestRest.
 	restTimes   = 60
-	longestRest = 30 * time.Second
+	longestRest = 90 * time.Second
 	// aliveEvery is how often a page hears something although nothing has changed.
 	aliveEvery = 10 * time.Second
 	sendTime   = 10 * time.Second

@@ -153,6 +153,9 @@ func lacks(own *admin.Status, node *nodeRow) (found []string) {
 		given := plural(status.Offline, "copy was given up", "copies were given up")
 		found = append(found, given+"; its log says why")
 	}
+	if status.BucketProblem != "" {
+		found = append(found, "It cannot upload records: "+status.BucketProblem)
+	}
 	if status.Strays > 0 {
 		found = append(found, plural(status.Strays, "directory on its disk is", "directories on its disk are")+
 			" of partitions that nobody knows")

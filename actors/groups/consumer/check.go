@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -21,28 +22,28 @@ func Check(r *kmsg.ConsumerGroupHeartbeatRequest, s *Settings) error {
 		text *string
 	}{{"GroupId", &r.Group}, {"InstanceId", r.InstanceID}, {"RackId", r.RackID}} {
 		if one.text != nil && *one.text == "" {
-			return refusal(protocol.InvalidRequest, "%s can't be empty.", one.name)
+			return protocol.Errorf(protocol.InvalidRequest, "%s can't be empty.", one.name)
 		}
 	}
 	if r.MemberID == "" && (r.Version >= ownIDs || r.MemberEpoch != 0) {
-		return refusal(protocol.InvalidRequest, "MemberId can't be empty.")
+		return protocol.Errorf(protocol.InvalidRequest, "MemberId can't be empty.")
 	}
 	if len(r.Group) > math.MaxInt16 || len(r.MemberID) > math.MaxInt16 {
-		return refusal(protocol.InvalidRequest, "GroupId and MemberId can't have more than %d bytes.",
+		return protocol.Errorf(protocol.InvalidRequest, "GroupId and MemberId can't have more than %d bytes.",
 			math.MaxInt16)
 	}
 	switch {
-	case r.MemberEpoch < absent:
-		return refusal(protocol.InvalidRequest, "MemberEpoch is invalid.")
-	case r.MemberEpoch == absent && r.InstanceID == nil:
-		return refusal(protocol.InvalidRequest, "InstanceId can't be null.")
+	case r.MemberEpoch < membership.Absent:
+		return protocol.Errorf(protocol.InvalidRequest, "MemberEpoch is invalid.")
+	case r.MemberEpoch == membership.Absent && r.InstanceID == nil:
+		return protocol.Errorf(protocol.InvalidRequest, "InstanceId can't be null.")
 	case r.MemberEpoch == 0:
 		if err := checkJoin(r); err != nil {
 			return err
 		}
 	}
 	if r.ServerAssignor != nil && !slices.Contains(s.Assignors, *r.ServerAssignor) {
-		return refusal(protocol.UnsupportedAssignor,
+		return protocol.Errorf(protocol.UnsupportedAssignor,
 			"ServerAssignor %s is not supported. Supported assignors: %s.", *r.ServerAssignor,
 			strings.Join(s.Assignors, ", "))
 	}
@@ -53,11 +54,11 @@ func Check(r *kmsg.ConsumerGroupHeartbeatRequest, s *Settings) error {
 func checkJoin(r *kmsg.ConsumerGroupHeartbeatRequest) error {
 	switch {
 	case r.RebalanceTimeoutMillis == -1:
-		return refusal(protocol.InvalidRequest, "RebalanceTimeoutMs must be provided in first request.")
+		return protocol.Errorf(protocol.InvalidRequest, "RebalanceTimeoutMs must be provided in first request.")
 	case r.Topics == nil || len(r.Topics) > 0:
-		return refusal(protocol.InvalidRequest, "TopicPartitions must be empty when (re-)joining.")
+		return protocol.Errorf(protocol.InvalidRequest, "TopicPartitions must be empty when (re-)joining.")
 	case r.SubscribedTopicNames == nil && r.SubscribedTopicRegex == nil:
-		return refusal(protocol.InvalidRequest,
+		return protocol.Errorf(protocol.InvalidRequest,
 			"Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.")
 	}
 	return nil
@@ -74,8 +75,7 @@ type admitted struct {
 // admit finds the member that sends a heartbeat, or makes one.
 func (g *Group) admit(r *kmsg.ConsumerGroupHeartbeatRequest) (admitted, error) {
 	if g.full(r.MemberID, r.InstanceID) {
-		return admitted{}, refusal(protocol.GroupMaxSizeReached,
-			"The consumer group has reached its maximum capacity of %d members.", g.settings.MaxSize)
+		return admitted{}, membership.Full("consumer", g.settings.MaxSize)
 	}
 	if r.InstanceID != nil {
 		return g.admitStatic(r)
@@ -83,8 +83,7 @@ func (g *Group) admit(r *kmsg.ConsumerGroupHeartbeatRequest) (admitted, error) {
 	m := g.members[r.MemberID]
 	switch {
 	case m == nil && r.MemberEpoch != 0:
-		return admitted{}, refusal(protocol.UnknownMemberID, "Member %s is not a member of group %s.",
-			r.MemberID, g.id)
+		return admitted{}, membership.Unknown(r.MemberID, g.id)
 	case m == nil:
 		return g.admitNew(r.MemberID), nil
 	case r.MemberEpoch == 0:
@@ -112,7 +111,7 @@ func (g *Group) admitStatic(r *kmsg.ConsumerGroupHeartbeatRequest) (admitted, er
 	existing := g.members[g.statics[*r.InstanceID]]
 	switch {
 	case existing == nil && r.MemberEpoch != 0:
-		return admitted{}, refusal(protocol.UnknownMemberID, "Instance id %s is unknown.", *r.InstanceID)
+		return admitted{}, membership.UnknownInstance(*r.InstanceID)
 	case existing == nil:
 		if m := g.members[r.MemberID]; m != nil {
 			return admitted{m: m}, nil
@@ -120,16 +119,13 @@ func (g *Group) admitStatic(r *kmsg.ConsumerGroupHeartbeatRequest) (admitted, er
 		return g.admitNew(r.MemberID), nil
 	case r.MemberEpoch != 0:
 		if existing.id != r.MemberID {
-			return admitted{}, fencedInstance(r.MemberID, existing)
+			return admitted{}, membership.FencedInstance(r.MemberID, existing.instance, existing.id)
 		}
 		return g.admitInEpoch(existing, r)
-	case existing.id == r.MemberID && existing.epoch != absent:
+	case existing.id == r.MemberID && existing.epoch != membership.Absent:
 		return admitted{m: existing}, nil
-	case existing.classic == nil && existing.epoch != absent:
-		return admitted{}, refusal(protocol.UnreleasedInstanceID,
-			"Static member %s with instance id %s cannot join the group because the instance id is owned by "+
-				"member %s.",
-			r.MemberID, existing.instance, existing.id)
+	case existing.classic == nil && existing.epoch != membership.Absent:
+		return admitted{}, membership.UnreleasedInstance(r.MemberID, existing.instance, existing.id)
 	}
 	return g.successor(existing, r.MemberID), nil
 }
@@ -144,11 +140,6 @@ func (g *Group) successor(existing *member, id string) admitted {
 	return admitted{m: &c, isNew: true, replaces: existing}
 }
 
-func fencedInstance(id string, owner *member) error {
-	return refusal(protocol.FencedInstanceID, "Static member %s with instance id %s was fenced by member %s.",
-		id, owner.instance, owner.id)
-}
-
 // admitInEpoch admits a member that is in the epoch that it should be in. A member in the epoch before has
 // missed an answer. That is fine if it has only partitions that belong to it, including those that it still
 // has to give back: the missed answer may be the one that said so.
@@ -157,13 +148,7 @@ func (g *Group) admitInEpoch(m *member, r *kmsg.ConsumerGroupHeartbeatRequest) (
 	if r.MemberEpoch == m.epoch || missed && g.within(r.Topics, m.assigned.Plus(m.revoking)) {
 		return admitted{m: m, missed: missed}, nil
 	}
-	relation := "smaller"
-	if r.MemberEpoch > m.epoch {
-		relation = "greater"
-	}
-	return admitted{}, refusal(protocol.FencedMemberEpoch, "The consumer group member has a %s member epoch "+
-		"(%d) than the one known by the group coordinator (%d). The member must abandon all its partitions and "+
-		"rejoin.", relation, r.MemberEpoch, m.epoch)
+	return admitted{}, membership.FencedEpoch("consumer", r.MemberEpoch, m.epoch)
 }
 
 // within tells whether all partitions of a request are in a set, or of topics that are gone. A request that

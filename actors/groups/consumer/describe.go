@@ -6,15 +6,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// epochsInCommits is the first version of OffsetCommit whose generation may be an epoch of a member.
-const epochsInCommits = 9
-
 // CheckCommit says whether offsets may be committed for a member, or without one (epoch below 0) while the
-// group is empty. version is that of OffsetCommit; epochsInCommits or more for commits of transactions. An
+// group is empty. version is that of OffsetCommit, the largest number for commits of transactions. An
 // epoch older than that of the member is accepted here, but see Late.
 func (g *Group) CheckCommit(epoch int32, id string, version int16) protocol.Code {
 	if epoch < 0 && len(g.members) == 0 {
@@ -28,12 +26,8 @@ func (g *Group) CheckCommit(epoch int32, id string, version int16) protocol.Code
 		return protocol.IllegalGeneration
 	case m.classic != nil:
 		return protocol.None
-	case version < epochsInCommits:
-		return protocol.UnsupportedVersion
-	case epoch > m.epoch || epoch < 0:
-		return protocol.StaleMemberEpoch
 	}
-	return protocol.None
+	return membership.CheckCommit(m.epoch, epoch, version)
 }
 
 // Late tells whether a commit that CheckCommit let pass comes too late for a partition: the epoch is not that
@@ -53,7 +47,7 @@ func (g *Group) CheckFetch(epoch int32, id *string) protocol.Code {
 	if id == nil && epoch < 0 {
 		return protocol.None
 	}
-	m := g.members[orEmpty(id)]
+	m := g.members[records.OrEmpty(id)]
 	switch {
 	case m == nil:
 		return protocol.UnknownMemberID
@@ -84,7 +78,7 @@ func (g *Group) Describe(topics Topics) kmsg.ConsumerGroupDescribeResponseGroup 
 		m := g.members[id]
 		one := kmsg.NewConsumerGroupDescribeResponseGroupMember()
 		one.MemberID, one.MemberEpoch = id, m.epoch
-		one.InstanceID, one.RackID = maybe(m.instance), maybe(m.rack)
+		one.InstanceID, one.RackID = records.Maybe(m.instance), records.Maybe(m.rack)
 		one.ClientID, one.ClientHost = m.client.ID, m.client.Host
 		regex := m.regex // the answer outlives this turn
 		one.SubscribedTopics, one.SubscribedTopicRegex = m.names, &regex

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/groups/classic"
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -37,7 +38,7 @@ func (g *Group) Join(now time.Time, who client, r *kmsg.JoinGroupRequest, topics
 	m := g.advance(now, from, next, has, topics)
 	g.heard(now, m)
 	timers := g.timersOf(m.id)
-	timers.join, timers.rebalance, timers.sync = time.Time{}, time.Time{}, g.due(now.Add(m.rebalance))
+	timers.join, timers.rebalance, timers.sync = time.Time{}, time.Time{}, g.deadlines.Set(now.Add(m.rebalance))
 	if from.replaces != nil && from.replaces.classic == nil && g.canDowngrade(nil, len(g.members)) {
 		g.downgrade(nil, !next.readsTheSame(from.replaces), topics)
 	}
@@ -182,7 +183,7 @@ func (g *Group) Sync(now time.Time, r *kmsg.SyncGroupRequest, topics Topics) *km
 	case r.ProtocolType != nil && *r.ProtocolType != classic.ConsumerType,
 		r.Protocol != nil && *r.Protocol != m.classic.Protocols[0].Name:
 		code = protocol.InconsistentGroupProtocol
-	case g.epoch > m.epoch && m.state != unrevoked:
+	case g.epoch > m.epoch && m.state != membership.Unrevoked:
 		g.expectJoin(now, m)
 		code = protocol.RebalanceInProgress
 	}
@@ -200,7 +201,7 @@ func (g *Group) Sync(now time.Time, r *kmsg.SyncGroupRequest, topics Topics) *km
 // expectJoin gives a classic member the time of its rebalance timeout to join again.
 func (g *Group) expectJoin(now time.Time, m *member) {
 	if timers := g.timersOf(m.id); timers.join.IsZero() {
-		timers.join = g.due(now.Add(m.rebalance))
+		timers.join = g.deadlines.Set(now.Add(m.rebalance))
 	}
 }
 
@@ -214,7 +215,7 @@ func (g *Group) ClassicHeartbeat(now time.Time, r *kmsg.HeartbeatRequest, topics
 	}
 	g.heard(now, m)
 	g.refresh(now, topics, false, nil)
-	if m.epoch < g.epoch || m.state == unrevoked || m.state == unreleased && !g.waits(m) {
+	if m.epoch < g.epoch || m.state == membership.Unrevoked || m.state == membership.Unreleased && !g.waits(m) {
 		g.expectJoin(now, m)
 		return protocol.RebalanceInProgress
 	}

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/groups/classic"
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
 	"github.com/chronik-go/chronik/actors/kit/planted"
-	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
@@ -76,10 +76,10 @@ type Group struct {
 	settings *Settings
 	id       string
 	state
-	timers map[string]*timers
-	aimed  time.Time // when the last target was made; zero: by another coordinator
-	sooner time.Time // the first of the deadlines that were set since Sooner was asked, zero for none
-	undo   *undo     // what Settle goes back to; nil: nothing was changed
+	timers    map[string]*timers
+	aimed     time.Time // when the last target was made; zero: by another coordinator
+	deadlines membership.Deadlines
+	undo      *undo // what Settle goes back to; nil: nothing was changed
 
 	out        []batch.Record
 	downgraded *classic.Exported
@@ -193,7 +193,7 @@ func (g *Group) put(m *member) {
 	if m.regex != "" {
 		g.searchers++
 	}
-	if m.state == stable {
+	if m.state == membership.Stable {
 		g.steady[m.epoch]++
 	}
 	for _, held := range []records.Partitions{m.assigned, m.revoking} {
@@ -224,7 +224,7 @@ func (g *Group) drop(id string) {
 	if m.regex != "" {
 		g.searchers--
 	}
-	if m.state == stable {
+	if m.state == membership.Stable {
 		if g.steady[m.epoch]--; g.steady[m.epoch] == 0 {
 			delete(g.steady, m.epoch)
 		}
@@ -259,21 +259,8 @@ func (g *Group) timersOf(id string) *timers {
 
 // heard notes that a member lives.
 func (g *Group) heard(now time.Time, m *member) {
-	g.timersOf(m.id).session = g.due(now.Add(m.sessionTime(g.settings)))
-}
-
-// due notes a deadline that is being set. All but those that end one go through it.
-func (g *Group) due(deadline time.Time) time.Time {
-	if g.sooner.IsZero() || deadline.Before(g.sooner) {
-		g.sooner = deadline
-	}
-	return deadline
+	g.timersOf(m.id).session = g.deadlines.Set(now.Add(m.sessionTime(g.settings)))
 }
 
 // client is the client that sends a request, as the record of a member keeps it.
 type client = classic.Client
-
-// refusal is an error for a member. It is a *protocol.Error.
-func refusal(code protocol.Code, format string, args ...any) error {
-	return protocol.Errorf(code, format, args...)
-}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -22,7 +23,7 @@ func (g *Group) Heartbeat(now time.Time, who client, r *kmsg.ConsumerGroupHeartb
 	}
 	if g.hasToSay(r, from.m) {
 		g.heard(now, from.m)
-		return Refused(refusal(protocol.CoordinatorLoadInProgress,
+		return Refused(protocol.Errorf(protocol.CoordinatorLoadInProgress,
 			"The coordinator does not know yet what member %s has.", from.m.id))
 	}
 	m := g.advance(now, from, from.m.withRequest(r, who), g.saidIn(r, from.m), topics)
@@ -87,9 +88,9 @@ func assignmentOf(p records.Partitions) *kmsg.ConsumerGroupHeartbeatResponseAssi
 func (g *Group) watchRevocation(now time.Time, before, m *member) {
 	timers := g.timersOf(m.id)
 	switch {
-	case m.classic != nil || m.state != unrevoked && len(g.untaken(m, timers.had)) == 0:
+	case m.classic != nil || m.state != membership.Unrevoked && len(g.untaken(m, timers.had)) == 0:
 		timers.rebalance = time.Time{}
 	case timers.rebalance.IsZero() || !m.has(before):
-		timers.rebalance = g.due(now.Add(m.rebalance))
+		timers.rebalance = g.deadlines.Set(now.Add(m.rebalance))
 	}
 }

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
-	"github.com/chronik-go/chronik/protocol"
 )
 
 // leaveBy handles a heartbeat by which a member leaves, for good or, if it is static, for a while.
@@ -20,12 +20,11 @@ func (g *Group) leaveBy(r *kmsg.ConsumerGroupHeartbeatRequest, topics Topics,
 	}
 	switch {
 	case m == nil:
-		return Refused(refusal(protocol.UnknownMemberID, "Member %s is not a member of group %s.",
-			r.MemberID, g.id))
+		return Refused(membership.Unknown(r.MemberID, g.id))
 	case m.id != r.MemberID:
-		return Refused(fencedInstance(r.MemberID, m))
+		return Refused(membership.FencedInstance(r.MemberID, m.instance, m.id))
 	}
-	if r.MemberEpoch == absent {
+	if r.MemberEpoch == membership.Absent {
 		g.absent(m)
 	} else {
 		g.fence(m, topics)
@@ -39,7 +38,7 @@ func (g *Group) leaveBy(r *kmsg.ConsumerGroupHeartbeatRequest, topics Topics,
 // give back are free, since its process has ended.
 func (g *Group) absent(m *member) {
 	gone := *m
-	gone.epoch, gone.revoking = absent, nil
+	gone.epoch, gone.revoking = membership.Absent, nil
 	g.put(&gone)
 	g.timersOf(m.id).rebalance = time.Time{}
 	g.write(records.CurrentKind, m.id, records.CurrentValue(gone.current()))
@@ -84,7 +83,7 @@ func (g *Group) Tick(now time.Time, topics Topics) {
 	for _, id := range slices.Sorted(maps.Keys(g.members)) {
 		m, t := g.members[id], g.timersOf(id)
 		if g.downgraded == nil && t.over(now) {
-			*t = timers{session: g.due(now.Add(fenceAgain))}
+			*t = timers{session: g.deadlines.Set(now.Add(fenceAgain))}
 			g.fence(m, topics)
 		}
 	}
@@ -92,17 +91,12 @@ func (g *Group) Tick(now time.Time, topics Topics) {
 
 // over tells whether a deadline of a member has passed.
 func (t *timers) over(now time.Time) bool {
-	passed := func(deadline time.Time) bool { return !deadline.IsZero() && !now.Before(deadline) }
-	return passed(t.session) || passed(t.rebalance) || passed(t.join) || passed(t.sync)
+	return membership.Passed(now, t.session, t.rebalance, t.join, t.sync)
 }
 
 // Sooner returns the first of the deadlines that were set since the previous call, zero if there are none. A
 // caller that already has a tick for the older ones need not check all members.
-func (g *Group) Sooner() time.Time {
-	first := g.sooner
-	g.sooner = time.Time{}
-	return first
-}
+func (g *Group) Sooner() time.Time { return g.deadlines.Sooner() }
 
 // Next returns when Tick has something to do, zero if never. It looks at all members.
 func (g *Group) Next() time.Time {
@@ -111,11 +105,7 @@ func (g *Group) Next() time.Time {
 		if g.members[id] == nil {
 			continue // it has left, but that is not written yet
 		}
-		for _, deadline := range []time.Time{t.session, t.rebalance, t.join, t.sync} {
-			if !deadline.IsZero() && (next.IsZero() || deadline.Before(next)) {
-				next = deadline
-			}
-		}
+		next = membership.First(next, t.session, t.rebalance, t.join, t.sync)
 	}
 	return next
 }

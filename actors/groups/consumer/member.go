@@ -6,23 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
-)
-
-// memberState is how far a member is on its way to the target; the package comment has the table. The numbers
-// are those of the record.
-type memberState int8
-
-const (
-	stable     memberState = 0
-	unrevoked  memberState = 1
-	unreleased memberState = 2
-)
-
-// Epochs that are none.
-const (
-	leaving = -1 // a member leaves
-	absent  = -2 // a static member leaves and will be back
 )
 
 // member is one member of a group. It is immutable; a change makes another one.
@@ -39,7 +24,7 @@ type member struct {
 
 	epoch    int32
 	previous int32 // its epoch before, which it may still have if an answer was lost
-	state    memberState
+	state    membership.State
 	assigned records.Partitions
 	revoking records.Partitions // partitions that it has to give back
 	since    map[records.TopicID]map[int32]int32
@@ -54,7 +39,9 @@ func (m *member) sessionTime(s *Settings) time.Duration {
 }
 
 // reconciledTo tells whether the member has its part of the target of an epoch.
-func (m *member) reconciledTo(epoch int32) bool { return m.state == stable && m.epoch == epoch }
+func (m *member) reconciledTo(epoch int32) bool {
+	return m.state == membership.Stable && m.epoch == epoch
+}
 
 // withRequest returns the member as a heartbeat describes it. Fields that the request leaves out stay.
 func (m *member) withRequest(r *kmsg.ConsumerGroupHeartbeatRequest, who client) *member {
@@ -117,7 +104,7 @@ func (m *member) has(other *member) bool {
 }
 
 // in returns the member in an epoch, with its partitions then.
-func (m *member) in(epoch int32, state memberState, assigned, revoking records.Partitions) *member {
+func (m *member) in(epoch int32, state membership.State, assigned, revoking records.Partitions) *member {
 	c := *m
 	if c.epoch != epoch {
 		c.previous, c.epoch = c.epoch, epoch

@@ -87,8 +87,8 @@ func upgraded(from *classic.ExportedMember, generation int32, topics Topics) (*m
 	}
 	has := claim{from.ID, subscription.Generation, ownedByName(subscription.OwnedPartitions, topics)}
 	m := &member{
-		id: from.ID, instance: orEmpty(from.Instance), rack: orEmpty(subscription.Rack), client: from.Client,
-		names: ordered(subscription.Topics), rebalance: from.Rebalance,
+		id: from.ID, instance: records.OrEmpty(from.Instance), rack: records.OrEmpty(subscription.Rack),
+		client: from.Client, names: ordered(subscription.Topics), rebalance: from.Rebalance,
 		epoch: generation, previous: generation, assigned: assigned,
 		classic: &records.ClassicMember{
 			SessionMillis: int32(from.Session.Milliseconds()), Protocols: protocolsOf(from.Protocols),
@@ -144,7 +144,7 @@ func (g *Group) covered() bool {
 
 func (g *Group) exported(m *member, topics Topics) classic.ExportedMember {
 	one := classic.ExportedMember{
-		ID: m.id, Instance: maybe(m.instance), Client: m.client, Rebalance: m.rebalance,
+		ID: m.id, Instance: records.Maybe(m.instance), Client: m.client, Rebalance: m.rebalance,
 		Session:    time.Duration(m.classic.SessionMillis) * time.Millisecond,
 		Assignment: encodeAssignment(m.assigned.Plus(m.revoking), m.classic.Protocols[0].Metadata, topics),
 	}

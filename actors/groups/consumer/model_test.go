@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/groups/classic"
+	"github.com/chronik-go/chronik/actors/groups/grouptest"
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -24,7 +26,7 @@ type world struct {
 	settings Settings
 	topics   *cluster
 	group    *Group
-	log      disk
+	log      grouptest.Log
 	now      time.Time
 	clients  []*consumer
 	made     int
@@ -55,7 +57,7 @@ func (w *world) commit() bool {
 		w.group.Settle(false)
 		return false
 	}
-	w.log.append(written)
+	w.log.Append(written)
 	w.group.Settle(true)
 	if w.group.epoch < w.epoch {
 		w.t.Fatalf("got epoch %d of the group after %d", w.group.epoch, w.epoch)
@@ -94,7 +96,7 @@ func (w *world) step() {
 	case w.chance(60) && len(w.clients) > 1:
 		w.leave(w.random.IntN(len(w.clients)))
 	case w.chance(80):
-		w.topics.set([]string{"a", "b", "c"}[w.random.IntN(3)], w.random.Int32N(7))
+		w.topics.Set([]string{"a", "b", "c"}[w.random.IntN(3)], w.random.Int32N(7))
 	case w.chance(100):
 		restored, err := Restore("g", w.log, &w.settings, w.now)
 		if err != nil {
@@ -133,7 +135,7 @@ func (w *world) leave(at int) {
 		w.group.Leave(r, w.topics)
 	} else {
 		r := kmsg.NewPtrConsumerGroupHeartbeatRequest()
-		r.MemberID, r.MemberEpoch = c.id, leaving
+		r.MemberID, r.MemberEpoch = c.id, membership.Leaving
 		w.group.Heartbeat(w.now, classic.Client{}, r, w.topics)
 	}
 	w.commit()
@@ -312,7 +314,7 @@ func (w *world) settleDown() {
 	if w.group.Size() != len(w.clients) {
 		w.t.Fatalf("got %d members, want %d", w.group.Size(), len(w.clients))
 	}
-	for name, topic := range w.topics.byName {
+	for name, topic := range w.topics.ByName {
 		for index := range topic.Partitions {
 			readers, owners := 0, 0
 			for _, c := range w.clients {
@@ -366,7 +368,7 @@ func TestRandomLives(t *testing.T) {
 		seed := first + uint64(n)
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := &world{
-				t: t, random: rand.New(rand.NewPCG(seed, 0)), topics: newCluster(), log: disk{},
+				t: t, random: rand.New(rand.NewPCG(seed, 0)), topics: newCluster(), log: grouptest.Log{},
 				now: time.Unix(1000, 0),
 				settings: Settings{
 					Session: 10 * time.Second, Heartbeat: time.Second, MaxSize: 100, ClassicMaxSize: 100,
@@ -374,8 +376,8 @@ func TestRandomLives(t *testing.T) {
 				},
 			}
 			w.group = New("g", &w.settings)
-			w.topics.set("a", 4)
-			w.topics.set("b", 3)
+			w.topics.Set("a", 4)
+			w.topics.Set("b", 3)
 			w.join()
 			for range 400 {
 				w.step()

@@ -1,15 +1,18 @@
 package consumer
 
-import "github.com/chronik-go/chronik/actors/groups/records"
+import (
+	"github.com/chronik-go/chronik/actors/groups/membership"
+	"github.com/chronik-go/chronik/actors/groups/records"
+)
 
 // reconcile leads a member a step towards its part of the target.
 func (g *Group) reconcile(m *member, has said) *member {
 	switch {
 	case m.reconciledTo(g.targetEpoch):
 		return m
-	case m.state == unrevoked && has.keeps(m.revoking):
+	case m.state == membership.Unrevoked && has.keeps(m.revoking):
 		return m // it still has to give partitions back
-	case m.state == unrevoked:
+	case m.state == membership.Unrevoked:
 		return g.step(m, m.epoch+1, has)
 	}
 	return g.step(m, m.epoch, has)
@@ -37,28 +40,28 @@ func (g *Group) step(m *member, epoch int32, has said) *member {
 		revoking = revoking.And(has.had)
 	}
 	if len(revoking) > 0 {
-		return m.in(epoch, unrevoked, kept, revoking)
+		return m.in(epoch, membership.Unrevoked, kept, revoking)
 	}
 	missing := target.Minus(kept)
 	free := missing.Keep(func(topic records.TopicID, index int32) bool { return g.free(topic, index, m.id) })
-	state := stable
+	state := membership.Stable
 	if free.Len() < missing.Len() {
-		state = unreleased
+		state = membership.Unreleased
 	}
 	return m.in(g.targetEpoch, state, kept.Plus(free), nil)
 }
 
 // untroubled returns the member with nothing to give back.
 func (m *member) untroubled() *member {
-	if m.state != unrevoked {
+	if m.state != membership.Unrevoked {
 		return m
 	}
-	return m.in(m.epoch, stable, m.assigned, nil)
+	return m.in(m.epoch, membership.Stable, m.assigned, nil)
 }
 
 // waits tells whether all partitions that a member waits for still belong to others.
 func (g *Group) waits(m *member) bool {
-	if m.state != unreleased {
+	if m.state != membership.Unreleased {
 		return false
 	}
 	missing := g.target[m.id].Minus(m.assigned)

@@ -14,76 +14,30 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/groups/classic"
+	"github.com/chronik-go/chronik/actors/groups/grouptest"
 	"github.com/chronik-go/chronik/actors/groups/records"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// cluster is the topics of a test. The id of a topic counts up, so that one made again has another.
+// cluster is the topics of a test, and what expressions match.
 type cluster struct {
-	version uint64
-	byName  map[string]records.Topic
-	made    byte
-	unknown bool // what expressions match
+	*grouptest.Cluster
+	unknown bool // what they match is not known at the moment
 }
 
-func newCluster() *cluster { return &cluster{version: 1, byName: map[string]records.Topic{}} }
-
-func (c *cluster) set(name string, partitions int32) {
-	c.version++
-	topic, exists := c.byName[name]
-	switch {
-	case partitions == 0:
-		delete(c.byName, name)
-		return
-	case !exists:
-		c.made++
-		topic = records.Topic{Name: name, ID: records.TopicID{15: c.made}}
-	}
-	topic.Partitions = partitions
-	c.byName[name] = topic
-}
-
-func (c *cluster) Version() uint64 { return c.version }
-
-func (c *cluster) Topic(name string) (records.Topic, bool) {
-	topic, exists := c.byName[name]
-	return topic, exists
-}
-
-func (c *cluster) TopicByID(id records.TopicID) (records.Topic, bool) {
-	for _, topic := range c.byName {
-		if topic.ID == id {
-			return topic, true
-		}
-	}
-	return records.Topic{}, false
-}
+func newCluster() *cluster { return &cluster{Cluster: grouptest.NewCluster()} }
 
 func (c *cluster) Matching(expression string) ([]string, bool) {
 	compiled := regexp.MustCompile(expression)
 	compiled.Longest()
 	var found []string
-	for _, name := range slices.Sorted(maps.Keys(c.byName)) {
+	for _, name := range slices.Sorted(maps.Keys(c.ByName)) {
 		if at := compiled.FindStringIndex(name); at != nil && at[0] == 0 && at[1] == len(name) {
 			found = append(found, name)
 		}
 	}
 	return found, !c.unknown
-}
-
-// disk is the log: the newest value of each key.
-type disk map[records.ModernKey][]byte
-
-func (d disk) append(list []batch.Record) {
-	for _, one := range list {
-		key := records.Key(one.Key).(records.ModernKey)
-		if one.Value == nil {
-			delete(d, key)
-		} else {
-			d[key] = one.Value
-		}
-	}
 }
 
 // TestScripts plays the scripts in testdata: a command is a call, and below it is what it brings about: the
@@ -109,7 +63,7 @@ func (d disk) append(list []batch.Record) {
 //	remove
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
-		p := &player{t: t, now: time.Unix(1000, 0), topics: newCluster(), log: disk{}}
+		p := &player{t: t, now: time.Unix(1000, 0), topics: newCluster(), log: grouptest.Log{}}
 		datadriven.RunTest(t, path, func(_ *testing.T, d *datadriven.TestData) string { return p.play(d) })
 	})
 }
@@ -128,28 +82,20 @@ type player struct {
 	settings Settings
 	now      time.Time
 	topics   *cluster
-	log      disk
-	before   disk
+	log      grouptest.Log
+	before   grouptest.Log
 	ids      int
 }
 
 func (p *player) call(line string) []string {
 	words := strings.Fields(line)
-	var names []string
-	args := map[string]string{}
-	for _, word := range words[1:] {
-		if key, value, found := strings.Cut(word, "="); found && words[0] != "upgrade" {
-			args[key] = value
-		} else {
-			names = append(names, word)
-		}
-	}
+	names, args := grouptest.Line(words[1:])
 	switch words[0] {
 	case "group":
 		p.begin(args)
 		return nil
 	case "topic":
-		p.topics.set(names[0], p.number(names[1]))
+		p.topics.Set(names[0], p.number(names[1]))
 		return nil
 	case "unknown", "known":
 		p.topics.unknown = words[0] == "unknown"
@@ -172,7 +118,7 @@ func (p *player) call(line string) []string {
 	said := p.ask(words[0], names, args)
 	p.before = maps.Clone(p.log)
 	written := p.group.Take()
-	p.log.append(written)
+	p.log.Append(written)
 	for _, one := range written {
 		said = append(said, p.shownRecord(one))
 	}
@@ -257,7 +203,7 @@ func (p *player) ask(call string, names []string, args map[string]string) []stri
 		p.group.Tick(p.now, p.topics)
 		return nil
 	case "upgrade":
-		return p.upgrade(names)
+		return p.upgrade(names[0], args)
 	case "remove":
 		p.group.Remove()
 		return nil
@@ -276,7 +222,7 @@ func (p *player) begin(args map[string]string) {
 		p.settings.MaxSize = int(p.number(args["max"]))
 	}
 	p.settings.Migration, _ = ParseMigration(orElse(args["migration"], "bidirectional"))
-	p.log, p.group = disk{}, New("g", &p.settings)
+	p.log, p.group = grouptest.Log{}, New("g", &p.settings)
 }
 
 func (p *player) heartbeatOf(id string, epoch int32, args map[string]string) *kmsg.ConsumerGroupHeartbeatRequest {
@@ -371,11 +317,10 @@ func (p *player) commit(id string, epoch int32, args map[string]string) string {
 	return code.String()
 }
 
-func (p *player) upgrade(words []string) []string {
-	from := classic.Exported{Generation: p.number(words[0])}
-	for _, word := range words[1:] {
-		id, has, _ := strings.Cut(word, "=")
-		has, had, _ := strings.Cut(has, "+")
+func (p *player) upgrade(generation string, members map[string]string) []string {
+	from := classic.Exported{Generation: p.number(generation)}
+	for _, id := range slices.Sorted(maps.Keys(members)) {
+		has, had, _ := strings.Cut(members[id], "+")
 		topic, _, _ := strings.Cut(has, ":")
 		join := p.joinOf(nil, map[string]string{"topics": topic, "owned": had})
 		from.Members = append(from.Members, classic.ExportedMember{

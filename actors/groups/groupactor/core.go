@@ -155,7 +155,7 @@ func (c *core) askClassic(now time.Time, client classic.Client, body any, t clas
 // groups of another type.
 func (c *core) askStored(now time.Time, body any, t classic.Ticket) {
 	if _, deletes := body.(Delete); !deletes && !c.keepsOffsets() {
-		c.answer(t, cmp.Or(Missing(body), protocol.GroupIDNotFound), nil)
+		c.answer(t, cmp.Or(Missing(body), protocol.GroupIDNotFound), OtherType{})
 		return
 	}
 	switch r := body.(type) {
@@ -172,7 +172,7 @@ func (c *core) askStored(now time.Time, body any, t classic.Ticket) {
 	case Delete:
 		c.remove(now, t)
 	default:
-		c.answer(t, Missing(body), nil)
+		c.answer(t, Missing(body), OtherType{})
 	}
 }
 

@@ -34,6 +34,7 @@
 //	share.AlterOffsets, share.DeleteOffsets     share.Outcomes; Code refuses all
 //	*kmsg.StreamsGroupHeartbeatRequest          *streams.Answer
 //	streams.Describe                            kmsg.StreamsGroupDescribeResponseGroup
+//	one that is for groups of another type      OtherType
 //
 // # Groups of the newer protocol
 //

@@ -87,6 +87,10 @@ type Describe struct{}
 // DescribeConsumers asks for those of a group of the newer protocol.
 type DescribeConsumers struct{}
 
+// OtherType is the result beside GROUP_ID_NOT_FOUND where there is a group of that name, but not of the type
+// that the request is for.
+type OtherType struct{}
+
 // ReadOffsets asks the group itself for all offsets that are committed. Nobody confirms that this node still
 // coordinates the group: it is for metrics. Answered with OffsetsRead.
 type ReadOffsets struct {

@@ -229,6 +229,8 @@ func (c *core) respond(q queued, result any) {
 		c.await(r, q)
 	case protocol.Code:
 		c.answer(q.ticket, r, nil)
+	case OtherType:
+		c.answer(q.ticket, protocol.GroupIDNotFound, r)
 	default:
 		c.answer(q.ticket, protocol.None, r)
 	}

@@ -30,7 +30,7 @@ var shareKind = kind{
 		if _, beats := body.(*kmsg.ShareGroupHeartbeatRequest); beats {
 			return share.Refused(err)
 		}
-		return protocol.CodeOf(err)
+		return OtherType{}
 	},
 	restore: func(c *core, values map[records.ModernKey][]byte, now time.Time) (modern, error) {
 		rules := shareRules(c.settings, c.settings.Image().GroupConfigs(c.id))

@@ -71,6 +71,10 @@ func TestStreamsGroupKeepsOffsetsForItsMembers(t *testing.T) {
 			t.Errorf("%T: got %s, want %s", test.body, got, test.want)
 		}
 	}
+	other := s.ask(DescribeConsumers{})
+	if got := s.commit(protocol.None)[other].result; got != (OtherType{}) {
+		t.Errorf("describe it as a consumer group: got %v, want that it is of another type", got)
+	}
 	s.beatStreams(-1)
 	s.mustBe("streams", "Empty")
 	if got := s.codeOf(Delete{}); got != protocol.None {

@@ -101,3 +101,19 @@ func readClassic(whole *reader, payload []byte) *ClassicMember {
 	whole.failed = whole.failed || r.failed
 	return c
 }
+
+// Maybe returns an optional text, nil for an empty one.
+func Maybe(text string) *string {
+	if text == "" {
+		return nil
+	}
+	return &text
+}
+
+// OrEmpty returns the text that may be there.
+func OrEmpty(text *string) string {
+	if text == nil {
+		return ""
+	}
+	return *text
+}

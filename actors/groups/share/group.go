@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/groups/classic"
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
-	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
@@ -31,12 +31,12 @@ type Group struct {
 	settings *Settings
 	id       string
 	state
-	before   *state               // what Settle goes back to; nil: nothing was changed
-	sessions map[string]time.Time // when a member has been silent for too long
-	sooner   time.Time            // the first session that was set since Sooner was asked, zero for none
-	aimed    time.Time            // when a target with something in it was made; zero: by another coordinator
-	errands  errands
-	out      []batch.Record
+	before    *state               // what Settle goes back to; nil: nothing was changed
+	sessions  map[string]time.Time // when a member has been silent for too long
+	deadlines membership.Deadlines
+	aimed     time.Time // when a target with something in it was made; zero: by another coordinator
+	errands   errands
+	out       []batch.Record
 }
 
 // state is what the log knows too. Members and sets of partitions never change.
@@ -123,26 +123,18 @@ func (g *Group) write(kind records.Kind, name string, value []byte) {
 
 // heard notes that a member lives.
 func (g *Group) heard(now time.Time, id string) {
-	due := now.Add(g.settings.Session)
-	g.sessions[id] = due
-	if g.sooner.IsZero() || due.Before(g.sooner) {
-		g.sooner = due
-	}
+	g.sessions[id] = g.deadlines.Set(now.Add(g.settings.Session))
 }
 
 // Sooner returns the first of the deadlines that were set since the previous call, zero if there are none.
-func (g *Group) Sooner() time.Time {
-	first := g.sooner
-	g.sooner = time.Time{}
-	return first
-}
+func (g *Group) Sooner() time.Time { return g.deadlines.Sooner() }
 
 // Next returns when Tick has something to do, zero if never.
 func (g *Group) Next() time.Time {
 	var next time.Time
 	for id, due := range g.sessions {
-		if g.members[id] != nil && (next.IsZero() || due.Before(next)) {
-			next = due
+		if g.members[id] != nil {
+			next = membership.First(next, due)
 		}
 	}
 	return next
@@ -150,8 +142,3 @@ func (g *Group) Next() time.Time {
 
 // client is the client that sends a request, as the record of a member keeps it.
 type client = classic.Client
-
-// refusal is an error for a member. It is a *protocol.Error.
-func refusal(code protocol.Code, format string, args ...any) error {
-	return protocol.Errorf(code, format, args...)
-}

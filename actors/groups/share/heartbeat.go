@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -14,7 +15,7 @@ import (
 // Heartbeat handles a ShareGroupHeartbeat that Check has accepted.
 func (g *Group) Heartbeat(now time.Time, who client, r *kmsg.ShareGroupHeartbeatRequest, topics Topics,
 ) *kmsg.ShareGroupHeartbeatResponse {
-	if r.MemberEpoch == leaving {
+	if r.MemberEpoch == membership.Leaving {
 		return g.leave(r, topics)
 	}
 	before, isNew, err := g.admit(r)
@@ -77,11 +78,11 @@ func (g *Group) interval(now time.Time, m *member) time.Duration {
 
 func (g *Group) leave(r *kmsg.ShareGroupHeartbeatRequest, topics Topics) *kmsg.ShareGroupHeartbeatResponse {
 	if g.members[r.MemberID] == nil {
-		return Refused(unknown(r.MemberID, g.id))
+		return Refused(membership.Unknown(r.MemberID, g.id))
 	}
 	g.erase(topics, r.MemberID)
 	response := kmsg.NewPtrShareGroupHeartbeatResponse()
-	response.MemberID, response.MemberEpoch = &r.MemberID, leaving
+	response.MemberID, response.MemberEpoch = &r.MemberID, membership.Leaving
 	return response
 }
 

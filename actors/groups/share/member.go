@@ -6,12 +6,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
 	"github.com/chronik-go/chronik/protocol"
 )
-
-// leaving is the epoch of a member that leaves.
-const leaving = -1
 
 // member is one member of a group. It is immutable; a change makes another one.
 type member struct {
@@ -51,17 +49,17 @@ func Check(r *kmsg.ShareGroupHeartbeatRequest) error {
 		text *string
 	}{{"MemberId", &r.MemberID}, {"GroupId", &r.GroupID}, {"RackId", r.RackID}} {
 		if one.text != nil && *one.text == "" {
-			return refusal(protocol.InvalidRequest, "%s can't be empty.", one.name)
+			return protocol.Errorf(protocol.InvalidRequest, "%s can't be empty.", one.name)
 		}
 	}
 	switch {
 	case len(r.GroupID) > math.MaxInt16 || len(r.MemberID) > math.MaxInt16:
-		return refusal(protocol.InvalidRequest, "GroupId and MemberId can't have more than %d bytes.",
+		return protocol.Errorf(protocol.InvalidRequest, "GroupId and MemberId can't have more than %d bytes.",
 			math.MaxInt16)
-	case r.MemberEpoch < leaving:
-		return refusal(protocol.InvalidRequest, "MemberEpoch is invalid.")
+	case r.MemberEpoch < membership.Leaving:
+		return protocol.Errorf(protocol.InvalidRequest, "MemberEpoch is invalid.")
 	case r.MemberEpoch == 0 && len(r.SubscribedTopicNames) == 0:
-		return refusal(protocol.InvalidRequest, "SubscribedTopicNames must be set in first request.")
+		return protocol.Errorf(protocol.InvalidRequest, "SubscribedTopicNames must be set in first request.")
 	}
 	return nil
 }
@@ -71,20 +69,15 @@ func (g *Group) admit(r *kmsg.ShareGroupHeartbeatRequest) (m *member, isNew bool
 	m = g.members[r.MemberID]
 	switch {
 	case m == nil && len(g.members) >= g.settings.MaxSize:
-		return nil, false, refusal(protocol.GroupMaxSizeReached,
-			"The share group has reached its maximum capacity of %d members.", g.settings.MaxSize)
+		return nil, false, membership.Full("share", g.settings.MaxSize)
 	case m == nil && r.MemberEpoch != 0:
-		return nil, false, unknown(r.MemberID, g.id)
+		return nil, false, membership.Unknown(r.MemberID, g.id)
 	case m == nil:
 		return &member{id: r.MemberID}, true, nil
 	case r.MemberEpoch != 0 && r.MemberEpoch != m.epoch && r.MemberEpoch != m.previous:
-		return nil, false, refusal(protocol.FencedMemberEpoch, "The share group member is in epoch %d, and the "+
-			"group coordinator knows it in epoch %d. The member must abandon all its partitions and rejoin.",
-			r.MemberEpoch, m.epoch)
+		return nil, false, protocol.Errorf(protocol.FencedMemberEpoch, "The share group member is in epoch %d, "+
+			"and the group coordinator knows it in epoch %d. The member must abandon all its partitions and "+
+			"rejoin.", r.MemberEpoch, m.epoch)
 	}
 	return m, false, nil
-}
-
-func unknown(member, group string) error {
-	return refusal(protocol.UnknownMemberID, "Member %s is not a member of group %s.", member, group)
 }

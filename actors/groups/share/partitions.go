@@ -1,7 +1,9 @@
 package share
 
 import (
+	"bytes"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/groups/records"
@@ -251,10 +253,9 @@ func (g *Group) DropTopics(ids []records.TopicID, topics Topics) uint64 {
 
 // DropAll does it for all topics that the group has noted.
 func (g *Group) DropAll(topics Topics) uint64 {
-	noted := make([]records.TopicID, 0, len(g.kept.Names))
-	for topic := range g.kept.Names {
-		noted = append(noted, topic)
-	}
+	noted := slices.SortedFunc(maps.Keys(g.kept.Names), func(a, b records.TopicID) int {
+		return bytes.Compare(a[:], b[:])
+	})
 	return g.DropTopics(noted, topics)
 }
 

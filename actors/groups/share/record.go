@@ -15,20 +15,13 @@ import (
 // record is the metadata of a member as the log keeps it.
 func (m *member) record() *records.ShareMember {
 	return &records.ShareMember{
-		RackID: maybe(m.rack), ClientID: m.client.ID, ClientHost: m.client.Host, Names: m.names,
+		RackID: records.Maybe(m.rack), ClientID: m.client.ID, ClientHost: m.client.Host, Names: m.names,
 	}
 }
 
 // current is the current assignment of a member as the log keeps it.
 func (m *member) current() *records.Current {
 	return &records.Current{Epoch: m.epoch, Previous: m.previous, Assigned: m.assigned}
-}
-
-func maybe(text string) *string {
-	if text == "" {
-		return nil
-	}
-	return &text
 }
 
 // Restore returns the group from the newest values of its keys. Its members have a whole session from now on
@@ -92,7 +85,7 @@ func (g *Group) Describe(topics Topics) kmsg.ShareGroupDescribeResponseGroup {
 	for _, id := range slices.Sorted(maps.Keys(g.members)) {
 		m := g.members[id]
 		one := kmsg.NewShareGroupDescribeResponseGroupMember()
-		one.MemberID, one.RackID, one.MemberEpoch = id, maybe(m.rack), m.epoch
+		one.MemberID, one.RackID, one.MemberEpoch = id, records.Maybe(m.rack), m.epoch
 		one.ClientID, one.ClientHost, one.SubscribedTopicNames = m.client.ID, m.client.Host, m.names
 		for _, topic := range m.assigned.Topics() {
 			if known, exists := topics.TopicByID(topic); exists {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/groups/grouptest"
 	"github.com/chronik-go/chronik/actors/groups/records"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -16,7 +17,7 @@ type world struct {
 	g        *Group
 	settings Settings
 	now      time.Time
-	log      map[records.ModernKey][]byte
+	log      grouptest.Log
 	topics   map[string]records.Topic
 	version  uint64
 	leaders  map[Place]state83 // what they keep for the group
@@ -31,7 +32,7 @@ type state83 struct {
 
 func newWorld(t *testing.T) *world {
 	w := &world{
-		T: t, now: time.Unix(1000, 0), log: map[records.ModernKey][]byte{}, topics: map[string]records.Topic{},
+		T: t, now: time.Unix(1000, 0), log: grouptest.Log{}, topics: map[string]records.Topic{},
 		leaders: map[Place]state83{}, version: 1,
 		settings: Settings{
 			Session: 45 * time.Second, Heartbeat: 5 * time.Second, Interval: time.Second, MaxSize: 20,
@@ -71,12 +72,7 @@ func (w *world) topic(name string, partitions int32) records.TopicID {
 
 // commit writes what the group has to write.
 func (w *world) commit() {
-	for _, record := range w.g.Take() {
-		key := records.Key(record.Key).(records.ModernKey)
-		if w.log[key] = record.Value; record.Value == nil {
-			delete(w.log, key)
-		}
-	}
+	w.log.Append(w.g.Take())
 	w.g.Settle(true)
 }
 

@@ -3,8 +3,8 @@ package streams
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
-	"github.com/chronik-go/chronik/protocol"
 )
 
 // admitted is the member that a request comes from.
@@ -21,13 +21,11 @@ func (g *Group) admit(r *kmsg.StreamsGroupHeartbeatRequest) (admitted, error) {
 	returns := r.InstanceID != nil && g.members[g.statics[*r.InstanceID]] != nil
 	switch {
 	case len(g.members) >= g.settings.MaxSize && m == nil && !returns:
-		return admitted{}, refusal(protocol.GroupMaxSizeReached,
-			"The streams group has reached its maximum capacity of %d members.", g.settings.MaxSize)
+		return admitted{}, membership.Full("streams", g.settings.MaxSize)
 	case r.InstanceID != nil:
 		return g.admitStatic(r)
 	case m == nil && r.MemberEpoch != 0:
-		return admitted{}, refusal(protocol.UnknownMemberID, "Member %s is not a member of group %s.",
-			r.MemberID, g.id)
+		return admitted{}, membership.Unknown(r.MemberID, g.id)
 	case m == nil:
 		return admitted{m: &member{id: r.MemberID}, isNew: true}, nil
 	case r.MemberEpoch == 0:
@@ -41,31 +39,23 @@ func (g *Group) admitStatic(r *kmsg.StreamsGroupHeartbeatRequest) (admitted, err
 	existing := g.members[g.statics[*r.InstanceID]]
 	switch {
 	case existing == nil && r.MemberEpoch != 0:
-		return admitted{}, refusal(protocol.UnknownMemberID, "Instance id %s is unknown.", *r.InstanceID)
+		return admitted{}, membership.UnknownInstance(*r.InstanceID)
 	case existing == nil && g.members[r.MemberID] != nil:
 		return admitted{m: g.members[r.MemberID]}, nil
 	case existing == nil:
 		return admitted{m: &member{id: r.MemberID}, isNew: true}, nil
 	case r.MemberEpoch != 0 && existing.id != r.MemberID:
-		return admitted{}, fencedInstance(r.MemberID, existing)
+		return admitted{}, membership.FencedInstance(r.MemberID, existing.instance, existing.id)
 	case r.MemberEpoch != 0:
 		return g.admitInEpoch(existing, r)
-	case existing.id == r.MemberID && existing.epoch != absent:
+	case existing.id == r.MemberID && existing.epoch != membership.Absent:
 		return admitted{m: existing}, nil
-	case existing.epoch != absent:
-		return admitted{}, refusal(protocol.UnreleasedInstanceID,
-			"Static member %s with instance id %s cannot join the group because the instance id is owned by "+
-				"member %s.",
-			r.MemberID, existing.instance, existing.id)
+	case existing.epoch != membership.Absent:
+		return admitted{}, membership.UnreleasedInstance(r.MemberID, existing.instance, existing.id)
 	}
 	successor := *existing
 	successor.id, successor.epoch, successor.previous = r.MemberID, 0, 0
 	return admitted{m: &successor, isNew: true, replaces: existing}, nil
-}
-
-func fencedInstance(id string, owner *member) error {
-	return refusal(protocol.FencedInstanceID, "Static member %s with instance id %s was fenced by member %s.",
-		id, owner.instance, owner.id)
 }
 
 // admitInEpoch admits a member that is in the epoch that it should be in. A member in the epoch before has
@@ -77,13 +67,7 @@ func (g *Group) admitInEpoch(m *member, r *kmsg.StreamsGroupHeartbeatRequest) (a
 	if r.MemberEpoch == m.epoch || missed && owned != nil && owned.Minus(m.assigned.Plus(m.revoking)).Empty() {
 		return admitted{m: m, missed: missed}, nil
 	}
-	relation := "smaller"
-	if r.MemberEpoch > m.epoch {
-		relation = "greater"
-	}
-	return admitted{}, refusal(protocol.FencedMemberEpoch, "The streams group member has a %s member epoch "+
-		"(%d) than the one known by the group coordinator (%d). The member must abandon all its partitions and "+
-		"rejoin.", relation, r.MemberEpoch, m.epoch)
+	return admitted{}, membership.FencedEpoch("streams", r.MemberEpoch, m.epoch)
 }
 
 // ownedBy returns the tasks that a member reports, nil if it does not say.

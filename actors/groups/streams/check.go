@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -15,11 +16,11 @@ func Check(r *kmsg.StreamsGroupHeartbeatRequest) error {
 		text *string
 	}{{"MemberId", &r.MemberID}, {"GroupId", &r.Group}, {"InstanceId", r.InstanceID}, {"RackId", r.RackID}} {
 		if one.text != nil && *one.text == "" {
-			return refusal(protocol.InvalidRequest, "%s can't be empty.", one.name)
+			return protocol.Errorf(protocol.InvalidRequest, "%s can't be empty.", one.name)
 		}
 	}
 	if len(r.Group) > math.MaxInt16 || len(r.MemberID) > math.MaxInt16 {
-		return refusal(protocol.InvalidRequest, "GroupId and MemberId can't have more than %d bytes.",
+		return protocol.Errorf(protocol.InvalidRequest, "GroupId and MemberId can't have more than %d bytes.",
 			math.MaxInt16)
 	}
 	lists := 0
@@ -29,17 +30,17 @@ func Check(r *kmsg.StreamsGroupHeartbeatRequest) error {
 		}
 	}
 	switch {
-	case r.MemberEpoch < absent:
-		return refusal(protocol.InvalidRequest, "MemberEpoch is %d, but must be greater than or equal to %d.",
-			r.MemberEpoch, absent)
-	case r.MemberEpoch == absent && r.InstanceID == nil:
-		return refusal(protocol.InvalidRequest, "InstanceId can't be null.")
+	case r.MemberEpoch < membership.Absent:
+		return protocol.Errorf(protocol.InvalidRequest,
+			"MemberEpoch is %d, but must be greater than or equal to %d.", r.MemberEpoch, membership.Absent)
+	case r.MemberEpoch == membership.Absent && r.InstanceID == nil:
+		return protocol.Errorf(protocol.InvalidRequest, "InstanceId can't be null.")
 	case r.MemberEpoch == 0:
 		return checkJoin(r, lists)
 	case lists%3 != 0:
-		return refusal(protocol.InvalidRequest, "If one task-type is non-null, all must be non-null.")
+		return protocol.Errorf(protocol.InvalidRequest, "If one task-type is non-null, all must be non-null.")
 	case r.Topology != nil:
-		return refusal(protocol.InvalidRequest, "Topology can only be provided when (re-)joining.")
+		return protocol.Errorf(protocol.InvalidRequest, "Topology can only be provided when (re-)joining.")
 	}
 	return nil
 }
@@ -48,14 +49,14 @@ func Check(r *kmsg.StreamsGroupHeartbeatRequest) error {
 func checkJoin(r *kmsg.StreamsGroupHeartbeatRequest, lists int) error {
 	switch {
 	case r.RebalanceTimeoutMillis == -1:
-		return refusal(protocol.InvalidRequest, "RebalanceTimeoutMs must be provided in first request.")
+		return protocol.Errorf(protocol.InvalidRequest, "RebalanceTimeoutMs must be provided in first request.")
 	case lists < 3 || len(r.ActiveTasks)+len(r.StandbyTasks)+len(r.WarmupTasks) > 0:
-		return refusal(protocol.InvalidRequest,
+		return protocol.Errorf(protocol.InvalidRequest,
 			"ActiveTasks, StandbyTasks and WarmupTasks must be empty when (re-)joining.")
 	case r.Topology == nil:
-		return refusal(protocol.InvalidRequest, "Topology must be non-null when (re-)joining.")
+		return protocol.Errorf(protocol.InvalidRequest, "Topology must be non-null when (re-)joining.")
 	case r.Topology.Epoch < 0:
-		return refusal(protocol.StreamsInvalidTopologyEpoch, "The epoch of a topology can't be negative.")
+		return protocol.Errorf(protocol.StreamsInvalidTopologyEpoch, "The epoch of a topology can't be negative.")
 	}
 	return checkTopology(r.Topology)
 }
@@ -67,31 +68,32 @@ func checkTopology(t *kmsg.StreamsGroupHeartbeatRequestTopology) error {
 		s := &t.Subtopologies[i]
 		switch {
 		case len(s.SourceTopicRegex) > 0:
-			return refusal(protocol.InvalidRequest, "Regular expressions for source topics are not supported yet.")
+			return protocol.Errorf(protocol.InvalidRequest,
+				"Regular expressions for source topics are not supported yet.")
 		case names[s.SubtopologyID]:
-			return refusal(protocol.StreamsInvalidTopology, "There are two subtopologies %s.", s.SubtopologyID)
+			return protocol.Errorf(protocol.StreamsInvalidTopology, "There are two subtopologies %s.", s.SubtopologyID)
 		case len(s.SourceTopics)+len(s.RepartitionSourceTopics) == 0:
-			return refusal(protocol.StreamsInvalidTopology, "No source topics found for subtopology %s",
+			return protocol.Errorf(protocol.StreamsInvalidTopology, "No source topics found for subtopology %s",
 				s.SubtopologyID)
 		}
 		names[s.SubtopologyID] = true
 		for _, topic := range s.StateChangelogTopics {
 			if topic.NumPartitions != 0 {
-				return refusal(protocol.StreamsInvalidTopology,
+				return protocol.Errorf(protocol.StreamsInvalidTopology,
 					"Changelog topic %s must have an undefined partition count, but it is set to %d.",
 					topic.Topic, topic.NumPartitions)
 			}
 		}
 		for _, topic := range s.RepartitionSourceTopics {
 			if topic.NumPartitions < 0 {
-				return refusal(protocol.StreamsInvalidTopology, "Repartition topic %s can't have %d partitions.",
+				return protocol.Errorf(protocol.StreamsInvalidTopology, "Repartition topic %s can't have %d partitions.",
 					topic.Topic, topic.NumPartitions)
 			}
 		}
 		for _, group := range s.CopartitionGroups {
 			if !within(group.SourceTopics, len(s.SourceTopics)) ||
 				!within(group.RepartitionSourceTopics, len(s.RepartitionSourceTopics)) {
-				return refusal(protocol.StreamsInvalidTopology,
+				return protocol.Errorf(protocol.StreamsInvalidTopology,
 					"A copartition group of subtopology %s has topics that the subtopology has not.", s.SubtopologyID)
 			}
 		}

@@ -6,31 +6,24 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
 	"github.com/chronik-go/chronik/actors/groups/sticky"
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// epochsInCommits is the first version of OffsetCommit whose generation may be an epoch of a member.
-const epochsInCommits = 9
-
 // CheckCommit says whether offsets may be committed for a member, or without one (epoch below 0) while the
-// group is empty. version is that of OffsetCommit; epochsInCommits or more for commits of transactions. An
+// group is empty. version is that of OffsetCommit, the largest number for commits of transactions. An
 // epoch older than that of the member is accepted here, but see Late.
 func (g *Group) CheckCommit(epoch int32, id string, version int16) protocol.Code {
 	if epoch < 0 && len(g.members) == 0 {
 		return protocol.None
 	}
 	m := g.members[id]
-	switch {
-	case m == nil:
+	if m == nil {
 		return protocol.UnknownMemberID
-	case version < epochsInCommits:
-		return protocol.UnsupportedVersion
-	case epoch > m.epoch || epoch < 0:
-		return protocol.StaleMemberEpoch
 	}
-	return protocol.None
+	return membership.CheckCommit(m.epoch, epoch, version)
 }
 
 // Late tells whether a commit that CheckCommit let pass comes too late for a partition: the epoch is not that
@@ -70,7 +63,7 @@ func (g *Group) CheckFetch(epoch int32, id *string) protocol.Code {
 	if id == nil && epoch < 0 {
 		return protocol.None
 	}
-	m := g.members[orEmpty(id)]
+	m := g.members[records.OrEmpty(id)]
 	switch {
 	case m == nil:
 		return protocol.UnknownMemberID
@@ -102,7 +95,7 @@ func (g *Group) Describe(topics Topics) kmsg.StreamsGroupDescribeResponseGroup {
 func (g *Group) describedMember(m *member) kmsg.StreamsGroupDescribeResponseGroupMember {
 	one := kmsg.NewStreamsGroupDescribeResponseGroupMember()
 	one.MemberID, one.MemberEpoch = m.id, m.epoch
-	one.InstanceID, one.RackID = maybe(m.instance), maybe(m.rack)
+	one.InstanceID, one.RackID = records.Maybe(m.instance), records.Maybe(m.rack)
 	one.ClientID, one.ClientHost = m.client.ID, m.client.Host
 	one.TopologyEpoch, one.ProcessID = m.topology, m.process
 	if m.endpoint != nil {

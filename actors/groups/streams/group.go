@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
-	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
@@ -60,9 +60,9 @@ type Group struct {
 	begins    time.Time // a new group makes its first target then
 	aimed     time.Time // when the last target was made
 	undone    bool      // the last target: no tick tries again to make one, but a heartbeat does
-	sooner    time.Time // the first of the deadlines that were set since Sooner was asked, zero for none
-	shutdown  string    // the member that asked all to end, empty: none has
-	endpoints int32     // epoch of what members are told about endpoints
+	deadlines membership.Deadlines
+	shutdown  string // the member that asked all to end, empty: none has
+	endpoints int32  // epoch of what members are told about endpoints
 	latest    planned
 	undo      *state // what Settle goes back to; nil: nothing was changed
 
@@ -198,17 +198,4 @@ func (g *Group) copiedBeside(m *member, t records.Task) bool {
 	return slices.ContainsFunc(g.copies[t], func(id string) bool {
 		return id != m.id && g.members[id].process == m.process
 	})
-}
-
-// due notes a deadline that is being set. All but those that end one go through it.
-func (g *Group) due(deadline time.Time) time.Time {
-	if g.sooner.IsZero() || deadline.Before(g.sooner) {
-		g.sooner = deadline
-	}
-	return deadline
-}
-
-// refusal is an error for a member. It is a *protocol.Error.
-func refusal(code protocol.Code, format string, args ...any) error {
-	return protocol.Errorf(code, format, args...)
 }

@@ -46,7 +46,7 @@ func (g *Group) Heartbeat(now time.Time, who classic.Client, r *kmsg.StreamsGrou
 	}
 	if g.hasToSay(r, from.m) {
 		g.heard(now, from.m.id)
-		return Refused(refusal(protocol.CoordinatorLoadInProgress,
+		return Refused(protocol.Errorf(protocol.CoordinatorLoadInProgress,
 			"The coordinator does not know yet what member %s has.", from.m.id))
 	}
 	m := g.advance(now, from, from.m.withRequest(r, who), topology, r, p)
@@ -69,7 +69,7 @@ func Refused(err error) *Answer {
 func (g *Group) topologyWith(r *kmsg.StreamsGroupHeartbeatRequest) (*records.Topology, error) {
 	switch {
 	case r.Topology == nil && g.topology == nil:
-		return nil, refusal(protocol.UnknownMemberID,
+		return nil, protocol.Errorf(protocol.UnknownMemberID,
 			"Group %s has no topology; its members have to join again.", g.id)
 	case r.Topology == nil || g.topology != nil && r.Topology.Epoch < g.topology.Epoch && len(g.members) > 0:
 		return g.topology, nil
@@ -79,7 +79,7 @@ func (g *Group) topologyWith(r *kmsg.StreamsGroupHeartbeatRequest) (*records.Top
 	case g.topology != nil && same(joins, g.topology):
 		return g.topology, nil
 	case len(g.members) > 0:
-		return nil, refusal(protocol.InvalidRequest, "Topology updates are not supported yet.")
+		return nil, protocol.Errorf(protocol.InvalidRequest, "Topology updates are not supported yet.")
 	}
 	return joins, nil
 }

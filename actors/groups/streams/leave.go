@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
-	"github.com/chronik-go/chronik/protocol"
 )
 
 // leaveBy handles a heartbeat by which a member leaves, for good or, if it is static, for a while.
@@ -19,15 +19,14 @@ func (g *Group) leaveBy(r *kmsg.StreamsGroupHeartbeatRequest) *Answer {
 	}
 	switch {
 	case m == nil:
-		return Refused(refusal(protocol.UnknownMemberID, "Member %s is not a member of group %s.",
-			r.MemberID, g.id))
+		return Refused(membership.Unknown(r.MemberID, g.id))
 	case m.id != r.MemberID:
-		return Refused(fencedInstance(r.MemberID, m))
+		return Refused(membership.FencedInstance(r.MemberID, m.instance, m.id))
 	}
 	if r.ShutdownApplication && g.shutdown == "" {
 		g.shutdown = m.id
 	}
-	if r.MemberEpoch == absent {
+	if r.MemberEpoch == membership.Absent {
 		g.absent(m)
 	} else {
 		g.fence(m)
@@ -42,7 +41,7 @@ func (g *Group) leaveBy(r *kmsg.StreamsGroupHeartbeatRequest) *Answer {
 // back are free, since its process has ended.
 func (g *Group) absent(m *member) {
 	gone := *m
-	gone.epoch, gone.revoking = absent, records.Roles{}
+	gone.epoch, gone.revoking = membership.Absent, records.Roles{}
 	g.put(&gone)
 	g.memoryOf(m.id).rebalance = time.Time{}
 	g.write(records.StreamsCurrentKind, m.id, records.StreamsCurrentValue(gone.current()))
@@ -70,7 +69,7 @@ const fenceAgain = time.Second
 func (g *Group) Tick(now time.Time, topics Topics) {
 	for _, id := range slices.Sorted(maps.Keys(g.members)) {
 		if known := g.memoryOf(id); known.over(now) {
-			*known = memory{session: g.due(now.Add(fenceAgain))}
+			*known = memory{session: g.deadlines.Set(now.Add(fenceAgain))}
 			g.fence(g.members[id])
 		}
 	}
@@ -85,24 +84,18 @@ func (g *Group) Tick(now time.Time, topics Topics) {
 
 // over tells whether a deadline of a member has passed.
 func (k *memory) over(now time.Time) bool {
-	passed := func(deadline time.Time) bool { return !deadline.IsZero() && !now.Before(deadline) }
-	return passed(k.session) || passed(k.rebalance)
+	return membership.Passed(now, k.session, k.rebalance)
 }
 
 // heard notes that a member lives.
 func (g *Group) heard(now time.Time, id string) {
-	g.memoryOf(id).session = g.due(now.Add(g.settings.Session))
+	g.memoryOf(id).session = g.deadlines.Set(now.Add(g.settings.Session))
 }
 
 // Sooner returns the first of the deadlines that were set since the previous call, zero if there are none. A
 // caller that already has a tick for the older ones need not check all members.
 func (g *Group) Sooner() time.Time {
-	first := g.sooner
-	g.sooner = time.Time{}
-	if aims := g.aims(); !aims.IsZero() && (first.IsZero() || aims.Before(first)) {
-		first = aims
-	}
-	return first
+	return membership.First(g.deadlines.Sooner(), g.aims())
 }
 
 // Next returns when Tick has something to do, zero if never. It looks at all members.
@@ -112,11 +105,7 @@ func (g *Group) Next() time.Time {
 		if g.members[id] == nil {
 			continue // it has left, but that is not written yet
 		}
-		for _, deadline := range []time.Time{known.session, known.rebalance} {
-			if !deadline.IsZero() && (next.IsZero() || deadline.Before(next)) {
-				next = deadline
-			}
-		}
+		next = membership.First(next, known.session, known.rebalance)
 	}
 	return next
 }

@@ -7,23 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/groups/classic"
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
-)
-
-// memberState is how far a member is on its way to the target; the package comment has the table. The numbers
-// are those of the record.
-type memberState int8
-
-const (
-	stable     memberState = 0
-	unrevoked  memberState = 1
-	unreleased memberState = 2
-)
-
-// Epochs that are none.
-const (
-	leaving = -1 // a member leaves
-	absent  = -2 // a static member leaves and will be back
 )
 
 // member is one member of a group: a thread of a process. It is immutable; a change makes another one.
@@ -40,7 +25,7 @@ type member struct {
 
 	epoch    int32
 	previous int32 // its epoch before, which it may still have if an answer was lost
-	state    memberState
+	state    membership.State
 	assigned records.Roles
 	revoking records.Roles          // tasks that it has to give back
 	since    map[records.Task]int32 // the epoch in which it got each of its active tasks
@@ -53,7 +38,9 @@ func (m *member) active() records.Tasks { return m.assigned.Active.Plus(m.revoki
 func (m *member) copies() records.Tasks { return m.assigned.Copies().Plus(m.revoking.Copies()) }
 
 // reconciledTo tells whether the member has its part of the target of an epoch.
-func (m *member) reconciledTo(epoch int32) bool { return m.state == stable && m.epoch == epoch }
+func (m *member) reconciledTo(epoch int32) bool {
+	return m.state == membership.Stable && m.epoch == epoch
+}
 
 // withRequest returns the member as a heartbeat describes it. Fields that the request leaves out stay, but a
 // member that joins without an endpoint has none.
@@ -116,7 +103,7 @@ func (m *member) has(other *member) bool {
 
 // in returns the member in an epoch, with its tasks then. A member that has not heard of its newest epoch may
 // still commit for tasks that it already had in its old one.
-func (m *member) in(epoch int32, state memberState, assigned, revoking records.Roles) *member {
+func (m *member) in(epoch int32, state membership.State, assigned, revoking records.Roles) *member {
 	c := *m
 	if c.epoch != epoch {
 		c.previous, c.epoch = c.epoch, epoch

@@ -92,14 +92,14 @@ func (c *counts) repartition(t *records.Topology) error {
 			}
 		}
 		if open && !again {
-			return refusal(protocol.StreamsInvalidTopology, "Failed to compute number of partitions for all "+
+			return protocol.Errorf(protocol.StreamsInvalidTopology, "Failed to compute number of partitions for all "+
 				"repartition topics. There may be loops in the topology that cannot be resolved.")
 		}
 	}
 	for i := range t.Subtopologies {
 		for _, info := range t.Subtopologies[i].RepartitionSourceTopics {
 			if c.decided[info.Topic] == 0 {
-				return refusal(protocol.StreamsInvalidTopology, "Failed to compute number of partitions for all "+
+				return protocol.Errorf(protocol.StreamsInvalidTopology, "Failed to compute number of partitions for all "+
 					"repartition topics, because a repartition source topic is never used as a sink topic.")
 			}
 		}

@@ -145,9 +145,10 @@ func (p *plan) checkTasks(owned *records.Roles) error {
 		count, known := p.tasks[t.Subtopology]
 		switch {
 		case !known:
-			return refusal(protocol.InvalidRequest, "Subtopology %s does not exist in the topology.", t.Subtopology)
+			return protocol.Errorf(protocol.InvalidRequest,
+				"Subtopology %s does not exist in the topology.", t.Subtopology)
 		case t.Partition < 0 || t.Partition >= count:
-			return refusal(protocol.InvalidRequest,
+			return protocol.Errorf(protocol.InvalidRequest,
 				"Task %d for subtopology %s is invalid. Number of tasks for this subtopology: %d",
 				t.Partition, t.Subtopology, count)
 		}

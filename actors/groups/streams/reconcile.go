@@ -3,6 +3,7 @@ package streams
 import (
 	"time"
 
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
@@ -12,9 +13,9 @@ func (g *Group) reconcile(m *member, owned *records.Roles) *member {
 	switch {
 	case m.reconciledTo(g.targetEpoch):
 		return m
-	case m.state == unrevoked && !released(m.revoking, owned):
+	case m.state == membership.Unrevoked && !released(m.revoking, owned):
 		return m // it still has to give tasks back
-	case m.state == unrevoked:
+	case m.state == membership.Unrevoked:
 		return g.step(m, m.epoch+1, owned)
 	}
 	return g.step(m, m.epoch, owned)
@@ -52,7 +53,7 @@ func (g *Group) step(m *member, epoch int32, owned *records.Roles) *member {
 		Warmup: has.Warmup.Minus(target.All()),
 	}
 	if !released(revoking, owned) {
-		return m.in(epoch, unrevoked, kept, revoking)
+		return m.in(epoch, membership.Unrevoked, kept, revoking)
 	}
 	works := promoted.Keep(func(t records.Task) bool { return g.mayWork(m, t) })
 	copies := func(t records.Task) bool { return g.mayCopy(m, t) }
@@ -61,19 +62,19 @@ func (g *Group) step(m *member, epoch int32, owned *records.Roles) *member {
 		Standby: kept.Standby.Plus(target.Standby.Keep(copies)).Minus(works),
 		Warmup:  kept.Warmup.Plus(target.Warmup.Keep(copies)).Minus(works),
 	}
-	state := stable
+	state := membership.Stable
 	if !next.Equal(target) {
-		state = unreleased
+		state = membership.Unreleased
 	}
 	return m.in(g.targetEpoch, state, next, records.Roles{})
 }
 
 // untroubled returns the member with nothing to give back.
 func (m *member) untroubled() *member {
-	if m.state != unrevoked {
+	if m.state != membership.Unrevoked {
 		return m
 	}
-	return m.in(m.epoch, stable, m.assigned, records.Roles{})
+	return m.in(m.epoch, membership.Stable, m.assigned, records.Roles{})
 }
 
 // watchRevocation sets the deadline for a member to give tasks back, or first to take over those that others
@@ -81,9 +82,9 @@ func (m *member) untroubled() *member {
 func (g *Group) watchRevocation(now time.Time, before, m *member) {
 	known := g.memoryOf(m.id)
 	switch {
-	case m.state != unrevoked && len(g.untaken(m)) == 0:
+	case m.state != membership.Unrevoked && len(g.untaken(m)) == 0:
 		known.rebalance = time.Time{}
 	case known.rebalance.IsZero() || !m.has(before):
-		known.rebalance = g.due(now.Add(m.rebalance))
+		known.rebalance = g.deadlines.Set(now.Add(m.rebalance))
 	}
 }

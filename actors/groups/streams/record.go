@@ -6,13 +6,15 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/groups/classic"
+	"github.com/chronik-go/chronik/actors/groups/membership"
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
 // record is the metadata of a member as the log keeps it.
 func (m *member) record() *records.StreamsMember {
 	return &records.StreamsMember{
-		InstanceID: maybe(m.instance), RackID: maybe(m.rack), ClientID: m.client.ID, ClientHost: m.client.Host,
+		InstanceID: records.Maybe(m.instance), RackID: records.Maybe(m.rack),
+		ClientID: m.client.ID, ClientHost: m.client.Host,
 		RebalanceMillis: int32(m.rebalance.Milliseconds()), TopologyEpoch: m.topology, ProcessID: m.process,
 		Endpoint: m.endpoint, Tags: m.tags,
 	}
@@ -26,59 +28,30 @@ func (m *member) current() *records.StreamsCurrent {
 	}
 }
 
-func maybe(text string) *string {
-	if text == "" {
-		return nil
-	}
-	return &text
-}
-
-func orEmpty(text *string) string {
-	if text == nil {
-		return ""
-	}
-	return *text
-}
-
 // Restore returns the group from the newest values of its keys. Its members have a whole session from now on
 // to send a heartbeat.
 func Restore(id string, values map[records.ModernKey][]byte, settings *Settings, now time.Time,
 ) (*Group, error) {
 	g := New(id, settings)
 	members := map[string]*member{}
-	of := func(name string) *member {
-		m := members[name]
-		if m == nil {
-			m = &member{id: name}
-			members[name] = m
-		}
-		return m
-	}
-	said := map[string]bool{}
 	for key, value := range values {
-		var err error
-		switch key.Kind {
-		case records.StreamsMemberKind:
-			said[key.Name], err = true, of(key.Name).restoreRecord(value)
-		case records.StreamsCurrentKind:
-			err = of(key.Name).restoreCurrent(value)
-		default:
-			err = g.restore(key, value)
+		err := g.restore(key, value)
+		if key.Kind == records.StreamsMemberKind {
+			// Without metadata nothing is left of a member but what it had of a topic that is gone.
+			current := records.ModernKey{Kind: records.StreamsCurrentKind, Group: key.Group, Name: key.Name}
+			members[key.Name], err = restoreMember(key.Name, value, values[current])
 		}
 		if err != nil {
 			return New(id, settings), fmt.Errorf("record %d of group %q: %w", key.Kind, id, err)
 		}
 	}
 	for name, m := range members {
-		if !said[name] {
-			continue // nothing is left of the topic but that the member had it
-		}
 		g.put(m)
 		known := g.memoryOf(name)
 		known.unheard, known.had = true, m.revoking.Active // or it would not have been told to give it back
-		known.session = g.due(now.Add(settings.Session))
-		if m.state == unrevoked && m.epoch != absent {
-			known.rebalance = g.due(now.Add(m.rebalance))
+		known.session = g.deadlines.Set(now.Add(settings.Session))
+		if m.state == membership.Unrevoked && m.epoch != membership.Absent {
+			known.rebalance = g.deadlines.Set(now.Add(m.rebalance))
 		}
 	}
 	// No member takes what this coordinator says of endpoints for what the one before has said.
@@ -106,12 +79,22 @@ func (g *Group) restore(key records.ModernKey, value []byte) (err error) {
 	return err
 }
 
+// restoreMember reads the metadata of a member, and what it had; nil: nothing yet.
+func restoreMember(id string, metadata, current []byte) (*member, error) {
+	m := &member{id: id}
+	err := m.restoreRecord(metadata)
+	if err == nil && current != nil {
+		err = m.restoreCurrent(current)
+	}
+	return m, err
+}
+
 func (m *member) restoreRecord(value []byte) error {
 	r, err := records.ReadStreamsMember(value)
 	if err != nil {
 		return err
 	}
-	m.instance, m.rack = orEmpty(r.InstanceID), orEmpty(r.RackID)
+	m.instance, m.rack = records.OrEmpty(r.InstanceID), records.OrEmpty(r.RackID)
 	m.client = classic.Client{ID: r.ClientID, Host: r.ClientHost}
 	m.rebalance = time.Duration(r.RebalanceMillis) * time.Millisecond
 	m.topology, m.process, m.endpoint, m.tags = r.TopologyEpoch, r.ProcessID, r.Endpoint, r.Tags
@@ -123,10 +106,8 @@ func (m *member) restoreCurrent(value []byte) error {
 	if err != nil {
 		return err
 	}
-	if c.State < int8(stable) || c.State > int8(unreleased) {
-		return fmt.Errorf("a member is in state %d, which is not known", c.State)
-	}
-	m.epoch, m.previous, m.state = c.Epoch, c.Previous, memberState(c.State)
+	m.epoch, m.previous = c.Epoch, c.Previous
 	m.assigned, m.revoking, m.since = c.Assigned, c.Revoking, c.Since
-	return nil
+	m.state, err = membership.ReadState(c.State)
+	return err
 }

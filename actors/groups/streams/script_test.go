@@ -13,55 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/groups/classic"
+	"github.com/chronik-go/chronik/actors/groups/grouptest"
 	"github.com/chronik-go/chronik/actors/groups/records"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
-
-// cluster is the topics of a test. The id of a topic counts up, so that one made again has another.
-type cluster struct {
-	version uint64
-	byName  map[string]records.Topic
-	made    byte
-}
-
-func newCluster() *cluster { return &cluster{version: 1, byName: map[string]records.Topic{}} }
-
-func (c *cluster) set(name string, partitions int32) {
-	c.version++
-	if partitions == 0 {
-		delete(c.byName, name)
-		return
-	}
-	topic, exists := c.byName[name]
-	if !exists {
-		c.made++
-		topic = records.Topic{Name: name, ID: records.TopicID{15: c.made}}
-	}
-	topic.Partitions = partitions
-	c.byName[name] = topic
-}
-
-func (c *cluster) Version() uint64 { return c.version }
-
-func (c *cluster) Topic(name string) (records.Topic, bool) {
-	topic, exists := c.byName[name]
-	return topic, exists
-}
-
-// disk is the log: the newest value of each key.
-type disk map[records.ModernKey][]byte
-
-func (d disk) append(list []batch.Record) {
-	for _, one := range list {
-		key := records.Key(one.Key).(records.ModernKey)
-		if one.Value == nil {
-			delete(d, key)
-		} else {
-			d[key] = one.Value
-		}
-	}
-}
 
 // TestScripts plays the scripts in testdata: a command is a call, and below it is what it brings about: the
 // answer, the records, the state of the group.
@@ -80,7 +36,7 @@ func (d disk) append(list []batch.Record) {
 // Tasks are shown as subtopology:partitions, active ones / standby ones / warm-up ones.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
-		p := &player{t: t, now: time.Unix(1000, 0), topics: newCluster(), log: disk{}}
+		p := &player{t: t, now: time.Unix(1000, 0), topics: grouptest.NewCluster(), log: grouptest.Log{}}
 		datadriven.RunTest(t, path, func(_ *testing.T, d *datadriven.TestData) string {
 			line := d.Cmd
 			for _, argument := range d.CmdArgs {
@@ -96,28 +52,20 @@ type player struct {
 	group    *Group
 	settings Settings
 	now      time.Time
-	topics   *cluster
-	log      disk
-	before   disk
+	topics   *grouptest.Cluster
+	log      grouptest.Log
+	before   grouptest.Log
 }
 
 func (p *player) call(line string) []string {
 	words := strings.Fields(line)
-	var names []string
-	args := map[string]string{}
-	for _, word := range words[1:] {
-		if key, value, found := strings.Cut(word, "="); found {
-			args[key] = value
-		} else {
-			names = append(names, word)
-		}
-	}
+	names, args := grouptest.Line(words[1:])
 	switch words[0] {
 	case "group":
 		p.configure(args)
 		return nil
 	case "topic":
-		p.topics.set(names[0], p.number(names[1]))
+		p.topics.Set(names[0], p.number(names[1]))
 		return nil
 	case "restore":
 		restored, err := Restore("g", p.log, &p.settings, p.now)
@@ -135,7 +83,7 @@ func (p *player) call(line string) []string {
 	said := p.ask(words[0], names, args)
 	p.before = maps.Clone(p.log)
 	written := p.group.Take()
-	p.log.append(written)
+	p.log.Append(written)
 	for _, one := range written {
 		said = append(said, p.shownRecord(one))
 	}

@@ -4,14 +4,19 @@ package planted
 
 // The mistakes; see on.go.
 const (
-	StampEarly      = false
-	ShortRange      = false
-	ForgetProducers = false
-	CutReply        = false
-	MarkerOrder     = false
-	KeepVotes       = false
-	GiveUpLiving    = false
-	ScratchEarly    = false
-	GiveAwayEarly   = false
-	TrustPlaces     = false
+	StampEarly       = false
+	ShortRange       = false
+	ForgetProducers  = false
+	CutReply         = false
+	MarkerOrder      = false
+	KeepVotes        = false
+	GiveUpLiving     = false
+	ScratchEarly     = false
+	GiveAwayEarly    = false
+	TrustPlaces      = false
+	PassHeld         = false
+	EndAllLocks      = false
+	ForgetDeliveries = false
+	AcceptEarly      = false
+	PassReturned     = false
 )

@@ -25,4 +25,15 @@ var (
 	// TrustPlaces has a batch taken for written because the one that it replaces was written there: readers see
 	// what was never committed.
 	TrustPlaces bool
+	// PassHeld has a share group be done with records that workers still have in hand: if their leader dies,
+	// nobody gets them again.
+	PassHeld bool
+	// EndAllLocks has all locks of a share-partition end with the first one.
+	EndAllLocks bool
+	// ForgetDeliveries has a share group forget how often a record was delivered when it comes back.
+	ForgetDeliveries bool
+	// AcceptEarly has a worker hear that its records are accepted before a majority knows.
+	AcceptEarly bool
+	// PassReturned has a share group pass over records that came back, for later ones.
+	PassReturned bool
 )

@@ -94,7 +94,7 @@ func encodeReassignment(request any) (*metadatapb.Question, bool) {
 func DecodeRequest(q *metadatapb.Question) (any, error) {
 	switch k := q.GetKind().(type) {
 	case *metadatapb.Question_CreateTopic:
-		return decodeCreateTopic(k.CreateTopic), nil
+		return decodeCreateTopic(k.CreateTopic)
 	case *metadatapb.Question_DeleteTopic:
 		return decodeDeleteTopic(k.DeleteTopic)
 	case *metadatapb.Question_CreatePartitions:
@@ -196,13 +196,16 @@ func encodeCreateTopic(r CreateTopic) *metadatapb.CreateTopicRequest {
 		Assignments:       encodeAssignments(r.Assignments),
 		ValidateOnly:      r.ValidateOnly,
 	}
+	if !r.ID.IsZero() {
+		encoded.Id = r.ID[:]
+	}
 	for _, name := range slices.Sorted(maps.Keys(r.Configs)) {
 		encoded.Configs = append(encoded.Configs, &metadatapb.OptionalConfig{Name: name, Value: r.Configs[name]})
 	}
 	return encoded
 }
 
-func decodeCreateTopic(encoded *metadatapb.CreateTopicRequest) CreateTopic {
+func decodeCreateTopic(encoded *metadatapb.CreateTopicRequest) (any, error) {
 	r := CreateTopic{
 		Name:              encoded.GetName(),
 		Partitions:        encoded.GetPartitions(),
@@ -216,7 +219,11 @@ func decodeCreateTopic(encoded *metadatapb.CreateTopicRequest) CreateTopic {
 	for _, one := range encoded.GetConfigs() {
 		r.Configs[one.GetName()] = one.Value
 	}
-	return r
+	var err error
+	if len(encoded.GetId()) > 0 {
+		r.ID, err = decodeID(encoded.GetId())
+	}
+	return r, err
 }
 
 func encodeDeleteTopic(r DeleteTopic) *metadatapb.DeleteTopicRequest {

@@ -19,6 +19,7 @@ func requests() []any {
 		controller.CreateTopic{Name: "a", Partitions: 3, ReplicationFactor: -1, ValidateOnly: true,
 			Assignments: []controller.Assignment{{Partition: 1, Brokers: []int32{1, 2}}},
 			Configs:     map[string]*string{"x": text("1"), "y": nil, "z": text("")}},
+		controller.CreateTopic{Name: "a", ID: id},
 		controller.DeleteTopic{ID: id},
 		controller.DeleteTopic{Name: "a"},
 		controller.CreatePartitions{Topic: "a", Count: 3, Assigned: true, Assignments: [][]int32{{1}, {2, 3}}},

@@ -24,9 +24,8 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 	}
 	switch {
 	case resource.topic != nil:
-		if err = compacted(resource.topic.Name, resource.current, next); err == nil {
-			err = kafkaconfig.ValidateTopic(next, resource.current, p.layers(tail, nil))
-		}
+		keepRestored(resource.current, next)
+		err = p.checkTopic(tail, resource.topic.Name, resource.current, next)
 	case resource.group != "":
 		err = kafkaconfig.ValidateGroup(next, resource.current, p.layers(tail, nil))
 	case resource.clientMetrics != "":
@@ -41,6 +40,33 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 	command.Resource, command.Name = resource.kind, resource.name
 	command.Group, command.ClientMetrics = resource.group, resource.clientMetrics
 	return &metadatapb.Command{Kind: &metadatapb.Command_AlterConfig{AlterConfig: command}}, nil
+}
+
+// checkTopic checks the configs that a topic would have in the place of some, and completes those of an
+// internal one.
+func (p *Planner) checkTopic(tail *image.Image, name string, has, next image.Configs) error {
+	if err := compacted(name, has, next); err != nil {
+		return err
+	}
+	if err := kafkaconfig.ValidateTopic(next, has, p.layers(tail, nil)); err != nil {
+		return err
+	}
+	if !kafkaconfig.IsTiered(next) {
+		delete(next, kafkaconfig.RemoteRestored)
+	} else if !kafkaconfig.IsTiered(has) && !tail.Reads(image.RemoteFormat) {
+		return refuse(protocol.InvalidConfig, "Topics can have tiered storage as soon as all brokers of the "+
+			"cluster run this version or a newer one.")
+	}
+	return nil
+}
+
+// keepRestored lets no request change from which backup a topic was restored. A partition with records of its
+// own would give them up for what the bucket has.
+func keepRestored(has image.Configs, next map[string]string) {
+	delete(next, kafkaconfig.RemoteRestored)
+	if backup, restored := has[kafkaconfig.RemoteRestored]; restored {
+		next[kafkaconfig.RemoteRestored] = backup
+	}
 }
 
 // resource is what an AlterConfig is about.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -100,6 +101,20 @@ func TestTopicGetsTheBrokersDefaults(t *testing.T) {
 }
 
 // TestSecondOfTwoTopicsLosesBeforeAnythingIsApplied is why plans are made against the tail.
+func TestTopicGetsItsOldIDOnlyWhenAllBrokersKnowOfThat(t *testing.T) {
+	w, r := newWorld(t, 1, nil), simple("orders")
+	r.ID = image.TopicID{1, 2, 3}
+	w.refuses(r, protocol.UnsupportedVersion, "Topics can be restored as soon as all brokers of the cluster run this version or a newer one.")
+	w.do(controller.RegisterBroker{
+		ID: 1, Directory: w.tail.Broker(1).Directory, Endpoints: w.tail.Broker(1).Endpoints, Features: features.Registered(),
+	})
+	if got := w.do(r).(image.TopicCreated).Topic.ID; got != r.ID {
+		t.Errorf("got the id %s, want %s", got, r.ID)
+	}
+	r.Name = "other"
+	w.refuses(r, protocol.InvalidRequest, "The topic id "+r.ID.String()+" is reserved or in use.")
+}
+
 func TestSecondOfTwoTopicsLosesBeforeAnythingIsApplied(t *testing.T) {
 	w := newWorld(t, 1, nil)
 	w.do(simple("a.b"))

@@ -18,6 +18,8 @@ type CreateTopic struct {
 	Assignments       []Assignment       // if not empty, the two numbers are FromDefault
 	Configs           map[string]*string // nil values are refused
 	ValidateOnly      bool               // say what would happen
+	// ID is that of a topic that is restored, whose records are in the bucket under it. Zero draws a new one.
+	ID image.TopicID
 }
 
 // Assignment says which brokers hold a partition, the preferred leader first.

@@ -91,7 +91,12 @@ func alterTokens(c *metadatapb.AlterTokens) *metadatapb.Command {
 
 // Unread returns why other brokers cannot be asked for a change yet: an older version does not know it.
 func Unread(i *image.Image, request any) error {
-	switch request.(type) {
+	switch r := request.(type) {
+	case CreateTopic:
+		if !r.ID.IsZero() && !i.Reads(image.RemoteFormat) {
+			return refuse(protocol.UnsupportedVersion, "Topics can be restored as soon as all brokers of the "+
+				"cluster run this version or a newer one.")
+		}
 	case AlterCredential:
 		return readByAll(i, "Users")
 	case AlterQuota:

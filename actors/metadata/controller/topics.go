@@ -25,7 +25,7 @@ func (p *Planner) createTopic(tail *image.Image, r CreateTopic) (*metadatapb.Com
 		return nil, err
 	}
 	p.addWitnesses(tail, partitions)
-	id, err := p.newID(tail)
+	id, err := p.idOf(tail, r)
 	if err != nil {
 		return nil, err
 	}
@@ -73,10 +73,21 @@ func (p *Planner) topicConfigs(tail *image.Image, r CreateTopic) (map[string]str
 		return nil, refuse(protocol.InvalidConfig, "Null value not supported for topic configs: %s",
 			strings.Join(missing, ","))
 	}
-	if err := compacted(r.Name, nil, configs); err != nil {
-		return nil, err
+	if r.ID.IsZero() { // no restore, but perhaps a tool that copies the configs of a restored topic
+		delete(configs, kafkaconfig.RemoteRestored)
 	}
-	return configs, kafkaconfig.ValidateTopic(configs, nil, p.layers(tail, nil))
+	return configs, p.checkTopic(tail, r.Name, nil, configs)
+}
+
+// idOf returns the id of a new topic: the one that it asks for, or a new one.
+func (p *Planner) idOf(tail *image.Image, r CreateTopic) (image.TopicID, error) {
+	switch {
+	case r.ID.IsZero():
+		return p.newID(tail)
+	case r.ID.Reserved() || tail.TopicByID(r.ID) != nil:
+		return r.ID, refuse(protocol.InvalidRequest, "The topic id %s is reserved or in use.", r.ID)
+	}
+	return r.ID, Unread(tail, r)
 }
 
 // newID draws an id that no topic has. That a random one is taken will not happen; it costs nothing to look.

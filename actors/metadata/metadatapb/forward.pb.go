@@ -580,6 +580,7 @@ type CreateTopicRequest struct {
 	Assignments       []*Reassignment        `protobuf:"bytes,4,rep,name=assignments,proto3" json:"assignments,omitempty"`
 	Configs           []*OptionalConfig      `protobuf:"bytes,5,rep,name=configs,proto3" json:"configs,omitempty"` // by name
 	ValidateOnly      bool                   `protobuf:"varint,6,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	Id                []byte                 `protobuf:"bytes,7,opt,name=id,proto3" json:"id,omitempty"` // 16 bytes, of a topic that is restored; since format 5
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -654,6 +655,13 @@ func (x *CreateTopicRequest) GetValidateOnly() bool {
 		return x.ValidateOnly
 	}
 	return false
+}
+
+func (x *CreateTopicRequest) GetId() []byte {
+	if x != nil {
+		return x.Id
+	}
+	return nil
 }
 
 type DeleteTopicRequest struct {
@@ -3251,7 +3259,7 @@ const file_forward_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12-\n" +
 	"\x04left\x18\x02 \x03(\v2\x19.chronik.metadata.v1.SeatR\x04left\x12\x19\n" +
 	"\x05avoid\x18\x03 \x01(\x05H\x00R\x05avoid\x88\x01\x01B\b\n" +
-	"\x06_avoid\"\xa0\x02\n" +
+	"\x06_avoid\"\xb0\x02\n" +
 	"\x12CreateTopicRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1e\n" +
 	"\n" +
@@ -3260,7 +3268,8 @@ const file_forward_proto_rawDesc = "" +
 	"\x12replication_factor\x18\x03 \x01(\x05R\x11replicationFactor\x12C\n" +
 	"\vassignments\x18\x04 \x03(\v2!.chronik.metadata.v1.ReassignmentR\vassignments\x12=\n" +
 	"\aconfigs\x18\x05 \x03(\v2#.chronik.metadata.v1.OptionalConfigR\aconfigs\x12#\n" +
-	"\rvalidate_only\x18\x06 \x01(\bR\fvalidateOnly\"8\n" +
+	"\rvalidate_only\x18\x06 \x01(\bR\fvalidateOnly\x12\x0e\n" +
+	"\x02id\x18\a \x01(\fR\x02id\"8\n" +
 	"\x12DeleteTopicRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\"I\n" +

@@ -2,6 +2,7 @@ package api
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,11 +25,12 @@ import (
 //	7    -3, the record with the largest timestamp (KIP-734)
 //	8    -4, the earliest offset on local disks (KIP-405)
 //	9    -5, the latest offset in tiered storage (KIP-1005)
-//	10   a timeout for reading tiered storage, which there is none of
+//	10   a timeout for reading tiered storage
 //	11   -6, the earliest offset that is yet to go to tiered storage (KIP-1023)
 //
 // A time from 0 on asks for the first record that is not older. That and -3 read the disk; all else is
-// answered at once. There is no tiered storage, so -5 and -6 find nothing, as in a Kafka broker without it.
+// answered at once. Where they need records from the bucket the request waits for those, and is answered anew
+// when they have come. -5 and -6 find nothing in a topic without tiered storage, as in Kafka.
 
 // The times that stand for something else.
 const (
@@ -71,16 +73,47 @@ type offsetSearch struct {
 }
 
 // Start implements call.Task. It blocks on disk.
-func (o *offsetSearch) Start(*call.Questions) { o.response = o.listing.list() }
+func (o *offsetSearch) Start(q *call.Questions) {
+	o.response = o.listing.list()
+	o.await(q)
+}
 
-// Answer implements call.Task. Nobody is asked.
-func (o *offsetSearch) Answer(*call.Questions, any) {}
+// Answer implements call.Task: the records of one partition may have come.
+func (o *offsetSearch) Answer(q *call.Questions, reply any) {
+	s := reply.(*remoteSearch)
+	found := &o.response.Topics[s.topic].Partitions[s.partition]
+	o.listing.at = *s
+	found.ErrorCode = int16(o.listing.partition(o.response.Topics[s.topic].Topic, s.asked, found))
+	o.await(q)
+}
+
+// await waits for the partitions whose records are on their way.
+func (o *offsetSearch) await(q *call.Questions) {
+	for _, s := range o.listing.remote {
+		replyTo := q.Expect()
+		s.coming.Await(fmt.Sprint(replyTo.ID(), " ", s.topic, " ", s.partition), func() { replyTo.Tell(s) })
+	}
+	o.listing.remote = nil
+}
+
+// remoteSearch is a partition of a request, by its place in the response, that waits for the bucket.
+type remoteSearch struct {
+	topic, partition int
+	asked            *kmsg.ListOffsetsRequestTopicPartition
+	coming           *partitionlog.NotHere
+}
 
 // Response implements call.Task.
 func (o *offsetSearch) Response() kmsg.Response { return o.response }
 
-// Deadline implements call.Task. The listing keeps the time itself.
-func (o *offsetSearch) Deadline() time.Duration { return 0 }
+// Deadline implements call.Task. It is for the bucket; for the disk the listing keeps the time itself.
+func (o *offsetSearch) Deadline() time.Duration {
+	most := o.listing.env.Settings.RequestTimeout
+	if asked := o.listing.request; asked.Version >= 10 && asked.TimeoutMillis > 0 {
+		return min(most, time.Duration(asked.TimeoutMillis)*time.Millisecond)
+	}
+	return most
+}
 
 // offsetListing answers one request.
 type offsetListing struct {
@@ -89,6 +122,8 @@ type offsetListing struct {
 	request  *kmsg.ListOffsetsRequest
 	deadline time.Time // of reading the disk
 	twice    map[topicPartition]bool
+	at       remoteSearch    // the partition that is being answered
+	remote   []*remoteSearch // those that have to be again
 }
 
 // topicPartition names a partition.
@@ -143,6 +178,8 @@ func (o *offsetListing) list() *kmsg.ListOffsetsResponse {
 			if o.twice[key] {
 				refused[key], one.ErrorCode = true, int16(protocol.InvalidRequest)
 			} else {
+				o.at = remoteSearch{topic: len(response.Topics), partition: len(answer.Partitions)}
+				o.at.asked = &topic.Partitions[i]
 				one.ErrorCode = int16(o.partition(topic.Topic, &topic.Partitions[i], &one))
 			}
 			answer.Partitions = append(answer.Partitions, one)
@@ -178,14 +215,30 @@ func (o *offsetListing) partition(topic string, p *kmsg.ListOffsetsRequestTopicP
 			return code
 		}
 		found.Offset, found.LeaderEpoch = int64(o.end(s)), int32(s.leadership.Epoch)
-	case timeEarliest, timeEarliestLocal:
-		start := s.view.Start()
-		found.Offset, found.LeaderEpoch = int64(start), int32(s.view.EpochAt(start))
-	case timeLatestTiered, timeEarliestPending:
+	case timeEarliest, timeEarliestLocal, timeLatestTiered, timeEarliestPending:
+		if at := landmark(s.view, replica.Config().Tiered, p.Timestamp); at != protocol.NoOffset {
+			found.Offset, found.LeaderEpoch = int64(at), int32(s.view.EpochAt(at))
+		}
 	default:
 		return o.search(replica, s, p.Timestamp, found)
 	}
 	return protocol.None
+}
+
+// landmark returns where a log starts, or its local part, or how far it is uploaded; else NoOffset.
+func landmark(view *partitionlog.View, tiered bool, timestamp int64) protocol.Offset {
+	remote := view.Remote()
+	switch {
+	case timestamp == timeEarliest:
+		return view.Start()
+	case timestamp == timeEarliestLocal:
+		return view.LocalStart()
+	case timestamp == timeEarliestPending && tiered:
+		return remote.End
+	case timestamp == timeLatestTiered && len(remote.Segments) > 0:
+		return remote.End - 1
+	}
+	return protocol.NoOffset
 }
 
 // timeIsKnown tells whether a version knows a time that stands for something else.
@@ -236,6 +289,11 @@ func (o *offsetListing) search(replica *partition.Replica, s standing, timestamp
 	for i := 1; i < searchAttempts && errors.Is(err, partitionlog.ErrOffsetOutOfRange); i++ {
 		s.view = replica.View()
 		at, ok, err = searchLog(s.view, timestamp)
+	}
+	if coming, is := errors.AsType[*partitionlog.NotHere](err); is {
+		again := o.at
+		again.coming, o.remote = coming, append(o.remote, &again)
+		return protocol.RequestTimedOut // which stands if they do not come in time
 	}
 	if err != nil {
 		o.env.Log.Warn().Err(err).Str("partition", replica.Name()).Msg("cannot search partition by timestamp")

@@ -1,8 +1,6 @@
 package api
 
 import (
-	"fmt"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/groups/classic"
@@ -52,7 +50,7 @@ func describedGroup(body *kmsg.DescribeGroupsRequest, one *question) kmsg.Descri
 		answer.Group, answer.ErrorCode = one.key, int16(one.code)
 		if one.code == protocol.GroupIDNotFound {
 			answer.State = classic.Dead.String()
-			answer.ErrorMessage = pointer(fmt.Sprintf("Group %s not found.", one.key))
+			answer.ErrorMessage = one.absence("classic")
 			if body.Version < 6 {
 				answer.ErrorCode = int16(protocol.None)
 			}

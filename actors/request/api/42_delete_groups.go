@@ -13,7 +13,8 @@ import (
 // DeleteGroups, versions 0-3
 //
 //	2    flexible
-//	3    room for a message beside the code; codes say enough here
+//	3    a message beside the code: Kafka has one only where its plugin for topologies fails (KIP-1331), so
+//	     there is none here
 //
 // A group that has members is not deleted.
 

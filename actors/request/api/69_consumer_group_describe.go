@@ -1,8 +1,6 @@
 package api
 
 import (
-	"fmt"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/groups/groupactor"
@@ -82,7 +80,7 @@ func describedConsumers(one *question) kmsg.ConsumerGroupDescribeResponseGroup {
 		answer = kmsg.NewConsumerGroupDescribeResponseGroup()
 		answer.Group, answer.ErrorCode = one.key, int16(one.code)
 		if one.code == protocol.GroupIDNotFound {
-			answer.ErrorMessage = pointer(fmt.Sprintf("Group %s is not a consumer group.", one.key))
+			answer.ErrorMessage = one.absence("consumer")
 		}
 	}
 	return answer

@@ -64,7 +64,7 @@ func shareQuestion(env *request.Env, client request.Client, group string, needs 
 func shareMessage(one *question) *string {
 	switch one.code {
 	case protocol.GroupIDNotFound:
-		return pointer("Group " + one.key + " is not a share group.")
+		return one.absence("share")
 	case protocol.NonEmptyGroup:
 		return pointer("Share group " + one.key + " has members.")
 	}

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -41,8 +40,7 @@ func streamsGroupDescribe(env *request.Env, client request.Client, r *protocol.R
 			if !mayKnowTopology(env, client, answer.Topology) {
 				answer = kmsg.NewStreamsGroupDescribeResponseGroup()
 				answer.Group, answer.ErrorCode = items[i].key, int16(protocol.TopicAuthorizationFailed)
-				answer.ErrorMessage = pointer(
-					"The group has described topic(s) that the client is not authorized to describe.")
+				answer.ErrorMessage = pointer(mayNotKnow)
 			}
 			if body.IncludeAuthorizedOperations && answer.ErrorCode == 0 {
 				answer.AuthorizedOperations = env.Operations(client, groupOperations, acl.Group(answer.Group))
@@ -88,7 +86,7 @@ func describedStreams(one *question) kmsg.StreamsGroupDescribeResponseGroup {
 		answer = kmsg.NewStreamsGroupDescribeResponseGroup()
 		answer.Group, answer.ErrorCode = one.key, int16(one.code)
 		if one.code == protocol.GroupIDNotFound {
-			answer.ErrorMessage = pointer(fmt.Sprintf("Group %s is not a streams group.", one.key))
+			answer.ErrorMessage = one.absence("streams")
 		}
 	}
 	return answer

@@ -32,6 +32,14 @@ func (q *question) refuse(code protocol.Code) {
 	}
 }
 
+// absence says in Kafka's words why there is no group of a type under the key.
+func (q *question) absence(kind string) *string {
+	if _, other := q.result.(groupactor.OtherType); other {
+		return pointer("Group " + q.key + " is not a " + kind + " group.")
+	}
+	return pointer("Group " + q.key + " not found.")
+}
+
 // asks is the task of a request to coordinators. It is ordered, since a client that does two things without
 // waiting, as committing twice or ending a transaction right behind something else, means them in that order.
 type asks struct {

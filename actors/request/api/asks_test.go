@@ -64,3 +64,16 @@ func TestAnswersOfManyGroupsTakeTimeByTheirNumber(t *testing.T) {
 			small, few, large, times)
 	}
 }
+
+// Kafka's tools print these words, and the code is the same for both.
+func TestAGroupOfAnotherTypeIsToldFromNone(t *testing.T) {
+	for want, result := range map[string]any{
+		"Group g not found.":            nil,
+		"Group g is not a share group.": groupactor.OtherType{},
+	} {
+		one := question{key: "g", code: protocol.GroupIDNotFound, result: result}
+		if got := *shareMessage(&one); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -40,7 +40,7 @@ func (l look) standing(replica *partition.Replica, epoch protocol.LeaderEpoch, a
 		return s, protocol.FencedLeaderEpoch
 	case epoch != protocol.NoLeaderEpoch && epoch > s.leadership.Epoch:
 		return s, protocol.UnknownLeaderEpoch
-	case s.leadership.Node != l.env.NodeID && !anyReplica, s.view == nil:
+	case s.leadership.Node != l.env.NodeID && !anyReplica, s.view == nil, replica.Restoring(s.view):
 		return s, protocol.NotLeaderOrFollower
 	}
 	return s, protocol.None

@@ -60,6 +60,12 @@ func (q *Questions) Ask(to kit.Address, build func(replyTo kit.Address, token ui
 	return q.last
 }
 
+// Expect counts a question that is no message, and returns where its reply has to go.
+func (q *Questions) Expect() kit.Address {
+	q.open++
+	return Once(q.self)
+}
+
 // Sent counts questions that are asked by Send: their tokens are the next n ones.
 func (q *Questions) Sent(n int) {
 	q.last += uint64(n)

@@ -64,7 +64,9 @@ func (a *Actor) on(c *kit.Context, message any) {
 	case partition.Woken:
 		a.onWoken(m)
 	case expired:
-		a.onExpired(m)
+		a.onExpired(c, m)
+	case recalled:
+		a.onRecalled()
 	case Hurry:
 		a.hurry()
 	case Finish:
@@ -148,6 +150,7 @@ func (a *Actor) wait(c *kit.Context, w *work) {
 	c.Parent().Tell(Waits{Slot: w.slot})
 	w.timer = c.After(w.patient, expired{work: w.number})
 	a.arm(c, w)
+	awaitRecalls(c, w)
 }
 
 // arm makes sure that every partition of a fetch will wake it.
@@ -180,16 +183,23 @@ func (a *Actor) onWoken(m partition.Woken) {
 	}
 }
 
-// onExpired ends a wait: the answer has the data there is.
-func (a *Actor) onExpired(m expired) {
-	if w := a.find(m.work); w != nil {
-		w.patient = 0
+// onExpired ends a wait: the answer has the data there is. For the bucket there is one wait more.
+func (a *Actor) onExpired(c *kit.Context, m expired) {
+	w := a.find(m.work)
+	if w == nil {
+		return
 	}
+	w.patient, w.stirred = 0, true
+	if !w.longer && w.cold() {
+		w.longer, w.timer = true, c.After(recallTime, m)
+		return
+	}
+	w.last = true
 }
 
 func (a *Actor) hurry() {
 	for _, w := range a.waiting {
-		w.patient = 0
+		w.patient, w.stirred, w.last, w.hurried = 0, true, true, !a.finishing
 	}
 }
 
@@ -232,16 +242,23 @@ const maxVain = 16
 
 // maybeAnswer answers a waiting fetch if it is time.
 func (a *Actor) maybeAnswer(c *kit.Context, w *work) bool {
-	if w.patient > 0 && (len(w.woken) == 0 || !w.lookAgain()) {
+	if !w.stirred && (len(w.woken) == 0 || !w.lookAgain()) {
 		return false
 	}
-	w.look()
+	w.stirred = false
+	if w.look(); w.recalls() && !w.last {
+		awaitRecalls(c, w)
+		return false
+	}
 	a.answer(c, w)
 	return true
 }
 
 // answer sends the response of a fetch that has been read.
 func (a *Actor) answer(c *kit.Context, w *work) {
+	if w.recalls() && !w.hurried {
+		w.giveUpRecalls()
+	}
 	a.report(w.items)
 	r := response{header: w.header, committed: w.limits.committed, items: w.items}
 	if s := w.scope.session; s != nil {

@@ -8,7 +8,7 @@
 //	loses     nothing: the sessions are in Sessions, where the next actor finds them
 //	mailbox   batched: many wake-ups cost one look
 //	blocks    on disk, when a cold read looks up an index or checks a segment for the first time
-//	receives  Read, Hurry, Finish, partition.Woken, expired
+//	receives  Read, Hurry, Finish, partition.Woken, recalled, expired
 //	sends     Done to its parent, once per Read, and Waits before it; partition.Wait and Unwait to partitions
 //
 // One actor serves a connection for the connection's whole life, instead of one actor per waiting fetch. So
@@ -21,6 +21,8 @@
 //	waiting    woken, and now there is enough        answered
 //	waiting    woken, still too little               waiting
 //	waiting    expired, Hurry, Finish                answered with the records there are
+//	either     nothing but records in the bucket     waiting until they are here, at most recallTime longer
+//	                                                 than the client would; then a storage error
 //
 // Sessions follow KIP-227, limits KIP-74, epochs KIP-320, leader hints KIP-951, racks KIP-392: a leader sends
 // a consumer to an in-sync replica in the consumer's rack, and followers serve the records that they have

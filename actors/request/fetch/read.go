@@ -29,6 +29,7 @@ type item struct {
 	known     *partition.Leadership // of a replica, at the last look
 	size      int                   // bytes that were readable at the last look
 	behind    bool                  // there is data, in an older segment than the newest
+	coming    *partitionlog.NotHere // there is data, but it has to come from the bucket first
 	vain      uint8                 // wake-ups that brought nothing
 	result
 }
@@ -126,7 +127,7 @@ func (i *item) available(view *partitionlog.View, l limits) int {
 // inspect checks the partition and fills in the result except for the records. It returns the view to read
 // them from, nil if there are none for this client.
 func (i *item) inspect(l limits) *partitionlog.View {
-	i.size, i.behind = 0, false
+	i.size, i.behind, i.coming = 0, false, nil
 	if i.replica == nil {
 		i.result = failed(i.code)
 		i.leader = i.elsewhere
@@ -190,7 +191,7 @@ func (i *item) check(l limits, known *partition.Leadership, view *partitionlog.V
 	if code := checkEpoch(i.epoch, known.Epoch); code != protocol.None {
 		return code
 	}
-	if view == nil || !known.Ready && !i.follows(l, known) {
+	if view == nil || !known.Ready && !i.follows(l, known) || i.replica.Restoring(view) {
 		return protocol.NotLeaderOrFollower
 	}
 	if i.offset < view.Start() {
@@ -247,6 +248,10 @@ func (i *item) readRegion(view *partitionlog.View, l limits, most int, oversize 
 		if aborted, err = view.Aborted(i.offset, region); err != nil {
 			region.Release()
 		}
+	}
+	if coming, is := errors.AsType[*partitionlog.NotHere](err); is {
+		i.coming, i.behind = coming, false
+		return
 	}
 	if err != nil {
 		i.result = failed(oldCode(codeOf(err), l.version))

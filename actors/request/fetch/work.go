@@ -34,6 +34,10 @@ type work struct {
 	woken   []int // items to look at again
 	urgent  bool  // an item has something to tell at once
 	timer   kit.Timer
+	stirred bool // all items have to be looked at again
+	longer  bool // the client's time is over, and it waits for the bucket
+	last    bool // it has waited for that long enough, too
+	hurried bool // the client has sent another request
 }
 
 // newWork reads the parameters of a request. most is the broker's own bound on a response, in bytes.
@@ -53,7 +57,7 @@ func newWork(number uint64, m Read, r *kmsg.FetchRequest, most int) *work {
 // look reads everything and reports whether the fetch can be answered.
 func (w *work) look() bool {
 	w.bytes, w.urgent = readAll(w.items, w.limits)
-	return w.enough()
+	return w.enough() && !w.recalls()
 }
 
 func (w *work) enough() bool {

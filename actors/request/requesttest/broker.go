@@ -38,6 +38,7 @@ const patience = 20 * time.Second
 // Broker is the part of a broker that requests use.
 type Broker struct {
 	System  *kit.System
+	Clock   *kit.SetClock // of the actors
 	Env     *request.Env
 	Cores   map[string]*Core // by replica name
 	Doors   map[string]*Door // the same
@@ -51,9 +52,10 @@ type Broker struct {
 // New returns a broker with no topics, whose logs lie in the memory file system, or in a temporary directory
 // if fs is vfs.OS(). It ends with the test.
 func New(t testing.TB, fs vfs.FS) *Broker {
+	clock := kit.NewSetClock(kit.RealClock{})
 	b := &Broker{
-		System: kit.NewSystem(kit.SystemConfig{Name: "test"}),
-		Cores:  map[string]*Core{}, Doors: map[string]*Door{}, t: t,
+		System: kit.NewSystem(kit.SystemConfig{Name: "test", Clock: clock}), Clock: clock,
+		Cores: map[string]*Core{}, Doors: map[string]*Door{}, t: t,
 	}
 	b.options = partition.Options{FS: fs, LogDir: t.TempDir(), Log: zerolog.Nop()}
 	b.image.Store(image.New())

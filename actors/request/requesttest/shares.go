@@ -21,18 +21,18 @@ import (
 func (b *Broker) ShareGroups() {
 	on := &metadatapb.UpdateFeatures{Features: []*metadatapb.Feature{{Name: "share.version", Level: 2}}}
 	b.apply(&metadatapb.Command{Kind: &metadatapb.Command_UpdateFeatures{UpdateFeatures: on}})
-	layers := func(group string) kafkaconfig.Layers {
-		all := b.Env.Layers(b.image.Load(), nil)
-		all.Group = b.image.Load().GroupConfigs(group)
-		return all
+	configs := func(group string) kafkaconfig.Share {
+		return kafkaconfig.ShareOf(b.image.Load(), NodeID, b.image.Load().GroupConfigs(group))
 	}
 	b.Env.Shares = b.System.Spawn("shares", shares.Spec(shares.Options{
-		Table: b.Env.Replicas, Image: b.image.Load, Layers: layers, Log: zerolog.Nop(),
+		Table: b.Env.Replicas, Image: b.image.Load, Configs: configs, Log: zerolog.Nop(),
 		Letters: letters.Options{
 			Node: NodeID, Image: b.image.Load, Replicas: b.Env.Replicas, Low: b.DiskLow.Load, Log: zerolog.Nop(),
-			Pause:    time.Millisecond,
-			Layers:   func(topic *image.Topic) kafkaconfig.Layers { return b.Env.Layers(b.image.Load(), topic) },
-			Settings: func(group string) letters.Settings { return shares.LettersOf(layers(group)) },
+			Pause:  time.Millisecond,
+			Layers: func(topic *image.Topic) kafkaconfig.Layers { return b.Env.Layers(b.image.Load(), topic) },
+			Settings: func(group string) letters.Settings {
+				return shares.LettersOf(configs(group), b.Env.Layers(b.image.Load(), nil))
+			},
 		},
 	}))
 }

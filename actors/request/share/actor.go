@@ -175,13 +175,5 @@ func (a *Actor) onStopping() {
 
 // limit returns how many share sessions the broker allows (group.share.max.share.sessions).
 func (a *Actor) limit() int64 {
-	if kafkaconfig.Broker.Lookup(maxSessions) == nil {
-		return usualSessions
-	}
-	return a.env.Layers(a.env.Image(), nil).BrokerInt(maxSessions)
+	return a.env.Layers(a.env.Image(), nil).BrokerInt(kafkaconfig.ShareMaxSessions)
 }
-
-const (
-	maxSessions   = "group.share.max.share.sessions"
-	usualSessions = 2000
-)

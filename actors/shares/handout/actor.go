@@ -7,6 +7,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/shares"
@@ -43,17 +44,20 @@ type Actor struct {
 	watch   uint64         // token of the newest partition.Wait
 	watched bool           // it has not fired
 	lock    kit.Timer      // nil while nobody holds anything
+	time    stopwatch      // of the locks
 	counted int            // records in flight, as the metrics have them
 	busy    bool           // somebody has asked since the last look
 	image   *image.Image   // that settings are from
 	current Settings
 	over    bool            // another leader has taken over, or the state is not ours any more
 	begin   protocol.Offset // where a new group begins, while that is being written
+
+	recalling bool // the next records are on their way from the bucket
 }
 
 // writing is a proposal that is under way.
 type writing struct {
-	number uint32
+	number uint16
 	askers []asker
 }
 
@@ -114,6 +118,9 @@ func (a *Actor) on(c *kit.Context, message any) {
 	switch m := message.(type) {
 	case group.Proposed:
 		a.onProposed(c, m)
+		return
+	case recalled:
+		a.onRecalled(c)
 		return
 	case idle:
 		a.onIdle(c)
@@ -194,7 +201,7 @@ func (a *Actor) onAcquire(c *kit.Context, m Acquire) {
 func (a *Actor) onAcknowledge(c *kit.Context, m Acknowledge) {
 	a.busy = true
 	settings := a.settings()
-	until := c.Now().Add(settings.Lock).UnixMilli()
+	until := a.after(c, settings.Lock)
 	if settings.Fixed && slices.ContainsFunc(m.All, renews) {
 		m.ReplyTo.Tell(Acknowledged{Token: m.Token, Code: protocol.InvalidRequest})
 		return
@@ -202,7 +209,7 @@ func (a *Actor) onAcknowledge(c *kit.Context, m Acknowledge) {
 	code := a.window.Acknowledge(m.Session, m.All, settings.Limits, until)
 	if code == protocol.None {
 		a.options.Metrics.acknowledged(m.All)
-		if a.window.Changed() {
+		if a.window.Changed() && !planted.AcceptEarly {
 			a.askers = append(a.askers, asker{m.ReplyTo, m.Token})
 			return
 		}
@@ -268,9 +275,14 @@ func (a *Actor) guard(c *kit.Context) {
 		return
 	}
 	if deadline, held := a.window.Deadline(); held {
-		left := time.UnixMilli(deadline).Sub(c.Now())
+		left := time.Duration(deadline)*time.Millisecond - a.time.at(c.Now())
 		a.lock = c.After(max(left, lockGrain), expired{})
 	}
+}
+
+// after returns the moment after a time from now, in milliseconds, as the window counts.
+func (a *Actor) after(c *kit.Context, d time.Duration) int64 {
+	return (a.time.at(c.Now()) + d).Milliseconds()
 }
 
 // lockGrain is how late a lock may end.
@@ -278,7 +290,7 @@ const lockGrain = 10 * time.Millisecond
 
 func (a *Actor) onExpired(c *kit.Context) {
 	a.lock = nil
-	a.options.Metrics.expired(a.window.Expire(c.Now().UnixMilli(), a.settings().Limits))
+	a.options.Metrics.expired(a.window.Expire(a.after(c, 0), a.settings().Limits))
 }
 
 // onIdle ends the actor if nobody needs it. Everything that it knows is durable then.

@@ -9,7 +9,7 @@
 //	mailbox   batched: all acknowledgements of a turn are one proposal to the partition's group
 //	blocks    on disk, when a cold read looks up an index
 //	receives  Acquire, Acknowledge, Pass, Leave, Reload, group.Proposed, partition.Woken, letters.Delivered,
-//	          expired, idle
+//	          recalled, expired, idle
 //	sends     Acquired, Acknowledged, Ready (share sessions); group.Propose and partition.Wait (the partition);
 //	          letters.Send
 //

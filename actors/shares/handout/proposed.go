@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/shares"
 	"github.com/chronik-go/chronik/protocol"
@@ -29,7 +30,7 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 func (a *Actor) onRead(c *kit.Context, m group.Proposed) {
 	read, _ := m.Result.(partition.SharesRead)
 	switch {
-	case m.Err != nil:
+	case m.Err != nil, a.replica.Restoring(a.replica.View()):
 		a.over = true
 		return
 	case read.State == nil:
@@ -41,7 +42,10 @@ func (a *Actor) onRead(c *kit.Context, m group.Proposed) {
 		a.open(c, read.State)
 		return
 	}
-	start, err := a.settings().Reset.find(a.replica.View(), c.Now())
+	start, err := find(a.settings().Start, a.replica.View(), c.Now())
+	if a.maybeRecall(c, err) {
+		return
+	}
 	if err != nil {
 		c.Log().Error().Err(err).Str("group", a.options.Group).Str("topic", a.replica.Topic).
 			Int32("partition", a.replica.Partition).Msg("cannot find out where a share group begins")
@@ -54,13 +58,22 @@ func (a *Actor) onRead(c *kit.Context, m group.Proposed) {
 	})
 }
 
+// onRecalled goes on with records from the bucket: settle calls who waits. If they were needed to find where
+// the group begins, that starts over.
+func (a *Actor) onRecalled(c *kit.Context) {
+	waited := a.recalling
+	if a.recalling = false; waited && a.window == nil {
+		a.propose(c, readState, partition.ReadShares{Group: a.options.Group})
+	}
+}
+
 // find returns the offset at which a group begins.
-func (r Reset) find(view *partitionlog.View, now time.Time) (protocol.Offset, error) {
+func find(start kafkaconfig.Start, view *partitionlog.View, now time.Time) (protocol.Offset, error) {
 	switch {
-	case r.Earliest:
+	case start.Earliest:
 		return view.Start(), nil
-	case r.Ago > 0:
-		offset, _, _, found, err := view.ByTimestamp(now.Add(-r.Ago).UnixMilli())
+	case start.Since > 0:
+		offset, _, _, found, err := view.ByTimestamp(now.Add(-start.Since).UnixMilli())
 		if err != nil || found {
 			return offset, err
 		}

@@ -3,6 +3,7 @@ package handout
 import (
 	"time"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/shares/window"
 )
 
@@ -12,12 +13,6 @@ type Settings struct {
 	Lock      time.Duration // how long a worker may keep a record (share.record.lock.duration.ms)
 	Committed bool          // records of open and aborted transactions are not for it (share.isolation.level)
 	Fixed     bool          // nobody can renew a lock (share.renew.acknowledge.enable)
-	Reset     Reset         // where a new group begins (share.auto.offset.reset)
-}
-
-// Reset is where a group begins that has been nowhere yet: at the end of the log, at its beginning, or a time
-// ago.
-type Reset struct {
-	Earliest bool
-	Ago      time.Duration // if it is not 0
+	// Start is where a new group begins (share.auto.offset.reset).
+	Start kafkaconfig.Start
 }

@@ -21,6 +21,8 @@ func (a *Actor) available() int {
 	a.window.Raise(view.Start())
 	next := a.window.Next()
 	switch {
+	case a.recalling:
+		return 0
 	case next < a.window.End():
 		return math.MaxInt
 	case a.window.Live() >= settings.Records:
@@ -48,9 +50,9 @@ func (a *Actor) take(c *kit.Context, m *Acquire) Acquired {
 		return a.unread(c, err)
 	}
 	piece := piece{view: view, region: region, from: from}
-	if err = piece.look(settings.Committed, a.replica.Config().Compact); err == nil {
+	if err = piece.look(settings.Committed, a.replica.Config().Compact || region.Remote()); err == nil {
 		ranges := a.window.Take(window.Taking{
-			To: piece.next, Hidden: piece.hidden, Holder: m.Session, Until: c.Now().Add(settings.Lock).UnixMilli(),
+			To: piece.next, Hidden: piece.hidden, Holder: m.Session, Until: a.after(c, settings.Lock),
 			Most: m.Records, Exact: m.Exact, PerPart: m.PerPart, EndOf: piece.endOf,
 		}, settings.Limits)
 		if len(ranges) > 0 {
@@ -69,9 +71,26 @@ func (a *Actor) unread(c *kit.Context, err error) Acquired {
 	if err == nil || errors.Is(err, partitionlog.ErrOffsetOutOfRange) {
 		return Acquired{}
 	}
+	if a.maybeRecall(c, err) {
+		return Acquired{}
+	}
 	c.Log().Error().Err(err).Str("topic", a.replica.Topic).Int32("partition", a.replica.Partition).
 		Msg("cannot read partition for a share group")
 	return Acquired{Code: protocol.KafkaStorageError}
+}
+
+// recalled says that records may have come from the bucket.
+type recalled struct{}
+
+// maybeRecall waits for records from the bucket, if an error says that they are on their way.
+func (a *Actor) maybeRecall(c *kit.Context, err error) bool {
+	coming, is := errors.AsType[*partitionlog.NotHere](err)
+	if is {
+		self := c.Self()
+		a.recalling = true
+		coming.Await(self.ID(), func() { self.Tell(recalled{}) })
+	}
+	return is
 }
 
 // piece is a region of the log out of which records are handed out.
@@ -83,8 +102,8 @@ type piece struct {
 	hidden []window.Span   // what nobody gets of it
 }
 
-// look finds out what the region has. Compaction may have removed what came back, and transactions may have
-// been aborted; only then batches are looked at.
+// look finds out what the region has. Compaction may have removed what came back, a restore may have left a
+// gap, and transactions may have been aborted; only then batches are looked at.
 func (p *piece) look(committed, compacted bool) (err error) {
 	if p.next, err = p.view.Next(p.region); err != nil {
 		return err

@@ -155,8 +155,11 @@ func (a *Actor) append(c *kit.Context, token uint64, topic *image.Topic, setting
 	kept, _ := topic.Partition(index)
 	replica := a.options.Replicas.LookupID(topic.ID, index)
 	leader := a.options.Leaders.Newest(kept.Group, replica, a.options.Node)
-	records := one.compose(c.Now(), settings.Copy, partition.ConfigOf(a.options.Layers(topic)).MaxMessageBytes)
+	most := partition.ConfigOf(a.options.Layers(topic)).MaxMessageBytes
+	records, err := one.compose(c.Now(), settings.Copy, most)
 	switch {
+	case err != nil:
+		a.ended(c, token, err)
 	case leader.Node == partition.NoLeader:
 		a.ended(c, token, errNoLeader)
 	case leader.Node == a.options.Node:

@@ -1,6 +1,7 @@
 package letters
 
 import (
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // The headers of a letter are Kafka's.
@@ -34,13 +36,18 @@ const (
 )
 
 // compose returns the next batch of a letter, and notes where it ends. Records that the log does not have any
-// more, and those that would be too large, go without their content.
-func (l *letter) compose(now time.Time, copies bool, most int) batch.Batch {
+// more, and those that would be too large, go without their content. The error says that they are on
+// their way from a bucket.
+func (l *letter) compose(now time.Time, copies bool, most int) (batch.Batch, error) {
 	most = min(most-batch.HeaderSize, maxWrite)
 	last := min(l.Last, l.next+maxRecords-1)
 	var contents map[protocol.Offset]batch.Record
 	if copies {
-		contents, last = l.read(last, most)
+		region, err := l.Source.View().Read(l.next, most, true)
+		if _, coming := errors.AsType[*partitionlog.NotHere](err); coming {
+			return nil, err
+		}
+		contents, last = l.read(region, last, most)
 	}
 	var records []batch.Record
 	size := 0
@@ -56,7 +63,7 @@ func (l *letter) compose(now time.Time, copies bool, most int) batch.Batch {
 		}
 		records = append(records, record)
 	}
-	return batch.Build(batch.Options{}, records...)
+	return batch.Build(batch.Options{}, records...), nil
 }
 
 func sizeOf(r batch.Record) int {
@@ -92,11 +99,11 @@ func (l *letter) envelope(offset protocol.Offset, content batch.Record, now time
 }
 
 // read returns the contents of the next records up to last, about so many bytes, and the offset that it has
-// come to. What cannot be read is left out.
-func (l *letter) read(last protocol.Offset, most int) (map[protocol.Offset]batch.Record, protocol.Offset) {
+// come to. It releases the region that has them. What cannot be read is left out.
+func (l *letter) read(region partitionlog.Region, last protocol.Offset, most int,
+) (map[protocol.Offset]batch.Record, protocol.Offset) {
 	contents := map[protocol.Offset]batch.Record{}
-	region, err := l.Source.View().Read(l.next, most, true)
-	if err != nil || region.Length == 0 {
+	if region.Length == 0 {
 		return contents, last
 	}
 	defer region.Release()

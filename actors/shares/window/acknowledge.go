@@ -1,6 +1,7 @@
 package window
 
 import (
+	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/partition/shares"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -34,8 +35,9 @@ func (w *Window) Acknowledge(by Holder, all []Acknowledgement, l Limits, until i
 			return code
 		}
 	}
+	renewed := w.short(until)
 	for _, one := range all {
-		w.change(one.First, one.Last, func(r *run) { w.finish(r, one.Outcome, l, until) })
+		w.change(one.First, one.Last, func(r *run) { w.finish(r, one.Outcome, l, renewed) })
 	}
 	return protocol.None
 }
@@ -55,7 +57,7 @@ func (w *Window) check(by Holder, a *Acknowledgement) protocol.Code {
 	return protocol.None
 }
 
-func (w *Window) finish(r *run, outcome Outcome, l Limits, until int64) {
+func (w *Window) finish(r *run, outcome Outcome, l Limits, until moment) {
 	switch outcome {
 	case Renew:
 		r.until = until
@@ -96,7 +98,7 @@ func (w *Window) turn(r *run, to shares.RecordState) {
 
 // Expire releases the records whose lock has ended, and returns how many.
 func (w *Window) Expire(now int64, l Limits) int {
-	return w.releaseAll(l, func(r *run) bool { return r.until <= now })
+	return w.releaseAll(l, func(r *run) bool { return w.long(r.until) <= now || planted.EndAllLocks })
 }
 
 // Leave releases everything that a holder has in hand, and returns how many records that were.
@@ -117,12 +119,12 @@ func (w *Window) releaseAll(l Limits, which func(r *run) bool) int {
 	return int(released)
 }
 
-// Deadline returns when the next lock ends, in milliseconds since the epoch; false if nobody holds any.
+// Deadline returns when the next lock ends, as Taking.Until tells time; false if nobody holds any.
 func (w *Window) Deadline() (int64, bool) {
 	next, held := int64(0), false
 	for i := range w.runs {
-		if r := &w.runs[i]; r.isHeld() && (!held || r.until < next) {
-			next, held = r.until, true
+		if r := &w.runs[i]; r.isHeld() && (!held || w.long(r.until) < next) {
+			next, held = w.long(r.until), true
 		}
 	}
 	return next, held

@@ -15,7 +15,7 @@ type record struct {
 	count  int16
 	holder Holder
 	until  int64
-	write  uint32
+	write  uint16
 }
 
 // model does what a window does, offset by offset.
@@ -220,7 +220,7 @@ func (m *model) compare(seed uint64) {
 	for o := m.w.Start(); o < m.w.End(); o++ {
 		r, got := m.at(o), m.w.runs[m.w.at(o)]
 		if got.state != r.state || got.write != r.write || !got.isFinal() && got.count != r.count ||
-			got.isHeld() && (got.holder != r.holder || got.until != r.until) {
+			got.isHeld() && (got.holder != r.holder || m.w.long(got.until) != r.until) {
 			m.Fatalf("seed %d: %d is %+v, want %+v", seed, o, got, *r)
 		}
 		if !got.isFinal() {

@@ -26,18 +26,21 @@ type Taking struct {
 	To      protocol.Offset
 	Hidden  []Span // nobody gets them: they were aborted or are gone; ascending
 	Holder  Holder
-	Until   int64 // end of the lock, in milliseconds since the epoch
+	Until   int64 // end of the lock, in milliseconds of a time that never goes back
 	Most    int   // records
 	Exact   bool  // no more than Most; else the batch in which they end is handed out whole
 	PerPart int   // records from which on a range is cut where a batch ends; 0: never
 	// EndOf returns the offset after the batch of the log that holds an offset.
 	EndOf func(protocol.Offset) protocol.Offset
+
+	until moment // Until
 }
 
 // Take hands out records and returns them in ranges, ascending.
 func (w *Window) Take(t Taking, l Limits) []Range {
 	var taken []Range
 	left, hidden := int64(t.Most), t.Hidden
+	t.until = w.short(t.Until)
 	for at := w.Next(); at < t.To && left > 0; {
 		for len(hidden) > 0 && hidden[0].Last < at {
 			hidden = hidden[1:]
@@ -74,7 +77,7 @@ func (w *Window) takeRun(
 			return at, at, false
 		}
 		last = t.cut(at, last, room)
-		w.append(run{state: shares.Acquired, count: 1, holder: t.Holder, until: t.Until}, last)
+		w.append(run{state: shares.Acquired, count: 1, holder: t.Holder, until: t.until}, last)
 		return at, last + 1, true
 	}
 	i := w.at(at)
@@ -88,7 +91,7 @@ func (w *Window) takeRun(
 	}
 	last = t.cut(at, at+protocol.Offset(n)-1, left)
 	w.change(at, last, func(r *run) {
-		r.state, r.holder, r.until = shares.Acquired, t.Holder, t.Until
+		r.state, r.holder, r.until = shares.Acquired, t.Holder, t.until
 		r.count++
 	})
 	return at, last + 1, !alone

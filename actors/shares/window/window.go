@@ -14,14 +14,26 @@ type Holder uint32
 // run is neighbouring records that have everything in common. It ends where the next one begins.
 type run struct {
 	first    protocol.Offset
-	until    int64  // milliseconds since the epoch: the end of the lock of Acquired records
+	until    moment // the end of the lock of Acquired records
 	holder   Holder // of Acquired records, and of those that it has acknowledged, until that is durable
-	write    uint32 // that brings the state, while it is under way; 0: none
+	write    uint16 // that brings the state, while it is under way; 0: none
 	count    int16  // deliveries
 	state    shares.RecordState
 	was      shares.RecordState // before the write
 	rejected bool               // why it is Archiving, if it was not the number of deliveries
 }
+
+// moment is the low half of a time in milliseconds. The rest is known, as no lock is as long as 49 days.
+type moment uint32
+
+// short notes when a lock ends.
+func (w *Window) short(until int64) moment {
+	w.late = max(w.late, until)
+	return moment(until)
+}
+
+// long returns all of it.
+func (w *Window) long(until moment) int64 { return w.late - int64(moment(w.late)-until) }
 
 // isFree tells whether the records can be handed out.
 func (r *run) isFree() bool { return r.state == shares.Available && r.write == 0 }
@@ -50,7 +62,8 @@ type Window struct {
 	end   protocol.Offset
 	live  int64           // records that are not final
 	free  protocol.Offset // no record before it can be handed out
-	write uint32          // that takes the next change
+	late  int64           // the latest end of a lock so far, in milliseconds
+	write uint16          // that takes the next change
 	dirty bool            // it has one
 }
 

@@ -22,7 +22,7 @@ func commit(w *Window) { w.Commit(w.Gather().Number) }
 
 // TestARecordInFlightCostsLessThan100Bytes: even if each record has another fate than its neighbours.
 func TestARecordInFlightCostsLessThan100Bytes(t *testing.T) {
-	if unsafe.Sizeof(run{}) > 32 {
+	if unsafe.Sizeof(run{}) > 24 {
 		t.Errorf("a run has %d bytes", unsafe.Sizeof(run{}))
 	}
 	w := Open(&shares.State{})
@@ -153,7 +153,7 @@ func TestRetentionPassesRecordsInFlight(t *testing.T) {
 func BenchmarkWorkers(b *testing.B) {
 	b.ReportAllocs()
 	w := Open(&shares.State{})
-	var before uint32
+	var before uint16
 	for i := 0; b.Loop(); i++ {
 		at := w.End()
 		w.Take(Taking{To: at + 20, Most: 20, Holder: Holder(i%100 + 1), Until: int64(i), EndOf: tens}, usual)

@@ -1,6 +1,7 @@
 package window
 
 import (
+	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/actors/partition/shares"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -8,7 +9,7 @@ import (
 // Write is what has changed since the one before. It is proposed to the partition's group, and ends with
 // Commit or Undo. Several may be under way.
 type Write struct {
-	Number  uint32
+	Number  uint16
 	Start   protocol.Offset // everything below is final
 	Batches []shares.Batch
 }
@@ -31,7 +32,8 @@ func (w *Window) Gather() Write {
 	write := Write{Number: w.write, Start: w.end}
 	passed := 0
 	for ; passed < len(w.runs); passed++ {
-		if r := &w.runs[passed]; !r.isFinal() || r.write != 0 && r.write != w.write {
+		r := &w.runs[passed]
+		if !r.isFinal() && !(planted.PassHeld && r.isHeld()) || r.write != 0 && r.write != w.write {
 			write.Start = r.first
 			break
 		}
@@ -50,7 +52,7 @@ func (w *Window) Gather() Write {
 
 // deliveries returns the count that is worth remembering: that of a final record is not.
 func (r *run) deliveries() int16 {
-	if r.isFinal() {
+	if r.isFinal() || planted.ForgetDeliveries {
 		return 0
 	}
 	return r.count
@@ -68,7 +70,7 @@ func (w *Write) add(b shares.Batch) {
 }
 
 // Commit says that a write is durable. It returns the records that are to go to the dead-letter topic now.
-func (w *Window) Commit(number uint32) []Letter {
+func (w *Window) Commit(number uint16) []Letter {
 	var letters []Letter
 	for i := range w.runs {
 		r := &w.runs[i]
@@ -79,7 +81,7 @@ func (w *Window) Commit(number uint32) []Letter {
 			letters = append(letters, w.letter(i))
 		}
 		*r = run{first: r.first, state: r.state, count: r.deliveries()}
-		if r.isFree() {
+		if r.isFree() && !planted.PassReturned {
 			w.free = min(w.free, r.first)
 		}
 	}
@@ -107,7 +109,7 @@ func (w *Window) Letters(l Limits) []Letter {
 }
 
 // Undo says that a write was refused: its records are as they were. Locks go on, and may have ended.
-func (w *Window) Undo(number uint32) {
+func (w *Window) Undo(number uint16) {
 	for i := range w.runs {
 		r := &w.runs[i]
 		if r.write != number {

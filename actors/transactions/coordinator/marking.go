@@ -56,7 +56,8 @@ type marking struct {
 	flying   map[int32]int       // requests on their way, by broker, without those for slow partitions
 	asked    map[uint64]delivery // requests on their way, by token
 	slow     map[transaction.TopicPartition]*slow
-	sluggish int // requests for slow partitions on their way
+	line     []*slow // slow partitions whose turn is to come, in that order
+	sluggish int     // requests for slow partitions on their way
 	waiting  []*item
 	last     uint64 // token
 
@@ -102,6 +103,9 @@ func (m *marking) route(now time.Time, items []*item, leader Leader) (absent []*
 		case m.slow[one.place] != nil:
 			p := m.slowDown(one)
 			p.node, p.ready = node, append(p.ready, one)
+			if len(p.ready) == 1 && !p.flying {
+				m.line = append(m.line, p)
+			}
 		default:
 			m.queues[node] = append(m.queues[node], one)
 		}
@@ -184,21 +188,17 @@ func (m *marking) take(node int32) (token uint64, items []*item, ok bool) {
 
 // takeSlow takes the next request for a slow partition, false if there is none or enough are on their way.
 func (m *marking) takeSlow() (token uint64, node int32, items []*item, ok bool) {
-	if m.sluggish >= maxSlow {
+	if m.sluggish >= maxSlow || len(m.line) == 0 {
 		return 0, 0, nil, false
 	}
-	for _, p := range m.slow {
-		if p.flying || len(p.ready) == 0 {
-			continue
-		}
-		items = p.ready[:min(len(p.ready), maxMarkers)]
-		p.ready, p.flying = p.ready[len(items):], true
-		m.last++
-		m.sluggish++
-		m.asked[m.last] = delivery{p.node, items, p}
-		return m.last, p.node, items, true
-	}
-	return 0, 0, nil, false
+	p := m.line[0]
+	m.line[0], m.line = nil, m.line[1:]
+	items = p.ready[:min(len(p.ready), maxMarkers)]
+	p.ready, p.flying = p.ready[len(items):], true
+	m.last++
+	m.sluggish++
+	m.asked[m.last] = delivery{p.node, items, p}
+	return m.last, p.node, items, true
 }
 
 // returned takes the items of a request that is over. Those whose partition has not confirmed them wait.
@@ -230,6 +230,9 @@ func (m *marking) returned(now time.Time, token uint64, code func(*item) protoco
 func (m *marking) landed(one delivery) {
 	if one.slow != nil {
 		one.slow.flying = false
+		if len(one.slow.ready) > 0 {
+			m.line = append(m.line, one.slow)
+		}
 		m.sluggish--
 		return
 	}

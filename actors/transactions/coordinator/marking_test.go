@@ -61,3 +61,41 @@ func TestSlowPartitionHoldsUpNobodyElse(t *testing.T) {
 		t.Errorf("%d partitions are slow and %d requests on their way, want none", len(m.slow), m.sluggish)
 	}
 }
+
+// TestSlowPartitionsTakeTurns: whoever has waited longest is next. One after which nothing else is to be sent
+// leaves the line.
+func TestSlowPartitionsTakeTurns(t *testing.T) {
+	m, now := newMarking(), time.UnixMilli(1000)
+	leader := func(string, int32) (int32, bool, bool) { return 1, true, true }
+	const count = 8
+	route := func() {
+		for index := range int32(count) {
+			place := transaction.TopicPartition{Topic: "slow", Partition: index}
+			m.route(now, []*item{{marker: marker{id: "id", place: place}}}, leader)
+		}
+	}
+	route()
+	token, _, _ := m.take(1)
+	m.returned(now, token, func(*item) protocol.Code { return protocol.RequestTimedOut })
+	now = now.Add(longestWait)
+	m.route(now, m.due(now), leader)
+	for round := range 2 {
+		var tokens []uint64
+		for want := range int32(count) {
+			token, _, items, ok := m.takeSlow()
+			if !ok || items[0].place.Partition != want {
+				t.Fatalf("round %d: got %+v, want partition %d", round, items, want)
+			}
+			tokens = append(tokens, token)
+		}
+		if round == 0 {
+			route() // behind those on their way
+		}
+		for _, token := range tokens {
+			m.returned(now, token, func(*item) protocol.Code { return protocol.None })
+		}
+	}
+	if _, _, _, ok := m.takeSlow(); ok || len(m.slow) > 0 || len(m.line) > 0 {
+		t.Errorf("got %d slow partitions and %d in line, want none", len(m.slow), len(m.line))
+	}
+}

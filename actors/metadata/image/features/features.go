@@ -76,10 +76,11 @@ func Supported() Ranges {
 //	2       witnesses; founders that are named by the members of a group
 //	3       users, quotas and delegation tokens; what a new cluster begins with of them
 //	4       what clients are asked to report
+//	5       tiered storage; topics that are restored with their ids
 const Format = "chronik.format"
 
 // formatRead is the newest format that this program reads.
-const formatRead = 4
+const formatRead = 5
 
 // Registered returns the features with which a broker registers: those that it supports, and its Format. The
 // map belongs to the caller.

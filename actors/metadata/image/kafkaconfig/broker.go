@@ -50,6 +50,7 @@ const (
 	OffsetsRetention           = "offsets.retention.minutes"
 	ProducerExpiration         = "producer.id.expiration.ms"
 	QueuedMaxRequestBytes      = "queued.max.request.bytes"
+	RemoteSystem               = "remote.log.storage.system.enable"
 	RequestPartitionLimit      = "max.request.partition.size.limit"
 	RetentionCheckInterval     = "log.retention.check.interval.ms"
 	SocketRequestMaxBytes      = "socket.request.max.bytes"
@@ -245,6 +246,10 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 	{
 		Name: RequestPartitionLimit, Type: Int, Default: "2000", accept: atLeast(1),
 		Doc: "Most partitions in one answer to DescribeTopicPartitions; the client asks again for the rest.",
+	},
+	{
+		Name: RemoteSystem, Type: Boolean, Default: "false",
+		Doc: "Whether topics can have tiered storage: the node has a remote.url.",
 	},
 	{
 		Name: RetentionCheckInterval, Type: Long, Default: "300000", accept: atLeast(1),

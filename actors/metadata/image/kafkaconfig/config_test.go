@@ -56,10 +56,11 @@ var kafkaTopicConfigs = map[string]struct {
 }
 
 func TestTopicConfigsAreThoseOfKafka(t *testing.T) {
-	if len(Topic.All()) != len(kafkaTopicConfigs) {
-		t.Errorf("%d topic configs, Kafka has %d", len(Topic.All()), len(kafkaTopicConfigs))
+	all := slices.DeleteFunc(slices.Clone(Topic.All()), func(d *Definition) bool { return d.Name == RemoteRestored })
+	if len(all) != len(kafkaTopicConfigs) {
+		t.Errorf("%d topic configs, Kafka has %d", len(all), len(kafkaTopicConfigs))
 	}
-	for _, d := range Topic.All() {
+	for _, d := range all {
 		want, known := kafkaTopicConfigs[d.Name]
 		if !known || d.Type != want.kind || d.Default != want.value {
 			t.Errorf(
@@ -134,7 +135,7 @@ func TestValues(t *testing.T) {
 		{"preallocate", "TRUE", ""},
 		{"preallocate", "yes", "Invalid value yes for configuration preallocate: Expected value to be either true or false"},
 		{"remote.storage.enable", "False", ""},
-		{"remote.storage.enable", "true", "Invalid value true for configuration remote.storage.enable: This broker supports false only"},
+		{"remote.storage.enable", "true", ""},
 		{"remote.log.copy.disable", "true", ""}, // which is so without tiered storage, too
 		{"leader.replication.throttled.replicas", "0:1,2:3", ""},
 		{"leader.replication.throttled.replicas", "*", ""},

@@ -14,7 +14,9 @@ type Effective struct {
 	TimestampBeforeMax int64 // milliseconds
 	TimestampAfterMax  int64 // milliseconds
 	MinInsyncReplicas  int32
-	Delete, Compact    bool // cleanup.policy
+	Delete, Compact    bool   // cleanup.policy
+	Tiered             bool   // remote.storage.enable
+	Restored           string // RemoteRestored of a tiered topic
 }
 
 // EffectiveTopic returns the effective configs of a topic. Retention is off unless the cleanup policy has
@@ -32,6 +34,11 @@ func EffectiveTopic(l Layers) Effective {
 		e.Compact = e.Compact || policy == PolicyCompact
 	}
 	e.Log = l.log(e.Delete)
+	if e.Tiered = IsTiered(l.Topic); e.Tiered {
+		e.Compact = false // the default of the brokers may have changed since the topic was checked
+		e.Restored = l.TopicValue(RemoteRestored)
+		l.tier(&e.Log)
+	}
 	e.Log.Compact = e.Compact
 	return e
 }

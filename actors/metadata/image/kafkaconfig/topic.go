@@ -14,11 +14,17 @@ const (
 	IndexIntervalBytes     = "index.interval.bytes"
 	InternalSegmentBytes   = "internal.segment.bytes"
 	LeaderThrottled        = "leader.replication.throttled.replicas"
+	LocalRetentionBytes    = "local.retention.bytes"
+	LocalRetentionMillis   = "local.retention.ms"
 	MinCleanableRatio      = "min.cleanable.dirty.ratio"
 	MaxCompactionLag       = "max.compaction.lag.ms"
 	MaxMessageBytes        = "max.message.bytes"
 	MinCompactionLag       = "min.compaction.lag.ms"
 	MinInsyncReplicas      = "min.insync.replicas"
+	RemoteCopyDisable      = "remote.log.copy.disable"
+	RemoteDeleteOnDisable  = "remote.log.delete.on.disable"
+	RemoteRestored         = "internal.remote.restored"
+	RemoteStorage          = "remote.storage.enable"
 	RetentionBytes         = "retention.bytes"
 	RetentionMillis        = "retention.ms"
 	SegmentBytes           = "segment.bytes"
@@ -126,13 +132,13 @@ var Topic = newTable([]Definition{
 			" allows. Replicas in sync are never throttled.",
 	},
 	{
-		Name: "local.retention.bytes", Type: Long, Default: "-2", Effect: Inert, accept: atLeast(-2),
+		Name: LocalRetentionBytes, Type: Long, Default: "-2", accept: atLeast(-2),
 		Synonyms: []Synonym{{Name: "log.local.retention.bytes"}},
 		Doc: "Size of a partition that stays on local disk under tiered storage; " +
 			"-2 follows retention.bytes.",
 	},
 	{
-		Name: "local.retention.ms", Type: Long, Default: "-2", Effect: Inert, accept: atLeast(-2),
+		Name: LocalRetentionMillis, Type: Long, Default: "-2", accept: atLeast(-2),
 		Synonyms: []Synonym{{Name: "log.local.retention.ms"}},
 		Doc:      "Age up to which segments stay on local disk under tiered storage; -2 follows retention.ms.",
 	},
@@ -197,24 +203,28 @@ var Topic = newTable([]Definition{
 	{
 		Name: "remote.copy.lag.bytes", Type: Long, Default: "-1", Effect: Absent,
 		Synonyms: []Synonym{{Name: "log.remote.copy.lag.bytes"}},
-		Doc:      "Bytes that tiered storage may be behind. All segments stay on the disks of this cluster.",
+		Doc:      "Bytes that tiered storage may be behind. A segment is uploaded as soon as it is closed.",
 	},
 	{
 		Name: "remote.copy.lag.ms", Type: Long, Default: "0", Effect: Absent,
 		Synonyms: []Synonym{{Name: "log.remote.copy.lag.ms"}},
-		Doc:      "Time that tiered storage may be behind. All segments stay on the disks of this cluster.",
+		Doc:      "Time that tiered storage may be behind. A segment is uploaded as soon as it is closed.",
 	},
 	{
-		Name: "remote.log.copy.disable", Type: Boolean, Default: "false", Effect: Inert,
-		Doc: "Whether no more segments are copied to tiered storage. This broker never copies any.",
+		Name: RemoteCopyDisable, Type: Boolean, Default: "false",
+		Doc: "Whether no more segments are copied to tiered storage. Those that are there stay readable.",
 	},
 	{
-		Name: "remote.log.delete.on.disable", Type: Boolean, Default: "false", Effect: Inert,
-		Doc: "Whether tiered data is deleted when tiered storage is switched off. This broker never has any.",
+		Name: RemoteDeleteOnDisable, Type: Boolean, Default: "false",
+		Doc: "Whether tiered storage may be switched off, which deletes the records that are there alone.",
 	},
 	{
-		Name: "remote.storage.enable", Type: Boolean, Default: "false", Effect: Fixed,
-		Doc: "Whether old segments move to tiered storage.",
+		Name: RemoteRestored, Type: String, NoDefault: true, Hidden: true,
+		Doc: "Backup that the topic was restored from. Its partitions begin with what the bucket has of them.",
+	},
+	{
+		Name: RemoteStorage, Type: Boolean, Default: "false",
+		Doc: "Whether segments are copied to tiered storage, the bucket of remote.url.",
 	},
 	{
 		Name: RetentionBytes, Type: Long, Default: "-1",

@@ -29,7 +29,7 @@ func ValidateTopic(configs, has map[string]string, broker Layers) error {
 		return protocol.Errorf(protocol.InvalidConfig, "conflict topic config setting %s (%d) > %s (%d)",
 			MinCompactionLag, least, MaxCompactionLag, most)
 	}
-	return nil
+	return broker.validateTiered(has)
 }
 
 // changed returns the names of the configs that are new or get another value, in order.

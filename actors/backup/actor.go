@@ -1,0 +1,215 @@
+package backup
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/actors/backup/jobs"
+	"github.com/chronik-go/chronik/actors/kit"
+)
+
+// The package comment says what these are for.
+const (
+	firstTime = 2 * time.Second
+	lookTime  = 10 * time.Second
+	retryTime = 30 * time.Second
+	logTime   = 10 * time.Minute
+
+	mostOpen     = 8
+	mostFinished = 8
+)
+
+var (
+	errBusy    = errors.New("this node is busy with backups or a restore; try again later")
+	errUnknown = errors.New("this node does not know the job any more, perhaps since it was restarted; " +
+		"repeat the command")
+)
+
+// Options are what the actor works with.
+type Options struct {
+	Node     *jobs.Node
+	Interval time.Duration // between backups; below 0: only on request
+	Metrics  *Metrics
+	Log      zerolog.Logger
+}
+
+// Actor runs backups and restores. See the package comment for its card.
+type Actor struct {
+	options Options
+	errands kit.Errands
+	open    []*job // waiting and running, oldest first
+	ended   []Described
+	logged  time.Time // when a failure was last logged; zero after a success
+}
+
+// job is one that has not finished.
+type job struct {
+	state     Described
+	kind      Kind
+	wish      jobs.Wish
+	scheduled bool // the next due is armed at its end
+	running   bool
+}
+
+func (j *job) writes() bool { return j.kind == Write || j.kind == Restore && !j.wish.DryRun }
+
+// Spec returns how to spawn the actor.
+func Spec(options Options) kit.Spec {
+	return kit.Spec{New: func() kit.Actor { return &Actor{options: options} }, Log: &options.Log}
+}
+
+// Receive implements kit.Actor.
+func (a *Actor) Receive(c *kit.Context) {
+	switch m := c.Message().(type) {
+	case kit.Started:
+		a.arm(c, firstTime)
+	case due:
+		a.onDue(c)
+	case Begin:
+		a.onBegin(c, m)
+	case Describe:
+		a.onDescribe(m)
+	case progressed:
+		a.onProgressed(m)
+	case finished:
+		a.onFinished(c, m)
+	case kit.Stopped:
+		a.errands.End()
+	}
+}
+
+// arm has due come after some time, or after the interval if that is shorter.
+func (a *Actor) arm(c *kit.Context, after time.Duration) {
+	if a.options.Interval > 0 {
+		c.After(min(after, a.options.Interval), due{})
+	}
+}
+
+// onDue adds a backup beyond mostOpen too: there is only one of the schedule at a time.
+func (a *Actor) onDue(c *kit.Context) {
+	if env := a.options.Node.Env; env.Controller() != env.NodeID || env.Image().ClusterID() == "" {
+		a.arm(c, lookTime)
+		return
+	}
+	a.add(c, &job{kind: Write, scheduled: true})
+}
+
+func (a *Actor) onBegin(c *kit.Context, m Begin) {
+	if len(a.open) >= mostOpen {
+		m.Refuse(errBusy)
+		return
+	}
+	one := &job{kind: m.Kind, wish: m.Wish}
+	a.add(c, one)
+	m.ReplyTo.Tell(one.state)
+}
+
+// add gives a job a random number, which no job of an earlier actor had.
+func (a *Actor) add(c *kit.Context, one *job) {
+	one.state = Described{Job: kit.Random.Uint64(), Step: "waiting for another backup or restore"}
+	a.open = append(a.open, one)
+	a.maybeRun(c)
+}
+
+// maybeRun starts the jobs that need not wait.
+func (a *Actor) maybeRun(c *kit.Context) {
+	writing := false
+	for _, one := range a.open {
+		waits := writing && one.writes()
+		if writing = writing || one.writes(); waits || one.running {
+			continue
+		}
+		one.running, one.state.Step = true, "looking at the bucket"
+		w := work{node: a.options.Node, actor: c.Self(), job: one.state.Job, kind: one.kind, wish: one.wish}
+		w.start(c, &a.errands)
+	}
+}
+
+func (a *Actor) find(number uint64) int {
+	return slices.IndexFunc(a.open, func(one *job) bool { return one.state.Job == number })
+}
+
+func (a *Actor) onDescribe(m Describe) {
+	if at := a.find(m.Job); at >= 0 {
+		m.ReplyTo.Tell(a.open[at].state)
+	} else if at := slices.IndexFunc(a.ended, func(one Described) bool { return one.Job == m.Job }); at >= 0 {
+		m.ReplyTo.Tell(a.ended[at])
+	} else {
+		m.Refuse(errUnknown)
+	}
+}
+
+func (a *Actor) onProgressed(m progressed) {
+	if at := a.find(m.job); at >= 0 {
+		a.open[at].state = Described{Job: m.job, Step: m.step, Done: m.done, Total: m.total}
+	}
+}
+
+func (a *Actor) onFinished(c *kit.Context, m finished) {
+	at := a.find(m.job)
+	one := a.open[at]
+	a.open = slices.Delete(a.open, at, at+1)
+	if !one.scheduled { // nobody asks for those, and they must not push out the others
+		a.ended = append(a.ended, Described{Job: m.job, Result: m.result, Err: m.err})
+		a.ended = slices.Delete(a.ended, 0, max(0, len(a.ended)-mostFinished))
+	}
+	switch {
+	case one.kind == Write:
+		a.noteBackup(c, one, m)
+	case one.writes():
+		a.noteRestore(c, m)
+	}
+	a.maybeRun(c)
+}
+
+// noteBackup counts and logs a backup, and arms the next one.
+func (a *Actor) noteBackup(c *kit.Context, one *job, m finished) {
+	next := a.options.Interval
+	if m.err != nil {
+		next = retryTime
+		a.options.Metrics.failures.Inc()
+		a.maybeWarn(c, m.err, "cannot write a backup")
+	} else {
+		a.noteWritten(c, m.result.(*jobs.Written))
+	}
+	if one.scheduled {
+		a.arm(c, next)
+	}
+}
+
+func (a *Actor) noteWritten(c *kit.Context, written *jobs.Written) {
+	a.options.Metrics.success.Set(float64(written.Time.UnixMilli()) / 1000)
+	switch {
+	case written.NotPruned != "":
+		a.maybeWarn(c, errors.New(written.NotPruned), "cannot remove old backups")
+	case !written.Complete():
+		a.maybeWarn(c, nil, "backup has older offsets for partitions or groups that do not answer")
+	case !a.logged.IsZero():
+		a.logged = time.Time{}
+		c.Log().Info().Str("bucket", written.Bucket).Str("backup", written.Name).Msg("backups are written again")
+	default:
+		c.Log().Debug().Str("backup", written.Name).Int64("bytes", written.Bytes).Msg("backup is written")
+	}
+}
+
+// maybeWarn logs at most once in logTime, also if the clock is set back.
+func (a *Actor) maybeWarn(c *kit.Context, err error, message string) {
+	if a.logged.IsZero() || c.Now().Sub(a.logged).Abs() >= logTime {
+		a.logged = c.Now()
+		c.Log().Warn().Err(err).Stringer("bucket", a.options.Node.Store).Msg(message)
+	}
+}
+
+func (a *Actor) noteRestore(c *kit.Context, m finished) {
+	if m.err != nil {
+		c.Log().Error().Err(m.err).Stringer("bucket", a.options.Node.Store).Msg("cannot restore the cluster")
+		return
+	}
+	if report := m.result.(*jobs.Report); report.State == jobs.Restored {
+		c.Log().Info().Str("bucket", report.Bucket).Int("topics", len(report.Topics)).Msg("cluster is restored")
+		a.add(c, &job{kind: Write})
+	}
+}

@@ -1,0 +1,164 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/backup/manifest"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+const (
+	findCoordinatorVersion = 3
+	offsetCommitVersion    = 8
+)
+
+// placed is a position in a topic of the restored cluster.
+type placed struct {
+	manifest.Position
+	topic string
+}
+
+// commitAll gives the groups their positions. A position beyond what came back moves to the end of that: new
+// records get the offsets of the lost ones, and the group must not skip them.
+func (r *restore) commitAll(ctx context.Context) error {
+	groups, topics := r.backup.Groups, map[manifest.TopicID]*Topic{}
+	for _, one := range r.report.Topics {
+		topics[one.ID] = one
+	}
+	var moved atomic.Int64
+	refusals, done := make([]error, len(groups)), r.counter("setting positions of groups", len(groups))
+	err := each(ctx, len(groups), func(ctx context.Context, i int) error {
+		positions, changed := clamped(groups[i].Positions, topics)
+		moved.Add(int64(changed))
+		for batch := range slices.Chunk(positions, perRequest) {
+			refused, err := r.commit(ctx, &groups[i], batch)
+			if err != nil {
+				return fmt.Errorf("set the positions of group %q: %w", groups[i].Name, err)
+			}
+			refusals[i] = cmp.Or(refusals[i], refused)
+		}
+		done()
+		return nil
+	})
+	for i, refused := range refusals {
+		if refused != nil {
+			r.note("Some positions of group %q are not set: %v.", groups[i].Name, refused)
+		}
+	}
+	if count := moved.Load(); count > 0 {
+		r.note("Positions of groups that were outside of what came back are moved to its start or end: %d.", count)
+	}
+	return err
+}
+
+// clamped returns the positions in partitions that came back, each within its offsets, and how many it moved.
+func clamped(positions []manifest.Position, topics map[manifest.TopicID]*Topic) (all []placed, moved int) {
+	for _, one := range positions {
+		topic := topics[one.Topic]
+		if topic == nil || one.Partition < 0 || int(one.Partition) >= len(topic.Partitions) {
+			continue
+		}
+		p := &topic.Partitions[one.Partition]
+		if offset := min(max(one.Offset, p.Start), p.End); offset != one.Offset {
+			one.Offset = offset
+			moved++
+		}
+		all = append(all, placed{one, topic.Name})
+	}
+	return all, moved
+}
+
+// commit sets positions, and tries again until the group has a coordinator. Refused is what no repetition of
+// the restore would change.
+func (r *restore) commit(ctx context.Context, group *manifest.Group, batch []placed) (refused, err error) {
+	name, send := string(group.Name), r.commitOffsets
+	if group.Share {
+		send = r.alterShares
+	}
+	for wait := (patience{limit: stallTime}); ; {
+		coordinator, err := r.findCoordinator(ctx, name)
+		if err == nil {
+			err = send(ctx, coordinator, name, batch)
+		}
+		switch protocol.CodeOf(err) {
+		case protocol.None:
+			return nil, nil
+		case protocol.UnknownMemberID, protocol.NonEmptyGroup, protocol.IllegalGeneration,
+			protocol.RebalanceInProgress, protocol.StaleMemberEpoch:
+			return nil, fmt.Errorf("it has members already, so stop them first: %w", err)
+		case protocol.InvalidGroupID, protocol.GroupIDNotFound, protocol.OffsetMetadataTooLarge,
+			protocol.InvalidCommitOffsetSize, protocol.UnsupportedVersion:
+			return err, nil
+		}
+		if !wait.pause(ctx) {
+			return nil, err
+		}
+	}
+}
+
+// findCoordinator asks as a client does, since the first such question makes the topic of the coordinators.
+func (n *Node) findCoordinator(ctx context.Context, group string) (int32, error) {
+	if known := n.Env.Coordinator(image.OffsetsTopic, group); known >= 0 {
+		return known, nil
+	}
+	r := &kmsg.FindCoordinatorRequest{Version: findCoordinatorVersion, CoordinatorKey: group}
+	response, err := ask[*kmsg.FindCoordinatorResponse](ctx, n, n.Env.NodeID, r)
+	if err != nil {
+		return 0, err
+	}
+	return response.NodeID, errorOf(response.ErrorCode)
+}
+
+// commitOffsets names no leader epochs: those of the old cluster mean nothing here.
+func (n *Node) commitOffsets(ctx context.Context, coordinator int32, group string, batch []placed) error {
+	r := kmsg.NewPtrOffsetCommitRequest()
+	r.Version, r.Group = offsetCommitVersion, group
+	for _, one := range batch {
+		if len(r.Topics) == 0 || r.Topics[len(r.Topics)-1].Topic != one.topic {
+			r.Topics = append(r.Topics, kmsg.OffsetCommitRequestTopic{Topic: one.topic})
+		}
+		topic, p := &r.Topics[len(r.Topics)-1], kmsg.NewOffsetCommitRequestTopicPartition()
+		p.Partition, p.Offset, p.Metadata = one.Partition, one.Offset, kmsg.StringPtr(string(one.Metadata))
+		topic.Partitions = append(topic.Partitions, p)
+	}
+	response, err := ask[*kmsg.OffsetCommitResponse](ctx, n, coordinator, r)
+	if err != nil {
+		return err
+	}
+	for _, topic := range response.Topics {
+		for _, p := range topic.Partitions {
+			err = cmp.Or(err, errorOf(p.ErrorCode))
+		}
+	}
+	return err
+}
+
+func (n *Node) alterShares(ctx context.Context, coordinator int32, group string, batch []placed) error {
+	r := &kmsg.AlterShareGroupOffsetsRequest{GroupID: group}
+	for _, one := range batch {
+		if len(r.Topics) == 0 || r.Topics[len(r.Topics)-1].Topic != one.topic {
+			r.Topics = append(r.Topics, kmsg.AlterShareGroupOffsetsRequestTopic{Topic: one.topic})
+		}
+		topic := &r.Topics[len(r.Topics)-1]
+		topic.Partitions = append(topic.Partitions,
+			kmsg.AlterShareGroupOffsetsRequestTopicPartition{Partition: one.Partition, StartOffset: one.Offset})
+	}
+	response, err := ask[*kmsg.AlterShareGroupOffsetsResponse](ctx, n, coordinator, r)
+	if err != nil {
+		return err
+	}
+	err = errorOf(response.ErrorCode)
+	for _, topic := range response.Topics {
+		for _, p := range topic.Partitions {
+			err = cmp.Or(err, errorOf(p.ErrorCode))
+		}
+	}
+	return err
+}

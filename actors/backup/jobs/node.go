@@ -1,0 +1,163 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/chronik-go/chronik/actors/interbroker"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// Bounds of jobs; the package comment says what happens at them.
+const (
+	atOnce     = 16
+	perRequest = 2000
+	askTime    = 2 * time.Second
+	bucketTime = 10 * time.Second
+	stallTime  = 2 * time.Minute
+
+	requestTime = 10 * time.Second
+	leastPause  = 10 * time.Millisecond
+	mostPause   = time.Second
+)
+
+// Node is what jobs work with. Any goroutine may use it.
+type Node struct {
+	Env   *request.Env
+	Store *Store
+}
+
+// Progress is told what a job does, and how many of how many things are done; total is 0 if it does not
+// count. It is called on any goroutine and must not wait.
+type Progress func(step string, done, total int)
+
+// errNoLeader is why a partition or a coordinator was not asked.
+var errNoLeader = errors.New("it has no leader")
+
+// await sends a request that is answered exactly once, and waits for that.
+func await[T any](ctx context.Context, to kit.Address, build func(replyTo kit.Address) any) (T, error) {
+	answers := make(chan T, 1)
+	to.Tell(build(kit.AddressFor("backup", func(message any) {
+		if answer, is := message.(T); is {
+			answers <- answer
+		}
+	})))
+	select {
+	case answer := <-answers:
+		return answer, nil
+	case <-ctx.Done():
+		var none T
+		return none, ctx.Err()
+	}
+}
+
+// submit has the controller make a change, and returns when the image of this node has it.
+func (n *Node) submit(ctx context.Context, change any) error {
+	submitted, err := await[metadata.Submitted](ctx, n.Env.Metadata, func(replyTo kit.Address) any {
+		return metadata.Submit{Request: change, ReplyTo: replyTo}
+	})
+	if err != nil {
+		return err
+	}
+	return submitted.Err
+}
+
+// current returns an image that has every change that was complete before the call. It asks for a change that
+// changes nothing, which only the controller can answer.
+func (n *Node) current(ctx context.Context) (*image.Image, error) {
+	if err := n.submit(ctx, controller.AlterConfig{AllBrokers: true}); err != nil {
+		return nil, fmt.Errorf("ask the node that leads the metadata: %w", err)
+	}
+	return n.Env.Image(), nil
+}
+
+// ask has a broker answer a request, whose version is set.
+func ask[T kmsg.Response](ctx context.Context, n *Node, broker int32, r kmsg.Request) (T, error) {
+	var none T
+	if broker < 0 {
+		return none, errNoLeader
+	}
+	answered, err := await[interbroker.Answered](ctx, n.Env.Brokers, func(replyTo kit.Address) any {
+		return interbroker.Ask{Node: broker, Request: r, Timeout: requestTime, ReplyTo: replyTo}
+	})
+	if err == nil {
+		err = answered.Err
+	}
+	if err != nil {
+		return none, fmt.Errorf("node %d: %w", broker, err)
+	}
+	return answered.Response.(T), nil
+}
+
+// leader returns the node that leads a partition, below 0 if none is known.
+func (n *Node) leader(topic *image.Topic, index int32) int32 {
+	return n.Env.Leadership(topic.Partitions[index].Group, n.Env.Replicas.LookupID(topic.ID, index)).Node
+}
+
+// errorOf returns the error of a code in an answer, nil for none.
+func errorOf(code int16) error {
+	if code == 0 {
+		return nil
+	}
+	return &protocol.Error{Code: protocol.Code(code)}
+}
+
+// each calls a function for the numbers from 0 to count, atOnce at a time, and ends at the first error. A
+// panic becomes an error: on a goroutine of its own it would end the process.
+func each(ctx context.Context, count int, do func(ctx context.Context, i int) error) error {
+	group, within := errgroup.WithContext(ctx)
+	group.SetLimit(atOnce)
+	for i := 0; i < count && within.Err() == nil; i++ {
+		group.Go(func() (err error) {
+			defer func() {
+				if reason := recover(); reason != nil {
+					err = fmt.Errorf("panic: %v", reason)
+				}
+			}()
+			return do(within, i)
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	return ctx.Err()
+}
+
+// patience paces the repetitions of something that may succeed later.
+type patience struct {
+	limit  time.Duration
+	since  time.Time // zero before the first pause, and after progress
+	length time.Duration
+}
+
+// pause waits before the next attempt, longer each time. It returns false if there shall be none.
+func (p *patience) pause(ctx context.Context) bool {
+	if p.since.IsZero() {
+		p.since = time.Now()
+	}
+	if time.Since(p.since) >= p.limit {
+		return false
+	}
+	p.length = min(max(2*p.length, leastPause), mostPause)
+	timer := time.NewTimer(p.length)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// renew notes progress.
+func (p *patience) renew() { p.since = time.Time{} }

@@ -1,0 +1,220 @@
+package jobs
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/backup/manifest"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/storage/archive"
+)
+
+// mostNamed bounds the names in one sentence.
+const mostNamed = 10
+
+// cutMark ends the name of a topic that was too long for its folder, and cutEnding takes its place.
+const cutMark, cutEnding = "~", "-restored"
+
+// planner decides which topics come back, and how. It is pure.
+type planner struct {
+	backup  *manifest.Manifest // empty if there is none
+	object  string             // of the backup, or None
+	older   bool               // it was chosen although there are newer ones
+	folders []archive.TopicFolder
+	image   *image.Image // of this cluster
+	nodes   int
+	layers  kafkaconfig.Layers // of this cluster, with the defaults of the backup
+
+	about map[string][]string // names of topics, by the sentence that is about them
+}
+
+// topics returns the topics by name, and notes about them.
+func (p *planner) topics() (topics []*Topic, notes []string) {
+	p.about = map[string][]string{}
+	folders, deleted := map[manifest.TopicID]archive.TopicFolder{}, map[manifest.TopicID]bool{}
+	for _, one := range p.folders {
+		folders[one.ID] = one
+	}
+	for _, id := range p.backup.Deleted {
+		deleted[id] = true
+	}
+	for i := range p.backup.Topics {
+		was := &p.backup.Topics[i]
+		topics = append(topics, p.known(was, folders[was.ID].Partitions))
+		delete(folders, was.ID)
+	}
+	for _, one := range p.folders {
+		if _, unknown := folders[one.ID]; !unknown || deleted[one.ID] || one.Partitions == 0 {
+			continue
+		}
+		if topic := p.late(one); topic != nil {
+			topics = append(topics, topic)
+		}
+	}
+	topics = p.distinct(topics)
+	for _, one := range topics {
+		p.finish(one)
+	}
+	for _, sentence := range slices.Sorted(maps.Keys(p.about)) {
+		notes = append(notes, sentence+": "+named(p.about[sentence])+".")
+	}
+	return topics, notes
+}
+
+func (p *planner) say(topic, sentence string) { p.about[sentence] = append(p.about[sentence], topic) }
+
+// known returns a topic of the backup, which has so many partitions in the bucket.
+func (p *planner) known(was *manifest.Topic, inBucket int32) *Topic {
+	topic := &Topic{
+		Name: was.Name, ID: was.ID, Copies: was.Copies, Tiered: was.Tiered, InBackup: true, was: was,
+		Partitions: make([]Partition, max(len(was.Partitions), int(inBucket))), configs: manifest.Configs{},
+	}
+	for name, value := range was.Configs {
+		switch definition := kafkaconfig.Topic.Lookup(name); {
+		case name == kafkaconfig.LeaderThrottled || name == kafkaconfig.FollowerThrottled: // they name old nodes
+		case definition == nil || definition.Check(value) != "":
+			p.say(was.Name, fmt.Sprintf("This version does not take %s=%s, so these topics lose it", name, value))
+		default:
+			topic.configs[name] = value
+		}
+	}
+	for _, name := range retaining {
+		if value, had := was.Inherited[name]; had && value != p.layers.TopicValue(name) {
+			topic.configs[name] = value
+			p.say(was.Name, fmt.Sprintf("The old cluster had another default, so these topics get %s=%s", name, value))
+		}
+	}
+	if !was.Tiered && inBucket > 0 {
+		topic.Tiered = true
+		p.keepAll(topic)
+		p.say(was.Name, "These topics have records in the bucket although the backup does not say that they are "+
+			"tiered; they get tiered storage and unlimited retention")
+	}
+	return topic
+}
+
+// late returns a topic that was made after the backup, nil if it cannot come back.
+func (p *planner) late(folder archive.TopicFolder) *Topic {
+	name := folder.Name
+	if cut, is := strings.CutSuffix(name, cutMark); is {
+		name = cut + cutEnding // it has the same folder
+		p.say(name, "The bucket has only the beginning of these long names")
+	}
+	if image.IsInternal(name) || image.InvalidTopicName(name) != "" || image.TopicID(folder.ID).Reserved() {
+		p.say(name, "These folders are not those of topics of users, and are left out")
+		return nil
+	}
+	topic := &Topic{
+		Name: name, ID: folder.ID, Tiered: true, Partitions: make([]Partition, folder.Partitions),
+		Copies:  min(int(p.layers.BrokerInt(kafkaconfig.DefaultReplicationFactor)), p.nodes),
+		configs: manifest.Configs{},
+	}
+	p.keepAll(topic)
+	return topic
+}
+
+// keepAll configures a topic of which it is unknown how long its records were to stay.
+func (p *planner) keepAll(topic *Topic) {
+	topic.configs[kafkaconfig.RetentionMillis], topic.configs[kafkaconfig.RetentionBytes] = "-1", "-1"
+	topic.configs[kafkaconfig.CleanupPolicy] = kafkaconfig.PolicyDelete
+	delete(topic.configs, kafkaconfig.RemoteCopyDisable)
+}
+
+// distinct chooses among topics that had the same name, one after the other. The one that was made after the
+// backup is the newer one and wins, unless an older backup was asked for: that is how to get back a deleted
+// topic. The bucket does not say which of two later ones is newer.
+func (p *planner) distinct(topics []*Topic) []*Topic {
+	rank := func(t *Topic) int {
+		switch {
+		case p.image.TopicByID(image.TopicID(t.ID)) != nil: // an interrupted restore has chosen it
+			return 0
+		case t.InBackup == p.older:
+			return 1
+		}
+		return 2
+	}
+	slices.SortStableFunc(topics, func(a, b *Topic) int { return cmp.Compare(rank(a), rank(b)) })
+	taken := map[string]bool{}
+	topics = slices.DeleteFunc(topics, func(one *Topic) bool {
+		key := strings.ReplaceAll(one.Name, ".", "_") // such names collide
+		lost := taken[key]
+		if taken[key] = true; lost {
+			p.say(one.Name+" with the id "+image.TopicID(one.ID).String(), "These topics are left out, and their "+
+				"records will be removed from the bucket, because another topic has had the name before or since")
+		}
+		return lost
+	})
+	slices.SortFunc(topics, func(a, b *Topic) int { return strings.Compare(a.Name, b.Name) })
+	return topics
+}
+
+// finish fits a topic to this cluster. Its min.insync.replicas stays: a partition never asks for more
+// replicas than it has, and so the old value holds again when it gets more.
+func (p *planner) finish(topic *Topic) {
+	if topic.Copies > p.nodes {
+		topic.Copies = p.nodes
+		p.say(topic.Name,
+			fmt.Sprintf("These topics had more copies than this cluster has nodes, and get %d", p.nodes))
+	}
+	switch {
+	case !topic.InBackup:
+		p.say(topic.Name, "These topics are not in the backup, so their configs are unknown; they get unlimited "+
+			"retention")
+	case len(topic.Partitions) > len(topic.was.Partitions):
+		p.say(topic.Name, "These topics have got more partitions since the backup")
+	}
+	if topic.Tiered {
+		topic.configs[kafkaconfig.RemoteStorage], topic.configs[kafkaconfig.RemoteRestored] = "true", p.object
+	} else {
+		p.say(topic.Name, "These topics had no tiered storage, and come back empty")
+	}
+}
+
+// named lists names in a sentence.
+func named(names []string) string {
+	text := strings.Join(names[:min(len(names), mostNamed)], ", ")
+	if more := len(names) - mostNamed; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}
+
+// partitionOf returns which offsets of a partition come back. Uploaded is what the bucket has, with ascending
+// ends. Live is what the restored partition says, nil before there is one; it may have got new records, lost
+// old ones to retention, or found less than the names in the bucket promise.
+func partitionOf(topic *Topic, index int32, uploaded []Range, live *extent) Partition {
+	was := topic.was.Partition(index)
+	p := Partition{Partition: index, Missing: []Range{}}
+	if was.End != manifest.Unknown {
+		p.BackupEnd = &was.End
+	}
+	if topic.Tiered {
+		p.Start, p.End = was.Start, was.Start
+	}
+	if first := slices.IndexFunc(uploaded, func(one Range) bool { return one.End > was.Start }); first >= 0 {
+		p.Start, p.End = max(was.Start, uploaded[first].Start), uploaded[len(uploaded)-1].End
+	}
+	known := max(was.End, p.End)
+	if live != nil {
+		p.Start, p.End = live.start, max(live.start, min(p.End, live.end))
+	}
+	next := was.Start
+	for _, one := range uploaded {
+		start, end := max(one.Start, p.Start), min(one.End, p.End)
+		if start >= end {
+			continue
+		}
+		if start > next {
+			p.Missing = append(p.Missing, Range{next, start})
+		}
+		next = max(next, end)
+	}
+	if known > next {
+		p.Missing = append(p.Missing, Range{next, known})
+	}
+	return p
+}

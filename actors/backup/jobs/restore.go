@@ -1,0 +1,248 @@
+package jobs
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/chronik-go/chronik/actors/backup/manifest"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/bucket"
+)
+
+// Wish says how to restore.
+type Wish struct {
+	From   string // URL of the bucket, which has to be that of this node
+	Backup string // a name, None, or "" for the newest
+	DryRun bool   // only plan
+}
+
+// restore is one attempt.
+type restore struct {
+	*Node
+	asked  Wish
+	tell   Progress
+	claim  archive.Claim
+	backup *manifest.Manifest // empty if none is used
+	report *Report
+}
+
+// Restore makes this cluster the successor of the one that owns the bucket, or goes on with that. After a
+// restore that is complete it only returns the report of that.
+func (n *Node) Restore(ctx context.Context, asked Wish, tell Progress) (*Report, error) {
+	if err := n.checkURL(asked.From); err != nil {
+		return nil, err
+	}
+	claim, err := n.Store.place.Look(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r := &restore{Node: n, asked: asked, tell: tell, claim: claim}
+	r.report = &Report{State: Interrupted, Bucket: n.Store.String()}
+	switch ours := claim.Cluster == n.Env.Image().ClusterID(); {
+	case ours && claim.Settled:
+		return r.earlier(ctx)
+	case !ours:
+		r.report.State, r.report.Former = Planned, claim.Cluster
+	}
+	if err := r.plan(ctx); err != nil {
+		return nil, err
+	}
+	if asked.DryRun {
+		return r.report, r.survey(ctx, nil)
+	}
+	if err := r.run(ctx); err != nil {
+		return nil, fmt.Errorf("%w. The restore is not complete; repeat the command to go on with it", err)
+	}
+	return r.report, nil
+}
+
+// checkURL refuses another bucket than that of this node: records stay where they are, so all nodes must have
+// it in their configuration.
+func (n *Node) checkURL(from string) error {
+	wanted, err := bucket.Open(bucket.Options{URL: from}) // asks nobody; for the usual form of the URL
+	if err != nil {
+		return err
+	}
+	if wanted.String() != n.Store.String() {
+		return fmt.Errorf("this node has remote.url = %q; to restore from another bucket, set remote.url = %q "+
+			"on all nodes and restart them", n.Store.String(), wanted.String())
+	}
+	return nil
+}
+
+func (r *restore) run(ctx context.Context) error {
+	if r.report.State == Planned {
+		claim, err := r.Store.place.TakeOver(ctx)
+		if err != nil {
+			return err
+		}
+		if r.claim = claim; claim.Settled { // by another node, meanwhile
+			return errors.New("another restore has been faster")
+		}
+		if err := r.plan(ctx); err != nil {
+			return err
+		}
+	}
+	for _, step := range []func(context.Context) error{
+		r.skipProducerIDs, r.restoreAccess, r.createTopics, r.restoreConfigs, r.awaitPartitions, r.commitAll,
+		r.settle,
+	} {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *restore) restoreAccess(ctx context.Context) error {
+	i := r.Env.Image()
+	defaults := controller.AlterConfig{
+		AllBrokers: true, Changes: lacking(defaultsOf(r.backup, i), i.DefaultConfigs()),
+	}
+	changes := append(accessChanges(r.backup, i), change{what: "the configs of all brokers", request: defaults})
+	return r.apply(ctx, "restoring users, ACLs and quotas", changes)
+}
+
+// restoreConfigs comes after the topics, since configs of groups may name some.
+func (r *restore) restoreConfigs(ctx context.Context) error {
+	return r.apply(ctx, "restoring configs", configChanges(r.backup, r.Env.Image()))
+}
+
+func (r *restore) createTopics(ctx context.Context) error {
+	topics := r.report.Topics
+	done := r.counter("creating topics", len(topics))
+	return each(ctx, len(topics), func(ctx context.Context, i int) error {
+		defer done()
+		if err := r.createTopic(ctx, topics[i]); err != nil {
+			return fmt.Errorf("create topic %s: %w", topics[i].Name, err)
+		}
+		return nil
+	})
+}
+
+// createTopic makes a topic, or the partitions that it lacks. The controller refuses what is there already,
+// be it from an attempt whose answer was lost or from a restore at another node; only the image says what is
+// done.
+func (r *restore) createTopic(ctx context.Context, topic *Topic) error {
+	id, wanted := image.TopicID(topic.ID), int32(len(topic.Partitions))
+	for {
+		var request any
+		has := r.partitionsOf(id)
+		switch count := min(wanted, has+controller.MaxPartitions); {
+		case has >= wanted:
+			return nil
+		case has > 0:
+			request = controller.CreatePartitions{Topic: topic.Name, Count: count}
+		default:
+			create := controller.CreateTopic{
+				Name: topic.Name, ID: id, Partitions: count, ReplicationFactor: int16(topic.Copies),
+				Configs: map[string]*string{},
+			}
+			for name, value := range topic.configs {
+				create.Configs[name] = &value
+			}
+			request = create
+		}
+		refused := r.insist(ctx, request)
+		code := protocol.CodeOf(refused)
+		if code == protocol.TopicAlreadyExists || code == protocol.InvalidPartitions {
+			if _, err := r.current(ctx); err != nil {
+				return err
+			}
+		}
+		if refused != nil && r.partitionsOf(id) == has {
+			return refused
+		}
+	}
+}
+
+func (n *Node) partitionsOf(id image.TopicID) int32 {
+	if topic := n.Env.Image().TopicByID(id); topic != nil {
+		return int32(len(topic.Partitions))
+	}
+	return 0
+}
+
+// awaitPartitions waits until all partitions tell their offsets, which they do once they have adopted what
+// the bucket has, and puts these into the report.
+func (r *restore) awaitPartitions(ctx context.Context) error {
+	var all []*extent
+	for _, one := range r.report.Topics {
+		topic := r.Env.Image().TopicByID(image.TopicID(one.ID))
+		if topic == nil {
+			return fmt.Errorf("topic %s was deleted meanwhile", one.Name)
+		}
+		all = append(all, extentsOf([]*image.Topic{topic})[:len(one.Partitions)]...)
+	}
+	left, err := r.measure(ctx, all, stallTime, func(done int) {
+		r.tell("waiting for partitions", done, len(all))
+	})
+	if err != nil {
+		return err
+	}
+	if len(left) > 0 {
+		return fmt.Errorf("%d partitions are not ready, and the logs of their leaders say why; the first is "+
+			"%s-%d: %w", len(left), left[0].topic.Name, left[0].index, left[0].err)
+	}
+	return r.survey(ctx, all)
+}
+
+// settle keeps the report and ends the restore. Of two attempts that come this far, the report of the first
+// stays.
+func (r *restore) settle(ctx context.Context) error {
+	r.tell("finishing", 0, 0)
+	if _, err := r.Store.place.Claim(ctx); err != nil {
+		return err
+	}
+	r.report.State = Restored
+	text, err := json.Marshal(r.report)
+	if err != nil {
+		return err
+	}
+	err = r.Store.place.Bucket().Put(ctx, r.reportObject(), bucket.BodyOf(text))
+	if err != nil && !errors.Is(err, bucket.ErrExists) {
+		return err
+	}
+	return r.Store.place.Settle(ctx, r.claim)
+}
+
+func (r *restore) reportObject() string {
+	return fmt.Sprintf("%s/%d-report.json", r.claim.Backups(), r.claim.Owner)
+}
+
+// earlier returns the report of the restore that made this cluster the owner.
+func (r *restore) earlier(ctx context.Context) (*Report, error) {
+	if r.claim.Owner == 1 {
+		return nil, fmt.Errorf("%s has never belonged to another cluster than this one, so there is nothing to "+
+			"restore; a restore needs a new cluster with the remote.url of the old one", r.Store)
+	}
+	text, err := r.Store.place.Bucket().Read(ctx, r.reportObject(), manifest.MostBytes)
+	report := new(Report)
+	if err == nil {
+		err = json.Unmarshal(text, report)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("this cluster is restored from %s already, but the report cannot be read: %w",
+			r.Store, err)
+	}
+	report.State = Earlier
+	return report, nil
+}
+
+// note adds a sentence to the report. It is not for the goroutines of each.
+func (r *restore) note(format string, values ...any) {
+	r.report.Notes = append(r.report.Notes, fmt.Sprintf(format, values...))
+}
+
+// counter begins a step and returns what counts one of its things as done.
+func (r *restore) counter(step string, total int) func() {
+	var done atomic.Int64
+	r.tell(step, 0, total)
+	return func() { r.tell(step, int(done.Add(1)), total) }
+}

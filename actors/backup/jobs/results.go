@@ -1,0 +1,127 @@
+package jobs
+
+import (
+	"time"
+
+	"github.com/chronik-go/chronik/actors/backup/manifest"
+)
+
+// Summary says what a backup has.
+type Summary struct {
+	Name    string    `json:"name"`
+	Bytes   int64     `json:"bytes"`
+	Problem string    `json:"problem,omitempty"` // why it cannot be read; then all below is zero
+	Time    time.Time `json:"time,omitzero"`
+	Cluster string    `json:"cluster,omitempty"`
+
+	Topics     int `json:"topics"`
+	Tiered     int `json:"tiered_topics"`
+	Partitions int `json:"partitions"`
+	Groups     int `json:"groups"`
+	Users      int `json:"users"`
+	ACLs       int `json:"acls"`
+	Quotas     int `json:"quotas"`
+
+	// These did not answer, and have the values of the backup before, if that had any.
+	CarriedPartitions int  `json:"carried_partitions,omitempty"`
+	CarriedGroups     int  `json:"carried_groups,omitempty"`
+	Unlisted          bool `json:"groups_at_least,omitempty"` // some coordinators did not list their groups
+}
+
+// Complete tells whether everything answered when the backup was made.
+func (s *Summary) Complete() bool {
+	return s.CarriedPartitions == 0 && s.CarriedGroups == 0 && !s.Unlisted
+}
+
+func summaryOf(one stored, m *manifest.Manifest) Summary {
+	s := Summary{
+		Name: one.name.String(), Bytes: one.Bytes, Time: m.Time, Cluster: m.Cluster, Topics: len(m.Topics),
+		Groups: len(m.Groups), Users: m.Users(), ACLs: len(m.ACLs), Quotas: len(m.Quotas), Unlisted: m.Unlisted,
+	}
+	for i := range m.Topics {
+		if m.Topics[i].Tiered {
+			s.Tiered++
+		}
+		for _, p := range m.Topics[i].Partitions {
+			if s.Partitions++; p.Carried {
+				s.CarriedPartitions++
+			}
+		}
+	}
+	for i := range m.Groups {
+		if m.Groups[i].Carried {
+			s.CarriedGroups++
+		}
+	}
+	return s
+}
+
+// Written is the result of a backup.
+type Written struct {
+	Bucket string `json:"bucket"`
+	Summary
+	NotPruned string `json:"not_pruned,omitempty"` // why old backups were not removed
+}
+
+// Listing is the backups of a bucket, from new to old.
+type Listing struct {
+	Bucket  string    `json:"bucket"`
+	Backups []Summary `json:"backups"`
+}
+
+// How far a restore is.
+const (
+	Planned     = "planned"     // nothing is changed
+	Interrupted = "interrupted" // one was begun, and this is the plan to finish it
+	Restored    = "restored"
+	Earlier     = "restored earlier" // nothing was left to do, and this is the report of that time
+)
+
+// Report says what a restore will do, or has done.
+type Report struct {
+	State  string   `json:"state"`
+	Bucket string   `json:"bucket"`
+	Former string   `json:"former_cluster,omitempty"` // that owns the bucket until the restore begins
+	Backup *Summary `json:"backup"`                   // null: there is none
+	Topics []*Topic `json:"topics"`
+	Notes  []string `json:"notes"` // sentences about what does not come back as it was
+}
+
+// Topic is a topic that comes back.
+type Topic struct {
+	Name       string           `json:"name"`
+	ID         manifest.TopicID `json:"id"`
+	Copies     int              `json:"copies"`
+	Tiered     bool             `json:"tiered"`    // else it comes back empty
+	InBackup   bool             `json:"in_backup"` // else it was made afterwards, and its configs are unknown
+	Partitions []Partition      `json:"partitions"`
+
+	configs manifest.Configs
+	was     *manifest.Topic // nil unless InBackup
+}
+
+// Partition says which offsets of a partition come back: those from Start up to End, without the missing
+// ones.
+type Partition struct {
+	Partition int32   `json:"partition"`
+	Start     int64   `json:"start"`
+	End       int64   `json:"end"`        // the offset that the first new record gets
+	BackupEnd *int64  `json:"backup_end"` // null: the backup does not know
+	Missing   []Range `json:"missing"`    // known to have existed: before Start, in gaps, and after End
+}
+
+// Range is the offsets from Start up to, and without, End.
+type Range struct {
+	Start int64 `json:"start"`
+	End   int64 `json:"end"`
+}
+
+// Counts returns how many offsets come back, and how many do not.
+func (p *Partition) Counts() (there, missing int64) {
+	there = p.End - p.Start
+	for _, one := range p.Missing {
+		missing += one.End - one.Start
+		there -= max(0, min(one.End, p.End)-max(one.Start, p.Start))
+	}
+	return there, missing
+}

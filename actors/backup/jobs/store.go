@@ -1,0 +1,227 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/backup/manifest"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/bucket"
+)
+
+// None stands for the name of a backup in a restore that uses none.
+const None = "none"
+
+const (
+	// putAttempts bounds how often a backup gets another name because a node has taken the one before.
+	putAttempts = 5
+	// mostStarts bounds the backups whose start offsets are kept in memory. A cluster is restored from one.
+	mostStarts = 4
+)
+
+// Store is the backups in a bucket. Any goroutine may use it.
+type Store struct {
+	place *archive.Place
+
+	times sync.Map // manifest.Name → time.Time, of the backups that were there at the last pruning
+
+	reading chan struct{} // holds one while starts is used; unlike with a mutex, a wait can be called off
+	starts  map[string]map[manifest.TopicID]*manifest.Topic
+}
+
+// NewStore returns the backups of a place.
+func NewStore(place *archive.Place) *Store {
+	return &Store{
+		place: place, reading: make(chan struct{}, 1), starts: map[string]map[manifest.TopicID]*manifest.Topic{},
+	}
+}
+
+// String returns the URL of the bucket.
+func (s *Store) String() string { return s.place.Bucket().String() }
+
+// stored is a backup in a listing.
+type stored struct {
+	bucket.Object
+	name manifest.Name
+}
+
+// list returns the backups from new to old. Other objects in their folder are left out.
+func (s *Store) list(ctx context.Context, claim archive.Claim) ([]stored, error) {
+	objects, err := s.place.Bucket().List(ctx, claim.Backups())
+	if err != nil {
+		return nil, err
+	}
+	var all []stored
+	for _, one := range objects {
+		if name, is := manifest.ParseName(path.Base(one.Name)); is && objectOf(claim, name) == one.Name {
+			all = append(all, stored{one, name})
+		}
+	}
+	slices.SortFunc(all, func(a, b stored) int { return b.name.Compare(a.name) })
+	return all, nil
+}
+
+func objectOf(claim archive.Claim, name manifest.Name) string {
+	return claim.Backups() + "/" + name.String()
+}
+
+// read returns a backup. One that looks damaged is read once more, since that may have happened on the way.
+func (s *Store) read(ctx context.Context, object string) (m *manifest.Manifest, err error) {
+	for range 2 {
+		var data []byte
+		if data, err = s.place.Bucket().Read(ctx, object, manifest.MostBytes); err != nil {
+			return nil, err
+		}
+		if m, err = manifest.Decode(data); err == nil {
+			return m, nil
+		}
+	}
+	return nil, fmt.Errorf("backup %s in %s %w", path.Base(object), s, err)
+}
+
+// open is read for a backup whose size is known.
+func (s *Store) open(ctx context.Context, one stored) (*manifest.Manifest, error) {
+	if one.Bytes > manifest.MostBytes {
+		return nil, fmt.Errorf("backup %s in %s %w: it has %d bytes", one.name, s, manifest.ErrDamaged, one.Bytes)
+	}
+	return s.read(ctx, one.Name)
+}
+
+// newest returns the newest backup that can be read, nil if there is none, and what is wrong with newer ones.
+// Only what is wrong with a backup itself makes it take an older one, never a bucket that does not answer.
+func (s *Store) newest(ctx context.Context, all []stored,
+) (which stored, m *manifest.Manifest, skipped []error, err error) {
+	for _, one := range all {
+		m, err := s.open(ctx, one)
+		if !errors.Is(err, manifest.ErrDamaged) && !errors.Is(err, bucket.ErrMissing) {
+			return one, m, skipped, err
+		}
+		skipped = append(skipped, err)
+	}
+	return stored{}, nil, skipped, nil
+}
+
+// put stores a backup under the next name and reads it back. It returns all backups, the new one first.
+func (s *Store) put(ctx context.Context, data []byte) (all []stored, err error) {
+	for range putAttempts {
+		claim, err := s.claim(ctx)
+		if err == nil {
+			all, err = s.list(ctx, claim)
+		}
+		if err != nil {
+			return nil, err
+		}
+		name := manifest.Name{Owner: claim.Owner, Sequence: 1}
+		for _, one := range all {
+			name.Sequence = max(name.Sequence, one.name.Sequence+1)
+		}
+		object := bucket.Object{Name: objectOf(claim, name), Bytes: int64(len(data))}
+		err = s.place.Bucket().Put(ctx, object.Name, bucket.BodyOf(data))
+		if errors.Is(err, bucket.ErrExists) {
+			continue
+		}
+		if err == nil {
+			_, err = s.read(ctx, object.Name)
+		}
+		return slices.Insert(all, 0, stored{object, name}), err
+	}
+	return nil, fmt.Errorf("write a backup to %s: its name was taken %d times", s, putAttempts)
+}
+
+// claim makes sure that this cluster may write backups. One of a cluster that is half restored would become
+// the newest, and lack what has not come back yet.
+func (s *Store) claim(ctx context.Context) (archive.Claim, error) {
+	claim, err := s.place.Claim(ctx)
+	if err == nil && !claim.Settled {
+		err = fmt.Errorf("the restore from %s is not complete; if it does not run any more, repeat "+
+			"chronik-server restore", s)
+	}
+	return claim, err
+}
+
+// prune removes the backups that are spare, except for the objects that are needed.
+func (s *Store) prune(ctx context.Context, all []stored, needed map[string]bool) error {
+	if len(all) <= manifest.KeptNewest {
+		return nil
+	}
+	dated, objects := make([]manifest.Dated, len(all)), map[manifest.Name]string{}
+	for i, one := range all {
+		when, err := s.timeOf(ctx, one)
+		if err != nil {
+			return err
+		}
+		dated[i], objects[one.name] = manifest.Dated{Name: one.name, Time: when}, one.Name
+	}
+	for name := range s.times.Range {
+		if objects[name.(manifest.Name)] == "" {
+			s.times.Delete(name)
+		}
+	}
+	for _, name := range manifest.Spare(dated) {
+		if needed[objects[name]] {
+			continue
+		}
+		if err := s.place.Bucket().Remove(ctx, objects[name]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// timeOf returns when a backup was made, zero if it has no header.
+func (s *Store) timeOf(ctx context.Context, one stored) (time.Time, error) {
+	if known, is := s.times.Load(one.name); is {
+		return known.(time.Time), nil
+	}
+	if one.Bytes < manifest.HeaderBytes {
+		return time.Time{}, nil
+	}
+	header := make([]byte, manifest.HeaderBytes)
+	err := s.place.Bucket().ReadAt(ctx, one.Name, header, 0)
+	if err != nil && !errors.Is(err, bucket.ErrMissing) { // another node may have removed it
+		return time.Time{}, err
+	}
+	when, is := manifest.TimeOf(header)
+	if is {
+		s.times.Store(one.name, when)
+	}
+	return when, nil
+}
+
+// StartOf returns the first offset of a partition in a backup, which is named by its object. It is 0 if the
+// backup is None or lacks the partition. So it is if somebody has removed the backup: records that had been
+// deleted may come back then, which is better than a partition that never does.
+func (s *Store) StartOf(ctx context.Context, object string, topic [16]byte, partition int32,
+) (protocol.Offset, error) {
+	if _, is := manifest.ParseName(path.Base(object)); !is {
+		return 0, nil
+	}
+	select {
+	case s.reading <- struct{}{}:
+		defer func() { <-s.reading }()
+	case <-ctx.Done():
+		return 0, ctx.Err()
+	}
+	topics, known := s.starts[object]
+	if !known {
+		m, err := s.read(ctx, object)
+		if errors.Is(err, bucket.ErrMissing) {
+			return 0, nil
+		}
+		if err != nil {
+			return 0, err
+		}
+		if len(s.starts) >= mostStarts {
+			clear(s.starts)
+		}
+		topics = m.TopicsByID()
+		s.starts[object] = topics
+	}
+	return protocol.Offset(topics[topic].Partition(partition).Start), nil
+}

@@ -1,0 +1,140 @@
+package manifest
+
+import (
+	"time"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+)
+
+// Manifest is the content of one backup. Its types are its own and not those of the image, so that no change
+// of those changes the format.
+type Manifest struct {
+	Time           time.Time `json:"time"`
+	Cluster        string    `json:"cluster"`
+	NextProducerID int64     `json:"next_producer_id"`
+
+	Topics []Topic `json:"topics,omitempty"`
+	// Deleted are topics that still had a folder in the bucket. Without the list they could not be told from
+	// topics that were made after the backup.
+	Deleted []TopicID `json:"deleted,omitempty"`
+
+	Defaults      Configs            `json:"defaults,omitempty"` // dynamic configs of all brokers
+	GroupConfigs  map[string]Configs `json:"group_configs,omitempty"`
+	ClientMetrics map[string]Configs `json:"client_metrics,omitempty"`
+	Credentials   []Credential       `json:"credentials,omitempty"`
+	ACLs          []ACL              `json:"acls,omitempty"`
+	Quotas        []Quota            `json:"quotas,omitempty"`
+
+	Groups []Group `json:"groups,omitempty"`
+	// Unlisted says that some coordinators did not tell which groups they have. Groups of theirs that are newer
+	// than the backup before are missing.
+	Unlisted bool `json:"unlisted,omitempty"`
+}
+
+// Configs are configs by Kafka's names.
+type Configs = map[string]string
+
+// TopicID is the id of a topic, as Kafka's tools print it.
+type TopicID image.TopicID
+
+// MarshalText implements encoding.TextMarshaler.
+func (id TopicID) MarshalText() ([]byte, error) { return []byte(image.TopicID(id).String()), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (id *TopicID) UnmarshalText(text []byte) error {
+	parsed, err := image.ParseTopicID(string(text))
+	*id = TopicID(parsed)
+	return err
+}
+
+// Topic is a topic of users; those of the brokers are not kept.
+type Topic struct {
+	Name    string  `json:"name"`
+	ID      TopicID `json:"id"`
+	Copies  int     `json:"copies"`
+	Tiered  bool    `json:"tiered,omitempty"`
+	Configs Configs `json:"configs,omitempty"` // its own
+	// Inherited has the defaults that decided how long its records stayed. They may come from the configuration
+	// file of the nodes, which a new cluster need not have.
+	Inherited  Configs     `json:"inherited,omitempty"`
+	Partitions []Partition `json:"partitions"` // by index
+}
+
+// Unknown is the end of a partition that has never answered.
+const Unknown = -1
+
+// Partition has the offsets from Start up to, and without, End.
+type Partition struct {
+	Start   int64 `json:"start"`
+	End     int64 `json:"end"`               // or Unknown
+	Carried bool  `json:"carried,omitempty"` // it did not answer: the offsets are those of the backup before
+}
+
+// Credential is what checks the password of a user by one SCRAM mechanism.
+type Credential struct {
+	User       string `json:"user"`
+	Mechanism  int8   `json:"mechanism"` // by Kafka's number
+	Salt       []byte `json:"salt"`
+	Iterations int32  `json:"iterations"`
+	StoredKey  []byte `json:"stored_key"`
+	ServerKey  []byte `json:"server_key"`
+}
+
+// ACL is one ACL, with Kafka's numbers.
+type ACL struct {
+	Type       int8   `json:"type"`
+	Name       string `json:"name"`
+	Pattern    int8   `json:"pattern"`
+	Principal  string `json:"principal"`
+	Host       string `json:"host"`
+	Operation  int8   `json:"operation"`
+	Permission int8   `json:"permission"`
+}
+
+// Quota is the limits of one entity.
+type Quota struct {
+	Entity map[string]*string `json:"entity"` // names by type; null is the default
+	Limits map[string]float64 `json:"limits"`
+}
+
+// Group is a consumer group or a share group.
+type Group struct {
+	Name      []byte     `json:"name"` // not text: clients may send what is no UTF-8, and JSON would change it
+	Share     bool       `json:"share,omitempty"`
+	Carried   bool       `json:"carried,omitempty"` // some positions could not be asked for, and may be older
+	Positions []Position `json:"positions,omitempty"`
+}
+
+// Position is the next offset that a group reads in a partition.
+type Position struct {
+	Topic     TopicID `json:"topic"`
+	Partition int32   `json:"partition"`
+	Offset    int64   `json:"offset"`
+	Metadata  []byte  `json:"metadata,omitempty"`
+}
+
+// Users returns how many users have credentials.
+func (m *Manifest) Users() int {
+	names := map[string]bool{}
+	for i := range m.Credentials {
+		names[m.Credentials[i].User] = true
+	}
+	return len(names)
+}
+
+// TopicsByID returns the topics by their ids.
+func (m *Manifest) TopicsByID() map[TopicID]*Topic {
+	topics := make(map[TopicID]*Topic, len(m.Topics))
+	for i := range m.Topics {
+		topics[m.Topics[i].ID] = &m.Topics[i]
+	}
+	return topics
+}
+
+// Partition returns a partition of a topic, which may be nil. Of one that it lacks the end is Unknown.
+func (t *Topic) Partition(index int32) Partition {
+	if t == nil || index < 0 || int(index) >= len(t.Partitions) {
+		return Partition{End: Unknown}
+	}
+	return t.Partitions[index]
+}

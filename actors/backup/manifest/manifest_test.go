@@ -1,0 +1,165 @@
+package manifest
+
+import (
+	"encoding/binary"
+	"errors"
+	"flag"
+	"os"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+)
+
+var write = flag.Bool("write", false, "write the backup in testdata; only for a new version of the format")
+
+func example() *Manifest {
+	ann, id := "ann", TopicID{1, 2, 3}
+	return &Manifest{
+		Time: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), Cluster: "old", NextProducerID: 2000,
+		Topics: []Topic{{
+			Name: "orders", ID: id, Copies: 3, Tiered: true, Configs: Configs{"remote.storage.enable": "true"},
+			Inherited:  Configs{"retention.ms": "-1"},
+			Partitions: []Partition{{Start: 5, End: 1 << 60}, {End: Unknown, Carried: true}},
+		}},
+		Deleted: []TopicID{{9}}, Defaults: Configs{"log.retention.ms": "1000"},
+		GroupConfigs:  map[string]Configs{"billing": {"share.auto.offset.reset": "earliest"}},
+		ClientMetrics: map[string]Configs{"all": {"metrics": "*"}},
+		Credentials: []Credential{
+			{User: ann, Mechanism: 1, Salt: []byte{1}, Iterations: 4096, StoredKey: []byte{2}, ServerKey: []byte{3}},
+		},
+		ACLs:   []ACL{{Type: 2, Name: "orders", Pattern: 3, Principal: "User:ann", Host: "*", Operation: 3, Permission: 3}},
+		Quotas: []Quota{{Entity: map[string]*string{"user": &ann, "client-id": nil}, Limits: map[string]float64{"request_percentage": 0.5}}},
+		Groups: []Group{
+			{Name: []byte("bill\xffing"), Positions: []Position{{Topic: id, Partition: 1, Offset: 7, Metadata: []byte{0xfe}}}},
+			{Name: []byte("workers"), Share: true, Carried: true},
+		},
+		Unlisted: true,
+	}
+}
+
+func encoded(t testing.TB, m *Manifest) []byte {
+	t.Helper()
+	data, err := Encode(m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+func TestABackupOfVersion1IsRead(t *testing.T) {
+	const file = "testdata/version-1.backup"
+	if *write {
+		if err := os.WriteFile(file, encoded(t, example()), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	stored, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, data := range [][]byte{stored, encoded(t, example())} {
+		if got, err := Decode(data); err != nil || !reflect.DeepEqual(got, example()) {
+			t.Errorf("got %+v, %v, want %+v", got, err, example())
+		}
+		if got, _ := TimeOf(data[:HeaderBytes]); !got.Equal(example().Time) {
+			t.Errorf("got the time %v, want %v", got, example().Time)
+		}
+	}
+}
+
+func TestEveryChangedOrMissingByteIsDamage(t *testing.T) {
+	data := encoded(t, example())
+	for i := range data {
+		changed := slices.Clone(data)
+		changed[i] ^= 2
+		for _, one := range [][]byte{changed, data[:i]} {
+			if _, err := Decode(one); !errors.Is(err, ErrDamaged) {
+				t.Fatalf("byte %d: got %v, want damage", i, err)
+			}
+		}
+	}
+}
+
+func seal(data []byte) {
+	binary.BigEndian.PutUint64(data[atLength:], uint64(len(data)-HeaderBytes))
+	binary.BigEndian.PutUint32(data[atChecksum:], checksum(data))
+}
+
+func TestALaterFormatIsNoDamage(t *testing.T) {
+	data := encoded(t, example())
+	binary.BigEndian.PutUint32(data[atVersion:], version+1)
+	seal(data)
+	if _, err := Decode(data); !errors.Is(err, ErrNewer) {
+		t.Errorf("got %v, want ErrNewer", err)
+	}
+}
+
+func TestWhatNoClusterCanHaveIsDamage(t *testing.T) {
+	for name, change := range map[string]func(*Manifest){
+		"twice":         func(m *Manifest) { m.Topics = append(m.Topics, m.Topics[0]) },
+		"no id":         func(m *Manifest) { m.Topics[0].ID = TopicID{} },
+		"no partitions": func(m *Manifest) { m.Topics[0].Partitions = nil },
+		"backwards":     func(m *Manifest) { m.Topics[0].Partitions[0].End = 4 },
+	} {
+		m := example()
+		change(m)
+		if _, err := Decode(encoded(t, m)); !errors.Is(err, ErrDamaged) {
+			t.Errorf("%s: got %v, want damage", name, err)
+		}
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	f.Add(encoded(f, example()))
+	f.Add(encoded(f, &Manifest{}))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		if data = slices.Clone(data); len(data) >= HeaderBytes {
+			seal(data) // or nothing would get past the checksum
+		}
+		m, err := Decode(data)
+		if err != nil {
+			return
+		}
+		once := encoded(t, m)
+		again, err := Decode(once)
+		if err != nil || !slices.Equal(encoded(t, again), once) {
+			t.Fatalf("got %+v, %v, want %+v again", again, err, m)
+		}
+	})
+}
+
+func TestNamesAreOrderedByOwnerAndSequence(t *testing.T) {
+	var before Name
+	for _, text := range []string{"1-9", "1-00000010", "1-100000000", "2-1", "10-1"} {
+		name, is := ParseName(text)
+		if again, _ := ParseName(name.String()); !is || again != name || before.Compare(name) >= 0 {
+			t.Errorf("%s: got %v, %v after %v", text, name, is, before)
+		}
+		before = name
+	}
+	for _, text := range []string{"", "1", "1-", "-1", "1-report.json", "1--2", "../1-2"} {
+		if name, is := ParseName(text); is {
+			t.Errorf("%q: got %v, want no name", text, name)
+		}
+	}
+}
+
+func TestTheNewestAndTheLastOfEachDayStay(t *testing.T) {
+	const hours = 10 * 24
+	var all []Dated
+	for hour := hours - 1; hour >= 0; hour-- {
+		all = append(all, Dated{Name{1, uint64(hour)}, time.Date(2026, 3, 1, hour, 0, 0, 0, time.UTC)})
+	}
+	all[24].Time = time.Time{} // unreadable, so the one before it stands for its day
+	spare := Spare(all)
+	var kept []uint64
+	for _, one := range all[KeptNewest:] {
+		if !slices.Contains(spare, one.Name) {
+			kept = append(kept, one.Name.Sequence)
+		}
+	}
+	if want := []uint64{214, 191, 167, 143, 119, 95}; !slices.Equal(kept, want) || len(spare) != hours-KeptNewest-len(want) {
+		t.Errorf("got %v and %d spare ones, want %v and the newest", kept, len(spare), want)
+	}
+}

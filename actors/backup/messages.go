@@ -1,0 +1,70 @@
+package backup
+
+import (
+	"github.com/chronik-go/chronik/actors/backup/jobs"
+	"github.com/chronik-go/chronik/actors/kit"
+)
+
+// Begin starts a job. It is answered with Described, without waiting for the job.
+type Begin struct {
+	Kind    Kind
+	Wish    jobs.Wish // of a Restore
+	ReplyTo kit.Address
+}
+
+// Refuse implements kit.Refusable.
+func (m Begin) Refuse(err error) { m.ReplyTo.Tell(Described{Err: err}) }
+
+// Kind is what a job does.
+type Kind int
+
+// The kinds of jobs, with their results.
+const (
+	Write   Kind = iota // *jobs.Written
+	List                // *jobs.Listing
+	Restore             // *jobs.Report
+)
+
+// Describe asks how far a job is. It is answered with Described.
+type Describe struct {
+	Job     uint64
+	ReplyTo kit.Address
+}
+
+// Refuse implements kit.Refusable.
+func (m Describe) Refuse(err error) { m.ReplyTo.Tell(Described{Err: err}) }
+
+// Described is the state of a job. It is finished if it has a Result or an Err.
+type Described struct {
+	Job         uint64
+	Step        string // what it does
+	Done, Total int    // of that step; 0 if it does not count
+	Result      any
+	Err         error // why the job has failed, or why there is no such job
+}
+
+// IsReply implements kit.Reply.
+func (Described) IsReply() {}
+
+// due says that it is time for a backup, or to look whether this node writes them.
+type due struct{}
+
+// progressed says what a job does.
+type progressed struct {
+	job         uint64
+	step        string
+	done, total int
+}
+
+// IsReply implements kit.Reply: the actor may have stopped.
+func (progressed) IsReply() {}
+
+// finished is the last message of a job's goroutine.
+type finished struct {
+	job    uint64
+	result any
+	err    error
+}
+
+// IsReply implements kit.Reply: the actor may have stopped.
+func (finished) IsReply() {}

@@ -1,0 +1,99 @@
+package broker
+
+import (
+	"github.com/chronik-go/chronik/actors/backup"
+	"github.com/chronik-go/chronik/actors/backup/jobs"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/recall"
+	"github.com/chronik-go/chronik/actors/tier"
+	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+)
+
+// Names of the children that only a node with a bucket has.
+const (
+	nameTier   = "tier"
+	nameRecall = "recall"
+	nameBackup = "backup"
+)
+
+// cacheDir is the folder in the data directory for what is read from the bucket.
+const cacheDir = "remote-cache"
+
+// remote is the bucket of a node.
+type remote struct {
+	place   *archive.Place
+	backups *jobs.Store
+	metrics *backup.Metrics
+}
+
+// openRemote prepares the bucket and its cache, if the configuration has one. It does not ask the bucket: a
+// node starts while that is away.
+func (a *Actor) openRemote(c *kit.Context) error {
+	settings := &a.options.Config.Remote
+	if settings.URL == "" {
+		return nil
+	}
+	opened, err := bucket.Open(bucket.Options{
+		URL: settings.URL, Endpoint: settings.Endpoint, Region: settings.Region, AccessKey: settings.AccessKey,
+		SecretKey: settings.SecretKey, CA: settings.CA, Role: settings.Role, FS: a.options.FS,
+		Count: tier.Counter(a.options.registry),
+	})
+	if err != nil {
+		return err
+	}
+	current, table, recaller := a.current, a.table, c.Self().Child(nameRecall)
+	a.remote = &remote{place: archive.NewPlace(opened,
+		func() string { return current.Image().ClusterID() }, func() bool { return hasRemoteSegments(table) })}
+	a.remote.backups, a.remote.metrics = jobs.NewStore(a.remote.place), backup.NewMetrics(a.options.registry)
+	a.handles.Cache, err = partitionlog.OpenPartCache(a.options.FS, a.storage.Dir.Path(cacheDir),
+		int64(settings.CacheBytes), kit.Random.Uint32(), a.handles.Handles,
+		func(r *partitionlog.Recall) { recaller.Tell(r) })
+	return err
+}
+
+// leaveRemote closes the connections to the bucket, once the children have gone: a program that embeds the
+// node goes on.
+func (a *Actor) leaveRemote() {
+	if a.remote != nil {
+		a.remote.place.Bucket().Rest()
+	}
+}
+
+// hasRemoteSegments tells whether a replica on this node refers to the bucket.
+func hasRemoteSegments(table *partition.Table) (has bool) {
+	table.Each(func(topic *partition.Topic) bool {
+		for _, replica := range topic.Replicas {
+			has = has || replica != nil && replica.View() != nil && len(replica.View().Remote().Segments) > 0
+		}
+		return !has
+	})
+	return has
+}
+
+// remoteParts returns the names of the children that work with the bucket.
+func (a *Actor) remoteParts() []string {
+	if a.remote == nil {
+		return nil
+	}
+	return []string{nameRecall, nameTier, nameBackup}
+}
+
+func (a *Actor) recallSpec() kit.Spec {
+	return recall.Spec(recall.Options{
+		Place: a.remote.place, Cache: a.handles.Cache, Metrics: a.options.registry, Log: a.options.Log,
+	})
+}
+
+func (a *Actor) tierSpec() kit.Spec {
+	settings, current := &a.options.Config, a.current
+	return tier.Spec(tier.Options{
+		Place: a.remote.place, Table: a.table, Janitor: a.storage.Janitor, Image: current.Image,
+		Controls: func() bool { return current.Controller() == settings.NodeID },
+		StartOf:  a.remote.backups.StartOf,
+		Lag:      settings.Remote.Lag, Grace: settings.Remote.Grace, Problem: &a.report.bucket,
+		Metrics: a.options.registry, Log: a.options.Log,
+	})
+}

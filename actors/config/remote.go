@@ -1,0 +1,121 @@
+package config
+
+import (
+	"math"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/chronik-go/chronik/storage/bucket"
+)
+
+// smallestCache holds the parts that a few readers are at, and those that are read ahead for them.
+const smallestCache = 32 << 20
+
+// remote checks [remote]. No reason quotes a URL, which may have a password.
+func (v validator) remote(r *Remote, dataDir string) {
+	r.fillIn()
+	v.size("remote.cache_bytes", r.CacheBytes, smallestCache, math.MaxInt64)
+	v.duration("remote.lag", r.Lag, time.Millisecond, true)
+	v.duration("remote.grace", r.Grace, time.Millisecond, false)
+	v.duration("remote.backup_interval", r.BackupInterval, time.Millisecond, true)
+	if r.URL == "" {
+		v.withoutService(r, "has no use without remote.url, which names the bucket")
+		return
+	}
+	if err := bucket.CheckURL(r.URL); err != nil {
+		v.found.add("", "remote.url", err.Error())
+		return
+	}
+	folder, isFolder := r.folder()
+	if !isFolder {
+		v.service(r)
+		return
+	}
+	v.withoutService(r, "has no use with a folder; remote.url would begin with s3://")
+	if inside(folder, dataDir) {
+		v.found.add("", "remote.url", "is inside data_dir and would be lost with it; name a folder that all "+
+			"nodes share, on another disk")
+	} else if inside(dataDir, folder) {
+		v.found.add("", "remote.url", "has data_dir inside it; name a folder that holds nothing else")
+	}
+}
+
+// fillIn gives the defaults to programs that build a Config without this section, or with only a URL.
+func (r *Remote) fillIn() {
+	usual := Default().Remote
+	if r.CacheBytes == 0 {
+		r.CacheBytes = usual.CacheBytes
+	}
+	if r.Lag == 0 {
+		r.Lag = usual.Lag
+	}
+	if r.Grace == 0 {
+		r.Grace = usual.Grace
+	}
+	if r.BackupInterval == 0 {
+		r.BackupInterval = usual.BackupInterval
+	}
+}
+
+// folder returns the path that a valid URL names, unless it is one of S3.
+func (r *Remote) folder() (string, bool) {
+	if !strings.Contains(r.URL, "://") {
+		return r.URL, true
+	}
+	address, err := url.Parse(r.URL)
+	if err != nil || address.Scheme != "file" {
+		return "", false
+	}
+	return address.Path, true
+}
+
+// inside tells whether a path is a folder or below it, by their names: a mount that hangs must not hold the
+// start, so links are not followed.
+func inside(path, folder string) bool {
+	path, pathErr := filepath.Abs(path)
+	folder, folderErr := filepath.Abs(folder)
+	relative, err := filepath.Rel(folder, path)
+	return pathErr == nil && folderErr == nil && err == nil && filepath.IsLocal(relative)
+}
+
+// withoutService refuses the settings that only S3 has.
+func (v validator) withoutService(r *Remote, reason string) {
+	for _, s := range []struct {
+		key   string
+		isSet bool
+	}{
+		{"remote.endpoint", r.Endpoint != ""}, {"remote.region", r.Region != ""},
+		{"remote.access_key", r.AccessKey != ""}, {"remote.secret_key", r.SecretKey != ""},
+		{"remote.role", r.Role}, {"remote.ca", r.CA != ""},
+	} {
+		if s.isSet {
+			v.found.add("", s.key, reason)
+		}
+	}
+}
+
+func (v validator) service(r *Remote) {
+	switch {
+	case r.AccessKey != "" && r.SecretKey == "":
+		v.found.add("", "remote.secret_key", "is missing; it goes with remote.access_key")
+	case r.AccessKey == "" && r.SecretKey != "":
+		v.found.add("", "remote.access_key", "is missing; it goes with remote.secret_key")
+	case r.AccessKey != "" && r.Role:
+		v.found.add("", "remote.role", "has no use with remote.access_key: leave one of them away")
+	}
+	if r.Endpoint == "" {
+		return
+	}
+	address, err := url.Parse(strings.TrimSuffix(r.Endpoint, "/"))
+	switch {
+	case err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https":
+		v.found.add("", "remote.endpoint", "is no URL like https://s3.example.com:9000")
+	case address.User != nil || address.Path != "" || address.RawQuery != "":
+		v.found.add("", "remote.endpoint", "has more than a scheme, a host and a port; the bucket is in "+
+			"remote.url, and keys have settings of their own")
+	case address.Scheme == "http" && r.CA != "":
+		v.found.add("", "remote.ca", "has no use with an endpoint that begins with http://")
+	}
+}

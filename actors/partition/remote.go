@@ -1,0 +1,131 @@
+package partition
+
+import (
+	"errors"
+	"math"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/raftactor/applier"
+	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+)
+
+// ChangeRemote is the request of a group.Propose that changes what the partition has in a bucket. The leader
+// numbers the change. It is refused with group.ErrNotLeader in any other epoch than the one whose log the
+// asker has looked at, and with ErrOvertaken if it does not fit any more.
+type ChangeRemote struct {
+	Change partitionlog.RemoteChange
+	Epoch  protocol.LeaderEpoch
+}
+
+// SkipTo is the request of a group.Propose that moves the end of a partition which is Restoring towards an
+// offset, by a batch without records. One such batch has fewer than 1<<31 offsets, so it may take several.
+type SkipTo struct {
+	Offset protocol.Offset
+}
+
+// ChangedRemote is the result of ChangeRemote, and of a SkipTo that had nothing to do.
+type ChangedRemote struct{}
+
+// ErrOvertaken refuses a ChangeRemote after another change, or a new log start, that its asker did not know.
+// The asker looks at the log again.
+var ErrOvertaken = errors.New("the log has changed meanwhile")
+
+// Restoring tells whether the partition waits for the segments that another cluster has left in the bucket.
+// It serves nobody until then: readers would pass over their offsets, and writers take them. view is the
+// replica's.
+func (r *Replica) Restoring(view *partitionlog.View) bool {
+	return r.Config().Restored != "" && view.Remote().Number == 0
+}
+
+// Origin returns how the partition is named in a bucket.
+func (r *Replica) Origin() partitionlog.Origin {
+	return partitionlog.Origin{Topic: r.Topic, TopicID: r.TopicID, Partition: r.Partition}
+}
+
+// remoteTail is what a leader knows of the remote segments after everything that it has proposed.
+type remoteTail struct {
+	number  uint64
+	version uint64
+	end     protocol.Offset // of the uploaded records
+	local   protocol.Offset // start of the local ones
+}
+
+func remoteTailOf(view *partitionlog.View) remoteTail {
+	remote := view.Remote()
+	return remoteTail{number: remote.Number, version: remote.Version, end: remote.End, local: view.LocalStart()}
+}
+
+// restoring is Replica.Restoring at the tail.
+func (p *Preparer) restoring() bool {
+	return p.remote.number == 0 && p.config != nil && p.config().Restored != ""
+}
+
+// errRestoring has clients ask again.
+var errRestoring = protocol.Errorf(protocol.NotLeaderOrFollower, "the partition is being restored")
+
+// prepareChangeRemote checks a change against the tail.
+func (p *Preparer) prepareChangeRemote(r ChangeRemote) applier.Prepared {
+	if r.Epoch != p.epoch {
+		return applier.Prepared{Err: group.ErrNotLeader{}}
+	}
+	change, tail := r.Change, p.remote
+	tail.end, tail.local = max(tail.end, p.start), max(tail.local, p.start)
+	start, fits := p.start, false
+	switch change.Kind {
+	case partitionlog.RemoteAdd:
+		s := change.Segments[0]
+		fits = !p.restoring() && s.Base <= tail.end && tail.end < s.End && s.End <= p.next
+		tail.end = s.End
+	case partitionlog.RemoteEvict:
+		fits = tail.local < change.Offset && change.Offset <= tail.end
+		tail.local = change.Offset
+	case partitionlog.RemoteForget:
+		// A node whose metadata is behind may not know yet that the topic has remote segments again.
+		fits = tail.number > 0 && change.Version >= tail.version
+		start, tail.end = tail.local, tail.local
+	case partitionlog.RemoteAdopt:
+		fits = p.restoring()
+		start, tail.end, tail.local = adoptedStart(&change, p.next), p.next, p.next
+	}
+	if !fits {
+		return applier.Prepared{Err: ErrOvertaken}
+	}
+	if change.Kind != partitionlog.RemoteEvict {
+		tail.number, tail.version = tail.number+1, max(tail.version, change.Version)
+		change.Number, change.Version = tail.number, tail.version
+	}
+	p.start, p.remote = start, tail
+	return applier.Prepared{Data: encodeRemote(&change)}
+}
+
+// adoptedStart returns the log start after an adoption by a log that ends at an offset.
+func adoptedStart(change *partitionlog.RemoteChange, end protocol.Offset) protocol.Offset {
+	for _, s := range change.Segments {
+		if s.End > change.Offset && s.End <= end {
+			return max(s.Base, change.Offset)
+		}
+	}
+	return end
+}
+
+// prepareSkipTo proposes the next filler.
+func (p *Preparer) prepareSkipTo(r SkipTo) applier.Prepared {
+	switch {
+	case !p.restoring():
+		return applier.Prepared{Err: ErrOvertaken}
+	case r.Offset <= p.next:
+		return applier.Prepared{Answer: ChangedRemote{}, Wait: true}
+	}
+	return p.stamp(batch.Filler(p.next, min(r.Offset, p.next+math.MaxInt32)-1, p.epoch))
+}
+
+// applyRemote applies a command about remote segments.
+func (m *Machine) applyRemote(data []byte) (any, error) {
+	change, err := partitionlog.DecodeRemoteChange(data[commandHead:])
+	if err != nil {
+		return nil, err
+	}
+	return ChangedRemote{}, m.log.ChangeRemote(change)
+}

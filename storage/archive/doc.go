@@ -1,0 +1,31 @@
+// Package archive is what a cluster keeps in a bucket: the names of its objects, and who may write there.
+//
+//	owners/0000000001                     who claimed the prefix, and each who took it over
+//	owners/0000000002.settled             the restore by that owner is complete
+//	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.log      record batches
+//	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.index    their index
+//	<cluster>/backups/...                 see actors/backup
+//
+// <cluster> is the id of the first owner, so that a restore moves nothing. <base> is the first offset of a
+// remote segment and <end> the one after its last, 20 digits each. <owner> is the number of the owner that
+// wrote it. <unique> is the id of the Raft group and a number that is drawn for each attempt: nothing is ever
+// overwritten, and two leaders that upload the same offsets do not meet. The .log is a segment in Kafka's
+// format. The .index is written after it, so a segment that has one is whole; storage/partitionlog has its
+// format.
+//
+// # Owners
+//
+// A prefix belongs to the owner with the highest number. Only that one writes and removes. An owner's object
+// is made only if there is none of its name, so of two clusters that come at once one wins. It is text:
+//
+//	chronik-owner 1
+//	cluster <id>
+//	root <id of the first owner>
+//	crc32c <of the lines before, 8 hexadecimal digits>
+//
+// # What it does not do
+//
+// It does not know which segments a partition has: that is the replicated state of the partition. Only a
+// restore, which has no such state, goes by the names (Chain). Its functions wait for the bucket, so no actor
+// calls them in a turn. Imported by actors/tier, actors/recall, actors/backup and actors/broker.
+package archive

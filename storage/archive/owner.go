@@ -1,0 +1,194 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"strconv"
+	"strings"
+	"sync/atomic"
+
+	"github.com/chronik-go/chronik/storage/bucket"
+)
+
+var (
+	// ErrForeign says that another cluster owns the prefix. Nothing may be written or removed there.
+	ErrForeign = errors.New("belongs to another cluster")
+	// ErrEmpty says that no cluster has ever written to the prefix, or that it was emptied.
+	ErrEmpty = errors.New("holds nothing of a cluster")
+)
+
+// Claim says who owns a prefix.
+type Claim struct {
+	Root    string // folder of everything but the owners
+	Owner   uint32 // counts the owners, from 1
+	Cluster string // id of the newest one
+	Settled bool   // it has all that the ones before it left; false while it restores
+}
+
+// Place is the prefix of one cluster. Any goroutine may use it.
+type Place struct {
+	bucket  bucket.Bucket
+	cluster func() string
+	inUse   func() bool
+	root    atomic.Pointer[string]
+}
+
+// NewPlace returns the place of a cluster in a bucket. cluster returns its id, "" while that is not known.
+// inUse tells whether partitions have segments there; nil: none has.
+func NewPlace(b bucket.Bucket, cluster func() string, inUse func() bool) *Place {
+	if inUse == nil {
+		inUse = func() bool { return false }
+	}
+	return &Place{bucket: b, cluster: cluster, inUse: inUse}
+}
+
+// Bucket returns where the objects are.
+func (p *Place) Bucket() bucket.Bucket { return p.bucket }
+
+// Claim makes sure that this cluster owns the prefix now, and claims one that is empty. Errors: ErrForeign;
+// ErrEmpty if partitions have segments that should be there, since a folder that is not mounted and a URL
+// with a slip look the same; those of the bucket.
+func (p *Place) Claim(ctx context.Context) (Claim, error) {
+	claim, err := p.Look(ctx)
+	switch {
+	case errors.Is(err, ErrEmpty) && p.inUse():
+		return Claim{}, fmt.Errorf("%w, though partitions have segments there: check remote.url, or give "+
+			"them up with remote.storage.enable=false and remote.log.delete.on.disable=true", err)
+	case errors.Is(err, ErrEmpty):
+		return p.succeed(ctx, Claim{Root: p.cluster()})
+	case err != nil:
+		return Claim{}, err
+	}
+	return p.own(claim)
+}
+
+// Confirm is Claim that leaves an empty prefix as it is, with ErrEmpty.
+func (p *Place) Confirm(ctx context.Context) (Claim, error) {
+	claim, err := p.Look(ctx)
+	if err != nil {
+		return Claim{}, err
+	}
+	return p.own(claim)
+}
+
+// TakeOver makes this cluster the owner in the place of the one before, unless it is that already. Errors:
+// ErrEmpty, ErrForeign if a third cluster was faster, and those of the bucket.
+func (p *Place) TakeOver(ctx context.Context) (Claim, error) {
+	claim, err := p.Look(ctx)
+	if err != nil || claim.Cluster == p.cluster() {
+		return claim, err
+	}
+	return p.succeed(ctx, claim)
+}
+
+// Settle notes that this cluster has all topics of the owners before it. From then on it may remove what it
+// does not refer to.
+func (p *Place) Settle(ctx context.Context, claim Claim) error {
+	if claim.Settled {
+		return nil
+	}
+	err := p.bucket.Put(ctx, ownerName(claim.Owner)+suffixSettled, bucket.BodyOf([]byte(claim.Cluster+"\n")))
+	if errors.Is(err, bucket.ErrExists) {
+		return nil
+	}
+	return err
+}
+
+// Root returns the folder of the segments, for reading. It asks the bucket only the first time.
+func (p *Place) Root(ctx context.Context) (string, error) {
+	if root := p.root.Load(); root != nil {
+		return *root, nil
+	}
+	claim, err := p.Look(ctx)
+	return claim.Root, err
+}
+
+// Look returns who owns the prefix. Errors: ErrEmpty, and those of the bucket.
+func (p *Place) Look(ctx context.Context) (Claim, error) {
+	objects, err := p.bucket.List(ctx, folderOwners)
+	if err != nil {
+		return Claim{}, err
+	}
+	newest, settled := newestOwner(objects)
+	if newest == 0 {
+		return Claim{}, fmt.Errorf("%s %w", p.bucket, ErrEmpty)
+	}
+	text, err := p.bucket.Read(ctx, ownerName(newest), maxOwnerBytes)
+	if err != nil {
+		return Claim{}, err
+	}
+	claim, ok := parseOwner(string(text))
+	if !ok {
+		return Claim{}, fmt.Errorf("%s in %s is damaged, or of a newer version", ownerName(newest), p.bucket)
+	}
+	claim.Owner, claim.Settled = newest, settled
+	p.root.Store(&claim.Root)
+	return claim, nil
+}
+
+// succeed writes the owner after one, and looks who has won.
+func (p *Place) succeed(ctx context.Context, before Claim) (Claim, error) {
+	next := Claim{Root: before.Root, Owner: before.Owner + 1, Cluster: p.cluster()}
+	if next.Cluster == "" {
+		return Claim{}, fmt.Errorf("cannot claim %s before the cluster is formed", p.bucket)
+	}
+	err := p.bucket.Put(ctx, ownerName(next.Owner), bucket.BodyOf([]byte(formatOwner(next))))
+	if err != nil && !errors.Is(err, bucket.ErrExists) {
+		return Claim{}, err
+	}
+	return p.Confirm(ctx)
+}
+
+// own refuses the claim of another cluster.
+func (p *Place) own(claim Claim) (Claim, error) {
+	if claim.Cluster == p.cluster() {
+		return claim, nil
+	}
+	return Claim{}, fmt.Errorf("%s %w, %s: give this one a prefix of its own in remote.url, or let it take "+
+		"the other one's place with chronik-server restore", p.bucket, ErrForeign, claim.Cluster)
+}
+
+const (
+	folderOwners  = "owners"
+	suffixSettled = ".settled"
+	maxOwnerBytes = 4096
+)
+
+func ownerName(number uint32) string { return fmt.Sprintf("%s/%010d", folderOwners, number) }
+
+// newestOwner returns the highest number among the objects of the owners, 0 if there is none. The first owner
+// has nothing to restore.
+func newestOwner(objects []bucket.Object) (newest uint32, settled bool) {
+	done := map[uint32]bool{1: true}
+	for _, object := range objects {
+		name, marks := strings.CutSuffix(object.Name, suffixSettled)
+		number, err := strconv.ParseUint(strings.TrimPrefix(name, folderOwners+"/"), 10, 32)
+		switch {
+		case err != nil || name != ownerName(uint32(number)):
+		case marks:
+			done[uint32(number)] = true
+		default:
+			newest = max(newest, uint32(number))
+		}
+	}
+	return newest, done[newest]
+}
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+const ownerLines = "chronik-owner 1\ncluster %s\nroot %s\n"
+
+func formatOwner(c Claim) string {
+	lines := fmt.Sprintf(ownerLines, c.Cluster, c.Root)
+	return fmt.Sprintf("%scrc32c %08x\n", lines, crc32.Checksum([]byte(lines), castagnoli))
+}
+
+// parseOwner reads what formatOwner writes. The root becomes a part of names, so it must be one folder.
+func parseOwner(text string) (c Claim, ok bool) {
+	if _, err := fmt.Sscanf(text, ownerLines, &c.Cluster, &c.Root); err != nil {
+		return Claim{}, false
+	}
+	return c, formatOwner(c) == text && !strings.ContainsAny(c.Root, `/\.`)
+}

@@ -1,0 +1,145 @@
+package bucket
+
+import (
+	"bytes"
+	"context"
+	"crypto/md5"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// Bucket is a place for objects. Names are relative to the prefix of its URL and have slashes between their
+// parts. All methods may be called from any goroutine.
+type Bucket interface {
+	// Put stores an object of at most 256 MiB, whole or not at all. It never overwrites: ErrExists.
+	Put(ctx context.Context, name string, body Body) error
+	// ReadAt fills all of into with the bytes from offset on, by one request. An object that ends before is an
+	// error; one that is not there is ErrMissing.
+	ReadAt(ctx context.Context, name string, into []byte, offset int64) error
+	// Read returns a whole object. One of more than limit bytes is an error; one that is not there is
+	// ErrMissing.
+	Read(ctx context.Context, name string, limit int64) ([]byte, error)
+	// List returns all objects below a folder, at any depth, sorted by name. "" is the top. A folder that is
+	// not there is empty.
+	List(ctx context.Context, folder string) ([]Object, error)
+	// Folders returns the last parts of the names of the folders directly below one, sorted. "" is the top. A
+	// folder is there as long as an object is below it.
+	Folders(ctx context.Context, folder string) ([]string, error)
+	// Remove removes an object. One that is not there is no error.
+	Remove(ctx context.Context, name string) error
+	// String returns the URL, which has no secrets.
+	String() string
+	// Rest closes the connections that are not in use. The bucket stays usable.
+	Rest()
+}
+
+// Object is an entry of a listing.
+type Object struct {
+	Name  string // relative to the prefix, not to the folder that was listed
+	Bytes int64
+}
+
+// Body is the content of an object that is to be stored: the first Bytes bytes of the reader.
+type Body struct {
+	io.ReaderAt
+	Bytes int64
+	MD5   [md5.Size]byte
+}
+
+// BodyOf returns the body that consists of data, which it does not copy.
+func BodyOf(data []byte) Body {
+	return Body{ReaderAt: bytes.NewReader(data), Bytes: int64(len(data)), MD5: md5.Sum(data)}
+}
+
+var (
+	// ErrExists is wrapped by Put when the name is taken. The object may be that of an earlier Put which
+	// returned an error: a caller who needs to know reads it.
+	ErrExists = errors.New("the object is there already")
+	// ErrMissing is wrapped by ReadAt and Read when the bucket answers and has no such object.
+	ErrMissing = errors.New("there is no such object")
+)
+
+// Options say where a bucket is and how to get in. A folder needs only URL.
+type Options struct {
+	URL      string // s3://bucket/prefix, file:///path, or a path
+	Endpoint string // http(s)://host[:port]; empty: Amazon
+	Region   string // empty: AWS_REGION, else Amazon is asked, and other services get us-east-1
+
+	// Without these the keys come from the AWS_* environment, else from the shared credentials file.
+	AccessKey, SecretKey string
+
+	CA   string // PEM file with authorities that are trusted besides those of the system
+	Role bool   // at last ask for the keys of the machine's or the pod's role (IAM)
+	FS   vfs.FS // of a folder; nil: the real one
+
+	// Count, if set, is called once for each HTTP request or operation on a folder, from any goroutine, with
+	// "get", "put", "list" or "delete" and the bytes of objects that were moved. ErrMissing and ErrExists are
+	// passed on as such, since they need not be failures.
+	Count func(operation string, bytes int64, err error)
+}
+
+// The operations of Options.Count.
+const (
+	operationGet    = "get"
+	operationPut    = "put"
+	operationList   = "list"
+	operationDelete = "delete"
+)
+
+const (
+	// maxObjectBytes is what one request is trusted with. Uploads in parts were turned down: what is left of
+	// one that broke off costs money and is in no listing.
+	maxObjectBytes = 256 << 20
+	// maxListed bounds the memory of a listing to about a gigabyte; a longer one is an error.
+	maxListed = 5_000_000
+)
+
+// Open returns the bucket that options describe. It touches neither the network nor the folder, so a bucket
+// that is away does not keep a node from starting.
+func Open(options Options) (Bucket, error) {
+	at, err := parseURL(options.URL)
+	if err != nil {
+		return nil, fmt.Errorf("the URL of the bucket %w", err)
+	}
+	if options.Count == nil {
+		options.Count = func(string, int64, error) {}
+	}
+	if at.bucket == "" {
+		return checked{newFolder(at.path, options), at.String()}, nil
+	}
+	service, err := newS3(at, options)
+	if err != nil {
+		return nil, fmt.Errorf("bucket %s: %w", at, err)
+	}
+	return checked{service, at.String()}, nil
+}
+
+// store is a kind of bucket. It gets valid arguments, and its errors say only the cause.
+type store interface {
+	put(ctx context.Context, name string, body Body) error
+	readAt(ctx context.Context, name string, into []byte, offset int64) error
+	read(ctx context.Context, name string, limit int64) ([]byte, error)
+	list(ctx context.Context, folder string) ([]Object, error)
+	folders(ctx context.Context, folder string) ([]string, error)
+	remove(ctx context.Context, name string) error
+	rest()
+}
+
+var (
+	errName    = errors.New("a part of the name is empty or only dots")
+	errTooMany = fmt.Errorf("there are more than %d entries", maxListed)
+)
+
+func validName(name string) bool { return name != "." && fs.ValidPath(name) }
+
+func errShort(end int64) error {
+	return fmt.Errorf("the object is shorter than the %d bytes that it should have at least", end)
+}
+
+func errLarge(bytes, limit int64) error {
+	return fmt.Errorf("the object has %d bytes, the limit is %d", bytes, limit)
+}

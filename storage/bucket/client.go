@@ -1,0 +1,99 @@
+package bucket
+
+import (
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+)
+
+const (
+	amazon      = "https://s3.amazonaws.com"
+	usualRegion = "us-east-1" // which services without regions expect
+	roleTime    = 10 * time.Second
+)
+
+func newS3(at location, options Options) (*s3, error) {
+	endpoint, err := parseEndpoint(cmp.Or(options.Endpoint, amazon))
+	if err != nil {
+		return nil, err
+	}
+	keys, err := keysOf(options)
+	if err != nil {
+		return nil, err
+	}
+	trust, err := trustOf(options.CA)
+	if err != nil {
+		return nil, err
+	}
+	region := cmp.Or(options.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
+	if region == "" && !strings.HasSuffix(endpoint.Hostname(), ".amazonaws.com") {
+		region = usualRegion
+	}
+	watched := newTransport(trust, options.Count)
+	client, err := minio.NewCore(endpoint.Host, &minio.Options{
+		Creds: keys, Secure: endpoint.Scheme == "https", Region: region, Transport: watched,
+		MaxRetries: 1, // counts the first try; see s3.try
+	})
+	if err != nil {
+		return nil, fmt.Errorf("the endpoint: %w", err)
+	}
+	return &s3{
+		client: *client, transport: watched, bucket: at.bucket, prefix: slashed(at.path),
+		secrets: []string{options.SecretKey, os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")},
+	}, nil
+}
+
+// parseEndpoint does not quote a wrong text, which may have a password.
+func parseEndpoint(text string) (*url.URL, error) {
+	address, err := url.Parse(strings.TrimSuffix(text, "/"))
+	if err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https" {
+		return nil, errors.New("the endpoint is no URL like https://s3.example.com:9000")
+	}
+	if address.User != nil || address.Path != "" || address.RawQuery != "" {
+		return nil, errors.New("the endpoint has more than a scheme, a host and a port")
+	}
+	return address, nil
+}
+
+// keysOf returns the source of keys. Where it finds none, requests are sent without a signature.
+func keysOf(options Options) (*credentials.Credentials, error) {
+	switch {
+	case (options.AccessKey == "") != (options.SecretKey == ""):
+		return nil, errors.New("an access key and a secret key go together, and only one is given")
+	case options.AccessKey != "":
+		return credentials.NewStaticV4(options.AccessKey, options.SecretKey, ""), nil
+	}
+	sources := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
+	if options.Role { // only when asked: elsewhere than at Amazon, nobody knows who answers at that address
+		sources = append(sources, &credentials.IAM{Client: &http.Client{Timeout: roleTime}})
+	}
+	return credentials.NewChainCredentials(sources), nil
+}
+
+func trustOf(file string) (*tls.Config, error) {
+	trust := &tls.Config{MinVersion: tls.VersionTLS12}
+	if file == "" {
+		return trust, nil
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, fmt.Errorf("read the authorities: %w", err)
+	}
+	if trust.RootCAs, err = x509.SystemCertPool(); err != nil {
+		trust.RootCAs = x509.NewCertPool() // a system without authorities still has those of the file
+	}
+	if !trust.RootCAs.AppendCertsFromPEM(text) {
+		return nil, fmt.Errorf("%s has no certificate in PEM", file)
+	}
+	return trust, nil
+}

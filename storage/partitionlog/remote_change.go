@@ -1,0 +1,129 @@
+package partitionlog
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"slices"
+
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// RemoteKind says what a RemoteChange does.
+type RemoteKind byte
+
+// The changes of what a log has in a bucket.
+const (
+	// RemoteAdd notes that the one segment of the change has been uploaded. It continues those before it.
+	RemoteAdd RemoteKind = iota + 1
+	// RemoteEvict removes the records below Offset, the end of a remote segment, from the local disk.
+	RemoteEvict
+	// RemoteForget gives up all remote segments: the log starts where its local part does.
+	RemoteForget
+	// RemoteAdopt makes the segments of another cluster the beginning of the log, from Offset on. The log
+	// has fillers up to their end by then, and no records.
+	RemoteAdopt
+)
+
+// RemoteChange is a command that all replicas of a log apply. Except for evictions, which only move an offset
+// up, changes are numbered: one that a copy has brought already does nothing when it comes again.
+type RemoteChange struct {
+	Kind     RemoteKind
+	Number   uint64
+	Version  uint64 // of the cluster's metadata that the leader went by
+	Offset   protocol.Offset
+	Segments []RemoteSegment
+}
+
+// Encode appends the change: its kind as a byte, number, version and offset as varints, and the segments as
+// a table has them.
+func (c *RemoteChange) Encode(data []byte) []byte {
+	data = append(data, byte(c.Kind))
+	for _, value := range []uint64{c.Number, c.Version, uint64(c.Offset)} {
+		data = binary.AppendUvarint(data, value)
+	}
+	return encodeSegments(data, c.Segments)
+}
+
+// DecodeRemoteChange reads what Encode writes.
+func DecodeRemoteChange(data []byte) (*RemoteChange, error) {
+	d := decoder{data: data}
+	kind := d.unsigned()
+	c := &RemoteChange{
+		Kind: RemoteKind(kind), Number: d.unsigned(), Version: d.unsigned(), Offset: d.offset(),
+		Segments: d.segments(),
+	}
+	known := kind >= uint64(RemoteAdd) && kind <= uint64(RemoteAdopt)
+	if d.failed || len(d.data) > 0 || !known || c.Kind == RemoteAdd && len(c.Segments) != 1 {
+		return nil, errors.New("unknown change of remote segments: written by a newer version?")
+	}
+	return c, nil
+}
+
+// ChangeRemote applies a committed change. After an error the log takes no more writes.
+func (l *Log) ChangeRemote(c *RemoteChange) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err := l.usable(); err != nil {
+		return err
+	}
+	if c.Kind == RemoteEvict {
+		return l.evict(c.Offset)
+	}
+	if c.Number <= l.remote.count() {
+		return nil
+	}
+	next := remoteTable{start: l.start, end: l.start}
+	if l.remote != nil {
+		next = *l.remote
+	}
+	switch c.Kind {
+	case RemoteAdd:
+		l.addRemote(&next, c.Segments[0])
+	case RemoteForget:
+		next.start, next.end, next.segments, next.epochs = l.start, l.start, nil, nil
+	case RemoteAdopt:
+		l.adoptRemote(&next, c)
+	}
+	next.number, next.version, next.bytes = c.Number, c.Version, bytesOf(next.segments)
+	l.remote = &next
+	if c.Kind == RemoteAdopt {
+		if err := l.advanceStart(l.end); err != nil {
+			return err
+		}
+	}
+	l.publish()
+	return nil
+}
+
+// addRemote adds a segment to a table. Every one that the leader has proposed fits, except in the heir of a
+// lost group, which applies what may never have been committed.
+func (l *Log) addRemote(t *remoteTable, s RemoteSegment) {
+	if t.end < l.start { // nothing can close that gap
+		t.start, t.end, t.segments = l.start, l.start, nil
+	}
+	if s.Base > t.end || s.End <= t.end || s.End > l.end {
+		return
+	}
+	t.segments, t.end = append(slices.Clip(t.segments), s), s.End
+	t.epochs, t.firstGroup = l.View().history(), cmp.Or(t.firstGroup, s.Group)
+}
+
+// adoptRemote makes a table of the segments of another cluster.
+func (l *Log) adoptRemote(t *remoteTable, c *RemoteChange) {
+	*t = remoteTable{end: l.end, restored: true, inherited: l.end, segments: c.Segments}
+	t.segments = t.segments[:t.reaching(l.end)]
+	t.segments = t.segments[t.reaching(c.Offset):]
+	if t.start = l.end; len(t.segments) > 0 {
+		t.start = max(c.Offset, t.segments[0].Base)
+		t.epochs = epochs{{0, t.start}}
+	}
+}
+
+// evict raises the start of the local part, never beyond what is uploaded.
+func (l *Log) evict(to protocol.Offset) error {
+	if l.remote == nil {
+		return nil
+	}
+	return l.advanceStart(min(to, l.remote.end, l.end))
+}

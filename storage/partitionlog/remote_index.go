@@ -1,0 +1,100 @@
+package partitionlog
+
+import (
+	"encoding/binary"
+	"errors"
+	"sort"
+
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// A remote segment is read in parts, each a run of whole batches. Its index says where they are:
+//
+//	version             uint8    1
+//	the segment         as a table has its segments, with a count of 1
+//	number of parts     varint
+//	  offsets, bytes    varint each
+//	  max timestamp     zigzag varint
+//	  CRC-32C           uint32   of all its bytes: that of a batch covers neither its offset nor its length
+//	aborted             entries as in a .txnindex, of the transactions that have records in the segment
+//	CRC-32C             uint32   of everything before
+//
+// Kafka's own index files would not do. They have an entry for every 4 KiB where one for each request to the
+// bucket is enough, and no checksums; and a transaction is listed where its marker is, which may be any later
+// segment.
+const (
+	remoteIndexVersion = 1
+	// partBytes is the size of a part, unless one batch is larger: enough for the first byte of an answer not
+	// to take most of its time.
+	partBytes = 4 << 20
+	// MaxRemoteIndexBytes bounds an index that is read. An upload has at most one entry for each 70 bytes.
+	MaxRemoteIndexBytes = maxUploadBytes
+)
+
+// remoteIndex is the index of a remote segment. It is immutable.
+type remoteIndex struct {
+	segment RemoteSegment
+	parts   []partEntry
+	aborted abortedIndex
+}
+
+// partEntry describes a part.
+type partEntry struct {
+	base, end       protocol.Offset
+	position, bytes int64
+	maxTimestamp    int64
+	crc             uint32
+}
+
+// reaching returns the number of the first part that ends above an offset.
+func (x *remoteIndex) reaching(offset protocol.Offset) int {
+	return sort.Search(len(x.parts), func(i int) bool { return x.parts[i].end > offset })
+}
+
+func (x *remoteIndex) encode() []byte {
+	data := encodeSegments([]byte{remoteIndexVersion}, []RemoteSegment{x.segment})
+	data = binary.AppendUvarint(data, uint64(len(x.parts)))
+	for _, p := range x.parts {
+		data = binary.AppendUvarint(data, uint64(p.end-p.base))
+		data = binary.AppendUvarint(data, uint64(p.bytes))
+		data = binary.AppendVarint(data, p.maxTimestamp)
+		data = binary.BigEndian.AppendUint32(data, p.crc)
+	}
+	return withChecksum(append(data, x.aborted...))
+}
+
+// ErrChanged says that bytes from a bucket are not those that were uploaded. They are not used.
+var ErrChanged = errors.New("it is not what was uploaded: its checksum is wrong")
+
+// decodeRemoteIndex reads the index of a segment. Error: ErrChanged.
+func decodeRemoteIndex(data []byte, of RemoteID) (*remoteIndex, error) {
+	d := checked(data, remoteIndexVersion)
+	segments := d.segments()
+	if d.failed || len(segments) != 1 || segments[0].RemoteID != of {
+		return nil, ErrChanged
+	}
+	x := &remoteIndex{segment: segments[0]}
+	last := partEntry{end: of.Base}
+	for n := d.unsigned(); n > 0 && !d.failed; n-- {
+		p := partEntry{base: last.end, end: last.end + protocol.Offset(d.count())}
+		p.position, p.bytes = last.position+last.bytes, int64(d.count())
+		p.maxTimestamp, p.crc = d.signed(), d.uint32()
+		d.failed = d.failed || p.end <= p.base || p.bytes == 0
+		x.parts, last = append(x.parts, p), p
+	}
+	x.aborted = d.data
+	whole := last.end == of.End && last.position+last.bytes == x.segment.Bytes
+	if d.failed || !whole || len(x.aborted)%abortedEntrySize != 0 {
+		return nil, ErrChanged
+	}
+	return x, nil
+}
+
+// DescribeRemote returns what the index of a remote segment says of it. Error: ErrChanged.
+func DescribeRemote(index []byte, of RemoteID) (RemoteSegment, error) {
+	x, err := decodeRemoteIndex(index, of)
+	if err != nil {
+		return RemoteSegment{}, err
+	}
+	return x.segment, nil
+}

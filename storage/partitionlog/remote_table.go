@@ -1,0 +1,197 @@
+package partitionlog
+
+import (
+	"encoding/binary"
+	"slices"
+	"sort"
+
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// Origin names a partition, for those who keep its segments elsewhere.
+type Origin struct {
+	Topic     string
+	TopicID   [16]byte
+	Partition int32
+}
+
+// RemoteID tells a remote segment from all others of its partition.
+type RemoteID struct {
+	Base, End protocol.Offset // of its first batch, and after its last
+	Owner     uint32          // of the bucket, when it was written: see storage/archive
+	Group     uint32          // the Raft group that wrote it; the heir of a lost one has a higher id
+	Unique    uint32          // drawn for each upload
+}
+
+// RemoteSegment is a run of whole batches in a bucket.
+type RemoteSegment struct {
+	RemoteID
+	Bytes        int64
+	MaxTimestamp int64 // -1: no record has one
+	Uploaded     int64 // milliseconds since the epoch; retention goes by it where there is no timestamp
+}
+
+// remoteTable says which records of a log are in a bucket. It is immutable; nil is the table of a log that
+// has never had any there.
+//
+//	whole log   start                                            the end of the log
+//	remote      |~~~~~~~~|~~~~~~~~|~~~~~~~~|~~~~~~~~| end        |
+//	local                         |~~~~~~~~~~~~~~~~~~~~~~~~~~~~~~|
+//	                              Log.start
+//
+// Log.start, and everything else in this package, is about the local part. It is either the start of the
+// whole log or the end of a remote segment.
+type remoteTable struct {
+	number     uint64 // of the last change
+	version    uint64 // of the cluster's metadata that the last upload went by
+	start, end protocol.Offset
+	firstGroup uint32 // that has added a segment
+	// restored says that the log began with segments of another cluster, which end at inherited. The leader
+	// epochs in them mean nothing here, and readers get 0 in their place.
+	restored  bool
+	inherited protocol.Offset
+	segments  []RemoteSegment // their ends ascend and lie above start
+	epochs    epochs          // of the whole log at the last change
+	bytes     int64
+}
+
+// count returns the number of the last change.
+func (t *remoteTable) count() uint64 {
+	if t == nil {
+		return 0
+	}
+	return t.number
+}
+
+// reaching returns the number of the first segment that ends above an offset.
+func (t *remoteTable) reaching(offset protocol.Offset) int {
+	return sort.Search(len(t.segments), func(i int) bool { return t.segments[i].End > offset })
+}
+
+// from returns the table of a log whose records below start are deleted.
+func (t *remoteTable) from(start protocol.Offset) *remoteTable {
+	if t == nil || start <= t.start {
+		return t
+	}
+	next, gone := *t, t.reaching(start)
+	next.start, next.end, next.epochs = start, max(t.end, start), t.epochs.from(start)
+	next.segments, next.bytes = t.segments[gone:], t.bytes-bytesOf(t.segments[:gone])
+	return &next
+}
+
+// upTo returns the table as it was before segments were added that end above an offset.
+func (t *remoteTable) upTo(end protocol.Offset) *remoteTable {
+	if t == nil || t.end <= end {
+		return t
+	}
+	next, kept := *t, t.reaching(end)
+	next.number -= min(t.number, uint64(len(t.segments)-kept))
+	if next.number == 0 {
+		return nil
+	}
+	next.segments, next.bytes, next.end = t.segments[:kept], bytesOf(t.segments[:kept]), t.start
+	if kept > 0 {
+		next.end = t.segments[kept-1].End
+	}
+	return &next
+}
+
+// newer returns what a replica knows that has seen two tables of its log.
+func (t *remoteTable) newer(other *remoteTable) *remoteTable {
+	switch {
+	case other == nil:
+		return t
+	case t == nil:
+		return other
+	case other.number > t.number:
+		return other.from(t.start)
+	}
+	return t.from(other.start)
+}
+
+func bytesOf(segments []RemoteSegment) (bytes int64) {
+	for i := range segments {
+		bytes += segments[i].Bytes
+	}
+	return bytes
+}
+
+// encode appends the table as the file <number>.remote and the header of a copy have it:
+//
+//	number, version, start, end   varint each
+//	restored                      uint8
+//	inherited, first group        varint each
+//	epochs                        as in a State
+//	number of segments            varint
+//	  base                        zigzag varint   less the end of the one before
+//	  end - base, owner, group    varint each
+//	  unique                      uint32
+//	  bytes                       varint
+//	  max timestamp, uploaded     zigzag varint   each less that of the one before
+func (t *remoteTable) encode(data []byte) []byte {
+	for _, value := range []uint64{t.number, t.version, uint64(t.start), uint64(t.end)} {
+		data = binary.AppendUvarint(data, value)
+	}
+	data = binary.AppendUvarint(append(data, flag(t.restored)), uint64(t.inherited))
+	data = binary.AppendUvarint(data, uint64(t.firstGroup))
+	return encodeSegments(t.epochs.encode(data), t.segments)
+}
+
+// table reads what remoteTable.encode writes.
+func (d *decoder) table() *remoteTable {
+	t := &remoteTable{number: d.unsigned(), version: d.unsigned(), start: d.offset(), end: d.offset()}
+	restored := d.unsigned()
+	t.restored, t.inherited, t.firstGroup = restored == 1, d.offset(), uint32(d.unsigned())
+	t.epochs, t.segments = d.epochs(), d.segments()
+	t.bytes = bytesOf(t.segments)
+	inside := !slices.ContainsFunc(t.segments, func(s RemoteSegment) bool {
+		return s.End <= t.start || s.End > t.end
+	})
+	if t.number == 0 || restored > 1 || t.start > t.end || !inside || !t.epochs.sound() {
+		d.failed = true
+	}
+	return t
+}
+
+func encodeSegments(data []byte, segments []RemoteSegment) []byte {
+	data = binary.AppendUvarint(data, uint64(len(segments)))
+	before := RemoteSegment{}
+	for _, s := range segments {
+		data = binary.AppendVarint(data, int64(s.Base-before.End))
+		data = binary.AppendUvarint(data, uint64(s.End-s.Base))
+		data = binary.AppendUvarint(data, uint64(s.Owner))
+		data = binary.AppendUvarint(data, uint64(s.Group))
+		data = binary.BigEndian.AppendUint32(data, s.Unique)
+		data = binary.AppendUvarint(data, uint64(s.Bytes))
+		data = binary.AppendVarint(data, s.MaxTimestamp-before.MaxTimestamp)
+		data = binary.AppendVarint(data, s.Uploaded-before.Uploaded)
+		before = s
+	}
+	return data
+}
+
+// leastSegmentBytes is what an encoded segment takes at least. It limits how many a short input can claim.
+const leastSegmentBytes = 11
+
+// segments reads what encodeSegments writes.
+func (d *decoder) segments() []RemoteSegment {
+	n := d.unsigned()
+	if n > uint64(len(d.data)/leastSegmentBytes) {
+		d.failed = true
+		return nil
+	}
+	segments := make([]RemoteSegment, 0, n)
+	for before := (RemoteSegment{}); n > 0 && !d.failed; n-- {
+		var s RemoteSegment
+		s.Base = before.End + protocol.Offset(d.signed())
+		s.End = s.Base + d.offset()
+		s.Owner, s.Group = uint32(d.unsigned()), uint32(d.unsigned())
+		s.Unique, s.Bytes = d.uint32(), int64(d.count())
+		s.MaxTimestamp, s.Uploaded = before.MaxTimestamp+d.signed(), before.Uploaded+d.signed()
+		if s.Base < 0 || s.End <= s.Base || s.End <= before.End {
+			d.failed = true
+		}
+		segments, before = append(segments, s), s
+	}
+	return segments
+}
