@@ -1,5 +1,5 @@
 # Bare `make` lists the targets. Everything but `interop`, `answers-record`, `bench-peers` and the end of `soak` needs
-# Go and nothing else, and the race detector gcc.
+# Go and nothing else, and the race detector gcc. `faults` skips its tests with S3 without micromamba or SeaweedFS.
 SHELL       := bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
@@ -9,7 +9,7 @@ PACKAGES := ./...
 # Tests with whole clusters and crashes, and those that start a program hundreds of times, without the detector.
 # Those that measure times while things fail run alone; the others beside the seeds. The cache of go test does
 # not see the programs that they build.
-APART    := ./tests/cluster ./tests/txn ./tests/chaos ./tests/crash ./tests/pages ./tests/commands
+APART    := ./tests/cluster ./tests/txn ./tests/chaos ./tests/crash ./tests/pages ./tests/commands ./tests/tiered
 # The race detector makes a seed cost ten times as much, so -short takes fewer of them there. It also takes
 # fewer hostile clients; the test with all of them compares latencies and gets the machine to itself.
 SEEDED   := ./storage/... ./raftactor/... ./actors/metadata ./actors/transactions/coordinator ./actors/groups/consumer \
@@ -33,8 +33,9 @@ test: lint ## lint, and every test but those of `make faults` under the race det
 	@[ -n "$(RACE)" ] || echo "no C compiler: testing without the race detector, which needs one"
 	GORACE=atexit_sleep_ms=50 go test $(RACE) -short -vet off -timeout 10m $$(go list $(PACKAGES) | grep -vxF "$$(go list $(APART))")
 
-faults: ## clusters that are killed, frozen and cut off; crashes of actors; simulations; hostile clients; all commands
+faults: ## clusters that are killed, frozen and cut off; bad buckets; crashes of actors; simulations; hostile clients; all commands
 	go test -count=1 -short -timeout 15m ./tests/cluster
+	go test -count=1 -timeout 15m ./tests/tiered
 	CHRONIK_TXN_TIME=2m go test -count=1 -timeout 15m -p 2 ./tests/txn ./tests/commands ./tests/crash ./tests/pages $(SEEDED)
 	CHRONIK_SIM_TIME=30s go test -count=1 -timeout 5m -run '^TestSoak$$' ./tests/sim -seed 5000000
 	go test -count=1 -timeout 5m -tags simbugs -run '^TestPlanted' ./tests/sim

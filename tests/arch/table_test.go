@@ -13,7 +13,9 @@ var ladder = [][]string{
 	{"commands/session"},
 	{"commands/show", "commands/nodeapi"},
 	{"actors/broker"},
-	{"actors/console"},
+	{"actors/console", "actors/backup"},
+	{"actors/backup/jobs"},
+	{"actors/backup/manifest"},
 	{"actors/listener", "actors/admin", "actors/config", "actors/local", "actors/exporter"},
 	{"actors/conn", "actors/local/pull", "actors/console/search"},
 	{"actors/request/api"},
@@ -29,11 +31,11 @@ var ladder = [][]string{
 	{"actors/groups/consumer", "actors/groups/expressions", "actors/groups/share"},
 	{"actors/groups/streams"},
 	{"actors/groups/classic", "actors/groups/offsets", "actors/groups/assignor"},
-	{"actors/groups/sticky"},
+	{"actors/groups/sticky", "actors/groups/membership"},
 	{"actors/coordinatorkit"},
 	{"actors/groups/records", "actors/transactions/transaction"},
 	{"actors/replicamanager"},
-	{"actors/cleaner"},
+	{"actors/cleaner", "actors/tier", "actors/recall"},
 	{"actors/partition", "actors/metadata"},
 	{"actors/partition/shares"},
 	{"actors/metadata/controller"},
@@ -54,9 +56,9 @@ var ladder = [][]string{
 	{"raftactor/applier"},
 	{"storage"},
 	{"storage/janitor"},
-	{"storage/walactor"},
+	{"storage/walactor", "storage/archive"},
 	{"storage/partitionlog"},
-	{"storage/wal", "storage/datadir"},
+	{"storage/wal", "storage/datadir", "storage/bucket"},
 	{"storage/vfs"},
 	{"actors/kit"},
 	{"actors/kit/planted"},
@@ -67,7 +69,7 @@ var ladder = [][]string{
 }
 
 // helpers are packages for tests: only tests and other helpers import them, and they may import anything.
-var helpers = []string{"chroniktest", "actors/kit/kittest", "actors/request/requesttest", "tests"}
+var helpers = []string{"chroniktest", "actors/groups/grouptest", "actors/kit/kittest", "actors/request/requesttest", "tests"}
 
 // reserved says who alone may import a library, and why.
 var reserved = map[string]reservation{
@@ -79,6 +81,9 @@ var reserved = map[string]reservation{
 	},
 	"google.golang.org/grpc": {
 		"raftactor/link", "so that nothing else depends on how nodes are connected",
+	},
+	"github.com/minio/minio-go/v7": {
+		"storage/bucket", "so that nothing else depends on how S3 is spoken",
 	},
 }
 
@@ -96,7 +101,7 @@ const (
 // may wait, and only what they declare may be started with a go statement.
 var rim = []string{
 	"reader.go", "writer.go", "acceptor.go", "server.go", "dialer.go", "pulse.go", "metronome_portable.go",
-	"start.go", "pace.go",
+	"start.go", "pace.go", "errand.go",
 }
 
 // banned is what the code of actors must not do in a turn, with what to do instead.
@@ -124,6 +129,7 @@ var allowed = map[string]string{
 	"actors/conn/throttle.go":   "holds the reader's goroutine, which may wait",
 	"actors/conn/wire.go":       "runs below TLS, whose reader and writer share it for a moment",
 	"actors/broker/changes.go":  "runs on the goroutines of the HTTP listener, which may wait",
+	"actors/broker/backup.go":   "runs on the goroutines of the HTTP listener, which may wait",
 	"storage/walactor/stall.go": "watches from outside whether the disk answers during a turn",
 
 	"actors/request/fetch/shared.go":  "a table that connections share, locked for a moment: sessions outlive them",

@@ -173,6 +173,7 @@ func startNode(
 	settings.NodeID, settings.Peers = self.ID, peers
 	settings.Bind.Kafka, settings.Bind.Raft, settings.Bind.Metrics = self.Kafka, self.Raft, "127.0.0.1:0"
 	settings.Storage.ReserveBytes = 0
+	settings.Remote.URL = t.TempDir()                             // for the actors that only a node with a bucket has
 	settings.ReplicationFactor, settings.MinInsyncReplicas = 1, 1 // there will be many topics
 	settings.Limits.PeerSilence = 10 * time.Second                // the machine may be busy with other tests
 	running, err := broker.Start(ctx, broker.Options{

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"syscall"
@@ -25,4 +26,22 @@ func TouchMemory(most int64) error {
 		memory[at] = 1
 	}
 	return syscall.Munmap(memory)
+}
+
+// TouchCache does so for what is written to files next: it writes so many bytes to one and removes it before
+// the disk gets them. Some hosts take back within seconds what is free. Then a MiB written to a file takes up
+// to 3 ms of CPU instead of 0.25, whoever writes it. TouchMemory right before did not change that.
+func TouchCache(dir string, bytes int64) (err error) {
+	file, err := os.CreateTemp(dir, "touch-")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, file.Close(), os.Remove(file.Name())) }()
+	piece := make([]byte, 1<<20)
+	for ; bytes > 0; bytes -= int64(len(piece)) {
+		if _, err := file.Write(piece); err != nil {
+			return err
+		}
+	}
+	return nil
 }

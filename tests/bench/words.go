@@ -43,6 +43,13 @@ type Shared struct {
 	Latency Latency `json:"latency"` // from when a record was due until its acknowledgement was answered
 }
 
+// Settled is what the client says after acknowledging one record of a share group after the other, and after
+// the same with the state of records in a partition that another node leads.
+type Settled struct {
+	Here  Latency `json:"here"`
+	There Latency `json:"there"`
+}
+
 // Latency is a spread of times.
 type Latency struct {
 	P50  float64 `json:"p50_us"`

@@ -376,7 +376,7 @@ func (c *campaign) account(one shot, struck hit) {
 func (c *campaign) repair(mayStop bool, what string) (fatal bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	for within := time.Second; ; within *= 2 { // the machine may be busy
+	for within := time.Second; ; within = longer(within) {
 		for _, n := range c.world.nodes {
 			life := n.alive()
 			life.await(ctx, func() bool {
@@ -403,7 +403,7 @@ func (c *campaign) repair(mayStop bool, what string) (fatal bool) {
 			}
 		}
 		if ctx.Err() != nil {
-			c.t.Fatalf("%s: %s is missing after %v", what, missing, patience)
+			c.t.Fatalf("%s: %s is missing after %v\n%s", what, missing, patience, c.scene())
 		}
 	}
 }
@@ -424,11 +424,11 @@ func (c *campaign) missing() string {
 // awaitService returns when every partition has taken a record.
 func (c *campaign) awaitService(what string) {
 	missing, begun := "service", time.Now()
-	for within := time.Second; missing != "" && time.Since(begun) < patience; within *= 2 {
+	for within := time.Second; missing != "" && time.Since(begun) < patience; within = longer(within) {
 		missing = c.serve(within)
 	}
 	if missing != "" {
-		c.t.Fatalf("%s: %s after %v", what, missing, patience)
+		c.t.Fatalf("%s: %s after %v\n%s", what, missing, patience, c.scene())
 	}
 }
 

@@ -19,3 +19,20 @@ func (c *campaign) crashPeculiar() {
 	c.fire(shots, func() { c.carryOut(loss, n, false) }, patience)
 	c.repair(false, describe(shots))
 }
+
+// crashOverlooked starts a node again for each kind that chance has spared so far, and crashes that as it starts.
+// Some kinds get hardly any other message.
+func (c *campaign) crashOverlooked() {
+	for _, one := range c.world.kinds.targets(false) {
+		if c.t.Failed() || one.message != "kit.Started" || isFatal(one.kind()) || c.table.crashes(one.kind()) > 0 {
+			continue
+		}
+		n := c.anyNode()
+		c.renew(n) // nothing has failed in a new life, so everything may
+		if path := c.instance(n, one, false); path != "" {
+			shots := []shot{{target: one, point: kit.Before, node: n, path: path}}
+			c.fire(shots, func() { c.carryOut(provocation{cuts: true}, n, false) }, patientTime)
+			c.repair(false, describe(shots))
+		}
+	}
+}

@@ -71,6 +71,9 @@ func TestSupervisorRepairsEveryKind(t *testing.T) {
 						c.crashPeculiar()
 					}
 					c.run((crashes(t, size) + lanes - 1) / lanes)
+					if size == 1 || crashes(t, size) >= enough {
+						c.crashOverlooked()
+					}
 					c.finish()
 					seen.add(c.world.kinds)
 				})

@@ -157,7 +157,7 @@ func (n *node) tryStart() error {
 	n.mu.Unlock()
 	running, err := broker.Start(ctx, broker.Options{
 		Config: n.config, Log: n.log, FS: n.fs, Network: n.world.network, Faults: n.faults,
-		SlowSync: time.Hour, // actors which sync would come and go with the speed of the disk
+		SlowSync: -1, // the log writes on while others sync for it, however fast the disk is
 		Trace: func(who kit.Address, message any) {
 			path := who.ID()
 			life.note(path, message)

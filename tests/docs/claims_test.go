@@ -153,6 +153,7 @@ func sources(t *testing.T, folder string) string {
 // The first page stays short, and its figures are those of the page about performance.
 func TestTheREADMEIsShortAndRight(t *testing.T) {
 	readme, performance := read(t, "README.md"), read(t, "docs/performance.md")
+	performance = strings.ReplaceAll(performance, " †", "") // which run a row is of
 	if lines := strings.Count(readme, "\n"); lines > 130 {
 		t.Errorf("README.md has %d lines, 130 at most: move what is for look-up to docs/", lines)
 	}

@@ -91,6 +91,7 @@ func registered(t *testing.T) []metric {
 	settings.Peers = []config.Peer{{ID: 1, Kafka: "broker-1:9092", Raft: "broker-1:5001"}} // a cluster has more metrics
 	settings.Bind.Metrics = config.Off
 	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
+	settings.Remote.URL = "/bucket" // and so has a node with a bucket
 	seen := new(registry)
 	node, err := broker.Start(ctx, broker.Options{
 		Config: settings, FS: vfs.NewMem(), Network: memnet.New(), Metrics: seen,

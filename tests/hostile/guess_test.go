@@ -57,17 +57,24 @@ func (a *assault) attempt(kind *attack, number int) {
 
 // guess tries a password with PLAIN. The deed is done when the broker has it.
 func (a *attacker) guess() {
-	if a.handshake("PLAIN") != nil {
-		return
+	if a.handshake("PLAIN") == nil {
+		a.kind.deeds.Add(1)
+		a.wrongPassword()
 	}
-	a.kind.deeds.Add(1)
-	_, _ = a.authenticate(fmt.Sprintf("\x00admin\x00wrong-%d", a.random.Uint64()))
 }
 
-// guessSecure does so over TLS, and believes every certificate.
+// guessSecure does so over TLS, and believes every certificate. The deed is done when the broker has the
+// connection: how many of them get a handshake is its decision.
 func (a *attacker) guessSecure() {
+	a.kind.deeds.Add(1)
 	a.socket.Conn = tls.Client(a.socket.Conn, &tls.Config{InsecureSkipVerify: true})
-	a.guess()
+	if a.handshake("PLAIN") == nil {
+		a.wrongPassword()
+	}
+}
+
+func (a *attacker) wrongPassword() {
+	_, _ = a.authenticate(fmt.Sprintf("\x00admin\x00wrong-%d", a.random.Uint64()))
 }
 
 // guessScram makes up the proof that it knows the password: that costs the broker as much as a real one.

@@ -20,8 +20,8 @@ const guesses = 500
 //
 //	CHRONIK_SOAK=1m go test -count=1 -v -run Guessers ./tests/hostile
 //
-// takes a minute for each mechanism, no more however long a soak is, and wants at most 1.2 times, over TLS 1.5.
-// Without CHRONIK_SOAK there are a few windows, and it is 1.5 times for all, as for other attacks.
+// takes a minute for each mechanism, no more however long a soak is, and wants at most 1.2 times.
+// Without CHRONIK_SOAK there are a few windows, and it is 1.5 times, as for other attacks; over TLS 2.5.
 func TestGuessersLeaveOthersTheirLatency(t *testing.T) {
 	if node.Race {
 		t.Skip("measures times")
@@ -103,12 +103,10 @@ func startClosed(t *testing.T) (v *victim, plain, secure string) {
 func compareGuesses(t *testing.T, client *steady, kind string, here, there *guessed) {
 	const fewest, most, quiet, never = 5, 10, 0.15, 4
 	window, bound, length := time.Second, 1.5, min(soakTime(t), time.Minute)
-	switch secure := kind == secureKind; { // a handshake cannot be cut in slices, as the check of a password is
-	case length > 0 && secure:
-		window = 2 * time.Second
+	switch {
 	case length > 0:
 		window, bound = 2*time.Second, 1.2
-	case secure: // a few seconds tell a gross regression alone: without one it was 1.0 to 1.8 times
+	case kind == secureKind: // the first seconds have the burst of handshakes that a quiet time allows
 		bound = 2.5
 	}
 	foreign := &others{t: t, ours: []int{

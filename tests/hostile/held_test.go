@@ -27,7 +27,7 @@ const serverInMachine = "/chronik-server"
 // inMachine runs the calling test in a machine of its own, if there can be one.
 func inMachine(t *testing.T) (ran bool) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 7*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 	defer cancel()
 	var log bytes.Buffer
 	err := machine.Run(ctx, machine.Options{

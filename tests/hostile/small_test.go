@@ -61,7 +61,11 @@ func (v *victim) watch() (end func() use) {
 	stop, most := make(chan struct{}), make(chan use)
 	go func() {
 		var highest use
-		look := time.NewTicker(20 * time.Millisecond)
+		every := 20 * time.Millisecond
+		if machine.Inside() {
+			every *= 25 // a look takes long there, and the cgroup misses nothing
+		}
+		look := time.NewTicker(every)
 		defer look.Stop()
 		for {
 			if now := v.use(); now.total() > highest.total() {
@@ -100,7 +104,7 @@ const unhurried = 3 * time.Minute
 // turns returns how often a load comes. A machine of its own is slow: everything waits for one processor there.
 func turns(usual int) int {
 	if machine.Inside() {
-		return (usual + 4) / 5
+		return 1
 	}
 	return usual
 }
@@ -208,10 +212,13 @@ func (v *victim) createTopic(name, maxMessageBytes string) {
 	}
 }
 
-// produceBytes returns what makes a request with one record of so many bytes.
+// produceBytes returns what makes a request with one record of so many bytes. It is patient: requests
+// that time out and come again would keep a slow machine from ever finishing one.
 func produceBytes(topic string, bytes int) func() []byte {
 	return func() []byte {
-		return (&socket{}).request(produceOf(topic, batchOf(bytes)))
+		r := produceOf(topic, batchOf(bytes))
+		r.TimeoutMillis = int32(unhurried.Milliseconds())
+		return (&socket{}).request(r)
 	}
 }
 

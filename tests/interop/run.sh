@@ -12,7 +12,7 @@ records=${RECORDS:-100000}
 suites=${SUITES:-$root/../shared/suites}
 nodes=${NODES:-1}
 [ "$nodes" -gt 1 ] && ONLY=${ONLY:-groups,suites}
-clients=${ONLY:-kcat,franz,sarama,kafkago,confluent,kafkapython,java,tools,kafkajs,logins,transactions,dataset,shares,suites,groups,exactly-once}
+clients=${ONLY:-kcat,franz,sarama,kafkago,confluent,kafkapython,java,tools,kafkajs,logins,transactions,dataset,shares,streams,tiered,suites,groups,exactly-once}
 export PYTHONDONTWRITEBYTECODE=1 KAFKAJS_NO_PARTITIONER_WARNING=1 NODE_NO_WARNINGS=1
 brokers=() lanes=() beside=() sudo=() bootstrap='' session=''
 [ "$(id -u)" -eq 0 ] || sudo=(sudo)
@@ -49,9 +49,9 @@ install_system() {
   local missing=()
   has() { command -v "$1" >/dev/null; }
   any_of kcat suites && ! has kcat && missing+=(kcat)
-  any_of confluent kafkapython logins transactions suites groups exactly-once && ! python3 -c 'import ensurepip, venv' && missing+=(python3 python3-venv)
-  any_of java tools logins transactions shares groups exactly-once && ! has javac && missing+=(default-jdk-headless)
-  any_of java tools logins transactions shares groups exactly-once && ! has mvn && missing+=(maven)
+  any_of confluent kafkapython logins transactions shares suites groups exactly-once && ! python3 -c 'import ensurepip, venv' && missing+=(python3 python3-venv)
+  any_of java tools logins transactions shares streams tiered groups exactly-once && ! has javac && missing+=(default-jdk-headless)
+  any_of java tools logins transactions shares streams tiered groups exactly-once && ! has mvn && missing+=(maven)
   any_of kafkajs logins groups suites && ! has node && missing+=(nodejs)
   any_of kafkajs logins groups suites && ! has npm && missing+=(npm)
   [ ${#missing[@]} -eq 0 ] && return
@@ -116,11 +116,11 @@ installed() {
 # downloads and compilers take turns on the cores.
 install_all() {
   install system # gets what the others install with
-  (any_of java tools logins transactions shares groups exactly-once && install java
+  (any_of java tools logins transactions shares streams tiered groups exactly-once && install java
    touch "$work/installed/java"
    install checks) &
   beside+=($!)
-  (any_of confluent kafkapython logins transactions suites groups exactly-once && install python
+  (any_of confluent kafkapython logins transactions shares suites groups exactly-once && install python
    touch "$work/installed/python"
    any_of kafkajs logins groups && install kafkajs
    touch "$work/installed/kafkajs"
@@ -143,10 +143,11 @@ install_all() {
 launch() {
   local n=$1
   shift
+  mkdir -p "$work/bucket-$session"
   # Some checks write records that are years old and read them back: retention would take one now and then.
   env CHRONIK_LOG_RETENTION_CHECK_INTERVAL=1h \
     CHRONIK_GROUPS_INITIAL_REBALANCE_DELAY=500ms CHRONIK_GROUPS_CONSUMER_HEARTBEAT_INTERVAL=500ms \
-    CHRONIK_ACCESS_ACLS=true CHRONIK_ACCESS_OPEN_UNRULED=true \
+    CHRONIK_ACCESS_ACLS=true CHRONIK_ACCESS_OPEN_UNRULED=true CHRONIK_REMOTE_URL="$work/bucket-$session" \
     CHRONIK_GROUPS_CONSUMER_SESSION_TIME="$session" CHRONIK_BIND_METRICS=127.0.0.1:0 \
     ${peers:+CHRONIK_CLUSTER_PEERS="$peers"} \
     "$work/chronik-server" start --data-dir "$work/data$n-$session" "$@" >"$work/logs/node$n-$session.log" 2>&1 &
@@ -211,7 +212,10 @@ own() { # own CLIENT
     transactions-confluent) "$work/venv/bin/python" "$here/python/transactions.py" "$bootstrap" ;;
     transactions-java) java_main transactions "$bootstrap" ;;
     shares-java) java_main shares "$bootstrap" ;;
+    shares-confluent) "$work/venv/bin/python" "$here/python/shares.py" "$bootstrap" ;;
     shares-tools) bash "$here/shares.sh" "$bootstrap" "$(java_path)" ;;
+    streams-tools) bash "$here/streams.sh" "$bootstrap" "$(java_path)" ;;
+    tiered-tools) bash "$here/tiered.sh" "$bootstrap" "$(java_path)" "$data" ;;
     dataset) "$work/interop" dataset -bootstrap "$bootstrap" ;;
   esac
 }
@@ -390,8 +394,8 @@ stop_in_order() {
 }
 
 # Most of what is done here is waiting: for members that are gone, for programs to start, for kills. So seven lanes
-# go side by side: two with the clients, one each with logins, the groups, share groups, the kills, and the suites.
-# The suites have nodes of their own: they have clients that stall, and the groups have members that crash.
+# go side by side: two with the clients, one each with logins, the groups, those of newer types, the kills, and the
+# suites. The suites have nodes of their own: they have clients that stall, and the groups have members that crash.
 install_all
 echo "$records records per client"
 patient=''
@@ -412,7 +416,7 @@ if wanted logins && [ -z "${BOOTSTRAP:-}" ]; then
   login_lane &
   beside+=($!)
 fi
-any_of kcat franz sarama kafkago confluent kafkapython java tools kafkajs transactions dataset shares groups && start_nodes 10s
+any_of kcat franz sarama kafkago confluent kafkapython java tools kafkajs transactions dataset shares streams tiered groups && start_nodes 10s
 (wanted groups && groups
  [ -n "$patient" ] && suite_lane franz-chaos "${longer[@]}") &
 beside+=($!)
@@ -420,7 +424,8 @@ lane transactions-franz franz kcat dataset transactions-java java tools &
 lanes+=($!)
 lane sarama kafkago transactions-confluent kafkapython confluent kafkajs &
 lanes+=($!)
-lane shares-java shares-tools & # it mostly waits for locks to end
+# This lane mostly waits, for locks to end and for members. A node that others have started may have no bucket.
+lane shares-java shares-confluent shares-tools streams-tools ${data:+tiered-tools} &
 lanes+=($!)
 wait "${lanes[@]}"
 (cross_lane 0 franz java kcat confluent

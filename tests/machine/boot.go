@@ -8,9 +8,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // Where things are in a machine.
@@ -63,7 +66,7 @@ func Run(ctx context.Context, o Options) error {
 	machine.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 	machine.Cancel = func() error { return syscall.Kill(-machine.Process.Pid, syscall.SIGKILL) }
 	machine.WaitDelay = time.Second
-	ended := machine.Run() // the kernel's own exit status says little
+	ended := runOnOneProcessor(machine) // the kernel's own exit status says little
 	said, err := os.ReadFile(filepath.Join(root, status))
 	switch {
 	case ctx.Err() != nil:
@@ -74,6 +77,26 @@ func Run(ctx context.Context, o Options) error {
 		return fmt.Errorf("the program came to this in its machine: %s", said)
 	}
 	return nil
+}
+
+// runOnOneProcessor runs the kernel and waits for its end. Each system call in the machine goes back and
+// forth between two processes, and waking one on another processor is slow, most of all on a virtual host.
+func runOnOneProcessor(kernel *exec.Cmd) error {
+	ended := make(chan error)
+	go func() {
+		runtime.LockOSThread() // for good: the thread ends with the goroutine, and nothing else inherits from it
+		var allowed, one unix.CPUSet
+		if unix.SchedGetaffinity(0, &allowed) == nil {
+			for i := 0; one.Count() == 0; i++ {
+				if allowed.IsSet(i) {
+					one.Set(i)
+				}
+			}
+			_ = unix.SchedSetaffinity(0, &one) // without it the machine is only slower
+		}
+		ended <- kernel.Run()
+	}()
+	return <-ended
 }
 
 // furnish makes the root directory.

@@ -12,9 +12,10 @@ var errPowerCut = errors.New("power cut")
 
 // power is the supply of a disk: after so many operations that change something there is none.
 type power struct {
-	left int
-	off  bool
-	used int
+	left  int
+	off   bool
+	used  int
+	begun int // segments that were written side by side with others
 }
 
 // inject is for vfs.NewFaulty. Reads are not counted: a cut before a read is one before the next change.
@@ -25,6 +26,8 @@ func (p *power) inject(op vfs.Op) error {
 	switch op.Kind {
 	case vfs.OpRead, vfs.OpOpen, vfs.OpList, vfs.OpStat, vfs.OpFree:
 		return nil
+	case vfs.OpWriteBack:
+		p.begun++
 	}
 	p.used++
 	if p.left--; p.left < 0 {

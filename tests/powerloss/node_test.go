@@ -38,6 +38,7 @@ type life struct {
 	storage    storage.Opened
 	failures   []error
 	placeBytes int64
+	detours    int // in two lives of three so few that one child writes for several partitions
 	metrics    *prometheus.Registry
 }
 
@@ -50,7 +51,7 @@ func startLife(t *testing.T, seed uint64, fs vfs.FS, logConfig partitionlog.Conf
 	l := &life{
 		Seeded: kittest.NewSeeded(t, seed), t: t, fs: fs, table: partition.NewTable(), current: metadata.NewCurrent(),
 		config:     &partition.Config{Log: logConfig, MaxMessageBytes: 1 << 20},
-		placeBytes: placeBytes, metrics: prometheus.NewRegistry(),
+		placeBytes: placeBytes, detours: int(seed % 3), metrics: prometheus.NewRegistry(),
 	}
 	l.System.Spawn("broker", kit.Spec{New: func() kit.Actor { return &root{life: l} }, Log: kittest.NoLog})
 	return l
@@ -66,7 +67,7 @@ func (r *root) Receive(c *kit.Context) {
 		c.Spawn("storage", storage.Spec(storage.Config{
 			FS: r.life.fs, Dir: dataDir, NodeID: nodeID, Log: zerolog.Nop(), Incarnation: r.life.Random().Uint64,
 			WALFileBytes: 16 << 10, CheckpointBytes: 32 << 10,
-			Metrics: r.life.metrics, PlaceBytes: r.life.placeBytes,
+			Metrics: r.life.metrics, PlaceBytes: r.life.placeBytes, Detours: r.life.detours,
 		}))
 	case storage.Opened:
 		r.build(c, m)

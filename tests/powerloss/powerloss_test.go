@@ -37,7 +37,7 @@ func seeds() uint64 {
 
 // TestPowerLossBreaksNoPromise cuts the power of a loaded node at random file operations, again and again.
 func TestPowerLossBreaksNoPromise(t *testing.T) {
-	var acked, retried, gaps, started, deleted, transactions, placed atomic.Int64
+	var acked, retried, gaps, started, deleted, transactions, placed, sideBySide atomic.Int64
 	begun, count := time.Now(), seeds()
 	eachSeed(t, *firstSeed, count, func(t *testing.T, seed uint64) {
 		b := simulate(t, seed, func(disk vfs.FS) vfs.FS { return disk })
@@ -52,12 +52,13 @@ func TestPowerLossBreaksNoPromise(t *testing.T) {
 		deleted.Add(int64(b.deleted))
 		transactions.Add(int64(b.transactions))
 		placed.Add(int64(b.placed))
+		sideBySide.Add(int64(b.begun))
 	})
 	t.Logf("seeds %d to %d: %d starts, %d batches acked, %d sent again, %d gaps refused, %d topics deleted, "+
 		"%d transactions ended, %d bytes placed, %v", *firstSeed, *firstSeed+count-1, started.Load(), acked.Load(), retried.Load(),
 		gaps.Load(), deleted.Load(), transactions.Load(), placed.Load(), time.Since(begun).Round(time.Millisecond))
 	if count >= 20 && *onlyPlace == 0 && (acked.Load() == 0 || retried.Load() == 0 || gaps.Load() == 0 || deleted.Load() == 0 ||
-		transactions.Load() == 0 || placed.Load() == 0) {
+		transactions.Load() == 0 || placed.Load() == 0 || sideBySide.Load() == 0) {
 		t.Error("the simulation did not try what it is for")
 	}
 }
@@ -128,6 +129,7 @@ func simulate(t *testing.T, seed uint64, wrap func(vfs.FS) vfs.FS) *book {
 		l := startLife(t, seed<<8|n, vfs.NewFaulty(wrap(disk), p.inject), logConfig, place)
 		live(b, l, p, n+1, random.IntN(700))
 		b.placed += l.placedBytes()
+		b.begun += p.begun
 		if b.err != nil {
 			b.err = fmt.Errorf("seed %d, life %d: %w", seed, n, b.err)
 			return b

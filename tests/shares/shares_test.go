@@ -2,6 +2,7 @@ package shares
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -13,7 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/cluster/wire"
 	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/shares/history"
 )
@@ -53,15 +57,96 @@ func stretch(t *testing.T) time.Duration {
 	return 40 * time.Second
 }
 
+// strike breaks something about the leader of a partition for a moment.
+type strike func(t *testing.T, c *lab.Cluster, leader int32, random *rand.Rand)
+
 // TestWorkersShareRecordsUnderKills: whoever dies, workers or leaders, each record that was written is
 // handed out until it is finished, to one worker at a time, in order, and never again after that.
 func TestWorkersShareRecordsUnderKills(t *testing.T) {
+	shareUnder(t, nil, func(t *testing.T, c *lab.Cluster, leader int32, random *rand.Rand) {
+		c.Node(leader).Kill()
+		pause(t, random)
+		c.Node(leader).Start()
+	})
+}
+
+// TestWorkersShareRecordsOverBrokenLinks: the same if leaders cannot be heard, or hear nothing: by the other
+// nodes, by the workers, or by anybody.
+func TestWorkersShareRecordsOverBrokenLinks(t *testing.T) {
+	network, err := wire.New(3)
+	if err != nil {
+		t.Skipf("no network namespaces here: %v (it takes root and /dev/net/tun)", err)
+	}
+	t.Cleanup(network.Close)
+	shareUnder(t, network, func(t *testing.T, _ *lab.Cluster, leader int32, random *rand.Rand) {
+		const clients = 0
+		way, whom := random.IntN(3), random.IntN(3)
+		for other := range int32(4) {
+			if other == leader || whom == 1 && other == clients || whom == 2 && other != clients {
+				continue
+			}
+			network.Set(other, leader, wire.Fault{Cut: way != 1})
+			network.Set(leader, other, wire.Fault{Cut: way != 2})
+		}
+		pause(t, random)
+		network.Heal()
+	})
+}
+
+// TestWorkersShareRecordsWhileActorsCrash: the same if the actors that serve workers panic, one kind after the
+// other: before, in the middle of or after any message.
+func TestWorkersShareRecordsWhileActorsCrash(t *testing.T) {
+	kinds := []string{
+		"shares/share-*", "listener-*/conn-*/share-*", "shares", "raft/group-" + topic + "-*/applier",
+		"groups/coordinator-*/consumers-*",
+	}
+	turn := 0
+	shareUnder(t, nil, func(t *testing.T, c *lab.Cluster, _ int32, random *rand.Rand) {
+		point := []kit.Point{kit.Before, kit.Middle, kit.After}[random.IntN(3)]
+		crash(t, c, admin.Fault{Path: "broker/" + kinds[turn%len(kinds)], Point: string(point)})
+		turn++
+		pause(t, random)
+	})
+}
+
+// crash arms a fault on all nodes, until it has struck on one of them.
+func crash(t *testing.T, c *lab.Cluster, fault admin.Fault) {
+	t.Helper()
+	each := func(call func(*lab.Node) error) {
+		for _, n := range c.Nodes {
+			if err := call(n); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	each(func(n *lab.Node) error { return n.Fault(t.Context(), fault) })
+	c.Until(lab.Patience, "a crash of "+fault.Path, func(ctx context.Context) error {
+		for _, n := range c.Nodes {
+			if strikes, err := n.Strikes(ctx); err != nil || strikes > 0 {
+				return err
+			}
+		}
+		return errors.New("there has been none")
+	})
+	each(func(n *lab.Node) error { return n.EndFaults(t.Context()) })
+}
+
+func pause(t *testing.T, random *rand.Rand) {
+	lab.Pass(t.Context(), time.Duration(random.IntN(1000))*time.Millisecond)
+}
+
+// shareUnder has workers share records while leaders are struck, and checks what they have seen.
+func shareUnder(t *testing.T, network *wire.Network, strike strike) {
+	t.Helper()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	c := lab.New(t, lab.Options{
-		Binary: server, Nodes: 3, Warnings: warnings,
-		Env: []string{"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_GROUPS_OFFSETS_PARTITIONS=5"},
+		Binary: server, Nodes: 3, Warnings: warnings, Lines: []string{"injected fault"}, Network: network,
+		Env: []string{
+			"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_GROUPS_OFFSETS_PARTITIONS=5",
+			"CHRONIK_ADMIN_FAULTS=true", "CHRONIK_ADMIN_API_KEY=" + lab.APIKey,
+		},
 	})
 	c.StartAll()
 	c.Create(topic, places, 3)
@@ -85,7 +170,7 @@ func TestWorkersShareRecordsUnderKills(t *testing.T) {
 			}
 		})
 	}
-	kills := kill(t, c, b, random, stretch(t))
+	strikes := disturb(t, c, b, random, strike)
 	full.Store(true)
 	writing.Wait()
 	calm.Store(true)
@@ -97,13 +182,25 @@ func TestWorkersShareRecordsUnderKills(t *testing.T) {
 	})
 	done.Store(true)
 	working.Wait()
+	noteElections(c, b)
 	for _, anomaly := range history.Check(&b.History) {
 		t.Error(anomaly)
 	}
-	t.Logf("%d records, %d hand-outs, %d faults, %d leaders killed",
-		len(b.Written), len(b.HandOuts), len(b.Faults), kills)
-	if len(b.Written) < 1000 || len(b.HandOuts) < len(b.Written) || kills == 0 {
+	t.Logf("%d records, %d hand-outs, %d faults, %d strikes",
+		len(b.Written), len(b.HandOuts), len(b.Faults), strikes)
+	if len(b.Written) < 1000 || len(b.HandOuts) < len(b.Written) || strikes == 0 {
 		t.Error("too little happened to prove anything")
+	}
+}
+
+// noteElections adds the changes of leaders that no strike has caused: a partition goes back to its preferred
+// leader some seconds after one, and on a busy machine a node may seem silent.
+func noteElections(c *lab.Cluster, b *book) {
+	for index := range places {
+		for _, election := range c.Elections(fmt.Sprintf("%s-%d", topic, index)) {
+			at := election.At.Sub(b.begun)
+			b.fault("", history.Span{From: at - time.Second, To: at + time.Second})
+		}
 	}
 }
 
@@ -163,18 +260,16 @@ func write(t *testing.T, c *lab.Cluster, b *book, full *atomic.Bool) {
 	}
 }
 
-// kill ends leaders of partitions, one after the other, and returns how many.
-func kill(t *testing.T, c *lab.Cluster, b *book, random *rand.Rand, stretch time.Duration) (kills int) {
+// disturb strikes leaders of partitions, one after the other, and returns how often.
+func disturb(t *testing.T, c *lab.Cluster, b *book, random *rand.Rand, strike strike) (strikes int) {
 	t.Helper()
-	for end := time.Now().Add(stretch); time.Now().Before(end); kills++ {
+	for end := time.Now().Add(stretch(t)); time.Now().Before(end); strikes++ {
 		lab.Pass(t.Context(), 2*time.Second)
 		victim := c.AwaitInSync(lab.Patience, topic)[topic][random.IntN(places)].Leader
 		begun := b.now()
-		c.Node(victim).Kill()
-		lab.Pass(t.Context(), time.Duration(random.IntN(1000))*time.Millisecond)
-		c.Node(victim).Start()
+		strike(t, c, victim, random)
 		c.AwaitInSync(lab.Patience, topic)
 		b.fault("", history.Span{From: begun, To: b.now()})
 	}
-	return kills
+	return strikes
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/walactor"
+	shares "github.com/chronik-go/chronik/tests/shares/history"
 )
 
 // bug is a mistake that is planted to see that it is found.
@@ -21,6 +22,7 @@ type bug struct {
 	tamper func(message any)      // sees each message before its actor
 	people bool                   // it takes people to meet it
 	logins bool                   // it takes logins
+	breaks shares.Kind            // the rule of share groups that it breaks, "": none of them
 	deed   string                 // of theirs that does so most likely
 	plant  func(bool)             // switches a mistake of package planted on and off
 }
@@ -87,14 +89,14 @@ func find(t *testing.T, b *bug) {
 	}
 	begun := time.Now()
 	for seed := *firstSeed; seed < *firstSeed+b.within; seed++ {
-		if b.people && nodesOf(seed) != 0 || b.logins && !hasLogins(seed) {
+		if b.people && nodesOf(seed) != 0 || b.logins && !hasLogins(seed) || b.breaks != "" && !hasShares(seed) {
 			continue
 		}
 		o := optionsOf(seed)
 		o.bug = b
 		var r result
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { r = simulate(t, o) })
-		if r.broken != nil {
+		if r.broken != nil && strings.Contains(r.broken.Error(), string(b.breaks)) {
 			t.Logf("%s: found by seed %d in %v: %v", b.name, seed, time.Since(begun).Round(time.Millisecond), r.broken)
 			return
 		}

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -71,3 +72,20 @@ func (l *life) putOff(line []byte) {
 
 // awaited is how a node names those for whom it is put off.
 const awaited = "unless a broker has it that does not answer ("
+
+// A node says this when it does not let another one speak that it has never heard of.
+const refusedNode, notListed = "refused a connection from another node", "add it to [[peers]]"
+
+// unlisted begins what a node says then. It learns of new nodes from the leader of the metadata, which it cannot if
+// that is one of them and came while this one was off. People here do not give the others the new list when they add
+// a node, as the manual wants, so they do that when one has not come up for a minute.
+func (l *life) unlisted() {
+	n, w := l.node, l.node.world
+	w.scheduler.after(time.Minute, func() {
+		if all := idsOf(w.cluster); !l.dead && !l.serving && !n.out && !slices.Equal(n.file, all) {
+			n.crash("it gets the nodes that were added into its configuration")
+			n.file = all
+			n.restart(0)
+		}
+	})
+}

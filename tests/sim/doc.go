@@ -45,6 +45,11 @@
 // node that must know it: the one that has said so, and all that have a newer image or were started later
 // (see knownTo). An acknowledged change holds for good, on all nodes.
 //
+// In one run of three there is a share group (crew), whose workers take what the others write. They accept,
+// release, reject and renew records, sleep until their locks are over, and die with records in hand. Package
+// tests/shares/history knows what they must not be told. In the end they have finished all that stands in the
+// partitions.
+//
 // In one run of four there are operators as well, see deeds. They replace disks, take away parts of data
 // directories or restore older copies of them, start nodes without their disk, add and remove nodes, and
 // change how many copies a partition has, from one to five. The cluster has one to five nodes then, and the
@@ -58,9 +63,10 @@
 // order of the requests, with the same bytes for everybody at an offset. No partition has two members of the
 // team.
 //
-// The longest run so far, make sim SIMTIME=6m SIM="-nodes 3", had 3,435 seeds and 298 virtual hours of three
-// nodes in 6 minutes on two processors. Among 51,943 crashes and all other faults 824,702 records and 124,699
-// transactions were acknowledged, and no check found anything wrong.
+// The longest run, make sim SIM=-people in slices of five minutes on several commits, had 6,145 seeds and
+// 1,067 virtual hours in 105 minutes of a processor. Among 349,065 faults 2,901,789 records and 424,092
+// transactions were acknowledged, and none was found lost. Three seeds ended without service, since the
+// operators did not do what was needed; each has a test of its own.
 //
 // # One seed, one run
 //

@@ -18,7 +18,7 @@ type ledger struct {
 // counts tell how much was really tried.
 type counts struct {
 	plain, idempotent, repeated, committed, aborted, commits, offsets, read, compared, handed int
-	logins, refused, changed                                                                  int
+	logins, refused, changed, shared                                                          int
 }
 
 func (c *counts) add(other counts) {
@@ -35,6 +35,7 @@ func (c *counts) add(other counts) {
 	c.logins += other.logins
 	c.refused += other.refused
 	c.changed += other.changed
+	c.shared += other.shared
 }
 
 // reading is what one reader got of a partition, and how many transactions there were when it began.

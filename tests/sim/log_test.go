@@ -42,6 +42,9 @@ func (e ear) Write(line []byte) (int, error) {
 	if bytes.Contains(line, notTaken) { // a warning: lines that only a story has must change nothing
 		e.life.putOff(line)
 	}
+	if bytes.Contains(line, []byte(notListed)) && bytes.Contains(line, []byte(refusedNode)) {
+		e.life.unlisted()
+	}
 	return len(line), nil
 }
 

@@ -240,6 +240,9 @@ func (n *nemesis) remove(one *node, force bool, then func()) bool {
 // drain moves its replicas to others.
 func (r *removal) drain() {
 	r.submit(controller.Drain{Broker: r.node.id, Force: r.force}, r.node, func(_ image.Event, err error) {
+		if err == nil && r.world.holds(r.node) {
+			r.told = false // it has not left, and has been given replicas that may have to wait for anything
+		}
 		switch {
 		case codeOf(err) == protocol.BrokerIDNotRegistered:
 			r.end(nil)
@@ -334,17 +337,25 @@ func (r *removal) end(err error) {
 	one.out = true
 	w.cluster = slices.DeleteFunc(slices.Clone(w.cluster), func(other *node) bool { return other == one })
 	w.scheduler.after(w.scheduler.between(0, 10*time.Second), func() {
-		switch {
-		case one.out && one.known(one.disk.mem): // who is removed while he comes with an empty directory comes again
-			w.log("node %d has joined again", one.id)
-			one.out, w.cluster = false, append(slices.Clone(w.cluster), one)
-		case one.out:
+		if one.out && !one.maybeRejoined() {
 			one.crash("it is not needed any more")
 		}
 		if r.then != nil {
 			r.then()
 		}
 	})
+}
+
+// maybeRejoined counts a node that was taken out among those of the cluster again, if the cluster does: who is removed
+// while he comes with an empty directory comes again.
+func (n *node) maybeRejoined() bool {
+	w := n.world
+	if !n.out || slices.Contains(w.cluster, n) || !n.known(n.disk.mem) {
+		return false
+	}
+	w.log("node %d has joined again", n.id)
+	n.out, w.cluster = false, append(slices.Clone(w.cluster), n)
+	return true
 }
 
 // holds tells whether a node has replicas.

@@ -337,8 +337,8 @@ func (n *nemesis) clockJump() bool {
 	n.world.log("the clock of node %d jumps by %v", one.id, by)
 	one.skew += by
 	for _, c := range n.world.clients {
-		if t, is := c.(*team); is && by > 0 {
-			t.jump(n.world.scheduler.now)
+		if one, minds := c.(interface{ jump(now time.Time) }); minds && by > 0 {
+			one.jump(n.world.scheduler.now)
 		}
 	}
 	return true

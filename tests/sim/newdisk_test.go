@@ -43,3 +43,69 @@ func TestNodeLeavesThoughANewDiskIsAway(t *testing.T) {
 		})
 	}
 }
+
+// TestNodeLeavesAfterTheOneThatItWaitsFor takes a node out that held nothing when it was to be forgotten, and has been
+// given a partition since whose only copy is on a lost disk. Its removal waits for that of the other node. The person
+// has to give up for now, and can take out both in the other order.
+func TestNodeLeavesAfterTheOneThatItWaitsFor(t *testing.T) {
+	o := options{seed: 1, nodes: 4, topics: []topic{{"alone", 1, 1}}, length: 5 * time.Second, calm: true}
+	o.atEnd = func(w *world) {
+		holder := w.image.Topic("alone").Partitions[0].Brokers()[0]
+		lost, leaver := w.nodes[holder-1], w.nodes[holder%4]
+		w.ruin(w.places[0])
+		lost.crash("its disk is broken")
+		lost.out = true
+		for range 10 { // nodes that are off are asked as well
+			w.nemesis.assign(w.places[0], []*node{leaver})
+		}
+		if !w.await(time.Minute, func() bool { return len(w.image.Topic("alone").Partitions[0].Adding) > 0 }) {
+			w.violate("node %d does not get the partition", leaver.id)
+		}
+		ended := func() bool { return w.await(healTime, func() bool { return w.leaving == nil }) }
+		w.leaving = leaver
+		c := w.nemesis.command("remove-node")
+		(&removal{command: c, node: leaver, force: true, silence: time.Minute, told: true}).drain()
+		if !ended() {
+			w.violate("the removal of node %d does not end", leaver.id)
+		}
+		for _, one := range []*node{lost, leaver} {
+			if w.nemesis.remove(one, true, nil); !ended() || slices.Contains(w.cluster, one) {
+				w.violate("node %d cannot leave", one.id)
+			}
+		}
+	}
+	tell(t, simulate(t, o))
+}
+
+// TestNodeThatWasOffWhileItsLeaderWasAdded does not know that one, and comes up once its configuration has it.
+func TestNodeThatWasOffWhileItsLeaderWasAdded(t *testing.T) {
+	o := options{seed: 1, nodes: 5, topics: []topic{{"several", 1, 3}}, length: 5 * time.Second, calm: true}
+	o.atEnd = func(w *world) {
+		first, late := w.nodes[0], w.nodes[4]
+		step := func(what string, done func() bool) {
+			if !w.await(3*healTime, done) {
+				w.violate("%s: %s", what, w.describe())
+			}
+			w.await(10*time.Second, func() bool { return false })
+		}
+		serves := func(n *node) func() bool { return func() bool { return n.life != nil && n.life.serving } }
+		w.nemesis.remove(first, false, nil)
+		step("node 1 leaves", func() bool { return w.leaving == nil && first.life == nil })
+		late.crash("for a while")
+		late.file, late.out = []int32{2, 3, 4, 5}, true
+		w.nemesis.add(first)
+		step("node 1 joins", serves(first))
+		for _, one := range w.nodes[1:4] {
+			one.crash("so that node 1 takes over the metadata")
+			one.restart(5 * time.Second)
+			step("it is back", serves(one))
+		}
+		late.out = false
+		late.start()
+		step("node 5 serves", serves(late))
+		if !slices.Contains(late.file, first.id) {
+			w.violate("node 5 serves with %v: it has needed no help", late.file)
+		}
+	}
+	tell(t, simulate(t, o))
+}

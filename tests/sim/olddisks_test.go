@@ -50,3 +50,23 @@ func TestOldDisksOfMostNodesDoNotComeBackAsACluster(t *testing.T) {
 		})
 	}
 }
+
+// TestNodeThatHasJoinedAgainKeepsItsDirectory takes out a node that runs without its disk, and that comes again at once
+// as a new one. To mount its old disk then would take a voter away that nobody has reckoned with.
+func TestNodeThatHasJoinedAgainKeepsItsDirectory(t *testing.T) {
+	o := options{seed: 1, nodes: 3, topics: ordinaryTopics, length: 5 * time.Second, calm: true}
+	o.atEnd = func(w *world) {
+		n := w.nodes[2]
+		n.crash("a restart")
+		n.unmount()
+		n.start()
+		if !w.await(healTime, func() bool { return n.life.serving && n.known(n.disk.mem) }) {
+			w.violate("node %d does not come with an empty disk: %s", n.id, w.describe())
+		}
+		n.out, w.cluster = true, w.cluster[:2] // as the end of a removal leaves it
+		if n.mount(); n.out || !n.known(n.disk.mem) {
+			w.violate("node %d has lost the directory that the cluster knows", n.id)
+		}
+	}
+	tell(t, simulate(t, o))
+}

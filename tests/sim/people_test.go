@@ -272,6 +272,10 @@ func (n *node) mount() {
 	if n.shelf == nil {
 		return
 	}
+	if n.maybeRejoined() { // others may have left since, counting on its vote
+		n.shelf = nil
+		return
+	}
 	n.crash("its disk is to be mounted")
 	n.world.log("the disk of node %d is mounted", n.id)
 	newer := n.disk.mem

@@ -2,9 +2,12 @@
 
 package sim
 
-import "github.com/chronik-go/chronik/actors/kit/planted"
+import (
+	"github.com/chronik-go/chronik/actors/kit/planted"
+	shares "github.com/chronik-go/chronik/tests/shares/history"
+)
 
-// Of the last four, two are mistakes that were made and that seeds have found.
+// Of those from the seventh to the tenth, two are mistakes that were made and that seeds have found.
 func init() {
 	bugs = append(bugs,
 		bug{name: "offsets stamped early", within: 20, plant: func(on bool) { planted.StampEarly = on }},
@@ -18,5 +21,12 @@ func init() {
 		bug{name: "aborted by their markers", within: 60, plant: func(on bool) { planted.MarkerOrder = on }},
 		bug{name: "scratch used early", within: 100, plant: func(on bool) { planted.ScratchEarly = on }},
 		bug{name: "partition given away early", within: 20, plant: func(on bool) { planted.GiveAwayEarly = on }},
+		bug{name: "records in hand passed", within: 60, breaks: shares.Lost, plant: func(on bool) { planted.PassHeld = on }},
+		bug{name: "locks end together", within: 60, breaks: shares.Shared, plant: func(on bool) { planted.EndAllLocks = on }},
+		bug{name: "deliveries forgotten", within: 60, breaks: shares.Miscounted,
+			plant: func(on bool) { planted.ForgetDeliveries = on }},
+		bug{name: "accepted early", within: 60, breaks: shares.Returned, plant: func(on bool) { planted.AcceptEarly = on }},
+		bug{name: "returned records passed", within: 60, breaks: shares.Overtaken,
+			plant: func(on bool) { planted.PassReturned = on }},
 	)
 }

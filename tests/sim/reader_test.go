@@ -101,6 +101,9 @@ func (r *reader) take(m broker.Fetched) {
 		}
 		r.seen.Seen = append(r.seen.Seen, seen)
 		w.ledger.counts.read++
+		if w.crew != nil {
+			w.crew.see(r.place, one.Offset)
+		}
 	}
 	if m.Next < r.next {
 		w.violate("%s is told to go on at %d after %d", r.name, m.Next, r.next)

@@ -64,8 +64,14 @@ func kindOf(nodes int) string {
 // hasLogins tells whether the clients of a seed log in. It draws nothing that the rest of the run is drawn from.
 func hasLogins(seed uint64) bool { return rand.New(rand.NewPCG(seed, 0x5ca1)).IntN(2) == 0 }
 
+// hasShares tells the same of a share group.
+func hasShares(seed uint64) bool { return rand.New(rand.NewPCG(seed, 0x5a4e7)).IntN(3) == 0 }
+
 func optionsOf(seed uint64) options {
-	o := options{seed: seed, nodes: nodesOf(seed), topics: ordinaryTopics, length: runLength, logins: hasLogins(seed)}
+	o := options{
+		seed: seed, nodes: nodesOf(seed), topics: ordinaryTopics, length: runLength, logins: hasLogins(seed),
+		shares: hasShares(seed),
+	}
 	if o.nodes == 0 {
 		o = peopled(o)
 	}
@@ -131,10 +137,11 @@ func (s *total) report(took time.Duration) string {
 	}
 	text += fmt.Sprintf(" %d crashes, %d copies of ranges\n"+
 		"acknowledged: %d plain, %d idempotent (%d after having been sent again), %d transactions (%d aborted), "+
-		"%d offsets; read: %d records, %d offsets; %d batches by socket; %d partitions handed over in groups\n"+
+		"%d offsets; read: %d records, %d offsets; %d batches by socket; %d partitions handed over in groups, "+
+		"%d records in share groups\n"+
 		"%d logins, %d refused; %d changes of users and quotas\nfaults:", s.crashes, s.pulls,
 		s.counts.plain, s.counts.idempotent, s.counts.repeated, s.counts.committed, s.counts.aborted, s.counts.commits,
-		s.counts.read, s.counts.offsets, s.counts.compared, s.counts.handed,
+		s.counts.read, s.counts.offsets, s.counts.compared, s.counts.handed, s.counts.shared,
 		s.counts.logins, s.counts.refused, s.counts.changed)
 	for _, name := range slices.Sorted(maps.Keys(s.faults)) {
 		text += fmt.Sprintf(" %s %d,", name, s.faults[name])

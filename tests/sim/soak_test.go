@@ -34,7 +34,7 @@ type exported struct {
 	Turns   uint64
 	Crashes int
 	Pulls   int
-	Counts  [13]int
+	Counts  [14]int
 	Faults  map[string]int
 	Used    map[int]time.Duration
 }
@@ -42,9 +42,9 @@ type exported struct {
 func (s *total) export() *exported {
 	c := s.counts
 	return &exported{s.seeds, s.virtual, s.turns, s.crashes, s.pulls,
-		[13]int{
+		[14]int{
 			c.plain, c.idempotent, c.repeated, c.committed, c.aborted, c.commits, c.offsets, c.read, c.compared, c.handed,
-			c.logins, c.refused, c.changed,
+			c.logins, c.refused, c.changed, c.shared,
 		}, s.faults, s.used}
 }
 
@@ -61,7 +61,7 @@ func (s *total) merge(e *exported) {
 		s.faults[name] += n
 	}
 	c := e.Counts
-	s.counts.add(counts{c[0], c[1], c[2], c[3], c[4], c[5], c[6], c[7], c[8], c[9], c[10], c[11], c[12]})
+	s.counts.add(counts{c[0], c[1], c[2], c[3], c[4], c[5], c[6], c[7], c[8], c[9], c[10], c[11], c[12], c[13]})
 }
 
 // TestSoak runs new seeds for a time, in as many processes as there are processors: the random numbers of a process
@@ -131,7 +131,11 @@ func TestWorker(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	debug.SetGCPercent(1600) // half a gigabyte for a tenth more speed
+	// A run keeps little, and how much changes all the time. With a ballast the heap keeps its size, and memory is
+	// not given to the system and fetched again, which takes a tenth of the time.
+	defer runtime.KeepAlive(make([]byte, 64<<20))
+	debug.SetGCPercent(200)
+	runtime.MemProfileRate = 0
 	begun, sum := time.Now(), newTotal()
 	var broken []string
 	wanted := uint64(0)

@@ -87,6 +87,11 @@ func (w *world) startClients() {
 	if w.options.logins {
 		w.clients = append(w.clients, newClerk(w), newGuest(w, 0))
 	}
+	if w.options.shares {
+		w.crew = newCrew(w)
+		w.crew.prepare()
+		w.clients = append(w.clients, w.crew)
+	}
 	for _, c := range w.clients {
 		c.begin()
 	}

@@ -28,6 +28,7 @@ type options struct {
 	spare  int           // machines, those of the cluster among them
 	people bool          // do things to nodes and disks
 	logins bool          // sockets are for those who log in
+	shares bool          // there is a share group
 	length time.Duration // of the time in which things go wrong
 	log    io.Writer     // nil: the nodes are silent
 	bug    *bug          // nil: none is planted
@@ -49,6 +50,7 @@ type world struct {
 	ledger    *ledger
 	clients   []client
 	accounts  []*account
+	crew      *crew                  // nil: there is no share group
 	leisure   time.Duration          // how many times longer than in a busy run clients do nothing
 	hints     map[history.Place]hint // who is said to lead
 	terms     map[groupTerm]uint64   // who led a group in a term
@@ -159,6 +161,8 @@ func (w *world) live() {
 	for _, c := range w.clients {
 		c.finish()
 	}
+	// A group may wait 45 s for a dead member, and begins with that when its coordinator is back.
+	w.await(healTime, w.whole)
 	if !w.await(healTime, w.settled) {
 		w.violate("the cluster does not serve though nothing is wrong any more: %s", w.describe())
 		return
@@ -191,9 +195,14 @@ func (w *world) serving() bool {
 // say for whom.
 func (n *node) strayed() bool { return n.out && n.life != nil && n.life.serving }
 
-// settled tells whether all nodes serve and all clients have got what they wanted.
+// whole tells whether all nodes serve and none is on its way into the cluster or out of it.
+func (w *world) whole() bool {
+	return w.serving() && w.joining == nil && w.leaving == nil && !slices.ContainsFunc(w.nodes, (*node).strayed)
+}
+
+// settled tells whether the cluster is whole and all clients have got what they wanted.
 func (w *world) settled() bool {
-	if !w.serving() || w.joining != nil || w.leaving != nil || slices.ContainsFunc(w.nodes, (*node).strayed) {
+	if !w.whole() {
 		return false
 	}
 	for _, c := range w.clients {
@@ -278,8 +287,13 @@ func (w *world) watch(l *life, who kit.Address, message any) {
 		w.applied(who, m)
 	case kit.Batch:
 		for _, one := range m.Messages {
-			if apply, is := one.(applier.Apply); is {
-				w.applied(who, apply)
+			switch one := one.(type) {
+			case applier.Apply:
+				w.applied(who, one)
+			case group.Proposed:
+				if w.crew != nil {
+					w.crew.hear(l, who, one)
+				}
 			}
 		}
 	}

@@ -24,6 +24,8 @@
 //	    acknowledged that was sent after a line came on standard input
 //	load share -broker ADDRS -topic T -partitions P -connections W -record BYTES -mib N -rate R -for D
 //	    N MiB through a share group of W workers, then R records a second: the time until one is acknowledged
+//	load state -broker ADDRS -topic T -for D
+//	    one acknowledgement of a share group after the other, each beside a record for another node
 //	load shares -broker ADDR -topic T -groups G               creates G share groups that nobody uses
 //	load hold -broker ADDR -connections C                     C idle connections until standard input ends
 //

@@ -47,6 +47,7 @@ var commands = map[string]func(task) (any, error){
 	"probe":    probe,
 	"share":    share,
 	"shares":   shares,
+	"state":    state,
 }
 
 func main() {

@@ -51,7 +51,7 @@ func pace(t task) (any, error) {
 	begun := time.Now()
 	heard := make(chan heardPace, 1)
 	go func() { heard <- hear(ctx, consumer, begun, total) }()
-	failures, err := t.send(ctx, producer, begun, total)
+	failures, err := t.send(ctx, producer, begun, total, func(*kgo.Record) {})
 	if err != nil {
 		return nil, err
 	}
@@ -76,8 +76,11 @@ func (t task) fromStart() kgo.Opt {
 	return kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{t.topic: from})
 }
 
-// send writes into each record when it was due, and returns how many were refused once all are answered.
-func (t task) send(ctx context.Context, client *kgo.Client, begun time.Time, total int) (int, error) {
+// send writes into each record when it was due, and returns how many were refused once all are answered. It
+// tells of the others.
+func (t task) send(
+	ctx context.Context, client *kgo.Client, begun time.Time, total int, written func(*kgo.Record),
+) (int, error) {
 	random := randomValues(t.record)
 	var failed atomic.Int64
 	interval := float64(time.Second) / t.rate
@@ -90,10 +93,12 @@ func (t task) send(ctx context.Context, client *kgo.Client, begun time.Time, tot
 		}
 		value := append([]byte(nil), random[i%len(random)]...)
 		binary.BigEndian.PutUint64(value, uint64(due))
-		client.Produce(ctx, &kgo.Record{Value: value}, func(_ *kgo.Record, err error) {
+		client.Produce(ctx, &kgo.Record{Value: value}, func(r *kgo.Record, err error) {
 			if err != nil {
 				failed.Add(1)
+				return
 			}
+			written(r)
 		})
 		i++
 	}
@@ -123,10 +128,13 @@ func hear(ctx context.Context, client *kgo.Client, begun time.Time, total int) h
 		now := time.Since(begun)
 		fetches.EachRecord(func(r *kgo.Record) {
 			got.records++
-			if due := time.Duration(binary.BigEndian.Uint64(r.Value)); due >= paceLead {
+			if due := dueOf(r); due >= paceLead {
 				got.took = append(got.took, now-due)
 			}
 		})
 	}
 	return got
 }
+
+// dueOf returns when a record was due that send has sent.
+func dueOf(r *kgo.Record) time.Duration { return time.Duration(binary.BigEndian.Uint64(r.Value)) }

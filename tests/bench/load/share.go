@@ -4,9 +4,10 @@ package main
 
 import (
 	"context"
-	"encoding/binary"
+	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -14,164 +15,177 @@ import (
 	"github.com/chronik-go/chronik/tests/bench"
 )
 
-// What a record of a share group is for, in place of when it was due.
-const (
-	wakeUp  = -1 // it shows which workers are at work
-	flooded = -2
-)
-
-// crew is a share group of one worker on each connection, which acknowledges what it gets and waits for the
-// answer.
+// crew is the workers of a share group, each of which acknowledges what it gets and waits for the answer.
 type crew struct {
-	task
-	workers sync.WaitGroup
-	change  chan struct{} // has something in it when one of these has changed
-
-	mu     sync.Mutex
-	woken  map[int]bool // workers that have had a record
-	done   int          // flooded records that are acknowledged
-	begun  time.Time    // of the pace
-	took   []time.Duration
-	paced  int
-	failed error
+	workers []*worker
+	done    atomic.Int64 // records that are acknowledged
+	mu      sync.Mutex
+	settled []settled
 }
 
-// share sends records through a share group: first as many as it takes, then at a fixed rate. What is
-// counted for a record is the time from when it was due until its acknowledgement was answered.
+// settled is records that were acknowledged together.
+type settled struct {
+	handed
+	at time.Time
+}
+
+// place is where a record is.
+type place struct {
+	partition int32
+	offset    int64
+}
+
+// share sends records through a share group that begins with a topic: first as many as it takes, then at a
+// fixed rate. What is counted for a record is the time from when it was due until its acknowledgement was
+// answered.
 func share(t task) (any, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), t.duration+paceLead+deadline)
 	defer cancel()
-	producer, err := t.client(kgo.DefaultProduceTopic(t.topic), kgo.ProducerLinger(0),
-		kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
+	t.spread = true
+	options, err := t.producer()
+	if err != nil {
+		return nil, err
+	}
+	producer, err := t.client(append(options, kgo.ProducerLinger(0), kgo.MaxBufferedRecords(floodRecords))...)
 	if err != nil {
 		return nil, err
 	}
 	defer producer.Close()
-	c := &crew{task: t, change: make(chan struct{}, 1), woken: map[int]bool{}}
-	working, stop := context.WithCancel(ctx)
-	defer c.workers.Wait()
-	defer stop()
-	for i := range t.connections {
-		client, err := t.client(kgo.ShareGroup(t.topic), kgo.ConsumeTopics(t.topic))
-		if err != nil {
-			return nil, err
-		}
-		c.workers.Go(func() { defer client.Close(); c.work(working, client, i) })
-	}
-	if err := c.wake(ctx, producer); err != nil {
+	c, err := t.crew(ctx, producer)
+	if err != nil {
 		return nil, err
 	}
+	defer c.close()
+	// The first time is not counted: a broker creates topics and reads state, and workers get the memory for
+	// what they receive.
 	result := bench.Shared{Records: t.mib << 20 / t.record}
-	if result.Seconds, err = c.flood(ctx, producer, result.Records); err != nil {
+	if _, err := t.through(ctx, producer, c, result.Records); err != nil {
 		return nil, err
 	}
-	c.mu.Lock()
-	c.begun = time.Now()
-	c.mu.Unlock()
-	total := int(t.rate * (t.duration + paceLead).Seconds())
-	if result.Failed, err = t.send(ctx, producer, c.begun, total); err != nil {
+	if result.Seconds, err = t.through(ctx, producer, c, result.Records); err != nil {
 		return nil, err
 	}
-	err = c.await(ctx, func() bool { return c.paced >= total-result.Failed })
-	result.Latency = bench.Spread(c.took)
+	result.Failed, result.Latency, err = t.paced(ctx, producer, c)
 	return result, err
 }
 
-// work takes records until the context ends.
-func (c *crew) work(ctx context.Context, client *kgo.Client, number int) {
-	for ctx.Err() == nil {
-		fetches := client.PollFetches(ctx)
-		err := fetches.Err()
-		if err == nil && fetches.NumRecords() > 0 {
-			client.MarkAcks(kgo.AckAccept)
-			err = client.FlushAcks(ctx)
+// crew creates the group and the sessions of its workers, all on one broker.
+func (t task) crew(ctx context.Context, client *kgo.Client) (*crew, error) {
+	at, err := t.whereabouts(ctx, client)
+	if err != nil {
+		return nil, err
+	}
+	if err := shareFrom(ctx, client, t.topic, t.topic, t.partitions); err != nil {
+		return nil, err
+	}
+	c := &crew{}
+	all := make([]int32, t.partitions)
+	for p := range all {
+		all[p] = int32(p)
+	}
+	for range t.connections {
+		one, err := newWorker(at.leaders[0], t.topic, at.topic, all)
+		if err != nil {
+			c.close()
+			return nil, err
 		}
-		if ctx.Err() != nil {
-			return
-		}
-		c.note(number, fetches, err)
+		c.workers = append(c.workers, one)
+	}
+	return c, nil
+}
+
+func (c *crew) close() {
+	for _, one := range c.workers {
+		_ = one.Close() // it has all answers
 	}
 }
 
-// note counts what a worker has acknowledged just now.
-func (c *crew) note(number int, fetches kgo.Fetches, err error) {
+// through writes records, and has the workers begin when they are there. It returns how many seconds it took
+// until the last one was acknowledged.
+func (t task) through(ctx context.Context, producer *kgo.Client, c *crew, count int) (float64, error) {
+	random, records := randomValues(t.record), make([]*kgo.Record, count)
+	for i := range records {
+		records[i] = &kgo.Record{Value: random[i%len(random)]}
+	}
+	if err := producer.ProduceSync(ctx, records...).FirstErr(); err != nil {
+		return 0, fmt.Errorf("produce: %w", err)
+	}
+	begun := time.Now()
+	if err := c.work(ctx, c.done.Load()+int64(count)); err != nil {
+		return 0, err
+	}
+	last := begun
+	for _, one := range c.settled {
+		if one.at.After(last) {
+			last = one.at
+		}
+	}
+	return last.Sub(begun).Seconds(), nil
+}
+
+// work has all workers at work until so many records are acknowledged.
+func (c *crew) work(ctx context.Context, until int64) error {
+	errs := make([]error, len(c.workers))
+	var all sync.WaitGroup
+	c.settled = c.settled[:0]
+	for i, one := range c.workers {
+		all.Go(func() {
+			for c.done.Load() < until && errs[i] == nil {
+				if errs[i] = ctx.Err(); errs[i] == nil {
+					errs[i] = c.step(one)
+				}
+			}
+		})
+	}
+	all.Wait()
+	return errors.Join(errs...)
+}
+
+// step is one fetch of a worker, and its acknowledgement.
+func (c *crew) step(w *worker) error {
+	all, err := w.fetch()
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	if err := w.acknowledge(all); err != nil {
+		return err
+	}
 	now := time.Now()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err != nil {
-		c.failed = fmt.Errorf("worker %d: %w", number, err)
+	for _, one := range all {
+		c.done.Add(one.last - one.first + 1)
+		c.settled = append(c.settled, settled{one, now})
 	}
-	fetches.EachRecord(func(r *kgo.Record) {
-		switch due := int64(binary.BigEndian.Uint64(r.Value)); {
-		case due == wakeUp:
-			c.woken[number] = true
-		case due == flooded:
-			c.done++
-		default:
-			c.paced++
-			if time.Duration(due) >= paceLead {
-				c.took = append(c.took, now.Sub(c.begun)-time.Duration(due))
+	return nil
+}
+
+// paced sends records at a fixed rate to workers that are waiting for them.
+func (t task) paced(ctx context.Context, producer *kgo.Client, c *crew) (int, bench.Latency, error) {
+	total := int(t.rate * (t.duration + paceLead).Seconds())
+	ended := make(chan error, 1)
+	go func() { ended <- c.work(ctx, c.done.Load()+int64(total)) }()
+	var mu sync.Mutex
+	dues := make(map[place]time.Duration, total)
+	begun := time.Now()
+	failed, err := t.send(ctx, producer, begun, total, func(r *kgo.Record) {
+		mu.Lock()
+		defer mu.Unlock()
+		dues[place{r.Partition, r.Offset}] = dueOf(r)
+	})
+	if err != nil || failed > 0 {
+		return failed, bench.Latency{}, err
+	}
+	if err := <-ended; err != nil {
+		return 0, bench.Latency{}, err
+	}
+	took := make([]time.Duration, 0, total)
+	for _, one := range c.settled {
+		for offset := one.first; offset <= one.last; offset++ {
+			if due := dues[place{one.partition, offset}]; due >= paceLead {
+				took = append(took, one.at.Sub(begun)-due)
 			}
 		}
-	})
-	select {
-	case c.change <- struct{}{}:
-	default: // somebody will look anyway
 	}
-}
-
-// await returns when done says so, which it is asked with the lock held, or when a worker has failed.
-func (c *crew) await(ctx context.Context, done func() bool) error {
-	for {
-		c.mu.Lock()
-		finished, err := done(), c.failed
-		c.mu.Unlock()
-		if finished || err != nil {
-			return err
-		}
-		select {
-		case <-c.change:
-		case <-ctx.Done():
-			return fmt.Errorf("share group of %d workers: %w", c.connections, ctx.Err())
-		}
-	}
-}
-
-// wake sends records until each worker has had one: members get partitions one after the other.
-func (c *crew) wake(ctx context.Context, producer *kgo.Client) error {
-	const pause = 20 * time.Millisecond
-	for {
-		if err := producer.ProduceSync(ctx, c.records(wakeUp, c.partitions)...).FirstErr(); err != nil {
-			return err
-		}
-		c.mu.Lock()
-		all, err := len(c.woken) == c.connections, c.failed
-		c.mu.Unlock()
-		if all || err != nil {
-			return err
-		}
-		time.Sleep(pause)
-	}
-}
-
-// flood sends records as fast as it can, and returns how long it took until all were acknowledged by
-// workers.
-func (c *crew) flood(ctx context.Context, producer *kgo.Client, count int) (float64, error) {
-	begun := time.Now()
-	records := c.records(flooded, count)
-	if err := producer.ProduceSync(ctx, records...).FirstErr(); err != nil {
-		return 0, err
-	}
-	err := c.await(ctx, func() bool { return c.done >= count })
-	return time.Since(begun).Seconds(), err
-}
-
-func (c *crew) records(kind int64, count int) []*kgo.Record {
-	value := make([]byte, c.record)
-	binary.BigEndian.PutUint64(value, uint64(kind))
-	records := make([]*kgo.Record, count)
-	for i := range records {
-		records[i] = &kgo.Record{Value: value}
-	}
-	return records
+	return 0, bench.Spread(took), nil
 }

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -30,7 +31,7 @@ func shares(t task) (any, error) {
 	return bench.Held{}, nil
 }
 
-// shareFrom creates a share group that begins at the start of a topic.
+// shareFrom creates a share group that begins at the start of a topic. The coordinator may have to begin too.
 func shareFrom(ctx context.Context, client *kgo.Client, group, topic string, partitions int) error {
 	r := kmsg.NewPtrAlterShareGroupOffsetsRequest()
 	r.GroupID = group
@@ -42,6 +43,22 @@ func shareFrom(ctx context.Context, client *kgo.Client, group, topic string, par
 		asked.Partitions = append(asked.Partitions, partition)
 	}
 	r.Topics = append(r.Topics, asked)
+	look := time.NewTicker(lookEvery)
+	defer look.Stop()
+	for {
+		err := altered(ctx, client, r)
+		if err == nil || !kerr.IsRetriable(err) {
+			return err
+		}
+		select {
+		case <-look.C:
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
+func altered(ctx context.Context, client *kgo.Client, r *kmsg.AlterShareGroupOffsetsRequest) error {
 	altered, err := r.RequestWith(ctx, client)
 	if err != nil {
 		return err

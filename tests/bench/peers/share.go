@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	shareMiB   = 64
+	shareMiB   = 256
 	shareRate  = 1000
 	idleShares = 1000
 )
@@ -22,8 +22,8 @@ func shareScenarios() []scenario {
 	for _, workers := range []int{1, 10, 100} {
 		all = append(all, scenario{
 			name: fmt.Sprintf("share-%d", workers), on: single, run: shared(workers), long: true,
-			about: fmt.Sprintf("1 KiB records through a share group of %d workers: %d MiB at once, then %d a second, "+
-				"from due to acknowledged", workers, shareMiB, shareRate),
+			about: fmt.Sprintf("1 KiB records through a share group of %d workers: %d MiB that wait, then "+
+				"%d a second, from due to acknowledged", workers, shareMiB, shareRate),
 			lines: []line{
 				{figure: "rate", unit: "records/s", more: true}, {figure: "broker CPU", unit: "ms/MiB"},
 				{figure: "p50", unit: "ms"}, {figure: "p99", unit: "ms"}, {figure: "max", unit: "ms"},
@@ -31,6 +31,13 @@ func shareScenarios() []scenario {
 		})
 	}
 	return append(all, scenario{
+		name: "share-state-rf3", on: threeNodes, run: settled, long: true,
+		about: "one acknowledgement in flight, beside what it would take with the state of records on another node",
+		lines: []line{
+			{figure: "p50", unit: "ms"}, {figure: "p99", unit: "ms"},
+			{figure: "p50 elsewhere", unit: "ms"}, {figure: "p99 elsewhere", unit: "ms"},
+		},
+	}, scenario{
 		name: "share-idle", about: fmt.Sprintf("%d share groups that nobody uses", idleShares), on: single,
 		lines:   []line{{figure: "CPU", unit: "% of a core"}, {figure: "RSS", unit: "MiB"}},
 		fixture: idleSharesFixture, run: idle, long: true,
@@ -55,6 +62,18 @@ func shared(workers int) runs {
 			}, err
 		})
 	}
+}
+
+// settled shows what it gains that the state of records is in the log of their own partition.
+func settled(ctx context.Context, b *bench, s *system) (figures, error) {
+	return b.onTopic(ctx, s, pacePartitions, func(topic string) (figures, error) {
+		var said stats.Settled
+		err := ask(ctx, &said, s.client, "state", "-broker", s.seeds(), "-topic", topic, "-for", b.duration)
+		return figures{
+			"p50": said.Here.P50 / 1e3, "p99": said.Here.P99 / 1e3,
+			"p50 elsewhere": said.There.P50 / 1e3, "p99 elsewhere": said.There.P99 / 1e3,
+		}, err
+	})
 }
 
 func idleSharesFixture(ctx context.Context, b *bench, s *system) (undo, error) {

@@ -23,7 +23,8 @@ type Node struct {
 	ID                int32
 	Kafka, Raft, HTTP string // addresses
 	Data              string
-	Binary            string // what the node runs; empty: what all do
+	Binary            string   // what the node runs; empty: what all do
+	Env               []string // "CHRONIK_...=..." for its next process, after those for all nodes
 
 	cluster *Cluster
 	config  string
@@ -39,7 +40,7 @@ func (n *Node) Launch() time.Time {
 	n.cluster.t.Helper()
 	options := node.Options{
 		Binary: n.binary(), Config: n.config, Address: n.Kafka, HTTP: n.HTTP,
-		Env: n.cluster.options.Env, OnLog: n.keep,
+		Env: slices.Concat(n.cluster.options.Env, n.Env), OnLog: n.keep,
 	}
 	if network := n.cluster.options.Network; network != nil {
 		options.Start = func(command *exec.Cmd) error { return network.Start(n.ID, command) }

@@ -47,6 +47,17 @@ func Verify(ctx context.Context, seed string, loads ...*Load) error {
 	return check.complete()
 }
 
+// WriteOff takes the records from an offset on out of the book, for a test in which they are meant to be
+// lost, and returns how many they were.
+func (l *Load) WriteOff(partition int32, from int64) int {
+	l.book.mu.Lock()
+	defer l.book.mu.Unlock()
+	acked := l.book.acked[partition]
+	before := len(acked)
+	maps.DeleteFunc(acked, func(offset int64, _ identity) bool { return offset >= from })
+	return before - len(acked)
+}
+
 // check compares what is read with the books.
 type check struct {
 	offsets []int64              // next one to come, by partition

@@ -1,2 +1,3 @@
-// Package load measures what a search in the console costs the clients of a node. Its test is run by hand.
+// Package load measures what a search in the console, and pages that are open, cost a node and its clients.
+// Its tests are run by hand.
 package load

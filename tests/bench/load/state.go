@@ -1,0 +1,130 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/tests/bench"
+)
+
+// whereabouts says where a topic is.
+type whereabouts struct {
+	topic   [16]byte
+	leaders []string // addresses, by partition
+}
+
+func (t task) whereabouts(ctx context.Context, client *kgo.Client) (whereabouts, error) {
+	r := kmsg.NewPtrMetadataRequest()
+	asked := kmsg.NewMetadataRequestTopic()
+	asked.Topic = &t.topic
+	r.Topics = append(r.Topics, asked)
+	metadata, err := r.RequestWith(ctx, client)
+	if err != nil {
+		return whereabouts{}, err
+	}
+	topic := metadata.Topics[0]
+	if err := kerr.ErrorForCode(topic.ErrorCode); err != nil {
+		return whereabouts{}, fmt.Errorf("%s: %w", t.topic, err)
+	}
+	at := whereabouts{topic: topic.TopicID, leaders: make([]string, len(topic.Partitions))}
+	for _, p := range topic.Partitions {
+		for _, broker := range metadata.Brokers {
+			if broker.NodeID == p.Leader {
+				at.leaders[p.Partition] = net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port)))
+			}
+		}
+	}
+	return at, nil
+}
+
+// state acknowledges one record of a share group after the other. After each it does what it would take if
+// the state of records were in a topic of its own, whose partition another node leads: a request to the
+// leader of the records that needs no log, and a small acks=all record for the other node.
+func state(t task) (any, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), t.duration+deadline)
+	defer cancel()
+	client, err := t.client(kgo.DefaultProduceTopic(t.topic), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	at, err := t.whereabouts(ctx, client)
+	if err != nil {
+		return nil, err
+	}
+	elsewhere := slices.IndexFunc(at.leaders, func(address string) bool { return address != at.leaders[0] })
+	if elsewhere < 0 {
+		return nil, fmt.Errorf("one node leads all partitions of %s", t.topic)
+	}
+	there, err := connect(at.leaders[elsewhere])
+	if err != nil {
+		return nil, err
+	}
+	defer there.Close()
+	if err := shareFrom(ctx, client, t.topic, t.topic, 1); err != nil {
+		return nil, err
+	}
+	w, err := newWorker(at.leaders[0], t.topic, at.topic, []int32{0})
+	if err != nil {
+		return nil, err
+	}
+	defer w.Close()
+	records := make([]*kgo.Record, stateRecords)
+	for i := range records {
+		records[i] = &kgo.Record{Value: make([]byte, smallRecord)}
+	}
+	if err := client.ProduceSync(ctx, records...).FirstErr(); err != nil {
+		return nil, fmt.Errorf("produce: %w", err)
+	}
+	return w.compare(there, produceFrame(t.topic, elsewhere), t.duration)
+}
+
+// stateRecords is more than can be acknowledged one by one in a run.
+const stateRecords = 100_000
+
+// compare takes turns between the two until the time is over.
+func (w *worker) compare(there *line, frame []byte, duration time.Duration) (any, error) {
+	var own, other []time.Duration
+	empty := frameOf(kmsg.NewPtrApiVersionsRequest())
+	var hand []handed
+	for begun := time.Now(); time.Since(begun) < duration; {
+		if len(hand) == 0 {
+			var err error
+			if hand, err = w.fetch(); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		one := &hand[0]
+		before := time.Now()
+		if err := w.acknowledge([]handed{{one.partition, one.first, one.first}}); err != nil {
+			return nil, err
+		}
+		between := time.Now()
+		if _, err := w.ask(empty); err != nil {
+			return nil, err
+		}
+		reply, err := there.ask(frame)
+		if err != nil {
+			return nil, err
+		}
+		own, other = append(own, between.Sub(before)), append(other, time.Since(between))
+		if code, err := produced(reply[5:]); err != nil || code != 0 {
+			return nil, fmt.Errorf("produce: error code %d: %w", code, err)
+		}
+		if one.first++; one.first > one.last {
+			hand = hand[1:]
+		}
+	}
+	return bench.Settled{Here: bench.Spread(own), There: bench.Spread(other)}, nil
+}

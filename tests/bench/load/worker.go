@@ -1,0 +1,168 @@
+//go:build linux
+
+package main
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	shareVersion = 1
+	// handedAtOnce is as many records as one partition has in flight by default, in either system: the broker
+	// decides how many a worker gets.
+	handedAtOnce = 2000
+	handedBytes  = 50 << 20
+	// handedAfter is how long a worker waits for records before it looks whether there is more to do.
+	handedAfter = 100 * time.Millisecond
+)
+
+// worker is a member of a share group as far as the leaders of partitions know it: a share session, on a
+// socket of its own. It fetches, acknowledges, and fetches again. Client libraries send acknowledgements
+// along with the next fetch instead, whose answer brokers may hold back until there are records: that would
+// measure for how long a worker has nothing to do.
+type worker struct {
+	*line
+	group, member string
+	topic         [16]byte
+	partitions    []int32 // that are led there
+	epoch         int32
+}
+
+// handed is neighbouring records that a worker has in hand.
+type handed struct {
+	partition   int32
+	first, last int64
+}
+
+// line is a connection that sends one frame and reads one reply at a time. Unlike a socket it leaves a thread
+// free while it waits: many of them wait here, beside a producer.
+type line struct {
+	net.Conn
+	reply []byte
+}
+
+func connect(address string) (*line, error) {
+	conn, err := net.Dial("tcp", address)
+	return &line{Conn: conn}, err
+}
+
+// ask sends a frame and returns the reply without its length; it is valid until the next call.
+func (l *line) ask(frame []byte) ([]byte, error) {
+	if _, err := l.Write(frame); err != nil {
+		return nil, err
+	}
+	var size [4]byte
+	if _, err := io.ReadFull(l, size[:]); err != nil {
+		return nil, fmt.Errorf("receive: %w", err)
+	}
+	l.reply = slices.Grow(l.reply[:0], int(binary.BigEndian.Uint32(size[:])))
+	l.reply = l.reply[:binary.BigEndian.Uint32(size[:])]
+	if _, err := io.ReadFull(l, l.reply); err != nil {
+		return nil, fmt.Errorf("receive: %w", err)
+	}
+	return l.reply, nil
+}
+
+func newWorker(address, group string, topic [16]byte, partitions []int32) (*worker, error) {
+	l, err := connect(address)
+	if err != nil {
+		return nil, err
+	}
+	var id [16]byte
+	for i := range id {
+		id[i] = byte(rand.Uint32())
+	}
+	member := base64.RawURLEncoding.EncodeToString(id[:])
+	return &worker{line: l, group: group, member: member, topic: topic, partitions: partitions}, nil
+}
+
+// fetch returns what the worker gets; nothing after a while without records.
+func (w *worker) fetch() ([]handed, error) {
+	r := kmsg.NewPtrShareFetchRequest()
+	r.Version, r.GroupID, r.MemberID, r.ShareSessionEpoch = shareVersion, &w.group, &w.member, w.epoch
+	r.MaxWaitMillis, r.MinBytes, r.MaxBytes = int32(handedAfter/time.Millisecond), 1, handedBytes
+	r.MaxRecords, r.BatchSize = handedAtOnce, handedAtOnce
+	if w.epoch == 0 {
+		topic := kmsg.ShareFetchRequestTopic{TopicID: w.topic}
+		for _, p := range w.partitions {
+			topic.Partitions = append(topic.Partitions, kmsg.ShareFetchRequestTopicPartition{Partition: p})
+		}
+		r.Topics = append(r.Topics, topic)
+	}
+	w.epoch++
+	reply, err := w.ask(frameOf(r))
+	if err != nil {
+		return nil, err
+	}
+	answer := kmsg.NewPtrShareFetchResponse()
+	answer.Version = shareVersion
+	if err := answer.ReadFrom(reply[5:]); err != nil { // correlation id, no tags
+		return nil, fmt.Errorf("share fetch: %w", err)
+	}
+	if err := kerr.ErrorForCode(answer.ErrorCode); err != nil {
+		return nil, fmt.Errorf("share fetch: %w", err)
+	}
+	var all []handed
+	for _, topic := range answer.Topics {
+		for _, p := range topic.Partitions {
+			// A partition that has just been created may not be served at once.
+			if err := kerr.ErrorForCode(p.ErrorCode); err != nil && !kerr.IsRetriable(err) {
+				return nil, fmt.Errorf("share fetch, partition %d: %w", p.Partition, err)
+			}
+			for _, one := range p.AcquiredRecords {
+				all = append(all, handed{p.Partition, one.FirstOffset, one.LastOffset})
+			}
+		}
+	}
+	return all, nil
+}
+
+// acknowledge accepts records and returns when the broker has answered that this counts.
+func (w *worker) acknowledge(all []handed) error {
+	r := kmsg.NewPtrShareAcknowledgeRequest()
+	r.Version, r.GroupID, r.MemberID, r.ShareSessionEpoch = shareVersion, &w.group, &w.member, w.epoch
+	w.epoch++
+	topic := kmsg.ShareAcknowledgeRequestTopic{TopicID: w.topic}
+	for _, one := range all {
+		if n := len(topic.Partitions); n == 0 || topic.Partitions[n-1].Partition != one.partition {
+			topic.Partitions = append(topic.Partitions, kmsg.ShareAcknowledgeRequestTopicPartition{
+				Partition: one.partition,
+			})
+		}
+		p := &topic.Partitions[len(topic.Partitions)-1]
+		p.AcknowledgementBatches = append(p.AcknowledgementBatches,
+			kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch{
+				FirstOffset: one.first, LastOffset: one.last, AcknowledgeTypes: []int8{1}, // accepted
+			})
+	}
+	r.Topics = append(r.Topics, topic)
+	reply, err := w.ask(frameOf(r))
+	if err != nil {
+		return err
+	}
+	answer := kmsg.NewPtrShareAcknowledgeResponse()
+	answer.Version = shareVersion
+	if err := answer.ReadFrom(reply[5:]); err != nil {
+		return fmt.Errorf("share acknowledge: %w", err)
+	}
+	code := answer.ErrorCode
+	for _, topic := range answer.Topics {
+		for _, p := range topic.Partitions {
+			code = max(code, p.ErrorCode)
+		}
+	}
+	if err := kerr.ErrorForCode(code); err != nil {
+		return fmt.Errorf("share acknowledge: %w", err)
+	}
+	return nil
+}

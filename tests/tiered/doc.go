@@ -1,0 +1,24 @@
+// Package tiered shows that no record is lost or changed on its way through a bucket.
+//
+// Real server processes use a real S3 server, SeaweedFS, through a proxy that cuts, delays, corrupts,
+// throttles and refuses, and that holds a chosen request while its sender is killed. install.sh gets
+// SeaweedFS; where it cannot, these tests say so and skip, and with CI=true they fail. Only the power is cut
+// in one process, on simulated disks with a folder for a bucket.
+//
+//	file             shows
+//	service_test     the real server does what storage/bucket takes S3 for
+//	faults_test      three nodes and a bad way to the bucket, with transactions; a wiped replica
+//	kill_test        kill -9 at each step of upload and removal
+//	power_test       power loss at each file operation of them; -seed repeats a run, -seeds makes more
+//	away_test        a dead bucket, wrong keys, clocks apart, a disk that fills meanwhile
+//	changed_test     objects that are changed or gone; two clusters on one prefix; what nothing refers to
+//	restore_test     a cluster that is destroyed under load and restored
+//	measure_test     all read back, the latency of producers, and the rate of reading against a bare client
+//
+// The measurement is small unless it is given a size. From 1 GB on it fails when a figure misses its goal. It
+// needs a quiet machine, and room for the bytes and a third more in the temporary folder:
+//
+//	go test -count=1 -timeout 0 -v -run TestMeasure ./tests/tiered -bytes 20000000000
+//
+// It has only tests; nothing imports it.
+package tiered

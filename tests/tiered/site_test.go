@@ -1,0 +1,281 @@
+package tiered
+
+import (
+	"context"
+	cryptorand "crypto/rand"
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/cluster/load"
+	"github.com/chronik-go/chronik/tests/topics"
+)
+
+var firstSeed = flag.Uint64("seed", 0, "seed of the random choices; 0: drawn")
+
+const (
+	orders       = "orders"
+	segmentBytes = 256 << 10
+	grace        = 2 * time.Second
+)
+
+// Timestamps of ListOffsets.
+const earliestLocal, latestTiered = -4, -5
+
+// site is a cluster with a prefix in the bucket, and the proxy between them.
+type site struct {
+	*lab.Cluster
+	t      *testing.T
+	prefix string
+	proxy  *proxy
+	bucket bucket.Bucket // not through the proxy
+}
+
+// newSite prepares a cluster with a new prefix.
+func newSite(t *testing.T, options lab.Options) *site {
+	t.Helper()
+	return newSiteAt(t, t.Name()+"-"+cryptorand.Text()[:6], options)
+}
+
+func newSiteAt(t *testing.T, prefix string, options lab.Options) *site {
+	t.Helper()
+	weed.need(t)
+	s := &site{t: t, prefix: prefix, proxy: newProxy(t, weed.address)}
+	var err error
+	s.bucket, err = bucket.Open(bucket.Options{
+		URL: s.url(), Endpoint: "http://" + weed.address, AccessKey: accessKey, SecretKey: weed.secret,
+	})
+	must(t, err)
+	var endpoints []string // made first, so that they end after the nodes
+	for id := range int32(options.Nodes) {
+		endpoints = append(endpoints, s.proxy.endpoint(t, id+1))
+	}
+	options.Binary = binary
+	options.Env = append([]string{
+		"CHRONIK_REMOTE_URL=" + s.url(), "CHRONIK_REMOTE_ACCESS_KEY=" + accessKey, "CHRONIK_REMOTE_SECRET_KEY=" + weed.secret,
+		"CHRONIK_REMOTE_GRACE=" + grace.String(), "CHRONIK_REMOTE_CACHE_BYTES=32MiB",
+		"CHRONIK_LOG_RETENTION_CHECK_INTERVAL=500ms",
+		"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_STORAGE_WAL_FILE_BYTES=8MiB", "CHRONIK_TOPICS_AUTO_CREATE=false",
+		"CHRONIK_GROUPS_OFFSETS_PARTITIONS=1", "CHRONIK_TRANSACTIONS_STATE_PARTITIONS=1", "CHRONIK_LIMITS_PEER_SILENCE=2s",
+	}, options.Env...)
+	// Nodes are killed, and the machine is busy.
+	options.Warnings = append(options.Warnings, `^(link is down|cannot connect to node|cannot allocate producer ids)$`,
+		`^broker could not register`, `^disk (is slow to sync|sync has finished)`, `^actor is slow to handle a message$`)
+	s.Cluster = lab.New(t, options)
+	for i, n := range s.Nodes {
+		n.Env = []string{"CHRONIK_REMOTE_ENDPOINT=" + endpoints[i]}
+	}
+	return s
+}
+
+// troubled are the options of a cluster that may complain about its bucket, if it names it.
+func troubled(nodes int, env ...string) lab.Options {
+	return lab.Options{Nodes: nodes, Env: env, Lines: []string{regexp.QuoteMeta("s3://" + bucketName + "/")}}
+}
+
+func (s *site) url() string { return "s3://" + bucketName + "/" + s.prefix }
+
+func (s *site) admin() *kgo.Client { return s.Client(s.Running()[0]) }
+
+// tiered returns the configs of a topic with small segments that keeps nothing locally which is uploaded, and
+// further ones as KEY=VALUE.
+func tiered(more ...string) map[string]string {
+	configs := map[string]string{
+		"remote.storage.enable": "true", "local.retention.bytes": "1", "internal.segment.bytes": strconv.Itoa(segmentBytes),
+	}
+	for _, pair := range more {
+		key, value, _ := strings.Cut(pair, "=")
+		configs[key] = value
+	}
+	return configs
+}
+
+// create makes a topic with a replica on every node.
+func (s *site) create(name string, partitions int32, configs map[string]string) {
+	s.t.Helper()
+	client := s.admin()
+	defer client.Close()
+	must(s.t, topics.CreateReplicated(s.t.Context(), client, name, partitions, int16(len(s.Nodes)), configs))
+	s.AwaitInSync(lab.Patience, name)
+}
+
+// produce starts a load of about a megabyte a second.
+func (s *site) produce(name string, partitions int32, first uint32) *load.Load {
+	s.t.Helper()
+	options := func(seed string) []kgo.Opt {
+		return append(s.Impatient(seed), kgo.ProducerBatchMaxBytes(segmentBytes/2))
+	}
+	l, err := load.Start(load.Options{
+		Topic: name, Partitions: partitions, Seeds: []string{s.Running()[0].Kafka}, Impatient: options,
+		Rate: 60, Bytes: 16 << 10, First: first,
+	})
+	must(s.t, err)
+	s.t.Cleanup(l.Close)
+	return l
+}
+
+// fill makes orders with one partition and writes to it until so many records are in the bucket only.
+func (s *site) fill(records int64) *load.Load {
+	s.t.Helper()
+	s.create(orders, 1, tiered())
+	l := s.produce(orders, 1, 0)
+	s.awaitOffset(orders, 1, earliestLocal, records)
+	s.stop(l)
+	return l
+}
+
+func (s *site) stop(l *load.Load) {
+	s.t.Helper()
+	ctx, cancel := context.WithTimeout(s.t.Context(), lab.Patience)
+	defer cancel()
+	must(s.t, l.Stop(ctx))
+}
+
+// verify reads a topic from its start and compares it with what its loads had acknowledged.
+func (s *site) verify(loads ...*load.Load) {
+	s.t.Helper()
+	ctx, cancel := context.WithTimeout(s.t.Context(), 2*lab.Patience)
+	defer cancel()
+	must(s.t, load.Verify(ctx, s.Running()[0].Kafka, loads...))
+}
+
+// reader returns a client that reads the first partition of a topic from an offset on, and from no other.
+func (s *site) reader(name string, from int64, options ...kgo.Opt) *kgo.Client {
+	return s.Client(s.Running()[0], append(options, kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{name: {0: kgo.NewOffset().At(from)}}))...)
+}
+
+// awaitOffset returns the offsets of a kind once each partition's is at least so high.
+func (s *site) awaitOffset(name string, partitions int32, kind, least int64) (offsets []int64) {
+	s.t.Helper()
+	client := s.admin()
+	defer client.Close()
+	s.Until(2*lab.Patience, fmt.Sprintf("offset %d of %s at %d", kind, name, least), func(ctx context.Context) (err error) {
+		if offsets, err = topics.Offsets(ctx, client, name, partitions, kind); err == nil && slices.Min(offsets) < least {
+			err = fmt.Errorf("they are %d", offsets)
+		}
+		return err
+	})
+	return offsets
+}
+
+// offset returns one of a kind of the first partition.
+func (s *site) offset(name string, kind int64) int64 {
+	s.t.Helper()
+	return s.awaitOffset(name, 1, kind, -1)[0]
+}
+
+// awaitLog returns when a node has warned of something in a line that names the bucket.
+func (s *site) awaitLog(words string) {
+	s.t.Helper()
+	wanted := regexp.MustCompile(words)
+	s.Until(2*lab.Patience, "a line of the log", func(context.Context) error {
+		for _, n := range s.Nodes {
+			for _, entry := range n.Entries() {
+				if strings.Contains(entry.Line, weed.secret) {
+					s.t.Fatalf("the secret key is in the log: %s", entry.Line)
+				}
+				warns := entry.Level == "warn" || entry.Level == "error"
+				if warns && strings.Contains(entry.Line, s.url()) && wanted.MatchString(entry.Line) {
+					return nil
+				}
+			}
+		}
+		return fmt.Errorf("no warning has %s and %q", s.url(), words)
+	})
+}
+
+// objectsOf lists what a bucket has of a topic.
+func objectsOf(ctx context.Context, b bucket.Bucket, name string) ([]bucket.Object, error) {
+	objects, err := b.List(ctx, "")
+	return slices.DeleteFunc(objects, func(o bucket.Object) bool { return !strings.Contains(o.Name, "/topics/"+name+"-") }), err
+}
+
+func (s *site) objects(name string) []bucket.Object {
+	s.t.Helper()
+	objects, err := objectsOf(s.t.Context(), s.bucket, name)
+	must(s.t, err)
+	return objects
+}
+
+// tidy tells why the objects of a partition are not just its segments from start on: each with its index, and
+// one after the other.
+func tidy(objects []bucket.Object, start int64) error {
+	suffixes := map[string]string{}
+	for _, object := range objects {
+		_, suffix, _ := archive.Parse(object.Name)
+		suffixes[strings.TrimSuffix(object.Name, suffix)] += suffix
+	}
+	for i, name := range slices.Sorted(maps.Keys(suffixes)) {
+		id, _, _ := archive.Parse(name + archive.SuffixLog)
+		switch base, end := int64(id.Base), int64(id.End); {
+		case suffixes[name] != archive.SuffixIndex+archive.SuffixLog:
+			return fmt.Errorf("%s is there as %s", path.Base(name), suffixes[name])
+		case base > start || end <= start || i > 0 && base != start:
+			return fmt.Errorf("%s is there, where a segment with offset %d should be next", path.Base(name), start)
+		}
+		start = int64(id.End)
+	}
+	return nil
+}
+
+// awaitTidy returns when the bucket has nothing of a topic but its segments. All partitions begin where the first does.
+func (s *site) awaitTidy(name string) {
+	s.t.Helper()
+	s.Until(lab.Patience+10*grace, "only the segments of "+name+" in the bucket", func(context.Context) error {
+		start, folders := s.offset(name, topics.Earliest), map[string][]bucket.Object{}
+		for _, object := range s.objects(name) {
+			folders[path.Dir(object.Name)] = append(folders[path.Dir(object.Name)], object)
+		}
+		for _, objects := range folders {
+			if err := tidy(objects, start); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// localBytes is the size of a partition's segments on a node.
+func localBytes(t *testing.T, n *lab.Node, partition string) (size int64) {
+	t.Helper()
+	files, err := n.Segments(partition)
+	must(t, err)
+	for _, file := range files {
+		if info, err := os.Stat(file); err == nil { // else it was removed just now
+			size += info.Size()
+		}
+	}
+	return size
+}
+
+// seed returns that of -seed or a new one, and prints it.
+func seed(t *testing.T) uint64 {
+	seed := *firstSeed
+	if seed == 0 {
+		seed = 1 + rand.Uint64N(1<<32)
+	}
+	t.Logf("-seed %d", seed)
+	return seed
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
