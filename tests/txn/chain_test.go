@@ -180,6 +180,8 @@ func (l *link) said(name string, number int64, word, rest string) {
 		}
 	case "ended":
 		l.t.Logf("%s cannot go on: %s", name, rest)
+	case "waits":
+		l.t.Logf("%s tries again: %s", name, rest)
 	default:
 		l.t.Errorf("%s says what must not be: %s %s", name, word, rest)
 	}

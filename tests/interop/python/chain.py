@@ -6,10 +6,11 @@ to the partition that it came from, until standard input ends; ../README.md has 
 import os
 import sys
 import threading
+from typing import Any, Callable, NoReturn
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
-PATIENCE = 30
+PATIENCE = 10
 # How long to wait for records, in seconds, and how many go into a transaction.
 WAIT, MOST = 0.2, 100
 FENCED = (KafkaError._FENCED, KafkaError.PRODUCER_FENCED, KafkaError.INVALID_PRODUCER_EPOCH)
@@ -19,14 +20,29 @@ def tell(word, rest):
     os.write(1, ('%s %s' % (word, rest))[:1000].replace('\n', ' ').encode() + b'\n')
 
 
-def insist(call, *arguments):
-    """Calls again for as long as the client says that this may help: what was begun goes on."""
+def give_up(name: str) -> NoReturn:
+    tell('ended', '%s does not return, although its time is over' % name)
+    os._exit(0)
+
+
+def insist(call: Callable[..., Any], *arguments: Any) -> Any:
+    """Calls again for as long as the client says that this may help: what was begun goes on.
+
+    A call that outlasts its own timeout ends the program, and another one takes its place. librdkafka 2.10 and
+    later never returns from send_offsets_to_transaction if the group's coordinator leaves the metadata meanwhile
+    (confluentinc/librdkafka#5511), as a node does that needs more than some seconds to start again.
+    """
     while True:
+        guard = threading.Timer(2 * PATIENCE, give_up, [call.__name__])
+        guard.start()
         try:
             return call(*arguments, PATIENCE)
         except KafkaException as e:
             if not e.args[0].retriable():
                 raise
+            tell('waits', '%s: %s' % (call.__name__, e))
+        finally:
+            guard.cancel()
 
 
 class Chain:
