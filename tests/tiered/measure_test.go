@@ -38,7 +38,7 @@ const (
 // scale is how a measurement is laid out.
 type scale struct {
 	local, segment int64 // bytes
-	rounds         int   // of paced producing, for each of the two topics
+	rounds         int   // of paced producing, for each of the topics
 	round          time.Duration
 }
 
@@ -71,9 +71,10 @@ func measured(t *testing.T) (s *site, throughProxy []string) {
 
 func TestMeasureProducing(t *testing.T) {
 	s, _ := measured(t)
-	plain, uploading := s.latencies(scaleOf(*measuredBytes))
-	goal(t, uploading <= plain*12/10, "produce p99 at 10 MB/s: %s tiered, %s without: %.2f x (goal: at most 1.2)",
-		load.Round(uploading), load.Round(plain), float64(uploading)/float64(plain))
+	plain, uploading, tiered := s.latencies(scaleOf(*measuredBytes))
+	t.Logf("produce p99 with uploads alone: %s, %.2f x", load.Round(uploading), float64(uploading)/float64(plain))
+	goal(t, tiered <= plain*12/10, "produce p99 at 10 MB/s: %s tiered, %s without: %.2f x (goal: at most 1.2)",
+		load.Round(tiered), load.Round(plain), float64(tiered)/float64(plain))
 }
 
 func TestMeasureReading(t *testing.T) {
@@ -104,13 +105,16 @@ func goal(t *testing.T, met bool, format string, arguments ...any) {
 	}
 }
 
-// latencies returns the p99 of paced producing to a topic without tiering and to one with it. They take turns, so
-// that both meet the same moods of the machine, and no upload runs during a turn of the first.
-func (s *site) latencies(size scale) (plain, uploading time.Duration) {
-	names := [2]string{"plain", "paced"}
+// latencies returns the p99 of paced producing to three topics: one without tiering, one that is uploaded and stays
+// on the disk, and one that leaves it too. The second tells what the bucket costs from what it costs to remove
+// files. They take turns, so that all meet the same moods of the machine, and no upload runs during a turn of another.
+func (s *site) latencies(size scale) (plain, uploading, tiered time.Duration) {
+	names, staying := [3]string{"plain", "uploading", "tiered"}, size.configs()
+	delete(staying, "local.retention.bytes")
 	s.create(names[0], 1, map[string]string{"segment.bytes": strconv.FormatInt(size.segment, 10)})
-	s.create(names[1], 1, size.configs())
-	var all [2][]time.Duration
+	s.create(names[1], 1, staying)
+	s.create(names[2], 1, size.configs())
+	var all [3][]time.Duration
 	for range size.rounds {
 		for i, name := range names {
 			if *measuredBytes >= judgedFrom {
@@ -119,14 +123,16 @@ func (s *site) latencies(size scale) (plain, uploading time.Duration) {
 			round := s.pace(name, size.round)
 			all[i] = append(all[i], round...)
 			s.t.Logf("%s: p50 %s, p99 %s", name, load.Round(load.Percentile(round, 50)), load.Round(load.Percentile(round, 99)))
+			if i > 0 {
+				s.awaitOffset(name, 1, latestTiered, s.offset(name, topics.Latest)-size.segment/pacedRecord-1)
+			}
 		}
-		s.awaitOffset(names[1], 1, latestTiered, s.offset(names[1], topics.Latest)-size.segment/pacedRecord-1)
 	}
 	for i, name := range names {
 		slices.Sort(all[i])
 		must(s.t, topics.Delete(s.t.Context(), s.admin(), name))
 	}
-	return load.Percentile(all[0], 99), load.Percentile(all[1], 99)
+	return load.Percentile(all[0], 99), load.Percentile(all[1], 99), load.Percentile(all[2], 99)
 }
 
 const pacedRecord, pacedEvery = 20_000, 2 * time.Millisecond
