@@ -31,11 +31,13 @@ func TestDeadBucketDelaysOnlyReadersOfOldRecords(t *testing.T) {
 	defer giveUp()
 	s.proxy.follow(func(request) treatment { return treatment{cut: before, hold: func() { <-silence.Done() }} })
 
-	// One client wants old records of one topic and new ones of another, in the same requests.
-	both := s.reader(orders, 0, kgo.FetchMaxWait(200*time.Millisecond))
-	both.AddConsumePartitions(map[string]map[int32]kgo.Offset{fresh: {0: kgo.NewOffset().At(0)}})
+	// One client wants old records of one topic and new ones of another, in the same requests. It begins with the new
+	// ones: a request for old ones alone waits for the bucket, and the client sends no other meanwhile.
+	both := s.reader(fresh, 0, kgo.FetchMaxWait(200*time.Millisecond))
 	tail := s.reader(orders, s.offset(orders, topics.Latest))
 	second, other := s.produce(orders, 1, 1), s.produce(fresh, 1, 0)
+	must(t, both.PollFetches(ctx).Err())
+	both.AddConsumePartitions(map[string]map[int32]kgo.Offset{orders: {0: kgo.NewOffset().At(0)}})
 	var latest time.Duration
 	for read := 0; read < 200; {
 		fetches := both.PollFetches(ctx)
