@@ -264,7 +264,11 @@ func (c *chain) test() {
 	var feeding sync.WaitGroup
 	feeding.Go(func() { due = c.feed(&fed) })
 	feeding.Go(func() { c.replaceSome(rand.New(rand.NewPCG(random.Uint64(), 0)), &fed) })
-	c.breaker(random).run(stretch(t))
+	// On a busy machine instances are replaced before they have begun to work, and nobody is fenced for a while.
+	breaker := c.breaker(random)
+	for runs := 0; runs == 0 || runs < mostRuns && !c.eventful() && !t.Failed(); runs++ {
+		breaker.run(stretch(t))
+	}
 	fed.Store(true)
 	feeding.Wait()
 	count := int64(len(due) / chainPlaces)
@@ -284,10 +288,16 @@ func (c *chain) test() {
 	check(t, &b.History)
 	t.Logf("%d records through the chain in %d transactions, %d aborted; %d zombies fenced, %d crashed",
 		len(due), c.commits.Load(), c.aborts.Load(), c.fenced.Load(), c.crashes.Load())
-	if len(due) < 200 || c.commits.Load() < 20 || c.fenced.Load() == 0 {
+	if len(due) < 200 || !c.eventful() {
 		t.Error("too little happened to prove anything")
 	}
 }
+
+// mostRuns is how often the time of breaking is repeated for a chain in which too little happens.
+const mostRuns = 5
+
+// eventful tells whether the chain has seen enough to prove something.
+func (c *chain) eventful() bool { return c.commits.Load() >= 20 && c.fenced.Load() > 0 }
 
 // breaker kills what the chain rests on.
 func (c *chain) breaker(random *rand.Rand) *breaker {
