@@ -59,7 +59,8 @@
 //
 // Removed segments leave the View at once. Checkpointed unlinks their files, without Kafka's renaming to
 // .deleted and its delay: readers that are sending from a file hold it open, and the next Boot finishes a
-// removal that a crash has interrupted, since the State names the first segment.
+// removal that a crash has interrupted, since the State names the first segment. Appends wait for the names to
+// go, but not for the kernel to free the files (vfs.RemoveLarge).
 //
 // # Compaction
 //

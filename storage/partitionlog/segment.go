@@ -349,7 +349,7 @@ func (s *Segment) remove() error {
 // removeSegmentFiles removes the files of the segment that starts at base, as far as they exist.
 func removeSegmentFiles(f *files, base protocol.Offset) error {
 	for _, suffix := range segmentSuffixes {
-		err := f.fs.Remove(f.path(fileName(base, suffix)))
+		err := vfs.RemoveLarge(f.fs, f.path(fileName(base, suffix)))
 		if err != nil && !vfs.IsNotExist(err) {
 			return err
 		}
