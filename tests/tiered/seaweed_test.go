@@ -28,6 +28,9 @@ var (
 	weed   seaweed // one for all tests, each of which has a prefix of its own
 )
 
+var apart = flag.Bool("apart", false, "keep the S3 server out of the node's way, as on another machine: "+
+	"its files are in memory, and it gets only the processor time that is left")
+
 func TestMain(m *testing.M) {
 	_ = flag.Set("test.parallel", "3") // most of the time goes by in waiting; the command line still wins
 	os.Exit(node.Main(&binary, func() int {
@@ -73,7 +76,11 @@ func (w *seaweed) start() (err error) {
 	if err != nil {
 		return fmt.Errorf("%w: %s", errNotInstalled, bytes.TrimSpace(complaint.Bytes()))
 	}
-	if w.dir, err = os.MkdirTemp("", "chronik-seaweed-"); err != nil {
+	parent, line := "", []string{strings.TrimSpace(string(program))}
+	if *apart {
+		parent, line = "/dev/shm", []string{"chrt", "--idle", "0", line[0]}
+	}
+	if w.dir, err = os.MkdirTemp(parent, "chronik-seaweed-"); err != nil {
 		return err
 	}
 	arguments, err := w.configure()
@@ -85,7 +92,7 @@ func (w *seaweed) start() (err error) {
 		return err
 	}
 	defer log.Close()
-	command := exec.Command(strings.TrimSpace(string(program)), arguments...)
+	command := exec.Command(line[0], append(line[1:], arguments...)...)
 	command.Dir, command.Stdout, command.Stderr = w.dir, log, log
 	command.Env = []string{"HOME=" + w.dir, "TMPDIR=" + w.dir}
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
