@@ -9,7 +9,8 @@
 //	on panic  the node stops
 //	loses     nothing that is not in the write-ahead log
 //	mailbox   one by one
-//	blocks    on disk once, when the data directory learns its cluster's id
+//	blocks    on disk: when the data directory learns its cluster's id, and at the end while removed
+//	          segments are still being freed
 //	receives  Stop, Await, Subscribe, Unsubscribe, Produce, Request, Fetch, Watch, Next, Unwatch,
 //	          replicamanager.Moved, storage.Opened, storage.Failed, server.Bound, listener.Bound,
 //	          listener.Drained, local.Drained, admin.Opened, admin.Failed, metadata.ImageChanged,

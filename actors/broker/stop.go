@@ -153,6 +153,9 @@ func (a *Actor) end(stopped Stopped) {
 		a.unexport()
 		a.unexport = nil
 	}
+	if a.handles != nil {
+		a.handles.Handles.Settle()
+	}
 	a.security.close()
 	a.security = nil
 	if a.pages != nil {

@@ -59,8 +59,8 @@
 //
 // Removed segments leave the View at once. Checkpointed unlinks their files, without Kafka's renaming to
 // .deleted and its delay: readers that are sending from a file hold it open, and the next Boot finishes a
-// removal that a crash has interrupted, since the State names the first segment. Appends wait for the names to
-// go, but not for the kernel to free the files (vfs.RemoveLarge).
+// removal that a crash has interrupted, since the State names the first segment. Appends wait for the names
+// to go, but not for the kernel to free the files, unless many go at once (vfs.Remover).
 //
 // # Compaction
 //
@@ -165,10 +165,10 @@
 //
 // # What it does not do
 //
-// It does not replicate, does not know leaders or requests, starts no goroutine, reads no clock and logs
-// nothing. It does not decide when to delete: View.Expired says which offset retention would move the log
-// start to, and the caller makes that a command that all replicas apply. It does not repair damaged batches;
-// other replicas have them.
+// It does not replicate, does not know leaders or requests, has no goroutine of its own, reads no clock and
+// logs nothing. It does not decide when to delete: View.Expired says which offset retention would move the
+// log start to, and the caller makes that a command that all replicas apply. It does not repair damaged
+// batches; other replicas have them.
 //
 // It imports protocol, protocol/batch, storage/vfs and the types of storage/wal. Imported by the partition's
 // machine and the readers of the request packages.

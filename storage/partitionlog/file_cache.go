@@ -4,6 +4,8 @@ import (
 	"hash/crc32"
 	"sync"
 	"sync/atomic"
+
+	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // HandleCache limits the descriptors and the index memory of all logs of a node. Files are opened when they
@@ -23,6 +25,7 @@ type HandleCache struct {
 	tenures map[string]*tenure
 	parents parentNames
 	begun   atomic.Int64 // files that Placers keep open from Begin to Write
+	remover vfs.Remover
 }
 
 // Defaults of NewHandleCache.
@@ -57,6 +60,9 @@ func (c *HandleCache) Borrow(spare func() int) {
 
 // Fit closes the files that are too many since others have taken descriptors.
 func (c *HandleCache) Fit() { c.files.fit() }
+
+// Settle waits until the segments that were removed are freed, and their descriptors closed.
+func (c *HandleCache) Settle() { c.remover.Wait() }
 
 // mayBegin counts a file that a Placer keeps open while it waits for others, unless there are enough of them.
 // The cache cannot close these, so they may come on top of its limit.

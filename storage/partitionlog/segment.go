@@ -335,7 +335,7 @@ func (s *Segment) unpinIndex() {
 }
 
 // remove removes the files of the segment. Readers that have the log open keep it; others are told that the
-// offset is gone.
+// offset is gone. The room may come back a moment later.
 func (s *Segment) remove() error {
 	s.opening.Lock()
 	s.gone.Store(true)
@@ -343,13 +343,19 @@ func (s *Segment) remove() error {
 	s.closeFile()
 	s.dropIndex()
 	s.index.Store(nil)
-	return removeSegmentFiles(s.files, s.base)
+	f := s.files
+	return removeEach(f, s.base, func(name string) error { return f.handles.remover.Remove(f.fs, name) })
 }
 
-// removeSegmentFiles removes the files of the segment that starts at base, as far as they exist.
+// removeSegmentFiles removes the files of the segment that starts at base, as far as they exist. Their
+// room is there for the next write.
 func removeSegmentFiles(f *files, base protocol.Offset) error {
+	return removeEach(f, base, f.fs.Remove)
+}
+
+func removeEach(f *files, base protocol.Offset, remove func(name string) error) error {
 	for _, suffix := range segmentSuffixes {
-		err := vfs.RemoveLarge(f.fs, f.path(fileName(base, suffix)))
+		err := remove(f.path(fileName(base, suffix)))
 		if err != nil && !vfs.IsNotExist(err) {
 			return err
 		}

@@ -4,7 +4,7 @@
 // It has three implementations. [OS] is the real one: positioned vectored writes, fdatasync, fallocate, flock
 // and statfs. [Mem] keeps files in memory and simulates crashes: [Mem.CrashClone] returns what a machine
 // would find on its disk after losing power at this moment. [NewFaulty] wraps another file system and lets a
-// test fail, shorten or delay any single operation.
+// test fail, shorten or delay any single operation. A [Remover] frees large files on goroutines of its own.
 //
 // # The durability contract
 //

@@ -2,17 +2,9 @@ package vfs
 
 import (
 	"os"
+	"sync"
 	"sync/atomic"
 )
-
-// RemoveLarge is FS.Remove for a file that may be large, by somebody for whom others wait. The name is gone
-// when it returns, but on the real file system the room may come back a moment later.
-func RemoveLarge(fsys FS, name string) error {
-	if _, isReal := fsys.(osFS); isReal {
-		return sharedRemover.remove(name)
-	}
-	return fsys.Remove(name)
-}
 
 const (
 	// largeBytes is the size from which a removal is worth a goroutine. Linux takes about a millisecond to free
@@ -23,33 +15,63 @@ const (
 	mostFreeing = 8
 )
 
-// remover removes files without waiting until they are freed. The kernel does that work for whoever gives up
-// the last reference, so it keeps the file open while the name goes, and closes it on another goroutine. If the
-// process ends first, the kernel closes it; after a power loss the file system frees it when it is mounted.
-type remover struct {
-	free    func(*os.File) error
+// Remover removes files for somebody whom others wait for. The kernel frees a file in the call that gives up
+// the last reference to it, so a large one is kept open while its name goes, and closed on another goroutine.
+// If the process ends first, the kernel closes it; after a power loss it is freed when the disk is mounted.
+// The zero value is ready for use.
+type Remover struct {
 	freeing atomic.Int32
+	busy    sync.RWMutex // read-locked once for each file that is being freed
+	before  func()       // for tests: what happens before a file is freed
 }
 
-var sharedRemover = remover{free: (*os.File).Close}
-
-func (r *remover) remove(name string) error {
-	if info, err := os.Stat(name); err != nil || info.Size() < largeBytes {
-		return os.Remove(name)
+// Remove is FS.Remove, but on the real file system the room may come back a moment after it has returned.
+func (r *Remover) Remove(fsys FS, name string) error {
+	if !takesLong(fsys, name) || !r.enter() {
+		return fsys.Remove(name)
 	}
-	if r.freeing.Add(1) > mostFreeing {
-		r.freeing.Add(-1)
-		return os.Remove(name)
-	}
-	last, err := os.Open(name)
+	last, err := fsys.Open(name)
 	if err != nil { // as when descriptors have run out
-		r.freeing.Add(-1)
-		return os.Remove(name)
+		r.leave()
+		return fsys.Remove(name)
 	}
-	err = os.Remove(name)
-	go func() {
-		defer r.freeing.Add(-1)
-		_ = r.free(last) // nothing was written through it
-	}()
+	err = fsys.Remove(name)
+	go r.free(last)
 	return err
+}
+
+// Wait returns when all that was removed has been freed.
+func (r *Remover) Wait() {
+	r.busy.Lock()
+	defer r.busy.Unlock()
+}
+
+func takesLong(fsys FS, name string) bool {
+	if _, isReal := fsys.(osFS); !isReal {
+		return false
+	}
+	info, err := os.Stat(name)
+	return err == nil && info.Size() >= largeBytes
+}
+
+// enter takes a place among the files that are being freed, unless there is none or somebody waits for them.
+func (r *Remover) enter() bool {
+	if r.freeing.Add(1) <= mostFreeing && r.busy.TryRLock() {
+		return true
+	}
+	r.freeing.Add(-1)
+	return false
+}
+
+func (r *Remover) leave() {
+	r.freeing.Add(-1)
+	r.busy.RUnlock()
+}
+
+func (r *Remover) free(last File) {
+	defer r.leave()
+	if r.before != nil {
+		r.before()
+	}
+	_ = last.Close() // nothing was written through it
 }

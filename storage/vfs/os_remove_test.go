@@ -3,12 +3,12 @@ package vfs
 import (
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
-	"testing/synctest"
 )
 
 // removed makes a file of a size and removes it.
-func removed(t *testing.T, remove func(string) error, size int64) {
+func removed(t *testing.T, r *Remover, size int64) {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "segment")
 	if err := os.WriteFile(name, nil, fileMode); err != nil {
@@ -17,40 +17,32 @@ func removed(t *testing.T, remove func(string) error, size int64) {
 	if err := os.Truncate(name, size); err != nil {
 		t.Fatal(err)
 	}
-	if err := remove(name); err != nil {
+	if err := r.Remove(OS(), name); err != nil {
 		t.Fatal(err)
 	}
-	if err := remove(name); !IsNotExist(err) {
+	if err := r.Remove(OS(), name); !IsNotExist(err) {
 		t.Fatalf("a second removal says %v", err)
 	}
 }
 
-func TestNobodyWaitsUntilALargeFileIsFreed(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		slowly := make(chan *os.File)
-		r := remover{free: func(file *os.File) error {
-			slowly <- file
-			return nil
-		}}
-		for range 2 { // the second time shows that the places come back
-			removed(t, r.remove, largeBytes-1)
-			for range mostFreeing + 3 {
-				removed(t, r.remove, largeBytes)
-			}
-			for range mostFreeing { // any further one would outlive the test, which fails it
-				file := <-slowly
-				if info, err := file.Stat(); err != nil || info.Size() != largeBytes {
-					t.Errorf("a file that is freed later: %v, %v", info, err)
-				}
-				_ = file.Close()
-			}
-			synctest.Wait()
+func TestLargeFilesAreFreedLaterUpToABound(t *testing.T) {
+	var r Remover
+	for _, c := range []struct {
+		size         int64
+		files, later int32
+	}{{largeBytes - 1, 2, 0}, {largeBytes, mostFreeing + 3, mostFreeing}, {largeBytes, 1, 1}} {
+		var later atomic.Int32
+		slowly := make(chan struct{})
+		r.before = func() {
+			<-slowly
+			later.Add(1)
 		}
-	})
-}
-
-func TestRemoveLargeTakesFilesOfAnySize(t *testing.T) {
-	for _, size := range []int64{0, largeBytes} {
-		removed(t, func(name string) error { return RemoveLarge(OS(), name) }, size)
+		for range c.files {
+			removed(t, &r, c.size)
+		}
+		close(slowly)
+		if r.Wait(); later.Load() != c.later {
+			t.Errorf("of %d files of %d bytes %d were freed later, not %d", c.files, c.size, later.Load(), c.later)
+		}
 	}
 }

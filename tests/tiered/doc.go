@@ -20,8 +20,8 @@
 //
 //	go test -count=1 -timeout 0 -v -run TestMeasure ./tests/tiered -bytes 20000000000
 //
-// A real bucket takes neither processors nor disk from the node. With -apart this one takes as little as it can,
-// which tells what producers pay for tiering itself. It needs 2 GB in /dev/shm:
+// A real bucket takes neither processors nor disk from the node. With -apart this one takes as little as it
+// can, which tells what producers pay for tiering itself. It needs 2 GB in /dev/shm:
 //
 //	go test -count=1 -timeout 0 -v -run TestMeasureProducing ./tests/tiered -bytes 20000000000 -apart
 //
