@@ -70,3 +70,27 @@ func TestNodeThatHasJoinedAgainKeepsItsDirectory(t *testing.T) {
 	}
 	tell(t, simulate(t, o))
 }
+
+// TestOldDiskStaysAwayWhileAnotherNodeHasForgotten has a node that was taken in without its disk, and a second one
+// with an older copy. With the old disk most nodes would be back in the past, and could not know that by themselves.
+func TestOldDiskStaysAwayWhileAnotherNodeHasForgotten(t *testing.T) {
+	o := options{seed: 1, nodes: 3, topics: ordinaryTopics, length: 5 * time.Second, calm: true}
+	o.atEnd = func(w *world) {
+		n, other := w.nodes[1], w.nodes[2]
+		n.crash("a restart")
+		n.unmount()
+		n.start()
+		if !w.await(healTime, func() bool { return n.life.serving && n.known(n.disk.mem) }) {
+			w.violate("node %d does not come with an empty disk: %s", n.id, w.describe())
+		}
+		w.checkInSync(&caller{world: w, name: "end"})
+		if n.needed() {
+			w.violate("node %d cannot be done without, though the others are well", n.id)
+		}
+		other.touch("an older copy")
+		if n.mount(); !n.known(n.disk.mem) {
+			w.violate("node %d has lost the directory that the cluster knows", n.id)
+		}
+	}
+	tell(t, simulate(t, o))
+}

@@ -276,6 +276,11 @@ func (n *node) mount() {
 		n.shelf = nil
 		return
 	}
+	if n.needed() {
+		n.world.log("node %d goes on without its old disk", n.id)
+		n.shelf = nil
+		return
+	}
 	n.crash("its disk is to be mounted")
 	n.world.log("the disk of node %d is mounted", n.id)
 	newer := n.disk.mem
@@ -296,6 +301,15 @@ func (n *node) mount() {
 			n.restart(0)
 		}
 	})
+}
+
+// needed tells whether the cluster has taken a node in with its present directory, and cannot do without that now.
+func (n *node) needed() bool {
+	if !n.known(n.disk.mem) {
+		return false
+	}
+	_, may := n.world.without(n)
+	return !may
 }
 
 // touch notes that somebody has done something to the directory of a node: it may refuse it.
