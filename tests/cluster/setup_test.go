@@ -138,9 +138,7 @@ func verify(t *testing.T, c *lab.Cluster, loads ...*load.Load) error {
 		}
 	}
 	view := c.AwaitInSync(lab.Patience, topic)
-	return lab.Poll(ctx, lab.Patience, func(ctx context.Context) error {
-		return c.SameReplicas(ctx, topic, view[topic])
-	})
+	return c.SameReplicas(ctx, topic, view[topic])
 }
 
 // outcome is how a line of the table says what finish returned.
