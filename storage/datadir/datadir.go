@@ -34,10 +34,10 @@ type Dir struct {
 	begun    bool     // this start is in the history
 	durable  atomic.Pointer[atomic.Uint64]
 
-	keeping sync.Mutex // held while peers are written; comes before peersMu
-	peersMu sync.Mutex // never held while the disk works: the links to all other nodes wait for it
-	peers   map[int32]peer
-	unkept  bool // some of that is not on the disk yet
+	keeping sync.Mutex       // held while peers are written; comes before peersMu
+	peersMu sync.Mutex       // never held while the disk works: the links to all other nodes wait for it
+	peers   map[int32][]peer // the latest first; a slice is never changed
+	unkept  bool             // some of that is not on the disk yet
 }
 
 // RefusedError says why a data directory must not be used, and what to do.

@@ -18,7 +18,7 @@
 //
 //	wal.history       how far the write-ahead log has come, and which starts it has seen: see history.go
 //
-//	peers.seen        how far the directories of other nodes have come: see mark.go
+//	peers.seen        how far the directories of other nodes have come: see peers.go
 //
 // Keys that this version does not know are kept. The file is replaced as a whole, by rename, so a crash
 // leaves either the old or the new one.

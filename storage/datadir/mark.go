@@ -2,13 +2,7 @@ package datadir
 
 import (
 	"fmt"
-	"maps"
-	"slices"
-	"strconv"
-	"strings"
 	"sync/atomic"
-
-	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // Mark says how far a directory has come, for other nodes to remember: an older copy of it looks complete to
@@ -70,110 +64,4 @@ func (d *Dir) Verify(seen Mark, by int32) error {
 			h.recent[i+1].Frame-1))
 	}
 	return nil
-}
-
-// peersName is the file with what this node remembers of the directories of others, a line for each node:
-//
-//	2=oFoBAm9dTbCUnMPJOFGHZg,7,1234567890,90      directory, starts, id of the last start, frame
-const (
-	peersName = "peers.seen"
-	maxPeers  = 1000
-)
-
-// peer is the known progress of another node's directory.
-type peer struct {
-	directory string
-	mark      Mark
-}
-
-// Seen returns what this node remembers of the directory of another one.
-func (d *Dir) Seen(node int32, directory string) Mark {
-	d.peersMu.Lock()
-	defer d.peersMu.Unlock()
-	if p := d.peers[node]; p.directory == directory {
-		return p.mark
-	}
-	return Mark{}
-}
-
-// Note remembers the progress that another node reports for its directory. A new start is durable at once,
-// further progress with the next Keep. An error of the disk only makes this record less recent.
-func (d *Dir) Note(node int32, directory string, m Mark) {
-	if d.remember(node, directory, m) {
-		d.Keep()
-	}
-}
-
-// remember returns whether the progress is a start that was not known.
-func (d *Dir) remember(node int32, directory string, m Mark) (started bool) {
-	d.peersMu.Lock()
-	defer d.peersMu.Unlock()
-	old, known := d.peers[node]
-	if m.Starts == 0 || !known && len(d.peers) >= maxPeers || strings.ContainsAny(directory, ",=\r\n ") {
-		return false
-	}
-	same := old.directory == directory
-	if same && (m.Starts < old.mark.Starts || m.Frame <= old.mark.Frame) {
-		return false
-	}
-	if d.peers == nil {
-		d.peers = map[int32]peer{}
-	}
-	d.peers[node], d.unkept = peer{directory: directory, mark: m}, true
-	return !same || m.ID != old.mark.ID
-}
-
-// Keep makes durable what Note has remembered. It is called every few seconds: when all nodes lose power at
-// once, and one of them then gets a copy of its directory that is older than that, the others know it.
-func (d *Dir) Keep() {
-	d.keeping.Lock()
-	defer d.keeping.Unlock()
-	d.peersMu.Lock()
-	peers, unkept := maps.Clone(d.peers), d.unkept
-	d.unkept = false
-	d.peersMu.Unlock()
-	if unkept && d.writePeers(peers) != nil {
-		d.peersMu.Lock()
-		d.unkept = true
-		d.peersMu.Unlock()
-	}
-}
-
-func (d *Dir) writePeers(peers map[int32]peer) error {
-	var b strings.Builder
-	for _, node := range slices.Sorted(maps.Keys(peers)) {
-		p := peers[node]
-		fmt.Fprintf(&b, "%d=%s,%d,%d,%d\n", node, p.directory, p.mark.Starts, p.mark.ID, p.mark.Frame)
-	}
-	return vfs.WriteFileSync(d.fsys, d.Path(peersName), []byte(b.String()))
-}
-
-// loadPeers reads the known progress of other nodes. Unreadable entries are dropped: they protect other
-// nodes, which have other peers.
-func (d *Dir) loadPeers() {
-	data, err := vfs.ReadFile(d.fsys, d.Path(peersName), metaLimit*4)
-	if err != nil {
-		return
-	}
-	values, err := parseProperties(string(data))
-	if err != nil {
-		return
-	}
-	d.peers = map[int32]peer{}
-	for key, value := range values {
-		node, err := parseNodeID(key)
-		fields := strings.Split(value, ",")
-		if err != nil || len(fields) != 4 {
-			continue
-		}
-		p := peer{directory: fields[0]}
-		for i, field := range []*uint64{&p.mark.Starts, &p.mark.ID, &p.mark.Frame} {
-			if *field, err = strconv.ParseUint(fields[i+1], 10, 64); err != nil {
-				break
-			}
-		}
-		if err == nil {
-			d.peers[node] = p
-		}
-	}
 }

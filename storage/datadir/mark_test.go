@@ -66,8 +66,27 @@ func TestWhatWasSeenOfOthersLastsOverRestarts(t *testing.T) {
 	if got := d.Seen(2, "blue"); got != (Mark{Starts: 7, ID: 70, Frame: 101}) {
 		t.Errorf("got %+v", got)
 	}
-	if got := d.Seen(3, "green"); got.ID != 11 || d.Seen(3, "red") != (Mark{}) {
+	if got := d.Seen(3, "green"); got.ID != 11 || d.Seen(3, "red").ID != 10 {
 		t.Errorf("got %+v of the new disk of node 3, and %+v of the old one", got, d.Seen(3, "red"))
+	}
+}
+
+// TestEmptyDirectoriesDoNotDisplaceARealOne begins with a file that has one line for each node.
+func TestEmptyDirectoriesDoNotDisplaceARealOne(t *testing.T) {
+	disk := vfs.NewMem()
+	d := mustOpen(t, disk, 1)
+	if err := vfs.WriteFileSync(disk, d.Path("peers.seen"), []byte("20=real,7,70,100\n")); err != nil {
+		t.Fatal(err)
+	}
+	for _, empty := range "abcdefg" {
+		disk = disk.DurableClone()
+		mustOpen(t, disk, 1).Note(20, string(empty), Mark{Starts: 1, ID: 1, Frame: uint64(empty - 'a' + 1)})
+	}
+	d = mustOpen(t, disk.DurableClone(), 1)
+	for directory, frame := range map[string]uint64{"real": 100, "d": 0, "e": 5, "f": 6, "g": 7} {
+		if got := d.Seen(20, directory); got.Frame != frame {
+			t.Errorf("got %+v of %s, want frame %d", got, directory, frame)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -90,6 +91,38 @@ func TestOldDiskStaysAwayWhileAnotherNodeHasForgotten(t *testing.T) {
 		other.touch("an older copy")
 		if n.mount(); !n.known(n.disk.mem) {
 			w.violate("node %d has lost the directory that the cluster knows", n.id)
+		}
+	}
+	tell(t, simulate(t, o))
+}
+
+// TestOlderCopyIsRefusedAfterAStartWithoutADisk has somebody notice an empty directory, and put a backup there. The
+// only node that runs has seen the empty directory last, and has to remember the other one as well.
+func TestOlderCopyIsRefusedAfterAStartWithoutADisk(t *testing.T) {
+	o := options{seed: 1, nodes: 3, topics: ordinaryTopics, length: 5 * time.Second, calm: true}
+	if *verbose {
+		o.log = t.Output()
+	}
+	o.atEnd = func(w *world) {
+		n, pass := w.nodes[2], func() { w.scheduler.run(w.scheduler.now.Add(10*time.Second), never) }
+		backup := n.disk.mem.DurableClone()
+		n.crash("a restart")
+		n.start()
+		pass()
+		w.nodes[1].crash("there is to be no majority that takes in an empty directory")
+		n.crash("a restart")
+		n.vacate()
+		n.start()
+		pass()
+		w.nodes[0].crash("as the leader it would notice by itself what a follower lacks")
+		w.nodes[0].start()
+		n.crash("somebody has a copy of its directory")
+		n.touch("an older copy")
+		n.disk.mem = backup
+		n.start()
+		restored := n.life
+		if pass(); restored.failure == nil || !strings.Contains(restored.failure.Error(), "is an older copy") {
+			w.violate("node %d is not refused with an older copy: %v", n.id, restored.failure)
 		}
 	}
 	tell(t, simulate(t, o))
