@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -69,8 +70,11 @@ func TestCompactionKilled(t *testing.T) {
 		if kill+sharesAhead < kills {
 			shares <- share
 		}
-		l.await(c, int64(share)*int64(kill)+random.Int64N(int64(share)))
-		n := c.Node(random.Int32N(3) + 1)
+		n, due := c.Node(random.Int32N(3)+1), int64(share)*int64(kill)+random.Int64N(int64(share))
+		l.await(c, due)
+		if interrupted == 0 { // by chance alone all kills may fall between compactions
+			n = cmp.Or(caughtCompacting(t, c), n)
+		}
 		n.Kill()
 		if compactedAt(t, n) {
 			interrupted++
@@ -103,7 +107,26 @@ func TestCompactionKilled(t *testing.T) {
 	}
 }
 
-// compactedAt tells whether a node that was killed has left a segment that was being written by its cleaner.
+// caughtCompacting watches all nodes for a while, and returns one that it has frozen in a compaction, if any.
+func caughtCompacting(t *testing.T, c *lab.Cluster) *lab.Node {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+	defer cancel()
+	for ; ctx.Err() == nil; lab.Pass(ctx, time.Millisecond) {
+		for _, n := range c.Nodes {
+			if !compactedAt(t, n) {
+				continue
+			}
+			if n.Freeze(); compactedAt(t, n) {
+				return n
+			}
+			n.Thaw()
+		}
+	}
+	return nil
+}
+
+// compactedAt tells whether a node has a segment that its cleaner has not finished.
 func compactedAt(t *testing.T, n *lab.Node) bool {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(n.Data, "topics", changes+"-*", "*.cleaned"))
