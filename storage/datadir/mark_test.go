@@ -90,6 +90,20 @@ func TestEmptyDirectoriesDoNotDisplaceARealOne(t *testing.T) {
 	}
 }
 
+// TestAYoungDiskIsNotDisplacedByThoseBeforeIt: they have come farther, but it is the one in use.
+func TestAYoungDiskIsNotDisplacedByThoseBeforeIt(t *testing.T) {
+	d := mustOpen(t, vfs.NewMem(), 1)
+	for _, broken := range []string{"a", "b", "c"} {
+		d.Note(2, broken, Mark{Starts: 9, ID: 1, Frame: 1000})
+	}
+	d.Note(2, "young", Mark{Starts: 2, ID: 2, Frame: 100})
+	d.Note(2, "empty", Mark{Starts: 1, ID: 3, Frame: 1})
+	d.Note(2, "another", Mark{Starts: 1, ID: 4, Frame: 1})
+	if got := d.Seen(2, "young"); got.Frame != 100 {
+		t.Errorf("got %+v, want frame 100", got)
+	}
+}
+
 // TestProgressDoesNotWaitForTheDisk: the links to all other nodes report it, and would fall silent together.
 func TestProgressDoesNotWaitForTheDisk(t *testing.T) {
 	d := mustOpen(t, vfs.NewMem(), 1)

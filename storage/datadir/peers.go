@@ -64,16 +64,25 @@ func (d *Dir) remember(node int32, directory string, m Mark) (started bool) {
 		return false
 	}
 	started = i < 0 || m.ID != all[i].mark.ID
-	if i < 0 && len(all) >= maxDirectories { // the one that has come least far makes room
-		i = slices.Index(all, slices.MinFunc(all, func(a, b peer) int {
-			return cmp.Compare(a.mark.Frame, b.mark.Frame)
-		}))
+	if i < 0 && len(all) >= maxDirectories {
+		i = spare(all)
 	}
 	if d.peers == nil {
 		d.peers = map[int32][]peer{}
 	}
 	d.peers[node], d.unkept = slices.Concat([]peer{{directory, m}}, all[:max(i, 0)], all[i+1:]), true
 	return started
+}
+
+// spare returns which of the directories of a node, the latest first, makes room: the one not heard of for
+// longest. The one that has come farthest stays, since any number of empty ones may have followed it.
+func spare(all []peer) int {
+	last := len(all) - 1
+	farthest := slices.MaxFunc(all, func(a, b peer) int { return cmp.Compare(a.mark.Frame, b.mark.Frame) })
+	if all[last] == farthest {
+		return last - 1
+	}
+	return last
 }
 
 // Keep makes durable what Note has remembered. It is called every few seconds: when all nodes lose power at
