@@ -91,6 +91,7 @@ func (a *Actor) network(c *kit.Context) *raftactor.Network {
 			Listen: a.options.listen(), Address: address, Self: a.cluster.self, TLS: a.cluster.tls,
 			Transport: a.options.Transport, Log: a.options.Log,
 			Known: a.known(), Rate: int(settings.Limits.CatchupRate), CatchUps: int(settings.Limits.Catchups),
+			Heeds: a.heeds(),
 			Services: map[link.Service]kit.Address{
 				link.ServiceMetadata: c.Self().Child(nameMetadata),
 				link.ServiceLeaders:  c.Self().Child(namePartitions),
@@ -102,6 +103,17 @@ func (a *Actor) network(c *kit.Context) *raftactor.Network {
 				link.ServiceLetters:  c.Self().Child(nameShares).Child(shares.Letters),
 			},
 		},
+	}
+}
+
+// heeds tells whether a node that this one has never heard of can stop it, by remembering more of its
+// directory. Only one that is alone has no peer to ask. Several nodes that were restored together, or the one
+// that is left of a cluster, are not to be stopped by a machine that somebody has forgotten.
+func (a *Actor) heeds() func(node int32) bool {
+	current := a.current
+	return func(node int32) bool {
+		known := current.Image()
+		return len(known.Brokers()) == 1 && !known.Retired(node)
 	}
 }
 

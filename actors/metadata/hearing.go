@@ -1,6 +1,7 @@
 package metadata
 
 import (
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -9,9 +10,25 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// hearFor is how long a node with data waits to hear from one of its peers before it starts the metadata log.
-// Peers that run answer within milliseconds.
-const hearFor = 3 * time.Second
+// How long a node with data waits to hear from another one before it starts the metadata log.
+const (
+	hearFor   = 3 * time.Second         // from its peers: those that run answer within milliseconds
+	listenFor = 1500 * time.Millisecond // if it knows of none: those that know of it dial at least once a second
+)
+
+// listens tells whether this node has a cluster and a port for other nodes, but none in its configuration.
+// Some may have been added all the same, after the directory was copied.
+func (a *Actor) listens() bool {
+	return len(a.options.Configured) < 2 && a.options.Identity != nil && a.options.Identity.ClusterID() != ""
+}
+
+// hearing returns how long this node waits until it goes on without having heard.
+func (a *Actor) hearing() time.Duration {
+	if a.listens() {
+		return listenFor
+	}
+	return hearFor
+}
 
 // heard tells whether the metadata log may be started, as far as the peers have to say about that.
 //
@@ -21,6 +38,11 @@ const hearFor = 3 * time.Second
 func (a *Actor) heard() bool {
 	if !a.clustered() || a.image.Version() > 0 { // or the log has been running here
 		return true
+	}
+	if a.listens() { // a link from here is up only if the other has nothing against the directory
+		return slices.ContainsFunc(a.reached(), func(node int32) bool {
+			return a.forming.peers[node].state == link.Member
+		})
 	}
 	told := 1 // this node knows about itself
 	for _, node := range a.options.Configured {

@@ -78,7 +78,7 @@ func (a *Actor) foundAlone() error {
 func (a *Actor) startLog(c *kit.Context) {
 	a.started = true
 	if a.openLog(c); !a.opened {
-		c.After(hearFor, unheard{})
+		c.After(a.hearing(), unheard{})
 	}
 }
 

@@ -40,6 +40,9 @@ func (a *Actor) waitsFor() string {
 		return ""
 	}
 	switch {
+	case a.started && !a.opened && a.listens():
+		return fmt.Sprintf("it has a port for other nodes and no [[peers]], so it listens for %v whether "+
+			"one knows of a newer directory", listenFor)
 	case a.started && !a.opened:
 		return fmt.Sprintf("none of [[peers]] has answered; this node goes on without them %v after its start",
 			hearFor)

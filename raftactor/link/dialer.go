@@ -98,7 +98,7 @@ func (d *dialer) greet(ctx context.Context, conn *connection) (out streams, _ *H
 	if err != nil {
 		return out, nil, conn.explain(err)
 	}
-	err = out.control.SendMsg(&wire.Frame{Items: conn.seal(d.hello())})
+	err = out.control.SendMsg(&wire.Frame{Items: conn.seal(wire.Unfold(d.hello())...)})
 	if err != nil && !errors.Is(err, io.EOF) { // which says only that receiving tells why
 		return out, nil, plain(err)
 	}
@@ -134,12 +134,15 @@ func join(ctx context.Context, conn *connection, number uint64) (grpc.ClientStre
 	return stream, nil
 }
 
-// hello returns the first message.
+// hello returns the first message. It has a mark if the last answer has asked for one.
 func (d *dialer) hello() wire.Item {
 	hello := d.peers.self.Hello()
 	greet := wire.Item{Kind: wire.Greet, Hello: &hello, Number: d.peers.dials.Add(1) | wire.Minds}
-	if d.peers.options.Past != nil {
+	if past := d.peers.options.Past; past != nil {
 		greet.Number |= wire.Remembers
+		if directory := d.peer.asked.Swap(nil); directory != nil {
+			greet.Text, greet.Mark = *directory, past.Seen(d.node, *directory)
+		}
 	}
 	return greet
 }
@@ -169,6 +172,9 @@ func (d *dialer) welcome(answer []wire.Item) (*Hello, uint64, error) {
 		no := refusal{error: fmt.Errorf("node %d at %s refuses this node: %s", d.node, d.address, answer[0].Text)}
 		if len(answer) == 2 && answer[1].Kind == wire.Greet {
 			no.by = *answer[1].Hello
+			if answer[1].Number&wire.Remembers != 0 && no.by.Node == d.node {
+				d.peer.asked.Store(&no.by.Directory)
+			}
 		}
 		return nil, 0, no
 	case len(answer) != 1 || answer[0].Kind != wire.Welcome:

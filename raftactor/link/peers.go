@@ -228,6 +228,8 @@ type peer struct {
 
 	leaving atomic.Bool // what Leaving returns
 
+	asked atomic.Pointer[string] // directory of a peer that has refused, and asks what is remembered of it
+
 	owed  atomic.Uint64 // number of the newest ping of the peer that has no pong yet; 0: none
 	pings atomic.Uint64 // of the peer
 

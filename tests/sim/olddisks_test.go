@@ -127,3 +127,33 @@ func TestOlderCopyIsRefusedAfterAStartWithoutADisk(t *testing.T) {
 	}
 	tell(t, simulate(t, o))
 }
+
+// TestCopyFromWhenANodeWasAloneIsRefused has a node whose configuration and directory know of no other. It dials
+// nobody, so it has to wait for those that know of it, before it leads anything.
+func TestCopyFromWhenANodeWasAloneIsRefused(t *testing.T) {
+	o := options{seed: 1, nodes: 1, spare: 3, topics: []topic{{"alone", 1, 1}}, length: 5 * time.Second, calm: true}
+	if *verbose {
+		o.log = t.Output()
+	}
+	o.atEnd = func(w *world) {
+		n := w.nodes[0]
+		backup := n.disk.mem.DurableClone()
+		for _, other := range w.nodes[1:3] {
+			w.nemesis.add(other)
+			if !w.await(healTime, func() bool { return w.joining == nil && other.life != nil && other.life.serving }) {
+				w.violate("node %d does not join: %s", other.id, w.describe())
+			}
+		}
+		w.scheduler.run(w.scheduler.now.Add(10*time.Second), never)
+		n.crash("somebody has a copy of its directory")
+		n.touch("an older copy")
+		n.disk.mem = backup
+		n.start()
+		restored := n.life
+		w.await(3*time.Second, func() bool { return restored.failure != nil })
+		if restored.failure == nil || !strings.Contains(restored.failure.Error(), "is an older copy") {
+			w.violate("node %d is not refused with an older copy: %v", n.id, restored.failure)
+		}
+	}
+	tell(t, simulate(t, o))
+}

@@ -162,7 +162,7 @@ func (n *nemesis) restore() bool {
 	one.touch("an older copy")
 	one.disk.mem, one.backup = one.backup, nil
 	one.touched.empty = !one.belongs() // it was copied while the disk was away
-	if len(one.file) < 2 {             // it would ask nobody: docs/nodes-and-disks.md has all nodes get the list
+	if len(one.file) < 2 {             // it would ask nobody, and the others may be off or cut off from it
 		one.file = idsOf(n.world.cluster)
 	}
 	one.restart(n.world.scheduler.between(0, 5*time.Second))

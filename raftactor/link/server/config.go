@@ -35,6 +35,9 @@ type Config struct {
 
 	// Known says whether a node may speak to this one; nil: any. Called on any goroutine.
 	Known func(node int32) bool
+	// Heeds says whether it counts what a node of the same cluster that is not Known remembers of this node's
+	// directory; nil: never. Called on any goroutine.
+	Heeds func(node int32) bool
 	// Events gets Bound, link.Greeted and link.Refused.
 	Events kit.Address
 	// Services get link.Incoming and link.Noticed.

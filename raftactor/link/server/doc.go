@@ -19,6 +19,10 @@
 // until it changes. A node has one session: a new one ends the one before, and what still arrives from the
 // old one is ignored, so that messages of a process that has died do not come after those of its successor.
 //
+// A node of the same cluster that this one has never heard of is refused, too. If Config.Heeds says so, it is
+// asked what it remembers of this node's directory. If that shows an older copy, Config.Events gets the error
+// of link.Past.
+//
 // If Peers has a secret, whoever connects proves that it knows it before it may send anything (package
 // secret).
 //

@@ -1,7 +1,9 @@
 package server_test
 
 import (
+	"context"
 	"errors"
+	"net"
 	"sync"
 	"testing"
 
@@ -87,5 +89,69 @@ func TestNodesThatDoNotRememberAreLinkedAsEver(t *testing.T) {
 		b.serveRemembering()
 		a.dial(2, b.address)
 		until[link.Up](t, a.events)
+	}
+}
+
+// TestANodeAsksThoseOfItsClusterThatItTurnsAway: its directory may be from before they joined. Nobody else can stop
+// it that way.
+func TestANodeAsksThoseOfItsClusterThatItTurnsAway(t *testing.T) {
+	for name, c := range map[string]struct {
+		cluster                 string
+		frame                   uint64 // that the other remembers; the directory has 60
+		retired, renewed, stops bool
+	}{
+		"older copy":        {cluster: "ours", frame: 70, stops: true},
+		"whole":             {cluster: "ours", frame: 60},
+		"taken out":         {cluster: "ours", frame: 70, retired: true},
+		"another cluster":   {cluster: "theirs", frame: 70},
+		"another directory": {cluster: "ours", frame: 70, renewed: true},
+		"no cluster":        {frame: 70},
+	} {
+		t.Run(name, func(t *testing.T) {
+			attempts := make(chan struct{}, 100)
+			alone := newNode(t, 1, remembering(&past{mark: datadir.Mark{Starts: 1, Frame: 60}}),
+				func(config *server.Config, _ *link.Options) {
+					self := config.Self
+					config.Known = func(int32) bool { return false }
+					config.Heeds = func(int32) bool {
+						if c.renewed { // between the question and its answer
+							h := self.Hello()
+							h.Directory += "+"
+							self.Publish(h)
+						}
+						return !c.retired
+					}
+				})
+			alone.serveRemembering()
+			other := newNode(t, 2, remembering(&past{seen: datadir.Mark{Starts: 1, Frame: c.frame}}),
+				func(_ *server.Config, o *link.Options) {
+					o.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+						attempts <- struct{}{}
+						return new(net.Dialer).DialContext(ctx, network, address)
+					}
+				})
+			for n, cluster := range map[*node]string{alone: "ours", other: c.cluster} {
+				h := n.self.Hello()
+				h.Cluster = cluster
+				n.self.Publish(h)
+			}
+			other.dial(1, alone.address)
+			if refused := until[link.Refused](t, alone.events); errors.Is(refused.Err, errOlder) {
+				t.Fatal("got a mark before it was asked for")
+			}
+			if c.stops {
+				if refused := until[link.Refused](t, alone.events); !errors.Is(refused.Err, errOlder) {
+					t.Errorf("got %v, want that the directory is older", refused.Err)
+				}
+				return
+			}
+			for range 3 { // the second one is over when the third begins
+				<-attempts
+			}
+			alone.events.Address.Tell(link.Refused{})
+			if refused := until[link.Refused](t, alone.events); refused.Err != nil {
+				t.Errorf("got %v, want no further reason", refused.Err)
+			}
+		})
 	}
 }

@@ -115,10 +115,11 @@ func (s *session) receive(ctx context.Context, stream grpc.ServerStream) error {
 	if err != nil {
 		return err
 	}
-	if len(items) != 1 || items[0].Kind != wire.Greet {
+	greet, is := wire.Fold(items)
+	if !is {
 		return errNoHello
 	}
-	s.hello <- items[0]
+	s.hello <- greet
 	select {
 	case <-s.admitted:
 	case <-ctx.Done():

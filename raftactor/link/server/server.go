@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -139,6 +140,9 @@ func (h *handler) Control(stream grpc.ServerStream) error {
 // answer to one that was given up.
 func (h *handler) welcome(s *session, greet *wire.Item) (answer wire.Item, admitted bool) {
 	if err := h.check(greet.Hello); err != nil {
+		if h.mayKnowBetter(greet.Hello) && greet.Text == h.config.Self.Hello().Directory {
+			err = cmp.Or(h.past().Verify(greet.Mark, greet.Hello.Node), err)
+		}
 		h.refuse(greet.Hello.Node, err)
 		return wire.Item{Kind: wire.Refuse, Text: err.Error()}, false
 	}
@@ -157,12 +161,24 @@ func (h *handler) past() link.Past {
 	return h.config.Peers.Past()
 }
 
+// mayKnowBetter tells whether to ask a node that is refused what it remembers of this one's directory.
+// That may be a copy from before the other joined the cluster: then this node dials nobody who could say so.
+func (h *handler) mayKnowBetter(remote *link.Hello) bool {
+	local := h.config.Self.Hello()
+	return h.past() != nil && local.Cluster != "" && remote.Cluster == local.Cluster &&
+		link.Check(local, *remote) == nil && h.config.Heeds != nil && h.config.Heeds(remote.Node)
+}
+
 // remind adds to a welcome what this node remembers of the other's directory, and to a refusal who refuses,
 // if the other understands that.
 func (h *handler) remind(greet *wire.Item, answer wire.Item) []wire.Item {
 	if answer.Kind == wire.Refuse && greet.Number&wire.Minds != 0 {
 		self := h.config.Self.Hello()
-		return []wire.Item{answer, {Kind: wire.Greet, Hello: &self}}
+		by := wire.Item{Kind: wire.Greet, Hello: &self}
+		if h.mayKnowBetter(greet.Hello) {
+			by.Number = wire.Remembers
+		}
+		return []wire.Item{answer, by}
 	}
 	past := h.past()
 	if answer.Kind != wire.Welcome || greet.Number&wire.Remembers == 0 || past == nil {

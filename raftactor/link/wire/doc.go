@@ -46,16 +46,18 @@
 //	Notice    service (1 byte), length of the body
 //	Request   hello, group, length of the body: what the asker has
 //	Piece     length of the body
-//	Mark      starts, id of the last start, frame: of the data directory of the node that dials
+//	Mark      starts, id of the last start, frame: of a data directory, as a rule the dialling node's
 //	Sealed    string: HMAC-SHA256 of the frame without this item, see Seal
 //
 // Builds that do not know Mark refuse a frame that contains one. So a node that knows it sets bit 62 of the
 // number in its Greet, which older builds treat as part of the number. Only then is the Welcome followed by a
 // Mark, with what the answering node remembers about the directory of the other; and only a node that got
-// this Mark sends Marks of its own.
+// this Mark sends Marks of its own directory.
 //
 // Who refuses says who it is, by a Greet after the Refuse, if bit 61 of the number in the Greet that it
 // answers asks for that: an empty node has to know that there is a cluster, even if that does not know it.
+// Bit 62 of the number in that Greet asks what the other remembers of the directory of the node that refuses.
+// Then the other's next Greet is followed by a second one, which only names that directory, and by its Mark.
 //
 // Between nodes with a secret (package secret) the first frame of each side on Control, and the Request of
 // CatchUp, end with a Sealed. Its key belongs to the connection, so a hello cannot be changed on the way.

@@ -36,6 +36,28 @@ const Remembers = 1 << 62
 // Minds is the bit in the number of a Greet that says: this node understands a Refuse with a hello after it.
 const Minds = 1 << 61
 
+// Unfold returns the items that a Greet is sent as. It may have a Mark, which is about the directory in Text.
+func Unfold(greet Item) []Item {
+	if greet.Mark.Starts == 0 {
+		return []Item{greet}
+	}
+	about := Item{Kind: Greet, Hello: &Hello{Directory: greet.Text, State: Member}}
+	return []Item{greet, about, {Kind: Mark, Mark: greet.Mark}}
+}
+
+// Fold is the reverse of Unfold, and tells whether the items are those of a Greet.
+func Fold(items []Item) (greet Item, is bool) {
+	if len(items) == 0 || items[0].Kind != Greet {
+		return Item{}, false
+	}
+	greet = items[0]
+	if len(items) == 3 && items[1].Kind == Greet && items[2].Kind == Mark {
+		greet.Text, greet.Mark = items[1].Hello.Directory, items[2].Mark
+		return greet, true
+	}
+	return greet, len(items) == 1
+}
+
 // Item is one thing that a frame holds. Which fields count depends on the kind, see the package comment.
 type Item struct {
 	Kind    Kind
