@@ -63,10 +63,11 @@
 // order of the requests, with the same bytes for everybody at an offset. No partition has two members of the
 // team.
 //
-// The longest run, make sim SIM=-people in slices of five minutes on several commits, had 6,145 seeds and
-// 1,067 virtual hours in 105 minutes of a processor. Among 349,065 faults 2,901,789 records and 424,092
-// transactions were acknowledged, and none was found lost. Three seeds ended without service, since the
-// operators did not do what was needed; each has a test of its own.
+// The longest run on one commit, make sim SIM=-people in slices of three minutes, had 5,967 seeds and 1,036
+// virtual hours. Two seeds failed. One ended without service: the operators destroyed the disks of two of
+// four voters just as a fifth came. In the other the committed offset of a group went back: a node got a copy
+// from when it was alone, was cut off from all others, and served. That limit stands, and
+// docs/nodes-and-disks.md names it.
 //
 // # One seed, one run
 //
