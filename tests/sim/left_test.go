@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -32,6 +33,8 @@ import (
 type newest struct {
 	term, index uint64
 	conf        []byte // nil: those that the group began with
+	changed     uint64 // by this index conf was committed
+	former      []byte // conf before that
 }
 
 // metadataName is the name of the metadata log among the groups.
@@ -48,9 +51,10 @@ func (w *world) applied(who kit.Address, m applier.Apply) {
 	if m.Term < before.term || m.Term == before.term && m.Index < before.index {
 		return
 	}
-	now := newest{m.Term, m.Index, before.conf}
-	if m.ConfState != nil {
-		now.conf = m.ConfState
+	now := before
+	now.term, now.index = m.Term, m.Index
+	if m.ConfState != nil && !bytes.Equal(m.ConfState, before.conf) {
+		now.conf, now.changed, now.former = m.ConfState, m.Index, before.conf
 	}
 	w.committed[name] = now
 }
@@ -177,6 +181,14 @@ func (w *world) ruin(place history.Place) {
 // know yet that somebody has lost his disk whom it gives a vote.
 func remembered(holder *books, g groupOf, last newest, left []*books) bool {
 	members := holder.members(g, last)
+	knows := func(b *books) bool {
+		state, _, err := b.log.Load(g.numbers[0])
+		return err == nil && max(state.Hard.Commit, state.Checkpoint.Index) >= last.changed
+	}
+	// A change of voters counts on a node once it knows that it is committed. Only the leader may have known.
+	if !slices.ContainsFunc(left, knows) && !most(g, holder.members(g, newest{conf: last.former}).Voters, left) {
+		return false
+	}
 	return most(g, members.Voters, left) && most(g, members.VotersOutgoing, left) && most(g, g.voters, left)
 }
 
