@@ -72,6 +72,9 @@
 //
 // Snapshots older than the one that a restart would use are removed. Other files are left alone.
 //
+// A node with data and a port for peers starts the log only once it has heard from another node, or has
+// waited for that: its directory may be an older copy. See hearing.go.
+//
 // # What it does not do
 //
 // It does not know Kafka's protocol, does not decide which changes are valid (package controller does), and
