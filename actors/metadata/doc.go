@@ -73,7 +73,8 @@
 // Snapshots older than the one that a restart would use are removed. Other files are left alone.
 //
 // A node with data and a port for peers starts the log only once it has heard from another node, or has
-// waited for that: its directory may be an older copy. See hearing.go.
+// waited for that: its directory may be an older copy. One that is known to be a copy waits for its
+// configured peers without end, and says so. See hearing.go.
 //
 // # What it does not do
 //

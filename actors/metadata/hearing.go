@@ -13,7 +13,7 @@ import (
 // How long a node with data waits to hear from another one before it starts the metadata log.
 const (
 	hearFor   = 3 * time.Second         // from its peers: those that run answer within milliseconds
-	listenFor = 1500 * time.Millisecond // if it knows of none: those that know of it dial at least once a second
+	listenFor = 1500 * time.Millisecond // if it knows of none: those that know of it dial about once a second
 )
 
 // listens tells whether this node has a cluster and a port for other nodes, but none in its configuration.
@@ -22,9 +22,33 @@ func (a *Actor) listens() bool {
 	return len(a.options.Configured) < 2 && a.options.Identity != nil && a.options.Identity.ClusterID() != ""
 }
 
+// copyable is an Identity that can tell its files from their copies; *datadir.Dir is one.
+type copyable interface {
+	Copied() bool
+	Adopt() error
+}
+
+// insists tells whether this node waits for its peers however long they take: its directory is known to be a
+// copy. Any other node goes on, since its cluster may be about to grow by peers that do not run yet.
+func (a *Actor) insists() bool { return len(a.options.Configured) > 1 && a.copied() }
+
+func (a *Actor) copied() bool {
+	directory, ok := a.options.Identity.(copyable)
+	return ok && directory.Copied()
+}
+
+// adopt notes that this node goes to work with its directory, be it a copy or not.
+func (a *Actor) adopt(c *kit.Context) {
+	if directory, ok := a.options.Identity.(copyable); ok {
+		if err := directory.Adopt(); err != nil {
+			c.Log().Warn().Err(err).Msg("cannot note that the data directory is in use")
+		}
+	}
+}
+
 // hearing returns how long this node waits until it goes on without having heard.
 func (a *Actor) hearing() time.Duration {
-	if a.listens() {
+	if a.listens() && !a.copied() {
 		return listenFor
 	}
 	return hearFor
@@ -34,15 +58,17 @@ func (a *Actor) hearing() time.Duration {
 //
 // The directory may be an older copy, of a time when this node alone voted. It would elect itself at once and
 // serve what it has, beside the cluster that it belongs to. A peer that belongs to the cluster knows better;
-// when none does, or none is there, this node has to go on by itself.
+// when none does, this node has to go on by itself. So it does when none is there, unless it insists.
 func (a *Actor) heard() bool {
 	if !a.clustered() || a.image.Version() > 0 { // or the log has been running here
 		return true
 	}
-	if a.listens() { // a link from here is up only if the other has nothing against the directory
-		return slices.ContainsFunc(a.reached(), func(node int32) bool {
-			return a.forming.peers[node].state == link.Member
-		})
+	// A link from here is up only if the other has nothing against the directory.
+	accepted := slices.ContainsFunc(a.reached(), func(node int32) bool {
+		return a.forming.peers[node].state == link.Member
+	})
+	if accepted || a.listens() {
+		return accepted
 	}
 	told := 1 // this node knows about itself
 	for _, node := range a.options.Configured {

@@ -77,7 +77,7 @@ func (a *Actor) foundAlone() error {
 // startLog starts the replica of the metadata log, once this node has heard from its peers.
 func (a *Actor) startLog(c *kit.Context) {
 	a.started = true
-	if a.openLog(c); !a.opened {
+	if a.openLog(c); !a.opened && !a.insists() {
 		c.After(a.hearing(), unheard{})
 	}
 }
@@ -95,6 +95,7 @@ func (a *Actor) openLog(c *kit.Context) {
 		return
 	}
 	a.opened = true
+	a.adopt(c)
 	self := c.Parent().Child(c.Self().Name())
 	machine := MachineConfig{
 		FS:      a.options.FS,

@@ -42,7 +42,10 @@ func (a *Actor) waitsFor() string {
 	switch {
 	case a.started && !a.opened && a.listens():
 		return fmt.Sprintf("it has a port for other nodes and no [[peers]], so it listens for %v whether "+
-			"one knows of a newer directory", listenFor)
+			"one knows of a newer directory", a.hearing())
+	case a.started && !a.opened && a.insists():
+		return "its data directory is a copy, and [[peers]] may know of a newer one: start them; if none " +
+			"of them has data any more, stop this node and name them to chronik-server recover --without"
 	case a.started && !a.opened:
 		return fmt.Sprintf("none of [[peers]] has answered; this node goes on without them %v after its start",
 			hearFor)

@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage"
+	"github.com/chronik-go/chronik/storage/datadir"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -63,8 +64,17 @@ func (r *recoverCommand) run(settings *config.Config, out io.Writer) (err error)
 	for i, id := range survivor.Others {
 		others[i] = image.ReplicaID(id).Broker()
 	}
+	copied := stopped.Dir.Copied()
+	if copied && len(others) == 0 && len(r.Without) > 0 {
+		return adopt(stopped.Dir, out)
+	}
 	if err := r.check(others); err != nil {
 		return err
+	}
+	if copied { // it would wait for the nodes that are lost
+		if err := stopped.Dir.Adopt(); err != nil {
+			return err
+		}
 	}
 	if err := stopped.WAL.Append([]wal.Update{survivor.Update}); err != nil {
 		return err
@@ -77,6 +87,16 @@ func (r *recoverCommand) run(settings *config.Config, out io.Writer) (err error)
 		fmt.Fprintf(out, "nodes %s must not come back with their data: empty their directories first\n",
 			joined(others))
 	}
+	return nil
+}
+
+// adopt lets a copy in which the node votes alone go on, though its peers might know of a later time.
+func adopt(dir *datadir.Dir, out io.Writer) error {
+	if err := dir.Adopt(); err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "node %d now goes on with this copy of its directory: empty the directories of the "+
+		"other nodes, and start it\n", dir.NodeID())
 	return nil
 }
 

@@ -287,6 +287,11 @@ func (d *Dir) load(nodeID int32) error {
 		return d.refuse("belongs to node %d, this is node %d; "+
 			"set the node id to %d, or use another directory", m.nodeID, nodeID, m.nodeID)
 	}
+	birth, err := birthOf(d.fsys.Open, d.Path(metaName))
+	if err != nil {
+		return err
+	}
+	m.copied = m.birth != "" && birth != "" && m.birth != birth
 	d.meta = m
 	return nil
 }
@@ -316,8 +321,15 @@ func harmless(name string) bool {
 	return name == "lost+found" || name == metaName+".tmp" || strings.HasPrefix(name, ".")
 }
 
-func (d *Dir) write(m meta) error {
-	if err := vfs.WriteFileSync(d.fsys, d.Path(metaName), m.encode()); err != nil {
+// write replaces meta.properties. That of a copy keeps the birth that is not its own.
+func (d *Dir) write(m meta) (err error) {
+	if !m.copied {
+		m.birth, err = birthOf(d.fsys.Create, d.Path(metaName+".tmp")) // which is filled and renamed next
+	}
+	if err == nil {
+		err = vfs.WriteFileSync(d.fsys, d.Path(metaName), m.encode())
+	}
+	if err != nil {
 		return fmt.Errorf("write identity of data directory: %w", err)
 	}
 	return nil

@@ -15,6 +15,7 @@
 //	incarnation=1                            of the node's metadata replica; missing until it has one
 //	heard=1,2                                members of a cluster that this node has heard of, until it is one
 //	wal.dir=/fast/chronik                    where the write-ahead log was last; missing if it is wal in here
+//	birth=1798300000123456789                when this file was made, by which a copy is known: see copied.go
 //
 //	wal.history       how far the write-ahead log has come, and which starts it has seen: see history.go
 //

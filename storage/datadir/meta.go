@@ -26,6 +26,7 @@ const (
 	keyIncarnation = "incarnation"
 	keyHeard       = "heard"
 	keyLogDir      = "wal.dir"
+	keyBirth       = "birth"
 )
 
 // meta is the content of meta.properties.
@@ -37,6 +38,8 @@ type meta struct {
 	incarnation uint32            // 0 until known
 	heard       []int32           // ascending; nil once the node belongs to a cluster itself
 	logDir      string            // of the write-ahead log; empty if that lies here
+	birth       string            // of the file, as it said when it was read; empty if unknown
+	copied      bool              // it had another one
 	others      map[string]string // keys of later versions with the same version number
 }
 
@@ -75,6 +78,9 @@ func (m meta) encode() []byte {
 	if m.logDir != "" {
 		line(keyLogDir, m.logDir)
 	}
+	if m.birth != "" {
+		line(keyBirth, m.birth)
+	}
 	for _, key := range slices.Sorted(maps.Keys(m.others)) {
 		line(key, m.others[key])
 	}
@@ -108,7 +114,7 @@ func parseMeta(data []byte) (meta, error) {
 	}
 	m := meta{
 		nodeID: nodeID, directoryID: take(keyDirectoryID), clusterID: take(keyClusterID), logDir: take(keyLogDir),
-		others: values,
+		birth: take(keyBirth), others: values,
 	}
 	if m.directoryID == "" {
 		return meta{}, fmt.Errorf("%s is missing", keyDirectoryID)

@@ -19,6 +19,7 @@ type Mem struct {
 	locks    map[*memNode]bool
 	capacity int64 // bytes; 0 means no limit
 	used     int64 // bytes of all live files, by length
+	copies   int64 // how often Recopy was called
 }
 
 // memNode is a file or, when names is set, a directory.

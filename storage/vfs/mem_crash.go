@@ -23,7 +23,7 @@ func (m *Mem) CrashClone(rng *rand.Rand) *Mem {
 	defer m.mu.Unlock()
 	c := crash{rng: rng, survives: map[*nameChange]bool{}, copies: map[*memNode]*memNode{}}
 	clone := NewMem()
-	clone.capacity = m.capacity
+	clone.capacity, clone.copies = m.capacity, m.copies
 	clone.root = c.node(m.root)
 	clone.used = usedBy(clone.root)
 	return clone
@@ -35,7 +35,7 @@ func (m *Mem) DurableClone() *Mem {
 	defer m.mu.Unlock()
 	c := crash{survives: map[*nameChange]bool{}, copies: map[*memNode]*memNode{}}
 	clone := NewMem()
-	clone.capacity = m.capacity
+	clone.capacity, clone.copies = m.capacity, m.copies
 	clone.root = c.node(m.root)
 	clone.used = usedBy(clone.root)
 	return clone

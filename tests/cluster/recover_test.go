@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -39,6 +41,9 @@ func TestTheLastOfTwoNodesGoesOnAlone(t *testing.T) {
 	refuses("other nodes vote on the metadata too (2)", "--without", "3")
 	command(t, left, "recover", "--without", "2")
 	refuses("is the only voter already", "--without", "2")
+	if recopy(t, left.Data) { // now it would wait for node 2
+		command(t, left, "recover", "--without", "2")
+	}
 	left.Start()
 	command(t, left, "cluster", "remove-node", "2", "--force", "--within", "1s")
 	keep(t, c, "pair", 20, 21, "")
@@ -49,4 +54,21 @@ func TestTheLastOfTwoNodesGoesOnAlone(t *testing.T) {
 	left.Kill()
 	left.Start()
 	kept(t, c, "pair", 21)
+}
+
+// recopy has a data directory look like a copy. It returns false if the file system cannot tell one.
+func recopy(t *testing.T, dir string) bool {
+	t.Helper()
+	name := filepath.Join(dir, "meta.properties")
+	card, err := os.ReadFile(name)
+	if err == nil {
+		err = os.WriteFile(name+".copy", card, 0o600)
+	}
+	if err == nil {
+		err = os.Rename(name+".copy", name)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Contains(string(card), "birth=")
 }

@@ -63,11 +63,8 @@
 // order of the requests, with the same bytes for everybody at an offset. No partition has two members of the
 // team.
 //
-// The longest run on one commit, make sim SIM=-people in slices of three minutes, had 5,967 seeds and 1,036
-// virtual hours. Two seeds failed. One ended without service: the operators destroyed the disks of two of
-// four voters just as a fifth came. In the other the committed offset of a group went back: a node got a copy
-// from when it was alone, was cut off from all others, and served. That limit stands, and
-// docs/nodes-and-disks.md names it.
+// The operators restore directories file by file. A snapshot of a volume from when a node was alone is not
+// among their faults: it can lose records, and docs/nodes-and-disks.md says when.
 //
 // # One seed, one run
 //

@@ -138,13 +138,7 @@ func TestCopyFromWhenANodeWasAloneIsRefused(t *testing.T) {
 	o.atEnd = func(w *world) {
 		n := w.nodes[0]
 		backup := n.disk.mem.DurableClone()
-		for _, other := range w.nodes[1:3] {
-			w.nemesis.add(other)
-			if !w.await(healTime, func() bool { return w.joining == nil && other.life != nil && other.life.serving }) {
-				w.violate("node %d does not join: %s", other.id, w.describe())
-			}
-		}
-		w.scheduler.run(w.scheduler.now.Add(10*time.Second), never)
+		growToThree(w)
 		n.crash("somebody has a copy of its directory")
 		n.touch("an older copy")
 		n.disk.mem = backup
@@ -156,4 +150,75 @@ func TestCopyFromWhenANodeWasAloneIsRefused(t *testing.T) {
 		}
 	}
 	tell(t, simulate(t, o))
+}
+
+// TestCopyThatIsCutOffWaitsForItsPeers has a copy in which the node votes alone, and nobody to tell it better.
+func TestCopyThatIsCutOffWaitsForItsPeers(t *testing.T) {
+	o := options{seed: 1, nodes: 1, spare: 3, topics: []topic{{"alone", 1, 1}}, length: 5 * time.Second, calm: true}
+	if *verbose {
+		o.log = t.Output()
+	}
+	o.atEnd = func(w *world) {
+		n := w.nodes[0]
+		backup := n.disk.mem.DurableClone()
+		backup.Recopy()
+		growToThree(w)
+		n.crash("somebody has a copy of its directory")
+		n.touch("an older copy")
+		n.disk.mem, n.file = backup, idsOf(w.cluster)
+		for _, other := range w.nodes[1:3] {
+			w.nemesis.block(n, other)
+			w.nemesis.block(other, n)
+		}
+		n.start()
+		restored := n.life
+		if w.await(time.Minute, func() bool { return restored.serving || restored.failure != nil }) {
+			w.violate("node %d does not wait with a copy: %v", n.id, restored.failure)
+		}
+		w.nemesis.unblock()
+		w.await(healTime, func() bool { return restored.failure != nil })
+		if restored.failure == nil || !strings.Contains(restored.failure.Error(), "is an older copy") {
+			w.violate("node %d is not refused with an older copy: %v", n.id, restored.failure)
+		}
+	}
+	tell(t, simulate(t, o))
+}
+
+// TestNodeGoesOnWithPeersThatDoNotRunYet is about the first step from one node to three. A copy takes it too,
+// once it has been started without peers.
+func TestNodeGoesOnWithPeersThatDoNotRunYet(t *testing.T) {
+	o := options{seed: 1, nodes: 1, spare: 3, topics: []topic{{"alone", 1, 1}}, length: 5 * time.Second, calm: true}
+	o.atEnd = func(w *world) {
+		n := w.nodes[0]
+		alone, three := n.file, idsOf(w.nodes[:3])
+		for step, is := range []struct {
+			file         []int32
+			copy, serves bool
+		}{
+			{three, false, true}, {three, true, false}, {three, false, false},
+			{alone, false, true}, {three, false, true},
+		} {
+			n.crash("a restart")
+			if n.file = is.file; is.copy {
+				n.disk.mem.Recopy()
+			}
+			n.start()
+			life := n.life
+			if serves := w.await(20*time.Second, func() bool { return life.serving }); serves != is.serves {
+				w.violate("step %d: the node serves: %v, want %v", step+1, serves, is.serves)
+			}
+		}
+	}
+	tell(t, simulate(t, o))
+}
+
+// growToThree adds two nodes to the first, and gives all the time to remember each other.
+func growToThree(w *world) {
+	for _, other := range w.nodes[1:3] {
+		w.nemesis.add(other)
+		if !w.await(healTime, func() bool { return w.joining == nil && other.life != nil && other.life.serving }) {
+			w.violate("node %d does not join: %s", other.id, w.describe())
+		}
+	}
+	w.scheduler.run(w.scheduler.now.Add(10*time.Second), never)
 }

@@ -161,6 +161,7 @@ func (n *nemesis) restore() bool {
 	n.world.log("node %d gets an older copy of its directory", one.id)
 	one.touch("an older copy")
 	one.disk.mem, one.backup = one.backup, nil
+	one.disk.mem.Recopy()
 	one.touched.empty = !one.belongs() // it was copied while the disk was away
 	if len(one.file) < 2 {             // it would ask nobody, and the others may be off or cut off from it
 		one.file = idsOf(n.world.cluster)
