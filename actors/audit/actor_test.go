@@ -172,7 +172,10 @@ func TestTheTopicIsMadeWithTheFirstRecord(t *testing.T) {
 	n := newNode(t, 1, true)
 	n.start()
 	n.change(0)
-	n.Eventually(func() bool { return len(n.log.all()) == 1 })
+	n.Eventually(func() bool { // the line comes before the timer is set
+		due, set := n.clock.Next()
+		return len(n.log.all()) == 1 && set && due.Sub(n.clock.Now()) <= time.Second
+	})
 	n.clock.Advance(time.Second)
 	asked := kittest.Expect[metadata.Submit](t, n.meta, patience)
 	create := asked.Request.(controller.CreateTopic)
