@@ -154,9 +154,9 @@ func (c *Core) tickWithheld() {
 	w.mark = durable
 }
 
-// sendWitness takes raft's messages to a witness from this leader: entries, which wait, or a state. Every
-// replica that could lead has the content of a state, or the witness was needed to commit it. A witness
-// cannot take over the leadership.
+// sendWitness takes raft's messages to a witness from this leader: entries, which wait, or a state. A state
+// need not wait: it is committed, so a replica that lacks some of it must not lead anyway. That may be one in
+// sync, if the others were a majority without it. A witness cannot take over the leadership.
 func (c *Core) sendWitness(m *raftpb.Message) {
 	w := c.withhold()
 	if w == nil || m.GetType() == raftpb.MsgTimeoutNow {

@@ -38,6 +38,18 @@ func TestClusterWithWitnessesIsSafeUnderChaos(t *testing.T) {
 	}
 }
 
+// TestNewWitnessGetsAStateThatALearnerLacks has a seed with which the voters commit ahead of a learner in sync.
+func TestNewWitnessGetsAStateThatALearnerLacks(t *testing.T) {
+	ids, founders := []uint64{1, 2, 3, WitnessID(4), WitnessID(5)}, []uint64{1, 2, WitnessID(4)}
+	c := newClusterOf(t, 1798306136831765783, ids, founders)
+	for range 20000 {
+		c.step()
+		c.checkWitnesses()
+	}
+	c.heal()
+	c.verify()
+}
+
 // TestReplicasTakeThePlacesOfWitnesses has three nodes, of which two may hold either a replica or a witness:
 // who comes cannot begin to copy before the other one has gone.
 func TestReplicasTakeThePlacesOfWitnesses(t *testing.T) {
@@ -81,11 +93,13 @@ func (c *cluster) checkWitnesses() {
 				continue
 			}
 			known := w.disk.reaches(leader.core.term)
+			// While members change, others may commit without a replica in sync, and a state need not wait for it.
+			state := !c.fixed && known == w.disk.state.Checkpoint.Index && known <= leader.core.hard.Commit
 			for _, id := range leader.core.insync.ids {
 				if IsWitness(id) {
 					c.t.Fatalf("witness %s counts as in sync", name(id))
 				}
-				if other := c.replica(id).disk.reaches(leader.core.term); other < known {
+				if other := c.replica(id).disk.reaches(leader.core.term); other < known && !state {
 					c.t.Fatalf("%s has entry %d of term %d, and %s, which is in sync, only %d:\n%s", name(w.id), known,
 						leader.core.term, name(id), other, c.describe())
 				}
