@@ -289,11 +289,11 @@ func (r *replica) apply() {
 	if a.Index == 0 {
 		return
 	}
-	if a.Index >= r.machine.index {
+	if a.Index >= r.machine.index { // or a position has overtaken it, and its members too
 		r.machine.index, r.machine.term = a.Index, a.Term
-	}
-	if a.ConfState != nil {
-		r.machine.conf = a.ConfState
+		if a.ConfState != nil {
+			r.machine.conf = a.ConfState
+		}
 	}
 	applied := applier.Applied{Incarnation: r.incarnation, Index: a.Index, Lead: a.Lead}
 	if a.Lead != 0 {
