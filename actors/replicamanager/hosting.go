@@ -100,16 +100,19 @@ func (a *Actor) enroll(c *kit.Context, p image.Partition, replica *partition.Rep
 		want = group.Want{}
 	}
 	one := a.hosting(replica)
-	switch {
-	case one == nil:
+	if one == nil {
 		a.start(c, &hosted{replica: replica, want: want, repairs: partitionRepairs})
 		return
-	case sameWant(one.want, want):
-		return
 	}
-	one.want = want
-	one.child.Tell(partition.SetMembers{Want: want})
-	a.maybeComplete(c, replica) // the members may be there already
+	changed := !sameWant(one.want, want)
+	if changed {
+		one.want = want
+		one.child.Tell(partition.SetMembers{Want: want})
+	}
+	// The members may be there already. They are if a move has begun and was called off since the last image.
+	if changed || p.Reassigning() {
+		a.maybeComplete(c, replica)
+	}
 }
 
 // hosting returns the state of a replica, nil if it is not hosted.

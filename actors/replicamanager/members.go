@@ -77,7 +77,8 @@ func (a *Actor) maybeComplete(c *kit.Context, replica *partition.Replica) {
 	})
 }
 
-// onCompleted looks again after a while if the controller did not note the end of a reassignment.
+// onCompleted looks again after a while if the controller did not note the end of a reassignment, or if the
+// next one has ended meanwhile.
 func (a *Actor) onCompleted(c *kit.Context, m metadata.Submitted) {
 	if m.Token&succeedToken != 0 {
 		a.onSucceeded(c, m)
@@ -87,13 +88,24 @@ func (a *Actor) onCompleted(c *kit.Context, m metadata.Submitted) {
 		return // the next check finds the rest
 	}
 	id := wal.GroupID(m.Token)
-	if m.Err == nil {
+	if m.Err != nil {
+		c.Log().Debug().Err(m.Err).Uint64("group", m.Token).
+			Msg("cannot record the end of a reassignment yet; retrying")
+	} else if !a.ended(id) {
 		delete(a.completing, id)
 		return
 	}
-	c.Log().Debug().Err(m.Err).Uint64("group", m.Token).
-		Msg("cannot record the end of a reassignment yet; retrying")
 	c.After(completeAfter, complete{group: id})
+}
+
+// ended tells whether a group that is led here has ended a reassignment that the image still shows.
+func (a *Actor) ended(id wal.GroupID) bool {
+	replica := a.local(id)
+	if replica == nil {
+		return false
+	}
+	p, found := a.image.TopicByID(replica.TopicID).Partition(replica.Partition)
+	return found && reassigned(p, replica.Leadership(), replica.Members())
 }
 
 func (a *Actor) onComplete(c *kit.Context, m complete) {
