@@ -10,7 +10,8 @@
 //	loses     open proposals: their askers are told that the outcome is unknown. The rest of a block of
 //	          producer ids, which stay unused. What peers have reported: they are asked again
 //	mailbox   one by one
-//	blocks    on disk when the node hears of a cluster, founds or joins one, for one small file
+//	blocks    on disk, for one small file: when the node hears of a cluster, founds or joins one, and before
+//	          it starts the metadata log
 //	receives  Submit, Subscribe, AllocateProducerID, Announce, DescribeQuorum, Found, Spared;
 //	          raftactor.Started, raftactor.Described, raftactor.Offline; group.Proposed, group.LeaderChanged,
 //	          group.CaughtUp, group.MembersDescribed; link.Up, link.Down, link.Greeted, link.Refused,
