@@ -92,6 +92,8 @@ func (c *Core) reachable(replica uint64) bool {
 	return replica == c.replica || !gone && c.alive(c.nodeOf(replica))
 }
 
+func (c *Core) away(replica uint64) bool { return !c.reachable(replica) }
+
 // wanted is the membership that should be. open: the present one differs, or has not been compared yet.
 type wanted struct {
 	Want

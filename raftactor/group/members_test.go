@@ -111,3 +111,35 @@ func TestChangeThatIsDoneOutlivesALossOfPower(t *testing.T) {
 		}
 	}
 }
+
+// A learner has everything, but its node counts as down by the time that the leader hears of it. When the node is back,
+// the greeting is lost, since the learner has not been started yet. A learner never stands for election, so nobody else
+// would wake a leader that sleeps.
+func TestLeaderStaysAwakeForALearnerThatIsBack(t *testing.T) {
+	c := newCluster(t, 1, 4)
+	c.heal()
+	leader := c.replicas[slices.IndexFunc(c.replicas, func(r *replica) bool { return r.core.preparer != nil })]
+	learner := c.replica(4)
+	rest := func() {
+		for range 2 * electionTicks {
+			for _, r := range c.replicas {
+				r.tick()
+			}
+			c.drain()
+		}
+	}
+	c.changeLink(leader, learner) // what they send still arrives
+	c.want = Want{Voters: []uint64{1, 2, 3, 4}}
+	leader.core.Want(c.want)
+	leader.run()
+	rest()
+	if leader.core.awake || leader.core.peersMatch(true) != leader.core.last || leader.core.members.votes(4) {
+		t.Fatalf("want a leader that sleeps beside a learner that has everything:\n%s", c.describe())
+	}
+	c.changeLink(leader, learner)
+	c.network = nil
+	rest()
+	if !c.settled() || leader.core.awake {
+		t.Fatalf("got awake %t, want four voters that sleep:\n%s", leader.core.awake, c.describe())
+	}
+}

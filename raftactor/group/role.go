@@ -1,6 +1,8 @@
 package group
 
 import (
+	"slices"
+
 	"go.etcd.io/raft/v3"
 
 	"github.com/chronik-go/chronik/actors/kit/planted"
@@ -75,6 +77,8 @@ func (c *Core) wake() {
 //
 // That does not help a follower of a leader that is no member any more: one that was elected with the change
 // that removes it in its log, and steps down once that is committed. Raft's own timeout ends this.
+//
+// A leader stays awake until a change of the members is done, unless that waits for a replica that is away.
 func (c *Core) quiet() bool {
 	switch {
 	case c.crowd.len() > 0:
@@ -88,6 +92,8 @@ func (c *Core) quiet() bool {
 		return false
 	case !c.leading:
 		return !c.install.running
+	case c.wants() && !slices.ContainsFunc(c.want.Voters, c.away):
+		return false // a learner that is back may have missed its greeting, and would never stir
 	}
 	settled := !c.transferring() && !c.election.resigned && !c.members.joint() && c.members.quorum(c.reachable)
 	return settled && len(c.commits.kept) == 0 && !c.withholds() && c.peersMatch(false) == c.last
