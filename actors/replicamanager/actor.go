@@ -8,6 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/cleaner"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/raftactor"
@@ -78,7 +79,7 @@ type Actor struct {
 	news       map[wal.GroupID]struct{}           // to be announced
 	doubting   bool                               // doubt is on its way
 	doubtAfter time.Duration                      // how long it takes this time
-	completing map[wal.GroupID]struct{}
+	completing map[wal.GroupID]controller.CompleteReassignment
 	questions  questions
 
 	successions successions
@@ -111,7 +112,8 @@ func Spec(options Options) kit.Spec {
 				options: options, names: map[string]*hosted{}, postponed: map[string]*hosted{},
 				followed: map[image.TopicID]*image.Topic{}, strays: map[wal.GroupID]stray{},
 				spots: map[wal.GroupID]*spot{}, exchanges: map[int32]map[wal.GroupID]struct{}{},
-				news: map[wal.GroupID]struct{}{}, completing: map[wal.GroupID]struct{}{},
+				news:        map[wal.GroupID]struct{}{},
+				completing:  map[wal.GroupID]controller.CompleteReassignment{},
 				successions: newSuccessions(), witnesses: newWitnesses(),
 			}
 		},
@@ -145,7 +147,11 @@ func (a *Actor) Receive(c *kit.Context) {
 	case Retain:
 		a.onRetain(c)
 	case group.Proposed:
-		a.onRetained(c, m)
+		if m.Token&confirmToken != 0 {
+			a.onConfirmed(c, m)
+		} else {
+			a.onRetained(c, m)
+		}
 	case raftactor.Stopped:
 		if !a.onWitnessStopped(c, m) {
 			a.onStrayForgotten(c, m)

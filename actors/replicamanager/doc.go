@@ -18,9 +18,9 @@
 //	          raftactor.Offline (of witnesses), rebuild, clean, resubscribe, announce, doubt, balance, seat,
 //	          complete, examine, gathered, link.Up, link.Down, link.Noticed, link.Incoming, link.Returned
 //	sends     LeadersReady, Moved, Forsaken, metadata.Spared, partition.SetMembers, partition.Delete,
-//	          group.Propose (retention, expiry), group.Transfer, group.DescribeStanding, raftactor.Start,
-//	          raftactor.Stop, raftactor.Describe (witnesses); metadata.Submit; link.Notice, link.Call,
-//	          link.Answer
+//	          group.Propose (retention, expiry, Confirm), group.Transfer, group.DescribeStanding,
+//	          raftactor.Start, raftactor.Stop, raftactor.Describe (witnesses); metadata.Submit; link.Notice,
+//	          link.Call, link.Answer
 //
 // The image says which replicas this node should have. The manager compares the topics of the image with its
 // table, starts missing replicas and deletes superfluous ones. A topic that is deleted and created again uses
@@ -32,7 +32,7 @@
 // The image says which replicas a partition is to have (Target). Every replica passes that on to its group
 // (group.Want), and the one that leads takes the steps. New replicas start when the image lists them. Old
 // ones are deleted when the image has dropped them, which happens after the leader has told the controller
-// that the group has its new members.
+// that the group has its new members. A majority of them confirms before that it still leads.
 //
 //	image                  this node                 group                     next
 //	lists a new replica    it starts, no members yet learner, then voter       the leader says: completed

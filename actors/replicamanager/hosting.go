@@ -96,7 +96,7 @@ func byName(c *kit.Context) kit.Address {
 // enroll makes sure that a replica is hosted and that its group knows its intended members.
 func (a *Actor) enroll(c *kit.Context, p image.Partition, replica *partition.Replica) {
 	want := wanted(p)
-	if asFounded(p) && replica.Want() == nil {
+	if asFounded(p) && replica.Want() == nil && !lacksVoters(p, replica.Members()) {
 		want = group.Want{}
 	}
 	one := a.hosting(replica)

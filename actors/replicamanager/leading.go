@@ -119,6 +119,10 @@ func (a *Actor) onLed(c *kit.Context, m partition.Led) {
 		return
 	}
 	a.learn(c, m.Replica.Group, m.Replica.Leadership(), a.options.NodeID)
+	p, found := a.image.TopicByID(m.Replica.TopicID).Partition(m.Replica.Partition)
+	if found && len(one.want.Voters) == 0 && lacksVoters(p, m.Replica.Members()) {
+		a.enroll(c, p, m.Replica)
+	}
 	a.maybeComplete(c, m.Replica)
 }
 

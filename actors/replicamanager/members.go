@@ -16,16 +16,25 @@ import (
 // completeAfter is the pause before the controller is told again of the end of a reassignment.
 const completeAfter = time.Second
 
+// confirmToken marks the answers of groups that were asked whether this node leads. The rest is the group.
+const confirmToken = 1 << 63
+
 // wanted returns the intended members of a partition's group. Replicas that leave are not among them: the
 // group always adds the new ones first and removes the old ones after that.
 func wanted(p image.Partition) group.Want {
 	return group.Want{Voters: numbers(p.Voters()), Preferred: uint64(p.Preferred())}
 }
 
-// asFounded tells whether a partition has had the same replicas since its creation. Its group has them as
-// members, so that there is nothing to tell ten thousand groups at every start.
+// asFounded tells whether a partition has the replicas that it was created with, and never had others. As a
+// rule its group has them as members, so that there is nothing to tell ten thousand groups at every start.
 func asFounded(p image.Partition) bool {
 	return p.NextAddition <= 1 && slices.Equal(p.Founders, p.Voters())
+}
+
+// lacksVoters tells whether a group that is led here has fewer voters than it began with. One that is as
+// founded has, if replicas were to leave and that was called off after the group had put them out.
+func lacksVoters(p image.Partition, m *group.MembersChanged) bool {
+	return m != nil && len(m.Voters) < len(p.Founders)
 }
 
 func sameWant(a, b group.Want) bool {
@@ -54,27 +63,38 @@ func reassigned(p image.Partition, l *partition.Leadership, m *group.MembersChan
 	return slices.Equal(slices.Sorted(slices.Values(group.WithoutWitnesses(m.Voters))), target)
 }
 
-// maybeComplete tells the controller when a reassignment is complete. The leader of the group repeats that
-// until the image shows it, so neither a change of the controller nor one of the leader leaves it open for
-// ever.
+// maybeComplete begins to tell the controller that a reassignment is complete. The leader of the group
+// repeats that until the image shows it, so neither a change of the controller nor one of the leader leaves
+// it open for ever.
+//
+// The replicas that leave are deleted then, so the group has to confirm first that this node still leads. A
+// leader that was deposed and does not know it has the members from before a move. If that move is called
+// off, they are the ones that are wanted, while the group may have only the others by now.
 func (a *Actor) maybeComplete(c *kit.Context, replica *partition.Replica) {
 	p, found := a.image.TopicByID(replica.TopicID).Partition(replica.Partition)
 	if len(p.Dismissed) > 0 {
 		a.seatSoon(c)
 	}
-	if !found || !reassigned(p, replica.Leadership(), replica.Members()) {
+	l := replica.Leadership()
+	if _, told := a.completing[p.Group]; told || !found || !reassigned(p, l, replica.Members()) {
 		return
 	}
-	if _, told := a.completing[p.Group]; told {
-		return
+	a.completing[p.Group] = controller.CompleteReassignment{
+		ID: replica.TopicID, Partition: replica.Partition, Target: p.Target(),
 	}
-	a.completing[p.Group] = struct{}{}
-	a.options.Metadata.Tell(metadata.Submit{
-		Request: controller.CompleteReassignment{
-			ID: replica.TopicID, Partition: replica.Partition, Target: p.Target(),
-		},
-		ReplyTo: c.Self(), Token: uint64(p.Group),
+	replica.Core.Tell(group.Propose{
+		Request: group.Confirm{Term: uint64(l.Epoch)}, ReplyTo: c.Self(), Token: confirmToken | uint64(p.Group),
 	})
+}
+
+// onConfirmed tells the controller, unless the leadership or the members have changed meanwhile.
+func (a *Actor) onConfirmed(c *kit.Context, m group.Proposed) {
+	id := wal.GroupID(m.Token &^ confirmToken)
+	if m.Err != nil || !a.ended(id) {
+		c.After(completeAfter, complete{group: id})
+		return
+	}
+	a.options.Metadata.Tell(metadata.Submit{Request: a.completing[id], ReplyTo: c.Self(), Token: uint64(id)})
 }
 
 // onCompleted looks again after a while if the controller did not note the end of a reassignment, or if the

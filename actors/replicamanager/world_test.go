@@ -245,6 +245,7 @@ type raftOf struct {
 	told       map[string][]any // by the group's name
 	subscribed kit.Address
 	offline    wal.GroupID // has failed for good
+	deposed    bool        // no group confirms that it is led here
 }
 
 // Receive implements kit.Actor.
@@ -297,6 +298,13 @@ func (g groupOf) Receive(c *kit.Context) {
 			panic("BUG: got a message for nobody")
 		}
 		g.told[g.name] = append(g.told[g.name], m)
+	}
+	if m, is := c.Message().(group.Propose); is {
+		if _, confirms := m.Request.(group.Confirm); confirms && g.deposed {
+			m.Refuse(group.ErrNotLeader{})
+		} else if confirms {
+			m.ReplyTo.Tell(group.Proposed{Token: m.Token})
+		}
 	}
 }
 
