@@ -85,6 +85,9 @@ func (r changer) remove(ctx context.Context, m admin.RemoveNode) error {
 		}
 	}
 	_, err := r.submit(ctx, controller.UnregisterBroker{ID: m.ID})
+	if protocol.CodeOf(err) == protocol.BrokerIDNotRegistered && r.current.Image().Retired(m.ID) {
+		return nil // by an earlier call, whose answer may have been lost
+	}
 	if left := replicasOn(r.current.Image(), m.ID); err != nil && left > 0 {
 		// They are of a topic that was made meanwhile.
 		return fmt.Errorf("%w: %w", admin.ErrUnderWay, err)

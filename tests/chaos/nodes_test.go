@@ -46,7 +46,8 @@ func (w *world) change(through *node, what string, request any) (changed admin.C
 
 // insist repeats a command until it has been carried out, as people do. Meanwhile parts of the nodes crash that it goes
 // through.
-func (w *world) insist(through []*node, what string, request any) {
+func (c *campaign) insist(through []*node, what string, request any) {
+	w := c.world
 	parts := []string{"broker/metadata", "broker/partitions", "broker/raft", "broker/brokers"}
 	again := time.NewTicker(100 * time.Millisecond)
 	defer again.Stop()
@@ -62,7 +63,7 @@ func (w *world) insist(through []*node, what string, request any) {
 			return
 		}
 		if time.Since(begun) > 2*patience {
-			w.t.Fatalf("%s %+v is not done after %v: %+v, %v", what, request, 2*patience, changed, err)
+			w.t.Fatalf("%s %+v is not done after %v: %+v, %v\n%s", what, request, 2*patience, changed, err, c.scene())
 		}
 		if turn == 1 {
 			n.crash(parts[rand.IntN(len(parts))])
@@ -86,12 +87,13 @@ func TestNodesComeAndGoWhileClientsWrite(t *testing.T) {
 	c := newCampaignOn(w, rand.New(rand.NewPCG(seedOf(t), 0)), newTable(3, 0))
 	for round := range 4 {
 		join := admin.AddNode{ID: spare.id, Kafka: spare.config.Bind.Kafka, Raft: spare.config.Bind.Raft}
-		w.insist(members, "add-node", join)
+		c.insist(members, "add-node", join)
 		spare.start()
 		place := c.random.IntN(len(members))
 		leaving := members[place]
 		members[place] = spare
-		w.insist(members, "remove-node", admin.RemoveNode{ID: leaving.id})
+		c.insist(members, "remove-node", admin.RemoveNode{ID: leaving.id})
+		c.insist(members, "remove-node", admin.RemoveNode{ID: leaving.id}) // as if the answer had been lost
 		select {
 		case <-leaving.failed:
 		case <-time.After(patience):
