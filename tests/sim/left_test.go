@@ -189,7 +189,13 @@ func remembered(holder *books, g groupOf, last newest, left []*books) bool {
 	if !slices.ContainsFunc(left, knows) && !most(g, holder.members(g, newest{conf: last.former}).Voters, left) {
 		return false
 	}
-	return most(g, members.Voters, left) && most(g, members.VotersOutgoing, left) && most(g, g.voters, left)
+	promoted := slices.Clone(members.Voters) // the worst case: all learners who are lost, and none who is left
+	for _, learner := range members.Learners {
+		if !most(g, []uint64{learner}, left) {
+			promoted = append(promoted, learner)
+		}
+	}
+	return most(g, promoted, left) && most(g, members.VotersOutgoing, left) && most(g, g.voters, left)
 }
 
 // members returns who votes in a group.
