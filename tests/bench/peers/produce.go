@@ -54,6 +54,9 @@ func (f flood) words(s *system, topic string, b *bench) []any {
 
 func (f flood) run(ctx context.Context, b *bench, s *system) (figures, error) {
 	return b.onTopic(ctx, s, f.partitions, func(topic string) (figures, error) {
+		if err := b.useMemory(); err != nil {
+			return nil, err
+		}
 		var moved stats.Moved
 		used, err := spent(s.nodes, func() (time.Duration, error) {
 			return load(ctx, &moved, s.client, append([]any{"flood"}, f.words(s, topic, b)...)...)
@@ -65,6 +68,16 @@ func (f flood) run(ctx context.Context, b *bench, s *system) (figures, error) {
 		}
 		return got, err
 	})
+}
+
+// useMemory has as much memory as a short flood fills with files be in use just before it. On a host that
+// takes back what is free, whoever comes after a pause pays for each page, and whoever comes right after
+// another one's files were deleted does not. That can be half of a broker's processor time.
+func (b *bench) useMemory() error {
+	if b.short || b.warm == 0 {
+		return nil
+	}
+	return stats.TouchCache(b.data, int64(b.duration.Seconds()*fastest))
 }
 
 // flow are the figures of bytes that went through a broker.

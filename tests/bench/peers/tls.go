@@ -18,8 +18,6 @@ import (
 	"os"
 	"path/filepath"
 	"time"
-
-	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
 // tlsScenarios are the base cases on encrypted listeners.
@@ -28,7 +26,7 @@ func tlsScenarios() []scenario {
 		{figure: "throughput", unit: "MiB/s", more: true}, {figure: "broker CPU", unit: "ms/MiB"},
 		{figure: "client CPU", unit: "ms/MiB"}, {figure: "peak RSS", unit: "MiB"},
 	}
-	produces, consumes := onUsedMemory(overTLS(base.run)), overTLS(consume)
+	produces, consumes := overTLS(base.run), overTLS(consume)
 	return []scenario{
 		{
 			name: "produce-tls", about: base.String() + ", over TLS", on: single, lines: lines,
@@ -80,17 +78,6 @@ func overTLS(plain runs) runs {
 		encrypted := *s
 		encrypted.ca = b.certificate
 		return plain(ctx, b, &encrypted)
-	}
-}
-
-// onUsedMemory has a flood begin when as much memory as it fills with files was in use a moment ago. What a
-// virtual machine pays for other memory can be more than TLS costs.
-func onUsedMemory(flood runs) runs {
-	return func(ctx context.Context, b *bench, s *system) (figures, error) {
-		if err := stats.TouchCache(b.data, int64(b.duration.Seconds()*fastest)); err != nil {
-			return nil, err
-		}
-		return flood(ctx, b, s)
 	}
 }
 
