@@ -63,10 +63,12 @@ expect "earliest offset afterwards" "^$topic:0:15000\$" tool GetOffsetShell --bo
 expect "producer performance" '5000 records sent' tool ProducerPerformance --topic "$topic" --num-records 5000 --record-size 100 --throughput -1 --bootstrap-server "$bootstrap"
 metrics() { tool ClientMetricsCommand --bootstrap-server "$bootstrap" "$@"; }
 reported() { # what a producer in Java, which writes for some seconds, has told the node of itself
-  tool ProducerPerformance --topic "$topic" --num-records 4000 --record-size 100 --throughput 1000 --bootstrap-server "$bootstrap"
-  exec 3<>"/dev/tcp/${http%:*}/${http##*:}"
-  printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3
-  grep '^chronik_client_' <&3
+  for records in 4000 20000; do # on a busy machine the first may be over before it has reported
+    tool ProducerPerformance --topic "$topic" --num-records $records --record-size 100 --throughput 1000 --bootstrap-server "$bootstrap"
+    exec 3<>"/dev/tcp/${http%:*}/${http##*:}"
+    printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3
+    grep '^chronik_client_counters_total.*producer.*java.*} [1-9]' <&3 && return
+  done
 }
 expect "ask clients for metrics" 'Altered client metrics config for interop' metrics --alter --name interop --interval 500 \
   --metrics org.apache.kafka.producer. --match 'client_software_name=apache-kafka-java,client_id=perf-.*'

@@ -206,8 +206,8 @@ final class Shares {
         prepare(name, 2, Map.of());
         try (Worker busy = new Worker(name, "explicit", 1); Worker silent = new Worker(name, "explicit", 1);
             Worker next = new Worker(name, "explicit", 1)) {
-            List<ConsumerRecord<String, String>> held = busy.take(1);
-            expect("what the silent one got", values(silent.take(1)), "1 x1");
+            expect("what the silent one got", values(silent.take(1)), "0 x1");
+            List<ConsumerRecord<String, String>> held = busy.take(1); // last: its lock must not run while another joins
             List<ConsumerRecord<String, String>> passed = new ArrayList<>();
             long begun = System.nanoTime();
             int[] renewals = {0};
@@ -221,12 +221,12 @@ final class Shares {
                     renewals[0]++;
                     busy.say(held.get(0), AcknowledgeType.RENEW);
                     busy.commit();
-                    expect("what was renewed", values(busy.take(1)), "0 x1");
+                    expect("what was renewed", values(busy.take(1)), "1 x1");
                 }
                 return seconds > LOCK_SECONDS + 2 && !passed.isEmpty();
             });
             next.commit();
-            expect("what the next worker got", values(passed), "1 x2");
+            expect("what the next worker got", values(passed), "0 x2");
             busy.say(held.get(0), AcknowledgeType.ACCEPT);
             busy.commit();
         }
