@@ -290,11 +290,13 @@ func (c *command) forsake(one *node, silence time.Duration, answered func(replic
 // tend looks after partitions whose majority lost its disks at once: they wait for a person to say that these
 // are lost. Said of a node that has lost nothing it changes nothing.
 func (n *nemesis) tend() {
+	// Nobody is to be given up for his silence. Unlike a real one, a simulated clock that jumps makes it longer.
+	const never = 10_000 * time.Hour
 	s := n.world.scheduler
 	s.after(10*time.Second, func() {
 		for _, one := range n.world.cluster {
 			if one.renewed && one.shelf == nil {
-				n.command("remove-node").forsake(one, time.Hour, func(replicamanager.Forsaken) {}) // it is not given up for its silence
+				n.command("remove-node").forsake(one, never, func(replicamanager.Forsaken) {})
 			}
 		}
 		n.tend()
