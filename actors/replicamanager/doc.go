@@ -32,7 +32,11 @@
 // The image says which replicas a partition is to have (Target). Every replica passes that on to its group
 // (group.Want), and the one that leads takes the steps. New replicas start when the image lists them. Old
 // ones are deleted when the image has dropped them, which happens after the leader has told the controller
-// that the group has its new members. A majority of them confirms before that it still leads.
+// that the group has its new members. Before it tells, a majority of them confirms that it still leads.
+//
+// Neither Want nor that report names the image that it comes from. So a report that is held up while the
+// same move is ordered and called off again is taken for the later one, and a leader whose image lags works
+// towards older members. Either can have voters deleted.
 //
 //	image                  this node                 group                     next
 //	lists a new replica    it starts, no members yet learner, then voter       the leader says: completed
