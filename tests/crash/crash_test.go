@@ -26,6 +26,8 @@ const (
 	leastLoad, mostLoad = 100, 4000
 	// Every so many rounds everything is read again from the beginning.
 	fullReadEvery = 10
+	// Such a read has this much more time for each record, for the log grows as long as the test runs.
+	timePerRecord = 20 * time.Microsecond
 )
 
 // small files and checkpoints make every kind of file end, roll and be used again within the test.
@@ -194,15 +196,16 @@ func (r *run) await(more int) {
 // verify reads what is new, or everything again, and compares it with the ledger.
 func (r *run) verify(full bool) {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), 2*patience)
-	defer cancel()
 	r.gate.Lock()
 	defer r.gate.Unlock()
 	acked := r.ledger.ends() // before the ends are looked up: what comes later is looked at later
-	before := r.content
+	before, limit := r.content, 2*patience
 	if full {
 		r.content = content{}
+		limit += time.Duration(r.ledger.total()) * timePerRecord
 	}
+	ctx, cancel := context.WithTimeout(r.t.Context(), limit)
+	defer cancel()
 	if err := r.content.readOn(ctx, r.options.Address); err != nil {
 		r.t.Fatalf("%v\n%s", err, r.server.Log())
 	}
