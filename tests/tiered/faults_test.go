@@ -1,7 +1,6 @@
 package tiered
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -31,16 +30,21 @@ var faults = map[string]treatment{
 	"500":             {status: http.StatusInternalServerError, code: "InternalError"},
 }
 
-// weather gives one request in four a fault. Each operation meets them in turn, so that a short run has all.
+// weather gives one request in four a fault. Each operation meets them in turn, at first with every second
+// request: a fast machine makes only about forty uploads, too few to leave it to chance that they meet all.
 type weather struct {
 	mu     sync.Mutex
 	random *rand.Rand
 	order  []string
-	met    map[string]int // by operation
+	seen   map[string]int // requests by operation
+	met    map[string]int // faults by operation
 }
 
 func newWeather(seed uint64) *weather {
-	w := &weather{random: rand.New(rand.NewPCG(seed, 1)), order: slices.Sorted(maps.Keys(faults)), met: map[string]int{}}
+	w := &weather{
+		random: rand.New(rand.NewPCG(seed, 1)), order: slices.Sorted(maps.Keys(faults)),
+		seen: map[string]int{}, met: map[string]int{},
+	}
 	w.random.Shuffle(len(w.order), func(i, j int) { w.order[i], w.order[j] = w.order[j], w.order[i] })
 	return w
 }
@@ -48,7 +52,12 @@ func newWeather(seed uint64) *weather {
 func (w *weather) rule(r request) treatment {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.random.IntN(4) > 0 {
+	w.seen[r.operation]++
+	spared := w.random.IntN(4) > 0
+	if w.met[r.operation] < len(w.order) {
+		spared = w.seen[r.operation]%2 == 1
+	}
+	if spared {
 		return treatment{}
 	}
 	w.met[r.operation]++
@@ -89,7 +98,7 @@ func TestBadWayToTheBucketLosesNothing(t *testing.T) {
 	s.AwaitPreferred(2*lab.Patience, orders, payments)
 	committed.check(t, s)
 	s.verify(l)
-	s.Until(lab.Patience, "all faults", func(context.Context) error { return w.spent("put") })
+	must(t, w.spent("put"))
 	must(t, w.spent("get"))
 	s.awaitTidy(payments)
 	t.Logf("0 of %d records and of %d in transactions are lost or changed", l.Acked(), len(committed))
