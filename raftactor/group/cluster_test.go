@@ -36,6 +36,7 @@ type cluster struct {
 	voters   []uint64 // the founders; the others join
 	nodeOf   func(replica uint64) int32
 	cut      map[[2]int32]bool
+	deaf     uint64 // the replica that flow brings no messages, though its links are up
 	want     Want
 	network  []*raftpb.Message
 	chaos    bool

@@ -62,6 +62,7 @@ type Core struct {
 
 	node *raft.RawNode
 	tail tail
+	ages ages
 
 	// The pending effects, both lent while there are some; see effects. Calls add to out only: what they add
 	// while given is being carried out is for the next time.
@@ -179,9 +180,8 @@ func (c *Core) complete(config CoreConfig) {
 	if config.Want != nil {
 		c.want.Want, c.want.open = *config.Want, true
 	}
-	if c.tail.shared = config.Tails; c.tail.shared != nil {
-		c.tail.shared.used.Add(c.tail.bytes)
-	}
+	c.tail.shared = config.Tails
+	c.tail.shared.change(0, c.tail.bytes)
 	c.tail.applied = c.snapshot
 	_, c.election.lastTerm = c.tail.end()
 	c.caughtUp.appliedTerm = c.tail.prevTerm
@@ -201,6 +201,7 @@ func (c *Core) Tick() {
 	c.dirty = true
 	c.idleTicks++
 	c.commits.turns = 0
+	c.tickTail()
 	if c.isWitness() {
 		c.tickWitness()
 		return
@@ -242,6 +243,9 @@ func (c *Core) Step(m *raftpb.Message) {
 		c.learnCommitted(m)
 		c.noteCommit(m)
 		c.noteAcknowledgement(m)
+	}
+	if m.GetType() == raftpb.MsgHeartbeat {
+		c.age(m.GetCommit())
 	}
 }
 

@@ -59,6 +59,7 @@
 //	yielding.go          when the group can do without them
 //	install.go, fetch.go installing a copied state in place of dropped entries
 //	tail.go, recover.go  the log in memory, and after a restart
+//	trim.go              how much of it stays there for peers, within the budget of the node
 //	inherit.go           taking the place of a group that has lost its majority
 //
 // # How many copies

@@ -26,8 +26,8 @@ const (
 	// maxInflight bounds the appends to a peer that are not acknowledged.
 	maxInflight = 64
 
-	// keepTailBytes is how much of the applied entries a group with peers keeps, for lagging peers if this
-	// replica becomes the leader.
+	// keepTailBytes is how much of the applied entries a group with peers keeps at most, for lagging peers if
+	// this replica becomes the leader.
 	keepTailBytes = 1 << 20
 
 	// maxTailBytes is how much a leader keeps for peers that are behind; one that is further behind must

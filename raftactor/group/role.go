@@ -98,19 +98,3 @@ func (c *Core) quiet() bool {
 	settled := !c.transferring() && !c.election.resigned && !c.members.joint() && c.members.quorum(c.reachable)
 	return settled && len(c.commits.kept) == 0 && !c.withholds() && c.peersMatch(false) == c.last
 }
-
-// trim drops entries from memory that are applied and that no peer needs. A leader keeps the entries that the
-// slowest peer lacks, within the limits of tail.most; a follower may become leader and keeps a few for that
-// case.
-func (c *Core) trim() {
-	durable := min(c.applied, c.tail.last())
-	if c.members.alone() {
-		c.tail.trim(durable)
-		return
-	}
-	needed := durable
-	if c.leading {
-		needed = min(needed, c.peersMatch(true))
-	}
-	c.tail.trim(max(c.tail.excess(keepTailBytes, needed), c.tail.excess(c.tail.most(), durable)))
-}

@@ -139,6 +139,7 @@ type replica struct {
 	alive    func(node int32) bool // nil: everybody
 	leaving  func(node int32) bool // nil: nobody
 	passive  bool                  // stands for election only when told
+	tails    *TailBudget           // nil: none
 	want     *Want
 	fetches  []CatchUp
 	members  MembersChanged
@@ -164,7 +165,7 @@ func (r *replica) boot(voters []uint64) error {
 	state := r.disk.load()
 	core, err := NewCore(CoreConfig{
 		Group: 1, Replica: r.id, Incarnation: r.incarnation, Log: quietLogger{}, Alive: r.alive, Want: r.want,
-		Leaving: r.leaving, NodeOf: r.nodeOf,
+		Leaving: r.leaving, NodeOf: r.nodeOf, Tails: r.tails,
 	}, state)
 	if err != nil {
 		return err

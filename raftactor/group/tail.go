@@ -1,8 +1,9 @@
 package group
 
 import (
+	"bytes"
 	"fmt"
-	"sync/atomic"
+	"slices"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -21,6 +22,7 @@ type tail struct {
 	prevIndex, prevTerm uint64          // the entry before entries[0]
 	entries             []*raftpb.Entry // contiguous; never changed in place while raft may hold a slice of it
 	bytes               int64           // of entries, overhead included
+	trimmed             int             // at most so many places of the array lie before entries
 	shared              *TailBudget     // of all groups of the node; nil: there is none
 
 	// The content of a snapshot: the newest applied entry, and the membership. Only a leader with peers is
@@ -111,32 +113,9 @@ func (t *tail) restart(index, term uint64) {
 
 // count notes that the tail has grown.
 func (t *tail) count(bytes int64) {
+	t.shared.change(t.bytes, t.bytes+bytes)
 	t.bytes += bytes
-	if t.shared != nil {
-		t.shared.used.Add(bytes)
-	}
 }
-
-// most is how much a leader keeps for peers that lag.
-func (t *tail) most() int64 {
-	if t.shared != nil && t.shared.used.Load() > t.shared.limit {
-		return keepTailBytes
-	}
-	return maxTailBytes
-}
-
-// TailBudget bounds what all groups of a node keep in memory for peers that lag. Beyond it a group keeps
-// little, and its peers are brought up to date from the machine instead. The groups share it.
-type TailBudget struct {
-	limit int64
-	used  atomic.Int64
-}
-
-// NewTailBudget returns a budget of so many bytes.
-func NewTailBudget(bytes int64) *TailBudget { return &TailBudget{limit: bytes} }
-
-// Used returns how many bytes all tails together hold.
-func (b *TailBudget) Used() int64 { return b.used.Load() }
 
 // append adds durable entries; those that the tail has at the first one's index and after are dropped, as
 // the wal drops them.
@@ -182,6 +161,9 @@ func (t *tail) trim(index uint64) {
 	}
 	clear(t.entries[:n])
 	t.entries = t.entries[n:] // append makes room at the front when it runs out of it at the end
+	if t.trimmed += n; t.trimmed > len(t.entries)+wastedTail {
+		t.entries, t.trimmed = slices.Clone(t.entries), 0 // no append may come for days
+	}
 }
 
 // excess returns the index up to which entries would have to be trimmed so that at most limit bytes are
@@ -198,5 +180,21 @@ func (t *tail) excess(limit int64, upTo uint64) uint64 {
 	return index
 }
 
-// smallTail is how many entries' worth of pointers an idle group may keep.
-const smallTail = 4
+// detach gives the entries after one index and up to another memory of their own. They are replaced and not
+// changed, since a link may still be sending them.
+func (t *tail) detach(after, upTo uint64) {
+	for index := max(after, t.prevIndex) + 1; index <= min(upTo, t.last()); index++ {
+		at := index - t.prevIndex - 1
+		e := t.entries[at]
+		t.entries[at] = &raftpb.Entry{
+			Type: new(e.GetType()), Term: new(e.GetTerm()), Index: new(index), Data: bytes.Clone(e.GetData()),
+		}
+	}
+}
+
+const (
+	// smallTail is how many entries' worth of pointers an idle group may keep.
+	smallTail = 4
+	// wastedTail is how many more places of an array may be trimmed than are in use.
+	wastedTail = 64
+)

@@ -63,7 +63,7 @@ const (
 	// heardTicks is how long a new leader waits for the first answer of a replica whose node can be reached.
 	heardTicks = 3
 	// The limit for entries that collect for an unneeded witness: less than raft has on the way to a peer,
-	// and than the log keeps in memory anyway.
+	// and than the log keeps of young entries anyway.
 	mostUntold      = maxInflight / 2
 	mostUntoldBytes = keepTailBytes / 2
 )
