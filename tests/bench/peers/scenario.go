@@ -196,10 +196,16 @@ func slowScenarios() []scenario {
 
 // clusterScenarios need three nodes.
 func clusterScenarios() []scenario {
+	wide := base
+	wide.partitions, wide.spread, wide.stretch = 1000, true, longer
 	return []scenario{
 		{
 			name: "produce-1k-rf3", about: base.String(), on: threeNodes, lines: produceLines, others: fsyncing,
 			run: base.run,
+		},
+		{
+			name: "produce-p1000-rf3", about: wide.String(), on: threeNodes, lines: produceLines, run: wide.run,
+			long: true, needs: roomForLong,
 		},
 		{
 			name: "serial-rf3", about: "one acks=all record of 100 B in flight", on: threeNodes, lines: smallLines,
