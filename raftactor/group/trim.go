@@ -21,7 +21,7 @@ import "sync/atomic"
 //
 // The data of an entry is a part of the request or message that brought it, and keeps all of that from being
 // freed: a hundred bytes for a quiet partition may hold megabytes that went to busy ones. So an entry that
-// stays until it is old is copied, and takes what it is counted for. Most entries of a flood are gone by then.
+// stays until it is old is copied, and takes what it is counted for. Most of a flood is gone by then.
 
 // ages tells young entries from old ones. An entry is old at the second look after it was committed. There is
 // a look for each heartbeat, and two of those fit in quietTicks. So a group has shed its young entries when

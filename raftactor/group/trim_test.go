@@ -107,7 +107,7 @@ func TestLeaderKeepsWhatAPeerLacksWithinTheBudget(t *testing.T) {
 		c.write(entries, 1000)
 		c.rest()
 		if budget.Used() > limit {
-			t.Errorf("%d entries: got %d bytes for a peer that is away, want at most %d", entries, budget.Used(), limit)
+			t.Errorf("%d entries: got %d bytes for an absent peer, want at most %d", entries, budget.Used(), limit)
 		}
 		c.heal()
 		if copied := c.counts["fetch"] > 0; copied != wantCopy || len(late.machine.applied) != entries {
