@@ -180,12 +180,13 @@ func (h *host) start(c *kit.Context, m Start) {
 		u.wanted.Store(&group.Want{Preferred: m.Preferred})
 	}
 	h.units[m.Group], h.names[unitName(m.Name)] = u, u
-	_, rebuilt := h.opened[m.Group]
+	_, opened := h.opened[m.Group]
+	u.opened.Store(opened)
 	delete(h.opened, m.Group)
 	for _, former := range m.Former {
 		delete(h.opened, former)
 	}
-	h.spawn(c, u, rebuilt)
+	h.spawn(c, u)
 	for _, messages := range h.early.take(m.Group, c.Now()) {
 		u.address.Tell(group.Step{Messages: messages})
 	}
@@ -195,12 +196,12 @@ func (h *host) start(c *kit.Context, m Start) {
 func unitName(name string) string { return "group-" + name }
 
 // spawn starts the next incarnation of a unit.
-func (h *host) spawn(c *kit.Context, u *unit, rebuilt bool) {
+func (h *host) spawn(c *kit.Context, u *unit) {
 	h.lastIncarnation++
 	u.incarnation, u.state, u.gone = h.lastIncarnation, Running, false
 	spec := group.Spec(group.Config{
 		Group: u.spec.Group, Name: u.spec.Name, Replica: u.spec.Replica, Voters: u.spec.Voters,
-		Incarnation: u.incarnation, Open: u.spec.Open, Rebuild: rebuilt, Events: u.spec.Events,
+		Incarnation: u.incarnation, Open: u.open, Rebuild: u.opened.Load(), Events: u.spec.Events,
 		Place: u.spec.Place, Former: u.spec.Former, Term: u.spec.Term, Prompt: u.spec.Prompt,
 		WAL: h.config.WAL, Janitor: h.config.Janitor, Links: h.links(), Status: u.status,
 		NodeOf: h.config.NodeOf, Alive: h.alive, Leaving: h.leaving, Fetch: h.fetch(), Pull: h.pull(),
@@ -242,7 +243,9 @@ func (h *host) stop(c *kit.Context, m Stop) {
 // mailbox, so the tombstone comes after it.
 func (h *host) finishStop(c *kit.Context, u *unit) {
 	if !u.remove() {
-		h.opened[u.spec.Group] = struct{}{}
+		if u.opened.Load() {
+			h.opened[u.spec.Group] = struct{}{}
+		}
 		h.forget(u, nil)
 		return
 	}
@@ -337,7 +340,7 @@ func (h *host) stopNode(u *unit) {
 
 func (h *host) rebuild(c *kit.Context, m rebuild) {
 	if u := h.units[m.group]; u != nil && u.state == Waiting && u.incarnation == m.incarnation {
-		h.spawn(c, u, true)
+		h.spawn(c, u)
 	}
 }
 

@@ -53,6 +53,17 @@ type unit struct {
 	stops       []Stop        // to be answered when it is gone
 	status      *group.Status
 	wanted      *atomic.Pointer[group.Want]
+	opened      atomic.Bool // this process has had the machine open
+}
+
+// open opens the machine, in the applier's turn. Only one that was open before counts as rebuilt, however
+// often the unit has failed: until then its files are as the last process, or an operator, has left them.
+func (u *unit) open(state []byte, rebuild bool) (applier.Machine, error) {
+	machine, err := u.spec.Open(state, rebuild)
+	if err == nil {
+		u.opened.Store(true)
+	}
+	return machine, err
 }
 
 // How a failed unit is rebuilt. The first wait is short, since most of what waits for a leader is patient
