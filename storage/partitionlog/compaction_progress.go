@@ -242,20 +242,20 @@ func (f *files) forgetExchange() error {
 
 // readProgress reads the file. If it is missing or damaged, nothing counts as compacted. If it had recorded a
 // half-finished exchange, the segments would not fit together and be refused. A damaged file does not say
-// what was purged: it might be everything.
-func (o *opening) readProgress() progress {
+// what was purged: it might be everything. One that cannot be read now is not damaged.
+func (o *opening) readProgress() (progress, error) {
 	if !o.named[nameProgress] {
-		return progress{}
+		return progress{}, nil
 	}
 	data, err := vfs.ReadFile(o.log.files.fs, o.log.files.path(nameProgress), maxProgressBytes)
 	if err != nil {
-		return progress{purged: o.state.end}
+		return progress{}, err
 	}
 	p, err := parseProgress(data)
 	if err != nil {
-		return progress{purged: o.state.end}
+		return progress{purged: o.state.end}, nil
 	}
-	return p
+	return p, nil
 }
 
 // finishExchange ends an exchange that an earlier Log on this directory had begun, and returns the manifest
@@ -267,7 +267,11 @@ func (o *opening) readProgress() progress {
 //	else the .log has the size of the new one            all else that there may be left to do is done
 //	else                                                 it was given up before
 func (o *opening) finishExchange() (*manifestEntry, error) {
-	p, f := o.readProgress(), o.log.files
+	p, err := o.readProgress()
+	if err != nil {
+		return nil, err
+	}
+	f := o.log.files
 	f.noteReached(p)
 	if p != (progress{}) {
 		f.noted = &p
@@ -289,6 +293,9 @@ func (o *opening) finishExchange() (*manifestEntry, error) {
 		return nil, err
 	case err != nil:
 		renamed, err := f.fs.Stat(f.path(fileName(e.base, suffixLog)))
+		if err != nil && !vfs.IsNotExist(err) {
+			return nil, err
+		}
 		if err != nil || renamed.Size != e.size {
 			return nil, o.giveUpExchange()
 		}

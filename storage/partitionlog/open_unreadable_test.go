@@ -1,0 +1,37 @@
+package partitionlog
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"testing"
+
+	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// TestProgressThatCannotBeReadIsNotTakenForDamaged: it may tell of an exchange of segments that is half done.
+func TestProgressThatCannotBeReadIsNotTakenForDamaged(t *testing.T) {
+	fs := newMem(t)
+	l := openLog(t, fs, compactConfig(), nil, Boot)
+	for i := range 60 {
+		keyed(t, l, batch.Options{}, fmt.Sprint("k", i%3), fmt.Sprint("value ", i))
+	}
+	age(t, l)
+	flush, err := l.Capture()
+	must(t, err)
+	state, err := flush()
+	must(t, err)
+
+	disk := fs.DurableClone()
+	failing := vfs.NewFaulty(disk, func(op vfs.Op) error {
+		if path.Base(op.Name) == nameProgress {
+			return vfs.ErrInjected
+		}
+		return nil
+	})
+	if _, err := Open(failing, testDir, compactConfig(), state, Boot); !errors.Is(err, vfs.ErrInjected) {
+		t.Fatalf("got %v, want the error of the disk", err)
+	}
+	wantContents(t, openLog(t, disk, compactConfig(), state, Boot).View(), contents(t, l.View())...)
+}
