@@ -244,7 +244,7 @@ func (c *Core) Step(m *raftpb.Message) {
 		c.noteCommit(m)
 		c.noteAcknowledgement(m)
 	}
-	if m.GetType() == raftpb.MsgHeartbeat {
+	if m.GetType() == raftpb.MsgHeartbeat && m.GetTerm() >= c.term {
 		c.age(m.GetCommit())
 	}
 }

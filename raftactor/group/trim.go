@@ -25,7 +25,7 @@ import "sync/atomic"
 
 // ages tells young entries from old ones. An entry is old at the second look after it was committed. There is
 // a look for each heartbeat, and two of those fit in quietTicks. So a group has shed its young entries when
-// it sleeps, and nobody could ask it for memory.
+// it sleeps, and nobody could ask it for memory. A follower that misses one keeps them until the next.
 type ages struct {
 	ticks int    // of a leader, since the last look
 	seen  uint64 // what was committed at the last look

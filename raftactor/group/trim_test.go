@@ -154,6 +154,10 @@ func TestNewLeaderHasTheLastEntriesOfASilentOne(t *testing.T) {
 	c.deaf = 1
 	for range 2 * quietTicks {
 		c.replica(2).tick()
+		c.replica(2).core.Step(&raftpb.Message{ // of a leader before it, and late
+			Type: raftpb.MsgHeartbeat.Enum(), From: new(uint64(3)), To: new(uint64(2)), Term: new(uint64(1)),
+			Commit: new(c.replica(2).core.applied),
+		})
 	}
 	c.changeLink(c.replica(1), c.replica(2))
 	c.changeLink(c.replica(1), c.replica(3))
