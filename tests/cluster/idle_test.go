@@ -13,14 +13,14 @@ func TestAtRestWith300Partitions(t *testing.T) { atRest(t, 300, 0.5, 0) }
 
 func TestAtRestWith3000Partitions(t *testing.T) { atRest(t, 3000, 1, 250<<20) }
 
-// settling is the time after the last change in which the nodes may finish what it caused.
-const settling = 5 * time.Second
+// settling is the time after the last change in which the nodes may finish what it caused. That includes the
+// collection of its garbage, which comes 5 to 10 s after it.
+const settling = 12 * time.Second
 
 // atRest watches a cluster that nobody uses.
 func atRest(t *testing.T, partitions int32, percent float64, memory int64) {
-	if testing.Short() && !full {
-		percent *= 2 // the processor may be a slow one, and its caches those of other programs
-	}
+	empty := newCluster(t, lab.Options{})
+	empty.StartAll()
 	c := newCluster(t, lab.Options{})
 	c.StartAll()
 	begun := time.Now()
@@ -38,23 +38,21 @@ func atRest(t *testing.T, partitions int32, percent float64, memory int64) {
 	quorum := c.AwaitQuorum()
 
 	stretch := form(10*time.Second, 10*time.Minute)
-	used := make(map[int32]time.Duration)
-	from := time.Now()
-	for _, n := range c.Members() {
-		used[n.ID] = n.CPU()
-	}
+	busiest, busiestEmpty := watchProcessor(c), watchProcessor(empty)
 	lab.Pass(t.Context(), stretch)
-	worst, resident := 0.0, int64(0)
+	worst, floor, resident := busiest(), busiestEmpty(), int64(0)
 	for _, n := range c.Members() {
-		worst = max(worst, 100*(n.CPU()-used[n.ID]).Seconds()/time.Since(from).Seconds())
 		resident = max(resident, n.RSS())
+	}
+	if testing.Short() && !full {
+		percent *= slowness(floor)
 	}
 
 	elections := restless(c, before, names, quorum)
 	what := fmt.Sprintf("%s at rest with %d partitions of 3 replicas", stretch, partitions)
 	row(t, what+": elections", "0", elections == 0, "%d", elections)
-	row(t, what+": processor of the busiest node", fmt.Sprintf("≤ %g %% of a core", percent),
-		worst <= percent, "%.2f %%", worst)
+	row(t, what+": processor of the busiest node", fmt.Sprintf("≤ %.2g %% of a core", percent),
+		worst <= percent, "%.2f %% (%.2f %% without partitions)", worst, floor)
 	if partitions > 1000 {
 		leadersOf(t, c, names)
 	}
@@ -62,6 +60,26 @@ func atRest(t *testing.T, partitions int32, percent float64, memory int64) {
 		row(t, what+": memory of the largest node", fmt.Sprintf("≤ %d MiB", memory>>20), resident <= memory, "%d MiB", resident>>20)
 	}
 }
+
+// watchProcessor returns what tells the percent of a core that the busiest node has used since.
+func watchProcessor(c *lab.Cluster) func() float64 {
+	used, from := make(map[int32]time.Duration), time.Now()
+	for _, n := range c.Members() {
+		used[n.ID] = n.CPU()
+	}
+	return func() (worst float64) {
+		for _, n := range c.Members() {
+			worst = max(worst, 100*(n.CPU()-used[n.ID]).Seconds()/time.Since(from).Seconds())
+		}
+		return worst
+	}
+}
+
+// slowness returns how many times its bound the short form allows, given the percent that a node without
+// partitions uses at the same time. The processor may be a slow one, and its caches those of other programs;
+// then the pings between nodes alone can take most of the bound. It is 6 at most, so that a node which is
+// busy without any partition still fails.
+func slowness(floor float64) float64 { return min(max(2, 4*floor), 6) }
 
 // leadersOf kills a node that leads a third of all partitions: as many groups at rest wake up and elect.
 func leadersOf(t *testing.T, c *lab.Cluster, names []string) {
