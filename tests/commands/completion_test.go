@@ -38,6 +38,8 @@ func begin(t *testing.T, name string) *terminal {
 	command.Env = append(c.command.Env, "PATH="+c.home+":"+os.Getenv("PATH"), "LC_ALL=C.UTF-8")
 	command.Dir = c.home
 	s := (&call{command: command, home: c.home}).atTerminal(t, 200)
+	// It is killed by then, which is no error. Until it has ended it may write its history into the home.
+	t.Cleanup(func() { _ = command.Wait() })
 	s.types(shells[name].load + "; echo load''ed\r")
 	s.sees("loaded")
 	return s
