@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// slice is how long a login computes until it lets others go first. The runtime would take the processor
+// slice is how long a login computes at least until it lets others go first. The runtime takes the processor
 // away only after 10 ms, and the kernel after a few: long for those who wait for a write of one.
 const slice = 100 * time.Microsecond
 
@@ -16,6 +16,7 @@ type shift struct {
 	thread time.Duration // that the thread had used when the present slice began
 	began  time.Time
 	used   time.Duration // in the slices before
+	waited time.Duration // for the others, before the present slice
 }
 
 func (s *shift) begin() {
@@ -31,15 +32,20 @@ func (s *shift) pause() time.Duration {
 	return s.queue.spend(used)
 }
 
-// rest ends the slice if it was long enough, and begins another one after the others.
+// rest ends the slice if it was long enough, and begins another one after the others. Where those take long,
+// the slice grows to the share that logins have: else a login on a busy node would wait for all of them a
+// hundred times, and its client would give up.
 func (s *shift) rest() {
-	if time.Since(s.began) < slice {
+	if time.Since(s.began) < max(slice, s.waited/processorShare) {
 		return
 	}
 	if pause := s.pause(); pause > 0 {
 		time.Sleep(pause)
+		s.waited = 0
 	} else {
+		yielded := time.Now()
 		runtime.Gosched()
+		s.waited = time.Since(yielded)
 	}
 	s.begin()
 }
