@@ -270,7 +270,7 @@ func (l *Log) Checkpointed(checkpoint State) error {
 func (l *Log) removeSnapshots(s *state) error {
 	keep := s.snapshotOffset
 	if keep == noOffset {
-		keep = s.end
+		keep = s.producersEnd // a later state may have one from there on, also below the end of the log
 	}
 	for _, offset := range l.files.takeSnapshotsBelow(keep) {
 		err := l.files.fs.Remove(l.files.path(fileName(offset, suffixSnapshot)))
