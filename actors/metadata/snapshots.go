@@ -93,8 +93,12 @@ func (s snapshots) write(index uint64, i *image.Image) (checkpoint, error) {
 	if err := vfs.MkdirAllSync(s.fs, s.dir); err != nil {
 		return checkpoint{}, fmt.Errorf("write metadata snapshot: %w", err)
 	}
-	if there, same := s.there(c, data); same {
-		return there, s.fs.SyncDir(s.dir) // its writer may have ended before that
+	old, err := vfs.ReadFile(s.fs, path.Join(s.dir, c.name()), maxSnapshotBytes)
+	if vfs.IsNoSpace(err) { // after any other error there is no file, or an unusable one
+		return checkpoint{}, fmt.Errorf("write metadata snapshot: %w", err)
+	}
+	if err == nil && sameImage(old, data) {
+		return checkpointOf(index, old), s.fs.SyncDir(s.dir) // its writer may have ended before that
 	}
 	if err := vfs.WriteFileSync(s.fs, path.Join(s.dir, c.name()), data); err != nil {
 		return checkpoint{}, fmt.Errorf("write metadata snapshot: %w", err)
@@ -102,20 +106,16 @@ func (s snapshots) write(index uint64, i *image.Image) (checkpoint, error) {
 	return c, nil
 }
 
-// there returns what names the file of this index, if there is one that holds the same image. The checkpoint
+// sameImage tells whether an old file holds the image that is to be written, so that it stays. The checkpoint
 // in the write-ahead log may be of that file and know its checksum. Another version of this program writes
 // the same image in other bytes, and a crash right after that would leave a file that no checkpoint names.
-func (s snapshots) there(c checkpoint, data []byte) (checkpoint, bool) {
-	old, err := vfs.ReadFile(s.fs, path.Join(s.dir, c.name()), maxSnapshotBytes)
-	if err != nil {
-		return checkpoint{}, false // none, or an unusable one
-	}
+func sameImage(old, data []byte) bool {
 	restored, err := decodeImage(old)
 	if err != nil {
-		return checkpoint{}, false
+		return false
 	}
 	again, err := metadatapb.EncodeSnapshot(restored.Snapshot())
-	return checkpointOf(c.index, old), err == nil && bytes.Equal(again, data)
+	return err == nil && bytes.Equal(again, data)
 }
 
 // read loads the image that a checkpoint names.

@@ -2,10 +2,12 @@ package metadata
 
 import (
 	"path"
+	"syscall"
 	"testing"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -46,5 +48,23 @@ func TestASnapshotThatACheckpointNamesIsNotReplaced(t *testing.T) {
 		if m, err := OpenMachine(machineConfig(t, fs.DurableClone()), checkpoint); err != nil || m.index != named.index {
 			t.Errorf("after a crash: %v", err)
 		}
+	}
+}
+
+// TestASnapshotThatCannotBeOpenedNowIsNotReplaced: it may be such a one.
+func TestASnapshotThatCannotBeOpenedNowIsNotReplaced(t *testing.T) {
+	s := snapshots{fs: vfs.NewMem(), dir: "metadata"}
+	written, err := s.write(7, image.New())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.fs = vfs.NewFaulty(s.fs, func(op vfs.Op) error {
+		if op.Kind == vfs.OpOpen && path.Base(op.Name) == written.name() {
+			return syscall.EMFILE
+		}
+		return nil
+	})
+	if _, err := s.write(7, image.New()); !vfs.IsNoSpace(err) {
+		t.Errorf("got %v, want too many open files", err)
 	}
 }

@@ -52,6 +52,9 @@ func (o *Options) clearPredecessor(r *Replica) error {
 		return nil // the write-ahead log refers to its files
 	}
 	id, err := partitionlog.TopicIDOf(o.FS, r.Dir)
+	if vfs.IsNoSpace(err) {
+		return err
+	}
 	if err != nil {
 		return nil // nothing there, or nothing that names a topic: opening it decides
 	}

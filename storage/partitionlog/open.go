@@ -168,7 +168,10 @@ func (o *opening) loadProducers() error {
 // openSealed takes up the closed segments: those from the state's first one up to its active one.
 func (o *opening) openSealed() error {
 	s := &o.state
-	manifest := o.readManifest()
+	manifest, err := o.readManifest()
+	if err != nil {
+		return err
+	}
 	fresh, err := o.finishExchange()
 	if err != nil {
 		return err
@@ -237,24 +240,27 @@ func (o *opening) sealedSegment(
 }
 
 // readManifest returns the entries of the manifest by base offset. One that is missing or damaged only costs
-// scans later.
-func (o *opening) readManifest() map[protocol.Offset]*manifestEntry {
+// scans later. One that cannot be opened for want of descriptors is neither.
+func (o *opening) readManifest() (map[protocol.Offset]*manifestEntry, error) {
 	if !o.named[nameManifest] {
-		return nil
+		return nil, nil
 	}
 	data, err := vfs.ReadFile(o.log.files.fs, o.log.files.path(nameManifest), maxManifestBytes)
+	if vfs.IsNoSpace(err) {
+		return nil, err
+	}
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 	entries, err := parseManifest(data)
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 	known := make(map[protocol.Offset]*manifestEntry, len(entries))
 	for i := range entries {
 		known[entries[i].base] = &entries[i]
 	}
-	return known
+	return known, nil
 }
 
 // openActive takes up the segment that the state was appending to.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"syscall"
 	"testing"
 
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -34,4 +35,19 @@ func TestProgressThatCannotBeReadIsNotTakenForDamaged(t *testing.T) {
 		t.Fatalf("got %v, want the error of the disk", err)
 	}
 	wantContents(t, openLog(t, disk, compactConfig(), state, Boot).View(), contents(t, l.View())...)
+}
+
+// TestManifestIsWaitedForWhileDescriptorsAreShort: without it a start does not see that a segment is gone.
+func TestManifestIsWaitedForWhileDescriptorsAreShort(t *testing.T) {
+	l := leaderLog(t)
+	state := checkpoint(t, l)
+	failing := vfs.NewFaulty(l.files.fs.(*vfs.Mem).DurableClone(), func(op vfs.Op) error {
+		if path.Base(op.Name) == nameManifest {
+			return syscall.EMFILE
+		}
+		return nil
+	})
+	if _, err := Open(failing, testDir, smallConfig(), state, Boot); !vfs.IsNoSpace(err) {
+		t.Fatalf("got %v, want too many open files", err)
+	}
 }
