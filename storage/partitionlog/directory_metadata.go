@@ -104,7 +104,7 @@ func (f *files) replace(name string, data []byte, sync bool) error {
 // it is complete: Open removes what a crash leaves of it. The content is durable when it returns; the name is
 // after the next syncNames.
 func (f *files) create(name string, data []byte) error {
-	f.named.Add(1)
+	defer f.named.Add(1)
 	return f.writeNew(f.path(name), data, true)
 }
 

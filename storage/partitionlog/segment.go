@@ -27,6 +27,7 @@ type files struct {
 	// files is unknown, and only going back to the last checkpoint makes it known again.
 	broken atomic.Pointer[error]
 	// named counts changes of names in the directory; namesSynced is the count up to which they are durable.
+	// A change is counted after it is made: the Placer may sync the directory at any moment.
 	named, namesSynced atomic.Uint64
 	// made is the number of the directory among those that its parent has got, see parentNames.
 	made uint64
@@ -41,6 +42,8 @@ type files struct {
 	// exchanges is how many exchanges of segments there have been on the directory, up to the last of this
 	// Log. Guarded by HandleCache.owning.
 	exchanges uint64
+	// opened is the number of this Log among all that the node has opened. Guarded in the same way.
+	opened uint64
 	// progress is how far compaction has come, as chronik-compaction says without an exchange; nil: nowhere.
 	progress atomic.Pointer[progress]
 	// purge is what compaction has taken that a replica which was away may lack (compaction_purge.go).

@@ -1,0 +1,108 @@
+package partitionlog
+
+import (
+	"errors"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// TestLateNoticeLeavesTheSnapshotOfProducersThatAreBehind: a copy breaks off before the producers come. They
+// catch up between two checkpoints, and the notice of the first comes when the second is written.
+func TestLateNoticeLeavesTheSnapshotOfProducersThatAreBehind(t *testing.T) {
+	leader := openLog(t, newMem(t), smallConfig(), nil, Boot)
+	var batches []batch.Batch
+	for i := range 3 {
+		o := batch.Options{BaseOffset: protocol.Offset(i), Producer: &batch.Producer{ID: int64(i)}}
+		batches = append(batches, batch.Build(o, batch.Record{Value: []byte("value")}))
+	}
+	must(t, leader.Append(batches))
+	fs := newMem(t)
+	l := openLog(t, fs, smallConfig(), nil, Boot)
+	for i, piece := range copyOf(t, leader, l.Have(), 400) {
+		must(t, l.Restore(piece, i == 0))
+	}
+	write := func() State {
+		flush, err := l.Capture()
+		must(t, err)
+		state, err := flush()
+		must(t, err)
+		return state
+	}
+	first := write()
+	l.Repeat(batches[:1])
+	second := write()
+	must(t, l.Checkpointed(first))
+	must(t, fs.SyncDir(testDir))
+
+	opened := openLog(t, fs.DurableClone(), smallConfig(), second, Boot)
+	if got := opened.producers.Len(); got != 1 || !opened.Behind() {
+		t.Errorf("got %d producers, behind: %t, want the first of three", got, opened.Behind())
+	}
+}
+
+// batchOfAProducer is the first of a log. It is large enough to be placed.
+func batchOfAProducer() batch.Batch {
+	o := batch.Options{Producer: &batch.Producer{ID: 1}}
+	return batch.Build(o, batch.Record{Timestamp: 1, Value: make([]byte, 200)})
+}
+
+func createsSnapshot(op vfs.Op) bool {
+	return op.Kind == vfs.OpCreate && strings.HasSuffix(op.Name, suffixSnapshot)
+}
+
+// TestSnapshotIsDurableThoughABatchIsPlacedJustBefore: the Placer syncs the directory while the name of the
+// snapshot is not there yet. The flush has to sync it again. Then power fails.
+func TestSnapshotIsDurableThoughABatchIsPlacedJustBefore(t *testing.T) {
+	disk, placed := newMem(t), false
+	var f *following
+	f = follow(t, vfs.NewFaulty(disk, func(op vfs.Op) error {
+		if createsSnapshot(op) {
+			placed = f.enter(2, batchOf(1, 1, 200))
+		}
+		return nil
+	}), Config{})
+	first := batchOfAProducer()
+	f.enter(1, first)
+	must(t, f.log.Append([]batch.Batch{first}))
+	state := checkpoint(t, f.log)
+	if !placed {
+		t.Fatal("no batch was placed during the flush")
+	}
+	same(t, openLog(t, disk.DurableClone(), Config{TopicID: testTopic}, state, Boot), f.log)
+}
+
+// TestLateFlushLeavesTheSnapshotOfASuccessorThatHasClosed: it would take the name for a new one, and remove
+// the file when it cannot write it.
+func TestLateFlushLeavesTheSnapshotOfASuccessorThatHasClosed(t *testing.T) {
+	short := false
+	fs := vfs.NewFaulty(newMem(t), func(op vfs.Op) error {
+		if short && createsSnapshot(op) {
+			return syscall.EMFILE
+		}
+		return nil
+	})
+	config := smallConfig()
+	config.Handles = NewHandleCache(0, 0)
+	first := openLog(t, fs, config, nil, Boot)
+	must(t, first.Append([]batch.Batch{batchOfAProducer()}))
+	late, err := first.Capture()
+	must(t, err)
+	first.Close()
+	second := openLog(t, fs, config, nil, Rebuild)
+	must(t, second.Append([]batch.Batch{batchOfAProducer()}))
+	state := checkpoint(t, second)
+	second.Close()
+
+	short = true
+	if _, err := late(); !errors.Is(err, ErrClosed) {
+		t.Errorf("late flush: got %v, want %v", err, ErrClosed)
+	}
+	if got := openLog(t, fs, config, state, Rebuild).producers.Len(); got != 1 {
+		t.Errorf("got %d producers, want 1", got)
+	}
+}
