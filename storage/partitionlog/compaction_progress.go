@@ -248,6 +248,9 @@ func (o *opening) readProgress() (progress, error) {
 		return progress{}, nil
 	}
 	data, err := vfs.ReadFile(o.log.files.fs, o.log.files.path(nameProgress), maxProgressBytes)
+	if errors.Is(err, vfs.ErrTooLarge) {
+		return progress{purged: o.state.end}, nil
+	}
 	if err != nil {
 		return progress{}, err
 	}

@@ -51,3 +51,11 @@ func TestManifestIsWaitedForWhileDescriptorsAreShort(t *testing.T) {
 		t.Fatalf("got %v, want too many open files", err)
 	}
 }
+
+func TestProgressThatIsTooLargeIsDamaged(t *testing.T) {
+	l := leaderLog(t)
+	state := checkpoint(t, l)
+	disk := l.files.fs.(*vfs.Mem).DurableClone()
+	must(t, vfs.WriteFileSync(disk, l.files.path(nameProgress), make([]byte, maxProgressBytes+1)))
+	same(t, openLog(t, disk, smallConfig(), state, Boot), l)
+}

@@ -28,6 +28,9 @@ func MkdirAllSync(fsys FS, dir string) error {
 	return nil
 }
 
+// ErrTooLarge says that a file is longer than its reader allows.
+var ErrTooLarge = errors.New("too large")
+
 // ReadFile returns the whole content of a file that is at most limit bytes long.
 func ReadFile(fsys FS, name string, limit int64) ([]byte, error) {
 	file, err := fsys.Open(name)
@@ -40,7 +43,7 @@ func ReadFile(fsys FS, name string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	if size > limit {
-		return nil, fmt.Errorf("read %s: %d bytes, the limit is %d", name, size, limit)
+		return nil, fmt.Errorf("read %s: %w: %d bytes, the limit is %d", name, ErrTooLarge, size, limit)
 	}
 	data := make([]byte, size)
 	if n, err := file.ReadAt(data, 0); err != nil && (err != io.EOF || int64(n) < size) {
