@@ -9,6 +9,9 @@ import (
 // away only after 10 ms, and the kernel after a few: long for those who wait for a write of one.
 const slice = 100 * time.Microsecond
 
+// longestSlice bounds it, also after the whole process has stood still.
+const longestSlice = 10 * time.Millisecond
+
 // shift is the time in which a login computes. It counts processor time, since on a machine that is busy with
 // other things a key takes much longer than it costs.
 type shift struct {
@@ -36,7 +39,7 @@ func (s *shift) pause() time.Duration {
 // the slice grows to the share that logins have: else a login on a busy node would wait for all of them a
 // hundred times, and its client would give up.
 func (s *shift) rest() {
-	if time.Since(s.began) < max(slice, s.waited/processorShare) {
+	if time.Since(s.began) < min(max(slice, s.waited/processorShare), longestSlice) {
 		return
 	}
 	if pause := s.pause(); pause > 0 {
