@@ -23,15 +23,15 @@ type Options struct {
 }
 
 // SetAside keeps a log that this node does not know under another name.
-func (o *Options) SetAside(dir string, topicID [16]byte) {
+func (o *Options) SetAside(dir string, topicID [16]byte) error {
 	to, err := partitionlog.SetAside(o.FS, dir, topicID)
 	if err != nil {
-		o.Log.Warn().Err(err).Str("directory", dir).Msg("cannot rename the directory of an unknown partition")
-		return
+		return err
 	}
 	o.Log.Warn().Str("directory", dir).Str("kept", to).
 		Msg("renamed the directory of an unknown partition; " +
 			"remove it once nobody needs its records")
+	return nil
 }
 
 // logConfig adds the settings of the replica and the node to the configuration of a topic.
@@ -62,8 +62,7 @@ func (o *Options) clearPredecessor(r *Replica) error {
 		return nil
 	}
 	if id != r.TopicID && (o.Deleted == nil || !o.Deleted(id)) {
-		o.SetAside(r.Dir, id)
-		return nil
+		return o.SetAside(r.Dir, id)
 	}
 	return partitionlog.Remove(o.FS, r.Dir, id)
 }

@@ -1,16 +1,14 @@
 package partition
 
 import (
-	"path"
 	"syscall"
 	"testing"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// TestPredecessorIsLookedForAgainAfterDescriptorsWereShort: left in place, its files pass for a log that the
-// write-ahead log has lost, and the node stops.
-func TestPredecessorIsLookedForAgainAfterDescriptorsWereShort(t *testing.T) {
+// afterPredecessor returns a replica that joins its group and finds the log of an earlier one in its place.
+func afterPredecessor(t *testing.T) *bench {
 	b := newBench(t)
 	b.apply(b.propose(Append{Batch: records(3, nil), AppendTime: -1}).Data)
 	flush, err := b.machine.Capture()
@@ -25,20 +23,34 @@ func TestPredecessorIsLookedForAgainAfterDescriptorsWereShort(t *testing.T) {
 	b.machine.Close()
 	b.replica = again(b.replica)
 	b.replica.Voters = nil
+	return b
+}
 
-	short := true
-	b.options.FS = vfs.NewFaulty(b.options.FS, func(op vfs.Op) error {
-		if short && path.Base(op.Name) == "partition.metadata" {
-			short = false
-			return syscall.EMFILE
+// TestPredecessorGoesWhicheverStepFindsNoRoom: left in place, its files pass for a log that the write-ahead
+// log has lost, and the node stops. It is of the same topic, or of one that the node does not know.
+func TestPredecessorGoesWhicheverStepFindsNoRoom(t *testing.T) {
+	for other := range byte(2) {
+		for failing, steps := 1, 1; failing <= steps; failing++ {
+			b := afterPredecessor(t)
+			b.replica.TopicID[0] += other
+			steps = 0
+			b.options.FS = vfs.NewFaulty(b.options.FS, func(vfs.Op) error {
+				if steps++; steps == failing {
+					return syscall.ENOSPC
+				}
+				return nil
+			})
+			machine, err := OpenMachine(b.replica, b.options, nil, false)
+			if vfs.IsNoSpace(err) {
+				machine, err = OpenMachine(b.replica, b.options, nil, false)
+			}
+			if err != nil {
+				t.Fatalf("topic %d, no room at step %d: %v", other, failing, err)
+			}
+			if end := b.replica.View().End(); end != 0 {
+				t.Errorf("topic %d, no room at step %d: got end %d, want an empty log", other, failing, end)
+			}
+			machine.Close()
 		}
-		return nil
-	})
-	if _, err := OpenMachine(b.replica, b.options, nil, false); !vfs.IsNoSpace(err) {
-		t.Fatalf("got %v, want too many open files", err)
-	}
-	b.open(nil, false)
-	if end := b.replica.View().End(); end != 0 {
-		t.Errorf("got end %d, want an empty log to copy into", end)
 	}
 }

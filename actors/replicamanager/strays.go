@@ -52,7 +52,10 @@ func (a *Actor) clearStrays(c *kit.Context) {
 		case options.Deleted != nil && options.Deleted(id):
 			a.clear(c, one)
 		default:
-			options.SetAside(dir, id)
+			if err := options.SetAside(dir, id); err != nil {
+				c.Log().Warn().Err(err).Str("directory", dir).
+					Msg("cannot rename the directory of an unknown partition")
+			}
 		}
 	}
 }
