@@ -101,13 +101,14 @@ func (m *Machine) Restored() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("restore metadata: %w", err)
 	}
-	if c.index > m.index {
-		m.image, m.index = next, c.index
+	if c.index <= m.index {
+		next = m.image
 	}
-	c, err = m.snapshots().write(m.index, m.image)
+	c, err = m.snapshots().write(max(c.index, m.index), next)
 	if err != nil {
 		return nil, err
 	}
+	m.image, m.index = next, c.index
 	m.publish(nil)
 	return c.encode(), nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"syscall"
 	"testing"
 
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
@@ -140,5 +141,34 @@ func TestDamagedPiecesLeaveTheMachineAsItIs(t *testing.T) {
 	}
 	if _, err := to.Restored(); !errors.Is(err, metadatapb.ErrCorrupt) {
 		t.Errorf("nothing restored: %v", err)
+	}
+}
+
+// TestImageThatFindsNoRoomLeavesTheMachineAsItIs: else the entries that a leader sends in its place are
+// skipped, and the node never shows what they changed.
+func TestImageThatFindsNoRoomLeavesTheMachineAsItIs(t *testing.T) {
+	from := open(t, machineConfig(t, vfs.NewMem()), nil)
+	entries := script(t, from, append(born(), newTopic("a"))...)
+	if _, err := from.Apply(entries); err != nil {
+		t.Fatal(err)
+	}
+	config := machineConfig(t, vfs.NewFaulty(vfs.NewMem(), func(op vfs.Op) error {
+		if op.Kind == vfs.OpCreate {
+			return syscall.ENOSPC
+		}
+		return nil
+	}))
+	to := open(t, config, nil)
+	if err := to.Restore(pieces(t, from)[0], true); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := to.Restored(); !vfs.IsNoSpace(err) {
+		t.Fatalf("got %v, want a full disk", err)
+	}
+	if _, err := to.Apply(entries); err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Equal(stored(t, config.Current.Image()), stored(t, from.image)) {
+		t.Error("the node does not show the image that the entries lead to")
 	}
 }
