@@ -106,3 +106,98 @@ func TestLateFlushLeavesTheSnapshotOfASuccessorThatHasClosed(t *testing.T) {
 		t.Errorf("got %d producers, want 1", got)
 	}
 }
+
+// TestFlushDoesNotRepeatASyncOfNamesThatFailedForThePlacer, unless the directory could not even be opened.
+func TestFlushDoesNotRepeatASyncOfNamesThatFailedForThePlacer(t *testing.T) {
+	ends := map[error]error{syscall.EIO: syscall.EIO, syscall.ENOSPC: syscall.ENOSPC, syscall.EMFILE: nil}
+	for fault, want := range ends {
+		var f *following
+		placing := false
+		f = follow(t, vfs.NewFaulty(newMem(t), func(op vfs.Op) error {
+			if createsSnapshot(op) {
+				placing = true
+				f.enter(2, batchOf(1, 1, 200))
+				placing = false
+			}
+			if placing && op.Kind == vfs.OpSyncDir {
+				return fault
+			}
+			return nil
+		}), Config{})
+		f.enter(1, batchOfAProducer())
+		must(t, f.log.Append([]batch.Batch{batchOfAProducer()}))
+		flush, err := f.log.Capture()
+		must(t, err)
+		if _, err := flush(); !errors.Is(err, want) {
+			t.Errorf("after %v: got %v, want %v", fault, err, want)
+		}
+	}
+}
+
+// TestIndexesThatAKilledProcessMadeGetDurableNames: it died in a flush, before the sync of the directory.
+func TestIndexesThatAKilledProcessMadeGetDurableNames(t *testing.T) {
+	disk, dead := newMem(t), false
+	config := Config{TopicID: testTopic, IndexIntervalBytes: 100, indexLag: 1}
+	killed := openLog(t, vfs.NewFaulty(disk, func(op vfs.Op) error {
+		if dead && op.Kind == vfs.OpSyncDir {
+			return vfs.ErrInjected
+		}
+		return nil
+	}), config, nil, Boot)
+	must(t, killed.Append([]batch.Batch{batchOf(0, 1, 10)}))
+	state := checkpoint(t, killed)
+	more := []batch.Batch{batchOf(1, 1, 300), batchOf(2, 1, 300), batchOf(3, 1, 300), batchOf(4, 1, 300)}
+	must(t, killed.Append(more))
+	flush, err := killed.Capture()
+	must(t, err)
+	dead = true
+	if _, err := flush(); !errors.Is(err, vfs.ErrInjected) {
+		t.Fatalf("got %v, want the flush to end at the sync of the directory", err)
+	}
+
+	l := openLog(t, disk, config, state, Boot)
+	must(t, l.Append(more))
+	checkpoint(t, l)
+	for _, suffix := range []string{suffixIndex, suffixTime} {
+		if _, err := disk.DurableClone().Stat(l.last().name(suffix)); err != nil {
+			t.Errorf("after a power loss: %v", err)
+		}
+	}
+}
+
+// TestFlushHearsOfAWriteThatWasLostWhileAReaderOpenedTheFile: the cache drops the file that the owner is
+// about to write to. The steps of Log.write are made by hand, as no file operation lies between them.
+func TestFlushHearsOfAWriteThatWasLostWhileAReaderOpenedTheFile(t *testing.T) {
+	var beforeNext func() error
+	l := openLog(t, vfs.NewFaulty(newMem(t), func(vfs.Op) error {
+		if do := beforeNext; do != nil {
+			beforeNext = nil
+			return do()
+		}
+		return nil
+	}), smallConfig(), nil, Boot)
+	must(t, l.Append([]batch.Batch{batchOf(0, 1, 10)}))
+	checkpoint(t, l)
+	must(t, l.load())
+	s, at, b := l.last(), l.active.size, batchOf(1, 1, 10)
+	l.take(b, false)
+	h, err := s.acquireForAppend()
+	must(t, err)
+	s.closeFile()
+	beforeNext = func() error {
+		defer h.release()
+		beforeNext = func() error { return vfs.ErrLost }
+		return s.write(h, func() error {
+			_, err := h.file.WritevAt([][]byte{b}, at)
+			return err
+		})
+	}
+	reader, err := s.acquire()
+	must(t, err)
+	reader.release()
+	flush, err := l.Capture()
+	must(t, err)
+	if _, err := flush(); err == nil {
+		t.Error("got a checkpoint of a batch that is not on the disk")
+	}
+}

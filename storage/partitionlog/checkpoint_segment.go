@@ -144,6 +144,9 @@ func (s *Segment) extend(suffix string, data []byte, durable int64) error {
 		return err
 	}
 	defer file.Close()
+	if durable == 0 && len(data) > 0 {
+		s.files.named.Add(1) // an earlier Log may have made the file and ended before it synced the name
+	}
 	if _, err := file.WriteAt(data[durable:], durable); err != nil {
 		return fmt.Errorf("write %s: %w", name, err)
 	}

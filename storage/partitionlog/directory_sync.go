@@ -7,13 +7,20 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// syncNames makes the names in the directory durable, and the first time the directory's own.
+// syncNames makes the names in the directory durable, and the first time the directory's own. A sync that
+// has failed is not repeated: the next would succeed without having written anything.
 func (f *files) syncNames() error {
 	f.naming.Lock()
 	defer f.naming.Unlock()
+	if f.namingFailed != nil {
+		return f.namingFailed
+	}
 	named := f.named.Load()
 	if named != f.namesSynced.Load() {
 		if err := f.fs.SyncDir(f.dir); err != nil {
+			if !vfs.IsNoDescriptor(err) { // else it has not begun
+				f.namingFailed = err
+			}
 			return err
 		}
 		f.namesSynced.Store(named)

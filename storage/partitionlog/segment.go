@@ -35,8 +35,9 @@ type files struct {
 	// closed, so it is written once more: a later sync would not report that the data was lost. Guarded by
 	// the lock of flushes.
 	metadata []byte
-	// naming is held while names are made durable.
-	naming sync.Mutex
+	// naming is held while names are made durable. namingFailed is the first such sync that failed.
+	naming       sync.Mutex
+	namingFailed error
 	// manifestWanted counts reasons to write the manifest; manifestWritten is the count it was written at.
 	manifestWanted, manifestWritten atomic.Uint64
 	// exchanges is how many exchanges of segments there have been on the directory, up to the last of this
@@ -200,6 +201,10 @@ func (s *Segment) open(create bool) (*handle, error) {
 	file, err := s.openFile(create)
 	if err != nil {
 		return nil, err
+	}
+	if h := s.writtenTo(); h != nil {
+		_ = file.Close() // it was opened too late to hear of it if that write was lost
+		return h, nil
 	}
 	h := &handle{file: file}
 	h.refs.Store(2) // the cache and the caller

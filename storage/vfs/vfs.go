@@ -100,12 +100,12 @@ var ErrLocked = errors.New("locked by another process")
 // IsNoSpace tells whether an operation failed for want of room, which may come back: the disk or the quota on
 // it is full, or the process or the system has no file descriptor left.
 func IsNoSpace(err error) bool {
-	for _, reason := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EMFILE, syscall.ENFILE} {
-		if errors.Is(err, reason) {
-			return true
-		}
-	}
-	return false
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || IsNoDescriptor(err)
+}
+
+// IsNoDescriptor tells whether a file could not be opened because too many are open.
+func IsNoDescriptor(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
 // IsNotExist tells whether an operation failed because there is no such file or directory.
