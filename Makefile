@@ -40,7 +40,7 @@ faults: ## clusters that are killed, frozen and cut off; bad buckets; crashes of
 	CHRONIK_SIM_TIME=30s go test -count=1 -timeout 5m -run '^TestSoak$$' ./tests/sim -seed 5000000
 	go test -count=1 -timeout 5m -tags simbugs -run '^TestPlanted' ./tests/sim
 	go test -count=1 -timeout 15m -run 'Latency|Crowd|Connections' ./tests/hostile
-	go test $(RACE) -count=1 -timeout 15m ./tests/chaos
+	go test $(RACE) $(CHAOS) -count=1 -timeout 15m ./tests/chaos
 
 # What is checked is compiled as it is tested, and the checker as the server is: nothing is compiled twice.
 lint: ## gofmt, go vet and the staticcheck that go.mod pins
