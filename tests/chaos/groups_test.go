@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -18,6 +19,7 @@ import (
 const (
 	shared     = "shared" // the topic that groups read
 	mostShared = 12       // partitions that it grows to
+	programs   = 4        // in each group
 )
 
 // protocols are the ways to be a member. A group has members of the first or of the last sort beside those of the
@@ -33,7 +35,7 @@ type sharing struct {
 	world  *world
 	ledger *ledger
 	owners *owners
-	calm   atomic.Bool // members stay
+	calm   atomic.Bool // members stay, once they have their last protocol
 	lives  atomic.Int64
 
 	mu   sync.Mutex
@@ -59,11 +61,14 @@ func (s *sharing) write(ctx context.Context) {
 }
 
 // work has one program of a group start again and again, with one protocol or the other, as a static member or not.
+// When it is calm, half of the programs have each protocol, so that each commits whatever chance has chosen before.
 func (s *sharing) work(ctx context.Context, group string, number int) {
+	choice := []string{group, "newer"}
+	last := choice[number*len(choice)/programs]
 	for life := 1; ctx.Err() == nil; life++ {
-		protocol := group
-		if rand.IntN(2) == 0 {
-			protocol = "newer"
+		protocol := last
+		if !s.calm.Load() {
+			protocol = choice[rand.IntN(len(choice))]
 		}
 		options := slices.Concat(protocols[protocol], []kgo.Opt{
 			kgo.ConsumerGroup(group), kgo.ConsumeTopics(shared), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
@@ -73,12 +78,14 @@ func (s *sharing) work(ctx context.Context, group string, number int) {
 			options = append(options, kgo.InstanceID(fmt.Sprintf("%s-%d", group, number)))
 		}
 		s.lives.Add(1)
-		s.live(ctx, group, protocol, fmt.Sprintf("%s-%d.%d %s", group, number, life, protocol), options)
+		name := fmt.Sprintf("%s-%d.%d %s", group, number, life, protocol)
+		s.live(ctx, group, protocol, name, protocol == last, options)
 	}
 }
 
 // live is one life of a member. What it polls belongs to it until it allows a rebalance.
-func (s *sharing) live(ctx context.Context, group, protocol, name string, options []kgo.Opt) {
+// A member that stays does so once it is calm.
+func (s *sharing) live(ctx context.Context, group, protocol, name string, stays bool, options []kgo.Opt) {
 	var mu sync.Mutex
 	has, given := map[int32]tenure{}, 0
 	assigned := func(_ context.Context, _ *kgo.Client, all map[string][]int32) {
@@ -102,7 +109,7 @@ func (s *sharing) live(ctx context.Context, group, protocol, name string, option
 	})...)
 	defer client.CloseAllowingRebalance()
 	for end := time.Now().Add(time.Duration(300+rand.IntN(3000)) * time.Millisecond); ctx.Err() == nil; {
-		if time.Now().After(end) && !s.calm.Load() {
+		if time.Now().After(end) && !(stays && s.calm.Load()) {
 			return
 		}
 		polling, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
@@ -221,7 +228,7 @@ func TestPartitionsOfGroupsHaveOneOwner(t *testing.T) {
 	defer cancel()
 	var work, trouble sync.WaitGroup
 	for _, group := range []string{"eager", "cooperative"} {
-		for number := range 4 {
+		for number := range programs {
 			work.Go(func() { s.work(working, group, number) })
 		}
 	}
@@ -233,16 +240,11 @@ func TestPartitionsOfGroupsHaveOneOwner(t *testing.T) {
 	finish()
 	work.Wait()
 	t.Logf("%d lives of members on %d partitions, commits by protocol: %v", s.lives.Load(), len(s.ends), s.owners.ways)
-	for protocol := range protocols {
-		if s.owners.ways[protocol] == 0 {
-			t.Errorf("no member with the protocol %s has committed", protocol)
-		}
-	}
 	s.ledger.report(t)
 }
 
-// awaitEnd waits until both groups have read what is there now. More comes meanwhile: a commit whose answer was lost
-// is not repeated without it.
+// awaitEnd waits until both groups have read what is there now, and members of each protocol have committed. More
+// comes meanwhile: a commit whose answer was lost is not repeated without it.
 func (s *sharing) awaitEnd() {
 	s.mu.Lock()
 	ends := maps.Clone(s.ends)
@@ -250,7 +252,7 @@ func (s *sharing) awaitEnd() {
 	look := time.NewTicker(20 * time.Millisecond)
 	defer look.Stop()
 	for begun := time.Now(); ; <-look.C {
-		behind := s.owners.behind("eager", ends) + s.owners.behind("cooperative", ends)
+		behind := cmp.Or(s.owners.behind("eager", ends), s.owners.behind("cooperative", ends), s.owners.unused())
 		if behind == "" {
 			return
 		}

@@ -69,3 +69,15 @@ func (o *owners) behind(group string, ends map[int32]int64) string {
 	}
 	return ""
 }
+
+// unused names a protocol with which no member has committed, "" if there is none.
+func (o *owners) unused() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for protocol := range protocols {
+		if o.ways[protocol] == 0 {
+			return fmt.Sprintf("no member with the protocol %s has committed", protocol)
+		}
+	}
+	return ""
+}
