@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
-	"sync"
 	"testing"
 	"time"
 
@@ -78,12 +77,10 @@ func TestNodesComeAndGoWhileClientsWrite(t *testing.T) {
 	t.Parallel()
 	w := newWorldOf(t, 4)
 	members, spare := slices.Clone(w.nodes[:3]), w.nodes[3]
-	var started sync.WaitGroup
 	for _, n := range members {
 		n.config.Peers = n.config.Peers[:3]
-		started.Go(n.start)
 	}
-	started.Wait()
+	w.found(members)
 	c := newCampaignOn(w, rand.New(rand.NewPCG(seedOf(t), 0)), newTable(3, 0))
 	for round := range 4 {
 		join := admin.AddNode{ID: spare.id, Kafka: spare.config.Bind.Kafka, Raft: spare.config.Bind.Raft}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -33,7 +34,12 @@ func (c *campaign) replicated(ctx context.Context) bool {
 			}
 		}
 	}
-	quorum, err := quorumRequest().RequestWith(ctx, c.prober)
+	return allVote(ctx, c.prober, want)
+}
+
+// allVote tells whether so many replicas of the metadata log vote, and have all of it.
+func allVote(ctx context.Context, client *kgo.Client, want int) bool {
+	quorum, err := quorumRequest().RequestWith(ctx, client)
 	if err != nil || quorum.ErrorCode != 0 || len(quorum.Topics) == 0 || len(quorum.Topics[0].Partitions) == 0 {
 		return false
 	}

@@ -228,15 +228,13 @@ func TestWedgedAppliers(t *testing.T) {
 func TestWedgedPeer(t *testing.T) {
 	w := newWorldOf(t, 3)
 	logs := []*journal{newJournal(), newJournal()}
-	var started sync.WaitGroup
 	for i, n := range w.nodes {
 		n.config.ReplicationFactor = 2
 		if i < len(logs) {
 			n.log = zerolog.New(logs[i])
 		}
-		started.Go(n.start)
 	}
-	started.Wait()
+	w.found(w.nodes)
 	w.nodes[2].stop()
 	deaf, err := w.network.Listen(t.Context(), "tcp", w.nodes[2].config.Bind.Raft)
 	if err != nil {
@@ -265,13 +263,7 @@ func TestWedgedPeer(t *testing.T) {
 	})
 	client := w.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	for createTopic(ctx, client, orders, "delete") != nil {
-		if ctx.Err() != nil {
-			t.Fatal("two of three nodes make no topic")
-		}
-	}
+	w.awaitTopic(orders)
 	for p := range int32(partitions) {
 		took := round(t, client, p, after(time.Second))
 		t.Logf("partition %d: p50 %v, p99 %v", p, percentile(took, 50), percentile(took, 99))
