@@ -345,13 +345,10 @@ func (a *Actor) onElectionOver(c *kit.Context) {
 			}
 		}
 	}
-	switch {
-	case len(missing) > 0:
+	if len(missing) > 0 {
 		c.Log().Warn().Int("partitions", len(missing)).Strs("first", missing[:min(len(missing), maxNamed)]).
 			Dur("waited", electionTime).Msg("serving clients before all partitions have a leader")
-	case a.voteless():
-		c.Log().Warn().Dur("waited", electionTime).Msg("serving clients before this node votes on the metadata")
-	default:
+	} else {
 		c.Log().Info().Dur("waited", electionTime).
 			Msg("serving clients while groups and transactions are being read")
 	}

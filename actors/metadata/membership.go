@@ -125,7 +125,6 @@ func (a *Actor) openLog(c *kit.Context) {
 		ReplyTo: c.Self(),
 	})
 	a.steer()
-	a.beginCount(c, voters)
 }
 
 // replica returns the Raft id of this broker in the metadata log.
@@ -213,7 +212,6 @@ func (a *Actor) lead(c *kit.Context, replica uint64, ready bool) {
 		a.catchUp()
 	}
 	a.watchTokens(c)
-	a.countVotes(c)
 	a.flush(c)
 	a.join(c)
 	a.explain(c)
