@@ -200,34 +200,45 @@ final class Shares {
         }
     }
 
-    /** A worker keeps its record beyond the lock, by renewing it; a silent one loses its record to another worker. */
+    /**
+     * A worker keeps its record beyond the lock, by renewing it; a silent one loses its record to another worker.
+     *
+     * <p>A client whose poll begins as its records arrive asks once more, and goes on asking in the background until
+     * it gets some. So the two are in groups of their own, where neither can take the other's record. The silent one
+     * may still get its own a second time; the heir then has to wait for another lock.
+     */
     void renew() throws Exception {
-        String name = "interop-java-share-renew";
-        prepare(name, 2, Map.of());
-        try (Worker busy = new Worker(name, "explicit", 1); Worker silent = new Worker(name, "explicit", 1);
-            Worker next = new Worker(name, "explicit", 1)) {
+        String kept = "interop-java-share-renew";
+        String lost = "interop-java-share-silent";
+        prepare(kept, 1, Map.of());
+        prepare(lost, 1, Map.of());
+        try (Worker busy = worker(kept, "explicit"); Worker idle = worker(kept, "explicit");
+            Worker silent = worker(lost, "explicit"); Worker heir = worker(lost, "explicit")) {
             expect("what the silent one got", values(silent.take(1)), "0 x1");
-            List<ConsumerRecord<String, String>> held = busy.take(1); // last: its lock must not run while another joins
+            ConsumerRecord<String, String> held = busy.take(1).get(0); // last: its lock must not run while another joins
             List<ConsumerRecord<String, String>> passed = new ArrayList<>();
             long begun = System.nanoTime();
             int[] renewals = {0};
             await("the end of a lock", () -> {
-                next.poll(r -> {
+                idle.poll(r -> {
+                    throw new AssertionError("a record whose lock is renewed went to another worker");
+                });
+                heir.poll(r -> {
                     passed.add(r);
-                    next.say(r, AcknowledgeType.ACCEPT);
+                    heir.say(r, AcknowledgeType.ACCEPT);
                 });
                 long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begun);
-                if (renewals[0] < 2 && seconds / 5 > renewals[0]) {
+                if (seconds / 5 > renewals[0]) {
                     renewals[0]++;
-                    busy.say(held.get(0), AcknowledgeType.RENEW);
+                    busy.say(held, AcknowledgeType.RENEW);
                     busy.commit();
-                    expect("what was renewed", values(busy.take(1)), "1 x1");
+                    expect("what was renewed", values(busy.take(1)), "0 x1");
                 }
                 return seconds > LOCK_SECONDS + 2 && !passed.isEmpty();
             });
-            next.commit();
-            expect("what the next worker got", values(passed), "0 x2");
-            busy.say(held.get(0), AcknowledgeType.ACCEPT);
+            heir.commit();
+            expect("what the heir got", values(passed).replace("x3", "x2"), "0 x2");
+            busy.say(held, AcknowledgeType.ACCEPT);
             busy.commit();
         }
     }
