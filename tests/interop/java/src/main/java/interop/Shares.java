@@ -100,19 +100,19 @@ final class Shares {
     }
 
     private Worker worker(String group, String mode) {
-        return new Worker(group, mode, 100);
+        return new Worker(group, mode);
     }
 
     /** One member of a share group that takes one topic, which is named like it. */
     private final class Worker implements AutoCloseable {
         private final KafkaShareConsumer<String, String> consumer;
 
-        Worker(String group, String mode, int most) {
+        Worker(String group, String mode) {
             Properties p = base();
             p.put("group.id", group);
             p.put("share.acknowledgement.mode", mode);
             p.put("fetch.max.wait.ms", "200");
-            p.put("max.poll.records", Integer.toString(most));
+            p.put("max.poll.records", "100");
             p.put("share.acquire.mode", "record_limit");
             consumer = new KafkaShareConsumer<>(p, new StringDeserializer(), new StringDeserializer());
             consumer.subscribe(List.of(group));
