@@ -180,6 +180,7 @@ func TestStatusSaysWhatIsWrong(t *testing.T) {
 		"the metadata has no leader; topics and nodes cannot be changed": func(s *Status) { s.Controller = -1 },
 		"node 2 cannot be reached from node 1":                           func(s *Status) { s.Nodes[1].Alive = false },
 		"node 2 is expected but has not joined":                          func(s *Status) { s.Nodes[1] = NodeStatus{ID: 2} },
+		"node 2 has no vote on the metadata yet":                         func(s *Status) { s.Nodes[1].Voteless = true },
 		"node 1 takes no records: the disk is full":                      func(s *Status) { s.Ready, s.NotReady, s.Disk.Full = false, "the disk is full", true },
 		"the link to node 2 at b:5001 is dialing: connection refused": func(s *Status) {
 			s.Links[0] = LinkStatus{Node: 2, Address: "b:5001", State: "dialing", Error: "connection refused"}

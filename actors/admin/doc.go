@@ -22,8 +22,8 @@
 //	                    the same, but 200 with a full disk, too: consumers are served. For those who send
 //	                    clients elsewhere when the answer is no, or restart the node
 //	GET /readyz?include=copies
-//	                    the same, but 503 until the node has got what it missed before its start. For those
-//	                    who restart one node after the other; both parameters can be given
+//	                    the same, but 503 until the node has got what it missed before its start, and its vote.
+//	                    For those who restart one node after the other; both parameters can be given
 //	GET /admin/health   the same as JSON
 //	GET /admin/status   what the node is and has, the cluster as it sees it, and what is wrong, as JSON
 //	GET /admin/clients  who is connected, as JSON; for those who may make changes

@@ -70,15 +70,18 @@ func readyz(options Options) http.HandlerFunc {
 // leaderTime is how long after its start a node may not have heard yet that a partition has a leader.
 const leaderTime = 30 * time.Second
 
-// missing returns an error while copies on this node lack records that their leaders have. Of a partition
-// without a leader nobody can tell, and it must not keep the node from being ready for ever.
+// missing returns an error while this node lacks its vote, or its copies lack records that their leaders have.
+// Of a partition without a leader nobody can tell, and it must not keep the node from being ready for ever.
 func (o *Options) missing() error {
 	if o.Cluster == nil {
 		return nil
 	}
-	self, behind := o.Status(), 0
+	self, cluster, behind := o.Status(), o.Cluster(), 0
+	if slices.ContainsFunc(cluster.Nodes, func(n NodeStatus) bool { return n.ID == self.NodeID && n.Voteless }) {
+		return errors.New("the node has no vote on the metadata yet")
+	}
 	young := self.UptimeSeconds < leaderTime.Seconds()
-	for _, one := range o.Cluster().Unsettled {
+	for _, one := range cluster.Unsettled {
 		if slices.Contains(one.Replicas, self.NodeID) && !slices.Contains(one.InSync, self.NodeID) &&
 			(one.Leader >= 0 || young) {
 			behind++

@@ -85,6 +85,8 @@ type NodeStatus struct {
 	Leaders    int    `json:"leaders"`   // partitions that it leads
 	Replicas   int    `json:"replicas"`  // of partitions that are assigned to it
 	Witnesses  int    `json:"witnesses"` // of partitions with two replicas elsewhere
+	// Voteless says that it has joined, and still waits for its vote on the metadata.
+	Voteless bool `json:"voteless,omitempty"`
 }
 
 // LinkStatus is the link from this node to another one.
@@ -136,6 +138,8 @@ func (s *Status) findProblems() []string {
 			add("node %d is expected but has not joined", node.ID)
 		case !node.Alive:
 			add("node %d cannot be reached from node %d", node.ID, s.NodeID)
+		case node.Voteless:
+			add("node %d has no vote on the metadata yet", node.ID)
 		}
 	}
 	for _, link := range s.Links {

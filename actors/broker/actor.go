@@ -345,10 +345,13 @@ func (a *Actor) onElectionOver(c *kit.Context) {
 			}
 		}
 	}
-	if len(missing) > 0 {
+	switch {
+	case len(missing) > 0:
 		c.Log().Warn().Int("partitions", len(missing)).Strs("first", missing[:min(len(missing), maxNamed)]).
 			Dur("waited", electionTime).Msg("serving clients before all partitions have a leader")
-	} else {
+	case a.voteless():
+		c.Log().Warn().Dur("waited", electionTime).Msg("serving clients before this node votes on the metadata")
+	default:
 		c.Log().Info().Dur("waited", electionTime).
 			Msg("serving clients while groups and transactions are being read")
 	}

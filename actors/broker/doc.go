@@ -28,8 +28,9 @@
 //	partitions          a new cluster is formed, or an existing one joined
 //	listener binds      the port is known and taken; clients that connect wait in the backlog
 //	broker registers    the image names this node and its address
-//	leaders are ready   of the partitions that exist, the replicas here are open, and the groups and
-//	                    transactions that are coordinated here are known; or 5 s are over
+//	leaders are ready   of the partitions that exist, the replicas here are open, the groups and
+//	                    transactions that are coordinated here are known, and a node that has joined votes on
+//	                    the metadata; or 5 s are over
 //	listener opens      the first request is served
 //
 // Each step begins when the one before has answered.

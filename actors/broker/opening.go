@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"slices"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/coordinatorkit"
@@ -14,16 +15,22 @@ const openingPause = 10 * time.Millisecond
 // onLeadersReady lets clients in once the replicas of this node are open, too. In a cluster other nodes may
 // lead all partitions long before that. A rolling restart would then stop the next node too early, and a node
 // with an incomplete directory would report that it is ready just before it gives up. The groups and
-// transactions that are coordinated here have been read from the log by then, too.
+// transactions that are coordinated here have been read from the log by then, and a node that has joined
+// has its vote on the metadata.
 func (a *Actor) onLeadersReady(c *kit.Context) {
 	if a.phase != joining || a.elected {
 		return
 	}
-	if !opened(a.table) || !a.coordinating(c) {
+	if !opened(a.table) || !a.coordinating(c) || a.voteless() {
 		c.After(openingPause, openingLook{})
 		return
 	}
 	a.serve(c)
+}
+
+// voteless tells whether this node still waits for its vote in the metadata log.
+func (a *Actor) voteless() bool {
+	return slices.Contains(a.current.Voteless(), a.options.Config.NodeID)
 }
 
 // coordinating tells whether all is known of the groups and transactions that are coordinated here: lists of

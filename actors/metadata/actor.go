@@ -71,6 +71,7 @@ type Actor struct {
 	differing   map[int32]bool     // peers with other nodes in their configuration
 	departing   departing          // brokers that are about to leave
 	voting      []uint64           // in the metadata log, as it said to the last of them; nil: not known
+	counting    counting           // of the votes, while one is missing
 	emptying    emptying           // the one that is to be without replicas first
 	wanted      group.Want         // that the group was told last
 	linked      raftactor.SetPeers // the last one sent to the links
@@ -167,6 +168,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onDescribeQuorum(c, m)
 	case group.MembersDescribed:
 		a.onMembersDescribed(c, m)
+	case group.StandingDescribed:
+		a.onStandingDescribed(c, m)
 	case group.CaughtUp:
 		a.onCaughtUp(c)
 	case link.Up:
@@ -199,6 +202,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onForsaken(c)
 	case leave:
 		a.onLeave(c, m)
+	case recount:
+		a.onRecount(c)
 	case remark:
 		a.onRemark(c, m)
 	case kit.Stopping:

@@ -17,7 +17,8 @@ type Current struct {
 	controller atomic.Int32
 	caughtUp   atomic.Bool // the image had everything that was committed before this process began
 	waits      atomic.Pointer[string]
-	deleted    sync.Map // image.TopicID of topics that went until the image had caught up
+	voters     atomic.Pointer[[]uint64] // of the metadata log; nil on a node without peers
+	deleted    sync.Map                 // image.TopicID of topics that went until the image had caught up
 }
 
 // NewCurrent returns a holder of the empty image.

@@ -161,10 +161,11 @@ func (a *Actor) onLeave(c *kit.Context, m leave) {
 }
 
 // departed ends the preparations for the removal of a broker, however it ended.
-func (a *Actor) departed(token uint64) {
+func (a *Actor) departed(c *kit.Context, token uint64) {
 	if _, waits := a.departing[token]; waits {
 		delete(a.departing, token)
 		a.voting = nil
 		a.steer()
+		a.askVoters(c)
 	}
 }

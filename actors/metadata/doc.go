@@ -14,13 +14,13 @@
 //	          it starts the metadata log
 //	receives  Submit, Subscribe, AllocateProducerID, Announce, DescribeQuorum, Found, Spared;
 //	          raftactor.Started, raftactor.Described, raftactor.Offline; group.Proposed, group.LeaderChanged,
-//	          group.CaughtUp, group.MembersDescribed; link.Up, link.Down, link.Greeted, link.Refused,
-//	          link.Noticed, link.Incoming, link.Returned; applied, tick, flush, sweep, rejoin, forsaken,
-//	          remark, leave, unheard
+//	          group.CaughtUp, group.MembersDescribed, group.StandingDescribed; link.Up, link.Down,
+//	          link.Greeted, link.Refused, link.Noticed, link.Incoming, link.Returned; applied, tick, flush,
+//	          sweep, rejoin, forsaken, remark, leave, unheard, recount
 //	sends     raftactor.Start, raftactor.Describe, raftactor.Subscribe, raftactor.SetPeers; group.Propose,
-//	          group.Want, group.DescribeMembers; link.Call, link.Notice, link.Answer; Submitted, ImageChanged,
-//	          ProducerIDAllocated, QuorumDescribed, Founding, Spare; raftactor.Offline and
-//	          Removed to its parent
+//	          group.Want, group.DescribeMembers, group.DescribeStanding; link.Call, link.Notice, link.Answer;
+//	          Submitted, ImageChanged, ProducerIDAllocated, QuorumDescribed, Founding, Spare;
+//	          raftactor.Offline and Removed to its parent
 //
 // # Joining or founding a cluster
 //
@@ -35,7 +35,8 @@
 // A founding node records the founders in its data directory before its replica does anything, so that after
 // a crash it begins with the same voters. A joining node records the incarnation that the cluster gave it:
 // its replica has an id that was never used and gets everything from the leader. All brokers are members of
-// the log, the first five of them as voters.
+// the log, the first five of them as voters. One that joins votes when it has caught up; Current.Voteless names
+// it until then.
 //
 // # Requests on other nodes
 //

@@ -102,6 +102,7 @@ func (a *Actor) strangers() (nodes []int32) {
 
 // onCaughtUp hears that nothing is missing here that was committed when this replica started.
 func (a *Actor) onCaughtUp(c *kit.Context) {
+	a.askVoters(c)
 	a.catchUp()
 	a.remarkUnlisted(c)
 	a.join(c)

@@ -125,6 +125,7 @@ func (a *Actor) openLog(c *kit.Context) {
 		ReplyTo: c.Self(),
 	})
 	a.steer()
+	a.beginCount(c, voters)
 }
 
 // replica returns the Raft id of this broker in the metadata log.
@@ -212,6 +213,7 @@ func (a *Actor) lead(c *kit.Context, replica uint64, ready bool) {
 		a.catchUp()
 	}
 	a.watchTokens(c)
+	a.countVotes(c)
 	a.flush(c)
 	a.join(c)
 	a.explain(c)

@@ -139,6 +139,9 @@ type forsaken struct{}
 // leave makes the actor look whether a broker may leave by now.
 type leave struct{ token uint64 }
 
+// recount makes the actor look whether all brokers have their votes by now.
+type recount struct{}
+
 // unheard says that the peers have had time enough to be heard.
 type unheard struct{}
 

@@ -41,6 +41,7 @@ func (a *Actor) onApplied(c *kit.Context, m applied) {
 	a.flush(c) // changes that waited for the first broker
 	a.proclaim()
 	a.steer()
+	a.countVotes(c)
 	a.maybeRemoved(c)
 	a.watchTokens(c)
 	a.join(c)

@@ -130,6 +130,7 @@ func (a *Actor) onUp(c *kit.Context, m link.Up) {
 	a.tellStanding(m.Node, true)
 	a.proclaim()
 	a.flush(c)
+	a.countVotes(c)
 }
 
 // onDown looks again: it was perhaps this peer that others were waited for.

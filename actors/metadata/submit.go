@@ -107,7 +107,7 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 // again repeats a change that was not begun. Changes from other brokers are not repeated here, since those
 // brokers may know the leader better by then; and only the leader forms a cluster.
 func (a *Actor) again(c *kit.Context, one *proposal) {
-	a.departed(one.token)
+	a.departed(c, one.token)
 	if one.purpose == forPeer || one.purpose == forForming {
 		a.settle(c, one, nil, errNotController)
 		return
@@ -121,7 +121,7 @@ func (a *Actor) again(c *kit.Context, one *proposal) {
 
 // settle passes the outcome of a change to its asker.
 func (a *Actor) settle(c *kit.Context, one *proposal, event image.Event, err error) {
-	a.departed(one.token)
+	a.departed(c, one.token)
 	switch one.purpose {
 	case forAsker:
 		one.replyTo.Tell(Submitted{Token: one.askers, Event: event, Err: err})

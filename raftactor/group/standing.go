@@ -13,8 +13,8 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// DescribeStanding asks a replica for the voters of its group and the end of its log, to decide what to do
-// about a group without a leader: see Judge. Answered with StandingDescribed.
+// DescribeStanding asks a replica for the voters of its group and the end of its log, to see who has a vote,
+// or to decide what to do about a group without a leader: see Judge. Answered with StandingDescribed.
 type DescribeStanding struct {
 	ReplyTo kit.Address
 	Token   uint64

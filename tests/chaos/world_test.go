@@ -71,27 +71,13 @@ func newWorld(t *testing.T, size int) *world {
 	return w
 }
 
-// found starts nodes as a new cluster, and waits until it can do without any one of them. That they serve is not
-// enough: one that hears of the cluster only when it is founded joins it, and gets its vote a moment later.
+// found starts nodes as a new cluster, and waits until all of them serve.
 func (w *world) found(nodes []*node) {
 	var started sync.WaitGroup
 	for _, n := range nodes {
 		started.Go(n.start)
 	}
 	started.Wait()
-	if len(nodes) == 1 {
-		return
-	}
-	client := w.client()
-	defer client.Close()
-	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
-	defer cancel()
-	for !allVote(ctx, client, len(nodes)) {
-		if ctx.Err() != nil {
-			w.t.Fatalf("not all of %d new nodes vote after %v", len(nodes), patience)
-		}
-		pause(ctx, 5*time.Millisecond)
-	}
 }
 
 // newWorldOf returns the same with nodes that are not started.

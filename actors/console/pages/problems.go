@@ -41,6 +41,7 @@ func (e errorText) Error() string { return string(e) }
 var advised = []struct{ words, advice string }{
 	{"cannot be reached", "Is the node running? Start it again; it catches up by itself."},
 	{"has not joined", "Start the node with the same list of peers as the others."},
+	{"has no vote", "It gets one when it has caught up and most others run. Stop no node before that."},
 	{"the link to node", "Nodes need the ports of bind.raft of all others; a firewall may be in the way."},
 	{"have no leader", "Their copies are on nodes that are gone: start those."},
 	{"under-replicated", "Records are safe on the copies that are left, and copied when all nodes are back."},

@@ -1,0 +1,79 @@
+package metadata
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+)
+
+// TestNodeThatIsNotVotelessCanStandIn: a node comes back with an empty disk. In the very turn in which it takes
+// itself for a voter another one fails, and the cluster goes on.
+func TestNodeThatIsNotVotelessCanStandIn(t *testing.T) {
+	seed := seedOf(t)
+	for n := range runs(20) {
+		inCluster(t, seed+n, three, func(w *cluster) {
+			w.formThree()
+			order := orders[n%uint64(len(orders))]
+			w.wipe(order[0])
+			w.advance(100 * time.Millisecond)
+			back, waited := w.start(order[0]), false
+			for begun := w.world.Clock.Now(); ; {
+				voteless := slices.Contains(back.current.Voteless(), back.id)
+				if waited = waited || voteless; !voteless && back.current.caughtUp.Load() && w.formed(three...) {
+					break
+				}
+				if w.world.Clock.Now().Sub(begun) > 10*time.Second {
+					t.Fatalf("node %d gets no vote\n%s", back.id, w.report())
+				}
+				if !w.world.Step() {
+					w.settle()
+					w.world.Clock.Advance(5 * time.Millisecond)
+				}
+			}
+			if !waited {
+				t.Errorf("node %d was never without its vote", back.id)
+			}
+			w.crash(order[1])
+			w.eventually(10*time.Second, "the other two have a leader", func() bool {
+				leader := back.current.Controller()
+				return leader == order[0] || leader == order[2]
+			})
+			if _, err := back.do(controller.CreateTopic{Name: "a", Partitions: 1, ReplicationFactor: 1}); err != nil {
+				t.Errorf("without node %d: %v", order[1], err)
+			}
+		})
+	}
+}
+
+// TestNobodyStaysVoteless: all nodes hear of the votes of those that join, also after a restart. The sixth is
+// not to have one.
+func TestNobodyStaysVoteless(t *testing.T) {
+	inCluster(t, seedOf(t), three, func(w *cluster) {
+		w.formThree()
+		settled := func() bool {
+			for _, m := range w.nodes {
+				if len(m.current.Voteless()) > 0 {
+					return false
+				}
+			}
+			return w.formed(w.configured...)
+		}
+		for id := int32(4); id <= maxVoters+1; id++ {
+			w.configured = append(slices.Clone(w.configured), id)
+			if _, err := w.nodes[1].do(controller.ExpectBroker{ID: id, Raft: fmt.Sprint("localhost:", id)}); err != nil {
+				t.Fatal(err)
+			}
+			w.start(id)
+			w.eventually(time.Second, "all know the voters", settled)
+		}
+		w.checkVoters(1, 2, 3, 4, 5)
+		for _, id := range []int32{2, 4} {
+			w.crash(id)
+			w.start(id)
+			w.eventually(5*time.Second, "all know the voters again", settled)
+		}
+	})
+}
