@@ -141,6 +141,22 @@ func TestWorkersShareThePartition(t *testing.T) {
 	}
 }
 
+// TestARecordLimitCutsABatch: a worker with share.acquire.mode=record_limit gets no more records than it asks for.
+func TestARecordLimitCutsABatch(t *testing.T) {
+	const recordLimit = 1
+	s := shareServer(t, 1)
+	s.Append("jobs", 0, "a", "b", "c")
+	one, two := s.worker("one"), s.worker("two")
+	ask := one.ask("jobs", 0, 0)
+	ask.MaxRecords, ask.ShareAcquireMode = 2, recordLimit
+	if got := one.ranges(one.fetch(ask)); !slices.Equal(got, []handed{{0, 1, 1}}) {
+		t.Fatalf("the first worker got %v, want two records", got)
+	}
+	if got := two.ranges(two.fetch(two.ask("jobs", 0, 0))); !slices.Equal(got, []handed{{2, 2, 1}}) {
+		t.Fatalf("the second worker got %v, want the rest of the batch", got)
+	}
+}
+
 // TestAWaitingWorkerIsWokenByAnAppend, in whatever partition, and only one is.
 func TestAWaitingWorkerIsWokenByAnAppend(t *testing.T) {
 	s := shareServer(t, 3)
