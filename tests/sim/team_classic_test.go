@@ -51,8 +51,10 @@ func (m *member) hasJoined(response *kmsg.JoinGroupResponse) {
 	switch code := protocol.Code(response.ErrorCode); code {
 	case protocol.None:
 		m.id, m.epoch, m.joined = response.MemberID, response.Generation, true
-		if response.LeaderID == m.id && !response.SkipAssignment {
-			m.plan = m.team.divide(response.Members)
+		if !response.SkipAssignment {
+			if m.known = len(m.team.all()); response.LeaderID == m.id {
+				m.plan = m.team.divide(response.Members)
+			}
 		}
 		m.next(0)
 	case protocol.MemberIDRequired:

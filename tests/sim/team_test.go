@@ -90,6 +90,7 @@ type member struct {
 	// Of the classic protocol.
 	joined  bool
 	synced  bool
+	known   int             // how many partitions there were when it last took part in dividing them
 	claimed []history.Place // what it had when it joined
 	plan    []kmsg.SyncGroupRequestGroupAssignment
 }
@@ -194,6 +195,9 @@ func (m *member) turn() {
 		m.join()
 	case !m.synced:
 		m.sync()
+	case m.known != len(m.team.all()): // in the classic protocol it is for the clients to notice new partitions
+		m.joined = false
+		m.join()
 	default:
 		m.beatClassic()
 	}
