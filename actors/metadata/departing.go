@@ -24,9 +24,9 @@ import (
 // a broker whose removal is no longer requested gets its vote back.
 //
 // A broker whose vote is needed keeps it: with one of three lost, the other two decide, and one of these
-// alone could not even remove the lost one. So the lost broker has to be started, or removed, first. But as
-// long as most of the others run, nobody waits for one that is away and has no vote yet, since it is new or
-// has a new disk: the group takes a vote away only when all who are to have one have caught up.
+// alone could not even remove the lost one. So the lost broker has to be started, or removed, first. But
+// nobody waits for one that is away and has no vote, since it is new, has a new disk, or was left out by a
+// recovery: the group takes a vote away only when all who are to have one have caught up.
 //
 //	step           the group has settled      the group has not      it does not lead
 //	vote is taken  → unregistered             asked again soon       the next controller is asked
@@ -45,13 +45,16 @@ func (d departing) has(replica image.ReplicaID) bool {
 
 // intended returns the members that the metadata log is to have now.
 func (a *Actor) intended() group.Want {
-	want := members(a.image, a.departing.has)
-	switch {
-	case len(a.departing) == 0:
-		return want
-	case len(a.missing(want.Voters)) > 0:
-		return members(a.image, nil)
+	if len(a.departing) > 0 {
+		if want := a.remaining(); len(want.Voters) > 0 && len(a.missing(want.Voters)) == 0 {
+			return want
+		}
 	}
+	return members(a.image, nil)
+}
+
+// remaining returns the members with no vote for those that leave, nor for those that are away and have none.
+func (a *Actor) remaining() group.Want {
 	return members(a.image, func(replica image.ReplicaID) bool {
 		votes := a.voting == nil || slices.Contains(a.voting, uint64(replica))
 		return a.departing.has(replica) || !votes && !a.there(replica.Broker())

@@ -9,7 +9,10 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // TestWhoLeavesIsNotNeededAnyMore removes nodes one after the other until one is left. Each is gone for good as
@@ -184,5 +187,38 @@ func TestWhoLeavesWaitsForNobodyWithoutAVote(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+// TestTwoLostNodesAreRemovedAfterARecovery: neither has a vote, so the removal of one does not wait for the other.
+func TestTwoLostNodesAreRemovedAfterARecovery(t *testing.T) {
+	inCluster(t, seedOf(t), three, func(w *cluster) {
+		w.formThree()
+		w.advance(time.Second)
+		for _, id := range []int32{3, 2, 1} {
+			w.crash(id)
+		}
+		w.nodes[1].survive()
+		w.start(1)
+		w.advance(10 * time.Second)
+		w.removeVia(w.nodes[1], 2, false)
+		w.removeVia(w.nodes[1], 3, false)
+		w.checkVoters(1)
+	})
+}
+
+// survive makes a stopped node the only voter, as `recover --without` does.
+func (m *member) survive() {
+	log, err := wal.Open(m.fs, "data/wal", wal.Options{FileBytes: 64 << 10, Incarnation: m.rng.Uint64})
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	state, _, err := log.Load(image.MetadataGroup)
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	one, err := group.NewSurvivor(state, m.host.replica)
+	if err = errors.Join(err, log.Append([]wal.Update{one.Update}), log.Sync(), log.Close()); err != nil {
+		m.t.Fatal(err)
 	}
 }

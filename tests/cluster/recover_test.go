@@ -72,3 +72,21 @@ func recopy(t *testing.T, dir string) bool {
 	}
 	return strings.Contains(string(card), "birth=")
 }
+
+// TestTheLastOfThreeNodesRemovesTheOthers does what `recover` says to do.
+func TestTheLastOfThreeNodesRemovesTheOthers(t *testing.T) {
+	warnings := []string{heldUp, linkLost, controllerLost, refounded, removed, leaderless}
+	c := newCluster(t, lab.Options{Nodes: 3, Warnings: warnings})
+	c.StartAll()
+	left := c.Node(1)
+	command(t, left, "cluster", "status", "--wait", "20s")
+	c.Node(3).Kill()
+	c.Node(2).Kill()
+	left.Kill()
+	command(t, left, "recover", "--without", "2,3")
+	left.Start()
+	for _, id := range []string{"2", "3"} {
+		command(t, left, "cluster", "remove-node", id, "--force", "--within", "10s")
+	}
+	command(t, left, "cluster", "status", "--wait", "20s")
+}
