@@ -70,8 +70,9 @@ func readyz(options Options) http.HandlerFunc {
 // leaderTime is how long after its start a node may not have heard yet that a partition has a leader.
 const leaderTime = 30 * time.Second
 
-// missing returns an error while this node lacks its vote, or its copies lack records that their leaders have.
-// Of a partition without a leader nobody can tell, and it must not keep the node from being ready for ever.
+// missing returns an error while this node lacks its vote, or its copies lack records that their leaders
+// have. Of a partition without a leader nobody can tell, and it must not keep the node from being ready for
+// ever.
 func (o *Options) missing() error {
 	if o.Cluster == nil {
 		return nil

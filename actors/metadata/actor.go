@@ -188,6 +188,16 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onReturned(c, m)
 	case kit.Terminated:
 		a.onTerminated(m)
+	case kit.Stopping:
+		a.onStopping(c)
+	default:
+		a.receiveReminder(c)
+	}
+}
+
+// receiveReminder takes what the actor has told itself to do later.
+func (a *Actor) receiveReminder(c *kit.Context) {
+	switch m := c.Message().(type) {
 	case tick:
 		a.onTick(c)
 	case unheard:
@@ -206,7 +216,5 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onRecount(c)
 	case remark:
 		a.onRemark(c, m)
-	case kit.Stopping:
-		a.onStopping(c)
 	}
 }

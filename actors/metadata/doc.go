@@ -35,8 +35,8 @@
 // A founding node records the founders in its data directory before its replica does anything, so that after
 // a crash it begins with the same voters. A joining node records the incarnation that the cluster gave it:
 // its replica has an id that was never used and gets everything from the leader. All brokers are members of
-// the log, the first five of them as voters. One that joins votes when it has caught up; Current.Voteless names
-// it until then.
+// the log, the first five of them as voters. One that joins votes when it has caught up; Current.Voteless
+// names it until then.
 //
 // # Requests on other nodes
 //

@@ -125,7 +125,7 @@ func (a *Actor) openLog(c *kit.Context) {
 		ReplyTo: c.Self(),
 	})
 	a.steer()
-	a.beginCount(c, voters)
+	a.beginCount(c)
 }
 
 // replica returns the Raft id of this broker in the metadata log.

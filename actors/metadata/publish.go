@@ -40,7 +40,10 @@ func (a *Actor) onApplied(c *kit.Context, m applied) {
 	a.arrive(c)
 	a.flush(c) // changes that waited for the first broker
 	a.proclaim()
-	a.steer()
+	wanted := a.wanted.Voters
+	if a.steer(); !slices.Equal(wanted, a.wanted.Voters) {
+		a.askVoters(c)
+	}
 	a.countVotes(c)
 	a.maybeRemoved(c)
 	a.watchTokens(c)

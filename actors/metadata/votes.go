@@ -9,15 +9,15 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// A broker that joins is registered first and votes later. Until then the cluster bears less than its number of
-// nodes suggests:
+// A broker that joins is registered first and votes later. Until then the cluster bears less than its number
+// of nodes suggests:
 //
 //	1                        2 (has joined)            3
 //	makes 2 a learner        has caught up, serves     is stopped, as one of three may be
 //	cannot give 2 its vote, nor change anything else, until 3 is back
 //
-// So Current says who still waits for a vote. Changes of the members do not pass through the machine, and only
-// a leader announces them: this actor asks its replica for as long as a vote is missing.
+// So Current says who still waits for a vote. Changes of the members do not pass through the machine, and
+// only a leader announces them: this actor asks its replica for as long as a vote is missing.
 
 // The pauses between two questions, from the first to the longest.
 const (
@@ -46,10 +46,10 @@ func (c *Current) Voteless() (brokers []int32) {
 	return brokers
 }
 
-// beginCount starts from the voters that the log began with, unless an actor before this one knew better.
-func (a *Actor) beginCount(c *kit.Context, founders []uint64) {
+// beginCount knows of no votes until the replica has answered, unless an actor before this one has asked.
+func (a *Actor) beginCount(c *kit.Context) {
 	if a.clustered() {
-		a.options.Current.voters.CompareAndSwap(nil, &founders)
+		a.options.Current.voters.CompareAndSwap(nil, new([]uint64))
 		a.countVotes(c)
 	}
 }
@@ -81,16 +81,16 @@ func (a *Actor) awaitVotes(c *kit.Context) bool {
 	return missing
 }
 
-// askVoters asks once. That is also for when a vote may have been taken away: while this node was down, or for a
-// removal that was called off.
+// askVoters asks once. That is also for when a vote may have been taken away: while this node was down, for a
+// removal that was called off, or from a broker that is to vote again now that another one has left.
 func (a *Actor) askVoters(c *kit.Context) {
 	if a.clustered() {
 		a.core.Tell(group.DescribeStanding{ReplyTo: c.Self()})
 	}
 }
 
-// onStandingDescribed publishes the voters. In the middle of a change the former ones are still needed, so that
-// does not count.
+// onStandingDescribed publishes the voters. In the middle of a change the former ones are still needed, so
+// that does not count.
 func (a *Actor) onStandingDescribed(c *kit.Context, m group.StandingDescribed) {
 	if all := m.Standing.Memberships; m.Err == nil && len(all) > 0 && len(all[0].Outgoing) == 0 {
 		a.options.Current.voters.Store(&all[0].Voters)

@@ -77,3 +77,43 @@ func TestNobodyStaysVoteless(t *testing.T) {
 		}
 	})
 }
+
+var six = []int32{1, 2, 3, 4, 5, 6}
+
+// leaveSixthDue founds a cluster of six, and has the first leave while the sixth, who is to vote then, is away.
+func (w *cluster) leaveSixthDue() {
+	for _, id := range six {
+		w.start(id)
+	}
+	w.eventually(time.Second, "a cluster is formed", func() bool { return w.formed(six...) })
+	w.checkVoters(1, 2, 3, 4, 5)
+	w.advance(time.Second)
+	w.crash(6)
+	w.removeVia(w.nodes[2], 1, false)
+	w.advance(3 * time.Second)
+}
+
+// TestNoVoteWaitsForAnother: a node with a new disk gets its vote while another one that is to vote stays away.
+func TestNoVoteWaitsForAnother(t *testing.T) {
+	inCluster(t, seedOf(t), six, func(w *cluster) {
+		w.leaveSixthDue()
+		w.wipe(5)
+		w.advance(100 * time.Millisecond)
+		back := w.start(5)
+		w.eventually(10*time.Second, "only the sixth lacks its vote", func() bool {
+			return back.current.caughtUp.Load() && slices.Equal(back.current.Voteless(), []int32{6})
+		})
+	})
+}
+
+// TestVoteThatWasTakenIsMissedEverywhere: the sixth founder had a vote at first, and is to have one again.
+func TestVoteThatWasTakenIsMissedEverywhere(t *testing.T) {
+	inCluster(t, seedOf(t), six, func(w *cluster) {
+		w.leaveSixthDue()
+		for _, id := range []int32{2, 3, 4, 5} {
+			if got := w.nodes[id].current.Voteless(); !slices.Equal(got, []int32{6}) {
+				t.Errorf("node %d takes %v for voteless, want the sixth", id, got)
+			}
+		}
+	})
+}

@@ -238,7 +238,7 @@ func (c *Core) nextChanges() (changes []*raftpb.ConfChangeSingle, done bool) {
 		}
 		return c.makeWay(changes, wants), false
 	}
-	waits, leaves := false, false
+	waits, leaves, voterLeaves := false, false, false
 	for _, id := range c.members.learners {
 		if slices.Contains(want.Voters, id) {
 			if !c.canVote(id) {
@@ -250,12 +250,14 @@ func (c *Core) nextChanges() (changes []*raftpb.ConfChangeSingle, done bool) {
 	}
 	for _, id := range present {
 		if !wants(id) || slices.Contains(want.Learners, id) && c.members.votes(id) {
-			leaves = true
+			leaves, voterLeaves = true, voterLeaves || c.members.votes(id)
 		}
 	}
 	switch {
-	case leaves && waits:
+	case voterLeaves && waits:
 		return nil, false // removals wait until all new members have caught up
+	case waits:
+		return changes, false // that of a learner, too, but no vote waits for it
 	case leaves && len(changes) > 0 && !slices.Contains(want.Voters, c.replica):
 		return changes, false // somebody must have a vote to be the next leader
 	case leaves && !slices.Contains(want.Voters, c.replica):
