@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net/http"
 	"strings"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/kit"
@@ -105,7 +103,7 @@ func (w *world) awaitTopic(name string) {
 	defer cancel()
 	for {
 		err := createTopic(ctx, client, name, "delete")
-		if err == nil || errors.Is(err, kerr.TopicAlreadyExists) { // an attempt that timed out may have made it
+		if err == nil {
 			return
 		}
 		if ctx.Err() != nil {

@@ -130,6 +130,7 @@ func createTopic(ctx context.Context, client *kgo.Client, name, policy string) e
 	return createTopicOf(ctx, client, name, partitions, policy)
 }
 
+// createTopicOf makes a topic with a new name. It may exist all the same: a client whose answer was lost asks again.
 func createTopicOf(ctx context.Context, client *kgo.Client, name string, partitions int32, policy string) error {
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, partitions, -1
@@ -142,7 +143,10 @@ func createTopicOf(ctx context.Context, client *kgo.Client, name string, partiti
 	if err != nil {
 		return err
 	}
-	return kerr.ErrorForCode(response.Topics[0].ErrorCode)
+	if code := response.Topics[0].ErrorCode; code != kerr.TopicAlreadyExists.Code {
+		return kerr.ErrorForCode(code)
+	}
+	return nil
 }
 
 // took notes how long something took that began then.
@@ -340,14 +344,14 @@ func (l *load) change() {
 		ctx, cancel := context.WithTimeout(l.ctx, deadline)
 		name := fmt.Sprintf("temporary-%d", i)
 		begun := time.Now()
-		_ = createTopic(ctx, client, name, "delete") // it may exist: the answer got lost and the client asked again
+		_ = createTopic(ctx, client, name, "delete") // it may fail among crashes
 		l.took("create topic", begun)
 		request := kmsg.NewPtrDeleteTopicsRequest()
 		topic := kmsg.NewDeleteTopicsRequestTopic()
 		topic.Topic = kmsg.StringPtr(name)
 		request.Topics, request.TopicNames = append(request.Topics, topic), []string{name}
 		request.TimeoutMillis = 10_000
-		_, _ = request.RequestWith(ctx, client) // it may be gone for the same reason
+		_, _ = request.RequestWith(ctx, client) // so may this
 		for key := range 5 {
 			client.Produce(ctx, &kgo.Record{Topic: "table", Key: []byte(strconv.Itoa(key)), Value: make([]byte, 100)}, nil)
 		}
