@@ -55,10 +55,13 @@ func TestNodeLeavesAfterTheOneThatItWaitsFor(t *testing.T) {
 		w.ruin(w.places[0])
 		lost.crash("its disk is broken")
 		lost.out = true
-		for range 10 { // nodes that are off are asked as well
-			w.nemesis.assign(w.places[0], []*node{leaver})
+		adding := func() bool { return len(w.image.Topic("alone").Partitions[0].Adding) > 0 }
+		for range 30 { // the node that is off is asked as well, and may have been the controller
+			if w.nemesis.assign(w.places[0], []*node{leaver}); w.await(2*time.Second, adding) {
+				break
+			}
 		}
-		if !w.await(time.Minute, func() bool { return len(w.image.Topic("alone").Partitions[0].Adding) > 0 }) {
+		if !adding() {
 			w.violate("node %d does not get the partition", leaver.id)
 		}
 		ended := func() bool { return w.await(healTime, func() bool { return w.leaving == nil }) }
