@@ -208,9 +208,8 @@ func (a *Actor) settle(c *kit.Context) {
 	still := a.waiting[:0]
 	for _, w := range a.waiting {
 		if count := len(w.items); a.maybeAnswer(c, w) {
-			w.timer.Stop()
+			a.endWait(w)
 			a.held -= count
-			a.sessions.shared.waited(w.request)
 			continue
 		}
 		still = append(still, w)
@@ -220,6 +219,14 @@ func (a *Actor) settle(c *kit.Context) {
 	for _, w := range a.waiting {
 		a.rearm(c, w)
 	}
+}
+
+// endWait gives back what a fetch has taken in order to wait. That happens once, though an actor that crashes
+// in settle finds the fetch among the waiting ones again.
+func (a *Actor) endWait(w *work) {
+	w.timer.Stop()
+	a.sessions.shared.waited(w.request)
+	w.request = 0
 }
 
 // rearm asks again for wake-ups that came too early. A partition that has too many waiters wakes the next
@@ -331,9 +338,8 @@ func (a *Actor) find(number uint64) *work {
 // onStopping takes back everything that outlives the actor.
 func (a *Actor) onStopping(c *kit.Context) {
 	for _, w := range a.waiting {
-		w.timer.Stop()
+		a.endWait(w)
 		w.release()
-		a.sessions.shared.waited(w.request)
 	}
 	a.waiting = nil
 	a.watches.reset(func(r *partition.Replica, token uint64) {

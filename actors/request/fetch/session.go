@@ -257,6 +257,7 @@ func (s *session) changed(items []item, epoch int32, full bool) []item {
 		}
 		kept = append(kept, *one)
 	}
+	clear(items[len(kept):]) // their regions have moved, and must not be released from here, too
 	return kept
 }
 

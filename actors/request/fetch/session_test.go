@@ -356,3 +356,24 @@ func BenchmarkIncrementalFetch(b *testing.B) {
 		w.look()
 	}
 }
+
+// TestARegionHasOneOwnerWhenPartitionsAreLeftOut: an actor that crashes while it answers releases all items that it
+// has. A region that it found there twice, or once more after the frame has got it, would be closed under others.
+func TestARegionHasOneOwnerWhenPartitionsAreLeftOut(t *testing.T) {
+	quiet := result{divergesAt: protocol.NoLeaderEpoch}
+	items := []item{{entry: &entry{}, result: quiet}, {entry: &entry{}, result: quiet}}
+	items[1].region.Length = 100
+	held := func() (bytes int64) {
+		for i := range items {
+			bytes += items[i].region.Length
+		}
+		return bytes
+	}
+	r := response{items: new(session).changed(items, 0, false)}
+	if len(r.items) != 1 || held() != 100 {
+		t.Errorf("%d partitions are to be sent, and the items hold %d bytes; want 1 and 100", len(r.items), held())
+	}
+	if frame := r.encode(); len(frame.Splices) != 1 || held() != 0 {
+		t.Errorf("the frame has %d regions, and the items still hold %d bytes; want 1 and 0", len(frame.Splices), held())
+	}
+}
