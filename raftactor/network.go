@@ -195,6 +195,7 @@ func (h *host) onUp(m link.Up) {
 
 func (h *host) onDown(c *kit.Context, m link.Down) {
 	h.config.Lost.forget(m.Node)
+	h.early.forget(m.Node, h.config.NodeOf)
 	h.maybeForget(c, m.Node)
 	h.nodeChanged(m.Node)
 	h.tellAll(m)

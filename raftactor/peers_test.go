@@ -312,3 +312,34 @@ func TestWhoWaitsIsAnsweredWhenTheHostGoes(t *testing.T) {
 		t.Errorf("got %+v, want that the host has stopped", answers[0])
 	}
 }
+
+// A replica that followed a leader whose end it has missed would sleep for ever once the node is back without
+// that leader, as it is with an empty disk.
+func TestWhatWasKeptForAReplicaEndsWithItsSender(t *testing.T) {
+	for _, loading := range []bool{false, true} {
+		p := newPeers(t)
+		first := p.leader()
+		late := (first + 1) % 3
+		p.mustPropose(first, "a")
+		p.Advance(3 * time.Second)
+		p.host = p.hosts[late]
+		p.stop(1, false)
+		p.cores[first].Tell(group.NodeChanged{Node: int32(late + 1)}) // it sends a heartbeat, which is kept
+		p.Run()
+		p.cut[first], p.cut[(first+2)%3] = true, true
+		down := func() { p.host.Tell(link.Down{Node: int32(first + 1)}) }
+		if !loading {
+			down()
+		}
+		spec := p.spec(wal.GroupID(100 + late))
+		spec.Group, spec.Name, spec.Replica, spec.Voters = 1, "g", uint64(late+1), []uint64{1, 2, 3}
+		p.host.Tell(Start{Spec: spec, ReplyTo: kit.AddressFor("asker", func(any) {})})
+		if loading {
+			down()
+		}
+		p.Run()
+		if s := p.status(late); s.State != Running || s.Leader != 0 {
+			t.Errorf("link down while the replica loads: %v; got %+v, want one that knows no leader", loading, s)
+		}
+	}
+}

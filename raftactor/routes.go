@@ -1,6 +1,7 @@
 package raftactor
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -80,6 +81,16 @@ func (e *early) take(id wal.GroupID, now time.Time) [][]*raftpb.Message {
 		return nil
 	}
 	return h.batches
+}
+
+// forget drops what a node has sent whose link is down. A group that starts later does not hear of that, and
+// would follow a leader that is gone.
+func (e *early) forget(node int32, nodeOf func(replica uint64) int32) {
+	for _, h := range e.messages {
+		h.batches = slices.DeleteFunc(h.batches, func(batch []*raftpb.Message) bool {
+			return len(batch) > 0 && nodeOf(batch[0].GetFrom()) == node
+		})
+	}
 }
 
 func (e *early) expire(now time.Time) {

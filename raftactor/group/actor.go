@@ -129,6 +129,8 @@ func (a *Actor) handle(c *kit.Context, message any) {
 		a.transfer(m)
 	case Step:
 		a.step(m)
+	case NodeChanged:
+		a.nodeChanged(m.Node)
 	default:
 		if a.core != nil { // else it is for a life that is over, or comes again
 			a.tellCore(message)
@@ -151,6 +153,19 @@ func (a *Actor) step(m Step) {
 	}
 }
 
+// nodeChanged tells the core. One that is not loaded yet will not hear that a node has gone, so it must not
+// get what that node has sent either: it would follow a leader that is no more.
+func (a *Actor) nodeChanged(node int32) {
+	switch {
+	case a.core != nil:
+		a.core.NodeChanged(node)
+	case len(a.early) > 0 && !a.config.Alive(node):
+		a.early = slices.DeleteFunc(a.early, func(m Step) bool {
+			return len(m.Messages) > 0 && a.config.NodeOf(m.Messages[0].GetFrom()) == node
+		})
+	}
+}
+
 func (a *Actor) tellCore(message any) {
 	switch m := message.(type) {
 	case applier.Applied:
@@ -161,8 +176,6 @@ func (a *Actor) tellCore(message any) {
 		a.core.Campaign()
 	case Unreachable:
 		a.core.Unreachable(m.Replica)
-	case NodeChanged:
-		a.core.NodeChanged(m.Node)
 	case ReplicaLost:
 		a.core.ReplicaLost(m.Replica, m.Term)
 	case Resign:

@@ -79,8 +79,9 @@ func (c *Core) replicaChanged(id uint64, up bool) {
 		c.node.ReportUnreachable(id)
 		c.node.ReportSnapshot(id, raft.SnapshotFailure)
 	case !up:
-		c.doWithout(id, c.node.BasicStatus().GetTerm())
-		if id == c.leader {
+		status := c.node.BasicStatus()
+		c.doWithout(id, status.GetTerm())
+		if id == c.leader || id == status.Lead { // raft alone knows of one that has first spoken in this turn
 			c.forgetLeader()
 		}
 	}
