@@ -3,6 +3,7 @@ package conn_test
 import (
 	"errors"
 	"io"
+	"io/fs"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -73,6 +74,30 @@ func TestFailedFetchActorIsAnsweredForAndReplaced(t *testing.T) {
 	broken.Store(false)
 	if code := codeOf(t, c.fetch(fetchOf(12, "orders", 0, 0))); code != 0 {
 		t.Fatalf("the connection does not go on: %v", code)
+	}
+}
+
+// A file that stayed open would keep its room on the disk after retention has deleted it.
+func TestFailedFetchActorKeepsNoFileOpen(t *testing.T) {
+	s := serve(t, vfs.NewMem(), conn.Settings{})
+	broken := breakable(s)
+	s.CreateTopic("orders", 1, nil)
+	s.Append("orders", 0, "v")
+	region, err := s.Replica("orders", 0).View().Read(0, 1<<20, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	region.Release()
+	c := s.dial()
+	broken.Store(true) // the records are read by the time the answer needs the image
+	if got := c.roundTrip(fetchOf(12, "orders", 0, 0)).(*kmsg.FetchResponse); got.ErrorCode == 0 {
+		t.Fatalf("got %+v, want the answer for a failed actor", got)
+	}
+	if err := s.Replica("orders", 0).Log().Delete(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := region.ReadAt(make([]byte, 1), 0); !errors.Is(err, fs.ErrClosed) {
+		t.Fatalf("got %v from the file of a deleted segment, want it closed", err)
 	}
 }
 

@@ -98,12 +98,12 @@ func (a *Actor) onRead(c *kit.Context, m Read) {
 		return
 	}
 	w.items = a.resolve(&w.scope)
+	defer w.release() // after a crash, too: onStopping knows only the fetches that wait
 	w.request += partitionCost * int64(len(w.items))
 	if w.look() || a.finishing || a.held+len(w.items) > maxPartitions || !a.sessions.shared.wait(w.request) {
 		a.answer(c, w)
 		return
 	}
-	w.release()
 	a.wait(c, w)
 }
 
