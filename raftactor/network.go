@@ -188,7 +188,7 @@ func (h *host) onUp(m link.Up) {
 	if h.network.greeted[m.Node] == m.Hello.Instance {
 		delete(h.network.greeted, m.Node)
 	}
-	h.nodeChanged(m.Node)
+	h.nodeChanged(group.NodeChanged{Node: m.Node})
 	h.remind(m.Node)
 	h.tellAll(m)
 }
@@ -197,15 +197,15 @@ func (h *host) onDown(c *kit.Context, m link.Down) {
 	h.config.Lost.forget(m.Node)
 	h.early.forget(m.Node, h.config.NodeOf)
 	h.maybeForget(c, m.Node)
-	h.nodeChanged(m.Node)
+	h.nodeChanged(group.NodeChanged{Node: m.Node, Down: true})
 	h.tellAll(m)
 }
 
 // nodeChanged tells the groups that have peers, and those of which that is not known yet.
-func (h *host) nodeChanged(node int32) {
+func (h *host) nodeChanged(m group.NodeChanged) {
 	for _, u := range kit.InOrder(h.units) {
 		if u.state == Running && (u.status.View().Peers > 0 || len(u.spec.Voters) != 1) {
-			u.address.Tell(group.NodeChanged{Node: node})
+			u.address.Tell(m)
 		}
 	}
 }

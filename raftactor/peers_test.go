@@ -343,3 +343,35 @@ func TestWhatWasKeptForAReplicaEndsWithItsSender(t *testing.T) {
 		}
 	}
 }
+
+// The link is up again when a busy group hears that it was down. The leader has not come back with its node.
+func TestALeaderIsForgottenThoughItsNodeIsBackBeforeTheNews(t *testing.T) {
+	p := newPeers(t)
+	first := p.leader()
+	p.mustPropose(first, "a")
+	p.Advance(3 * time.Second)
+	p.host = p.hosts[first]
+	p.stop(1, false)
+	for _, other := range []int{(first + 1) % 3, (first + 2) % 3} {
+		p.hosts[other].Tell(link.Down{Node: int32(first + 1)})
+		p.hosts[other].Tell(link.Up{Node: int32(first + 1)})
+	}
+	p.mustPropose(p.leader(), "b")
+}
+
+// A leader that is still there after such a break stays, and the group falls asleep again.
+func TestALeaderOutlastsAShortBreakOfItsLinks(t *testing.T) {
+	p := newPeers(t)
+	first := p.leader()
+	p.mustPropose(first, "a")
+	p.Advance(3 * time.Second)
+	other := (first + 1) % 3
+	for _, one := range [][2]int{{first, other}, {other, first}} {
+		p.hosts[one[0]].Tell(link.Down{Node: int32(one[1] + 1)})
+		p.hosts[one[0]].Tell(link.Up{Node: int32(one[1] + 1)})
+	}
+	p.Advance(5 * time.Second)
+	if s := p.status(other); p.leader() != first || s.Leader != uint64(first+1) || p.awake() != 0 {
+		t.Errorf("got %+v and %d awake replicas, want all asleep under replica %d", s, p.awake(), first+1)
+	}
+}

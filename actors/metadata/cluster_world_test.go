@@ -423,7 +423,7 @@ func (h *fakeHost) Receive(c *kit.Context) {
 		h.core.Tell(group.NodeChanged{Node: m.Node})
 		h.subscriber.Tell(m)
 	case link.Down:
-		h.core.Tell(group.NodeChanged{Node: m.Node})
+		h.core.Tell(group.NodeChanged{Node: m.Node, Down: true})
 		h.subscriber.Tell(m)
 	}
 }

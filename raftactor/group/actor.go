@@ -130,7 +130,7 @@ func (a *Actor) handle(c *kit.Context, message any) {
 	case Step:
 		a.step(m)
 	case NodeChanged:
-		a.nodeChanged(m.Node)
+		a.nodeChanged(m)
 	default:
 		if a.core != nil { // else it is for a life that is over, or comes again
 			a.tellCore(message)
@@ -155,13 +155,13 @@ func (a *Actor) step(m Step) {
 
 // nodeChanged tells the core. One that is not loaded yet will not hear that a node has gone, so it must not
 // get what that node has sent either: it would follow a leader that is no more.
-func (a *Actor) nodeChanged(node int32) {
+func (a *Actor) nodeChanged(m NodeChanged) {
 	switch {
 	case a.core != nil:
-		a.core.NodeChanged(node)
-	case len(a.early) > 0 && !a.config.Alive(node):
-		a.early = slices.DeleteFunc(a.early, func(m Step) bool {
-			return len(m.Messages) > 0 && a.config.NodeOf(m.Messages[0].GetFrom()) == node
+		a.core.linkChanged(m.Node, !m.Down && a.core.alive(m.Node))
+	case m.Down:
+		a.early = slices.DeleteFunc(a.early, func(kept Step) bool {
+			return len(kept.Messages) > 0 && a.config.NodeOf(kept.Messages[0].GetFrom()) == m.Node
 		})
 	}
 }

@@ -58,8 +58,12 @@ const (
 )
 
 // NodeChanged says that a node can be reached now, or cannot any more; alive tells which.
-func (c *Core) NodeChanged(node int32) {
-	up := c.alive(node)
+func (c *Core) NodeChanged(node int32) { c.linkChanged(node, c.alive(node)) }
+
+// linkChanged takes a node for gone if its link was down, whatever alive says by now: a leader that was there
+// may not have come back with it, and a sleeping follower would never find out. One that has says so when it
+// is asked for its vote.
+func (c *Core) linkChanged(node int32, up bool) {
 	for _, id := range c.members.all() {
 		if id != c.replica && c.nodeOf(id) == node {
 			if !up {

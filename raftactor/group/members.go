@@ -273,7 +273,7 @@ func (c *Core) nextChanges() (changes []*raftpb.ConfChangeSingle, done bool) {
 			}
 		}
 	}
-	return changes, len(changes) == 0 && !waits
+	return changes, len(changes) == 0
 }
 
 // changedMembers takes over a membership that raft has switched to.

@@ -154,6 +154,7 @@ type Unreachable struct {
 // for another one.
 type NodeChanged struct {
 	Node int32
+	Down bool // its link went down; it may be up again by the time this is read
 }
 
 // ReplicaLost says that a replica has been given up by its node, which can be reached as before. It counts as
