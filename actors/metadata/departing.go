@@ -21,7 +21,8 @@ import (
 // So the broker first loses its vote. It stays as a learner, which hears of its removal and is not needed for
 // anything. Only when the remaining voters cannot forget that, whatever they lose, the controller unregisters
 // it. All this is in the memory of the controller. If the controller fails, the asker asks the next one, and
-// a broker whose removal is no longer requested gets its vote back.
+// a broker whose removal is no longer requested gets its vote back. But not once the removal is in the log,
+// where it may commit after its asker's time is up: the leader asks the Preparer before it gives a vote.
 //
 // A broker whose vote is needed keeps it: with one of three lost, the other two decide, and one of these
 // alone could not even remove the lost one. So the lost broker has to be started, or removed, first. But
@@ -166,8 +167,9 @@ func (a *Actor) onLeave(c *kit.Context, m leave) {
 // departed ends the preparations for the removal of a broker, however it ended.
 func (a *Actor) departed(c *kit.Context, token uint64) {
 	if _, waits := a.departing[token]; waits {
-		delete(a.departing, token)
-		a.voting = nil
+		if delete(a.departing, token); len(a.departing) == 0 {
+			a.voting = nil
+		}
 		a.steer()
 		a.askVoters(c)
 	}

@@ -1,6 +1,8 @@
 package metadata
 
 import (
+	"slices"
+
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
@@ -17,7 +19,10 @@ type Preparer struct {
 	tail    *image.Image
 }
 
-var _ applier.Preparer = (*Preparer)(nil)
+var (
+	_ applier.Preparer = (*Preparer)(nil)
+	_ applier.Roster   = (*Preparer)(nil)
+)
 
 // Prepare implements applier.Preparer. Answers without a command, above all refusals, wait until a majority
 // has confirmed that this replica leads, and with it everything that the request was checked against. So no
@@ -37,4 +42,10 @@ func (p *Preparer) Prepare(request any) applier.Prepared {
 	}
 	p.tail = plan.Next
 	return applier.Prepared{Data: data}
+}
+
+// Belongs implements applier.Roster, so that no vote follows a broker's removal in the log: see departing.go.
+func (p *Preparer) Belongs(replica uint64) bool {
+	all := members(p.tail, nil)
+	return slices.Contains(all.Voters, replica) || slices.Contains(all.Learners, replica)
 }

@@ -84,6 +84,13 @@ type Preparer interface {
 	Prepare(request any) Prepared
 }
 
+// Roster is a Preparer whose own proposals say who belongs to the group. The members that are wanted follow
+// from what is applied, and so lag behind: the leader asks before it gives a replica a vote.
+type Roster interface {
+	// Belongs tells whether a replica is a member once everything that was proposed is applied.
+	Belongs(replica uint64) bool
+}
+
 // Prepared is the outcome of Prepare; the first of these that is set counts.
 type Prepared struct {
 	Err    error   // refuse the request with it

@@ -6,6 +6,8 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
+
+	"github.com/chronik-go/chronik/raftactor/applier"
 )
 
 // A witness votes, so removing it makes every other vote necessary: of two remaining replicas, both. While
@@ -68,9 +70,12 @@ func putsOutWitness(changes []*raftpb.ConfChangeSingle) bool {
 	})
 }
 
-// canVote tells whether a learner has caught up. A witness hears of entries late, so it need not have the
-// last.
+// canVote tells whether a learner has caught up, and is not on its way out. A witness hears of entries late,
+// so it need not have the last.
 func (c *Core) canVote(learner uint64) bool {
+	if roster, is := c.preparer.(applier.Roster); is && !roster.Belongs(learner) {
+		return false
+	}
 	if !IsWitness(learner) {
 		return c.insync.has(learner)
 	}
