@@ -64,7 +64,12 @@ func (c *Core) NodeChanged(node int32) { c.linkChanged(node, c.alive(node)) }
 // may not have come back with it, and a sleeping follower would never find out. One that has says so when it
 // is asked for its vote.
 func (c *Core) linkChanged(node int32, up bool) {
-	for _, id := range c.members.all() {
+	c.settle() // a message of this turn may have changed who leads
+	known := c.members.all()
+	if c.leader != raft.None && !slices.Contains(known, c.leader) { // a replica that joins knows no members
+		known = append(known, c.leader)
+	}
+	for _, id := range known {
 		if id != c.replica && c.nodeOf(id) == node {
 			if !up {
 				delete(c.lost, id) // when the node is back, it says so again
@@ -83,9 +88,8 @@ func (c *Core) replicaChanged(id uint64, up bool) {
 		c.node.ReportUnreachable(id)
 		c.node.ReportSnapshot(id, raft.SnapshotFailure)
 	case !up:
-		status := c.node.BasicStatus()
-		c.doWithout(id, status.GetTerm())
-		if id == c.leader || id == status.Lead { // raft alone knows of one that has first spoken in this turn
+		c.doWithout(id, c.node.BasicStatus().GetTerm())
+		if id == c.leader {
 			c.forgetLeader()
 		}
 	}

@@ -11,6 +11,7 @@ type lost map[uint64]uint64
 // leader, which asks at once, in case it is back already. If it leads a later term, it is certainly back. The
 // term is 0 if the replica never reached any: then it does not lead, whatever is believed here.
 func (c *Core) ReplicaLost(replica, term uint64) {
+	c.settle() // a message of this turn may have changed who leads
 	if replica == c.replica || term != 0 && replica == c.leader && c.term > term {
 		return
 	}

@@ -76,14 +76,16 @@ func (c *Core) wake() {
 // node gives a replica up (ReplicaLost).
 //
 // That does not help a follower of a leader that is no member any more: one that was elected with the change
-// that removes it in its log, and steps down once that is committed. Raft's own timeout ends this.
+// that removes it in its log, and steps down once that is committed. Nor does it help one that reads a last
+// message of its leader after the link has gone down. Raft's own timeout ends both.
 //
 // A leader stays awake until a change of the members is done, unless that waits for a replica that is away.
 func (c *Core) quiet() bool {
 	switch {
 	case c.crowd.len() > 0:
 		return false
-	case c.leader != raft.None && c.members.votes(c.replica) && !c.members.votes(c.leader):
+	case c.leader != raft.None && c.members.votes(c.replica) &&
+		(!c.members.votes(c.leader) || c.away(c.leader)):
 		return false
 	case c.members.alone():
 		return !c.leading || !c.want.open // others are about to come
