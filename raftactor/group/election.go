@@ -62,7 +62,7 @@ func (c *Core) NodeChanged(node int32) { c.linkChanged(node, c.alive(node)) }
 
 // linkChanged takes a node for gone if its link was down, whatever alive says by now: a leader that was there
 // may not have come back with it, and a sleeping follower would never find out. One that has says so when it
-// is asked for its vote.
+// is asked for its vote, or stirred.
 func (c *Core) linkChanged(node int32, up bool) {
 	c.settle() // a message of this turn may have changed who leads
 	known := c.members.all()
@@ -92,6 +92,8 @@ func (c *Core) replicaChanged(id uint64, up bool) {
 		if id == c.leader {
 			c.forgetLeader()
 		}
+	case c.leader == raft.None && !c.members.votes(c.replica):
+		c.stir(id) // a learner never stands, so a leader that sleeps would not know that it was forgotten
 	}
 	c.measure()
 	c.standSooner()
@@ -161,14 +163,18 @@ func (c *Core) stepVote(m *raftpb.Message) {
 
 // warn tells a leader that somebody wants its place, though it can be reached: the candidate may hear nothing
 // of it while others do. A leader that sleeps would not know, and its followers, awake now, would take its
-// silence for its end. It would go on to answer for the group while another one leads. An acknowledgement
-// that it has had already wakes it; one of a newer term ends its leadership.
+// silence for its end. It would go on to answer for the group while another one leads.
 func (c *Core) warn(leader uint64, m *raftpb.Message) {
-	if leader == raft.None || c.leading || isTransfer(m) || !c.reachable(leader) {
-		return
+	if leader != raft.None && !c.leading && !isTransfer(m) && c.reachable(leader) {
+		c.stir(leader)
 	}
+}
+
+// stir wakes a replica that may lead, with an acknowledgement that it has had already. One of a newer term
+// ends its leadership; a replica that does not lead ignores it.
+func (c *Core) stir(replica uint64) {
 	c.effects().Send = append(c.effects().Send, &raftpb.Message{
-		Type: raftpb.MsgAppResp.Enum(), From: new(c.replica), To: &leader,
+		Type: raftpb.MsgAppResp.Enum(), From: new(c.replica), To: &replica,
 		Term: new(c.node.BasicStatus().GetTerm()), Index: new(min(c.applied, c.tail.last())),
 	})
 }
