@@ -22,7 +22,8 @@ import (
 // anything. Only when the remaining voters cannot forget that, whatever they lose, the controller unregisters
 // it. All this is in the memory of the controller. If the controller fails, the asker asks the next one, and
 // a broker whose removal is no longer requested gets its vote back. But not once the removal is in the log,
-// where it may commit after its asker's time is up: the leader asks the Preparer before it gives a vote.
+// where it may commit after its asker's time is up: the leader asks the Preparer before it gives a vote. And
+// a removal that reaches the leader while the broker votes is turned back, and begins again.
 //
 // A broker whose vote is needed keeps it: with one of three lost, the other two decide, and one of these
 // alone could not even remove the lost one. So the lost broker has to be started, or removed, first. But

@@ -123,3 +123,38 @@ func TestRemovalThatTimesOutOnItsWayGivesNoVoteBack(t *testing.T) {
 		t.Errorf("%d removals were made and %d were not, want some of each", removed[true], removed[false])
 	}
 }
+
+// The image still has a replica on the broker and refuses its removal; the end of the log has none and would allow it.
+func TestRemovalRightBehindTheLastReplicaWaitsForTheVote(t *testing.T) {
+	inCluster(t, seedOf(t), []int32{1, 2}, func(w *cluster) {
+		disk, one, two := w.startWithLateDisk(1), w.nodes[1], w.start(2)
+		w.eventually(time.Second, "a cluster is formed", func() bool { return w.formed(1, 2) })
+		w.advance(time.Second)
+		if _, err := one.do(controller.CreateTopic{Name: "a", Partitions: 1, ReplicationFactor: 2}); err != nil {
+			t.Fatal(err)
+		}
+		one.ask(controller.DeleteTopic{Name: "a"})
+		disk.run(10 * time.Millisecond)
+		one.ask(controller.UnregisterBroker{ID: 2})
+		disk.run(5*time.Second, 2)
+		disk.recover()
+		if w.checkVoters(1); two.running {
+			t.Error("broker 2 is not removed")
+		}
+	})
+}
+
+// The second of two removals is not that of the last broker as long as the first is not in the log.
+func TestRemovalOfBothBrokersLeavesNoneBehind(t *testing.T) {
+	inCluster(t, seedOf(t), []int32{1, 2}, func(w *cluster) {
+		disk, one, two := w.startWithLateDisk(1), w.nodes[1], w.start(2)
+		w.eventually(time.Second, "a cluster is formed", func() bool { return w.formed(1, 2) })
+		w.advance(time.Second)
+		one.ask(controller.UnregisterBroker{ID: 2})
+		one.ask(controller.UnregisterBroker{ID: 1})
+		disk.run(5*time.Second, 1, 2)
+		if two.running {
+			t.Errorf("broker 2 is left behind with the voters %x; broker 1 runs: %t", two.voters(), one.running)
+		}
+	})
+}

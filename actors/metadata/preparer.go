@@ -49,3 +49,13 @@ func (p *Preparer) Belongs(replica uint64) bool {
 	all := members(p.tail, nil)
 	return slices.Contains(all.Voters, replica) || slices.Contains(all.Learners, replica)
 }
+
+// PutsOut implements applier.Roster. A removal that the planner refuses puts nobody out.
+func (p *Preparer) PutsOut(request any, replica uint64) bool {
+	removal, is := request.(controller.UnregisterBroker)
+	if !is || removal.ID != image.ReplicaID(replica).Broker() {
+		return false
+	}
+	plan, err := p.planner.Plan(p.tail, removal)
+	return err == nil && plan.Command != nil && len(members(plan.Next, nil).Voters) > 0
+}

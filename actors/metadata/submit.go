@@ -10,7 +10,7 @@ import (
 )
 
 // retryAfter is the pause before a change is tried again that the group did not take although it said that
-// it would: it is being rebuilt.
+// it would: it is being rebuilt, or knows more than the image does.
 const retryAfter = 20 * time.Millisecond
 
 func (a *Actor) onSubmit(c *kit.Context, m Submit) {

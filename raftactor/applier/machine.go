@@ -84,11 +84,14 @@ type Preparer interface {
 	Prepare(request any) Prepared
 }
 
-// Roster is a Preparer whose own proposals say who belongs to the group. The members that are wanted follow
-// from what is applied, and so lag behind: the leader asks before it gives a replica a vote.
+// Roster is a Preparer whose own proposals say who belongs to the group. A replica stops when it is put out,
+// so it must have no vote by then. The members that are wanted follow from what is applied and lag behind:
+// the leader asks the Roster before it gives a vote, and before it has a request prepared.
 type Roster interface {
 	// Belongs tells whether a replica is a member once everything that was proposed is applied.
 	Belongs(replica uint64) bool
+	// PutsOut tells whether a request, if it were prepared now, would put a replica out while others remain.
+	PutsOut(request any, replica uint64) bool
 }
 
 // Prepared is the outcome of Prepare; the first of these that is set counts.

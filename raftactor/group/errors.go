@@ -8,6 +8,10 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
+// ErrVotes refuses a proposal that would put out a replica which has a vote, see applier.Roster; nothing
+// happened. The vote has to be taken first, with Want.
+var ErrVotes = errors.New("the replica still has a vote")
+
 // ErrBusy refuses a proposal because too much is uncommitted, and has been for a while; nothing happened, try
 // again later.
 var ErrBusy = errors.New("too many uncommitted proposals")

@@ -26,8 +26,8 @@ type Propose struct {
 type Confirm struct{ Term uint64 }
 
 // Proposed answers Propose. Result is the result of Machine.Apply for the proposal, or the answer of the
-// Preparer. Err is ErrNotLeader, ErrBusy, ErrLostLeadership, kit.ErrStopped, or the Preparer's refusal. Only
-// after ErrLostLeadership the outcome is unknown.
+// Preparer. Err is ErrNotLeader, ErrBusy, ErrVotes, ErrLostLeadership, kit.ErrStopped, or the Preparer's
+// refusal. Only after ErrLostLeadership the outcome is unknown.
 type Proposed = applier.Proposed
 
 // Refuse answers a Propose that reached no group: nothing happened.

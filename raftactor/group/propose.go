@@ -98,6 +98,8 @@ func (c *Core) offer(p *Propose) {
 func (c *Core) prepare(request any) applier.Prepared {
 	confirm, is := request.(Confirm)
 	switch {
+	case !is && c.putsOutVoter(request):
+		return applier.Prepared{Err: ErrVotes}
 	case !is:
 		return c.preparer.Prepare(request)
 	case confirm.Term != 0 && confirm.Term != c.term:

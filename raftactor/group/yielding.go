@@ -6,8 +6,6 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
-
-	"github.com/chronik-go/chronik/raftactor/applier"
 )
 
 // A witness votes, so removing it makes every other vote necessary: of two remaining replicas, both. While
@@ -73,7 +71,7 @@ func putsOutWitness(changes []*raftpb.ConfChangeSingle) bool {
 // canVote tells whether a learner has caught up, and is not on its way out. A witness hears of entries late,
 // so it need not have the last.
 func (c *Core) canVote(learner uint64) bool {
-	if roster, is := c.preparer.(applier.Roster); is && !roster.Belongs(learner) {
+	if c.isPutOut(learner) {
 		return false
 	}
 	if !IsWitness(learner) {
