@@ -118,10 +118,14 @@ func (a *Actor) keepBack(c *kit.Context, one *proposal) bool {
 	if _, err := a.planner.Plan(a.image, removal); err != nil {
 		return false
 	}
+	if len(members(a.image, departing{one.token: removal.ID}.has).Voters) == 0 {
+		return false // it is the last one
+	}
 	a.departing[one.token] = removal.ID
-	if len(members(a.image, a.departing.has).Voters) == 0 { // it is the last one
-		delete(a.departing, one.token)
-		return false
+	if len(members(a.image, a.departing.has).Voters) == 0 {
+		a.end(c, one, protocol.Errorf(protocol.BrokerNotAvailable,
+			"Broker %d cannot leave yet: all others are leaving, and need it for that.", removal.ID))
+		return true
 	}
 	a.steer()
 	a.core.Tell(group.DescribeMembers{ReplyTo: c.Self(), Token: one.token})

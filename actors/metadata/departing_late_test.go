@@ -144,17 +144,25 @@ func TestRemovalRightBehindTheLastReplicaWaitsForTheVote(t *testing.T) {
 	})
 }
 
-// The second of two removals is not that of the last broker as long as the first is not in the log.
-func TestRemovalOfBothBrokersLeavesNoneBehind(t *testing.T) {
-	inCluster(t, seedOf(t), []int32{1, 2}, func(w *cluster) {
-		disk, one, two := w.startWithLateDisk(1), w.nodes[1], w.start(2)
-		w.eventually(time.Second, "a cluster is formed", func() bool { return w.formed(1, 2) })
-		w.advance(time.Second)
-		one.ask(controller.UnregisterBroker{ID: 2})
-		one.ask(controller.UnregisterBroker{ID: 1})
-		disk.run(5*time.Second, 1, 2)
-		if two.running {
-			t.Errorf("broker 2 is left behind with the voters %x; broker 1 runs: %t", two.voters(), one.running)
-		}
-	})
+// Each of two brokers is asked to leave, through either. One of them has to stay for the other one to go.
+func TestOfTwoBrokersThatLeaveAtOnceOneStays(t *testing.T) {
+	for _, via := range [][2]int32{{1, 1}, {1, 2}, {2, 1}, {2, 2}} {
+		inCluster(t, seedOf(t), []int32{1, 2}, func(w *cluster) {
+			disk, one, two := w.startWithLateDisk(1), w.nodes[1], w.start(2)
+			w.eventually(time.Second, "a cluster is formed", func() bool { return w.formed(1, 2) })
+			w.advance(time.Second)
+			w.nodes[via[0]].ask(controller.UnregisterBroker{ID: 1})
+			w.nodes[via[1]].ask(controller.UnregisterBroker{ID: 2})
+			disk.run(3*time.Second, 1, 2)
+			disk.recover()
+			switch {
+			case one.running == two.running:
+				t.Errorf("via %v: both brokers run: %t; want one of them to", via, one.running)
+			case one.running:
+				w.checkVoters(1)
+			default:
+				w.checkVoters(2)
+			}
+		})
+	}
 }
