@@ -221,7 +221,7 @@ func (c *Core) Step(m *raftpb.Message) {
 	if m.GetTo() != c.replica || m.GetFrom() == c.replica || !fromPeer(m.GetType()) || !c.lost.hear(m) {
 		return
 	}
-	if !isHeartbeat(m.GetType()) {
+	if !isHeartbeat(m.GetType()) && (c.leading || m.GetType() != raftpb.MsgAppResp) { // see stir
 		c.idleTicks = 0
 	}
 	c.dirty = true

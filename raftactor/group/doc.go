@@ -29,7 +29,7 @@
 //
 // # What happens to a proposal
 //
-//	Propose ─ refused: ErrNotLeader, ErrBusy, or the Preparer's error; nothing happened
+//	Propose ─ refused: ErrNotLeader, ErrBusy, ErrVotes, or the Preparer's error; nothing happened
 //	   ├─ waits during a leadership transfer, and is then refused with the name of the next leader
 //	   ├─ waits while too much is uncommitted, and is refused with ErrBusy if that lasts
 //	   ├─ Copies: answered once enough voters have what is committed
@@ -46,6 +46,7 @@
 //	election.go          which replica stands for election, and when
 //	role.go              the duties of a leader, and when a group may sleep
 //	members.go           from the current membership to the wanted one
+//	roster.go            no vote for a replica that an entry puts out
 //	refusal.go           what a candidate learns from refused votes
 //	insync.go            which replicas are in sync
 //	copies.go            proposals that wait for more copies than a majority

@@ -171,7 +171,7 @@ func (c *Core) warn(leader uint64, m *raftpb.Message) {
 }
 
 // stir wakes a replica that may lead, with an acknowledgement that it has had already. One of a newer term
-// ends its leadership; a replica that does not lead ignores it.
+// ends its leadership; a replica that does not lead sleeps on, or it would count the silence of its leader.
 func (c *Core) stir(replica uint64) {
 	c.effects().Send = append(c.effects().Send, &raftpb.Message{
 		Type: raftpb.MsgAppResp.Enum(), From: new(c.replica), To: &replica,
