@@ -85,7 +85,7 @@ func dataCRC(data []byte, known Sum) uint32 {
 		return crc32.Checksum(data, castagnoli)
 	}
 	crc := joinCRC(crc32.Checksum(data[:len(data)-int(known.Bytes)], castagnoli), known.CRC, known.Bytes)
-	if compareSums {
+	if compareSums() {
 		if want := crc32.Checksum(data, castagnoli); crc != want {
 			panic(fmt.Sprintf("BUG: got sum %08x of the last %d of %d bytes, which makes it %08x, want %08x",
 				known.CRC, known.Bytes, len(data), crc, want))

@@ -33,7 +33,7 @@ func derivedCRC(seed uint32, header, payload []byte, known Sum) uint32 {
 	}
 	before := recordCRC(seed, header, payload[:len(payload)-int(known.Bytes)])
 	crc := joinCRC(before, known.CRC, known.Bytes)
-	if compareSums {
+	if compareSums() {
 		if want := recordCRC(seed, header, payload); crc != want {
 			panic(fmt.Sprintf("BUG: got sum %08x of the last %d of %d bytes, which makes it %08x, want %08x",
 				known.CRC, known.Bytes, len(payload), crc, want))

@@ -81,8 +81,8 @@ func TestASumOfOtherBytesIsFoundOut(t *testing.T) {
 	var header [recordHeaderSize]byte
 	h := recordHeader{length: uint32(len(data)), kind: kindEntry}
 	defer func() {
-		if reason := recover(); (reason != nil) != compareSums {
-			t.Fatalf("got panic %v, want one exactly where sums are compared (%t)", reason, compareSums)
+		if reason := recover(); (reason != nil) != compareSums() {
+			t.Fatalf("got panic %v, want one exactly where sums are compared (%t)", reason, compareSums())
 		}
 	}()
 	h.encode(header[:], 1, data, sum)
