@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -15,22 +16,38 @@ const (
 	highestPort = 32_000
 )
 
-// given holds the addresses that were given out, so that a node that is down finds its own free.
-var given sync.Map
+// reservations holds one UDP socket for each TCP port that this process has given out. A test process takes a TCP
+// port only if it can bind the UDP port of the same number. So two test processes never choose the same port, a
+// node that is down finds its port free again, and the kernel ends all reservations when the process exits.
+var reservations struct {
+	sync.Mutex
+	sockets []net.PacketConn
+}
 
-// FreeAddress returns an address on loopback that nobody listens on, another one each time.
+// FreeAddress returns a loopback address on which nobody listens, and reserves it until this process exits.
 func FreeAddress() (string, error) {
+	var last error
 	for range 1000 {
 		address := fmt.Sprintf("127.0.0.1:%d", lowestPort+rand.IntN(highestPort-lowestPort))
-		listener, err := net.Listen("tcp", address)
-		if err != nil {
-			continue
+		if last = reserve(address); last == nil {
+			return address, nil
 		}
-		if _, twice := given.LoadOrStore(address, nil); twice {
-			_ = listener.Close() // it fails only if it is closed already
-			continue
-		}
-		return address, listener.Close()
 	}
-	return "", fmt.Errorf("no free port between %d and %d", lowestPort, highestPort)
+	return "", fmt.Errorf("no free port between %d and %d: %w", lowestPort, highestPort, last)
+}
+
+// reserve fails if a test process has reserved the address or any program listens on it.
+func reserve(address string) error {
+	socket, err := net.ListenPacket("udp", address)
+	if err != nil {
+		return err
+	}
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		return errors.Join(err, socket.Close())
+	}
+	reservations.Lock()
+	defer reservations.Unlock()
+	reservations.sockets = append(reservations.sockets, socket)
+	return listener.Close()
 }
