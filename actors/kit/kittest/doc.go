@@ -21,5 +21,7 @@
 // The bubble may only contain goroutines of its own: no sockets, no files that block. Timers that go off at
 // the same moment run in any order there; use Seeded where the order must come from a seed.
 //
+// In real time, a test waits up to Deadline for what must happen, and asserts nothing about how long it took.
+//
 // Only tests import this package.
 package kittest

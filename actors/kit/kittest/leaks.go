@@ -9,10 +9,6 @@ import (
 	"go.uber.org/goleak"
 )
 
-// leakPatience is how long goroutines may take to end. goleak by itself waits for less than half a second; on
-// a machine that is busy with other things, a goroutine that has only to return may not run for as long.
-const leakPatience = 20 * time.Second
-
 // NoLeaks fails the test unless all goroutines end, but those that the options let off.
 func NoLeaks(t testing.TB, options ...goleak.Option) {
 	t.Helper()
@@ -33,8 +29,10 @@ func VerifyMain(m *testing.M) {
 	os.Exit(code)
 }
 
+// leaks tries until the Deadline. goleak by itself waits for less than half a second, and on a busy machine a
+// goroutine that has only to return may not run for as long.
 func leaks(options ...goleak.Option) error {
-	for until := time.Now().Add(leakPatience); ; {
+	for until := time.Now().Add(Deadline); ; {
 		if err := goleak.Find(options...); err == nil || time.Now().After(until) {
 			return err
 		}

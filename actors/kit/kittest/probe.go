@@ -72,7 +72,7 @@ func (p *Probe) Unwatch(a kit.Address) { p.Tell(unwatch{a}) }
 // Spawn makes an actor a child of the probe.
 func (p *Probe) Spawn(t testing.TB, name string, spec kit.Spec) kit.Address {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), Deadline)
 	defer cancel()
 	child, err := kit.Ask[kit.Address](ctx, p.system, p.Address, func(replyTo kit.Address) any {
 		return spawn{name: name, spec: spec, replyTo: replyTo}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
@@ -31,9 +32,6 @@ const NodeID int32 = 1
 
 // Epoch is the leader epoch that everything begins with.
 const Epoch = 3
-
-// patience is how long a test waits at most.
-const patience = 20 * time.Second
 
 // Broker is the part of a broker that requests use.
 type Broker struct {
@@ -175,7 +173,7 @@ func (b *Broker) open(name string, index int32, c *partition.Config) *partition.
 
 // stop stops an actor, so that its resources are closed in its own turn.
 func (b *Broker) stop(a kit.Address) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), kittest.Deadline)
 	defer cancel()
 	if err := b.System.StopAndWait(ctx, a); err != nil {
 		b.t.Error(err)
@@ -258,7 +256,7 @@ func (b *Broker) Eventually(condition func() bool) {
 // Eventually waits until a condition of other goroutines holds, or fails the test.
 func Eventually(t testing.TB, condition func() bool) {
 	t.Helper()
-	deadline := time.NewTimer(patience)
+	deadline := time.NewTimer(kittest.Deadline)
 	defer deadline.Stop()
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
