@@ -83,6 +83,7 @@ require (
 
 tool (
 	github.com/chronik-go/chronik/cmd/chronik-server
+	github.com/chronik-go/chronik/tests/runner
 	google.golang.org/protobuf/cmd/protoc-gen-go
 	honnef.co/go/tools/cmd/staticcheck
 )

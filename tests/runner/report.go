@@ -1,0 +1,129 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+const slowestTests = 20
+
+// report prints the stored stages. It fails if one of them has failed, and with failOnSkips also if a test was
+// skipped in every stage that contained it.
+func report(out io.Writer, results string, failOnSkips bool) error {
+	stages, err := loadStages(results)
+	if err != nil {
+		return err
+	}
+	printStages(out, stages)
+	printSlowest(out, stages)
+	tests := outcomes(stages)
+	var problems []string
+	for _, s := range stages {
+		if s.Failed {
+			problems = append(problems, "stage "+s.Name+" failed")
+		}
+	}
+	for _, r := range tests {
+		switch name := r.Package + " " + r.Test; {
+		case r.Action == "fail":
+			problems = append(problems, name+" failed")
+		case r.Action == "skip" && failOnSkips:
+			problems = append(problems, name+" was skipped in every stage")
+		}
+	}
+	passed, failed, skipped := count(tests)
+	fmt.Fprintf(out, "\n%d passed, %d failed, %d skipped\n", passed, failed, skipped)
+	if len(problems) > 0 {
+		return fmt.Errorf("the run is not green:\n  %s", strings.Join(problems, "\n  "))
+	}
+	return nil
+}
+
+// loadStages returns the stored stages in the order in which they started.
+func loadStages(results string) ([]stage, error) {
+	entries, err := os.ReadDir(results)
+	var stages []stage
+	for _, entry := range entries {
+		if filepath.Ext(entry.Name()) != ".json" {
+			continue
+		}
+		var s stage
+		text, err := os.ReadFile(filepath.Join(results, entry.Name()))
+		if err == nil {
+			err = json.Unmarshal(text, &s)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("read the result %s: %w", entry.Name(), err)
+		}
+		stages = append(stages, s)
+	}
+	if err != nil || len(stages) == 0 {
+		return nil, fmt.Errorf("%s has no results; run make test first", results)
+	}
+	slices.SortFunc(stages, func(a, b stage) int { return a.Start.Compare(b.Start) })
+	return stages, nil
+}
+
+func printStages(out io.Writer, stages []stage) {
+	const format = "%-20s %10s %10s %10s  %s\n"
+	fmt.Fprintf(out, "\n"+format, "stage", "start", "wall", "CPU", "result")
+	var end time.Duration
+	for _, s := range stages {
+		start := s.Start.Sub(stages[0].Start)
+		end = max(end, start+s.Wall)
+		fmt.Fprintf(out, format, s.Name, seconds(start), seconds(s.Wall), seconds(s.CPU), s.verdict())
+	}
+	fmt.Fprintf(out, "The last stage ended after %s.\n", end.Round(time.Second))
+}
+
+func printSlowest(out io.Writer, stages []stage) {
+	type staged struct {
+		result
+		stage string
+	}
+	var tests []staged
+	for _, s := range stages {
+		// A test does not count the time of its parallel subtests, so it takes that of its slowest one.
+		longest := map[[2]string]time.Duration{}
+		for _, r := range s.Tests {
+			parent, _, _ := strings.Cut(r.Test, "/")
+			key := [2]string{r.Package, parent}
+			longest[key] = max(longest[key], r.Wall)
+			if r.Wall = longest[key]; !r.isSubtest() {
+				tests = append(tests, staged{r, s.Name})
+			}
+		}
+	}
+	slices.SortStableFunc(tests, func(a, b staged) int { return cmp.Compare(b.Wall, a.Wall) })
+	fmt.Fprintf(out, "\nThe %d slowest tests:\n", min(slowestTests, len(tests)))
+	for _, r := range tests[:min(slowestTests, len(tests))] {
+		fmt.Fprintf(out, "%10s  %-20s %s %s\n", seconds(r.Wall), r.stage, r.Package, r.Test)
+	}
+}
+
+// outcomes returns one result for each test, sorted by name. A failure in any stage counts over a pass, and a pass
+// over a skip.
+func outcomes(stages []stage) []result {
+	weight := map[string]int{"skip": 1, "pass": 2, "fail": 3}
+	byName := map[string]result{}
+	for _, s := range stages {
+		for _, r := range s.Tests {
+			if name := r.Package + " " + r.Test; weight[r.Action] > weight[byName[name].Action] {
+				byName[name] = r
+			}
+		}
+	}
+	var all []result
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		all = append(all, byName[name])
+	}
+	return all
+}

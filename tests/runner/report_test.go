@@ -1,0 +1,92 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+)
+
+func store(t *testing.T, results, name string, tests ...result) {
+	t.Helper()
+	if err := (&stage{Name: name, Tests: tests}).finish(io.Discard, results, nil); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestATestThatNoStageRanFailsTheReport(t *testing.T) {
+	results := t.TempDir()
+	store(t, results, "race", result{Package: "p", Test: "TestMemory", Action: "skip"})
+	if err := report(io.Discard, results, false); err != nil {
+		t.Errorf("without -skips: got %v", err)
+	}
+	if err := report(io.Discard, results, true); err == nil || !strings.Contains(err.Error(), "p TestMemory") {
+		t.Errorf("got %v, want an error that names the test", err)
+	}
+	store(t, results, "plain", result{Package: "p", Test: "TestMemory", Action: "pass"})
+	if err := report(io.Discard, results, true); err != nil {
+		t.Errorf("after another stage has run the test: got %v", err)
+	}
+}
+
+func TestAReportWithoutResultsFails(t *testing.T) {
+	if err := report(io.Discard, t.TempDir(), false); err == nil {
+		t.Error("got no error")
+	}
+}
+
+func TestTheReportListsTheTwentySlowestTests(t *testing.T) {
+	results := t.TempDir()
+	tests := []result{{Test: "TestParent/parallel", Action: "pass", Wall: time.Hour}, {Test: "TestParent", Action: "pass"}}
+	for i := range 30 {
+		tests = append(tests, result{Test: fmt.Sprintf("Test%02d", i), Action: "pass", Wall: time.Duration(i) * time.Second})
+	}
+	store(t, results, "unit", tests...)
+	var out strings.Builder
+	if err := report(&out, results, true); err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]bool{
+		"TestParent\n": true, "Test29": true, "Test11": true, "Test10": false, "\n31 passed, 0 failed, 0 skipped\n": true,
+	} {
+		if strings.Contains(out.String(), text) != want {
+			t.Errorf("%q in the report: want %t, got\n%s", text, want, &out)
+		}
+	}
+}
+
+func TestAFailedCommandFailsItsStageAndTheReport(t *testing.T) {
+	results := t.TempDir()
+	var out strings.Builder
+	err := runStage(&out, results, "lint", []string{"sh", "-c", "echo first; printf last >&2; exit 3"})
+	if err == nil || !strings.HasPrefix(out.String(), "lint: first\nlint: last\nstage lint: FAILED") {
+		t.Errorf("got %v and\n%s", err, &out)
+	}
+	if err := report(io.Discard, results, false); err == nil || !strings.Contains(err.Error(), "lint") {
+		t.Errorf("got %v, want an error that names the stage", err)
+	}
+}
+
+func TestOnlyFailedAndUnfinishedTestsPrintTheirOutput(t *testing.T) {
+	var out strings.Builder
+	c := newCollector(&out, "unit")
+	for _, e := range []event{
+		{Action: "output", Test: "TestGood", Output: "noise\n"}, {Action: "pass", Test: "TestGood"},
+		{Action: "output", Test: "TestBad", Output: "got 1, want 2\n"}, {Action: "fail", Test: "TestBad"},
+		{Action: "output", Test: "TestHung", Output: "panic: test timed out\n"},
+		{Action: "output", Output: cpuPrefix + "1.5s\n"}, {Action: "fail", Elapsed: 2},
+	} {
+		e.Package = module + "storage"
+		line, err := json.Marshal(e)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.add(line)
+	}
+	const want = "got 1, want 2 panic: test timed out FAIL unit storage 2.0 s, 1.5 s of CPU"
+	if got := strings.Join(strings.Fields(out.String()), " "); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

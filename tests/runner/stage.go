@@ -1,0 +1,104 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+)
+
+// stage is the result of one command. CPU includes all descendants that their parents waited for.
+type stage struct {
+	Name     string
+	Start    time.Time
+	Wall     time.Duration
+	CPU      time.Duration
+	Failed   bool
+	Packages []result
+	Tests    []result // This includes subtests.
+}
+
+// result is the outcome of one package or test.
+type result struct {
+	Package string
+	Test    string // It is empty for a package.
+	Action  string // It is "pass", "fail" or "skip".
+	Wall    time.Duration
+	CPU     time.Duration // It is known for packages only.
+}
+
+// outputDelay is how long a stage waits for its output to close after its command has exited. A process that the
+// command has left behind would otherwise keep the stage running for ever.
+const outputDelay = 10 * time.Second
+
+// runStage runs a command and prefixes its output with the name of the stage, because stages run side by side.
+func runStage(out io.Writer, results, name string, args []string) error {
+	s := &stage{Name: name}
+	command := exec.Command(args[0], args[1:]...)
+	err := s.run(command, func(line []byte) { fmt.Fprintf(out, "%s: %s\n", name, line) })
+	return s.finish(out, results, err)
+}
+
+// run runs a command, passes each line of its standard output and error to onLine, and measures it.
+func (s *stage) run(command *exec.Cmd, onLine func(line []byte)) error {
+	lines := &lineWriter{onLine: onLine}
+	command.Stdout, command.Stderr, command.WaitDelay = lines, lines, outputDelay
+	s.Start = time.Now()
+	err := command.Run()
+	if len(lines.partial) > 0 {
+		onLine(lines.partial)
+	}
+	s.Wall = time.Since(s.Start)
+	if state := command.ProcessState; state != nil {
+		s.CPU = state.UserTime() + state.SystemTime()
+	}
+	return err
+}
+
+// finish prints and stores the result of the stage, and returns the failure of its command, if any.
+func (s *stage) finish(out io.Writer, results string, failure error) error {
+	if s.Failed = failure != nil; s.Failed {
+		failure = fmt.Errorf("stage %s failed: %w", s.Name, failure)
+	}
+	fmt.Fprintf(out, "stage %s: %s after %s, %s of CPU\n", s.Name, s.verdict(), seconds(s.Wall), seconds(s.CPU))
+	text, err := json.Marshal(s)
+	if err == nil {
+		err = os.MkdirAll(results, 0o755)
+	}
+	if err == nil {
+		err = os.WriteFile(filepath.Join(results, s.Name+".json"), text, 0o644)
+	}
+	return errors.Join(failure, err)
+}
+
+func (s *stage) verdict() string {
+	if s.Failed {
+		return "FAILED"
+	}
+	return "ok"
+}
+
+func seconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
+
+// lineWriter splits what is written into lines of any length.
+type lineWriter struct {
+	onLine  func(line []byte)
+	partial []byte
+}
+
+func (w *lineWriter) Write(text []byte) (int, error) {
+	for line := range bytes.Lines(text) {
+		rest, complete := bytes.CutSuffix(line, []byte("\n"))
+		w.partial = append(w.partial, rest...)
+		if complete {
+			w.onLine(w.partial)
+			w.partial = w.partial[:0]
+		}
+	}
+	return len(text), nil
+}
