@@ -29,6 +29,11 @@ func Start(command *exec.Cmd, longer time.Duration) error {
 	if longer == 0 {
 		return command.Start()
 	}
+	return startHeld(command, func(resume func()) { time.AfterFunc(longer, resume) })
+}
+
+// startHeld starts a command each of whose syncs waits until the function that hold was given for it is called.
+func startHeld(command *exec.Cmd, hold func(resume func())) error {
 	if _, err := exec.LookPath(command.Path); err != nil {
 		return err
 	}
@@ -58,7 +63,7 @@ func Start(command *exec.Cmd, longer time.Duration) error {
 	if err := unix.SetNonblock(reports, true); err != nil { // or the poller would not take it
 		return fmt.Errorf("reports of syncs: %w", err)
 	}
-	go delaySyncs(os.NewFile(uintptr(reports), "reports"), longer)
+	go delaySyncs(os.NewFile(uintptr(reports), "reports"), hold)
 	return nil
 }
 
@@ -103,9 +108,9 @@ type answer struct {
 	Flags uint32
 }
 
-// delaySyncs lets each reported call go on after a while, until there is nobody left who could make one. It
+// delaySyncs passes each reported call to hold, until no process is left that could make one. It
 // waits by way of the runtime's poller: a goroutine that stays in a system call may hold up timers for 10 ms.
-func delaySyncs(reports *os.File, longer time.Duration) {
+func delaySyncs(reports *os.File, hold func(resume func())) {
 	defer reports.Close()
 	raw, err := reports.SyscallConn()
 	for err == nil {
@@ -118,7 +123,7 @@ func delaySyncs(reports *os.File, longer time.Duration) {
 		if ended {
 			return
 		}
-		time.AfterFunc(longer, func() { // until then the disk is busy
+		hold(func() { // until then the disk is busy
 			_ = raw.Control(func(file uintptr) { // closed only if nobody waits any more
 				control(int(file), unix.SECCOMP_IOCTL_NOTIF_SEND,
 					unsafe.Pointer(&answer{ID: r.ID, Flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}))

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/chronik-go/chronik/tests/node"
 )
 
 func TestMain(m *testing.M) {
@@ -14,31 +16,60 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// slowly starts a shell whose $0 is a file to sync. The sync of coreutils calls fdatasync once.
-func slowly(t *testing.T, longer time.Duration, script string) *exec.Cmd {
+// shell prepares a shell whose $0 is a file to sync. The sync of coreutils calls fdatasync once.
+func shell(t *testing.T, script string) *exec.Cmd {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, []byte("text"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	command := exec.Command("sh", "-c", script, file)
+	command := exec.CommandContext(t.Context(), "sh", "-c", script, file)
 	command.Stderr = os.Stderr
+	return command
+}
+
+func slowly(t *testing.T, longer time.Duration, script string) *exec.Cmd {
+	t.Helper()
+	command := shell(t, script)
 	if err := Start(command, longer); err != nil {
 		t.Fatal(err)
 	}
 	return command
 }
 
-// Each sync takes at least as much longer as was asked for, and several wait at the same time, as on a disk
-// that has a queue.
 func TestSyncsTakeLonger(t *testing.T) {
-	const longer, times = 500 * time.Millisecond, 20
+	const longer = 300 * time.Millisecond
 	begun := time.Now()
-	if err := slowly(t, longer, strings.Repeat("sync -d $0 & ", times)+"wait").Wait(); err != nil {
+	if err := slowly(t, longer, "sync -d $0").Wait(); err != nil {
 		t.Fatal(err)
 	}
-	if took := time.Since(begun); took < longer || took > times*longer/2 {
-		t.Errorf("got %d syncs within %v, want them to take %v together", times, took, longer)
+	if took := time.Since(begun); took < longer {
+		t.Errorf("got a sync within %v, want at least %v", took, longer)
+	}
+}
+
+// Several syncs wait at the same time, as on a disk that has a queue: none is resumed before all have arrived.
+func TestSyncsWaitSideBySide(t *testing.T) {
+	const syncs = 20
+	held := make(chan func(), syncs)
+	command := shell(t, strings.Repeat("sync -d $0 & ", syncs)+"wait")
+	if err := startHeld(command, func(resume func()) { held <- resume }); err != nil {
+		t.Fatal(err)
+	}
+	var waiting []func()
+	for hung := time.After(node.Deadline); len(waiting) < syncs; {
+		select {
+		case resume := <-held:
+			waiting = append(waiting, resume)
+		case <-hung:
+			t.Fatalf("got %d waiting syncs, want %d", len(waiting), syncs)
+		}
+	}
+	for _, resume := range waiting {
+		resume()
+	}
+	if err := command.Wait(); err != nil {
+		t.Fatal(err)
 	}
 }
 

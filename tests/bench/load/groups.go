@@ -68,12 +68,17 @@ func tail(t task) (any, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	var read bench.Moved
+	var readErr error
 	done := make(chan struct{})
 	begun := time.Now()
 	go func() {
 		defer close(done)
-		for ctx.Err() == nil {
-			consumer.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
+		for ctx.Err() == nil && readErr == nil {
+			fetches := consumer.PollFetches(ctx)
+			if readErr = fetches.Err(); ctx.Err() != nil {
+				readErr = nil // The flood has ended.
+			}
+			fetches.EachRecord(func(r *kgo.Record) {
 				read.Records++
 				read.Bytes += int64(len(r.Value))
 			})
@@ -85,5 +90,5 @@ func tail(t task) (any, error) {
 	cancel()
 	<-done
 	read.Seconds = time.Since(begun).Seconds()
-	return read, nil
+	return read, readErr
 }

@@ -5,9 +5,12 @@ package main
 import (
 	"bytes"
 	"context"
+	"os"
 	"runtime/pprof"
 	"testing"
 	"time"
+
+	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
 // What a profile of Go's runtime says under the label "actor" is found, and nothing else is taken for it.
@@ -16,9 +19,16 @@ func TestProfilesTellWhoseTurnItWas(t *testing.T) {
 	if err := pprof.StartCPUProfile(&profile); err != nil {
 		t.Fatal(err)
 	}
+	cpu := func() time.Duration {
+		used, err := stats.CPU(os.Getpid())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return used
+	}
 	const worked = 300 * time.Millisecond
 	pprof.Do(t.Context(), pprof.Labels("color", "red", "actor", "wal"), func(context.Context) {
-		for begun := time.Now(); time.Since(begun) < worked; {
+		for begun := cpu(); cpu()-begun < worked; { // The profiler samples by CPU time.
 		}
 	})
 	pprof.StopCPUProfile()
