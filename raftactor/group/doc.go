@@ -46,6 +46,7 @@
 //	election.go          which replica stands for election, and when
 //	role.go              the duties of a leader, and when a group may sleep
 //	members.go           from the current membership to the wanted one
+//	voter_change.go      when the voters may change without a risk to the quorum
 //	roster.go            no vote for a replica that an entry puts out
 //	refusal.go           what a candidate learns from refused votes
 //	insync.go            which replicas are in sync

@@ -81,6 +81,7 @@ func (c *Core) linkChanged(node int32, up bool) {
 
 func (c *Core) replicaChanged(id uint64, up bool) {
 	c.dirty = true
+	c.want.probe = 0 // the replica may have lost its disk since it acknowledged the probe
 	switch {
 	case c.leading && up:
 		c.reassure(id)

@@ -97,17 +97,21 @@ func (s *insync) tick(commit uint64) {
 	}
 }
 
-// noteAcknowledgement measures again when a replica that is behind, or a learner, has answered. A learner
-// that has caught up becomes a voter at once.
+// noteAcknowledgement measures again when a replica that is behind has answered. It continues a change of the
+// members at once if that waits for the replica to catch up, or for acknowledgements of a probe.
 func (c *Core) noteAcknowledgement(m *raftpb.Message) {
-	if !c.leading || m.GetType() != raftpb.MsgAppResp || c.insync.has(m.GetFrom()) || IsWitness(m.GetFrom()) {
+	if !c.leading || m.GetType() != raftpb.MsgAppResp {
 		return
 	}
-	if c.withheld != nil {
-		c.withheld.peer(m.GetFrom()).unheard = false
+	from := m.GetFrom()
+	behind := !c.insync.has(from) && !IsWitness(from)
+	if behind {
+		if c.withheld != nil {
+			c.withheld.peer(from).unheard = false
+		}
+		c.measure()
 	}
-	c.measure()
-	if c.insync.has(m.GetFrom()) {
+	if c.want.probe != 0 || behind && c.insync.has(from) {
 		c.maybeChangeMembers()
 	}
 }

@@ -102,11 +102,12 @@ type wanted struct {
 	// sealedBy is the end of the log when this leader applied a change: committing an entry beyond it seals
 	// the change. 0 if none was applied since it leads.
 	sealedBy uint64
+	probe    uint64 // index of the entry that shows who can take part in the next change of the voters; 0: none
 }
 
 // Want says which membership should be. The leader works towards it.
 func (c *Core) Want(w Want) {
-	c.want.Want, c.want.open = w, true
+	c.want.Want, c.want.open, c.want.probe = w, true, 0
 	if c.leading {
 		c.idleTicks = 0
 	}
@@ -137,7 +138,7 @@ func (c *Core) maybeChangeMembers() {
 	}
 	changes, done := c.nextChanges()
 	c.want.open = !done
-	if len(changes) == 0 || !c.mayLose(changes) {
+	if len(changes) == 0 || !c.mayPropose(changes) {
 		c.seal()
 		return
 	}
@@ -283,7 +284,7 @@ func (c *Core) changedMembers(conf *raftpb.ConfState) {
 		c.want.sealedBy = c.last
 	}
 	c.insync.told = false
-	c.want.open = len(c.want.Voters) > 0
+	c.want.open, c.want.probe = len(c.want.Voters) > 0, 0
 	c.idleTicks = 0
 	c.measure()
 }

@@ -81,8 +81,9 @@ type CaughtUp struct {
 
 // Want says which replicas should be members of the group, and which of them stands for election first. All
 // replicas get it whenever that changes, and the leader takes the steps. A new replica joins as a learner and
-// votes when it has caught up. An unwanted one leaves, and if it is the leader it transfers its leadership
-// before. A new replica replaces another one on its node at once, since that one has lost its data.
+// votes when it has caught up and the quorum is safe with it (see voter_change.go). An unwanted one leaves,
+// and if it is the leader it transfers its leadership before. A new replica replaces another one on its node
+// at once, since that one has lost its data.
 type Want struct {
 	Voters, Learners []uint64
 	Preferred        uint64 // 0: any

@@ -27,7 +27,7 @@ func (c *Core) noteRole(rd raft.Ready) (lost bool) {
 		c.effects().StopFetch, c.install.running = c.install.running, false // a leader has everything
 		c.insync.lead(c.replica)
 		c.beginWithholding()
-		c.want.open, c.want.proposed, c.want.sealedBy = len(c.want.Voters) > 0, 0, 0
+		c.want = wanted{Want: c.want.Want, open: len(c.want.Voters) > 0}
 		if planted.StampEarly && c.handed > 0 && c.handed == c.applied {
 			c.leadSent = c.term
 			early := applier.Apply{Index: c.applied, Term: c.caughtUp.appliedTerm, Lead: c.term}

@@ -120,6 +120,8 @@ func (s *script) run(t *testing.T, d *datadriven.TestData, r *replica) {
 		r.run()
 	case "tick":
 		s.tick(t, d, r)
+	case "probe": // the leader gets its probe acknowledged; only the proposal of the change is shown
+		s.probe(t, r)
 	case "deliver": // the messages that the replica has sent
 		s.deliver(t, d, r)
 	case "step": // a message made up
@@ -229,9 +231,37 @@ func (s *script) tick(t *testing.T, d *datadriven.TestData, r *replica) {
 	}
 }
 
+// probe runs the exchange that precedes a change of the voters, and stops when the leader has proposed it.
+func (s *script) probe(t *testing.T, leader *replica) {
+	before := leader.core.want.proposed
+	for range electionTicks {
+		leader.core.Tick()
+		leader.run()
+		leader.storage()
+		s.deliverTo(leader, 0)
+		for _, id := range s.voters {
+			s.replicas[id].storage()
+		}
+		s.trace.Reset()
+		for _, id := range s.voters {
+			if id != leader.id {
+				s.deliverTo(s.replicas[id], 0)
+			}
+		}
+		if leader.core.want.proposed != before {
+			return
+		}
+	}
+	t.Fatal("the leader proposes no change")
+}
+
 // deliver delivers what a replica has sent, or what it has sent to one other.
 func (s *script) deliver(t *testing.T, d *datadriven.TestData, r *replica) {
-	only := s.named(t, d, "to", 0)
+	s.deliverTo(r, s.named(t, d, "to", 0))
+}
+
+// deliverTo delivers what a replica has sent to one other; to all if that is 0.
+func (s *script) deliverTo(r *replica, only uint64) {
 	sent := r.outbox
 	r.outbox = nil
 	for _, m := range sent {

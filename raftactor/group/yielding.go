@@ -10,7 +10,7 @@ import (
 
 // A witness votes, so removing it makes every other vote necessary: of two remaining replicas, both. While
 // one of them is away, that would stop the group until it is back. So a witness stays until the available
-// replicas can do without it.
+// replicas can do without it, as every voter does: see voter_change.go.
 //
 // A node has at most one replica of a group. So a witness is wanted only where there is no replica, or each
 // would wait for the other one to leave or to arrive. A replica with data that comes to the node of a witness
@@ -41,25 +41,6 @@ func (c *Core) makeWay(
 		}
 	}
 	return changes
-}
-
-// mayLose tells whether the group can do without the witnesses that a step removes: the available voters
-// after it are a majority.
-func (c *Core) mayLose(changes []*raftpb.ConfChangeSingle) bool {
-	if !putsOutWitness(changes) {
-		return true
-	}
-	after := members{voters: slices.Clone(c.members.voters)}
-	for _, one := range changes {
-		id := one.GetNodeId()
-		after.voters = slices.DeleteFunc(after.voters, func(voter uint64) bool { return voter == id })
-		if one.GetType() == raftpb.ConfChangeAddNode {
-			after.voters = append(after.voters, id)
-		}
-	}
-	return after.quorum(func(id uint64) bool {
-		return c.insync.has(id) || IsWitness(id) && c.reachable(id)
-	})
 }
 
 func putsOutWitness(changes []*raftpb.ConfChangeSingle) bool {

@@ -177,8 +177,8 @@ func (w *world) ruin(place history.Place) {
 	}
 }
 
-// remembered tells whether most of those who vote in a group, or are about to, remember their votes. A leader may not
-// know yet that somebody has lost his disk whom it gives a vote.
+// remembered tells whether a majority of the present voters of a group keeps its disks, and a majority of the wanted
+// voters too. Learners do not count: the leader must not make the quorum depend on one whose disk is lost.
 func remembered(holder *books, g groupOf, last newest, left []*books) bool {
 	members := holder.members(g, last)
 	knows := func(b *books) bool {
@@ -189,13 +189,7 @@ func remembered(holder *books, g groupOf, last newest, left []*books) bool {
 	if !slices.ContainsFunc(left, knows) && !most(g, holder.members(g, newest{conf: last.former}).Voters, left) {
 		return false
 	}
-	promoted := slices.Clone(members.Voters) // the worst case: all learners who are lost, and none who is left
-	for _, learner := range members.Learners {
-		if !most(g, []uint64{learner}, left) {
-			promoted = append(promoted, learner)
-		}
-	}
-	return most(g, promoted, left) && most(g, members.VotersOutgoing, left) && most(g, g.voters, left)
+	return most(g, members.Voters, left) && most(g, members.VotersOutgoing, left) && most(g, g.voters, left)
 }
 
 // members returns who votes in a group.
