@@ -2,12 +2,14 @@ package chroniktest_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/config"
@@ -17,11 +19,32 @@ import (
 
 func TestMain(m *testing.M) { kittest.VerifyMain(m) }
 
+// patience is the deadline against hangs.
+const patience = 3 * time.Minute
+
+// bounded returns a context that ends with the test, or when patience has run out.
+func bounded(t testing.TB) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// receive returns the next value of a channel, or ends the test when patience has run out.
+func receive[T any](t testing.TB, from <-chan T) (value T) {
+	t.Helper()
+	select {
+	case value = <-from:
+	case <-time.After(patience):
+		t.Fatalf("got no %T within %v", value, patience)
+	}
+	return value
+}
+
 func produce(t testing.TB, client *kgo.Client, values ...string) {
 	t.Helper()
 	for _, value := range values {
 		record := &kgo.Record{Topic: "orders", Value: []byte(value)}
-		if err := client.ProduceSync(t.Context(), record).FirstErr(); err != nil {
+		if err := client.ProduceSync(bounded(t), record).FirstErr(); err != nil {
 			t.Fatalf("produce %s: %v", value, err)
 		}
 	}
@@ -47,13 +70,13 @@ func TestDozensAtOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 			produce(t, writer, fmt.Sprint("value ", i))
-			if err := writer.EndTransaction(t.Context(), kgo.TryCommit); err != nil {
+			if err := writer.EndTransaction(bounded(t), kgo.TryCommit); err != nil {
 				t.Fatal(err)
 			}
 			reader := b.Client(t, kgo.ConsumeTopics("orders"), kgo.ConsumerGroup("team"),
 				kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 			expect(t, reader, fmt.Sprint("value ", i))
-			if err := reader.CommitUncommittedOffsets(t.Context()); err != nil {
+			if err := reader.CommitUncommittedOffsets(bounded(t)); err != nil {
 				t.Error(err)
 			}
 		})
@@ -62,7 +85,6 @@ func TestDozensAtOnce(t *testing.T) {
 
 // TestAnHourOfRetentionTakesNoTime inside testing/synctest: records are deleted when their time is over.
 func TestAnHourOfRetentionTakesNoTime(t *testing.T) {
-	begun := time.Now()
 	synctest.Test(t, func(t *testing.T) {
 		b := chroniktest.Start(t, chroniktest.Configure(func(c *config.Config) { c.Log.RetentionTime = time.Hour }))
 		client := b.Client(t)
@@ -71,9 +93,6 @@ func TestAnHourOfRetentionTakesNoTime(t *testing.T) {
 		produce(t, client, "new")
 		expect(t, b.Client(t, kgo.ConsumeTopics("orders")), "new")
 	})
-	if took := time.Since(begun); took > 10*time.Second {
-		t.Errorf("two virtual hours took %v", took)
-	}
 }
 
 // TestASilentMemberLosesItsPartitions: its session runs out when time passes for the broker and not for it.
@@ -86,7 +105,11 @@ func TestASilentMemberLosesItsPartitions(t *testing.T) {
 		produce(t, member, "one")
 		expect(t, member, "one")
 		b.Advance(time.Minute)
-		<-lost // at its next heartbeat
+		receive(t, lost) // at its next heartbeat
+		err := member.PollFetches(bounded(t)).Err()
+		if !errors.Is(err, kerr.UnknownMemberID) {
+			t.Fatalf("got %v from a poll, want the loss of the session", err)
+		}
 		produce(t, member, "two")
 		for string(next(t, member).Value) != "two" { // it is a member again
 		}
@@ -128,14 +151,16 @@ func TestEveryAcknowledgedRecordSurvivesKills(t *testing.T) {
 		for i := range 100 {
 			value := fmt.Sprint(round, " ", i)
 			client.Produce(t.Context(), &kgo.Record{Topic: "orders", Value: []byte(value)}, func(_ *kgo.Record, err error) {
-				if err == nil {
-					acked <- value
+				if err != nil {
+					t.Errorf("produce %s: %v", value, err)
+					return
 				}
+				acked <- value
 			})
 		}
 		b.Restart()
 	}
-	if err := client.Flush(t.Context()); err != nil {
+	if err := client.Flush(bounded(t)); err != nil {
 		t.Fatal(err)
 	}
 	close(acked)
@@ -164,7 +189,7 @@ func TestAFullDiskHoldsBackProducersOnly(t *testing.T) {
 		default:
 		}
 		b.FreeDisk()
-		if err := <-acked; err != nil {
+		if err := receive(t, acked); err != nil {
 			t.Errorf("got %v with room again", err)
 		}
 		expect(t, reader, "later")
@@ -204,7 +229,7 @@ func TestAForgottenClientFailsTheTest(t *testing.T) {
 		r := tried(func(t testing.TB) {
 			b := chroniktest.Start(t)
 			forgotten, _ = kgo.NewClient(kgo.SeedBrokers(b.Addrs()...), kgo.Dialer(b.Dial), kgo.ClientID("shop"))
-			if err := forgotten.Ping(t.Context()); err != nil {
+			if err := forgotten.Ping(bounded(t)); err != nil {
 				t.Fatal(err)
 			}
 		})

@@ -4,8 +4,14 @@
 //	func TestOrders(t *testing.T) {
 //		b := chroniktest.Start(t)
 //		client := b.Client(t, kgo.ConsumeTopics("orders"))
-//		client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("hello")})
-//		record := client.PollFetches(t.Context()).Records()[0]
+//		ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // t.Context() has no deadline
+//		defer cancel()
+//		client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte("hello")})
+//		fetches := client.PollFetches(ctx)
+//		if err := fetches.Err(); err != nil {
+//			t.Fatal(err)
+//		}
+//		record := fetches.Records()[0]
 //	}
 //
 // Any number of tests may do so at the same time: brokers share nothing, and use no port and no disk.
@@ -17,6 +23,13 @@
 //	franz-go               kgo.SeedBrokers(b.Addrs()...), kgo.Dialer(b.Dial)
 //	other clients in Go    b.Addrs(), and b.Dial wherever they take a dialer
 //	all others             Start with TCP, then the addresses of b.Addrs()
+//
+// # Transactions
+//
+// Use franz-go 1.22.4 or later, which this module requires; only a replace directive selects an older one.
+// In 1.22.2, EndTransaction can abort a transaction and return nil for TryCommit. That happens when the first
+// record for a topic is acknowledged before the client has stored the partitions of that topic, and a broker
+// in memory is fast enough for that.
 //
 // # When things go wrong
 //
@@ -41,6 +54,10 @@
 //		time.Sleep(2 * time.Hour)
 //
 // This does not work with the option TCP: there time stands still while a socket waits for the world outside.
+//
+// Virtual time also stands still while a goroutine waits for a sync.Mutex, and franz-go holds some while it
+// waits for the broker: a commit of offsets during a rebalance can hang the test. Run such tests with
+// "go test -tags synctests", which makes franz-go use channels as its mutexes.
 //
 // # What is left behind
 //

@@ -1,6 +1,7 @@
 package chroniktest_test
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"testing"
@@ -19,7 +20,11 @@ func Example() {
 		b := chroniktest.Start(t)
 		client := b.Client(t, kgo.ConsumeTopics("orders"))
 		client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("hello")})
-		fmt.Printf("%s\n", client.PollFetches(t.Context()).Records()[0].Value)
+		fetches := client.PollFetches(t.Context())
+		if err := fetches.Err(); err != nil {
+			t.Fatal(err)
+		}
+		fmt.Printf("%s\n", fetches.Records()[0].Value)
 	})
 	// Output: hello
 }
@@ -96,7 +101,7 @@ func ExampleBroker_FillDisk() {
 			fmt.Println("full: it waits")
 		}
 		b.FreeDisk()
-		fmt.Println("free:", <-acked)
+		fmt.Println("free:", receive(t, acked))
 	})
 	// Output:
 	// before: <nil>
@@ -140,15 +145,19 @@ func ExampleFolder() {
 	// Output: kept
 }
 
-// next returns the next record that a client reads.
+// next returns the next record that a client reads. An error of the poll ends the test, and so does a wait of
+// more than patience.
 func next(t testing.TB, client *kgo.Client) *kgo.Record {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
 	for {
-		fetches := client.PollRecords(t.Context(), 1)
+		fetches := client.PollRecords(ctx, 1)
+		if errs := fetches.Errors(); len(errs) > 0 {
+			t.Fatalf("poll: %v", errs)
+		}
 		if records := fetches.Records(); len(records) > 0 {
 			return records[0]
-		}
-		if err := t.Context().Err(); err != nil {
-			t.Fatal(err)
 		}
 	}
 }

@@ -42,9 +42,10 @@ func (r *run) Fatalf(format string, values ...any) {
 
 func (r *run) Fatal(values ...any) { r.Fatalf("%s", fmt.Sprintln(values...)) }
 
-// tried runs a test as package testing does, and returns what became of it.
+// tried runs a test as package testing does, and returns what became of it. The context of that test ends
+// when patience has run out.
 func tried(test func(t testing.TB)) *run {
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	r := &run{context: ctx}
 	done := make(chan struct{})
 	go func() {
