@@ -65,7 +65,7 @@ func BenchmarkProduce(b *testing.B) {
 		inFlight int
 	}{{"1KB/in-flight=1", 1000, 1}, {"1KB/in-flight=5", 1000, 5}, {"1KB/in-flight=100", 1000, 100}, {"1MB/in-flight=5", 1000_000, 5}} {
 		b.Run(one.name, func(b *testing.B) {
-			s := serve(b, vfs.OS(), conn.Settings{})
+			s := serveTCP(b, vfs.OS(), conn.Settings{})
 			s.CreateTopic("orders", 1, nil)
 			benchmarkRequests(b, s, produceOf(9, -1, "orders", 0, batchOf(string(make([]byte, one.size)))), one.inFlight)
 		})
@@ -78,7 +78,7 @@ func BenchmarkFetch(b *testing.B) {
 		size int
 	}{{"1KB", 1000}, {"30KB", 30_000}, {"1MB", 1_000_000}} {
 		b.Run(one.name, func(b *testing.B) {
-			s := serve(b, vfs.OS(), conn.Settings{})
+			s := serveTCP(b, vfs.OS(), conn.Settings{})
 			s.CreateTopic("orders", 1, nil)
 			s.Append("orders", 0, string(make([]byte, one.size)))
 			b.SetBytes(int64(one.size))
@@ -94,7 +94,7 @@ func benchmarkFetch(b *testing.B, s *server, r kmsg.Request, size int64) {
 
 // BenchmarkFetchManyPartitions fetches from a hundred partitions, one of which has data.
 func BenchmarkFetchManyPartitions(b *testing.B) {
-	s := serve(b, vfs.OS(), conn.Settings{})
+	s := serveTCP(b, vfs.OS(), conn.Settings{})
 	s.CreateTopic("orders", 100, nil)
 	s.Append("orders", 50, "v")
 	r := fetchOf(12, "orders", 0, 0)
@@ -105,7 +105,7 @@ func BenchmarkFetchManyPartitions(b *testing.B) {
 }
 
 func BenchmarkApiVersions(b *testing.B) {
-	s := serve(b, vfs.NewMem(), conn.Settings{})
+	s := serveTCP(b, vfs.NewMem(), conn.Settings{})
 	r := kmsg.NewPtrApiVersionsRequest()
 	r.Version = 2
 	benchmarkRequests(b, s, r, 1)
@@ -114,7 +114,7 @@ func BenchmarkApiVersions(b *testing.B) {
 // TestAllocationsPerRequest pins what a request costs. The bounds have room for the test's own share and for
 // a runtime that changes, not for an allocation more per record or partition.
 func TestAllocationsPerRequest(t *testing.T) {
-	s := serve(t, vfs.OS(), conn.Settings{})
+	s := serveTCP(t, vfs.OS(), conn.Settings{})
 	s.CreateTopic("orders", 100, nil)
 	for partition := range int32(100) {
 		s.Append("orders", partition, "v")

@@ -2,23 +2,19 @@ package conn_test
 
 import (
 	"bytes"
-	"context"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"io"
 	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/conn"
-	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
-	"github.com/chronik-go/chronik/actors/listener"
-	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/requesttest"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -27,79 +23,24 @@ import (
 
 func TestMain(m *testing.M) { kittest.VerifyMain(m) }
 
-// patience bounds what a test waits for; nothing takes nearly as long.
-const patience = 20 * time.Second
-
-// server is a listener in front of a test broker.
-type server struct {
-	*requesttest.Broker
-	shared   *conn.Shared
-	listener kit.Address
-	events   *kittest.Probe
-	addr     string
-	t        testing.TB
-}
-
-// budget is the memory that a test server has for requests.
-const budget = 64 << 20
-
-func serve(t testing.TB, fs vfs.FS, settings conn.Settings) *server {
-	return serveLogging(t, fs, settings, zerolog.Nop())
-}
-
-func serveLogging(t testing.TB, fs vfs.FS, settings conn.Settings, log zerolog.Logger) *server {
-	return serveAt(t, conn.Door{Name: "test"}, fs, settings, log)
-}
-
-func serveAt(t testing.TB, door conn.Door, fs vfs.FS, settings conn.Settings, log zerolog.Logger) *server {
-	s := &server{Broker: requesttest.New(t, fs), t: t}
-	if settings.MaxRequestBytes == 0 {
-		settings.MaxRequestBytes = 16 << 20
-	}
-	sessions, memory := fetch.NewSessions(0, 1), kit.NewBudget(budget)
-	s.shared = &conn.Shared{
-		Env: s.Env, Budget: memory, Sessions: sessions, Settings: settings,
-		Metrics: conn.NewMetrics(prometheus.NewRegistry(), sessions, memory),
-	}
-	s.events = kittest.NewProbe(s.System, "events")
-	s.listener = s.System.Spawn("listener-test", listener.Spec(listener.Options{
-		Door: door, Address: "127.0.0.1:0", Events: s.events.Address, Shared: s.shared, Log: log,
-	}))
-	bound := kittest.Expect[listener.Bound](t, s.events, patience)
-	if bound.Err != nil {
-		t.Fatal(bound.Err)
-	}
-	s.addr = bound.Addr.String()
-	t.Cleanup(s.close)
-	return s
-}
-
-// close stops the listener and checks that everything that connections held was given back.
-func (s *server) close() {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	if err := s.System.StopAndWait(ctx, s.listener); err != nil {
-		s.t.Error(err)
-	}
-	s.Eventually(func() bool { return s.shared.Budget.Used() == 0 })
-}
-
 // client speaks to the server with kmsg.
 type client struct {
 	net.Conn
 	t      testing.TB
 	format *kmsg.RequestFormatter
 	last   int32
+	wait   time.Duration // for a reply; 0 stands for patience
 }
 
 func (s *server) dial() *client {
 	s.t.Helper()
-	c, err := net.Dial("tcp", s.addr)
+	c, err := s.network.dial(s.t.Context(), "tcp", s.addr)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	s.t.Cleanup(func() { _ = c.Close() })
-	return &client{Conn: c, t: s.t, format: kmsg.NewRequestFormatter(kmsg.FormatterClientID("tester"))}
+	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID("tester"))
+	return &client{Conn: c, t: s.t, format: format, wait: s.network.wait}
 }
 
 // send writes a request and returns its correlation id.
@@ -123,7 +64,7 @@ func (c *client) frame() []byte {
 }
 
 func (c *client) tryFrame() ([]byte, error) {
-	_ = c.SetReadDeadline(time.Now().Add(patience))
+	_ = c.SetReadDeadline(time.Now().Add(cmp.Or(c.wait, patience)))
 	var prefix [4]byte
 	if _, err := io.ReadFull(c, prefix[:]); err != nil {
 		return nil, err
@@ -170,7 +111,7 @@ func (c *client) expectEnd() {
 // produceOf builds a produce request of one partition. Up to version 12 the topic goes by its name.
 func produceOf(version int16, acks int16, topic string, partition int32, records []byte) *kmsg.ProduceRequest {
 	r := kmsg.NewPtrProduceRequest()
-	r.Version, r.Acks, r.TimeoutMillis = version, acks, 5000
+	r.Version, r.Acks, r.TimeoutMillis = version, acks, long
 	p := kmsg.NewProduceRequestTopicPartition()
 	p.Partition, p.Records = partition, records
 	t := kmsg.NewProduceRequestTopic()
@@ -217,7 +158,7 @@ func codeOf(t testing.TB, r kmsg.Response) protocol.Code {
 }
 
 func TestEveryVersionOfProduceAndFetchRoundTrips(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
+	s := serveTCP(t, vfs.NewMem(), conn.Settings{})
 	s.CreateTopic("orders", 1, nil)
 	c := s.dial()
 	for version := int16(3); version <= 13; version++ {
@@ -247,28 +188,30 @@ func TestEveryVersionOfProduceAndFetchRoundTrips(t *testing.T) {
 }
 
 func TestPipelinedRepliesLeaveInOrder(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	s.CreateTopic("orders", 2, nil)
-	s.Cores["orders-0"].Hold.Store(true)
-	c := s.dial()
-	slow := produceOf(9, -1, "orders", 0, batchOf("slow"))
-	fast := produceOf(9, -1, "orders", 1, batchOf("fast"))
-	versions := kmsg.NewPtrApiVersionsRequest()
-	versions.Version = 2
-	first, second, third := c.send(slow), c.send(fast), c.send(versions)
-	s.Eventually(func() bool { return s.Replica("orders", 1).View().End() == 1 })
-	s.Replica("orders", 0).Core.Tell(resume)
-	for _, one := range []struct {
-		correlation int32
-		request     kmsg.Request
-	}{{first, slow}, {second, fast}, {third, versions}} {
-		c.receive(one.correlation, one.request)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		s.CreateTopic("orders", 2, nil)
+		s.Cores["orders-0"].Hold.Store(true)
+		c := s.dial()
+		slow := produceOf(9, -1, "orders", 0, batchOf("slow"))
+		fast := produceOf(9, -1, "orders", 1, batchOf("fast"))
+		versions := kmsg.NewPtrApiVersionsRequest()
+		versions.Version = 2
+		first, second, third := c.send(slow), c.send(fast), c.send(versions)
+		s.Eventually(func() bool { return s.Replica("orders", 1).View().End() == 1 })
+		s.Replica("orders", 0).Core.Tell(resume)
+		for _, one := range []struct {
+			correlation int32
+			request     kmsg.Request
+		}{{first, slow}, {second, fast}, {third, versions}} {
+			c.receive(one.correlation, one.request)
+		}
+	})
 }
 
 // Appends of one connection keep their order though nobody waits for the one before.
 func TestPipelinedProducesAppendInOrder(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
+	s := serveTCP(t, vfs.NewMem(), conn.Settings{})
 	s.CreateTopic("orders", 1, nil)
 	c := s.dial()
 	const count = 500
@@ -287,91 +230,107 @@ func TestPipelinedProducesAppendInOrder(t *testing.T) {
 }
 
 func TestProduceWithoutAcksGetsNoReply(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	s.CreateTopic("orders", 1, nil)
-	c := s.dial()
-	c.send(produceOf(9, 0, "orders", 0, batchOf("a")))
-	c.send(produceOf(9, 0, "orders", 0, batchOf("b")))
-	got := c.roundTrip(produceOf(9, 1, "orders", 0, batchOf("c"))).(*kmsg.ProduceResponse)
-	if p := got.Topics[0].Partitions[0]; p.ErrorCode != 0 || p.BaseOffset != 2 {
-		t.Fatalf("got %+v", p)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		s.CreateTopic("orders", 1, nil)
+		c := s.dial()
+		c.send(produceOf(9, 0, "orders", 0, batchOf("a")))
+		c.send(produceOf(9, 0, "orders", 0, batchOf("b")))
+		got := c.roundTrip(produceOf(9, 1, "orders", 0, batchOf("c"))).(*kmsg.ProduceResponse)
+		if p := got.Topics[0].Partitions[0]; p.ErrorCode != 0 || p.BaseOffset != 2 {
+			t.Fatalf("got %+v", p)
+		}
+	})
 }
 
 func TestErrorOfProduceWithoutAcksClosesTheConnection(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	c := s.dial()
-	c.send(produceOf(9, 0, "nowhere", 0, batchOf("a")))
-	c.expectEnd()
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		c := s.dial()
+		c.send(produceOf(9, 0, "nowhere", 0, batchOf("a")))
+		c.expectEnd()
+	})
 }
 
 // A reply to a later request does not wait for a produce that gets none.
 func TestSilentProduceHoldsNobodyUp(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	s.CreateTopic("orders", 2, nil)
-	s.Cores["orders-0"].Hold.Store(true)
-	c := s.dial()
-	c.send(produceOf(9, 0, "orders", 0, batchOf("slow")))
-	if code := codeOf(t, c.roundTrip(produceOf(9, 1, "orders", 1, batchOf("fast")))); code != 0 {
-		t.Fatal(code)
-	}
-	s.Replica("orders", 0).Core.Tell(resume)
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		s.CreateTopic("orders", 2, nil)
+		s.Cores["orders-0"].Hold.Store(true)
+		c := s.dial()
+		c.send(produceOf(9, 0, "orders", 0, batchOf("slow")))
+		if code := codeOf(t, c.roundTrip(produceOf(9, 1, "orders", 1, batchOf("fast")))); code != 0 {
+			t.Fatal(code)
+		}
+		s.Replica("orders", 0).Core.Tell(resume)
+	})
 }
 
 func TestUnsupportedApiVersionsIsAnsweredInVersion0(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	c := s.dial()
-	frame := []byte{0, 18, 0, 99, 0, 0, 0, 7, 0xff, 0xff, 0, 0, 0, 0}
-	if _, err := c.Write(append([]byte{0, 0, 0, byte(len(frame))}, frame...)); err != nil {
-		t.Fatal(err)
-	}
-	request := kmsg.NewPtrApiVersionsRequest()
-	got := c.receive(7, request).(*kmsg.ApiVersionsResponse)
-	if protocol.Code(got.ErrorCode) != protocol.UnsupportedVersion || len(got.ApiKeys) != 1 {
-		t.Fatalf("got %+v", got)
-	}
-	request.Version = 3
-	request.ClientSoftwareName, request.ClientSoftwareVersion = "tester", "1.0"
-	if got := c.roundTrip(request).(*kmsg.ApiVersionsResponse); got.ErrorCode != 0 {
-		t.Fatalf("the connection does not go on: %+v", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		c := s.dial()
+		frame := []byte{0, 18, 0, 99, 0, 0, 0, 7, 0xff, 0xff, 0, 0, 0, 0}
+		if _, err := c.Write(append([]byte{0, 0, 0, byte(len(frame))}, frame...)); err != nil {
+			t.Fatal(err)
+		}
+		request := kmsg.NewPtrApiVersionsRequest()
+		got := c.receive(7, request).(*kmsg.ApiVersionsResponse)
+		if protocol.Code(got.ErrorCode) != protocol.UnsupportedVersion || len(got.ApiKeys) != 1 {
+			t.Fatalf("got %+v", got)
+		}
+		request.Version = 3
+		request.ClientSoftwareName, request.ClientSoftwareVersion = "tester", "1.0"
+		if got := c.roundTrip(request).(*kmsg.ApiVersionsResponse); got.ErrorCode != 0 {
+			t.Fatalf("the connection does not go on: %+v", got)
+		}
+	})
 }
 
 func TestUnservedRequestClosesTheConnection(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	for name, frame := range map[string][]byte{
-		"version": {0, 0, 0, 2, 0, 0, 0, 1, 0xff, 0xff}, // Produce 2: advertised for librdkafka, not served
-		"key":     {0, 99, 0, 0, 0, 0, 0, 1, 0xff, 0xff},
-		"body":    {0, 0, 0, 9, 0, 0, 0, 1, 0xff, 0xff, 0, 1, 2, 3},
-	} {
-		c := s.dial()
-		if _, err := c.Write(append([]byte{0, 0, 0, byte(len(frame))}, frame...)); err != nil {
-			t.Fatal(name, err)
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		for name, frame := range map[string][]byte{
+			"version": {0, 0, 0, 2, 0, 0, 0, 1, 0xff, 0xff}, // Produce 2: advertised for librdkafka, not served
+			"key":     {0, 99, 0, 0, 0, 0, 0, 1, 0xff, 0xff},
+			"body":    {0, 0, 0, 9, 0, 0, 0, 1, 0xff, 0xff, 0, 1, 2, 3},
+		} {
+			c := s.dial()
+			if _, err := c.Write(append([]byte{0, 0, 0, byte(len(frame))}, frame...)); err != nil {
+				t.Fatal(name, err)
+			}
+			c.expectEnd()
 		}
-		c.expectEnd()
-	}
+	})
 }
 
 func TestTimedOutProduceIsAnswered(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	s.CreateTopic("orders", 2, nil)
-	s.Cores["orders-1"].Hold.Store(true)
-	c := s.dial()
-	r := produceOf(9, -1, "orders", 0, batchOf("a"))
-	r.TimeoutMillis = 2000 // the other partition answers before that, however busy the machine is
-	late := produceOf(9, -1, "orders", 1, batchOf("b"))
-	r.Topics[0].Partitions = append(r.Topics[0].Partitions, late.Topics[0].Partitions...)
-	got := c.roundTrip(r).(*kmsg.ProduceResponse).Topics[0].Partitions
-	if got[0].ErrorCode != 0 || protocol.Code(got[1].ErrorCode) != protocol.RequestTimedOut {
-		t.Fatalf("got %+v", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		s.CreateTopic("orders", 2, nil)
+		s.Cores["orders-1"].Hold.Store(true)
+		c := s.dial()
+		r := produceOf(9, -1, "orders", 0, batchOf("a"))
+		r.TimeoutMillis = 2000
+		late := produceOf(9, -1, "orders", 1, batchOf("b"))
+		r.Topics[0].Partitions = append(r.Topics[0].Partitions, late.Topics[0].Partitions...)
+		begun := time.Now()
+		got := c.roundTrip(r).(*kmsg.ProduceResponse).Topics[0].Partitions
+		if took := time.Since(begun); took != 2*time.Second {
+			t.Errorf("answered after %v, want the timeout of 2s", took)
+		}
+		if got[0].ErrorCode != 0 || protocol.Code(got[1].ErrorCode) != protocol.RequestTimedOut {
+			t.Fatalf("got %+v", got)
+		}
+	})
 }
 
 // Regions of every size arrive whole: below the copy limit, above it, through sendfile and through memory.
 func TestFetchedBytesAreTheBytesOfTheLog(t *testing.T) {
 	for name, fs := range map[string]vfs.FS{"sendfile": vfs.OS(), "memory": vfs.NewMem()} {
 		t.Run(name, func(t *testing.T) {
-			s := serve(t, fs, conn.Settings{})
+			s := serveTCP(t, fs, conn.Settings{})
 			s.CreateTopic("orders", 3, nil)
 			want := make([][]byte, 3)
 			for i, size := range []int{10, 20_000, 700_000} {
@@ -405,7 +364,7 @@ var resume = requesttest.Resume{}
 
 // Requests that were held back by replies in memory go on as soon as these have left.
 func TestParkedRequestsGoOn(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{MaxQueuedBytes: 1})
+	s := serveTCP(t, vfs.NewMem(), conn.Settings{MaxQueuedBytes: 1})
 	c := s.dial()
 	versions := kmsg.NewPtrApiVersionsRequest()
 	versions.Version = 2

@@ -4,6 +4,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/chronik-go/chronik/actors/kit/kittest"
 )
 
 // TestAClientThatHasLeftIsNoticed without a read: by a close, by a reset, and by the end of what it sends.
@@ -34,7 +36,7 @@ func TestAClientThatHasLeftIsNoticed(t *testing.T) {
 		if err := leave(client.(*net.TCPConn)); err != nil {
 			t.Fatal(err)
 		}
-		for until := time.Now().Add(10 * time.Second); !hasLeft(raw); time.Sleep(time.Millisecond) {
+		for until := time.Now().Add(kittest.Deadline); !hasLeft(raw); time.Sleep(time.Millisecond) {
 			if time.Now().After(until) {
 				t.Fatalf("%s: it is not noticed", what)
 			}

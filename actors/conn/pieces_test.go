@@ -19,7 +19,7 @@ func TestPiecesArriveWhereverAReplyIsCut(t *testing.T) {
 	for name, fs := range map[string]vfs.FS{"disk": vfs.OS(), "memory": vfs.NewMem()} {
 		t.Run(name, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
-			s := serve(t, fs, conn.Settings{})
+			s := serveTCP(t, fs, conn.Settings{})
 			const filled = 12
 			s.CreateTopic("orders", filled, nil)
 			var want [filled][]byte

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -69,17 +70,19 @@ func TestWhoIsTurnedAwayLeavesOneLineThatSaysWhy(t *testing.T) {
 			"takes more memory than there is"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var log notes
-			s := serveLogging(t, vfs.NewMem(), one.settings, zerolog.New(&log))
-			for range 3 {
-				c := s.dial()
-				one.send(c)
-				c.expectEnd()
-			}
-			s.Eventually(func() bool { return s.shared.Metrics.Open() == 0 })
-			if lines := log.all(); len(lines) != 1 || !strings.Contains(lines[0], one.reason) {
-				t.Errorf("got %q, want one line with %q", lines, one.reason)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				var log notes
+				s := serveLogging(t, vfs.NewMem(), one.settings, zerolog.New(&log))
+				for range 3 {
+					c := s.dial()
+					one.send(c)
+					c.expectEnd()
+				}
+				s.Eventually(func() bool { return s.shared.Metrics.Open() == 0 })
+				if lines := log.all(); len(lines) != 1 || !strings.Contains(lines[0], one.reason) {
+					t.Errorf("got %q, want one line with %q", lines, one.reason)
+				}
+			})
 		})
 	}
 }

@@ -3,6 +3,7 @@ package conn_test
 import (
 	"io"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -27,31 +28,33 @@ func (c *client) mayWrite() bool {
 
 // A client that logs in again on its connection (KIP-368) goes on, also with the fetch that it had open.
 func TestLoginsAreRenewedOnTheOpenConnection(t *testing.T) {
-	s := serveSessions(t, io.Discard, time.Minute)
-	c := s.dial()
-	got := c.logIn("ann", secret)
-	if got.ErrorCode != 0 || got.SessionLifetimeMillis < 50_000 || got.SessionLifetimeMillis > 60_000 {
-		t.Fatalf("got %+v", got)
-	}
-	if !c.mayWrite() || codeOf(t, c.roundTrip(fetchOf(12, "orders", 0, 0))) != 0 {
-		t.Fatal("the client is not ann")
-	}
-	poll := fetchOf(12, "orders", 0, 1)
-	poll.MaxWaitMillis = 300
-	open := c.send(poll)
-	shake := kmsg.NewPtrSASLHandshakeRequest()
-	shake.Version, shake.Mechanism = 1, login.Plain
-	again := c.send(shake)
-	if code := codeOf(t, c.receive(open, poll)); code != 0 {
-		t.Errorf("the open fetch got %v", code)
-	}
-	c.receive(again, shake)
-	if got := c.token("\x00ann\x00" + secret); got.ErrorCode != 0 || !c.mayWrite() {
-		t.Errorf("got %+v", got)
-	}
-	if code := c.shake(1, login.Plain); code != protocol.IllegalSaslState {
-		t.Errorf("a third login within a second got %v", code)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := serveSessions(t, io.Discard, time.Minute)
+		c := s.dial()
+		got := c.logIn("ann", secret)
+		if got.ErrorCode != 0 || got.SessionLifetimeMillis != 60_000 {
+			t.Fatalf("got %+v", got)
+		}
+		if !c.mayWrite() || codeOf(t, c.roundTrip(fetchOf(12, "orders", 0, 0))) != 0 {
+			t.Fatal("the client is not ann")
+		}
+		poll := fetchOf(12, "orders", 0, 1)
+		poll.MaxWaitMillis = 300
+		open := c.send(poll)
+		shake := kmsg.NewPtrSASLHandshakeRequest()
+		shake.Version, shake.Mechanism = 1, login.Plain
+		again := c.send(shake)
+		if code := codeOf(t, c.receive(open, poll)); code != 0 {
+			t.Errorf("the open fetch got %v", code)
+		}
+		c.receive(again, shake)
+		if got := c.token("\x00ann\x00" + secret); got.ErrorCode != 0 || !c.mayWrite() {
+			t.Errorf("got %+v", got)
+		}
+		if code := c.shake(1, login.Plain); code != protocol.IllegalSaslState {
+			t.Errorf("a third login within a second got %v", code)
+		}
+	})
 }
 
 // What Kafka refuses of a client that logs in again is refused: another user, another mechanism, a wrong
@@ -60,7 +63,7 @@ func TestRenewalsThatAreRefused(t *testing.T) {
 	for name, again := range map[string]func(c *client){
 		"another user": func(c *client) {
 			if got := c.logIn("bob", secret); protocol.Code(got.ErrorCode) != protocol.SaslAuthenticationFailed {
-				t.Errorf("got %+v", got)
+				c.t.Errorf("got %+v", got)
 			}
 		},
 		"another mechanism": func(c *client) {
@@ -69,7 +72,7 @@ func TestRenewalsThatAreRefused(t *testing.T) {
 		},
 		"a wrong password": func(c *client) {
 			if got := c.logIn("ann", "wrong"); protocol.Code(got.ErrorCode) != protocol.SaslAuthenticationFailed {
-				t.Errorf("got %+v", got)
+				c.t.Errorf("got %+v", got)
 			}
 		},
 		"a request in between": func(c *client) {
@@ -78,76 +81,81 @@ func TestRenewalsThatAreRefused(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var log notes
-			c := serveSessions(t, &log, time.Minute).dial()
-			if got := c.logIn("ann", secret); got.ErrorCode != 0 {
-				t.Fatalf("got %+v", got)
-			}
-			again(c)
-			c.expectEnd()
-			if lines := log.all(); len(lines) != 1 {
-				t.Errorf("got %q, want one line", lines)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				var log notes
+				c := serveSessions(t, &log, time.Minute).dial()
+				if got := c.logIn("ann", secret); got.ErrorCode != 0 {
+					t.Fatalf("got %+v", got)
+				}
+				again(c)
+				c.expectEnd()
+				if lines := log.all(); len(lines) != 1 {
+					t.Errorf("got %q, want one line", lines)
+				}
+			})
 		})
 	}
 }
 
 // Who does not log in again is out with the first request after the end.
 func TestLoginsEnd(t *testing.T) {
-	var log notes
-	c := serveSessions(t, &log, 300*time.Millisecond).dial()
-	if got := c.logIn("ann", secret); got.ErrorCode != 0 {
-		t.Fatalf("got %+v", got)
-	}
-	poll := fetchOf(12, "orders", 0, 0)
-	poll.MaxWaitMillis = 400
-	if code := codeOf(t, c.roundTrip(poll)); code != 0 {
-		t.Errorf("a request from before the end got %v", code)
-	}
-	c.send(poll)
-	c.expectEnd()
-	if lines := log.all(); len(lines) != 1 {
-		t.Errorf("got %q, want one line", lines)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		var log notes
+		c := serveSessions(t, &log, 300*time.Millisecond).dial()
+		if got := c.logIn("ann", secret); got.ErrorCode != 0 {
+			t.Fatalf("got %+v", got)
+		}
+		poll := fetchOf(12, "orders", 0, 0)
+		poll.MaxWaitMillis = 400
+		if code := codeOf(t, c.roundTrip(poll)); code != 0 {
+			t.Errorf("a request from before the end got %v", code)
+		}
+		c.send(poll)
+		c.expectEnd()
+		if lines := log.all(); len(lines) != 1 {
+			t.Errorf("got %q, want one line", lines)
+		}
+	})
 }
 
 // Who is in already and whose login has no end gets Kafka's answer to another one, and stays.
 func TestNobodyLogsInTwice(t *testing.T) {
-	c := serveLogins(t, conn.Settings{}, io.Discard, nil).dial()
-	if got := c.logIn("ann", secret); got.ErrorCode != 0 {
-		t.Fatalf("got %+v", got)
-	}
-	if code := c.shake(1, login.Plain); code != protocol.IllegalSaslState {
-		t.Errorf("a handshake got %v", code)
-	}
-	if code := protocol.Code(c.token("x").ErrorCode); code != protocol.IllegalSaslState {
-		t.Errorf("a token got %v", code)
-	}
-	if !c.mayWrite() {
-		t.Error("the client is not ann any more")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		c := serveLogins(t, conn.Settings{}, io.Discard, nil).dial()
+		if got := c.logIn("ann", secret); got.ErrorCode != 0 {
+			t.Fatalf("got %+v", got)
+		}
+		if code := c.shake(1, login.Plain); code != protocol.IllegalSaslState {
+			t.Errorf("a handshake got %v", code)
+		}
+		if code := protocol.Code(c.token("x").ErrorCode); code != protocol.IllegalSaslState {
+			t.Errorf("a token got %v", code)
+		}
+		if !c.mayWrite() {
+			t.Error("the client is not ann any more")
+		}
+	})
 }
 
 // A real client logs in again by itself, again and again, and loses nothing.
 func TestRealClientsRenewTheirLogins(t *testing.T) {
-	s := serveSessions(t, io.Discard, 2200*time.Millisecond)
-	cl, err := kgo.NewClient(kgo.SeedBrokers(s.addr), kgo.SASL(scram.Auth{User: "ann", Pass: secret}.AsSha512Mechanism()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer cl.Close()
-	poll := fetchOf(12, "orders", 0, 0)
-	poll.MaxWaitMillis = 50
-	for end := time.Now().Add(3 * time.Second); time.Now().Before(end); {
-		got, err := cl.SeedBrokers()[0].Request(t.Context(), poll)
-		if err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		s := serveSessions(t, io.Discard, 2200*time.Millisecond)
+		cl := s.franz(kgo.SASL(scram.Auth{User: "ann", Pass: secret}.AsSha512Mechanism()))
+		defer cl.Close()
+		poll := fetchOf(12, "orders", 0, 0)
+		poll.MaxWaitMillis = 50
+		for end := time.Now().Add(3 * time.Second); time.Now().Before(end); {
+			got, err := cl.SeedBrokers()[0].Request(t.Context(), poll)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if code := codeOf(t, got); code != 0 {
+				t.Fatal(code)
+			}
 		}
-		if code := codeOf(t, got); code != 0 {
-			t.Fatal(code)
+		if open := s.shared.Metrics.Open(); open != 1 {
+			t.Errorf("got %d connections, want one that was kept", open)
 		}
-	}
-	if open := s.shared.Metrics.Open(); open != 1 {
-		t.Errorf("got %d connections, want one that was kept", open)
-	}
+	})
 }

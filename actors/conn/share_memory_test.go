@@ -4,6 +4,7 @@ import (
 	"runtime"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -15,39 +16,41 @@ import (
 // TestARecordInFlightCostsANodeLessThan100Bytes, even if each has another fate than its neighbours: every
 // second record is accepted, and the others stay in hand.
 func TestARecordInFlightCostsANodeLessThan100Bytes(t *testing.T) {
-	const partitions, locks, wanted = 50, 4000, 200_000
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	s.CreateTopic("jobs", partitions, nil)
-	s.ShareGroups()
-	s.ConfigureGroup("workers", map[string]string{"share.partition.max.record.locks": "4000"})
-	w := s.worker("one")
-	first := w.ask("jobs", 0)
-	first.Topics = append(first.Topics, kmsg.ShareFetchRequestTopic{TopicID: requesttest.TopicID("jobs")})
-	for p := range int32(partitions) {
-		s.InitShares("workers", "jobs", p, 0)
-		s.Append("jobs", p, slices.Repeat([]string{"v"}, 2*locks)...)
-		first.Topics[0].Partitions = append(first.Topics[0].Partitions, kmsg.ShareFetchRequestTopicPartition{
-			Partition: p,
-		})
-	}
-	before := liveHeap()
-	flying := 0
-	for r := first; ; {
-		r.MaxRecords, r.BatchSize, r.MaxBytes, r.ShareAcquireMode = 2*wanted, 2*wanted, 8<<20, 1
-		accepted, handed := acceptSecond(w.fetch(r))
-		flying += handed
-		r = w.ask("jobs", 0)
-		if r.Topics = accepted; handed == 0 {
-			break
+	synctest.Test(t, func(t *testing.T) {
+		const partitions, locks, wanted = 50, 4000, 200_000
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		s.CreateTopic("jobs", partitions, nil)
+		s.ShareGroups()
+		s.ConfigureGroup("workers", map[string]string{"share.partition.max.record.locks": "4000"})
+		w := s.worker("one")
+		first := w.ask("jobs", 0)
+		first.Topics = append(first.Topics, kmsg.ShareFetchRequestTopic{TopicID: requesttest.TopicID("jobs")})
+		for p := range int32(partitions) {
+			s.InitShares("workers", "jobs", p, 0)
+			s.Append("jobs", p, slices.Repeat([]string{"v"}, 2*locks)...)
+			first.Topics[0].Partitions = append(first.Topics[0].Partitions, kmsg.ShareFetchRequestTopicPartition{
+				Partition: p,
+			})
 		}
-	}
-	after := liveHeap()
-	runtime.KeepAlive(s)
-	each := float64(after-before) / float64(flying)
-	t.Logf("%d records in flight take %.1f bytes each", flying, each)
-	if flying < wanted*99/100 || each > 100 {
-		t.Errorf("got %d records in flight with %.1f bytes each, want %d with at most 100", flying, each, wanted)
-	}
+		before := liveHeap()
+		flying := 0
+		for r := first; ; {
+			r.MaxRecords, r.BatchSize, r.MaxBytes, r.ShareAcquireMode = 2*wanted, 2*wanted, 8<<20, 1
+			accepted, handed := acceptSecond(w.fetch(r))
+			flying += handed
+			r = w.ask("jobs", 0)
+			if r.Topics = accepted; handed == 0 {
+				break
+			}
+		}
+		after := liveHeap()
+		runtime.KeepAlive(s)
+		each := float64(after-before) / float64(flying)
+		t.Logf("%d records in flight take %.1f bytes each", flying, each)
+		if flying < wanted*99/100 || each > 100 {
+			t.Errorf("got %d records in flight with %.1f bytes each, want %d with at most 100", flying, each, wanted)
+		}
+	})
 }
 
 // acceptSecond accepts every second record of an answer, and returns how many are left of it.

@@ -3,6 +3,7 @@ package conn_test
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -117,219 +118,237 @@ func shareServer(t *testing.T, partitions int32) *server {
 
 // TestWorkersShareThePartition: each record goes to one of them, and what one releases to the other.
 func TestWorkersShareThePartition(t *testing.T) {
-	s := shareServer(t, 1)
-	s.Append("jobs", 0, "a", "b", "c")
-	s.Append("jobs", 0, "d", "e")
-	one, two := s.worker("one"), s.worker("two")
-	ask := one.ask("jobs", 0, 0)
-	ask.MaxRecords = 2
-	if got := one.ranges(one.fetch(ask)); !slices.Equal(got, []handed{{0, 2, 1}}) {
-		t.Fatalf("the first worker got %v, want the first batch", got)
-	}
-	if got := two.ranges(two.fetch(two.ask("jobs", 0, 0))); !slices.Equal(got, []handed{{3, 4, 1}}) {
-		t.Fatalf("the second worker got %v, want the rest", got)
-	}
-	waiting := two.ask("jobs", long)
-	correlation := two.send(waiting)
-	answer := one.fetch(says(sated(one.ask("jobs", long)), "jobs", 0, 2, 1, 2, 1))
-	if got := one.ranges(answer); len(got) > 0 {
-		t.Fatalf("the first worker got %v", got)
-	}
-	got := two.ranges(two.receive(correlation, waiting).(*kmsg.ShareFetchResponse))
-	if !slices.Equal(got, []handed{{1, 1, 2}}) {
-		t.Fatalf("the second worker got %v, want what the first has released", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := shareServer(t, 1)
+		s.Append("jobs", 0, "a", "b", "c")
+		s.Append("jobs", 0, "d", "e")
+		one, two := s.worker("one"), s.worker("two")
+		ask := one.ask("jobs", 0, 0)
+		ask.MaxRecords = 2
+		if got := one.ranges(one.fetch(ask)); !slices.Equal(got, []handed{{0, 2, 1}}) {
+			t.Fatalf("the first worker got %v, want the first batch", got)
+		}
+		if got := two.ranges(two.fetch(two.ask("jobs", 0, 0))); !slices.Equal(got, []handed{{3, 4, 1}}) {
+			t.Fatalf("the second worker got %v, want the rest", got)
+		}
+		waiting := two.ask("jobs", long)
+		correlation := two.send(waiting)
+		answer := one.fetch(says(sated(one.ask("jobs", long)), "jobs", 0, 2, 1, 2, 1))
+		if got := one.ranges(answer); len(got) > 0 {
+			t.Fatalf("the first worker got %v", got)
+		}
+		got := two.ranges(two.receive(correlation, waiting).(*kmsg.ShareFetchResponse))
+		if !slices.Equal(got, []handed{{1, 1, 2}}) {
+			t.Fatalf("the second worker got %v, want what the first has released", got)
+		}
+	})
 }
 
 // TestARecordLimitCutsABatch: a worker with share.acquire.mode=record_limit gets no more records than it asks for.
 func TestARecordLimitCutsABatch(t *testing.T) {
-	const recordLimit = 1
-	s := shareServer(t, 1)
-	s.Append("jobs", 0, "a", "b", "c")
-	one, two := s.worker("one"), s.worker("two")
-	ask := one.ask("jobs", 0, 0)
-	ask.MaxRecords, ask.ShareAcquireMode = 2, recordLimit
-	if got := one.ranges(one.fetch(ask)); !slices.Equal(got, []handed{{0, 1, 1}}) {
-		t.Fatalf("the first worker got %v, want two records", got)
-	}
-	if got := two.ranges(two.fetch(two.ask("jobs", 0, 0))); !slices.Equal(got, []handed{{2, 2, 1}}) {
-		t.Fatalf("the second worker got %v, want the rest of the batch", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		const recordLimit = 1
+		s := shareServer(t, 1)
+		s.Append("jobs", 0, "a", "b", "c")
+		one, two := s.worker("one"), s.worker("two")
+		ask := one.ask("jobs", 0, 0)
+		ask.MaxRecords, ask.ShareAcquireMode = 2, recordLimit
+		if got := one.ranges(one.fetch(ask)); !slices.Equal(got, []handed{{0, 1, 1}}) {
+			t.Fatalf("the first worker got %v, want two records", got)
+		}
+		if got := two.ranges(two.fetch(two.ask("jobs", 0, 0))); !slices.Equal(got, []handed{{2, 2, 1}}) {
+			t.Fatalf("the second worker got %v, want the rest of the batch", got)
+		}
+	})
 }
 
 // TestAWaitingWorkerIsWokenByAnAppend, in whatever partition, and only one is.
 func TestAWaitingWorkerIsWokenByAnAppend(t *testing.T) {
-	s := shareServer(t, 3)
-	one := s.worker("one")
-	for i := range int32(5) {
-		ask := one.ask("jobs", long, 0, 1, 2)
-		correlation := one.send(ask)
-		s.Append("jobs", i%3, "v")
-		got := one.ranges(one.receive(correlation, ask).(*kmsg.ShareFetchResponse))
-		if len(got) != 1 || got[0].count != 1 {
-			t.Fatalf("fetch %d got %v, want the new record", i, got)
+	synctest.Test(t, func(t *testing.T) {
+		s := shareServer(t, 3)
+		one := s.worker("one")
+		for i := range int32(5) {
+			ask := one.ask("jobs", long, 0, 1, 2)
+			correlation := one.send(ask)
+			s.Append("jobs", i%3, "v")
+			got := one.ranges(one.receive(correlation, ask).(*kmsg.ShareFetchResponse))
+			if len(got) != 1 || got[0].count != 1 {
+				t.Fatalf("fetch %d got %v, want the new record", i, got)
+			}
 		}
-	}
+	})
 }
 
 // TestRecordsOfADeadWorkerComeBack: when its connection ends, another one gets them, for the second time.
 func TestRecordsOfADeadWorkerComeBack(t *testing.T) {
-	s := shareServer(t, 1)
-	s.Append("jobs", 0, "a", "b")
-	one, two := s.worker("one"), s.worker("two")
-	if got := one.ranges(one.fetch(one.ask("jobs", 0, 0))); len(got) != 1 {
-		t.Fatalf("got %v", got)
-	}
-	ask := two.ask("jobs", long, 0)
-	correlation := two.send(ask)
-	_ = one.Close()
-	got := two.ranges(two.receive(correlation, ask).(*kmsg.ShareFetchResponse))
-	if !slices.Equal(got, []handed{{0, 1, 2}}) {
-		t.Fatalf("got %v, want both records again", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := shareServer(t, 1)
+		s.Append("jobs", 0, "a", "b")
+		one, two := s.worker("one"), s.worker("two")
+		if got := one.ranges(one.fetch(one.ask("jobs", 0, 0))); len(got) != 1 {
+			t.Fatalf("got %v", got)
+		}
+		ask := two.ask("jobs", long, 0)
+		correlation := two.send(ask)
+		_ = one.Close()
+		got := two.ranges(two.receive(correlation, ask).(*kmsg.ShareFetchResponse))
+		if !slices.Equal(got, []handed{{0, 1, 2}}) {
+			t.Fatalf("got %v, want both records again", got)
+		}
+	})
 }
 
 // TestMistakesOfWorkers: each has Kafka's error, and none harms the records of others.
 func TestMistakesOfWorkers(t *testing.T) {
-	s := shareServer(t, 1)
-	s.Append("jobs", 0, "a", "b", "c", "d")
-	one, two := s.worker("one"), s.worker("two")
-	if got := one.fetch(says(one.ask("jobs", 0, 0), "jobs", 0, 0, 1)); protocol.Code(got.ErrorCode) != protocol.InvalidRequest {
-		t.Errorf("got %v for an acknowledgement that opens a session", protocol.Code(got.ErrorCode))
-	}
-	if got := two.fetch(two.ask("jobs", 0)); got.ErrorCode != 0 {
-		t.Errorf("got %v for a session without partitions", protocol.Code(got.ErrorCode))
-	}
-	one.epoch = 0
-	if got := one.ranges(one.fetch(one.ask("jobs", 0, 0))); !slices.Equal(got, []handed{{0, 3, 1}}) {
-		t.Fatalf("got %v", got)
-	}
-	for _, wrong := range []struct {
-		who         *worker
-		first, last int64
-		outcomes    []int8
-		want        protocol.Code
-	}{
-		{two, 0, 1, []int8{1}, protocol.InvalidRecordState}, // another's
-		{one, 0, 4, []int8{1}, protocol.InvalidRequest},     // never handed out
-		{one, 1, 0, []int8{1}, protocol.InvalidRequest},     // backwards
-		{one, 0, 3, []int8{1, 1}, protocol.InvalidRequest},  // neither one nor all
-		{one, 0, 0, []int8{9}, protocol.InvalidRequest},     // unheard of
-		{one, 0, 0, []int8{4}, protocol.InvalidRequest},     // a renewal that is not announced
-		{one, 0, 1, []int8{1}, protocol.None},               //
-		{one, 0, 1, []int8{1}, protocol.None},               // passed already: without effect
-		{one, 3, 3, []int8{1}, protocol.None},               //
-		{one, 3, 3, []int8{1}, protocol.InvalidRecordState}, // twice
-		{one, 2, 3, []int8{2}, protocol.InvalidRecordState}, // all or nothing
-		{one, 2, 2, []int8{1}, protocol.None},               //
-		{one, 0, 3, []int8{0, 1, 2, 3}, protocol.None},      // all passed
-		{two, 100, 100, []int8{1}, protocol.InvalidRequest}, //
-	} {
-		got := wrong.who.fetch(says(wrong.who.ask("jobs", 0), "jobs", wrong.first, wrong.last, wrong.outcomes...))
-		if len(got.Topics) != 1 || protocol.Code(got.Topics[0].Partitions[0].AcknowledgeErrorCode) != wrong.want {
-			t.Errorf("%d to %d as %v by %s: got %+v, want %v", wrong.first, wrong.last, wrong.outcomes, wrong.who.member,
-				got.Topics, wrong.want)
+	synctest.Test(t, func(t *testing.T) {
+		s := shareServer(t, 1)
+		s.Append("jobs", 0, "a", "b", "c", "d")
+		one, two := s.worker("one"), s.worker("two")
+		if got := one.fetch(says(one.ask("jobs", 0, 0), "jobs", 0, 0, 1)); protocol.Code(got.ErrorCode) != protocol.InvalidRequest {
+			t.Errorf("got %v for an acknowledgement that opens a session", protocol.Code(got.ErrorCode))
 		}
-	}
-	one.epoch += 5
-	if got := one.fetch(one.ask("jobs", 0)); protocol.Code(got.ErrorCode) != protocol.InvalidShareSessionEpoch {
-		t.Errorf("got %v for a wrong epoch", protocol.Code(got.ErrorCode))
-	}
-	three := s.worker("three")
-	three.epoch = 1
-	if got := three.fetch(three.ask("jobs", 0)); protocol.Code(got.ErrorCode) != protocol.ShareSessionNotFound {
-		t.Errorf("got %v without a session", protocol.Code(got.ErrorCode))
-	}
+		if got := two.fetch(two.ask("jobs", 0)); got.ErrorCode != 0 {
+			t.Errorf("got %v for a session without partitions", protocol.Code(got.ErrorCode))
+		}
+		one.epoch = 0
+		if got := one.ranges(one.fetch(one.ask("jobs", 0, 0))); !slices.Equal(got, []handed{{0, 3, 1}}) {
+			t.Fatalf("got %v", got)
+		}
+		for _, wrong := range []struct {
+			who         *worker
+			first, last int64
+			outcomes    []int8
+			want        protocol.Code
+		}{
+			{two, 0, 1, []int8{1}, protocol.InvalidRecordState}, // another's
+			{one, 0, 4, []int8{1}, protocol.InvalidRequest},     // never handed out
+			{one, 1, 0, []int8{1}, protocol.InvalidRequest},     // backwards
+			{one, 0, 3, []int8{1, 1}, protocol.InvalidRequest},  // neither one nor all
+			{one, 0, 0, []int8{9}, protocol.InvalidRequest},     // unheard of
+			{one, 0, 0, []int8{4}, protocol.InvalidRequest},     // a renewal that is not announced
+			{one, 0, 1, []int8{1}, protocol.None},               //
+			{one, 0, 1, []int8{1}, protocol.None},               // passed already: without effect
+			{one, 3, 3, []int8{1}, protocol.None},               //
+			{one, 3, 3, []int8{1}, protocol.InvalidRecordState}, // twice
+			{one, 2, 3, []int8{2}, protocol.InvalidRecordState}, // all or nothing
+			{one, 2, 2, []int8{1}, protocol.None},               //
+			{one, 0, 3, []int8{0, 1, 2, 3}, protocol.None},      // all passed
+			{two, 100, 100, []int8{1}, protocol.InvalidRequest}, //
+		} {
+			got := wrong.who.fetch(says(wrong.who.ask("jobs", 0), "jobs", wrong.first, wrong.last, wrong.outcomes...))
+			if len(got.Topics) != 1 || protocol.Code(got.Topics[0].Partitions[0].AcknowledgeErrorCode) != wrong.want {
+				t.Errorf("%d to %d as %v by %s: got %+v, want %v", wrong.first, wrong.last, wrong.outcomes, wrong.who.member,
+					got.Topics, wrong.want)
+			}
+		}
+		one.epoch += 5
+		if got := one.fetch(one.ask("jobs", 0)); protocol.Code(got.ErrorCode) != protocol.InvalidShareSessionEpoch {
+			t.Errorf("got %v for a wrong epoch", protocol.Code(got.ErrorCode))
+		}
+		three := s.worker("three")
+		three.epoch = 1
+		if got := three.fetch(three.ask("jobs", 0)); protocol.Code(got.ErrorCode) != protocol.ShareSessionNotFound {
+			t.Errorf("got %v without a session", protocol.Code(got.ErrorCode))
+		}
+	})
 }
 
 // TestALockEnds: a worker that says nothing loses its records, and what it says afterwards is refused.
 func TestALockEnds(t *testing.T) {
-	s := shareServer(t, 1)
-	s.ConfigureGroup("workers", map[string]string{"share.record.lock.duration.ms": "50"})
-	s.Append("jobs", 0, "a")
-	one, two := s.worker("one"), s.worker("two")
-	if got := one.fetch(one.ask("jobs", 0, 0)); got.AcquisitionLockTimeoutMillis != 50 {
-		t.Errorf("a lock of 50 ms is told as %d", got.AcquisitionLockTimeoutMillis)
-	}
-	begun := time.Now()
-	if got := two.ranges(two.fetch(two.ask("jobs", long, 0))); !slices.Equal(got, []handed{{0, 0, 2}}) {
-		t.Fatalf("got %v, want the record for the second time", got)
-	}
-	if took := time.Since(begun); took < 40*time.Millisecond {
-		t.Errorf("the lock of 50 ms has ended after %v", took)
-	}
-	late := one.fetch(says(one.ask("jobs", 0), "jobs", 0, 0, 1))
-	if got := protocol.Code(late.Topics[0].Partitions[0].AcknowledgeErrorCode); got != protocol.InvalidRecordState {
-		t.Errorf("got %v for an acknowledgement that comes too late", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := shareServer(t, 1)
+		s.ConfigureGroup("workers", map[string]string{"share.record.lock.duration.ms": "50"})
+		s.Append("jobs", 0, "a")
+		one, two := s.worker("one"), s.worker("two")
+		if got := one.fetch(one.ask("jobs", 0, 0)); got.AcquisitionLockTimeoutMillis != 50 {
+			t.Errorf("a lock of 50 ms is told as %d", got.AcquisitionLockTimeoutMillis)
+		}
+		begun := time.Now()
+		if got := two.ranges(two.fetch(two.ask("jobs", long, 0))); !slices.Equal(got, []handed{{0, 0, 2}}) {
+			t.Fatalf("got %v, want the record for the second time", got)
+		}
+		if took := time.Since(begun); took < 50*time.Millisecond {
+			t.Errorf("the lock of 50 ms has ended after %v", took)
+		}
+		late := one.fetch(says(one.ask("jobs", 0), "jobs", 0, 0, 1))
+		if got := protocol.Code(late.Topics[0].Partitions[0].AcknowledgeErrorCode); got != protocol.InvalidRecordState {
+			t.Errorf("got %v for an acknowledgement that comes too late", got)
+		}
+	})
 }
 
 // TestALockEndsAfterTheClockWasSetBack: also if it had been wrong by more than a window can tell apart.
 func TestALockEndsAfterTheClockWasSetBack(t *testing.T) {
-	const wrong = 100 * 24 * time.Hour
-	s := shareServer(t, 1)
-	s.Append("jobs", 0, "a")
-	one, two := s.worker("one"), s.worker("two")
-	s.ConfigureGroup("workers", map[string]string{"share.record.lock.duration.ms": "200"})
-	s.Clock.Jump(wrong)
-	one.fetch(one.ask("jobs", 0, 0))
-	s.Clock.Jump(-wrong)
-	if got := two.ranges(two.fetch(two.ask("jobs", long, 0))); !slices.Equal(got, []handed{{0, 0, 2}}) {
-		t.Fatalf("got %v, want the record for the second time", got)
-	}
-	if got := one.ranges(one.fetch(one.ask("jobs", long))); !slices.Equal(got, []handed{{0, 0, 3}}) {
-		t.Errorf("got %v, want it back from a lock that has begun since", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		const wrong = 100 * 24 * time.Hour
+		s := shareServer(t, 1)
+		s.Append("jobs", 0, "a")
+		one, two := s.worker("one"), s.worker("two")
+		s.ConfigureGroup("workers", map[string]string{"share.record.lock.duration.ms": "200"})
+		s.Clock.Jump(wrong)
+		one.fetch(one.ask("jobs", 0, 0))
+		s.Clock.Jump(-wrong)
+		if got := two.ranges(two.fetch(two.ask("jobs", long, 0))); !slices.Equal(got, []handed{{0, 0, 2}}) {
+			t.Fatalf("got %v, want the record for the second time", got)
+		}
+		if got := one.ranges(one.fetch(one.ask("jobs", long))); !slices.Equal(got, []handed{{0, 0, 3}}) {
+			t.Errorf("got %v, want it back from a lock that has begun since", got)
+		}
+	})
 }
 
 // TestShareAcknowledge: it moves on the epoch of the session, and its last one ends it.
 func TestShareAcknowledge(t *testing.T) {
-	s := shareServer(t, 1)
-	s.Append("jobs", 0, "a", "b")
-	one, two := s.worker("one"), s.worker("two")
-	one.fetch(one.ask("jobs", 0, 0))
-	say := func(epoch int32, offset int64, want protocol.Code) {
-		t.Helper()
-		r := kmsg.NewPtrShareAcknowledgeRequest()
-		r.Version, r.GroupID, r.MemberID, r.ShareSessionEpoch = 2, &one.group, &one.member, epoch
-		topic := kmsg.ShareAcknowledgeRequestTopic{TopicID: requesttest.TopicID("jobs")}
-		topic.Partitions = []kmsg.ShareAcknowledgeRequestTopicPartition{{
-			AcknowledgementBatches: []kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch{{
-				FirstOffset: offset, LastOffset: offset, AcknowledgeTypes: []int8{1},
-			}},
-		}}
-		r.Topics = append(r.Topics, topic)
-		if got := one.roundTrip(r).(*kmsg.ShareAcknowledgeResponse); protocol.Code(got.ErrorCode) != want {
-			t.Errorf("epoch %d: got %v, want %v", epoch, protocol.Code(got.ErrorCode), want)
+	synctest.Test(t, func(t *testing.T) {
+		s := shareServer(t, 1)
+		s.Append("jobs", 0, "a", "b")
+		one, two := s.worker("one"), s.worker("two")
+		one.fetch(one.ask("jobs", 0, 0))
+		say := func(epoch int32, offset int64, want protocol.Code) {
+			t.Helper()
+			r := kmsg.NewPtrShareAcknowledgeRequest()
+			r.Version, r.GroupID, r.MemberID, r.ShareSessionEpoch = 2, &one.group, &one.member, epoch
+			topic := kmsg.ShareAcknowledgeRequestTopic{TopicID: requesttest.TopicID("jobs")}
+			topic.Partitions = []kmsg.ShareAcknowledgeRequestTopicPartition{{
+				AcknowledgementBatches: []kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch{{
+					FirstOffset: offset, LastOffset: offset, AcknowledgeTypes: []int8{1},
+				}},
+			}}
+			r.Topics = append(r.Topics, topic)
+			if got := one.roundTrip(r).(*kmsg.ShareAcknowledgeResponse); protocol.Code(got.ErrorCode) != want {
+				t.Errorf("epoch %d: got %v, want %v", epoch, protocol.Code(got.ErrorCode), want)
+			}
 		}
-	}
-	say(0, 0, protocol.InvalidShareSessionEpoch)
-	say(1, 0, protocol.None)
-	say(1, 0, protocol.InvalidShareSessionEpoch)
-	say(-1, 0, protocol.None)
-	say(2, 0, protocol.ShareSessionNotFound)
-	if got := two.ranges(two.fetch(two.ask("jobs", long, 0))); !slices.Equal(got, []handed{{1, 1, 2}}) {
-		t.Errorf("got %v, want what the session had in hand at its end", got)
-	}
+		say(0, 0, protocol.InvalidShareSessionEpoch)
+		say(1, 0, protocol.None)
+		say(1, 0, protocol.InvalidShareSessionEpoch)
+		say(-1, 0, protocol.None)
+		say(2, 0, protocol.ShareSessionNotFound)
+		if got := two.ranges(two.fetch(two.ask("jobs", long, 0))); !slices.Equal(got, []handed{{1, 1, 2}}) {
+			t.Errorf("got %v, want what the session had in hand at its end", got)
+		}
+	})
 }
 
 // TestShareFetchAsksForItsPermissions: a worker may read its group and the topic, or gets nothing.
 func TestShareFetchAsksForItsPermissions(t *testing.T) {
-	s := shareServer(t, 1)
-	s.Append("jobs", 0, "a")
-	s.Allow(acl.Describe, acl.Group("workers"))
-	one := s.worker("one")
-	if got := one.fetch(one.ask("jobs", 0, 0)); protocol.Code(got.ErrorCode) != protocol.GroupAuthorizationFailed {
-		t.Errorf("got %v without the group", protocol.Code(got.ErrorCode))
-	}
-	s.Allow(acl.Read, acl.Group("workers"))
-	one.epoch = 0
-	got := one.fetch(one.ask("jobs", 0, 0))
-	if len(got.Topics) != 1 || protocol.Code(got.Topics[0].Partitions[0].ErrorCode) != protocol.TopicAuthorizationFailed {
-		t.Errorf("got %+v without the topic", got)
-	}
-	s.Allow(acl.Read, acl.Topic("jobs"))
-	if got := one.ranges(one.fetch(one.ask("jobs", 0))); len(got) != 1 {
-		t.Errorf("got %v with both", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := shareServer(t, 1)
+		s.Append("jobs", 0, "a")
+		s.Allow(acl.Describe, acl.Group("workers"))
+		one := s.worker("one")
+		if got := one.fetch(one.ask("jobs", 0, 0)); protocol.Code(got.ErrorCode) != protocol.GroupAuthorizationFailed {
+			t.Errorf("got %v without the group", protocol.Code(got.ErrorCode))
+		}
+		s.Allow(acl.Read, acl.Group("workers"))
+		one.epoch = 0
+		got := one.fetch(one.ask("jobs", 0, 0))
+		if len(got.Topics) != 1 || protocol.Code(got.Topics[0].Partitions[0].ErrorCode) != protocol.TopicAuthorizationFailed {
+			t.Errorf("got %+v without the topic", got)
+		}
+		s.Allow(acl.Read, acl.Topic("jobs"))
+		if got := one.ranges(one.fetch(one.ask("jobs", 0))); len(got) != 1 {
+			t.Errorf("got %v with both", got)
+		}
+	})
 }

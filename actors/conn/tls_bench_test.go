@@ -14,7 +14,7 @@ import (
 // the time.
 func BenchmarkTLS(b *testing.B) {
 	serve := func(b *testing.B, size int) (*server, *client) {
-		s, config := serveTLS(b, vfs.OS(), conn.Settings{})
+		s, config := serveTLS(b, loopback(), vfs.OS(), conn.Settings{})
 		s.CreateTopic("orders", 1, nil)
 		s.Append("orders", 0, string(make([]byte, size)))
 		config.MinVersion = tls.VersionTLS13

@@ -3,6 +3,7 @@ package conn_test
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -112,167 +113,179 @@ func wantProduced(t *testing.T, what string, got kmsg.ProduceResponseTopicPartit
 }
 
 func TestFirstBatchOfATransactionIsVerified(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	s.CreateTopic("orders", 2, nil)
-	o, c := s.coordinate(t), s.dial()
-	r := transactionalOf(9, 7, 0, 0, 1)
-	correlation := c.send(r)
-	ask := o.next()
-	one := ask.Request.(*kmsg.AddPartitionsToTxnRequest).Transactions[0]
-	if one.TransactionalID != "payments" || one.ProducerID != 7 || !one.VerifyOnly ||
-		fmt.Sprint(one.Topics[0].Topic, one.Topics[0].Partitions) != "orders[0 1]" {
-		t.Errorf("got the question %+v", one)
-	}
-	if end := s.Replica("orders", 0).View().End(); end != 0 {
-		t.Error("a batch was appended before it was verified")
-	}
-	o.answer(ask, protocol.None, protocol.InvalidTxnState)
-	got := c.produced(correlation, r)
-	wantProduced(t, "verified", got[0], protocol.None)
-	wantProduced(t, "not verified", got[1], protocol.InvalidTxnState)
-	if end := s.Replica("orders", 1).View().End(); end != 0 {
-		t.Error("a batch was appended that was not verified")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		s.CreateTopic("orders", 2, nil)
+		o, c := s.coordinate(t), s.dial()
+		r := transactionalOf(9, 7, 0, 0, 1)
+		correlation := c.send(r)
+		ask := o.next()
+		one := ask.Request.(*kmsg.AddPartitionsToTxnRequest).Transactions[0]
+		if one.TransactionalID != "payments" || one.ProducerID != 7 || !one.VerifyOnly ||
+			fmt.Sprint(one.Topics[0].Topic, one.Topics[0].Partitions) != "orders[0 1]" {
+			t.Errorf("got the question %+v", one)
+		}
+		if end := s.Replica("orders", 0).View().End(); end != 0 {
+			t.Error("a batch was appended before it was verified")
+		}
+		o.answer(ask, protocol.None, protocol.InvalidTxnState)
+		got := c.produced(correlation, r)
+		wantProduced(t, "verified", got[0], protocol.None)
+		wantProduced(t, "not verified", got[1], protocol.InvalidTxnState)
+		if end := s.Replica("orders", 1).View().End(); end != 0 {
+			t.Error("a batch was appended that was not verified")
+		}
 
-	next := transactionalOf(9, 7, 1, 0)
-	wantProduced(t, "the second", c.produced(c.send(next), next)[0], protocol.None)
-	o.quiet()
-	s.EndTransaction("orders", 0, batch.Producer{ID: 7}, true)
-	after := transactionalOf(9, 7, 2, 0)
-	correlation = c.send(after)
-	o.answer(o.next(), protocol.None)
-	wantProduced(t, "the first of the next transaction", c.produced(correlation, after)[0], protocol.None)
+		next := transactionalOf(9, 7, 1, 0)
+		wantProduced(t, "the second", c.produced(c.send(next), next)[0], protocol.None)
+		o.quiet()
+		s.EndTransaction("orders", 0, batch.Producer{ID: 7}, true)
+		after := transactionalOf(9, 7, 2, 0)
+		correlation = c.send(after)
+		o.answer(o.next(), protocol.None)
+		wantProduced(t, "the first of the next transaction", c.produced(correlation, after)[0], protocol.None)
+	})
 }
 
 // Batches that arrive while the first one is being verified must not overtake it.
 func TestPipelinedBatchesStayInOrderWhileTheFirstIsVerified(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	s.CreateTopic("orders", 1, nil)
-	o, c := s.coordinate(t), s.dial()
-	var correlations []int32
-	var requests []*kmsg.ProduceRequest
-	for i := range int32(20) {
-		r := transactionalOf(12, 7, i, 0)
-		requests = append(requests, r)
-		correlations = append(correlations, c.send(r))
-	}
-	o.answer(o.next(), protocol.None)
-	for i, correlation := range correlations {
-		got := c.produced(correlation, requests[i])[0]
-		if got.ErrorCode != 0 || got.BaseOffset != int64(i) {
-			t.Fatalf("batch %d: got %+v", i, got)
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		s.CreateTopic("orders", 1, nil)
+		o, c := s.coordinate(t), s.dial()
+		var correlations []int32
+		var requests []*kmsg.ProduceRequest
+		for i := range int32(20) {
+			r := transactionalOf(12, 7, i, 0)
+			requests = append(requests, r)
+			correlations = append(correlations, c.send(r))
 		}
-	}
-	o.quiet() // what was verified counts for those behind it
+		o.answer(o.next(), protocol.None)
+		for i, correlation := range correlations {
+			got := c.produced(correlation, requests[i])[0]
+			if got.ErrorCode != 0 || got.BaseOffset != int64(i) {
+				t.Fatalf("batch %d: got %+v", i, got)
+			}
+		}
+		o.quiet() // what was verified counts for those behind it
+	})
 }
 
 // A client of the second generation leaves it to the broker to add the partition; while the transaction
 // before is being ended, the coordinator is asked again.
 func TestPartitionsOfTheSecondGenerationAreAdded(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	s.CreateTopic("orders", 1, nil)
-	o, c := s.coordinate(t), s.dial()
-	r := transactionalOf(12, 7, 0, 0)
-	correlation := c.send(r)
-	first := o.next()
-	if first.Request.(*kmsg.AddPartitionsToTxnRequest).Transactions[0].VerifyOnly {
-		t.Error("the partition is verified only")
-	}
-	o.answer(first, protocol.ConcurrentTransactions)
-	o.answer(o.next(), protocol.None)
-	wantProduced(t, "added", c.produced(correlation, r)[0], protocol.None)
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		s.CreateTopic("orders", 1, nil)
+		o, c := s.coordinate(t), s.dial()
+		r := transactionalOf(12, 7, 0, 0)
+		correlation := c.send(r)
+		first := o.next()
+		if first.Request.(*kmsg.AddPartitionsToTxnRequest).Transactions[0].VerifyOnly {
+			t.Error("the partition is verified only")
+		}
+		o.answer(first, protocol.ConcurrentTransactions)
+		o.answer(o.next(), protocol.None)
+		wantProduced(t, "added", c.produced(correlation, r)[0], protocol.None)
 
-	late := transactionalOf(12, 8, 3, 0) // nobody knows it: it must begin with 0
-	correlation = c.send(late)
-	o.answer(o.next(), protocol.None)
-	wantProduced(t, "late", c.produced(correlation, late)[0], protocol.OutOfOrderSequenceNumber)
+		late := transactionalOf(12, 8, 3, 0) // nobody knows it: it must begin with 0
+		correlation = c.send(late)
+		o.answer(o.next(), protocol.None)
+		wantProduced(t, "late", c.produced(correlation, late)[0], protocol.OutOfOrderSequenceNumber)
+	})
 }
 
 // The codes are those of Kafka's ReplicaManager and AddPartitionsToTxnManager.
 func TestRefusalsOfTheCoordinatorAreTranslated(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	s.CreateTopic("orders", 1, nil)
-	o, c := s.coordinate(t), s.dial()
-	for i, one := range []struct {
-		said    protocol.Code
-		version int16
-		want    protocol.Code
-	}{
-		{protocol.ProducerFenced, 12, protocol.InvalidProducerEpoch},
-		{protocol.InvalidProducerIDMapping, 12, protocol.InvalidProducerIDMapping},
-		{protocol.TransactionAbortable, 10, protocol.InvalidTxnState},
-		{protocol.TransactionAbortable, 11, protocol.TransactionAbortable},
-		{protocol.NotCoordinator, 12, protocol.NotEnoughReplicas},
-		{protocol.CoordinatorLoadInProgress, 9, protocol.NotEnoughReplicas},
-		{protocol.ConcurrentTransactions, 11, protocol.NotEnoughReplicas},
-		{protocol.ClusterAuthorizationFailed, 11, protocol.InvalidTxnState},
-	} {
-		r := transactionalOf(one.version, int64(100+i), 0, 0)
-		correlation := c.send(r)
-		o.answer(o.next(), one.said)
-		wantProduced(t, fmt.Sprintf("%v to version %d", one.said, one.version), c.produced(correlation, r)[0], one.want)
-	}
-	r := transactionalOf(12, 200, 0, 0)
-	correlation := c.send(r)
-	ask := o.next()
-	ask.ReplyTo.Tell(interbroker.Answered{Token: ask.Token, Err: link.ErrDown})
-	wantProduced(t, "unreachable", c.produced(correlation, r)[0], protocol.NotEnoughReplicas)
-
-	r = transactionalOf(12, 201, 0, 0)
-	answered := make(chan struct{})
-	go func() {
-		for {
-			select {
-			case ask := <-o.asks:
-				o.answer(ask, protocol.ConcurrentTransactions)
-			case <-answered:
-				return
-			}
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		s.CreateTopic("orders", 1, nil)
+		o, c := s.coordinate(t), s.dial()
+		for i, one := range []struct {
+			said    protocol.Code
+			version int16
+			want    protocol.Code
+		}{
+			{protocol.ProducerFenced, 12, protocol.InvalidProducerEpoch},
+			{protocol.InvalidProducerIDMapping, 12, protocol.InvalidProducerIDMapping},
+			{protocol.TransactionAbortable, 10, protocol.InvalidTxnState},
+			{protocol.TransactionAbortable, 11, protocol.TransactionAbortable},
+			{protocol.NotCoordinator, 12, protocol.NotEnoughReplicas},
+			{protocol.CoordinatorLoadInProgress, 9, protocol.NotEnoughReplicas},
+			{protocol.ConcurrentTransactions, 11, protocol.NotEnoughReplicas},
+			{protocol.ClusterAuthorizationFailed, 11, protocol.InvalidTxnState},
+		} {
+			r := transactionalOf(one.version, int64(100+i), 0, 0)
+			correlation := c.send(r)
+			o.answer(o.next(), one.said)
+			wantProduced(t, fmt.Sprintf("%v to version %d", one.said, one.version), c.produced(correlation, r)[0], one.want)
 		}
-	}()
-	wantProduced(t, "still ending", c.produced(c.send(r), r)[0], protocol.ConcurrentTransactions)
-	close(answered)
+		r := transactionalOf(12, 200, 0, 0)
+		correlation := c.send(r)
+		ask := o.next()
+		ask.ReplyTo.Tell(interbroker.Answered{Token: ask.Token, Err: link.ErrDown})
+		wantProduced(t, "unreachable", c.produced(correlation, r)[0], protocol.NotEnoughReplicas)
+
+		r = transactionalOf(12, 201, 0, 0)
+		answered := make(chan struct{})
+		go func() {
+			for {
+				select {
+				case ask := <-o.asks:
+					o.answer(ask, protocol.ConcurrentTransactions)
+				case <-answered:
+					return
+				}
+			}
+		}()
+		wantProduced(t, "still ending", c.produced(c.send(r), r)[0], protocol.ConcurrentTransactions)
+		close(answered)
+	})
 }
 
 func TestTransactionalRequestsAreCheckedAsAWhole(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	s.CreateTopic("orders", 2, nil)
-	c := s.dial()
-	nobody := transactionalOf(9, 7, 0, 0, 1)
-	wantProduced(t, "no topic of transactions", c.produced(c.send(nobody), nobody)[0], protocol.NotEnoughReplicas)
-	o := s.coordinate(t)
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		s.CreateTopic("orders", 2, nil)
+		c := s.dial()
+		nobody := transactionalOf(9, 7, 0, 0, 1)
+		wantProduced(t, "no topic of transactions", c.produced(c.send(nobody), nobody)[0], protocol.NotEnoughReplicas)
+		o := s.coordinate(t)
 
-	anonymous := transactionalOf(9, 7, 0, 0, 1)
-	anonymous.TransactionID = nil
-	two := transactionalOf(9, 7, 0, 0, 1)
-	two.Topics[0].Partitions[1].Records = transactionalOf(9, 8, 0, 0).Topics[0].Partitions[0].Records
-	for want, r := range map[protocol.Code]*kmsg.ProduceRequest{
-		protocol.TransactionalIDAuthorizationFailed: anonymous, protocol.InvalidProducerIDMapping: two,
-	} {
-		for _, p := range c.produced(c.send(r), r) {
-			wantProduced(t, "a whole request", p, want)
+		anonymous := transactionalOf(9, 7, 0, 0, 1)
+		anonymous.TransactionID = nil
+		two := transactionalOf(9, 7, 0, 0, 1)
+		two.Topics[0].Partitions[1].Records = transactionalOf(9, 8, 0, 0).Topics[0].Partitions[0].Records
+		for want, r := range map[protocol.Code]*kmsg.ProduceRequest{
+			protocol.TransactionalIDAuthorizationFailed: anonymous, protocol.InvalidProducerIDMapping: two,
+		} {
+			for _, p := range c.produced(c.send(r), r) {
+				wantProduced(t, "a whole request", p, want)
+			}
 		}
-	}
-	plain := produceOf(9, -1, "orders", 0, batchOf("v"))
-	name := "payments"
-	plain.TransactionID = &name
-	wantProduced(t, "no transactional records", c.produced(c.send(plain), plain)[0], protocol.None)
-	o.quiet()
+		plain := produceOf(9, -1, "orders", 0, batchOf("v"))
+		name := "payments"
+		plain.TransactionID = &name
+		wantProduced(t, "no transactional records", c.produced(c.send(plain), plain)[0], protocol.None)
+		o.quiet()
+	})
 }
 
 // A coordinator that does not answer holds up its own transaction for the time of the request, and what is
 // behind it goes on; but the second batch must not be taken for the first, and has to come again after it.
 func TestSilentCoordinatorEndsAtTheDeadline(t *testing.T) {
-	s := serve(t, vfs.NewMem(), conn.Settings{})
-	s.CreateTopic("orders", 1, nil)
-	o, c := s.coordinate(t), s.dial()
-	first, second := transactionalOf(11, 7, 0, 0), transactionalOf(11, 7, 1, 0)
-	first.TimeoutMillis = 50
-	plain := produceOf(9, -1, "orders", 0, batchOf("v"))
-	correlations := []int32{c.send(first), c.send(second), c.send(plain)}
-	o.next()
-	wantProduced(t, "unanswered", c.produced(correlations[0], first)[0], protocol.RequestTimedOut)
-	o.answer(o.next(), protocol.None)
-	wantProduced(t, "without the first", c.produced(correlations[1], second)[0], protocol.NotEnoughReplicas)
-	wantProduced(t, "of another producer", c.produced(correlations[2], plain)[0], protocol.None)
+	synctest.Test(t, func(t *testing.T) {
+		s := serve(t, vfs.NewMem(), conn.Settings{})
+		s.CreateTopic("orders", 1, nil)
+		o, c := s.coordinate(t), s.dial()
+		first, second := transactionalOf(11, 7, 0, 0), transactionalOf(11, 7, 1, 0)
+		first.TimeoutMillis = 50
+		plain := produceOf(9, -1, "orders", 0, batchOf("v"))
+		correlations := []int32{c.send(first), c.send(second), c.send(plain)}
+		o.next()
+		wantProduced(t, "unanswered", c.produced(correlations[0], first)[0], protocol.RequestTimedOut)
+		o.answer(o.next(), protocol.None)
+		wantProduced(t, "without the first", c.produced(correlations[1], second)[0], protocol.NotEnoughReplicas)
+		wantProduced(t, "of another producer", c.produced(correlations[2], plain)[0], protocol.None)
+	})
 }

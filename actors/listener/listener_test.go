@@ -16,14 +16,13 @@ import (
 	"github.com/chronik-go/chronik/actors/conn"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
+	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/requesttest"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 func TestMain(m *testing.M) { kittest.VerifyMain(m) }
-
-const patience = 20 * time.Second
 
 // listen starts a listener and returns its address and who hears of it.
 func listen(t *testing.T, o Options) (bound Bound, listener kit.Address, events *kittest.Probe) {
@@ -39,13 +38,13 @@ func listen(t *testing.T, o Options) (bound Bound, listener kit.Address, events 
 	}
 	listener = b.System.Spawn("listener-test", Spec(o))
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), kittest.Deadline)
 		defer cancel()
 		if err := b.System.StopAndWait(ctx, listener); err != nil {
 			t.Error(err)
 		}
 	})
-	return kittest.Expect[Bound](t, events, patience), listener, events
+	return kittest.Expect[Bound](t, events, kittest.Deadline), listener, events
 }
 
 // dial connects and reports whether the server keeps the connection.
@@ -53,6 +52,15 @@ func dial(t *testing.T, address net.Addr) (c net.Conn, kept bool) {
 	t.Helper()
 	c, err := try(t, address)
 	return c, err == nil
+}
+
+// awaitRoom waits until the listener keeps another connection.
+func awaitRoom(t *testing.T, address net.Addr) {
+	t.Helper()
+	requesttest.Eventually(t, func() bool {
+		_, kept := dial(t, address)
+		return kept
+	})
 }
 
 // try connects and returns what comes in place of an answer.
@@ -67,7 +75,7 @@ func try(t *testing.T, address net.Addr) (c net.Conn, got error) {
 	if _, err := c.Write(request); err != nil {
 		return c, err
 	}
-	_ = c.SetReadDeadline(time.Now().Add(patience))
+	_ = c.SetReadDeadline(time.Now().Add(kittest.Deadline))
 	_, err = io.ReadFull(c, make([]byte, 8))
 	return c, err
 }
@@ -96,6 +104,7 @@ func TestWhoIsTurnedAwayComesAgain(t *testing.T) {
 					t.Error("got the end of the stream, want a reset")
 				}
 			}
+			requesttest.Eventually(t, func() bool { return logged.count.Load() > 0 }) // it is written after the reset
 			if got := logged.count.Load(); got != 1 {
 				t.Errorf("got %d lines in the log, want one", got)
 			}
@@ -119,15 +128,7 @@ func TestTooManyConnectionsAreClosedAtOnce(t *testing.T) {
 				t.Fatal("accepted above the limit")
 			}
 			_ = clients[0].Close()
-			deadline := time.Now().Add(patience)
-			for {
-				if _, kept := dial(t, bound.Addr); kept {
-					return
-				}
-				if time.Now().After(deadline) {
-					t.Fatal("refused below the limit, after one has gone")
-				}
-			}
+			awaitRoom(t, bound.Addr)
 		})
 	}
 }
@@ -165,14 +166,7 @@ func TestLimitsHoldForAllListenersTogether(t *testing.T) {
 				t.Error("accepted above the limit")
 			}
 			first.Tell(Drain{Within: time.Nanosecond, ReplyTo: kit.Address{}})
-			for end := time.Now().Add(patience); ; {
-				if _, kept := dial(t, other.Addr); kept {
-					return
-				}
-				if time.Now().After(end) {
-					t.Fatal("refused below the limit, after one has gone")
-				}
-			}
+			awaitRoom(t, other.Addr)
 		})
 	}
 }
@@ -200,30 +194,33 @@ func TestHeldListenerServesNobodyUntilItOpens(t *testing.T) {
 		t.Fatal(err)
 	}
 	listener.Tell(Open{})
-	_ = c.SetReadDeadline(time.Now().Add(patience))
+	_ = c.SetReadDeadline(time.Now().Add(kittest.Deadline))
 	if _, err := io.ReadFull(c, make([]byte, 8)); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func TestDrainWithoutConnectionsIsAnsweredAtOnce(t *testing.T) {
-	bound, listener, events := listen(t, Options{})
-	listener.Tell(Drain{Within: time.Hour, ReplyTo: events.Address})
-	if got := kittest.Expect[Drained](t, events, patience); got.Name != "test" || got.Cut != 0 {
-		t.Fatalf("got %+v", got)
-	}
-	if _, err := net.Dial("tcp", bound.Addr.String()); err == nil {
-		t.Fatal("a drained listener accepts")
-	}
-	listener.Tell(Drain{Within: time.Hour, ReplyTo: events.Address})
-	kittest.Expect[Drained](t, events, patience)
+	synctest.Test(t, func(t *testing.T) {
+		network := memnet.New() // a loopback port that is given up may be taken by anybody
+		bound, listener, events := listen(t, Options{Listen: network.Listen})
+		listener.Tell(Drain{Within: time.Hour, ReplyTo: events.Address})
+		if got := kittest.Expect[Drained](t, events, kittest.Deadline); got.Name != "test" || got.Cut != 0 {
+			t.Fatalf("got %+v", got)
+		}
+		if _, err := network.DialContext(t.Context(), "tcp", bound.Addr.String()); err == nil {
+			t.Fatal("a drained listener accepts")
+		}
+		listener.Tell(Drain{Within: time.Hour, ReplyTo: events.Address})
+		kittest.Expect[Drained](t, events, kittest.Deadline)
+	})
 }
 
 // TestDrainIsAnsweredForAListenerThatIsGone: the broker waits for the answers of all, by their names.
 func TestDrainIsAnsweredForAListenerThatIsGone(t *testing.T) {
 	_, _, events := listen(t, Options{})
 	Drain{Name: "outside", ReplyTo: events.Address}.Refuse(kit.ErrStopped)
-	if got := kittest.Expect[Drained](t, events, patience); got.Name != "outside" {
+	if got := kittest.Expect[Drained](t, events, kittest.Deadline); got.Name != "outside" {
 		t.Errorf("got %+v, want the listener's name", got)
 	}
 }
@@ -234,7 +231,7 @@ func TestDrainIsAnsweredByAListenerThatStops(t *testing.T) {
 		t.Fatal("refused")
 	}
 	listener.Tell(Drain{Within: time.Nanosecond, ReplyTo: events.Address})
-	kittest.Expect[Drained](t, events, patience)
+	kittest.Expect[Drained](t, events, kittest.Deadline)
 }
 
 // noFiles is a listener of a process that has no file descriptor left.
@@ -266,8 +263,8 @@ func TestFailingAcceptDoesNotSpin(t *testing.T) {
 			t.Errorf("ten failures took %v, want %v", took, want)
 		}
 		for range 10 {
-			kittest.Expect[acceptFailed](t, events, patience)
+			kittest.Expect[acceptFailed](t, events, kittest.Deadline)
 		}
-		kittest.Expect[acceptEnded](t, events, patience)
+		kittest.Expect[acceptEnded](t, events, kittest.Deadline)
 	})
 }
