@@ -1,10 +1,10 @@
-// Package quota measures whether a running node holds real clients to their quotas, and whether
-// others notice.
+// Package quota checks that a whole broker holds real clients to their quotas, and that other clients do not notice.
+// The tests run in virtual time, so their bounds on rates and throttle times hold on any machine.
 //
-//	go test ./tests/quota
-//	    a few seconds at a low rate; the neighbour's times are only shown
-//	go test ./tests/quota -args -time 30s -rate 10000000
-//	    as long and fast as you like; from 30 s on the neighbour's times are judged
+// The benchmark measures in real time, against the server program. It prints the rates that throttled clients get,
+// and the p99 latency of another client beside its goal. One iteration takes about seven seconds:
 //
-// The rules themselves are tested in virtual time in actors/quota and actors/conn.
+//	go test -run '^$' -bench . -benchtime 10x ./tests/quota -rate 10000000
+//
+// The rules themselves are tested in actors/quota and actors/conn. Nothing imports this package.
 package quota

@@ -17,23 +17,37 @@ import (
 	"github.com/chronik-go/chronik/tests/idle"
 )
 
-// A producer and a consumer that share a client id, held, run as a process of their own: this test binary,
-// started once more. So their garbage is not collected in the process that measures the neighbour.
+// The throttled producer and consumer of the benchmark run as a process of their own, which is this test binary
+// started once more. So their garbage is not collected in the process that measures the neighbour. The process runs
+// only when no other wants to, since real clients would have processors of their own.
 const (
 	heldAt = "CHRONIK_HELD_AT" // in the environment: the address of the node
-	held   = "held"            // the client id
 
-	recordBytes = 10_000
-	// filled is how much there is to read; the consumer begins again at the end.
-	filled = 32 << 20
+	// filled is how many records there are to read; the consumer begins again at the end.
+	filled = (32 << 20) / recordBytes
 )
+
+func TestMain(m *testing.M) {
+	address := os.Getenv(heldAt)
+	if address == "" {
+		os.Exit(m.Run())
+	}
+	if err := beHeld(address, os.Stdin, os.Stdout); err != nil {
+		fail(err)
+	}
+}
+
+// fail ends the process of the clients, which fails the benchmark.
+func fail(err error) {
+	fmt.Fprintln(os.Stderr, "throttled clients:", err)
+	os.Exit(1)
+}
 
 // Words that the process gets on its standard input. It answers each with a line of what was done so far.
 const (
 	workWord  = "work"
 	restWord  = "rest"
 	countWord = "count"
-	idleWord  = "idle" // from now on only with what others leave of the processors
 )
 
 // done is what the clients have written and read, in bytes.
@@ -41,19 +55,14 @@ type done struct{ Written, Read int64 }
 
 // clients are those of the process, as the test sees it.
 type clients struct {
-	t   *testing.T
+	t   testing.TB
 	in  io.Writer
 	out *json.Decoder
 }
 
-// begin starts the process. The clients rest until they are told to work.
-func begin(t *testing.T, address string) *clients {
+// startClients starts the process. The clients rest until they are told to work.
+func startClients(t testing.TB, address string) *clients {
 	t.Helper()
-	fill := connect(t, address, "fill")
-	for range filled / recordBytes {
-		fill.Produce(t.Context(), &kgo.Record{Topic: "read", Value: make([]byte, recordBytes)}, nil)
-	}
-	must(t, fill.Flush(t.Context()))
 	program, err := os.Executable()
 	must(t, err)
 	command := exec.Command(program)
@@ -85,7 +94,7 @@ func (c *clients) tell(word string) (d done) {
 // works all the time never has that.
 func (c *clients) useCredit() {
 	c.t.Helper()
-	const credit, longest = time.Second, 5 * time.Second
+	const longest = 5 * time.Second
 	first, begun := c.tell(workWord), time.Now()
 	for time.Since(begun) < longest {
 		time.Sleep(credit / 20)
@@ -99,36 +108,28 @@ func (c *clients) useCredit() {
 
 // beHeld is the life of the process.
 func beHeld(address string, orders io.Reader, answers io.Writer) error {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	options := []kgo.Opt{
-		kgo.SeedBrokers(address), kgo.ClientID(held), kgo.ProducerBatchCompression(kgo.NoCompression()),
-		// Small batches and few bytes in the client, so that what is counted is what has just been sent.
-		kgo.MaxBufferedBytes(1 << 20), kgo.ProducerBatchMaxBytes(100 << 10),
+	if err := idle.Become(); err != nil {
+		return err
 	}
+	ctx := context.Background() // The clients end with the process.
+	// The producer buffers little, so that what is counted is what has just been sent.
+	options := append(smallBatches(), kgo.SeedBrokers(address), kgo.ClientID(held), kgo.MaxBufferedBytes(1<<20))
 	writer, err := newLoad(options...)
 	if err != nil {
 		return err
 	}
-	defer writer.client.Close()
 	from := map[string]map[int32]kgo.Offset{"read": {0: kgo.NewOffset().AtStart()}}
 	reader, err := newLoad(append(options, kgo.ConsumePartitions(from))...)
 	if err != nil {
 		return err
 	}
-	defer reader.client.Close()
 	go writer.write(ctx)
 	go reader.read(ctx)
 	out := json.NewEncoder(answers)
 	for words := bufio.NewScanner(orders); words.Scan(); {
-		switch word := words.Text(); word {
-		case workWord, restWord:
+		if word := words.Text(); word != countWord {
 			writer.paused.Store(word == restWord)
 			reader.paused.Store(word == restWord)
-		case idleWord:
-			if err := idle.Become(); err != nil {
-				return err
-			}
 		}
 		if err := out.Encode(done{Written: writer.bytes.Load(), Read: reader.bytes.Load()}); err != nil {
 			return err
@@ -136,6 +137,9 @@ func beHeld(address string, orders io.Reader, answers io.Writer) error {
 	}
 	return nil
 }
+
+// restTime is how often a client that rests looks whether it is to work again.
+const restTime = 10 * time.Millisecond
 
 // load is a client that writes or reads as fast as it may.
 type load struct {
@@ -155,13 +159,14 @@ func (l *load) write(ctx context.Context) {
 	value := make([]byte, recordBytes)
 	for ctx.Err() == nil {
 		if l.paused.Load() {
-			pause(ctx)
+			time.Sleep(restTime)
 			continue
 		}
 		l.client.Produce(ctx, &kgo.Record{Topic: "written", Value: value}, func(_ *kgo.Record, err error) {
-			if err == nil {
-				l.bytes.Add(recordBytes)
+			if err != nil {
+				fail(err)
 			}
+			l.bytes.Add(recordBytes)
 		})
 	}
 }
@@ -169,22 +174,19 @@ func (l *load) write(ctx context.Context) {
 func (l *load) read(ctx context.Context) {
 	for ctx.Err() == nil {
 		if l.paused.Load() {
-			pause(ctx)
+			time.Sleep(restTime)
 			continue
 		}
-		l.client.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
+		fetches := l.client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			fail(err)
+		}
+		fetches.EachRecord(func(r *kgo.Record) {
 			l.bytes.Add(int64(len(r.Value)))
-			if r.Offset+1 == filled/recordBytes {
+			if r.Offset+1 == filled {
 				first := map[int32]kgo.EpochOffset{0: {Epoch: -1}}
 				l.client.SetOffsets(map[string]map[int32]kgo.EpochOffset{"read": first})
 			}
 		})
-	}
-}
-
-func pause(ctx context.Context) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(10 * time.Millisecond):
 	}
 }
