@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -20,30 +21,54 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
-// patience bounds every wait.
-const patience = time.Minute
-
 // cluster has three nodes in this process, whose actors can be made to hang.
 type cluster struct {
-	t      *testing.T
-	nodes  []*broker.Running
-	faults []*kit.Faults
-	client *kgo.Client
+	t       *testing.T
+	nodes   []*broker.Running
+	faults  []*kit.Faults
+	client  *kgo.Client
+	network broker.Network
+	web     *http.Client
 }
 
-func start(t *testing.T) *cluster {
+// startVirtual starts a cluster on memnet. The caller runs under testing/synctest.
+func startVirtual(t *testing.T) *cluster {
 	t.Helper()
-	c := &cluster{t: t, nodes: make([]*broker.Running, 3)}
+	port := 9000
+	return start(t, memnet.New(), config.Default().Limits.PeerSilence, func() (string, error) {
+		port++
+		return fmt.Sprint("127.0.0.1:", port), nil
+	})
+}
+
+// startOnSockets starts a cluster that other processes can reach. A stalled machine makes no node count as dead.
+func startOnSockets(t *testing.T) *cluster {
+	t.Helper()
+	return start(t, new(sockets), node.Deadline, node.FreeAddress)
+}
+
+// sockets is TCP as a broker.Network.
+type sockets struct {
+	net.ListenConfig
+	net.Dialer
+}
+
+func start(t *testing.T, network broker.Network, silence time.Duration, free func() (string, error)) *cluster {
+	t.Helper()
+	c := &cluster{t: t, nodes: make([]*broker.Running, 3), network: network, web: &http.Client{
+		Transport: &http.Transport{DialContext: network.DialContext, DisableKeepAlives: true},
+	}}
 	var peers []config.Peer
 	var seeds []string
 	for id := range c.nodes {
-		kafka, err := node.FreeAddress()
-		raft, err2 := node.FreeAddress()
+		kafka, err := free()
+		raft, err2 := free()
 		if err := errors.Join(err, err2); err != nil {
 			t.Fatal(err)
 		}
@@ -53,7 +78,7 @@ func start(t *testing.T) *cluster {
 	}
 	var starting sync.WaitGroup
 	for i := range c.nodes {
-		starting.Go(func() { c.start(i, peers) })
+		starting.Go(func() { c.start(i, peers, silence) })
 	}
 	if starting.Wait(); t.Failed() {
 		t.FailNow()
@@ -61,7 +86,7 @@ func start(t *testing.T) *cluster {
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9) // later ones name topics by id
 	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.MaxVersions(versions),
-		kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		kgo.Dialer(network.DialContext), kgo.MetadataMinAge(100*time.Millisecond), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,16 +95,16 @@ func start(t *testing.T) *cluster {
 	return c
 }
 
-func (c *cluster) start(i int, peers []config.Peer) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+func (c *cluster) start(i int, peers []config.Peer, silence time.Duration) {
+	ctx, cancel := context.WithTimeout(context.Background(), node.Deadline)
 	defer cancel()
 	settings := config.Default()
 	settings.DataDir, settings.NodeID, settings.Peers = "data", peers[i].ID, peers
 	settings.Bind.Kafka, settings.Bind.Raft, settings.Bind.Metrics = peers[i].Kafka, peers[i].Raft, "127.0.0.1:0"
 	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
-	settings.Limits.PeerSilence = 10 * time.Second // the machine may be busy with other tests
+	settings.Limits.PeerSilence = silence
 	one, err := broker.Start(ctx, broker.Options{
-		Config: settings, FS: vfs.NewMem(), Log: zerolog.Nop(), Faults: c.faults[i],
+		Config: settings, Network: c.network, FS: vfs.NewMem(), Log: zerolog.Nop(), Faults: c.faults[i],
 	})
 	if err != nil {
 		c.t.Errorf("start node %d: %v", i+1, err)
@@ -87,7 +112,7 @@ func (c *cluster) start(i int, peers []config.Peer) {
 	}
 	c.nodes[i] = one
 	c.t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), node.Deadline)
 		defer cancel()
 		if err := one.Stop(ctx); err != nil {
 			c.t.Errorf("stop node %d: %v", i+1, err)
@@ -162,12 +187,12 @@ func (c *cluster) until(ctx context.Context, what string, ask func() error) {
 }
 
 // get returns a page of a node.
-func get(ctx context.Context, one *broker.Running, path string) (string, error) {
+func (c *cluster) get(ctx context.Context, one *broker.Running, path string) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+one.AdminAddr()+path, http.NoBody)
 	if err != nil {
 		return "", err
 	}
-	response, err := http.DefaultClient.Do(request)
+	response, err := c.web.Do(request)
 	if err != nil {
 		return "", err
 	}
@@ -180,8 +205,8 @@ func get(ctx context.Context, one *broker.Running, path string) (string, error) 
 }
 
 // scrape returns the value of each series on a page of metrics.
-func scrape(ctx context.Context, one *broker.Running, path string) (map[string]string, error) {
-	page, err := get(ctx, one, path)
+func (c *cluster) scrape(ctx context.Context, one *broker.Running, path string) (map[string]string, error) {
+	page, err := c.get(ctx, one, path)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+
+	"github.com/chronik-go/chronik/tests/node"
 )
 
 // folder has what users of Prometheus and Grafana take.
@@ -105,47 +108,50 @@ var (
 // TestQueriesAskForWhatNodesServe finds each metric of the dashboard and the alerts on a page of a running node,
 // or in the manual's list of what a node registers: some have no series before something fails.
 func TestQueriesAskForWhatNodesServe(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	manual, err := os.ReadFile("../../docs/operating.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	served := map[string]bool{}
-	for _, match := range documented.FindAllStringSubmatch(string(manual), -1) {
-		served[match[1]] = true
-	}
-	c := start(t)
-	for _, path := range []string{"/metrics", "/metrics/kafka"} {
-		for _, one := range c.nodes {
-			page, err := get(ctx, one, path)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, match := range typeLine.FindAllStringSubmatch(page, -1) {
-				served[match[1]] = true
-			}
-		}
-	}
-	d := readDashboard(t)
-	queries := d.queries()
-	for _, variable := range d.Templating.List {
-		text, err := json.Marshal(variable.Query)
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
+		defer cancel()
+		manual, err := os.ReadFile("../../docs/operating.md")
 		if err != nil {
 			t.Fatal(err)
 		}
-		queries = append(queries, string(text))
-	}
-	for _, one := range readAlerts(t) {
-		queries = append(queries, one.query)
-	}
-	for _, query := range queries {
-		for _, name := range metricName.FindAllString(query, -1) {
-			if !served[name] && !served[ofHisto.ReplaceAllString(name, "")] {
-				t.Errorf("no node serves %s, which is in %s", name, query)
+		served := map[string]bool{}
+		for _, match := range documented.FindAllStringSubmatch(string(manual), -1) {
+			served[match[1]] = true
+		}
+		c := startVirtual(t)
+		for _, path := range []string{"/metrics", "/metrics/kafka"} {
+			for _, one := range c.nodes {
+				page, err := c.get(ctx, one, path)
+				if err != nil {
+					t.Fatal(err)
+				}
+				for _, match := range typeLine.FindAllStringSubmatch(page, -1) {
+					served[match[1]] = true
+				}
 			}
 		}
-	}
+		d := readDashboard(t)
+		queries := d.queries()
+		for _, variable := range d.Templating.List {
+			text, err := json.Marshal(variable.Query)
+			if err != nil {
+				t.Fatal(err)
+			}
+			queries = append(queries, string(text))
+		}
+		for _, one := range readAlerts(t) {
+			queries = append(queries, one.query)
+		}
+		for _, query := range queries {
+			for _, name := range metricName.FindAllString(query, -1) {
+				if !served[name] && !served[ofHisto.ReplaceAllString(name, "")] {
+					t.Errorf("no node serves %s, which is in %s", name, query)
+				}
+			}
+		}
+	})
 }
 
 // TestTheDashboardCanBeImported: its panels have numbers of their own and take the data source that is chosen.

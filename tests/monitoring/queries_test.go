@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/chronik-go/chronik/tests/node"
@@ -137,9 +138,10 @@ func TestDashboardsShowData(t *testing.T) {
 	if program == "" {
 		t.Skip("PROMETHEUS does not name the program; packaging/monitoring/check.sh installs it")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
 	defer cancel()
-	c := start(t)
+	c := startOnSockets(t)
 	c.lag(ctx)
 	c.commit(ctx, "readers", "orders", partitions, 2)
 	address := c.prometheus(program)
@@ -185,6 +187,7 @@ func (c *cluster) prometheus(program string) string {
 	command := exec.Command(program, "--config.file="+file, "--storage.tsdb.path="+filepath.Join(dir, "data"),
 		"--web.listen-address="+address, "--log.level=warn")
 	command.Stdout, command.Stderr = &log, &log
+	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := command.Start(); err != nil {
 		c.t.Fatal(err)
 	}

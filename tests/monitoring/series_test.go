@@ -6,9 +6,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/tests/node"
 )
 
 const (
@@ -47,7 +49,7 @@ func expected() map[string]string {
 func (c *cluster) merged(ctx context.Context) (map[string]string, error) {
 	all, by := map[string]string{}, map[string]int{}
 	for i, one := range c.nodes {
-		found, err := scrape(ctx, one, "/metrics/kafka")
+		found, err := c.scrape(ctx, one, "/metrics/kafka")
 		if err != nil {
 			return nil, err
 		}
@@ -73,69 +75,75 @@ func (c *cluster) lag(ctx context.Context) {
 // TestEachSeriesIsToldByOneNode adds up the pages of three nodes, as a dashboard does: nothing is counted twice,
 // and nothing is missing, whoever leads a partition and whoever coordinates a group.
 func TestEachSeriesIsToldByOneNode(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
-	defer cancel()
-	c := start(t)
-	c.lag(ctx)
-	want := expected()
-	var got map[string]string
-	c.until(ctx, "the pages of all nodes", func() (err error) {
-		if got, err = c.merged(ctx); err != nil {
-			return err
-		}
-		for series, value := range want {
-			if got[series] != value {
-				return fmt.Errorf("%s: got %q, want %s", series, got[series], value)
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
+		defer cancel()
+		c, begun := startVirtual(t), time.Now()
+		c.lag(ctx)
+		want := expected()
+		var got map[string]string
+		c.until(ctx, "the pages of all nodes", func() (err error) {
+			if got, err = c.merged(ctx); err != nil {
+				return err
+			}
+			for series, value := range want {
+				if got[series] != value {
+					return fmt.Errorf("%s: got %q, want %s", series, got[series], value)
+				}
+			}
+			return nil
+		})
+		for g := range records {
+			for p := range partitions {
+				series := fmt.Sprintf(`kafka_consumergroup_lag_seconds{consumergroup="group \"%d\"",partition="%d",topic="orders"}`, g, p)
+				age, err := strconv.ParseFloat(got[series], 64)
+				written := float64(3600 - 60*g)
+				if err != nil || age < written || age > written+time.Since(begun).Seconds()+1 {
+					t.Errorf("%s: got %q, want a little more than %v", series, got[series], written)
+				}
 			}
 		}
-		return nil
 	})
-	for g := range records {
-		for p := range partitions {
-			series := fmt.Sprintf(`kafka_consumergroup_lag_seconds{consumergroup="group \"%d\"",partition="%d",topic="orders"}`, g, p)
-			age, err := strconv.ParseFloat(got[series], 64)
-			written := float64(3600 - 60*g)
-			if err != nil || age < written || age > written+(2*patience).Seconds() {
-				t.Errorf("%s: got %q, want a little more than %v", series, got[series], written)
-			}
-		}
-	}
 }
 
 // TestANodeThatHangsIsLeftOut stalls the actor of node 2 that tells others where its partitions end. The other
 // nodes say what they know in time, and nothing of what they do not.
 func TestANodeThatHangsIsLeftOut(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
-	defer cancel()
-	c := start(t)
-	c.lag(ctx)
-	hangs := c.faults[1]
-	if _, err := hangs.Add(kit.Fault{Path: "broker/exporter", Do: kit.Stall, Times: -1}); err != nil {
-		t.Fatal(err)
-	}
-	defer hangs.Clear()
-	all := 0
-	for _, i := range []int{0, 2} {
-		began, missing := time.Now(), 0
-		got, err := scrape(ctx, c.nodes[i], "/metrics/kafka")
-		if err != nil {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
+		defer cancel()
+		c := startVirtual(t)
+		c.lag(ctx)
+		hangs := c.faults[1]
+		if _, err := hangs.Add(kit.Fault{Path: "broker/exporter", Do: kit.Stall, Times: -1}); err != nil {
 			t.Fatal(err)
 		}
-		if took := time.Since(began); took > 8*time.Second {
-			t.Errorf("node %d: the page took %s, longer than Prometheus waits", i+1, took)
-		}
-		for series := range got {
-			lag := strings.Replace(series, "current_offset{", "lag{", 1)
-			if _, known := got[lag]; strings.HasPrefix(series, "kafka_consumergroup_current_offset{") && !known {
-				missing++
+		defer hangs.Clear()
+		all := 0
+		for _, i := range []int{0, 2} {
+			began, missing := time.Now(), 0
+			got, err := c.scrape(ctx, c.nodes[i], "/metrics/kafka")
+			if err != nil {
+				t.Fatal(err)
 			}
+			if took := time.Since(began); took > 8*time.Second {
+				t.Errorf("node %d: the page took %s, longer than Prometheus waits", i+1, took)
+			}
+			for series := range got {
+				lag := strings.Replace(series, "current_offset{", "lag{", 1)
+				if _, known := got[lag]; strings.HasPrefix(series, "kafka_consumergroup_current_offset{") && !known {
+					missing++
+				}
+			}
+			if left := got[fmt.Sprintf(`kafka_consumergroups_left_out{broker="%d"}`, i+1)]; missing > 0 && left == "0" {
+				t.Errorf("node %d says that nothing was left out, and %d series were", i+1, missing)
+			}
+			all += missing
 		}
-		if left := got[fmt.Sprintf(`kafka_consumergroups_left_out{broker="%d"}`, i+1)]; missing > 0 && left == "0" {
-			t.Errorf("node %d says that nothing was left out, and %d series were", i+1, missing)
+		if all == 0 {
+			t.Error("nothing is missing although a leader does not answer")
 		}
-		all += missing
-	}
-	if all == 0 {
-		t.Error("nothing is missing although a leader does not answer")
-	}
+	})
 }
