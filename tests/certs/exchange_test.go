@@ -20,15 +20,14 @@ import (
 )
 
 var (
-	binary string
-	// length is a minute in what the project promises.
-	length = flag.Duration("for", 8*time.Second, "how long certificates are exchanged, one a second")
+	binary    string
+	exchanges = flag.Int("exchanges", 8, "how often the certificate is exchanged; each takes about a second")
 )
 
-func TestMain(m *testing.M) {
-	flag.Parse()
-	os.Exit(node.Main(&binary, m.Run))
-}
+func TestMain(m *testing.M) { os.Exit(node.Main(&binary, m.Run)) }
+
+// pause is how long each client of the load waits between its records or connections.
+const pause = 25 * time.Millisecond
 
 // witness sees the connections of clients.
 type witness struct {
@@ -49,18 +48,27 @@ func (w *witness) OnBrokerConnect(_ kgo.BrokerMetadata, _ time.Duration, conn ne
 	w.seen[conn.(*tls.Conn).ConnectionState().PeerCertificates[0].SerialNumber.String()] = true
 }
 
+func (w *witness) saw(serial string) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.seen[serial]
+}
+
 // OnBrokerDisconnect implements kgo.HookBrokerDisconnect.
 func (w *witness) OnBrokerDisconnect(kgo.BrokerMetadata, net.Conn) { w.closed.Add(1) }
 
 // TestClientsDoNotNoticeThatCertificatesAreExchanged: a producer and a consumer keep their connections, and others
-// come and go all the time, while certificate and key are written anew every second, one after the other.
+// come and go all the time, while certificate and key are written anew, one after the other. Each
+// certificate stays until a new client has been shown it.
 func TestClientsDoNotNoticeThatCertificatesAreExchanged(t *testing.T) {
+	t.Parallel()
 	dir, ca := t.TempDir(), authority.New(t, "Example")
 	wish := authority.Wish{Hosts: []string{"127.0.0.1"}}
 	cert, key := ca.Issue(wish).Write(t, dir, "server")
 	address, config := start(t, dir, cert, key, authority.File(t, dir, "ca.pem", ca.PEM()))
 	options := func(w *witness, more ...kgo.Opt) []kgo.Opt {
-		return append(more, kgo.SeedBrokers(address), kgo.DialTLSConfig(&tls.Config{RootCAs: ca.Pool()}), kgo.WithHooks(w))
+		return append(more, kgo.SeedBrokers(address), kgo.DialTLSConfig(&tls.Config{RootCAs: ca.Pool()}), kgo.WithHooks(w),
+			kgo.DialTimeout(node.Deadline), kgo.RequestTimeoutOverhead(node.Deadline))
 	}
 	steady, passing := &witness{seen: map[string]bool{}}, &witness{seen: map[string]bool{}}
 	lasting, err := kgo.NewClient(options(steady, kgo.DefaultProduceTopic("orders"), kgo.ConsumeTopics("orders"),
@@ -71,54 +79,39 @@ func TestClientsDoNotNoticeThatCertificatesAreExchanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer lasting.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), *length+2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
 	defer cancel()
 	if err := lasting.ProduceSync(ctx, &kgo.Record{Value: []byte("first")}).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 
-	var beside sync.WaitGroup
-	over := make(chan struct{})
-	beside.Go(func() { // exchanges
-		every := time.NewTicker(time.Second)
-		defer every.Stop()
-		for {
-			select {
-			case <-every.C:
-				ca.Issue(wish).Write(t, dir, "server")
-			case <-over:
-				return
-			}
-		}
-	})
-	for range 3 { // clients that come and go
-		beside.Go(func() {
-			for open := true; open; {
-				client, err := kgo.NewClient(options(passing)...)
-				if err == nil {
-					err = client.Ping(ctx)
-					client.Close()
-				}
-				if err != nil {
+	var visitors sync.WaitGroup
+	visiting, leave := context.WithCancel(ctx)
+	defer visitors.Wait()
+	defer leave()
+	for range 3 {
+		visitors.Go(func() {
+			for ; visiting.Err() == nil; time.Sleep(pause) {
+				if err := visit(ctx, options(passing)); err != nil {
 					t.Errorf("a new client: %v", err)
 					return
-				}
-				select {
-				case <-over:
-					open = false
-				default:
 				}
 			}
 		})
 	}
 	sent := 1
-	for begun := time.Now(); time.Since(begun) < *length; sent++ {
-		if err := lasting.ProduceSync(ctx, &kgo.Record{Value: make([]byte, 1024)}).FirstErr(); err != nil {
-			t.Fatalf("record %d: %v", sent, err)
+	for range *exchanges {
+		next := ca.Issue(wish)
+		next.Write(t, dir, "server")
+		for serial := next.TLS(t).Leaf.SerialNumber.String(); !passing.saw(serial); time.Sleep(pause) {
+			if err := lasting.ProduceSync(ctx, &kgo.Record{Value: make([]byte, 1024)}).FirstErr(); err != nil {
+				t.Fatalf("record %d, while no client has seen certificate %s: %v", sent, serial, err)
+			}
+			sent++
 		}
 	}
-	close(over)
-	beside.Wait()
+	leave()
+	visitors.Wait()
 	for received := 0; received < sent; {
 		fetches := lasting.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
@@ -132,14 +125,21 @@ func TestClientsDoNotNoticeThatCertificatesAreExchanged(t *testing.T) {
 	for _, err := range append(steady.errs, passing.errs...) {
 		t.Error(err)
 	}
-	if exchanges := int(length.Seconds()); len(passing.seen) < exchanges/2 {
-		t.Errorf("clients saw %d certificates in %d s", len(passing.seen), exchanges)
-	}
-	status, err := exec.CommandContext(ctx, binary, "cluster", "status", "--config", config).CombinedOutput()
+	status, err := exec.CommandContext(ctx, binary, "cluster", "status", "--config", config, "--wait", node.Deadline.String()).CombinedOutput()
 	if err != nil {
 		t.Errorf("the command that asks the node: %v\n%s", err, status)
 	}
 	t.Logf("%d records, %d certificates seen", sent, len(passing.seen))
+}
+
+// visit connects a new client once.
+func visit(ctx context.Context, options []kgo.Opt) error {
+	client, err := kgo.NewClient(options...)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return client.Ping(ctx)
 }
 
 // start runs a node whose listeners all have TLS, and returns the address for clients and its configuration.
@@ -162,14 +162,14 @@ func start(t *testing.T, dir, cert, key, ca string) (address, config string) {
 		[admin]
 		tls = { cert = %[3]q, key = %[4]q, ca = %[6]q }
 	`, dir+"/data", free[0], cert, key, free[1], ca))
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
 	defer cancel()
 	server, err := node.Start(ctx, node.Options{Binary: binary, Config: config, Address: free[0], HTTP: free[1]})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := server.Stop(time.Minute); err != nil {
+		if err := server.Stop(node.Deadline); err != nil {
 			t.Error(err)
 		}
 	})

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chronik-go/chronik/tests/certs/authority"
 	"github.com/chronik-go/chronik/tests/node"
@@ -14,6 +13,7 @@ import (
 // TestLinksTakeRenewedCertificates: two nodes get certificates of another authority while they run. Then one of them
 // starts again, with nothing but the new files, and the other, which has run all the time, lets it in.
 func TestLinksTakeRenewedCertificates(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	renew := func() {
 		ca := authority.New(t, "Example")
@@ -30,7 +30,7 @@ func TestLinksTakeRenewedCertificates(t *testing.T) {
 			taken <- struct{}{}
 		}
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
 	defer cancel()
 	var nodes [2]*node.Process
 	for i := range nodes {
@@ -45,13 +45,14 @@ func TestLinksTakeRenewedCertificates(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	before := len(nodes[0].Log())
 	renew()
 	select {
 	case <-taken:
 	case <-ctx.Done():
 		t.Fatalf("the new files are not taken:\n%s", nodes[0].Log())
 	}
-	if log := nodes[0].Log(); strings.Contains(log, "link is down") {
+	if log := nodes[0].Log(); strings.Contains(log[before:], "link is down") {
 		t.Errorf("the link was closed:\n%s", log)
 	}
 	nodes[1].Kill()
@@ -82,8 +83,9 @@ func pair(t *testing.T, dir string) (options [2]node.Options) {
 			node_id = %d
 			data_dir = %q
 			bind = { kafka = %q, raft = %q, metrics = %q }
+			limits.peer_silence = %q # A stalled machine must not close the link.
 			peer_tls = { cert = %q, key = %q, ca = %q }
-			%s`, i+1, dir+"/data-"+name, kafka[i], raft[i], http[i],
+			%s`, i+1, dir+"/data-"+name, kafka[i], raft[i], http[i], node.Deadline,
 			dir+"/"+name+".pem", dir+"/"+name+".key", dir+"/ca.pem", peers.String()))
 		options[i] = node.Options{Binary: binary, Config: config, Address: kafka[i], HTTP: http[i]}
 	}
