@@ -1,7 +1,34 @@
 // Package released checks that programs written against a released version work with every later one.
-// testdata has, by the commit of that version, the exports of the public packages, the settings with their
-// names, the metrics, the HTTP paths and the command lines. All of that must still exist; there may be more.
+// It has only tests, and nothing imports it.
 //
-// After a release, go test ./tests/released -write COMMIT writes the lists of the current state. The package
-// imports only the public packages, as the programs of users do; programs_test.go has a few of those.
+// testdata has one directory for each release, named after its commit:
+//
+//	file               records                                                  taken from
+//	api.txt            the supported packages of docs/embedding.md, and every   the compiler; compared with
+//	                   type of this module that they expose                     golang.org/x/exp/apidiff
+//	programs           the examples, byte for byte; they are built and run      the sources
+//	flags.txt          commands, arguments, flags, short forms and defaults     the command-line parser
+//	settings.txt       settings with their variables, flags and defaults        config.Settings, config show
+//	tables.txt         the keys of [[peers]] and [[listeners]]                  their types
+//	routes.txt         HTTP routes with statuses, media types and JSON keys     running nodes
+//	outputs.txt        command lines with exit statuses and JSON keys           running nodes
+//	metrics.txt        metrics with their types and labels                      running nodes
+//	optional_keys.txt  JSON keys that appear only in some states                struct tags
+//	SHA256SUMS         the checksums of all these files
+//
+// All that a release has recorded must still hold, and there may be more. A type may move to another
+// unsupported package or change its name there. The oldest release, eb4f33c, has only names in most files,
+// and its commands.txt has command lines that the tests of cmd/chronik-server parse.
+//
+// When a test fails, change the product: a record never changes. The steps of the scenarios are the subjects
+// of routes.txt and outputs.txt, so steps may be added but not edited.
+//
+// # Recording a release
+//
+// In a clean checkout of the release, run this command and commit the new directory:
+//
+//	go test ./tests/released -record $(git rev-parse --short HEAD)
+//
+// It fails, and writes no checksums, until the scenarios use every route, command and metric. To record
+// another checkout, add -tree DIR -server FILE, where FILE is the chronik-server built from DIR.
 package released

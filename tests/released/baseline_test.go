@@ -1,0 +1,109 @@
+package released
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func releaseDir(release string) string { return filepath.Join("testdata", release) }
+
+// recorded returns the text of a file by the releases that have one. With -record, it first writes the present text
+// for the new release.
+func recorded(t *testing.T, file, present string) map[string]string {
+	t.Helper()
+	if recording() {
+		writeFile(t, filepath.Join(releaseDir(*record), file), []byte(present))
+	}
+	texts := map[string]string{}
+	for _, path := range glob(t, releaseDir("*"), file) {
+		texts[filepath.Base(filepath.Dir(path))] = string(readFile(t, path))
+	}
+	if len(texts) == 0 {
+		t.Fatalf("no release has a file %s", file)
+	}
+	return texts
+}
+
+// A baseline lists subjects, such as commands or metrics, each with the facts that users rely on. In its file, a
+// subject begins a line, and each of its facts follows on a line that begins with a tab.
+type baseline map[string][]string
+
+// requirement begins a fact that restricts users, such as a required flag. Unlike other facts, a requirement may be
+// dropped, and must not be added.
+const requirement = "requires "
+
+func (b baseline) add(subject string, facts ...string) {
+	b[subject] = slices.Compact(slices.Sorted(slices.Values(append(b[subject], facts...))))
+}
+
+func (b baseline) String() string {
+	var text strings.Builder
+	for _, subject := range slices.Sorted(maps.Keys(b)) {
+		text.WriteString(strings.Join(append([]string{subject}, b[subject]...), "\n\t") + "\n")
+	}
+	return text.String()
+}
+
+func parseBaseline(text string) baseline {
+	b, subject := baseline{}, ""
+	for line := range strings.Lines(text) {
+		if fact, indented := strings.CutPrefix(strings.TrimSuffix(line, "\n"), "\t"); indented {
+			b[subject] = append(b[subject], fact)
+		} else {
+			subject = fact
+			b[subject] = nil
+		}
+	}
+	return b
+}
+
+// breaks returns a sentence for each difference that breaks the users of a release.
+func breaks(released, present baseline) (found []string) {
+	for _, subject := range slices.Sorted(maps.Keys(released)) {
+		facts, exists := present[subject]
+		if !exists {
+			found = append(found, fmt.Sprintf("%s is gone", subject))
+			continue
+		}
+		for _, fact := range released[subject] {
+			if !strings.HasPrefix(fact, requirement) && !slices.Contains(facts, fact) {
+				found = append(found, fmt.Sprintf("%s has lost %q", subject, fact))
+			}
+		}
+		for _, fact := range facts {
+			if strings.HasPrefix(fact, requirement) && !slices.Contains(released[subject], fact) {
+				found = append(found, fmt.Sprintf("%s now %s", subject, fact))
+			}
+		}
+	}
+	return found
+}
+
+// compare fails the test for each break between the present baseline and a file of any release.
+func compare(t *testing.T, file string, present baseline) {
+	t.Helper()
+	for release, text := range recorded(t, file, present.String()) {
+		for _, one := range breaks(parseBaseline(text), present) {
+			t.Errorf("incompatible with %s/%s: %s", release, file, one)
+		}
+	}
+}
+
+func TestOnlyLossesAndNewRequirementsAreBreaks(t *testing.T) {
+	released := parseBaseline("a\n\tfact\n\trequires x\nb\n")
+	for present, want := range map[string][]string{
+		"a\n\tfact\n\trequires x\nb\n":               nil,
+		"a\n\tfact\n\tmore\nb\nc\n\trequires y\n":    nil,
+		"a\n\tfact\n\trequires x\n":                  {"b is gone"},
+		"a\n\trequires x\nb\n\tfact\n":               {`a has lost "fact"`},
+		"a\n\tfact\n\trequires x\nb\n\trequires y\n": {"b now requires y"},
+	} {
+		if got := breaks(released, parseBaseline(present)); !slices.Equal(got, want) {
+			t.Errorf("%q: got %q, want %q", present, got, want)
+		}
+	}
+}

@@ -1,0 +1,70 @@
+package released
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+const (
+	routesFile  = "routes.txt"
+	outputsFile = "outputs.txt"
+)
+
+// Running nodes answer every route and command as they did, and serve the same metrics.
+func TestRunningNodesAreCompatible(t *testing.T) {
+	t.Parallel()
+	seen := newObservations()
+	var scenarios sync.WaitGroup
+	for name, play := range map[string]func(*scenario){
+		"single node": playSingleNode, "cluster": playCluster, "start": playStart,
+	} {
+		scenarios.Go(func() { t.Run(name, func(t *testing.T) { play(newScenario(t, seen)) }) })
+	}
+	if scenarios.Wait(); t.Failed() {
+		return // Everything after the failed step would be reported as gone.
+	}
+	compare(t, routesFile, seen.routes)
+	compare(t, outputsFile, seen.outputs)
+	compare(t, metricsFile, seen.metrics)
+	if recording() {
+		checkCoverage(t, seen)
+	}
+}
+
+// observations are what the scenarios have seen.
+type observations struct {
+	mu      sync.Mutex
+	routes  baseline
+	outputs baseline
+	metrics baseline
+}
+
+func newObservations() *observations {
+	return &observations{routes: baseline{}, outputs: baseline{}, metrics: baseline{}}
+}
+
+// registration finds the patterns that the HTTP listener registers.
+var registration = regexp.MustCompile(`Handle(?:Func)?\("([A-Z]+ /[^"]*?)(?:\{\$\})?"`)
+
+// checkCoverage keeps a release from being recorded while it has a route or a command that no scenario uses.
+func checkCoverage(t *testing.T, seen *observations) {
+	t.Helper()
+	for route := range inSources(t, registration, "actors/admin") {
+		if seen.routes[route] == nil {
+			t.Errorf("no scenario gets an answer from %s", route)
+		}
+	}
+	lines := slices.Collect(maps.Keys(seen.outputs))
+	for command := range probe(t).Commands {
+		succeeds := func(line string) bool {
+			return strings.HasPrefix(line+" ", command+" ") && slices.Contains(seen.outputs[line], "exit status 0")
+		}
+		if !slices.ContainsFunc(lines, succeeds) {
+			t.Errorf("no scenario runs the command %s successfully", command)
+		}
+	}
+}
