@@ -107,7 +107,7 @@ func (l *changelog) problem() error {
 
 // await returns when so many updates are acknowledged.
 func (l *changelog) await(c *lab.Cluster, count int64) {
-	c.Until(10*lab.Patience, fmt.Sprintf("%d updates", count), func(context.Context) error {
+	c.Until(longDeadline, fmt.Sprintf("%d updates", count), func(context.Context) error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if l.err == nil && l.acked < count {

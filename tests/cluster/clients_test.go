@@ -66,17 +66,16 @@ func (s *second) finish() {
 
 // TestTwoClientsWithOneAddress writes and reads with both clients, each time knowing one node only.
 func TestTwoClientsWithOneAddress(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := running(t, lab.Options{}, loadPartitions)
 	client, missing := load.FindLibrdkafka(t.Context(), t.TempDir())
-	records := form(3000, 100_000)
 	names := "franz-go"
 	for i, seed := range c.Seeds() {
-		o := options(c, loadPartitions, records, loadBytes)
+		o := options(c, loadPartitions, form(loadRate, 100_000), loadBytes)
 		o.Topic, o.Seeds = fmt.Sprintf("one-address-%d", i), []string{seed}
 		c.Create(o.Topic, loadPartitions, 3)
 		l := startLoad(t, o)
-		awaitServed(c, l, l.Partitions(), l.Now())
+		awaitAcked(c, l, warmUp)
 		checkThroughEach(t, c, l)
 	}
 	if missing == nil {
@@ -112,11 +111,17 @@ func linesThrough(t *testing.T, c *lab.Cluster, client *load.Librdkafka, number 
 	defer cancel()
 	name := fmt.Sprintf("lines-%d", number)
 	c.Create(name, 3, 3)
-	producer, err := client.Produce(ctx, c.Seeds()[number], name, form(2000, 20_000))
+	rate := form(2000, 20_000)
+	producer, err := client.Produce(ctx, c.Seeds()[number], name, rate)
 	if err != nil {
 		t.Fatal(err)
 	}
-	lab.Pass(ctx, lead)
+	c.Until(lab.Patience, "the producer takes its lines", func(context.Context) error {
+		if sent := producer.Sent(); sent < rate {
+			return fmt.Errorf("it has %d of %d", sent, rate)
+		}
+		return nil
+	})
 	lines, err := producer.Stop()
 	if err != nil {
 		t.Error(err)

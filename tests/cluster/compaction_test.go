@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
@@ -40,7 +41,7 @@ const sharesAhead = 3
 // left in the end is, on each replica alike, the last value of each key, and no tombstone but as the last
 // of its key.
 func TestCompactionKilled(t *testing.T) {
-	beside(t)
+	parallel(t)
 	random := seeded(t)
 	updates, keys, kills := form(1_000_000, 10_000_000), form(100_000, 1_000_000), form(10, 100)
 	c := newCluster(t, lab.Options{Warnings: []string{linkLost, controllerLost, heldUp}, Env: compacting()})
@@ -49,13 +50,12 @@ func TestCompactionKilled(t *testing.T) {
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.StopProducerOnDataLossDetected(),
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.ProducerBatchMaxBytes(64<<10), kgo.MaxBufferedRecords(20_000), kgo.ProducerLinger(5*time.Millisecond))
-	err := topics.CreateReplicated(t.Context(), client, changes, changePartitions, 3, map[string]string{
-		"min.insync.replicas": "2", "cleanup.policy": "compact", "internal.segment.bytes": "1000000",
-		"min.cleanable.dirty.ratio": "0.1", "delete.retention.ms": "1000",
+	c.CreateWith(func(ctx context.Context, client *kgo.Client) error {
+		return topics.CreateReplicated(ctx, client, changes, changePartitions, 3, map[string]string{
+			"min.insync.replicas": "2", "cleanup.policy": "compact", "internal.segment.bytes": "1000000",
+			"min.cleanable.dirty.ratio": "0.1", "delete.retention.ms": "1000",
+		})
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	c.AwaitInSync(lab.Patience, changes)
 	l := newChangelog(keys)
 	share := updates / kills
@@ -83,12 +83,30 @@ func TestCompactionKilled(t *testing.T) {
 		c.AwaitInSync(lab.Patience, changes)
 	}
 	l.await(c, int64(updates))
-	if err := l.seal(t.Context(), client, random); err != nil {
+	c.Until(lab.Patience, "a kill interrupts a compaction", func(context.Context) error {
+		if interrupted > 0 {
+			return nil
+		}
+		shares <- share
+		updates += share
+		defer l.await(c, int64(updates))
+		n := caughtCompacting(t, c)
+		if n == nil {
+			return errors.New("no node was seen compacting")
+		}
+		n.Kill()
+		kills, interrupted = kills+1, 1
+		n.Start()
+		return nil
+	})
+	sealing, cancel := context.WithTimeout(t.Context(), lab.Patience)
+	defer cancel()
+	if err := l.seal(sealing, client, random); err != nil {
 		t.Fatal(err)
 	}
-	if err := topics.Configure(t.Context(), client, changes, "min.cleanable.dirty.ratio", "0"); err != nil {
-		t.Fatal(err)
-	}
+	c.Until(lab.Patience, "lower the dirty ratio", func(ctx context.Context) error {
+		return topics.Configure(ctx, client, changes, "min.cleanable.dirty.ratio", "0")
+	})
 	wrong := l.equalOnAll(t, c, client)
 	killAll(c)
 	c.StartAll()
@@ -102,9 +120,6 @@ func TestCompactionKilled(t *testing.T) {
 	}
 	row(t, fmt.Sprintf("%d updates of %d keys, compacted while nodes are killed with -9: exactly the last values, "+
 		"the same on all replicas", updates, keys), "yes", wrong == nil, "%s", figure)
-	if interrupted == 0 {
-		t.Error("no compaction was interrupted, which proves nothing")
-	}
 }
 
 // caughtCompacting watches all nodes for a while, and returns one that it has frozen in a compaction, if any.
@@ -112,7 +127,7 @@ func caughtCompacting(t *testing.T, c *lab.Cluster) *lab.Node {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
-	for ; ctx.Err() == nil; lab.Pass(ctx, time.Millisecond) {
+	for ; ctx.Err() == nil; lab.Pass(ctx, 5*time.Millisecond) {
 		for _, n := range c.Nodes {
 			if !compactedAt(t, n) {
 				continue
@@ -153,15 +168,16 @@ func compactions(c *lab.Cluster) int {
 func (l *changelog) equalOnAll(t *testing.T, c *lab.Cluster, client *kgo.Client) error {
 	t.Helper()
 	c.AwaitInSync(lab.Patience, changes)
-	ends, err := topics.Offsets(t.Context(), client, changes, changePartitions, topics.Latest)
-	if err != nil {
+	var ends []int64
+	c.Until(lab.Patience, "the ends of the partitions", func(ctx context.Context) (err error) {
+		ends, err = topics.Offsets(ctx, client, changes, changePartitions, topics.Latest)
 		return err
-	}
+	})
 	for p, end := range ends {
 		var first content
 		for _, n := range c.Members() {
 			var found content
-			err := lab.Poll(t.Context(), form(2*time.Minute, 10*time.Minute), func(ctx context.Context) (err error) {
+			err := lab.Poll(t.Context(), longDeadline, func(ctx context.Context) (err error) {
 				found, err = l.read(ctx, n, int32(p), end)
 				return err
 			})

@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/chronik-go/chronik/tests/cluster/lab"
 	"github.com/chronik-go/chronik/tests/cluster/load"
 )
 
@@ -29,9 +28,12 @@ type disk struct {
 type synced struct{ due, took time.Duration }
 
 // watchDisk looks at the disk until the test ends. As with the records of a load, what is due while it stands
-// still counts from then.
+// still counts from then. An ordinary run needs no such figure and saves the syncs.
 func watchDisk(t *testing.T, l *load.Load) *disk {
 	t.Helper()
+	if !full {
+		return &disk{load: l}
+	}
 	file, err := os.Create(filepath.Join(t.TempDir(), "sync"))
 	if err != nil {
 		t.Fatal(err)
@@ -70,12 +72,14 @@ func watchDisk(t *testing.T, l *load.Load) *disk {
 const (
 	busy     = 30 * time.Millisecond
 	restTime = 4 * time.Second
+	// After longestUnrest the measurement begins on the busy disk.
+	longestUnrest = 30 * time.Second
 )
 
 // awaitRest waits until the disk has nothing to do but what it is asked for. What was built for this run would reach
 // it half a minute later, all at once. The gigabytes that are freed of the nodes before may keep it busy for half a
 // second, some seconds after it was told of them (mount option discard).
-func awaitRest(t *testing.T) {
+func awaitRest(t testing.TB) {
 	t.Helper()
 	unix.Sync()
 	file, err := os.Create(filepath.Join(t.TempDir(), "rest"))
@@ -96,8 +100,8 @@ func awaitRest(t *testing.T) {
 		if time.Since(before) > busy {
 			since = time.Now()
 		}
-		if time.Since(begun) > lab.Patience {
-			t.Logf("the disk has had something else to do for %s", lab.Patience)
+		if time.Since(begun) > longestUnrest {
+			t.Logf("the disk has had something else to do for %s", longestUnrest)
 			return
 		}
 	}

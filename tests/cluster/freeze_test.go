@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -20,49 +21,62 @@ import (
 
 // answerTime is when a client gives up on a node that takes a request and never answers. Nothing tells a
 // client of a frozen node but its own clock.
-const answerTime = 300 * time.Millisecond
+var answerTime = form(2*time.Second, 300*time.Millisecond)
+
+// pastElection is a number of records that the load takes longer to send than a follower waits for its leader.
+var pastElection = 3 * loadRate / 2
 
 func TestLeaderFrozen(t *testing.T) {
+	parallel(t)
 	random := seeded(t)
 	c := running(t, lab.Options{Warnings: []string{linkLost, controllerLost}}, loadPartitions)
 	o := options(c, loadPartitions, loadRate, loadBytes)
 	o.AnswerTime = answerTime
 	l := startLoad(t, o)
 	c.Create(staleTopic, loadPartitions, 3)
-	lab.Pass(t.Context(), lead)
-	var longest time.Duration
+	awaitAcked(c, l, warmUp)
+	var gaps []time.Duration
 	var elections, stale []error
-	freezes := form(2, 10)
-	for range freezes {
-		var node *lab.Node
-		var led, written []int32
-		for len(written) == 0 { // while leaderships go back to the preferred replicas it may have none of one topic
-			view := c.AwaitInSync(lab.Patience, topic, staleTopic)
-			node, led = victim(c, view, random)
-			written = lab.LedBy(node.ID, view[staleTopic])
-		}
-		late := newLateWriter(t, c, node, written)
-		frozen := l.Now()
+	freeze := func() error {
+		late, led := lateWriterOfALeader(t, c, random)
+		node, frozen := c.Node(late.node), l.Now()
 		node.Freeze()
 		late.write(t)
 		awaitServed(c, l, led, frozen)
 		awaitServed(c, l, l.Partitions(), l.Now())
-		longest = max(longest, l.Gap(led, load.Window{From: frozen, To: l.Now()}))
+		gaps = append(gaps, l.Gap(led, load.Window{From: frozen, To: l.Now()}))
 		before := stableLeaders(c)
 		node.Thaw()
 		after := c.AwaitInSync(lab.Patience, topic, staleTopic)
-		for name := range before {
-			if err := sameLeaders(before[name], after[name]); err != nil {
-				elections = append(elections, err)
-			}
-		}
 		stale = append(stale, late.stale(t)...)
+		return sameViews(before, after)
+	}
+	for range form(2, 10) {
+		elections = append(elections, withoutElections(t, freeze))
 	}
 	finish(t, c, l)
-	row(t, "leader frozen with SIGSTOP: unavailable", atMost(1500*time.Millisecond), longest <= limit(1500*time.Millisecond),
-		"max %s of %d", show(longest), freezes)
-	row(t, "leader thawed: elections that it causes", "0", len(elections) == 0, "%d %v", len(elections), elections)
+	timeRow(t, "leader frozen with SIGSTOP: unavailable", 1500*time.Millisecond, gaps...)
+	electionsRow(t, "leader thawed: elections that it causes", elections...)
 	row(t, "leader thawed: stale writes that it acknowledges", "0", len(stale) == 0, "%d %v", len(stale), stale)
+}
+
+// lateWriterOfALeader connects to a node that leads partitions of both topics. It also returns the partitions of the
+// load that this node leads.
+func lateWriterOfALeader(t *testing.T, c *lab.Cluster, random *rand.Rand) (late *lateWriter, led []int32) {
+	t.Helper()
+	c.Until(lab.Patience, "a write to a leader of both topics", func(ctx context.Context) error {
+		view := c.AwaitInSync(lab.Patience, topic, staleTopic)
+		var node *lab.Node
+		node, led = victim(c, view, random)
+		written := lab.LedBy(node.ID, view[staleTopic])
+		if len(written) == 0 {
+			return fmt.Errorf("node %d leads no partition of %s", node.ID, staleTopic)
+		}
+		var err error
+		late, err = newLateWriter(ctx, c, node, written)
+		return err
+	})
+	return late, led
 }
 
 // stableLeaders is a view that all running nodes agree on, whatever is in sync, and in which running nodes lead
@@ -79,10 +93,9 @@ func stableLeaders(c *lab.Cluster) lab.View {
 			if common == nil {
 				common = view
 			}
-			for name := range view {
-				if err := errors.Join(sameLeaders(common[name], view[name]), ledByRunning(c, view[name])); err != nil {
-					return err
-				}
+			err = errors.Join(sameViews(common, view), ledByRunning(c, view[topic]), ledByRunning(c, view[staleTopic]))
+			if err != nil {
+				return err
 			}
 		}
 		return nil
@@ -120,27 +133,20 @@ type lateAnswer struct {
 }
 
 // newLateWriter opens the connection, which must be there before the node freezes.
-func newLateWriter(t *testing.T, c *lab.Cluster, n *lab.Node, partitions []int32) *lateWriter {
-	t.Helper()
+func newLateWriter(ctx context.Context, c *lab.Cluster, n *lab.Node, partitions []int32) (*lateWriter, error) {
 	w := &lateWriter{
 		client: c.Client(n, kgo.RequestRetries(0)), node: n.ID, partitions: partitions,
 		answers: make(chan lateAnswer, 2*len(partitions)),
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
-	defer cancel()
 	request, one := kmsg.NewPtrMetadataRequest(), kmsg.NewMetadataRequestTopic()
 	one.Topic = kmsg.StringPtr(staleTopic)
 	request.Topics = append(request.Topics, one)
 	metadata, err := request.RequestWith(ctx, w.client) // and the client learns the brokers
 	if err != nil {
-		t.Fatal(err)
+		return nil, err
 	}
 	w.topic = metadata.Topics[0].TopicID
-	first := w.produce(ctx, partitions[0], -1, "before")
-	if first.err != nil {
-		t.Fatalf("write to node %d before it is frozen: %v", n.ID, first.err)
-	}
-	return w
+	return w, w.produce(ctx, partitions[0], -1, "before").err
 }
 
 // write sends the requests, with acks=all and acks=1. They lie in the node's socket until it is thawed.
@@ -192,21 +198,25 @@ func (w *lateWriter) stale(t *testing.T) (stale []error) {
 	return stale
 }
 
-// readOne reads the record at an offset from whoever leads the partition; nothing within a while is "".
+// readOne reads the record at an offset from whoever leads the partition; it returns "" if none comes.
 func readOne(t *testing.T, client *kgo.Client, partition int32, offset int64) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()
 	client.AddConsumePartitions(map[string]map[int32]kgo.Offset{staleTopic: {partition: kgo.NewOffset().At(offset)}})
 	defer client.RemoveConsumePartitions(map[string][]int32{staleTopic: {partition}})
-	for ctx.Err() == nil {
-		for _, r := range client.PollFetches(ctx).Records() {
+	for {
+		fetches := client.PollFetches(ctx)
+		if errs := fetches.Errors(); len(errs) > 0 {
+			t.Errorf("read offset %d of %s-%d: %v", offset, staleTopic, partition, errs)
+			return ""
+		}
+		for _, r := range fetches.Records() {
 			if r.Partition == partition && r.Offset == offset {
 				return string(r.Value)
 			}
 		}
 	}
-	return ""
 }
 
 // followerOf returns a node that leads neither the metadata nor any partition of the topic, which it makes:
@@ -226,74 +236,53 @@ func followerOf(c *lab.Cluster, partitions int) *lab.Node {
 	return c.Node(follower)
 }
 
-// awaitFollower returns when the follower leads nothing and everything is in sync.
-func awaitFollower(t *testing.T, c *lab.Cluster, follower *lab.Node) lab.View {
-	t.Helper()
-	view := c.AwaitInSync(lab.Patience, topic)
-	if led := lab.LedBy(follower.ID, view[topic]); len(led) > 0 {
-		t.Fatalf("node %d leads partitions %d whose preferred leader is another", follower.ID, led)
-	}
-	return view
-}
-
+// TestFollowerFrozen checks that records are acknowledged while a follower is frozen, both before and after the other
+// nodes have noticed it, and that the follower causes no election when it returns.
 func TestFollowerFrozen(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, lab.Options{Warnings: []string{linkLost, controllerLost}})
 	c.StartAll()
 	follower := followerOf(c, loadPartitions)
-	before := awaitFollower(t, c, follower)
-	quorum := c.AwaitQuorum()
+	c.AwaitInSync(lab.Patience, topic)
 	l := startLoad(t, options(c, loadPartitions, loadRate, loadBytes))
 	d := watchDisk(t, l)
-	lab.Pass(t.Context(), lead)
+	awaitAcked(c, l, warmUp)
 
-	// Halves take turns, so that what else the machine does falls on both.
-	turns, stretch := form(3, 1), form(3*time.Second, time.Minute)
+	// Windows with and without the fault alternate, so that the other work of the machine affects both.
 	var well, frozen []load.Window
-	for range turns {
-		well = append(well, watch(t, l, stretch))
+	var elections []error
+	records := form(warmUp, 60*loadRate)
+	freeze := func() error {
+		well = append(well, awaitAcked(c, l, records))
+		before := preferredLeaders(c, topic)
 		follower.Freeze()
-		frozen = append(frozen, watch(t, l, stretch))
+		frozen = append(frozen, awaitAcked(c, l, records))
+		awaitOut(c, follower)
+		awaitAcked(c, l, pastElection)
 		follower.Thaw()
-		c.AwaitInSync(lab.Patience, topic)
+		return before.changed(c)
 	}
-	well = append(well, watch(t, l, stretch))
-	elections := sameLeaders(before[topic], c.AwaitInSync(lab.Patience, topic)[topic])
-	epoch := c.AwaitQuorum().Epoch
-	compare(t, l, d, fmt.Sprintf("one follower frozen for %s", stretch), 1.2, well, frozen)
+	for range form(3, 1) {
+		elections = append(elections, withoutElections(t, freeze))
+	}
+	well = append(well, awaitAcked(c, l, records))
+	compare(t, l, d, fmt.Sprintf("one follower frozen for %d records", records), 1.2, well, frozen)
 	finish(t, c, l)
-	row(t, "one follower frozen: elections until it has caught up", "0", elections == nil && epoch == quorum.Epoch,
-		"%v, metadata at epoch %d, was %d", elections, epoch, quorum.Epoch)
-}
-
-// watch lets the load run and returns the window.
-func watch(t *testing.T, l *load.Load, stretch time.Duration) load.Window {
-	t.Helper()
-	from := l.Now()
-	lab.Pass(t.Context(), stretch)
-	return load.Window{From: from, To: l.Now()}
+	electionsRow(t, "one follower frozen: elections until it has caught up", elections...)
 }
 
 // compare prints the 99th percentile with a fault beside that without, each of the window in the middle: a disk
 // that is slow for a moment, which a majority of two shows and one of three hides, spoils one window, and a
-// peer that holds others up spoils all. In the short form, whose windows leave the ratio to the disk, a record may
-// take the sync that is under way and its own.
+// peer that holds others up spoils all.
 func compare(t *testing.T, l *load.Load, d *disk, what string, most float64, well, faulty []load.Window) {
 	t.Helper()
 	t.Logf("%s: without: %s; with: %s", what, l.Summarize(well...), l.Summarize(faulty...))
 	before, during := l.Summarize(middle(l, well)), l.Summarize(middle(l, faulty))
 	syncs := d.p99(middle(l, faulty))
 	ratio := float64(during.P99) / float64(before.P99)
-	bound, kept := fmt.Sprintf("≤ %.2g x", factor(most)), ratio <= factor(most)
-	if !full {
-		bound += fmt.Sprintf(" or ≤ %s or two syncs", unheld)
-		kept = kept || during.P99 <= max(unheld, 2*syncs)
-	}
-	row(t, what+": produce p99 against without", bound, kept, "%.2f x (%s, %s without; p99 of a sync %s)", ratio,
-		show(during.P99), show(before.P99), show(syncs))
+	speedRow(t, what+": produce p99 against without", fmt.Sprintf("≤ %.2g x", most), ratio <= most,
+		"%.2f x (%s, %s without; p99 of a sync %s)", ratio, show(during.P99), show(before.P99), show(syncs))
 }
-
-// unheld is less than what a record takes that waits for the peer at the other end of a fault.
-const unheld = 100 * time.Millisecond
 
 // middle returns the window whose 99th percentile is the middle one, the upper one of two.
 func middle(l *load.Load, windows []load.Window) load.Window {

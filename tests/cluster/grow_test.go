@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -42,7 +43,7 @@ func withPeers(t *testing.T, n *lab.Node, nodes []int32, do func()) {
 // TestOneNodeBecomesThreeAndOneAgain gives a node with data two peers, which start first, and takes them out again.
 // Clients write all the while.
 func TestOneNodeBecomesThreeAndOneAgain(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := newCluster(t, lab.Options{Warnings: []string{linkLost, controllerLost, removed, refused}})
 	first := c.Node(1)
 	withPeers(t, first, []int32{1}, first.Start)
@@ -59,19 +60,19 @@ func TestOneNodeBecomesThreeAndOneAgain(t *testing.T) {
 	awaitBrokers(c, 3)
 	c.AwaitInSync(lab.Patience, topic)
 	restarted := load.Window{From: from, To: l.Now()}
-	if out, err := first.Command("cluster", "rebalance"); err != nil || !strings.Contains(out, "fewer copies than replication_factor") {
-		t.Errorf("partitions with one copy are balanced, and nobody says more: %v\n%s", err, out)
+	if out := command(t, first, "cluster", "rebalance"); !strings.Contains(out, "fewer copies than replication_factor") {
+		t.Errorf("partitions with one copy are balanced, and nobody says more:\n%s", out)
 	}
 
 	from = l.Now()
-	command(t, c.Node(2), "cluster", "raise-copies", "--within", "25s")
+	command(t, c.Node(2), "cluster", "raise-copies")
 	for p, one := range c.AwaitInSync(lab.Patience, topic)[topic] {
 		if len(one.Replicas) != 3 {
 			t.Errorf("partition %d has the replicas %d, want three", p, one.Replicas)
 		}
 	}
 	for _, gone := range []*lab.Node{c.Node(3), c.Node(2)} {
-		command(t, first, "cluster", "remove-node", fmt.Sprint(gone.ID), "--fewer-copies", "--within", "25s")
+		command(t, first, "cluster", "remove-node", fmt.Sprint(gone.ID), "--fewer-copies")
 		gone.Kill() // it is not needed any more
 	}
 	awaitServed(c, l, l.Partitions(), l.Now())
@@ -79,14 +80,14 @@ func TestOneNodeBecomesThreeAndOneAgain(t *testing.T) {
 	lost := finish(t, c, l)
 	wait := l.Gap(l.Partitions(), changed)
 	t.Logf("restarted with peers: longest wait %s", show(l.Gap(l.Partitions(), restarted)))
-	row(t, "1 -> 3 -> 1 nodes under load: records lost; longest wait while copies are raised and nodes removed",
-		"0; "+atMost(2*time.Second), lost == nil && wait <= limit(2*time.Second), "%s; %s", outcome(lost, l), show(wait))
+	row(t, "1 -> 3 -> 1 nodes under load: records lost", "0", lost == nil, "%s", outcome(lost, l))
+	timeRow(t, "1 -> 3 -> 1 nodes under load: longest wait while copies are raised and nodes removed", 2*time.Second, wait)
 }
 
 // TestDiskReplaced gives a node a new disk under load. Then the old one is back: the node must not go on with it, and
 // nothing is lost by that either.
 func TestDiskReplaced(t *testing.T) {
-	beside(t)
+	parallel(t)
 	random := seeded(t)
 	c := running(t, lab.Options{Warnings: []string{linkLost, controllerLost, notStarted}}, loadPartitions)
 	l := startLoad(t, options(c, loadPartitions, loadRate, loadBytes))
@@ -114,14 +115,15 @@ func TestDiskReplaced(t *testing.T) {
 	awaitServed(c, l, l.Partitions(), l.Now())
 	lost := finish(t, c, l)
 	wait := l.Gap(l.Partitions(), replaced)
-	row(t, "a disk replaced under load: records lost; longest wait; all replicas in sync again", "0; "+atMost(time.Second),
-		lost == nil && wait <= limit(time.Second), "%s; %s; %s", outcome(lost, l), show(wait), show(replaced.To-replaced.From))
+	row(t, "a disk replaced under load: records lost", "0", lost == nil, "%s", outcome(lost, l))
+	speedRow(t, "a disk replaced under load: longest wait; all replicas in sync again", "≤ 1s", wait <= time.Second,
+		"%s; %s", show(wait), show(replaced.To-replaced.From))
 }
 
 // TestDiskReplacedUnderAnOldFile gives a node a new disk whose file is older than the controller: that is a stranger to
 // it until it has the image of the cluster, which only the controller can send.
 func TestDiskReplacedUnderAnOldFile(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := running(t, lab.Options{Warnings: []string{linkLost, controllerLost, refused}}, 1)
 	controller := c.AwaitQuorum().Leader
 	n, other := c.Node(controller%3+1), c.Node((controller+1)%3+1)
@@ -148,10 +150,20 @@ func said(n *lab.Node, text string) bool {
 	return false
 }
 
+// awaitSaid returns when a node has logged a text.
+func awaitSaid(c *lab.Cluster, n *lab.Node, text string) {
+	c.Until(lab.Patience, fmt.Sprintf("node %d logs %q", n.ID, text), func(context.Context) error {
+		if !said(n, text) {
+			return errors.New("there is no such line")
+		}
+		return nil
+	})
+}
+
 // TestDisksThatAreNotMounted starts two of three nodes on empty folders while the third one is down, as after a power
 // loss. They wait, and say for whom; with their disks everything is there again.
 func TestDisksThatAreNotMounted(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := running(t, lab.Options{Warnings: []string{linkLost, controllerLost}}, loadPartitions)
 	l := startLoad(t, options(c, loadPartitions, loadRate, loadBytes))
 	awaitServed(c, l, l.Partitions(), l.Now())

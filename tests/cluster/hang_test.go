@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -21,11 +22,9 @@ const hungTopic = "hung"
 // driveBytes is room for all that the test writes.
 const driveBytes = 512 << 20
 
-// TestDiskHangs keeps the disk of one node from answering. Who writes to a partition that it leads is told in time,
-// and the partitions that others lead, of which it has copies, go on as if nothing was.
-func TestDiskHangs(t *testing.T) {
-	var folders []string
-	var disks []*drive.Drive
+// newDrives gives each of three nodes a disk of its own, or skips the test.
+func newDrives(t *testing.T) (folders []string, disks []*drive.Drive) {
+	t.Helper()
 	for range 3 {
 		folder := t.TempDir()
 		disk, err := drive.New(t.TempDir(), folder, driveBytes)
@@ -39,6 +38,14 @@ func TestDiskHangs(t *testing.T) {
 		})
 		folders, disks = append(folders, folder), append(disks, disk)
 	}
+	return folders, disks
+}
+
+// TestDiskHangs keeps the disk of one node from answering. While the disk hangs, the node answers a write to a
+// partition that it leads, and the partitions that it follows go on acknowledging records.
+func TestDiskHangs(t *testing.T) {
+	parallel(t)
+	folders, disks := newDrives(t)
 	c := newCluster(t, lab.Options{
 		Folders: folders, Warnings: []string{linkLost, controllerLost, heldUp},
 		Env: []string{"CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB", "CHRONIK_STORAGE_CHECKPOINT_BYTES=16MiB"},
@@ -48,52 +55,81 @@ func TestDiskHangs(t *testing.T) {
 	disk := disks[node.ID-1]
 	t.Cleanup(func() { _ = disk.GoOn() }) // before the processes are ended, which hang with it
 	c.CreateAssigned(hungTopic, [][]int32{{node.ID, node.ID%3 + 1, (node.ID+1)%3 + 1}})
-	awaitFollower(t, c, node)
-	c.AwaitInSync(lab.Patience, hungTopic)
+	c.AwaitInSync(lab.Patience, topic, hungTopic)
+	// The node has a second to answer. The client waits much longer, so that a timeout can only be the node's.
 	client := c.Client(node, kgo.DisableIdempotentWrite(), kgo.RecordRetries(0), kgo.ProduceRequestTimeout(time.Second),
-		kgo.DefaultProduceTopic(hungTopic))
-	produce := func() error { return client.ProduceSync(t.Context(), kgo.StringRecord("one")).FirstErr() }
-	if err := produce(); err != nil {
-		t.Fatal(err)
-	}
+		kgo.RequestTimeoutOverhead(lab.Patience), kgo.DefaultProduceTopic(hungTopic))
+	produce := func(ctx context.Context) error { return client.ProduceSync(ctx, kgo.StringRecord("one")).FirstErr() }
+	c.Until(lab.Patience, "the partition takes records", produce)
 	l := startLoad(t, options(c, loadPartitions, loadRate, loadBytes))
-	lab.Pass(t.Context(), lead)
-	stretch := form(5*time.Second, time.Minute)
-	well := []load.Window{watch(t, l, stretch)}
+	awaitAcked(c, l, warmUp)
+	records := form(warmUp, 60*loadRate)
+	well := []load.Window{awaitAcked(c, l, records)}
 
-	if err := disk.Hang(); err != nil {
-		t.Fatal(err)
-	}
-	hangs, from := time.Now(), l.Now()
-	err := produce()
-	took := time.Since(hangs)
-	lab.Pass(t.Context(), stretch-(l.Now()-from))
-	hung, goesOn := load.Window{From: from, To: l.Now()}, time.Now()
+	hangFollower(t, c, node, disk)
+	from := l.Now()
+	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
+	defer cancel()
+	err := produce(ctx)
+	// The client reports ErrRecordRetries for a record that it must not send again, whatever the answer was.
+	answered := ctx.Err() == nil && (err == nil || kerr.IsRetriable(err) || errors.Is(err, kgo.ErrRecordRetries))
+	took := l.Now() - from
+	awaitStallLines(c, node)
+	hung := load.Window{From: from, To: awaitAcked(c, l, max(records, 2*pastElection)).To}
+	lines := awaitStallLines(c, node)
 	if err := disk.GoOn(); err != nil {
 		t.Fatal(err)
 	}
-	c.Until(lab.Patience, "the partition takes records again", func(context.Context) error { return produce() })
+	c.Until(lab.Patience, "the partition takes records again", produce)
 	c.AwaitInSync(lab.Patience, topic, hungTopic)
-	well = append(well, watch(t, l, stretch))
+	well = append(well, awaitAcked(c, l, records))
 
 	before, during := l.Summarize(well...), l.Summarize(hung)
-	t.Logf("without: %s; with: %s", before, during)
-	// Whoever waited for the disk would wait for seconds.
-	most := max(time.Duration(factor(1.2)*float64(before.P99)), limit(200*time.Millisecond))
-	row(t, "disk of another node hangs for "+stretch.String()+": produce p99", "≤ "+show(most), during.P99 <= most,
-		"%s (%s without)", show(during.P99), show(before.P99))
+	most := max(before.P99*12/10, 200*time.Millisecond) // A record that waited for the disk would take seconds.
+	speedRow(t, "disk of another node hangs for "+show(hung.To-hung.From)+": produce p99", "≤ "+show(most),
+		during.P99 <= most, "%s (%s without)", show(during.P99), show(before.P99))
 	lost := finish(t, c, l)
 	row(t, "disk hangs: acknowledged records lost, repeated or out of order", "0", lost == nil, "%s", outcome(lost, l))
-	// The client says so of a record that it must not send again, whatever the answer was.
-	answered := err == nil || errors.Is(err, kerr.RequestTimedOut) || errors.Is(err, kgo.ErrRecordRetries)
-	row(t, "leader whose disk hangs: answers a write that may take a second", atMost(2*time.Second),
-		answered && took <= limit(2*time.Second), "%s (%v)", show(took), err)
-	lines := 0
-	for _, entry := range node.Entries() {
-		meanwhile := entry.At.After(hangs) && entry.At.Before(goesOn)
-		if meanwhile && strings.HasPrefix(entry.Message, "disk is slow to sync the write-ahead log") {
-			lines++
-		}
-	}
+	row(t, "leader whose disk hangs: answers a write meanwhile", "yes", answered, "%v", err)
+	timeRow(t, "leader whose disk hangs: answers a write that may take a second", 2*time.Second, took)
 	row(t, "disk hangs: lines in the log that say so", "1", lines == 1, "%d", lines)
+}
+
+// hangFollower makes the disk of a node hang at a moment when the node leads no partition of the load.
+func hangFollower(t *testing.T, c *lab.Cluster, n *lab.Node, disk *drive.Drive) {
+	t.Helper()
+	c.Until(lab.Patience, "the disk of a follower hangs", func(ctx context.Context) error {
+		c.AwaitPreferred(lab.Patience, topic, hungTopic)
+		if err := disk.Hang(); err != nil {
+			return lab.Permanent(err)
+		}
+		view, err := c.Node(n.ID%3+1).View(ctx, topic)
+		if led := lab.LedBy(n.ID, view[topic]); len(led) > 0 {
+			err = fmt.Errorf("node %d was elected for the partitions %d", n.ID, led)
+		}
+		if err != nil {
+			return errors.Join(err, lab.Permanent(disk.GoOn()))
+		}
+		return nil
+	})
+}
+
+// awaitStallLines waits until a node has logged that its disk stalls, and returns how often it did for this stall.
+func awaitStallLines(c *lab.Cluster, n *lab.Node) (lines int) {
+	c.Until(lab.Patience, "the node logs that its disk stalls", func(context.Context) error {
+		lines = 0
+		for _, entry := range n.Entries() {
+			switch {
+			case strings.HasPrefix(entry.Message, "disk is slow to sync the write-ahead log"):
+				lines++
+			case entry.Message == "disk sync has finished":
+				lines = 0
+			}
+		}
+		if lines == 0 {
+			return errors.New("there is no such line")
+		}
+		return nil
+	})
+	return lines
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -19,67 +20,73 @@ const settling = 12 * time.Second
 
 // atRest watches a cluster that nobody uses.
 func atRest(t *testing.T, partitions int32, percent float64, memory int64) {
-	empty := newCluster(t, lab.Options{})
-	empty.StartAll()
-	c := newCluster(t, lab.Options{})
+	parallel(t)
+	c, names := idleCluster(t, lab.Options{Env: patientLinks}, partitions)
+	stretch := form(10*time.Second, 10*time.Minute)
+	var used float64
+	elections := withoutElections(t, func() error {
+		before := preferredLeaders(c, names...)
+		lab.Pass(t.Context(), form(0, settling))
+		used = busiestNode(t.Context(), c, stretch)
+		return before.changed(c)
+	})
+	what := fmt.Sprintf("%s at rest with %d partitions of 3 replicas", stretch, partitions)
+	electionsRow(t, what+": elections", elections)
+	speedRow(t, what+": processor of the busiest node", fmt.Sprintf("≤ %.2g %% of a core", percent), used <= percent,
+		"%.2f %%", used)
+	if memory > 0 {
+		resident := largestNode(t.Context(), c, memory)
+		row(t, what+": memory of the largest node", fmt.Sprintf("≤ %d MiB", memory>>20), resident <= memory,
+			"%d MiB", resident>>20)
+	}
+	if partitions > 1000 {
+		leadersOf(t, c, names)
+	}
+}
+
+// idleCluster starts three nodes with so many partitions and returns the names of their topics. There are ten topics,
+// because one with thousands of partitions would also test the size of a metadata response.
+func idleCluster(t testing.TB, options lab.Options, partitions int32) (c *lab.Cluster, names []string) {
+	t.Helper()
+	c = newCluster(t, options)
 	c.StartAll()
-	begun := time.Now()
-	// Ten topics: one with thousands of partitions would test the answer about it, too.
-	var names []string
 	for i := range 10 {
 		names = append(names, fmt.Sprintf("quiet-%d", i))
 		c.Create(names[i], partitions/10, 3)
 	}
-	c.AwaitInSync(2*time.Minute, names...)
-	t.Logf("%d partitions were made and in sync within %s", partitions, show(time.Since(begun)))
-	before := c.AwaitPreferred(2*time.Minute, names...) // leadership is handed to them, which is an election
-	t.Logf("all were led by their preferred replicas within %s", show(time.Since(begun)))
-	lab.Pass(t.Context(), settling)
-	quorum := c.AwaitQuorum()
-
-	stretch := form(10*time.Second, 10*time.Minute)
-	busiest, busiestEmpty := watchProcessor(c), watchProcessor(empty)
-	lab.Pass(t.Context(), stretch)
-	worst, floor, resident := busiest(), busiestEmpty(), int64(0)
-	for _, n := range c.Members() {
-		resident = max(resident, n.RSS())
-	}
-	if testing.Short() && !full {
-		percent *= slowness(floor)
-	}
-
-	elections := restless(c, before, names, quorum)
-	what := fmt.Sprintf("%s at rest with %d partitions of 3 replicas", stretch, partitions)
-	row(t, what+": elections", "0", elections == 0, "%d", elections)
-	row(t, what+": processor of the busiest node", fmt.Sprintf("≤ %.2g %% of a core", percent),
-		worst <= percent, "%.2f %% (%.2f %% without partitions)", worst, floor)
-	if partitions > 1000 {
-		leadersOf(t, c, names)
-	}
-	if memory > 0 {
-		row(t, what+": memory of the largest node", fmt.Sprintf("≤ %d MiB", memory>>20), resident <= memory, "%d MiB", resident>>20)
-	}
+	c.AwaitInSync(lab.Patience, names...)
+	return c, names
 }
 
-// watchProcessor returns what tells the percent of a core that the busiest node has used since.
-func watchProcessor(c *lab.Cluster) func() float64 {
+// busiestNode watches the nodes for a time and returns the percent of a core that the busiest one has used.
+func busiestNode(ctx context.Context, c *lab.Cluster, stretch time.Duration) (percent float64) {
 	used, from := make(map[int32]time.Duration), time.Now()
 	for _, n := range c.Members() {
 		used[n.ID] = n.CPU()
 	}
-	return func() (worst float64) {
-		for _, n := range c.Members() {
-			worst = max(worst, 100*(n.CPU()-used[n.ID]).Seconds()/time.Since(from).Seconds())
-		}
-		return worst
+	lab.Pass(ctx, stretch)
+	for _, n := range c.Members() {
+		percent = max(percent, 100*(n.CPU()-used[n.ID]).Seconds()/time.Since(from).Seconds())
 	}
+	return percent
 }
 
-// slowness returns how many times its bound the short form allows, given the percent that a node without
-// partitions uses at the same time. The processor may be a slow one, and its caches those of other programs;
-// then the pings between nodes alone can take most of the bound. It is 6 at most, so that a node which is
-// busy without any partition still fails.
-func slowness(floor float64) float64 { return min(max(2, 4*floor), 6) }
+// largestNode returns the resident bytes of the largest node. An ordinary run first waits for them to fall to the
+// bound, because a slow machine takes longer to collect the garbage of the start.
+func largestNode(ctx context.Context, c *lab.Cluster, bound int64) (resident int64) {
+	// The caller judges the figure, so the error is of no use.
+	_ = lab.Poll(ctx, form(lab.Patience, 0), func(context.Context) error {
+		resident = 0
+		for _, n := range c.Members() {
+			resident = max(resident, n.RSS())
+		}
+		if resident > bound {
+			return errors.New("a node is too large")
+		}
+		return nil
+	})
+	return resident
+}
 
 // leadersOf kills a node that leads a third of all partitions: as many groups at rest wake up and elect.
 func leadersOf(t *testing.T, c *lab.Cluster, names []string) {
@@ -103,19 +110,6 @@ func leadersOf(t *testing.T, c *lab.Cluster, names []string) {
 		}
 		return nil
 	})
-	took := time.Since(killed)
-	row(t, fmt.Sprintf("one of three nodes with %d partitions killed: leaders for all of them", count),
-		atMost(1500*time.Millisecond), took <= limit(1500*time.Millisecond), "after %s", show(took))
-}
-
-// restless counts the elections since a view was taken.
-func restless(c *lab.Cluster, before lab.View, names []string, quorum lab.Quorum) int {
-	elections := int(c.AwaitQuorum().Epoch - quorum.Epoch)
-	after := c.AwaitInSync(lab.Patience, names...)
-	for _, name := range names {
-		for p := range before[name] {
-			elections += int(after[name][p].Epoch - before[name][p].Epoch)
-		}
-	}
-	return elections
+	timeRow(t, fmt.Sprintf("one of three nodes with %d partitions killed: leaders for all of them", count),
+		1500*time.Millisecond, time.Since(killed))
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -23,7 +24,8 @@ var large = strings.Repeat("x", 900_000)
 // keep writes numbered records, each of which is acknowledged.
 func keep(t *testing.T, c *lab.Cluster, name string, from, to int, padding string) {
 	t.Helper()
-	client := c.Client(c.Node(1), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	client := c.Client(c.Node(1), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.UnknownTopicRetries(-1))
+	defer client.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()
 	for i := from; i < to; i++ {
@@ -46,18 +48,16 @@ func kept(t *testing.T, c *lab.Cluster, name string, count int) {
 // TestNodeThatIsSilentForAMomentKeepsItsRecords takes a node out by force that has the only copy of a partition. It
 // does not answer for a moment, as a machine that is short of memory, and goes on.
 func TestNodeThatIsSilentForAMomentKeepsItsRecords(t *testing.T) {
-	beside(t)
-	c := newCluster(t, lab.Options{Warnings: []string{heldUp, linkLost, controllerLost, removed, refused}, Env: []string{slowCopies}})
+	parallel(t)
+	c := newCluster(t, lab.Options{Warnings: []string{heldUp, linkLost, controllerLost, removed, refused}})
 	c.StartAll()
 	c.CreateAssigned("alone", [][]int32{{3}})
 	c.AwaitInSync(lab.Patience, "alone")
 	keep(t, c, "alone", 0, 6, large)
+	release := holdCopies(c, "alone")
 	left := make(chan error, 1)
 	go func() {
-		out, err := c.Node(1).Command("cluster", "remove-node", "3", "--force", "--within", "30s")
-		if err != nil {
-			err = fmt.Errorf("%w: %s", err, out)
-		}
+		_, err := repeatCommand(t, c.Node(1), "cluster", "remove-node", "3", "--force", "--within", lab.Patience.String())
 		left <- err
 	}()
 	client := c.Client(c.Node(1))
@@ -69,8 +69,18 @@ func TestNodeThatIsSilentForAMomentKeepsItsRecords(t *testing.T) {
 		return err
 	})
 	c.Node(3).Freeze()
-	lab.Pass(t.Context(), 1500*time.Millisecond)
+	c.Until(lab.Patience, "the node counts as unreachable", func(ctx context.Context) error {
+		status, err := c.Node(1).Status(ctx)
+		for _, n := range status.Nodes {
+			if n.ID == 3 && n.Alive {
+				return errors.New("it counts as alive")
+			}
+		}
+		return err
+	})
+	lab.Pass(t.Context(), time.Second) // The command asks for the removal twice more in this time.
 	c.Node(3).Thaw()
+	release()
 	if err := <-left; err != nil {
 		t.Error(err)
 	}
@@ -79,7 +89,7 @@ func TestNodeThatIsSilentForAMomentKeepsItsRecords(t *testing.T) {
 
 // TestPairGoesOnWhenADiskIsReplaced: the other node has everything, and both run.
 func TestPairGoesOnWhenADiskIsReplaced(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := newCluster(t, lab.Options{Warnings: []string{heldUp, linkLost, controllerLost, refounded}})
 	c.StartAll()
 	c.CreateAssigned("pair", [][]int32{{1, 2}})
@@ -89,6 +99,7 @@ func TestPairGoesOnWhenADiskIsReplaced(t *testing.T) {
 		c.Node(id).Kill()
 		c.Node(id).Wipe()
 		c.Node(id).Start()
+		awaitVoters(c, 3)
 		c.AwaitInSync(lab.Patience, "pair")
 		keep(t, c, "pair", 10+i, 11+i, "")
 	}
@@ -98,7 +109,7 @@ func TestPairGoesOnWhenADiskIsReplaced(t *testing.T) {
 // TestGroupWithALivingMajorityIsNotGivenUp gives up a node too early, which is back at once, and then loses another
 // one for good while a third one is restarted. What the living have between them stays.
 func TestGroupWithALivingMajorityIsNotGivenUp(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := newCluster(t, lab.Options{
 		Nodes: 5, Warnings: []string{heldUp, linkLost, controllerLost, removed, refused}, Env: []string{slowCopies},
 	})
@@ -111,8 +122,10 @@ func TestGroupWithALivingMajorityIsNotGivenUp(t *testing.T) {
 		out, err := c.Node(1).Command("cluster", "remove-node", fmt.Sprint(id), "--force", "--within", "1s")
 		t.Log(out, err)
 	}
+	release := holdCopies(c, "three") // Node 3 must be back before its replacement is complete.
 	giveUp(3)
 	c.Node(3).Start()
+	release()
 	c.Node(2).Kill()
 	keep(t, c, "three", 12, 15, "")
 	giveUp(4)
@@ -124,7 +137,7 @@ func TestGroupWithALivingMajorityIsNotGivenUp(t *testing.T) {
 // TestReplicaGoesOnInTheMiddleOfACopy loses, for good, all who had more. What the last one has of the copy on its disk
 // stays.
 func TestReplicaGoesOnInTheMiddleOfACopy(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := newCluster(t, lab.Options{
 		Nodes: 5, Warnings: []string{heldUp, linkLost, controllerLost, removed, refused, refounded},
 		Env: []string{
@@ -148,26 +161,31 @@ func TestReplicaGoesOnInTheMiddleOfACopy(t *testing.T) {
 	})
 	c.Node(3).Kill()
 	c.Node(4).Kill()
-	for _, id := range []string{"3", "4"} {
-		out, err := c.Node(1).Command("cluster", "remove-node", id, "--force", "--within", "1s")
-		t.Log(out, err)
-	}
+	// The first removal cannot finish before the second one, because node 4 might still have the records.
+	t.Log(c.Node(1).Command("cluster", "remove-node", "3", "--force", "--within", "1s"))
+	command(t, c.Node(1), "cluster", "remove-node", "4", "--force", "--within", "1s")
 	keep(t, c, "three", 80, 81, "")
 	kept(t, c, "three", 6) // the last checkpoint of the copy has as many
 }
 
 // TestThreeNodesBecomeTwo: topics of three copies go on with two, if somebody says so, and nothing is given up.
 func TestThreeNodesBecomeTwo(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := newCluster(t, lab.Options{Warnings: []string{heldUp, linkLost, controllerLost, removed}})
 	c.StartAll()
 	c.CreateAssigned("three", [][]int32{{3, 1, 2}})
 	c.AwaitInSync(lab.Patience, "three")
 	keep(t, c, "three", 0, 5, "")
-	out, err := c.Node(1).Command("cluster", "remove-node", "3")
-	if err == nil || !strings.Contains(out, "1 partitions would have one copy less each, those of the topics three") {
-		t.Errorf("got %s, %v, want to be told what has fewer copies then", out, err)
-	}
+	c.Until(lab.Patience, "the removal is refused with what would have fewer copies", func(context.Context) error {
+		out, err := c.Node(1).Command("cluster", "remove-node", "3")
+		if err == nil {
+			return lab.Permanent(fmt.Errorf("the node was removed: %s", out))
+		}
+		if !strings.Contains(out, "1 partitions would have one copy less each, those of the topics three") {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
+	})
 	command(t, c.Node(1), "cluster", "remove-node", "3", "--fewer-copies")
 	c.Node(3).AwaitEnd()
 	keep(t, c, "three", 5, 6, "")

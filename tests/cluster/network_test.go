@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -13,33 +12,35 @@ import (
 )
 
 func TestSlowLink(t *testing.T) {
+	parallel(t)
 	t.Run("delayed", func(t *testing.T) {
 		slowLink(t, "one link delayed 200 ms", wire.Fault{Delay: 200 * time.Millisecond})
 	})
 	t.Run("lossy", func(t *testing.T) { slowLink(t, "one link losing 20 %", wire.Fault{Loss: 0.2}) })
 }
 
-// slowLink makes a fault on the link between a leader and a follower, in both directions.
+// slowLink makes a fault on the link between a leader and a follower, in both directions, and checks that records are
+// acknowledged while the fault lasts.
 func slowLink(t *testing.T, what string, fault wire.Fault) {
+	parallel(t)
 	network := broken(t)
 	c := newCluster(t, lab.Options{Network: network, Warnings: []string{linkLost, controllerLost}})
 	c.StartAll()
 	follower := followerOf(c, loadPartitions)
-	before := awaitFollower(t, c, follower)
-	leader := before[topic][0].Leader
+	leader := c.AwaitInSync(lab.Patience, topic)[topic][0].Replicas[0]
 	l := startLoad(t, options(c, loadPartitions, loadRate, loadBytes))
 	d := watchDisk(t, l)
-	lab.Pass(t.Context(), lead)
+	awaitAcked(c, l, warmUp)
 	var well, faulty []load.Window
+	records := form(warmUp, 20*loadRate)
 	for range form(3, 5) {
-		stretch := form(2500*time.Millisecond, 20*time.Second)
-		well = append(well, watch(t, l, stretch))
+		well = append(well, awaitAcked(c, l, records))
 		network.SetBoth(leader, follower.ID, fault)
-		faulty = append(faulty, watch(t, l, stretch))
+		faulty = append(faulty, awaitAcked(c, l, max(records, pastElection)))
 		network.Heal()
 		c.AwaitInSync(lab.Patience, topic)
 	}
-	well = append(well, watch(t, l, form(2500*time.Millisecond, 20*time.Second)))
+	well = append(well, awaitAcked(c, l, records))
 	compare(t, l, d, what, 1.3, well, faulty)
 	finish(t, c, l)
 }
@@ -58,47 +59,43 @@ var isolations = []struct {
 }
 
 func TestFollowerIsolated(t *testing.T) {
+	parallel(t)
 	network := broken(t)
 	c := newCluster(t, lab.Options{Network: network, Warnings: []string{linkLost, controllerLost}})
 	c.StartAll()
 	follower := followerOf(c, loadPartitions)
-	before, quorum := awaitFollower(t, c, follower), c.AwaitQuorum()
+	c.AwaitInSync(lab.Patience, topic)
 	o := options(c, loadPartitions, loadRate, loadBytes)
 	// Clients reach every node throughout; the isolated one must not be the one they learn the leaders from.
 	o.Seeds = slices.DeleteFunc(o.Seeds, func(seed string) bool { return seed == follower.Kafka })
 	l := startLoad(t, o)
 	var elections []error
-	times := form(len(isolations), 10)
-	for i := range times {
+	for i := range form(len(isolations), 10) {
 		isolation := isolations[i%len(isolations)]
-		for _, other := range c.Members() {
-			if other == follower || isolation.onlyOneLink && other.ID != before[topic][0].Leader {
-				continue
+		elections = append(elections, withoutElections(t, func() error {
+			before := preferredLeaders(c, topic)
+			for _, other := range c.Members() {
+				if other == follower || isolation.onlyOneLink && other.ID != before.view[topic][0].Leader {
+					continue
+				}
+				network.Set(other.ID, follower.ID, wire.Fault{Cut: isolation.in})
+				network.Set(follower.ID, other.ID, wire.Fault{Cut: isolation.out})
 			}
-			network.Set(other.ID, follower.ID, wire.Fault{Cut: isolation.in})
-			network.Set(follower.ID, other.ID, wire.Fault{Cut: isolation.out})
-		}
-		lab.Pass(t.Context(), form(1500*time.Millisecond, 5*time.Second))
-		network.Heal()
-		after := c.AwaitInSync(lab.Patience, topic)
-		changed := sameLeaders(before[topic], after[topic])
-		if now := c.AwaitQuorum(); now.Epoch != quorum.Epoch || now.Leader != quorum.Leader {
-			changed = errors.Join(changed, fmt.Errorf("metadata: leader %d at epoch %d became %d at %d",
-				quorum.Leader, quorum.Epoch, now.Leader, now.Epoch))
-			quorum = now
-		}
-		if changed != nil {
-			elections = append(elections, fmt.Errorf("%s: %w", isolation.name, changed))
-		}
-		before = after
+			awaitAcked(c, l, form(pastElection, 5*loadRate))
+			network.Heal()
+			if err := before.changed(c); err != nil {
+				return fmt.Errorf("%s: %w", isolation.name, err)
+			}
+			return nil
+		}))
 	}
 	finish(t, c, l)
-	row(t, "follower isolated and healed, also one way only: groups whose leader or term changed", "none",
-		len(elections) == 0, "%d of %d times %v", len(elections), times, elections)
+	electionsRow(t, "follower isolated and healed, also one way only: groups whose leader or term changed", elections...)
 }
 
 // TestLeaderIsolated cuts a leader off from the other nodes while the clients still reach it.
 func TestLeaderIsolated(t *testing.T) {
+	parallel(t)
 	network := broken(t)
 	c := newCluster(t, lab.Options{Network: network, Warnings: []string{linkLost, controllerLost}})
 	c.StartAll()
@@ -107,9 +104,8 @@ func TestLeaderIsolated(t *testing.T) {
 	o.AnswerTime = answerTime
 	l := startLoad(t, o)
 	random := seeded(t)
-	var longest time.Duration
-	times := form(2, 10)
-	for range times {
+	var gaps []time.Duration
+	for range form(2, 10) {
 		node, led := victim(c, c.AwaitInSync(lab.Patience, topic), random)
 		cut := l.Now()
 		for _, other := range c.Members() {
@@ -119,10 +115,9 @@ func TestLeaderIsolated(t *testing.T) {
 		}
 		awaitServed(c, l, led, cut)
 		awaitServed(c, l, l.Partitions(), l.Now())
-		longest = max(longest, l.Gap(led, load.Window{From: cut, To: l.Now()}))
+		gaps = append(gaps, l.Gap(led, load.Window{From: cut, To: l.Now()}))
 		network.Heal()
 	}
 	finish(t, c, l)
-	row(t, "leader isolated while clients still reach it: unavailable", atMost(1500*time.Millisecond),
-		longest <= limit(1500*time.Millisecond), "max %s of %d", show(longest), times)
+	timeRow(t, "leader isolated while clients still reach it: unavailable", 1500*time.Millisecond, gaps...)
 }

@@ -18,7 +18,7 @@ const moved = 50 // partitions
 const removed = `^(node stops serving clients|chronik stopped after an error)$`
 
 func TestNodeAddedPartitionsMovedNodeRemoved(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := newCluster(t, lab.Options{Spare: 1, Warnings: []string{linkLost, controllerLost, removed}})
 	c.StartAll()
 	c.Create(topic, moved, 3)
@@ -71,10 +71,7 @@ func moveEverything(t *testing.T, c *lab.Cluster, client *kgo.Client, target map
 		controller.Kill()
 		controller.Start()
 	}
-	under, err := c.Reassigning(t.Context(), client)
-	if err != nil {
-		t.Fatal(err)
-	}
+	under := reassigning(c, client)
 	canceled, again := make(map[int32][]int32), make(map[int32][]int32)
 	for _, p := range under[topic] {
 		if p%5 == 0 {
@@ -91,17 +88,42 @@ func moveEverything(t *testing.T, c *lab.Cluster, client *kgo.Client, target map
 	awaitMoved(c, client)
 }
 
-func command(t *testing.T, n *lab.Node, arguments ...string) {
+// command runs a subcommand that must succeed and returns its output.
+func command(t *testing.T, n *lab.Node, arguments ...string) string {
 	t.Helper()
-	output, err := n.Command(arguments...)
-	t.Logf("%v\n%s", arguments, output)
+	output, err := repeatCommand(t, n, arguments...)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return output
+}
+
+// repeatCommand runs a subcommand until it succeeds, as an operator does when the controller has changed or the time
+// of --within has run out. Commands that work on files, and all commands of a measurement, run only once.
+func repeatCommand(t *testing.T, n *lab.Node, arguments ...string) (output string, err error) {
+	t.Helper()
+	err = lab.Poll(t.Context(), lab.Patience, func(context.Context) error {
+		output, err = n.Command(arguments...)
+		t.Logf("%v: %v\n%s", arguments, err, output)
+		if full || arguments[0] != "cluster" {
+			return lab.Permanent(err)
+		}
+		return err
+	})
+	return output, err
+}
+
+// reassigning returns the partitions that are being moved, by topic.
+func reassigning(c *lab.Cluster, client *kgo.Client) (under map[string][]int32) {
+	c.Until(lab.Patience, "list the reassignments", func(ctx context.Context) (err error) {
+		under, err = c.Reassigning(ctx, client)
+		return err
+	})
+	return under
 }
 
 func awaitMoved(c *lab.Cluster, client *kgo.Client) {
-	c.Until(4*lab.Patience, "no reassignment under way", func(ctx context.Context) error {
+	c.Until(lab.Patience, "no reassignment under way", func(ctx context.Context) error {
 		under, err := c.Reassigning(ctx, client)
 		if err == nil && len(under) > 0 {
 			err = fmt.Errorf("%d partitions are under way", len(under[topic]))
@@ -132,7 +154,7 @@ const uneven = 2
 // awaitBalance returns when replicas and leaders are spread evenly over the first nodes, with a description.
 func awaitBalance(c *lab.Cluster, nodes int) string {
 	var spread string
-	c.Until(2*lab.Patience, "balance", func(ctx context.Context) error {
+	c.Until(lab.Patience, "balance", func(ctx context.Context) error {
 		view, err := c.Node(1).View(ctx, topic)
 		if err != nil {
 			return err
@@ -159,11 +181,10 @@ func awaitBalance(c *lab.Cluster, nodes int) string {
 }
 
 func TestStatusTellsWhatIsWrong(t *testing.T) {
+	parallel(t)
 	c := running(t, lab.Options{Warnings: []string{linkLost, controllerLost}}, loadPartitions)
 	for _, n := range c.Members() {
-		if output, err := n.Command("cluster", "status"); err != nil {
-			t.Errorf("node %d: %v\n%s", n.ID, err, output)
-		}
+		command(t, n, "cluster", "status")
 	}
 	c.Node(2).Kill()
 	c.Until(lab.Patience, "status fails while a node is down", func(context.Context) error {

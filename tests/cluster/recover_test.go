@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 	"github.com/chronik-go/chronik/tests/topics"
 )
@@ -17,15 +19,13 @@ const leaderless = `^serving clients before all partitions have a leader$`
 // TestTheLastOfTwoNodesGoesOnAlone loses one of two nodes for good. The other one has all records, and no majority for
 // anything until somebody says so. Later it gets a new companion.
 func TestTheLastOfTwoNodesGoesOnAlone(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := newCluster(t, lab.Options{Nodes: 2, Warnings: []string{heldUp, linkLost, controllerLost, refounded, removed, leaderless}})
 	c.StartAll()
 	left, lost := c.Node(1), c.Node(2)
-	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
-	defer cancel()
-	if err := topics.CreateAssigned(ctx, c.Client(left), "pair", [][]int32{{2, 1}}, nil); err != nil {
-		t.Fatal(err)
-	}
+	c.CreateWith(func(ctx context.Context, client *kgo.Client) error {
+		return topics.CreateAssigned(ctx, client, "pair", [][]int32{{2, 1}}, nil)
+	})
 	c.AwaitInSync(lab.Patience, "pair")
 	keep(t, c, "pair", 0, 20, "")
 	lost.Kill()
@@ -49,7 +49,7 @@ func TestTheLastOfTwoNodesGoesOnAlone(t *testing.T) {
 	keep(t, c, "pair", 20, 21, "")
 	lost.Start()
 	awaitBrokers(c, 2)
-	command(t, left, "cluster", "raise-copies", "--within", "25s")
+	command(t, left, "cluster", "raise-copies")
 	c.AwaitInSync(lab.Patience, "pair")
 	left.Kill()
 	left.Start()
@@ -75,11 +75,12 @@ func recopy(t *testing.T, dir string) bool {
 
 // TestTheLastOfThreeNodesRemovesTheOthers does what `recover` says to do.
 func TestTheLastOfThreeNodesRemovesTheOthers(t *testing.T) {
+	parallel(t)
 	warnings := []string{heldUp, linkLost, controllerLost, refounded, removed, leaderless}
 	c := newCluster(t, lab.Options{Nodes: 3, Warnings: warnings})
 	c.StartAll()
 	left := c.Node(1)
-	command(t, left, "cluster", "status", "--wait", "20s")
+	command(t, left, "cluster", "status", "--wait", lab.Patience.String())
 	c.Node(3).Kill()
 	c.Node(2).Kill()
 	left.Kill()
@@ -88,5 +89,5 @@ func TestTheLastOfThreeNodesRemovesTheOthers(t *testing.T) {
 	for _, id := range []string{"2", "3"} {
 		command(t, left, "cluster", "remove-node", id, "--force", "--within", "10s")
 	}
-	command(t, left, "cluster", "status", "--wait", "20s")
+	command(t, left, "cluster", "status", "--wait", lab.Patience.String())
 }

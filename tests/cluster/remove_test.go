@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -22,7 +21,7 @@ var padding = strings.Repeat(" ", 400<<10)
 // partition and one of two of others, which no majority is left of. All take records again, and only what was on
 // that node alone is gone. The node does come back, and brings nothing of it back to life.
 func TestLostNodeIsGivenUp(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := newCluster(t, lab.Options{Warnings: []string{linkLost, controllerLost, removed, refused, refounded}})
 	c.StartAll()
 	assigned := map[string][][]int32{"alone": {{1}, {3}}, "pair": {{3, 1}, {1, 2}, {2, 3}}}
@@ -78,11 +77,13 @@ func valuesOf(t *testing.T, c *lab.Cluster, name string, partition int32, count 
 	reader := c.Client(c.Node(2), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{
 		name: {partition: kgo.NewOffset().AtStart()},
 	}))
-	for len(values) < count && ctx.Err() == nil {
-		reader.PollFetches(ctx).EachRecord(func(r *kgo.Record) { values = append(values, strings.TrimSpace(string(r.Value))) })
-	}
-	if err := ctx.Err(); err != nil {
-		values = append(values, fmt.Sprint(err))
+	defer reader.Close()
+	for len(values) < count {
+		fetches := reader.PollFetches(ctx)
+		if errs := fetches.Errors(); len(errs) > 0 {
+			t.Fatalf("read %s-%d after %d of %d records: %v", name, partition, len(values), count, errs)
+		}
+		fetches.EachRecord(func(r *kgo.Record) { values = append(values, strings.TrimSpace(string(r.Value))) })
 	}
 	return values
 }

@@ -11,9 +11,20 @@ import (
 
 // Disks that are replaced before the others have what was on them.
 
-// awaitVoters returns when so many nodes vote in the metadata log.
+// awaitVoters returns when so many nodes vote in the metadata log and no node waits for its vote.
 func awaitVoters(c *lab.Cluster, count int) {
 	c.Until(lab.Patience, "all vote in the metadata log", func(ctx context.Context) error {
+		for _, n := range c.Running() {
+			status, err := n.Status(ctx)
+			if err != nil {
+				return err
+			}
+			for _, other := range status.Nodes {
+				if other.Voteless {
+					return fmt.Errorf("node %d says that node %d has no vote", n.ID, other.ID)
+				}
+			}
+		}
 		quorum, err := c.Node(1).Quorum(ctx)
 		if err == nil && len(quorum.Voters) != count {
 			err = fmt.Errorf("got the quorum %+v", quorum)
@@ -25,14 +36,13 @@ func awaitVoters(c *lab.Cluster, count int) {
 // TestLastWholeCopyIsNotReplaced gives two nodes new disks, the second one before the first has copied what it needs.
 // Then the third node has the last whole copy. It must not be taken in without it, and goes on with it.
 func TestLastWholeCopyIsNotReplaced(t *testing.T) {
-	beside(t)
-	c := newCluster(t, lab.Options{
-		Warnings: []string{heldUp, linkLost, controllerLost, refounded, notStarted}, Env: []string{slowCopies},
-	})
+	parallel(t)
+	c := newCluster(t, lab.Options{Warnings: []string{heldUp, linkLost, controllerLost, refounded, notStarted}})
 	c.StartAll()
 	c.CreateAssigned("three", [][]int32{{1, 2, 3}})
 	c.AwaitInSync(lab.Patience, "three")
 	keep(t, c, "three", 0, 12, large)
+	release := holdCopies(c, "three")
 	for _, id := range []int32{2, 3} {
 		c.Node(id).Kill()
 		c.Node(id).Wipe()
@@ -47,14 +57,15 @@ func TestLastWholeCopyIsNotReplaced(t *testing.T) {
 	last.Wipe()
 	rename(t, last.Data+".disk", last.Data)
 	last.Start()
-	c.AwaitInSync(2*lab.Patience, "three")
+	release()
+	c.AwaitInSync(lab.Patience, "three")
 	kept(t, c, "three", 12)
 }
 
 // TestTwoOfThreeDisksAreLost: each of the two nodes is put off until the other one is back, since nobody knows whether
 // the third one has everything. They are taken out, as their logs say, one after the other, and join again.
 func TestTwoOfThreeDisksAreLost(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := newCluster(t, lab.Options{Nodes: 5, Warnings: []string{
 		heldUp, linkLost, controllerLost, refounded, removed, refused, notStarted,
 		"broker could not register with the cluster; retrying",
@@ -72,25 +83,14 @@ func TestTwoOfThreeDisksAreLost(t *testing.T) {
 		n.Launch()
 	}
 	for _, n := range lost {
-		c.Until(lab.Patience, "the node says for whom it waits", func(context.Context) error {
-			if !said(n, "stop these brokers, run chronik-server cluster remove-node ID --force for each") {
-				return fmt.Errorf("it does not")
-			}
-			return nil
-		})
+		awaitSaid(c, n, "stop these brokers, run chronik-server cluster remove-node ID --force for each")
 		n.Kill()
 	}
-	takeOut := func(id string) error {
-		_, err := c.Node(1).Command("cluster", "remove-node", id, "--force", "--within", "3s")
-		return err
-	}
-	if err := takeOut("3"); err == nil {
+	if _, err := c.Node(1).Command("cluster", "remove-node", "3", "--force", "--within", "3s"); err == nil {
 		t.Error("the records were given up while node 4 might still have them")
 	}
 	for _, id := range []string{"4", "3"} {
-		if err := takeOut(id); err != nil {
-			t.Errorf("node %s has not left: %v", id, err)
-		}
+		command(t, c.Node(1), "cluster", "remove-node", id, "--force", "--within", "3s")
 	}
 	for _, n := range lost {
 		n.Wipe()
@@ -103,7 +103,7 @@ func TestTwoOfThreeDisksAreLost(t *testing.T) {
 // TestOlderCopyOfOneNodeIsRefused restores one of three nodes from a copy of its directory. The node has promised
 // things since then that it would not know of, so it does not start, and says what to do.
 func TestOlderCopyOfOneNodeIsRefused(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := running(t, lab.Options{Warnings: []string{linkLost, controllerLost, notStarted, removed, refused}}, 1)
 	keep(t, c, topic, 0, 5, "")
 	n := c.Node(3)

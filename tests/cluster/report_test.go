@@ -15,10 +15,11 @@ import (
 
 // TestInSyncIsMeasured looks at what clients are told of a follower that dies, freezes and comes back.
 func TestInSyncIsMeasured(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, lab.Options{Warnings: []string{linkLost, controllerLost}})
 	c.StartAll()
 	follower := followerOf(c, loadPartitions)
-	awaitFollower(t, c, follower)
+	c.AwaitInSync(lab.Patience, topic)
 
 	frozen := time.Now()
 	follower.Freeze()
@@ -34,9 +35,8 @@ func TestInSyncIsMeasured(t *testing.T) {
 	follower.Start()
 	c.AwaitInSync(lab.Patience, topic)
 	// A silent link is given up after half a second; the rest is for telling everybody and for asking.
-	row(t, "follower frozen: told to be out of sync and offline by all others", atMost(time.Second),
-		silent <= limit(time.Second), "%s", show(silent))
-	row(t, "follower killed: the same", atMost(300*time.Millisecond), closed <= limit(300*time.Millisecond), "%s", show(closed))
+	timeRow(t, "follower frozen: told to be out of sync and offline by all others", time.Second, silent)
+	timeRow(t, "follower killed: the same", 300*time.Millisecond, closed)
 }
 
 // awaitOut returns when all running nodes tell clients that a node's replicas are neither in sync nor online.
@@ -59,6 +59,7 @@ func awaitOut(c *lab.Cluster, out *lab.Node) {
 
 // TestNodeOfAnotherClusterIsRefused gives a node the disk of a node that belongs to another cluster.
 func TestNodeOfAnotherClusterIsRefused(t *testing.T) {
+	parallel(t)
 	other := newCluster(t, lab.Options{})
 	other.StartAll()
 	other.End()
@@ -86,16 +87,19 @@ func TestNodeOfAnotherClusterIsRefused(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(stranger.Data)); err != nil {
 		t.Errorf("the data of the other cluster: %v", err)
 	}
-	for _, n := range []*lab.Node{c.Node(1), c.Node(3)} {
-		view, err := n.View(t.Context(), topic)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for p, partition := range view[topic] {
-			if slices.Contains(partition.InSync, stranger.ID) {
-				t.Errorf("node %d counts the stranger in: partition %d: %+v", n.ID, p, partition)
+	c.Until(lab.Patience, "the stranger is in no ISR", func(ctx context.Context) error {
+		for _, n := range []*lab.Node{c.Node(1), c.Node(3)} {
+			view, err := n.View(ctx, topic)
+			if err != nil {
+				return err
+			}
+			for p, partition := range view[topic] {
+				if slices.Contains(partition.InSync, stranger.ID) {
+					return fmt.Errorf("node %d says of partition %d: %+v", n.ID, p, partition)
+				}
 			}
 		}
-	}
+		return nil
+	})
 	stranger.Kill()
 }

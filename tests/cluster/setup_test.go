@@ -1,12 +1,13 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
-	"strings"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 	"github.com/chronik-go/chronik/tests/cluster/load"
@@ -37,37 +38,41 @@ const refused = `^(refused a connection from another node|node does not accept t
 
 const topic = "orders"
 
-// beside lets a test run beside another one that measures no times either, after those that do. At full length
-// each has the machine to itself.
-func beside(t *testing.T) {
+// patientLinks keeps a link from timing out, for tests in which no node is frozen or cut off. A measurement uses the
+// default.
+var patientLinks = form([]string{"CHRONIK_LIMITS_PEER_SILENCE=" + lab.Patience.String()}, nil)
+
+// longDeadline is the deadline of the steps that handle gigabytes in a measurement.
+var longDeadline = form(lab.Patience, 10*time.Minute)
+
+// parallel lets a test run beside the others. In a measurement each test has the machine to itself.
+func parallel(t *testing.T) {
 	if !full {
 		t.Parallel()
 	}
 }
 
-// newCluster prepares three nodes. At full length they begin with a disk at rest.
-func newCluster(t *testing.T, options lab.Options) *lab.Cluster {
+// newCluster prepares three nodes. In a measurement they begin with an idle disk and may log fewer warnings.
+func newCluster(t testing.TB, options lab.Options) *lab.Cluster {
 	t.Helper()
 	if full {
 		awaitRest(t)
 	}
-	options.Binary = server
+	options.Binary, options.Strict = server, full
 	if options.Nodes == 0 {
 		options.Nodes = 3
 	}
-	if testing.Short() && !full {
-		// Beside other tests a node does not get the processor for half a second now and then.
-		options.Warnings = append(options.Warnings, linkLost, controllerLost)
-	}
 	options.Warnings = append(options.Warnings, slowDisk)
 	options.Lines = append(options.Lines, slowSync, slowOpen, slowCopy)
-	// The disk is not what is tested, and machines that build are short of it.
-	options.Env = append(options.Env, "CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_TOPICS_AUTO_CREATE=false")
+	options.Env = slices.Concat(options.Env, []string{
+		"CHRONIK_STORAGE_RESERVE_BYTES=0", // The disk is not what is tested, and machines that build are short of it.
+		"CHRONIK_TOPICS_AUTO_CREATE=false", "CHRONIK_LIMITS_DRAIN_TIME=" + lab.Patience.String(),
+	})
 	return lab.New(t, options)
 }
 
 // running starts three nodes with a topic whose replicas are in sync.
-func running(t *testing.T, options lab.Options, partitions int32) *lab.Cluster {
+func running(t testing.TB, options lab.Options, partitions int32) *lab.Cluster {
 	t.Helper()
 	c := newCluster(t, options)
 	c.StartAll()
@@ -95,14 +100,26 @@ func seeded(t *testing.T) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, 0))
 }
 
+// The load of the tests that break something. The rate of a measurement shows a stall of a few milliseconds in each
+// partition, and two cores carry it with three nodes.
+const loadPartitions, loadBytes = 6, 500
+
+var (
+	loadRate = form(200, 600) // records a second
+	loadTick = form(60*time.Millisecond, 0)
+	// warmUp is how many records are acknowledged between two faults, while the clients return to all nodes.
+	warmUp = form(100, 600)
+)
+
 // options of a load on the topic, with one producer for each node.
 func options(c *lab.Cluster, partitions int32, rate, bytes int) load.Options {
 	return load.Options{
 		Topic: topic, Partitions: partitions, Seeds: c.Seeds(), Impatient: c.Impatient, Rate: rate, Bytes: bytes,
+		Tick: loadTick,
 	}
 }
 
-func startLoad(t *testing.T, o load.Options) *load.Load {
+func startLoad(t testing.TB, o load.Options) *load.Load {
 	t.Helper()
 	l, err := load.Start(o)
 	if err != nil {
@@ -112,9 +129,32 @@ func startLoad(t *testing.T, o load.Options) *load.Load {
 	return l
 }
 
+// awaitServed returns when each of the partitions has acknowledged a record that was sent after a time.
+func awaitServed(c *lab.Cluster, l *load.Load, partitions []int32, after time.Duration) {
+	c.Until(lab.Patience, "the partitions acknowledge", served(l, partitions, after))
+}
+
+func served(l *load.Load, partitions []int32, after time.Duration) func(context.Context) error {
+	return func(context.Context) error { return cmp.Or(lab.Permanent(l.Err()), l.Served(partitions, after)) }
+}
+
+// awaitAcked returns when so many more records are acknowledged, with a new one on every partition. It returns
+// the window in which that happened.
+func awaitAcked(c *lab.Cluster, l *load.Load, records int) load.Window {
+	from, before := l.Now(), l.Acked()
+	awaitServed(c, l, l.Partitions(), from)
+	c.Until(lab.Patience, fmt.Sprintf("%d more acknowledged records", records), func(context.Context) error {
+		if more := l.Acked() - before; more < records {
+			return cmp.Or(lab.Permanent(l.Err()), fmt.Errorf("there are %d", more))
+		}
+		return nil
+	})
+	return load.Window{From: from, To: l.Now()}
+}
+
 // finish stops the loads and checks that every acknowledged record is there once and in order, read through
 // each node, and that all replicas hold the same bytes. What is wrong fails the test and is returned.
-func finish(t *testing.T, c *lab.Cluster, loads ...*load.Load) error {
+func finish(t testing.TB, c *lab.Cluster, loads ...*load.Load) error {
 	t.Helper()
 	err := verify(t, c, loads...)
 	if err != nil {
@@ -123,9 +163,9 @@ func finish(t *testing.T, c *lab.Cluster, loads ...*load.Load) error {
 	return err
 }
 
-func verify(t *testing.T, c *lab.Cluster, loads ...*load.Load) error {
+func verify(t testing.TB, c *lab.Cluster, loads ...*load.Load) error {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*lab.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()
 	for _, l := range loads {
 		if err := l.Stop(ctx); err != nil {
@@ -147,19 +187,4 @@ func outcome(err error, l *load.Load) string {
 		return err.Error()
 	}
 	return fmt.Sprintf("0 of %d", l.Acked())
-}
-
-// sameLeaders says where leaders or their epochs changed between two views.
-func sameLeaders(before, after []lab.Partition) error {
-	var changes []string
-	for p := range before {
-		if before[p].Leader != after[p].Leader || before[p].Epoch != after[p].Epoch {
-			changes = append(changes, fmt.Sprintf("partition %d: leader %d at epoch %d became %d at %d",
-				p, before[p].Leader, before[p].Epoch, after[p].Leader, after[p].Epoch))
-		}
-	}
-	if len(changes) > 0 {
-		return errors.New(strings.Join(changes, "; "))
-	}
-	return nil
 }

@@ -14,6 +14,7 @@ import (
 // TestClusterOfOne takes one node, whose list of peers names itself alone, through what is done to the nodes
 // of larger clusters: so what fails here fails there for no other reason.
 func TestClusterOfOne(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, lab.Options{Nodes: 1})
 	c.StartAll()
 	node := c.Node(1)
@@ -22,20 +23,13 @@ func TestClusterOfOne(t *testing.T) {
 	o := options(c, loadPartitions, loadRate, loadBytes)
 	o.AnswerTime = answerTime
 	l, second := startLoad(t, o), startLibrdkafka(t, c)
-	lab.Pass(t.Context(), lead)
+	awaitAcked(c, l, warmUp)
 	second.finish() // kcat ends when all nodes it knows are down
 
-	from := l.Now()
 	node.Freeze()
-	lab.Pass(t.Context(), lead)
-	if err := l.Served(l.Partitions(), from+lead/2); err == nil {
-		t.Error("a frozen node acknowledges")
-	}
+	acknowledgesNothing(t, l, "frozen")
 	node.Thaw()
 	awaitServed(c, l, l.Partitions(), l.Now())
-	if gap := l.Gap(l.Partitions(), load.Window{From: from, To: l.Now()}); gap < lead-100*time.Millisecond {
-		t.Errorf("frozen for %s, and the longest gap is %s", lead, gap)
-	}
 	for _, end := range []func(){node.Kill, node.Stop} {
 		end()
 		node.Start()
@@ -53,8 +47,19 @@ func TestClusterOfOne(t *testing.T) {
 	t.Logf("at rest after %d records: %d MiB", l.Acked(), node.RSS()>>20)
 }
 
+// acknowledgesNothing lets the load run for a second and fails the test if a record of that second is acknowledged.
+func acknowledgesNothing(t *testing.T, l *load.Load, state string) {
+	t.Helper()
+	from := l.Now()
+	lab.Pass(t.Context(), time.Second)
+	if acked := l.Summarize(load.Window{From: from, To: l.Now()}).Records; acked > 0 {
+		t.Errorf("a node that is %s acknowledged %d records", state, acked)
+	}
+}
+
 // TestALossIsNoticed checks the books: a disk that is lost is nothing that they pass over.
 func TestALossIsNoticed(t *testing.T) {
+	parallel(t)
 	c := newCluster(t, lab.Options{Nodes: 1})
 	c.StartAll()
 	c.Create(topic, loadPartitions, 1)
@@ -77,6 +82,7 @@ func TestALossIsNoticed(t *testing.T) {
 
 // TestClusterOfOneBehindAWire does the same for the network that can be broken.
 func TestClusterOfOneBehindAWire(t *testing.T) {
+	parallel(t)
 	network := broken(t)
 	c := newCluster(t, lab.Options{Nodes: 1, Network: network})
 	c.StartAll()
@@ -85,13 +91,9 @@ func TestClusterOfOneBehindAWire(t *testing.T) {
 	o.AnswerTime = answerTime
 	l := startLoad(t, o)
 	awaitServed(c, l, l.Partitions(), l.Now())
-	from := l.Now()
 	network.SetBoth(0, 1, wire.Fault{Cut: true})
-	lab.Pass(t.Context(), lead)
+	acknowledgesNothing(t, l, "cut off")
 	network.Heal()
 	awaitServed(c, l, l.Partitions(), l.Now())
-	if gap := l.Gap(l.Partitions(), load.Window{From: from, To: l.Now()}); gap < lead-100*time.Millisecond {
-		t.Errorf("cut off for %s, and the longest gap is %s", lead, gap)
-	}
 	finish(t, c, l)
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/tests/cluster/lab"
-	"github.com/chronik-go/chronik/tests/cluster/load"
 )
 
 // firstWrite makes a topic with three replicas and writes to it with acks=all, both through one node that may
@@ -23,7 +22,7 @@ func firstWrite(ctx context.Context, c *lab.Cluster, n *lab.Node) (time.Time, er
 	if err := lab.Poll(ctx, lab.Patience, func(ctx context.Context) error { return createThrough(ctx, n, name) }); err != nil {
 		return time.Time{}, err
 	}
-	client, err := kgo.NewClient(append(c.Impatient(n.Kafka), kgo.ProducerLinger(0))...)
+	client, err := kgo.NewClient(append(c.Impatient(n.Kafka), kgo.ProducerLinger(0), kgo.UnknownTopicRetries(-1))...)
 	if err != nil {
 		return time.Time{}, err
 	}
@@ -80,63 +79,76 @@ func firstWrites(t *testing.T, c *lab.Cluster, begun time.Time) time.Duration {
 }
 
 func TestThreeNodesStartedTogether(t *testing.T) {
+	parallel(t)
 	var took []time.Duration
-	for range form(3, 20) {
-		c := newCluster(t, lab.Options{})
+	starts(t, "together", form(3, 20), func(c *lab.Cluster) {
 		begun := time.Now()
 		for _, n := range c.Members() {
 			n.Launch()
 		}
 		took = append(took, firstWrites(t, c, begun))
-		oneElection(t, c)
-		c.End()
-	}
-	slices.Sort(took)
-	row(t, "three nodes started together, to the first acks=all write on 3 replicas through the slowest node",
-		atMost(1500*time.Millisecond), took[len(took)-1] <= limit(1500*time.Millisecond),
-		"p50 %s, max %s of %d starts", show(load.Percentile(took, 50)), show(took[len(took)-1]), len(took))
+	})
+	timeRow(t, "three nodes started together, to the first acks=all write on 3 replicas through the slowest node",
+		1500*time.Millisecond, took...)
 }
 
-// oneElection fails the test unless the metadata has elected exactly one leader, at term 1 or 2.
-func oneElection(t *testing.T, c *lab.Cluster) {
+// starts founds so many clusters with the given function. Each must elect its metadata leader in one election.
+func starts(t *testing.T, how string, count int, start func(c *lab.Cluster)) {
 	t.Helper()
-	elections := c.Elections(lab.MetadataGroup)
-	quorum := c.AwaitQuorum()
-	if len(elections) != 1 || elections[0].Term > 2 || quorum.Epoch != int32(elections[0].Term) {
-		t.Errorf("elections of the metadata: got %d, now at epoch %d, want one at term 1 or 2", len(elections), quorum.Epoch)
-		for _, entry := range elections {
-			t.Log(entry.Line)
-		}
+	var elections []error
+	for range count {
+		elections = append(elections, withoutElections(t, func() error {
+			c := newCluster(t, lab.Options{Env: patientLinks})
+			defer c.End()
+			start(c)
+			return oneElection(t, c)
+		}))
 	}
+	electionsRow(t, "started "+how+": further elections of the metadata, or a term above 2", elections...)
+}
+
+// oneElection returns an error unless the metadata has elected exactly one leader, at term 1 or 2. Two leaders in one
+// term fail the test, since no delay excuses them.
+func oneElection(t *testing.T, c *lab.Cluster) error {
+	t.Helper()
+	awaitElection(c)
+	elections, quorum := c.Elections(lab.MetadataGroup), c.AwaitQuorum()
+	var terms []uint64
+	for _, entry := range elections {
+		if slices.Contains(terms, entry.Term) {
+			t.Errorf("the metadata had two leaders at term %d", entry.Term)
+		}
+		terms = append(terms, entry.Term)
+	}
+	if len(terms) != 1 || terms[0] > 2 || quorum.Epoch != int32(terms[0]) {
+		return fmt.Errorf("leaders were elected at the terms %d, and the epoch is %d", terms, quorum.Epoch)
+	}
+	return nil
 }
 
 const stagger = 2 * time.Second
 
 // TestNodesStartedTwoSecondsApart has the first two wait for the third, which may have the data of a cluster.
 func TestNodesStartedTwoSecondsApart(t *testing.T) {
-	var led, served time.Duration
-	trials := form(2, 10)
-	for range trials {
-		c := newCluster(t, lab.Options{})
+	parallel(t)
+	var led, serving []time.Duration
+	starts(t, "2 s apart", form(2, 10), func(c *lab.Cluster) {
 		for _, n := range c.Members()[:2] {
 			n.Launch()
 			lab.Pass(t.Context(), stagger)
+			awaitSaid(c, n, "waiting for other nodes")
 		}
 		if elections := c.Elections(lab.MetadataGroup); len(elections) > 0 {
 			t.Fatalf("two nodes of three elected a leader by themselves: %s", elections[0].Line)
 		}
 		third := c.Node(3).Launch()
-		led = max(led, awaitElection(c).Sub(third))
+		led = append(led, awaitElection(c).Sub(third))
 		c.Until(lab.Patience, "the third node serves", func(ctx context.Context) error { return serves(ctx, c, c.Node(3)) })
-		served = max(served, time.Since(third))
+		serving = append(serving, time.Since(third))
 		firstWrites(t, c, third)
-		oneElection(t, c)
-		c.End()
-	}
-	row(t, "started 2 s apart: metadata leader after the start of the last node", atMost(500*time.Millisecond),
-		led <= limit(500*time.Millisecond), "max %s of %d", show(led), trials)
-	row(t, "started 2 s apart: the third node serves after its own start", atMost(700*time.Millisecond),
-		served <= limit(700*time.Millisecond), "max %s of %d", show(served), trials)
+	})
+	timeRow(t, "started 2 s apart: metadata leader after the start of the last node", 500*time.Millisecond, led...)
+	timeRow(t, "started 2 s apart: the third node serves after its own start", 700*time.Millisecond, serving...)
 }
 
 // awaitElection returns when the first leader of the metadata said so.
@@ -168,19 +180,15 @@ func serves(ctx context.Context, c *lab.Cluster, n *lab.Node) error {
 }
 
 func TestEveryStartTakesOneElection(t *testing.T) {
+	parallel(t)
 	random := seeded(t)
-	trials := form(4, 20)
-	for range trials {
-		c := newCluster(t, lab.Options{})
+	starts(t, "in any order", form(4, 20), func(c *lab.Cluster) {
 		startInAnyOrder(t, c, random)
 		for _, n := range c.Members() {
 			n.AwaitReady()
 		}
 		firstWrites(t, c, time.Now())
-		oneElection(t, c)
-		c.End()
-	}
-	row(t, "elections of the metadata during starts in any order", "exactly 1 each, term ≤ 2", !t.Failed(), "%d starts", trials)
+	})
 }
 
 // startInAnyOrder starts the nodes up to a second apart.

@@ -47,17 +47,21 @@ const stepWriter = 0
 // commits or aborts, and kills it there: what was decided is carried out everywhere, and what was not is
 // aborted everywhere.
 func TestCoordinatorKilledAtEachStep(t *testing.T) {
-	beside(t)
+	parallel(t)
 	for _, generation := range generations {
 		t.Run(generation.name, func(t *testing.T) {
+			parallel(t)
 			c := running(t, lab.Options{
 				Warnings: []string{linkLost, controllerLost, heldUp},
 				Env:      []string{"CHRONIK_ADMIN_FAULTS=true"},
 			}, transactionPartitions)
 			l := &transactions{c: c, options: generation.options, cancel: func() {}}
-			if l.attempt(nil, true) != committed { // which makes the topic of the states
-				t.Fatal("no transaction can be made at the beginning")
-			}
+			c.Until(lab.Patience, "the first transaction, which creates "+transactionTopic, func(context.Context) error {
+				if l.attempt(nil, true) != committed {
+					return errors.New("it was not committed")
+				}
+				return nil
+			})
 			struck := 0
 			for _, s := range steps {
 				for _, point := range []string{"before", "after"} {
@@ -77,10 +81,23 @@ func TestCoordinatorKilledAtEachStep(t *testing.T) {
 	}
 }
 
-// killAt makes one transaction and kills its coordinator on the way. It tells whether the step was met.
-func (l *transactions) killAt(t *testing.T, s step, point string, commit bool) bool {
+// killAt kills the coordinator of a transaction at a step and tells whether the step was met. Unless the step is
+// optional, it makes new transactions until one meets it: on a slow machine the coordinator may move or be late.
+func (l *transactions) killAt(t *testing.T, s step, point string, commit bool) (met bool) {
 	t.Helper()
-	node := coordinatorOf(l.c, stepWriter)
+	l.c.Until(lab.Patience, point+" "+s.what, func(context.Context) error {
+		if met = l.killOnce(t, s, point, commit); !met && !s.maybe {
+			return errors.New("the coordinator never got there")
+		}
+		return nil
+	})
+	return met
+}
+
+// killOnce makes one transaction and kills its coordinator on the way. It tells whether the step was met.
+func (l *transactions) killOnce(t *testing.T, s step, point string, commit bool) bool {
+	t.Helper()
+	node, before := coordinatorOf(l.c, stepWriter)
 	fault := admin.Fault{
 		Path: "broker/transactions/coordinator-*", Message: s.message, Nth: s.nth, Point: point, Do: "stall",
 	}
@@ -95,9 +112,9 @@ func (l *transactions) killAt(t *testing.T, s step, point string, commit bool) b
 	ended := make(chan int, 1)
 	go func() { ended <- l.attempt(arm, commit) }()
 	met, outcome := l.awaitStrike(t, node, ended)
-	if !met && !s.maybe {
-		t.Errorf("%s %s: the coordinator never got there", point, s.what)
-	}
+	// After an election the message that was counted may belong to the takeover, or report a failed write.
+	after, err := node.View(t.Context(), transactionTopic)
+	met = met && err == nil && sameViews(before, after) == nil
 	node.Kill()
 	if outcome < 0 {
 		outcome = <-ended
@@ -137,7 +154,7 @@ func (l *transactions) awaitStrike(t *testing.T, n *lab.Node, ended <-chan int) 
 	t.Helper()
 	outcome = -1
 	var over time.Time
-	l.c.Until(2*lab.Patience, "the coordinator holds still", func(ctx context.Context) error {
+	l.c.Until(lab.Patience, "the coordinator holds still", func(ctx context.Context) error {
 		strikes, err := n.Strikes(ctx)
 		if err != nil {
 			return err

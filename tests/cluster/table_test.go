@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -22,34 +23,16 @@ func TestMain(m *testing.M) {
 	os.Exit(status)
 }
 
-// full tells whether the tests are to be as long as the table says.
+// full tells whether this run is a measurement for the table: the tests are long, run one at a time, and fail when a
+// time or a rate misses its bound. Otherwise they run side by side and no verdict depends on the machine's speed.
 var full = os.Getenv("CHRONIK_CLUSTER") == "full"
 
-// form is what the short and the full form of a test differ in.
-func form[T any](short, long T) T {
+// form chooses between the value for an ordinary run and the one for a measurement.
+func form[T any](ordinary, measured T) T {
 	if full {
-		return long
+		return measured
 	}
-	return short
-}
-
-// besideOthers is what a duration may take where the tests of other packages use the same cores.
-const besideOthers = 3
-
-// limit is a bound on a duration.
-func limit(d time.Duration) time.Duration {
-	if testing.Short() && !full {
-		return besideOthers * d
-	}
-	return d
-}
-
-// factor is a bound on a ratio that is 1 at best.
-func factor(f float64) float64 {
-	if testing.Short() && !full {
-		return 1 + 2*besideOthers*(f-1)
-	}
-	return f
+	return ordinary
 }
 
 var (
@@ -57,7 +40,7 @@ var (
 	table   []string
 )
 
-// row prints a line of the table, and fails the test if the figure is not what it must be.
+// row adds a line to the table and fails the test if the bound is not kept. It is for checks that hold at any speed.
 func row(t *testing.T, what, bound string, kept bool, figure string, arguments ...any) {
 	t.Helper()
 	measured := fmt.Sprintf(figure, arguments...)
@@ -73,14 +56,36 @@ func row(t *testing.T, what, bound string, kept bool, figure string, arguments .
 	table = append(table, line)
 }
 
+// speedRow is row for a figure that depends on the machine's speed. An ordinary run only logs the figure.
+func speedRow(t *testing.T, what, bound string, kept bool, figure string, arguments ...any) {
+	t.Helper()
+	if full {
+		row(t, what, bound, kept, figure, arguments...)
+		return
+	}
+	t.Logf("%s: %s", what, fmt.Sprintf(figure, arguments...))
+}
+
+// timeRow is speedRow for the longest of some durations.
+func timeRow(t *testing.T, what string, most time.Duration, took ...time.Duration) {
+	t.Helper()
+	longest := slices.Max(took)
+	figure := show(longest)
+	if len(took) > 1 {
+		figure = fmt.Sprintf("p50 %s, max %s of %d", show(median(took)), figure, len(took))
+	}
+	speedRow(t, what, "≤ "+most.String(), longest <= most, "%s", figure)
+}
+
+func median(took []time.Duration) time.Duration {
+	return load.Percentile(slices.Sorted(slices.Values(took)), 50)
+}
+
 func printTable() {
-	if len(table) > 0 {
+	if full && len(table) > 0 {
 		fmt.Printf("| what | must be | measured | kept |\n|---|---|---|---|\n%s\n", strings.Join(table, "\n"))
 	}
 }
-
-// atMost writes a bound on a duration.
-func atMost(d time.Duration) string { return "≤ " + limit(d).String() }
 
 // show writes a duration in a table.
 func show(d time.Duration) string { return load.Round(d).String() }

@@ -16,15 +16,16 @@ import (
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 )
 
-// What is moved, and how fast it may be copied.
+// The size of each partition, and the rates at which it is copied in bytes per second. At heldRate a copy takes hours,
+// so it is still under way whenever a test looks.
 const (
 	throttledBytes = 16 << 20
 	throttledRate  = 4 << 20
+	heldRate       = 1 << 10
 )
 
 // alterConfigs has a node set configs as kafka-reassign-partitions --throttle does; an empty value removes one.
-func alterConfigs(t *testing.T, n *lab.Node, kind kmsg.ConfigResourceType, name string, configs map[string]string) {
-	t.Helper()
+func alterConfigs(c *lab.Cluster, n *lab.Node, kind kmsg.ConfigResourceType, name string, configs map[string]string) {
 	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kind, name
 	for key, value := range configs {
@@ -37,92 +38,119 @@ func alterConfigs(t *testing.T, n *lab.Node, kind kmsg.ConfigResourceType, name 
 	}
 	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	request.Resources = append(request.Resources, resource)
-	answer, err := n.Ask(t.Context(), request)
-	if err == nil {
-		err = kerr.ErrorForCode(answer.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode)
+	c.Until(lab.Patience, "alter the configs of "+name, func(ctx context.Context) error {
+		answer, err := n.Ask(ctx, request)
+		if err != nil {
+			return err
+		}
+		return kerr.ErrorForCode(answer.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode)
+	})
+}
+
+// throttle sets the rate of the "leader" or "follower" side on some nodes; 0 removes it.
+func throttle(c *lab.Cluster, side string, rate int, nodes ...*lab.Node) {
+	value := ""
+	if rate > 0 {
+		value = strconv.Itoa(rate)
 	}
-	if err != nil {
-		t.Fatalf("configs of %s: %v", name, err)
+	for _, n := range nodes {
+		alterConfigs(c, n, kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(n.ID)),
+			map[string]string{side + ".replication.throttled.rate": value})
 	}
 }
 
-// TestThrottledReplicasAreCopiedSlowly: as slowly as either side is told to, while others are copied at once and
-// whoever writes notices nothing; and as fast as can be once the throttle is gone.
+// throttleReplicas names the replicas of a topic to which the rate of a side applies; "" names none.
+func throttleReplicas(c *lab.Cluster, side, name, replicas string) {
+	alterConfigs(c, c.Node(1), kmsg.ConfigResourceTypeTopic, name,
+		map[string]string{side + ".replication.throttled.replicas": replicas})
+}
+
+// holdCopies keeps every copy of a topic's partitions from finishing until release is called.
+func holdCopies(c *lab.Cluster, name string) (release func()) {
+	throttle(c, "leader", heldRate, c.Running()...)
+	throttleReplicas(c, "leader", name, "*")
+	return func() { throttleReplicas(c, "leader", name, "") }
+}
+
+// TestThrottledReplicasAreCopiedSlowly throttles either side of a copy. While the copy is under way, its partition
+// acknowledges records and a partition that is not throttled is moved completely. The copy ends when the throttle is
+// removed.
 func TestThrottledReplicasAreCopiedSlowly(t *testing.T) {
+	parallel(t)
+	// Both old replicas are throttled on the leader's side, because either may lead.
+	t.Run("leader", func(t *testing.T) { throttled(t, "leader", "0:1,0:2,1:1,1:2", 1, 2) })
+	t.Run("follower", func(t *testing.T) { throttled(t, "follower", "0:3,1:3", 3) })
+}
+
+// throttled moves three partitions from node 2 to node 3. The given replicas are those of the first two.
+func throttled(t *testing.T, side, replicas string, ids ...int32) {
+	parallel(t)
+	const measured, held, free = 0, 1, 2
 	c := newCluster(t, lab.Options{Warnings: []string{linkLost, controllerLost}})
 	c.StartAll()
 	c.CreateAssigned(topic, [][]int32{{1, 2}, {1, 2}, {1, 2}})
 	c.AwaitInSync(lab.Patience, topic)
 	client := c.Client(c.Node(1), kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerBatchCompression(kgo.NoCompression()))
-	value := make([]byte, 512<<10)
-	_, _ = rand.Read(value) // it never fails
-	write := func(partition int32, records, bytes int) {
-		t.Helper()
-		var all []*kgo.Record
-		for range records {
-			all = append(all, &kgo.Record{Partition: partition, Value: value[:bytes]})
-		}
-		if err := client.ProduceSync(t.Context(), all...).FirstErr(); err != nil {
-			t.Fatal(err)
-		}
-	}
 	for p := range int32(3) {
-		write(p, throttledBytes/len(value), len(value))
+		writeBytes(t, client, p, throttledBytes/(512<<10), 512<<10)
 	}
-
-	rate := strconv.Itoa(throttledRate)
-	for _, side := range []struct {
-		name      string
-		partition int32
-		broker    int32
-	}{{"leader", 0, 1}, {"follower", 1, 3}} {
-		alterConfigs(t, c.Node(side.broker), kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(side.broker)),
-			map[string]string{side.name + ".replication.throttled.rate": rate})
-		alterConfigs(t, c.Node(1), kmsg.ConfigResourceTypeTopic, topic, map[string]string{
-			side.name + ".replication.throttled.replicas": fmt.Sprintf("%d:%d", side.partition, side.broker),
-		})
-		begin := time.Now()
-		if err := c.Reassign(client, topic, map[int32][]int32{side.partition: {1, 3}}); err != nil {
+	move := func(partition int32) time.Time {
+		t.Helper()
+		begun := time.Now()
+		if err := c.Reassign(client, topic, map[int32][]int32{partition: {1, 3}}); err != nil {
 			t.Fatal(err)
 		}
-		for range 20 {
-			write(side.partition, 1, 1<<10) // two replicas in sync have it, whatever the third one does
-		}
-		if took := time.Since(begin); took > 3*time.Second {
-			t.Errorf("%s: 20 records took %v beside a throttled copy", side.name, took)
-		}
-		awaitReplicas(c, side.partition, 1, 3)
-		took, least := time.Since(begin), time.Duration(throttledBytes)*time.Second/throttledRate
-		row(t, fmt.Sprintf("%d MiB moved, %s throttled to %d MiB/s", throttledBytes>>20, side.name, throttledRate>>20),
-			least.String(), took > least*9/10 && took < 3*least, "%v", took.Round(time.Millisecond))
+		return begun
 	}
+	var nodes []*lab.Node
+	for _, id := range ids {
+		nodes = append(nodes, c.Node(id))
+	}
+	throttleReplicas(c, side, topic, replicas)
 
-	begin := time.Now() // partition 2 is on neither list, though both rates are still set
-	if err := c.Reassign(client, topic, map[int32][]int32{2: {1, 3}}); err != nil {
+	throttle(c, side, throttledRate, nodes...)
+	begun := move(measured)
+	awaitReplicas(c, measured, 1, 3)
+	took, least := time.Since(begun), time.Duration(throttledBytes)*time.Second/throttledRate
+	speedRow(t, fmt.Sprintf("%d MiB moved, %s throttled to %d MiB/s", throttledBytes>>20, side, throttledRate>>20),
+		least.String(), took > least*9/10 && took < 3*least, "%s", show(took))
+
+	throttle(c, side, heldRate, nodes...)
+	begun = move(held)
+	for range 20 {
+		writeBytes(t, client, held, 1, 1<<10) // Two replicas in sync have the record, whatever the third one does.
+	}
+	timeRow(t, "20 records written beside a copy whose "+side+" is throttled", 3*time.Second, time.Since(begun))
+	begun = move(free)
+	awaitReplicas(c, free, 1, 3)
+	timeRow(t, "a partition moved beside a copy whose "+side+" is throttled", 4*time.Second, time.Since(begun))
+	if under := reassigning(c, client)[topic]; !slices.Contains(under, held) {
+		t.Errorf("got the partitions %d under way, want %d, whose copy takes hours", under, held)
+	}
+	throttle(c, side, 0, nodes...)
+	awaitReplicas(c, held, 1, 3)
+}
+
+// writeBytes writes records of random bytes to a partition and waits until they are acknowledged.
+func writeBytes(t *testing.T, client *kgo.Client, partition int32, records, bytes int) {
+	t.Helper()
+	value := make([]byte, bytes)
+	_, _ = rand.Read(value) // It never fails.
+	var all []*kgo.Record
+	for range records {
+		all = append(all, &kgo.Record{Partition: partition, Value: value})
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
+	defer cancel()
+	if err := client.ProduceSync(ctx, all...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	awaitReplicas(c, 2, 1, 3)
-	if took := time.Since(begin); took > 4*time.Second {
-		t.Errorf("a partition that nobody throttles took %v", took)
-	}
-
-	alterConfigs(t, c.Node(1), kmsg.ConfigResourceTypeBroker, "1",
-		map[string]string{"leader.replication.throttled.rate": "1024"})
-	if err := c.Reassign(client, topic, map[int32][]int32{0: {1, 2}}); err != nil {
-		t.Fatal(err)
-	}
-	if under, err := c.Reassigning(t.Context(), client); err != nil || len(under[topic]) != 1 {
-		t.Errorf("at 1 KiB/s: %v, %v are under way", err, under) // it would take four hours
-	}
-	alterConfigs(t, c.Node(1), kmsg.ConfigResourceTypeBroker, "1",
-		map[string]string{"leader.replication.throttled.rate": ""})
-	awaitReplicas(c, 0, 1, 2)
 }
 
 // awaitReplicas returns when a partition lives on these nodes, and all of them have it.
 func awaitReplicas(c *lab.Cluster, partition int32, replicas ...int32) {
-	c.Until(2*lab.Patience, "reassigned", func(ctx context.Context) error {
+	c.Until(lab.Patience, "reassigned", func(ctx context.Context) error {
 		view, err := c.Node(1).View(ctx, topic)
 		if err != nil {
 			return err

@@ -2,9 +2,7 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,6 +14,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/coordinatorkit"
 	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/cluster/load"
 )
 
 // transactionTopic is where the state of transactions is kept.
@@ -42,6 +41,7 @@ type transactions struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 	ended   [writers]atomic.Int64 // transactions, by writer
+	pace    *load.Pace
 
 	mu       sync.Mutex
 	outcomes [writers][]int // by writer and number
@@ -50,7 +50,7 @@ type transactions struct {
 
 func startTransactions(t *testing.T, c *lab.Cluster, options ...kgo.Opt) *transactions {
 	ctx, cancel := context.WithCancel(t.Context())
-	l := &transactions{c: c, options: options, cancel: cancel}
+	l := &transactions{c: c, options: options, cancel: cancel, pace: load.NewPace(form(100*time.Millisecond, 0))}
 	for writer := range writers {
 		l.running.Go(func() {
 			if err := l.write(ctx, writer); err != nil {
@@ -73,7 +73,7 @@ func idOf(writer int) string { return fmt.Sprint("writer-", writer) }
 
 func (l *transactions) client(writer int) (*kgo.Client, error) {
 	options := append(l.c.Impatient(l.c.Seeds()[writer%len(l.c.Seeds())]), kgo.SeedBrokers(l.c.Seeds()...),
-		kgo.TransactionalID(idOf(writer)), kgo.TransactionTimeout(10*time.Second), kgo.ProducerLinger(0),
+		kgo.TransactionalID(idOf(writer)), kgo.TransactionTimeout(lab.Patience), kgo.ProducerLinger(0),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DefaultProduceTopic(topic))
 	return kgo.NewClient(append(options, l.options...)...)
 }
@@ -126,6 +126,7 @@ func (l *transactions) write(ctx context.Context, writer int) error {
 			continue
 		}
 		l.ended[writer].Add(1)
+		l.pace.Wait(ctx)
 	}
 	return nil
 }
@@ -195,19 +196,13 @@ func (l *transactions) verify(t *testing.T) error {
 	if l.problem != nil {
 		return l.problem
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*lab.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()
-	last, err := l.client(0)
+	last, err := l.endAll(ctx)
 	if err != nil {
-		return err
+		return fmt.Errorf("no transaction can be made at the end: %w", err)
 	}
-	defer last.Close()
-	for transact(last, writers, 0) != committed { // what is behind it in every partition has ended
-		if ctx.Err() != nil {
-			return errors.New("no transaction can be made at the end")
-		}
-	}
-	seen, err := l.read(ctx)
+	seen, err := l.read(ctx, last)
 	if err != nil {
 		return err
 	}
@@ -228,8 +223,30 @@ func (l *transactions) verify(t *testing.T) error {
 	return nil
 }
 
+// endAll commits one more transaction under each transactional id, which ends any transaction that its writer has left
+// open. These transactions name a writer that does not exist. It returns the number of the last one.
+func (l *transactions) endAll(ctx context.Context) (last int, err error) {
+	for writer := range writers {
+		err := lab.Poll(ctx, lab.Patience, func(context.Context) error {
+			client, err := l.client(writer)
+			if err != nil {
+				return lab.Permanent(err)
+			}
+			defer client.Close()
+			if last++; transact(client, writers, last) != committed {
+				return fmt.Errorf("the transaction of %s was not committed", idOf(writer))
+			}
+			return nil
+		})
+		if err != nil {
+			return 0, err
+		}
+	}
+	return last, nil
+}
+
 // read reads all partitions up to the last transaction and returns in how many of them each transaction is.
-func (l *transactions) read(ctx context.Context) (map[[2]int]int, error) {
+func (l *transactions) read(ctx context.Context, end int) (map[[2]int]int, error) {
 	offsets := map[int32]kgo.Offset{}
 	for partition := range int32(transactionPartitions) {
 		offsets[partition] = kgo.NewOffset().AtStart()
@@ -244,8 +261,8 @@ func (l *transactions) read(ctx context.Context) (map[[2]int]int, error) {
 	before := map[[2]int32]int{} // by partition and writer
 	for left := transactionPartitions; left > 0; {
 		fetches := client.PollFetches(ctx)
-		if ctx.Err() != nil {
-			return nil, fmt.Errorf("%d partitions have no end", left)
+		if errs := fetches.Errors(); len(errs) > 0 {
+			return nil, fmt.Errorf("%d partitions were not read to the end: %v", left, errs)
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			var writer, number int
@@ -254,7 +271,9 @@ func (l *transactions) read(ctx context.Context) (map[[2]int]int, error) {
 				return
 			}
 			if writer == writers {
-				left--
+				if number == end {
+					left--
+				}
 				return
 			}
 			place := [2]int32{r.Partition, int32(writer)}
@@ -272,31 +291,35 @@ func (l *transactions) read(ctx context.Context) (map[[2]int]int, error) {
 	return seen, nil
 }
 
-// coordinatorOf returns the node that coordinates the transactions of a writer.
-func coordinatorOf(c *lab.Cluster, writer int) *lab.Node {
+// coordinatorOf returns the node that coordinates the transactions of a writer, and the view that says so.
+func coordinatorOf(c *lab.Cluster, writer int) (*lab.Node, lab.View) {
 	view := c.AwaitInSync(lab.Patience, topic, transactionTopic)
 	states := view[transactionTopic]
-	return c.Node(states[coordinatorkit.PartitionOf(idOf(writer), int32(len(states)))].Leader)
+	return c.Node(states[coordinatorkit.PartitionOf(idOf(writer), int32(len(states)))].Leader), lab.View{transactionTopic: states}
 }
 
 // TestTransactionCoordinatorKilled kills the coordinator of one of the writers again and again, at any moment
 // of its transactions. TestCoordinatorKilledAtEachStep does so at chosen ones.
 func TestTransactionCoordinatorKilled(t *testing.T) {
+	parallel(t)
 	for _, generation := range generations {
 		t.Run(generation.name, func(t *testing.T) { coordinatorKilled(t, generation.name, generation.options) })
 	}
 }
 
 func coordinatorKilled(t *testing.T, generation string, options []kgo.Opt) {
+	parallel(t)
 	random := seeded(t)
 	c := running(t, lab.Options{Warnings: []string{linkLost, controllerLost}}, transactionPartitions)
 	l := startTransactions(t, c, options...)
 	l.awaitEnded(2)
 	var gaps []time.Duration
 	for range form(3, 30) {
-		node := coordinatorOf(c, random.IntN(writers))
-		lab.Pass(t.Context(), time.Duration(random.IntN(200))*time.Millisecond)
-		node.Kill()
+		node, _ := coordinatorOf(c, random.IntN(writers))
+		l.pace.Burst(func() {
+			l.awaitEnded(1 + random.Int64N(8))
+			node.Kill()
+		})
 		gaps = append(gaps, l.awaitEnded(2))
 		node.Start()
 		l.awaitEnded(2)
@@ -304,9 +327,8 @@ func coordinatorKilled(t *testing.T, generation string, options []kgo.Opt) {
 	c.AwaitInSync(lab.Patience, topic, transactionTopic)
 	ended := l.all()
 	broken := l.verify(t)
-	longest := slices.Max(gaps)
-	row(t, "transaction coordinator killed with -9, "+generation+": until every producer ends two again, longest",
-		atMost(4*time.Second), longest <= limit(4*time.Second), "%s of %d kills", show(longest), len(gaps))
+	timeRow(t, "transaction coordinator killed with -9, "+generation+": until every producer ends two again",
+		4*time.Second, gaps...)
 	row(t, "transactions of the "+generation+" lost, half there, repeated, out of order, or there though aborted",
 		"0", broken == nil, "%s", verdict(broken, ended))
 }

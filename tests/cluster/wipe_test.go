@@ -15,6 +15,7 @@ import (
 const bulk, bulkPartitions = "bulk", 8
 
 func TestNodeWiped(t *testing.T) {
+	parallel(t)
 	random := seeded(t)
 	c := running(t, lab.Options{Warnings: []string{linkLost, controllerLost}}, loadPartitions)
 	c.Create(bulk, bulkPartitions, 3)
@@ -22,22 +23,24 @@ func TestNodeWiped(t *testing.T) {
 	size := form[int64](384<<20, 2<<30)
 	o := options(c, bulkPartitions, 0, 0)
 	o.Topic = bulk
-	if err := load.Fill(t.Context(), o, size); err != nil {
+	ctx, cancel := context.WithTimeout(t.Context(), longDeadline)
+	defer cancel()
+	if err := load.Fill(ctx, o, size); err != nil {
 		t.Fatal(err)
 	}
 	c.AwaitInSync(lab.Patience, bulk)
 
-	const rate, bytes = 2000, 5000 // 10 MB/s
+	rate, bytes := form(loadRate, 2000), 5000 // 10 MB/s in a measurement
 	l := startLoad(t, options(c, loadPartitions, rate, bytes))
 	awaitServed(c, l, l.Partitions(), l.Now())
-	well := watch(t, l, form(4*time.Second, 20*time.Second))
+	well := awaitAcked(c, l, form(warmUp, 20*rate))
 	node := c.Node(random.Int32N(3) + 1)
 	node.Kill()
 	node.Wipe()
 	awaitServed(c, l, l.Partitions(), l.Now()) // the failover is another line of the table
 	from := l.Now()
 	node.Start()
-	view := c.AwaitInSync(10*time.Minute, bulk, topic)
+	view := c.AwaitInSync(longDeadline, bulk, topic)
 	copying := load.Window{From: from, To: l.Now()}
 	held := bytesOf(t, node, bulk, view) + bytesOf(t, node, topic, view)
 	perSecond := float64(held) / (copying.To - copying.From).Seconds()
@@ -47,10 +50,9 @@ func TestNodeWiped(t *testing.T) {
 		t.Error(err)
 	}
 	what := fmt.Sprintf("node wiped and restarted with %d MiB", size>>20)
-	least := form(10.0, 100) // beside other tests the copy gets a small part of the disk and of the processor
-	row(t, what+": full again", fmt.Sprintf("≥ %.0f MB/s", least), perSecond >= least*1e6,
+	speedRow(t, what+": full again", "≥ 100 MB/s", perSecond >= 100e6,
 		"%.0f MB/s (%s from its start)", perSecond/1e6, show(copying.To-copying.From))
-	row(t, what+": throughput of producers meanwhile", "≥ 80 %", share >= 0.8, "%.0f %%", 100*share)
+	speedRow(t, what+": throughput of producers meanwhile", "≥ 80 %", share >= 0.8, "%.0f %%", 100*share)
 }
 
 // throughput is what producers got through in a window, in bytes a second.
@@ -80,28 +82,34 @@ func bytesOf(t *testing.T, n *lab.Node, name string, view lab.View) (size int64)
 // TestWipedNodeDoesNotVote leaves two nodes that do not know the last acknowledged records: one missed them,
 // and one had them and lost its disk. Together they are two of three, and must not go on without the third.
 func TestWipedNodeDoesNotVote(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := running(t, lab.Options{Warnings: []string{linkLost, controllerLost}}, loadPartitions)
 	wiped, stale, keeper := c.Node(1), c.Node(2), c.Node(3)
 	l := startLoad(t, options(c, loadPartitions, loadRate, loadBytes))
-	lab.Pass(t.Context(), lead)
+	awaitAcked(c, l, warmUp)
 	stale.Kill()
 	awaitServed(c, l, l.Partitions(), l.Now())
-	lab.Pass(t.Context(), lead) // records that the stale node has never seen
+	awaitAcked(c, l, warmUp) // records that the stale node has never seen
 	wiped.Kill()
 	keeper.Kill()
 	wiped.Wipe()
 	stale.Launch()
 	wiped.Launch()
-	before := l.Acked()
-	lab.Pass(t.Context(), form(3*time.Second, 20*time.Second))
-	if after := l.Acked(); after != before {
-		t.Errorf("a wiped node and a stale one acknowledged %d records", after-before)
+	from := l.Now() // Only the two new processes can acknowledge a record that is sent from here on.
+	for _, n := range []*lab.Node{wiped, stale} {
+		c.Until(lab.Patience, "the node runs", func(ctx context.Context) error {
+			_, err := n.Status(ctx)
+			return err
+		})
 	}
-	leaders := 0
+	lab.Pass(t.Context(), form(3*time.Second, 20*time.Second))
+	if acked := l.Summarize(load.Window{From: from, To: l.Now()}).Records; acked > 0 {
+		t.Errorf("a wiped node and a stale one acknowledged %d records", acked)
+	}
+	named := 0
 	for _, n := range []*lab.Node{wiped, stale} {
 		if leader := leaderSeenBy(t, n); leader != "" {
-			leaders++
+			named++
 			t.Errorf("without the node that remembers: %s", leader)
 		}
 	}
@@ -113,7 +121,7 @@ func TestWipedNodeDoesNotVote(t *testing.T) {
 	c.AwaitInSync(lab.Patience, topic)
 	lost := finish(t, c, l)
 	row(t, "wiped node and stale node without the one that remembers: leaders; records lost afterwards", "0; 0",
-		lost == nil && leaders == 0, "%d; %s", leaders, outcome(lost, l))
+		lost == nil && named == 0, "%d; %s", named, outcome(lost, l))
 }
 
 // leaderSeenBy names a leader that a node tells clients of, if it tells them anything.

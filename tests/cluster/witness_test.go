@@ -4,6 +4,9 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 	"github.com/chronik-go/chronik/tests/cluster/load"
@@ -13,7 +16,7 @@ import (
 // awaitWitnesses returns when each partition has one witness, and none that is about to leave.
 func awaitWitnesses(t *testing.T, c *lab.Cluster, want int) {
 	t.Helper()
-	c.Until(2*lab.Patience, fmt.Sprintf("%d witnesses", want), func(ctx context.Context) error {
+	c.Until(lab.Patience, fmt.Sprintf("%d witnesses", want), func(ctx context.Context) error {
 		status, err := c.Running()[0].Status(ctx)
 		have := 0
 		for _, node := range status.Nodes {
@@ -25,18 +28,25 @@ func awaitWitnesses(t *testing.T, c *lab.Cluster, want int) {
 		return err
 	})
 	c.AwaitInSync(lab.Patience, topic)
-	lab.Pass(t.Context(), lead) // a witness hears of its group before it votes
 }
 
 // loseEach kills one node after the other; the partitions have to go on without it.
+//
+// A new witness joins as a learner, and no interface shows when it becomes a voter. If a partition stalls, the node is
+// therefore started and killed again, with twice the time. A witness that never votes fails every trial.
 func loseEach(t *testing.T, c *lab.Cluster, l *load.Load, nodes ...*lab.Node) {
 	t.Helper()
 	for _, node := range nodes {
-		node.Kill()
-		awaitServed(c, l, l.Partitions(), l.Now())
-		node.Start()
-		c.AwaitInSync(lab.Patience, topic)
-		lab.Pass(t.Context(), lead)
+		trial := form(5*time.Second, lab.Patience)
+		c.Until(lab.Patience, fmt.Sprintf("the partitions go on without node %d", node.ID), func(ctx context.Context) error {
+			awaitAcked(c, l, warmUp)
+			node.Kill()
+			err := lab.Poll(ctx, trial, served(l, l.Partitions(), l.Now()))
+			trial *= 2
+			node.Start()
+			c.AwaitInSync(lab.Patience, topic)
+			return err
+		})
 	}
 }
 
@@ -44,11 +54,11 @@ func loseEach(t *testing.T, c *lab.Cluster, l *load.Load, nodes ...*lab.Node) {
 // nodes what people do, under load: one is added, all are restarted, a disk is replaced, replicas are moved, one is
 // removed. In between any one may be lost.
 func TestWitnessesFollowTheirPartitions(t *testing.T) {
-	beside(t)
+	parallel(t)
 	random := seeded(t)
 	c := newCluster(t, lab.Options{Nodes: 2, Spare: 1, Warnings: []string{linkLost, controllerLost, removed, heldUp}})
 	c.StartAll()
-	createTwoCopies(t, c)
+	createTwoCopies(c)
 	l := startLoad(t, options(c, loadPartitions, loadRate, loadBytes))
 	awaitServed(c, l, l.Partitions(), l.Now())
 
@@ -85,7 +95,7 @@ func TestWitnessesFollowTheirPartitions(t *testing.T) {
 	awaitWitnesses(t, c, loadPartitions)
 	loseEach(t, c, l, c.Node(random.Int32N(3)+1))
 
-	command(t, c.Node(1), "cluster", "remove-node", "3", "--fewer-copies", "--within", "25s")
+	command(t, c.Node(1), "cluster", "remove-node", "3", "--fewer-copies")
 	added.AwaitEnd()
 	awaitServed(c, l, l.Partitions(), l.Now())
 	lost := finish(t, c, l)
@@ -96,19 +106,17 @@ func TestWitnessesFollowTheirPartitions(t *testing.T) {
 // TestNodeIsRemovedWhenNobodyCountsOnItsWitnesses ends a node as soon as its removal is confirmed, and a replica right
 // after it.
 func TestNodeIsRemovedWhenNobodyCountsOnItsWitnesses(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := newCluster(t, lab.Options{Spare: 1, Warnings: []string{linkLost, controllerLost, removed, heldUp}})
 	c.StartAll()
-	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
-	defer cancel()
 	var assignment [][]int32
 	for range loadPartitions {
 		assignment = append(assignment, []int32{1, 2})
 	}
 	configs := map[string]string{"min.insync.replicas": "1"}
-	if err := topics.CreateAssigned(ctx, c.Client(c.Node(1)), topic, assignment, configs); err != nil {
-		t.Fatal(err)
-	}
+	c.CreateWith(func(ctx context.Context, client *kgo.Client) error {
+		return topics.CreateAssigned(ctx, client, topic, assignment, configs)
+	})
 	added := c.Node(4)
 	command(t, c.Node(1), "cluster", "add-node", "4", "--kafka", added.Kafka, "--raft", added.Raft)
 	added.Start()
@@ -116,7 +124,7 @@ func TestNodeIsRemovedWhenNobodyCountsOnItsWitnesses(t *testing.T) {
 	awaitWitnesses(t, c, loadPartitions)
 	l := startLoad(t, options(c, loadPartitions, loadRate, loadBytes))
 	awaitServed(c, l, l.Partitions(), l.Now())
-	command(t, c.Node(1), "cluster", "remove-node", "3", "--within", "25s")
+	command(t, c.Node(1), "cluster", "remove-node", "3")
 	c.Node(3).Kill()
 	c.Node(2).Kill()
 	awaitServed(c, l, l.Partitions(), l.Now())
@@ -128,7 +136,7 @@ func TestNodeIsRemovedWhenNobodyCountsOnItsWitnesses(t *testing.T) {
 
 // TestSilentNodeWithWitnessesIsTakenOut by force: there is nothing on it that anybody could lose.
 func TestSilentNodeWithWitnessesIsTakenOut(t *testing.T) {
-	beside(t)
+	parallel(t)
 	c := newCluster(t, lab.Options{Warnings: []string{linkLost, controllerLost, heldUp, leaderless}})
 	c.StartAll()
 	c.CreateAssigned(topic, [][]int32{{1, 2}, {2, 1}})

@@ -7,6 +7,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/chronik-go/chronik/tests/node"
 )
 
 func TestMain(m *testing.M) {
@@ -69,13 +71,18 @@ func TestADiskThatHangsAnswersWhenItGoesOn(t *testing.T) {
 	go func() { written <- write(filepath.Join(dir, "file"), 1) }()
 	select {
 	case err := <-written:
-		t.Errorf("a disk that hangs answered: %v", err)
+		t.Fatalf("a disk that hangs answered: %v", err)
 	case <-time.After(100 * time.Millisecond):
 	}
 	if err := d.GoOn(); err != nil {
 		t.Fatal(err)
 	}
-	if err := <-written; err != nil {
-		t.Error(err)
+	select {
+	case err := <-written:
+		if err != nil {
+			t.Error(err)
+		}
+	case <-time.After(node.Deadline):
+		t.Error("the disk does not answer after it was told to go on")
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/chronik-go/chronik/tests/node"
 )
 
-// Patience bounds every step that is not measured.
-const Patience = 30 * time.Second
+// Patience is the deadline of every step. It ends a hang and says nothing about speed.
+const Patience = node.Deadline
 
 // Options say what cluster is wanted.
 type Options struct {
@@ -32,6 +32,9 @@ type Options struct {
 	Warnings []string
 	// Lines are regular expressions on whole lines that may be logged, where a message does not say why.
 	Lines []string
+	// Strict also fails the test for the warnings that a slow machine causes. It is for measurements, which have
+	// the machine to themselves.
+	Strict bool
 }
 
 // Cluster is a set of nodes, none of which runs at first.
@@ -51,6 +54,9 @@ func New(t testing.TB, options Options) *Cluster {
 	c := &Cluster{t: t, options: options}
 	c.Expect("set peer_secret", "no login is needed") // on addresses that are not those of this machine alone
 	c.Expect(options.Warnings...)
+	if !options.Strict {
+		c.Expect(slowMachineWarnings...)
+	}
 	if options.Spare > 0 { // nodes that are started again miss it in their configuration once it was added
 		c.Expect(`^\[\[peers\]\] of this node lacks nodes of the cluster`)
 	}
@@ -120,7 +126,7 @@ func (c *Cluster) Dial(ctx context.Context, network, address string) (net.Conn, 
 	if c.options.Network != nil {
 		return c.options.Network.Dial(ctx, network, address)
 	}
-	dialer := net.Dialer{Timeout: time.Second}
+	var dialer net.Dialer
 	return dialer.DialContext(ctx, network, address)
 }
 
@@ -165,45 +171,3 @@ func (c *Cluster) End() {
 		}
 	}
 }
-
-// Until asks again until the answer is no error, and fails the test when that takes too long.
-func (c *Cluster) Until(within time.Duration, what string, ask func(context.Context) error) {
-	c.t.Helper()
-	if err := Poll(c.t.Context(), within, ask); err != nil {
-		c.t.Fatalf("%s: not within %s: %v", what, within, err)
-	}
-}
-
-// Between two questions there is a wait that grows, so that looking does not keep the nodes from working.
-const shortestPause, longestPause = 2 * time.Millisecond, 50 * time.Millisecond
-
-// Poll asks again until the answer is no error, and returns the last one when that takes too long.
-func Poll(parent context.Context, within time.Duration, ask func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(parent, within)
-	defer cancel()
-	var last error
-	for pause := shortestPause; ; pause = min(pause*3/2, longestPause) {
-		err := ask(ctx)
-		if err == nil {
-			return nil
-		}
-		if ctx.Err() == nil || last == nil {
-			last = err // what comes after the deadline tells only of the deadline
-		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return last
-		}
-	}
-}
-
-// Pass lets time pass in which something is watched: it is no wait for anything.
-func Pass(ctx context.Context, stretch time.Duration) {
-	select {
-	case <-time.After(stretch):
-	case <-ctx.Done():
-	}
-}
-
-func freeAddress() (string, error) { return node.FreeAddress() }

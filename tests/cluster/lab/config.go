@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net"
 	"strings"
+
+	"github.com/chronik-go/chronik/tests/node"
 )
 
 // The ports of a node that has a network of its own. On loopback the nodes get free ones.
@@ -17,7 +19,7 @@ func (n *Node) takeAddresses() (err error) {
 		return nil
 	}
 	for _, address := range []*string{&n.Kafka, &n.Raft, &n.HTTP} {
-		if *address, err = freeAddress(); err != nil {
+		if *address, err = node.FreeAddress(); err != nil {
 			return err
 		}
 	}

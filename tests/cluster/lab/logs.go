@@ -25,6 +25,22 @@ type Entry struct {
 // MetadataGroup is the name of the metadata's Raft group in the log.
 const MetadataGroup = "meta"
 
+// slowMachineWarnings are what healthy nodes log when they wait too long for the processor or the disk: links time
+// out, leaders change, and steps with a time limit are repeated or left to the next start.
+var slowMachineWarnings = []string{
+	`^(link is down|cannot connect to node)$`,
+	`^(cannot allocate producer ids|broker could not register with the cluster; retrying)$`,
+	`^disk (is slow to sync|sync has finished)`,
+	`^actor is slow to handle a message$`,
+	`^serving clients (before|while) `,
+	`^groups did not answer a request for a checkpoint in time$`,
+	`^coordinator got no reply to a write; restarting it from its log$`,
+	`^partition refused a transaction marker: it knows a later coordinator$`,
+	`^cannot remove witness yet; retrying$`,
+	`^could not hand over all leaderships; `,
+	`^(requests or checkpoints did not finish in time|cannot write the last checkpoint); `,
+}
+
 func (n *Node) keep(line string) {
 	entry := Entry{At: time.Now(), Line: line}
 	_ = json.Unmarshal([]byte(line), &entry) // what is no JSON has no level

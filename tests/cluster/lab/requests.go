@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -19,7 +18,7 @@ var minInSync = map[string]string{"min.insync.replicas": "2"}
 // Create makes a topic through a member that runs, spread by the cluster itself.
 func (c *Cluster) Create(name string, partitions int32, replicas int16) {
 	c.t.Helper()
-	c.create(func(ctx context.Context, client *kgo.Client) error {
+	c.CreateWith(func(ctx context.Context, client *kgo.Client) error {
 		configs := minInSync
 		if replicas < 2 {
 			configs = nil
@@ -31,38 +30,23 @@ func (c *Cluster) Create(name string, partitions int32, replicas int16) {
 // CreateAssigned makes a topic whose partitions live where told, the preferred leader first.
 func (c *Cluster) CreateAssigned(name string, assignment [][]int32) {
 	c.t.Helper()
-	c.create(func(ctx context.Context, client *kgo.Client) error {
+	c.CreateWith(func(ctx context.Context, client *kgo.Client) error {
 		return topics.CreateAssigned(ctx, client, name, assignment, minInSync)
 	})
 }
 
-// creating bounds the making of a topic, which has hundreds of partitions in tests of many: on a machine that
-// does other things too, they take their time to start.
-const creating = 2 * time.Minute
-
-func (c *Cluster) create(create func(context.Context, *kgo.Client) error) {
+// CreateWith makes a topic with the given request. It repeats a request that fails, because the controller may
+// change meanwhile or take a slow node for dead. A request that failed may have made the topic all the same.
+func (c *Cluster) CreateWith(create func(context.Context, *kgo.Client) error) {
 	c.t.Helper()
 	client := c.Client(c.Running()[0])
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(c.t.Context(), creating)
-	defer cancel()
-	// A controller that changes meanwhile cannot tell whether a topic is made. Who asks again is told.
-	var err error
-	unsure := false
-	_ = Poll(ctx, creating, func(ctx context.Context) error { // its error is that of the last request
-		err = create(ctx, client)
-		if unsure && errors.Is(err, kerr.TopicAlreadyExists) {
-			err = nil
-		}
-		if errors.Is(err, kerr.RequestTimedOut) {
-			unsure = true
+	c.Until(Patience, "create a topic", func(ctx context.Context) error {
+		if err := create(ctx, client); !errors.Is(err, kerr.TopicAlreadyExists) {
 			return err
 		}
 		return nil
 	})
-	if err != nil {
-		c.t.Fatal(err)
-	}
 }
 
 // Sizes asks a node for the bytes in its logs of a topic, by partition. Its files may go on behind them, with
@@ -139,8 +123,19 @@ func (c *Cluster) AwaitQuorum() Quorum {
 	return quorum
 }
 
-// Reassign asks for other replicas of partitions of a topic; nil cancels what is under way.
+// Reassign asks for other replicas of partitions of a topic; nil cancels what is under way. It repeats the request
+// after a retriable error, such as a change of the controller.
 func (c *Cluster) Reassign(client *kgo.Client, name string, target map[int32][]int32) error {
+	return Poll(c.t.Context(), Patience, func(ctx context.Context) error {
+		err := reassign(ctx, client, name, target)
+		if code := new(kerr.Error); errors.As(err, &code) && !code.Retriable {
+			return Permanent(err)
+		}
+		return err
+	})
+}
+
+func reassign(ctx context.Context, client *kgo.Client, name string, target map[int32][]int32) error {
 	topic := kmsg.NewAlterPartitionAssignmentsRequestTopic()
 	topic.Topic = name
 	for partition, replicas := range target {
@@ -151,7 +146,7 @@ func (c *Cluster) Reassign(client *kgo.Client, name string, target map[int32][]i
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	request.TimeoutMillis = int32(Patience.Milliseconds())
 	request.Topics = append(request.Topics, topic)
-	response, err := request.RequestWith(c.t.Context(), client)
+	response, err := request.RequestWith(ctx, client)
 	if err != nil {
 		return fmt.Errorf("reassign %s: %w", name, err)
 	}

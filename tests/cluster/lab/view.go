@@ -30,6 +30,8 @@ type Status struct {
 	Nodes      []struct {
 		ID        int32 `json:"id"`
 		Witnesses int   `json:"witnesses"`
+		Alive     bool  `json:"alive"`
+		Voteless  bool  `json:"voteless"` // It has joined and has no vote in the metadata quorum yet.
 	} `json:"nodes"`
 }
 
@@ -53,7 +55,9 @@ func (n *Node) get(ctx context.Context, path string) ([]byte, error) {
 	return n.call(ctx, http.MethodGet, path, nil)
 }
 
-func (n *Node) call(ctx context.Context, method, path string, content []byte) ([]byte, error) {
+func (n *Node) call(parent context.Context, method, path string, content []byte) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(parent, Patience)
+	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, method, "http://"+n.HTTP+path, bytes.NewReader(content))
 	if err != nil {
 		return nil, err
@@ -72,17 +76,15 @@ func (n *Node) call(ctx context.Context, method, path string, content []byte) ([
 	return body, err
 }
 
-// answerTime bounds one question to one node.
-const answerTime = 2 * time.Second
-
 // Ask sends a request to this node and no other, and never again.
 func (n *Node) Ask(parent context.Context, request kmsg.Request) (kmsg.Response, error) {
-	client, err := kgo.NewClient(append(n.cluster.Impatient(n.Kafka), kgo.RequestRetries(0))...)
+	client, err := kgo.NewClient(append(n.cluster.Impatient(n.Kafka), kgo.RequestRetries(0),
+		kgo.RequestTimeoutOverhead(Patience))...)
 	if err != nil {
 		return nil, err
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(parent, answerTime)
+	ctx, cancel := context.WithTimeout(parent, Patience)
 	defer cancel()
 	response, err := client.SeedBrokers()[0].Request(ctx, request)
 	if err != nil {

@@ -13,7 +13,10 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
+
+	"github.com/chronik-go/chronik/tests/node"
 )
 
 // Librdkafka is a program that speaks through librdkafka: kcat, or confluent-kafka for Python with a script
@@ -85,7 +88,7 @@ type RdProducer struct {
 	output  bytes.Buffer
 	stop    chan struct{}
 	done    chan error
-	sent    int
+	sent    atomic.Int64
 }
 
 // Produce sends numbered lines at a rate, through one node, until Stop.
@@ -113,26 +116,31 @@ func (p *RdProducer) run(rate int) error {
 		case <-p.stop:
 			return p.input.Close()
 		}
-		for ; float64(p.sent) < float64(rate)*time.Since(begun).Seconds(); p.sent++ {
-			if _, err := fmt.Fprintf(p.input, "%d\n", p.sent); err != nil {
+		for ; float64(p.Sent()) < float64(rate)*time.Since(begun).Seconds(); p.sent.Add(1) {
+			if _, err := fmt.Fprintf(p.input, "%d\n", p.Sent()); err != nil {
 				return err
 			}
 		}
 	}
 }
 
+// Sent returns how many lines the producer has been given so far.
+func (p *RdProducer) Sent() int { return int(p.sent.Load()) }
+
 // Stop lets the producer finish and returns how many lines it was given. Each of them has been acknowledged
 // if there is no error.
 func (p *RdProducer) Stop() (int, error) {
+	hung := time.AfterFunc(node.Deadline, func() { _ = p.command.Process.Kill() }) // Wait reports the kill.
+	defer hung.Stop()
 	close(p.stop)
 	fed := <-p.done
 	if err := errors.Join(fed, p.command.Wait()); err != nil {
-		return p.sent, fmt.Errorf("the producer failed: %w\n%s", err, p.output.String())
+		return p.Sent(), fmt.Errorf("the producer failed: %w\n%s", err, p.output.String())
 	}
 	if strings.Contains(p.output.String(), "Delivery failed") {
-		return p.sent, fmt.Errorf("the producer failed:\n%s", p.output.String())
+		return p.Sent(), fmt.Errorf("the producer failed:\n%s", p.output.String())
 	}
-	return p.sent, nil
+	return p.Sent(), nil
 }
 
 // Verify reads the topic through one node and checks that it holds each of the first lines once, in order

@@ -10,6 +10,8 @@ mode, bootstrap, topic, *settings = sys.argv[1:]
 config = dict(setting.split("=", 1) for setting in settings)
 config["bootstrap.servers"] = bootstrap
 failed = []
+# Seconds after which a call counts as hung; the same as node.Deadline.
+DEADLINE = 180
 
 
 def delivered(error, message):
@@ -23,18 +25,18 @@ def produce():
     for line in sys.stdin:
         producer.produce(topic, line.rstrip("\n"), on_delivery=delivered)
         producer.poll(0)
-    left = producer.flush(60)
+    left = producer.flush(DEADLINE)
     return 1 if failed or left else 0
 
 
 def consume():
     consumer = Consumer(config | {
         "group.id": "lines", "enable.auto.commit": False, "enable.partition.eof": True, "fetch.wait.max.ms": 100})
-    partitions = consumer.list_topics(topic, timeout=10).topics[topic].partitions
+    partitions = consumer.list_topics(topic, timeout=DEADLINE).topics[topic].partitions
     consumer.assign([TopicPartition(topic, p, OFFSET_BEGINNING) for p in partitions])
     left = set(partitions)
     while left:
-        message = consumer.poll(10)
+        message = consumer.poll(DEADLINE)
         if message is None:
             return 1
         if message.error() is None:

@@ -23,6 +23,9 @@ type Options struct {
 	// AnswerTime bounds the wait for the answer to a request, where a frozen node must be given up. 0 leaves
 	// the client's default.
 	AnswerTime time.Duration
+	// Tick is how often a producer sends the records that are due; 0 means every millisecond. A longer tick saves
+	// processor time, because records share requests and fsyncs, and adds to the measured latency.
+	Tick time.Duration
 	// First is the id of the first producer; loads of one topic need distinct ids.
 	First uint32
 }
@@ -85,14 +88,14 @@ func (l *Load) clientOptions(seed string, id uint32) []kgo.Opt {
 	return options
 }
 
-// every is how often a producer looks at the clock. The records that are due then leave together.
-const every = time.Millisecond
+// shortestTick limits how often a producer looks at the clock. The records that are due then leave together.
+const shortestTick = time.Millisecond
 
 // run sends what is due until the context ends.
 func (p *producer) run(ctx context.Context) {
-	ticker := time.NewTicker(every)
-	defer ticker.Stop()
 	rate := float64(p.load.options.Rate) / float64(len(p.load.options.Seeds))
+	ticker := time.NewTicker(max(shortestTick, p.load.options.Tick))
+	defer ticker.Stop()
 	for sent := 0; ; {
 		select {
 		case <-ticker.C:

@@ -55,7 +55,8 @@ func New(hosts int) (*Network, error) {
 	if hosts < 1 || hosts > mostHosts {
 		return nil, fmt.Errorf("a network of %d hosts; it has 1 to %d", hosts, mostHosts)
 	}
-	own, err := os.Open("/proc/self/ns/net")
+	// /proc/self shows the namespace of the main thread, which another network may have moved for a moment.
+	own, err := os.Open("/proc/thread-self/ns/net")
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +107,7 @@ func (n *Network) Start(number int32, command *exec.Cmd) error {
 // Dial opens a connection from host 0 to an IP address. Its signature is that of net.Dialer.DialContext.
 func (n *Network) Dial(ctx context.Context, network, address string) (conn net.Conn, err error) {
 	// A dial of one address makes its socket on the goroutine that calls, so on the thread that is there.
-	dialer := net.Dialer{Timeout: time.Second}
+	var dialer net.Dialer
 	err = n.hosts[0].within(n.own, func() (err error) {
 		conn, err = dialer.DialContext(ctx, network, address)
 		return err

@@ -9,6 +9,8 @@ import (
 	"os/exec"
 	"testing"
 	"time"
+
+	"github.com/chronik-go/chronik/tests/node"
 )
 
 // The test binary serves as the program on the other hosts: it echoes what it is sent.
@@ -62,6 +64,8 @@ func serve(t *testing.T, n *Network, number int32) string {
 		_ = command.Process.Kill()
 		_ = command.Wait()
 	})
+	hung := time.AfterFunc(node.Deadline, func() { _ = command.Process.Kill() }) // This ends the read below.
+	defer hung.Stop()
 	if _, err := bufio.NewReader(out).ReadString('\n'); err != nil {
 		t.Fatal(err)
 	}
@@ -69,10 +73,10 @@ func serve(t *testing.T, n *Network, number int32) string {
 }
 
 // turn sends a byte and waits for it to come back.
-func turn(t *testing.T, conn net.Conn, patience time.Duration) (time.Duration, error) {
+func turn(t *testing.T, conn net.Conn, deadline time.Duration) (time.Duration, error) {
 	t.Helper()
 	begun := time.Now()
-	if err := conn.SetDeadline(begun.Add(patience)); err != nil {
+	if err := conn.SetDeadline(begun.Add(deadline)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := conn.Write([]byte{1}); err != nil {
@@ -84,7 +88,9 @@ func turn(t *testing.T, conn net.Conn, patience time.Duration) (time.Duration, e
 
 func dial(t *testing.T, n *Network, address string) net.Conn {
 	t.Helper()
-	conn, err := n.Dial(context.Background(), "tcp", address)
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
+	defer cancel()
+	conn, err := n.Dial(ctx, "tcp", address)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,11 +102,11 @@ func TestDelayCutAndHeal(t *testing.T) {
 	n := newNetwork(t, 2)
 	first, second := serve(t, n, 1), serve(t, n, 2)
 	conn, other := dial(t, n, first), dial(t, n, second)
-	if _, err := turn(t, conn, 5*time.Second); err != nil {
+	if _, err := turn(t, conn, node.Deadline); err != nil {
 		t.Fatal(err)
 	}
 	n.SetBoth(0, 1, Fault{Delay: 50 * time.Millisecond})
-	if took, err := turn(t, conn, 5*time.Second); err != nil || took < 100*time.Millisecond {
+	if took, err := turn(t, conn, node.Deadline); err != nil || took < 100*time.Millisecond {
 		t.Errorf("50 ms each way: got %s, %v", took, err)
 	}
 	n.Heal()
@@ -108,11 +114,11 @@ func TestDelayCutAndHeal(t *testing.T) {
 	if took, err := turn(t, conn, 300*time.Millisecond); err == nil {
 		t.Errorf("an answer came over a cut link after %s", took)
 	}
-	if _, err := turn(t, other, 5*time.Second); err != nil {
+	if _, err := turn(t, other, node.Deadline); err != nil {
 		t.Errorf("the other host: %v", err)
 	}
 	n.Heal()
-	if _, err := turn(t, conn, 10*time.Second); err != nil { // TCP sends again what was lost
+	if _, err := turn(t, conn, node.Deadline); err != nil { // TCP sends again what was lost
 		t.Errorf("after healing: %v", err)
 	}
 }
