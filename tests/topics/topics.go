@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/tests/node"
 )
 
 // Create makes a topic with one replica.
@@ -52,11 +55,7 @@ func create(
 		topic.Configs = append(topic.Configs, config)
 	}
 	request := kmsg.NewPtrCreateTopicsRequest()
-	request.Topics, request.TimeoutMillis = []kmsg.CreateTopicsRequestTopic{topic}, 30_000
-	// The brokers wait as long as the caller does.
-	if end, bound := ctx.Deadline(); bound {
-		request.TimeoutMillis = max(1, int32(time.Until(end).Milliseconds()))
-	}
+	request.Topics, request.TimeoutMillis = []kmsg.CreateTopicsRequestTopic{topic}, timeoutMillis(ctx)
 	response, err := request.RequestWith(ctx, client)
 	if err != nil {
 		return fmt.Errorf("create topic %s: %w", name, err)
@@ -65,6 +64,15 @@ func create(
 		return fmt.Errorf("create topic %s: %w", name, err)
 	}
 	return nil
+}
+
+// timeoutMillis returns the timeout of a request, so that the brokers wait as long as the caller does.
+func timeoutMillis(ctx context.Context) int32 {
+	wait := node.Deadline
+	if end, bound := ctx.Deadline(); bound {
+		wait = time.Until(end)
+	}
+	return int32(min(max(1, wait.Milliseconds()), math.MaxInt32))
 }
 
 // DeleteRecords moves the start of a partition and returns the new one.
@@ -76,7 +84,7 @@ func DeleteRecords(
 	topic := kmsg.NewDeleteRecordsRequestTopic()
 	topic.Topic, topic.Partitions = name, []kmsg.DeleteRecordsRequestTopicPartition{one}
 	request := kmsg.NewPtrDeleteRecordsRequest()
-	request.Topics, request.TimeoutMillis = []kmsg.DeleteRecordsRequestTopic{topic}, 30_000
+	request.Topics, request.TimeoutMillis = []kmsg.DeleteRecordsRequestTopic{topic}, timeoutMillis(ctx)
 	response, err := request.RequestWith(ctx, client)
 	if err != nil {
 		return 0, fmt.Errorf("delete records of %s-%d: %w", name, partition, err)
@@ -91,7 +99,7 @@ func Delete(ctx context.Context, client *kgo.Client, name string) error {
 	topic.Topic = &name
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.Topics, request.TopicNames = []kmsg.DeleteTopicsRequestTopic{topic}, []string{name}
-	request.TimeoutMillis = 30_000
+	request.TimeoutMillis = timeoutMillis(ctx)
 	response, err := request.RequestWith(ctx, client)
 	if err != nil {
 		return fmt.Errorf("delete topic %s: %w", name, err)
