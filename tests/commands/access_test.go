@@ -17,6 +17,7 @@ func joined(t *testing.T, name string) string {
 
 // A user gets a password from a file, from standard input or after a question, and never sees it again.
 func TestAUserFromBeginningToEnd(t *testing.T) {
+	t.Parallel()
 	const name = "jürgen müller" // and a password in a file that was saved on Windows
 	file := filepath.Join(t.TempDir(), "new.txt")
 	if err := os.WriteFile(file, []byte("\ufeffgeheim ü 1\r\nnot this\r\n"), 0o600); err != nil {
@@ -64,6 +65,7 @@ func TestAUserFromBeginningToEnd(t *testing.T) {
 
 // A wrong password for a new user changes nothing, and a long one works.
 func TestStrangePasswords(t *testing.T) {
+	t.Parallel()
 	chronik(t, "user", "set", "strange").reads("").fails(t, 2, "standard input is empty")
 	chronik(t, "user", "set", "strange", "--new-password-file", "/no/such").fails(t, 2, "/no/such")
 	chronik(t, "user", "set", "strange", "--only", "MD5").fails(t, 2, "neither SCRAM-SHA-256 nor")
@@ -103,6 +105,7 @@ func TestStrangePasswords(t *testing.T) {
 // One command allows all that a consumer needs, and one all that a producer needs; each is taken back by the
 // same words.
 func TestPermissionsByPurpose(t *testing.T) {
+	t.Parallel()
 	secret := joined(t, "ann")
 	chronik(t, "topic", "create", "ann-orders", "ann-bills").succeeds(t)
 	show := func() *call { return chronik(t, "topic", "show", "ann-orders").as("ann", secret) }
@@ -154,6 +157,7 @@ func TestPermissionsByPurpose(t *testing.T) {
 
 // An administrator may do everything.
 func TestAnAdminMayDoEverything(t *testing.T) {
+	t.Parallel()
 	secret := joined(t, "boss")
 	if got := chronik(t, "acl", "allow", "boss", "admin").succeeds(t); got != "boss may do everything\n" {
 		t.Errorf("got %q", got)
@@ -169,6 +173,7 @@ func TestAnAdminMayDoEverything(t *testing.T) {
 
 // Quotas are set for users, clients, both and addresses, and for all others.
 func TestAQuotaFromBeginningToEnd(t *testing.T) {
+	t.Parallel()
 	set := func(want string, arguments ...string) {
 		t.Helper()
 		if got := chronik(t, append([]string{"quota", "set"}, arguments...)...).succeeds(t); got != want+", on each node\n" {

@@ -48,6 +48,7 @@ func unpack(t *testing.T, name string) map[string]string {
 
 // One command collects what a bug report needs, and none of the secrets of the node.
 func TestABundleHasEverythingButSecrets(t *testing.T) {
+	t.Parallel()
 	folder := t.TempDir()
 	var kafka, http string
 	for _, address := range []*string{&kafka, &http} {
@@ -64,7 +65,7 @@ func TestABundleHasEverythingButSecrets(t *testing.T) {
 	if err := os.WriteFile(settings, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	process, err := node.Start(t.Context(), node.Options{Binary: program, Config: settings, Address: kafka, HTTP: http})
+	process, err := node.Start(bounded(t), node.Options{Binary: program, Config: settings, Address: kafka, HTTP: http})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,6 +114,7 @@ func TestABundleHasEverythingButSecrets(t *testing.T) {
 
 // A question for the password stays to be seen as long as a person needs.
 func TestABundleAsksForThePassword(t *testing.T) {
+	t.Parallel()
 	screen := chronik(t, "debug", "bundle", "-s", safe, "-u", admin, "-o", "bundle.tar.gz").atTerminal(t, 80)
 	screen.sees("Password of admin: ")
 	time.Sleep(1500 * time.Millisecond) // progress shows after a second

@@ -10,6 +10,7 @@ import (
 
 // Connected clients are listed with what they call themselves, their user, and what they do.
 func TestConnectedClientsAreListed(t *testing.T) {
+	t.Parallel()
 	makeUser(t, "visitor größe", "secret")
 	client, err := kgo.NewClient(kgo.SeedBrokers(safe), kgo.ClientID("odd \x1b[2J name"),
 		kgo.SoftwareNameAndVersion("some-software", "3.4"),
@@ -18,7 +19,7 @@ func TestConnectedClientsAreListed(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(client.Close)
-	if err := client.Ping(t.Context()); err != nil {
+	if err := client.Ping(bounded(t)); err != nil {
 		t.Fatal(err)
 	}
 	var found []struct {

@@ -14,7 +14,8 @@ import (
 )
 
 // three starts a cluster whose nodes have their HTTP listeners for their own machine, as by default, and returns
-// the address of each node, the configuration of the first one, and the processes.
+// the address of each node, the configuration of the first one, and the processes. A node counts as down only
+// when its connections close, and not when the machine stalls.
 func three(t *testing.T) (addresses []string, settings string, processes []*node.Process) {
 	t.Helper()
 	folder, peers := t.TempDir(), ""
@@ -33,13 +34,14 @@ func three(t *testing.T) (addresses []string, settings string, processes []*node
 	var starting sync.WaitGroup
 	for i := range processes {
 		http, file := free(), filepath.Join(folder, fmt.Sprintf("%d.toml", i+1))
-		text := fmt.Sprintf("node_id = %d\ndata_dir = %q\nbind = {metrics = %q}\nadmin.api_key = 'key %d'\n%s",
-			i+1, filepath.Join(folder, fmt.Sprint(i+1)), http, i+1, peers)
+		text := fmt.Sprintf("node_id = %d\ndata_dir = %q\nbind = {metrics = %q}\nadmin.api_key = 'key %d'\n"+
+			"limits.peer_silence = %q\n%s",
+			i+1, filepath.Join(folder, fmt.Sprint(i+1)), http, i+1, node.Deadline, peers)
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		starting.Go(func() {
-			process, err := node.Start(t.Context(), node.Options{Binary: program, Config: file, Address: addresses[i], HTTP: http})
+			process, err := node.Start(bounded(t), node.Options{Binary: program, Config: file, Address: addresses[i], HTTP: http})
 			if process != nil {
 				t.Cleanup(process.Kill)
 			}
@@ -58,14 +60,16 @@ func three(t *testing.T) (addresses []string, settings string, processes []*node
 // Who has the configuration of one node sees the clients, the actors and the state of all, and is told of those that
 // are missing.
 func TestOneNodeTellsOfAll(t *testing.T) {
+	t.Parallel()
 	addresses, settings, processes := three(t)
+	chronik(t, "cluster", "status", "-c", settings, "--wait", node.Deadline.String()).succeeds(t)
 	for i, address := range addresses {
 		client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.ClientID(fmt.Sprintf("visitor %d", i+1)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(client.Close)
-		if err := client.Ping(t.Context()); err != nil {
+		if err := client.Ping(bounded(t)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -104,6 +108,7 @@ func TestOneNodeTellsOfAll(t *testing.T) {
 		}
 	}
 	processes[2].Kill()
+	eventually(t, "node 1 to miss node 3", func() bool { return chronik(t, "cluster", "status", "-c", settings).run(t).status != 0 })
 	chronik(t, "cluster", "status", "-c", settings, "--wait", "1ms").fails(t, 1, "needs attention")
 	got := chronik(t, "client", "list", "-c", settings).with("CHRONIK_SERVER=").run(t)
 	if got.status != 0 || !strings.Contains(got.out, "visitor 2") || !strings.Contains(got.errors, "node 3 is") {

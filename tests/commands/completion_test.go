@@ -1,9 +1,11 @@
 package commands
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -34,39 +36,53 @@ func begin(t *testing.T, name string) *terminal {
 	if err := os.WriteFile(filepath.Join(c.home, "a-file.toml"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	command := exec.CommandContext(t.Context(), shell, shells[name].arguments...)
+	command := exec.CommandContext(bounded(t), shell, shells[name].arguments...)
 	command.Env = append(c.command.Env, "PATH="+c.home+":"+os.Getenv("PATH"), "LC_ALL=C.UTF-8")
 	command.Dir = c.home
 	s := (&call{command: command, home: c.home}).atTerminal(t, 200)
 	// It is killed by then, which is no error. Until it has ended it may write its history into the home.
 	t.Cleanup(func() { _ = command.Wait() })
-	s.types(shells[name].load + "; echo load''ed\r")
-	s.sees("loaded")
+	s.enters(shells[name].load)
 	return s
+}
+
+// completes types a line with tabs, and waits until the shell makes a text of it that contains each of some words. The
+// program gives up on a cluster that takes a second to tell names, so on a stalled machine the line is typed again.
+func (s *terminal) completes(keys string, words ...string) {
+	s.t.Helper()
+	eventually(s.t, fmt.Sprintf("%q to be completed to %q", keys, words), func() bool {
+		// Ctrl-A goes to the start of the line and Ctrl-E to its end. The quotes tell output from what was typed.
+		line := s.enters(keys + "\x01echo line'': \x05")
+		_, line, _ = strings.Cut(line, "line:")
+		return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(line, word) })
+	})
+}
+
+// enters types a command line and returns all that the shell shows until the command has ended.
+func (s *terminal) enters(keys string) string {
+	s.t.Helper()
+	before := len(s.sees(""))
+	s.types(fmt.Sprintf("%s; echo ended''-%d.\r", keys, before))
+	return s.sees(fmt.Sprintf("ended-%d.", before))[before:]
 }
 
 // Real shells complete commands, flags, files, and the names that the cluster has.
 func TestShellsComplete(t *testing.T) {
+	t.Parallel()
 	makeTopic(t, "completed-here", 1, 1, time.Now())
 	makeTopic(t, "completing", 1, 1, time.Now())
 	commit(t, "completed größe", "completed-here", 1)
 	for name := range shells {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			s := begin(t, name)
-			s.types("chronik-server gro\t")
-			s.sees("server group")
-			s.types("sho\tcompl\t")
-			s.sees(`größe`)
-			s.types("\r")
-			s.sees("classic group, Empty, 0 members") // the name was quoted as the shell wants it
-			s.types("chronik-server group seek x --top\tcompleti\t")
-			s.sees("completing")
-			s.types(" --conf\ta-f\t")
-			s.sees("a-file.toml")
-			s.types("\x15chronik-server acl list adm\t")
-			s.sees("list admin")
-			s.types("\x15chronik-server group show -s 127.0.0.1:1 comp\t\x15echo cal''m\r")
-			if shown := s.sees("calm"); strings.Contains(shown, "nothing listens") {
+			s.completes("chronik-server gro\tsho\tcompl\t", "group show completed größe")
+			eventually(t, "the completed name to be quoted as the shell wants it", func() bool {
+				return strings.Contains(s.enters("chronik-server group show compl\t"), "classic group, Empty, 0 members")
+			})
+			s.completes("chronik-server group seek x --top\tcompleti\t --conf\ta-f\t", "--topic completing", "--config a-file.toml")
+			s.completes("chronik-server acl list adm\t", "list admin")
+			if shown := s.enters("chronik-server group show -s " + nowhere + " comp\t\x15true"); strings.Contains(shown, "nothing listens") {
 				t.Errorf("a cluster that is not there disturbs the line: %q", shown)
 			}
 			s.types("exit\r")

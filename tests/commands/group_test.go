@@ -8,12 +8,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/tests/node"
 )
 
 // clientOf returns a client of the shared node, which may do everything.
 func clientOf(t testing.TB, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(open)}, options...)...)
+	client, err := kgo.NewClient(append([]kgo.Opt{
+		kgo.SeedBrokers(open), kgo.MetadataMinAge(100 * time.Millisecond), kgo.RequestTimeoutOverhead(node.Deadline),
+	}, options...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +30,7 @@ func makeTopic(t testing.TB, topic string, partitions int32, records int, began 
 	t.Helper()
 	client := clientOf(t, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(1<<10))
 	admin := kadm.NewClient(client)
-	if _, err := admin.CreateTopic(t.Context(), partitions, 1, nil, topic); err != nil {
+	if _, err := admin.CreateTopic(bounded(t), partitions, 1, nil, topic); err != nil {
 		t.Fatal(err)
 	}
 	for partition := range partitions {
@@ -35,7 +39,7 @@ func makeTopic(t testing.TB, topic string, partitions int32, records int, began 
 				Topic: topic, Partition: partition, Value: fmt.Append(nil, i),
 				Timestamp: began.Add(time.Duration(i) * time.Minute),
 			}
-			if err := client.ProduceSync(t.Context(), record).FirstErr(); err != nil {
+			if err := client.ProduceSync(bounded(t), record).FirstErr(); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -49,7 +53,7 @@ func commit(t testing.TB, group, topic string, positions ...int64) {
 	for partition, position := range positions {
 		offsets.Add(kadm.Offset{Topic: topic, Partition: int32(partition), At: position, LeaderEpoch: -1})
 	}
-	if err := kadm.NewClient(clientOf(t)).CommitAllOffsets(t.Context(), group, offsets); err != nil {
+	if err := kadm.NewClient(clientOf(t)).CommitAllOffsets(bounded(t), group, offsets); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -57,7 +61,7 @@ func commit(t testing.TB, group, topic string, positions ...int64) {
 // positions returns where a group is in the partitions of a topic.
 func positions(t testing.TB, group, topic string, partitions int32) []int64 {
 	t.Helper()
-	found, err := kadm.NewClient(clientOf(t)).FetchOffsets(t.Context(), group)
+	found, err := kadm.NewClient(clientOf(t)).FetchOffsets(bounded(t), group)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,11 +85,18 @@ func join(t testing.TB, group, topic string, next bool) {
 	if next {
 		options = append(options, kgo.ServerSideBalancer())
 	}
-	client := clientOf(t, options...)
-	for client.PollFetches(t.Context()).NumRecords() == 0 {
-		if t.Context().Err() != nil {
-			t.Fatal("the member gets no records")
+	awaitRecords(t, clientOf(t, options...))
+}
+
+// awaitRecords polls until a consumer has read something.
+func awaitRecords(t testing.TB, client *kgo.Client) {
+	t.Helper()
+	for ctx, read := bounded(t), 0; read == 0; {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			t.Fatal(err)
 		}
+		read = fetches.NumRecords()
 	}
 }
 
@@ -111,7 +122,9 @@ type groupShown struct {
 
 // The lag of a group is told in records, and in seconds by the time of the oldest record that it has not read.
 func TestGroupsAreListedWithTheirLag(t *testing.T) {
-	makeTopic(t, "lag", 2, 10, time.Now().Add(-time.Hour))
+	t.Parallel()
+	begun := time.Now()
+	makeTopic(t, "lag", 2, 10, begun.Add(-time.Hour))
 	commit(t, "lag-some", "lag", 10, 5)
 	commit(t, "lag-none", "lag", 10, 10)
 	var groups []groupShown
@@ -121,17 +134,21 @@ func TestGroupsAreListedWithTheirLag(t *testing.T) {
 	}
 	one := groups[1]
 	const want = 55 * 60 // record 5 was written 55 minutes ago
-	if one.State != "Empty" || one.Type != "classic" || *one.Lag != 5 || *one.Behind < want || *one.Behind > want+120 {
+	if one.State != "Empty" || one.Type != "classic" || *one.Lag != 5 || *one.Behind < want || *one.Behind > want+time.Since(begun).Seconds()+1 {
 		t.Errorf("got %+v with lag %d, %f s", one, *one.Lag, *one.Behind)
 	}
 	list := chronik(t, "group", "list", "lag-*").succeeds(t)
-	if !strings.Contains(list, "GROUP") || !strings.Contains(list, "lag-some  classic  Empty        0       1    5  55m") {
+	_, age, _ := strings.Cut(list, "lag-some  classic  Empty        0       1    5 ")
+	var minutes float64
+	if _, err := fmt.Sscanf(age, "%fm", &minutes); err != nil || !strings.Contains(list, "GROUP") ||
+		minutes < 55 || minutes > 55+time.Since(begun).Minutes()+0.1 {
 		t.Errorf("got\n%s", list)
 	}
 }
 
 // Members are shown with their client, host and partitions, in groups of both protocols.
 func TestMembersOfGroupsAreShown(t *testing.T) {
+	t.Parallel()
 	makeTopic(t, "members", 3, 1, time.Now())
 	join(t, "members-old", "members", false)
 	join(t, "members-new", "members", true)
@@ -158,6 +175,7 @@ func TestMembersOfGroupsAreShown(t *testing.T) {
 
 // Each way to say where a group goes leads there, and is shown before it is done.
 func TestGroupsAreMoved(t *testing.T) {
+	t.Parallel()
 	began := time.Now().Add(-time.Hour).Truncate(time.Second)
 	makeTopic(t, "moved", 2, 10, began)
 	commit(t, "moved-like", "moved", 3)
@@ -203,6 +221,7 @@ func TestGroupsAreMoved(t *testing.T) {
 
 // What cannot be done is refused with a sentence, and a new group can be given a place.
 func TestSeekRefusesWhatCannotBe(t *testing.T) {
+	t.Parallel()
 	makeTopic(t, "refused", 1, 1, time.Now())
 	seek := func(arguments ...string) *call {
 		return chronik(t, append([]string{"group", "seek", "refused"}, arguments...)...)
@@ -224,6 +243,7 @@ func TestSeekRefusesWhatCannotBe(t *testing.T) {
 
 // Deleting says what is forgotten; names of any kind are text to a terminal.
 func TestGroupsAreDeleted(t *testing.T) {
+	t.Parallel()
 	makeTopic(t, "deleted", 1, 2, time.Now())
 	names := []string{"deleted größe 尺寸", "deleted \x1b[2J\nx"}
 	for _, name := range names {
@@ -242,6 +262,7 @@ func TestGroupsAreDeleted(t *testing.T) {
 
 // Who lacks a permission sees only what is allowed, and learns what is missing.
 func TestGroupsNeedPermissions(t *testing.T) {
+	t.Parallel()
 	makeTopic(t, "guarded", 1, 3, time.Now())
 	commit(t, "guarded", "guarded", 1)
 	makeUser(t, "group-guest", "secret")
@@ -265,7 +286,7 @@ func TestGroupsNeedPermissions(t *testing.T) {
 func makeUser(t testing.TB, name, secret string) {
 	t.Helper()
 	for _, mechanism := range []kadm.ScramMechanism{kadm.ScramSha256, kadm.ScramSha512} {
-		answers, err := kadm.NewClient(clientOf(t)).AlterUserSCRAMs(t.Context(), nil, []kadm.UpsertSCRAM{{
+		answers, err := kadm.NewClient(clientOf(t)).AlterUserSCRAMs(bounded(t), nil, []kadm.UpsertSCRAM{{
 			User: name, Mechanism: mechanism, Iterations: 4096, Password: secret,
 		}})
 		if err == nil {
@@ -280,7 +301,7 @@ func makeUser(t testing.TB, name, secret string) {
 // allow gives a user permissions.
 func allow(t testing.TB, user string, permissions *kadm.ACLBuilder) {
 	t.Helper()
-	made, err := kadm.NewClient(clientOf(t)).CreateACLs(t.Context(),
+	made, err := kadm.NewClient(clientOf(t)).CreateACLs(bounded(t),
 		permissions.Allow("User:"+user).ResourcePatternType(kadm.ACLPatternLiteral))
 	if err == nil {
 		for _, one := range made {

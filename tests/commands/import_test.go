@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"context"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -18,9 +17,7 @@ func another(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	process, err := node.Start(ctx, node.Options{Binary: program, Data: filepath.Join(t.TempDir(), "data"), Address: address})
+	process, err := node.Start(bounded(t), node.Options{Binary: program, Data: filepath.Join(t.TempDir(), "data"), Address: address})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,19 +34,20 @@ func contentsOf(t *testing.T, server, topic string) string {
 // A topic moves to another cluster with offsets, holes, configs and groups; the command shows first what it does, goes on
 // with what has come since, and leaves alone what is no copy.
 func TestImportingTopics(t *testing.T) {
+	t.Parallel()
 	target := another(t)
-	chronik(t, "topic", "create", "moved-orders", "retention.ms=30d", "-p", "2").succeeds(t)
-	chronik(t, "topic", "create", "moved-empty", "cleanup.policy=compact").succeeds(t)
-	produced(t, "moved-orders", 300)
-	aborted(t, "moved-orders")
-	committed(t, "moved-readers", "moved-orders")
+	chronik(t, "topic", "create", "imported-orders", "retention.ms=30d", "-p", "2").succeeds(t)
+	chronik(t, "topic", "create", "imported-empty", "cleanup.policy=compact").succeeds(t)
+	produced(t, "imported-orders", 300)
+	aborted(t, "imported-orders")
+	committed(t, "imported-readers", "imported-orders")
 
-	move := []string{"import", "moved-*", "--from", open, "-s", target}
+	move := []string{"import", "imported-*", "--from", open, "-s", target}
 	refused := chronik(t, move...).run(t)
-	if refused.status != 2 || !strings.Contains(refused.out, "moved-orders") || !strings.Contains(refused.errors, "--yes") {
+	if refused.status != 2 || !strings.Contains(refused.out, "imported-orders") || !strings.Contains(refused.errors, "--yes") {
 		t.Errorf("got %+v, want the plan and a question", refused)
 	}
-	if got := chronik(t, "topic", "list", "-s", target).succeeds(t); strings.Contains(got, "moved") {
+	if got := chronik(t, "topic", "list", "-s", target).succeeds(t); strings.Contains(got, "imported") {
 		t.Errorf("something was changed without an answer: %s", got)
 	}
 	var done struct {
@@ -69,26 +67,26 @@ func TestImportingTopics(t *testing.T) {
 		done.Topics[1].Configs["retention.ms"] != "2592000000" || len(done.Groups) != 1 || done.Groups[0].Positions != 1 {
 		t.Errorf("got %+v", done)
 	}
-	if got, want := contentsOf(t, target, "moved-orders"), contentsOf(t, open, "moved-orders"); got != want || strings.Count(got, "\n") != 300 {
+	if got, want := contentsOf(t, target, "imported-orders"), contentsOf(t, open, "imported-orders"); got != want || strings.Count(got, "\n") != 300 {
 		t.Errorf("got %.300s, want %.300s", got, want)
 	}
-	for topic, want := range map[string]string{"moved-orders": "2592000000 (30d 0h)", "moved-empty": "compact"} {
+	for topic, want := range map[string]string{"imported-orders": "2592000000 (30d 0h)", "imported-empty": "compact"} {
 		if got := chronik(t, "topic", "show", topic, "-s", target).succeeds(t); !strings.Contains(got, want) || strings.Contains(got, "104857600") {
 			t.Errorf("got %s, want %s in it", got, want)
 		}
 	}
 
-	produced(t, "moved-orders", 50)
+	produced(t, "imported-orders", 50)
 	got := chronik(t, append(move, "--yes")...).succeeds(t)
 	if !strings.Contains(got, "partly copied") || !strings.Contains(got, "50 offsets") {
 		t.Errorf("got %s, want it to go on", got)
 	}
-	if got, want := contentsOf(t, target, "moved-orders"), contentsOf(t, open, "moved-orders"); got != want {
+	if got, want := contentsOf(t, target, "imported-orders"), contentsOf(t, open, "imported-orders"); got != want {
 		t.Errorf("got %.300s, want %.300s", got, want)
 	}
-	chronik(t, "write", "moved-orders", "-s", target).reads("mine\n").succeeds(t)
-	chronik(t, append(move, "--yes")...).fails(t, 1, `"moved-orders"`, "no copy", "--except")
-	chronik(t, append(move, "--yes", "--except", "moved-orders")...).succeeds(t)
+	chronik(t, "write", "imported-orders", "-s", target).reads("mine\n").succeeds(t)
+	chronik(t, append(move, "--yes")...).fails(t, 1, `"imported-orders"`, "no copy", "--except")
+	chronik(t, append(move, "--yes", "--except", "imported-orders")...).succeeds(t)
 }
 
 // aborted writes records whose transaction is rolled back.
@@ -106,16 +104,17 @@ func aborted(t *testing.T, topic string) {
 	for i := range records {
 		records[i] = &kgo.Record{Key: []byte("same"), Value: []byte("rolled back")}
 	}
-	if err := client.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
+	if err := client.ProduceSync(bounded(t), records...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
-	if err := client.EndTransaction(t.Context(), kgo.TryAbort); err != nil {
+	if err := client.EndTransaction(bounded(t), kgo.TryAbort); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // Permissions come along, and each cluster has its own login.
 func TestImportingBetweenLogins(t *testing.T) {
+	t.Parallel()
 	source := another(t)
 	chronik(t, "topic", "create", "login-orders", "-s", source).succeeds(t)
 	chronik(t, "write", "login-orders", "-s", source).reads("one\ntwo\n").succeeds(t)
@@ -138,9 +137,10 @@ func TestImportingBetweenLogins(t *testing.T) {
 
 // What cannot be done is told before anything is changed.
 func TestImportsThatCannotBe(t *testing.T) {
+	t.Parallel()
 	chronik(t, "import").fails(t, 2, "--from HOST:PORT")
 	chronik(t, "import", "--from", open).fails(t, 2, "the cluster that the copy would go to")
-	chronik(t, "import", "--from", "127.0.0.1:1").fails(t, 1, "--from says where to ask")
+	chronik(t, "import", "--from", nowhere).fails(t, 1, "--from says where to ask")
 	target := another(t)
 	chronik(t, "import", "no-such-topic", "--from", open, "-s", target).fails(t, 1, "no-such-topic")
 	chronik(t, "import", "__consumer_offsets", "--from", open, "-s", target).fails(t, 2, "of the cluster itself")

@@ -11,15 +11,13 @@ import (
 	"github.com/chronik-go/chronik/tests/node"
 )
 
-// patience bounds every wait.
-const patience = 60 * time.Second
-
 // What all tests share: the program, and a node where everything needs a permission.
 var (
 	program string
 	open    string // address of a listener without logins, whose clients may do everything
 	safe    string // address of one with logins
 	narrow  string // address of one that has SCRAM-SHA-256 only
+	nowhere string // a reserved address at which nothing listens
 	config  string // the configuration of the node
 )
 
@@ -41,6 +39,23 @@ func TestMain(m *testing.M) {
 	}))
 }
 
+// bounded returns a context that ends with the test, or after node.Deadline.
+func bounded(t testing.TB) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// eventually polls until a condition holds, and fails the test after node.Deadline.
+func eventually(t testing.TB, what string, condition func() bool) {
+	t.Helper()
+	for begun := time.Now(); !condition(); time.Sleep(25 * time.Millisecond) {
+		if time.Since(begun) > node.Deadline {
+			t.Fatalf("waited %v for %s", node.Deadline, what)
+		}
+	}
+}
+
 // serve starts the shared node.
 func serve() (end func(), err error) {
 	folder, err := os.MkdirTemp("", "chronik-commands-")
@@ -48,7 +63,7 @@ func serve() (end func(), err error) {
 		return nil, err
 	}
 	var http string
-	for _, address := range []*string{&open, &safe, &narrow, &http} {
+	for _, address := range []*string{&open, &safe, &narrow, &nowhere, &http} {
 		if *address, err = node.FreeAddress(); err != nil {
 			return nil, err
 		}
@@ -67,7 +82,7 @@ first_user = "%s:%s"
 	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), node.Deadline)
 	defer cancel()
 	process, err := node.Start(ctx, node.Options{Binary: program, Config: config, Address: open, HTTP: http})
 	if err != nil {

@@ -6,7 +6,12 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/chronik-go/chronik/tests/node"
 )
+
+// untimed is a duration for --for with which a bench ends by its amount, or by Ctrl-C, however slow the machine is.
+var untimed = node.Deadline.String()
 
 // leftovers returns the topics that measurements have made.
 func leftovers(t *testing.T) []string {
@@ -48,7 +53,7 @@ func TestPing(t *testing.T) {
 	}
 }
 
-// A bench reads back all that it wrote, says how fast both went, shows how far it is, and cleans up.
+// A bench reads back all that it wrote, says how fast both went, and cleans up.
 func TestBench(t *testing.T) {
 	var got struct {
 		Partitions int
@@ -58,15 +63,14 @@ func TestBench(t *testing.T) {
 			P99            float64 `json:"p99_ms"`
 		}
 	}
-	chronik(t, "bench", "--json", "--for", "300ms", "--warm-up", "100ms", "--most", "8MiB", "--size", "100", "-p", "2").decodes(t, &got)
+	chronik(t, "bench", "--json", "--for", untimed, "--warm-up", "100ms", "--most", "8MiB", "--size", "100", "-p", "2").decodes(t, &got)
 	if got.Partitions != 2 || got.Write.Records == 0 || got.Write.Bytes != 100*got.Write.Records {
 		t.Errorf("got %+v, want two partitions with records of 100 bytes", got)
 	}
 	if got.Read.Records < got.Write.Records || got.Read.P99 <= 0 {
 		t.Errorf("got %+v, want at least as much read as written", got)
 	}
-	screen := chronik(t, "bench", "--for", "2s", "--rate", "500", "--warm-up", "0s").atTerminal(t, 100)
-	screen.sees("wrote")
+	screen := chronik(t, "bench", "--for", untimed, "--most", "100KiB", "--rate", "500", "--warm-up", "0s").atTerminal(t, 100)
 	if status, shown := screen.ends(); status != 0 || !strings.Contains(shown, "RECORDS/S") {
 		t.Errorf("got status %d and %q, want 0 and a table", status, shown)
 	}
@@ -79,8 +83,8 @@ func TestBench(t *testing.T) {
 // A bench leaves no more on the disks than it was allowed to, with what it wrote to warm up.
 func TestBenchWritesNoMoreThanAllowed(t *testing.T) {
 	newTopic(t, "measure-most", 1)
-	chronik(t, "bench", "--topic", "measure-most", "--size", "1KiB", "--most", "1MiB", "--for", "5s").succeeds(t)
-	ends, err := kadm.NewClient(clientOf(t)).ListEndOffsets(t.Context(), "measure-most")
+	chronik(t, "bench", "--topic", "measure-most", "--size", "1KiB", "--most", "1MiB", "--for", untimed).succeeds(t)
+	ends, err := kadm.NewClient(clientOf(t)).ListEndOffsets(bounded(t), "measure-most")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,19 +94,22 @@ func TestBenchWritesNoMoreThanAllowed(t *testing.T) {
 	chronik(t, "bench", "--copies", "9").fails(t, 1, "make a topic to measure with")
 }
 
-// Who ends a bench that may not remove its topic is told what is left behind.
+// A bench shows how far it is. Who ends one that may not remove its topic is told what is left behind.
 func TestBenchTellsOfATopicThatIsLeft(t *testing.T) {
 	makeUser(t, "benchmaker", "pass word")
 	allow(t, "benchmaker", kadm.NewACLs().Topics("*").
 		Operations(kadm.OpCreate, kadm.OpRead, kadm.OpWrite, kadm.OpDescribe))
-	got := chronik(t, "bench", "--for", "100ms", "--warm-up", "0s", "--most", "1MiB").as("benchmaker", "pass word").run(t)
+	defer func() { // An ACL for all topics would show in the tests of other commands.
+		chronik(t, "acl", "remove", "benchmaker", "--yes").succeeds(t)
+	}()
+	got := chronik(t, "bench", "--for", untimed, "--warm-up", "0s", "--most", "1MiB").as("benchmaker", "pass word").run(t)
 	if !strings.Contains(got.out, "6 partitions, 1 copies") {
 		t.Errorf("who may not see configs: got %+v", got)
 	}
-	if _, err := kadm.NewClient(clientOf(t)).DeleteTopics(t.Context(), leftovers(t)...); err != nil {
+	if _, err := kadm.NewClient(clientOf(t)).DeleteTopics(bounded(t), leftovers(t)...); err != nil {
 		t.Error(err)
 	}
-	screen := chronik(t, "bench", "--for", "1m", "--rate", "100").as("benchmaker", "pass word").atTerminal(t, 80)
+	screen := chronik(t, "bench", "--for", untimed, "--rate", "100").as("benchmaker", "pass word").atTerminal(t, 80)
 	screen.sees("wrote")
 	screen.types("\x03")
 	_, shown := screen.ends()
@@ -110,7 +117,7 @@ func TestBenchTellsOfATopicThatIsLeft(t *testing.T) {
 	if len(left) != 1 || !strings.Contains(shown, "topic "+left[0]+" is still there") {
 		t.Errorf("got %q, want the name of what is left: %q", shown, left)
 	}
-	if _, err := kadm.NewClient(clientOf(t)).DeleteTopics(t.Context(), left...); err != nil {
+	if _, err := kadm.NewClient(clientOf(t)).DeleteTopics(bounded(t), left...); err != nil {
 		t.Error(err)
 	}
 }
@@ -119,7 +126,7 @@ func TestBenchTellsOfATopicThatIsLeft(t *testing.T) {
 func TestMeasuringWithoutPermission(t *testing.T) {
 	client := newTopic(t, "measure-given", 1)
 	admins := kadm.NewClient(client)
-	created, err := admins.AlterUserSCRAMs(t.Context(), nil, []kadm.UpsertSCRAM{{
+	created, err := admins.AlterUserSCRAMs(bounded(t), nil, []kadm.UpsertSCRAM{{
 		User: "measurer", Mechanism: kadm.ScramSha512, Iterations: 4096, Password: "pass word",
 	}})
 	if err != nil || created.Error() != nil {
@@ -128,7 +135,7 @@ func TestMeasuringWithoutPermission(t *testing.T) {
 	chronik(t, "ping").as("measurer", "pass word").fails(t, 1, "--topic", "acl")
 	allowed := kadm.NewACLs().Topics("measure-given").ResourcePatternType(kadm.ACLPatternLiteral).
 		Operations(kadm.OpRead, kadm.OpWrite, kadm.OpDescribe).Allow("User:measurer").AllowHosts("*")
-	if _, err := admins.CreateACLs(t.Context(), allowed); err != nil {
+	if _, err := admins.CreateACLs(bounded(t), allowed); err != nil {
 		t.Fatal(err)
 	}
 	chronik(t, "ping", "--topic", "measure-given").as("measurer", "pass word").succeeds(t)

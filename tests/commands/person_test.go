@@ -2,7 +2,6 @@ package commands
 
 import (
 	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
 	"os"
@@ -13,6 +12,8 @@ import (
 	"time"
 
 	"github.com/creack/pty"
+
+	"github.com/chronik-go/chronik/tests/node"
 )
 
 // call is one run of the program.
@@ -24,9 +25,7 @@ type call struct {
 // chronik prepares a command line for the shared node, as its administrator; options may change that.
 func chronik(t testing.TB, arguments ...string) *call {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	t.Cleanup(cancel)
-	c := &call{command: exec.CommandContext(ctx, program, arguments...), home: t.TempDir()}
+	c := &call{command: exec.CommandContext(bounded(t), program, arguments...), home: t.TempDir()}
 	c.command.Env = []string{"HOME=" + c.home, "PATH=" + os.Getenv("PATH"), "TERM=xterm-256color", "CHRONIK_SERVER=" + open}
 	c.command.Dir = c.home
 	return c
@@ -152,18 +151,21 @@ func (s *terminal) types(keys string) {
 // sees waits until the terminal has shown a text, and returns all that it has shown, with escape sequences.
 func (s *terminal) sees(text string) string {
 	s.t.Helper()
-	deadline := time.After(patience)
-	for {
+	deadline := time.After(node.Deadline)
+	for ended := false; ; {
 		s.mu.Lock()
 		shown, grown := s.output.String(), s.grown
 		s.mu.Unlock()
 		if strings.Contains(shown, text) {
 			return shown
 		}
+		if ended {
+			s.t.Fatalf("the program ended without showing %q: %q", text, shown)
+		}
 		select {
 		case <-grown:
 		case <-s.done:
-			s.t.Fatalf("the program ended without showing %q: %q", text, shown)
+			ended = true // Its last output may have come since the look above.
 		case <-deadline:
 			s.t.Fatalf("waited in vain for %q: %q", text, shown)
 		}

@@ -2,7 +2,6 @@ package commands
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
@@ -18,15 +17,10 @@ import (
 // newTopic creates a topic and returns a client that writes to it.
 func newTopic(t *testing.T, name string, partitions int32, more ...kgo.Opt) *kgo.Client {
 	t.Helper()
-	client, err := kgo.NewClient(append([]kgo.Opt{
-		kgo.SeedBrokers(open), kgo.DefaultProduceTopic(name), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerBatchMaxBytes(1 << 20),
+	client := clientOf(t, append([]kgo.Opt{
+		kgo.DefaultProduceTopic(name), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(1 << 20),
 	}, more...)...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(client.Close)
-	if _, err := kadm.NewClient(client).CreateTopic(t.Context(), partitions, 1, nil, name); err != nil {
+	if _, err := kadm.NewClient(client).CreateTopic(bounded(t), partitions, 1, nil, name); err != nil {
 		t.Fatal(err)
 	}
 	return client
@@ -34,7 +28,7 @@ func newTopic(t *testing.T, name string, partitions int32, more ...kgo.Opt) *kgo
 
 func produce(t *testing.T, client *kgo.Client, records ...*kgo.Record) {
 	t.Helper()
-	if err := client.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
+	if err := client.ProduceSync(bounded(t), records...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -63,6 +57,7 @@ func lines(first, last int) string {
 
 // Each way to choose records prints exactly those, in order of time over all partitions.
 func TestReadPrintsWhatWasAskedFor(t *testing.T) {
+	t.Parallel()
 	produce(t, newTopic(t, "read-choice", 3), numbered(1, 30, 3)...)
 	for arguments, want := range map[string]string{
 		"":                                lines(1, 30),
@@ -100,6 +95,7 @@ func TestReadPrintsWhatWasAskedFor(t *testing.T) {
 
 // What read --json prints, write --json takes: keys, values, headers and times survive, whatever bytes they are.
 func TestATopicIsCopiedThroughAPipe(t *testing.T) {
+	t.Parallel()
 	when := time.Date(2026, 12, 1, 10, 30, 0, 123e6, time.UTC)
 	client := newTopic(t, "copy-from", 2)
 	produce(t, client,
@@ -135,13 +131,14 @@ func TestATopicIsCopiedThroughAPipe(t *testing.T) {
 // A read ends where the topic ended when it began, whatever is at that place: markers of transactions are no
 // records, and what was aborted or is still open is shown only to who asks for it.
 func TestReadEndsBehindTransactions(t *testing.T) {
+	t.Parallel()
 	client := newTopic(t, "read-transactions", 1, kgo.TransactionalID("read-transactions"))
 	for i, commit := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort, kgo.TryCommit, kgo.TryAbort} {
 		if err := client.BeginTransaction(); err != nil {
 			t.Fatal(err)
 		}
 		produce(t, client, numbered(10*i+1, 10*i+2, 1)...)
-		if err := client.EndTransaction(t.Context(), commit); err != nil {
+		if err := client.EndTransaction(bounded(t), commit); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -167,6 +164,7 @@ func TestReadEndsBehindTransactions(t *testing.T) {
 
 // A group goes on where it stopped, and has read only what was printed.
 func TestReadAsMemberGoesOn(t *testing.T) {
+	t.Parallel()
 	client := newTopic(t, "read-group", 1)
 	produce(t, client, numbered(1, 5, 1)...)
 	read := func(more ...string) string {
@@ -189,6 +187,7 @@ func TestReadAsMemberGoesOn(t *testing.T) {
 
 // A group whose position has expired goes on with the oldest record there is: --from is for what it has not read.
 func TestReadAsMemberGoesOnWhereRecordsBegin(t *testing.T) {
+	t.Parallel()
 	produce(t, newTopic(t, "read-begin", 1), numbered(1, 5, 1)...)
 	commit(t, "read-begin", "read-begin", 1)
 	expire(t, "read-begin", 3)
@@ -203,7 +202,7 @@ func expire(t *testing.T, topic string, before int64) {
 	t.Helper()
 	gone := make(kadm.Offsets)
 	gone.AddOffset(topic, 0, before, -1)
-	deleted, err := kadm.NewClient(clientOf(t)).DeleteRecords(t.Context(), gone)
+	deleted, err := kadm.NewClient(clientOf(t)).DeleteRecords(bounded(t), gone)
 	if err == nil {
 		err = deleted.Error()
 	}
@@ -214,23 +213,20 @@ func expire(t *testing.T, topic string, before int64) {
 
 // A member that gets a partition whose records have expired meanwhile has nothing to wait for.
 func TestReadAsMemberEndsWhereRecordsHaveExpired(t *testing.T) {
+	t.Parallel()
 	produce(t, newTopic(t, "read-expired", 1), numbered(1, 3, 1)...)
 	holder := clientOf(t, kgo.ConsumerGroup("expired"), kgo.ConsumeTopics("read-expired"), kgo.DisableAutoCommit(),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
-	for holder.PollFetches(t.Context()).NumRecords() == 0 {
-		if t.Context().Err() != nil {
-			t.Fatal("the holder gets no records")
-		}
-	}
+	awaitRecords(t, holder)
 	screen := chronik(t, "read", "read-expired", "--group", "expired").atTerminal(t, 80)
 	admins := kadm.NewClient(clientOf(t))
-	for members := 0; members < 2; time.Sleep(10 * time.Millisecond) {
-		found, err := admins.DescribeGroups(t.Context(), "expired")
+	eventually(t, "the command to join the group", func() bool {
+		found, err := admins.DescribeGroups(bounded(t), "expired")
 		if err != nil {
 			t.Fatal(err)
 		}
-		members = len(found["expired"].Members)
-	}
+		return len(found["expired"].Members) == 2
+	})
 	expire(t, "read-expired", 3)
 	holder.LeaveGroup()
 	if status, shown := screen.ends(); status != 0 || shown != "" {
@@ -240,6 +236,7 @@ func TestReadAsMemberEndsWhereRecordsHaveExpired(t *testing.T) {
 
 // At a terminal new records appear as they come, cannot drive it, and Ctrl-C is a good end.
 func TestFollowAtATerminal(t *testing.T) {
+	t.Parallel()
 	client := newTopic(t, "read-follow", 1)
 	produce(t, client, &kgo.Record{Value: []byte("old \x1b]0;title\a größe")})
 	screen := chronik(t, "read", "--follow", "read-follow").atTerminal(t, 80)
@@ -254,12 +251,13 @@ func TestFollowAtATerminal(t *testing.T) {
 
 // What is read through a pipe shows no progress: who reads from the pipe may write to the same terminal.
 func TestReadThroughAPipeLeavesTheTerminalAlone(t *testing.T) {
+	t.Parallel()
 	client := newTopic(t, "read-pipe", 1)
 	for range 3 {
 		produce(t, client, &kgo.Record{Value: bytes.Repeat([]byte("x"), 200_000)})
 	}
 	c := chronik(t)
-	slow := exec.CommandContext(t.Context(), "sh", "-c", program+" read read-pipe | (sleep 2; wc -c)")
+	slow := exec.CommandContext(bounded(t), "sh", "-c", program+" read read-pipe | (sleep 2; wc -c)")
 	slow.Env = c.command.Env
 	status, shown := (&call{command: slow, home: c.home}).atTerminal(t, 80).ends()
 	if status != 0 || strings.TrimSpace(shown) != "600003" {
@@ -269,6 +267,7 @@ func TestReadThroughAPipeLeavesTheTerminalAlone(t *testing.T) {
 
 // Lines become records without what editors and other systems put around them.
 func TestWriteLines(t *testing.T) {
+	t.Parallel()
 	newTopic(t, "write-lines", 1)
 	write := func(input string, arguments ...string) string {
 		return chronik(t, append([]string{"write", "write-lines"}, arguments...)...).reads(input).succeeds(t)
@@ -292,6 +291,7 @@ func TestWriteLines(t *testing.T) {
 
 // A line that cannot be written is named, and what was before it is written and counted.
 func TestWriteStopsAtABrokenLine(t *testing.T) {
+	t.Parallel()
 	newTopic(t, "write-broken", 1)
 	for name, c := range map[string]struct {
 		arguments, input string
@@ -316,9 +316,10 @@ func TestWriteStopsAtABrokenLine(t *testing.T) {
 
 // A topic can be for small records only, and what fits is written.
 func TestWriteToATopicForSmallRecords(t *testing.T) {
+	t.Parallel()
 	small := "300"
 	configs := map[string]*string{"max.message.bytes": &small}
-	if _, err := kadm.NewClient(clientOf(t)).CreateTopic(t.Context(), 1, 1, configs, "write-small"); err != nil {
+	if _, err := kadm.NewClient(clientOf(t)).CreateTopic(bounded(t), 1, 1, configs, "write-small"); err != nil {
 		t.Fatal(err)
 	}
 	write := chronik(t, "write", "write-small").reads(strings.Repeat("some text\n", 100))
@@ -331,10 +332,11 @@ func TestWriteToATopicForSmallRecords(t *testing.T) {
 
 // Who lacks a permission is told which, and nothing is read or written.
 func TestRecordsWithoutPermission(t *testing.T) {
+	t.Parallel()
 	client := newTopic(t, "records-closed", 1)
 	produce(t, client, &kgo.Record{Value: []byte("secret")})
 	admins := kadm.NewClient(client)
-	created, err := admins.AlterUserSCRAMs(context.Background(), nil, []kadm.UpsertSCRAM{{
+	created, err := admins.AlterUserSCRAMs(bounded(t), nil, []kadm.UpsertSCRAM{{
 		User: "records-stranger", Mechanism: kadm.ScramSha512, Iterations: 4096, Password: "pass word",
 	}})
 	if err != nil || created.Error() != nil {

@@ -21,6 +21,7 @@ func written(t *testing.T, text string) string {
 
 // Each setting is shown with its source, as the start would read it, and no secret is.
 func TestSettingsSayWhereTheyComeFrom(t *testing.T) {
+	t.Parallel()
 	file := written(t, "\ufeffrack = 'größe'\r\n[log]\r\nretention_time = '2d'\r\n[access]\r\nfirst_user = 'ann:hush hush'\r\n")
 	show := func(more ...string) *call {
 		return chronik(t, append([]string{"config", "show", "-c", file}, more...)...).with("CHRONIK_LIMITS_PIPELINE=7")
@@ -53,6 +54,7 @@ func TestSettingsSayWhereTheyComeFrom(t *testing.T) {
 
 // A running node tells its configs by Kafka's names, to those who may know.
 func TestConfigsOfARunningNode(t *testing.T) {
+	t.Parallel()
 	got := chronik(t, "config", "show", "--node", "1", "--changed").succeeds(t)
 	if !strings.Contains(got, "set for all nodes") || strings.Contains(got, " default\n") {
 		t.Errorf("got %s", got)
@@ -63,6 +65,7 @@ func TestConfigsOfARunningNode(t *testing.T) {
 
 // A check finds all problems with their lines, what a start would note, and ends as the start would.
 func TestACheckFindsWhatAStartWould(t *testing.T) {
+	t.Parallel()
 	good := written(t, "bind = {kafka = '0.0.0.0'}\n")
 	checked := chronik(t, "config", "check", good).run(t)
 	if checked.status != 0 || checked.out != good+" can be used\n" || !strings.Contains(checked.errors, "clients are told localhost") {
@@ -79,7 +82,7 @@ func TestACheckFindsWhatAStartWould(t *testing.T) {
 	if got := chronik(t, "config", "check", strange).run(t); got.status != 2 || strings.Contains(got.errors, "\x1b") {
 		t.Errorf("got %+v", got)
 	}
-	listener := written(t, "data_dir = '"+t.TempDir()+"'\n[[listeners]]\nname = 'safe'\nbind = '127.0.0.1:0'\ntls = {cert = '/no/such.pem'}\n")
+	listener := written(t, "data_dir = '"+t.TempDir()+"'\nbind.metrics = 'off'\n[[listeners]]\nname = 'safe'\nbind = '127.0.0.1:0'\ntls = {cert = '/no/such.pem'}\n")
 	chronik(t, "config", "check", listener).fails(t, 1, "listener safe", "/no/such.pem")
 	started = chronik(t, "start", "-c", listener).run(t)
 	if started.status != 1 || !strings.Contains(started.errors, "/no/such.pem") {
@@ -105,6 +108,7 @@ func decode(t *testing.T, text string, into any) {
 
 // What a start refuses although each setting is right by itself, a check refuses too, with the same status.
 func TestACheckRefusesWhatAStartRefuses(t *testing.T) {
+	t.Parallel()
 	folder := t.TempDir()
 	strange := filepath.Join(folder, "of-node-7")
 	if err := os.Mkdir(strange, 0o700); err != nil {

@@ -15,19 +15,17 @@ func work(t testing.TB, group, topic string) (leave func()) {
 	r.GroupID, r.MemberID, r.SubscribedTopicNames = group, "worker", []string{topic}
 	beat := func() *kmsg.ShareGroupHeartbeatResponse {
 		t.Helper()
-		response, err := r.RequestWith(t.Context(), client)
+		response, err := r.RequestWith(bounded(t), client)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return response
 	}
-	for {
+	eventually(t, "the member to get partitions", func() bool {
 		response := beat()
 		r.MemberEpoch = response.MemberEpoch
-		if response.Assignment != nil && len(response.Assignment.TopicPartitions) > 0 {
-			break
-		}
-	}
+		return response.Assignment != nil && len(response.Assignment.TopicPartitions) > 0
+	})
 	return func() {
 		t.Helper()
 		if r.MemberEpoch = -1; beat().ErrorCode != 0 {
@@ -38,6 +36,7 @@ func work(t testing.TB, group, topic string) (leave func()) {
 
 // TestShareGroupsAreShownMovedAndDeleted: with the same commands as other groups, and not while they have members.
 func TestShareGroupsAreShownMovedAndDeleted(t *testing.T) {
+	t.Parallel()
 	makeTopic(t, "shared", 2, 10, time.Now().Add(-time.Hour))
 	leave := work(t, "workers", "shared")
 	list := chronik(t, "group", "list", "workers").succeeds(t)

@@ -1,7 +1,6 @@
 package commands
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -24,7 +23,7 @@ func produced(t *testing.T, topic string, count int) {
 	for i := range records {
 		records[i] = kgo.KeyStringRecord(fmt.Sprint("key ", i), fmt.Sprintf("record %d of %s", i, topic))
 	}
-	if err := client.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
+	if err := client.ProduceSync(bounded(t), records...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -39,13 +38,14 @@ func committed(t *testing.T, group, topic string) {
 	defer client.Close()
 	offsets := kadm.Offsets{}
 	offsets.AddOffset(topic, 0, 1, -1)
-	if err := client.CommitAllOffsets(context.Background(), group, offsets); err != nil {
+	if err := client.CommitAllOffsets(bounded(t), group, offsets); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // A day in the life of a topic: created, seen, changed, deleted.
 func TestATopicFromBeginningToEnd(t *testing.T) {
+	t.Parallel()
 	made := chronik(t, "topic", "create", "day-orders", "retention.ms=7d", "cleanup.policy=compact,delete", "-p", "2").succeeds(t)
 	if want := "day-orders created with 2 partitions and 1 copy\n"; made != want {
 		t.Errorf("got %q, want %q", made, want)
@@ -107,6 +107,7 @@ func TestATopicFromBeginningToEnd(t *testing.T) {
 
 // At a terminal a topic is deleted after an answer, and stays without one; Ctrl-C ends the question.
 func TestDeletingATopicAsks(t *testing.T) {
+	t.Parallel()
 	chronik(t, "topic", "create", "asked").succeeds(t)
 	for _, answer := range []string{"\r", "no\r", "\x03"} {
 		screen := chronik(t, "topic", "delete", "asked").atTerminal(t, 80)
@@ -126,6 +127,7 @@ func TestDeletingATopicAsks(t *testing.T) {
 
 // The rate is measured when it is asked for.
 func TestTheRateOfATopic(t *testing.T) {
+	t.Parallel()
 	chronik(t, "topic", "create", "rated").succeeds(t)
 	produced(t, "rated", 10)
 	var listed []struct {
@@ -145,6 +147,7 @@ func TestTheRateOfATopic(t *testing.T) {
 
 // Names that no topic can have get an answer that is safe to print.
 func TestStrangeNamesOfTopics(t *testing.T) {
+	t.Parallel()
 	long := strings.Repeat("x", 100_000)
 	for name, status := range map[string]int{"größe": 1, "a\x1b]0;title\ab": 1, "a b": 1, long: 2} {
 		got := chronik(t, "topic", "create", name).run(t)
@@ -165,6 +168,7 @@ func TestStrangeNamesOfTopics(t *testing.T) {
 
 // A narrow terminal gets a table that fits, with titles that stand out; a pipe gets whole names and no colours.
 func TestATableOfTopicsFitsTheTerminal(t *testing.T) {
+	t.Parallel()
 	name := "wide-" + strings.Repeat("x", 200)
 	chronik(t, "topic", "create", name).succeeds(t)
 	status, shown := chronik(t, "topic", "list", "wide-*").atTerminal(t, 70).ends()
@@ -183,6 +187,7 @@ func TestATableOfTopicsFitsTheTerminal(t *testing.T) {
 
 // Who may see that there is a group, but not what it reads, is told that the topic may have more readers.
 func TestReadersThatCannotBeSeen(t *testing.T) {
+	t.Parallel()
 	chronik(t, "topic", "create", "gaps-orders").succeeds(t)
 	produced(t, "gaps-orders", 1)
 	committed(t, "gaps-readers", "gaps-orders")

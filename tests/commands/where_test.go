@@ -9,6 +9,7 @@ import (
 
 // Each way to say where the cluster is and who asks reaches the node.
 func TestEveryWayToSayWhere(t *testing.T) {
+	t.Parallel()
 	folder := t.TempDir()
 	write := func(name, text string) string {
 		path := filepath.Join(folder, name)
@@ -48,10 +49,11 @@ func TestEveryWayToSayWhere(t *testing.T) {
 
 // What cannot work says what is wrong and what to do.
 func TestWhereThatCannotWork(t *testing.T) {
+	t.Parallel()
 	list := func(arguments ...string) *call {
 		return chronik(t, append([]string{"topic", "list"}, arguments...)...).with("CHRONIK_SERVER=")
 	}
-	list("-s", "127.0.0.1:1").fails(t, 1, "nothing listens at 127.0.0.1:1", "--server")
+	list("-s", nowhere).fails(t, 1, "nothing listens at "+nowhere, "--server")
 	list("-s", safe, "-u", admin).with("CHRONIK_PASSWORD=wrong").fails(t, 1, `does not let "admin" in`)
 	list("-s", safe).fails(t, 1, "closed the connection at once", "--user")
 	list("-s", open, "-u", admin).fails(t, 2, "CHRONIK_PASSWORD")
@@ -64,6 +66,7 @@ func TestWhereThatCannotWork(t *testing.T) {
 
 // A user may have a password for one mechanism only, and not for the one that is tried first.
 func TestAUserWithOnePasswordLogsIn(t *testing.T) {
+	t.Parallel()
 	for _, mechanism := range []string{"SCRAM-SHA-256", "SCRAM-SHA-512"} {
 		name := "only-" + mechanism
 		chronik(t, "user", "set", name, "--only", mechanism).reads("secret").succeeds(t)
@@ -73,6 +76,7 @@ func TestAUserWithOnePasswordLogsIn(t *testing.T) {
 
 // A listener may have one way to log in only, and not the one that is tried first.
 func TestAListenerWithOneWayToLogIn(t *testing.T) {
+	t.Parallel()
 	list := func(secret string, more ...string) *call {
 		return chronik(t, append([]string{"topic", "list", "-s", narrow, "-u", admin}, more...)...).with("CHRONIK_PASSWORD=" + secret)
 	}
