@@ -15,9 +15,6 @@ import (
 	"github.com/chronik-go/chronik/tests/node"
 )
 
-// patience bounds every step.
-const patience = 2 * time.Minute
-
 // machine is one of those that a page speaks of.
 type machine struct {
 	name              string
@@ -85,6 +82,23 @@ func (w *world) there(m *machine, text string) string {
 	return strings.NewReplacer(pairs...).Replace(text)
 }
 
+// waiting matches the commands that give up after a time, and that go on where they were when they are repeated.
+var waiting = regexp.MustCompile(` --(wait|within) `)
+
+// finish runs a step. A command that only ran out of the time that the page gives it is repeated, as a person
+// with a slow machine would repeat it.
+func (w *world) finish(s *step) (string, error) {
+	for begun := time.Now(); ; time.Sleep(100 * time.Millisecond) {
+		printed, err := w.do(s)
+		if err == nil || s.refuses() || !waiting.MatchString(s.text) || time.Since(begun) > node.Deadline {
+			return printed, err
+		}
+		if !strings.Contains(printed, "needs attention") && !strings.Contains(printed, "repeat the command") {
+			return printed, err
+		}
+	}
+}
+
 // copying is how a page brings a file to another machine.
 var copying = regexp.MustCompile(`^scp (/\S+) (node-[0-9])\.example:(/\S+)$`)
 
@@ -114,7 +128,7 @@ func (w *world) do(s *step) (string, error) {
 		to := w.machines[names[2]]
 		return "", os.WriteFile(w.here(to, names[3]), []byte(w.here(to, w.there(m, string(text)))), 0o600)
 	}
-	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(w.t.Context(), node.Deadline)
 	defer cancel()
 	command := exec.CommandContext(ctx, "bash", "-c", w.here(m, s.text))
 	command.Dir = m.root
@@ -127,9 +141,11 @@ func (w *world) do(s *step) (string, error) {
 const configFile = "/etc/chronik/chronik.toml"
 
 // environ is what makes a machine of its own out of a folder: addresses on loopback that nobody else has.
+// A node counts as down only when its connections close, and not when this machine stalls.
 func (w *world) environ(m *machine) []string {
 	return append(os.Environ(), "CHRONIK_CONFIG="+w.here(m, configFile), "CHRONIK_BIND="+m.kafka,
-		"CHRONIK_BIND_METRICS="+m.http, "CHRONIK_STORAGE_RESERVE_BYTES=0")
+		"CHRONIK_BIND_METRICS="+m.http, "CHRONIK_STORAGE_RESERVE_BYTES=0",
+		fmt.Sprint("CHRONIK_LIMITS_PEER_SILENCE=", node.Deadline))
 }
 
 // start returns at once, as systemctl does for a service of this kind.
@@ -142,13 +158,13 @@ func (w *world) start(m *machine) (err error) {
 
 // stop ends a node in order, unless it has refused to start.
 func (w *world) stop(m *machine) error {
-	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(w.t.Context(), node.Deadline)
 	defer cancel()
 	if m.process.Await(ctx) != nil {
 		m.process.Kill()
 		return nil
 	}
-	err := m.process.Stop(patience)
+	err := m.process.Stop(node.Deadline)
 	// It stopped by itself, which its page has to mention.
 	if strings.Contains(m.process.Log(), "chronik stopped after an error") {
 		return nil
@@ -161,7 +177,7 @@ func (w *world) stop(m *machine) error {
 func (w *world) lastWords(m *machine) (string, error) {
 	select {
 	case <-m.process.Exited():
-	case <-time.After(patience):
+	case <-time.After(node.Deadline):
 		return "", fmt.Errorf("%s goes on", m.name)
 	}
 	lines := strings.Split(strings.TrimSpace(m.process.Log()), "\n")

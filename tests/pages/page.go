@@ -2,6 +2,7 @@ package pages
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"text/tabwriter"
 )
@@ -14,6 +15,12 @@ type step struct {
 	text    string // of the file, or the command
 	output  []string
 	from    int // first line of the output in the page
+}
+
+// refuses tells whether the page shows that the command fails.
+func (s *step) refuses() bool {
+	isError := func(line string) bool { return strings.HasPrefix(line, "chronik-server: ") }
+	return slices.ContainsFunc(s.output, isError)
 }
 
 var (

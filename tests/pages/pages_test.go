@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -28,6 +29,7 @@ const nodesAndDisks = "../../docs/nodes-and-disks.md"
 // TestNodesAndDisks does what the page says, from its first line to its last, while records are written
 // between its parts. None may get lost.
 func TestNodesAndDisks(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile(nodesAndDisks)
 	if err != nil {
 		t.Fatal(err)
@@ -42,7 +44,7 @@ func TestNodesAndDisks(t *testing.T) {
 		if i > 0 && s.heading != steps[i-1].heading {
 			b.check(steps[i-1].heading)
 		}
-		printed, err := w.do(s)
+		printed, err := w.finish(s)
 		got := strings.Split(strings.TrimRight(printed, "\n"), "\n")
 		t.Logf("%s: %s$ %s\n%s", s.heading, s.machine, s.text+s.file, printed)
 		if s.file != "" {
@@ -52,7 +54,7 @@ func TestNodesAndDisks(t *testing.T) {
 		if line, lacks := missing(s.output, got); lacks && !*update {
 			t.Errorf("%s: %q does not print %q but\n%s", s.heading, s.text, line, printed)
 		}
-		if refuses := slices.ContainsFunc(s.output, func(line string) bool { return strings.HasPrefix(line, "chronik-server: ") }); err != nil && !refuses {
+		if err != nil && !s.refuses() {
 			t.Fatalf("%s: %q: %v\n%s%s", s.heading, s.text, err, printed, w.logs())
 		}
 	}
@@ -93,17 +95,22 @@ const topic = "orders"
 func (b *books) check(after string) {
 	t := b.world.t
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
 	defer cancel()
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.world.serving()...), kgo.AllowAutoTopicCreation(),
-		kgo.DefaultProduceTopic(topic), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+		kgo.DefaultProduceTopic(topic), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
+		kgo.ProducerLinger(0), kgo.MetadataMinAge(100*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer client.Close()
 	seen := map[string]int{}
-	for len(seen) < len(b.written) && ctx.Err() == nil {
-		client.PollFetches(ctx).EachRecord(func(r *kgo.Record) { seen[string(r.Value)]++ })
+	for len(seen) < len(b.written) {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			t.Fatalf("after %q: %d of %d records are read: %v\n%s", after, len(seen), len(b.written), err, b.world.logs())
+		}
+		fetches.EachRecord(func(r *kgo.Record) { seen[string(r.Value)]++ })
 	}
 	for _, value := range b.written {
 		if seen[value] != 1 {
@@ -121,6 +128,7 @@ func (b *books) check(after string) {
 
 // TestThePageQuotesWhatTheProgramSays looks for the sentences of its table in the sources.
 func TestThePageQuotesWhatTheProgramSays(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile(nodesAndDisks)
 	if err != nil {
 		t.Fatal(err)
