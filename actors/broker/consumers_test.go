@@ -6,7 +6,6 @@ import (
 	"math"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -43,9 +42,8 @@ func (n *node) mustBeStable(ctx context.Context, group string, members int) (epo
 // TestMembersOfTheNewerProtocolOutliveTheirActors ends each actor on the way of a heartbeat, and the node at
 // last: the members go on with what they have, in their epochs.
 func TestMembersOfTheNewerProtocolOutliveTheirActors(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	n := startNodeIn(t, t.TempDir())
+	ctx := bounded(t)
+	n := startNode(t)
 	defer n.stop()
 	n.produceMany(ctx, 10)
 	newer := []kgo.Opt{kgo.ServerSideBalancer(), kgo.Balancers(kgo.StickyBalancer())}
@@ -59,7 +57,7 @@ func TestMembersOfTheNewerProtocolOutliveTheirActors(t *testing.T) {
 		n.saboteur.arm(func(path string) bool {
 			return strings.Contains(path, part) && (part != "/coordinator-" || strings.Count(path, "/") == 2)
 		})
-		if hit := <-n.saboteur.hit; !strings.Contains(hit, part) {
+		if hit := receive(t, n.saboteur.hit); !strings.Contains(hit, part) {
 			t.Fatalf("got sabotage of %s, want %s", hit, part)
 		}
 		if got := n.mustBeStable(ctx, "sharing", 2); got != epoch {
@@ -86,9 +84,8 @@ func TestMembersOfTheNewerProtocolOutliveTheirActors(t *testing.T) {
 // TestGroupChangesItsProtocolUnderLoad has classic members replaced by ones of the newer protocol one by one, and
 // back again, while records are produced.
 func TestGroupChangesItsProtocolUnderLoad(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	n := startNodeIn(t, t.TempDir())
+	ctx := bounded(t)
+	n := startNode(t)
 	defer n.stop()
 	seen := &seen{values: map[string]bool{}}
 	old := kgo.Balancers(kgo.CooperativeStickyBalancer())

@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -15,7 +14,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"go.uber.org/goleak"
@@ -27,44 +25,10 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-const patience = 30 * time.Second
-
-func TestMain(m *testing.M) { kittest.VerifyMain(m) }
-
-// embedded starts a node without a port.
-func embedded(t *testing.T, dir string, network *memnet.Network, host string, change func(*Options)) *Running {
-	t.Helper()
-	settings := config.Default()
-	settings.DataDir = dir
-	settings.Bind.Kafka, settings.Advertise.Kafka, settings.Bind.Metrics = host+":9092", host+":9092", "off"
-	settings.Storage.ReserveBytes = 0
-	options := Options{Config: settings, Log: zerolog.Nop(), Network: network}
-	if change != nil {
-		change(&options)
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	running, err := Start(ctx, options)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return running
-}
-
-func stopNode(t *testing.T, running *Running) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	if err := running.Stop(ctx); err != nil {
-		t.Errorf("stop: %v", err)
-	}
-}
-
 // askNode asks the root one question.
 func askNode[T any](t *testing.T, running *Running, question func(kit.Address) any) T {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
+	ctx := bounded(t)
 	got, err := kit.Ask[T](ctx, running.System(), running.Broker(), question)
 	if err != nil {
 		t.Fatal(err)
@@ -100,107 +64,113 @@ func fetchFrom(t *testing.T, running *Running, fetch Fetch) Fetched {
 }
 
 func TestRecordsWithoutASocket(t *testing.T) {
-	node := embedded(t, t.TempDir(), memnet.New(), "here", nil)
-	defer stopNode(t, node)
-	createTopic(t, node, "orders")
-	for i, value := range []string{"one", "two", "three"} {
-		if got := produceOne(t, node, "orders", value); got.Err != nil || got.BaseOffset != int64(i) || got.Token != 3 {
-			t.Fatalf("got %+v, want offset %d", got, i)
+	synctest.Test(t, func(t *testing.T) {
+		node := embedded(t, memoryDisk(), memnet.New(), "here", nil)
+		defer stopNode(t, node)
+		createTopic(t, node, "orders")
+		for i, value := range []string{"one", "two", "three"} {
+			if got := produceOne(t, node, "orders", value); got.Err != nil || got.BaseOffset != int64(i) || got.Token != 3 {
+				t.Fatalf("got %+v, want offset %d", got, i)
+			}
 		}
-	}
-	got := fetchFrom(t, node, Fetch{Topic: "orders", Offset: 1, Token: 5})
-	if got.Err != nil || got.Token != 5 || len(got.Records) != 2 || got.Next != 3 || got.HighWatermark != 3 {
-		t.Fatalf("got %+v, want two records", got)
-	}
-	first := got.Records[0]
-	if first.Offset != 1 || string(first.Value) != "two" || string(first.Key) != "k" || first.Headers[0].Key != "h" ||
-		time.Since(first.Timestamp) > patience {
-		t.Errorf("got %+v, want the record as it was produced", first)
-	}
+		got := fetchFrom(t, node, Fetch{Topic: "orders", Offset: 1, Token: 5})
+		if got.Err != nil || got.Token != 5 || len(got.Records) != 2 || got.Next != 3 || got.HighWatermark != 3 {
+			t.Fatalf("got %+v, want two records", got)
+		}
+		first := got.Records[0]
+		if first.Offset != 1 || string(first.Value) != "two" || string(first.Key) != "k" || first.Headers[0].Key != "h" ||
+			time.Since(first.Timestamp) > 30*time.Second {
+			t.Errorf("got %+v, want the record as it was produced", first)
+		}
+	})
 }
 
 // TestWhatClientsAreRefusedIsRefusedHere: the checks of both ways are the same.
 func TestWhatClientsAreRefusedIsRefusedHere(t *testing.T) {
-	node := embedded(t, t.TempDir(), memnet.New(), "here", nil)
-	defer stopNode(t, node)
-	createTopic(t, node, "orders")
-	if got := produceOne(t, node, "nothing", "x"); protocol.CodeOf(got.Err) != protocol.UnknownTopicOrPartition {
-		t.Errorf("got %v for a topic that is not there", got.Err)
-	}
-	if got := produceOne(t, node, "orders", strings.Repeat("x", 2<<20)); protocol.CodeOf(got.Err) != protocol.MessageTooLarge {
-		t.Errorf("got %v for a record that is too large", got.Err)
-	}
-	empty := askNode[Produced](t, node, func(a kit.Address) any { return Produce{Topic: "orders", ReplyTo: a} })
-	if empty.Err == nil {
-		t.Error("got no records taken, want them refused")
-	}
-	for fetch, want := range map[*Fetch]protocol.Code{
-		{Topic: "nothing"}:              protocol.UnknownTopicOrPartition,
-		{Topic: "orders", Offset: 7}:    protocol.OffsetOutOfRange,
-		{Topic: "orders", Partition: 3}: protocol.UnknownTopicOrPartition,
-	} {
-		if got := fetchFrom(t, node, *fetch); protocol.CodeOf(got.Err) != want {
-			t.Errorf("%+v: got %v, want %v", fetch, got.Err, want)
+	synctest.Test(t, func(t *testing.T) {
+		node := embedded(t, memoryDisk(), memnet.New(), "here", nil)
+		defer stopNode(t, node)
+		createTopic(t, node, "orders")
+		if got := produceOne(t, node, "nothing", "x"); protocol.CodeOf(got.Err) != protocol.UnknownTopicOrPartition {
+			t.Errorf("got %v for a topic that is not there", got.Err)
 		}
-	}
-	produce := kmsg.NewPtrProduceRequest()
-	produce.SetVersion(9)
-	got := askNode[Responded](t, node, func(a kit.Address) any { return Request{Body: produce, ReplyTo: a} })
-	if got.Err == nil {
-		t.Error("got a raw produce request taken, want it refused")
-	}
+		if got := produceOne(t, node, "orders", strings.Repeat("x", 2<<20)); protocol.CodeOf(got.Err) != protocol.MessageTooLarge {
+			t.Errorf("got %v for a record that is too large", got.Err)
+		}
+		empty := askNode[Produced](t, node, func(a kit.Address) any { return Produce{Topic: "orders", ReplyTo: a} })
+		if empty.Err == nil {
+			t.Error("got no records taken, want them refused")
+		}
+		for fetch, want := range map[*Fetch]protocol.Code{
+			{Topic: "nothing"}:              protocol.UnknownTopicOrPartition,
+			{Topic: "orders", Offset: 7}:    protocol.OffsetOutOfRange,
+			{Topic: "orders", Partition: 3}: protocol.UnknownTopicOrPartition,
+		} {
+			if got := fetchFrom(t, node, *fetch); protocol.CodeOf(got.Err) != want {
+				t.Errorf("%+v: got %v, want %v", fetch, got.Err, want)
+			}
+		}
+		produce := kmsg.NewPtrProduceRequest()
+		produce.SetVersion(9)
+		got := askNode[Responded](t, node, func(a kit.Address) any { return Request{Body: produce, ReplyTo: a} })
+		if got.Err == nil {
+			t.Error("got a raw produce request taken, want it refused")
+		}
+	})
 }
 
 // TestMessagesThatMakeNoSenseAreRefused: each is answered, by an actor that goes on.
 func TestMessagesThatMakeNoSenseAreRefused(t *testing.T) {
-	node := embedded(t, t.TempDir(), memnet.New(), "here", nil)
-	defer stopNode(t, node)
-	createTopic(t, node, "orders")
-	future, groupless := kmsg.NewPtrMetadataRequest(), kmsg.NewPtrJoinGroupRequest()
-	future.SetVersion(99)
-	groupless.Group = strings.Repeat("g", 40_000) // a length that two bytes do not hold
-	for name, body := range map[string]kmsg.Request{
-		"nothing": nil, "a nil request": (*kmsg.MetadataRequest)(nil), "a version to come": future,
-		"a long name": groupless, "an API that is not served": kmsg.NewPtrControlledShutdownRequest(),
-	} {
-		got := askNode[Responded](t, node, func(a kit.Address) any { return Request{Body: body, ReplyTo: a, Token: 7} })
-		if got.Err == nil || errors.Is(got.Err, kit.ErrStopped) || got.Token != 7 {
-			t.Errorf("%s: got %+v, want to hear what is wrong", name, got)
+	synctest.Test(t, func(t *testing.T) {
+		node := embedded(t, memoryDisk(), memnet.New(), "here", nil)
+		defer stopNode(t, node)
+		createTopic(t, node, "orders")
+		future, groupless := kmsg.NewPtrMetadataRequest(), kmsg.NewPtrJoinGroupRequest()
+		future.SetVersion(99)
+		groupless.Group = strings.Repeat("g", 40_000) // a length that two bytes do not hold
+		for name, body := range map[string]kmsg.Request{
+			"nothing": nil, "a nil request": (*kmsg.MetadataRequest)(nil), "a version to come": future,
+			"a long name": groupless, "an API that is not served": kmsg.NewPtrControlledShutdownRequest(),
+		} {
+			got := askNode[Responded](t, node, func(a kit.Address) any { return Request{Body: body, ReplyTo: a, Token: 7} })
+			if got.Err == nil || errors.Is(got.Err, kit.ErrStopped) || got.Token != 7 {
+				t.Errorf("%s: got %+v, want to hear what is wrong", name, got)
+			}
 		}
-	}
-	record := []Record{{Value: []byte("v"), Timestamp: time.UnixMilli(-5)}}
-	for name, m := range map[string]Produce{
-		"no topic": {Records: record}, "a negative partition": {Topic: "orders", Partition: -1, Records: record},
-		"no producer id": {Topic: "orders", Records: record, Producer: &Producer{ID: -1, TransactionalID: "payments"}},
-	} {
-		got := askNode[Produced](t, node, func(a kit.Address) any { m.ReplyTo = a; return m })
-		if got.Err == nil || errors.Is(got.Err, kit.ErrStopped) {
-			t.Errorf("%s: got %+v, want to hear what is wrong", name, got)
+		record := []Record{{Value: []byte("v"), Timestamp: time.UnixMilli(-5)}}
+		for name, m := range map[string]Produce{
+			"no topic": {Records: record}, "a negative partition": {Topic: "orders", Partition: -1, Records: record},
+			"no producer id": {Topic: "orders", Records: record, Producer: &Producer{ID: -1, TransactionalID: "payments"}},
+		} {
+			got := askNode[Produced](t, node, func(a kit.Address) any { m.ReplyTo = a; return m })
+			if got.Err == nil || errors.Is(got.Err, kit.ErrStopped) {
+				t.Errorf("%s: got %+v, want to hear what is wrong", name, got)
+			}
 		}
-	}
-	got := fetchFrom(t, node, Fetch{Topic: "orders", Offset: -1, MaxBytes: -1, MinBytes: -1, Wait: math.MinInt64})
-	if protocol.CodeOf(got.Err) != protocol.OffsetOutOfRange {
-		t.Errorf("got %+v for a negative offset", got)
-	}
-	for _, nobody := range []any{
-		Request{}, Produce{}, Fetch{}, Watch{}, Next{}, Unwatch{}, Subscribe{}, Unsubscribe{}, Await{},
-	} {
-		node.Broker().Tell(nobody)
-	}
-	if got := produceOne(t, node, "orders", "one"); got.Err != nil {
-		t.Errorf("got %v from a node that was told nonsense", got.Err)
-	}
-	for _, part := range node.Tree()[0].Children {
-		if part.Failures > 0 {
-			t.Errorf("%s has failed: %s", part.Name, part.Failure)
+		got := fetchFrom(t, node, Fetch{Topic: "orders", Offset: -1, MaxBytes: -1, MinBytes: -1, Wait: math.MinInt64})
+		if protocol.CodeOf(got.Err) != protocol.OffsetOutOfRange {
+			t.Errorf("got %+v for a negative offset", got)
 		}
-	}
+		for _, nobody := range []any{
+			Request{}, Produce{}, Fetch{}, Watch{}, Next{}, Unwatch{}, Subscribe{}, Unsubscribe{}, Await{},
+		} {
+			node.Broker().Tell(nobody)
+		}
+		if got := produceOne(t, node, "orders", "one"); got.Err != nil {
+			t.Errorf("got %v from a node that was told nonsense", got.Err)
+		}
+		for _, part := range node.Tree()[0].Children {
+			if part.Failures > 0 {
+				t.Errorf("%s has failed: %s", part.Name, part.Failure)
+			}
+		}
+	})
 }
 
 // TestWatchesAndSubscriptionsEndWithWhoAsked: on a partition at rest nothing else would end them.
 func TestWatchesAndSubscriptionsEndWithWhoAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		node := embedded(t, t.TempDir(), memnet.New(), "here", nil)
+		node := embedded(t, memoryDisk(), memnet.New(), "here", nil)
 		defer stopNode(t, node)
 		createTopic(t, node, "orders")
 		host := kit.NewSystem(kit.SystemConfig{})
@@ -238,113 +208,123 @@ func watches(node *Running) (count int) {
 
 // TestWatchBeforeReadySaysWhatToDo: it cannot begin yet, and the node has not stopped.
 func TestWatchBeforeReadySaysWhatToDo(t *testing.T) {
-	host := kit.NewSystem(kit.SystemConfig{})
-	defer host.Shutdown()
-	asker, release := kittest.NewProbe(host, "asker"), make(chan struct{})
-	options := Options{Config: config.Default(), Log: zerolog.Nop(), Network: memnet.New()}
-	options.Config.DataDir, options.Config.Bind.Metrics = t.TempDir(), config.Off
-	options.Trace = func(who kit.Address, message any) {
-		if _, begins := message.(kit.Started); begins && who.Name() == nameStorage {
-			<-release
+	synctest.Test(t, func(t *testing.T) {
+		host := kit.NewSystem(kit.SystemConfig{})
+		defer host.Shutdown()
+		asker, release := kittest.NewProbe(host, "asker"), make(chan struct{})
+		options := optionsFor(memoryDisk(), memnet.New(), "here")
+		options.Trace = func(who kit.Address, message any) {
+			if _, begins := message.(kit.Started); begins && who.Name() == nameStorage {
+				<-release
+			}
 		}
-	}
-	if err := options.configure(); err != nil {
-		t.Fatal(err)
-	}
-	options.complete()
-	system := kit.NewSystem(options.system())
-	defer system.Shutdown()
-	defer close(release)
-	system.Spawn("broker", Spec(system, options, func(error) {})).Tell(Watch{Topic: "orders", ReplyTo: asker.Address})
-	got := kittest.Expect[Arrived](t, asker, patience)
-	if !errors.Is(got.Err, kit.ErrStopped) || !strings.Contains(got.Err.Error(), "starting") {
-		t.Errorf("got %v, want that the node is starting", got.Err)
-	}
+		if err := options.configure(); err != nil {
+			t.Fatal(err)
+		}
+		options.complete()
+		system := kit.NewSystem(options.system())
+		defer system.Shutdown()
+		defer close(release)
+		system.Spawn("broker", Spec(system, options, func(error) {})).Tell(Watch{Topic: "orders", ReplyTo: asker.Address})
+		got := kittest.Expect[Arrived](t, asker, patience)
+		if !errors.Is(got.Err, kit.ErrStopped) || !strings.Contains(got.Err.Error(), "starting") {
+			t.Errorf("got %v, want that the node is starting", got.Err)
+		}
+	})
 }
 
 func TestWatchBringsRecordsAsTheyComeAndAsTheyAreTaken(t *testing.T) {
-	node := embedded(t, t.TempDir(), memnet.New(), "here", nil)
-	defer stopNode(t, node)
-	createTopic(t, node, "orders")
-	asker := kittest.NewProbe(node.System(), "asker")
-	node.Broker().Tell(Watch{Topic: "orders", ReplyTo: asker.Address, Token: 4})
-	produceOne(t, node, "orders", "one")
-	first := kittest.Expect[Arrived](t, asker, patience)
-	if first.Err != nil || first.Token != 4 || len(first.Records) != 1 || first.Next != 1 {
-		t.Fatalf("got %+v, want one record", first)
-	}
-	produceOne(t, node, "orders", "two")
-	produceOne(t, node, "orders", "three")
-	asker.ExpectNone(t) // until it has dealt with the first
-	node.Broker().Tell(Next{ReplyTo: asker.Address, Token: 4})
-	second := kittest.Expect[Arrived](t, asker, patience)
-	if second.Err != nil || len(second.Records) != 2 || second.Next != 3 {
-		t.Fatalf("got %+v, want two records", second)
-	}
-	node.Broker().Tell(Unwatch{ReplyTo: asker.Address, Token: 4})
-	node.Broker().Tell(Next{ReplyTo: asker.Address, Token: 4})
-	produceOne(t, node, "orders", "four")
-	asker.ExpectNone(t)
+	synctest.Test(t, func(t *testing.T) {
+		node := embedded(t, memoryDisk(), memnet.New(), "here", nil)
+		defer stopNode(t, node)
+		createTopic(t, node, "orders")
+		asker := kittest.NewProbe(node.System(), "asker")
+		node.Broker().Tell(Watch{Topic: "orders", ReplyTo: asker.Address, Token: 4})
+		produceOne(t, node, "orders", "one")
+		first := kittest.Expect[Arrived](t, asker, patience)
+		if first.Err != nil || first.Token != 4 || len(first.Records) != 1 || first.Next != 1 {
+			t.Fatalf("got %+v, want one record", first)
+		}
+		produceOne(t, node, "orders", "two")
+		produceOne(t, node, "orders", "three")
+		synctest.Wait()
+		asker.ExpectNone(t) // until it has dealt with the first
+		node.Broker().Tell(Next{ReplyTo: asker.Address, Token: 4})
+		second := kittest.Expect[Arrived](t, asker, patience)
+		if second.Err != nil || len(second.Records) != 2 || second.Next != 3 {
+			t.Fatalf("got %+v, want two records", second)
+		}
+		node.Broker().Tell(Unwatch{ReplyTo: asker.Address, Token: 4})
+		node.Broker().Tell(Next{ReplyTo: asker.Address, Token: 4})
+		produceOne(t, node, "orders", "four")
+		synctest.Wait()
+		asker.ExpectNone(t)
+	})
 }
 
 // TestAWatchTakesThePlaceOfAnother without a word about that: its asker would take an error for the end of
 // the new one, which has the same token.
 func TestAWatchTakesThePlaceOfAnother(t *testing.T) {
-	node := embedded(t, t.TempDir(), memnet.New(), "here", nil)
-	defer stopNode(t, node)
-	createTopic(t, node, "orders")
-	asker := kittest.NewProbe(node.System(), "asker")
-	for range 2 {
-		node.Broker().Tell(Watch{Topic: "orders", ReplyTo: asker.Address, Token: 4})
-	}
-	produceOne(t, node, "orders", "one")
-	if got := kittest.Expect[Arrived](t, asker, patience); got.Err != nil || len(got.Records) != 1 {
-		t.Errorf("got %+v, want one record", got)
-	}
-	node.Broker().Tell(Next{ReplyTo: asker.Address, Token: 4})
-	node.Broker().Tell(Unwatch{ReplyTo: asker.Address, Token: 4})
-	produceOne(t, node, "orders", "two")
-	asker.ExpectNone(t)
+	synctest.Test(t, func(t *testing.T) {
+		node := embedded(t, memoryDisk(), memnet.New(), "here", nil)
+		defer stopNode(t, node)
+		createTopic(t, node, "orders")
+		asker := kittest.NewProbe(node.System(), "asker")
+		for range 2 {
+			node.Broker().Tell(Watch{Topic: "orders", ReplyTo: asker.Address, Token: 4})
+		}
+		produceOne(t, node, "orders", "one")
+		if got := kittest.Expect[Arrived](t, asker, patience); got.Err != nil || len(got.Records) != 1 {
+			t.Errorf("got %+v, want one record", got)
+		}
+		node.Broker().Tell(Next{ReplyTo: asker.Address, Token: 4})
+		node.Broker().Tell(Unwatch{ReplyTo: asker.Address, Token: 4})
+		produceOne(t, node, "orders", "two")
+		synctest.Wait()
+		asker.ExpectNone(t)
+	})
 }
 
 func TestSubscribersHearOfTheNodesLife(t *testing.T) {
-	node := embedded(t, t.TempDir(), memnet.New(), "here", nil)
-	host := kit.NewSystem(kit.SystemConfig{})
-	defer host.Shutdown()
-	probe := kittest.NewProbe(host, "probe")
-	node.Broker().Tell(Subscribe{Who: probe.Address, Leaders: true})
-	if ready := kittest.Expect[Ready](t, probe, patience); ready.Kafka.String() != "here:9092" {
-		t.Errorf("got %+v", ready)
-	}
-	createTopic(t, node, "orders")
-	for {
-		led := kittest.Expect[LeaderChanged](t, probe, patience)
-		if led.Topic != "orders" || led.Partition != 0 {
-			t.Errorf("got %+v", led)
+	synctest.Test(t, func(t *testing.T) {
+		node := embedded(t, memoryDisk(), memnet.New(), "here", nil)
+		host := kit.NewSystem(kit.SystemConfig{})
+		defer host.Shutdown()
+		probe := kittest.NewProbe(host, "probe")
+		node.Broker().Tell(Subscribe{Who: probe.Address, Leaders: true})
+		if ready := kittest.Expect[Ready](t, probe, patience); ready.Kafka.String() != "here:9092" {
+			t.Errorf("got %+v", ready)
 		}
-		if led.Here {
-			break
-		}
-	}
-	stopNode(t, node)
-	for {
-		if stopped, is := kittest.Expect[any](t, probe, patience).(Stopped); is {
-			if stopped.Err != nil {
-				t.Errorf("got %v", stopped.Err)
+		createTopic(t, node, "orders")
+		for {
+			led := kittest.Expect[LeaderChanged](t, probe, patience)
+			if led.Topic != "orders" || led.Partition != 0 {
+				t.Errorf("got %+v", led)
 			}
-			break
+			if led.Here {
+				break
+			}
 		}
-	}
-	probe.ExpectNone(t)
+		stopNode(t, node)
+		for {
+			if stopped, is := kittest.Expect[any](t, probe, patience).(Stopped); is {
+				if stopped.Err != nil {
+					t.Errorf("got %v", stopped.Err)
+				}
+				break
+			}
+		}
+		probe.ExpectNone(t)
+	})
 }
 
 // TestStoppedEmbeddedNodeLeavesNothingBehind: no goroutine, no open file, no address, no metric, and a
 // directory that the next node can have; after an orderly stop and after one without notice.
 func TestStoppedEmbeddedNodeLeavesNothingBehind(t *testing.T) {
-	dir, network, host := t.TempDir(), memnet.New(), prometheus.NewRegistry()
+	d, network, host := realDisk(t), memnet.New(), prometheus.NewRegistry()
 	for _, orderly := range []bool{true, false} {
 		ignore, files := goleak.IgnoreCurrent(), openFiles(t)
-		node := embedded(t, dir, network, "here", func(o *Options) { o.Metrics = host })
+		node := embedded(t, d, network, "here", func(o *Options) { o.Metrics = host })
 		if !orderly {
 			if n := produceOne(t, node, "orders", "one"); n.Err != nil {
 				t.Errorf("got %v, want the topic of the life before", n.Err)
@@ -357,7 +337,7 @@ func TestStoppedEmbeddedNodeLeavesNothingBehind(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := client.ProduceSync(context.Background(), kgo.StringRecord("two")).FirstErr(); err != nil {
+		if err := client.ProduceSync(bounded(t), kgo.StringRecord("two")).FirstErr(); err != nil {
 			t.Error(err)
 		}
 		if !shown(t, host, "chronik_actors") {
@@ -367,7 +347,7 @@ func TestStoppedEmbeddedNodeLeavesNothingBehind(t *testing.T) {
 		if orderly {
 			stopNode(t, node)
 		} else {
-			if err := node.abandon(t.Context()); err != nil {
+			if err := node.abandon(bounded(t)); err != nil {
 				t.Error(err)
 			}
 		}
@@ -386,47 +366,48 @@ func TestStoppedEmbeddedNodeLeavesNothingBehind(t *testing.T) {
 
 // TestStoppedClusterLeavesNothingBehind: the links between the nodes are gone with them, whoever stops first.
 func TestStoppedClusterLeavesNothingBehind(t *testing.T) {
-	ignore, files, network := goleak.IgnoreCurrent(), openFiles(t), memnet.New()
-	var peers []config.Peer
-	for id := range int32(3) {
-		host := fmt.Sprint("node-", id)
-		peers = append(peers, config.Peer{ID: id, Kafka: host + ":9092", Raft: host + ":5001"})
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
-	defer cancel()
-	nodes := make([]*Running, len(peers))
-	var all sync.WaitGroup
-	for i, peer := range peers {
-		settings := config.Default()
-		settings.NodeID, settings.Peers, settings.DataDir = peer.ID, peers, t.TempDir()
-		settings.Bind.Metrics = peer.Raft[:len(peer.Raft)-1] + "2"
-		settings.Storage.ReserveBytes, settings.Limits.PeerSilence = 0, 10*time.Second // the machine may be busy
-		all.Go(func() {
-			var err error
-			if nodes[i], err = Start(ctx, Options{Config: settings, Network: network}); err != nil {
-				t.Errorf("start node %d: %v", peer.ID, err)
-			}
-		})
-	}
-	all.Wait()
-	if t.Failed() {
-		return
-	}
-	createTopic(t, nodes[0], "orders")
-	for _, node := range nodes {
-		stopNode(t, node)
-	}
-	kittest.NoLeaks(t, ignore)
-	if now := openFiles(t); now != files {
-		t.Errorf("got %d open files, want %d as before", now, files)
-	}
-	for _, peer := range peers {
-		for _, address := range []string{peer.Kafka, peer.Raft} {
-			if _, err := network.DialContext(ctx, "tcp", address); err == nil {
-				t.Errorf("got a connection to %s, whose node has stopped", address)
+	synctest.Test(t, func(t *testing.T) {
+		ignore, files, network := goleak.IgnoreCurrent(), openFiles(t), memnet.New()
+		var peers []config.Peer
+		for id := range int32(3) {
+			host := fmt.Sprint("node-", id)
+			peers = append(peers, config.Peer{ID: id, Kafka: host + ":9092", Raft: host + ":5001"})
+		}
+		ctx := bounded(t)
+		nodes := make([]*Running, len(peers))
+		var all sync.WaitGroup
+		for i, peer := range peers {
+			settings := config.Default()
+			settings.NodeID, settings.Peers, settings.DataDir = peer.ID, peers, t.TempDir()
+			settings.Bind.Metrics = peer.Raft[:len(peer.Raft)-1] + "2"
+			settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
+			all.Go(func() {
+				var err error
+				if nodes[i], err = Start(ctx, Options{Config: settings, Network: network}); err != nil {
+					t.Errorf("start node %d: %v", peer.ID, err)
+				}
+			})
+		}
+		all.Wait()
+		if t.Failed() {
+			return
+		}
+		createTopic(t, nodes[0], "orders")
+		for _, node := range nodes {
+			stopNode(t, node)
+		}
+		kittest.NoLeaks(t, ignore)
+		if now := openFiles(t); now != files {
+			t.Errorf("got %d open files, want %d as before", now, files)
+		}
+		for _, peer := range peers {
+			for _, address := range []string{peer.Kafka, peer.Raft} {
+				if _, err := network.DialContext(ctx, "tcp", address); err == nil {
+					t.Errorf("got a connection to %s, whose node has stopped", address)
+				}
 			}
 		}
-	}
+	})
 }
 
 // TestNodesInMemoryListenWherePeersLook, whether each has the whole network or a host of it.
@@ -447,24 +428,26 @@ func TestNodesInMemoryListenWherePeersLook(t *testing.T) {
 // TestNodesShareTheRegistryOfTheirHost: it shows the metrics of the process already, and those of each node
 // beside them.
 func TestNodesShareTheRegistryOfTheirHost(t *testing.T) {
-	host, network := prometheus.NewRegistry(), memnet.New()
-	host.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	for id := range int32(2) {
-		node := embedded(t, t.TempDir(), network, fmt.Sprint("here-", id), func(o *Options) {
-			o.Config.NodeID, o.Metrics = id, host
-		})
-		defer stopNode(t, node)
-	}
-	families, err := host.Gather()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, family := range families {
-		if family.GetName() == "chronik_connections" && len(family.GetMetric()) == 2 {
-			return
+	synctest.Test(t, func(t *testing.T) {
+		host, network := prometheus.NewRegistry(), memnet.New()
+		host.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+		for id := range int32(2) {
+			node := embedded(t, memoryDisk(), network, fmt.Sprint("here-", id), func(o *Options) {
+				o.Config.NodeID, o.Metrics = id, host
+			})
+			defer stopNode(t, node)
 		}
-	}
-	t.Error("the registry of the host does not show the connections of both nodes")
+		families, err := host.Gather()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, family := range families {
+			if family.GetName() == "chronik_connections" && len(family.GetMetric()) == 2 {
+				return
+			}
+		}
+		t.Error("the registry of the host does not show the connections of both nodes")
+	})
 }
 
 func TestNodeThatCannotWorkIsRefused(t *testing.T) {
@@ -506,11 +489,11 @@ func TestEmbeddedNodesAreSmall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const nodes, mostBytes, mostGoroutines = 4, 1 << 20, 4
 		network := memnet.New()
-		warm := embedded(t, t.TempDir(), network, "warm", nil)
+		warm := embedded(t, realDisk(t), network, "warm", nil)
 		defer stopNode(t, warm)
 		bytes, goroutines := footprint()
 		for i := range nodes {
-			defer stopNode(t, embedded(t, t.TempDir(), network, fmt.Sprint("here-", i), nil))
+			defer stopNode(t, embedded(t, realDisk(t), network, fmt.Sprint("here-", i), nil))
 		}
 		moreBytes, moreGoroutines := footprint()
 		eachBytes, each := (moreBytes-bytes)/nodes, (moreGoroutines-goroutines)/nodes

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -29,7 +30,7 @@ func firstGeneration() *kversion.Versions {
 func (n *node) transactional(id string, versions *kversion.Versions) *kgo.Client {
 	n.t.Helper()
 	options := []kgo.Opt{
-		kgo.SeedBrokers(n.running.Addr()), kgo.TransactionalID(id), kgo.TransactionTimeout(time.Minute),
+		kgo.TransactionalID(id), kgo.TransactionTimeout(time.Minute),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 10 * time.Millisecond }),
 		kgo.MetadataMinAge(10 * time.Millisecond),
@@ -37,10 +38,7 @@ func (n *node) transactional(id string, versions *kversion.Versions) *kgo.Client
 	if versions != nil {
 		options = append(options, kgo.MaxVersions(versions))
 	}
-	client, err := kgo.NewClient(options...)
-	if err != nil {
-		n.t.Fatal(err)
-	}
+	client := n.newClient(options...)
 	n.t.Cleanup(client.Close)
 	return client
 }
@@ -61,12 +59,9 @@ func (n *node) spread(ctx context.Context, topic string) {
 // committedOf reads what was committed to each partition of a topic, until there is as much as is wanted.
 func (n *node) committedOf(ctx context.Context, topic string, want map[int32][]string) map[int32][]string {
 	n.t.Helper()
-	reader, err := kgo.NewClient(kgo.SeedBrokers(n.running.Addr()), kgo.ConsumeTopics(topic),
+	reader := n.newClient(kgo.ConsumeTopics(topic),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.FetchMaxWait(200*time.Millisecond))
-	if err != nil {
-		n.t.Fatal(err)
-	}
 	defer reader.Close()
 	missing := 0
 	for _, values := range want {
@@ -75,8 +70,8 @@ func (n *node) committedOf(ctx context.Context, topic string, want map[int32][]s
 	got := map[int32][]string{}
 	for missing > 0 {
 		fetches := reader.PollFetches(ctx)
-		if ctx.Err() != nil {
-			n.t.Fatalf("%d committed records are missing; got %v", missing, got)
+		if errs := fetches.Errors(); len(errs) > 0 {
+			n.t.Fatalf("%d committed records are missing; got %v and %v", missing, got, errs)
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			missing--
@@ -91,44 +86,45 @@ func (n *node) committedOf(ctx context.Context, topic string, want map[int32][]s
 func TestTransactionsOfAClient(t *testing.T) {
 	for name, versions := range map[string]*kversion.Versions{"first": firstGeneration(), "second": nil} {
 		t.Run(name+" generation", func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-			defer cancel()
-			n := startNode(t)
-			defer n.stop()
-			n.spread(ctx, "payments")
-			client := n.transactional("payer", versions)
-			want := map[int32][]string{}
-			for round := range 12 {
-				if err := client.BeginTransaction(); err != nil {
-					t.Fatal(err)
-				}
-				commit := round%3 != 1
-				for i := range 30 {
-					partition := int32((round + i%2) % 3)
-					value := fmt.Sprintf("%d-%d", round, i)
-					if commit {
-						want[partition] = append(want[partition], value)
+			synctest.Test(t, func(t *testing.T) {
+				ctx := bounded(t)
+				n := startNode(t)
+				defer n.stop()
+				n.spread(ctx, "payments")
+				client := n.transactional("payer", versions)
+				want := map[int32][]string{}
+				for round := range 12 {
+					if err := client.BeginTransaction(); err != nil {
+						t.Fatal(err)
 					}
-					client.Produce(ctx, &kgo.Record{Topic: "payments", Partition: partition, Value: []byte(value)},
-						func(_ *kgo.Record, err error) {
-							if err != nil {
-								t.Errorf("produce: %v", err)
-							}
-						})
+					commit := round%3 != 1
+					for i := range 30 {
+						partition := int32((round + i%2) % 3)
+						value := fmt.Sprintf("%d-%d", round, i)
+						if commit {
+							want[partition] = append(want[partition], value)
+						}
+						client.Produce(ctx, &kgo.Record{Topic: "payments", Partition: partition, Value: []byte(value)},
+							func(_ *kgo.Record, err error) {
+								if err != nil {
+									t.Errorf("produce: %v", err)
+								}
+							})
+					}
+					if err := client.Flush(ctx); err != nil {
+						t.Fatal(err)
+					}
+					if err := client.EndTransaction(ctx, kgo.TransactionEndTry(commit)); err != nil {
+						t.Fatalf("end of transaction %d: %v", round, err)
+					}
 				}
-				if err := client.Flush(ctx); err != nil {
-					t.Fatal(err)
+				got := n.committedOf(ctx, "payments", want)
+				for partition, values := range want {
+					if !slices.Equal(got[partition], values) {
+						t.Errorf("partition %d: got %v, want %v", partition, got[partition], values)
+					}
 				}
-				if err := client.EndTransaction(ctx, kgo.TransactionEndTry(commit)); err != nil {
-					t.Fatalf("end of transaction %d: %v", round, err)
-				}
-			}
-			got := n.committedOf(ctx, "payments", want)
-			for partition, values := range want {
-				if !slices.Equal(got[partition], values) {
-					t.Errorf("partition %d: got %v, want %v", partition, got[partition], values)
-				}
-			}
+			})
 		})
 	}
 }
@@ -136,88 +132,90 @@ func TestTransactionsOfAClient(t *testing.T) {
 // A producer that was replaced by another one of its transactional id must not write, and what it wrote in its
 // open transaction is aborted.
 func TestFencedProducerLeavesNothing(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	n := startNode(t)
-	defer n.stop()
-	n.spread(ctx, "payments")
-	zombie, heir := n.transactional("payer", nil), n.transactional("payer", nil)
-	record := func(value string) *kgo.Record { return &kgo.Record{Topic: "payments", Value: []byte(value)} }
-	if err := zombie.BeginTransaction(); err != nil {
-		t.Fatal(err)
-	}
-	if err := zombie.ProduceSync(ctx, record("zombie")).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
-	if err := heir.BeginTransaction(); err != nil {
-		t.Fatal(err)
-	}
-	if err := heir.ProduceSync(ctx, record("heir")).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
-	err := zombie.ProduceSync(ctx, record("late")).FirstErr()
-	if !errors.Is(err, kerr.InvalidProducerEpoch) && !errors.Is(err, kerr.ProducerFenced) {
-		t.Errorf("got %v for a record of the fenced producer", err)
-	}
-	if err := heir.EndTransaction(ctx, kgo.TryCommit); err != nil {
-		t.Fatal(err)
-	}
-	got := n.committedOf(ctx, "payments", map[int32][]string{0: {"heir"}})
-	if !slices.Equal(got[0], []string{"heir"}) {
-		t.Errorf("got %v, want what the heir wrote", got[0])
-	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
+		n := startNode(t)
+		defer n.stop()
+		n.spread(ctx, "payments")
+		zombie, heir := n.transactional("payer", nil), n.transactional("payer", nil)
+		record := func(value string) *kgo.Record { return &kgo.Record{Topic: "payments", Value: []byte(value)} }
+		if err := zombie.BeginTransaction(); err != nil {
+			t.Fatal(err)
+		}
+		if err := zombie.ProduceSync(ctx, record("zombie")).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		if err := heir.BeginTransaction(); err != nil {
+			t.Fatal(err)
+		}
+		if err := heir.ProduceSync(ctx, record("heir")).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		err := zombie.ProduceSync(ctx, record("late")).FirstErr()
+		if !errors.Is(err, kerr.InvalidProducerEpoch) && !errors.Is(err, kerr.ProducerFenced) {
+			t.Errorf("got %v for a record of the fenced producer", err)
+		}
+		if err := heir.EndTransaction(ctx, kgo.TryCommit); err != nil {
+			t.Fatal(err)
+		}
+		got := n.committedOf(ctx, "payments", map[int32][]string{0: {"heir"}})
+		if !slices.Equal(got[0], []string{"heir"}) {
+			t.Errorf("got %v, want what the heir wrote", got[0])
+		}
+	})
 }
 
 // TestMarkersNeedNoCoordinator ends a transaction that its coordinator has forgotten, as an administrator does
 // (KIP-664), and asks the partition for its producers before and after.
 func TestMarkersNeedNoCoordinator(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	n := startNode(t)
-	defer n.stop()
-	n.spread(ctx, "payments")
-	client := n.transactional("payer", nil)
-	if err := client.BeginTransaction(); err != nil {
-		t.Fatal(err)
-	}
-	record := &kgo.Record{Topic: "payments", Value: []byte("hanging")}
-	if err := client.ProduceSync(ctx, record).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
-	describe := func() kmsg.DescribeProducersResponseTopicPartitionActiveProducer {
-		r := kmsg.NewPtrDescribeProducersRequest()
-		topic := kmsg.NewDescribeProducersRequestTopic()
+	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
+		n := startNode(t)
+		defer n.stop()
+		n.spread(ctx, "payments")
+		client := n.transactional("payer", nil)
+		if err := client.BeginTransaction(); err != nil {
+			t.Fatal(err)
+		}
+		record := &kgo.Record{Topic: "payments", Value: []byte("hanging")}
+		if err := client.ProduceSync(ctx, record).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		describe := func() kmsg.DescribeProducersResponseTopicPartitionActiveProducer {
+			r := kmsg.NewPtrDescribeProducersRequest()
+			topic := kmsg.NewDescribeProducersRequestTopic()
+			topic.Topic, topic.Partitions = "payments", []int32{0}
+			r.Topics = append(r.Topics, topic)
+			response, err := n.ask(ctx, r, 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			producers := response.(*kmsg.DescribeProducersResponse).Topics[0].Partitions[0].ActiveProducers
+			if len(producers) != 1 {
+				t.Fatalf("got %+v, want one producer", producers)
+			}
+			return producers[0]
+		}
+		open := describe()
+		if open.CurrentTxnStartOffset != 0 || open.LastSequence != 0 {
+			t.Errorf("got %+v, want the open transaction", open)
+		}
+		r := kmsg.NewPtrWriteTxnMarkersRequest()
+		marker := kmsg.NewWriteTxnMarkersRequestMarker()
+		marker.ProducerID, marker.ProducerEpoch, marker.CoordinatorEpoch = open.ProducerID, int16(open.ProducerEpoch), 7
+		topic := kmsg.NewWriteTxnMarkersRequestMarkerTopic()
 		topic.Topic, topic.Partitions = "payments", []int32{0}
-		r.Topics = append(r.Topics, topic)
-		response, err := n.ask(ctx, r, 0)
+		marker.Topics = append(marker.Topics, topic)
+		r.Markers = append(r.Markers, marker)
+		response, err := n.ask(ctx, r, 1)
 		if err != nil {
 			t.Fatal(err)
 		}
-		producers := response.(*kmsg.DescribeProducersResponse).Topics[0].Partitions[0].ActiveProducers
-		if len(producers) != 1 {
-			t.Fatalf("got %+v, want one producer", producers)
+		if code := response.(*kmsg.WriteTxnMarkersResponse).Markers[0].Topics[0].Partitions[0].ErrorCode; code != 0 {
+			t.Fatalf("got %v", protocol.Code(code))
 		}
-		return producers[0]
-	}
-	open := describe()
-	if open.CurrentTxnStartOffset != 0 || open.LastSequence != 0 {
-		t.Errorf("got %+v, want the open transaction", open)
-	}
-	r := kmsg.NewPtrWriteTxnMarkersRequest()
-	marker := kmsg.NewWriteTxnMarkersRequestMarker()
-	marker.ProducerID, marker.ProducerEpoch, marker.CoordinatorEpoch = open.ProducerID, int16(open.ProducerEpoch), 7
-	topic := kmsg.NewWriteTxnMarkersRequestMarkerTopic()
-	topic.Topic, topic.Partitions = "payments", []int32{0}
-	marker.Topics = append(marker.Topics, topic)
-	r.Markers = append(r.Markers, marker)
-	response, err := n.ask(ctx, r, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if code := response.(*kmsg.WriteTxnMarkersResponse).Markers[0].Topics[0].Partitions[0].ErrorCode; code != 0 {
-		t.Fatalf("got %v", protocol.Code(code))
-	}
-	if closed := describe(); closed.CurrentTxnStartOffset != -1 || closed.CoordinatorEpoch != 7 {
-		t.Errorf("got %+v, want no open transaction", closed)
-	}
+		if closed := describe(); closed.CurrentTxnStartOffset != -1 || closed.CoordinatorEpoch != 7 {
+			t.Errorf("got %+v, want no open transaction", closed)
+		}
+	})
 }

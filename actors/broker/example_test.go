@@ -20,7 +20,7 @@ import (
 )
 
 // patience bounds what the examples wait for.
-const patience = 30 * time.Second
+const patience = 2 * time.Minute
 
 // quiet is an actor system of an application.
 func quiet() *actor.ActorSystem {
@@ -55,7 +55,7 @@ func (a *counter) Receive(c actor.Context) {
 		create := kmsg.NewPtrCreateTopicsRequest()
 		topic := kmsg.NewCreateTopicsRequestTopic()
 		topic.Topic, topic.NumPartitions, topic.ReplicationFactor = "orders", 1, 1
-		create.Topics, create.TimeoutMillis = append(create.Topics, topic), 5000
+		create.Topics, create.TimeoutMillis = append(create.Topics, topic), 60_000
 		create.SetVersion(7)
 		c.Request(a.broker, broker.Request{Body: create})
 	case broker.Responded:
@@ -104,8 +104,13 @@ func Example() {
 	}
 	done := make(chan int)
 	system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return &counter{broker: pid, done: done} }))
-	fmt.Println("seen:", <-done)
-	stopped, err := system.Root.RequestFuture(pid, broker.Stop{Within: time.Second}, patience).Result()
+	select {
+	case seen := <-done:
+		fmt.Println("seen:", seen)
+	case <-time.After(patience):
+		fmt.Println("not all records were seen")
+	}
+	stopped, err := system.Root.RequestFuture(pid, broker.Stop{}, patience).Result()
 	fmt.Println("stopped:", stopped, err)
 	// Output:
 	// created: true
@@ -181,15 +186,16 @@ func Example_cluster() {
 	defer cancel()
 	record := &kgo.Record{Topic: "orders", Value: []byte("hello")}
 	fmt.Println("acked by a majority:", client.ProduceSync(ctx, record).FirstErr() == nil)
-	for read := false; !read && ctx.Err() == nil; {
-		for _, record := range client.PollFetches(ctx).Records() { // none while the client finds its way
-			fmt.Printf("read: %s\n", record.Value)
-			read = true
-		}
+	fetches := client.PollFetches(ctx)
+	if err := fetches.Err(); err != nil {
+		fmt.Println("not read:", err)
+	}
+	for _, record := range fetches.Records() {
+		fmt.Printf("read: %s\n", record.Value)
 	}
 	client.Close()
 	for _, pid := range nodes {
-		if _, err := system.Root.RequestFuture(pid, broker.Stop{Within: time.Second}, patience).Result(); err != nil {
+		if _, err := system.Root.RequestFuture(pid, broker.Stop{}, patience).Result(); err != nil {
 			fmt.Println("not stopped:", err)
 		}
 	}

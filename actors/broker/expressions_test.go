@@ -2,12 +2,10 @@ package broker
 
 import (
 	"context"
-	"io"
-	"net/http"
 	"slices"
 	"strings"
 	"testing"
-	"time"
+	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -82,42 +80,34 @@ func (n *node) make(ctx context.Context, topic string) {
 // TestExpressionsFollowTheTopics has a member get the topics that its expression matches, at first, when
 // topics come, and when the actor that compares them has failed over one that came.
 func TestExpressionsFollowTheTopics(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	n := startNode(t)
-	defer n.stop()
-	n.make(ctx, "orders")
-	n.make(ctx, "mail")
-	s := &searcher{n: n}
-	eventually(ctx, t, "INVALID_REGULAR_EXPRESSION", func() bool {
-		return s.beat(ctx, "o(") == protocol.InvalidRegularExpression
+	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
+		n := startNode(t)
+		defer n.stop()
+		n.make(ctx, "orders")
+		n.make(ctx, "mail")
+		s := &searcher{n: n}
+		eventually(ctx, t, "INVALID_REGULAR_EXPRESSION", func() bool {
+			return s.beat(ctx, "o(") == protocol.InvalidRegularExpression
+		})
+		s.mustGet(ctx, "orders")
+		n.make(ctx, "others")
+		s.mustGet(ctx, "orders", "others")
+		n.saboteur.arm(func(path string) bool { return path == "broker/groups/expressions" })
+		n.make(ctx, "oak")
+		receive(t, n.saboteur.hit)
+		s.mustGet(ctx, "oak", "orders", "others")
+		n.make(ctx, "olive")
+		s.mustGet(ctx, "oak", "olive", "orders", "others")
+		n.mustShow(ctx, `chronik_groups{protocol="consumer",state="Stable"} 1`, `chronik_group_members{protocol="consumer"} 1`,
+			`chronik_group_rebalances_total{protocol="consumer"}`)
 	})
-	s.mustGet(ctx, "orders")
-	n.make(ctx, "others")
-	s.mustGet(ctx, "orders", "others")
-	n.saboteur.arm(func(path string) bool { return path == "broker/groups/expressions" })
-	n.make(ctx, "oak")
-	<-n.saboteur.hit
-	s.mustGet(ctx, "oak", "orders", "others")
-	n.make(ctx, "olive")
-	s.mustGet(ctx, "oak", "olive", "orders", "others")
-	n.mustShow(ctx, `chronik_groups{protocol="consumer",state="Stable"} 1`, `chronik_group_members{protocol="consumer"} 1`,
-		`chronik_group_rebalances_total{protocol="consumer"}`)
 }
 
 // mustShow looks at what is told to those who watch the node.
 func (n *node) mustShow(ctx context.Context, lines ...string) {
 	n.t.Helper()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.running.AdminAddr()+"/metrics", nil)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	defer func() { _ = response.Body.Close() }() // it has been read
-	text, err := io.ReadAll(response.Body)
+	text, err := n.get(ctx, "/metrics")
 	if err != nil {
 		n.t.Fatal(err)
 	}

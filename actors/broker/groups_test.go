@@ -2,18 +2,22 @@ package broker
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -40,11 +44,8 @@ func (n *node) commit(ctx context.Context, group string, offset int64) protocol.
 func (n *node) ask(ctx context.Context, r kmsg.Request, version int16) (kmsg.Response, error) {
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(r.Key(), version)
-	client, err := kgo.NewClient(kgo.SeedBrokers(n.running.Addr()), kgo.MaxVersions(versions),
+	client := n.newClient(kgo.MaxVersions(versions),
 		kgo.RequestRetries(0))
-	if err != nil {
-		n.t.Fatal(err)
-	}
 	defer client.Close()
 	return client.Request(ctx, r)
 }
@@ -86,70 +87,73 @@ func (n *node) mustHave(ctx context.Context, group string, want int64) {
 
 // TestOffsetsOutliveTheirActors commits, ends each actor on the way in turn, and the node at last.
 func TestOffsetsOutliveTheirActors(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	dir := t.TempDir()
-	n := startNodeIn(t, dir)
-	if err := n.produce(ctx); err != nil {
-		t.Fatal(err)
-	}
-	offset := int64(0)
-	for _, part := range []string{"/consumers-", "/coordinator-", "broker/groups"} {
-		offset++
-		n.mustCommit(ctx, "readers/1", offset)
-		n.saboteur.arm(func(path string) bool {
-			return strings.Contains(path, part) && (part != "/coordinator-" || strings.Count(path, "/") == 2)
-		})
-		n.commit(ctx, "readers/1", offset) // may be lost with the actor
-		if hit := <-n.saboteur.hit; !strings.Contains(hit, part) {
-			t.Fatalf("got sabotage of %s, want %s", hit, part)
+	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
+		d := memoryDisk()
+		n := startNodeOn(t, d, memnet.New())
+		if err := n.produce(ctx); err != nil {
+			t.Fatal(err)
 		}
+		offset := int64(0)
+		for _, part := range []string{"/consumers-", "/coordinator-", "broker/groups"} {
+			offset++
+			n.mustCommit(ctx, "readers/1", offset)
+			n.saboteur.arm(func(path string) bool {
+				return strings.Contains(path, part) && (part != "/coordinator-" || strings.Count(path, "/") == 2)
+			})
+			n.commit(ctx, "readers/1", offset) // may be lost with the actor
+			if hit := receive(t, n.saboteur.hit); !strings.Contains(hit, part) {
+				t.Fatalf("got sabotage of %s, want %s", hit, part)
+			}
+			n.mustHave(ctx, "readers/1", offset)
+		}
+		n.stop()
+		n = startNodeOn(t, d, memnet.New())
+		defer n.stop()
 		n.mustHave(ctx, "readers/1", offset)
-	}
-	n.stop()
-	n = startNodeIn(t, dir)
-	defer n.stop()
-	n.mustHave(ctx, "readers/1", offset)
-	n.mustHave(ctx, "nobody", -1) // a group that does not exist
+		n.mustHave(ctx, "nobody", -1) // a group that does not exist
+	})
 }
 
 // TestTopicThatIsMadeAgainHasNoOffsets deletes a topic and has the group fail when it is to forget it: who read
 // the old topic begins anew with the next one.
 func TestTopicThatIsMadeAgainHasNoOffsets(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	n := startNodeIn(t, t.TempDir())
-	defer n.stop()
-	n.create(ctx, "orders", nil)
-	n.mustCommit(ctx, "readers", 1)
-	n.saboteur.arm(func(path string) bool { return strings.Contains(path, "/consumers-readers") })
-	n.remove(ctx, "orders")
-	<-n.saboteur.hit
-	n.create(ctx, "orders", nil)
-	n.mustHave(ctx, "readers", -1)
+	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
+		n := startNode(t)
+		defer n.stop()
+		n.create(ctx, "orders", nil)
+		n.mustCommit(ctx, "readers", 1)
+		n.saboteur.arm(func(path string) bool { return strings.Contains(path, "/consumers-readers") })
+		n.remove(ctx, "orders")
+		receive(t, n.saboteur.hit)
+		n.create(ctx, "orders", nil)
+		n.mustHave(ctx, "readers", -1)
+	})
 }
 
 // TestGroupIsDeleted shows a group in the list, deletes it, and finds nothing of it after a restart.
 func TestGroupIsDeleted(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	dir := t.TempDir()
-	n := startNodeIn(t, dir)
-	if err := n.produce(ctx); err != nil {
-		t.Fatal(err)
-	}
-	n.mustCommit(ctx, "gone", 1)
-	n.mustCommit(ctx, "stays", 1)
-	n.mustList(ctx, "gone Empty", "stays Empty")
-	n.mustDelete(ctx, "nobody", protocol.GroupIDNotFound)
-	n.mustDelete(ctx, "gone", protocol.None)
-	n.mustList(ctx, "stays Empty")
-	n.stop()
-	n = startNodeIn(t, dir)
-	defer n.stop()
-	n.mustHave(ctx, "gone", -1)
-	n.mustHave(ctx, "stays", 1)
-	n.mustList(ctx, "stays Empty")
+	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
+		d := memoryDisk()
+		n := startNodeOn(t, d, memnet.New())
+		if err := n.produce(ctx); err != nil {
+			t.Fatal(err)
+		}
+		n.mustCommit(ctx, "gone", 1)
+		n.mustCommit(ctx, "stays", 1)
+		n.mustList(ctx, "gone Empty", "stays Empty")
+		n.mustDelete(ctx, "nobody", protocol.GroupIDNotFound)
+		n.mustDelete(ctx, "gone", protocol.None)
+		n.mustList(ctx, "stays Empty")
+		n.stop()
+		n = startNodeOn(t, d, memnet.New())
+		defer n.stop()
+		n.mustHave(ctx, "gone", -1)
+		n.mustHave(ctx, "stays", 1)
+		n.mustList(ctx, "stays Empty")
+	})
 }
 
 // mustDelete deletes a group. One at a time: the client asks for all of them again if one has to wait.
@@ -185,65 +189,67 @@ func (n *node) mustList(ctx context.Context, want ...string) {
 
 // TestStopDoesNotWaitForARebalance stops a node while a member waits for another one to join anew.
 func TestStopDoesNotWaitForARebalance(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	n := startNode(t)
-	join := kmsg.NewPtrJoinGroupRequest()
-	join.Group, join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = "waiting", 60_000, 60_000
-	join.ProtocolType = "test"
-	protocol := kmsg.NewJoinGroupRequestProtocol()
-	protocol.Name, protocol.Metadata = "any", []byte{}
-	join.Protocols = append(join.Protocols, protocol)
-	eventually(ctx, t, "first member", func() bool {
-		response, err := n.ask(ctx, join, 3)
-		return err == nil && response.(*kmsg.JoinGroupResponse).ErrorCode == 0
+	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
+		n := startNode(t)
+		join := kmsg.NewPtrJoinGroupRequest()
+		join.Group, join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = "waiting", 60_000, 60_000
+		join.ProtocolType = "test"
+		protocol := kmsg.NewJoinGroupRequestProtocol()
+		protocol.Name, protocol.Metadata = "any", []byte{}
+		join.Protocols = append(join.Protocols, protocol)
+		eventually(ctx, t, "first member", func() bool {
+			response, err := n.ask(ctx, join, 3)
+			return err == nil && response.(*kmsg.JoinGroupResponse).ErrorCode == 0
+		})
+		answered := make(chan struct{})
+		go func() {
+			defer close(answered)
+			_, _ = n.ask(ctx, join, 3) // ends with the connection, or is told to go elsewhere
+		}()
+		n.mustList(ctx, "waiting PreparingRebalance")
+		begun := time.Now()
+		n.stop()
+		if took := time.Since(begun); took > 30*time.Second { // the member may take twice as long
+			t.Errorf("got a stop of %s, want one that does not wait for the member", took)
+		}
+		receive(t, answered)
 	})
-	answered := make(chan struct{})
-	go func() {
-		defer close(answered)
-		_, _ = n.ask(ctx, join, 3) // ends with the connection, or is told to go elsewhere
-	}()
-	n.mustList(ctx, "waiting PreparingRebalance")
-	begun := time.Now()
-	n.stop()
-	if took := time.Since(begun); took > patience { // the member may take twice as long
-		t.Errorf("got a stop of %s, want one that does not wait for the member", took)
-	}
-	<-answered
 }
 
 // TestEveryVersionIsAnswered sends each request about groups and transactions in each version that is
 // advertised, for a group that does not exist: nobody may be told more than that, and no answer may fail to
 // be encoded.
 func TestEveryVersionIsAnswered(t *testing.T) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	n := startNode(t)
-	defer n.stop()
-	n.mustHave(ctx, "nobody", -1) // the coordinators are there
-	for _, key := range []kmsg.Key{
-		kmsg.OffsetCommit, kmsg.OffsetFetch, kmsg.FindCoordinator, kmsg.JoinGroup, kmsg.Heartbeat, kmsg.LeaveGroup,
-		kmsg.SyncGroup, kmsg.DescribeGroups, kmsg.ListGroups, kmsg.DeleteGroups, kmsg.OffsetDelete,
-		kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.EndTxn, kmsg.DescribeTransactions,
-		kmsg.ListTransactions,
-		kmsg.ConsumerGroupHeartbeat, kmsg.ConsumerGroupDescribe, kmsg.ShareGroupHeartbeat,
-		kmsg.ShareGroupDescribe, kmsg.DescribeShareGroupOffsets, kmsg.AlterShareGroupOffsets,
-		kmsg.DeleteShareGroupOffsets,
-	} {
-		for _, row := range protocol.Versions() {
-			for version := row.Min; row.Key == key.Int16() && version <= row.Max; version++ {
-				if key == kmsg.AddPartitionsToTxn && version > 3 {
-					continue // the client does not send what only brokers do
-				}
-				response, err := n.ask(ctx, aboutNobody(key), version)
-				if err != nil {
-					t.Errorf("%s %d: %v", key.Name(), version, err)
-				} else if response.GetVersion() != version {
-					t.Errorf("%s: got version %d, want %d", key.Name(), response.GetVersion(), version)
+	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
+		n := startNode(t)
+		defer n.stop()
+		n.mustHave(ctx, "nobody", -1) // the coordinators are there
+		for _, key := range []kmsg.Key{
+			kmsg.OffsetCommit, kmsg.OffsetFetch, kmsg.FindCoordinator, kmsg.JoinGroup, kmsg.Heartbeat, kmsg.LeaveGroup,
+			kmsg.SyncGroup, kmsg.DescribeGroups, kmsg.ListGroups, kmsg.DeleteGroups, kmsg.OffsetDelete,
+			kmsg.InitProducerID, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn, kmsg.EndTxn, kmsg.DescribeTransactions,
+			kmsg.ListTransactions,
+			kmsg.ConsumerGroupHeartbeat, kmsg.ConsumerGroupDescribe, kmsg.ShareGroupHeartbeat,
+			kmsg.ShareGroupDescribe, kmsg.DescribeShareGroupOffsets, kmsg.AlterShareGroupOffsets,
+			kmsg.DeleteShareGroupOffsets,
+		} {
+			for _, row := range protocol.Versions() {
+				for version := row.Min; row.Key == key.Int16() && version <= row.Max; version++ {
+					if key == kmsg.AddPartitionsToTxn && version > 3 {
+						continue // the client does not send what only brokers do
+					}
+					response, err := n.ask(ctx, aboutNobody(key), version)
+					if err != nil {
+						t.Errorf("%s %d: %v", key.Name(), version, err)
+					} else if response.GetVersion() != version {
+						t.Errorf("%s: got version %d, want %d", key.Name(), response.GetVersion(), version)
+					}
 				}
 			}
 		}
-	}
+	})
 }
 
 // aboutNobody returns a request that names the group "nobody" wherever any version has room for it.
@@ -335,8 +341,7 @@ func TestMembersShareThePartitions(t *testing.T) {
 }
 
 func testSharing(t *testing.T, protocol ...kgo.Opt) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
+	ctx := bounded(t)
 	n := startNode(t)
 	defer n.stop()
 	seen := &seen{values: map[string]bool{}}
@@ -393,27 +398,34 @@ type member struct {
 	done chan struct{}
 }
 
+// wait returns when the member has left, which it does at the end of the context of consume at the latest.
 func (m *member) wait() { <-m.done }
 
 func (n *node) consume(ctx context.Context, seen *seen, most int, protocol ...kgo.Opt) *member {
 	n.t.Helper()
-	client, err := kgo.NewClient(append(protocol, kgo.SeedBrokers(n.running.Addr()), kgo.ConsumeTopics("orders"),
+	client := n.newClient(append(protocol, kgo.ConsumeTopics("orders"),
 		kgo.ConsumerGroup("sharing"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.FetchMaxWait(50*time.Millisecond), kgo.HeartbeatInterval(100*time.Millisecond),
 		kgo.DisableAutoCommit())...)
-	if err != nil {
-		n.t.Fatal(err)
-	}
 	running, stop := context.WithCancel(ctx)
 	m := &member{stop: stop, done: make(chan struct{})}
 	go func() {
 		defer close(m.done)
 		defer client.Close()
 		for read := 0; running.Err() == nil && read < most; {
-			client.PollRecords(running, 10).EachRecord(func(r *kgo.Record) { read++; seen.add(string(r.Value)) })
+			fetches := client.PollRecords(running, 10)
+			fetches.EachError(func(_ string, _ int32, err error) {
+				if _, rejoins := errors.AsType[*kgo.ErrGroupSession](err); rejoins {
+					n.t.Logf("poll: %v", err) // as when the group changes its protocol during a rebalance
+				} else if running.Err() == nil {
+					n.t.Errorf("poll: %v", err)
+				}
+			})
+			fetches.EachRecord(func(r *kgo.Record) { read++; seen.add(string(r.Value)) })
 			_ = client.CommitUncommittedOffsets(ctx) // a rebalance may be under way; the next one counts
 		}
 		for ctx.Err() == nil && client.CommitUncommittedOffsets(ctx) != nil { // as the last one does
+			time.Sleep(10 * time.Millisecond)
 		}
 	}()
 	return m
@@ -422,23 +434,25 @@ func (n *node) consume(ctx context.Context, seen *seen, most int, protocol ...kg
 // Groups that keep nothing but offsets are there for who asks a node that has just become ready: its
 // coordinators have read their logs by then.
 func TestGroupsAreListedAsSoonAsANodeIsReady(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	dir, groups := t.TempDir(), 20
-	n := startNodeIn(t, dir)
-	n.create(ctx, "orders", nil)
-	for i := range groups {
-		n.mustCommit(ctx, fmt.Sprint("group-", i), 1)
-	}
-	n.stop()
-	n = startNodeIn(t, dir)
-	defer n.stop()
-	response, err := n.ask(ctx, kmsg.NewPtrListGroupsRequest(), 5)
-	if err != nil {
-		t.Fatal(err)
-	}
-	listed := response.(*kmsg.ListGroupsResponse)
-	if code := protocol.Code(listed.ErrorCode); code != protocol.None || len(listed.Groups) != groups {
-		t.Errorf("got %s with %d groups, want all %d", code, len(listed.Groups), groups)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
+		d, groups := memoryDisk(), 20
+		allCoordinators := func(o *Options) { o.Config.Groups.OffsetsPartitions = config.Default().Groups.OffsetsPartitions }
+		n := startNodeOn(t, d, memnet.New(), allCoordinators)
+		n.create(ctx, "orders", nil)
+		for i := range groups {
+			n.mustCommit(ctx, fmt.Sprint("group-", i), 1)
+		}
+		n.stop()
+		n = startNodeOn(t, d, memnet.New(), allCoordinators)
+		defer n.stop()
+		response, err := n.ask(ctx, kmsg.NewPtrListGroupsRequest(), 5)
+		if err != nil {
+			t.Fatal(err)
+		}
+		listed := response.(*kmsg.ListGroupsResponse)
+		if code := protocol.Code(listed.ErrorCode); code != protocol.None || len(listed.Groups) != groups {
+			t.Errorf("got %s with %d groups, want all %d", code, len(listed.Groups), groups)
+		}
+	})
 }

@@ -3,6 +3,7 @@ package broker
 import (
 	"reflect"
 	"testing"
+	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -80,61 +81,63 @@ func (s *stateNode) keeper(partition string) kmsg.FindCoordinatorResponseCoordin
 
 // TestThePartitionKeepsTheStateOfItsShareGroups asks as the brokers of Kafka do, and again after a restart.
 func TestThePartitionKeepsTheStateOfItsShareGroups(t *testing.T) {
-	dir := t.TempDir()
-	s := &stateNode{t: t, node: embedded(t, dir, memnet.New(), "here", nil)}
-	createTopic(t, s.node, "orders")
-	metadata := kmsg.NewPtrMetadataRequest()
-	metadata.Version, metadata.Topics = 12, []kmsg.MetadataRequestTopic{{Topic: new("orders")}}
-	s.topic = s.ask(metadata).(*kmsg.MetadataResponse).Topics[0].TopicID
+	synctest.Test(t, func(t *testing.T) {
+		d := memoryDisk()
+		s := &stateNode{t: t, node: embedded(t, d, memnet.New(), "here", nil)}
+		createTopic(t, s.node, "orders")
+		metadata := kmsg.NewPtrMetadataRequest()
+		metadata.Version, metadata.Topics = 12, []kmsg.MetadataRequestTopic{{Topic: new("orders")}}
+		s.topic = s.ask(metadata).(*kmsg.MetadataResponse).Topics[0].TopicID
 
-	if found := s.keeper("0"); found.ErrorCode != 0 || found.Host != "here" {
-		t.Errorf("got %+v for the keeper, want the leader of the partition", found)
-	}
-	if code := protocol.Code(s.keeper("x").ErrorCode); code != protocol.InvalidRequest {
-		t.Errorf("got %v for a key that is none, want INVALID_REQUEST", code)
-	}
-	if got := s.summary(); got.ErrorCode != 0 || got.StartOffset != -1 {
-		t.Errorf("got %+v before the group begins, want no start offset", got)
-	}
-	if got := protocol.Code(s.read().ErrorCode); got != protocol.InvalidRequest {
-		t.Errorf("got %v before the group begins, want INVALID_REQUEST", got)
-	}
-	if code := s.begin(3, 10); code != protocol.None {
-		t.Fatal(code)
-	}
-	if code := s.begin(2, 10); code != protocol.FencedStateEpoch {
-		t.Errorf("got %v for an old state epoch, want FENCED_STATE_EPOCH", code)
-	}
-	leads := s.summary().LeaderEpoch
-	accepted := kmsg.WriteShareGroupStateRequestTopicPartitionStateBatch{
-		FirstOffset: 12, LastOffset: 14, DeliveryState: 2, DeliveryCount: 1,
-	}
-	if code := s.write(leads-1, accepted); code != protocol.FencedLeaderEpoch {
-		t.Errorf("got %v for an old leader epoch, want FENCED_LEADER_EPOCH", code)
-	}
-	if code := s.write(leads, accepted); code != protocol.None {
-		t.Fatal(code)
-	}
-	before := s.read()
-	if len(before.StateBatches) != 1 || before.StartOffset != 10 || before.StateEpoch != 3 {
-		t.Errorf("got %+v, want three records accepted", before)
-	}
-	stopNode(t, s.node)
-
-	s.node = embedded(t, dir, memnet.New(), "here", nil)
-	defer stopNode(t, s.node)
-	if after := s.read(); !reflect.DeepEqual(after, before) {
-		t.Errorf("got %+v after a restart, want %+v", after, before)
-	}
-	if got := s.summary(); got.DeliveryCompleteCount != 3 || got.LeaderEpoch <= leads {
-		t.Errorf("got %+v, want three complete deliveries, and a later epoch", got)
-	}
-	for range 2 {
-		if code := s.forget(); code != protocol.None {
-			t.Errorf("got %v, want the group forgotten", code)
+		if found := s.keeper("0"); found.ErrorCode != 0 || found.Host != "here" {
+			t.Errorf("got %+v for the keeper, want the leader of the partition", found)
 		}
-	}
-	if got := s.summary(); got.StartOffset != -1 {
-		t.Errorf("got %+v of a forgotten group, want no start offset", got)
-	}
+		if code := protocol.Code(s.keeper("x").ErrorCode); code != protocol.InvalidRequest {
+			t.Errorf("got %v for a key that is none, want INVALID_REQUEST", code)
+		}
+		if got := s.summary(); got.ErrorCode != 0 || got.StartOffset != -1 {
+			t.Errorf("got %+v before the group begins, want no start offset", got)
+		}
+		if got := protocol.Code(s.read().ErrorCode); got != protocol.InvalidRequest {
+			t.Errorf("got %v before the group begins, want INVALID_REQUEST", got)
+		}
+		if code := s.begin(3, 10); code != protocol.None {
+			t.Fatal(code)
+		}
+		if code := s.begin(2, 10); code != protocol.FencedStateEpoch {
+			t.Errorf("got %v for an old state epoch, want FENCED_STATE_EPOCH", code)
+		}
+		leads := s.summary().LeaderEpoch
+		accepted := kmsg.WriteShareGroupStateRequestTopicPartitionStateBatch{
+			FirstOffset: 12, LastOffset: 14, DeliveryState: 2, DeliveryCount: 1,
+		}
+		if code := s.write(leads-1, accepted); code != protocol.FencedLeaderEpoch {
+			t.Errorf("got %v for an old leader epoch, want FENCED_LEADER_EPOCH", code)
+		}
+		if code := s.write(leads, accepted); code != protocol.None {
+			t.Fatal(code)
+		}
+		before := s.read()
+		if len(before.StateBatches) != 1 || before.StartOffset != 10 || before.StateEpoch != 3 {
+			t.Errorf("got %+v, want three records accepted", before)
+		}
+		stopNode(t, s.node)
+
+		s.node = embedded(t, d, memnet.New(), "here", nil)
+		defer stopNode(t, s.node)
+		if after := s.read(); !reflect.DeepEqual(after, before) {
+			t.Errorf("got %+v after a restart, want %+v", after, before)
+		}
+		if got := s.summary(); got.DeliveryCompleteCount != 3 || got.LeaderEpoch <= leads {
+			t.Errorf("got %+v, want three complete deliveries, and a later epoch", got)
+		}
+		for range 2 {
+			if code := s.forget(); code != protocol.None {
+				t.Errorf("got %v, want the group forgotten", code)
+			}
+		}
+		if got := s.summary(); got.StartOffset != -1 {
+			t.Errorf("got %+v of a forgotten group, want no start offset", got)
+		}
+	})
 }

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -59,52 +60,54 @@ func TestAddressesOfAllListenersAreTold(t *testing.T) {
 
 // TestConnectionsAreBoundedAnew: max.connections holds for the next connection once it is altered.
 func TestConnectionsAreBoundedAnew(t *testing.T) {
-	network := memnet.New()
-	node := embedded(t, t.TempDir(), network, "here", nil)
-	defer stopNode(t, node)
-	alter := func(name, value string) {
-		t.Helper()
-		request := kmsg.NewPtrIncrementalAlterConfigsRequest()
-		request.SetVersion(1)
-		resource := kmsg.NewIncrementalAlterConfigsRequestResource()
-		resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, "1"
-		one := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-		one.Name, one.Value = name, &value
-		resource.Configs = append(resource.Configs, one)
-		request.Resources = append(request.Resources, resource)
-		requestOf(t, node, request, func(r *kmsg.IncrementalAlterConfigsResponse) int16 {
-			if err := kerr.ErrorForCode(r.Resources[0].ErrorCode); err != nil {
-				t.Errorf("%s=%s: %v", name, value, err)
+	synctest.Test(t, func(t *testing.T) {
+		network := memnet.New()
+		node := embedded(t, memoryDisk(), network, "here", nil)
+		defer stopNode(t, node)
+		alter := func(name, value string) {
+			t.Helper()
+			request := kmsg.NewPtrIncrementalAlterConfigsRequest()
+			request.SetVersion(1)
+			resource := kmsg.NewIncrementalAlterConfigsRequestResource()
+			resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, "1"
+			one := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
+			one.Name, one.Value = name, &value
+			resource.Configs = append(resource.Configs, one)
+			request.Resources = append(request.Resources, resource)
+			requestOf(t, node, request, func(r *kmsg.IncrementalAlterConfigsResponse) int16 {
+				if err := kerr.ErrorForCode(r.Resources[0].ErrorCode); err != nil {
+					t.Errorf("%s=%s: %v", name, value, err)
+				}
+				return 0
+			})
+		}
+		served := func() bool { // and keeps the connection
+			socket, err := network.DialContext(t.Context(), "tcp", node.Addr())
+			if err != nil {
+				t.Fatal(err)
 			}
-			return 0
-		})
-	}
-	served := func() bool { // and keeps the connection
-		socket, err := network.DialContext(t.Context(), "tcp", node.Addr())
-		if err != nil {
-			t.Fatal(err)
+			t.Cleanup(func() { _ = socket.Close() })
+			// ApiVersions 0 with correlation id 7 and no client id.
+			request := []byte{0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 7, 0xff, 0xff}
+			if _, err := socket.Write(request); err != nil {
+				return false
+			}
+			_ = socket.SetReadDeadline(time.Now().Add(patience))
+			_, err = socket.Read(make([]byte, 4))
+			return err == nil
 		}
-		t.Cleanup(func() { _ = socket.Close() })
-		// ApiVersions 0 with correlation id 7 and no client id.
-		request := []byte{0, 0, 0, 10, 0, 18, 0, 0, 0, 0, 0, 7, 0xff, 0xff}
-		if _, err := socket.Write(request); err != nil {
-			return false
+		if !served() {
+			t.Fatal("a connection is refused at the start")
 		}
-		_ = socket.SetReadDeadline(time.Now().Add(patience))
-		_, err = socket.Read(make([]byte, 4))
-		return err == nil
-	}
-	if !served() {
-		t.Fatal("a connection is refused at the start")
-	}
-	alter("max.connections", "1")
-	if served() {
-		t.Error("a second connection is served though one is allowed")
-	}
-	alter("max.connections", "100")
-	if !served() {
-		t.Error("a connection is refused though a hundred are allowed")
-	}
+		alter("max.connections", "1")
+		if served() {
+			t.Error("a second connection is served though one is allowed")
+		}
+		alter("max.connections", "100")
+		if !served() {
+			t.Error("a connection is refused though a hundred are allowed")
+		}
+	})
 }
 
 func TestPaceOfCompactionFollowsAlterations(t *testing.T) {

@@ -10,9 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/rs/zerolog"
-
-	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/actors/metadata"
@@ -22,69 +19,75 @@ import (
 
 // TestStopDrainsUnlessToldNotTo: an application that gives no time has not asked for a hard end.
 func TestStopDrainsUnlessToldNotTo(t *testing.T) {
-	for within, want := range map[time.Duration]bool{0: true, time.Minute: true, -1: false} {
-		var checkpoint, late atomic.Bool
-		node := embedded(t, t.TempDir(), memnet.New(), "here", func(o *Options) {
-			o.Trace = func(_ kit.Address, message any) {
-				switch message.(type) {
-				case janitor.CheckpointsMade:
-					checkpoint.Store(true)
-				case drainLate:
-					late.Store(true)
+	synctest.Test(t, func(t *testing.T) {
+		for within, want := range map[time.Duration]bool{0: true, time.Minute: true, -1: false} {
+			var checkpoint, late atomic.Bool
+			node := embedded(t, memoryDisk(), memnet.New(), "here", func(o *Options) {
+				o.Trace = func(_ kit.Address, message any) {
+					switch message.(type) {
+					case janitor.CheckpointsMade:
+						checkpoint.Store(true)
+					case drainLate:
+						late.Store(true)
+					}
 				}
+			})
+			stopped := askNode[Stopped](t, node, func(a kit.Address) any { return Stop{Within: within, ReplyTo: a} })
+			if stopped.Err != nil || checkpoint.Load() != want || late.Load() {
+				t.Errorf("within %v: got %v, a checkpoint %v, want %v, out of time %v", within, stopped.Err,
+					checkpoint.Load(), want, late.Load())
 			}
-		})
-		stopped := askNode[Stopped](t, node, func(a kit.Address) any { return Stop{Within: within, ReplyTo: a} })
-		if stopped.Err != nil || checkpoint.Load() != want || late.Load() {
-			t.Errorf("within %v: got %v, a checkpoint %v, want %v, out of time %v", within, stopped.Err,
-				checkpoint.Load(), want, late.Load())
+			if err := node.abandon(bounded(t)); err != nil {
+				t.Error(err)
+			}
 		}
-		if err := node.abandon(t.Context()); err != nil {
-			t.Error(err)
-		}
-	}
+	})
 }
 
 // TestAStopFlushesNoPartitionThatHasTakenNothing: to do so took ten seconds with 10,000 partitions, and saved the
 // next start nothing.
 func TestAStopFlushesNoPartitionThatHasTakenNothing(t *testing.T) {
-	var captured atomic.Int64
-	node := embedded(t, t.TempDir(), memnet.New(), "here", func(o *Options) {
-		o.Trace = func(_ kit.Address, message any) {
-			if _, is := message.(janitor.Capture); is {
-				captured.Add(1)
+	synctest.Test(t, func(t *testing.T) {
+		var captured atomic.Int64
+		node := embedded(t, memoryDisk(), memnet.New(), "here", func(o *Options) {
+			o.Trace = func(_ kit.Address, message any) {
+				if _, is := message.(janitor.Capture); is {
+					captured.Add(1)
+				}
 			}
+		})
+		for i := range 10 {
+			createTopic(t, node, fmt.Sprint("idle-", i))
+		}
+		stopNode(t, node)
+		if got := captured.Load(); got != 0 {
+			t.Errorf("got %d groups asked for a checkpoint, want none", got)
 		}
 	})
-	for i := range 10 {
-		createTopic(t, node, fmt.Sprint("idle-", i))
-	}
-	stopNode(t, node)
-	if got := captured.Load(); got != 0 {
-		t.Errorf("got %d groups asked for a checkpoint, want none", got)
-	}
 }
 
 // TestANodeThatIsTakenOutWhileItStopsHasNotFailed: people stop a node as soon as the others say that it has left.
 func TestANodeThatIsTakenOutWhileItStopsHasNotFailed(t *testing.T) {
-	node := embedded(t, t.TempDir(), memnet.New(), "here", nil)
-	stopped := askNode[Stopped](t, node, func(a kit.Address) any {
-		node.Broker().Tell(Stop{ReplyTo: a})
-		return metadata.Removed{Err: errors.New("taken out")}
+	synctest.Test(t, func(t *testing.T) {
+		node := embedded(t, memoryDisk(), memnet.New(), "here", nil)
+		stopped := askNode[Stopped](t, node, func(a kit.Address) any {
+			node.Broker().Tell(Stop{ReplyTo: a})
+			return metadata.Removed{Err: errors.New("taken out")}
+		})
+		if stopped.Err != nil {
+			t.Errorf("got %v, want an orderly stop", stopped.Err)
+		}
+		if err := node.abandon(bounded(t)); err != nil {
+			t.Error(err)
+		}
 	})
-	if stopped.Err != nil {
-		t.Errorf("got %v, want an orderly stop", stopped.Err)
-	}
-	if err := node.abandon(t.Context()); err != nil {
-		t.Error(err)
-	}
 }
 
 // TestStopWaitsForRecordsOfThisProcess: they take a second here, of the bubble, after the log has them.
 func TestStopWaitsForRecordsOfThisProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		written, stopped := make(chan struct{}, 1), make(chan struct{})
-		node := embedded(t, t.TempDir(), memnet.New(), "here", func(o *Options) {
+		node := embedded(t, memoryDisk(), memnet.New(), "here", func(o *Options) {
 			o.Trace = func(who kit.Address, message any) {
 				if _, is := message.(group.Proposed); is && strings.HasPrefix(who.Name(), "write-") {
 					written <- struct{}{}
@@ -101,7 +104,7 @@ func TestStopWaitsForRecordsOfThisProcess(t *testing.T) {
 		if got := produceOne(t, node, "orders", "one"); got.Err != nil {
 			t.Errorf("got %v, want the records that were under way at the stop", got.Err)
 		}
-		<-stopped
+		receive(t, stopped)
 	})
 }
 
@@ -110,7 +113,7 @@ func TestSecondStopWaitsForTheFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var checkpoint atomic.Bool
 		written := make(chan struct{}, 1)
-		node := embedded(t, t.TempDir(), memnet.New(), "here", func(o *Options) {
+		node := embedded(t, memoryDisk(), memnet.New(), "here", func(o *Options) {
 			o.Trace = func(who kit.Address, message any) {
 				switch message.(type) {
 				case janitor.CheckpointsMade:
@@ -126,14 +129,14 @@ func TestSecondStopWaitsForTheFirst(t *testing.T) {
 		createTopic(t, node, "orders")
 		answered := make(chan error, 1)
 		go func() { answered <- produceOne(t, node, "orders", "one").Err }()
-		<-written
+		receive(t, written)
 		both := make(chan error, 2)
 		for range 2 {
 			go func() { both <- node.Stop(t.Context()) }()
 			time.Sleep(100 * time.Millisecond)
 		}
 		for _, c := range []chan error{answered, both, both} {
-			if err := <-c; err != nil {
+			if err := receive(t, c); err != nil {
 				t.Error(err)
 			}
 		}
@@ -155,7 +158,7 @@ func TestStopAndStartEndWithTheirContext(t *testing.T) {
 			}
 		}
 	}
-	bounded := func(t *testing.T, what string, call func(context.Context) error) {
+	endsInTime := func(t *testing.T, what string, call func(context.Context) error) {
 		ctx, cancel := context.WithTimeout(t.Context(), given)
 		defer cancel()
 		begun := time.Now()
@@ -166,19 +169,17 @@ func TestStopAndStartEndWithTheirContext(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		node := embedded(t, t.TempDir(), memnet.New(), "here",
+		node := embedded(t, memoryDisk(), memnet.New(), "here",
 			hang("metadata", func(m any) bool { return m == kit.Stopping{} }, release))
-		bounded(t, "Stop", node.Stop)
+		endsInTime(t, "Stop", node.Stop)
 		close(release)
 		time.Sleep(time.Minute) // what hung ends
 	})
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
-		options := Options{Config: config.Default(), Log: zerolog.Nop(), Network: memnet.New()}
-		options.Config.DataDir = t.TempDir()
-		options.Config.Bind.Kafka, options.Config.Advertise.Kafka, options.Config.Bind.Metrics = "here:9092", "here:9092", "off"
+		options := optionsFor(memoryDisk(), memnet.New(), "here")
 		hang("storage", func(m any) bool { return m == kit.Started{} }, release)(&options)
-		bounded(t, "Start", func(ctx context.Context) error {
+		endsInTime(t, "Start", func(ctx context.Context) error {
 			_, err := Start(ctx, options)
 			return err
 		})

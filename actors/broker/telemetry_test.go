@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"context"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -30,12 +29,11 @@ func TestClientsReportWhatTheyAreAskedFor(t *testing.T) {
 	}))
 	defer collector.Close()
 	network, registry := memnet.New(), prometheus.NewRegistry()
-	node := embedded(t, t.TempDir(), network, "here", func(o *Options) {
+	node := embedded(t, memoryDisk(), network, "here", func(o *Options) {
 		o.Metrics, o.Config.ClientMetrics.Endpoint = registry, collector.URL
 	})
 	defer stopNode(t, node)
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
+	ctx := bounded(t)
 
 	all, often := "org.apache.kafka.producer.", "1000"
 	alter := &kmsg.IncrementalAlterConfigsRequest{Version: 1, Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
@@ -50,11 +48,12 @@ func TestClientsReportWhatTheyAreAskedFor(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	for len(reports) == 0 {
+	eventually(ctx, t, "a report", func() bool {
 		if err := client.ProduceSync(ctx, kgo.StringRecord("x")).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
-	}
+		return len(reports) > 0
+	})
 	said := map[string]string{}
 	for _, one := range (<-reports).ResourceMetrics[0].Resource.Attributes {
 		said[one.Key] = one.Value.GetStringValue()
