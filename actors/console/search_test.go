@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -52,8 +53,10 @@ func start(t *testing.T, trace func(kit.Address, any)) *console.Host {
 	settings.DataDir, settings.Bind.Kafka, settings.Bind.Metrics = "data", "broker-1:9092", "broker-1:9093"
 	settings.Advertise.Kafka = settings.Bind.Kafka
 	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
 	var host *console.Host
-	node, err := broker.Start(t.Context(), broker.Options{
+	node, err := broker.Start(ctx, broker.Options{
 		Config: settings, FS: vfs.NewMem(), Network: memnet.New(), Trace: trace,
 		Pages: func(made *console.Host) console.Pages {
 			host = made
@@ -75,22 +78,18 @@ func start(t *testing.T, trace func(kit.Address, any)) *console.Host {
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = "things", 1, 1
 	create.Topics, create.TimeoutMillis = append(create.Topics, topic), 10_000
 	create.SetVersion(7)
-	if _, err := kit.Ask[broker.Responded](t.Context(), node.System(), node.Broker(), func(a kit.Address) any {
+	if _, err := kit.Ask[broker.Responded](ctx, node.System(), node.Broker(), func(a kit.Address) any {
 		return broker.Request{Body: create, ReplyTo: a}
 	}); err != nil {
 		t.Fatal(err)
 	}
-	for end := time.Now().Add(time.Minute); ; {
-		written, err := kit.Ask[broker.Produced](t.Context(), node.System(), node.Broker(), func(a kit.Address) any {
-			return broker.Produce{Topic: "things", Records: []broker.Record{{Value: []byte("lamp")}}, ReplyTo: a}
-		})
-		if err == nil && written.Err == nil {
-			return host
-		}
-		if time.Now().After(end) {
-			t.Fatal(err, written.Err)
-		}
+	written, err := kit.Ask[broker.Produced](ctx, node.System(), node.Broker(), func(a kit.Address) any {
+		return broker.Produce{Topic: "things", Records: []broker.Record{{Value: []byte("lamp")}}, ReplyTo: a}
+	})
+	if err != nil || written.Err != nil {
+		t.Fatal(err, written.Err)
 	}
+	return host
 }
 
 var someone = console.Person{Principal: console.Nobody, Address: "127.0.0.1:1"}
@@ -102,53 +101,56 @@ func things() search.Query {
 // TestManySearchesTakeTurns: however many people search at once, few steps run, and everybody has an answer:
 // the records, or that there are too many.
 func TestManySearchesTakeTurns(t *testing.T) {
-	var live counter
-	host := start(t, live.note)
-	var all sync.WaitGroup
-	var mu sync.Mutex
-	served := 0
-	for range 100 {
-		all.Go(func() {
-			found, err := host.Search(t.Context(), someone, host.NodeID, things())
-			mu.Lock()
-			defer mu.Unlock()
-			switch {
-			case err == nil && len(found.Parts[0].Hits) == 1:
-				served++
-			case err == nil || !strings.Contains(err.Error(), "too many people search"):
-				t.Errorf("got %+v, %v", found, err)
-			}
-		})
-	}
-	all.Wait()
-	if served < 30 || live.most > 2 {
-		t.Errorf("%d searches were served and %d ran at once, want 30 or more and at most 2", served, live.most)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		var live counter
+		host := start(t, live.note)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		var all sync.WaitGroup
+		var mu sync.Mutex
+		served := 0
+		for range 100 {
+			all.Go(func() {
+				found, err := host.Search(ctx, someone, host.NodeID, things())
+				mu.Lock()
+				defer mu.Unlock()
+				switch {
+				case err == nil && len(found.Parts[0].Hits) == 1:
+					served++
+				case err == nil || !strings.Contains(err.Error(), "too many people search"):
+					t.Errorf("got %+v, %v", found, err)
+				}
+			})
+		}
+		all.Wait()
+		if served < 30 || live.most > 2 {
+			t.Errorf("%d searches were served and %d ran at once, want 30 or more and at most 2", served, live.most)
+		}
+	})
 }
 
 // TestASearchOutlivesItsAsker by one step only: who has gone leaves nothing behind, and the next one is served.
 func TestASearchOutlivesItsAsker(t *testing.T) {
-	var live counter
-	host := start(t, live.note)
-	gone, leave := context.WithCancel(t.Context())
-	leave()
-	for range 20 {
-		if _, err := host.Search(gone, someone, host.NodeID, things()); err == nil {
-			t.Log("it was quicker than who has gone")
+	synctest.Test(t, func(t *testing.T) {
+		var live counter
+		host := start(t, live.note)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		gone, leave := context.WithCancel(t.Context())
+		leave()
+		for range 20 {
+			if _, err := host.Search(gone, someone, host.NodeID, things()); err == nil {
+				t.Log("it was quicker than who has gone")
+			}
 		}
-	}
-	if found, err := host.Search(t.Context(), someone, host.NodeID, things()); err != nil || len(found.Parts[0].Hits) != 1 {
-		t.Errorf("got %+v, %v", found, err)
-	}
-	for end := time.Now().Add(20 * time.Second); ; {
+		if found, err := host.Search(ctx, someone, host.NodeID, things()); err != nil || len(found.Parts[0].Hits) != 1 {
+			t.Errorf("got %+v, %v", found, err)
+		}
+		time.Sleep(20 * time.Second)
 		live.mu.Lock()
-		left := live.live
-		live.mu.Unlock()
-		if left == 0 {
-			return
+		defer live.mu.Unlock()
+		if live.live != 0 {
+			t.Errorf("%d steps are still there", live.live)
 		}
-		if time.Now().After(end) {
-			t.Fatalf("%d steps are still there", left)
-		}
-	}
+	})
 }

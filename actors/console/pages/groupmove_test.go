@@ -6,103 +6,94 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-
 	"github.com/chronik-go/chronik/tests/console/stage"
 )
-
-// settled has a new group at an offset of all partitions of a topic.
-func settled(t *testing.T, at *stage.Stage, group, topic string, offset int64) {
-	t.Helper()
-	client, err := at.Client()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	offsets := kadm.Offsets{}
-	for partition := range stage.Topics[topic] {
-		offsets.AddOffset(topic, partition, offset, -1)
-	}
-	if err := kadm.NewClient(client).CommitAllOffsets(t.Context(), group, offsets); err != nil {
-		t.Fatal(err)
-	}
-}
 
 // TestAGroupIsMovedWhenItsMovesWereSeen: to each kind of place, and wrong ones are refused in words of the
 // page.
 func TestAGroupIsMovedWhenItsMovesWereSeen(t *testing.T) {
-	settled(t, open, "walkers", "shipments", 5)
-	settled(t, open, "models", "shipments", 3)
-	b := browse(t, open.Console(2))
-	const at, was = "/groups/walkers", "\n<td class=\"n\">5</td>" // a position
-	for _, test := range []struct {
-		fields []string
-		says   string
-	}{
-		{[]string{"to", "start"}, "60 records will be read again."},
-		{[]string{"to", "records", "records", "-2", "topics", "shipments:0-1"}, "4 records will be read again."},
-		{[]string{"to", "offset", "offset", "7", "topics", "shipments:3"}, "2 records will be skipped"},
-		{[]string{"to", "like", "like", "models"}, "24 records will be read again."},
-		{[]string{"to", "time", "time", "2001-01-01T00:00", "zone", "60"}, "60 records will be read again."},
-		{[]string{"to", "time", "time", "yesterday"}, `"yesterday" is no date`},
-		{[]string{"to", "offset", "offset", "-1"}, `"-1" is no offset`},
-		{[]string{"to", "offset", "offset", "5"}, "The group is there already."},
-		{[]string{"to", "records", "records", "few"}, `"few" is no number of records`},
-		{[]string{"to", "like"}, "Name the group"},
-		{[]string{"to", "like", "like", "nobody"}, "has no positions"},
-		{[]string{"to", "start", "topics", "shipments:x"}, `"x" is no partition of shipments`},
-		{[]string{}, "Choose where the group goes."},
-	} {
-		_, text := b.post(at, append([]string{"do", "move"}, test.fields...)...)
-		if text = html.UnescapeString(text); !strings.Contains(text, test.says) || strings.Contains(text, "--to") {
-			t.Errorf("%v: got %s, want %q", test.fields, text, test.says)
+	withoutLogins(t, func(t *testing.T, c *cluster) {
+		c.fill("shipments")
+		c.commit("walkers", "shipments", 5)
+		c.commit("models", "shipments", 3)
+		b := c.browse(2)
+		const at, was = "/groups/walkers", "\n<td class=\"n\">5</td>" // a position
+		for _, test := range []struct {
+			fields []string
+			says   string
+		}{
+			{[]string{"to", "start"}, "60 records will be read again."},
+			{[]string{"to", "records", "records", "-2", "topics", "shipments:0-1"}, "4 records will be read again."},
+			{[]string{"to", "offset", "offset", "7", "topics", "shipments:3"}, "2 records will be skipped"},
+			{[]string{"to", "like", "like", "models"}, "24 records will be read again."},
+			{[]string{"to", "time", "time", "1991-01-01T00:00", "zone", "60"}, "60 records will be read again."},
+			{[]string{"to", "time", "time", "yesterday"}, `"yesterday" is no date`},
+			{[]string{"to", "offset", "offset", "-1"}, `"-1" is no offset`},
+			{[]string{"to", "offset", "offset", "5"}, "The group is there already."},
+			{[]string{"to", "records", "records", "few"}, `"few" is no number of records`},
+			{[]string{"to", "like"}, "Name the group"},
+			{[]string{"to", "like", "like", "nobody"}, "has no positions"},
+			{[]string{"to", "start", "topics", "shipments:x"}, `"x" is no partition of shipments`},
+			{[]string{}, "Choose where the group goes."},
+		} {
+			_, text := b.post(at, append([]string{"do", "move"}, test.fields...)...)
+			if text = html.UnescapeString(text); !strings.Contains(text, test.says) || strings.Contains(text, "--to") {
+				t.Errorf("%v: got %s, want %q", test.fields, text, test.says)
+			}
 		}
-	}
-	if _, text := b.get(at); strings.Count(text, was) != int(stage.Topics["shipments"]) {
-		t.Fatalf("got %s, want that nothing has moved yet", text)
-	}
-	if _, text := b.post(at, "again", formOf("do", "move", "to", "start").Encode()); !strings.Contains(
-		text, "Group walkers was moved.") || strings.Contains(text, was) {
-		t.Errorf("got %s, want it at the start", text)
-	}
+		if _, text := b.get(at); strings.Count(text, was) != int(stage.Topics["shipments"]) {
+			t.Fatalf("got %s, want that nothing has moved yet", text)
+		}
+		if _, text := b.post(at, "again", formOf("do", "move", "to", "start").Encode()); !strings.Contains(
+			text, "Group walkers was moved.") || strings.Contains(text, was) {
+			t.Errorf("got %s, want it at the start", text)
+		}
+	})
 }
 
 // TestAGroupInUseStaysWhereItIs: its members would not notice, so they have to stop first. Then it can be
 // deleted.
 func TestAGroupInUseStaysWhereItIs(t *testing.T) {
-	client := read(t, open, "night-watch", "payments")
-	b := browse(t, open.Console(1))
-	const at = "/groups/night-watch"
-	for _, fields := range [][]string{{"do", "move", "to", "start"}, {"do", "delete"}} {
-		if _, text := b.post(at, fields...); !strings.Contains(text, "has 1 member (reader of payments at ") {
-			t.Errorf("%v: got %s, want who has to stop", fields, text)
+	withoutLogins(t, func(t *testing.T, c *cluster) {
+		c.fill("payments")
+		client := c.read("night-watch", "payments")
+		b := c.browse(1)
+		const at = "/groups/night-watch"
+		for _, fields := range [][]string{{"do", "move", "to", "start"}, {"do", "delete"}} {
+			if _, text := b.post(at, fields...); !strings.Contains(text, "has 1 member (reader of payments at ") {
+				t.Errorf("%v: got %s, want who has to stop", fields, text)
+			}
 		}
-	}
-	deletion := formOf("do", "delete").Encode()
-	client.Close()
-	if _, text := b.post(at, "do", "delete"); !strings.Contains(text, "Delete group night-watch?") {
-		t.Errorf("got %s, want a question", text)
-	}
-	if _, text := b.post(at, "again", deletion); !strings.Contains(text, "Group night-watch was deleted.") {
-		t.Errorf("got %s, want that it is gone", text)
-	}
-	if status, _ := b.get(at); status != http.StatusNotFound {
-		t.Errorf("got %d, want that it is gone", status)
-	}
+		deletion := formOf("do", "delete").Encode()
+		client.Close()
+		if _, text := b.post(at, "do", "delete"); !strings.Contains(text, "Delete group night-watch?") {
+			t.Errorf("got %s, want a question", text)
+		}
+		if _, text := b.post(at, "again", deletion); !strings.Contains(text, "Group night-watch was deleted.") {
+			t.Errorf("got %s, want that it is gone", text)
+		}
+		if status, _ := b.get(at); status != http.StatusNotFound {
+			t.Errorf("got %d, want that it is gone", status)
+		}
+	})
 }
 
 // TestWhoMayNotMoveAGroupLeavesItAlone: the cluster refuses, and the page says so.
 func TestWhoMayNotMoveAGroupLeavesItAlone(t *testing.T) {
-	makeUser(t, "ida", "reads payments", "payments")
-	b := browse(t, closed.Console(2)).as("ida", "reads payments")
-	if _, text := b.get("/groups"); strings.Contains(text, "billing") {
-		t.Errorf("got %s, want no group that is not hers", text)
-	}
-	for _, do := range []string{"move", "delete"} {
-		again := formOf("do", do, "to", "start").Encode()
-		status, text := b.post("/groups/billing", "again", again)
-		if status != http.StatusForbidden || !strings.Contains(text, "uthoriz") {
-			t.Errorf("%s: got %d %s, want 403 and a sentence", do, status, text)
+	withLogins(t, func(t *testing.T, c *cluster) {
+		c.fill("orders")
+		c.commit("billing", "orders", 5)
+		c.makeUser("ida", "reads payments", "payments")
+		b := c.browse(2).as("ida", "reads payments")
+		if _, text := b.get("/groups"); strings.Contains(text, "billing") {
+			t.Errorf("got %s, want no group that is not hers", text)
 		}
-	}
+		for _, do := range []string{"move", "delete"} {
+			again := formOf("do", do, "to", "start").Encode()
+			status, text := b.post("/groups/billing", "again", again)
+			if status != http.StatusForbidden || !strings.Contains(text, "uthoriz") {
+				t.Errorf("%s: got %d %s, want 403 and a sentence", do, status, text)
+			}
+		}
+	})
 }

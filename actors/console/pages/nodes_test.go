@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chronik-go/chronik/tests/console/stage"
 )
@@ -13,66 +12,61 @@ import (
 // TestANodeIsAnnouncedAndTakenBack: who is expected is shown with the configuration that it needs, until it is
 // removed.
 func TestANodeIsAnnouncedAndTakenBack(t *testing.T) {
-	b := browse(t, open.Console(1))
-	fields := []string{"do", "add", "node", "7", "kafka", "seven:9092", "raft", "seven:5001"}
-	if _, text := b.post("/nodes", fields...); !strings.Contains(text, "Add node 7?") {
-		t.Fatalf("got %s, want what will happen", text)
-	}
-	b.post("/nodes", "again", formOf(fields...).Encode())
-	_, text := b.get("/nodes")
-	for _, want := range []string{"expected", "node_id = 7", `raft = "seven:5001"`, "to 3"} {
-		if !strings.Contains(html.UnescapeString(text), want) {
-			t.Errorf("the page lacks %s", want)
+	withoutLogins(t, func(t *testing.T, c *cluster) {
+		c.create("orders", 6)
+		b := c.browse(1)
+		fields := []string{"do", "add", "node", "7", "kafka", "seven:9092", "raft", "seven:5001"}
+		if _, text := b.post("/nodes", fields...); !strings.Contains(text, "Add node 7?") {
+			t.Fatalf("got %s, want what will happen", text)
 		}
-	}
-	fields[1] = "remove"
-	if _, text := b.post("/nodes", "again", formOf(fields[:4]...).Encode()); !strings.Contains(text, "Node 7 has left.") {
-		t.Errorf("got %s, want that it has left", text)
-	}
+		b.post("/nodes", "again", formOf(fields...).Encode())
+		_, text := b.get("/nodes")
+		for _, want := range []string{"expected", "node_id = 7", `raft = "seven:5001"`, "to 3"} {
+			if !strings.Contains(html.UnescapeString(text), want) {
+				t.Errorf("the page lacks %s", want)
+			}
+		}
+		fields[1] = "remove"
+		if _, text := b.post("/nodes", "again", formOf(fields[:4]...).Encode()); !strings.Contains(text, "Node 7 has left.") {
+			t.Errorf("got %s, want that it has left", text)
+		}
+	})
 }
 
 // TestNoDataIsGivenUpByAccident: not for a node that answers, and not without the words for it.
 func TestNoDataIsGivenUpByAccident(t *testing.T) {
-	b := browse(t, open.Console(1))
-	status, text := b.post("/nodes", "do", "remove", "node", "3", "lost", "on")
-	if status != http.StatusBadRequest || !strings.Contains(text, "Node 3 answers") {
-		t.Errorf("got %d %s, want 400 and a sentence", status, text)
-	}
-	if _, text := b.post("/nodes", "do", "remove", "node", "3"); !strings.Contains(text, "Remove node 3?") ||
-		strings.Contains(text, "lost for good") {
-		t.Errorf("got %s, want a question without a loss", text)
-	}
+	withoutLogins(t, func(t *testing.T, c *cluster) {
+		c.create("orders", 6)
+		b := c.browse(1)
+		status, text := b.post("/nodes", "do", "remove", "node", "3", "lost", "on")
+		if status != http.StatusBadRequest || !strings.Contains(text, "Node 3 answers") {
+			t.Errorf("got %d %s, want 400 and a sentence", status, text)
+		}
+		if _, text := b.post("/nodes", "do", "remove", "node", "3"); !strings.Contains(text, "Remove node 3?") ||
+			strings.Contains(text, "lost for good") {
+			t.Errorf("got %s, want a question without a loss", text)
+		}
+	})
 }
 
 // TestNodesAreBalancedByWhoMay: others get a sentence.
 func TestNodesAreBalancedByWhoMay(t *testing.T) {
-	again := formOf("do", "balance").Encode()
-	b := browse(t, closed.Console(2)).as(stage.Admin, stage.Password)
-	if _, text := b.post("/nodes", "do", "balance"); !strings.Contains(text, "Node 3 has ") {
-		t.Errorf("got %s, want what each node has", text)
-	}
-	if _, text := b.post("/nodes", "again", again); !strings.Contains(text, "Replicas are being spread over the nodes.") {
-		t.Errorf("got %s, want that it was done", text)
-	}
-	b = looker(t, closed.Console(2), "dora")
-	if status, text := b.post("/nodes", "again", again); status != http.StatusForbidden {
-		t.Errorf("got %d %s, want 403", status, text)
-	}
-	if status, _ := b.get("/nodes"); status != http.StatusOK {
-		t.Errorf("got %d, want that everybody may look", status)
-	}
-}
-
-// looker is somebody who may read one topic and change nothing. A node lets them in once it has heard of them.
-func looker(t *testing.T, console, name string) *browser {
-	t.Helper()
-	makeUser(t, name, "only looks", "payments")
-	b := browse(t, console)
-	for end := time.Now().Add(20 * time.Second); ; {
-		if status, text := b.post("/login", "user", name, "password", "only looks"); status == http.StatusOK {
-			return b
-		} else if time.Now().After(end) {
-			t.Fatalf("log in as %s: got %d %s", name, status, text)
+	withLogins(t, func(t *testing.T, c *cluster) {
+		c.create("orders", 6)
+		again := formOf("do", "balance").Encode()
+		b := c.browse(2).as(stage.Admin, stage.Password)
+		if _, text := b.post("/nodes", "do", "balance"); !strings.Contains(text, "Node 3 has ") {
+			t.Errorf("got %s, want what each node has", text)
 		}
-	}
+		if _, text := b.post("/nodes", "again", again); !strings.Contains(text, "Replicas are being spread over the nodes.") {
+			t.Errorf("got %s, want that it was done", text)
+		}
+		b = c.looker(2, "dora")
+		if status, text := b.post("/nodes", "again", again); status != http.StatusForbidden {
+			t.Errorf("got %d %s, want 403", status, text)
+		}
+		if status, _ := b.get("/nodes"); status != http.StatusOK {
+			t.Errorf("got %d, want that everybody may look", status)
+		}
+	})
 }

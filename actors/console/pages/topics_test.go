@@ -5,49 +5,57 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/chronik-go/chronik/tests/console/stage"
 )
 
 // TestATopicFromCreationToDeletion goes the way of a person: the topic is made, changed, gets partitions, and
 // is deleted when its name was typed.
 func TestATopicFromCreationToDeletion(t *testing.T) {
-	b := browse(t, open.Console(2))
-	says := func(want string) func(status int, text string) {
-		return func(status int, text string) {
-			t.Helper()
-			if !strings.Contains(html.UnescapeString(text), want) {
-				t.Fatalf("got %d %s, want %q", status, text, want)
+	withoutLogins(t, func(t *testing.T, c *cluster) {
+		b := c.browse(2)
+		says := func(want string) func(status int, text string) {
+			return func(status int, text string) {
+				t.Helper()
+				if !strings.Contains(html.UnescapeString(text), want) {
+					t.Fatalf("got %d %s, want %q", status, text, want)
+				}
 			}
 		}
-	}
-	const at = "/topics/lamps"
-	says("Topic lamps was created.")(b.post("/topics", "do", "create", "name", "lamps", "partitions", "2", "copies",
-		"3", "configs", "retention.ms=7d\n"))
-	says("604800000 (7d 0h)")(b.get(at))
-	says("retention.ms is 1h now.")(b.post(at, "do", "set", "key", "retention.ms", "value", "1h"))
-	says("nonsense")(b.post(at, "do", "set", "key", "nonsense", "value", "1"))
-	says("Add 2 partitions to lamps?")(b.post(at, "do", "partitions", "partitions", "4"))
-	says("There are 4 partitions now.")(b.post(at, "again", formOf("do", "partitions", "partitions", "4").Encode()))
-	says("cannot become fewer")(b.post(at, "do", "partitions", "partitions", "1"))
+		const at = "/topics/lamps"
+		says("Topic lamps was created.")(b.post("/topics", "do", "create", "name", "lamps", "partitions", "2", "copies",
+			"3", "configs", "retention.ms=7d\n"))
+		says("604800000 (7d 0h)")(b.get(at))
+		says("retention.ms is 1h now.")(b.post(at, "do", "set", "key", "retention.ms", "value", "1h"))
+		says("nonsense")(b.post(at, "do", "set", "key", "nonsense", "value", "1"))
+		says("Add 2 partitions to lamps?")(b.post(at, "do", "partitions", "partitions", "4"))
+		says("There are 4 partitions now.")(b.post(at, "again", formOf("do", "partitions", "partitions", "4").Encode()))
+		says("cannot become fewer")(b.post(at, "do", "partitions", "partitions", "1"))
 
-	deletion := formOf("do", "delete").Encode()
-	says("Delete topic lamps?")(b.post(at, "do", "delete"))
-	says("Nothing was changed.")(b.post(at, "again", deletion, "word", "lamp"))
-	says("Topic lamps was deleted.")(b.post(at, "again", deletion, "word", "lamps"))
-	if status, text := b.get(at); status != http.StatusNotFound {
-		t.Errorf("got %d %s, want that it is gone", status, text)
-	}
+		deletion := formOf("do", "delete").Encode()
+		says("Delete topic lamps?")(b.post(at, "do", "delete"))
+		says("Nothing was changed.")(b.post(at, "again", deletion, "word", "lamp"))
+		says("Topic lamps was deleted.")(b.post(at, "again", deletion, "word", "lamps"))
+		if status, text := b.get(at); status != http.StatusNotFound {
+			t.Errorf("got %d %s, want that it is gone", status, text)
+		}
+	})
 }
 
 // TestTextOfOthersStaysText: names that look like markup, turn the direction of writing or have control
 // characters are written out.
 func TestTextOfOthersStaysText(t *testing.T) {
-	_, text := browse(t, open.Console(1)).get("/topics/orders")
-	if !strings.Contains(text, "&lt;img src=x") {
-		t.Errorf("got %s, want the hostile group in it", text)
-	}
-	for _, bad := range []string{"<img", "\u202e", "\x1b", "\x07"} {
-		if strings.Contains(text, bad) {
-			t.Errorf("the page has %q", bad)
+	withoutLogins(t, func(t *testing.T, c *cluster) {
+		c.fill("orders")
+		c.commit(stage.Hostile, "orders", 5)
+		_, text := c.browse(1).get("/topics/orders")
+		if !strings.Contains(text, "&lt;img src=x") {
+			t.Errorf("got %s, want the hostile group in it", text)
 		}
-	}
+		for _, bad := range []string{"<img", "\u202e", "\x1b", "\x07"} {
+			if strings.Contains(text, bad) {
+				t.Errorf("the page has %q", bad)
+			}
+		}
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -136,13 +137,19 @@ func (l logs) look(t *testing.T, query Query) Found {
 
 // TestEachRecordIsFoundOnce: whatever the batches look like, in whatever pieces one asks, and from whichever
 // end, a search finds all records that fit, each once, and those of a partition in their order.
-func TestEachRecordIsFoundOnce(t *testing.T) { findAll(t, 30) }
+func TestEachRecordIsFoundOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		findAll(t, 30)
+	})
+}
 
 // TestAQuotaOnlyDelaysASearch: each answer tells the person to wait, and still all is found in the end.
 func TestAQuotaOnlyDelaysASearch(t *testing.T) {
-	throttle = 1
-	defer func() { throttle = 0 }()
-	findAll(t, 10)
+	synctest.Test(t, func(t *testing.T) {
+		throttle = 1
+		defer func() { throttle = 0 }()
+		findAll(t, 10)
+	})
 }
 
 func findAll(t *testing.T, times int) {
@@ -196,71 +203,75 @@ func findAll(t *testing.T, times int) {
 // TestWhoAsksIsAnswered: also when the connection ends in the middle, when the actor is stopped, and when the
 // question makes no sense.
 func TestWhoAsksIsAnswered(t *testing.T) {
-	system := kit.NewSystem(kit.SystemConfig{})
-	defer system.Shutdown()
-	answers := make(chan Found, 1)
-	asker := kit.AddressFor("asker", func(m any) { answers <- m.(Found) })
-	query := Query{Topic: "things", Most: 1, Parts: []Part{{Until: 10}}}
-	broken := "/(/"
-	for name, test := range map[string]struct {
-		query Query
-		upset func(theirs net.Conn, actor func() kit.Address)
-	}{
-		"the connection ends": {query, func(theirs net.Conn, actor func() kit.Address) {
-			actor()
-			_ = theirs.Close()
-		}},
-		"the actor is stopped": {query, func(_ net.Conn, actor func() kit.Address) {
-			one := actor()
-			system.Spawn("end", kit.Spec{New: func() kit.Actor {
-				return kit.Func(func(c *kit.Context) {
-					if _, is := c.Message().(kit.Started); is {
-						c.Stop(one)
-						c.Stop(c.Self())
-					}
-				})
-			}})
-		}},
-		"no expression": {Query{Topic: "things", Most: 1, Filter: Filter{Key: &broken}},
-			func(_ net.Conn, actor func() kit.Address) { actor() }},
-		"no bound": {Query{Topic: "things", Most: 1 << 30}, func(_ net.Conn, actor func() kit.Address) { actor() }},
-	} {
-		ours, theirs := memnet.Pipe("person:1", "node-1:1")
-		test.upset(theirs, func() kit.Address {
-			return system.Spawn("search-"+strings.ReplaceAll(name, " ", "."), Spec(ours, test.query, asker, noRequests, nil))
-		})
-		select {
-		case found := <-answers:
-			if found.Err == nil {
-				t.Errorf("%s: got %+v, want an error", name, found)
+	synctest.Test(t, func(t *testing.T) {
+		system := kit.NewSystem(kit.SystemConfig{})
+		defer system.Shutdown()
+		answers := make(chan Found, 1)
+		asker := kit.AddressFor("asker", func(m any) { answers <- m.(Found) })
+		query := Query{Topic: "things", Most: 1, Parts: []Part{{Until: 10}}}
+		broken := "/(/"
+		for name, test := range map[string]struct {
+			query Query
+			upset func(theirs net.Conn, actor func() kit.Address)
+		}{
+			"the connection ends": {query, func(theirs net.Conn, actor func() kit.Address) {
+				actor()
+				_ = theirs.Close()
+			}},
+			"the actor is stopped": {query, func(_ net.Conn, actor func() kit.Address) {
+				one := actor()
+				system.Spawn("end", kit.Spec{New: func() kit.Actor {
+					return kit.Func(func(c *kit.Context) {
+						if _, is := c.Message().(kit.Started); is {
+							c.Stop(one)
+							c.Stop(c.Self())
+						}
+					})
+				}})
+			}},
+			"no expression": {Query{Topic: "things", Most: 1, Filter: Filter{Key: &broken}},
+				func(_ net.Conn, actor func() kit.Address) { actor() }},
+			"no bound": {Query{Topic: "things", Most: 1 << 30}, func(_ net.Conn, actor func() kit.Address) { actor() }},
+		} {
+			ours, theirs := memnet.Pipe("person:1", "node-1:1")
+			test.upset(theirs, func() kit.Address {
+				return system.Spawn("search-"+strings.ReplaceAll(name, " ", "."), Spec(ours, test.query, asker, noRequests, nil))
+			})
+			select {
+			case found := <-answers:
+				if found.Err == nil {
+					t.Errorf("%s: got %+v, want an error", name, found)
+				}
+			case <-time.After(time.Minute):
+				t.Errorf("%s: no answer", name)
 			}
-		case <-time.After(time.Minute):
-			t.Errorf("%s: no answer", name)
+			_ = theirs.Close()
 		}
-		_ = theirs.Close()
-	}
+	})
 }
 
 // TestABatchTakesLittleMemory, whatever it opens to: the node that is searched has other things to do
 // with it.
 func TestABatchTakesLittleMemory(t *testing.T) {
-	records := make([]batch.Record, 80_000)
-	for i := range records {
-		records[i].Value = make([]byte, 800)
-	}
-	small := batch.Build(batch.Options{Codec: batch.Zstd}, records...)
-	value := "lamp"
-	for _, newest := range []bool{false, true} {
-		query := Query{Topic: "things", Newest: newest, Filter: Filter{Value: &value}, Most: 10, Cut: 100,
-			Parts: []Part{{Until: int64(len(records))}}}
-		var before, after runtime.MemStats
-		runtime.ReadMemStats(&before)
-		found := logs{{small}}.look(t, query)
-		runtime.ReadMemStats(&after)
-		if taken := after.TotalAlloc - before.TotalAlloc; taken > 16<<20 || found.Parts[0].From < found.Parts[0].Until {
-			t.Errorf("newest first %t: a batch of %d bytes took %d, and left %+v", newest, len(small), taken, found.Parts)
+	synctest.Test(t, func(t *testing.T) {
+		records := make([]batch.Record, 80_000)
+		for i := range records {
+			records[i].Value = make([]byte, 800)
 		}
-	}
+		small := batch.Build(batch.Options{Codec: batch.Zstd}, records...)
+		value := "lamp"
+		for _, newest := range []bool{false, true} {
+			query := Query{Topic: "things", Newest: newest, Filter: Filter{Value: &value}, Most: 10, Cut: 100,
+				Parts: []Part{{Until: int64(len(records))}}}
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			found := logs{{small}}.look(t, query)
+			runtime.ReadMemStats(&after)
+			if taken := after.TotalAlloc - before.TotalAlloc; taken > 16<<20 || found.Parts[0].From < found.Parts[0].Until {
+				t.Errorf("newest first %t: a batch of %d bytes took %d, and left %+v", newest, len(small), taken, found.Parts)
+			}
+		}
+	})
 }
 
 // TestAbortedRecordsAreNotFound: neither they nor the marks of transactions, also when another transaction of

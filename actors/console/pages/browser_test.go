@@ -1,53 +1,13 @@
 package pages_test
 
 import (
-	"context"
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
-	"os"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/chronik-go/chronik/tests/console/stage"
 )
-
-// open is a cluster without logins, and closed one where people log in. All tests share them: topics and
-// users have names of their own.
-var open, closed *stage.Stage
-
-func TestMain(m *testing.M) {
-	status := 1
-	if err := furnished(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-	} else {
-		status = m.Run()
-	}
-	for _, one := range []*stage.Stage{open, closed} {
-		if one != nil {
-			_ = one.Close() // the tests are over
-		}
-	}
-	os.Exit(status)
-}
-
-func furnished() (err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-	defer cancel()
-	if open, err = stage.Start(ctx, stage.Options{}); err != nil {
-		return err
-	}
-	if closed, err = stage.Start(ctx, stage.Options{Logins: true}); err != nil {
-		return err
-	}
-	if err := open.Furnish(ctx); err != nil {
-		return err
-	}
-	return closed.Furnish(ctx)
-}
 
 // browser is somebody who looks.
 type browser struct {
@@ -62,21 +22,16 @@ func browse(t *testing.T, base string) *browser {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &browser{t: t, base: base, Client: &http.Client{Jar: jar, Timeout: time.Minute}}
+	return &browser{t: t, base: base, Client: &http.Client{Jar: jar, Timeout: patience}}
 }
 
-// as logs somebody in. A node lets them in once it has heard of them.
+// as logs somebody in.
 func (b *browser) as(user, password string) *browser {
 	b.t.Helper()
-	for end := time.Now().Add(20 * time.Second); ; {
-		status, text := b.post("/login", "user", user, "password", password)
-		if status == http.StatusOK {
-			return b
-		}
-		if time.Now().After(end) {
-			b.t.Fatalf("log in as %s: got %d %s", user, status, text)
-		}
+	if status, text := b.post("/login", "user", user, "password", password); status != http.StatusOK {
+		b.t.Fatalf("log in as %s: got %d %s", user, status, text)
 	}
+	return b
 }
 
 func (b *browser) get(path string) (status int, text string) {
