@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -37,8 +38,43 @@ type world struct {
 	page   *Page
 }
 
-func newWorld(t testing.TB) *world {
-	w := &world{Broker: requesttest.New(t, vfs.NewMem()), t: t, groups: groupactor.NewMetrics(nil)}
+// slowDisk is a file system in memory whose reads take some time.
+type slowDisk struct {
+	vfs.FS
+	readTime atomic.Int64 // a time.Duration
+}
+
+type slowFile struct {
+	vfs.File
+	disk *slowDisk
+}
+
+func (d *slowDisk) slow(file vfs.File, err error) (vfs.File, error) {
+	if err != nil {
+		return nil, err
+	}
+	return slowFile{file, d}, nil
+}
+
+func (d *slowDisk) Open(name string) (vfs.File, error) { return d.slow(d.FS.Open(name)) }
+
+func (d *slowDisk) OpenReadWrite(name string) (vfs.File, error) {
+	return d.slow(d.FS.OpenReadWrite(name))
+}
+
+func (d *slowDisk) Create(name string) (vfs.File, error) { return d.slow(d.FS.Create(name)) }
+
+func (f slowFile) ReadAt(p []byte, offset int64) (int, error) {
+	time.Sleep(time.Duration(f.disk.readTime.Load()))
+	return f.File.ReadAt(p, offset)
+}
+
+// newWorld returns an empty node. A scrape leaves out what takes longer than patience, so tests call it inside
+// testing/synctest.
+func newWorld(t testing.TB) *world { return newWorldOn(t, vfs.NewMem()) }
+
+func newWorldOn(t testing.TB, fs vfs.FS) *world {
+	w := &world{Broker: requesttest.New(t, fs), t: t, groups: groupactor.NewMetrics(nil)}
 	w.page = NewPage(Options{
 		NodeID: requesttest.NodeID, Version: "v1", Image: w.Env.Image, Replicas: w.Env.Replicas, Leaders: w.Env.Leaders,
 		Alive: func(int32) bool { return false }, Groups: w.groups, Now: time.Now,
@@ -92,120 +128,133 @@ func (w *world) want(got, want map[string]string) {
 // TestGroupsAreShownWithTheirLag has a group that reads one partition of two, and one of those it has read to
 // the end. A group that does not answer is left out, and holds nothing up.
 func TestGroupsAreShownWithTheirLag(t *testing.T) {
-	w := newWorld(t)
-	w.CreateTopic("orders", 3, nil)
-	w.Append("orders", 0, "a", "b", "c")
-	w.Append("orders", 1, "a", "b")
-	w.commit("readers", "orders", 2, 0, 1)
-	hangs := new(atomic.Pointer[groupactor.Summary])
-	hangs.Store(&groupactor.Summary{Group: "hangs", State: "Stable", Members: 4})
-	w.groups.Came(hangs, kit.AddressFor("hangs", func(any) {}))
-	began := time.Now()
-	got := w.scrape()
-	if took := time.Since(began); took > 5*patience {
-		t.Errorf("the page took %s", took)
-	}
-	w.want(got, map[string]string{
-		`kafka_consumergroup_members{consumergroup="readers"}`:                                     "0",
-		`kafka_consumergroup_members{consumergroup="hangs"}`:                                       "4",
-		`kafka_consumergroup_current_offset{consumergroup="readers",partition="0",topic="orders"}`: "2",
-		`kafka_consumergroup_current_offset{consumergroup="readers",partition="2",topic="orders"}`: "-1",
-		`kafka_consumergroup_lag{consumergroup="readers",partition="0",topic="orders"}`:            "1",
-		`kafka_consumergroup_lag{consumergroup="readers",partition="1",topic="orders"}`:            "0",
-		`kafka_consumergroup_lag{consumergroup="readers",partition="2",topic="orders"}`:            "-1",
-		`kafka_consumergroup_lag_seconds{consumergroup="readers",partition="1",topic="orders"}`:    "0",
-		`kafka_consumergroup_lag_seconds{consumergroup="readers",partition="2",topic="orders"}`:    "",
-		`kafka_consumergroup_current_offset_sum{consumergroup="readers",topic="orders"}`:           "4",
-		`kafka_consumergroup_lag_sum{consumergroup="readers",topic="orders"}`:                      "1",
-		`kafka_consumergroup_lag_sum{consumergroup="hangs",topic="orders"}`:                        "",
-		`kafka_consumergroups_left_out{broker="1"}`:                                                "1",
-		`kafka_brokers`: "1", `kafka_broker_info{address="localhost:9092",id="1"}`: "1",
-		`kafka_topic_partitions{topic="orders"}`:                                         "3",
-		`kafka_topic_partition_current_offset{partition="0",topic="orders"}`:             "3",
-		`kafka_topic_partition_oldest_offset{partition="0",topic="orders"}`:              "0",
-		`kafka_topic_partition_leader{partition="0",topic="orders"}`:                     "1",
-		`kafka_topic_partition_under_replicated_partition{partition="0",topic="orders"}`: "0",
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.CreateTopic("orders", 3, nil)
+		w.Append("orders", 0, "a", "b", "c")
+		w.Append("orders", 1, "a", "b")
+		w.commit("readers", "orders", 2, 0, 1)
+		hangs := new(atomic.Pointer[groupactor.Summary])
+		hangs.Store(&groupactor.Summary{Group: "hangs", State: "Stable", Members: 4})
+		w.groups.Came(hangs, kit.AddressFor("hangs", func(any) {}))
+		began := time.Now()
+		got := w.scrape()
+		if took := time.Since(began); took > patience {
+			t.Errorf("the page took %s", took)
+		}
+		w.want(got, map[string]string{
+			`kafka_consumergroup_members{consumergroup="readers"}`:                                     "0",
+			`kafka_consumergroup_members{consumergroup="hangs"}`:                                       "4",
+			`kafka_consumergroup_current_offset{consumergroup="readers",partition="0",topic="orders"}`: "2",
+			`kafka_consumergroup_current_offset{consumergroup="readers",partition="2",topic="orders"}`: "-1",
+			`kafka_consumergroup_lag{consumergroup="readers",partition="0",topic="orders"}`:            "1",
+			`kafka_consumergroup_lag{consumergroup="readers",partition="1",topic="orders"}`:            "0",
+			`kafka_consumergroup_lag{consumergroup="readers",partition="2",topic="orders"}`:            "-1",
+			`kafka_consumergroup_lag_seconds{consumergroup="readers",partition="1",topic="orders"}`:    "0",
+			`kafka_consumergroup_lag_seconds{consumergroup="readers",partition="2",topic="orders"}`:    "",
+			`kafka_consumergroup_current_offset_sum{consumergroup="readers",topic="orders"}`:           "4",
+			`kafka_consumergroup_lag_sum{consumergroup="readers",topic="orders"}`:                      "1",
+			`kafka_consumergroup_lag_sum{consumergroup="hangs",topic="orders"}`:                        "",
+			`kafka_consumergroups_left_out{broker="1"}`:                                                "1",
+			`kafka_brokers`: "1", `kafka_broker_info{address="localhost:9092",id="1"}`: "1",
+			`kafka_topic_partitions{topic="orders"}`:                                         "3",
+			`kafka_topic_partition_current_offset{partition="0",topic="orders"}`:             "3",
+			`kafka_topic_partition_oldest_offset{partition="0",topic="orders"}`:              "0",
+			`kafka_topic_partition_leader{partition="0",topic="orders"}`:                     "1",
+			`kafka_topic_partition_under_replicated_partition{partition="0",topic="orders"}`: "0",
+		})
+		build := fmt.Sprintf(`kafka_exporter_build_info{goarch=%q,goos=%q,goversion=%q,revision="",version="v1"}`,
+			runtime.GOARCH, runtime.GOOS, runtime.Version())
+		w.want(got, map[string]string{build: "1", `kafka_consumergroup_lag_seconds_unknown{broker="1"}`: "0"})
+		if seconds := got[`kafka_consumergroup_lag_seconds{consumergroup="readers",partition="0",topic="orders"}`]; seconds == "" {
+			t.Error("nothing says how old the oldest unread record is")
+		}
 	})
-	build := fmt.Sprintf(`kafka_exporter_build_info{goarch=%q,goos=%q,goversion=%q,revision="",version="v1"}`,
-		runtime.GOARCH, runtime.GOOS, runtime.Version())
-	w.want(got, map[string]string{build: "1", `kafka_consumergroup_lag_seconds_unknown{broker="1"}`: "0"})
-	if seconds := got[`kafka_consumergroup_lag_seconds{consumergroup="readers",partition="0",topic="orders"}`]; seconds == "" {
-		t.Error("nothing says how old the oldest unread record is")
-	}
 }
 
 // TestLagIsToldAlthoughTimesAreNotKnown has more unread records than can be looked for while a scrape waits: how many
 // there are is told all the same.
 func TestLagIsToldAlthoughTimesAreNotKnown(t *testing.T) {
-	const partitions, groups = 100, 500
-	w := newWorld(t)
-	w.CreateTopic("orders", partitions, nil)
-	records, all := make([]batch.Record, 1000), make([]int32, partitions)
-	for i := range records { // far apart, so that the batch has to be opened for each
-		records[i] = batch.Record{Timestamp: time.Now().UnixMilli() - int64(2000*(len(records)-i)), Value: []byte("value")}
-	}
-	for i := range all {
-		all[i] = int32(i)
-		replica := w.Replica("orders", all[i])
-		replica.Core.Tell(groupcore.Propose{Request: partition.Append{Batch: batch.Build(batch.Options{}, records...), AppendTime: -1}})
-		w.Eventually(func() bool { return replica.View().End() == protocol.Offset(len(records)) })
-	}
-	for i := range groups {
-		w.commit(fmt.Sprint("group-", i), "orders", int64(len(records)-1-i), all...)
-	}
-	got, lags, dated := w.scrape(), 0, 0
-	for series := range got {
-		if strings.HasPrefix(series, "kafka_consumergroup_lag{") {
-			lags++
+	synctest.Test(t, func(t *testing.T) {
+		const partitions, groups = 20, 50
+		disk := &slowDisk{FS: vfs.NewMem()}
+		w := newWorldOn(t, disk)
+		w.CreateTopic("orders", partitions, nil)
+		records, all := make([]batch.Record, 2*groups), make([]int32, partitions)
+		for i := range records { // far apart, so that the batch has to be opened for each
+			records[i] = batch.Record{Timestamp: time.Now().UnixMilli() - int64(2000*(len(records)-i)), Value: []byte("value")}
 		}
-		if strings.HasPrefix(series, "kafka_consumergroup_lag_seconds{") {
-			dated++
+		for i := range all {
+			all[i] = int32(i)
+			replica := w.Replica("orders", all[i])
+			replica.Core.Tell(groupcore.Propose{Request: partition.Append{Batch: batch.Build(batch.Options{}, records...), AppendTime: -1}})
+			w.Eventually(func() bool { return replica.View().End() == protocol.Offset(len(records)) })
 		}
-	}
-	unknown := got[`kafka_consumergroup_lag_seconds_unknown{broker="1"}`]
-	if lags != partitions*groups || fmt.Sprint(lags-dated) != unknown {
-		t.Errorf("got %d lags, %d of them in seconds and %s not, want %d", lags, dated, unknown, partitions*groups)
-	}
+		for i := range groups {
+			w.commit(fmt.Sprint("group-", i), "orders", int64(len(records)-1-i), all...)
+		}
+		disk.readTime.Store(int64(5 * time.Millisecond))
+		got, lags, dated := w.scrape(), 0, 0
+		for series := range got {
+			if strings.HasPrefix(series, "kafka_consumergroup_lag{") {
+				lags++
+			}
+			if strings.HasPrefix(series, "kafka_consumergroup_lag_seconds{") {
+				dated++
+			}
+		}
+		unknown := got[`kafka_consumergroup_lag_seconds_unknown{broker="1"}`]
+		if lags != partitions*groups || fmt.Sprint(lags-dated) != unknown {
+			t.Errorf("got %d lags, %d of them in seconds and %s not, want %d", lags, dated, unknown, partitions*groups)
+		}
+		if dated == 0 || dated == lags {
+			t.Errorf("got %d of %d lags in seconds, want those that the disk had time for", dated, lags)
+		}
+	})
 }
 
 // TestAScraperThatGoesTakesNothingFromOthers: the next one may get what was read for it.
 func TestAScraperThatGoesTakesNothingFromOthers(t *testing.T) {
-	w := newWorld(t)
-	w.CreateTopic("orders", 1, nil)
-	w.Append("orders", 0, "a", "b")
-	w.commit("readers", "orders", 1, 0)
-	ctx, cancel := context.WithCancel(context.Background())
-	goes := new(atomic.Pointer[groupactor.Summary])
-	goes.Store(&groupactor.Summary{Group: "another", State: "Stable"})
-	w.groups.Came(goes, kit.AddressFor("another", func(m any) {
-		cancel()
-		m.(groupactor.ReadOffsets).Refuse(kit.ErrStopped)
-	}))
-	if err := w.page.Write(ctx, io.Discard); err != nil {
-		t.Fatal(err)
-	}
-	w.want(w.scrape(), map[string]string{
-		`kafka_consumergroup_lag{consumergroup="readers",partition="0",topic="orders"}`: "1",
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.CreateTopic("orders", 1, nil)
+		w.Append("orders", 0, "a", "b")
+		w.commit("readers", "orders", 1, 0)
+		ctx, cancel := context.WithCancel(context.Background())
+		goes := new(atomic.Pointer[groupactor.Summary])
+		goes.Store(&groupactor.Summary{Group: "another", State: "Stable"})
+		w.groups.Came(goes, kit.AddressFor("another", func(m any) {
+			cancel()
+			m.(groupactor.ReadOffsets).Refuse(kit.ErrStopped)
+		}))
+		if err := w.page.Write(ctx, io.Discard); err != nil {
+			t.Fatal(err)
+		}
+		w.want(w.scrape(), map[string]string{
+			`kafka_consumergroup_lag{consumergroup="readers",partition="0",topic="orders"}`: "1",
+		})
 	})
 }
 
 // TestPartitionsWithoutALeaderAreTold: an alert has to see what is missing.
 func TestPartitionsWithoutALeaderAreTold(t *testing.T) {
-	w := newWorld(t)
-	w.CreateTopic("orders", 1, nil)
-	w.commit("readers", "orders", 0, 0)
-	w.Lead(w.Replica("orders", 0), 0, requesttest.Epoch+1)
-	w.want(w.scrape(), map[string]string{
-		`kafka_topic_partition_replicas{partition="0",topic="orders"}`:                             "1",
-		`kafka_topic_partition_in_sync_replica{partition="0",topic="orders"}`:                      "0",
-		`kafka_topic_partition_under_replicated_partition{partition="0",topic="orders"}`:           "1",
-		`kafka_cluster_partition_underminisr{partition="0",topic="orders"}`:                        "1",
-		`kafka_topic_partition_leader{partition="0",topic="orders"}`:                               "",
-		`kafka_topic_partition_current_offset{partition="0",topic="orders"}`:                       "",
-		`kafka_consumergroup_current_offset{consumergroup="readers",partition="0",topic="orders"}`: "0",
-		`kafka_consumergroup_lag{consumergroup="readers",partition="0",topic="orders"}`:            "",
-		`kafka_consumergroup_lag_sum{consumergroup="readers",topic="orders"}`:                      "",
-		`kafka_consumergroups_left_out{broker="1"}`:                                                "1",
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.CreateTopic("orders", 1, nil)
+		w.commit("readers", "orders", 0, 0)
+		w.Lead(w.Replica("orders", 0), 0, requesttest.Epoch+1)
+		w.want(w.scrape(), map[string]string{
+			`kafka_topic_partition_replicas{partition="0",topic="orders"}`:                             "1",
+			`kafka_topic_partition_in_sync_replica{partition="0",topic="orders"}`:                      "0",
+			`kafka_topic_partition_under_replicated_partition{partition="0",topic="orders"}`:           "1",
+			`kafka_cluster_partition_underminisr{partition="0",topic="orders"}`:                        "1",
+			`kafka_topic_partition_leader{partition="0",topic="orders"}`:                               "",
+			`kafka_topic_partition_current_offset{partition="0",topic="orders"}`:                       "",
+			`kafka_consumergroup_current_offset{consumergroup="readers",partition="0",topic="orders"}`: "0",
+			`kafka_consumergroup_lag{consumergroup="readers",partition="0",topic="orders"}`:            "",
+			`kafka_consumergroup_lag_sum{consumergroup="readers",topic="orders"}`:                      "",
+			`kafka_consumergroups_left_out{broker="1"}`:                                                "1",
+		})
 	})
 }
 
