@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -21,6 +20,7 @@ import (
 	"github.com/chronik-go/chronik/commands/nodeapi"
 	"github.com/chronik-go/chronik/commands/show"
 	"github.com/chronik-go/chronik/storage/janitor"
+	testnode "github.com/chronik-go/chronik/tests/node"
 )
 
 const testKey = "open sesame"
@@ -276,12 +276,10 @@ func TestANodeIsReadyWhateverTheOthersDo(t *testing.T) {
 }
 
 func TestANodeThatCannotBeAskedIsNamed(t *testing.T) {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
+	nobody, err := testnode.FreeAddress() // reserved, so no other test listens there
 	if err != nil {
 		t.Fatal(err)
 	}
-	nobody := free.Addr().String()
-	_ = free.Close()
 	for name, test := range map[string]struct {
 		text   string
 		status int

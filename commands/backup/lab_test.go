@@ -29,6 +29,7 @@ import (
 const apiKey = "the-key-of-these-tests"
 
 // cluster is a cluster in memory with its bucket in a folder. It writes backups on request only.
+// Backups and restores give up on what does not answer within seconds, so most tests run inside testing/synctest.
 type cluster struct {
 	*chroniktest.Broker
 	t      *testing.T
@@ -41,7 +42,7 @@ type cluster struct {
 
 func start(t *testing.T, bucket string, nodes int, more ...func(*config.Config)) *cluster {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 90*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
 	t.Cleanup(cancel)
 	c := &cluster{t: t, ctx: ctx, bucket: bucket, asked: int32(nodes)}
 	onDisk := chroniktest.Folder(t.TempDir()) // nodes have the bucket on the file system of their data

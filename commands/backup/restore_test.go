@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -124,92 +125,94 @@ func (c *cluster) isFurnished() {
 
 func TestEverythingComesBack(t *testing.T) {
 	t.Parallel()
-	old := start(t, t.TempDir(), 3, func(s *config.Config) {
-		s.Access.FirstUser, s.Log.RetentionTime = "admin:the old password", 1000*time.Hour
-	})
-	old.create("orders", 2, tiered, "segment.ms=77777777", "leader.replication.throttled.replicas=0:3")
-	old.create("cache", 1)
-	old.upload("orders", 0, 0, 20)
-	old.upload("orders", 1, 0, 10)
-	old.write("cache", 0, 0, 3)
-	var cut kadm.Offsets
-	cut.AddOffset("orders", 0, 5, -1)
-	deleted, err := old.admin.DeleteRecords(old.ctx, cut)
-	old.must(err, deleted.Error())
-	old.set("orders", "remote.log.copy.disable", "true")
-	old.write("orders", 1, 10, 30)
-	old.commit("billing", "orders", 0, 12)
-	old.commit("billing", "orders", 1, 25)
-	old.commit("billing", "cache", 0, 2)
-	old.furnish()
-	text, err := old.run(&Backup{}, false, nil)
-	old.must(err)
-	says(t, text, "backup 1-00000001 is in file://", "2 topics (1 tiered) with 3 partitions, 2 groups, 2 users, 7 ACLs, 1 quota")
-	old.create("late", 1, tiered, "retention.ms=99999999")
-	old.upload("late", 0, 0, 4)
-	before, err := old.admin.ListTopics(old.ctx)
-	old.must(err)
-	oldProducer := old.producerID()
-	old.Kill()
+	synctest.Test(t, func(t *testing.T) {
+		old := start(t, t.TempDir(), 3, func(s *config.Config) {
+			s.Access.FirstUser, s.Log.RetentionTime = "admin:the old password", 1000*time.Hour
+		})
+		old.create("orders", 2, tiered, "segment.ms=77777777", "leader.replication.throttled.replicas=0:3")
+		old.create("cache", 1)
+		old.upload("orders", 0, 0, 20)
+		old.upload("orders", 1, 0, 10)
+		old.write("cache", 0, 0, 3)
+		var cut kadm.Offsets
+		cut.AddOffset("orders", 0, 5, -1)
+		deleted, err := old.admin.DeleteRecords(old.ctx, cut)
+		old.must(err, deleted.Error())
+		old.set("orders", "remote.log.copy.disable", "true")
+		old.write("orders", 1, 10, 30)
+		old.commit("billing", "orders", 0, 12)
+		old.commit("billing", "orders", 1, 25)
+		old.commit("billing", "cache", 0, 2)
+		old.furnish()
+		text, err := old.run(&Backup{}, false, nil)
+		old.must(err)
+		says(t, text, "backup 1-00000001 is in file://", "2 topics (1 tiered) with 3 partitions, 2 groups, 2 users, 7 ACLs, 1 quota")
+		old.create("late", 1, tiered, "retention.ms=99999999")
+		old.upload("late", 0, 0, 4)
+		before, err := old.admin.ListTopics(old.ctx)
+		old.must(err)
+		oldProducer := old.producerID()
+		old.Kill()
 
-	next := start(t, old.bucket, 1, withLogins("admin:the new password"))
-	files := next.files("")
-	no := errors.New("no")
-	text, err = next.run(&Restore{From: old.bucket + "/"}, false, func(question string) error {
-		says(t, question, "Restore 3 topics, and take the bucket away")
-		return no
-	})
-	says(t, text, "backup 1-00000001", "and get 1: cache, orders.", "come back empty: cache.", "unlimited retention: late.",
-		"keep their passwords: admin.", "get retention.ms=3600000000: cache, orders.")
-	plan := result[jobs.Report](next, &Restore{From: old.bucket, DryRun: true})
-	if err != no || plan.State != jobs.Planned || !slices.Equal(files, next.files("")) {
-		t.Fatalf("got %v, %s and the files %v, want nothing changed", err, plan.State, next.files(""))
-	}
-	text, err = next.run(&Restore{From: old.bucket}, false, func(string) error { return nil })
-	next.must(err)
-	t.Log(text)
-	says(t, text, "10-29", "restored 3 topics with 29 offsets; known to be missing: 23")
+		next := start(t, old.bucket, 1, withLogins("admin:the new password"))
+		files := next.files("")
+		no := errors.New("no")
+		text, err = next.run(&Restore{From: old.bucket + "/"}, false, func(question string) error {
+			says(t, question, "Restore 3 topics, and take the bucket away")
+			return no
+		})
+		says(t, text, "backup 1-00000001", "and get 1: cache, orders.", "come back empty: cache.", "unlimited retention: late.",
+			"keep their passwords: admin.", "get retention.ms=3600000000: cache, orders.")
+		plan := result[jobs.Report](next, &Restore{From: old.bucket, DryRun: true})
+		if err != no || plan.State != jobs.Planned || !slices.Equal(files, next.files("")) {
+			t.Fatalf("got %v, %s and the files %v, want nothing changed", err, plan.State, next.files(""))
+		}
+		text, err = next.run(&Restore{From: old.bucket}, false, func(string) error { return nil })
+		next.must(err)
+		t.Log(text)
+		says(t, text, "10-29", "restored 3 topics with 29 offsets; known to be missing: 23")
 
-	again := next.restore()
-	if again.State != jobs.Earlier {
-		t.Errorf("got %q for a second restore, want the report of the first", again.State)
-	}
-	for _, report := range []*jobs.Report{plan, again} {
-		has(t, report, "orders", 0, "5 to 20")
-		has(t, report, "orders", 1, "0 to 10 without 10-29")
-		has(t, report, "cache", 0, "0 to 0 without 0-2")
-		has(t, report, "late", 0, "0 to 4")
-	}
-	after, err := next.admin.ListTopics(next.ctx)
-	next.must(err)
-	for name, topic := range before {
-		if after[name].ID != topic.ID {
-			t.Errorf("%s: got the id %s, want %s", name, after[name].ID, topic.ID)
+		again := next.restore()
+		if again.State != jobs.Earlier {
+			t.Errorf("got %q for a second restore, want the report of the first", again.State)
 		}
-	}
-	for _, one := range [][3]string{
-		{"orders", "segment.ms", "77777777"}, {"orders", "leader.replication.throttled.replicas", ""},
-		{"orders", "retention.ms", "3600000000"}, {"late", "retention.ms", "-1"},
-	} {
-		if got := next.config(one[0], one[1]); got != one[2] {
-			t.Errorf("%s: got %s=%s, want %s", one[0], one[1], got, one[2])
+		for _, report := range []*jobs.Report{plan, again} {
+			has(t, report, "orders", 0, "5 to 20")
+			has(t, report, "orders", 1, "0 to 10 without 10-29")
+			has(t, report, "cache", 0, "0 to 0 without 0-2")
+			has(t, report, "late", 0, "0 to 4")
 		}
-	}
-	next.write("orders", 1, 10, 12)
-	next.reads("orders", 0, 5, 20)
-	next.reads("orders", 1, 0, 12)
-	next.reads("late", 0, 0, 4)
-	next.isAt("billing", "orders", 0, 12)
-	next.isAt("billing", "orders", 1, 10)
-	next.isAt("billing", "cache", 0, 0)
-	next.isFurnished()
-	next.must(next.logIn("admin", "the new password"))
-	if err := next.logIn("admin", "the old password"); !errors.Is(err, kerr.SaslAuthenticationFailed) {
-		t.Errorf("got %v for the old password of the first user, want it refused", err)
-	}
-	if id := next.producerID(); id < oldProducer+1_000_000 {
-		t.Errorf("got the producer id %d, want one far above %d", id, oldProducer)
-	}
+		after, err := next.admin.ListTopics(next.ctx)
+		next.must(err)
+		for name, topic := range before {
+			if after[name].ID != topic.ID {
+				t.Errorf("%s: got the id %s, want %s", name, after[name].ID, topic.ID)
+			}
+		}
+		for _, one := range [][3]string{
+			{"orders", "segment.ms", "77777777"}, {"orders", "leader.replication.throttled.replicas", ""},
+			{"orders", "retention.ms", "3600000000"}, {"late", "retention.ms", "-1"},
+		} {
+			if got := next.config(one[0], one[1]); got != one[2] {
+				t.Errorf("%s: got %s=%s, want %s", one[0], one[1], got, one[2])
+			}
+		}
+		next.write("orders", 1, 10, 12)
+		next.reads("orders", 0, 5, 20)
+		next.reads("orders", 1, 0, 12)
+		next.reads("late", 0, 0, 4)
+		next.isAt("billing", "orders", 0, 12)
+		next.isAt("billing", "orders", 1, 10)
+		next.isAt("billing", "cache", 0, 0)
+		next.isFurnished()
+		next.must(next.logIn("admin", "the new password"))
+		if err := next.logIn("admin", "the old password"); !errors.Is(err, kerr.SaslAuthenticationFailed) {
+			t.Errorf("got %v for the old password of the first user, want it refused", err)
+		}
+		if id := next.producerID(); id < oldProducer+1_000_000 {
+			t.Errorf("got the producer id %d, want one far above %d", id, oldProducer)
+		}
+	})
 }
 
 // lost returns a cluster that is gone, with a topic of ten records and a group that has read four.
@@ -226,28 +229,30 @@ func lost(t *testing.T) *cluster {
 
 func TestARestoreThatFailsIsRepeatedAtAnotherNode(t *testing.T) {
 	t.Parallel()
-	next := start(t, lost(t).bucket, 3)
-	join := kmsg.NewPtrJoinGroupRequest()
-	join.Group, join.ProtocolType, join.InstanceID = "billing", "consumer", kmsg.StringPtr("early")
-	join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = 120_000, 120_000
-	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range"}}
-	joined, err := join.RequestWith(next.ctx, next.client)
-	next.must(err)
-	next.must(kerr.ErrorForCode(joined.ErrorCode))
+	synctest.Test(t, func(t *testing.T) {
+		next := start(t, lost(t).bucket, 3)
+		join := kmsg.NewPtrJoinGroupRequest()
+		join.Group, join.ProtocolType, join.InstanceID = "billing", "consumer", kmsg.StringPtr("early")
+		join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = 120_000, 120_000
+		join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range"}}
+		joined, err := join.RequestWith(next.ctx, next.client)
+		next.must(err)
+		next.must(kerr.ErrorForCode(joined.ErrorCode))
 
-	next.fails(&Restore{From: next.bucket, Yes: true}, `group "billing": it has members already`)
-	next.fails(&Backup{}, "is not complete")
-	next.fails(&Restore{From: next.bucket, Backup: "none", Yes: true}, "was begun with --backup 1-00000001")
-	if plan := result[jobs.Report](next, &Restore{From: next.bucket, DryRun: true}); plan.State != jobs.Interrupted {
-		t.Errorf("got %q, want an interrupted restore", plan.State)
-	}
-	next.write("orders", 0, 10, 12)
-	left, err := next.admin.LeaveGroup(next.ctx, kadm.LeaveGroup("billing").InstanceIDs("early"))
-	next.must(err, left.Error())
-	next.asked = 1
-	has(t, next.restore(), "orders", 0, "0 to 10")
-	next.isAt("billing", "orders", 0, 4)
-	next.reads("orders", 0, 0, 12)
+		next.fails(&Restore{From: next.bucket, Yes: true}, `group "billing": it has members already`)
+		next.fails(&Backup{}, "is not complete")
+		next.fails(&Restore{From: next.bucket, Backup: "none", Yes: true}, "was begun with --backup 1-00000001")
+		if plan := result[jobs.Report](next, &Restore{From: next.bucket, DryRun: true}); plan.State != jobs.Interrupted {
+			t.Errorf("got %q, want an interrupted restore", plan.State)
+		}
+		next.write("orders", 0, 10, 12)
+		left, err := next.admin.LeaveGroup(next.ctx, kadm.LeaveGroup("billing").InstanceIDs("early"))
+		next.must(err, left.Error())
+		next.asked = 1
+		has(t, next.restore(), "orders", 0, "0 to 10")
+		next.isAt("billing", "orders", 0, 4)
+		next.reads("orders", 0, 0, 12)
+	})
 }
 
 func TestARestoreIsRepeatedAfterAKillAtEachStep(t *testing.T) {
@@ -290,248 +295,268 @@ func TestARestoreIsRepeatedAfterAKillAtEachStep(t *testing.T) {
 
 func TestARestoredClusterIsRestoredAgain(t *testing.T) {
 	t.Parallel()
-	second := start(t, lost(t).bucket, 1)
-	second.restore()
-	second.upload("orders", 0, 10, 15)
-	second.commit("billing", "orders", 0, 14)
-	for range manifest.KeptNewest + 2 {
-		second.backup()
-	}
-	listed := result[jobs.Listing](second, &Backup{List: true}).Backups
-	if len(listed) > manifest.KeptNewest+2 || listed[len(listed)-1].Name != "1-00000001" { // midnight may keep one more
-		t.Errorf("got %+v, want the newest and the one that was restored", listed)
-	}
-	added, err := second.admin.CreatePartitions(second.ctx, 1, "orders")
-	second.must(err, added.Error())
-	second.until("the new partition serves", func() bool {
-		ends, _ := second.admin.ListEndOffsets(second.ctx, "orders") // what did not answer is missing
-		end, found := ends.Lookup("orders", 1)
-		return found && end.Err == nil
-	})
-	second.client = second.Client(t, kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	second.upload("orders", 1, 0, 3)
-	second.Kill()
+	synctest.Test(t, func(t *testing.T) {
+		second := start(t, lost(t).bucket, 1)
+		second.restore()
+		second.upload("orders", 0, 10, 15)
+		second.commit("billing", "orders", 0, 14)
+		for range manifest.KeptNewest + 2 {
+			second.backup()
+		}
+		listed := result[jobs.Listing](second, &Backup{List: true}).Backups
+		if len(listed) > manifest.KeptNewest+2 || listed[len(listed)-1].Name != "1-00000001" { // midnight may keep one more
+			t.Errorf("got %+v, want the newest and the one that was restored", listed)
+		}
+		added, err := second.admin.CreatePartitions(second.ctx, 1, "orders")
+		second.must(err, added.Error())
+		second.until("the new partition serves", func() bool {
+			ends, _ := second.admin.ListEndOffsets(second.ctx, "orders") // what did not answer is missing
+			end, found := ends.Lookup("orders", 1)
+			return found && end.Err == nil
+		})
+		second.client = second.Client(t, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		second.upload("orders", 1, 0, 3)
+		second.Kill()
 
-	third := start(t, second.bucket, 1)
-	report := third.restore()
-	has(t, report, "orders", 0, "0 to 15")
-	has(t, report, "orders", 1, "0 to 3")
-	says(t, strings.Join(report.Notes, "\n"), "more partitions since the backup: orders.")
-	third.reads("orders", 0, 0, 15)
-	third.reads("orders", 1, 0, 3)
-	third.isAt("billing", "orders", 0, 14)
+		third := start(t, second.bucket, 1)
+		report := third.restore()
+		has(t, report, "orders", 0, "0 to 15")
+		has(t, report, "orders", 1, "0 to 3")
+		says(t, strings.Join(report.Notes, "\n"), "more partitions since the backup: orders.")
+		third.reads("orders", 0, 0, 15)
+		third.reads("orders", 1, 0, 3)
+		third.isAt("billing", "orders", 0, 14)
+	})
 }
 
 func TestTheOldClusterComesBackAndWritesNothing(t *testing.T) {
 	t.Parallel()
-	old := lost(t)
-	next := start(t, old.bucket, 1)
-	next.restore()
-	next.backup() // after the one that follows a restore
-	files := next.files("")
-	old.Restart()
-	old.write("orders", 0, 10, 20)
-	old.fails(&Backup{}, "belongs to another cluster")
-	old.fails(&Restore{From: old.bucket, Yes: true}, "this one has topics: orders")
-	if got := next.files(""); !slices.Equal(got, files) {
-		t.Errorf("got the files %v, want %v", got, files)
-	}
-	next.upload("orders", 0, 10, 12) // which takes as long as an upload of the old cluster would
-	if got := slices.DeleteFunc(next.files(".log"), func(path string) bool {
-		return slices.Contains(files, path) || strings.Contains(path, "-2-")
-	}); len(got) > 0 {
-		t.Errorf("got %v from the old cluster", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		old := lost(t)
+		next := start(t, old.bucket, 1)
+		next.restore()
+		next.backup() // after the one that follows a restore
+		files := next.files("")
+		old.Restart()
+		old.write("orders", 0, 10, 20)
+		old.fails(&Backup{}, "belongs to another cluster")
+		old.fails(&Restore{From: old.bucket, Yes: true}, "this one has topics: orders")
+		if got := next.files(""); !slices.Equal(got, files) {
+			t.Errorf("got the files %v, want %v", got, files)
+		}
+		next.upload("orders", 0, 10, 12) // which takes as long as an upload of the old cluster would
+		if got := slices.DeleteFunc(next.files(".log"), func(path string) bool {
+			return slices.Contains(files, path) || strings.Contains(path, "-2-")
+		}); len(got) > 0 {
+			t.Errorf("got %v from the old cluster", got)
+		}
+	})
 }
 
 func TestADamagedBackupGivesWayToTheOneBefore(t *testing.T) {
 	t.Parallel()
-	old := lost(t)
-	old.Restart()
-	old.commit("billing", "orders", 0, 9)
-	old.damage(old.backup().Name)
-	old.Kill()
+	synctest.Test(t, func(t *testing.T) {
+		old := lost(t)
+		old.Restart()
+		old.commit("billing", "orders", 0, 9)
+		old.damage(old.backup().Name)
+		old.Kill()
 
-	next := start(t, old.bucket, 1)
-	text, err := next.run(&Backup{List: true}, false, nil)
-	next.must(err)
-	says(t, text, "1-00000002", "unreadable", "its checksum is wrong", "1-00000001")
-	next.fails(&Restore{From: old.bucket, Backup: "1-2", Yes: true}, "is damaged")
-	next.fails(&Restore{From: old.bucket, Backup: "1-3", Yes: true}, `has no backup "1-00000003"`)
-	says(t, strings.Join(next.restore().Notes, "\n"), "The older backup 1-00000001 is used, because backup 1-00000002")
-	next.isAt("billing", "orders", 0, 4)
+		next := start(t, old.bucket, 1)
+		text, err := next.run(&Backup{List: true}, false, nil)
+		next.must(err)
+		says(t, text, "1-00000002", "unreadable", "its checksum is wrong", "1-00000001")
+		next.fails(&Restore{From: old.bucket, Backup: "1-2", Yes: true}, "is damaged")
+		next.fails(&Restore{From: old.bucket, Backup: "1-3", Yes: true}, `has no backup "1-00000003"`)
+		says(t, strings.Join(next.restore().Notes, "\n"), "The older backup 1-00000001 is used, because backup 1-00000002")
+		next.isAt("billing", "orders", 0, 4)
+	})
 }
 
 func TestRecordsComeBackWithoutAnyBackupAndWithAGap(t *testing.T) {
 	t.Parallel()
-	old := lost(t)
-	old.Restart()
-	old.upload("orders", 0, 10, 20)
-	old.upload("orders", 0, 20, 30)
-	old.Kill()
-	old.damage("1-00000001")
-	for _, path := range old.files(fmt.Sprintf("/%020d-", 10)) {
-		old.must(os.Remove(path))
-	}
+	synctest.Test(t, func(t *testing.T) {
+		old := lost(t)
+		old.Restart()
+		old.upload("orders", 0, 10, 20)
+		old.upload("orders", 0, 20, 30)
+		old.Kill()
+		old.damage("1-00000001")
+		for _, path := range old.files(fmt.Sprintf("/%020d-", 10)) {
+			old.must(os.Remove(path))
+		}
 
-	next := start(t, old.bucket, 1)
-	next.fails(&Restore{From: old.bucket, Yes: true}, "no backup can be read; --backup none")
-	has(t, result[jobs.Report](next, &Restore{From: old.bucket, Backup: "none", Yes: true}), "orders", 0, "0 to 30 without 10-19")
-	next.write("orders", 0, 30, 31)
-	next.reads("orders", 0, 0, 31, jobs.Range{Start: 10, End: 20})
+		next := start(t, old.bucket, 1)
+		next.fails(&Restore{From: old.bucket, Yes: true}, "no backup can be read; --backup none")
+		has(t, result[jobs.Report](next, &Restore{From: old.bucket, Backup: "none", Yes: true}), "orders", 0, "0 to 30 without 10-19")
+		next.write("orders", 0, 30, 31)
+		next.reads("orders", 0, 0, 31, jobs.Range{Start: 10, End: 20})
+	})
 }
 
 func TestAPartitionWithoutRecordsKeepsItsOffset(t *testing.T) {
 	t.Parallel()
-	old := start(t, t.TempDir(), 1)
-	old.create("orders", 2, tiered)
-	old.upload("orders", 0, 0, 10)
-	old.set("orders", "remote.log.copy.disable", "true")
-	old.write("orders", 0, 10, 20)
-	old.write("orders", 1, 0, 20)
-	var cut kadm.Offsets
-	cut.AddOffset("orders", 0, 15, -1)
-	cut.AddOffset("orders", 1, 20, -1)
-	deleted, err := old.admin.DeleteRecords(old.ctx, cut)
-	old.must(err, deleted.Error())
-	old.backup()
-	old.Kill()
+	synctest.Test(t, func(t *testing.T) {
+		old := start(t, t.TempDir(), 1)
+		old.create("orders", 2, tiered)
+		old.upload("orders", 0, 0, 10)
+		old.set("orders", "remote.log.copy.disable", "true")
+		old.write("orders", 0, 10, 20)
+		old.write("orders", 1, 0, 20)
+		var cut kadm.Offsets
+		cut.AddOffset("orders", 0, 15, -1)
+		cut.AddOffset("orders", 1, 20, -1)
+		deleted, err := old.admin.DeleteRecords(old.ctx, cut)
+		old.must(err, deleted.Error())
+		old.backup()
+		old.Kill()
 
-	next := start(t, old.bucket, 1)
-	report := next.restore()
-	has(t, report, "orders", 0, "15 to 15 without 15-19")
-	has(t, report, "orders", 1, "20 to 20")
-	next.write("orders", 0, 15, 17)
-	next.write("orders", 1, 20, 22)
-	next.Restart()
-	next.reads("orders", 0, 15, 17)
-	next.reads("orders", 1, 20, 22)
+		next := start(t, old.bucket, 1)
+		report := next.restore()
+		has(t, report, "orders", 0, "15 to 15 without 15-19")
+		has(t, report, "orders", 1, "20 to 20")
+		next.write("orders", 0, 15, 17)
+		next.write("orders", 1, 20, 22)
+		next.Restart()
+		next.reads("orders", 0, 15, 17)
+		next.reads("orders", 1, 20, 22)
+	})
 }
 
 // The marker of the aborted transaction lies behind an open one, so it is not uploaded.
 func TestAbortedRecordsStayHiddenWithoutTheirMarker(t *testing.T) {
 	t.Parallel()
-	old := start(t, t.TempDir(), 1)
-	old.create("orders", 1, tiered)
-	begin := func(name string) *kgo.Client {
-		writer := old.Client(t, kgo.TransactionalID(name))
-		old.must(writer.BeginTransaction(), writer.ProduceSync(old.ctx, &kgo.Record{Topic: "orders", Value: []byte(name)}).FirstErr())
-		return writer
-	}
-	aborted := begin("aborted")
-	old.write("orders", 0, 1, 3)
-	begin("open")
-	old.must(aborted.EndTransaction(old.ctx, kgo.TryAbort))
-	old.until("records are uploaded", func() bool { return len(old.files(".index")) > 0 })
-	old.backup()
-	old.Kill()
+	synctest.Test(t, func(t *testing.T) {
+		old := start(t, t.TempDir(), 1)
+		old.create("orders", 1, tiered)
+		begin := func(name string) *kgo.Client {
+			writer := old.Client(t, kgo.TransactionalID(name))
+			old.must(writer.BeginTransaction(), writer.ProduceSync(old.ctx, &kgo.Record{Topic: "orders", Value: []byte(name)}).FirstErr())
+			return writer
+		}
+		aborted := begin("aborted")
+		old.write("orders", 0, 1, 3)
+		begin("open")
+		old.must(aborted.EndTransaction(old.ctx, kgo.TryAbort))
+		old.until("records are uploaded", func() bool { return len(old.files(".index")) > 0 })
+		old.backup()
+		old.Kill()
 
-	next := start(t, old.bucket, 1)
-	has(t, next.restore(), "orders", 0, "0 to 3 without 3-4")
-	writer := next.Client(t, kgo.TransactionalID("aborted"))
-	next.must(writer.BeginTransaction(), writer.ProduceSync(next.ctx, &kgo.Record{Topic: "orders", Value: []byte("3")}).FirstErr(),
-		writer.EndTransaction(next.ctx, kgo.TryCommit))
-	next.reads("orders", 0, 1, 4)
+		next := start(t, old.bucket, 1)
+		has(t, next.restore(), "orders", 0, "0 to 3 without 3-4")
+		writer := next.Client(t, kgo.TransactionalID("aborted"))
+		next.must(writer.BeginTransaction(), writer.ProduceSync(next.ctx, &kgo.Record{Topic: "orders", Value: []byte("3")}).FirstErr(),
+			writer.EndTransaction(next.ctx, kgo.TryCommit))
+		next.reads("orders", 0, 1, 4)
+	})
 }
 
 func TestWhatCannotBeRestoredIsRefusedBeforeAnyChange(t *testing.T) {
 	t.Parallel()
-	next := start(t, lost(t).bucket, 1)
-	files := next.files("")
-	next.fails(&Restore{From: "s3://other/prefix", Yes: true}, `set remote.url = "s3://other/prefix" on all nodes`)
-	next.fails(&Restore{From: "s3:/other", Yes: true}, "is not s3://bucket/prefix")
-	next.fails(&Restore{From: next.bucket}, "needs --yes")
-	next.fails(&Backup{}, "belongs to another cluster")
-	next.create("mine", 1)
-	next.fails(&Restore{From: next.bucket, Yes: true}, "this one has topics: mine")
-	stranger := nodeapi.Over(withKey{next, "another key"}, 1)
-	for _, one := range []call{writing, listing, restoring(admin.Restore{From: next.bucket}), {method: http.MethodGet, path: "/admin/jobs/1"}} {
-		_, err := stranger.Job(next.ctx, one.method, one.path, one.body, nil)
-		if refused, is := errors.AsType[*nodeapi.RefusedError](err); !is || refused.Code != http.StatusUnauthorized {
-			t.Errorf("%s: got %v without the key, want it refused", one.path, err)
+	synctest.Test(t, func(t *testing.T) {
+		next := start(t, lost(t).bucket, 1)
+		files := next.files("")
+		next.fails(&Restore{From: "s3://other/prefix", Yes: true}, `set remote.url = "s3://other/prefix" on all nodes`)
+		next.fails(&Restore{From: "s3:/other", Yes: true}, "is not s3://bucket/prefix")
+		next.fails(&Restore{From: next.bucket}, "needs --yes")
+		next.fails(&Backup{}, "belongs to another cluster")
+		next.create("mine", 1)
+		next.fails(&Restore{From: next.bucket, Yes: true}, "this one has topics: mine")
+		stranger := nodeapi.Over(withKey{next, "another key"}, 1)
+		for _, one := range []call{writing, listing, restoring(admin.Restore{From: next.bucket}), {method: http.MethodGet, path: "/admin/jobs/1"}} {
+			_, err := stranger.Job(next.ctx, one.method, one.path, one.body, nil)
+			if refused, is := errors.AsType[*nodeapi.RefusedError](err); !is || refused.Code != http.StatusUnauthorized {
+				t.Errorf("%s: got %v without the key, want it refused", one.path, err)
+			}
 		}
-	}
-	if got := next.files(""); !slices.Equal(got, files) {
-		t.Errorf("got the files %v, want %v", got, files)
-	}
+		if got := next.files(""); !slices.Equal(got, files) {
+			t.Errorf("got the files %v, want %v", got, files)
+		}
 
-	first := start(t, t.TempDir(), 1)
-	first.backup()
-	first.fails(&Restore{From: first.bucket, Yes: true}, "there is nothing to restore")
-	start(t, "", 1).fails(&Backup{}, "set remote.url")
+		first := start(t, t.TempDir(), 1)
+		first.backup()
+		first.fails(&Restore{From: first.bucket, Yes: true}, "there is nothing to restore")
+		start(t, "", 1).fails(&Backup{}, "set remote.url")
+	})
 }
 
 func TestWhatDoesNotAnswerIsCarriedOver(t *testing.T) {
 	t.Parallel()
-	c := start(t, t.TempDir(), 3, func(s *config.Config) {
-		s.ReplicationFactor, s.MinInsyncReplicas, s.Groups.OffsetsReplication = 1, 1, 1
+	synctest.Test(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 3, func(s *config.Config) {
+			s.ReplicationFactor, s.MinInsyncReplicas, s.Groups.OffsetsReplication = 1, 1, 1
+		})
+		c.create("orders", 3)
+		for i := range int32(3) {
+			c.write("orders", i, 0, 5)
+		}
+		const groups = 12
+		for i := range groups {
+			c.commit(fmt.Sprint("group-", i), "orders", 0, 3)
+		}
+		c.backup()
+		c.Kill(2)
+		written := c.backup()
+		data, err := os.ReadFile(c.files(written.Name)[0])
+		c.must(err)
+		m, err := manifest.Decode(data)
+		c.must(err)
+		if written.CarriedPartitions != 1 || written.CarriedGroups == 0 || !written.Unlisted || len(m.Groups) != groups {
+			t.Errorf("got %+v, want a partition and some of %d groups carried over", written, groups)
+		}
+		for _, p := range m.Topics[0].Partitions {
+			if p.End != 5 {
+				t.Errorf("got %+v, want the end 5", p)
+			}
+		}
+		for _, group := range m.Groups {
+			if len(group.Positions) != 1 || group.Positions[0].Offset != 3 {
+				t.Errorf("got %+v, want the position 3", group)
+			}
+		}
 	})
-	c.create("orders", 3)
-	for i := range int32(3) {
-		c.write("orders", i, 0, 5)
-	}
-	const groups = 12
-	for i := range groups {
-		c.commit(fmt.Sprint("group-", i), "orders", 0, 3)
-	}
-	c.backup()
-	c.Kill(2)
-	written := c.backup()
-	data, err := os.ReadFile(c.files(written.Name)[0])
-	c.must(err)
-	m, err := manifest.Decode(data)
-	c.must(err)
-	if written.CarriedPartitions != 1 || written.CarriedGroups == 0 || !written.Unlisted || len(m.Groups) != groups {
-		t.Errorf("got %+v, want a partition and some of %d groups carried over", written, groups)
-	}
-	for _, p := range m.Topics[0].Partitions {
-		if p.End != 5 {
-			t.Errorf("got %+v, want the end 5", p)
-		}
-	}
-	for _, group := range m.Groups {
-		if len(group.Positions) != 1 || group.Positions[0].Offset != 3 {
-			t.Errorf("got %+v, want the position 3", group)
-		}
-	}
 }
 
 func TestBackupsAreWrittenOnSchedule(t *testing.T) {
 	t.Parallel()
-	c := start(t, t.TempDir(), 1, func(s *config.Config) { s.Remote.BackupInterval = 20 * time.Millisecond })
-	c.until("there is a third backup", func() bool {
-		listed := result[jobs.Listing](c, &Backup{List: true}).Backups
-		return len(listed) >= 3
+	synctest.Test(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 1, func(s *config.Config) { s.Remote.BackupInterval = 20 * time.Millisecond })
+		c.until("there is a third backup", func() bool {
+			listed := result[jobs.Listing](c, &Backup{List: true}).Backups
+			return len(listed) >= 3
+		})
+		_, metrics, err := c.node().Call(c.ctx, time.Minute, http.MethodGet, "/metrics", nil)
+		c.must(err)
+		says(t, string(metrics), "chronik_backup_last_success_timestamp_seconds 9.466", "chronik_backup_failures_total 0")
 	})
-	_, metrics, err := c.node().Call(c.ctx, time.Minute, http.MethodGet, "/metrics", nil)
-	c.must(err)
-	says(t, string(metrics), "chronik_backup_last_success_timestamp_seconds 1.", "chronik_backup_failures_total 0")
 }
 
 func TestTopicShowSaysWhereRecordsAre(t *testing.T) {
 	t.Parallel()
-	c := start(t, t.TempDir(), 1)
-	c.create("orders", 2, tiered)
-	c.create("cache", 1)
-	c.upload("orders", 0, 0, 10)
-	type tiers struct {
-		LocalStart  int64 `json:"local_start"`
-		UploadedEnd int64 `json:"uploaded_end"`
-	}
-	shown := *result[[]struct {
-		Name    string
-		Details []struct{ Tiers *tiers } `json:"partition_details"`
-	}](c, &topics.Show{Topics: []string{"*"}})
-	got := ""
-	for _, topic := range shown {
-		for _, p := range topic.Details {
-			got += fmt.Sprintln(topic.Name, p.Tiers)
+	synctest.Test(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 1)
+		c.create("orders", 2, tiered)
+		c.create("cache", 1)
+		c.upload("orders", 0, 0, 10)
+		type tiers struct {
+			LocalStart  int64 `json:"local_start"`
+			UploadedEnd int64 `json:"uploaded_end"`
 		}
-	}
-	if want := "cache <nil>\norders &{0 10}\norders &{0 0}\n"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-	text, err := c.run(&topics.Show{Topics: []string{"orders"}}, false, nil)
-	c.must(err)
-	says(t, text, "LOCAL START  UPLOADED END")
+		shown := *result[[]struct {
+			Name    string
+			Details []struct{ Tiers *tiers } `json:"partition_details"`
+		}](c, &topics.Show{Topics: []string{"*"}})
+		got := ""
+		for _, topic := range shown {
+			for _, p := range topic.Details {
+				got += fmt.Sprintln(topic.Name, p.Tiers)
+			}
+		}
+		if want := "cache <nil>\norders &{0 10}\norders &{0 0}\n"; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		text, err := c.run(&topics.Show{Topics: []string{"orders"}}, false, nil)
+		c.must(err)
+		says(t, text, "LOCAL START  UPLOADED END")
+	})
 }

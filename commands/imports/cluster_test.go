@@ -59,17 +59,25 @@ func holesAround(t *testing.T) []batch.Batch {
 	return all
 }
 
+// bounded returns a context that ends with the test, or after an hour of virtual time: the deadline against hangs.
+func bounded(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+	t.Cleanup(cancel)
+	return ctx
+}
+
 // readAll returns the offsets of the records that a consumer gets, up to the one that is written now.
 func readAll(t *testing.T, b *chroniktest.Broker) (offsets []int64, last int64) {
 	t.Helper()
 	client := b.Client(t, kgo.ConsumeTopics(orders.topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	defer client.Close()
+	ctx := bounded(t)
 	written := &kgo.Record{Topic: orders.topic, Key: []byte("last"), Value: []byte("last")}
-	if err := client.ProduceSync(t.Context(), written).FirstErr(); err != nil {
+	if err := client.ProduceSync(ctx, written).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 	for {
-		fetches := client.PollFetches(t.Context())
+		fetches := client.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +99,7 @@ func TestHolesOfACopyAreLikeThoseOfCompaction(t *testing.T) {
 		b := chroniktest.Start(t, chroniktest.Nodes(3), chroniktest.Topics(1, orders.topic))
 		b.Kill(3) // it misses everything
 		c := clusterOf(t, b)
-		if err := c.write(t.Context(), orders, holesAround(t)); err != nil {
+		if err := c.write(bounded(t), orders, holesAround(t)); err != nil {
 			t.Fatal(err)
 		}
 		want := []int64{100, 103, 109, 500, 501}
@@ -113,11 +121,11 @@ func TestHolesOfACopyAreLikeThoseOfCompaction(t *testing.T) {
 			{Name: "cleanup.policy", Value: new("compact")}, {Name: "min.cleanable.dirty.ratio", Value: new("0.01")},
 			{Name: "segment.ms", Value: new("1000")},
 		}
-		if _, err := c.admin.AlterTopicConfigs(t.Context(), compact, orders.topic); err != nil {
+		if _, err := c.admin.AlterTopicConfigs(bounded(t), compact, orders.topic); err != nil {
 			t.Fatal(err)
 		}
 		newer := &kgo.Record{Topic: orders.topic, Key: []byte("103"), Value: []byte("newer")}
-		if err := c.client.ProduceSync(t.Context(), newer).FirstErr(); err != nil {
+		if err := c.client.ProduceSync(bounded(t), newer).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 		for next := int64(1004); ; next++ { // each record begins a segment
@@ -145,7 +153,7 @@ func TestAnInterruptedCopyEndsEqual(t *testing.T) {
 		from, to := clusterOf(t, source), clusterOf(t, target)
 		for i := range 200 {
 			r := &kgo.Record{Topic: orders.topic, Value: fmt.Appendf(nil, "%01000d", i)}
-			if err := from.client.ProduceSync(t.Context(), r).FirstErr(); err != nil {
+			if err := from.client.ProduceSync(bounded(t), r).FirstErr(); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -159,16 +167,16 @@ func TestAnInterruptedCopyEndsEqual(t *testing.T) {
 				source.Restart(int32(i/10 + 1))
 			}
 		}
-		if err := c.copy(t.Context(), orders, 200); err != nil {
+		if err := c.copy(bounded(t), orders, 200); err != nil {
 			t.Fatal(err)
 		}
 		comparison := &comparison{
-			source: from.reading(t.Context(), orders, 0, 200), copy: to.reading(t.Context(), orders, 0, 200),
+			source: from.reading(bounded(t), orders, 0, 200), copy: to.reading(bounded(t), orders, 0, 200),
 		}
 		if err := comparison.run(); err != nil || comparison.equal != 200 {
 			t.Errorf("got %d equal records, %v, want 200", comparison.equal, err)
 		}
-		if end, err := to.offset(t.Context(), orders, logEnd); err != nil || end != 200 {
+		if end, err := to.offset(bounded(t), orders, logEnd); err != nil || end != 200 {
 			t.Errorf("the copy ends at %d, %v, want 200", end, err)
 		}
 	})

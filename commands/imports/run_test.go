@@ -24,10 +24,10 @@ func newRun(t *testing.T, from, to *cluster) *run {
 		progress: show.NewProgress(io.Discard, "copied", 0, show.Bytes),
 	}
 	t.Cleanup(r.progress.End)
-	if err := r.plan(t.Context()); err != nil {
+	if err := r.plan(bounded(t)); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.prepare(t.Context()); err != nil {
+	if err := r.prepare(bounded(t)); err != nil {
 		t.Fatal(err)
 	}
 	return r
@@ -37,7 +37,7 @@ func write(t *testing.T, client *kgo.Client, count int) {
 	t.Helper()
 	for i := range count {
 		r := &kgo.Record{Topic: orders.topic, Value: fmt.Append(nil, i)}
-		if err := client.ProduceSync(t.Context(), r).FirstErr(); err != nil {
+		if err := client.ProduceSync(bounded(t), r).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -52,7 +52,7 @@ func TestWhatComesMeanwhileIsCopied(t *testing.T) {
 		write(t, from.client, 20)
 		r := newRun(t, from, to)
 
-		if _, err := from.admin.UpdatePartitions(t.Context(), 2, orders.topic); err != nil {
+		if _, err := from.admin.UpdatePartitions(bounded(t), 2, orders.topic); err != nil {
 			t.Fatal(err)
 		}
 		write(t, from.client, 20)
@@ -64,34 +64,34 @@ func TestWhatComesMeanwhileIsCopied(t *testing.T) {
 		ended := make(chan error)
 		go func() {
 			time.Sleep(30 * time.Second)
-			ended <- late.EndTransaction(t.Context(), kgo.TryCommit)
+			ended <- late.EndTransaction(bounded(t), kgo.TryCommit)
 		}()
 		where := kadm.Offsets{}
 		where.AddOffset(orders.topic, 0, 17, -1)
-		if err := from.admin.CommitAllOffsets(t.Context(), "readers", where); err != nil {
+		if err := from.admin.CommitAllOffsets(bounded(t), "readers", where); err != nil {
 			t.Fatal(err)
 		}
-		if err := r.copyAll(t.Context()); err != nil {
+		if err := r.copyAll(bounded(t)); err != nil {
 			t.Fatal(err)
 		}
 		if err := <-ended; err != nil || len(r.Open) > 0 {
 			t.Errorf("got %v, %v still open, want the import to wait for the transaction", err, r.Open)
 		}
-		if err := r.finish(t.Context()); err != nil {
+		if err := r.finish(bounded(t)); err != nil {
 			t.Fatal(err)
 		}
-		there, err := from.survey(t.Context(), []string{orders.topic})
+		there, err := from.survey(bounded(t), []string{orders.topic})
 		if err != nil {
 			t.Fatal(err)
 		}
-		here, err := to.survey(t.Context(), []string{orders.topic})
+		here, err := to.survey(bounded(t), []string{orders.topic})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if got, want := here[orders.topic].spans, there[orders.topic].spans; !slices.Equal(got, want) || len(got) != 2 {
 			t.Errorf("got %v, want %v", got, want)
 		}
-		placed, err := to.admin.FetchOffsets(t.Context(), "readers")
+		placed, err := to.admin.FetchOffsets(bounded(t), "readers")
 		if at, found := placed.Lookup(orders.topic, 0); err != nil || !found || at.At != 17 {
 			t.Errorf("got the position %+v, %v, want 17", at, err)
 		}
@@ -112,19 +112,19 @@ func TestATransactionThatStaysOpenIsNamed(t *testing.T) {
 		write(t, slow, 1)
 		write(t, from.client, 10)
 		r := newRun(t, from, to)
-		if err := r.copyAll(t.Context()); err != nil {
+		if err := r.copyAll(bounded(t)); err != nil {
 			t.Fatal(err)
 		}
 		if !slices.Equal(r.Open, []string{"orders-0"}) || r.problem() == nil {
 			t.Errorf("got %v open, want orders-0", r.Open)
 		}
-		if err := slow.EndTransaction(t.Context(), kgo.TryAbort); err != nil {
+		if err := slow.EndTransaction(bounded(t), kgo.TryAbort); err != nil {
 			t.Fatal(err)
 		}
-		if err := r.copyAll(t.Context()); err != nil || len(r.Open) > 0 {
+		if err := r.copyAll(bounded(t)); err != nil || len(r.Open) > 0 {
 			t.Errorf("got %v, %v open", err, r.Open)
 		}
-		if end, err := to.offset(t.Context(), orders, logEnd); err != nil || end != 22 {
+		if end, err := to.offset(bounded(t), orders, logEnd); err != nil || end != 22 {
 			t.Errorf("the copy ends at %d, %v, want 22", end, err)
 		}
 	})
@@ -137,20 +137,20 @@ func TestATopicThatIsMadeAnewIsNotMixed(t *testing.T) {
 		from, to := clusterOf(t, source), clusterOf(t, chroniktest.Start(t))
 		write(t, from.client, 10)
 		r := newRun(t, from, to)
-		if err := r.copyAll(t.Context()); err != nil {
+		if err := r.copyAll(bounded(t)); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := from.admin.DeleteTopic(t.Context(), orders.topic); err != nil {
+		if _, err := from.admin.DeleteTopic(bounded(t), orders.topic); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := from.admin.CreateTopic(t.Context(), 1, 1, nil, orders.topic); err != nil {
+		if _, err := from.admin.CreateTopic(bounded(t), 1, 1, nil, orders.topic); err != nil {
 			t.Fatal(err)
 		}
 		write(t, source.Client(t), 30)
-		if err := r.copyAll(t.Context()); err == nil {
+		if err := r.copyAll(bounded(t)); err == nil {
 			t.Error("the records of the new topic were added to those of the old one")
 		}
-		if end, err := to.offset(t.Context(), orders, logEnd); err != nil || end != protocol.Offset(10) {
+		if end, err := to.offset(bounded(t), orders, logEnd); err != nil || end != protocol.Offset(10) {
 			t.Errorf("the copy ends at %d, %v, want 10", end, err)
 		}
 	})

@@ -13,6 +13,13 @@ import (
 	"github.com/chronik-go/chronik/commands/session"
 )
 
+// bounded returns a context that ends with the test, or after three minutes: the deadline against hangs.
+func bounded(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	t.Cleanup(cancel)
+	return ctx
+}
+
 // Whenever a measurement is ended, also while its topic is being made, the topic does not stay.
 func TestNoTopicStaysBehind(t *testing.T) {
 	b := chroniktest.Start(t, chroniktest.TCP())
@@ -22,7 +29,7 @@ func TestNoTopicStaysBehind(t *testing.T) {
 		}, new(session.Flags))
 	}
 	for i := range 40 {
-		ctx, cancel := context.WithCancel(t.Context())
+		ctx, cancel := context.WithCancel(bounded(t))
 		s := begin(ctx)
 		if _, err := s.Admin(); err != nil {
 			t.Fatal(err)
@@ -37,13 +44,13 @@ func TestNoTopicStaysBehind(t *testing.T) {
 		s.Close()
 		cancel()
 	}
-	s := begin(t.Context())
+	s := begin(bounded(t))
 	defer s.Close()
 	admin, err := s.Admin()
 	if err != nil {
 		t.Fatal(err)
 	}
-	topics, err := admin.ListTopics(t.Context())
+	topics, err := admin.ListTopics(bounded(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,20 +62,21 @@ func TestNoTopicStaysBehind(t *testing.T) {
 // A ping goes on when the leader of its topic moves.
 func TestPingFollowsTheLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
 		b := chroniktest.Start(t, chroniktest.Nodes(3), chroniktest.Topics(1, "pings"),
 			chroniktest.Configure(func(c *config.Config) { c.ReplicationFactor = 1 }))
-		place, err := find(t.Context(), b.Client(t), "pings")
+		place, err := find(ctx, b.Client(t), "pings")
 		if err != nil {
 			t.Fatal(err)
 		}
-		offset, err := place.write(t.Context())
+		offset, err := place.write(ctx)
 		if err != nil {
 			t.Fatal(err)
 		}
 		first := place.topic.Partitions[0]
 		first.Leader = first.Leader%3 + 1 // where it was before
 		place.topic.Partitions[0] = first
-		if err := place.read(t.Context(), offset); err != nil {
+		if err := place.read(ctx, offset); err != nil {
 			t.Error(err)
 		}
 	})

@@ -17,24 +17,32 @@ import (
 	"github.com/chronik-go/chronik/commands/session"
 )
 
+// bounded returns a context that ends with the test, or after an hour of virtual time: the deadline against hangs.
+func bounded(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+	t.Cleanup(cancel)
+	return ctx
+}
+
 // A read goes on with the new leader when a partition has moved.
 func TestReadFollowsTheLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
 		b := chroniktest.Start(t, chroniktest.Nodes(3), chroniktest.Topics(1, "orders"),
 			chroniktest.Configure(func(c *config.Config) { c.ReplicationFactor = 1 }))
 		client := b.Client(t)
 		written := &kgo.Record{Topic: "orders", Value: []byte("first")}
-		if err := client.ProduceSync(t.Context(), written).FirstErr(); err != nil {
+		if err := client.ProduceSync(ctx, written).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 		source := &source{client: client, admin: kadm.NewClient(client)}
-		parts, err := source.find(t.Context(), []string{"orders"}, nil)
+		parts, err := source.find(ctx, []string{"orders"}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		parts[0].leader = parts[0].leader%3 + 1 // where it was when the read began
 		parts[0].until = 1
-		if record, err := source.merge(t.Context(), parts).next(t.Context()); err != nil || string(record.Value) != "first" {
+		if record, err := source.merge(ctx, parts).next(ctx); err != nil || string(record.Value) != "first" {
 			t.Errorf("got %+v, %v, want the record", record, err)
 		}
 	})
@@ -43,22 +51,23 @@ func TestReadFollowsTheLeader(t *testing.T) {
 // A cluster that has lost records ends the read with an error, after the records that are there.
 func TestReadEndsWhereRecordsAreLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
 		client := chroniktest.Start(t, chroniktest.Topics(1, "orders")).Client(t)
 		written := &kgo.Record{Topic: "orders", Value: []byte("first")}
-		if err := client.ProduceSync(t.Context(), written).FirstErr(); err != nil {
+		if err := client.ProduceSync(ctx, written).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 		source := &source{client: client, admin: kadm.NewClient(client)}
-		parts, err := source.find(t.Context(), []string{"orders"}, nil)
+		parts, err := source.find(ctx, []string{"orders"}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		parts[0].until = 5 // so many there were when the read began
-		records := source.merge(t.Context(), parts)
-		if record, err := records.next(t.Context()); err != nil || string(record.Value) != "first" {
+		records := source.merge(ctx, parts)
+		if record, err := records.next(ctx); err != nil || string(record.Value) != "first" {
 			t.Fatalf("got %+v, %v, want the record that is there", record, err)
 		}
-		if record, err := records.next(t.Context()); err == nil || !strings.Contains(err.Error(), "offset 4") {
+		if record, err := records.next(ctx); err == nil || !strings.Contains(err.Error(), "offset 4") {
 			t.Errorf("got %+v, %v, want an error that names the last offset there was", record, err)
 		}
 	})
@@ -117,21 +126,22 @@ func TestACommitWaitsAsLongAsTheCommand(t *testing.T) {
 // A reader that its group has left behind joins again by itself.
 func TestAMemberComesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
 		b := chroniktest.Start(t, chroniktest.Topics(1, "orders"))
 		client := b.Client(t, kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(),
 			kgo.InstanceID("reader"))
-		if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
+		if err := client.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 		m := &member{
-			session:  session.New(session.World{Context: t.Context(), Stdout: io.Discard, Stderr: io.Discard}, new(session.Flags)),
+			session:  session.New(session.World{Context: ctx, Stdout: io.Discard, Stderr: io.Discard}, new(session.Flags)),
 			position: make(map[slot]int64),
 		}
 		out := &output{out: bufio.NewWriter(io.Discard), shape: printed{append: AppendLine}}
 		read := func() {
 			for records := []*kgo.Record(nil); len(records) == 0; {
 				var err error
-				if records, err = poll(t.Context(), client, quiet); err == nil {
+				if records, err = poll(ctx, client, quiet); err == nil {
 					err = m.print(client, records, true, out)
 				}
 				if err != nil {
@@ -140,12 +150,12 @@ func TestAMemberComesBack(t *testing.T) {
 			}
 		}
 		read()
-		left, err := kadm.NewClient(b.Client(t)).LeaveGroup(t.Context(), kadm.LeaveGroup("readers").InstanceIDs("reader"))
+		left, err := kadm.NewClient(b.Client(t)).LeaveGroup(ctx, kadm.LeaveGroup("readers").InstanceIDs("reader"))
 		if err != nil || !left.Ok() {
 			t.Fatal(left, err)
 		}
 		time.Sleep(time.Minute)
-		if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
+		if err := client.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
 			t.Fatal(err)
 		}
 		read()
@@ -155,24 +165,25 @@ func TestAMemberComesBack(t *testing.T) {
 // A user whose quota lets a batch through in minutes only is waited for.
 func TestAWriteWaitsForItsQuota(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
 		b := chroniktest.Start(t, chroniktest.Topics(1, "orders"))
 		limit := kadm.AlterClientQuotaEntry{
 			Entity: kadm.ClientQuotaEntity{{Type: "client-id"}},
 			Ops:    []kadm.AlterClientQuotaOp{{Key: "producer_byte_rate", Value: 5000}},
 		}
-		answers, err := kadm.NewClient(b.Client(t)).AlterClientQuotas(t.Context(), []kadm.AlterClientQuotaEntry{limit})
+		answers, err := kadm.NewClient(b.Client(t)).AlterClientQuotas(ctx, []kadm.AlterClientQuotaEntry{limit})
 		if err != nil || len(answers) != 1 || answers[0].Err != nil {
 			t.Fatal(answers, err)
 		}
 		held := new(held)
-		alive, giveUp := context.WithCancel(t.Context())
+		alive, giveUp := context.WithCancel(ctx)
 		p := &producer{
 			client: b.Client(t, kgo.DefaultProduceTopic("orders"), kgo.WithHooks(held), kgo.RecordDeliveryTimeout(0),
 				kgo.ProducerBatchCompression(kgo.NoCompression())),
 			alive: alive, giveUp: giveUp, held: held, topic: "orders", failed: make(chan struct{}), written: map[int32]*span{},
 		}
 		left := 3
-		err = p.writeAll(t.Context(), func() (*kgo.Record, error) {
+		err = p.writeAll(ctx, func() (*kgo.Record, error) {
 			if left == 0 {
 				return nil, io.EOF
 			}
