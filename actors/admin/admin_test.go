@@ -14,14 +14,19 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
+	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/storage/janitor"
 )
+
+// patience is the deadline against hangs.
+const patience = 2 * time.Minute
 
 func options() Options {
 	registry := prometheus.NewRegistry()
@@ -220,8 +225,9 @@ func TestTheActorServesUntilItIsStopped(t *testing.T) {
 	o := options()
 	o.Owner = owner.Address
 	admin := system.Spawn("admin", Spec(o))
-	url := "http://" + kittest.Expect[Opened](t, owner, 30*time.Second).Addr.String() + "/healthz"
-	response, err := http.Get(url)
+	url := "http://" + kittest.Expect[Opened](t, owner, patience).Addr.String() + "/healthz"
+	client := &http.Client{Timeout: patience}
+	response, err := client.Get(url)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,12 +236,12 @@ func TestTheActorServesUntilItIsStopped(t *testing.T) {
 	if string(body) != "ok\n" {
 		t.Errorf("got %q", body)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	if err := system.StopAndWait(ctx, admin); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := http.Get(url); err == nil {
+	if _, err := client.Get(url); err == nil {
 		t.Error("HTTP is served after the actor stopped")
 	}
 }
@@ -251,7 +257,7 @@ func TestATakenPortIsAClearError(t *testing.T) {
 	o := options()
 	o.Address, o.Owner = other.Addr().String(), owner.Address
 	system.Spawn("admin", Spec(o))
-	failed := kittest.Expect[Failed](t, owner, 30*time.Second)
+	failed := kittest.Expect[Failed](t, owner, patience)
 	if !errors.Is(failed.Err, syscall.EADDRINUSE) || !strings.Contains(failed.Err.Error(), "taken by another process; set bind.metrics") {
 		t.Errorf("got %v", failed.Err)
 	}
@@ -264,11 +270,11 @@ func TestAServerThatEndsIsOpenedAgain(t *testing.T) {
 	o.Owner = owner.Address
 	admin := system.Spawn("admin", Spec(o))
 	for opening := 1; opening <= 6; opening++ {
-		kittest.Expect[Opened](t, owner, 30*time.Second)
+		kittest.Expect[Opened](t, owner, patience)
 		admin.Tell(served{opening: opening - 1, err: io.ErrUnexpectedEOF}) // of an earlier opening: no matter
 		admin.Tell(served{opening: opening, err: io.ErrUnexpectedEOF})
 	}
-	if failed := kittest.Expect[Failed](t, owner, 30*time.Second); !errors.Is(failed.Err, io.ErrUnexpectedEOF) {
+	if failed := kittest.Expect[Failed](t, owner, patience); !errors.Is(failed.Err, io.ErrUnexpectedEOF) {
 		t.Errorf("got %v", failed.Err)
 	}
 }
@@ -291,7 +297,7 @@ func TestQuietConnectionsKeepNobodyOut(t *testing.T) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = client.Close() })
-		_ = client.SetDeadline(time.Now().Add(30 * time.Second))
+		_ = client.SetDeadline(time.Now().Add(patience))
 		if _, err := io.WriteString(client, "GET / HTTP/1.1\r\nHost: here\r\n\r\n"); err != nil {
 			t.Fatal(err)
 		}
@@ -311,43 +317,47 @@ func TestQuietConnectionsKeepNobodyOut(t *testing.T) {
 }
 
 func TestConnectionsAreBounded(t *testing.T) {
-	inner, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	b := bound(inner)
-	for range connections {
-		b.slots <- struct{}{}
-	}
-	accepted := make(chan error, 1)
-	go func() {
-		conn, err := b.Accept()
-		if err == nil {
-			err = conn.Close()
+	synctest.Test(t, func(t *testing.T) {
+		network := memnet.New()
+		inner, err := network.Listen(t.Context(), "tcp", "here:10001")
+		if err != nil {
+			t.Fatal(err)
 		}
-		accepted <- err
-	}()
-	client, err := net.Dial("tcp", inner.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = client.Close() }()
-	select {
-	case <-accepted:
-		t.Fatal("one connection too many was accepted")
-	default:
-	}
-	<-b.slots
-	if err := <-accepted; err != nil {
-		t.Fatal(err)
-	}
-	b.slots <- struct{}{} // its slot came back
-	go func() {
-		_, err := b.Accept()
-		accepted <- err
-	}()
-	_ = b.Close()
-	if err := <-accepted; !errors.Is(err, net.ErrClosed) {
-		t.Errorf("got %v", err)
-	}
+		b := bound(inner)
+		for range connections {
+			b.slots <- struct{}{}
+		}
+		accepted := make(chan error, 1)
+		go func() {
+			conn, err := b.Accept()
+			if err == nil {
+				err = conn.Close()
+			}
+			accepted <- err
+		}()
+		client, err := network.DialContext(t.Context(), "tcp", inner.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer func() { _ = client.Close() }()
+		synctest.Wait()
+		select {
+		case <-accepted:
+			t.Fatal("one connection too many was accepted")
+		default:
+		}
+		<-b.slots
+		if err := <-accepted; err != nil {
+			t.Fatal(err)
+		}
+		b.slots <- struct{}{} // its slot came back
+		go func() {
+			_, err := b.Accept()
+			accepted <- err
+		}()
+		_ = b.Close()
+		if err := <-accepted; !errors.Is(err, net.ErrClosed) {
+			t.Errorf("got %v", err)
+		}
+	})
 }

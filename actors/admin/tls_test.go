@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/tests/certs/authority"
@@ -28,8 +27,8 @@ func TestWithACertificateOnlyHTTPSIsServed(t *testing.T) {
 	var trusting *tls.Config
 	o.TLS, trusting = serverTLS(t)
 	system.Spawn("admin", Spec(o))
-	address := kittest.Expect[Opened](t, owner, 30*time.Second).Addr.String()
-	client := &http.Client{Transport: &http.Transport{TLSClientConfig: trusting}}
+	address := kittest.Expect[Opened](t, owner, patience).Addr.String()
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: trusting}, Timeout: patience}
 	defer client.CloseIdleConnections()
 	for url, want := range map[string]string{
 		"https://" + address + "/healthz": "ok", "http://" + address + "/healthz": "HTTP request to an HTTPS server",
@@ -67,7 +66,7 @@ func TestQuietEncryptedConnectionsKeepNobodyOut(t *testing.T) {
 		defer func() { _ = silent.Close() }()
 	}
 	for range 20 {
-		shaken, err := tls.Dial("tcp", inner.Addr().String(), trusting)
+		shaken, err := tls.DialWithDialer(&net.Dialer{Timeout: patience}, "tcp", inner.Addr().String(), trusting)
 		if err != nil {
 			t.Fatalf("a client is kept out: %v", err)
 		}
