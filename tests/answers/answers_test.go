@@ -44,10 +44,6 @@ func TestAnswersAreThoseOfKafka(t *testing.T) {
 				return
 			}
 			t.Parallel()
-			if c.Nodes > 1 { // the links between nodes keep the machine's time
-				s.check(t, c, string(page))
-				return
-			}
 			synctest.Test(t, func(t *testing.T) { s.check(t, c, string(page)) })
 		})
 	}

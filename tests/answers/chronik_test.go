@@ -6,7 +6,6 @@ import (
 	"net"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 
@@ -16,7 +15,7 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// chronik are nodes of this process, without disks and ports. A single one lives in virtual time.
+// chronik are nodes of this process, without disks and ports. They live in virtual time.
 type chronik struct {
 	t       *testing.T
 	network *memnet.Network
@@ -38,7 +37,6 @@ func startChronik(t *testing.T, c cluster) *chronik {
 		settings.NodeID, settings.Peers, settings.DataDir = int32(id), peers, "data"
 		settings.Bind.Kafka, settings.Advertise.Kafka, settings.Bind.Metrics = address(id), address(id), config.Off
 		settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
-		settings.Limits.PeerSilence = 2 * time.Second // the machine may be busy
 		settings.Access = config.Access{ACLs: c.ACLs, SuperUsers: c.SuperUsers, OpenUnruled: c.Open}
 		ns.options, ns.disks = append(ns.options, settings), append(ns.disks, vfs.NewMem())
 	}

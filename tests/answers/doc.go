@@ -12,7 +12,7 @@
 //	answer_test.go    an answer as lines of text, without what changes from run to run
 //	compare_test.go   differences, including intended ones
 //	judge_test.go     tests that differences and marks are reported
-//	chronik_test.go   nodes in this process; a single one runs in virtual time, so that no wait takes real time
+//	chronik_test.go   nodes in this process, in virtual time, so that no wait takes real time
 //	kafka_test.go     the real Kafka, for -record
 //
 // It does not compare wording: error messages for people are left out.

@@ -127,7 +127,7 @@ func (p *player) ask(node int32, e ast.Expr, keep string, enough func([]string) 
 			request, again = call.Args[0], isPassing
 		}
 	}
-	for {
+	for end := time.Now().Add(3 * patience); ; {
 		name := "first"
 		if receive, ok := request.(*ast.UnaryExpr); ok && receive.Op == token.ARROW {
 			name = receive.X.(*ast.Ident).Name
@@ -140,6 +140,9 @@ func (p *player) ask(node int32, e ast.Expr, keep string, enough func([]string) 
 		}
 		text := describe(answer, p.kept)
 		if again(text) {
+			if time.Now().After(end) {
+				return nil, fmt.Errorf("the answer is still %q after %v", text, 3*patience)
+			}
 			time.Sleep(p.pause)
 			continue
 		}

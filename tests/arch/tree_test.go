@@ -8,11 +8,11 @@ import (
 	"maps"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -22,28 +22,31 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/tests/node"
+	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // TestLiveTreeIsTheOneInTheDrawing starts a cluster of three nodes, gives it work of every sort, and compares
 // the kinds of the actors that live in it, parent by parent, with the drawing in actors/doc.go.
 func TestLiveTreeIsTheOneInTheDrawing(t *testing.T) {
-	drawn, seen := drawnTree(t), &kinds{paths: map[string]bool{}}
-	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
-	defer cancel()
-	seeds := startNodes(ctx, t, seen)
-	work(ctx, t, seeds, func() bool { return seen.count() >= len(drawn) })
-	alive := seen.all()
-	for path := range drawn {
-		if !alive[path] {
-			t.Errorf("actors/doc.go draws %s, but no such actor was alive", path)
+	synctest.Test(t, func(t *testing.T) {
+		drawn, seen := drawnTree(t), &kinds{paths: map[string]bool{}}
+		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
+		defer cancel()
+		c := &cluster{network: memnet.New(), disk: vfs.NewMem(), seen: seen}
+		c.work(ctx, t, c.startNodes(ctx, t), func() bool { return seen.count() >= len(drawn) })
+		alive := seen.all()
+		for path := range drawn {
+			if !alive[path] {
+				t.Errorf("actors/doc.go draws %s, but no such actor was alive", path)
+			}
 		}
-	}
-	for path := range alive {
-		if !drawn[path] {
-			t.Errorf("%s is alive, but actors/doc.go does not draw it", path)
+		for path := range alive {
+			if !drawn[path] {
+				t.Errorf("%s is alive, but actors/doc.go does not draw it", path)
+			}
 		}
-	}
+	})
 }
 
 // kinds are the paths of kinds of actors that have handled a message, such as broker/raft/group/applier. Actors
@@ -123,39 +126,42 @@ func kindOf(name string) string {
 	return kind
 }
 
-// startNodes starts two nodes and adds a third one when they have a cluster, so it fetches what it has missed. It returns their Kafka addresses.
-func startNodes(ctx context.Context, t *testing.T, seen *kinds) (seeds []string) {
+// cluster is what the nodes share. Each has a folder of the disk, and the bucket is another one.
+type cluster struct {
+	network *memnet.Network
+	disk    vfs.FS
+	seen    *kinds
+}
+
+// startNodes starts two nodes and adds a third one when they have a cluster, so it fetches what it has missed. It
+// returns their Kafka addresses.
+func (c *cluster) startNodes(ctx context.Context, t *testing.T) (seeds []string) {
 	t.Helper()
 	peers := make([]config.Peer, 3)
 	for i := range peers {
-		kafka, err := node.FreeAddress()
-		if err != nil {
-			t.Fatal(err)
-		}
-		raft, err := node.FreeAddress()
-		if err != nil {
-			t.Fatal(err)
-		}
-		peers[i] = config.Peer{ID: int32(i + 1), Kafka: kafka, Raft: raft}
-		seeds = append(seeds, kafka)
+		host := fmt.Sprint("node-", i+1)
+		peers[i] = config.Peer{ID: int32(i + 1), Kafka: host + ":9092", Raft: host + ":5001"}
+		seeds = append(seeds, peers[i].Kafka)
 	}
 	var first sync.WaitGroup
 	for _, peer := range peers[:2] {
 		first.Go(func() {
-			if one := startNode(ctx, t, seen, peers[:2], peer); one != nil && peer.ID == 1 {
-				add(t, one.AdminAddr(), peers[2])
+			if one := c.startNode(ctx, t, peers[:2], peer); one != nil && peer.ID == 1 {
+				c.add(t, one.AdminAddr(), peers[2])
 			}
 		})
 	}
 	first.Wait()
-	startNode(ctx, t, seen, peers, peers[2])
+	c.startNode(ctx, t, peers, peers[2])
 	return seeds
 }
 
 // add has a running node let another one join.
-func add(t *testing.T, address string, peer config.Peer) {
+func (c *cluster) add(t *testing.T, address string, peer config.Peer) {
 	body := fmt.Sprintf(`{"node_id": %d, "kafka_addr": %q, "raft_addr": %q}`, peer.ID, peer.Kafka, peer.Raft)
-	answer, err := http.Post("http://"+address+"/admin/add-node", "application/json", strings.NewReader(body))
+	transport := &http.Transport{DialContext: c.network.Host("127.0.0.1").DialContext, DisableKeepAlives: true}
+	client := &http.Client{Transport: transport, Timeout: time.Minute}
+	answer, err := client.Post("http://"+address+"/admin/add-node", "application/json", strings.NewReader(body))
 	if err != nil {
 		t.Error(err)
 		return
@@ -165,19 +171,21 @@ func add(t *testing.T, address string, peer config.Peer) {
 	}
 }
 
-func startNode(
-	ctx context.Context, t *testing.T, seen *kinds, peers []config.Peer, self config.Peer,
+func (c *cluster) startNode(
+	ctx context.Context, t *testing.T, peers []config.Peer, self config.Peer,
 ) *broker.Running {
 	settings := config.Default()
-	settings.DataDir = filepath.Join(t.TempDir(), "data")
-	settings.NodeID, settings.Peers = self.ID, peers
+	settings.DataDir = fmt.Sprint("/data-", self.ID)
+	settings.NodeID, settings.Peers, settings.PeerSecret = self.ID, peers, "all-nodes-are-in-one-process"
 	settings.Bind.Kafka, settings.Bind.Raft, settings.Bind.Metrics = self.Kafka, self.Raft, "127.0.0.1:0"
-	settings.Storage.ReserveBytes = 0
-	settings.Remote.URL = t.TempDir()                             // for the actors that only a node with a bucket has
+	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 4<<20
+	settings.Groups.OffsetsPartitions, settings.Transactions.StatePartitions = 4, 4
+	settings.Remote.URL = "/bucket"                               // for the actors that only a node with a bucket has
 	settings.ReplicationFactor, settings.MinInsyncReplicas = 1, 1 // there will be many topics
-	settings.Limits.PeerSilence = 10 * time.Second                // the machine may be busy with other tests
 	running, err := broker.Start(ctx, broker.Options{
-		Config: settings, Log: zerolog.New(os.Stderr).Level(zerolog.WarnLevel), Trace: seen.note, Pages: look,
+		Config: settings, Log: zerolog.New(os.Stderr).Level(zerolog.WarnLevel), Trace: c.seen.note, Pages: look,
+		FS: c.disk, Network: c.network,
+		SlowSync: -1, // only a slow disk gets an actor for its syncs
 	})
 	if err != nil {
 		t.Errorf("start node %d: %v", self.ID, err)
@@ -195,21 +203,26 @@ func startNode(
 }
 
 // work keeps the nodes busy with requests that have actors of their own, until enough says so.
-func work(ctx context.Context, t *testing.T, seeds []string, enough func() bool) {
+func (c *cluster) work(ctx context.Context, t *testing.T, seeds []string, enough func() bool) {
 	t.Helper()
-	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.AllowAutoTopicCreation(),
+	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.Dialer(c.network.DialContext), kgo.AllowAutoTopicCreation(),
 		kgo.ConsumeTopics("orders"), kgo.ConsumerGroup("readers"), kgo.FetchMaxWait(time.Second), kgo.ProducerLinger(0),
-		kgo.ProducerBatchCompression(kgo.NoCompression()))
+		kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.DisableAutoCommit()) // a commit during a rebalance waits for a sync.Mutex, which stops virtual time
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer client.Close()
 	polling := make(chan struct{})
+	defer func() { client.Close(); <-polling }()
 	go func() {
 		defer close(polling)
 		for ctx.Err() == nil {
-			if fetches := client.PollFetches(ctx); fetches.IsClientClosed() {
+			fetches := client.PollFetches(ctx)
+			if fetches.IsClientClosed() || ctx.Err() != nil {
 				return
+			}
+			if errs := fetches.Errors(); len(errs) > 0 {
+				t.Errorf("poll: %v", errs)
 			}
 		}
 	}()
@@ -224,10 +237,11 @@ func work(ctx context.Context, t *testing.T, seeds []string, enough func() bool)
 		case 2:
 			value = large
 		}
-		client.Produce(ctx, &kgo.Record{Topic: topic, Value: value}, nil)
+		if err := client.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: value}).FirstErr(); err != nil {
+			t.Errorf("produce to %s: %v", topic, err)
+		}
+		time.Sleep(200 * time.Millisecond)
 	}
-	client.Close()
-	<-polling
 }
 
 // transact begins a transaction in a topic and aborts it, so that a broker has to tell another one, or itself.
