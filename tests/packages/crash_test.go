@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 )
 
 // crashing is set in a process that is to crash.
@@ -18,17 +17,13 @@ const crashing = "THIS_TEST_CRASHES"
 // A crash is not taken for a configuration that cannot be used, after which systemd leaves a node alone: a
 // program that crashes with the environment of the unit ends with another status.
 func TestANodeThatCrashesIsStartedAgain(t *testing.T) {
-	if os.Getenv(crashing) != "" {
-		go panic("on purpose")
-		time.Sleep(time.Minute) // it does not take so long
-	}
 	unit := read(t, "linux/chronik.service")
 	final := regexp.MustCompile(`(?m)^RestartPreventExitStatus=(.+)$`).FindStringSubmatch(unit)
 	if final == nil {
 		t.Fatal("the unit does not say after which status a node stays down")
 	}
 	// Without a file of its memory, as in the unit.
-	program := exec.Command("sh", "-c", `ulimit -c 0; exec "$0" "$@"`, os.Args[0], "-test.run=^"+t.Name()+"$")
+	program := exec.CommandContext(bounded(t), "sh", "-c", `ulimit -c 0; exec "$0"`, os.Args[0])
 	program.Env = append(os.Environ(), crashing+"=1")
 	for _, match := range regexp.MustCompile(`(?m)^Environment=(.+)$`).FindAllStringSubmatch(unit, -1) {
 		program.Env = append(program.Env, match[1])

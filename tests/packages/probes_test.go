@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chronik-go/chronik/tests/certs/authority"
 	"github.com/chronik-go/chronik/tests/node"
@@ -18,16 +17,23 @@ var binary string
 
 func TestMain(m *testing.M) {
 	if os.Getenv(crashing) != "" {
-		os.Exit(m.Run()) // it needs no server
+		panic("on purpose")
 	}
 	os.Exit(node.Main(&binary, m.Run))
+}
+
+// bounded returns a context that ends with the test, or after node.Deadline.
+func bounded(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
+	t.Cleanup(cancel)
+	return ctx
 }
 
 // Kubernetes has no certificate to show, and need not know whether the HTTP listener wants one: the commands of the
 // chart succeed on a node that does, and what Kubernetes asks itself is only whether the port is open.
 func TestProbesWorkWhateverTheHTTPListenerWants(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
+	t.Parallel()
+	ctx := bounded(t)
 	ca := authority.New(t, "Example")
 	dir := t.TempDir()
 	cert, key := ca.Issue(authority.Wish{Hosts: []string{"orders-1.orders-nodes.shop.svc"}}).Write(t, dir, "tls")
@@ -59,7 +65,7 @@ func TestProbesWorkWhateverTheHTTPListenerWants(t *testing.T) {
 	if others := strings.Count(chart, "tcpSocket: {port: http}"); others != 2 || strings.Contains(chart, "httpGet") {
 		t.Errorf("got %d probes that look at the port, want 2 and none that speaks HTTP", others)
 	}
-	open, err := net.DialTimeout("tcp", one.HTTP, time.Minute)
+	open, err := net.DialTimeout("tcp", one.HTTP, node.Deadline)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,6 +40,7 @@ func startCluster(ctx context.Context, t *testing.T) *cluster {
 		c.options[i].Env = []string{
 			fmt.Sprint("CHRONIK_NODE_ID=", i+1), "CHRONIK_CLUSTER_PEERS=" + strings.Join(peers, ","),
 			"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB",
+			fmt.Sprint("CHRONIK_LIMITS_PEER_SILENCE=", node.Deadline), // A stalled machine takes no node out of the ISR.
 		}
 		c.launch(i)
 	}
@@ -125,11 +126,12 @@ func (c *cluster) behind(ctx context.Context, id int32) (partitions []string) {
 // while others write. When a node says that it is, the leaders of all its partitions say so, too: whoever is stopped next
 // leaves two whole copies.
 func TestARestartedNodeIsReadyWhenItHasCaughtUp(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
-	defer cancel()
+	t.Parallel()
+	ctx := bounded(t)
 	c := startCluster(ctx, t)
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.options[0].Address, c.options[1].Address, c.options[2].Address),
-		kgo.DefaultProduceTopic("orders"), kgo.ProducerBatchCompression(kgo.NoCompression()))
+		kgo.DefaultProduceTopic("orders"), kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.MetadataMinAge(100*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +150,7 @@ func TestARestartedNodeIsReadyWhenItHasCaughtUp(t *testing.T) {
 		}
 	}
 	for i := len(c.nodes) - 1; i >= 0; i-- {
-		if err := c.nodes[i].Stop(time.Minute); err != nil {
+		if err := c.nodes[i].Stop(node.Deadline); err != nil {
 			t.Fatal(err)
 		}
 		write()
