@@ -1,35 +1,18 @@
 package hostile
 
 import (
-	"context"
-	"math/rand/v2"
+	"maps"
 	"os"
-	"sync/atomic"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/tests/hostile/clients"
 )
 
 // bigTopic holds much to fetch.
 const bigTopic = "big"
-
-// produceOf builds a produce request of one partition.
-func produceOf(topic string, records []byte) *kmsg.ProduceRequest {
-	r := kmsg.NewPtrProduceRequest()
-	r.Version, r.Acks, r.TimeoutMillis = 9, -1, 5000
-	p := kmsg.NewProduceRequestTopicPartition()
-	p.Records = records
-	t := kmsg.NewProduceRequestTopic()
-	t.Topic, t.Partitions = topic, append(t.Partitions, p)
-	r.Topics = append(r.Topics, t)
-	return r
-}
-
-func batchOf(size int) batch.Batch {
-	return batch.Build(batch.Options{}, batch.Record{Timestamp: 1, Value: make([]byte, size)})
-}
 
 // greedyFetch asks for as much as there is.
 func greedyFetch() *kmsg.FetchRequest {
@@ -45,12 +28,14 @@ func greedyFetch() *kmsg.FetchRequest {
 
 // attack is what one kind of hostile client does with a connection.
 type attack struct {
-	begin func(*attacker) error // may be nil; the connection counts as held after it
-	act   func(*attacker)       // returns when the broker or the end of the assault has closed the connection
-	pace  time.Duration         // a connection does one deed in so long
-	storm bool                  // the number held is that of new connections a second
-	deeds atomic.Int64
+	begin   func(*attacker) error // may be nil; the connection counts as held after it
+	act     func(*attacker)       // returns when the broker or the end of the assault has closed the connection
+	pace    time.Duration         // a connection does one deed in so long
+	guesses bool                  // connections are not held, but opened at a rate
 }
+
+// slowPace is how often slow readers and writers act.
+const slowPace = 5 * time.Second
 
 // Attacks by name. A crowd of ten thousand does some 1,700 deeds a second: each costs the broker as much as a
 // small request or more, so that more of them would be load, not malice.
@@ -62,23 +47,18 @@ const (
 	garbageKind = "garbage"      // noise, other protocols, lies about sizes, requests cut off
 )
 
-var attacks = map[string]*attack{
+var attacks = map[string]attack{
 	silentKind:  {act: (*attacker).stare},
 	greetedKind: {begin: (*attacker).greet, act: (*attacker).stare},
-	readerKind:  {begin: (*attacker).want, act: (*attacker).sip, pace: 5 * time.Second},
-	writerKind:  {begin: (*attacker).announce, act: (*attacker).dawdle, pace: 5 * time.Second},
+	readerKind:  {begin: (*attacker).want, act: (*attacker).sip, pace: slowPace},
+	writerKind:  {begin: (*attacker).announce, act: (*attacker).dawdle, pace: slowPace},
 	garbageKind: {act: (*attacker).babble, pace: 3 * time.Second},
-	plainKind:   {act: (*attacker).guess, pace: time.Second, storm: true},
-	scramKind:   {act: (*attacker).guessScram, pace: time.Second, storm: true},
-	secureKind:  {act: (*attacker).guessSecure, pace: time.Second, storm: true},
-}
 
-// attacker is one connection.
-type attacker struct {
-	*socket
-	ctx    context.Context
-	random *rand.Rand
-	kind   *attack
+	plainKind:       {act: (*attacker).guess, guesses: true},
+	scramKind:       {act: (*attacker).guessScram, guesses: true},
+	secureKind:      {act: (*attacker).guessSecure, guesses: true},
+	secureScramKind: {act: (*attacker).guessSecureScram, guesses: true},
+	patientKind:     {act: (*attacker).guess},
 }
 
 // turn waits for the next deed; false at the end of the assault. The first comes after a random part of the
@@ -93,7 +73,7 @@ func (a *attacker) turn(first bool) bool {
 	select {
 	case <-timer.C:
 		return true
-	case <-a.ctx.Done():
+	case <-a.assault.ctx.Done():
 		return false
 	}
 }
@@ -102,14 +82,14 @@ func (a *attacker) turn(first bool) bool {
 func (a *attacker) stare() { _, _ = a.Read(make([]byte, 1)) }
 
 func (a *attacker) greet() error {
-	_, err := a.ask(kmsg.NewPtrApiVersionsRequest())
-	_ = a.SetReadDeadline(time.Time{}) // ask has set one
+	_, err := a.Ask(kmsg.NewPtrApiVersionsRequest())
+	_ = a.SetReadDeadline(time.Time{}) // Ask has set one
 	return err
 }
 
 // want asks for more than the socket's buffers hold, several times.
 func (a *attacker) want() error {
-	request := a.request(greedyFetch())
+	request := a.Frame(greedyFetch())
 	for range 8 {
 		if _, err := a.Write(request); err != nil {
 			return err
@@ -125,7 +105,7 @@ func (a *attacker) sip() {
 		if _, err := a.Read(some); err != nil {
 			return
 		}
-		a.kind.deeds.Add(1)
+		a.countDeed()
 	}
 }
 
@@ -133,7 +113,7 @@ func (a *attacker) sip() {
 const crumb = 100
 
 // largeProduce is shared by all slow writers, who only read it.
-var largeProduce = (&socket{}).request(produceOf(steadyTopic, batchOf(500_000)))
+var largeProduce = new(clients.Socket).Frame(clients.ProduceOf(clients.SteadyTopic, clients.BatchOf(500_000)))
 
 // announce begins a large request.
 func (a *attacker) announce() error {
@@ -150,7 +130,7 @@ func (a *attacker) dawdle() {
 			return
 		}
 		rest = rest[size:]
-		a.kind.deeds.Add(1)
+		a.countDeed()
 	}
 }
 
@@ -160,7 +140,7 @@ func (a *attacker) babble() {
 		if _, err := a.Write(a.nonsense()); err != nil {
 			return
 		}
-		a.kind.deeds.Add(1)
+		a.countDeed()
 		_ = a.SetReadDeadline(time.Now().Add(a.kind.pace / 10))
 		for {
 			if _, err := a.Read(make([]byte, 4096)); os.IsTimeout(err) {
@@ -178,15 +158,14 @@ func (a *attacker) nonsense() []byte {
 	case 0:
 		return noise(a.random)
 	case 1:
-		for _, greeting := range greetings {
-			return greeting // any one: maps come in random order
-		}
+		names := slices.Sorted(maps.Keys(greetings))
+		return greetings[names[a.random.IntN(len(names))]]
 	case 2:
-		broken := batchOf(4000)
+		broken := clients.BatchOf(4000)
 		broken[17] ^= 1 // of its CRC: what is sent next may complete the request, which must not be valid
-		whole := a.request(produceOf(steadyTopic, broken))
+		whole := a.Frame(clients.ProduceOf(clients.SteadyTopic, broken))
 		return whole[:a.random.IntN(len(whole))]
 	}
-	list := lies(a.request(filled(int16(kmsg.Metadata), 9)))
+	list := lies(a.Frame(filled(int16(kmsg.Metadata), 9)))
 	return list[a.random.IntN(len(list))]
 }

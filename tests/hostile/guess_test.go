@@ -1,77 +1,51 @@
 package hostile
 
 import (
-	"context"
 	"crypto/tls"
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Who guesses passwords does not wait for an answer before the next attempt. A kind like that which is held a
-// number of times begins as many logins a second, each on a connection of its own.
+// Attacks on logins. Each attempt has a connection of its own. All but the last kind begin their attempts at a fixed
+// rate and do not wait for answers.
 const (
-	plainKind  = "wrong PLAIN passwords"
-	scramKind  = "wrong SCRAM passwords"
-	secureKind = "wrong PLAIN passwords over TLS"
+	plainKind       = "PLAIN"
+	scramKind       = "SCRAM"
+	secureKind      = "TLS" // with PLAIN
+	secureScramKind = "TLS with SCRAM"
+	patientKind     = "PLAIN, one attempt after the other"
 )
-
-// longestLogin is more than a broker lets an attempt wait.
-const longestLogin = 12 * time.Second
-
-// storm begins so many attempts a second until the end of the assault.
-func (a *assault) storm(kind *attack, rate int) {
-	defer a.done.Done()
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for begun, sent := time.Now(), 0; ; {
-		for due := int(time.Since(begun).Seconds() * float64(rate)); sent < due; sent++ {
-			a.done.Add(1)
-			go a.attempt(kind, sent)
-		}
-		select {
-		case <-tick.C:
-		case <-a.ctx.Done():
-			return
-		}
-	}
-}
-
-func (a *assault) attempt(kind *attack, number int) {
-	defer a.done.Done()
-	s, err := dialFromAfar(a.address)
-	if err != nil {
-		return
-	}
-	plain := s.Conn // which guessSecure replaces
-	defer func() { _ = plain.Close() }()
-	stop := context.AfterFunc(a.ctx, func() { _ = plain.Close() })
-	defer stop()
-	kind.act(&attacker{socket: s, ctx: a.ctx, random: rand.New(rand.NewPCG(uint64(number), 2)), kind: kind})
-}
 
 // guess tries a password with PLAIN. The deed is done when the broker has it.
 func (a *attacker) guess() {
 	if a.handshake("PLAIN") == nil {
-		a.kind.deeds.Add(1)
+		a.countDeed()
 		a.wrongPassword()
 	}
 }
 
-// guessSecure does so over TLS, and believes every certificate. The deed is done when the broker has the
-// connection: how many of them get a handshake is its decision.
+// guessSecure tries a password with PLAIN over TLS. The deed is done when the broker has the connection, because
+// the broker decides which connections get a handshake.
 func (a *attacker) guessSecure() {
-	a.kind.deeds.Add(1)
-	a.socket.Conn = tls.Client(a.socket.Conn, &tls.Config{InsecureSkipVerify: true})
+	a.countDeed()
+	a.encrypt()
 	if a.handshake("PLAIN") == nil {
 		a.wrongPassword()
 	}
 }
+
+// guessSecureScram tries SCRAM over TLS, which costs the broker a handshake and no key derivation.
+func (a *attacker) guessSecureScram() {
+	a.encrypt()
+	a.guessScram()
+}
+
+// encrypt puts TLS on the connection, and accepts any certificate.
+func (a *attacker) encrypt() { a.Conn = tls.Client(a.Conn, &tls.Config{InsecureSkipVerify: true}) }
 
 func (a *attacker) wrongPassword() {
 	_, _ = a.authenticate(fmt.Sprintf("\x00admin\x00wrong-%d", a.random.Uint64()))
@@ -86,20 +60,20 @@ func (a *attacker) guessScram() {
 	if err != nil {
 		return
 	}
-	a.kind.deeds.Add(1)
+	a.countDeed()
 	nonce, _, _ := strings.Cut(first, ",")
 	proof := make([]byte, 32)
 	_, _ = a.authenticate("c=biws," + nonce + ",p=" + base64.StdEncoding.EncodeToString(proof))
 }
 
 func (a *attacker) handshake(mechanism string) error {
-	_, err := a.ask(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: mechanism})
+	_, err := a.Ask(&kmsg.SASLHandshakeRequest{Version: 1, Mechanism: mechanism})
 	return err
 }
 
 // authenticate sends a message and returns the answer. Most attempts end without one.
 func (a *attacker) authenticate(message string) (string, error) {
-	response, err := a.ask(&kmsg.SASLAuthenticateRequest{Version: 2, SASLAuthBytes: []byte(message)})
+	response, err := a.Ask(&kmsg.SASLAuthenticateRequest{Version: 2, SASLAuthBytes: []byte(message)})
 	if err != nil {
 		return "", err
 	}

@@ -1,143 +1,164 @@
 package hostile
 
 import (
-	"context"
-	"fmt"
-	"os"
+	"crypto/pbkdf2"
+	"crypto/sha256"
+	"crypto/sha512"
+	"errors"
+	"runtime"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"golang.org/x/sys/unix"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/login"
+	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/tests/certs/authority"
+	"github.com/chronik-go/chronik/tests/hostile/clients"
 	"github.com/chronik-go/chronik/tests/node"
 )
 
-// guesses is how many wrong passwords come in a second.
-const guesses = 500
+// guessRate is how many wrong passwords come in a second.
+const guessRate = 500
 
-// TestGuessersLeaveOthersTheirLatency compares the normal client's p99 while 500 wrong logins a second come to its
-// node with that while they come to another node beside it, in turns. The median of the ratios counts. What the
-// guessers themselves take of a machine with two cores hits both alike: it makes several milliseconds out of one.
-//
-//	CHRONIK_SOAK=1m go test -count=1 -v -run Guessers ./tests/hostile
-//
-// takes a minute for each mechanism, no more however long a soak is, and wants at most 1.2 times.
-// Without CHRONIK_SOAK there are a few windows, and it is 1.5 times, as for other attacks; over TLS 2.5.
-func TestGuessersLeaveOthersTheirLatency(t *testing.T) {
-	if node.Race {
-		t.Skip("measures times")
+// What docs/access.md promises for a node with two cores. After a quiet time, a second's worth is admitted at once.
+const (
+	cores          = 2
+	handshakeRate  = 50 * cores  // TLS handshakes a second that lead to no login
+	derivationRate = 0.1 * cores // CPU seconds a second for the checks of passwords
+)
+
+// The listeners with logins, as a broker on memnet has them, and the password of the user admin.
+const (
+	plainAddress  = "127.0.0.1:9093"
+	secureAddress = "127.0.0.1:9094"
+	rightPassword = "the right one"
+)
+
+// withLogins adds two listeners with logins, of which the second has TLS. It also limits the test to two cores, from
+// which the broker computes its share for logins.
+func withLogins(t *testing.T, plain, secure string) func(*config.Config) {
+	before := runtime.GOMAXPROCS(cores)
+	t.Cleanup(func() { runtime.GOMAXPROCS(before) })
+	cert, key := writeCertificate(t)
+	mechanisms := []string{login.Plain, login.ScramSHA256}
+	return func(c *config.Config) {
+		c.Access.FirstUser = "admin:" + rightPassword
+		c.Listeners = []config.Listener{
+			{Name: "plain", Bind: plain, SASL: mechanisms},
+			{Name: "secure", Bind: secure, SASL: mechanisms, TLS: config.ListenerTLS{Cert: cert, Key: key}},
+		}
 	}
-	here, plain, secure := startClosed(t)
-	there, otherPlain, otherSecure := startClosed(t)
-	client := startSteady(t, here.address)
-	for _, one := range []struct{ kind, address, other string }{
-		{plainKind, plain, otherPlain}, {scramKind, plain, otherPlain}, {secureKind, secure, otherSecure},
-	} {
-		t.Run(one.kind, func(t *testing.T) {
-			compareGuesses(t, client, one.kind,
-				&guessed{here, startHorde(t, one.address)}, &guessed{there, startHorde(t, one.other)})
+}
+
+func writeCertificate(t testing.TB) (cert, key string) {
+	return authority.New(t, "Example").Issue(authority.Wish{Hosts: []string{"127.0.0.1"}}).Write(t, t.TempDir(), "server")
+}
+
+// TestGuessersLeaveOthersTheirLatency sends 500 wrong logins a second in virtual time. Each is refused, and no
+// acknowledgement of the normal client waits for anything. BenchmarkGuessers measures what their CPU time adds.
+func TestGuessersLeaveOthersTheirLatency(t *testing.T) {
+	for kind, address := range map[string]string{plainKind: plainAddress, scramKind: plainAddress, secureKind: secureAddress} {
+		t.Run(kind, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				v := startVirtual(t, memnet.New(), withLogins(t, plainAddress, secureAddress))
+				client := v.startSteady()
+				attackers, refusals := newAssault(v.dialer, address), float64(scaled(200))
+				defer attackers.end()
+				attackers.add(map[string]int{kind: guessRate})
+				clients.Eventually(t, "wrong passwords to be refused", func() bool {
+					return v.metric("chronik_logins_total", "failed") >= refusals
+				})
+				attackers.end()
+				if in := v.metric("chronik_logins_total", "done"); in > 0 {
+					t.Errorf("%.0f clients have logged in with a wrong password", in)
+				}
+				v.awaitQuiet()
+				checkNeverWaited(t, client)
+			})
 		})
 	}
-	client.check()
 }
 
-// guessed is a node whose passwords are guessed.
-type guessed struct {
-	*victim
-	attackers *horde
-}
-
-// p99 measures the client while they guess. The attackers get what others leave of the processors: they may not do
-// their part.
-func (g *guessed) p99(client *steady, kind string, window time.Duration) (p99 time.Duration, done bool) {
-	wanted := int64(guesses * window / time.Second)
-	g.attackers.hold(map[string]int{kind: guesses})
-	p99 = client.p99(window)
-	deeds := g.attackers.rest()[kind]
-	g.quiet(8)
-	return p99, deeds >= wanted*9/10
-}
-
-// startClosed starts the program with a listener without logins for the normal client, and two with.
-func startClosed(t *testing.T) (v *victim, plain, secure string) {
-	t.Helper()
-	var free [4]string
-	for i := range free {
-		var err error
-		free[i], err = node.FreeAddress()
+// TestGuessersGetOnlyTheirShareOfHandshakes counts the TLS handshakes that 500 wrong logins a second get, in each
+// virtual second. Then a client from another address logs in, and waits only for the guessers' present turn.
+func TestGuessersGetOnlyTheirShareOfHandshakes(t *testing.T) {
+	const turn = time.Second / handshakeRate
+	synctest.Test(t, func(t *testing.T) {
+		network := memnet.New()
+		v := startVirtual(t, network, withLogins(t, plainAddress, secureAddress))
+		client := v.startSteady()
+		attackers := newAssault(network.Host("192.0.2.1").DialContext, secureAddress)
+		defer attackers.end()
+		attackers.add(map[string]int{secureScramKind: guessRate})
+		for second := 1; second <= scaled(10); second++ {
+			time.Sleep(time.Second)
+			synctest.Wait()
+			got, allowed := int(v.metric("chronik_tls_handshakes_total", "secure", "done")), handshakeRate*(second+1)
+			if got < allowed-1 || got > allowed+1 {
+				t.Errorf("%d handshakes after %d s, want %d", got, second, allowed)
+			}
+		}
+		s, err := clients.Dialer(network.Host("192.0.2.2").DialContext).Dial(t.Context(), secureAddress)
 		must(t, err)
-	}
-	dir := t.TempDir()
-	cert, key := authority.New(t, "Example").Issue(authority.Wish{Hosts: []string{"127.0.0.1"}}).Write(t, dir, "server")
-	config := authority.File(t, dir, "node.toml", fmt.Appendf(nil, `
-		data_dir = %q
-		bind.kafka = %q
-		bind.metrics = %q
-		access.first_user = "admin:the right one"
-		storage.reserve_bytes = 0
-		[[listeners]]
-		name = "plain"
-		bind = %q
-		sasl = ["PLAIN", "SCRAM-SHA-256"]
-		[[listeners]]
-		name = "secure"
-		bind = %q
-		sasl = ["PLAIN"]
-		tls = { cert = %q, key = %q }
-	`, dir+"/data", free[0], free[1], free[2], free[3], cert, key))
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	p, err := node.Start(ctx, node.Options{Binary: server, Config: config, Address: free[0], HTTP: free[1]})
-	must(t, err)
-	t.Cleanup(func() {
-		if err := p.Stop(patience); err != nil {
-			t.Errorf("stop: %v", err)
+		defer s.Close()
+		begun, other := time.Now(), &attacker{Socket: s}
+		other.encrypt()
+		must(t, other.handshake(login.Plain))
+		_, err = other.authenticate("\x00admin\x00" + rightPassword)
+		must(t, err)
+		if took := time.Since(begun); took > 2*turn+time.Millisecond {
+			t.Errorf("a login from another address took %v, want at most two turns of %v", took, turn)
 		}
+		checkNeverWaited(t, client)
 	})
-	v = &victim{
-		t: t, address: free[0], pid: p.PID(), gauge: func(name string) float64 { return scraped(t, p.HTTP, name) },
-	}
-	return v, free[2], free[3]
 }
 
-// compareGuesses measures in turns and judges.
-func compareGuesses(t *testing.T, client *steady, kind string, here, there *guessed) {
-	const fewest, most, quiet, never = 5, 10, 0.15, 4
-	window, bound, length := time.Second, 1.5, min(soakTime(t), time.Minute)
-	switch {
-	case length > 0:
-		window, bound = 2*time.Second, 1.2
-	case kind == secureKind: // the first seconds have the burst of handshakes that a quiet time allows
-		bound = 2.5
+// TestGuessersGetOnlyTheirShareOfKeyDerivations runs in real time, because the broker limits key derivations by their
+// CPU time, and that is zero in virtual time. It checks an upper bound, which a slow or busy machine only undercuts:
+//
+//	checks × CPU time of a check ≤ rate × (elapsed + 1 s)
+//
+// The CPU time of a check is the least that this machine needed for the same derivations during the test.
+func TestGuessersGetOnlyTheirShareOfKeyDerivations(t *testing.T) {
+	const guessers = 4 // They wait for their answers, so that none is turned away.
+	plain, err := node.FreeAddress()
+	must(t, err)
+	v := startOnSockets(t, withLogins(t, plain, "127.0.0.1:0"))
+	client := v.startSteady()
+	attackers := newAssault(v.dialer, plain)
+	defer attackers.end()
+	cost, begun := derivationCost(t), time.Now()
+	attackers.add(map[string]int{patientKind: guessers})
+	var checks float64
+	clients.Eventually(t, "wrong passwords to be checked", func() bool {
+		cost = min(cost, derivationCost(t))
+		checks = v.metric("chronik_logins_total", login.Plain, "failed")
+		return checks >= float64(scaled(400))
+	})
+	used, allowed := checks*cost.Seconds(), derivationRate*(time.Since(begun).Seconds()+1)
+	t.Logf("%.0f checks of at least %v each took %.2f CPU seconds, of %.2f that are allowed", checks, cost, used, allowed)
+	// The factor is for the error of the estimate. Without a limit, checks take a whole core, five times their share.
+	if used > 1.5*allowed {
+		t.Error("checks of wrong passwords get more than their share of the processors")
 	}
-	foreign := &others{t: t, ours: []int{
-		os.Getpid(), here.pid, there.pid, here.attackers.command.Process.Pid, there.attackers.command.Process.Pid,
-	}}
-	calm, begun, since := client.p99(window), time.Now(), foreign.now()
-	var ratios, near, far []float64
-	for turns := 0; turns < fewest || time.Since(begun) < length || turns < most && !within(ratios, bound); turns++ {
-		other, done := there.p99(client, kind, window)
-		own, too := here.p99(client, kind, window)
-		if done && too {
-			ratios = append(ratios, float64(own)/float64(other))
-			near, far = append(near, float64(own)), append(far, float64(other))
-		}
-	}
-	if len(ratios) == 0 {
-		t.Skip("the attackers do too little: others leave them no processor")
-	}
-	ratio, took := quantile(ratios, 0.5), foreign.share(since)
-	t.Logf("p99 %v with %d wrong logins a second here and %v with them at another node: %.2f times; %v without any",
-		time.Duration(quantile(near, 0.5)), guesses, time.Duration(quantile(far, 0.5)), ratio, calm)
-	switch {
-	case ratio <= bound:
-	case took > quiet && ratio < never:
-		t.Skipf("not judged: others took %.0f %% of the processors", 100*took)
-	default:
-		t.Errorf("the p99 is %.2f times that beside another node, want at most %.1f: %.2f", ratio, bound, ratios)
-	}
+	attackers.end()
+	client.Check()
+	v.awaitQuiet()
 }
 
-// within tells whether there are ratios, and whether half of them keep to the bound.
-func within(ratios []float64, bound float64) bool {
-	return len(ratios) > 0 && quantile(ratios, 0.5) <= bound
+// derivationCost estimates the CPU time of the two key derivations that a wrong PLAIN password causes. It computes a
+// sixteenth of their iterations, so that a sample is cheap and rarely interrupted.
+func derivationCost(t *testing.T) time.Duration {
+	const part = 16
+	runtime.LockOSThread()
+	defer runtime.UnlockOSThread()
+	var before, after unix.Timespec
+	must(t, unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &before))
+	_, err256 := pbkdf2.Key(sha256.New, rightPassword, []byte("salt"), login.Iterations/part, sha256.Size)
+	_, err512 := pbkdf2.Key(sha512.New, rightPassword, []byte("salt"), login.Iterations/part, sha512.Size)
+	must(t, errors.Join(err256, err512, unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &after)))
+	return part * time.Duration(after.Nano()-before.Nano())
 }

@@ -4,15 +4,17 @@ import (
 	"encoding/binary"
 	"flag"
 	"math/rand/v2"
-	"runtime"
+	"runtime/metrics"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/tests/node"
+	"github.com/chronik-go/chronik/tests/hostile/clients"
 )
 
 var seedFlag = flag.Uint64("seed", 0, "seed of the random bytes; 0: a new one")
@@ -20,39 +22,53 @@ var seedFlag = flag.Uint64("seed", 0, "seed of the random bytes; 0: a new one")
 func newRandom(t *testing.T) *rand.Rand {
 	seed := *seedFlag
 	if seed == 0 {
-		seed = uint64(time.Now().UnixNano())
+		seed = rand.Uint64()
 	}
 	t.Logf("seed %d", seed)
 	return rand.New(rand.NewPCG(seed, 1))
 }
 
-// hit sends bytes on a fresh connection and says how the broker took them.
-func (v *victim) hit(data []byte, wait time.Duration) (end, []byte) {
+// moment is how long a test in virtual time waits for an outcome. Whatever the broker does without waiting for a
+// timer is done by then, on any machine.
+const moment = 8 * time.Millisecond
+
+// inVirtualTime runs an attack on a broker beside the normal client, which must get all of its records back.
+// Afterwards nothing of the attack may be left in the broker.
+func inVirtualTime(t *testing.T, attack func(*testing.T, *victim, *clients.Steady)) {
+	synctest.Test(t, func(t *testing.T) {
+		v := startVirtual(t, memnet.New())
+		client := v.startSteady()
+		attack(t, v, client)
+		client.Check()
+		v.awaitQuiet()
+	})
+}
+
+// hit sends bytes on a new connection and returns the outcome.
+func (v *victim) hit(data []byte) (clients.Outcome, []byte) {
 	s := v.dial()
 	defer s.Close()
-	_, _ = s.Write(data) // the broker may have closed before all was written
-	return s.listen(wait)
+	return s.Send(data, moment)
 }
 
 func TestNonsenseClosesOnlyItsConnection(t *testing.T) {
-	v := startVictim(t)
-	client := startSteady(t, v.address)
-	random := newRandom(t)
-	for name, greeting := range greetings {
-		if outcome, reply := v.hit(greeting, patience); outcome != closed {
-			t.Errorf("%s: got outcome %d and %x, want a closed connection", name, outcome, reply)
+	inVirtualTime(t, func(t *testing.T, v *victim, client *clients.Steady) {
+		random := newRandom(t)
+		for name, greeting := range greetings {
+			if outcome, reply := v.hit(greeting); outcome != clients.Closed {
+				t.Errorf("%s: got outcome %d and %x, want a closed connection", name, outcome, reply)
+			}
 		}
-	}
-	for range 200 {
-		if outcome, reply := v.hit(noise(random), 20*time.Millisecond); outcome == replied {
-			t.Errorf("noise was answered with %x", reply)
+		for range 200 {
+			if outcome, reply := v.hit(noise(random)); outcome == clients.Replied {
+				t.Errorf("noise was answered with %x", reply)
+			}
 		}
-	}
-	client.check()
-	v.quiet(8)
+		checkNeverWaited(t, client)
+	})
 }
 
-// sample returns every so many-th of a list.
+// sample returns at most count elements, evenly spread over the list.
 func sample[T any](list []T, count int) []T {
 	var some []T
 	for i := 0; i < len(list); i += 1 + len(list)/count {
@@ -61,167 +77,135 @@ func sample[T any](list []T, count int) []T {
 	return some
 }
 
-// TestLiesAboutCountsOfEveryAPI changes every place of every request that is served.
+// allocated returns how many bytes this process has allocated since it started.
+func allocated() uint64 {
+	total := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
+	metrics.Read(total)
+	return total[0].Value.Uint64()
+}
+
+// TestLiesAboutCountsOfEveryAPI changes every place of every request that is served. A broker that believes a false
+// count allocates gigabytes for that one request.
 func TestLiesAboutCountsOfEveryAPI(t *testing.T) {
-	v := startVictim(t)
-	client := startSteady(t, v.address)
-	var before, after runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&before)
-	outcomes, s := map[end]int{}, v.dial()
-	format := &socket{}
-	for _, api := range protocol.Versions() {
-		for _, version := range []int16{api.Min, (api.Min + api.Max) / 2, api.Max} {
-			list := lies(format.request(filled(api.Key, version)))
-			if node.Race || testing.Short() {
-				list = sample(list, 40)
-			}
-			for _, lie := range list {
-				outcome := s.endure(lie)
-				outcomes[outcome]++
-				if outcome != replied {
-					_ = s.Close()
-					s = v.dial()
+	inVirtualTime(t, func(t *testing.T, v *victim, _ *clients.Steady) {
+		before, most := memoryInUse(), uint64(0)
+		outcomes, s := map[clients.Outcome]int{}, v.dial()
+		for _, api := range protocol.Versions() {
+			for _, version := range []int16{api.Min, (api.Min + api.Max) / 2, api.Max} {
+				list := lies(new(clients.Socket).Frame(filled(api.Key, version)))
+				if testing.Short() {
+					list = sample(list, 40)
+				}
+				for _, lie := range list {
+					begun := allocated()
+					outcome, _ := s.Send(lie, moment) // A fetch may wait for longer, and some requests want no reply.
+					most = max(most, allocated()-begun)
+					outcomes[outcome]++
+					if outcome != clients.Replied {
+						_ = s.Close()
+						s = v.dial()
+					}
 				}
 			}
 		}
-	}
-	_ = s.Close()
-	runtime.ReadMemStats(&after)
-	t.Logf("%d replies, %d closed, %d silent; the heap grew by %d MiB", outcomes[replied], outcomes[closed],
-		outcomes[silent], (int64(after.HeapSys)-int64(before.HeapSys))>>20)
-	if grown := int64(after.HeapSys) - int64(before.HeapSys); grown > 2*requestMemory {
-		t.Errorf("the heap grew by %d bytes: somebody believed a count", grown)
-	}
-	client.check()
-	v.quiet(8)
+		_ = s.Close()
+		grown := memoryInUse() - before
+		t.Logf("%d replies, %d closed, %d silent; one request allocated at most %d KiB; memory grew by %d MiB",
+			outcomes[clients.Replied], outcomes[clients.Closed], outcomes[clients.Silent], most>>10, grown>>20)
+		if most > requestMemory || grown > 2*requestMemory {
+			t.Errorf("one request allocated %d bytes and memory grew by %d: a count was believed", most, grown)
+		}
+	})
 }
 
 func TestUnknownKeysAndVersions(t *testing.T) {
-	v := startVictim(t)
-	client := startSteady(t, v.address)
-	for _, c := range []struct{ key, version int16 }{
-		{-1, 0}, {4, 0}, {59, 0}, {999, 1}, {32767, 0}, {0, -1}, {0, 2}, {0, 14}, {1, 3}, {3, 14}, {19, 1}, {60, 77},
-	} {
-		frame := []byte{0, 0, 0, 0}
-		frame = binary.BigEndian.AppendUint16(frame, uint16(c.key))
-		frame = binary.BigEndian.AppendUint16(frame, uint16(c.version))
-		frame = append(frame, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0)
-		binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
-		if outcome, reply := v.hit(frame, patience); outcome != closed {
-			t.Errorf("key %d version %d: got outcome %d and %x, want a closed connection", c.key, c.version, outcome, reply)
+	inVirtualTime(t, func(t *testing.T, v *victim, client *clients.Steady) {
+		for _, c := range []struct{ key, version int16 }{
+			{-1, 0}, {4, 0}, {59, 0}, {999, 1}, {32767, 0}, {0, -1}, {0, 2}, {0, 14}, {1, 3}, {3, 14}, {19, 1}, {60, 77},
+		} {
+			frame := []byte{0, 0, 0, 0}
+			frame = binary.BigEndian.AppendUint16(frame, uint16(c.key))
+			frame = binary.BigEndian.AppendUint16(frame, uint16(c.version))
+			frame = append(frame, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0)
+			binary.BigEndian.PutUint32(frame, uint32(len(frame)-4))
+			if outcome, reply := v.hit(frame); outcome != clients.Closed {
+				t.Errorf("key %d version %d: got outcome %d and %x, want a closed connection", c.key, c.version, outcome, reply)
+			}
 		}
-	}
-	frame := []byte{0, 0, 0, 10, 0, 18, 0, 99, 0, 0, 0, 7, 0xff, 0xff}
-	outcome, reply := v.hit(frame, patience)
-	if outcome != replied || binary.BigEndian.Uint32(reply) != 7 || reply[5] != byte(protocol.UnsupportedVersion) {
-		t.Errorf("ApiVersions 99: got outcome %d and %x, want UNSUPPORTED_VERSION in version 0", outcome, reply)
-	}
-	client.check()
-	v.quiet(8)
-}
-
-// TestBadBatchesAreRefusedWithTheirCode appends nothing of them.
-func TestBadBatchesAreRefusedWithTheirCode(t *testing.T) {
-	v := startVictim(t)
-	client := startSteady(t, v.address)
-	good := batchOf(1000)
-	change := func(at int, to byte) []byte {
-		b := slices.Clone(good)
-		b[at] = to
-		return b
-	}
-	s := v.dial()
-	defer s.Close()
-	for name, c := range map[string]struct {
-		records []byte
-		code    protocol.Code
-	}{
-		"CRC":           {change(len(good)-1, 1), protocol.CorruptMessage},
-		"flipped CRC":   {change(17, good[17]^1), protocol.CorruptMessage},
-		"cut off":       {good[:len(good)-10], protocol.InvalidRecord},
-		"only a header": {good[:40], protocol.InvalidRecord},
-		"magic 1":       {change(16, 1), protocol.InvalidRecord},
-		"magic 0":       {change(16, 0), protocol.InvalidRecord},
-		"magic 9":       {change(16, 9), protocol.CorruptMessage},
-		"nothing":       {[]byte{}, protocol.InvalidRecord},
-		"two batches":   {slices.Concat(good, good), protocol.InvalidRecord},
-		"too large":     {batchOf(2 << 20), protocol.MessageTooLarge},
-	} {
-		response, err := s.ask(produceOf(steadyTopic, c.records))
-		must(t, err)
-		if got := protocol.Code(response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode); got != c.code {
-			t.Errorf("%s: got %v, want %v", name, got, c.code)
+		outcome, reply := v.hit([]byte{0, 0, 0, 10, 0, 18, 0, 99, 0, 0, 0, 7, 0xff, 0xff})
+		if outcome != clients.Replied || binary.BigEndian.Uint32(reply) != 7 || reply[5] != byte(protocol.UnsupportedVersion) {
+			t.Errorf("ApiVersions 99: got outcome %d and %x, want UNSUPPORTED_VERSION in version 0", outcome, reply)
 		}
-	}
-	client.check() // it would read what it has not written
-	_ = s.Close()
-	v.quiet(8)
-}
-
-// fillBigTopic makes bigTopic and gives it 16 MB.
-func (v *victim) fillBigTopic() {
-	v.t.Helper()
-	s := v.dial()
-	defer s.Close()
-	for written := 0; written < 16; {
-		response, err := s.ask(produceOf(bigTopic, batchOf(1_000_000)))
-		must(v.t, err)
-		if response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode == 0 {
-			written++
-			continue
-		}
-		create := kmsg.NewPtrMetadataRequest()
-		create.Version, create.AllowAutoTopicCreation = 9, true
-		topic := kmsg.NewMetadataRequestTopic()
-		topic.Topic = new(bigTopic)
-		create.Topics = append(create.Topics, topic)
-		_, err = s.ask(create)
-		must(v.t, err)
-	}
-}
-
-// TestMemoryStaysWithinTheBudget has far more bytes announced and requested than the broker may hold, by
-// senders that stop in the middle and by readers that never read. Both are gone after the stall time.
-func TestMemoryStaysWithinTheBudget(t *testing.T) {
-	v := startVictim(t)
-	client := startSteady(t, v.address)
-	v.fillBigTopic()
-	stalled := slices.Clone((&socket{}).request(produceOf(steadyTopic, batchOf(7<<20)))[:600_000])
-	runtime.GC()
-	var before, now runtime.MemStats
-	runtime.ReadMemStats(&before)
-	var sockets []*socket
-	for range 60 { // 420 MiB announced
-		one := v.dial()
-		_ = one.SetWriteDeadline(time.Now().Add(20 * time.Millisecond))
-		_, _ = one.Write(stalled)
-		sockets = append(sockets, one)
-	}
-	for range 100 { // 6 GiB asked for
-		one := v.dial()
-		request := one.request(greedyFetch())
-		_ = one.SetWriteDeadline(time.Now().Add(20 * time.Millisecond))
-		for range 16 {
-			_, _ = one.Write(request)
-		}
-		sockets = append(sockets, one)
-	}
-	highest, most := uint64(0), 0.0
-	eventually(t, "the attackers to be thrown out", func() bool {
-		runtime.ReadMemStats(&now)
-		highest, most = max(highest, now.HeapInuse), max(most, v.gauge("chronik_request_memory_bytes"))
-		return v.connections() <= 8
+		checkNeverWaited(t, client)
 	})
-	for _, one := range sockets {
-		_ = one.Close()
-	}
-	grown := int64(highest) - int64(before.HeapInuse)
-	t.Logf("requests held at most %.0f of %d MiB, the heap grew by at most %d MiB", most/(1<<20), requestMemory>>20,
-		grown>>20)
-	if most > requestMemory || grown > 3*requestMemory {
-		t.Errorf("requests held %.0f bytes of %d, the heap grew by %d", most, requestMemory, grown)
-	}
-	client.check()
-	v.quiet(8)
+}
+
+// TestBadBatchesAreRefusedWithTheirCode sends them to the topic of the normal client, which would read a record that
+// it has not written if one of them were appended.
+func TestBadBatchesAreRefusedWithTheirCode(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T, v *victim, client *clients.Steady) {
+		good := clients.BatchOf(1000)
+		change := func(at int, to byte) []byte {
+			b := slices.Clone(good)
+			b[at] = to
+			return b
+		}
+		s := v.dial()
+		defer s.Close()
+		for name, c := range map[string]struct {
+			records []byte
+			code    protocol.Code
+		}{
+			"CRC":           {change(len(good)-1, 1), protocol.CorruptMessage},
+			"flipped CRC":   {change(17, good[17]^1), protocol.CorruptMessage},
+			"cut off":       {good[:len(good)-10], protocol.InvalidRecord},
+			"only a header": {good[:40], protocol.InvalidRecord},
+			"magic 1":       {change(16, 1), protocol.InvalidRecord},
+			"magic 0":       {change(16, 0), protocol.InvalidRecord},
+			"magic 9":       {change(16, 9), protocol.CorruptMessage},
+			"nothing":       {[]byte{}, protocol.InvalidRecord},
+			"two batches":   {slices.Concat(good, good), protocol.InvalidRecord},
+			"too large":     {clients.BatchOf(2 << 20), protocol.MessageTooLarge},
+		} {
+			response, err := s.Ask(clients.ProduceOf(clients.SteadyTopic, c.records))
+			must(t, err)
+			if got := protocol.Code(response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode); got != c.code {
+				t.Errorf("%s: got %v, want %v", name, got, c.code)
+			}
+		}
+		checkNeverWaited(t, client)
+	})
+}
+
+// TestMemoryStaysWithinTheBudget has far more bytes announced and requested than the broker may hold, by senders that
+// stop in the middle and by readers that never read. Those that get memory are disconnected after the stall time, and
+// the others get the memory then and are disconnected in their turn.
+func TestMemoryStaysWithinTheBudget(t *testing.T) {
+	const longest, lookEvery = 3 * stallTime, stallTime / 6
+	inVirtualTime(t, func(t *testing.T, v *victim, _ *clients.Steady) {
+		v.fillBigTopic()
+		format := new(clients.Socket)
+		stalled := slices.Clone(format.Frame(clients.ProduceOf(clients.SteadyTopic, clients.BatchOf(7<<20)))[:600_000])
+		greedy := slices.Repeat(format.Frame(greedyFetch()), 16)
+		before, begun := memoryInUse(), time.Now()
+		// The senders announce 420 MiB, and the readers ask for 6 GiB.
+		for _, data := range append(slices.Repeat([][]byte{stalled}, 60), slices.Repeat([][]byte{greedy}, 100)...) {
+			s := v.dial()
+			defer s.Close()
+			go func() { _, _ = s.Write(data) }() // The write fails when the broker disconnects.
+		}
+		var grown int64
+		var held int
+		for synctest.Wait(); v.connections() > steadyConnections; time.Sleep(lookEvery) {
+			if time.Since(begun) > longest {
+				t.Fatalf("%d connections are left after %v", v.connections(), longest)
+			}
+			grown, held = max(grown, memoryInUse()-before), max(held, v.requestMemory())
+		}
+		t.Logf("in %v requests held at most %d of %d MiB, and memory grew by at most %d MiB", time.Since(begun),
+			held>>20, requestMemory>>20, grown>>20)
+		if held < requestMemory/2 || held > requestMemory || grown > 3*requestMemory {
+			t.Errorf("requests held %d bytes of %d, and memory grew by %d", held, requestMemory, grown)
+		}
+	})
 }

@@ -9,7 +9,8 @@ import (
 // broker: the log, segments, the normal client and what the runtime has.
 const ownFiles = 500
 
-// needFiles gets this process the file descriptors for so many sockets, or says what to do about it.
+// needFiles gets this process the file descriptors for so many sockets, or says what to do about it. The process of
+// the attackers inherits the limit.
 func needFiles(sockets int) error {
 	wanted := uint64(sockets + ownFiles)
 	var limit syscall.Rlimit

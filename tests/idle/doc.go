@@ -1,5 +1,6 @@
-// Package idle keeps a process of a test out of the way: it runs only when nobody else wants to. Load that in
-// earnest would come from other machines must not be measured as a fault of the server beside it.
+// Package idle keeps a process of a benchmark out of the way: it runs only when no other process wants to. Load that
+// in production would come from other machines must not be measured as latency of the server beside it. Tests do not
+// use it, because on a busy machine such a process hardly runs at all.
 //
-// Only tests below tests/ import it.
+// Only benchmarks below tests/ import it.
 package idle

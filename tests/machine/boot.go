@@ -46,7 +46,7 @@ type Options struct {
 // Run runs the calling program in a machine of its own and returns when that is gone again. It fails unless
 // the program has ended there with status 0, and with ErrNone if there is no machine.
 func Run(ctx context.Context, o Options) error {
-	kernel, err := kernel(ctx, o.Dir)
+	kernel, err := kernel(ctx)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrNone, err)
 	}

@@ -1,4 +1,4 @@
-package hostile
+package smallnode
 
 import (
 	"bytes"
@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/chronik-go/chronik/tests/machine"
 	"github.com/chronik-go/chronik/tests/node"
@@ -24,10 +23,28 @@ const (
 // serverInMachine is the path of the program in a machine of its own.
 const serverInMachine = "/chronik-server"
 
+// server is the path of the program.
+var server string
+
+func TestMain(m *testing.M) {
+	if machine.Inside() {
+		server = serverInMachine
+		machine.Main(m.Run)
+	}
+	os.Exit(node.Main(&server, m.Run))
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // inMachine runs the calling test in a machine of its own, if there can be one.
 func inMachine(t *testing.T) (ran bool) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
+	ctx, cancel := context.WithTimeout(context.Background(), 3*node.Deadline)
 	defer cancel()
 	var log bytes.Buffer
 	err := machine.Run(ctx, machine.Options{
@@ -50,11 +67,13 @@ func inMachine(t *testing.T) (ran bool) {
 // startSmall starts the program as it is shipped with little memory. In a machine of its own, and where systemd
 // runs, it gets a cgroup; it then finds the limit by itself and is killed beyond it. Cgroups that nobody gives
 // away belong to whoever made them; there the node is told what it would have found, and its peak is looked at.
-func startSmall(t *testing.T) (v *victim, process *node.Process, way string) {
+func startSmall(t *testing.T) (v *victim, way string) {
 	t.Helper()
 	address, err := node.FreeAddress()
 	must(t, err)
-	options := node.Options{Binary: server, Data: t.TempDir(), Address: address}
+	options := node.Options{Binary: server, Data: t.TempDir(), Address: address, Env: []string{
+		fmt.Sprint("CHRONIK_LIMITS_STALL_TIME=", node.Deadline), // On a slow machine requests wait long for memory.
+	}}
 	switch {
 	case machine.Inside():
 		way = inCgroup
@@ -65,7 +84,6 @@ func startSmall(t *testing.T) (v *victim, process *node.Process, way string) {
 			command.SysProcAttr = &syscall.SysProcAttr{UseCgroupFD: true, CgroupFD: int(group.Fd())}
 			return command.Start()
 		}
-		options.Env = []string{fmt.Sprint("CHRONIK_LIMITS_STALL_TIME=", unhurried)} // it is slow there
 	case systemdGives():
 		way = inCgroup
 		options.Start = func(command *exec.Cmd) error {
@@ -78,21 +96,18 @@ func startSmall(t *testing.T) (v *victim, process *node.Process, way string) {
 		}
 	default:
 		way = byWord
-		options.Env = []string{fmt.Sprint("CHRONIK_MEMORY_LIMIT=", smallMachine/10*6)} // what it takes by itself
+		options.Env = append(options.Env, fmt.Sprint("CHRONIK_MEMORY_LIMIT=", smallMachine/10*6)) // what it takes by itself
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), node.Deadline)
 	defer cancel()
-	process, err = node.Start(ctx, options)
+	process, err := node.Start(ctx, options)
 	must(t, err)
 	t.Cleanup(func() {
-		if err := process.Stop(patience); err != nil {
+		if err := process.Stop(node.Deadline); err != nil {
 			t.Errorf("stop: %v", err)
 		}
 	})
-	v = &victim{t: t, address: address, pid: process.PID(), gauge: func(name string) float64 {
-		return scraped(t, process.HTTP, name)
-	}}
-	return v, process, way
+	return &victim{t: t, Process: process}, way
 }
 
 // systemdGives tells whether systemd makes cgroups here.

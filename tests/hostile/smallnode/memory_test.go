@@ -1,4 +1,4 @@
-package hostile
+package smallnode
 
 import (
 	"encoding/binary"
@@ -17,12 +17,26 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/tests/hostile/clients"
 	"github.com/chronik-go/chronik/tests/machine"
 	"github.com/chronik-go/chronik/tests/node"
 )
 
 // smallMachine is the memory of the smallest machine that a node with the default settings has to live on.
 const smallMachine = 512 << 20
+
+// victim is the node with little memory.
+type victim struct {
+	*node.Process
+	t *testing.T
+}
+
+func (v *victim) dial() *clients.Socket {
+	v.t.Helper()
+	s, err := clients.TCP.Dial(v.t.Context(), v.Address)
+	must(v.t, err)
+	return s
+}
 
 // use is what counts for the limit of a cgroup and cannot be taken away, in bytes: the memory of the process and
 // what the kernel keeps for its clients. Cached files are not in it.
@@ -32,14 +46,14 @@ func (u use) total() int64 { return u.resident + u.sockets }
 
 // use returns what the server takes now, as far as it still lives.
 func (v *victim) use() (u use) {
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", v.pid)) // it may have ended
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", v.PID())) // it may have ended
 	for line := range strings.Lines(string(status)) {
 		if fields := strings.Fields(line); len(fields) > 1 && fields[0] == "VmRSS:" {
 			kib, _ := strconv.ParseInt(fields[1], 10, 64)
 			u.resident = kib << 10
 		}
 	}
-	_, port, _ := net.SplitHostPort(v.address)
+	_, port, _ := net.SplitHostPort(v.Address)
 	number, _ := strconv.Atoi(port)
 	local := fmt.Sprintf(":%04X", number)
 	table, _ := os.ReadFile("/proc/net/tcp")
@@ -91,15 +105,12 @@ var loads = []struct {
 	connections int
 	turns       int
 	request     func() []byte
-	check       func(outcome end, reply []byte) error
+	check       func(outcome clients.Outcome, reply []byte) error
 }{
-	{"batches of 900 kB", 200, turns(10), produceBytes(steadyTopic+"-small", 900_000), taken},
+	{"batches of 900 kB", 200, turns(10), produceBytes(smallTopic, 900_000), taken},
 	{"records of 10 MB", 40, turns(5), produceBytes(largeTopic, 10_000_000), taken},
 	{"a million names", 40, 1, nameless(1_000_000), noticed},
 }
-
-// unhurried bounds the wait for each answer: the loads are more than a slow machine does within patience.
-const unhurried = 3 * time.Minute
 
 // turns returns how often a load comes. A machine of its own is slow: everything waits for one processor there.
 func turns(usual int) int {
@@ -109,51 +120,51 @@ func turns(usual int) int {
 	return usual
 }
 
-// largeTopic takes records of 10 MB.
-const largeTopic = "large"
+// The topics for batches of 900 kB and for records of 10 MB.
+const (
+	smallTopic = "small"
+	largeTopic = "large"
+)
 
 // TestLargeRequestsOnManyConnectionsFitASmallMachine has each load of its own come to a node with 512 MiB.
 func TestLargeRequestsOnManyConnectionsFitASmallMachine(t *testing.T) {
-	if node.Race || testing.Short() {
-		t.Skip("measures memory, and takes a while")
-	}
 	if !machine.Inside() && !systemdGives() && inMachine(t) {
 		return
 	}
-	v, process, way := startSmall(t)
+	v, way := startSmall(t)
 	t.Logf("%d MiB by %s", smallMachine>>20, way)
-	v.createTopic(steadyTopic+"-small", "1048588")
+	v.createTopic(smallTopic, "1048588")
 	v.createTopic(largeTopic, "20000000")
-	client := startSteady(t, v.address)
+	client := clients.StartSteady(t, clients.TCP, v.Address, 100*time.Millisecond)
 	for _, load := range loads {
 		begun, end := time.Now(), v.watch()
 		done, err := v.burden(load.connections, load.turns, load.request(), load.check)
-		if v.gone(process) {
-			t.Fatalf("%s on %d connections killed the node: %v\n%s", load.name, load.connections, process.Err(),
-				process.Log())
+		if v.gone() {
+			t.Fatalf("%s on %d connections killed the node: %v\n%s", load.name, load.connections, v.Err(),
+				v.Log())
 		}
 		most := end()
 		t.Logf("%d times %s on %d connections in %v: at most %d MiB in memory and %d MiB in sockets", done, load.name,
 			load.connections, time.Since(begun).Round(time.Millisecond), most.resident>>20, most.sockets>>20)
 		if err != nil {
-			t.Errorf("%s: %v\n%s", load.name, err, process.Log())
+			t.Errorf("%s: %v\n%s", load.name, err, v.Log())
 		}
 		if most.total() > smallMachine {
 			t.Errorf("%s takes %d MiB, want at most %d", load.name, most.total()>>20, smallMachine>>20)
 		}
-		client.check()
+		client.Check()
 	}
 }
 
 // gone tells whether the process has ended. That is known a moment later than that nobody listens any more.
-func (v *victim) gone(process *node.Process) bool {
-	if s, err := dial(v.address); err == nil {
+func (v *victim) gone() bool {
+	if s, err := clients.TCP.Dial(v.t.Context(), v.Address); err == nil {
 		return s.Close() != nil
 	}
 	select {
-	case <-process.Exited():
+	case <-v.Exited():
 		return true
-	case <-time.After(patience):
+	case <-time.After(node.Deadline):
 		return false
 	}
 }
@@ -161,9 +172,10 @@ func (v *victim) gone(process *node.Process) bool {
 // burden has many connections do something again and again, and returns how often it was done, and an error
 // of one that could not.
 func (v *victim) burden(
-	connections, turns int, request []byte, check func(end, []byte) error,
+	connections, turns int, request []byte, check func(clients.Outcome, []byte) error,
 ) (done int64, failure error) {
 	v.t.Helper()
+	begun := time.Now()
 	var all sync.WaitGroup
 	var count atomic.Int64
 	failures := make(chan error, connections)
@@ -172,10 +184,9 @@ func (v *victim) burden(
 		all.Go(func() {
 			defer s.Close()
 			for left := turns; left > 0; left-- {
-				_, _ = s.Write(request) // the broker may have closed before all was written
-				err := check(s.listen(unhurried))
-				if machine.Inside() && kerr.IsRetriable(err) {
-					left++ // its disk is slow by right; any client sends again then
+				err := check(s.Send(request, node.Deadline))
+				if kerr.IsRetriable(err) && time.Since(begun) < node.Deadline {
+					left++ // The partition has no leader yet, or the disk is slow. Any client sends again then.
 				} else if err != nil {
 					failures <- err
 					return
@@ -198,37 +209,32 @@ func (v *victim) createTopic(name, maxMessageBytes string) {
 	s := v.dial()
 	defer s.Close()
 	r := kmsg.NewPtrCreateTopicsRequest()
-	r.Version, r.TimeoutMillis = 5, 10_000
+	r.Version, r.TimeoutMillis = 5, int32(node.Deadline.Milliseconds())
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, 1, 1
 	config := kmsg.NewCreateTopicsRequestTopicConfig()
 	config.Name, config.Value = "max.message.bytes", &maxMessageBytes
 	topic.Configs = append(topic.Configs, config)
 	r.Topics = append(r.Topics, topic)
-	response, err := s.ask(r)
+	response, err := s.Ask(r)
 	must(v.t, err)
 	if code := response.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode; code != 0 {
 		v.t.Fatalf("create %s: %v", name, protocol.Code(code))
 	}
 }
 
-// produceBytes returns what makes a request with one record of so many bytes. It is patient: requests
-// that time out and come again would keep a slow machine from ever finishing one.
+// produceBytes returns what makes a request with one record of so many bytes.
 func produceBytes(topic string, bytes int) func() []byte {
-	return func() []byte {
-		r := produceOf(topic, batchOf(bytes))
-		r.TimeoutMillis = int32(unhurried.Milliseconds())
-		return (&socket{}).request(r)
-	}
+	return func() []byte { return new(clients.Socket).Frame(clients.ProduceOf(topic, clients.BatchOf(bytes))) }
 }
 
 // taken fails unless the reply says that the record was taken.
-func taken(outcome end, reply []byte) error {
-	if outcome != replied {
+func taken(outcome clients.Outcome, reply []byte) error {
+	if outcome != clients.Replied {
 		return errors.New("no reply")
 	}
 	response := kmsg.NewPtrProduceResponse()
-	response.Version = produceOf("", nil).Version
+	response.Version = clients.ProduceOf("", nil).Version
 	if err := response.ReadFrom(reply[5:]); err != nil { // after the correlation id and no tags
 		return err
 	}
@@ -258,8 +264,8 @@ func nameless(topics int) func() []byte {
 }
 
 // noticed fails unless the request was answered or its connection closed.
-func noticed(outcome end, _ []byte) error {
-	if outcome == silent {
+func noticed(outcome clients.Outcome, _ []byte) error {
+	if outcome == clients.Silent {
 		return errors.New("neither answered nor closed")
 	}
 	return nil
