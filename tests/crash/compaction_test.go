@@ -5,26 +5,23 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/tests/cluster/lab"
 	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
 const (
-	compacted     = "compacted"
-	compactedKeys = 500
-	// killsOfCompaction is how often the server is killed unless the environment says otherwise.
+	compacted         = "compacted"
+	compactedKeys     = 500
 	killsOfCompaction = 8
-	envCompaction     = "CHRONIK_COMPACTION_KILLS"
 )
 
 // compacting settings keep compaction busy: segments and checkpoints are small, it looks again at once, and its
@@ -101,13 +98,7 @@ func (l *changelog) acknowledged() int {
 // topic after each restart: it holds the last update of each key, where it was acknowledged, and of all others
 // some, in order.
 func TestKillsDuringCompactionLoseNoKey(t *testing.T) {
-	rounds := killsOfCompaction
-	if text := os.Getenv(envCompaction); text != "" {
-		var err error
-		if rounds, err = strconv.Atoi(text); err != nil {
-			t.Fatal(err)
-		}
-	}
+	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	address, err := node.FreeAddress()
@@ -129,8 +120,9 @@ func TestKillsDuringCompactionLoseNoKey(t *testing.T) {
 	l := &changelog{grown: make(chan struct{}, 1)}
 	stop := l.load(client, seed)
 	defer stop()
-	left, total := 0, 0
-	for range rounds {
+	rounds, left, total := 0, 0, 0
+	for range lab.Rounds(t, killsOfCompaction) {
+		rounds++
 		// Enough for a checkpoint or two, which compaction needs to get anywhere.
 		target := l.acknowledged() + r.random.IntN(6000) + 1000
 		r.within(func(ctx context.Context) error { return l.await(ctx, target) })
@@ -140,16 +132,16 @@ func TestKillsDuringCompactionLoseNoKey(t *testing.T) {
 		left = r.checkChangelog(l)
 	}
 	stop()
-	least := r.checkChangelog(l)
-	settled := func() bool { return compactions.Load() > 0 && least < l.total/2 }
-	// The more rounds, the more is left to compact, and to read to see that it is.
-	within := 2*patience + time.Duration(rounds)*2*time.Second
-	for deadline := time.Now().Add(within); !settled() && time.Now().Before(deadline); {
-		least = r.checkChangelog(l)
-	}
-	if !settled() {
-		t.Errorf("got %d compactions and %d records of %d left, want one at least, and few records",
-			compactions.Load(), least, l.total)
+	least := 0
+	err = lab.Poll(t.Context(), node.Deadline, func(context.Context) error {
+		if least = r.checkChangelog(l); compactions.Load() == 0 || least >= l.total/2 {
+			return fmt.Errorf("got %d compactions and %d records of %d left, want one at least, and few records",
+				compactions.Load(), least, l.total)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
 	}
 	t.Logf("%d kills, %d compactions, %d updates of %d keys, %d of %d records left after the kills, %d in the end",
 		rounds, compactions.Load(), l.total, compactedKeys, left, total, least)
@@ -203,7 +195,7 @@ func (l *changelog) load(client *kgo.Client, seed uint64) (stop func()) {
 
 func (r *run) within(do func(ctx context.Context) error) {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.t.Context(), node.Deadline)
 	defer cancel()
 	if err := do(ctx); err != nil {
 		r.t.Fatalf("%v\n%s", err, r.server.Log())

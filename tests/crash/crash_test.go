@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/tests/cluster/lab"
 	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
@@ -20,20 +21,16 @@ func TestMain(m *testing.M) { os.Exit(node.Main(&server, m.Run)) }
 
 const (
 	kills = 50
-	// patience bounds each step; a node starts in a fraction of it.
-	patience = 30 * time.Second
 	// Between two kills so many records are acknowledged.
 	leastLoad, mostLoad = 100, 4000
 	// Every so many rounds everything is read again from the beginning.
 	fullReadEvery = 10
-	// Such a read has this much more time for each record, for the log grows as long as the test runs.
-	timePerRecord = 20 * time.Microsecond
 )
 
 // small files and checkpoints make every kind of file end, roll and be used again within the test.
 var settings = []string{
 	"CHRONIK_STORAGE_WAL_FILE_BYTES=2MiB", "CHRONIK_STORAGE_CHECKPOINT_BYTES=8MiB", "CHRONIK_LOG_SEGMENT_BYTES=1MiB",
-	"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_LOG_LEVEL=info",
+	"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_LOG_LEVEL=info", "CHRONIK_LIMITS_DRAIN_TIME=" + node.Deadline.String(),
 }
 
 // run is one server with its load.
@@ -49,13 +46,15 @@ type run struct {
 
 // TestNothingAcknowledgedIsLost kills the server under load and looks at everything after each restart.
 func TestNothingAcknowledgedIsLost(t *testing.T) {
+	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	r := newRun(t, seed)
 	stopProducers := r.produce(seed)
-	begun, soak := time.Now(), soakTime(t)
+	begun := time.Now()
 	rounds, early := 0, 0
-	for ; rounds < kills || time.Since(begun) < soak; rounds++ {
+	for range lab.Rounds(t, kills) {
+		rounds++
 		r.await(r.random.IntN(mostLoad-leastLoad) + leastLoad)
 		r.server.Kill()
 		for r.random.IntN(4) == 0 {
@@ -63,30 +62,17 @@ func TestNothingAcknowledgedIsLost(t *testing.T) {
 			r.killWhileStarting()
 		}
 		r.start()
-		r.verify(rounds%fullReadEvery == fullReadEvery-1)
+		r.verify(rounds%fullReadEvery == 0)
 	}
 	stopProducers()
 	r.verify(true)
-	if err := r.server.Stop(patience); err != nil {
+	if err := r.server.Stop(node.Deadline); err != nil {
 		t.Fatalf("stop: %v", err)
 	}
 	r.start()
 	r.verify(true)
 	t.Logf("%d kills under load and %d while starting, %d records acknowledged, %d repeated and %d given up by plain producers, %s",
 		rounds, early, r.ledger.total(), r.content.repetitions(), r.ledger.givenUp(), time.Since(begun).Round(time.Millisecond))
-}
-
-func soakTime(t *testing.T) time.Duration {
-	t.Helper()
-	text := os.Getenv("CHRONIK_SOAK")
-	if text == "" {
-		return 0
-	}
-	soak, err := time.ParseDuration(text)
-	if err != nil {
-		t.Fatalf("CHRONIK_SOAK: %v", err)
-	}
-	return soak
 }
 
 func newRun(t *testing.T, seed uint64) *run {
@@ -106,7 +92,7 @@ func newRun(t *testing.T, seed uint64) *run {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
 	defer cancel()
 	if err := topics.Create(ctx, client, topic, partitions, nil); err != nil {
 		t.Fatal(err)
@@ -139,7 +125,7 @@ func (r *run) produce(seed uint64) (stop func()) {
 	return func() {
 		cancel()
 		running.Wait()
-		flushing, done := context.WithTimeout(context.Background(), patience)
+		flushing, done := context.WithTimeout(context.Background(), node.Deadline)
 		defer done()
 		for _, p := range made {
 			if err := p.client.Flush(flushing); err != nil {
@@ -151,7 +137,7 @@ func (r *run) produce(seed uint64) (stop func()) {
 
 func (r *run) start() {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.t.Context(), node.Deadline)
 	defer cancel()
 	server, err := node.Start(ctx, r.options)
 	if err != nil {
@@ -178,7 +164,7 @@ func (r *run) killWhileStarting() {
 	case <-reached:
 	case <-server.Exited():
 		r.t.Fatalf("the server ended while starting: %v\n%s", server.Err(), server.Log())
-	case <-time.After(patience):
+	case <-time.After(node.Deadline):
 		r.t.Fatalf("the server is silent\n%s", server.Log())
 	}
 	server.Kill()
@@ -186,7 +172,7 @@ func (r *run) killWhileStarting() {
 
 func (r *run) await(more int) {
 	r.t.Helper()
-	ctx, cancel := context.WithTimeout(r.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(r.t.Context(), node.Deadline)
 	defer cancel()
 	if err := r.ledger.await(ctx, more); err != nil {
 		r.t.Fatalf("%v\n%s", err, r.server.Log())
@@ -199,14 +185,11 @@ func (r *run) verify(full bool) {
 	r.gate.Lock()
 	defer r.gate.Unlock()
 	acked := r.ledger.ends() // before the ends are looked up: what comes later is looked at later
-	before, limit := r.content, 2*patience
+	before := r.content
 	if full {
 		r.content = content{}
-		limit += time.Duration(r.ledger.total()) * timePerRecord
 	}
-	ctx, cancel := context.WithTimeout(r.t.Context(), limit)
-	defer cancel()
-	if err := r.content.readOn(ctx, r.options.Address); err != nil {
+	if err := r.content.readOn(r.t.Context(), r.options.Address); err != nil {
 		r.t.Fatalf("%v\n%s", err, r.server.Log())
 	}
 	for p := range acked {

@@ -4,6 +4,6 @@
 //
 // tests/powerloss tests the loss of power, which also loses data that was written but not synced.
 //
-// CHRONIK_SOAK=30m makes it run for 30 minutes instead of 50 kills; CHRONIK_COMPACTION_KILLS=100 kills the
-// server 100 times during compaction.
+// The tests run side by side and kill the server 50 times under load and 8 times during compaction. With
+// CHRONIK_SOAK=30m each goes on for at least that long.
 package crash

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/tests/node"
 )
 
 const (
@@ -53,7 +55,7 @@ func newProducer(id uint32, address string, seed uint64, l *ledger, gate *sync.R
 // two looks at the metadata, and take a connection that ends before its first answer for a wrong password.
 func impatient(address string) []kgo.Opt {
 	return []kgo.Opt{
-		kgo.SeedBrokers(address), kgo.MetadataMinAge(20 * time.Millisecond), kgo.DialTimeout(time.Second),
+		kgo.SeedBrokers(address), kgo.MetadataMinAge(20 * time.Millisecond), kgo.DialTimeout(node.Deadline),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 20 * time.Millisecond }), kgo.AlwaysRetryEOF(),
 	}
 }

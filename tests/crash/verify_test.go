@@ -3,17 +3,24 @@ package crash
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
 // content is what the partitions hold, by offset.
 type content [partitions][]identity
 
-// readOn appends to c what the partitions hold behind it and returns when their present ends are reached.
-func (c *content) readOn(ctx context.Context, address string) error {
+// readOn appends to c what the partitions hold behind it and returns when their present ends are reached. The
+// deadline starts again with each fetch, because the log grows for as long as the test runs.
+func (c *content) readOn(parent context.Context, address string) error {
+	ctx, cancel := context.WithCancel(parent)
+	defer cancel()
+	hung := time.AfterFunc(node.Deadline, cancel)
+	defer hung.Stop()
 	client, err := kgo.NewClient(impatient(address)...)
 	if err != nil {
 		return err
@@ -34,6 +41,7 @@ func (c *content) readOn(ctx context.Context, address string) error {
 	}
 	client.AddConsumePartitions(map[string]map[int32]kgo.Offset{topic: from})
 	for left > 0 {
+		hung.Reset(node.Deadline)
 		fetches := client.PollFetches(ctx)
 		if errs := fetches.Errors(); len(errs) > 0 {
 			return fmt.Errorf("fetch partition %d: %w, %d records are missing", errs[0].Partition, errs[0].Err, left)

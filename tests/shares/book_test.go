@@ -12,11 +12,12 @@ type book struct {
 	mu    sync.Mutex
 	begun time.Time
 	history.History
-	open map[history.Record]bool // written, and not finished as far as anybody knows
+	open     map[history.Record]bool // written, and not finished as far as anybody knows
+	finished map[history.Record]bool // Workers may finish a record before its producer has the answer.
 }
 
 func newBook() *book {
-	return &book{begun: time.Now(), open: map[history.Record]bool{}}
+	return &book{begun: time.Now(), open: map[history.Record]bool{}, finished: map[history.Record]bool{}}
 }
 
 func (b *book) now() time.Duration { return time.Since(b.begun) }
@@ -26,10 +27,9 @@ func (b *book) write(records []history.Record, when history.Span) {
 	defer b.mu.Unlock()
 	for _, record := range records {
 		b.Written = append(b.Written, history.Written{Record: record, When: when})
-		b.open[record] = true
-	}
-	for _, a := range b.Acknowledgements { // workers may be faster than the answer to the producer
-		b.finish(a)
+		if !b.finished[record] {
+			b.open[record] = true
+		}
 	}
 }
 
@@ -39,7 +39,7 @@ func (b *book) handOut(all []history.HandOut) {
 	b.HandOuts = append(b.HandOuts, all...)
 	for _, h := range all {
 		if h.Count >= b.Limit {
-			delete(b.open, h.Record)
+			b.finish(h.Record)
 		}
 	}
 }
@@ -49,21 +49,29 @@ func (b *book) acknowledge(all []history.Acknowledgement) {
 	defer b.mu.Unlock()
 	b.Acknowledgements = append(b.Acknowledgements, all...)
 	for _, a := range all {
-		b.finish(a)
+		// A record counts as finished also where the answer was lost: if it is not, it comes again.
+		if a.Outcome != history.Refused && (a.Verdict == history.Accept || a.Verdict == history.Reject) {
+			b.finish(a.Record)
+		}
 	}
 }
 
-// finish takes a record for finished also where the answer was lost: if it is not, it comes again.
-func (b *book) finish(a history.Acknowledgement) {
-	if a.Outcome != history.Refused && (a.Verdict == history.Accept || a.Verdict == history.Reject) {
-		delete(b.open, a.Record)
-	}
+func (b *book) finish(record history.Record) {
+	b.finished[record] = true
+	delete(b.open, record)
 }
 
 func (b *book) fault(worker string, when history.Span) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.Faults = append(b.Faults, history.Fault{Worker: worker, When: when})
+}
+
+// written returns how many records have been acknowledged to the producer.
+func (b *book) written() int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.Written)
 }
 
 // left returns how many records nobody has finished yet.

@@ -2,6 +2,7 @@ package shares
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -33,29 +34,9 @@ const (
 	crew         = 6
 	lock         = 15 * time.Second // the least that a group can have
 	limit        = 10
+	// strikes is how many faults a test causes, and recordsBetween how many records are written before each.
+	strikes, recordsBetween = 16, 400
 )
-
-// What nodes log of a peer that is killed.
-var warnings = []string{
-	`^(link is down|cannot connect to node)$`, `^disk (is slow to sync the write-ahead log|sync has finished)`,
-	`^(cannot allocate producer ids|broker could not register with the cluster; retrying)$`,
-	`^actor is slow to handle a message$`,
-}
-
-// stretch is how long something is broken.
-func stretch(t *testing.T) time.Duration {
-	if text := os.Getenv("CHRONIK_SHARES_TIME"); text != "" {
-		given, err := time.ParseDuration(text)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return given
-	}
-	if testing.Short() {
-		return 15 * time.Second
-	}
-	return 40 * time.Second
-}
 
 // strike breaks something about the leader of a partition for a moment.
 type strike func(t *testing.T, c *lab.Cluster, leader int32, random *rand.Rand)
@@ -63,6 +44,7 @@ type strike func(t *testing.T, c *lab.Cluster, leader int32, random *rand.Rand)
 // TestWorkersShareRecordsUnderKills: whoever dies, workers or leaders, each record that was written is
 // handed out until it is finished, to one worker at a time, in order, and never again after that.
 func TestWorkersShareRecordsUnderKills(t *testing.T) {
+	t.Parallel()
 	shareUnder(t, nil, func(t *testing.T, c *lab.Cluster, leader int32, random *rand.Rand) {
 		c.Node(leader).Kill()
 		pause(t, random)
@@ -73,6 +55,7 @@ func TestWorkersShareRecordsUnderKills(t *testing.T) {
 // TestWorkersShareRecordsOverBrokenLinks: the same if leaders cannot be heard, or hear nothing: by the other
 // nodes, by the workers, or by anybody.
 func TestWorkersShareRecordsOverBrokenLinks(t *testing.T) {
+	t.Parallel()
 	network, err := wire.New(3)
 	if err != nil {
 		t.Skipf("no network namespaces here: %v (it takes root and /dev/net/tun)", err)
@@ -96,6 +79,7 @@ func TestWorkersShareRecordsOverBrokenLinks(t *testing.T) {
 // TestWorkersShareRecordsWhileActorsCrash: the same if the actors that serve workers panic, one kind after the
 // other: before, in the middle of or after any message.
 func TestWorkersShareRecordsWhileActorsCrash(t *testing.T) {
+	t.Parallel()
 	kinds := []string{
 		"shares/share-*", "listener-*/conn-*/share-*", "shares", "raft/group-" + topic + "-*/applier",
 		"groups/coordinator-*/consumers-*",
@@ -122,7 +106,7 @@ func crash(t *testing.T, c *lab.Cluster, fault admin.Fault) {
 	each(func(n *lab.Node) error { return n.Fault(t.Context(), fault) })
 	c.Until(lab.Patience, "a crash of "+fault.Path, func(ctx context.Context) error {
 		for _, n := range c.Nodes {
-			if strikes, err := n.Strikes(ctx); err != nil || strikes > 0 {
+			if count, err := n.Strikes(ctx); err != nil || count > 0 {
 				return err
 			}
 		}
@@ -142,7 +126,7 @@ func shareUnder(t *testing.T, network *wire.Network, strike strike) {
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	c := lab.New(t, lab.Options{
-		Binary: server, Nodes: 3, Warnings: warnings, Lines: []string{"injected fault"}, Network: network,
+		Binary: server, Nodes: 3, Lines: []string{"injected fault"}, Network: network,
 		Env: []string{
 			"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_GROUPS_OFFSETS_PARTITIONS=5",
 			"CHRONIK_ADMIN_FAULTS=true", "CHRONIK_ADMIN_API_KEY=" + lab.APIKey,
@@ -170,11 +154,17 @@ func shareUnder(t *testing.T, network *wire.Network, strike strike) {
 			}
 		})
 	}
-	strikes := disturb(t, c, b, random, strike)
+	t.Cleanup(func() {
+		full.Store(true)
+		done.Store(true)
+		writing.Wait()
+		working.Wait()
+	})
+	struck := disturb(t, c, b, random, strike)
 	full.Store(true)
 	writing.Wait()
 	calm.Store(true)
-	c.Until(2*lab.Patience, "all records are finished", func(context.Context) error {
+	c.Until(lab.Patience, "all records are finished", func(context.Context) error {
 		if left := b.left(); left > 0 {
 			return fmt.Errorf("%d are not", left)
 		}
@@ -182,24 +172,30 @@ func shareUnder(t *testing.T, network *wire.Network, strike strike) {
 	})
 	done.Store(true)
 	working.Wait()
-	noteElections(c, b)
+	noteElections(t, c, b)
 	for _, anomaly := range history.Check(&b.History) {
 		t.Error(anomaly)
 	}
 	t.Logf("%d records, %d hand-outs, %d faults, %d strikes",
-		len(b.Written), len(b.HandOuts), len(b.Faults), strikes)
-	if len(b.Written) < 1000 || len(b.HandOuts) < len(b.Written) || strikes == 0 {
-		t.Error("too little happened to prove anything")
+		len(b.Written), len(b.HandOuts), len(b.Faults), struck)
+	if len(b.HandOuts) < len(b.Written) {
+		t.Error("there were fewer hand-outs than records")
 	}
 }
 
 // noteElections adds the changes of leaders that no strike has caused: a partition goes back to its preferred
-// leader some seconds after one, and on a busy machine a node may seem silent.
-func noteElections(c *lab.Cluster, b *book) {
+// leader some seconds after one, and on a busy machine a node may seem silent. The span of a change reaches back to
+// the time that the node wrote into its log, because a slow machine reads the line late.
+func noteElections(t *testing.T, c *lab.Cluster, b *book) {
+	t.Helper()
 	for index := range places {
 		for _, election := range c.Elections(fmt.Sprintf("%s-%d", topic, index)) {
+			var logged struct{ Time time.Time }
+			if err := json.Unmarshal([]byte(election.Line), &logged); err != nil {
+				t.Fatal(err)
+			}
 			at := election.At.Sub(b.begun)
-			b.fault("", history.Span{From: at - time.Second, To: at + time.Second})
+			b.fault("", history.Span{From: min(at-time.Second, logged.Time.Sub(b.begun)), To: at + time.Second})
 		}
 	}
 }
@@ -256,20 +252,27 @@ func write(t *testing.T, c *lab.Cluster, b *book, full *atomic.Bool) {
 			}
 		}
 		b.write(written, history.Span{From: begun, To: b.now()})
-		lab.Pass(t.Context(), 50*time.Millisecond)
+		lab.Pass(t.Context(), 100*time.Millisecond)
 	}
 }
 
 // disturb strikes leaders of partitions, one after the other, and returns how often.
-func disturb(t *testing.T, c *lab.Cluster, b *book, random *rand.Rand, strike strike) (strikes int) {
+func disturb(t *testing.T, c *lab.Cluster, b *book, random *rand.Rand, strike strike) (struck int) {
 	t.Helper()
-	for end := time.Now().Add(stretch(t)); time.Now().Before(end); strikes++ {
-		lab.Pass(t.Context(), 2*time.Second)
+	for range lab.Rounds(t, strikes) {
+		want := b.written() + recordsBetween
+		c.Until(lab.Patience, "records are written between two strikes", func(context.Context) error {
+			if missing := want - b.written(); missing > 0 {
+				return fmt.Errorf("%d are missing", missing)
+			}
+			return nil
+		})
 		victim := c.AwaitInSync(lab.Patience, topic)[topic][random.IntN(places)].Leader
 		begun := b.now()
 		strike(t, c, victim, random)
 		c.AwaitInSync(lab.Patience, topic)
 		b.fault("", history.Span{From: begun, To: b.now()})
+		struck++
 	}
-	return strikes
+	return struck
 }

@@ -2,6 +2,7 @@ package shares
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"net"
 	"sync"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/tests/cluster/lab"
@@ -126,8 +128,10 @@ func (w *worker) work() bool {
 	defer w.client.Close()
 	for !w.done.Load() {
 		ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
-		records := w.client.PollFetches(ctx).Records()
+		fetches := w.client.PollFetches(ctx)
 		cancel()
+		fetches.EachError(w.pollFailed)
+		records := fetches.Records()
 		if len(records) == 0 {
 			continue
 		}
@@ -135,9 +139,7 @@ func (w *worker) work() bool {
 		switch chance := w.random.IntN(1000); {
 		case w.calm.Load():
 		case chance < 20:
-			begun := w.book.now()
-			w.line.cut()
-			w.book.fault(w.name, history.Span{From: begun, To: w.book.now() + time.Second})
+			w.die()
 			return false
 		case chance < 23:
 			lab.Pass(w.t.Context(), lock+time.Second)
@@ -147,6 +149,30 @@ func (w *worker) work() bool {
 		w.judge(records, w.verdict)
 	}
 	return true
+}
+
+// pollFailed judges an error of a poll. A poll that found nothing ends with its context, and the client recovers by
+// itself from a retriable error and from the loss of its membership.
+func (w *worker) pollFailed(topic string, partition int32, err error) {
+	var session *kgo.ErrGroupSession
+	switch {
+	case errors.Is(err, context.DeadlineExceeded), w.t.Context().Err() != nil:
+	case kerr.IsRetriable(err), errors.As(err, &session):
+		w.t.Logf("worker %s: poll %s-%d: %v", w.name, topic, partition, err)
+	default:
+		w.t.Errorf("worker %s: poll %s-%d: %v", w.name, topic, partition, err)
+	}
+}
+
+// die closes the worker's connections. The fault lasts until every node has had the processor since, which a round trip
+// shows, and a second more.
+func (w *worker) die() {
+	begun := w.book.now()
+	w.line.cut()
+	for _, n := range w.c.Nodes {
+		_ = n.Ready(w.t.Context()) // A node that is down has no connection to notice.
+	}
+	w.book.fault(w.name, history.Span{From: begun, To: w.book.now() + time.Second})
 }
 
 func (w *worker) verdict() history.Verdict {

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/cluster/load"
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
@@ -34,8 +35,9 @@ type chain struct {
 	// work runs an instance of a link until it cannot go on. A replaced one works on: only the cluster may
 	// tell it.
 	work func(l *link, number int64)
-	// pace is how long it takes at least until some link is replaced.
-	pace time.Duration
+	// kills is how many nodes are killed, and replacements how many links are replaced meanwhile.
+	kills, replacements int
+	pace                *load.Pace // of the source
 
 	links  []*link
 	done   chan struct{} // closed when nothing is left to take
@@ -48,9 +50,10 @@ type chain struct {
 }
 
 // newChain returns a chain without links; its topics are not made.
-func newChain(t *testing.T, work func(l *link, number int64), pace time.Duration) *chain {
+func newChain(t *testing.T, work func(l *link, number int64), kills, replacements int) *chain {
 	return &chain{
-		t: t, source: "source", sink: "sink", group: "chain", work: work, pace: pace, done: make(chan struct{}),
+		t: t, source: "source", sink: "sink", group: "chain", work: work, kills: kills, replacements: replacements,
+		pace: load.NewPace(400 * time.Millisecond), done: make(chan struct{}),
 	}
 }
 
@@ -119,11 +122,12 @@ func (l *link) once(session *kgo.GroupTransactSession) error {
 	polling, stop := context.WithTimeout(l.t.Context(), 300*time.Millisecond)
 	fetches := session.PollRecords(polling, 20)
 	stop()
+	fetches.EachError(l.pollFailed)
 	records := fetches.Records()
 	if len(records) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(l.t.Context(), opTime)
+	ctx, cancel := context.WithTimeout(l.t.Context(), lab.Patience)
 	defer cancel()
 	if err := session.Begin(); err != nil {
 		return err
@@ -142,6 +146,19 @@ func (l *link) once(session *kgo.GroupTransactSession) error {
 		l.aborts.Add(1)
 	}
 	return err
+}
+
+// pollFailed judges an error of a poll. A poll that found nothing ends with its context, and a member that has lost its
+// session joins again by itself.
+func (l *link) pollFailed(topic string, partition int32, err error) {
+	var session *kgo.ErrGroupSession
+	switch {
+	case errors.Is(err, context.DeadlineExceeded), l.t.Context().Err() != nil:
+	case errors.As(err, &session):
+		l.t.Logf("%s joins again: %v", l.id, err)
+	default:
+		l.t.Errorf("%s: poll %s-%d: %v", l.id, topic, partition, err)
+	}
 }
 
 // inProgram is the work of another client, in a process of its own.
@@ -198,7 +215,7 @@ func (c *chain) feed(done *atomic.Bool) []history.Transaction {
 	defer client.Close()
 	var due []history.Transaction
 	for number := int64(0); !done.Load() && !c.t.Failed(); number++ {
-		ctx, cancel := context.WithTimeout(c.t.Context(), opTime)
+		ctx, cancel := context.WithTimeout(c.t.Context(), lab.Patience)
 		var records []*kgo.Record
 		for p := range int32(chainPlaces) {
 			value := history.Value{Writer: fmt.Sprint("source-", p), Number: number}
@@ -212,7 +229,8 @@ func (c *chain) feed(done *atomic.Bool) []history.Transaction {
 		if err != nil {
 			c.t.Errorf("write the source: %v", err)
 		}
-		lab.Pass(c.t.Context(), 5*time.Millisecond)
+		lab.Pass(c.t.Context(), 10*time.Millisecond)
+		c.pace.Wait(c.t.Context())
 		for number%20 == 0 && c.left(int64(len(due))) > mostLeft && !done.Load() && !c.t.Failed() {
 			lab.Pass(c.t.Context(), 100*time.Millisecond)
 		}
@@ -235,17 +253,20 @@ func (c *chain) left(count int64) int64 {
 }
 
 func TestAChainTakesEveryRecordOnce(t *testing.T) {
-	newChain(t, inSession, 2*time.Second).test()
+	t.Parallel()
+	newChain(t, inSession, kills, 18).test()
 }
 
 // TestChainsOfOtherClientsTakeEveryRecordOnce also crashes clients, which leaves transactions open until
 // another instance takes over. Between them the clients have both generations of transactions and of groups.
 func TestChainsOfOtherClientsTakeEveryRecordOnce(t *testing.T) {
+	t.Parallel()
 	for _, one := range []struct{ client, protocol string }{
 		{"java", "consumer"}, {"librdkafka", "classic"},
 	} {
 		t.Run(one.client, func(t *testing.T) {
-			newChain(t, inProgram(programPath(t, "chain-"+one.client), one.protocol), 4*time.Second).test()
+			t.Parallel()
+			newChain(t, inProgram(programPath(t, "chain-"+one.client), one.protocol), programKills, 8).test()
 		})
 	}
 }
@@ -263,16 +284,12 @@ func (c *chain) test() {
 	var due []history.Transaction
 	var feeding sync.WaitGroup
 	feeding.Go(func() { due = c.feed(&fed) })
-	feeding.Go(func() { c.replaceSome(rand.New(rand.NewPCG(random.Uint64(), 0)), &fed) })
-	// On a busy machine instances are replaced before they have begun to work, and nobody is fenced for a while.
-	breaker := c.breaker(random)
-	for runs := 0; runs == 0 || runs < mostRuns && !c.eventful() && !t.Failed(); runs++ {
-		breaker.run(stretch(t))
-	}
+	t.Cleanup(feeding.Wait) // The feed ends when the test has failed.
+	c.disturb(random)
 	fed.Store(true)
 	feeding.Wait()
 	count := int64(len(due) / chainPlaces)
-	c.c.Until(opTime, "the chain takes all of the source", func(ctx context.Context) error {
+	c.c.Until(lab.Patience, "the chain takes all of the source", func(ctx context.Context) error {
 		return taken(ctx, c.c, c.group, c.source, chainPlaces*count)
 	})
 	c.end()
@@ -288,20 +305,38 @@ func (c *chain) test() {
 	check(t, &b.History)
 	t.Logf("%d records through the chain in %d transactions, %d aborted; %d zombies fenced, %d crashed",
 		len(due), c.commits.Load(), c.aborts.Load(), c.fenced.Load(), c.crashes.Load())
-	if len(due) < 200 || !c.eventful() {
-		t.Error("too little happened to prove anything")
-	}
 }
 
-// mostRuns is how often the time of breaking is repeated for a chain in which too little happens.
-const mostRuns = 5
-
-// eventful tells whether the chain has seen enough to prove something.
-func (c *chain) eventful() bool { return c.commits.Load() >= 20 && c.fenced.Load() > 0 }
+// disturb kills nodes and replaces links at even intervals between the kills. On a busy machine an instance may be
+// replaced before it has begun to work, so the replacements go on until a zombie has been fenced.
+func (c *chain) disturb(random *rand.Rand) {
+	breaker, replaced := c.breaker(random), 0
+	replace := func() {
+		c.replaceOne(random, replaced%2 == 1)
+		replaced++
+	}
+	for round := range lab.Rounds(c.t, c.kills) {
+		breaker.killOne()
+		if replaced*c.kills <= round*c.replacements {
+			replace()
+		}
+	}
+	c.c.Until(lab.Patience, "a zombie is fenced", func(context.Context) error {
+		if c.fenced.Load() > 0 || c.t.Failed() {
+			return nil
+		}
+		replace()
+		awaitMore(c.t, c.c, &c.commits, 20)
+		return errors.New("none was")
+	})
+	c.t.Logf("killed: %v; %d links replaced", breaker.killed, replaced)
+}
 
 // breaker kills what the chain rests on.
 func (c *chain) breaker(random *rand.Rand) *breaker {
-	b := &breaker{t: c.t, c: c.c, random: random, topics: []string{c.source, c.sink}}
+	b := &breaker{
+		t: c.t, c: c.c, random: random, topics: []string{c.source, c.sink}, pace: c.pace, progress: &c.commits, steps: 4,
+	}
 	b.targets = []target{
 		b.leaderOf(c.sink), b.leaderOf(c.source),
 		coordinatorOf("coordinator of the group", groupKey, func() string { return c.group }),
@@ -313,17 +348,14 @@ func (c *chain) breaker(random *rand.Rand) *breaker {
 	return b
 }
 
-// replaceSome has links replaced now and then. Every other instance that is a process crashes at that, in the
-// middle of a transaction; the rest work on until they are fenced. So even a short run has both.
-func (c *chain) replaceSome(random *rand.Rand, done *atomic.Bool) {
-	for crash := random.IntN(2) == 0; !done.Load() && !c.t.Failed(); crash = !crash {
-		lab.Pass(c.t.Context(), c.pace+time.Duration(random.IntN(3000))*time.Millisecond)
-		l := c.links[random.IntN(links)]
-		before := l.process.get()
-		l.replace()
-		if before != nil && crash && before.kill() {
-			c.crashes.Add(1)
-		}
+// replaceOne replaces the instance of a link. With crash, an instance that is a process is killed in the middle of its
+// work; any other one works on until it is fenced.
+func (c *chain) replaceOne(random *rand.Rand, crash bool) {
+	l := c.links[random.IntN(links)]
+	before := l.process.get()
+	l.replace()
+	if before != nil && crash && before.kill() {
+		c.crashes.Add(1)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 
 	"github.com/chronik-go/chronik/tests/cluster/drive"
 	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/cluster/load"
 	"github.com/chronik-go/chronik/tests/node"
 )
 
@@ -25,23 +27,12 @@ func TestMain(m *testing.M) {
 	os.Exit(node.Main(&server, m.Run))
 }
 
-// usualTime is how long both tests together break something.
-const usualTime = 2 * time.Minute
-
-// stretch is how long one of the two tests breaks something.
-func stretch(t *testing.T) time.Duration {
-	all := usualTime
-	if text := os.Getenv("CHRONIK_TXN_TIME"); text != "" {
-		given, err := time.ParseDuration(text)
-		if err != nil {
-			t.Fatal(err)
-		}
-		all = given
-	} else if testing.Short() {
-		all /= 4
-	}
-	return all / 2
-}
+// How many faults a test causes. lab.Rounds adds more in a soak run.
+const (
+	kills         = 30 // of nodes, under clients in this process
+	programKills  = 20 // of nodes, under client programs
+	troubleRounds = 16 // of the nemesis, each with faults on one or two nodes
+)
 
 // seeded returns random numbers, and prints what repeats them.
 func seeded(t *testing.T) *rand.Rand {
@@ -56,18 +47,12 @@ const (
 	transactionsTopic = "__transaction_state"
 )
 
-// What nodes log of a peer that is killed, of those that ask it for something, and of a disk that others
-// use too.
-var warnings = []string{
-	`^(link is down|cannot connect to node)$`,
-	`^(cannot allocate producer ids|broker could not register with the cluster; retrying)$`,
-	`^disk (is slow to sync the write-ahead log|sync has finished)`, `^actor is slow to handle a message$`,
-}
-
-// running starts three nodes with topics of so many partitions.
+// running starts three nodes with topics of so many partitions. Their links do not time out, which spares a starved
+// machine most of its elections; a killed node is noticed by its closed sockets.
 func running(t *testing.T, partitions int32, topics ...string) *lab.Cluster {
 	t.Helper()
-	return runningOn(t, lab.Options{Warnings: warnings}, partitions, topics...)
+	patientLinks := "CHRONIK_LIMITS_PEER_SILENCE=" + lab.Patience.String()
+	return runningOn(t, lab.Options{Env: []string{patientLinks}}, partitions, topics...)
 }
 
 // runningOn starts three nodes on what the options say of their machines.
@@ -79,8 +64,6 @@ func runningOn(t *testing.T, options lab.Options, partitions int32, topics ...st
 		"CHRONIK_GROUPS_OFFSETS_PARTITIONS=5", "CHRONIK_TRANSACTIONS_STATE_PARTITIONS=5",
 		"CHRONIK_GROUPS_INITIAL_REBALANCE_DELAY=100ms", "CHRONIK_GROUPS_MIN_SESSION_TIME=1s",
 		"CHRONIK_GROUPS_CONSUMER_HEARTBEAT_INTERVAL=300ms", "CHRONIK_GROUPS_CONSUMER_SESSION_TIME=3s",
-		// Nodes share a machine with clients, some of which are Java processes that start: a turn may take long.
-		"CHRONIK_LIMITS_HOLD_TIME=10s",
 	}, options.Env...)
 	c := lab.New(t, options)
 	c.StartAll()
@@ -98,7 +81,11 @@ type breaker struct {
 	random  *rand.Rand
 	targets []target
 	topics  []string // whose replicas have to be in sync before the next node is killed
-	kills   map[string]int
+	// The clients under test follow pace, and progress counts their steps. Each kill comes after at least so many steps.
+	pace     *load.Pace
+	progress *atomic.Int64
+	steps    int64
+	killed   map[string]int // by target
 }
 
 // target is something whose leader is killed.
@@ -139,37 +126,58 @@ func coordinatorOf(name string, kind int8, key func() string) target {
 	}}
 }
 
-// between is how long the cluster is left alone after everything is in sync.
-const between = 1500 * time.Millisecond
+// awaitMore returns when a counter has grown by so much.
+func awaitMore(t *testing.T, c *lab.Cluster, counter *atomic.Int64, more int64) {
+	t.Helper()
+	want := counter.Load() + more
+	c.Until(lab.Patience, "the clients make progress", func(context.Context) error {
+		if missing := want - counter.Load(); missing > 0 && !t.Failed() {
+			return fmt.Errorf("%d of %d steps are missing", missing, more)
+		}
+		return nil
+	})
+}
 
-// run breaks something until the time is up. The last node that it kills is back and in sync when it returns.
-func (b *breaker) run(stretch time.Duration) {
+// killOne waits until the clients have recovered from the last kill, and then kills a node while they work at full
+// speed. The node is back and in sync when killOne returns.
+func (b *breaker) killOne() {
 	b.t.Helper()
-	b.kills = map[string]int{}
-	for end := time.Now().Add(stretch); time.Now().Before(end); {
-		lab.Pass(b.t.Context(), between)
-		one := b.targets[b.random.IntN(len(b.targets))]
-		var victim int32
-		b.c.Until(lab.Patience, one.name, func(ctx context.Context) (err error) {
-			victim, err = one.find(ctx, b.c.Running()[0])
-			if err == nil && victim <= 0 {
-				err = fmt.Errorf("there is none")
-			}
-			return err
-		})
+	awaitMore(b.t, b.c, b.progress, 1)
+	one := b.targets[b.random.IntN(len(b.targets))]
+	var victim int32
+	b.c.Until(lab.Patience, one.name, func(ctx context.Context) (err error) {
+		victim, err = one.find(ctx, b.c.Running()[0])
+		if err == nil && victim <= 0 {
+			err = fmt.Errorf("there is none")
+		}
+		return err
+	})
+	b.pace.Burst(func() {
+		awaitMore(b.t, b.c, b.progress, b.steps+b.random.Int64N(b.steps))
 		b.c.Node(victim).Kill()
-		b.kills[one.name]++
-		lab.Pass(b.t.Context(), time.Duration(b.random.IntN(1000))*time.Millisecond)
-		b.c.Node(victim).Start()
-		b.c.AwaitInSync(lab.Patience, append(b.topics, groupsTopic, transactionsTopic)...)
+	})
+	if b.killed == nil {
+		b.killed = map[string]int{}
 	}
-	b.t.Logf("killed: %v", b.kills)
+	b.killed[one.name]++
+	lab.Pass(b.t.Context(), time.Duration(b.random.IntN(1000))*time.Millisecond)
+	b.c.Node(victim).Start()
+	b.c.AwaitInSync(lab.Patience, append(b.topics, groupsTopic, transactionsTopic)...)
+}
+
+// run kills so many nodes, one after the other.
+func (b *breaker) run(count int) {
+	b.t.Helper()
+	for range lab.Rounds(b.t, count) {
+		b.killOne()
+	}
+	b.t.Logf("killed: %v", b.killed)
 }
 
 // impatient are the options of all clients here: they look again soon for what they miss.
 func impatient(c *lab.Cluster, seed int, more ...kgo.Opt) []kgo.Opt {
 	return append(append(c.Impatient(c.Seeds()[seed%3]),
 		kgo.SeedBrokers(c.Seeds()...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
-		kgo.FetchMaxWait(200*time.Millisecond), kgo.ConcurrentTransactionsBackoff(5*time.Millisecond),
+		kgo.FetchMaxWait(500*time.Millisecond), kgo.ConcurrentTransactionsBackoff(5*time.Millisecond),
 	), more...)
 }

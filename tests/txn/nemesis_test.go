@@ -51,28 +51,32 @@ var troubles = []trouble{
 func hasNetwork(n *nemesis) bool { return n.network != nil }
 func hasDrives(n *nemesis) bool  { return n.drives != nil }
 
-// run makes trouble, of one or two nodes at a time, until the time is up. Half of the time everything is in sync
-// again before the next trouble, and half of the time that comes while the last one heals.
-func (n *nemesis) run(stretch time.Duration, topics ...string) {
+// run makes trouble, of one or two nodes at a time, while the writers work at full speed. Half of the time everything
+// is in sync and transactions commit again before the next trouble, and half of the time that comes while the last one
+// heals.
+func (n *nemesis) run(l *clients, topics ...string) {
 	n.t.Helper()
 	n.done = map[string]int{}
 	possible := slices.DeleteFunc(slices.Clone(troubles), func(one trouble) bool {
 		return one.needs != nil && !one.needs(n)
 	})
 	var bag []trouble // each comes before any comes again
-	for end := time.Now().Add(stretch); time.Now().Before(end); {
+	for range lab.Rounds(n.t, troubleRounds) {
 		var ends []func()
-		for _, i := range n.random.Perm(len(n.c.Members()))[:1+n.random.IntN(2)] {
-			if len(bag) == 0 {
-				bag = slices.Clone(possible)
-				n.random.Shuffle(len(bag), func(i, j int) { bag[i], bag[j] = bag[j], bag[i] })
+		l.pace.Burst(func() {
+			n.pass(50*time.Millisecond, 200*time.Millisecond)
+			for _, i := range n.random.Perm(len(n.c.Members()))[:1+n.random.IntN(2)] {
+				if len(bag) == 0 {
+					bag = slices.Clone(possible)
+					n.random.Shuffle(len(bag), func(i, j int) { bag[i], bag[j] = bag[j], bag[i] })
+				}
+				one := bag[0]
+				bag = bag[1:]
+				n.t.Logf("%s: node %d: %s", time.Now().Format("15:04:05.000"), n.c.Members()[i].ID, one.name)
+				ends = append(ends, one.begin(n, n.c.Members()[i]))
+				n.done[one.name]++
 			}
-			one := bag[0]
-			bag = bag[1:]
-			n.t.Logf("%s: node %d: %s", time.Now().Format("15:04:05.000"), n.c.Members()[i].ID, one.name)
-			ends = append(ends, one.begin(n, n.c.Members()[i]))
-			n.done[one.name]++
-		}
+		})
 		n.pass(200*time.Millisecond, 2500*time.Millisecond)
 		for _, end := range ends {
 			if end != nil {
@@ -82,8 +86,8 @@ func (n *nemesis) run(stretch time.Duration, topics ...string) {
 		n.startAll()
 		if n.random.IntN(2) == 0 {
 			n.c.AwaitInSync(lab.Patience, topics...)
+			awaitMore(n.t, n.c, &l.counts.committed, writers)
 		}
-		n.pass(200*time.Millisecond, time.Second)
 	}
 	n.c.AwaitInSync(lab.Patience, topics...)
 	n.t.Logf("trouble: %v", n.done)
@@ -286,13 +290,10 @@ func newNetwork(t *testing.T) *wire.Network {
 // What nodes log of all this, and nothing worse: no actor fails and no node gives up but for want of room.
 var (
 	noRoom   = []string{"no space left on device"}
-	troubled = append([]string{
+	troubled = []string{
 		`^disk is nearly full; refusing new data$`, `^disk is full; the write-ahead log refuses new entries$`,
 		`^write-ahead log has failed; stopping the node$`, `^node stops serving clients$`,
 		`^chronik stopped after an error$`,
-		`^cannot release files of the write-ahead log$`, `^groups did not answer a request for a checkpoint in time$`,
-		`^serving clients before all partitions have a leader$`,
-		// A coordinator that was cut off sends its markers late, and is refused.
-		`^partition refused a transaction marker: it knows a later coordinator$`,
-	}, warnings...)
+		`^cannot release files of the write-ahead log$`,
+	}
 )

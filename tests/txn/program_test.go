@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/chronik-go/chronik/tests/cluster/lab"
 )
 
 // programsVariable names the folder of the client programs that doc.go lists. They need Java, Python and what
@@ -84,7 +86,7 @@ func (p *program) thaw()  { _ = p.command.Process.Signal(syscall.SIGCONT) }
 // stop lets the program end in order and returns how it did.
 func (p *program) stop() error {
 	_ = p.orders.Close() // it may have ended by itself
-	timer := time.AfterFunc(opTime, func() { _ = p.command.Process.Kill() })
+	timer := time.AfterFunc(lab.Patience, func() { _ = p.command.Process.Kill() })
 	defer timer.Stop()
 	return p.await()
 }

@@ -16,10 +16,14 @@ import (
 // groupInstances is to how many instances a streams group grows.
 const groupInstances = 6
 
+// linesPerStep is how many lines are written between two changes of the number of instances.
+const linesPerStep = 600
+
 // TestAStreamsGroupCountsWordsOnce has an application whose tasks the brokers give out grow from one
 // instance to six and shrink back, some of them killed, while lines are written. Each word must be counted
 // once; see TestEveryWordIsCountedOnce.
 func TestAStreamsGroupCountsWordsOnce(t *testing.T) {
+	t.Parallel()
 	path := programPath(t, "count-in-group")
 	random := seeded(t)
 	a := &counting{t: t, path: path, id: "in-group", dir: t.TempDir(), instances: make([]slot, groupInstances)}
@@ -34,9 +38,12 @@ func TestAStreamsGroupCountsWordsOnce(t *testing.T) {
 	feeding := rand.New(rand.NewPCG(random.Uint64(), 0))
 	working.Go(func() { lines, counts = a.feed(feeding, &done) })
 	a.await()
-	pause := stretch(t) / (2 * groupInstances)
+	pause := func() {
+		awaitMore(t, a.c, &a.fed, linesPerStep)
+		lab.Pass(t.Context(), lab.Soak(t)/(2*groupInstances))
+	}
 	for number := 1; number < groupInstances; number++ {
-		lab.Pass(t.Context(), pause)
+		pause()
 		a.start(number)
 		if number%2 == 0 {
 			dead := random.IntN(number)
@@ -45,7 +52,7 @@ func TestAStreamsGroupCountsWordsOnce(t *testing.T) {
 			a.start(dead)
 		}
 	}
-	a.c.Until(opTime, "each task with a state has a copy on another process", a.copied)
+	a.c.Until(lab.Patience, "each task with a state has a copy on another process", a.copied)
 	for number := groupInstances - 1; number > 0; number-- {
 		if one := a.instances[number].get(); number%2 == 0 {
 			one.kill()
@@ -53,11 +60,11 @@ func TestAStreamsGroupCountsWordsOnce(t *testing.T) {
 		} else if err := one.stop(); err != nil {
 			t.Error(err)
 		}
-		lab.Pass(t.Context(), pause)
+		pause()
 	}
 	done.Store(true)
 	working.Wait()
-	a.c.Until(opTime, "all lines are taken", func(ctx context.Context) error {
+	a.c.Until(lab.Patience, "all lines are taken", func(ctx context.Context) error {
 		return taken(ctx, a.c, a.id, linesTopic, lines)
 	})
 	a.awaitTotals(counts)
@@ -83,7 +90,7 @@ func hurryGroups(t *testing.T, c *lab.Cluster) {
 		all.Configs = append(all.Configs, one)
 	}
 	r.Resources = append(r.Resources, all)
-	c.Until(opTime, "the brokers take their configs", func(ctx context.Context) error {
+	c.Until(lab.Patience, "the brokers take their configs", func(ctx context.Context) error {
 		answer, err := c.Running()[0].Ask(ctx, r)
 		if err != nil {
 			return err

@@ -40,6 +40,9 @@ func check(t *testing.T, h *history.History) {
 type clients struct {
 	t       *testing.T
 	book    book
+	counts  counts
+	pace    *load.Pace
+	seen    [readers]atomic.Int64 // records, by reader
 	done    atomic.Bool
 	writers []*writer
 	writing sync.WaitGroup
@@ -49,21 +52,26 @@ type clients struct {
 }
 
 func startClients(t *testing.T, c *lab.Cluster, random *rand.Rand) *clients {
-	l := &clients{t: t, reader: &reader{c, ledgerTopic, ledgerPlaces}}
+	l := &clients{t: t, reader: &reader{c, ledgerTopic, ledgerPlaces}, pace: load.NewPace(400 * time.Millisecond)}
 	for n := range writers {
 		w := &writer{
 			t: t, c: c, book: &l.book, id: fmt.Sprint("writer-", n), topic: ledgerTopic, places: ledgerPlaces,
-			random: rand.New(rand.NewPCG(random.Uint64(), 0)), done: &l.done,
+			random: rand.New(rand.NewPCG(random.Uint64(), 0)), done: &l.done, counts: &l.counts, pace: l.pace,
 		}
 		l.writers = append(l.writers, w)
 		l.writing.Go(w.run)
 	}
 	following, stop := context.WithCancel(t.Context())
 	l.stop = stop
-	t.Cleanup(stop)
+	t.Cleanup(func() {
+		l.done.Store(true)
+		l.writing.Wait()
+		l.reading.Wait()
+	})
 	for n := range readers {
 		l.reading.Go(func() {
-			seen, err := l.reader.follow(following, func(history.Seen) bool { return false }, kgo.Rack(fmt.Sprint(n)))
+			count := func(history.Seen) bool { l.seen[n].Add(1); return false }
+			seen, err := l.reader.follow(following, count, kgo.Rack(fmt.Sprint(n)))
 			if following.Err() == nil {
 				t.Error(err)
 			}
@@ -79,10 +87,11 @@ func startClients(t *testing.T, c *lab.Cluster, random *rand.Rand) *clients {
 func (l *clients) check() {
 	t := l.t
 	t.Helper()
+	l.reader.c.Until(lab.Patience, "enough happens to prove something", l.eventful)
 	l.done.Store(true)
 	l.writing.Wait()
 	for _, w := range l.writers {
-		if err := w.finish(); err != nil {
+		if err := lab.Poll(t.Context(), lab.Patience, func(context.Context) error { return w.finish() }); err != nil {
 			t.Errorf("%s cannot end its last transaction: %v", w.id, err)
 		}
 	}
@@ -97,14 +106,33 @@ func (l *clients) check() {
 	l.reading.Wait()
 	l.book.Final = final
 	check(t, &l.book.History)
-	report(t, l.writers, &l.book)
+	t.Logf("%s; %d records in the end", &l.counts, len(final))
+}
+
+// eventful returns an error while the history holds too little to judge by.
+func (l *clients) eventful(context.Context) error {
+	if l.t.Failed() {
+		return nil
+	}
+	if c := &l.counts; c.committed.Load() < 50 || c.aborted.Load() == 0 || c.fenced.Load() == 0 {
+		return fmt.Errorf("so far %s", c)
+	}
+	for n := range readers {
+		if l.seen[n].Load() == 0 {
+			return fmt.Errorf("reader %d has got nothing", n)
+		}
+	}
+	return nil
 }
 
 func TestNoAnomaliesWhileCoordinatorsAndLeadersAreKilled(t *testing.T) {
+	t.Parallel()
 	random := seeded(t)
 	c := running(t, ledgerPlaces, ledgerTopic)
 	l := startClients(t, c, random)
-	breaker := &breaker{t: t, c: c, random: random, topics: []string{ledgerTopic}}
+	breaker := &breaker{
+		t: t, c: c, random: random, topics: []string{ledgerTopic}, pace: l.pace, progress: &l.counts.committed, steps: 10,
+	}
 	breaker.targets = []target{
 		breaker.leaderOf(ledgerTopic),
 		coordinatorOf("coordinator of a transaction", transactionKey, func() string {
@@ -112,7 +140,7 @@ func TestNoAnomaliesWhileCoordinatorsAndLeadersAreKilled(t *testing.T) {
 		}),
 	}
 	awaitCoordinators(t, c)
-	breaker.run(stretch(t))
+	breaker.run(kills)
 	l.check()
 }
 
@@ -123,6 +151,7 @@ const ordersTopic, ordersPlaces = "orders", 3
 // afterwards: the history of transactions has no anomaly, every record that was acknowledged outside of them is
 // there once and in order, and all replicas are the same.
 func TestNoAnomaliesWhateverBreaks(t *testing.T) {
+	t.Parallel()
 	random := seeded(t)
 	folders, drives := newDrives(t)
 	network := newNetwork(t)
@@ -140,16 +169,16 @@ func TestNoAnomaliesWhateverBreaks(t *testing.T) {
 	l := startClients(t, c, random)
 	plain, err := load.Start(load.Options{
 		Topic: ordersTopic, Partitions: ordersPlaces, Seeds: c.Seeds(), Impatient: c.Impatient, Rate: 200, Bytes: 500,
-		AnswerTime: 2 * time.Second,
+		AnswerTime: 2 * time.Second, Tick: 200 * time.Millisecond,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(plain.Close)
 	awaitCoordinators(t, c)
-	n.run(stretch(t)/2, ledgerTopic, ordersTopic, groupsTopic, transactionsTopic)
+	n.run(l, ledgerTopic, ordersTopic, groupsTopic, transactionsTopic)
 	l.check()
-	ctx, cancel := context.WithTimeout(t.Context(), opTime)
+	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()
 	if err := plain.Stop(ctx); err != nil {
 		t.Fatalf("producers must see no error: %v", err)
@@ -164,28 +193,6 @@ func TestNoAnomaliesWhateverBreaks(t *testing.T) {
 	for _, topic := range []string{ledgerTopic, ordersTopic} {
 		if err := c.SameReplicas(ctx, topic, view[topic]); err != nil {
 			t.Error(err)
-		}
-	}
-}
-
-// report prints what the history holds, and fails the test if that is nothing to judge by.
-func report(t *testing.T, all []*writer, b *book) {
-	t.Helper()
-	var sum counts
-	for _, w := range all {
-		sum.committed.Add(w.counts.committed.Load())
-		sum.aborted.Add(w.counts.aborted.Load())
-		sum.undecided.Add(w.counts.undecided.Load())
-		sum.fenced.Add(w.counts.fenced.Load())
-	}
-	t.Logf("%d transactions committed, %d aborted, %d undecided, %d fenced; %d records in the end",
-		sum.committed.Load(), sum.aborted.Load(), sum.undecided.Load(), sum.fenced.Load(), len(b.Final))
-	if sum.committed.Load() < 50 || sum.aborted.Load() == 0 || sum.fenced.Load() == 0 {
-		t.Error("too little happened to prove anything")
-	}
-	for _, one := range b.Readers {
-		if len(one.Seen) == 0 {
-			t.Errorf("%s got nothing", one.Name)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"math/rand/v2"
 	"path/filepath"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/cluster/load"
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
@@ -24,6 +26,8 @@ const (
 	wordPlaces              = 4
 	words                   = 100
 	wordInstances           = 2
+	// disturbances is how often an instance is crashed or frozen, and linesBetween how many lines are written before each.
+	disturbances, linesBetween = 4, 1000
 	// deadAfter is longer than the group takes to give up an instance that is silent; count-words has the time.
 	deadAfter = 6 * time.Second
 )
@@ -39,6 +43,7 @@ type counting struct {
 	crashes   int
 	freezes   int
 	replaced  atomic.Int64 // threads
+	fed       atomic.Int64 // lines that are acknowledged
 }
 
 // start runs an instance. It keeps its state where the one before it in this place did.
@@ -76,12 +81,17 @@ func (a *counting) end() {
 }
 
 // disturb crashes instances and, in turn, freezes them until the others have taken over their work.
-func (a *counting) disturb(random *rand.Rand, done *atomic.Bool) {
-	for crash := true; !done.Load() && !a.t.Failed(); crash = !crash {
-		lab.Pass(a.t.Context(), time.Duration(5000+random.IntN(4000))*time.Millisecond)
+func (a *counting) disturb(random *rand.Rand, rounds iter.Seq[int]) {
+	for round := range rounds {
+		// The feed has a deadline for each write, and fails the test at it.
+		for want := a.fed.Load() + linesBetween + random.Int64N(linesBetween/2); a.fed.Load() < want; {
+			if lab.Pass(a.t.Context(), 100*time.Millisecond); a.t.Failed() {
+				return
+			}
+		}
 		number := random.IntN(wordInstances)
 		one := a.instances[number].get()
-		if crash {
+		if round%2 == 0 {
 			one.kill()
 			a.crashes++
 			a.start(number)
@@ -116,11 +126,12 @@ func (a *counting) feed(random *rand.Rand, done *atomic.Bool) (lines int64, coun
 			records = append(records, &kgo.Record{Topic: linesTopic, Partition: p, Value: value})
 		}
 		lines += int64(len(records))
-		ctx, cancel := context.WithTimeout(a.t.Context(), opTime)
+		ctx, cancel := context.WithTimeout(a.t.Context(), lab.Patience)
 		if err := client.ProduceSync(ctx, records...).FirstErr(); err != nil {
 			a.t.Errorf("write the lines: %v", err)
 		}
 		cancel()
+		a.fed.Store(lines)
 		lab.Pass(a.t.Context(), 20*time.Millisecond)
 	}
 	return lines, counts
@@ -132,8 +143,8 @@ func (a *counting) changelog() string   { return a.id + "-counts-changelog" }
 
 // await returns when the application has made its topics and opened a transaction.
 func (a *counting) await() {
-	a.c.AwaitInSync(opTime, a.repartition(), a.changelog())
-	a.c.Until(opTime, "the application begins a transaction", func(ctx context.Context) error {
+	a.c.AwaitInSync(lab.Patience, a.repartition(), a.changelog())
+	a.c.Until(lab.Patience, "the application begins a transaction", func(ctx context.Context) error {
 		_, err := a.coordinator().find(ctx, nil)
 		return err
 	})
@@ -160,6 +171,7 @@ func (a *counting) coordinator() target {
 // TestEveryWordIsCountedOnce takes the totals apart: an application without a cache writes a total for each
 // word that it takes, so of a word that came 1000 times the totals are 1 to 1000, in order.
 func TestEveryWordIsCountedOnce(t *testing.T) {
+	t.Parallel()
 	path := programPath(t, "count-words")
 	random := seeded(t)
 	a := &counting{t: t, path: path, id: "counting", dir: t.TempDir(), instances: make([]slot, wordInstances)}
@@ -176,8 +188,10 @@ func TestEveryWordIsCountedOnce(t *testing.T) {
 	working.Go(func() { lines, counts = a.feed(feeding, &done) })
 	a.await()
 	disturbing := rand.New(rand.NewPCG(random.Uint64(), 0))
-	working.Go(func() { a.disturb(disturbing, &done) })
-	b := &breaker{t: t, c: a.c, random: random}
+	var disturbed sync.WaitGroup
+	rounds := lab.Rounds(t, disturbances)
+	disturbed.Go(func() { a.disturb(disturbing, rounds) })
+	b := &breaker{t: t, c: a.c, random: random, pace: load.NewPace(0), progress: &a.fed, steps: 150}
 	b.topics = []string{linesTopic, totalsTopic, a.repartition(), a.changelog()}
 	b.targets = []target{
 		coordinatorOf("coordinator of the group", groupKey, func() string { return a.id }), a.coordinator(),
@@ -185,10 +199,11 @@ func TestEveryWordIsCountedOnce(t *testing.T) {
 	for _, topic := range b.topics {
 		b.targets = append(b.targets, b.leaderOf(topic))
 	}
-	b.run(stretch(t))
+	b.run(programKills)
+	disturbed.Wait()
 	done.Store(true)
 	working.Wait()
-	a.c.Until(opTime, "all lines are taken", func(ctx context.Context) error {
+	a.c.Until(lab.Patience, "all lines are taken", func(ctx context.Context) error {
 		return taken(ctx, a.c, a.id, linesTopic, lines)
 	})
 	a.awaitTotals(counts)
@@ -204,15 +219,12 @@ func TestEveryWordIsCountedOnce(t *testing.T) {
 	}
 	t.Logf("%d words in %d lines; %d instances crashed, %d frozen, %d threads began anew",
 		sum, lines, a.crashes, a.freezes, a.replaced.Load())
-	if sum < 1000 || a.crashes == 0 || a.freezes == 0 {
-		t.Error("too little happened to prove anything")
-	}
 }
 
 // awaitTotals returns when the last total of each word is its count.
 func (a *counting) awaitTotals(counts map[string]int64) {
 	a.t.Helper()
-	ctx, cancel := context.WithTimeout(a.t.Context(), opTime)
+	ctx, cancel := context.WithTimeout(a.t.Context(), lab.Patience)
 	defer cancel()
 	missing := map[string]bool{}
 	for word := range counts {

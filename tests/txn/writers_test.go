@@ -12,11 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/cluster/load"
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
-
-// opTime bounds what a client does in one step. Nothing should come near it.
-const opTime = 90 * time.Second
 
 // book collects a history.
 type book struct {
@@ -41,11 +39,17 @@ type writer struct {
 	random *rand.Rand
 	number int64 // of the next record
 	done   *atomic.Bool
-	counts counts
+	counts *counts
+	pace   *load.Pace
 }
 
 // counts say what writers did.
 type counts struct{ committed, aborted, undecided, fenced atomic.Int64 }
+
+func (c *counts) String() string {
+	return fmt.Sprintf("%d transactions committed, %d aborted, %d undecided, %d fenced",
+		c.committed.Load(), c.aborted.Load(), c.undecided.Load(), c.fenced.Load())
+}
 
 func (w *writer) client() *kgo.Client {
 	client, err := kgo.NewClient(impatient(w.c, w.random.IntN(3),
@@ -62,6 +66,7 @@ func (w *writer) run() {
 	for !w.done.Load() && !w.t.Failed() {
 		client := w.client()
 		for good := true; good && !w.done.Load(); {
+			w.pace.Wait(w.t.Context())
 			if w.random.IntN(10) == 0 {
 				good = w.fence(client)
 				continue
@@ -88,7 +93,7 @@ func (w *writer) finish() error {
 
 // produce writes some records in the transaction that a client has begun.
 func (w *writer) produce(client *kgo.Client) history.Transaction {
-	ctx, cancel := context.WithTimeout(w.t.Context(), opTime)
+	ctx, cancel := context.WithTimeout(w.t.Context(), lab.Patience)
 	defer cancel()
 	var t history.Transaction
 	var records []*kgo.Record
@@ -117,7 +122,7 @@ func (w *writer) produce(client *kgo.Client) history.Transaction {
 }
 
 func (w *writer) end(client *kgo.Client, how kgo.TransactionEndTry) error {
-	ctx, cancel := context.WithTimeout(w.t.Context(), opTime)
+	ctx, cancel := context.WithTimeout(w.t.Context(), lab.Patience)
 	defer cancel()
 	return client.EndTransaction(ctx, how)
 }
@@ -198,6 +203,9 @@ func (r *reader) follow(ctx context.Context, done func(history.Seen) bool, more 
 		if ctx.Err() != nil {
 			return seen, ctx.Err()
 		}
+		if errs := fetches.Errors(); len(errs) > 0 {
+			return seen, fmt.Errorf("read %s: %v", r.topic, errs)
+		}
 		var bad error
 		fetches.EachRecord(func(record *kgo.Record) {
 			value, err := history.Parse(string(record.Value))
@@ -224,7 +232,7 @@ func (r *reader) last(t *testing.T, b *book) error {
 		return err
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), opTime)
+	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()
 	end := history.Transaction{Outcome: history.Committed}
 	for p := range r.places {
@@ -243,7 +251,7 @@ func (r *reader) last(t *testing.T, b *book) error {
 // all reads from the start of each partition to the record that last wrote. It does not end while a transaction
 // is open: then what is behind it is not stable.
 func (r *reader) all(t *testing.T) ([]history.Seen, error) {
-	ctx, cancel := context.WithTimeout(t.Context(), opTime)
+	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()
 	missing := r.places
 	return r.follow(ctx, func(one history.Seen) bool {
