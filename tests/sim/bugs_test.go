@@ -72,11 +72,12 @@ func keepDeleted() func(message any) {
 
 // TestPlantedBugsAreFound checks the checkers.
 func TestPlantedBugsAreFound(t *testing.T) {
-	for i := range bugs {
+	count := len(bugs)
+	if testing.Short() {
+		count = 1
+	}
+	for i := range count {
 		b := &bugs[i]
-		if testing.Short() && i > 0 {
-			break // the detector makes a seed cost ten times as much
-		}
 		t.Run(strings.ReplaceAll(b.name, " ", "-"), func(t *testing.T) { find(t, b) })
 	}
 }

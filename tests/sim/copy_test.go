@@ -27,7 +27,7 @@ func TestAFirstCopyGoesOnAfterPowerLoss(t *testing.T) {
 			if rests {
 				w.nemesis.block(w.nodes[0], n)
 				w.nemesis.block(w.nodes[1], n)
-				w.scheduler.run(w.scheduler.now.Add(time.Second), never)
+				w.pass(time.Second)
 				w.nemesis.unblock()
 			}
 			n.crash("half-way")

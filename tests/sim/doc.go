@@ -1,6 +1,6 @@
 // Package sim runs whole clusters in one process and in virtual time, and breaks them.
 //
-//	go test ./tests/sim                                           seeds for 25 s, and the same seed twice
+//	go test ./tests/sim                                           144 seeds (4 with -short), and all scenarios
 //	go test ./tests/sim -run TestSeeds -seed 7 -seeds 1 -story    one seed, with all that happens in it
 //	go test -tags simbugs -run Planted ./tests/sim                do the checks find planted bugs?
 //	make sim                                                      new seeds for SIMTIME, on all processors
@@ -65,6 +65,16 @@
 //
 // The operators restore directories file by file. A snapshot of a volume from when a node was alone is not
 // among their faults: it can lose records, and docs/nodes-and-disks.md says when.
+//
+// A learner's disk may be taken at any moment. That stops a group only if the learner has just confirmed its
+// promotion and the majority needs it; promotion_test.go shows that stop, and the way out of it.
+//
+// # Time bounds
+//
+// bounds_test.go asserts the bounds that docs/performance.md publishes for clusters, in virtual time: forming,
+// failover, leaving the ISR, and writes beside a frozen follower. A turn of an actor takes no virtual time, so
+// these tests judge timeouts, round trips and syncs, and not the processor. For the processor, idle_test.go
+// counts the messages and timers of an idle cluster.
 //
 // # One seed, one run
 //

@@ -100,7 +100,7 @@ func (w *world) checkReplicas(replicas map[history.Place][]int32, ends map[histo
 			if difference = w.difference(place, replicas[place], ends[place]); difference == "" {
 				break
 			}
-			w.scheduler.run(w.scheduler.now.Add(time.Second), never)
+			w.pass(time.Second)
 		}
 		if difference != "" && w.broken == nil {
 			w.violate("the replicas of %s do not become the same: %s", nameOf(place), difference)

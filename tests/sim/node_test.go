@@ -84,6 +84,9 @@ func (n *node) settings() config.Config {
 	if _, err := c.Complete(); err != nil {
 		panic(fmt.Sprintf("BUG: got %v, want settings that fit together", err))
 	}
+	if n.world.options.largeFiles {
+		return c
+	}
 	c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 64<<10, 128<<10
 	c.Storage.PlaceBytes = placeBytes[(n.world.options.seed+uint64(n.id))%uint64(len(placeBytes))]
 	c.Log.SegmentBytes, c.Log.SegmentTime = 1<<20, 20*time.Second
@@ -262,6 +265,7 @@ func (c clock) AfterFunc(d time.Duration, f func()) kit.Timer {
 	if c.life.dead {
 		return timer{}
 	}
+	c.life.node.world.timers++
 	s := c.life.node.world.scheduler
 	return timer{&s.alarms, s.alarms.Set(s.now.Add(max(d, 0)), c.life, f)}
 }

@@ -40,7 +40,7 @@ func TestOldDisksOfMostNodesDoNotComeBackAsACluster(t *testing.T) {
 				for _, n := range w.nodes[:2] {
 					n.start()
 				}
-				w.scheduler.run(w.scheduler.now.Add(time.Minute), never)
+				w.pass(time.Minute)
 				for _, n := range w.nodes[:2] {
 					if n.life != nil && n.life.serving {
 						w.violate("node %d serves with its old disk", n.id)
@@ -104,7 +104,7 @@ func TestOlderCopyIsRefusedAfterAStartWithoutADisk(t *testing.T) {
 		o.log = t.Output()
 	}
 	o.atEnd = func(w *world) {
-		n, pass := w.nodes[2], func() { w.scheduler.run(w.scheduler.now.Add(10*time.Second), never) }
+		n, pass := w.nodes[2], func() { w.pass(10 * time.Second) }
 		backup := n.disk.mem.DurableClone()
 		n.crash("a restart")
 		n.start()
@@ -220,5 +220,5 @@ func growToThree(w *world) {
 			w.violate("node %d does not join: %s", other.id, w.describe())
 		}
 	}
-	w.scheduler.run(w.scheduler.now.Add(10*time.Second), never)
+	w.pass(10 * time.Second)
 }

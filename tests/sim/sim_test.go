@@ -17,9 +17,9 @@ import (
 
 var (
 	firstSeed  = flag.Uint64("seed", 1, "first seed")
-	seedCount  = flag.Uint64("seeds", 0, "number of seeds; 0: as many as fit in the budget")
-	nodeCount  = flag.Int("nodes", 0, "TestSoak leaves out clusters of another size; 0: none")
-	onlyPeople = flag.Bool("people", false, "TestSoak leaves out runs in which people do nothing")
+	seedCount  = flag.Uint64("seeds", 0, "number of seeds; 0: 144, or 4 with -short")
+	nodeCount  = flag.Int("nodes", 0, "a soak run leaves out clusters of another size; 0: none")
+	onlyPeople = flag.Bool("people", false, "a soak run leaves out runs in which people do nothing")
 	every      = flag.Bool("every", false, "people also do what nodes cannot bear yet")
 	deed       = flag.String("deed", "", "the name of one thing that people also do though nodes cannot bear it yet")
 	verbose    = flag.Bool("story", false, "print what happens in each run, and what the nodes log")
@@ -28,12 +28,15 @@ var (
 // runLength is for how long things go wrong in the run of a seed.
 const runLength = 5 * time.Minute
 
-// budget is how long TestSeeds goes on.
-func budget() time.Duration {
-	if testing.Short() {
-		return 5 * time.Second
+// seeds is how many seeds TestSeeds runs. Any four in a row have every kind of cluster: see nodesOf.
+func seeds() uint64 {
+	switch {
+	case *seedCount > 0:
+		return *seedCount
+	case testing.Short():
+		return 4
 	}
-	return 25 * time.Second
+	return 144
 }
 
 // TestMain lets garbage gather: a run makes much of it and keeps little.
@@ -93,10 +96,12 @@ func tell(t *testing.T, r result) {
 		t.Log(strings.Join(r.story, "\n"))
 	}
 	if r.broken != nil {
-		last := r.story[max(0, len(r.story)-40):]
-		t.Errorf("seed %d: %v\n%s\n%s", r.seed, r.broken, strings.Join(last, "\n"), again(r.seed))
+		t.Errorf("seed %d: %v\n%s\n%s", r.seed, r.broken, lastOf(r.story), again(r.seed))
 	}
 }
+
+// lastOf returns the end of the story of a run.
+func lastOf(story []string) string { return strings.Join(story[max(0, len(story)-40):], "\n") }
 
 // total is what several runs came to.
 type total struct {
@@ -149,13 +154,23 @@ func (s *total) report(took time.Duration) string {
 	return strings.TrimSuffix(text, ",")
 }
 
-// TestSeeds runs clusters of 3 and 5 nodes, each with the faults and clients of its seed.
+// TestSeeds runs clusters, each with the faults and clients of its seed: a fixed number of seeds, or new ones
+// for as long as timeVariable says.
 func TestSeeds(t *testing.T) {
+	switch {
+	case os.Getenv(workerVariable) != "":
+		soakWorker(t)
+	case os.Getenv(timeVariable) != "":
+		soak(t)
+	default:
+		runSeeds(t)
+	}
+}
+
+// runSeeds runs a fixed number of seeds, up to the first that fails.
+func runSeeds(t *testing.T) {
 	begun, sum := time.Now(), newTotal()
-	for seed := *firstSeed; ; seed++ {
-		if *seedCount > 0 && seed >= *firstSeed+*seedCount || *seedCount == 0 && time.Since(begun) > budget() {
-			break
-		}
+	for seed := *firstSeed; seed < *firstSeed+seeds(); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := simulate(t, optionsOf(seed))
 			sum.add(r)
@@ -198,7 +213,7 @@ func TestCrashedNodesAreForgotten(t *testing.T) {
 		o := optionsOf(seed)
 		o.length = 2 * time.Minute
 		o.atEnd = func(w *world) {
-			w.scheduler.run(w.scheduler.now.Add(time.Minute), never) // connections end whose ends were told of nothing
+			w.pass(time.Minute) // connections end whose ends were told of nothing
 			crashed = len(w.dead) > 0
 			if kept := inMemory(w.dead); kept > 0 {
 				t.Errorf("got %d crashed nodes that are still in memory, want none", kept)

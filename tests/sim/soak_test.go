@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// Environment of TestSoak: for how long, and of its workers: who of how many this is.
+// Environment of a soak run: its duration, and for each worker process its number and how many there are.
 const (
 	timeVariable   = "CHRONIK_SIM_TIME"
 	workerVariable = "CHRONIK_SIM_WORKER"
@@ -64,13 +64,19 @@ func (s *total) merge(e *exported) {
 	s.counts.add(counts{c[0], c[1], c[2], c[3], c[4], c[5], c[6], c[7], c[8], c[9], c[10], c[11], c[12], c[13]})
 }
 
-// TestSoak runs new seeds for a time, in as many processes as there are processors: the random numbers of a process
-// come from one seed at a time.
-func TestSoak(t *testing.T) {
+// soakTime returns the duration of a soak run.
+func soakTime(t *testing.T) time.Duration {
 	length, err := time.ParseDuration(os.Getenv(timeVariable))
 	if err != nil {
-		t.Skipf("%s is not set to a time: make sim does so", timeVariable)
+		t.Fatalf("%s: %v", timeVariable, err)
 	}
+	return length
+}
+
+// soak runs new seeds for a time, in as many processes as there are processors: the random numbers of a process
+// come from one seed at a time.
+func soak(t *testing.T) {
+	length := soakTime(t)
 	begun, sum := time.Now(), newTotal()
 	first := *firstSeed
 	if first == 1 {
@@ -107,7 +113,7 @@ const mark = "outcome: "
 
 // work runs one worker.
 func work(t *testing.T, first uint64, i, workers int, length time.Duration) (*outcome, error) {
-	command := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestWorker$", "-test.v", "-seed", fmt.Sprint(first),
+	command := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestSeeds$", "-test.v", "-seed", fmt.Sprint(first),
 		"-nodes", fmt.Sprint(*nodeCount), fmt.Sprintf("-people=%t", *onlyPeople), fmt.Sprintf("-every=%t", *every), "-test.timeout", flag.Lookup("test.timeout").Value.String())
 	command.Env = append(os.Environ(), "GOMAXPROCS=1", fmt.Sprintf("%s=%d/%d", workerVariable, i, workers),
 		fmt.Sprintf("%s=%v", timeVariable, length))
@@ -121,16 +127,13 @@ func work(t *testing.T, first uint64, i, workers int, length time.Duration) (*ou
 	return nil, fmt.Errorf("%v without an outcome:\n%s", err, said[max(0, len(said)-4000):])
 }
 
-// TestWorker is what TestSoak starts.
-func TestWorker(t *testing.T) {
+// soakWorker runs this process's share of the seeds of a soak run, and prints the outcome.
+func soakWorker(t *testing.T) {
 	var i, workers uint64
 	if _, err := fmt.Sscanf(os.Getenv(workerVariable), "%d/%d", &i, &workers); err != nil {
-		t.Skip("it is for TestSoak")
+		t.Fatalf("%s: %v", workerVariable, err)
 	}
-	length, err := time.ParseDuration(os.Getenv(timeVariable))
-	if err != nil {
-		t.Fatal(err)
-	}
+	length := soakTime(t)
 	// A run keeps little, and how much changes all the time. With a ballast the heap keeps its size, and memory is
 	// not given to the system and fetched again, which takes a tenth of the time.
 	defer runtime.KeepAlive(make([]byte, 64<<20))

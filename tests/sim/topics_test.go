@@ -52,6 +52,9 @@ func (w *world) createTopics() {
 		for _, t := range w.options.topics {
 			one := kmsg.NewCreateTopicsRequestTopic()
 			one.Topic, one.NumPartitions, one.ReplicationFactor = t.name, t.partitions, t.replicas
+			if least := w.options.minISR; least != "" {
+				one.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "min.insync.replicas", Value: &least}}
+			}
 			r.Topics = append(r.Topics, one)
 		}
 		r.TimeoutMillis = 10_000

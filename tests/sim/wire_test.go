@@ -36,7 +36,9 @@ type wire struct {
 	lose    float64 // messages of raft
 	double  float64
 	pulls   int
-	copied  int // bytes that pulls have brought
+	copied  int  // bytes that pulls have brought
+	sent    int  // messages between nodes, without pings and their answers
+	resets  bool // every crash resets the connections of its node, as kill -9 does
 }
 
 // doorway is where a life listens.
@@ -89,7 +91,7 @@ func (w *wire) cut(l *life) {
 			delete(w.doors, address)
 		}
 	}
-	told := w.world.scheduler.chance(0.5)
+	told := w.world.scheduler.chance(0.5) || w.resets
 	for _, c := range slices.Clone(w.conns) {
 		switch {
 		case c.from == l:
@@ -289,6 +291,11 @@ func (c *conn) send(stream int, items []frames.Item) {
 	items = w.spoil(items)
 	if len(items) == 0 {
 		return
+	}
+	for i := range items {
+		if kind := items[i].Kind; kind != frames.Ping && kind != frames.Pong {
+			w.sent++
+		}
 	}
 	data, err := frames.Codec{}.Marshal(&frames.Frame{Items: items})
 	if err != nil {

@@ -35,6 +35,10 @@ type options struct {
 	calm   bool          // nothing goes wrong
 	digest bool          // result.digest is wanted
 	atEnd  func(*world)  // looks at a run that is over; nil: nobody does
+	script func(*world)  // takes the place of the ordinary run, beginning with nodes that are off; nil: none
+
+	largeFiles bool   // the nodes keep the default sizes of their files
+	minISR     string // min.insync.replicas of the topics; "": the default
 }
 
 // world is one run: a cluster, its clients, what goes wrong, and what must hold all the same.
@@ -62,6 +66,8 @@ type world struct {
 	crashes   int
 	dead      []weak.Pointer[life] // whoever still lives of those that have crashed keeps memory
 	story     []string             // what went wrong and when, for who looks at a failure
+	timers    int                  // that the nodes have set
+	observe   func(message any)    // sees each message before its actor, those in batches one by one; may be nil
 }
 
 type hint struct {
@@ -114,7 +120,11 @@ func simulate(t *testing.T, o options) result {
 			n.disk.lie = o.bug.lie
 		}
 	}
-	w.live()
+	if o.script != nil {
+		o.script(w)
+	} else {
+		w.live()
+	}
 	if o.atEnd != nil {
 		o.atEnd(w)
 	}
@@ -156,7 +166,7 @@ func (w *world) live() {
 			w.nemesis.tend()
 		}
 	}
-	w.scheduler.run(w.scheduler.now.Add(w.options.length), never)
+	w.pass(w.options.length)
 	w.nemesis.end()
 	for _, c := range w.clients {
 		c.finish()
@@ -180,6 +190,16 @@ func (w *world) await(within time.Duration, holds func() bool) bool {
 	w.scheduler.run(w.scheduler.now.Add(within), holds)
 	return w.broken == nil && holds()
 }
+
+// must runs until something holds, and fails the run if that takes longer than a cluster may take to heal.
+func (w *world) must(what string, holds func() bool) {
+	if !w.await(healTime, holds) {
+		w.violate("waited in vain until %s: %s", what, w.describe())
+	}
+}
+
+// pass lets time pass.
+func (w *world) pass(d time.Duration) { w.scheduler.run(w.scheduler.now.Add(d), never) }
 
 // serving tells whether all nodes serve.
 func (w *world) serving() bool {
@@ -277,6 +297,13 @@ func (w *world) watch(l *life, who kit.Address, message any) {
 	}
 	if w.options.bug != nil && w.options.bug.tamper != nil {
 		w.options.bug.tamper(message)
+	}
+	if batch, is := message.(kit.Batch); is && w.observe != nil {
+		for _, one := range batch.Messages {
+			w.observe(one)
+		}
+	} else if w.observe != nil {
+		w.observe(message)
 	}
 	switch m := message.(type) {
 	case group.LeaderChanged:
