@@ -18,14 +18,12 @@ import (
 
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/kit/kittest"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-const (
-	faultTopic = "faults"
-	patience   = 30 * time.Second
-)
+const faultTopic = "faults"
 
 // startBroker runs a whole broker with sockets on a file system in memory.
 func startBroker(t *testing.T, fs vfs.FS) *broker.Running {
@@ -34,7 +32,7 @@ func startBroker(t *testing.T, fs vfs.FS) *broker.Running {
 	settings.DataDir = dataDir
 	settings.Bind.Kafka, settings.Advertise.Kafka, settings.Bind.Metrics = "127.0.0.1:0", "127.0.0.1:0", config.Off
 	settings.Storage.ReserveBytes, settings.Storage.WALFileBytes = 0, 1<<20
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), kittest.Deadline)
 	defer cancel()
 	running, err := broker.Start(ctx, broker.Options{Config: settings, Log: zerolog.Nop(), FS: fs})
 	if err != nil {
@@ -44,7 +42,7 @@ func startBroker(t *testing.T, fs vfs.FS) *broker.Running {
 }
 
 func stopBroker(running *broker.Running) error {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), kittest.Deadline)
 	defer cancel()
 	return running.Stop(ctx)
 }
@@ -52,8 +50,10 @@ func stopBroker(running *broker.Running) error {
 func connect(t *testing.T, running *broker.Running) *kgo.Client {
 	t.Helper()
 	client, err := kgo.NewClient(kgo.SeedBrokers(running.Addr()), kgo.AllowAutoTopicCreation(),
-		kgo.ProducerLinger(0),
-		kgo.DefaultProduceTopic(faultTopic), kgo.DisableIdempotentWrite(), kgo.RecordDeliveryTimeout(patience))
+		kgo.ProducerLinger(0), kgo.DefaultProduceTopic(faultTopic), kgo.DisableIdempotentWrite(),
+		// A request that timed out on a slow machine would be repeated, and write its record twice.
+		kgo.ProduceRequestTimeout(kittest.Deadline), kgo.RequestTimeoutOverhead(kittest.Deadline),
+		kgo.RecordDeliveryTimeout(kittest.Deadline))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func connect(t *testing.T, running *broker.Running) *kgo.Client {
 
 // fetchAt returns the batch at an offset, or the error of the broker.
 func fetchAt(client *kgo.Client, offset int64) (batch.Batch, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), kittest.Deadline)
 	defer cancel()
 	metadata := kmsg.NewPtrMetadataRequest()
 	topic := kmsg.NewMetadataRequestTopic()
@@ -89,7 +89,7 @@ func fetchAt(client *kgo.Client, offset int64) (batch.Batch, error) {
 
 // fetchLed is fetchAt once the partition has its leader: one whose log is damaged gets there by a rebuild.
 func fetchLed(client *kgo.Client, offset int64) (batch.Batch, error) {
-	for end := time.Now().Add(patience); ; {
+	for end := time.Now().Add(kittest.Deadline); ; time.Sleep(time.Millisecond) {
 		b, err := fetchAt(client, offset)
 		if !errors.Is(err, kerr.NotLeaderForPartition) || time.Now().After(end) {
 			return b, err
@@ -111,6 +111,7 @@ func whileItRuns(t *testing.T, running *broker.Running) (context.Context, <-chan
 
 // TestFailingSyncStopsTheNode: nothing is acked that was not synced, and the node says why it stops.
 func TestFailingSyncStopsTheNode(t *testing.T) {
+	t.Parallel()
 	disk := vfs.NewMem()
 	var failing atomic.Bool
 	running := startBroker(t, vfs.NewFaulty(disk, func(op vfs.Op) error {
@@ -140,7 +141,7 @@ func TestFailingSyncStopsTheNode(t *testing.T) {
 		if !errors.Is(err, vfs.ErrInjected) || !strings.Contains(err.Error(), "write-ahead log") {
 			t.Errorf("got %v for a reason", err)
 		}
-	case <-time.After(patience):
+	case <-time.After(kittest.Deadline):
 		t.Fatal("the node goes on after a failed sync")
 	}
 	_ = stopBroker(running) // it says that the node had failed
@@ -166,6 +167,7 @@ func incompressible(size int) []byte {
 
 // TestFailingSyncOfASegmentStopsTheNode: what is large is synced where it stands, and that counts as much.
 func TestFailingSyncOfASegmentStopsTheNode(t *testing.T) {
+	t.Parallel()
 	disk := vfs.NewMem()
 	var failing atomic.Bool
 	running := startBroker(t, vfs.NewFaulty(disk, func(op vfs.Op) error {
@@ -197,7 +199,7 @@ func TestFailingSyncOfASegmentStopsTheNode(t *testing.T) {
 		if !errors.Is(err, vfs.ErrInjected) {
 			t.Errorf("got %v for a reason", err)
 		}
-	case <-time.After(patience):
+	case <-time.After(kittest.Deadline):
 		t.Fatal("the node goes on after a failed sync")
 	}
 	_ = stopBroker(running) // it says that the node had failed
@@ -217,6 +219,7 @@ func TestFailingSyncOfASegmentStopsTheNode(t *testing.T) {
 // TestFlippedBitIsNeverServed flips one bit of a segment while the node is down. What is served afterwards is
 // what was written; the damaged batch is KAFKA_STORAGE_ERROR.
 func TestFlippedBitIsNeverServed(t *testing.T) {
+	t.Parallel()
 	const count = 80 // enough for a stop to bring them to the segment for good
 	disk := vfs.NewMem()
 	running := startBroker(t, disk)

@@ -16,7 +16,7 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "first seed of the simulation")
-	seedCount = flag.Uint64("seeds", 0, "number of seeds; 0: 1000, fewer with -race or -short")
+	seedCount = flag.Uint64("seeds", 0, "number of seeds; 0: 1000, or 40 with -short")
 	onlyPlace = flag.Int64("place", 0, "from which size on batches go straight to their segment; 0: drawn")
 )
 
@@ -27,10 +27,8 @@ func seeds() uint64 {
 	switch {
 	case *seedCount > 0:
 		return *seedCount
-	case raceEnabled:
-		return 40
 	case testing.Short():
-		return 30
+		return 40
 	}
 	return 1000
 }
