@@ -44,20 +44,19 @@ func guard(c *config.Config) {
 	c.Audit.Topic = true
 }
 
-// member returns a client that logs in, by any mechanism.
+// member returns a client that logs in with PLAIN, which costs a key derivation only the first time at a node. With
+// SCRAM each of the many connections of the load would cost one.
 func (w *world) member(options ...kgo.Opt) *kgo.Client {
-	return w.clientOf(firstUser, firstPassword, options...)
+	return w.clientOf(plain.Auth{User: firstUser, Pass: firstPassword}.AsMechanism(), options...)
 }
 
-func (w *world) clientOf(user, password string, options ...kgo.Opt) *kgo.Client {
+// clientOf returns a client of the listeners that require a login.
+func (w *world) clientOf(mechanism sasl.Mechanism, options ...kgo.Opt) *kgo.Client {
 	var seeds []string
 	for _, n := range w.nodes {
 		seeds = append(seeds, closedAddress(n.config.Bind.Kafka))
 	}
-	mechanisms := []sasl.Mechanism{
-		scram.Auth{User: user, Pass: password}.AsSha256Mechanism(), plain.Auth{User: user, Pass: password}.AsMechanism(),
-	}
-	return w.client(append([]kgo.Opt{kgo.SeedBrokers(seeds...), kgo.SASL(mechanisms[rand.IntN(2)])}, options...)...)
+	return w.client(append([]kgo.Opt{kgo.SeedBrokers(seeds...), kgo.SASL(mechanism)}, options...)...)
 }
 
 // client returns one of the clients of the load: every other one logs in.
@@ -73,7 +72,7 @@ func (l *load) client(number int, options ...kgo.Opt) *kgo.Client {
 func (l *load) admit() {
 	client := l.world.client(kgo.RequestRetries(0)) // or a change could be made once more, after the next one
 	defer client.Close()
-	for i := 0; l.running(100 * time.Millisecond); i++ {
+	for i := 0; l.running(userPace); i++ {
 		user, password := fmt.Sprintf("user-%d", i), fmt.Sprintf("secret-%d", i)
 		if l.setPassword(client, user, password) != nil {
 			continue // nobody knows whether it was made
@@ -94,24 +93,27 @@ func (l *load) admit() {
 
 // wantLogin waits until a user gets in, or until it does not any more: a node may hear of a change late.
 func (l *load) wantLogin(user, password string, in bool) {
-	for begun := time.Now(); l.ctx.Err() == nil; l.running(10 * time.Millisecond) {
+	for begun := time.Now(); l.ctx.Err() == nil; l.running(recordPace) {
 		err := l.tryLogin(user, password)
 		if in && err == nil || !in && errors.Is(err, kerr.SaslAuthenticationFailed) {
 			return
 		}
-		if time.Since(begun) > deadline {
-			l.ledger.violation("%s comes with its last password for %v, and gets %v; it should get in: %t", user, deadline,
-				err, in)
+		if time.Since(begun) > requestDeadline {
+			l.ledger.violation("%s comes with its last password for %v, and gets %v; it should get in: %t", user,
+				requestDeadline, err, in)
 			return
 		}
 	}
 }
 
-// tryLogin returns nil if a user gets in.
+// tryLogin returns nil if a user gets in, with SCRAM or with PLAIN.
 func (l *load) tryLogin(user, password string) error {
-	client := l.world.clientOf(user, password)
+	mechanisms := []sasl.Mechanism{
+		scram.Auth{User: user, Pass: password}.AsSha256Mechanism(), plain.Auth{User: user, Pass: password}.AsMechanism(),
+	}
+	client := l.world.clientOf(mechanisms[rand.IntN(len(mechanisms))])
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(l.ctx, deadline)
+	ctx, cancel := context.WithTimeout(l.ctx, requestDeadline)
 	defer cancel()
 	seeds := client.SeedBrokers()
 	_, err := seeds[rand.IntN(len(seeds))].Request(ctx, kmsg.NewPtrListGroupsRequest())
@@ -135,7 +137,7 @@ func (l *load) setPassword(client *kgo.Client, user, password string) error {
 		}
 		request.Upsertions = append(request.Upsertions, one)
 	}
-	ctx, cancel := context.WithTimeout(l.ctx, deadline)
+	ctx, cancel := context.WithTimeout(l.ctx, requestDeadline)
 	defer cancel()
 	response, err := request.RequestWith(ctx, client)
 	if err != nil {
@@ -151,7 +153,7 @@ func (l *load) limit(client *kgo.Client, user string, lift bool) error {
 		Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: quotas.User, Name: &user}},
 		Ops:    []kmsg.AlterClientQuotasRequestEntryOp{{Key: quotas.ProducerByteRate.String(), Value: 1e9, Remove: lift}},
 	}}
-	ctx, cancel := context.WithTimeout(l.ctx, deadline)
+	ctx, cancel := context.WithTimeout(l.ctx, requestDeadline)
 	defer cancel()
 	response, err := request.RequestWith(ctx, client)
 	if err != nil {

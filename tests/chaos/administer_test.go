@@ -15,8 +15,8 @@ import (
 func (l *load) administer() {
 	client := l.world.client()
 	defer client.Close()
-	for i := 0; l.running(50 * time.Millisecond); i++ {
-		ctx, cancel := context.WithTimeout(l.ctx, deadline)
+	for i := 0; l.running(requestPace); i++ {
+		ctx, cancel := context.WithTimeout(l.ctx, requestDeadline)
 		begun := time.Now()
 		_, _ = quorumRequest().RequestWith(ctx, client)
 		_, _ = kmsg.NewPtrInitProducerIDRequest().RequestWith(ctx, client)

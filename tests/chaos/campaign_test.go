@@ -55,6 +55,7 @@ func newCampaignOn(w *world, random *rand.Rand, results *table) *campaign {
 		w.t.FailNow()
 	}
 	c.load = w.load()
+	w.t.Cleanup(c.load.stop)
 	c.prober = c.newProber()
 	w.t.Cleanup(func() { c.prober.Close() })
 	c.awaitService("at the start")
@@ -159,9 +160,7 @@ func (c *campaign) alone() {
 		c.renew(n)
 		return
 	}
-	begun := time.Now()
 	c.repair(false, "nothing")
-	c.table.addQuiet(time.Since(begun))
 	errors := c.load.errors.Load()
 	hits := c.fire(shots, nil, strikeTime)
 	if one, struck := hits[0]; struck {
@@ -279,7 +278,7 @@ func (c *campaign) instance(n *node, one target, often bool) string {
 		return pattern
 	}
 	var paths []string
-	for _, path := range c.world.kinds.places(one, often) {
+	for _, path := range one.actors(often) {
 		if n.budgets.allows(path, time.Now()) && n.alive().has(path) {
 			paths = append(paths, path)
 		}
@@ -376,7 +375,7 @@ func (c *campaign) account(one shot, struck hit) {
 func (c *campaign) repair(mayStop bool, what string) (fatal bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	for within := time.Second; ; within = longer(within) {
+	for ; ; time.Sleep(retryPause) {
 		for _, n := range c.world.nodes {
 			life := n.alive()
 			life.await(ctx, func() bool {
@@ -395,7 +394,7 @@ func (c *campaign) repair(mayStop bool, what string) (fatal bool) {
 		}
 		missing := c.missing()
 		if missing == "" {
-			if missing = c.serve(within); missing == "" {
+			if missing = c.serve(0, 1, 2); missing == "" {
 				for _, n := range c.world.nodes {
 					n.mend = nil // it has opened everything
 				}
@@ -423,30 +422,24 @@ func (c *campaign) missing() string {
 
 // awaitService returns when every partition has taken a record.
 func (c *campaign) awaitService(what string) {
-	missing, begun := "service", time.Now()
-	for within := time.Second; missing != "" && time.Since(begun) < patience; within = longer(within) {
-		missing = c.serve(within)
-	}
-	if missing != "" {
+	if missing := c.serveEventually(0, 1, 2); missing != "" {
 		c.t.Fatalf("%s: %s after %v\n%s", what, missing, patience, c.scene())
 	}
 }
 
-// serve has every partition take a record, or says why one did not.
-func (c *campaign) serve(within time.Duration) (missing string) {
-	ctx, cancel := context.WithTimeout(context.Background(), within)
-	defer cancel()
-	return c.produce(ctx, 0, 1, 2)
+// serveEventually repeats serve until it succeeds or patience is over.
+func (c *campaign) serveEventually(partitions ...int32) (missing string) {
+	for over := after(patience); ; time.Sleep(retryPause) {
+		if missing = c.serve(partitions...); missing == "" || over() {
+			return missing
+		}
+	}
 }
 
-// serveOne has one partition take a record, or says why it did not.
-func (c *campaign) serveOne(partition int32, within time.Duration) (missing string) {
-	ctx, cancel := context.WithTimeout(context.Background(), within)
+// serve has each of the partitions take a record within a second, or says why one did not.
+func (c *campaign) serve(partitions ...int32) (missing string) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	return c.produce(ctx, partition)
-}
-
-func (c *campaign) produce(ctx context.Context, partitions ...int32) (missing string) {
 	var records []*kgo.Record
 	for _, p := range partitions {
 		value := c.load.ledger.next(fmt.Sprintf("service-%d", p))

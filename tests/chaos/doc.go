@@ -6,5 +6,7 @@
 // of actors/kit that makes one actor panic before, in the middle of or after one message. README.md has the
 // table that the run prints.
 //
-// It has only tests.
+// It has only tests. They run in the virtual time of testing/synctest, for which franz-go needs a build tag:
+//
+//	go test -tags synctests ./tests/chaos
 package chaos

@@ -18,58 +18,60 @@ import (
 // TestLateFounderGetsItsVote holds up a link of the first node while a cluster is founded. As a rule the node at its
 // other end then hears of the cluster only when it is there, and joins it. Once it serves, the third node can go.
 func TestLateFounderGetsItsVote(t *testing.T) {
-	t.Parallel()
-	w := newWorldOf(t, 3)
-	for _, n := range w.nodes {
-		n.config.ReplicationFactor = 2
-	}
-	slow := kit.Fault{Path: "broker/raft/link-*", Nth: 3, Times: 1, Do: kit.Stall, For: 100 * time.Millisecond}
-	if _, err := w.nodes[0].faults.Add(slow); err != nil {
-		t.Fatal(err)
-	}
-	w.found(w.nodes)
-	w.nodes[2].stop()
-	w.awaitTopic(orders)
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorldOf(t, 3)
+		for _, n := range w.nodes {
+			n.config.ReplicationFactor = 2
+		}
+		slow := kit.Fault{Path: "broker/raft/link-*", Nth: 3, Times: 1, Do: kit.Stall, For: 100 * time.Millisecond}
+		if _, err := w.nodes[0].faults.Add(slow); err != nil {
+			t.Fatal(err)
+		}
+		w.found(w.nodes)
+		w.nodes[2].stop()
+		w.awaitTopic(orders)
+	})
 }
 
 // TestNodeWithoutVoteSaysSo: a node with a new disk does not hear that it has got its vote. It serves when it has
 // waited long enough, and tells those who would stop the next node to wait, also with another metadata actor.
 func TestNodeWithoutVoteSaysSo(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, 3)
-	n, log := w.nodes[2], newJournal()
-	n.stop()
-	n.fs, n.log = vfs.NewMem(), zerolog.New(log)
-	deaf, err := n.faults.Add(kit.Fault{
-		Path: "broker/metadata", Message: "group.StandingDescribed", Times: -1, Do: kit.Drop,
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorld(t, 3)
+		n, log := w.nodes[2], newJournal()
+		n.stop()
+		n.fs, n.log = vfs.NewMem(), zerolog.New(log)
+		deaf, err := n.faults.Add(kit.Fault{
+			Path: "broker/metadata", Message: "group.StandingDescribed", Times: -1, Do: kit.Drop,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		n.start()
+		if len(log.lines("serving clients before this node votes")) != 1 {
+			t.Error("the node has not waited for its vote")
+		}
+		const forNext = "/readyz?include=copies"
+		for path, want := range map[string]string{
+			"/readyz": "ready", forNext: "has no vote", "/admin/status": "node 3 has no vote on the metadata yet",
+		} {
+			if got := n.page(path); !strings.Contains(got, want) {
+				t.Errorf("%s says %q, want %q", path, got, want)
+			}
+		}
+		if !n.crash("broker/metadata") {
+			t.Fatal("there is no metadata actor")
+		}
+		n.faults.Remove(deaf)
+		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		defer cancel()
+		for n.page(forNext) != "ready\n" {
+			if ctx.Err() != nil {
+				t.Fatalf("%s still says %q", forNext, n.page(forNext))
+			}
+			pause(ctx, retryPause)
+		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	n.start()
-	if len(log.lines("serving clients before this node votes")) != 1 {
-		t.Error("the node has not waited for its vote")
-	}
-	const forNext = "/readyz?include=copies"
-	for path, want := range map[string]string{
-		"/readyz": "ready", forNext: "has no vote", "/admin/status": "node 3 has no vote on the metadata yet",
-	} {
-		if got := n.page(path); !strings.Contains(got, want) {
-			t.Errorf("%s says %q, want %q", path, got, want)
-		}
-	}
-	if !n.crash("broker/metadata") {
-		t.Fatal("there is no metadata actor")
-	}
-	n.faults.Remove(deaf)
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	for n.page(forNext) != "ready\n" {
-		if ctx.Err() != nil {
-			t.Fatalf("%s still says %q", forNext, n.page(forNext))
-		}
-		pause(ctx, 5*time.Millisecond)
-	}
 }
 
 // page returns what the node answers at a path of its HTTP listener.
@@ -101,7 +103,7 @@ func (w *world) awaitTopic(name string) {
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
 	defer cancel()
-	for {
+	for ; ; time.Sleep(retryPause) {
 		err := createTopic(ctx, client, name, "delete")
 		if err == nil {
 			return

@@ -37,6 +37,8 @@ type sharing struct {
 	owners *owners
 	calm   atomic.Bool // members stay, once they have their last protocol
 	lives  atomic.Int64
+	// lastError is that of the last poll that failed. Polls do fail while coordinators crash.
+	lastError atomic.Pointer[error]
 
 	mu   sync.Mutex
 	ends map[int32]int64 // of the partitions
@@ -56,7 +58,7 @@ func (s *sharing) write(ctx context.Context) {
 			s.ends[partition] = record.Offset + 1
 			s.mu.Unlock()
 		}
-		pause(ctx, 2*time.Millisecond)
+		pause(ctx, 25*time.Millisecond)
 	}
 }
 
@@ -113,12 +115,19 @@ func (s *sharing) live(ctx context.Context, group, protocol, name string, stays 
 			return
 		}
 		polling, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
-		records := client.PollRecords(polling, 100).Records()
+		fetches := client.PollRecords(polling, 100)
+		for _, failed := range fetches.Errors() {
+			if isDataLoss(failed.Err) {
+				s.ledger.violation("%s, partition %d: %v", name, failed.Partition, failed.Err)
+			} else if polling.Err() == nil {
+				s.lastError.Store(&failed.Err)
+			}
+		}
 		cancel()
 		mu.Lock()
 		mine := maps.Clone(has)
 		mu.Unlock()
-		s.commit(ctx, client, group, protocol, records, mine)
+		s.commit(ctx, client, group, protocol, fetches.Records(), mine)
 		client.AllowRebalance()
 	}
 }
@@ -146,11 +155,12 @@ func (s *sharing) commit(
 	}
 }
 
-// disturb moves and crashes coordinators, restarts nodes, and changes what administrators may change.
-func (s *sharing) disturb(ctx context.Context) {
+// disturb moves and crashes coordinators, restarts nodes, and changes what administrators may change, one
+// of these in each turn.
+func (s *sharing) disturb(ctx context.Context, turns int) {
 	client := s.world.client()
 	defer client.Close()
-	for turn := 0; ctx.Err() == nil; turn++ {
+	for turn := range turns {
 		coordinator := fmt.Sprintf("broker/groups/coordinator-%d", rand.IntN(internal))
 		n := s.world.nodes[rand.IntN(len(s.world.nodes))]
 		switch turn % 6 {
@@ -207,40 +217,39 @@ func configure(ctx context.Context, client *kgo.Client, topic, name, value strin
 // move, nodes are restarted, and the topic grows. No partition has two owners at a time, no offset goes back, and in
 // the end everything is read.
 func TestPartitionsOfGroupsHaveOneOwner(t *testing.T) {
-	t.Parallel()
-	length := 15 * time.Second
-	if testing.Short() {
-		length = 6 * time.Second
-	}
-	s := &sharing{world: newWorld(t, 3), ledger: newLedger(), ends: map[int32]int64{}}
-	s.owners = newOwners(s.ledger)
-	client := s.world.client()
-	defer client.Close()
-	if err := createTopicOf(t.Context(), client, shared, partitions, "delete"); err != nil {
-		t.Fatal(err)
-	}
-	for p := range int32(partitions) {
-		s.ends[p] = 0
-	}
-	working, finish := context.WithCancel(t.Context())
-	defer finish()
-	disturbing, cancel := context.WithTimeout(working, length)
-	defer cancel()
-	var work, trouble sync.WaitGroup
-	for _, group := range []string{"eager", "cooperative"} {
-		for number := range programs {
-			work.Go(func() { s.work(working, group, number) })
+	inVirtualTime(t, func(t *testing.T) {
+		turns := 50
+		if testing.Short() {
+			turns = 20
 		}
-	}
-	work.Go(func() { s.write(working) })
-	trouble.Go(func() { s.disturb(disturbing) })
-	trouble.Wait()
-	s.calm.Store(true)
-	s.awaitEnd()
-	finish()
-	work.Wait()
-	t.Logf("%d lives of members on %d partitions, commits by protocol: %v", s.lives.Load(), len(s.ends), s.owners.ways)
-	s.ledger.report(t)
+		s := &sharing{world: newWorld(t, 3), ledger: newLedger(), ends: map[int32]int64{}}
+		s.owners = newOwners(s.ledger)
+		client := s.world.client()
+		defer client.Close()
+		if err := createTopicOf(t.Context(), client, shared, partitions, "delete"); err != nil {
+			t.Fatal(err)
+		}
+		for p := range int32(partitions) {
+			s.ends[p] = 0
+		}
+		working, finish := context.WithCancel(t.Context())
+		var work sync.WaitGroup
+		defer work.Wait()
+		defer finish()
+		for _, group := range []string{"eager", "cooperative"} {
+			for number := range programs {
+				work.Go(func() { s.work(working, group, number) })
+			}
+		}
+		work.Go(func() { s.write(working) })
+		s.disturb(working, turns)
+		s.calm.Store(true)
+		s.awaitEnd()
+		finish()
+		work.Wait()
+		t.Logf("%d lives of members on %d partitions, commits by protocol: %v", s.lives.Load(), len(s.ends), s.owners.ways)
+		s.ledger.report(t)
+	})
 }
 
 // awaitEnd waits until both groups have read what is there now, and members of each protocol have committed. More
@@ -257,6 +266,9 @@ func (s *sharing) awaitEnd() {
 			return
 		}
 		if time.Since(begun) > patience {
+			if last := s.lastError.Load(); last != nil {
+				behind += fmt.Sprintf("; the last error of a poll was: %v", *last)
+			}
 			s.ledger.violation("nobody reads on after %v: %s", patience, behind)
 			return
 		}

@@ -61,6 +61,7 @@ func (c *campaign) readAll(topic string, committed bool, visit func(*kgo.Record)
 			if ctx.Err() != nil {
 				c.t.Fatalf("the end of %s-%d was not written", topic, p)
 			}
+			time.Sleep(retryPause)
 			record = &kgo.Record{Topic: topic, Partition: p, Value: []byte("end/1")}
 		}
 		ends[p] = record.Offset
@@ -73,8 +74,8 @@ func (c *campaign) readAll(topic string, committed bool, visit func(*kgo.Record)
 	defer reader.Close()
 	for len(ends) > 0 {
 		fetches := reader.PollFetches(ctx)
-		if ctx.Err() != nil {
-			c.t.Fatalf("%s: the end of %v was not read", topic, ends)
+		if err := fetches.Err(); err != nil {
+			c.t.Fatalf("%s: the end of %v was not read: %v", topic, ends, err)
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			if end, open := ends[r.Partition]; open && r.Offset == end {

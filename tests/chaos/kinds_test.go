@@ -15,12 +15,14 @@ import (
 // target is a kind of actor and a type of message that it handles.
 type target struct {
 	path    []string // names of kinds from the root: broker, raft, group, applier
+	name    string   // of the kind, see nameOf
 	message string
-	passing bool // it comes often in topics that are made and removed all the time, and seldom anywhere else
+	sight   *sight // nil if it was not seen yet
+	passing bool   // it comes often in topics that are made and removed all the time, and seldom anywhere else
 }
 
 // kind is what the table calls it.
-func (t target) kind() string { return nameOf(t.path) }
+func (t target) kind() string { return t.name }
 
 // nameOf leaves the root out, except where there is nothing else.
 func nameOf(path []string) string {
@@ -129,7 +131,9 @@ func (k *aKind) add(of reflect.Type) *sight {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.messages[of] == nil {
-		k.messages[of] = &sight{target: target{path: k.path, message: of.String()}}
+		one := new(sight)
+		one.target = target{path: k.path, name: nameOf(k.path), message: of.String(), sight: one}
+		k.messages[of] = one
 	}
 	return k.messages[of]
 }
@@ -227,19 +231,14 @@ func (k *kinds) counts() map[string]int64 {
 	return counts
 }
 
-// places returns the actors at which a target was seen lately, or ever.
-func (k *kinds) places(t target, recent bool) (paths []string) {
+// actors returns the paths of the actors at which a target was seen lately, or ever.
+func (t target) actors(recent bool) (paths []string) {
 	now := time.Now()
-	k.each(func(one *sight) {
-		if one.key() != t.key() {
-			return
+	t.sight.places.Range(func(path, seen any) bool {
+		if !recent || now.Sub(time.Unix(0, seen.(*mark).last.Load())) < lately {
+			paths = append(paths, path.(string))
 		}
-		one.places.Range(func(path, seen any) bool {
-			if !recent || now.Sub(time.Unix(0, seen.(*mark).last.Load())) < lately {
-				paths = append(paths, path.(string))
-			}
-			return true
-		})
+		return true
 	})
 	slices.Sort(paths)
 	return paths

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,11 +28,19 @@ const (
 	internal   = 2 // partitions of each topic that has coordinators
 	// recordsPerTransaction is how many records each transaction has.
 	recordsPerTransaction = 3
-	// deadline is when every request is answered, or its connection closed. The node's own is a third of it;
-	// the rest is for a machine that has other things to do.
-	deadline = 30 * time.Second
-	// pace is the pause between two steps of one client: the load is there to be hit, not to fill the machine.
-	pace = 8 * time.Millisecond
+	// produceDeadline is when a produce or fetch request is answered or its connection closed, and requestDeadline
+	// when any other request is. They are the node's limits.produce_time and limits.request_time, plus the transit.
+	produceDeadline = 10*time.Second + atOnce
+	requestDeadline = 30*time.Second + atOnce
+)
+
+// These are the mean pauses between two steps of a client. They set the processor time of a run, so they are as long
+// as they can be while each type of message still comes within strikeTime.
+const (
+	recordPace  = 100 * time.Millisecond // writes and reads
+	requestPace = 200 * time.Millisecond // commits, transactions and requests of administrators
+	topicPace   = 300 * time.Millisecond // a topic is made and removed
+	userPace    = time.Second            // a user is made and removed, which takes several key derivations
 )
 
 // load is what the clients do.
@@ -76,9 +85,11 @@ func (l *load) stop() {
 	l.all.Wait()
 }
 
-// running waits a little and tells whether to go on.
-func (l *load) running(pause time.Duration) bool {
-	timer := time.NewTimer(pause)
+// running pauses for half to one and a half times the pace, and tells whether to go on. The pause is a multiple of a
+// quarter of the pace, so that the steps of different clients often begin in the same instant and run concurrently.
+func (l *load) running(pace time.Duration) bool {
+	step := pace / 4
+	timer := time.NewTimer(time.Until(time.Now().Truncate(step).Add(step * time.Duration(2+rand.IntN(5)))))
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -176,7 +187,7 @@ func (l *load) produce(name string, partition int32) {
 	client := l.client(int(partition), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.StopProducerOnDataLossDetected())
 	defer client.Close()
-	for l.running(pace) {
+	for l.running(recordPace) {
 		value := l.ledger.next(name)
 		record := &kgo.Record{Topic: orders, Partition: partition, Value: []byte(value)}
 		begun := time.Now()
@@ -200,10 +211,10 @@ func (l *load) probe(name string, partition int32) {
 	client := l.world.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableIdempotentWrite(),
 		kgo.RecordRetries(0), kgo.ProduceRequestTimeout(5*time.Second), kgo.MaxProduceRequestsInflightPerBroker(1))
 	defer client.Close()
-	for l.running(pace) {
+	for l.running(recordPace) {
 		value := l.ledger.next(name)
 		record := &kgo.Record{Topic: orders, Partition: partition, Value: []byte(value)}
-		ctx, cancel := context.WithTimeout(l.ctx, deadline)
+		ctx, cancel := context.WithTimeout(l.ctx, produceDeadline)
 		begun := time.Now()
 		err := client.ProduceSync(ctx, record).FirstErr()
 		l.took("produce", begun)
@@ -213,7 +224,7 @@ func (l *load) probe(name string, partition int32) {
 		case err == nil:
 			l.ledger.ack(value, record.Partition, record.Offset)
 		case late:
-			l.ledger.violation("produce of %s was not answered within %v: %v", value, deadline, err)
+			l.ledger.violation("produce of %s was not answered within %v: %v", value, produceDeadline, err)
 		case l.ctx.Err() == nil:
 			l.errors.Add(1)
 		}
@@ -227,17 +238,7 @@ func (l *load) consume(partition int32) {
 	}), kgo.ConsumeResetOffset(kgo.NoResetOffset()))
 	defer client.Close()
 	for l.ctx.Err() == nil {
-		fetches := client.PollFetches(l.ctx)
-		fetches.EachError(func(_ string, _ int32, err error) {
-			var lost *kgo.ErrDataLoss
-			switch {
-			case l.ctx.Err() != nil || errors.Is(err, context.Canceled):
-			case errors.Is(err, kerr.OffsetOutOfRange) || errors.As(err, &lost):
-				l.ledger.violation("partition %d: the reader, which was told of the offsets before, got: %v", partition, err)
-			default:
-				l.errors.Add(1)
-			}
-		})
+		fetches := l.poll(l.ctx, client)
 		fetches.EachPartition(func(p kgo.FetchTopicPartition) {
 			for _, record := range p.Records {
 				l.ledger.see(record.Partition, record.Offset, p.HighWatermark, string(record.Value))
@@ -246,11 +247,31 @@ func (l *load) consume(partition int32) {
 	}
 }
 
+// poll polls a client. An error is a violation if it says that records are gone, and is counted otherwise.
+func (l *load) poll(ctx context.Context, client *kgo.Client) kgo.Fetches {
+	fetches := client.PollFetches(ctx)
+	for _, failed := range fetches.Errors() {
+		if isDataLoss(failed.Err) {
+			l.ledger.violation("partition %d: a reader, which was told of the offsets before, got: %v", failed.Partition,
+				failed.Err)
+		} else if ctx.Err() == nil {
+			l.errors.Add(1)
+		}
+	}
+	return fetches
+}
+
+// isDataLoss tells whether the error of a poll means that a log has lost records that the client knew of.
+func isDataLoss(err error) bool {
+	var lost *kgo.ErrDataLoss
+	return errors.Is(err, kerr.OffsetOutOfRange) || errors.As(err, &lost)
+}
+
 // readAhead reads anything, more than once, and asks on before it has an answer.
 func (l *load) readAhead() {
-	one := pipe{dial: l.world.dialAny, wrong: l.ledger.violation, depth: 10}
+	one := pipe{dial: l.world.dialAny, wrong: l.ledger.violation, depth: 10, deadline: produceDeadline}
 	one.run(l.ctx, func() question {
-		l.running(3 * pace)
+		l.running(recordPace)
 		sees := func(r *kgo.Record) { l.ledger.glimpse(r.Partition, r.Offset, string(r.Value)) }
 		return reading{
 			topic: orders, id: l.orders, from: l.ledger.anywhere(), most: 2 << 10, wrong: l.ledger.violation,
@@ -261,13 +282,14 @@ func (l *load) readAhead() {
 
 // group is a member of a consumer group, which joins, commits and leaves again and again.
 func (l *load) group() {
-	for i := 0; l.running(50 * time.Millisecond); i++ {
+	for i := 0; l.running(requestPace); i++ {
 		client := l.client(i, kgo.ConsumerGroup("members"), kgo.ConsumeTopics(orders),
-			kgo.SessionTimeout(2*time.Second), kgo.HeartbeatInterval(50*time.Millisecond),
-			kgo.AutoCommitInterval(100*time.Millisecond))
+			kgo.SessionTimeout(2*time.Second), kgo.HeartbeatInterval(requestPace),
+			kgo.AutoCommitInterval(requestPace))
 		ctx, cancel := context.WithTimeout(l.ctx, 2*time.Second)
 		for ctx.Err() == nil {
-			client.PollFetches(ctx)
+			l.poll(ctx, client)
+			pause(ctx, requestPace)
 		}
 		cancel()
 		client.CloseAllowingRebalance()
@@ -278,8 +300,8 @@ func (l *load) group() {
 func (l *load) commit() {
 	client := l.world.client()
 	defer client.Close()
-	for l.running(20 * time.Millisecond) {
-		ctx, cancel := context.WithTimeout(l.ctx, deadline)
+	for l.running(requestPace) {
+		ctx, cancel := context.WithTimeout(l.ctx, requestDeadline)
 		l.ledger.mu.Lock()
 		l.ledger.commit.tried++
 		offset, acked := l.ledger.commit.tried, l.ledger.commit.acked
@@ -340,8 +362,8 @@ func fetchOffset(ctx context.Context, client *kgo.Client, group string, id [16]b
 func (l *load) change() {
 	client := l.world.client()
 	defer client.Close()
-	for i := 0; l.running(100 * time.Millisecond); i++ {
-		ctx, cancel := context.WithTimeout(l.ctx, deadline)
+	for i := 0; l.running(topicPace); i++ {
+		ctx, cancel := context.WithTimeout(l.ctx, requestDeadline)
 		name := fmt.Sprintf("temporary-%d", i)
 		begun := time.Now()
 		_ = createTopic(ctx, client, name, "delete") // it may fail among crashes
@@ -362,10 +384,10 @@ func (l *load) change() {
 
 // transact writes transactions and ends every other one by aborting it.
 func (l *load) transact() {
-	for life := 0; l.running(20 * time.Millisecond); life++ {
+	for life := 0; l.running(requestPace); life++ {
 		client := l.client(life, kgo.TransactionalID("payer"), kgo.TransactionTimeout(5*time.Second),
 			kgo.DefaultProduceTopic(payments))
-		for i := 0; l.running(20*time.Millisecond) && l.transaction(client, fmt.Sprintf("%d.%d", life, i), i%2 == 0); i++ {
+		for i := 0; l.running(requestPace) && l.transaction(client, fmt.Sprintf("%d.%d", life, i), i%2 == 0); i++ {
 		}
 		client.Close()
 	}
@@ -373,7 +395,7 @@ func (l *load) transact() {
 
 // transaction runs one and tells whether the client can go on.
 func (l *load) transaction(client *kgo.Client, name string, commit bool) bool {
-	ctx, cancel := context.WithTimeout(l.ctx, deadline)
+	ctx, cancel := context.WithTimeout(l.ctx, requestDeadline)
 	defer cancel()
 	end := func(text string) {
 		l.ledger.mu.Lock()
@@ -405,12 +427,12 @@ func (l *load) transaction(client *kgo.Client, name string, commit bool) bool {
 
 // embed speaks to a node as actors of the same process do.
 func (l *load) embed(n *node) {
-	for i := 0; l.running(20 * time.Millisecond); i++ {
+	for i := 0; l.running(requestPace); i++ {
 		running := n.current()
 		if running == nil {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(l.ctx, deadline)
+		ctx, cancel := context.WithTimeout(l.ctx, requestDeadline)
 		s, root, partition := running.System(), running.Broker(), int32(i%partitions)
 		value := l.ledger.next(fmt.Sprintf("local-%d-%d", n.id, partition))
 		produced, err := kit.Ask[broker.Produced](ctx, s, root, func(a kit.Address) any {
@@ -434,8 +456,8 @@ func (l *load) embed(n *node) {
 		})
 		l.took("request of an actor", begun)
 		if ctx.Err() != nil && l.ctx.Err() == nil && n.current() == running {
-			l.ledger.violation("node %d did not answer an actor within %v: %v, %v, %v", n.id, deadline, err, fetchErr,
-				requestErr)
+			l.ledger.violation("node %d did not answer an actor within %v: %v, %v, %v", n.id, requestDeadline, err,
+				fetchErr, requestErr)
 		}
 		cancel()
 	}
@@ -445,7 +467,7 @@ func (l *load) embed(n *node) {
 func (l *load) look(n *node) {
 	client := l.world.httpClient()
 	defer client.CloseIdleConnections()
-	for l.running(100 * time.Millisecond) {
+	for l.running(topicPace) {
 		response, err := client.Get("http://" + n.config.Bind.Metrics + "/admin/tree")
 		if err == nil {
 			_, _ = io.Copy(io.Discard, response.Body) // it was cut off

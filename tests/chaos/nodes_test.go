@@ -74,33 +74,30 @@ func (c *campaign) insist(through []*node, what string, request any) {
 // TestNodesComeAndGoWhileClientsWrite adds a node to a cluster of three and takes another one out, again and again,
 // until each has been replaced.
 func TestNodesComeAndGoWhileClientsWrite(t *testing.T) {
-	t.Parallel()
-	w := newWorldOf(t, 4)
-	members, spare := slices.Clone(w.nodes[:3]), w.nodes[3]
-	for _, n := range members {
-		n.config.Peers = n.config.Peers[:3]
-	}
-	w.found(members)
-	c := newCampaignOn(w, rand.New(rand.NewPCG(seedOf(t), 0)), newTable(3, 0))
-	for round := range 4 {
-		join := admin.AddNode{ID: spare.id, Kafka: spare.config.Bind.Kafka, Raft: spare.config.Bind.Raft}
-		c.insist(members, "add-node", join)
-		spare.start()
-		place := c.random.IntN(len(members))
-		leaving := members[place]
-		members[place] = spare
-		c.insist(members, "remove-node", admin.RemoveNode{ID: leaving.id})
-		c.insist(members, "remove-node", admin.RemoveNode{ID: leaving.id}) // as if the answer had been lost
-		select {
-		case <-leaving.failed:
-		case <-time.After(patience):
-			t.Errorf("node %d goes on after it was taken out", leaving.id)
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorldOf(t, 4)
+		members, spare := slices.Clone(w.nodes[:3]), w.nodes[3]
+		for _, n := range members {
+			n.config.Peers = n.config.Peers[:3]
 		}
-		leaving.stop()
-		leaving.fs, spare = vfs.NewMem(), leaving
-		c.prober.Close() // it never tries again, and would go on to ask the node that is gone
-		c.prober = c.newProber()
-		c.awaitService(fmt.Sprintf("in round %d, without node %d", round+1, leaving.id))
-	}
-	c.judge()
+		w.found(members)
+		c := newCampaignOn(w, rand.New(rand.NewPCG(seedOf(t), 0)), newTable(3, 0))
+		for round := range 4 {
+			join := admin.AddNode{ID: spare.id, Kafka: spare.config.Bind.Kafka, Raft: spare.config.Bind.Raft}
+			c.insist(members, "add-node", join)
+			spare.start()
+			place := c.random.IntN(len(members))
+			leaving := members[place]
+			members[place] = spare
+			c.insist(members, "remove-node", admin.RemoveNode{ID: leaving.id})
+			c.insist(members, "remove-node", admin.RemoveNode{ID: leaving.id}) // as if the answer had been lost
+			await(t, leaving.failed, fmt.Sprintf("node %d stops, which was taken out", leaving.id))
+			leaving.stop()
+			leaving.fs, spare = vfs.NewMem(), leaving
+			c.prober.Close() // it never tries again, and would go on to ask the node that is gone
+			c.prober = c.newProber()
+			c.awaitService(fmt.Sprintf("in round %d, without node %d", round+1, leaving.id))
+		}
+		c.judge()
+	})
 }

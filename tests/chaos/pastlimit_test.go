@@ -142,7 +142,7 @@ func (c *campaign) hammer(n *node, path string, end ending, failures int) (strik
 			c.t.Fatalf("%s of node %d was built again %d times, want %d", path, n.id, strikes-1, failures-1)
 		}
 	}
-	<-last.end
+	await(c.t, last.end, path+" has stopped")
 	if end == stops {
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		defer cancel()
@@ -161,6 +161,8 @@ func (c *campaign) chase(path string, failures int) (strikes int) {
 	for strikes < failures {
 		if c.world.holder(path).crash(path) {
 			strikes++
+		} else {
+			time.Sleep(retryPause)
 		}
 	}
 	if err := c.coordinate(path); err != nil {
@@ -198,6 +200,7 @@ func (c *campaign) coordinate(path string) error {
 	}
 	err := ask()
 	for err != nil && ctx.Err() == nil {
+		time.Sleep(retryPause)
 		err = ask()
 	}
 	return err
@@ -221,12 +224,7 @@ func (c *campaign) serveWithout(n *node, path, what string) {
 		if given {
 			continue
 		}
-		until := time.Now().Add(patience)
-		missing := "service"
-		for missing != "" && time.Now().Before(until) {
-			missing = c.serveOne(p, time.Second)
-		}
-		if missing != "" {
+		if missing := c.serveEventually(p); missing != "" {
 			c.load.ledger.violation("%s: %s", what, missing)
 		}
 	}

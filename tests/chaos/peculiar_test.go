@@ -1,6 +1,10 @@
 package chaos
 
-import "github.com/chronik-go/chronik/actors/kit"
+import (
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/kit"
+)
 
 // peculiar are the kinds that only clusters have. A short run might never come to one of them by itself.
 var peculiar = []string{"broker/raft/server", "broker/raft/link-*", "broker/raft/group-*/catchup"}
@@ -13,7 +17,8 @@ func (c *campaign) crashPeculiar() {
 	}
 	var shots []shot
 	for _, path := range peculiar {
-		one := target{path: c.world.kinds.of(path).path, message: "kit.Started"}
+		kind := c.world.kinds.of(path).path
+		one := target{path: kind, name: nameOf(kind), message: "kit.Started"}
 		shots = append(shots, shot{target: one, point: kit.Before, node: n, path: path})
 	}
 	c.fire(shots, func() { c.carryOut(loss, n, false) }, patience)
@@ -23,16 +28,18 @@ func (c *campaign) crashPeculiar() {
 // crashOverlooked starts a node again for each kind that chance has spared so far, and crashes that as it starts.
 // Some kinds get hardly any other message.
 func (c *campaign) crashOverlooked() {
-	for _, one := range c.world.kinds.targets(false) {
-		if c.t.Failed() || one.message != "kit.Started" || isFatal(one.kind()) || c.table.crashes(one.kind()) > 0 {
+	const attempts = 3 // an actor that comes and goes may not start while the fault waits
+	all := slices.Concat(c.world.kinds.targets(false), c.world.kinds.targets(true))
+	for _, one := range slices.Repeat(all, attempts) {
+		if c.t.Failed() || one.message != "kit.Started" || c.table.crashes(one.kind()) > 0 {
 			continue
 		}
-		n := c.anyNode()
+		n, fatal := c.anyNode(), isFatal(one.kind())
 		c.renew(n) // nothing has failed in a new life, so everything may
 		if path := c.instance(n, one, false); path != "" {
 			shots := []shot{{target: one, point: kit.Before, node: n, path: path}}
-			c.fire(shots, func() { c.carryOut(provocation{cuts: true}, n, false) }, patientTime)
-			c.repair(false, describe(shots))
+			c.fire(shots, func() { c.carryOut(provocation{cuts: true}, n, fatal) }, patientTime)
+			c.repair(fatal, describe(shots))
 		}
 	}
 }

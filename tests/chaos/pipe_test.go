@@ -16,10 +16,11 @@ import (
 // pipe is a client that asks on over one connection while it waits for answers. Each has to come once, in the
 // order of the questions and in time, or the connection closes.
 type pipe struct {
-	dial  func(context.Context) (net.Conn, error)
-	wrong func(format string, values ...any)
-	depth int  // how many questions may be open
-	slow  bool // it takes what it is sent in small steps, with pauses
+	dial     func(context.Context) (net.Conn, error)
+	wrong    func(format string, values ...any)
+	deadline time.Duration // for each answer, and for each step of a slow client
+	depth    int           // how many questions may be open
+	slow     bool          // it takes what it is sent in small steps, with pauses
 }
 
 // question is a request, and what looks at its answer.
@@ -34,7 +35,7 @@ func (p *pipe) run(ctx context.Context, next func() question) {
 	for ctx.Err() == nil {
 		socket, err := p.dial(ctx)
 		if err != nil {
-			pause(ctx, 10*time.Millisecond) // the listener is being built again
+			pause(ctx, 4*retryPause) // the listener is being built again
 			continue
 		}
 		p.talk(ctx, socket, next)
@@ -80,13 +81,13 @@ func (p *pipe) talk(ctx context.Context, socket net.Conn, next func() question) 
 func (p *pipe) listen(ctx context.Context, socket net.Conn, open <-chan question) {
 	from := io.Reader(socket)
 	if p.slow {
-		from = &sluggish{socket, ctx}
+		from = &sluggish{socket, ctx, p.deadline}
 	}
 	for one := range open {
-		_ = socket.SetReadDeadline(time.Now().Add(deadline)) // it fails if the socket is closed, and so does reading
+		_ = socket.SetReadDeadline(time.Now().Add(p.deadline)) // it fails if the socket is closed, and so does reading
 		frame, err := readFrame(from)
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			p.wrong("%T was not answered within %v", one.request, deadline)
+			p.wrong("%T was not answered within %v", one.request, p.deadline)
 		}
 		if err != nil {
 			return
@@ -120,13 +121,14 @@ func readFrame(from io.Reader) ([]byte, error) {
 
 // sluggish takes little at a time, and makes a pause after each step.
 type sluggish struct {
-	socket net.Conn
-	ctx    context.Context
+	socket   net.Conn
+	ctx      context.Context
+	deadline time.Duration
 }
 
 func (s *sluggish) Read(into []byte) (int, error) {
 	const step = 32 << 10
 	pause(s.ctx, time.Millisecond)
-	_ = s.socket.SetReadDeadline(time.Now().Add(deadline)) // the time is for each step
+	_ = s.socket.SetReadDeadline(time.Now().Add(s.deadline)) // the time is for each step
 	return s.socket.Read(into[:min(step, len(into))])
 }

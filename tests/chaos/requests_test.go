@@ -3,7 +3,7 @@ package chaos
 import (
 	"context"
 	"fmt"
-	"slices"
+	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -16,17 +16,12 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// atOnce is far less than any deadline of a request here, and more than a busy machine takes.
-const atOnce = time.Second
+// atOnce bounds an answer that waits for the network and the disk, but for no timeout.
+const atOnce = 100 * time.Millisecond
 
 // TestCrashOfARequestIsAnsweredAtOnce crashes what serves a request: its client does not wait for a deadline.
 func TestCrashOfARequestIsAnsweredAtOnce(t *testing.T) {
-	w := newWorld(t, 1)
-	client := w.client(kgo.MaxVersions(kversion.V3_0_0()), kgo.RequestRetries(0))
-	defer client.Close()
-	if err := createTopic(t.Context(), client, orders, "delete"); err != nil {
-		t.Fatal(err)
-	}
+	t.Parallel()
 	const conn = "broker/listener-kafka/conn-*"
 	for _, one := range []struct {
 		name    string
@@ -46,26 +41,30 @@ func TestCrashOfARequestIsAnsweredAtOnce(t *testing.T) {
 		{"conn", kit.Fault{Path: conn, Message: "*.Done"}, createRequest, protocol.None},
 	} {
 		t.Run(one.name, func(t *testing.T) {
-			var all []time.Duration
-			for range 10 {
-				id, err := w.nodes[0].faults.Add(one.fault)
-				if err != nil {
+			inVirtualTime(t, func(t *testing.T) {
+				w := newWorld(t, 1)
+				client := w.client(kgo.MaxVersions(kversion.V3_0_0()), kgo.RequestRetries(0))
+				defer client.Close()
+				if err := createTopic(t.Context(), client, orders, "delete"); err != nil {
 					t.Fatal(err)
 				}
-				took, code, err := ask(t, client, one.request())
-				if strikes := w.nodes[0].faults.List()[0].Strikes; strikes != 1 {
-					t.Errorf("got %d crashes, want one", strikes)
+				for range 10 {
+					id, err := w.nodes[0].faults.Add(one.fault)
+					if err != nil {
+						t.Fatal(err)
+					}
+					took, code, err := ask(t, client, one.request())
+					if strikes := w.nodes[0].faults.List()[0].Strikes; strikes != 1 {
+						t.Errorf("got %d crashes, want one", strikes)
+					}
+					w.nodes[0].faults.Remove(id)
+					closed := one.want == protocol.None
+					if took > atOnce || closed != (err != nil) || code != one.want {
+						t.Errorf("got %v, %v after %v, want %v or a connection that closes (%v)", code, err, took, one.want,
+							closed)
+					}
 				}
-				w.nodes[0].faults.Remove(id)
-				closed := one.want == protocol.None
-				if took > atOnce || closed != (err != nil) || code != one.want {
-					t.Errorf("got %v, %v after %v, want %v or a connection that closes (%v)", code, err, took, one.want,
-						closed)
-				}
-				all = append(all, took)
-			}
-			slices.Sort(all)
-			t.Logf("answered within %v as the median, %v at most", percentile(all, 50), all[len(all)-1])
+			})
 		})
 	}
 }
@@ -74,7 +73,7 @@ func TestCrashOfARequestIsAnsweredAtOnce(t *testing.T) {
 // connection that may be new, does not count.
 func ask(t *testing.T, client *kgo.Client, request kmsg.Request) (time.Duration, protocol.Code, error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), deadline)
+	ctx, cancel := context.WithTimeout(t.Context(), requestDeadline)
 	defer cancel()
 	begun := time.Now()
 	response, err := client.Broker(1).Request(ctx, request)
@@ -94,7 +93,7 @@ func ask(t *testing.T, client *kgo.Client, request kmsg.Request) (time.Duration,
 // produceRequest may take as long as the node lets a request take.
 func produceRequest() kmsg.Request {
 	request := kmsg.NewPtrProduceRequest()
-	request.Acks, request.TimeoutMillis = -1, int32(deadline.Milliseconds())
+	request.Acks, request.TimeoutMillis = -1, int32(requestDeadline.Milliseconds())
 	p := kmsg.NewProduceRequestTopicPartition()
 	p.Records = batch.Build(batch.Options{}, batch.Record{Timestamp: time.Now().UnixMilli()})
 	topic := kmsg.NewProduceRequestTopic()
@@ -117,43 +116,51 @@ func fetchRequest() kmsg.Request {
 func createRequest() kmsg.Request {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	topic := kmsg.NewCreateTopicsRequestTopic()
-	topic.Topic = fmt.Sprintf("made-%d", time.Now().UnixNano())
+	topic.Topic = fmt.Sprintf("made-%d", rand.Uint64())
 	topic.NumPartitions, topic.ReplicationFactor = 1, 1
-	request.Topics, request.TimeoutMillis = append(request.Topics, topic), int32(deadline.Milliseconds())
+	request.Topics, request.TimeoutMillis = append(request.Topics, topic), int32(requestDeadline.Milliseconds())
 	return request
 }
 
 // TestCrashOfAManagerKeepsNobodyWaiting crashes those who keep a request for later: whoever asked is
 // answered, and does not wait for a deadline, and neither does a node that stops.
 func TestCrashOfAManagerKeepsNobodyWaiting(t *testing.T) {
-	w := newWorld(t, 1)
-	client := w.client(kgo.MaxVersions(kversion.V3_0_0()), kgo.RequestRetries(0))
-	defer client.Close()
+	t.Parallel()
 	for _, fault := range []kit.Fault{
 		{Path: "broker/partitions", Message: "replicamanager.AwaitLeaders"},
 		{Path: "broker/metadata", Message: "metadata.Submit"},
 	} {
 		for _, point := range []kit.Point{kit.Before, kit.Middle, kit.After} {
 			t.Run(fmt.Sprintf("%s %s", point, fault.Message), func(t *testing.T) {
+				fault := fault
 				fault.Point = point
-				n := w.nodes[0]
-				end := n.alive().end(fault.Path)
-				if _, err := n.faults.Add(fault); err != nil {
-					t.Fatal(err)
-				}
-				took, _, err := ask(t, client, createRequest())
-				if err != nil || took > atOnce {
-					t.Errorf("got %v after %v, want an answer at once", err, took)
-				}
-				<-end
-				n.faults.Clear()
-				begun := time.Now()
-				n.stop()
-				if took := time.Since(begun); took > 5*atOnce {
-					t.Errorf("the node took %v to stop", took)
-				}
-				n.start()
+				inVirtualTime(t, func(t *testing.T) { crashManager(t, fault) })
 			})
 		}
 	}
+}
+
+// crashManager has a fault strike while a topic is made, and then stops and starts the node.
+func crashManager(t *testing.T, fault kit.Fault) {
+	w := newWorld(t, 1)
+	client := w.client(kgo.MaxVersions(kversion.V3_0_0()), kgo.RequestRetries(0))
+	defer client.Close()
+	n := w.nodes[0]
+	end := n.alive().end(fault.Path)
+	if _, err := n.faults.Add(fault); err != nil {
+		t.Fatal(err)
+	}
+	took, _, err := ask(t, client, createRequest())
+	if err != nil || took > atOnce {
+		t.Errorf("got %v after %v, want an answer at once", err, took)
+	}
+	await(t, end, fault.Path+" has stopped")
+	n.faults.Clear()
+	begun := time.Now()
+	n.stop()
+	const lingerTime = time.Second // for which the node waits until the idle client closes its connection
+	if took := time.Since(begun); took > lingerTime+atOnce {
+		t.Errorf("the node took %v to stop", took)
+	}
+	n.start()
 }

@@ -16,8 +16,8 @@ import (
 // sizes are those of the clusters.
 var sizes = []int{1, 3}
 
-// crashes is how many are injected into clusters of a size. Three nodes in one process, with their clients,
-// keep a machine busy: of a run of some minutes they get a third, of a long one half.
+// crashes is how many are injected into clusters of a size. A crash costs more processor time on three nodes than
+// on one, so they get a third of the crashes, and half only in a long run.
 func crashes(t *testing.T, size int) int {
 	total := 510
 	if text := os.Getenv("CHRONIK_CHAOS_CRASHES"); text != "" {
@@ -55,6 +55,7 @@ var spared = map[string]string{}
 // TestSupervisorRepairsEveryKind crashes every kind of actor before, in the middle of and after each type of
 // message that it handles, and checks the history.
 func TestSupervisorRepairsEveryKind(t *testing.T) {
+	t.Parallel()
 	seed := seedOf(t)
 	var text strings.Builder
 	fmt.Fprintf(&text, "Seed %d.\n\n", seed)
@@ -65,17 +66,10 @@ func TestSupervisorRepairsEveryKind(t *testing.T) {
 			lanes := lanesOf(crashes(t, size))
 			for lane := range lanes {
 				t.Run(fmt.Sprint(lane+1), func(t *testing.T) {
-					t.Parallel()
-					c := newCampaign(t, size, rand.New(rand.NewPCG(seed, uint64(size*lanes+lane))), results)
-					if size > 1 && lane == 0 {
-						c.crashPeculiar()
-					}
-					c.run((crashes(t, size) + lanes - 1) / lanes)
-					if size == 1 || crashes(t, size) >= enough {
-						c.crashOverlooked()
-					}
-					c.finish()
-					seen.add(c.world.kinds)
+					inVirtualTime(t, func(t *testing.T) {
+						random := rand.New(rand.NewPCG(seed, uint64(size*lanes+lane)))
+						newCampaign(t, size, random, results).runLane(lane, seen)
+					})
 				})
 			}
 		})
@@ -85,7 +79,6 @@ func TestSupervisorRepairsEveryKind(t *testing.T) {
 		if size == 1 {
 			alone = seen
 		}
-		results.took = time.Since(results.begun)
 		expectCoverage(t, results, seen, alone, crashes(t, size))
 		expectSpeed(t, results)
 		text.WriteString(results.text(seen))
@@ -93,13 +86,28 @@ func TestSupervisorRepairsEveryKind(t *testing.T) {
 	publish(t, text.String())
 }
 
-// lanesOf returns how many clusters share the crashes. Most of a crash is waiting, so they are under fire at once,
-// as far as go test -parallel allows.
+// runLane injects the share of the crashes that falls to one of the clusters of a size, and judges its history.
+func (c *campaign) runLane(lane int, seen *sightings) {
+	size, begun := len(c.world.nodes), time.Now()
+	total := crashes(c.t, size)
+	if size > 1 && lane == 0 {
+		c.crashPeculiar()
+	}
+	c.run((total + lanesOf(total) - 1) / lanesOf(total))
+	if size == 1 || total >= enough {
+		c.crashOverlooked()
+	}
+	c.finish()
+	c.table.addTime(time.Since(begun))
+	seen.add(c.world.kinds)
+}
+
+// lanesOf returns how many clusters share the crashes. They run side by side, as far as go test -parallel allows.
 func lanesOf(crashes int) int {
 	if crashes >= long/2 {
 		return 6
 	}
-	return 2 // a third one would wait for a processor, and have a small machine to itself at the end
+	return 2
 }
 
 // sightings are the types of messages that kinds of actors were seen to handle, by kind.
@@ -153,19 +161,13 @@ var timed = map[string]time.Duration{
 
 // expectSpeed wants what is repaired to be back soon, as the median of crashes that were alone: a
 // connection's or a request's crash is answered at once, a core or an applier of a Raft group has its replica
-// lead again. A machine that has other things to do gets what it took where nothing had crashed, some times
-// over.
+// lead again.
 func expectSpeed(t *testing.T, b *table) {
 	t.Helper()
 	for kind, most := range timed {
-		most += tolerance * b.quietMedian()
 		if got, of := b.median(kind); got > most || of < enoughTimes {
 			t.Errorf("%s serves again after %v as the median of %d times, want at most %v of %d", kind, got, of, most,
 				enoughTimes)
 		}
 	}
 }
-
-// tolerance is how many such times there are in a repair: a turn each for the supervisor, the part, the client
-// that finds its way back, and the records.
-const tolerance = 4

@@ -17,14 +17,11 @@ var update = flag.Bool("update", false, "write the table into README.md")
 
 // table gathers what the crashes of each kind led to, in clusters of one size.
 type table struct {
-	size  int
-	begun time.Time
-	took  time.Duration
-	mu    sync.Mutex
-	rows  map[string]*row
-	hits  map[string]int // by target, and by target and point
-
-	quiet []time.Duration // what it takes where nothing has crashed
+	size int
+	took time.Duration // virtual time, the sum of all clusters
+	mu   sync.Mutex
+	rows map[string]*row
+	hits map[string]int // by target, and by target and point
 
 	brought map[string]map[string]bool // by target: sorts of provocations
 
@@ -45,7 +42,7 @@ const long = 1500
 
 func newTable(size, crashes int) *table {
 	b := &table{
-		size: size, begun: time.Now(), rows: map[string]*row{}, hits: map[string]int{}, bursts: map[string]bool{},
+		size: size, rows: map[string]*row{}, hits: map[string]int{}, bursts: map[string]bool{},
 		brought: map[string]map[string]bool{},
 	}
 	switch {
@@ -111,12 +108,11 @@ func (b *table) addAlone(kind string, took time.Duration, errors int64, fatal bo
 	}
 }
 
-// addQuiet notes how long it took to see that everything is as it should be right before a crash: a machine
-// that has much to do takes its time for that, too.
-func (b *table) addQuiet(took time.Duration) {
+// addTime counts the virtual time that one cluster was under test.
+func (b *table) addTime(took time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.quiet = append(b.quiet, took)
+	b.took += took
 }
 
 func (b *table) addBurst(kind string, crashes int) {
@@ -179,13 +175,6 @@ func (b *table) median(kind string) (median time.Duration, of int) {
 	return middle(times), len(times)
 }
 
-// quietMedian is the median of what it took where nothing had crashed.
-func (b *table) quietMedian() time.Duration {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return middle(b.quiet)
-}
-
 func middle(times []time.Duration) time.Duration {
 	if len(times) == 0 {
 		return 0
@@ -203,8 +192,7 @@ func (b *table) text(seen *sightings) string {
 	}
 	slices.Sort(kinds)
 	var text strings.Builder
-	fmt.Fprintf(&text, "## %d crashes on %s in %v\n\n", total, inWords(b.size), b.took.Round(time.Second))
-	fmt.Fprintf(&text, "Where nothing has crashed it takes %s (p50, max) to see it.\n\n", span(b.quiet))
+	fmt.Fprintf(&text, "## %d crashes on %s in %v of virtual time\n\n", total, inWords(b.size), b.took.Round(time.Second))
 	text.WriteString("| kind | crashes: before, middle, after | in bursts | messages: hit, at all points | " +
 		"node started again | serves again: p50, max | errors that probes saw |\n" +
 		"| --- | --- | --- | --- | --- | --- | --- |\n")

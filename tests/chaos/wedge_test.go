@@ -110,7 +110,7 @@ func oneEach(topic string, partitions int32) (records []*kgo.Record) {
 // expectTimeout produces and wants to be told, in time, that nobody has answered.
 func expectTimeout(t *testing.T, client *kgo.Client, records ...*kgo.Record) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), deadline)
+	ctx, cancel := context.WithTimeout(t.Context(), produceDeadline)
 	defer cancel()
 	begun := time.Now()
 	for _, result := range client.ProduceSync(ctx, records...) {
@@ -119,25 +119,28 @@ func expectTimeout(t *testing.T, client *kgo.Client, records ...*kgo.Record) {
 			t.Errorf("partition %d: got %v, want REQUEST_TIMED_OUT", result.Record.Partition, result.Err)
 		}
 	}
-	if took := time.Since(begun); took < time.Second/2 || took > 5*time.Second {
-		t.Errorf("got answers after %v, want them after a second", took)
+	// The client may send the first records at once, and then keeps the others until that request is answered.
+	most := time.Duration(min(len(records), 2))*time.Second + atOnce
+	if took := time.Since(begun); took < time.Second || took > most {
+		t.Errorf("got answers after %v, want them after a second and within %v", took, most)
 	}
 }
+
+// unhindered bounds an ack that waits for nothing but a few trips over the network and an fsync or two.
+const unhindered = 10 * time.Millisecond
 
 // expectService wants a partition not to notice that others hang.
 func expectService(t *testing.T, client *kgo.Client, partition int32) {
 	t.Helper()
-	took := round(t, client, partition, after(2*time.Second))
-	t.Logf("another partition meanwhile: p50 %v, p99 %v", percentile(took, 50), percentile(took, 99))
-	if got := percentile(took, 50); got > 200*time.Millisecond {
-		t.Errorf("got a p50 of %v on another partition, want it not to notice", got)
+	if got := middle(latencies(t, client, partition, after(time.Second))); got > unhindered {
+		t.Errorf("got a p50 of %v on partition %d, want at most %v", got, partition, unhindered)
 	}
 }
 
 // awaitWrites returns when all records have been taken in one go.
 func awaitWrites(t *testing.T, client *kgo.Client, records ...*kgo.Record) {
 	t.Helper()
-	for end := after(patience); client.ProduceSync(t.Context(), records...).FirstErr() != nil; {
+	for end := after(patience); client.ProduceSync(t.Context(), records...).FirstErr() != nil; time.Sleep(retryPause) {
 		if end() {
 			t.Fatal("what hung does not serve again")
 		}
@@ -167,114 +170,118 @@ func expectOneLine(t *testing.T, log *journal, words ...string) {
 
 // TestWedgedRaftCore: the core of one partition never answers.
 func TestWedgedRaftCore(t *testing.T) {
-	log, client, release := wedged(t, kit.Fault{
-		Path: "broker/raft/group-orders-0", Message: "group.Propose", Do: kit.Stall,
+	inVirtualTime(t, func(t *testing.T) {
+		log, client, release := wedged(t, kit.Fault{
+			Path: "broker/raft/group-orders-0", Message: "group.Propose", Do: kit.Stall,
+		})
+		expectTimeout(t, client, &kgo.Record{Topic: orders})
+		expectService(t, client, 1)
+		expectOneLine(t, log, "actor is slow to handle a message", "broker/raft/group-orders-0", "group.Propose")
+		release()
+		awaitWrites(t, client, &kgo.Record{Topic: orders})
 	})
-	expectTimeout(t, client, &kgo.Record{Topic: orders})
-	expectService(t, client, 1)
-	expectOneLine(t, log, "actor is slow to handle a message", "broker/raft/group-orders-0", "group.Propose")
-	release()
-	awaitWrites(t, client, &kgo.Record{Topic: orders})
 }
 
 // TestWedgedLog: the write-ahead log, on which all partitions wait, does not come back from the disk.
 func TestWedgedLog(t *testing.T) {
-	log, client, release := wedged(t, kit.Fault{
-		Path: "broker/storage/wal", Message: "walactor.Append", Do: kit.Stall,
+	inVirtualTime(t, func(t *testing.T) {
+		log, client, release := wedged(t, kit.Fault{
+			Path: "broker/storage/wal", Message: "walactor.Append", Do: kit.Stall,
+		})
+		expectTimeout(t, client, oneEach(orders, partitions)...)
+		ctx, cancel := context.WithTimeout(t.Context(), produceDeadline)
+		defer cancel()
+		begun, read := time.Now(), 0
+		for read < partitions { // what is committed can be read all the same
+			fetches := client.PollFetches(ctx)
+			if err := fetches.Err(); err != nil {
+				t.Fatalf("poll after %d records: %v", read, err)
+			}
+			read += fetches.NumRecords()
+		}
+		if took := time.Since(begun); took > atOnce {
+			t.Errorf("got %d records in %v from a node whose log hangs", read, took)
+		}
+		expectOneLine(t, log, "actor is slow to handle a message", "broker/storage/wal", "walactor.Append")
+		release()
+		awaitWrites(t, client, &kgo.Record{Topic: orders})
 	})
-	var all sync.WaitGroup
-	for p := range int32(partitions) {
-		all.Go(func() { expectTimeout(t, client, &kgo.Record{Topic: orders, Partition: p}) })
-	}
-	all.Wait()
-	ctx, cancel := context.WithTimeout(t.Context(), deadline)
-	defer cancel()
-	begun, read := time.Now(), 0
-	for read < partitions && ctx.Err() == nil { // what is committed can be read all the same
-		read += client.PollFetches(ctx).NumRecords()
-	}
-	if took := time.Since(begun); read < partitions || took > 5*time.Second {
-		t.Errorf("got %d records in %v from a node whose log hangs", read, took)
-	}
-	expectOneLine(t, log, "actor is slow to handle a message", "broker/storage/wal", "walactor.Append")
-	release()
-	awaitWrites(t, client, &kgo.Record{Topic: orders})
 }
 
 // TestWedgedAppliers: the files of more partitions hang than turns run at once.
 func TestWedgedAppliers(t *testing.T) {
-	const many, stuck = "many", int32(100)
-	w, _ := sound(t)
-	client, other := w.sender(t), w.sender(t)
-	writeAll(t, client, many, stuck)
-	writeAll(t, other, orders, partitions)
-	if _, err := w.nodes[0].faults.Add(kit.Fault{
-		Path: "broker/raft/group-many-*/applier", Message: "applier.Apply", Times: -1, Do: kit.Stall,
-	}); err != nil {
-		t.Fatal(err)
-	}
-	var all sync.WaitGroup
-	all.Go(func() { expectTimeout(t, client, oneEach(many, stuck)...) })
-	expectService(t, other, 0)
-	all.Wait()
-	if got := w.nodes[0].faults.List()[0].Strikes; got < int(stuck) {
-		t.Errorf("got %d appliers that hang, want %d", got, stuck)
-	}
-	w.nodes[0].faults.Clear()
-	awaitWrites(t, client, oneEach(many, stuck)...)
+	inVirtualTime(t, func(t *testing.T) {
+		const many, stuck = "many", int32(100)
+		w, _ := sound(t)
+		client, other := w.sender(t), w.sender(t)
+		writeAll(t, client, many, stuck)
+		writeAll(t, other, orders, partitions)
+		if _, err := w.nodes[0].faults.Add(kit.Fault{
+			Path: "broker/raft/group-many-*/applier", Message: "applier.Apply", Times: -1, Do: kit.Stall,
+		}); err != nil {
+			t.Fatal(err)
+		}
+		var all sync.WaitGroup
+		all.Go(func() { expectTimeout(t, client, oneEach(many, stuck)...) })
+		expectService(t, other, 0)
+		all.Wait()
+		if got := w.nodes[0].faults.List()[0].Strikes; got < int(stuck) {
+			t.Errorf("got %d appliers that hang, want %d", got, stuck)
+		}
+		w.nodes[0].faults.Clear()
+		awaitWrites(t, client, oneEach(many, stuck)...)
+	})
 }
 
 // TestWedgedPeer: one of three nodes accepts connections and reads nothing, as a process that is frozen does.
 func TestWedgedPeer(t *testing.T) {
-	w := newWorldOf(t, 3)
-	logs := []*journal{newJournal(), newJournal()}
-	for i, n := range w.nodes {
-		n.config.ReplicationFactor = 2
-		if i < len(logs) {
-			n.log = zerolog.New(logs[i])
-		}
-	}
-	w.found(w.nodes)
-	w.nodes[2].stop()
-	deaf, err := w.network.Listen(t.Context(), "tcp", w.nodes[2].config.Bind.Raft)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var held []net.Conn
-	var calls atomic.Int32
-	accepted := make(chan struct{})
-	go func() {
-		defer close(accepted)
-		for {
-			one, err := deaf.Accept()
-			if err != nil {
-				return
+	inVirtualTime(t, func(t *testing.T) {
+		w := newWorldOf(t, 3)
+		logs := []*journal{newJournal(), newJournal()}
+		for i, n := range w.nodes {
+			n.config.ReplicationFactor = 2
+			if i < len(logs) {
+				n.log = zerolog.New(logs[i])
 			}
-			held = append(held, one)
-			calls.Add(1)
 		}
-	}()
-	t.Cleanup(func() {
-		_ = deaf.Close()
-		<-accepted
-		for _, one := range held {
-			_ = one.Close()
+		w.found(w.nodes)
+		w.nodes[2].stop()
+		deaf, err := w.network.Listen(t.Context(), "tcp", w.nodes[2].config.Bind.Raft)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var held []net.Conn
+		var calls atomic.Int32
+		accepted := make(chan struct{})
+		go func() {
+			defer close(accepted)
+			for {
+				one, err := deaf.Accept()
+				if err != nil {
+					return
+				}
+				held = append(held, one)
+				calls.Add(1)
+			}
+		}()
+		t.Cleanup(func() {
+			_ = deaf.Close()
+			<-accepted
+			for _, one := range held {
+				_ = one.Close()
+			}
+		})
+		client := w.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		defer client.Close()
+		w.awaitTopic(orders)
+		for p := range int32(partitions) {
+			expectService(t, client, p)
+		}
+		for _, log := range logs {
+			expectOneLine(t, log, `"level":"warn"`, "cannot connect to node", `"peer":3`, "has not answered the hello")
+		}
+		if calls.Load() == 0 {
+			t.Error("nobody has spoken to the deaf node")
 		}
 	})
-	client := w.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
-	defer client.Close()
-	w.awaitTopic(orders)
-	for p := range int32(partitions) {
-		took := round(t, client, p, after(time.Second))
-		t.Logf("partition %d: p50 %v, p99 %v", p, percentile(took, 50), percentile(took, 99))
-		if got := percentile(took, 50); got > 200*time.Millisecond {
-			t.Errorf("got a p50 of %v beside a peer that reads nothing", got)
-		}
-	}
-	for _, log := range logs {
-		expectOneLine(t, log, `"level":"warn"`, "cannot connect to node", `"peer":3`, "has not answered the hello")
-	}
-	if calls.Load() == 0 {
-		t.Error("nobody has spoken to the deaf node")
-	}
 }

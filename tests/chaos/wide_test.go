@@ -19,6 +19,7 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/kit/kittest"
 )
 
 // wide is a node on real files and sockets, since bytes of files take a way of their own there, with a topic of
@@ -35,12 +36,15 @@ type wide struct {
 	ends       [hot]atomic.Int64
 	whole      atomic.Int64 // answers that had records of every partition
 	polled     atomic.Int64 // records that came to somebody who waited for them
+	replaced   atomic.Int64 // topics that were removed while they were read
 }
 
 const (
 	wideTopic = "wide"
 	filled    = 1000 // partitions that have records
 	hot       = 100  // partitions that are written to all the time
+	// wideDeadline ends a hang. It covers whole phases of the test, which take many processor seconds.
+	wideDeadline = 3 * kittest.Deadline
 )
 
 func newWide(t *testing.T, partitions int32) *wide {
@@ -50,8 +54,9 @@ func newWide(t *testing.T, partitions int32) *wide {
 	w.faults.OnStruck = func(kit.Struck) { w.strikes.Add(1) }
 	self := config.Peer{ID: 1, Kafka: "127.0.0.1:0"}
 	c := settings(self, []config.Peer{self})
+	c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 2<<20, 4<<20
 	c.DataDir, c.Bind.Metrics, c.Advertise.Kafka = t.TempDir(), "127.0.0.1:0", ""
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), wideDeadline)
 	defer cancel()
 	running, err := broker.Start(ctx, broker.Options{Config: c, Log: zerolog.Nop(), Faults: w.faults})
 	if err != nil {
@@ -62,10 +67,15 @@ func newWide(t *testing.T, partitions int32) *wide {
 		ctx, cancel := context.WithDeadline(context.Background(), time.Unix(0, 0))
 		defer cancel()
 		_ = running.Stop(ctx) // without notice: in order it would sync thousands of partitions
+		// Stop waits only for some seconds, and the directory cannot be removed while actors still write to it.
+		for late := after(wideDeadline); len(running.Tree()) > 0 && !late(); {
+			time.Sleep(10 * retryPause)
+		}
 	})
 	w.address = running.Addr()
 	w.client, err = kgo.NewClient(kgo.SeedBrokers(w.address), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(0), kgo.AlwaysRetryEOF())
+		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerLinger(0), kgo.AlwaysRetryEOF(),
+		kgo.UnknownTopicRetries(-1))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,18 +86,25 @@ func newWide(t *testing.T, partitions int32) *wide {
 
 // fill makes a topic with a record in each of the first partitions.
 func (w *wide) fill(ctx context.Context, topic string, partitions, filled int32) (id [16]byte) {
-	if err := createTopicOf(ctx, w.client, topic, partitions, "delete"); err != nil {
-		w.t.Fatal(err)
+	// The requests have time limits of their own, which a slow machine may exceed.
+	for {
+		err := createTopicOf(ctx, w.client, topic, partitions, "delete")
+		if err == nil {
+			id, err = identify(ctx, w.client, topic)
+		}
+		if err == nil {
+			break
+		}
+		if ctx.Err() != nil {
+			w.t.Fatalf("make %s: %v", topic, err)
+		}
+		pause(ctx, retryPause)
 	}
 	var records []*kgo.Record
 	for p := range filled {
 		records = append(records, &kgo.Record{Topic: topic, Partition: p, Value: content(topic, p, 0)})
 	}
 	if err := w.client.ProduceSync(ctx, records...).FirstErr(); err != nil {
-		w.t.Fatal(err)
-	}
-	id, err := identify(ctx, w.client, topic)
-	if err != nil {
 		w.t.Fatal(err)
 	}
 	return id
@@ -190,12 +207,12 @@ func (w *wide) replace(ctx context.Context) {
 	for i := 0; ctx.Err() == nil; i++ {
 		topic := fmt.Sprintf("passing-%d", i)
 		const partitions = 41
-		filling, cancel := context.WithTimeout(context.Background(), patience)
+		filling, cancel := context.WithTimeout(context.Background(), wideDeadline)
 		id := w.fill(filling, topic, partitions, partitions)
 		reading, end := context.WithCancel(ctx)
 		var readers sync.WaitGroup
 		for range 2 {
-			one := pipe{dial: w.dial, wrong: w.ledger.violation, depth: 20, slow: true}
+			one := pipe{dial: w.dial, wrong: w.ledger.violation, deadline: wideDeadline, depth: 20, slow: true}
 			readers.Go(func() {
 				one.run(reading, func() question { return w.fetch(topic, id, 0, make([]int64, partitions), nil) })
 			})
@@ -209,6 +226,7 @@ func (w *wide) replace(ctx context.Context) {
 		pause(ctx, 50*time.Millisecond)
 		end()
 		readers.Wait()
+		w.replaced.Add(1)
 		cancel()
 	}
 }
@@ -234,28 +252,40 @@ func (w *wide) crash(ctx context.Context) {
 // byte belongs to what was asked for, and every request is answered once.
 func TestRightBytesReachTheRightClient(t *testing.T) {
 	t.Parallel()
-	length := 12 * time.Second
+	want := progress{whole: 20, polled: 500, replaced: 5, strikes: 50}
 	if testing.Short() {
-		length = 5 * time.Second
+		want = progress{whole: 4, polled: 100, replaced: 2, strikes: 15}
 	}
-	begun := time.Now()
 	w := newWide(t, 6500)
-	t.Logf("the topic was made and filled within %v", time.Since(begun).Round(time.Millisecond))
-	ctx, cancel := context.WithTimeout(t.Context(), length)
+	ctx, cancel := context.WithTimeout(t.Context(), wideDeadline)
 	defer cancel()
 	var all sync.WaitGroup
 	for i := range 6 {
-		one := pipe{dial: w.dial, wrong: w.ledger.violation, depth: 1 + 3*i, slow: i%2 == 1}
+		one := pipe{dial: w.dial, wrong: w.ledger.violation, deadline: wideDeadline, depth: 1 + 3*i, slow: i%2 == 1}
 		all.Go(func() { one.run(ctx, w.read) })
 	}
 	all.Go(func() { w.write(ctx) })
 	all.Go(func() { w.replace(ctx) })
 	all.Go(func() { w.crash(ctx) })
+	for ctx.Err() == nil && !w.progress().reaches(want) {
+		pause(ctx, 20*time.Millisecond)
+	}
+	cancel()
 	all.Wait()
-	t.Logf("%d answers with all of %d records, %d records waited for, %d crashes", w.whole.Load(), filled,
-		w.polled.Load(), w.strikes.Load())
-	if w.whole.Load() == 0 || w.polled.Load() == 0 || w.strikes.Load() == 0 {
-		t.Error("want some of each")
+	t.Logf("%+v", w.progress())
+	if got := w.progress(); !got.reaches(want) {
+		t.Errorf("got %+v after %v, want %+v", got, wideDeadline, want)
 	}
 	w.ledger.report(t)
+}
+
+// progress is the work that the test has done, by the counters of wide.
+type progress struct{ whole, polled, replaced, strikes int64 }
+
+func (w *wide) progress() progress {
+	return progress{w.whole.Load(), w.polled.Load(), w.replaced.Load(), w.strikes.Load()}
+}
+
+func (p progress) reaches(want progress) bool {
+	return p.whole >= want.whole && p.polled >= want.polled && p.replaced >= want.replaced && p.strikes >= want.strikes
 }

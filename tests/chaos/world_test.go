@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,13 +25,18 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// patience bounds each step of the test. A node that is repaired needs a hundredth of it.
+// patience bounds each step of a test, in virtual time. A node that is repaired needs a hundredth of it.
 const patience = 60 * time.Second
+
+// retryPause lies between two attempts of a test. A loop without a pause would stop the virtual clock.
+const retryPause = 5 * time.Millisecond
 
 // world is a cluster in this process, on a network and on disks of its own.
 type world struct {
 	t       *testing.T
-	network *memnet.Network
+	network *network
+	latency latency      // a test may change it before it starts the nodes
+	turns   atomic.Int64 // of all actors
 	nodes   []*node
 	kinds   *kinds
 	hits    chan hit // faults that have struck
@@ -82,7 +88,8 @@ func (w *world) found(nodes []*node) {
 
 // newWorldOf returns the same with nodes that are not started.
 func newWorldOf(t *testing.T, size int) *world {
-	w := &world{t: t, network: memnet.New(), kinds: newKinds(), hits: make(chan hit, 100)}
+	w := &world{t: t, latency: usualLatency, kinds: newKinds(), hits: make(chan hit, 100)}
+	w.network = &network{memnet.New(), &w.latency}
 	var peers []config.Peer
 	for id := int32(1); int(id) <= size; id++ {
 		host := fmt.Sprintf("broker-%d", id)
@@ -130,7 +137,7 @@ func settings(self config.Peer, peers []config.Peer) config.Config {
 		c.Peers, c.Bind.Raft = peers, self.Raft
 	}
 	c.Topics.Partitions, c.Groups.OffsetsPartitions, c.Transactions.StatePartitions = partitions, internal, internal
-	c.Storage.ReserveBytes, c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 0, 2<<20, 4<<20
+	c.Storage.ReserveBytes, c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 0, 1<<20, 1<<20
 	c.Storage.PlaceBytes = 200 // batches of a few records go past the write-ahead log
 	c.Log.SegmentBytes, c.Log.RetentionCheckInterval = 1<<20, 200*time.Millisecond
 	c.Log.CompactionCheckInterval = 100 * time.Millisecond
@@ -138,8 +145,6 @@ func settings(self config.Peer, peers []config.Peer) config.Config {
 	c.Groups.InitialRebalanceDelay, c.Groups.MinSessionTime = 0, 100*time.Millisecond
 	c.Groups.ConsumerHeartbeat, c.Groups.ConsumerMinHeartbeat = 100*time.Millisecond, 100*time.Millisecond
 	c.Groups.ConsumerSessionTime, c.Groups.ConsumerMinSession = 3*time.Second, 3*time.Second
-	c.Limits.PeerSilence = 3 * time.Second // the machine may be busy
-	c.Limits.HoldTime = 10 * time.Second
 	c.Admin.APIKey = adminKey // a network in memory has no loopback
 	guard(&c)
 	return c
@@ -161,9 +166,11 @@ func (n *node) tryStart() error {
 	n.live, n.budgets, n.reason = life, newBudgets(), nil
 	n.mu.Unlock()
 	running, err := broker.Start(ctx, broker.Options{
-		Config: n.config, Log: n.log, FS: n.fs, Network: n.world.network, Faults: n.faults,
+		Config: n.config, Log: n.log, FS: withSyncLatency(n.fs, n.world.latency.fsync), Network: n.world.network,
+		Faults:   n.faults,
 		SlowSync: -1, // the log writes on while others sync for it, however fast the disk is
 		Trace: func(who kit.Address, message any) {
+			n.world.chargeTurn()
 			path := who.ID()
 			life.note(path, message)
 			n.world.kinds.note(path, message)
@@ -312,7 +319,7 @@ func (w *world) client(options ...kgo.Opt) *kgo.Client {
 	}
 	client, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(seeds...), kgo.Dialer(w.network.DialContext), kgo.ProducerLinger(0),
-		kgo.RetryBackoffFn(func(int) time.Duration { return 5 * time.Millisecond }),
+		kgo.RetryBackoffFn(func(int) time.Duration { return 4 * retryPause }),
 		kgo.MetadataMinAge(10 * time.Millisecond), kgo.FetchMaxWait(200 * time.Millisecond), kgo.AlwaysRetryEOF(),
 	}, options...)...)
 	if err != nil {
