@@ -1,28 +1,37 @@
 // Package upgrade checks that the program opens the data of its older versions, and that a cluster can be
 // upgraded node by node. Nothing imports it.
 //
-// # Directories
+// # Recordings
 //
-// testdata has data directories of older versions, packed, and beside each the content as these versions
-// reported it. They are named for the commit, the number of nodes, how these ended, and the size of their log
-// files. They contain topics with one, two and three copies, one that was compacted, one that was deleted and
-// created again, one whose first records were removed, large batches that the log refers to, transactions of
-// which one is open, groups with offsets, configs and ACLs. These commands write the directories of a
-// version, and more of them than are kept:
+// A recording in testdata is what the server of an older commit wrote. Its name has the commit, the number of
+// nodes, how they ended (stopped, or killed with SIGKILL) and the size of their write-ahead log files.
 //
-//	git worktree add ../older eb4f33c
-//	(cd ../older && go build -o /tmp/older ./cmd/chronik-server)
-//	go test ./tests/upgrade -run WriteDirectories -older /tmp/older -version eb4f33c
+//	NAME.tar.zst        the data directories, the configuration files and the bucket, which is a folder
+//	NAME.txt            the time of the recording, and what that version reported about all of its content
+//	NAME.restored.txt   what that version reported when it restored the backup in the bucket into a new node
 //
-// These files never change: a version that cannot open them cannot open somebody's data.
+// All recordings have topics with one, two and three replicas, a compacted topic, a topic that was deleted
+// and created again, a topic whose first records were deleted, small batches, large batches that the
+// write-ahead log only refers to, committed, aborted and open transactions, offsets, configs and ACLs. Those
+// from bd3b152b on also have compressed batches, a classic, a consumer, a share and a streams group with a
+// member each, SCRAM users, a delegation token, quotas, a tiered topic whose first records are only in the
+// bucket, and a backup.
 //
-// # Node by node
+// The tests open each recording with the code of the working tree and compare its report with the recorded
+// one. They run in virtual time that starts at the time of the recording, so nothing in it ever expires.
 //
-// With the program of an older version,
+// Recordings never change: a version that cannot open them cannot open somebody's data. This command adds
+// those of a new release and checks them:
 //
-//	go test ./tests/upgrade -run NodeByNode -older /tmp/older -v
+//	go test ./tests/upgrade -run 'Directories|Backups' -record COMMIT
 //
-// replaces that version on the nodes of a cluster under load, and puts it back on some while others still
-// have it. That takes a minute and is skipped without the program. So is TwoVersions, which changes topics,
-// configs, ACLs and groups through nodes of both versions.
+// # Rolling upgrades
+//
+// TestNodeByNode replaces the latest release on the nodes of a cluster under load, and puts it back on some
+// nodes while others still have it. TestNodesOfTwoVersionsChangeTheSameCluster changes topics, configs, ACLs
+// and groups through nodes of both versions.
+//
+// build.sh names the latest release and builds its server from the git history, so these tests need git and a
+// clone that has that commit. The user's cache directory keeps the server; run the script alone to build it
+// in advance.
 package upgrade

@@ -5,12 +5,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
@@ -26,29 +31,47 @@ func kept(more ...string) map[string]string {
 	return configs
 }
 
-// filler writes something of each kind that a cluster keeps.
+// checkpointed is a number of changes after which a node writes a checkpoint of a partition, or of the metadata,
+// when it stops. With that many, a stopped node has the state in checkpoints, and a killed one in its write-ahead
+// log.
+const checkpointed = 70
+
+// filler writes something of each kind that a cluster stores.
 type filler struct {
-	ctx       context.Context
-	client    *kgo.Client
-	options   []kgo.Opt // for further clients
-	nodes     int16
-	restart   func()       // of all nodes
-	compacted func() error // returns when all nodes have compacted something
+	ctx      context.Context // of the present step
+	cluster  *lab.Cluster
+	endpoint endpoint
+	client   *kgo.Client
+	restart  func() // stops all nodes and starts them again
 }
 
-func (f *filler) fill() error {
+func (f *filler) fill(ctx context.Context) error {
 	for _, step := range []func() error{
-		f.addPlain, f.addCompacted, f.addDeleted, f.addGroup, f.addTransactions, f.addRules, f.addLarge,
+		f.addPlain, f.addCompacted, f.addTiered, f.awaitCleanup, f.addUploaded, f.addDeleted, f.addCompressed,
+		f.addOffsets, f.addTransactions, f.addConfigs, f.addACLs, f.addQuotas, f.addUsers, f.addLarge,
+		f.addMembers, // Members come last, because their sessions must not expire before the nodes end.
 	} {
-		if err := step(); err != nil {
+		var cancel context.CancelFunc
+		f.ctx, cancel = context.WithTimeout(ctx, node.Deadline)
+		err := step()
+		if cancel(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// until repeats a step until it succeeds.
+func (f *filler) until(what string, step func() error) error {
+	if err := lab.Poll(f.ctx, node.Deadline, func(context.Context) error { return step() }); err != nil {
+		return fmt.Errorf("%s: %w", what, err)
+	}
+	return nil
+}
+
 func (f *filler) create(name string, partitions int32, replicas int16, configs map[string]string) error {
-	return topics.CreateReplicated(f.ctx, f.client, name, partitions, min(replicas, f.nodes), configs)
+	replicas = min(replicas, int16(len(f.cluster.Members())))
+	return topics.CreateReplicated(f.ctx, f.client, name, partitions, replicas, configs)
 }
 
 // write writes records one by one, so that each has a batch of its own.
@@ -79,22 +102,92 @@ func (f *filler) addPlain() error {
 	return err
 }
 
-// compacted is the name of a topic that is.
-const compacted = "compacted"
+// These are the names of the compacted topic and of the topic with tiered storage.
+const compacted, tiered = "compacted", "tiered"
 
-// addCompacted returns when compaction has gone over a topic on all nodes. It leaves alone what no checkpoint
-// covers, which the stop of a node makes.
 func (f *filler) addCompacted() error {
 	err := f.create(compacted, 1, 3,
 		kept("cleanup.policy", "compact", "internal.segment.bytes", "2048", "min.cleanable.dirty.ratio", "0.01"))
 	if err != nil {
 		return err
 	}
-	if err := f.write(f.client, compacted, 1, 7, 120); err != nil {
+	return f.write(f.client, compacted, 1, 7, 120)
+}
+
+// addTiered returns when the first records of a topic, with an aborted and a committed transaction among them, are
+// in the bucket and no longer in the local log.
+func (f *filler) addTiered() error {
+	err := f.create(tiered, 1, 3,
+		kept("remote.storage.enable", "true", "local.retention.bytes", "1", "internal.segment.bytes", "4096"))
+	if err != nil {
 		return err
 	}
+	err = errors.Join(f.transact("tiered aborted", tiered, kgo.TryAbort),
+		f.transact("tiered committed", tiered, kgo.TryCommit), f.write(f.client, tiered, 1, 10, checkpointed))
+	if err != nil {
+		return err
+	}
+	return f.until("local retention", func() error {
+		local, err := topics.Offsets(f.ctx, f.client, tiered, 1, earliestLocal)
+		if err == nil && local[0] < 50 {
+			err = fmt.Errorf("the local log starts at %d", local[0])
+		}
+		return err
+	})
+}
+
+// awaitCleanup returns when every node has compacted the compacted topic and removed the first segment of the
+// tiered one. Both wait for a checkpoint, which the stop of a node writes.
+func (f *filler) awaitCleanup() error {
 	f.restart()
-	return f.compacted()
+	return f.until("compaction and removal", func() error {
+		for _, n := range f.cluster.Members() {
+			if _, err := os.Stat(filepath.Join(n.Data, "topics", compacted+"-0", "chronik-compaction")); err != nil {
+				return err
+			}
+			if _, err := os.Stat(filepath.Join(n.Data, "topics", tiered+"-0", firstSegment)); err == nil {
+				return fmt.Errorf("node %d has the first segment of the tiered topic", n.ID)
+			}
+		}
+		return nil
+	})
+}
+
+const firstSegment = "00000000000000000000.log"
+
+// addUploaded adds records to the tiered topic that are in both tiers, and some in the open segment that are only
+// local.
+func (f *filler) addUploaded() error {
+	if err := topics.Configure(f.ctx, f.client, tiered, "local.retention.bytes", "-2"); err != nil {
+		return err
+	}
+	return f.write(f.client, tiered, 1, 10, 50)
+}
+
+// addCompressed writes a batch of several records with each codec.
+func (f *filler) addCompressed() error {
+	const name = "zipped"
+	if err := f.create(name, 1, 3, kept()); err != nil {
+		return err
+	}
+	for _, codec := range []kgo.CompressionCodec{
+		kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression(),
+	} {
+		client, err := f.endpoint.connect(kgo.ProducerBatchCompression(codec))
+		if err != nil {
+			return err
+		}
+		var records []*kgo.Record
+		for i := range 20 {
+			records = append(records, &kgo.Record{Topic: name, Value: bytes.Repeat(fmt.Append(nil, i), 100)})
+		}
+		err = client.ProduceSync(f.ctx, records...).FirstErr()
+		client.Close()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (f *filler) configure(kind kmsg.ConfigResourceType, name, key, value string) error {
@@ -131,7 +224,7 @@ func (f *filler) addShort(name string, partitions int32) error {
 	if err := f.create(name, partitions, 3, kept()); err != nil {
 		return err
 	}
-	client, err := kgo.NewClient(f.options...)
+	client, err := f.endpoint.connect()
 	if err != nil {
 		return err
 	}
@@ -139,84 +232,55 @@ func (f *filler) addShort(name string, partitions int32) error {
 	return f.write(client, name, partitions, 10, 10)
 }
 
-func (f *filler) addGroup() error {
-	commit := kmsg.NewPtrOffsetCommitRequest()
-	commit.Group, commit.Generation = "readers", -1
-	text := "half way"
-	for _, name := range []string{"copied", "single"} {
-		topic := kmsg.NewOffsetCommitRequestTopic()
-		id, err := f.topicID(name)
-		if err != nil {
-			return err
-		}
-		topic.Topic, topic.TopicID = name, id
-		for p := range int32(2) {
-			one := kmsg.NewOffsetCommitRequestTopicPartition()
-			one.Partition, one.Offset, one.Metadata = p, 18+int64(p), &text
-			topic.Partitions = append(topic.Partitions, one)
-		}
-		commit.Topics = append(commit.Topics, topic)
-	}
-	answer, err := commit.RequestWith(f.ctx, f.client)
-	if err != nil {
-		return err
-	}
-	if err := kerr.ErrorForCode(answer.Topics[0].Partitions[0].ErrorCode); err != nil {
-		return fmt.Errorf("commit offsets: %w", err)
-	}
-	// And one with members that were there.
-	member, err := kgo.NewClient(append(f.options, kgo.ConsumerGroup("members"), kgo.ConsumeTopics("pairs"))...)
-	if err != nil {
-		return err
-	}
-	defer member.Close()
-	if err := member.PollFetches(f.ctx).Err(); err != nil {
-		return err
-	}
-	return member.CommitUncommittedOffsets(f.ctx)
-}
-
-func (f *filler) topicID(name string) ([16]byte, error) {
-	topic := kmsg.NewMetadataRequestTopic()
-	topic.Topic = &name
-	request := kmsg.NewPtrMetadataRequest()
-	request.Topics = append(request.Topics, topic)
-	answer, err := request.RequestWith(f.ctx, f.client)
-	if err != nil {
-		return [16]byte{}, err
-	}
-	return answer.Topics[0].TopicID, nil
-}
-
-// addTransactions leaves one that was committed, one that was aborted, and one that is open.
+// addTransactions leaves one transaction that was committed, one that was aborted, and one that is open. Each has
+// records and an offset.
 func (f *filler) addTransactions() error {
-	if err := f.create("booked", 1, 3, kept()); err != nil {
+	if err := f.create(booked, 1, 3, kept()); err != nil {
 		return err
 	}
-	for _, id := range []string{"committed", "aborted", "open"} {
-		client, err := kgo.NewClient(append(f.options, kgo.TransactionalID(id),
-			kgo.TransactionTimeout(15*time.Minute))...)
-		if err != nil {
-			return err
-		}
-		defer client.Close()
-		if err := client.BeginTransaction(); err != nil {
-			return err
-		}
-		if err := f.write(client, "booked", 1, 10, 4); err != nil {
-			return err
-		}
-		if err := f.commitWithin(client, id); err != nil {
-			return fmt.Errorf("commit offsets in %s: %w", id, err)
-		}
-		if id == "open" {
-			return nil
-		}
-		if err := client.EndTransaction(f.ctx, id == "committed"); err != nil {
+	if err := f.write(f.client, booked, 1, 10, checkpointed); err != nil {
+		return err
+	}
+	for range checkpointed / 3 { // Each of them is at least three changes of the transaction log.
+		if err := f.transact("repeated", booked, kgo.TryCommit); err != nil {
 			return err
 		}
 	}
-	return nil
+	err := errors.Join(f.transact("committed", booked, kgo.TryCommit), f.transact("aborted", booked, kgo.TryAbort))
+	if err != nil {
+		return err
+	}
+	client, err := f.begin(openTransaction, booked)
+	if err == nil {
+		client.Close()
+	}
+	return err
+}
+
+// booked is the topic with the open transaction, and openTransaction its transactional id.
+const booked, openTransaction = "booked", "open"
+
+func (f *filler) transact(id, topic string, end kgo.TransactionEndTry) error {
+	client, err := f.begin(id, topic)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return client.EndTransaction(f.ctx, end)
+}
+
+// begin returns a client with an open transaction.
+func (f *filler) begin(id, topic string) (*kgo.Client, error) {
+	client, err := f.endpoint.connect(kgo.TransactionalID(id), kgo.TransactionTimeout(15*time.Minute))
+	if err != nil {
+		return nil, err
+	}
+	err = errors.Join(client.BeginTransaction(), f.write(client, topic, 1, 10, 4), f.commitWithin(client, id))
+	if err != nil {
+		client.Close()
+		return nil, fmt.Errorf("transaction %s: %w", id, err)
+	}
+	return client, nil
 }
 
 // commitWithin commits offsets within a transaction.
@@ -229,7 +293,10 @@ func (f *filler) commitWithin(client *kgo.Client, id string) error {
 	add := kmsg.NewPtrAddOffsetsToTxnRequest()
 	add.TransactionalID, add.ProducerID, add.ProducerEpoch, add.Group = id, producer, epoch, group
 	added, err := add.RequestWith(f.ctx, client)
-	if err := errors.Join(err, kerr.ErrorForCode(added.ErrorCode)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := kerr.ErrorForCode(added.ErrorCode); err != nil {
 		return err
 	}
 	partition := kmsg.NewTxnOffsetCommitRequestTopicPartition()
@@ -237,6 +304,9 @@ func (f *filler) commitWithin(client *kgo.Client, id string) error {
 	text := ""
 	partition.Metadata = &text
 	topic := kmsg.NewTxnOffsetCommitRequestTopic()
+	if topic.TopicID, err = f.topicID("single"); err != nil {
+		return err
+	}
 	topic.Topic, topic.Partitions = "single", []kmsg.TxnOffsetCommitRequestTopicPartition{partition}
 	commit := kmsg.NewPtrTxnOffsetCommitRequest()
 	commit.TransactionalID, commit.ProducerID, commit.ProducerEpoch, commit.Group = id, producer, epoch, group
@@ -248,28 +318,26 @@ func (f *filler) commitWithin(client *kgo.Client, id string) error {
 	return kerr.ErrorForCode(committed.Topics[0].Partitions[0].ErrorCode)
 }
 
-// addRules adds configs of nodes and ACLs.
-func (f *filler) addRules() error {
-	if err := f.configure(kmsg.ConfigResourceTypeBroker, "", "message.max.bytes", "2000000"); err != nil {
-		return err
-	}
-	request := kmsg.NewPtrCreateACLsRequest()
-	for _, principal := range []string{"User:reader", "User:other"} {
-		one := kmsg.NewCreateACLsRequestCreation()
-		one.ResourceType, one.ResourceName = kmsg.ACLResourceTypeTopic, "co"
-		one.ResourcePatternType = kmsg.ACLResourcePatternTypePrefixed
-		one.PermissionType = kmsg.ACLPermissionTypeAllow
-		one.Principal, one.Host, one.Operation = principal, "*", kmsg.ACLOperationRead
-		request.Creations = append(request.Creations, one)
-	}
-	answer, err := request.RequestWith(f.ctx, f.client)
-	if err != nil {
-		return err
-	}
-	return kerr.ErrorForCode(answer.Results[0].ErrorCode)
+func (f *filler) topicID(name string) ([16]byte, error) {
+	details, err := kadm.NewClient(f.client).ListTopics(f.ctx, name)
+	return details[name].ID, errors.Join(err, details.Error())
 }
 
-// addLarge comes last, so that after a kill the log refers to what lies in segments, and has several files.
+// metricsSubscription is the name of a subscription to the metrics of clients.
+const metricsSubscription = "subscription"
+
+// addConfigs adds configs of all brokers and of client metrics.
+func (f *filler) addConfigs() error {
+	for i := range checkpointed {
+		err := f.configure(kmsg.ConfigResourceTypeBroker, "", "message.max.bytes", fmt.Sprint(2_000_000+i))
+		if err != nil {
+			return err
+		}
+	}
+	return f.configure(kmsg.ConfigResourceTypeClientMetrics, metricsSubscription, "interval.ms", "60000")
+}
+
+// addLarge comes after the restart, so that after a kill the log refers to what lies in segments, and has several files.
 func (f *filler) addLarge() error {
 	if err := f.create("middle", 1, 3, kept()); err != nil {
 		return err

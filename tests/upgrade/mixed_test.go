@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -12,64 +13,77 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
 // TestNodesOfTwoVersionsChangeTheSameCluster asks each node for changes while some have the older version and some the
 // present one, and each is the controller for a while. All of them understand what the others have written.
 func TestNodesOfTwoVersionsChangeTheSameCluster(t *testing.T) {
-	if *older == "" {
-		t.Skip("needs the program of an older version, with -older")
-	}
-	c := lab.New(t, lab.Options{
-		Binary: *older, Nodes: 3,
-		Env: []string{
-			"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_TOPICS_AUTO_CREATE=false", "CHRONIK_ACCESS_ACLS=true",
-			"CHRONIK_ACCESS_SUPER_USERS=User:ANONYMOUS",
-		},
-		Warnings: meanwhile,
-	})
-	c.StartAll()
+	t.Parallel()
+	c := startReleased(t, "CHRONIK_ACCESS_ACLS=true", "CHRONIK_ACCESS_SUPER_USERS=User:ANONYMOUS",
+		"CHRONIK_GROUPS_OFFSETS_PARTITIONS=3")
 	var names []string
 	for _, n := range c.Members() {
 		n.Stop()
-		n.Binary = server
+		n.Binary = current
 		n.Start()
 		for _, through := range c.Members() {
 			name := fmt.Sprintf("through-%d-with-%d-new", through.ID, n.ID)
 			change(t, c, through, name)
 			names = append(names, name)
 		}
-		c.AwaitInSync(lab.Patience, names...)
+		c.AwaitInSync(node.Deadline, names...)
 	}
-	for _, n := range c.Members() { // and all can be read from disk
+	for _, n := range c.Members() { // Each node reads all changes from its disk.
 		n.Stop()
 		n.Start()
 	}
-	c.AwaitInSync(lab.Patience, names...)
+	c.AwaitInSync(node.Deadline, names...)
+	c.Until(node.Deadline, "all changes", func(ctx context.Context) error {
+		d, err := describe(ctx, endpointOf(c), false)
+		for _, name := range names {
+			err = errors.Join(err, checkChanged(d.String(), name))
+		}
+		return err
+	})
 }
 
-// change makes topics, configs, ACLs and a group through one node, and deletes a topic.
+// change makes topics, a config, an ACL, an offset and a record through one node, and deletes a topic.
 func change(t *testing.T, c *lab.Cluster, n *lab.Node, name string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
+	// These versions of the requests name topics, where later ones have ids.
+	client := c.Client(n, kgo.MaxVersions(kversion.V3_8_0()), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.UnknownTopicRetries(-1))
+	defer client.Close()
+	create(t, c, client, name, 2, 2)
+	create(t, c, client, name+"-deleted", 2, 2)
+	retry(t, c, "delete a topic", kerr.UnknownTopicOrPartition, func(ctx context.Context) error {
+		return topics.Delete(ctx, client, name+"-deleted")
+	})
+	retry(t, c, "change "+name, nil, func(ctx context.Context) error {
+		return errors.Join(topics.Configure(ctx, client, name, "retention.ms", "123456789"), allow(ctx, client, name),
+			commit(ctx, client, name))
+	})
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
 	defer cancel()
-	client := c.Client(n, kgo.MaxVersions(kversion.V3_8_0())) // which names topics where later ones have ids
-	for _, one := range []string{name, name + "-deleted"} {
-		if err := topics.CreateReplicated(ctx, client, one, 2, 2, nil); err != nil {
-			t.Fatalf("%s: create: %v", one, err)
+	must(t, client.ProduceSync(ctx, &kgo.Record{Topic: name, Value: []byte(name)}).FirstErr())
+}
+
+// checkChanged fails unless a description shows everything that change has done.
+func checkChanged(text, name string) error {
+	if strings.Contains(text, name+"-deleted") {
+		return fmt.Errorf("the topic %s-deleted exists", name)
+	}
+	for _, format := range []string{
+		"config of %q: retention.ms=123456789", "acl TOPIC LITERAL %s: ALLOW User:reader READ", "offset of %s-0: 1,",
+		"%s-0 0-1, stable to 1, aborted []: 1 records",
+	} {
+		if want := fmt.Sprintf(format, name); !strings.Contains(text, want) {
+			return fmt.Errorf("the description lacks %q", want)
 		}
 	}
-	err := errors.Join(
-		topics.Configure(ctx, client, name, "retention.ms", "1234567"),
-		topics.Delete(ctx, client, name+"-deleted"),
-		allow(ctx, client, name),
-		commit(ctx, client, name),
-		client.ProduceSync(ctx, &kgo.Record{Topic: name, Value: []byte(name)}).FirstErr(),
-	)
-	if err != nil {
-		t.Fatalf("%s: %v", name, err)
-	}
+	return nil
 }
 
 // allow adds an ACL for a topic.
@@ -90,6 +104,7 @@ func allow(ctx context.Context, client *kgo.Client, name string) error {
 // commit notes an offset for a group of the same name.
 func commit(ctx context.Context, client *kgo.Client, name string) error {
 	partition := kmsg.NewOffsetCommitRequestTopicPartition()
+	partition.Offset = 1
 	topic := kmsg.NewOffsetCommitRequestTopic()
 	topic.Topic, topic.Partitions = name, append(topic.Partitions, partition)
 	request := kmsg.NewPtrOffsetCommitRequest()

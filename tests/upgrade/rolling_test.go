@@ -2,28 +2,19 @@ package upgrade
 
 import (
 	"context"
-	"flag"
+	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 	"github.com/chronik-go/chronik/tests/cluster/load"
 	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
-
-// server is the present version; it is built only for tests that are given an older one.
-var server string
-
-func TestMain(m *testing.M) {
-	flag.Parse()
-	if *older == "" {
-		os.Exit(m.Run())
-	}
-	os.Exit(node.Main(&server, m.Run))
-}
 
 // step puts another version on a node.
 type step struct {
@@ -34,9 +25,7 @@ type step struct {
 // TestNodeByNode replaces the version of one node after the other while clients write, to topics with two and
 // three copies. Everything is served meanwhile, and a node can go back while another one has the old version.
 func TestNodeByNode(t *testing.T) {
-	if *older == "" {
-		t.Skip("needs the program of an older version, with -older")
-	}
+	t.Parallel()
 	for name, steps := range map[string][]step{
 		"forward": {{node: 1}, {node: 2}, {node: 3}},
 		"and back": {
@@ -47,32 +36,45 @@ func TestNodeByNode(t *testing.T) {
 	}
 }
 
-const partitions = 6
+const (
+	partitions = 6
+	// recordsPerStep is how many records each load gets acknowledged while a node is down, and again when it is back.
+	recordsPerStep = 120
+)
 
-// meanwhile are the warnings of nodes whose peers are replaced, and of a disk that others use too, in the words of the
-// older versions and of this one.
-var meanwhile = []string{
-	`^(link is down|cannot connect to (peer|node))$`,
-	`^(broker is not a member of the cluster yet|broker could not register with the cluster; retrying)$`,
-	`^(no producer ids allocated|cannot allocate producer ids)$`,
-	`^(write-ahead log waits for the disk|disk answers again|disk is slow to sync|disk sync has finished)`,
-	`^peer says what this version does not understand$`, // an older one, of what a newer one tells besides
-	`^(actor holds a message|actor is slow to handle a message)$`,
+// expectedWarnings are those of nodes whose peers are replaced, besides the warnings that lab always expects.
+var expectedWarnings = []string{
+	`^broker is not a member of the cluster yet$`,
+	`^peer says what this version does not understand$`, // An older node logs this about additions of a newer one.
+}
+
+// startReleased starts three nodes of the latest release. Their time limits are too long for a slow machine to
+// reach them.
+func startReleased(t *testing.T, env ...string) *lab.Cluster {
+	t.Helper()
+	deadline := node.Deadline.String()
+	c := lab.New(t, lab.Options{
+		Binary: released(t), Nodes: 3, Warnings: expectedWarnings,
+		Env: append(env,
+			"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB", "CHRONIK_TOPICS_AUTO_CREATE=false",
+			"CHRONIK_LIMITS_HOLD_TIME=unlimited", "CHRONIK_LIMITS_PEER_SILENCE="+deadline,
+			"CHRONIK_LIMITS_REQUEST_TIME="+deadline, "CHRONIK_LIMITS_DRAIN_TIME="+deadline),
+	})
+	c.StartAll()
+	return c
 }
 
 func replaceNodes(t *testing.T, steps []step) {
-	c := lab.New(t, lab.Options{
-		Binary: *older, Nodes: 3,
-		Env:      []string{"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_TOPICS_AUTO_CREATE=false"},
-		Warnings: meanwhile,
-	})
-	c.StartAll()
+	t.Parallel()
+	c := startReleased(t)
 	names := []string{"three", "two"}
 	var loads []*load.Load
 	for i, name := range names {
-		create(t, c, name, int16(3-i))
+		// One replica may be missing.
+		create(t, c, c.Client(c.Node(1)), name, partitions, int16(3-i), "min.insync.replicas", fmt.Sprint(2-i))
+		c.AwaitInSync(node.Deadline, name)
 		l, err := load.Start(load.Options{
-			Topic: name, Partitions: partitions, Seeds: c.Seeds(), Impatient: c.Impatient, Rate: 300, Bytes: 200,
+			Topic: name, Partitions: partitions, Seeds: c.Seeds(), Impatient: c.Impatient, Rate: 150, Bytes: 200,
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -82,28 +84,25 @@ func replaceNodes(t *testing.T, steps []step) {
 	}
 	await(c, loads)
 	for _, s := range steps {
-		n, begun := c.Node(s.node), loads[0].Now()
+		n := c.Node(s.node)
 		n.Stop()
-		n.Binary = server
+		n.Binary = current
 		if s.older {
-			n.Binary = *older
+			n.Binary = released(t)
 		}
-		await(c, loads[:1])
-		n.Start()
-		c.AwaitInSync(lab.Patience, names...)
 		await(c, loads)
-		window := load.Window{From: begun, To: loads[0].Now()}
-		wait := loads[0].Gap(loads[0].Partitions(), window)
-		t.Logf("node %d, older %t: longest wait %s", s.node, s.older, load.Round(wait))
+		n.Start()
+		c.AwaitInSync(node.Deadline, names...)
+		await(c, loads)
 	}
 
-	// What had to wait for the last node comes by itself: two copies survive a node.
-	c.Until(lab.Patience, "witnesses for two copies", func(context.Context) error { return witnesses(c) })
+	// Partitions with two replicas have their witnesses, and so survive the loss of a node.
+	c.Until(node.Deadline, "witnesses for two copies", func(context.Context) error { return witnesses(c) })
 	c.Node(2).Kill()
 	await(c, loads)
 	c.Node(2).Start()
-	c.AwaitInSync(lab.Patience, names...)
-	ctx, cancel := context.WithTimeout(t.Context(), 2*lab.Patience)
+	c.AwaitInSync(node.Deadline, names...)
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
 	defer cancel()
 	for _, l := range loads {
 		if err := l.Stop(ctx); err != nil {
@@ -118,25 +117,47 @@ func replaceNodes(t *testing.T, steps []step) {
 	}
 }
 
-func create(t *testing.T, c *lab.Cluster, name string, replicas int16) {
+// create creates a topic with configs that are given as pairs of key and value.
+func create(t *testing.T, c *lab.Cluster, client *kgo.Client, name string, count int32, replicas int16, configs ...string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
-	defer cancel()
-	configs := map[string]string{"min.insync.replicas": fmt.Sprint(replicas - 1)} // one node may go
-	client := c.Client(c.Node(1))
-	if err := topics.CreateReplicated(ctx, client, name, partitions, replicas, configs); err != nil {
-		t.Fatal(err)
-	}
-	c.AwaitInSync(lab.Patience, name)
+	retry(t, c, "create "+name, kerr.TopicAlreadyExists, func(ctx context.Context) error {
+		return topics.CreateReplicated(ctx, client, name, count, replicas, kept(configs...))
+	})
 }
 
-// await returns when a record was acknowledged on each partition that was sent after now.
+// retry repeats a request while its error is retriable, as it is when the controller or a leader changes meanwhile.
+// An attempt that failed in this way may have had its effect, and a later one then gets the error alreadyDone.
+func retry(t *testing.T, c *lab.Cluster, what string, alreadyDone error, request func(context.Context) error) {
+	t.Helper()
+	repeated := false
+	c.Until(node.Deadline, what, func(ctx context.Context) error {
+		err := request(ctx)
+		if err == nil || repeated && errors.Is(err, alreadyDone) {
+			return nil
+		}
+		if !kerr.IsRetriable(err) {
+			t.Fatalf("%s: %v", what, err)
+		}
+		repeated = true
+		return err
+	})
+}
+
+// await returns when each load has got recordsPerStep more records acknowledged, and on each partition one that
+// was sent after the call.
 func await(c *lab.Cluster, loads []*load.Load) {
+	var checks []func(context.Context) error
 	for _, l := range loads {
-		now := l.Now()
-		c.Until(lab.Patience, "records on all partitions", func(context.Context) error {
+		now, want := l.Now(), l.Acked()+recordsPerStep
+		checks = append(checks, func(context.Context) error {
+			if got := l.Acked(); got < want {
+				return errors.Join(fmt.Errorf("%d of %d records are acknowledged", got, want), l.Err())
+			}
 			return l.Served(l.Partitions(), now)
 		})
+	}
+	for _, check := range checks {
+		c.Until(node.Deadline, "records on all partitions", check)
 	}
 }
 
