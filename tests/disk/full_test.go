@@ -24,8 +24,9 @@ import (
 
 const (
 	diskBytes = 192 << 20
-	patience  = time.Minute
 	topic     = "fill"
+
+	timeoutMillis = int32(node.Deadline / time.Millisecond) // of requests
 )
 
 var binary string
@@ -43,7 +44,6 @@ type server struct {
 	*node.Process
 	*kgo.Client
 	t       *testing.T
-	ctx     context.Context
 	options node.Options
 }
 
@@ -56,9 +56,9 @@ func startWith(t *testing.T, data string, env []string) *server {
 	t.Helper()
 	address, err := node.FreeAddress()
 	must(t, err)
-	ctx, cancel := context.WithTimeout(context.Background(), 5*patience)
-	t.Cleanup(cancel)
-	s := &server{t: t, ctx: ctx, options: node.Options{Binary: binary, Data: data, Address: address, Env: env}}
+	env = append(env, "CHRONIK_LIMITS_REQUEST_TIME="+node.Deadline.String(),
+		"CHRONIK_LIMITS_DRAIN_TIME="+node.Deadline.String())
+	s := &server{t: t, options: node.Options{Binary: binary, Data: data, Address: address, Env: env}}
 	s.launch()
 	t.Cleanup(func() { s.Client.Close(); s.Process.Kill() })
 	return s
@@ -67,14 +67,14 @@ func startWith(t *testing.T, data string, env []string) *server {
 // launch starts the server and a fresh client.
 func (s *server) launch() {
 	s.t.Helper()
-	process, err := node.Start(s.ctx, s.options)
+	process, err := node.Start(bounded(s.t), s.options)
 	must(s.t, err)
 	s.Process = process
 	if s.Client != nil {
 		s.Client.Close()
 	}
 	s.Client, err = kgo.NewClient(kgo.SeedBrokers(process.Address), kgo.AllowAutoTopicCreation(),
-		kgo.MaxVersions(kversion.V2_8_0()), kgo.RequestRetries(3))
+		kgo.MaxVersions(kversion.V2_8_0()), kgo.RequestRetries(3), kgo.RequestTimeoutOverhead(node.Deadline))
 	must(s.t, err)
 }
 
@@ -84,13 +84,13 @@ func (s *server) produce(name string) (message string, err error) {
 	value := make([]byte, 256<<10)
 	_, _ = rand.Read(value)
 	r := kmsg.NewPtrProduceRequest()
-	r.Acks, r.TimeoutMillis = -1, 10_000
+	r.Acks, r.TimeoutMillis = -1, timeoutMillis
 	p := kmsg.NewProduceRequestTopicPartition()
 	p.Records = batch.Build(batch.Options{}, batch.Record{Timestamp: time.Now().UnixMilli(), Value: value})
 	one := kmsg.NewProduceRequestTopic()
 	one.Topic, one.Partitions = name, append(one.Partitions, p)
 	r.Topics = append(r.Topics, one)
-	response, err := r.RequestWith(s.ctx, s.Client)
+	response, err := r.RequestWith(bounded(s.t), s.Client)
 	if err != nil {
 		s.t.Fatalf("produce: %v\n%s", err, s.Process.Log())
 	}
@@ -106,8 +106,8 @@ func (s *server) createTopic(name string) {
 	r := kmsg.NewPtrCreateTopicsRequest()
 	one := kmsg.NewCreateTopicsRequestTopic()
 	one.Topic, one.NumPartitions, one.ReplicationFactor = name, 1, 1
-	r.Topics, r.TimeoutMillis = append(r.Topics, one), 10_000
-	response, err := r.RequestWith(s.ctx, s.Client)
+	r.Topics, r.TimeoutMillis = append(r.Topics, one), timeoutMillis
+	response, err := r.RequestWith(bounded(s.t), s.Client)
 	must(s.t, err)
 	must(s.t, kerr.ErrorForCode(response.Topics[0].ErrorCode))
 }
@@ -122,7 +122,7 @@ func (s *server) offset(which int64) (offset int64) {
 		one := kmsg.NewListOffsetsRequestTopic()
 		one.Topic, one.Partitions = topic, append(one.Partitions, p)
 		r.ReplicaID, r.Topics = -1, append(r.Topics, one)
-		response, err := r.RequestWith(s.ctx, s.Client)
+		response, err := r.RequestWith(bounded(s.t), s.Client)
 		if err != nil || response.Topics[0].Partitions[0].ErrorCode != 0 {
 			return false
 		}
@@ -139,10 +139,10 @@ func (s *server) readAll(from, to int64) int64 {
 		map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().At(from)}}))
 	must(s.t, err)
 	defer reader.Close()
-	count := int64(0)
+	ctx, count := bounded(s.t), int64(0)
 	for at := from; at < to; {
-		fetches := reader.PollFetches(s.ctx)
-		must(s.t, fetches.Err0())
+		fetches := reader.PollFetches(ctx)
+		must(s.t, fetches.Err())
 		fetches.EachRecord(func(r *kgo.Record) {
 			count++
 			at = r.Offset + 1
@@ -158,8 +158,8 @@ func (s *server) deleteRecords(before int64) {
 	p.Offset = before
 	one := kmsg.NewDeleteRecordsRequestTopic()
 	one.Topic, one.Partitions = topic, append(one.Partitions, p)
-	r.Topics, r.TimeoutMillis = append(r.Topics, one), 10_000
-	response, err := r.RequestWith(s.ctx, s.Client)
+	r.Topics, r.TimeoutMillis = append(r.Topics, one), timeoutMillis
+	response, err := r.RequestWith(bounded(s.t), s.Client)
 	must(s.t, err)
 	must(s.t, kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
 }
@@ -169,8 +169,8 @@ func (s *server) deleteTopic(name string) {
 	r := kmsg.NewPtrDeleteTopicsRequest()
 	one := kmsg.NewDeleteTopicsRequestTopic()
 	one.Topic = kmsg.StringPtr(name)
-	r.TopicNames, r.Topics, r.TimeoutMillis = []string{name}, append(r.Topics, one), 10_000 // before and after KIP-516
-	response, err := r.RequestWith(s.ctx, s.Client)
+	r.TopicNames, r.Topics, r.TimeoutMillis = []string{name}, append(r.Topics, one), timeoutMillis // before and after KIP-516
+	response, err := r.RequestWith(bounded(s.t), s.Client)
 	must(s.t, err)
 	must(s.t, kerr.ErrorForCode(response.Topics[0].ErrorCode))
 }
@@ -208,6 +208,7 @@ func ballast(t *testing.T, name string) {
 }
 
 func TestFullDisk(t *testing.T) {
+	t.Parallel()
 	disk := t.TempDir()
 	mountSmall(t, disk, diskBytes)
 	s := start(t, filepath.Join(disk, "data"))
@@ -258,7 +259,9 @@ func TestFullDisk(t *testing.T) {
 // ready returns what /readyz says.
 func (s *server) ready() (ready bool, said string) {
 	s.t.Helper()
-	response, err := http.Get("http://" + s.Process.HTTP + "/readyz")
+	request, err := http.NewRequestWithContext(bounded(s.t), http.MethodGet, "http://"+s.Process.HTTP+"/readyz", nil)
+	must(s.t, err)
+	response, err := http.DefaultClient.Do(request)
 	must(s.t, err)
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
@@ -269,6 +272,7 @@ func (s *server) ready() (ready bool, said string) {
 // TestDefaultsFitASmallVolume is about what people have: the settings as they are, and a volume on which the
 // log and the reserve of a large one would leave no room for a record.
 func TestDefaultsFitASmallVolume(t *testing.T) {
+	t.Parallel()
 	const volume, least = 500e6, 200e6
 	disk := t.TempDir()
 	mountSmall(t, disk, volume)
@@ -292,6 +296,13 @@ func TestDefaultsFitASmallVolume(t *testing.T) {
 	})
 }
 
+// bounded returns a context for one step of a test, which ends if the step hangs.
+func bounded(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
+	t.Cleanup(cancel)
+	return ctx
+}
+
 func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
@@ -302,14 +313,14 @@ func must(t testing.TB, err error) {
 // eventually polls until a condition holds.
 func eventually(t *testing.T, what string, condition func() bool) {
 	t.Helper()
-	deadline, look := time.NewTimer(patience), time.NewTicker(20*time.Millisecond)
+	deadline, look := time.NewTimer(node.Deadline), time.NewTicker(20*time.Millisecond)
 	defer deadline.Stop()
 	defer look.Stop()
 	for !condition() {
 		select {
 		case <-look.C:
 		case <-deadline.C:
-			t.Fatalf("waited %v for: %s", patience, what)
+			t.Fatalf("waited %v for: %s", node.Deadline, what)
 		}
 	}
 }

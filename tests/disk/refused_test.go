@@ -23,7 +23,7 @@ func refuse(t *testing.T, data string, words []string, env ...string) {
 	must(t, err)
 	select {
 	case <-p.Exited():
-	case <-time.After(patience):
+	case <-time.After(node.Deadline):
 		p.Kill()
 		t.Fatalf("the server runs on\n%s", p.Log())
 	}
@@ -39,6 +39,7 @@ func refuse(t *testing.T, data string, words []string, env ...string) {
 }
 
 func TestDataDirectoriesOfOthersAreRefused(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	s := start(t, data)
 	s.createTopic(topic)
@@ -75,6 +76,7 @@ const worthwhile = 64
 // forget to mount, to copy or to restore. The node says what is missing and ends, and it has everything once
 // that is back.
 func TestDirectoriesThatAreNotWholeAreRefused(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	s := start(t, data)
 	s.createTopic(topic)
@@ -84,7 +86,7 @@ func TestDirectoriesThatAreNotWholeAreRefused(t *testing.T) {
 			t.Fatal(err, message)
 		}
 	}
-	must(t, s.Process.Stop(patience)) // with checkpoints of the metadata and of the topic
+	must(t, s.Process.Stop(node.Deadline)) // with checkpoints of the metadata and of the topic
 	aside := filepath.Join(t.TempDir(), "aside")
 	for _, missing := range []string{"wal", "metadata", "topics/" + topic + "-0"} {
 		must(t, os.Rename(filepath.Join(data, missing), aside))
