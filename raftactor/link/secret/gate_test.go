@@ -7,6 +7,7 @@ import (
 	"net"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/memnet"
@@ -68,55 +69,64 @@ func (e *entrance) dial() net.Conn {
 
 // TestStrangersDoNotKeepNodesOut: more connect and say nothing than may wait, and a node comes in among them.
 func TestStrangersDoNotKeepNodesOut(t *testing.T) {
-	e := newEntrance(t, first)
-	begun := time.Now()
-	silent := make([]net.Conn, 2*maxWaiting)
-	for i := range silent {
-		silent[i] = e.dial()
-	}
-	if _, err := mustParse(t, first).Dial(e.dial()); err != nil {
-		t.Fatalf("got %v, want the node let in", err)
-	}
-	<-e.keys
-	for _, conn := range silent {
-		_ = conn.SetReadDeadline(time.Now().Add(time.Minute))
-		if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-			t.Fatalf("got %v, want the connection closed", err)
+	synctest.Test(t, func(t *testing.T) {
+		e := newEntrance(t, first)
+		begun := time.Now()
+		silent := make([]net.Conn, 2*maxWaiting)
+		for i := range silent {
+			silent[i] = e.dial()
 		}
-	}
-	t.Logf("all were gone after %v", time.Since(begun))
+		if _, err := mustParse(t, first).Dial(e.dial()); err != nil {
+			t.Fatalf("got %v, want the node let in", err)
+		}
+		<-e.keys
+		for _, conn := range silent {
+			_ = conn.SetReadDeadline(time.Now().Add(time.Minute))
+			if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
+				t.Fatalf("got %v, want the connection closed", err)
+			}
+		}
+		if took := time.Since(begun); took > patience {
+			t.Errorf("all were gone after %v, want at most %v", took, patience)
+		}
+	})
 }
 
 func TestEachReasonIsReportedOnceForAHost(t *testing.T) {
-	e := newEntrance(t, first)
-	for range 3 {
-		if _, err := mustParse(t, second).Dial(e.dial()); !errors.Is(err, ErrOther) {
-			t.Fatalf("got %v, want the other secret refused", err)
+	synctest.Test(t, func(t *testing.T) {
+		e := newEntrance(t, first)
+		for range 3 {
+			if _, err := mustParse(t, second).Dial(e.dial()); !errors.Is(err, ErrOther) {
+				t.Fatalf("got %v, want the other secret refused", err)
+			}
+			conn := e.dial()
+			_, _ = conn.Write([]byte("GET / HTTP/1.1\r\nHost: gate\r\n\r\n"))
+			if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
+				t.Fatalf("got %v, want the connection closed", err)
+			}
 		}
-		conn := e.dial()
-		_, _ = conn.Write([]byte("GET / HTTP/1.1\r\nHost: gate\r\n\r\n"))
-		if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-			t.Fatalf("got %v, want the connection closed", err)
+		synctest.Wait()
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		if len(e.reported) != 2 {
+			t.Errorf("got %d reports, want one for each of two reasons: %q", len(e.reported), e.reported)
 		}
-	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if len(e.reported) > 2 || len(e.reported) == 0 {
-		t.Errorf("got %d reports, want one for each of two reasons: %q", len(e.reported), e.reported)
-	}
+	})
 }
 
 func TestAGateThatIsShutLetsNobodyIn(t *testing.T) {
-	e := newEntrance(t, first)
-	waits := e.dial()
-	if _, err := waits.Write([]byte(magic)); err != nil {
-		t.Fatal(err)
-	}
-	e.Shut()
-	if _, err := waits.Read(make([]byte, 1)); err == nil {
-		t.Error("a connection still waits")
-	}
-	if _, err := mustParse(t, first).Dial(e.dial()); err == nil {
-		t.Error("got somebody in")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		e := newEntrance(t, first)
+		waits := e.dial()
+		if _, err := waits.Write([]byte(magic)); err != nil {
+			t.Fatal(err)
+		}
+		e.Shut()
+		if _, err := waits.Read(make([]byte, 1)); err == nil {
+			t.Error("a connection still waits")
+		}
+		if _, err := mustParse(t, first).Dial(e.dial()); err == nil {
+			t.Error("got somebody in")
+		}
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"testing"
+	"testing/synctest"
 )
 
 // meet has two nodes prove themselves to each other and returns what each gets.
@@ -27,44 +28,51 @@ func meet(t *testing.T, dialler, listener Secret) (keys [2][]byte, errs [2]error
 }
 
 func TestNodesWithAWordInCommonBelieveEachOther(t *testing.T) {
-	for _, words := range [][2]string{
-		{first, first}, {first + " " + second, first}, {first + " " + second, second}, {second, first + " " + second},
-		{first + " " + second, second + " " + first}, {first + " none", first},
-	} {
-		keys, errs := meet(t, mustParse(t, words[0]), mustParse(t, words[1]))
-		if errs[0] != nil || errs[1] != nil || len(keys[0]) != proofSize || !bytes.Equal(keys[0], keys[1]) {
-			t.Errorf("got %v and keys %x, want the same key", errs, keys)
+	synctest.Test(t, func(t *testing.T) {
+		for _, words := range [][2]string{
+			{first, first}, {first + " " + second, first}, {first + " " + second, second}, {second, first + " " + second},
+			{first + " " + second, second + " " + first}, {first + " none", first},
+		} {
+			keys, errs := meet(t, mustParse(t, words[0]), mustParse(t, words[1]))
+			if errs[0] != nil || errs[1] != nil || len(keys[0]) != proofSize || !bytes.Equal(keys[0], keys[1]) {
+				t.Errorf("got %v and keys %x, want the same key", errs, keys)
+			}
 		}
-	}
-	one, _ := meet(t, mustParse(t, first), mustParse(t, first))
-	other, _ := meet(t, mustParse(t, first), mustParse(t, first))
-	if bytes.Equal(one[0], other[0]) {
-		t.Error("two connections have the same key")
-	}
+		one, _ := meet(t, mustParse(t, first), mustParse(t, first))
+		other, _ := meet(t, mustParse(t, first), mustParse(t, first))
+		if bytes.Equal(one[0], other[0]) {
+			t.Error("two connections have the same key")
+		}
+	})
 }
 
 func TestNodesWithoutOneDoNot(t *testing.T) {
-	_, errs := meet(t, mustParse(t, first), mustParse(t, second))
-	if !errors.Is(errs[0], ErrOther) || !errors.Is(errs[1], ErrOther) {
-		t.Errorf("got %v, want both to say that the secrets differ", errs)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		_, errs := meet(t, mustParse(t, first), mustParse(t, second))
+		if !errors.Is(errs[0], ErrOther) || !errors.Is(errs[1], ErrOther) {
+			t.Errorf("got %v, want both to say that the secrets differ", errs)
+		}
+	})
 }
 
 // TestWhatIsRecordedProvesNothing: everything that a node has sent is sent again, to the same secret.
 func TestWhatIsRecordedProvesNothing(t *testing.T) {
-	known := mustParse(t, first)
-	near, far := net.Pipe()
-	var sent bytes.Buffer
-	go func() { _, _, _ = known.accept(far) }()
-	if _, err := known.Dial(recorded{near, &sent}); err != nil {
-		t.Fatal(err)
-	}
-	again, end := net.Pipe()
-	go func() { _, _ = io.Copy(io.Discard, again) }()
-	go func() { _, _ = again.Write(sent.Bytes()) }()
-	if _, _, err := known.accept(end); !errors.Is(err, ErrOther) {
-		t.Errorf("got %v, want a repeated proof refused", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		known := mustParse(t, first)
+		near, far := net.Pipe()
+		var sent bytes.Buffer
+		go func() { _, _, _ = known.accept(far) }()
+		if _, err := known.Dial(recorded{near, &sent}); err != nil {
+			t.Fatal(err)
+		}
+		again, end := net.Pipe()
+		defer again.Close()
+		go func() { _, _ = io.Copy(io.Discard, again) }()
+		go func() { _, _ = again.Write(sent.Bytes()) }()
+		if _, _, err := known.accept(end); !errors.Is(err, ErrOther) {
+			t.Errorf("got %v, want a repeated proof refused", err)
+		}
+	})
 }
 
 // recorded is a connection that notes what is written.
@@ -80,18 +88,20 @@ func (r recorded) Write(b []byte) (int, error) {
 
 // TestWhatIsSentBackProvesNothing: the other side knows no secret, and answers with what it gets.
 func TestWhatIsSentBackProvesNothing(t *testing.T) {
-	near, far := net.Pipe()
-	go func() {
-		var o opening
-		_, _ = io.ReadFull(far, o[:])
-		_, _ = far.Write(o[:])
-		var proofs [maxWords * proofSize]byte
-		_, _ = io.ReadFull(far, proofs[:])
-		_, _ = far.Write(append([]byte{1}, proofs[:proofSize]...))
-	}()
-	if _, err := mustParse(t, first).Dial(near); !errors.Is(err, ErrUnproven) {
-		t.Errorf("got %v, want the echo refused", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		near, far := net.Pipe()
+		go func() {
+			var o opening
+			_, _ = io.ReadFull(far, o[:])
+			_, _ = far.Write(o[:])
+			var proofs [maxWords * proofSize]byte
+			_, _ = io.ReadFull(far, proofs[:])
+			_, _ = far.Write(append([]byte{1}, proofs[:proofSize]...))
+		}()
+		if _, err := mustParse(t, first).Dial(near); !errors.Is(err, ErrUnproven) {
+			t.Errorf("got %v, want the echo refused", err)
+		}
+	})
 }
 
 // stream has what a stranger sends, and takes every answer.

@@ -26,7 +26,8 @@ func BenchmarkLink(b *testing.B) {
 }
 
 func benchmarkLink(b *testing.B, size, underWay int) {
-	one, two := newNode(b, 1), newNode(b, 2)
+	w := loopback(b)
+	one, two := w.newNode(1), w.newNode(2)
 	one.dial(2, two.address)
 	two.dial(1, one.address)
 	for !one.peers.Alive(2) || !two.peers.Alive(1) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
@@ -43,14 +44,14 @@ func (l narrowListener) narrow(c net.Conn) net.Conn {
 }
 
 // over has nodes speak over a network that carries so many bytes in a second, in each direction.
-func over(bytesPerSecond int) func(*server.Config, *link.Options) {
+func (w *world) over(bytesPerSecond int) func(*server.Config, *link.Options) {
 	return func(c *server.Config, o *link.Options) {
 		c.Listen = func(ctx context.Context, network, address string) (net.Listener, error) {
-			l, err := (&net.ListenConfig{}).Listen(ctx, network, address)
+			l, err := w.listen(ctx, network, address)
 			return narrowListener{l, bytesPerSecond}, err
 		}
 		o.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-			c, err := (&net.Dialer{}).DialContext(ctx, network, address)
+			c, err := w.dial(ctx, network, address)
 			return narrowListener{nil, bytesPerSecond}.narrow(c), err
 		}
 	}
@@ -58,51 +59,57 @@ func over(bytesPerSecond int) func(*server.Config, *link.Options) {
 
 // TestALinkStaysUpDuringALargeCall: the call takes three times as long as a peer may be silent.
 func TestALinkStaysUpDuringALargeCall(t *testing.T) {
-	const silence, size, perSecond = time.Second, 60 << 20, 20 << 20
-	impatient := func(_ *server.Config, o *link.Options) { o.Silence = silence }
-	a, b := newNode(t, 1, over(perSecond), impatient), newNode(t, 2, over(perSecond), impatient)
-	for _, n := range []*node{a, b} {
-		n.serveRemembering() // pongs come along with pings
-	}
-	l := a.dial(2, b.address)
-	b.dial(1, a.address)
-	until[link.Up](t, a.events)
-	until[link.Up](t, b.events)
-	l.Tell(link.Call{
-		Service: link.ServiceMetadata, Body: make([]byte, size), ReplyTo: a.returned.Address, Timeout: patience,
-	})
-	if in := kittest.Expect[link.Incoming](t, b.service, patience); len(in.Body) != size {
-		t.Errorf("got a call of %d bytes, want %d", len(in.Body), size)
-	}
-	for _, n := range []*node{a, b} {
-		if s := n.peers.States()[0]; s.Connects != 1 || s.Phase != link.Linked {
-			t.Errorf("the link of node %d came up %d times and is %s: %s", n.id, s.Connects, s.Phase, s.LastError)
+	synctest.Test(t, func(t *testing.T) {
+		w := inMemory(t)
+		const silence, size, perSecond = time.Second, 60 << 20, 20 << 20
+		impatient := func(_ *server.Config, o *link.Options) { o.Silence = silence }
+		a, b := w.newNode(1, w.over(perSecond), impatient), w.newNode(2, w.over(perSecond), impatient)
+		for _, n := range []*node{a, b} {
+			n.serveRemembering() // pongs come along with pings
 		}
-	}
+		l := a.dial(2, b.address)
+		b.dial(1, a.address)
+		until[link.Up](t, a.events)
+		until[link.Up](t, b.events)
+		l.Tell(link.Call{
+			Service: link.ServiceMetadata, Body: make([]byte, size), ReplyTo: a.returned.Address, Timeout: patience,
+		})
+		if in := kittest.Expect[link.Incoming](t, b.service, patience); len(in.Body) != size {
+			t.Errorf("got a call of %d bytes, want %d", len(in.Body), size)
+		}
+		for _, n := range []*node{a, b} {
+			if s := n.peers.States()[0]; s.Connects != 1 || s.Phase != link.Linked {
+				t.Errorf("the link of node %d came up %d times and is %s: %s", n.id, s.Connects, s.Phase, s.LastError)
+			}
+		}
+	})
 }
 
 // TestSmallCallsOvertakeLargeOnes: and so do small answers.
 func TestSmallCallsOvertakeLargeOnes(t *testing.T) {
-	const size = 32 << 20
-	a, b, l := pair(t, over(2*size))
-	for _, body := range [][]byte{make([]byte, size), nil} {
-		l.Tell(link.Call{
-			Service: link.ServiceMetadata, Body: body, ReplyTo: a.returned.Address, Token: uint64(len(body)), Timeout: patience,
-		})
-	}
-	small := kittest.Expect[link.Incoming](t, b.service, patience)
-	large := kittest.Expect[link.Incoming](t, b.service, patience)
-	if len(small.Body) != 0 || len(large.Body) != size {
-		t.Errorf("got calls of %d and %d bytes, want the small one first", len(small.Body), len(large.Body))
-	}
-	for _, in := range []link.Incoming{large, small} {
-		in.ReplyTo.Tell(link.Answer{Token: in.Token, Body: in.Body})
-	}
-	for _, want := range []int{0, size} {
-		if got := kittest.Expect[link.Returned](t, a.returned, patience); len(got.Body) != want || got.Token != uint64(want) {
-			t.Errorf("got an answer of %d bytes and %v, want %d", len(got.Body), got.Err, want)
+	synctest.Test(t, func(t *testing.T) {
+		w := inMemory(t)
+		const size = 32 << 20
+		a, b, l := w.pair(w.over(2 * size))
+		for _, body := range [][]byte{make([]byte, size), nil} {
+			l.Tell(link.Call{
+				Service: link.ServiceMetadata, Body: body, ReplyTo: a.returned.Address, Token: uint64(len(body)), Timeout: patience,
+			})
 		}
-	}
+		small := kittest.Expect[link.Incoming](t, b.service, patience)
+		large := kittest.Expect[link.Incoming](t, b.service, patience)
+		if len(small.Body) != 0 || len(large.Body) != size {
+			t.Errorf("got calls of %d and %d bytes, want the small one first", len(small.Body), len(large.Body))
+		}
+		for _, in := range []link.Incoming{large, small} {
+			in.ReplyTo.Tell(link.Answer{Token: in.Token, Body: in.Body})
+		}
+		for _, want := range []int{0, size} {
+			if got := kittest.Expect[link.Returned](t, a.returned, patience); len(got.Body) != want || got.Token != uint64(want) {
+				t.Errorf("got an answer of %d bytes and %v, want %d", len(got.Body), got.Err, want)
+			}
+		}
+	})
 }
 
 // BenchmarkBesideLargeCalls measures the way of a heartbeat and back on a network of 1 Gbit/s, alone and while
@@ -110,7 +117,8 @@ func TestSmallCallsOvertakeLargeOnes(t *testing.T) {
 func BenchmarkBesideLargeCalls(b *testing.B) {
 	for name, large := range map[string]bool{"alone": false, "beside": true} {
 		b.Run(name, func(b *testing.B) {
-			one, two := newNode(b, 1, over(125e6)), newNode(b, 2, over(125e6))
+			w := loopback(b)
+			one, two := w.newNode(1, w.over(125e6)), w.newNode(2, w.over(125e6))
 			to := one.dial(2, two.address)
 			two.dial(1, one.address)
 			until[link.Up](b, one.events)

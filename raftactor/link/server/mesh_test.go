@@ -1,11 +1,13 @@
 package server_test
 
 import (
+	"context"
 	"crypto/tls"
 	"maps"
-	"runtime"
+	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"go.etcd.io/raft/v3/raftpb"
@@ -35,56 +37,64 @@ func hosted(n *node) {
 
 // TestThreeNodesFindEachOther: the last one is started when the others have long waited for it.
 func TestThreeNodesFindEachOther(t *testing.T) {
-	nodes := []*node{newNode(t, 1), newNode(t, 2), newNode(t, 3)}
-	for _, n := range nodes {
-		hosted(n)
-	}
-	late := nodes[2]
-	late.stop(late.server)
-	for _, n := range nodes[:2] {
-		for _, other := range nodes {
-			if other != n {
-				n.dial(other.id, other.address)
+	synctest.Test(t, func(t *testing.T) {
+		w := inMemory(t)
+		nodes := []*node{w.newNode(1), w.newNode(2), w.newNode(3)}
+		for _, n := range nodes {
+			hosted(n)
+		}
+		late := nodes[2]
+		late.stop(late.server)
+		for _, n := range nodes[:2] {
+			for _, other := range nodes {
+				if other != n {
+					n.dial(other.id, other.address)
+				}
+			}
+			until[link.Up](t, n.events)
+		}
+		late.serve()
+		for _, other := range nodes[:2] {
+			late.dial(other.id, other.address)
+		}
+		for range 2 {
+			until[link.Up](t, late.events)
+		}
+		for _, n := range nodes[:2] {
+			if up := until[link.Up](t, n.events); up.Node != 3 {
+				t.Fatalf("got %+v", up)
 			}
 		}
-		until[link.Up](t, n.events)
-	}
-	late.serve()
-	for _, other := range nodes[:2] {
-		late.dial(other.id, other.address)
-	}
-	for range 2 {
-		until[link.Up](t, late.events)
-	}
-	for _, n := range nodes[:2] {
-		if up := until[link.Up](t, n.events); up.Node != 3 {
-			t.Fatalf("got %+v", up)
-		}
-	}
+	})
 }
 
 // TestAPanicInAStreamEndsOnlyThat: the peer connects again.
 func TestAPanicInAStreamEndsOnlyThat(t *testing.T) {
 	for name, m := range map[string]*raftpb.Message{"bulk": appendTo(1, 5), "control": heartbeat(1)} {
 		t.Run(name, func(t *testing.T) {
-			a, b, _ := pair(t)
-			b.onDeliver(func(delivery) { panic("for the test") })
-			a.peers.Send(2, 1, []*raftpb.Message{m})
-			until[link.Down](t, a.events)
-			until[link.Up](t, a.events)
-			got := make(chan delivery, 1)
-			b.onDeliver(func(d delivery) { got <- d })
-			a.peers.Send(2, 1, []*raftpb.Message{m})
-			<-got
+			synctest.Test(t, func(t *testing.T) {
+				w := inMemory(t)
+				a, b, _ := w.pair()
+				b.onDeliver(func(delivery) { panic("for the test") })
+				a.peers.Send(2, 1, []*raftpb.Message{m})
+				until[link.Down](t, a.events)
+				until[link.Up](t, a.events)
+				got := make(chan delivery, 1)
+				b.onDeliver(func(d delivery) { got <- d })
+				a.peers.Send(2, 1, []*raftpb.Message{m})
+				receive(t, got)
+			})
 		})
 	}
 }
 
 // greet opens a control stream as a process would in its attempt of that number.
-func greet(t *testing.T, address string, number uint64) (answer wire.Frame, stream grpc.ClientStream, err error) {
+func (w *world) greet(address string, number uint64) (answer wire.Frame, stream grpc.ClientStream, err error) {
+	t := w.t
 	t.Helper()
 	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{})),
-		grpc.WithTransportCredentials(insecure.NewCredentials()))
+		grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithContextDialer(func(ctx context.Context, at string) (net.Conn, error) { return w.dial(ctx, "tcp", at) }))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -103,29 +113,33 @@ func greet(t *testing.T, address string, number uint64) (answer wire.Frame, stre
 
 // TestALaterConnectionStays: a server that was frozen hears the hellos of all attempts at once.
 func TestALaterConnectionStays(t *testing.T) {
-	b := newNode(t, 2)
-	_, stream, err := greet(t, b.address, 7)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, _, err := greet(t, b.address, 6); err == nil || !strings.Contains(err.Error(), "later connection") {
-		t.Fatalf("got %v", err)
-	}
-	if _, _, err := greet(t, b.address, 8); err != nil {
-		t.Fatal(err)
-	}
-	if err := stream.RecvMsg(new(wire.Frame)); err == nil || !strings.Contains(err.Error(), "replaced by") {
-		t.Fatalf("got %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		w := inMemory(t)
+		b := w.newNode(2)
+		_, stream, err := w.greet(b.address, 7)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, _, err := w.greet(b.address, 6); err == nil || !strings.Contains(err.Error(), "later connection") {
+			t.Fatalf("got %v", err)
+		}
+		if _, _, err := w.greet(b.address, 8); err != nil {
+			t.Fatal(err)
+		}
+		if err := stream.RecvMsg(new(wire.Frame)); err == nil || !strings.Contains(err.Error(), "replaced by") {
+			t.Fatalf("got %v", err)
+		}
+	})
 }
 
 func TestLinksHaveMetrics(t *testing.T) {
+	w := loopback(t)
 	registry := prometheus.NewRegistry()
-	a, b := newNode(t, 1, func(_ *server.Config, o *link.Options) { o.Metrics = registry }), newNode(t, 2)
+	a, b := w.newNode(1, func(_ *server.Config, o *link.Options) { o.Metrics = registry }), w.newNode(2)
 	a.dial(2, b.address)
 	until[link.Up](t, a.events)
-	for a.peers.States()[0].RTT == 0 {
-		runtime.Gosched()
+	if !eventually(func() bool { return a.peers.States()[0].RTT > 0 }) { // in virtual time it would stay 0
+		t.Fatal("got no round-trip time")
 	}
 	families, err := registry.Gather()
 	if err != nil {
@@ -161,33 +175,29 @@ func load(t *testing.T) *tls.Config {
 }
 
 func TestLinksAuthenticateEachOther(t *testing.T) {
-	config := load(t)
-	secure := func(c *server.Config, o *link.Options) { c.TLS, o.TLS = config, config }
-	a, b, _ := pair(t, secure)
-	got := make(chan delivery, 1)
-	b.onDeliver(func(d delivery) { got <- d })
-	a.peers.Send(2, 1, []*raftpb.Message{appendTo(1, 100_000)})
-	if d := <-got; len(d.messages[0].Entries[0].Data) != 100_000 {
-		t.Fatalf("got %+v", d)
-	}
-	strangers := load(t) // of another authority
-	for name, change := range map[string]func(*server.Config, *link.Options){
-		"strangers": func(c *server.Config, o *link.Options) { c.TLS, o.TLS = strangers, strangers },
-		"no TLS":    func(*server.Config, *link.Options) {},
-		"no PEM certificate": func(_ *server.Config, o *link.Options) {
-			o.TLS = &tls.Config{RootCAs: config.RootCAs, MinVersion: tls.VersionTLS13}
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			c := newNode(t, 1, change)
+	synctest.Test(t, func(t *testing.T) {
+		w := inMemory(t)
+		config := load(t)
+		secure := func(c *server.Config, o *link.Options) { c.TLS, o.TLS = config, config }
+		a, b, _ := w.pair(secure)
+		got := make(chan delivery, 1)
+		b.onDeliver(func(d delivery) { got <- d })
+		a.peers.Send(2, 1, []*raftpb.Message{appendTo(1, 100_000)})
+		if d := receive(t, got); len(d.messages[0].Entries[0].Data) != 100_000 {
+			t.Fatalf("got %+v", d)
+		}
+		strangers := load(t) // of another authority
+		for name, change := range map[string]func(*server.Config, *link.Options){
+			"strangers": func(c *server.Config, o *link.Options) { c.TLS, o.TLS = strangers, strangers },
+			"no TLS":    func(*server.Config, *link.Options) {},
+			"no PEM certificate": func(_ *server.Config, o *link.Options) {
+				o.TLS = &tls.Config{RootCAs: config.RootCAs, MinVersion: tls.VersionTLS13}
+			},
+		} {
+			t.Log(name)
+			c := w.newNode(1, change)
 			c.dial(2, b.address)
-			for failed := false; !failed; {
-				s := c.peers.States()
-				failed = len(s) > 0 && s[0].LastError != ""
-				if len(s) > 0 && s[0].Phase == link.Linked {
-					t.Fatal("got a link without authentication")
-				}
-			}
-		})
-	}
+			c.awaitFailure()
+		}
+	})
 }

@@ -5,11 +5,11 @@ import (
 	"context"
 	"io"
 	"net"
-	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
+	"testing/synctest"
 
 	"github.com/rs/zerolog"
 
@@ -44,7 +44,8 @@ func (p *page) count(text string) int {
 }
 
 // newKnowing returns a node that knows a secret, at an address where there may have been one before.
-func newKnowing(t testing.TB, id int32, words, address string, change ...func(*server.Config, *link.Options)) *node {
+func (w *world) newKnowing(id int32, words, address string, change ...func(*server.Config, *link.Options)) *node {
+	t := w.t
 	t.Helper()
 	known, err := secret.Parse(words)
 	if err != nil {
@@ -56,28 +57,31 @@ func newKnowing(t testing.TB, id int32, words, address string, change ...func(*s
 			c.Address = address
 		}
 	})
-	n := newNode(t, id, change...)
+	n := w.newNode(id, change...)
 	n.serveRemembering()
 	return n
 }
 
 func TestNodesThatKnowTheSecretAreLinked(t *testing.T) {
-	a := newKnowing(t, 1, oldWord, "")
-	b := newKnowing(t, 2, oldWord, "", func(c *server.Config, _ *link.Options) {
-		c.CatchUp = func(context.Context, int32, wal.GroupID, []byte) (applier.Source, error) {
-			return &pieces{left: 3, size: 100_000, closed: make(chan struct{})}, nil
+	synctest.Test(t, func(t *testing.T) {
+		w := inMemory(t)
+		a := w.newKnowing(1, oldWord, "")
+		b := w.newKnowing(2, oldWord, "", func(c *server.Config, _ *link.Options) {
+			c.CatchUp = func(context.Context, int32, wal.GroupID, []byte) (applier.Source, error) {
+				return &pieces{left: 3, size: 100_000, closed: make(chan struct{})}, nil
+			}
+		})
+		a.dial(2, b.address)
+		until[link.Up](t, a.events)
+		source, err := a.peers.CatchUp(t.Context(), 2, 7, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer source.Close()
+		if n := drain(t, source); n != 3 {
+			t.Errorf("got %d pieces, want 3", n)
 		}
 	})
-	a.dial(2, b.address)
-	until[link.Up](t, a.events)
-	source, err := a.peers.CatchUp(t.Context(), 2, 7, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer source.Close()
-	if n := drain(t, source); n != 3 {
-		t.Errorf("got %d pieces, want 3", n)
-	}
 }
 
 func drain(t *testing.T, source applier.Source) (pieces int) {
@@ -100,26 +104,27 @@ func TestWhoDoesNotKnowTheSecretIsToldSo(t *testing.T) {
 		"none, but another before": {newWord + " none", oldWord, "has another peer_secret: give all", "has another peer_secret"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var said page
-			b := newKnowing(t, 2, test.listens, "", func(c *server.Config, _ *link.Options) { c.Log = zerolog.New(&said) })
-			a := newKnowing(t, 1, test.dials, "")
-			a.dial(2, b.address)
-			refused := until[link.Refused](t, a.events)
-			if !strings.Contains(refused.Err.Error(), test.heard) {
-				t.Errorf("got %q, want %q in it", refused.Err, test.heard)
-			}
-			for begun := time.Now(); said.count(test.said) == 0 && time.Since(begun) < patience; {
-				runtime.Gosched() // the other side writes its line a moment later
-			}
-			if test.said != "" && said.count(test.said) != 1 {
-				t.Errorf("got %d lines with %q, want 1: %s", said.count(test.said), test.said, said.text.String())
-			}
-			if said.count(oldWord)+said.count(newWord) > 0 || strings.Contains(refused.Err.Error(), oldWord) {
-				t.Error("a secret is in the log")
-			}
-			if b.peers.Alive(1) || a.peers.Alive(2) {
-				t.Error("got a link, want none")
-			}
+			synctest.Test(t, func(t *testing.T) {
+				w := inMemory(t)
+				var said page
+				b := w.newKnowing(2, test.listens, "", func(c *server.Config, _ *link.Options) { c.Log = zerolog.New(&said) })
+				a := w.newKnowing(1, test.dials, "")
+				a.dial(2, b.address)
+				refused := until[link.Refused](t, a.events)
+				if !strings.Contains(refused.Err.Error(), test.heard) {
+					t.Errorf("got %q, want %q in it", refused.Err, test.heard)
+				}
+				synctest.Wait() // the other side writes its line a moment later
+				if test.said != "" && said.count(test.said) != 1 {
+					t.Errorf("got %d lines with %q, want 1: %s", said.count(test.said), test.said, said.text.String())
+				}
+				if said.count(oldWord)+said.count(newWord) > 0 || strings.Contains(refused.Err.Error(), oldWord) {
+					t.Error("a secret is in the log")
+				}
+				if b.peers.Alive(1) || a.peers.Alive(2) {
+					t.Error("got a link, want none")
+				}
+			})
 		})
 	}
 }
@@ -127,24 +132,27 @@ func TestWhoDoesNotKnowTheSecretIsToldSo(t *testing.T) {
 // TestARunningClusterGetsASecretNodeByNode, and another one after that: whenever one node was started again,
 // every node still has links to all others.
 func TestARunningClusterGetsASecretNodeByNode(t *testing.T) {
-	nodes := []*node{newKnowing(t, 1, "", ""), newKnowing(t, 2, "", ""), newKnowing(t, 3, "", "")}
-	for _, n := range nodes {
-		n.dialAll(nodes)
-	}
-	for _, words := range []string{
-		oldWord + " none", oldWord, // two rounds: from none to the first secret
-		newWord + " " + oldWord, newWord, // and to the next one
-		newWord + " none", "", // and back to none
-	} {
-		for i, old := range nodes {
-			old.system.Shutdown()
-			nodes[i] = newKnowing(t, old.id, words, old.address)
-			nodes[i].dialAll(nodes)
-			for _, n := range nodes {
-				n.awaitLinks(len(nodes) - 1)
+	synctest.Test(t, func(t *testing.T) {
+		w := inMemory(t)
+		nodes := []*node{w.newKnowing(1, "", ""), w.newKnowing(2, "", ""), w.newKnowing(3, "", "")}
+		for _, n := range nodes {
+			n.dialAll(nodes)
+		}
+		for _, words := range []string{
+			oldWord + " none", oldWord, // two rounds: from none to the first secret
+			newWord + " " + oldWord, newWord, // and to the next one
+			newWord + " none", "", // and back to none
+		} {
+			for i, old := range nodes {
+				old.system.Shutdown()
+				nodes[i] = w.newKnowing(old.id, words, old.address)
+				nodes[i].dialAll(nodes)
+				for _, n := range nodes {
+					n.awaitLinks(len(nodes) - 1)
+				}
 			}
 		}
-	}
+	})
 }
 
 func (n *node) dialAll(nodes []*node) {
@@ -158,30 +166,18 @@ func (n *node) dialAll(nodes []*node) {
 // awaitLinks waits until a node has so many links, all of them to processes that run.
 func (n *node) awaitLinks(want int) {
 	n.t.Helper()
-	for until := time.Now().Add(patience); ; runtime.Gosched() {
-		up := 0
-		for _, s := range n.peers.States() {
-			if s.Phase == link.Linked {
-				up++
-			}
-		}
-		if up == want {
-			return
-		}
-		if time.Now().After(until) {
-			n.t.Fatalf("node %d: got %+v, want %d links", n.id, n.peers.States(), want)
-		}
+	synctest.Wait() // until the links to a process that has ended are down
+	linked := func() bool {
+		return len(slices.DeleteFunc(n.peers.States(), func(s link.Status) bool { return s.Phase != link.Linked })) == want
+	}
+	if !eventually(linked) {
+		n.t.Fatalf("node %d: got %+v, want %d links", n.id, n.peers.States(), want)
 	}
 }
 
 // forger passes on what it gets, with one word exchanged for another of the same length.
-func forger(t *testing.T, to, word, other string) (address string) {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
+func (w *world) forger(to, word, other string) (address string) {
+	l := w.newListener()
 	pass := func(to, from net.Conn) {
 		defer to.Close()
 		b := make([]byte, 64<<10)
@@ -201,7 +197,7 @@ func forger(t *testing.T, to, word, other string) (address string) {
 			if err != nil {
 				return
 			}
-			far, err := net.Dial("tcp", to)
+			far, err := w.dial(context.Background(), "tcp", to)
 			if err != nil {
 				_ = near.Close()
 				continue
@@ -215,23 +211,22 @@ func forger(t *testing.T, to, word, other string) (address string) {
 
 // TestAHelloCannotBeChangedOnTheWay, in either direction. Without a secret it can.
 func TestAHelloCannotBeChangedOnTheWay(t *testing.T) {
-	for _, words := range []string{"", oldWord} {
-		for _, directory := range []string{"directory-1", "directory-2"} {
-			a, b := newKnowing(t, 1, words, ""), newKnowing(t, 2, words, "")
-			a.dial(2, forger(t, b.address, directory, "directory-9"))
-			if words == "" {
-				until[link.Up](t, a.events)
-				continue
-			}
-			for failed := ""; failed == ""; runtime.Gosched() {
-				if states := a.peers.States(); len(states) > 0 {
-					failed = states[0].LastError
+	synctest.Test(t, func(t *testing.T) {
+		w := inMemory(t)
+		for _, words := range []string{"", oldWord} {
+			for _, directory := range []string{"directory-1", "directory-2"} {
+				a, b := w.newKnowing(1, words, ""), w.newKnowing(2, words, "")
+				a.dial(2, w.forger(b.address, directory, "directory-9"))
+				if words == "" {
+					until[link.Up](t, a.events)
+					continue
+				}
+				a.awaitFailure()
+				a.events.ExpectNone(t)
+				if a.peers.Alive(2) {
+					t.Errorf("got a link although %s was exchanged", directory)
 				}
 			}
-			a.events.ExpectNone(t)
-			if a.peers.Alive(2) {
-				t.Errorf("got a link although %s was exchanged", directory)
-			}
 		}
-	}
+	})
 }

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
+	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -23,8 +23,69 @@ import (
 
 func TestMain(m *testing.M) { kittest.VerifyMain(m) }
 
-// patience is how long a test waits for what must come.
+// patience is how long a test waits in virtual time for what must come.
 const patience = 20 * time.Second
+
+// world is the network of the nodes of one test.
+type world struct {
+	t      testing.TB
+	memory *memnet.Network // nil: loopback TCP
+}
+
+// inMemory returns the network for a test in the virtual time of testing/synctest.
+func inMemory(t testing.TB) *world {
+	t.Cleanup(func() { time.Sleep(patience) }) // gRPC closes connections in the background, on timers
+	return &world{t: t, memory: memnet.New()}
+}
+
+// loopback returns the network for benchmarks, and for tests of the sockets and timers of the kernel.
+func loopback(t testing.TB) *world { return &world{t: t} }
+
+func (w *world) listen(ctx context.Context, network, address string) (net.Listener, error) {
+	if w.memory == nil {
+		return new(net.ListenConfig).Listen(ctx, network, address)
+	}
+	return w.memory.Listen(ctx, network, address)
+}
+
+func (w *world) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	if w.memory == nil {
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	return w.memory.DialContext(ctx, network, address)
+}
+
+// newListener listens at a free port until the test ends.
+func (w *world) newListener() net.Listener {
+	w.t.Helper()
+	l, err := w.listen(w.t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.t.Cleanup(func() { _ = l.Close() })
+	return l
+}
+
+// eventually waits until a condition holds, and reports whether it did before the deadline.
+func eventually(condition func() bool) bool {
+	for end := time.Now().Add(kittest.Deadline); !condition(); time.Sleep(time.Millisecond) {
+		if time.Now().After(end) {
+			return false
+		}
+	}
+	return true
+}
+
+// receive returns the next value of a channel, or fails the test at the deadline.
+func receive[T any](t testing.TB, from <-chan T) (value T) {
+	t.Helper()
+	select {
+	case value = <-from:
+	case <-time.After(kittest.Deadline):
+		t.Fatalf("got no %T", value)
+	}
+	return value
+}
 
 // delivery is what a server was given of raft's messages.
 type delivery struct {
@@ -59,7 +120,8 @@ func hello(id int32) link.Hello {
 	}
 }
 
-func newNode(t testing.TB, id int32, change ...func(*server.Config, *link.Options)) *node {
+func (w *world) newNode(id int32, change ...func(*server.Config, *link.Options)) *node {
+	t := w.t
 	t.Helper()
 	n := &node{t: t, id: id, system: kit.NewSystem(kit.SystemConfig{Logger: zerolog.Nop()})}
 	t.Cleanup(n.system.Shutdown)
@@ -73,7 +135,10 @@ func newNode(t testing.TB, id int32, change ...func(*server.Config, *link.Option
 		Services: map[link.Service]kit.Address{link.ServiceMetadata: n.service.Address},
 		Deliver:  n.deliver,
 	}
-	options := link.Options{Silence: patience} // a busy machine is no frozen peer
+	options := link.Options{Silence: 2 * kittest.Deadline} // silence ends no link before the test fails
+	if w.memory != nil {
+		n.config.Listen, options.Dial = w.listen, w.dial
+	}
 	for _, f := range change {
 		f(&n.config, &options)
 	}
@@ -85,22 +150,24 @@ func newNode(t testing.TB, id int32, change ...func(*server.Config, *link.Option
 // serve starts the server, at the address it had before if it had one.
 func (n *node) serve() {
 	n.t.Helper()
-	bound := n.bind()
-	for until := time.Now().Add(patience); bound.Err != nil; bound = n.bind() {
-		// A connection of anybody's may have the port for its own end, for a moment.
-		if !errors.Is(bound.Err, syscall.EADDRINUSE) || time.Now().After(until) {
-			n.t.Fatal(bound.Err)
-		}
-		n.stop(n.server)
+	n.server = n.system.Spawn(server.Name, server.Spec(n.config))
+	bound := kittest.Expect[server.Bound](n.t, n.events, kittest.Deadline)
+	if bound.Err != nil {
+		n.t.Fatal(bound.Err)
 	}
 	n.address = bound.Addr.String()
 	n.config.Address = n.address
 }
 
-func (n *node) bind() server.Bound {
+// awaitFailure waits until an attempt of the node's only link has failed, of which no event tells.
+func (n *node) awaitFailure() {
 	n.t.Helper()
-	n.server = n.system.Spawn(server.Name, server.Spec(n.config))
-	return kittest.Expect[server.Bound](n.t, n.events, patience)
+	if !eventually(func() bool { s := n.peers.States(); return len(s) > 0 && s[0].LastError != "" }) {
+		n.t.Fatalf("got %+v, want an attempt that has failed", n.peers.States())
+	}
+	if s := n.peers.States()[0]; s.Connects != 0 {
+		n.t.Fatalf("got %+v, want a link that was never up", s)
+	}
 }
 
 func (n *node) deliver(from int32, group wal.GroupID, messages []*raftpb.Message) {
@@ -120,7 +187,7 @@ func (n *node) onDeliver(f func(delivery)) {
 // stop stops an actor and waits until it is gone.
 func (n *node) stop(a kit.Address) {
 	n.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), kittest.Deadline)
 	defer cancel()
 	if err := n.system.StopAndWait(ctx, a); err != nil {
 		n.t.Fatal(err)
@@ -138,23 +205,24 @@ func (n *node) dial(id int32, address string) kit.Address {
 func until[T any](t testing.TB, p *kittest.Probe) T {
 	t.Helper()
 	for {
-		if m, ok := kittest.Expect[any](t, p, patience).(T); ok {
+		if m, ok := kittest.Expect[any](t, p, kittest.Deadline).(T); ok {
 			return m
 		}
 	}
 }
 
 // pair returns two nodes, the first linked to the second.
-func pair(t testing.TB, change ...func(*server.Config, *link.Options)) (a, b *node, l kit.Address) {
-	t.Helper()
-	a, b = newNode(t, 1, change...), newNode(t, 2, change...)
+func (w *world) pair(change ...func(*server.Config, *link.Options)) (a, b *node, l kit.Address) {
+	w.t.Helper()
+	a, b = w.newNode(1, change...), w.newNode(2, change...)
 	l = a.dial(2, b.address)
-	until[link.Up](t, a.events)
+	until[link.Up](w.t, a.events)
 	return a, b, l
 }
 
 // cable is a proxy that can be cut and frozen.
 type cable struct {
+	world    *world
 	listener net.Listener
 	to       string
 
@@ -163,14 +231,10 @@ type cable struct {
 	conns  []net.Conn
 }
 
-func newCable(t testing.TB, to string) *cable {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &cable{listener: l, to: to}
+func (w *world) newCable(to string) *cable {
+	c := &cable{world: w, listener: w.newListener(), to: to}
 	go c.accept()
-	t.Cleanup(func() { _ = l.Close(); c.thaw(); c.cut() })
+	w.t.Cleanup(func() { _ = c.listener.Close(); c.thaw(); c.cut() })
 	return c
 }
 
@@ -182,7 +246,7 @@ func (c *cable) accept() {
 		if err != nil {
 			return
 		}
-		far, err := net.Dial("tcp", c.to)
+		far, err := c.world.dial(context.Background(), "tcp", c.to)
 		if err != nil {
 			_ = near.Close()
 			continue
