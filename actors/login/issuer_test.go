@@ -11,6 +11,9 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -20,9 +23,9 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// issuer is a small provider of tokens with keys that rotate, at a loopback port.
+// issuer is a small provider of tokens with keys that rotate.
 type issuer struct {
-	server *httptest.Server
+	location string // of its public keys, as OAuthOptions.Keys has it
 
 	mu    sync.Mutex
 	keys  []jose.JSONWebKey // private ones
@@ -30,10 +33,24 @@ type issuer struct {
 	reads int
 }
 
+// newIssuer returns one that publishes its keys at a loopback port.
 func newIssuer(t testing.TB) *issuer {
 	i := &issuer{}
-	i.server = httptest.NewServer(i)
-	t.Cleanup(i.server.Close)
+	server := httptest.NewServer(i)
+	t.Cleanup(server.Close)
+	i.location = server.URL
+	return i
+}
+
+// publishFile publishes the present keys in a file, which tests in virtual time can read.
+func (i *issuer) publishFile(t testing.TB) *issuer {
+	t.Helper()
+	if i.location == "" {
+		i.location = "file://" + filepath.Join(t.TempDir(), "keys.json")
+	}
+	if err := os.WriteFile(strings.TrimPrefix(i.location, "file://"), i.published(), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	return i
 }
 
@@ -81,7 +98,7 @@ func (i *issuer) fail(down bool) {
 
 func (i *issuer) options() OAuthOptions {
 	return OAuthOptions{
-		Keys: i.server.URL, Issuer: "https://issuer.example", Audience: []string{"kafka", "other"},
+		Keys: i.location, Issuer: "https://issuer.example", Audience: []string{"kafka", "other"},
 		ClockSkew: 30 * time.Second, Log: zerolog.Nop(), pause: time.Millisecond,
 	}
 }

@@ -53,31 +53,19 @@ func TestKeysAreKeptWhileTheirIssuerIsDown(t *testing.T) {
 }
 
 func TestKeysOfAFile(t *testing.T) {
-	provider := newIssuer(t)
-	key := provider.rotate("1", newEd(t), false)
-	name := filepath.Join(t.TempDir(), "keys.json")
-	write := func() {
-		if err := os.WriteFile(name, provider.published(), 0o600); err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		provider := &issuer{}
+		key := provider.rotate("1", newEd(t), false)
+		book := bookOf(provider.publishFile(t).open(t))
+		if _, refusal := present(t, book, sign(t, key, jose.EdDSA, claimsOf(nil))); refusal != nil {
+			t.Errorf("got %+v", refusal)
 		}
-	}
-	write()
-	o := provider.options()
-	o.Keys = "file://" + name
-	oauth, err := OpenOAuth(o)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer oauth.Close()
-	book := bookOf(oauth)
-	if _, refusal := present(t, book, sign(t, key, jose.EdDSA, claimsOf(nil))); refusal != nil {
-		t.Errorf("got %+v", refusal)
-	}
-	next := provider.rotate("2", newEd(t), false)
-	write()
-	if _, refusal := present(t, book, sign(t, next, jose.EdDSA, claimsOf(nil))); refusal != nil {
-		t.Errorf("after a change of the file: %+v", refusal)
-	}
+		next := provider.rotate("2", newEd(t), false)
+		provider.publishFile(t)
+		if _, refusal := present(t, book, sign(t, next, jose.EdDSA, claimsOf(nil))); refusal != nil {
+			t.Errorf("after a change of the file: %+v", refusal)
+		}
+	})
 }
 
 func TestKeysOverTLS(t *testing.T) {
@@ -85,7 +73,7 @@ func TestKeysOverTLS(t *testing.T) {
 	key := provider.rotate("1", newEd(t), false)
 	safe := httptest.NewTLSServer(provider)
 	defer safe.Close()
-	away := httptest.NewTLSServer(http.RedirectHandler(provider.server.URL, http.StatusFound))
+	away := httptest.NewTLSServer(http.RedirectHandler(provider.location, http.StatusFound))
 	defer away.Close()
 	ca := filepath.Join(t.TempDir(), "ca.pem")
 	block := &pem.Block{Type: "CERTIFICATE", Bytes: safe.Certificate().Raw} // which all servers of httptest have

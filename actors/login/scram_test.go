@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/sasl"
@@ -184,20 +185,22 @@ func TestScramRefusesBrokenMessages(t *testing.T) {
 }
 
 func TestReauthenticationCapsALogin(t *testing.T) {
-	here := newTown()
-	here.add(t, "ann", "secret", users.SHA256)
-	soon := time.Now().Add(time.Second)
-	here.addToken(t, "id-1", "aG1hYw==", "User:ann", soon)
-	book := New(Options{Mechanisms: Known(), Find: here.find, Token: here.token, Reauthenticate: time.Minute})
-	before := time.Now()
-	who, err := talk(t, book, scramClients("ann", "secret", false)[0])
-	if err != nil || who.Until.Before(before.Add(time.Minute)) || who.Until.After(time.Now().Add(time.Minute)) {
-		t.Errorf("got %+v, %v, want an end in a minute", who, err)
-	}
-	who, err = talk(t, book, scramClients("id-1", "aG1hYw==", true)[0])
-	if err != nil || !who.Until.Equal(soon) {
-		t.Errorf("got %+v, %v, want the token's end", who, err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		here := newTown()
+		here.add(t, "ann", "secret", users.SHA256)
+		soon := time.Now().Add(time.Second)
+		here.addToken(t, "id-1", "aG1hYw==", "User:ann", soon)
+		book := New(Options{Mechanisms: Known(), Find: here.find, Token: here.token, Reauthenticate: time.Minute})
+		before := time.Now()
+		who, err := talk(t, book, scramClients("ann", "secret", false)[0])
+		if err != nil || who.Until.Before(before.Add(time.Minute)) || who.Until.After(time.Now().Add(time.Minute)) {
+			t.Errorf("got %+v, %v, want an end in a minute", who, err)
+		}
+		who, err = talk(t, book, scramClients("id-1", "aG1hYw==", true)[0])
+		if err != nil || !who.Until.Equal(soon) {
+			t.Errorf("got %+v, %v, want the token's end", who, err)
+		}
+	})
 }
 
 func BenchmarkScram(b *testing.B) {

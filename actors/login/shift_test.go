@@ -1,48 +1,59 @@
 package login
 
 import (
-	"net/netip"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/chronik-go/chronik/actors/kit/kittest"
 )
 
-// compute keeps a processor busy.
-func compute(length time.Duration) {
-	for begun := time.Now(); time.Since(begun) < length; {
-	}
-}
-
-// TestALoginGetsItsShareOfABusyNode: others always have work, and a round of theirs is much longer than a
-// slice. Rounds are counted, so the speed of the machine does not matter.
+// TestALoginGetsItsShareOfABusyNode: the longer a login has waited for other goroutines, the longer it computes
+// before it lets them go first again.
 func TestALoginGetsItsShareOfABusyNode(t *testing.T) {
-	const others, turn, cost, step = 10, time.Millisecond, 10 * time.Millisecond, 10 * time.Microsecond
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	var turns atomic.Int64
-	var over atomic.Bool
-	var busy sync.WaitGroup
-	defer busy.Wait()
-	defer over.Store(true)
-	for range others {
-		busy.Go(func() {
-			for !over.Load() {
-				compute(turn)
-				turns.Add(1)
-				runtime.Gosched()
+	const step = 10 * time.Microsecond
+	for waited, want := range map[time.Duration]time.Duration{
+		0: slice, 10 * time.Millisecond: time.Millisecond, time.Minute: longestSlice,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := shift{queue: newTestQueue(), waited: waited}
+			s.begin()
+			defer s.end()
+			for s.used == 0 && time.Since(s.began) < time.Second {
+				time.Sleep(step)
+				s.rest()
+			}
+			if s.used != want {
+				t.Errorf("after a wait of %v it computed for %v, want %v", waited, s.used, want)
 			}
 		})
 	}
-	served := NewQueue().do(t.Context(), netip.Addr{}, func(rest func()) {
-		turns.Store(0)
-		for range cost / step {
-			compute(step)
-			rest()
+}
+
+// TestALoginNotesHowLongOthersHaveComputed runs in real time, because virtual time stands still while a goroutine
+// yields. A slow machine only makes the noted time longer.
+func TestALoginNotesHowLongOthersHaveComputed(t *testing.T) {
+	const turn = time.Millisecond
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	var over atomic.Bool
+	var other sync.WaitGroup
+	defer other.Wait()
+	defer over.Store(true)
+	other.Go(func() {
+		for ; !over.Load(); runtime.Gosched() {
+			for begun := time.Now(); time.Since(begun) < turn; {
+			}
 		}
 	})
-	const fair = int64(cost * processorShare / (others * turn))
-	if rounds := turns.Load() / others; !served || rounds < 1 || rounds > 4*fair {
-		t.Errorf("served: %t, after %d rounds of the others, want about %d", served, rounds, fair)
+	s := shift{queue: NewQueue()}
+	s.begin()
+	defer s.end()
+	for begun := time.Now(); s.waited < turn; s.rest() {
+		if time.Since(begun) > kittest.Deadline {
+			t.Fatalf("got a wait of %v, want at least the %v of the other goroutine", s.waited, turn)
+		}
 	}
 }
