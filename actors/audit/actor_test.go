@@ -31,8 +31,6 @@ import (
 
 func TestMain(m *testing.M) { kittest.VerifyMain(m) }
 
-const patience = 20 * time.Second
-
 // page is a log that tests read.
 type page struct {
 	mu    sync.Mutex
@@ -177,7 +175,7 @@ func TestTheTopicIsMadeWithTheFirstRecord(t *testing.T) {
 		return len(n.log.all()) == 1 && set && due.Sub(n.clock.Now()) <= time.Second
 	})
 	n.clock.Advance(time.Second)
-	asked := kittest.Expect[metadata.Submit](t, n.meta, patience)
+	asked := kittest.Expect[metadata.Submit](t, n.meta, kittest.Deadline)
 	create := asked.Request.(controller.CreateTopic)
 	if create.Name != image.AuditTopic || create.Partitions != 1 || *create.Configs["retention.bytes"] == "" {
 		t.Fatalf("got %+v", create)

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/chronik-go/chronik/actors/kit/kittest"
 )
 
 func load(t *testing.T, text string, environ []string, flags map[string]string) (Config, []string) {
@@ -145,7 +147,7 @@ func TestNonsenseIsRefusedInNoTime(t *testing.T) {
 		if !errors.As(err, &problems) || len(problems.Problems) > mostProblems {
 			t.Errorf("%s: got %.300v", name, err)
 		}
-		if took := time.Since(begun); took > 30*time.Second { // on a busy machine; quadratic work takes minutes
+		if took := time.Since(begun); took > kittest.Deadline { // quadratic work takes many minutes
 			t.Errorf("%s: took %s", name, took)
 		}
 	}

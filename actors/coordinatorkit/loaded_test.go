@@ -61,7 +61,7 @@ func TestListsAreWholeOrRefused(t *testing.T) {
 	}})
 	list := func() coordinatorkit.Listed {
 		t.Helper()
-		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		ctx, cancel := context.WithTimeout(t.Context(), kittest.Deadline)
 		defer cancel()
 		listed, err := kit.Ask[coordinatorkit.Listed](ctx, system, who, func(replyTo kit.Address) any {
 			return coordinatorkit.List{ReplyTo: replyTo}

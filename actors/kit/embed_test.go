@@ -57,7 +57,7 @@ func embedded(lives chan kit.Address, fails *func(error)) kit.Embedding {
 
 func ask(t *testing.T, host *actor.ActorSystem, pid *actor.PID, token int) {
 	t.Helper()
-	got, err := host.Root.RequestFuture(pid, question{request{token: token}}, patience).Result()
+	got, err := host.Root.RequestFuture(pid, question{request{token: token}}, kittest.Deadline).Result()
 	if err != nil || got != (served{token}) {
 		t.Fatalf("got %v, %v, want an answer to %d", got, err, token)
 	}
@@ -151,21 +151,21 @@ func TestActorOfTheHostIsWatched(t *testing.T) {
 			probe.Watch(kit.AddressOf(host, left))
 			probe.Unwatch(kit.AddressOf(host, left))
 			probe.Tell("unwatched")
-			kittest.Expect[string](t, probe, patience)
+			kittest.Expect[string](t, probe, kittest.Deadline)
 			host.Root.Stop(left)
 			for range 2 { // the second time it is gone already
 				probe.Watch(kit.AddressOf(host, pid))
 				host.Root.Stop(pid)
-				if ended := kittest.Expect[kit.Terminated](t, probe, patience); ended.Who != kit.AddressOf(host, pid) {
+				if ended := kittest.Expect[kit.Terminated](t, probe, kittest.Deadline); ended.Who != kit.AddressOf(host, pid) {
 					t.Errorf("got %v, want %v", ended.Who, pid)
 				}
 			}
-			future := actor.NewFuture(host, patience)
+			future := actor.NewFuture(host, kittest.Deadline)
 			answer := kit.AddressOf(host, future.PID())
 			probe.Watch(answer)
 			probe.ExpectNone(t)
 			answer.Tell("answer")
-			kittest.Expect[kit.Terminated](t, probe, patience)
+			kittest.Expect[kit.Terminated](t, probe, kittest.Deadline)
 			if got, err := future.Result(); got != "answer" || err != nil {
 				t.Errorf("got %v, %v, want the answer", got, err)
 			}

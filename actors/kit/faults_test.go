@@ -67,12 +67,12 @@ func TestFaultStrikesWhereItIsTold(t *testing.T) {
 			for i := range 3 {
 				child.Tell(step{number: i + 1, log: log})
 			}
-			failed := kittest.Expect[kit.ChildFailed](t, probe, patience)
+			failed := kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
 			var injected *kit.Injected
 			if err, ok := failed.Reason.(error); !ok || !errors.As(err, &injected) || injected.Point != point {
 				t.Errorf("got the reason %v, want the fault", failed.Reason)
 			}
-			kittest.Expect[kit.Terminated](t, probe, patience)
+			kittest.Expect[kit.Terminated](t, probe, kittest.Deadline)
 			close(log)
 			var got []string
 			for line := range log {
@@ -97,7 +97,7 @@ func TestFaultsKnowFormerNamesOfPackages(t *testing.T) {
 	add(t, faults, kit.Fault{Path: "top/worker-*", Message: "another.step"})
 	add(t, faults, kit.Fault{Path: "top/worker-*", Message: "older.s*"})
 	child.Tell(step{number: 1, log: make(chan string, 10)})
-	kittest.Expect[kit.ChildFailed](t, probe, patience)
+	kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
 	if seen := faults.List(); seen[0].Seen != 0 || seen[1].Seen != 1 {
 		t.Errorf("got %+v, want the second fault alone to have seen the message", seen)
 	}
@@ -130,7 +130,7 @@ func TestFaultInABatchStrikesAtItsMessage(t *testing.T) {
 		child.Tell(request{token: i, replyTo: replyTo})
 	}
 	close(release)
-	kittest.Expect[kit.ChildFailed](t, probe, patience)
+	kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
 	for i := range 5 {
 		switch m := (<-asker).(type) {
 		case served:
@@ -270,8 +270,8 @@ func TestHandledMessageIsNotRefused(t *testing.T) {
 			add(t, faults, fault)
 			answers := make(chan any, 2)
 			child.Tell(request{replyTo: kit.AddressFor("asker", func(message any) { answers <- message })})
-			kittest.Expect[kit.ChildFailed](t, probe, patience)
-			kittest.Expect[kit.Terminated](t, probe, patience)
+			kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
+			kittest.Expect[kit.Terminated](t, probe, kittest.Deadline)
 			if got := <-answers; got != (served{}) || len(answers) > 0 {
 				t.Errorf("got %v and %d more, want what the actor said", got, len(answers))
 			}

@@ -107,10 +107,10 @@ func TestStoppingComesBeforeTheRefusals(t *testing.T) {
 		}
 	}))
 	a.Tell("go")
-	if got := kittest.Expect[string](t, probe, patience); got != "good-bye" {
+	if got := kittest.Expect[string](t, probe, kittest.Deadline); got != "good-bye" {
 		t.Errorf("got %q", got)
 	}
-	got := kittest.Expect[refused](t, probe, patience)
+	got := kittest.Expect[refused](t, probe, kittest.Deadline)
 	if got.token != 1 || !errors.Is(got.err, kit.ErrStopped) {
 		t.Errorf("got %+v, want 1 refused with ErrStopped", got)
 	}
@@ -134,11 +134,11 @@ func TestPanicInNewFailsTheChildAndNotTheParent(t *testing.T) {
 	system, _ := kittest.NewInline(t)
 	probe := kittest.NewProbe(system, "probe")
 	child := probe.Spawn(t, "child", kit.Spec{New: func() kit.Actor { panic("no actor") }})
-	failed := kittest.Expect[kit.ChildFailed](t, probe, patience)
+	failed := kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
 	if failed.Reason != "no actor" || failed.Message != (kit.Started{}) || failed.Who != child {
 		t.Errorf("got %+v", failed)
 	}
-	kittest.Expect[kit.Terminated](t, probe, patience)
+	kittest.Expect[kit.Terminated](t, probe, kittest.Deadline)
 }
 
 func TestNameIsFreeAgainWhenTerminatedHasArrived(t *testing.T) {
@@ -146,20 +146,20 @@ func TestNameIsFreeAgainWhenTerminatedHasArrived(t *testing.T) {
 	probe := kittest.NewProbe(system, "probe")
 	first := probe.Spawn(t, "child", spec(server))
 	system.Stop(first)
-	kittest.Expect[kit.Terminated](t, probe, patience)
+	kittest.Expect[kit.Terminated](t, probe, kittest.Deadline)
 	second := probe.Spawn(t, "child", spec(server))
 	if first.Equal(second) || first.ID() != second.ID() {
 		t.Errorf("got %v and %v, want two incarnations of one path", first, second)
 	}
 
 	first.Tell(request{token: 1, replyTo: probe.Address})
-	kittest.Expect[refused](t, probe, patience)
+	kittest.Expect[refused](t, probe, kittest.Deadline)
 	second.Tell(request{token: 2, replyTo: probe.Address})
-	kittest.Expect[served](t, probe, patience)
+	kittest.Expect[served](t, probe, kittest.Deadline)
 
 	system.Stop(first)
 	second.Tell(request{token: 3, replyTo: probe.Address})
-	kittest.Expect[served](t, probe, patience)
+	kittest.Expect[served](t, probe, kittest.Deadline)
 }
 
 func TestSpawnOfATakenNameIsABug(t *testing.T) {
@@ -174,7 +174,7 @@ func TestSpawnOfATakenNameIsABug(t *testing.T) {
 	parent.Tell("go")
 	probe.ExpectNone(t)
 	parent.Tell("go")
-	failed := kittest.Expect[kit.ChildFailed](t, probe, patience)
+	failed := kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
 	if want := "BUG: got a spawn of child in probe/parent, want a name that is free"; failed.Reason != want {
 		t.Errorf("got %v, want %v", failed.Reason, want)
 	}
@@ -222,7 +222,7 @@ func TestChildrenEndBeforeTheirParent(t *testing.T) {
 	}))
 	system.Stop(root)
 	for _, want := range []string{"leaf", "middle", "root"} {
-		if got := kittest.Expect[string](t, probe, patience); got != want {
+		if got := kittest.Expect[string](t, probe, kittest.Deadline); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

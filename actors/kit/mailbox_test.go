@@ -113,7 +113,7 @@ func TestPoisonEndsABatch(t *testing.T) {
 	a := system.Spawn("a", s)
 	a.Tell("go")
 	expectBatches(t, seen, []any{[]any{1, 2}})
-	kittest.Expect[refused](t, probe, patience)
+	kittest.Expect[refused](t, probe, kittest.Deadline)
 	<-a.Done()
 }
 
@@ -163,7 +163,7 @@ func TestFailedBatchRefusesWhatWasNotHandled(t *testing.T) {
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: got %v refused, want %v", name, got, want)
 		}
-		failed := kittest.Expect[kit.ChildFailed](t, probe, patience)
+		failed := kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
 		if b := failed.Message.(kit.Batch); len(b.Messages) != len(want) {
 			t.Errorf("%s: got %d messages in ChildFailed, want %d", name, len(b.Messages), len(want))
 		}
@@ -203,7 +203,7 @@ func TestIdleMailboxKeepsNoMessageAlive(t *testing.T) {
 			select {
 			case <-freed:
 				left--
-			case <-time.After(patience):
+			case <-time.After(kittest.Deadline):
 				t.Fatalf("got %d messages alive, want none", left)
 			}
 		}
@@ -229,7 +229,7 @@ func TestBusyActorLetsOthersRun(t *testing.T) {
 	for range 100 {
 		probe := kittest.NewProbe(system, "probe")
 		probe.Tell("hello")
-		kittest.Expect[string](t, probe, patience)
+		kittest.Expect[string](t, probe, kittest.Deadline)
 		if err := system.StopAndWait(t.Context(), probe.Address); err != nil {
 			t.Fatal(err)
 		}

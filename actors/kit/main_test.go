@@ -2,16 +2,12 @@ package kit_test
 
 import (
 	"testing"
-	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 )
 
 func TestMain(m *testing.M) { kittest.VerifyMain(m) }
-
-// patience bounds waits of tests that run in real time; none comes near it.
-const patience = 30 * time.Second
 
 // request is a message that must be answered; what comes back are served and refused.
 type request struct {

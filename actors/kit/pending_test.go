@@ -111,7 +111,7 @@ func TestPostponed(t *testing.T) {
 	p.Add("plain")
 	p.Add(request{token: 7, replyTo: probe.Address})
 	p.Refuse(kit.ErrStopped)
-	got := kittest.Expect[refused](t, probe, patience)
+	got := kittest.Expect[refused](t, probe, kittest.Deadline)
 	if got.token != 7 || !errors.Is(got.err, kit.ErrStopped) {
 		t.Errorf("got %+v", got)
 	}

@@ -189,7 +189,7 @@ func TestRequestToNobodyIsRefused(t *testing.T) {
 	system, _ := kittest.NewInline(t)
 	probe := kittest.NewProbe(system, "probe")
 	kit.Address{}.Tell(request{token: 1, replyTo: probe.Address})
-	if got := kittest.Expect[refused](t, probe, patience); !errors.Is(got.err, kit.ErrStopped) {
+	if got := kittest.Expect[refused](t, probe, kittest.Deadline); !errors.Is(got.err, kit.ErrStopped) {
 		t.Errorf("got %v, want ErrStopped", got.err)
 	}
 	kit.Address{}.Tell("anything")

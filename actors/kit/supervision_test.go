@@ -23,19 +23,19 @@ func TestFailedChildIsStoppedAndItsParentTold(t *testing.T) {
 
 	question := request{token: 1, replyTo: asker.Address, boom: true}
 	child.Tell(question)
-	failed := kittest.Expect[kit.ChildFailed](t, probe, patience)
+	failed := kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
 	if failed.Who != child || failed.Reason != "boom" || failed.Message != question {
 		t.Errorf("got %+v", failed)
 	}
-	if ended := kittest.Expect[kit.Terminated](t, probe, patience); ended.Who != child {
+	if ended := kittest.Expect[kit.Terminated](t, probe, kittest.Deadline); ended.Who != child {
 		t.Errorf("got %v, want the end of %v", ended, child)
 	}
-	got := kittest.Expect[refused](t, asker, patience)
+	got := kittest.Expect[refused](t, asker, kittest.Deadline)
 	if !errors.Is(got.err, kit.ErrStopped) || got.err.Error() != "actor probe/child failed" {
 		t.Errorf("got %v, want an ErrStopped that names the failure", got.err)
 	}
 	sibling.Tell(request{token: 2, replyTo: asker.Address})
-	kittest.Expect[served](t, asker, patience)
+	kittest.Expect[served](t, asker, kittest.Deadline)
 	asker.ExpectNone(t)
 }
 
@@ -59,7 +59,7 @@ func TestFailedActorHandlesNothingButItsEnd(t *testing.T) {
 	if len(after) != 2 || after[0] != (kit.Stopping{}) || after[1] != (kit.Stopped{}) {
 		t.Errorf("got %v, want Stopping and Stopped", after)
 	}
-	kittest.Expect[refused](t, asker, patience)
+	kittest.Expect[refused](t, asker, kittest.Deadline)
 }
 
 // tower spawns a chain of actors below each other; the lowest fails when it is told to.
@@ -89,11 +89,11 @@ func TestEscalationFailsEveryParentWithTheReasonOfTheChild(t *testing.T) {
 	var lowest kit.Address
 	top := probe.Spawn(t, "top", tower(3, kit.Escalate, events.Address, &lowest))
 	lowest.Tell("boom")
-	failed := kittest.Expect[kit.ChildFailed](t, probe, patience)
+	failed := kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
 	if failed.Who != top || failed.Reason != "boom" || failed.Message != "boom" {
 		t.Errorf("got %+v, want the failure of top for boom", failed)
 	}
-	kittest.Expect[kit.Terminated](t, probe, patience)
+	kittest.Expect[kit.Terminated](t, probe, kittest.Deadline)
 	events.ExpectNone(t)
 	<-lowest.Done()
 }
@@ -105,7 +105,7 @@ func TestFailureWithoutEscalationStaysAtTheParent(t *testing.T) {
 	var lowest kit.Address
 	probe.Spawn(t, "top", tower(3, kit.StopAndTell, events.Address, &lowest))
 	lowest.Tell("boom")
-	failed := kittest.Expect[kit.ChildFailed](t, events, patience)
+	failed := kittest.Expect[kit.ChildFailed](t, events, kittest.Deadline)
 	if failed.Who != lowest {
 		t.Errorf("got %v, want %v", failed.Who, lowest)
 	}
@@ -194,11 +194,11 @@ func TestFailureOfTheHandlerOfAFailure(t *testing.T) {
 			panic("second")
 		}
 	}))
-	failed := kittest.Expect[kit.ChildFailed](t, probe, patience)
+	failed := kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
 	if failed.Who.ID() != parent.ID() || failed.Reason != "second" {
 		t.Errorf("got %+v, want the parent failed with second", failed)
 	}
-	kittest.Expect[kit.Terminated](t, probe, patience)
+	kittest.Expect[kit.Terminated](t, probe, kittest.Deadline)
 }
 
 func TestPanicInRefuseHarmsNobody(t *testing.T) {
@@ -242,7 +242,7 @@ func TestAskersOfAFailedActorDoNotWaitForItsParent(t *testing.T) {
 	child.Tell(unanswered{refused})
 	select {
 	case <-refused:
-	case <-time.After(patience):
+	case <-time.After(kittest.Deadline):
 		t.Error("the question waits for the parent of a failed actor")
 	}
 }

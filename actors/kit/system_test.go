@@ -132,7 +132,7 @@ func TestSystemInsideAHostApplication(t *testing.T) {
 	}
 
 	host.Root.Send(host.NewLocalPID("broker"), "by the host")
-	if got := kittest.Expect[string](t, probe, patience); got != "by the host" {
+	if got := kittest.Expect[string](t, probe, kittest.Deadline); got != "by the host" {
 		t.Errorf("got %q", got)
 	}
 	host.Root.Poison(host.NewLocalPID("broker"))

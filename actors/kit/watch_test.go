@@ -15,12 +15,12 @@ func TestWatcherHearsOfTheEndOnce(t *testing.T) {
 	probe.Watch(a)
 	probe.Watch(a)
 	system.Stop(a)
-	if ended := kittest.Expect[kit.Terminated](t, probe, patience); ended.Who != a {
+	if ended := kittest.Expect[kit.Terminated](t, probe, kittest.Deadline); ended.Who != a {
 		t.Errorf("got %v, want %v", ended.Who, a)
 	}
 	probe.ExpectNone(t)
 	probe.Watch(a)
-	kittest.Expect[kit.Terminated](t, probe, patience)
+	kittest.Expect[kit.Terminated](t, probe, kittest.Deadline)
 }
 
 func TestParentHearsOfItsChildOnceEvenIfItWatches(t *testing.T) {
@@ -29,7 +29,7 @@ func TestParentHearsOfItsChildOnceEvenIfItWatches(t *testing.T) {
 	a := probe.Spawn(t, "a", spec(server))
 	probe.Watch(a)
 	system.Stop(a)
-	kittest.Expect[kit.Terminated](t, probe, patience)
+	kittest.Expect[kit.Terminated](t, probe, kittest.Deadline)
 	probe.ExpectNone(t)
 }
 
@@ -43,7 +43,7 @@ func TestUnwatch(t *testing.T) {
 	probe.Unwatch(a)
 	system.Stop(a)
 	system.Stop(b)
-	if ended := kittest.Expect[kit.Terminated](t, probe, patience); ended.Who != b {
+	if ended := kittest.Expect[kit.Terminated](t, probe, kittest.Deadline); ended.Who != b {
 		t.Errorf("got %v, want %v", ended.Who, b)
 	}
 	probe.ExpectNone(t)
@@ -72,10 +72,10 @@ func TestTerminatedComesOnlyWhenTheActorIsReallyGone(t *testing.T) {
 	<-stopping
 	probe.Watch(a) // protoactor would answer at once, because a is stopping
 	probe.Tell("fence")
-	kittest.Expect[string](t, probe, patience)
+	kittest.Expect[string](t, probe, kittest.Deadline)
 	probe.ExpectNone(t)
 	close(release)
-	kittest.Expect[kit.Terminated](t, probe, patience)
+	kittest.Expect[kit.Terminated](t, probe, kittest.Deadline)
 	if !gone {
 		t.Error("got Terminated before Stopped")
 	}
@@ -99,7 +99,7 @@ func TestWatchRacesWithTheEnd(t *testing.T) {
 		a := system.Spawn("a", spec(server))
 		go system.Stop(a)
 		probe.Watch(a)
-		if ended := kittest.Expect[kit.Terminated](t, probe, patience); ended.Who != a {
+		if ended := kittest.Expect[kit.Terminated](t, probe, kittest.Deadline); ended.Who != a {
 			t.Fatalf("got %v, want %v", ended.Who, a)
 		}
 		<-a.Done()
@@ -112,14 +112,14 @@ func TestWatchByName(t *testing.T) {
 	parent := kittest.NewProbe(system, "parent")
 	byName := parent.Child("a")
 	probe.Watch(byName)
-	if ended := kittest.Expect[kit.Terminated](t, probe, patience); !ended.Who.Equal(byName) {
+	if ended := kittest.Expect[kit.Terminated](t, probe, kittest.Deadline); !ended.Who.Equal(byName) {
 		t.Errorf("got %v, want %v at once, for nobody bears the name", ended.Who, byName)
 	}
 	a := parent.Spawn(t, "a", spec(server))
 	probe.Watch(byName)
 	probe.ExpectNone(t)
 	system.Stop(byName)
-	ended := kittest.Expect[kit.Terminated](t, probe, patience)
+	ended := kittest.Expect[kit.Terminated](t, probe, kittest.Deadline)
 	if ended.Who != a || !ended.Who.Equal(byName) {
 		t.Errorf("got %v, want %v", ended.Who, a)
 	}
@@ -134,16 +134,16 @@ func TestAddressByNameFollowsTheIncarnations(t *testing.T) {
 		t.Errorf("got %v, want one Address per name", byName)
 	}
 	byName.Tell(request{token: 1, replyTo: probe.Address})
-	kittest.Expect[refused](t, probe, patience)
+	kittest.Expect[refused](t, probe, kittest.Deadline)
 	for range 2 {
 		a := parent.Spawn(t, "a", spec(server))
 		byName.Tell(request{token: 2, replyTo: probe.Address})
-		kittest.Expect[served](t, probe, patience)
+		kittest.Expect[served](t, probe, kittest.Deadline)
 		system.Stop(a)
 		byName.Tell(request{token: 3, replyTo: probe.Address})
-		kittest.Expect[refused](t, probe, patience)
+		kittest.Expect[refused](t, probe, kittest.Deadline)
 		byName.Child("b").Tell(request{token: 4, replyTo: probe.Address})
-		kittest.Expect[refused](t, probe, patience)
+		kittest.Expect[refused](t, probe, kittest.Deadline)
 		clock.Advance(time.Second)
 	}
 	if (kit.Address{}).Child("a") != (kit.Address{}) {

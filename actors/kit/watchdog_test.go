@@ -71,8 +71,8 @@ func TestTreeTellsOfLives(t *testing.T) {
 	child := probe.Spawn(t, "child", spec(server))
 	begun := time.Now()
 	child.Tell(request{boom: true})
-	kittest.Expect[kit.ChildFailed](t, probe, patience)
-	kittest.Expect[kit.Terminated](t, probe, patience) // the name is free
+	kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
+	kittest.Expect[kit.Terminated](t, probe, kittest.Deadline) // the name is free
 	again := probe.Spawn(t, "child", spec(server))
 	answers := make(chan any, 1)
 	for range 3 {

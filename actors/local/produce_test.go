@@ -31,23 +31,25 @@ func (e *eager) Schedule(who kit.Address, turn func()) {
 func (e *eager) Throughput() int { return 100 }
 
 func TestRecordsOfAnUnknownTransactionAreNotProposed(t *testing.T) {
-	b := requesttest.New(t, vfs.NewMem())
-	b.CreateTopic("orders", 1, nil)
-	system := kit.NewSystem(kit.SystemConfig{Dispatcher: &eager{}})
-	defer system.Shutdown()
-	asker := kittest.NewProbe(system, "asker")
-	system.Spawn("local", local.Spec(local.Options{
-		Env: b.Env, Sessions: fetch.NewSessions(0, 1), Budget: kit.NewBudget(1 << 20), Listener: "test", Log: zerolog.Nop(),
-	})).Tell(local.Produce{
-		Topic: "orders", Records: []pull.Record{{Value: []byte("v")}}, ReplyTo: asker.Address,
-		Producer: &local.Producer{ID: 7, TransactionalID: "payments"}, // whose coordinator is not known
+	synctest.Test(t, func(t *testing.T) {
+		b := requesttest.New(t, vfs.NewMem())
+		b.CreateTopic("orders", 1, nil)
+		system := kit.NewSystem(kit.SystemConfig{Dispatcher: &eager{}})
+		defer system.Shutdown()
+		asker := kittest.NewProbe(system, "asker")
+		system.Spawn("local", local.Spec(local.Options{
+			Env: b.Env, Sessions: fetch.NewSessions(0, 1), Budget: kit.NewBudget(1 << 20), Listener: "test", Log: zerolog.Nop(),
+		})).Tell(local.Produce{
+			Topic: "orders", Records: []pull.Record{{Value: []byte("v")}}, ReplyTo: asker.Address,
+			Producer: &local.Producer{ID: 7, TransactionalID: "payments"}, // whose coordinator is not known
+		})
+		if got := kittest.Expect[local.Produced](t, asker, kittest.Deadline); got.Err == nil {
+			t.Error("got the records taken, want them refused without a coordinator")
+		}
+		if got := b.Cores["orders-0"].Proposals.Load(); got > 0 {
+			t.Errorf("%d appends were proposed though nobody has verified them", got)
+		}
 	})
-	if got := kittest.Expect[local.Produced](t, asker, 10*time.Second); got.Err == nil {
-		t.Error("got the records taken, want them refused without a coordinator")
-	}
-	if got := b.Cores["orders-0"].Proposals.Load(); got > 0 {
-		t.Errorf("%d appends were proposed though nobody has verified them", got)
-	}
 }
 
 // TestNoAskerWaitsLongerThanTheNodeAllows: a client of the network may, one of this process may not.

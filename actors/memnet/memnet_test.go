@@ -9,6 +9,7 @@ import (
 	"os"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/net/nettest"
@@ -65,29 +66,32 @@ func TestFreePortsArePorts(t *testing.T) {
 }
 
 func TestSlowReaderHoldsItsWriterBack(t *testing.T) {
-	client, server := connected(t)
-	sent := bytes.Repeat([]byte("0123456789"), 50_000)
-	done := make(chan error, 1)
-	go func() {
-		_, err := client.Write(sent)
-		done <- errors.Join(err, client.(*conn).CloseWrite())
-	}()
-	select {
-	case err := <-done:
-		t.Fatalf("got %v, want a writer that waits for its reader", err)
-	case <-time.After(20 * time.Millisecond): // for what must not happen
-	}
-	got, err := io.ReadAll(server)
-	if err != nil || !bytes.Equal(got, sent) || <-done != nil {
-		t.Errorf("got %d bytes, %v", len(got), err)
-	}
-	if _, err := server.Write([]byte("answer")); err != nil {
-		t.Errorf("got %v after the other side has only stopped sending", err)
-	}
-	_ = client.Close()
-	if _, err := server.Write([]byte("more")); !errors.Is(err, io.ErrClosedPipe) {
-		t.Errorf("got %v, want the end", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		client, server := connected(t)
+		sent := bytes.Repeat([]byte("0123456789"), 50_000)
+		done := make(chan error, 1)
+		go func() {
+			_, err := client.Write(sent)
+			done <- errors.Join(err, client.(*conn).CloseWrite())
+		}()
+		synctest.Wait()
+		select {
+		case err := <-done:
+			t.Fatalf("got %v, want a writer that waits for its reader", err)
+		default:
+		}
+		got, err := io.ReadAll(server)
+		if err != nil || !bytes.Equal(got, sent) || <-done != nil {
+			t.Errorf("got %d bytes, %v", len(got), err)
+		}
+		if _, err := server.Write([]byte("answer")); err != nil {
+			t.Errorf("got %v after the other side has only stopped sending", err)
+		}
+		_ = client.Close()
+		if _, err := server.Write([]byte("more")); !errors.Is(err, io.ErrClosedPipe) {
+			t.Errorf("got %v, want the end", err)
+		}
+	})
 }
 
 func TestAddressesAreTakenAndFreed(t *testing.T) {
@@ -122,22 +126,24 @@ func TestAddressesAreTakenAndFreed(t *testing.T) {
 }
 
 func TestFullBacklogEndsWithTheContext(t *testing.T) {
-	network := New()
-	l, err := network.Listen(t.Context(), "tcp", "host:1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	for range backlog {
-		if _, err := network.DialContext(t.Context(), "tcp", "host:1"); err != nil {
+	synctest.Test(t, func(t *testing.T) {
+		network := New()
+		l, err := network.Listen(t.Context(), "tcp", "host:1")
+		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
-	if _, err := network.DialContext(ctx, "tcp", "host:1"); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("got %v, want the end of the context", err)
-	}
+		defer func() { _ = l.Close() }()
+		for range backlog {
+			if _, err := network.DialContext(t.Context(), "tcp", "host:1"); err != nil {
+				t.Fatal(err)
+			}
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+		defer cancel()
+		if _, err := network.DialContext(ctx, "tcp", "host:1"); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, want the end of the context", err)
+		}
+	})
 }
 
 func TestDeadlineInThePast(t *testing.T) {

@@ -30,9 +30,6 @@ import (
 
 func TestMain(m *testing.M) { kittest.VerifyMain(m) }
 
-// waitTime is for what goes over a socket.
-const waitTime = 20 * time.Second
-
 // stage has the actor, a client that asks it, and the image that says what clients report.
 type stage struct {
 	*testing.T
@@ -91,7 +88,7 @@ func await(t *testing.T, event <-chan struct{}, otherwise string) {
 	t.Helper()
 	select {
 	case <-event:
-	case <-time.After(waitTime):
+	case <-time.After(kittest.Deadline):
 		t.Fatal(otherwise)
 	}
 }
@@ -110,7 +107,7 @@ func (s *stage) subscribe(client Client) Subscribed {
 	s.Helper()
 	s.token++
 	s.actor.Tell(Subscribe{Client: client, ReplyTo: s.probe.Address, Token: s.token})
-	return kittest.Expect[Subscribed](s.T, s.probe, waitTime)
+	return kittest.Expect[Subscribed](s.T, s.probe, kittest.Deadline)
 }
 
 // push reports for a client that has just asked.
@@ -120,7 +117,7 @@ func (s *stage) push(client Client, codec batch.Codec, metrics []byte) protocol.
 	s.token++
 	s.actor.Tell(Push{Instance: asked.Instance, Client: client, Subscription: asked.Subscription.ID,
 		Codec: int8(codec), Metrics: metrics, ReplyTo: s.probe.Address, Token: s.token})
-	answer := kittest.Expect[Pushed](s.T, s.probe, waitTime)
+	answer := kittest.Expect[Pushed](s.T, s.probe, kittest.Deadline)
 	if answer.Token != s.token {
 		s.Errorf("got the answer to %d, want that to %d", answer.Token, s.token)
 	}
@@ -384,7 +381,7 @@ func TestSumsSurviveTheActor(t *testing.T) {
 	s := newStage(t, "", io.Discard)
 	s.push(ann, batch.NoCompression, encode(t, report("x")))
 	s.system.Stop(s.actor)
-	kittest.Expect[kit.Terminated](t, s.probe, waitTime)
+	kittest.Expect[kit.Terminated](t, s.probe, kittest.Deadline)
 	s.start()
 	s.push(ann, batch.NoCompression, encode(t, report("x")))
 	if sum, series := s.shown("chronik_client_counters_total"); sum != 6 || series != 1 {

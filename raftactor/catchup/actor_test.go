@@ -14,8 +14,6 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-const patience = 10 * time.Second
-
 // world is a catchup between a probe for its group and one for its applier.
 type world struct {
 	t              *testing.T
@@ -100,7 +98,7 @@ func (p *pieces) Close() { close(p.closed) }
 // take answers the next piece that the machine gets.
 func (w *world) take(want string, first bool, err error) {
 	w.t.Helper()
-	m := kittest.Expect[applier.Take](w.t, w.target, patience)
+	m := kittest.Expect[applier.Take](w.t, w.target, kittest.Deadline)
 	if string(m.Piece) != want || m.First != first {
 		w.t.Fatalf("got piece %q, first: %t, want %q, %t", m.Piece, m.First, want, first)
 	}
@@ -110,7 +108,7 @@ func (w *world) take(want string, first bool, err error) {
 func (w *world) begin() {
 	w.t.Helper()
 	w.start("catchup")
-	have := kittest.Expect[applier.Have](w.t, w.target, patience)
+	have := kittest.Expect[applier.Have](w.t, w.target, kittest.Deadline)
 	have.ReplyTo.Tell(applier.Held{Have: []byte("a little")})
 	if got := string(<-w.opened); got != "a little" {
 		w.t.Fatalf("asked for what is missing beyond %q", got)
@@ -124,9 +122,9 @@ func TestAStateIsFetchedPieceByPiece(t *testing.T) {
 	for i, piece := range []string{"a", "b", "c", "d", "e", "f"} {
 		w.take(piece, i == 0, nil)
 	}
-	finish := kittest.Expect[applier.Finish](t, w.target, patience)
+	finish := kittest.Expect[applier.Finish](t, w.target, kittest.Deadline)
 	finish.ReplyTo.Tell(applier.Finished{Machine: []byte("state")})
-	got := kittest.Expect[Done](t, w.parent, patience)
+	got := kittest.Expect[Done](t, w.parent, kittest.Deadline)
 	if got.Err != nil || got.Index != 40 || got.Term != 3 || string(got.ConfState) != "members" ||
 		string(got.Machine) != "state" {
 		t.Fatalf("got %+v", got)
@@ -141,7 +139,7 @@ func TestTheReaderWaitsForTheMachine(t *testing.T) {
 	w.begin()
 	var waiting []applier.Take
 	for range window {
-		waiting = append(waiting, kittest.Expect[applier.Take](t, w.target, patience))
+		waiting = append(waiting, kittest.Expect[applier.Take](t, w.target, kittest.Deadline))
 	}
 	w.target.ExpectNone(t)
 	for _, m := range waiting {
@@ -150,7 +148,7 @@ func TestTheReaderWaitsForTheMachine(t *testing.T) {
 	for _, piece := range []string{"e", "f", "g", "h"} {
 		w.take(piece, false, nil)
 	}
-	kittest.Expect[applier.Finish](t, w.target, patience)
+	kittest.Expect[applier.Finish](t, w.target, kittest.Deadline)
 }
 
 // TestAMachineWithoutRoomIsLeftAlone: others have its place meanwhile.
@@ -159,13 +157,13 @@ func TestAMachineWithoutRoomIsLeftAlone(t *testing.T) {
 	w := newWorldIn(t, system, nil)
 	full := errors.New("no room")
 	w.start("catchup")
-	kittest.Expect[applier.Have](t, w.target, patience).ReplyTo.Tell(applier.Held{Err: full})
+	kittest.Expect[applier.Have](t, w.target, kittest.Deadline).ReplyTo.Tell(applier.Held{Err: full})
 	w.start("another")
-	kittest.Expect[applier.Have](t, w.target, patience)
+	kittest.Expect[applier.Have](t, w.target, kittest.Deadline)
 	clock.Advance(refusedFor - time.Second)
 	w.parent.ExpectNone(t)
 	clock.Advance(time.Second)
-	if got := kittest.Expect[Done](t, w.parent, patience); !errors.Is(got.Err, full) {
+	if got := kittest.Expect[Done](t, w.parent, kittest.Deadline); !errors.Is(got.Err, full) {
 		t.Errorf("got %+v, want the reason", got)
 	}
 }
@@ -188,7 +186,7 @@ func TestWhatGoesWrongIsTold(t *testing.T) {
 			if c.take != nil {
 				w.take("a", true, c.take)
 			}
-			got := kittest.Expect[Done](t, w.parent, patience)
+			got := kittest.Expect[Done](t, w.parent, kittest.Deadline)
 			if got.Err == nil || c.want != nil && !errors.Is(got.Err, c.want) {
 				t.Fatalf("got %v, want %v", got.Err, c.want)
 			}
@@ -213,7 +211,7 @@ func TestFetchesWaitInLine(t *testing.T) {
 	}
 	begins := func(i int) {
 		t.Helper()
-		if got := kittest.Expect[applier.Have](t, w.target, patience); !got.ReplyTo.Equal(fetches[i]) {
+		if got := kittest.Expect[applier.Have](t, w.target, kittest.Deadline); !got.ReplyTo.Equal(fetches[i]) {
 			t.Fatalf("got %v first, want fetch %d", got.ReplyTo.ID(), i)
 		}
 		w.target.ExpectNone(t)

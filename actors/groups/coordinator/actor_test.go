@@ -6,6 +6,7 @@ import (
 	"math"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/coordinatorkit"
@@ -99,62 +100,68 @@ func (s *stage) committed(to kit.Address) (offset int64) {
 }
 
 func TestNextCoordinatorReadsWhatWasCommitted(t *testing.T) {
-	s := newStage(t)
-	first := s.coordinator()
-	for offset := range int64(3) {
-		if code := s.commit(first, offset); code != protocol.None {
-			t.Fatalf("got %s, want the offset committed", code)
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		first := s.coordinator()
+		for offset := range int64(3) {
+			if code := s.commit(first, offset); code != protocol.None {
+				t.Fatalf("got %s, want the offset committed", code)
+			}
 		}
-	}
-	if got := s.committed(s.coordinator()); got != 2 {
-		t.Errorf("got offset %d, want the last one, 2", got)
-	}
+		if got := s.committed(s.coordinator()); got != 2 {
+			t.Errorf("got offset %d, want the last one, 2", got)
+		}
+	})
 }
 
 // A commit whose outcome is not known is refused, and so is everything after it by the same coordinator: what
 // it has in memory may not be what the log will say.
 func TestCoordinatorStopsWhenAnOutcomeIsNotKnown(t *testing.T) {
-	s := newStage(t)
-	first := s.coordinator()
-	if code := s.commit(first, 1); code != protocol.None {
-		t.Fatalf("got %s, want the offset committed", code)
-	}
-	lost := group.ErrLostLeadership
-	s.core.Refuse.Store(&lost)
-	if code := s.commit(first, 2); code != protocol.NotCoordinator {
-		t.Errorf("got %s for a commit that was lost, want NOT_COORDINATOR", code)
-	}
-	s.core.Refuse.Store(nil)
-	select {
-	case <-first.Done():
-	case <-time.After(20 * time.Second):
-		t.Fatal("the coordinator goes on, want it stopped")
-	}
-	if got := s.committed(s.coordinator()); got != 1 {
-		t.Errorf("got offset %d, want what was committed, 1", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		first := s.coordinator()
+		if code := s.commit(first, 1); code != protocol.None {
+			t.Fatalf("got %s, want the offset committed", code)
+		}
+		lost := group.ErrLostLeadership
+		s.core.Refuse.Store(&lost)
+		if code := s.commit(first, 2); code != protocol.NotCoordinator {
+			t.Errorf("got %s for a commit that was lost, want NOT_COORDINATOR", code)
+		}
+		s.core.Refuse.Store(nil)
+		select {
+		case <-first.Done():
+		case <-time.After(20 * time.Second):
+			t.Fatal("the coordinator goes on, want it stopped")
+		}
+		if got := s.committed(s.coordinator()); got != 1 {
+			t.Errorf("got offset %d, want what was committed, 1", got)
+		}
+	})
 }
 
 // TestNextCoordinatorKnowsWhatWasUnderWay: a coordinator that fails leaves writes behind that are committed
 // when the next one is there already.
 func TestNextCoordinatorKnowsWhatWasUnderWay(t *testing.T) {
-	s := newStage(t)
-	first := s.coordinator()
-	if code := s.commit(first, 1); code != protocol.None {
-		t.Fatalf("got %s, want the offset committed", code)
-	}
-	s.core.Hold.Store(true)
-	s.send(first, 2)
-	if err := s.broker.System.StopAndWait(t.Context(), first); err != nil {
-		t.Fatal(err)
-	}
-	before := s.core.Proposals.Load()
-	second := s.coordinator()
-	requesttest.Eventually(t, func() bool { return s.core.Proposals.Load() > before })
-	s.broker.Replica(image.OffsetsTopic, 0).Core.Tell(requesttest.Resume{})
-	if got := s.committed(second); got != 2 {
-		t.Errorf("got offset %d, want the one that was under way, 2", got)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		first := s.coordinator()
+		if code := s.commit(first, 1); code != protocol.None {
+			t.Fatalf("got %s, want the offset committed", code)
+		}
+		s.core.Hold.Store(true)
+		s.send(first, 2)
+		if err := s.broker.System.StopAndWait(t.Context(), first); err != nil {
+			t.Fatal(err)
+		}
+		before := s.core.Proposals.Load()
+		second := s.coordinator()
+		requesttest.Eventually(t, func() bool { return s.core.Proposals.Load() > before })
+		s.broker.Replica(image.OffsetsTopic, 0).Core.Tell(requesttest.Resume{})
+		if got := s.committed(second); got != 2 {
+			t.Errorf("got offset %d, want the one that was under way, 2", got)
+		}
+	})
 }
 
 // send commits an offset and waits until the log has been asked for it.
@@ -176,123 +183,133 @@ func (s *stage) send(to kit.Address, offset int64) <-chan coordinatorkit.Answere
 
 // TestCoordinatorStopsWhenAnAnswerIsLost: the group would wait for it for ever.
 func TestCoordinatorStopsWhenAnAnswerIsLost(t *testing.T) {
-	s := newStage(t)
-	clock := kittest.NewClock()
-	system := kit.NewSystem(kit.SystemConfig{Name: "beside", Clock: clock})
-	t.Cleanup(system.Shutdown)
-	first := s.coordinatorIn(system)
-	if code := s.commit(first, 1); code != protocol.None {
-		t.Fatalf("got %s, want the offset committed", code)
-	}
-	s.core.Hold.Store(true) // and never told to go on
-	answers := s.send(first, 2)
-	requesttest.Eventually(t, func() bool {
-		clock.Advance(time.Second)
-		select {
-		case <-first.Done():
-			return true
-		default:
-			return false
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		clock := kittest.NewClock()
+		system := kit.NewSystem(kit.SystemConfig{Name: "beside", Clock: clock})
+		t.Cleanup(system.Shutdown)
+		first := s.coordinatorIn(system)
+		if code := s.commit(first, 1); code != protocol.None {
+			t.Fatalf("got %s, want the offset committed", code)
+		}
+		s.core.Hold.Store(true) // and never told to go on
+		answers := s.send(first, 2)
+		requesttest.Eventually(t, func() bool {
+			clock.Advance(time.Second)
+			select {
+			case <-first.Done():
+				return true
+			default:
+				return false
+			}
+		})
+		if answered := <-answers; answered.Code != protocol.NotCoordinator {
+			t.Errorf("got %s, want NOT_COORDINATOR", answered.Code)
 		}
 	})
-	if answered := <-answers; answered.Code != protocol.NotCoordinator {
-		t.Errorf("got %s, want NOT_COORDINATOR", answered.Code)
-	}
 }
 
 // TestGroupsWithNamesThatNoKeyCanHoldAreRefused: their offsets would be written under another name, and be
 // lost with the coordinator.
 func TestGroupsWithNamesThatNoKeyCanHoldAreRefused(t *testing.T) {
-	s := newStage(t)
-	first := s.coordinator()
-	s.committed(first)
-	s.group = strings.Repeat("g", math.MaxInt16)
-	if code := s.commit(first, 1); code != protocol.None {
-		t.Errorf("got %s for the longest name that there may be", code)
-	}
-	if got := s.committed(s.coordinator()); got != 1 {
-		t.Errorf("got offset %d from the next coordinator, want 1", got)
-	}
-	s.group += "g"
-	if code := s.commit(first, 1); code != protocol.InvalidGroupID {
-		t.Errorf("got %s for a name that is too long, want INVALID_GROUP_ID", code)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		first := s.coordinator()
+		s.committed(first)
+		s.group = strings.Repeat("g", math.MaxInt16)
+		if code := s.commit(first, 1); code != protocol.None {
+			t.Errorf("got %s for the longest name that there may be", code)
+		}
+		if got := s.committed(s.coordinator()); got != 1 {
+			t.Errorf("got offset %d from the next coordinator, want 1", got)
+		}
+		s.group += "g"
+		if code := s.commit(first, 1); code != protocol.InvalidGroupID {
+			t.Errorf("got %s for a name that is too long, want INVALID_GROUP_ID", code)
+		}
+	})
 }
 
 func TestNothingIsWrittenWithoutRoomOnTheDisk(t *testing.T) {
-	s := newStage(t)
-	first := s.coordinator()
-	s.broker.DiskLow.Store(true)
-	if code := s.commit(first, 1); code != protocol.CoordinatorNotAvailable {
-		t.Errorf("got %s, want COORDINATOR_NOT_AVAILABLE", code)
-	}
-	s.broker.DiskLow.Store(false)
-	if code := s.commit(first, 1); code != protocol.None {
-		t.Errorf("got %s with room again, want the offset committed", code)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		first := s.coordinator()
+		s.broker.DiskLow.Store(true)
+		if code := s.commit(first, 1); code != protocol.CoordinatorNotAvailable {
+			t.Errorf("got %s, want COORDINATOR_NOT_AVAILABLE", code)
+		}
+		s.broker.DiskLow.Store(false)
+		if code := s.commit(first, 1); code != protocol.None {
+			t.Errorf("got %s with room again, want the offset committed", code)
+		}
+	})
 }
 
 // A busy log refuses writes for the moment; the coordinator goes on.
 func TestCoordinatorGoesOnWhenTheLogIsBusy(t *testing.T) {
-	s := newStage(t)
-	first := s.coordinator()
-	s.committed(first) // it has read the log
-	busy := group.ErrBusy
-	s.core.Refuse.Store(&busy)
-	if code := s.commit(first, 1); code != protocol.CoordinatorNotAvailable {
-		t.Errorf("got %s, want COORDINATOR_NOT_AVAILABLE", code)
-	}
-	s.core.Refuse.Store(nil)
-	if code := s.commit(first, 2); code != protocol.None || s.committed(first) != 2 {
-		t.Errorf("got %s, offset %d, want 2 committed", code, s.committed(first))
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		first := s.coordinator()
+		s.committed(first) // it has read the log
+		busy := group.ErrBusy
+		s.core.Refuse.Store(&busy)
+		if code := s.commit(first, 1); code != protocol.CoordinatorNotAvailable {
+			t.Errorf("got %s, want COORDINATOR_NOT_AVAILABLE", code)
+		}
+		s.core.Refuse.Store(nil)
+		if code := s.commit(first, 2); code != protocol.None || s.committed(first) != 2 {
+			t.Errorf("got %s, offset %d, want 2 committed", code, s.committed(first))
+		}
+	})
 }
 
 // TestOffsetsWaitForTheConfirmation: a coordinator that was frozen may not know that there is another one.
 // What it has in memory is told when its partition's group has confirmed that it leads, and what came
 // meanwhile shares the next question. That the group is not known is no exception.
 func TestOffsetsWaitForTheConfirmation(t *testing.T) {
-	s := newStage(t)
-	first := s.coordinator()
-	if code := s.commit(first, 1); code != protocol.None {
-		t.Fatalf("got %s, want the offset committed", code)
-	}
-	before := s.core.Proposals.Load()
-	s.core.Hold.Store(true)
-	const askers = 10
-	answers := make(chan coordinatorkit.Answered, askers)
-	for i := range askers {
-		asker := s.broker.System.Spawn(fmt.Sprintf("asker-%d", i), kit.Spec{
-			New: func() kit.Actor { return collector(answers) },
-		})
-		name := "g"
-		if i%2 == 1 {
-			name = "nobody knows it"
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		first := s.coordinator()
+		if code := s.commit(first, 1); code != protocol.None {
+			t.Fatalf("got %s, want the offset committed", code)
 		}
-		fetch := groupactor.Fetch{Places: []offsets.TopicPartition{place}}
-		first.Tell(groupactor.Ask{Group: name, Body: fetch, ReplyTo: asker})
-	}
-	requesttest.Eventually(t, func() bool { return s.core.Proposals.Load() > before })
-	if len(answers) > 0 {
-		t.Fatalf("got %d answers before the confirmation, want none", len(answers))
-	}
-	s.broker.Replica(image.OffsetsTopic, 0).Core.Tell(requesttest.Resume{})
-	for range askers {
-		if answered := <-answers; answered.Code != protocol.None {
-			t.Errorf("got %s, want the offsets", answered.Code)
+		before := s.core.Proposals.Load()
+		s.core.Hold.Store(true)
+		const askers = 10
+		answers := make(chan coordinatorkit.Answered, askers)
+		for i := range askers {
+			asker := s.broker.System.Spawn(fmt.Sprintf("asker-%d", i), kit.Spec{
+				New: func() kit.Actor { return collector(answers) },
+			})
+			name := "g"
+			if i%2 == 1 {
+				name = "nobody knows it"
+			}
+			fetch := groupactor.Fetch{Places: []offsets.TopicPartition{place}}
+			first.Tell(groupactor.Ask{Group: name, Body: fetch, ReplyTo: asker})
 		}
-	}
-	if asked := s.core.Proposals.Load() - before; asked > 2 {
-		t.Errorf("got %d questions for %d requests, want 2: one alone, one shared", asked, askers)
-	}
-	s.core.Refuse.Store(new(error(group.ErrNotLeader{Leader: 2, Term: 9})))
-	if answered := s.ask(first, groupactor.Fetch{Places: []offsets.TopicPartition{place}}); answered.Code != protocol.NotCoordinator {
-		t.Errorf("got %s of a coordinator that leads no more, want NOT_COORDINATOR", answered.Code)
-	}
-	s.core.Refuse.Store(new(group.ErrLostLeadership))
-	if answered := s.ask(first, groupactor.Fetch{Places: []offsets.TopicPartition{place}}); answered.Code != protocol.NotCoordinator {
-		t.Errorf("got %s of a coordinator that lost its leadership, want NOT_COORDINATOR", answered.Code)
-	}
+		requesttest.Eventually(t, func() bool { return s.core.Proposals.Load() > before })
+		if len(answers) > 0 {
+			t.Fatalf("got %d answers before the confirmation, want none", len(answers))
+		}
+		s.broker.Replica(image.OffsetsTopic, 0).Core.Tell(requesttest.Resume{})
+		for range askers {
+			if answered := <-answers; answered.Code != protocol.None {
+				t.Errorf("got %s, want the offsets", answered.Code)
+			}
+		}
+		if asked := s.core.Proposals.Load() - before; asked > 2 {
+			t.Errorf("got %d questions for %d requests, want 2: one alone, one shared", asked, askers)
+		}
+		s.core.Refuse.Store(new(error(group.ErrNotLeader{Leader: 2, Term: 9})))
+		if answered := s.ask(first, groupactor.Fetch{Places: []offsets.TopicPartition{place}}); answered.Code != protocol.NotCoordinator {
+			t.Errorf("got %s of a coordinator that leads no more, want NOT_COORDINATOR", answered.Code)
+		}
+		s.core.Refuse.Store(new(group.ErrLostLeadership))
+		if answered := s.ask(first, groupactor.Fetch{Places: []offsets.TopicPartition{place}}); answered.Code != protocol.NotCoordinator {
+			t.Errorf("got %s of a coordinator that lost its leadership, want NOT_COORDINATOR", answered.Code)
+		}
+	})
 }
 
 // collector hands on what it is answered.
@@ -307,26 +324,28 @@ func (c collector) Receive(context *kit.Context) {
 // TestLostConfirmationHoldsUpNobodyForLong: whoever waits for an answer that does not come is told to try
 // again, and who comes later gets a question of his own.
 func TestLostConfirmationHoldsUpNobodyForLong(t *testing.T) {
-	s := newStage(t)
-	clock := kittest.NewClock()
-	system := kit.NewSystem(kit.SystemConfig{Name: "beside", Clock: clock})
-	t.Cleanup(system.Shutdown)
-	first := s.coordinatorIn(system)
-	if code := s.commit(first, 1); code != protocol.None {
-		t.Fatalf("got %s, want the offset committed", code)
-	}
-	answers := make(chan coordinatorkit.Answered, 1)
-	asker := s.broker.System.Spawn("asker", kit.Spec{New: func() kit.Actor { return collector(answers) }})
-	before := s.core.Proposals.Load()
-	s.core.Hold.Store(true) // and never told to go on: the answer is lost
-	first.Tell(groupactor.Ask{Group: "g", Body: groupactor.Fetch{Places: []offsets.TopicPartition{place}}, ReplyTo: asker})
-	requesttest.Eventually(t, func() bool { return s.core.Proposals.Load() > before })
-	s.core.Hold.Store(false)
-	clock.Advance(confirmWithin)
-	if got := s.committed(first); got != 1 {
-		t.Errorf("got offset %d, want 1", got)
-	}
-	if answered := <-answers; answered.Code != protocol.CoordinatorNotAvailable {
-		t.Errorf("got %s for the one who waited, want COORDINATOR_NOT_AVAILABLE", answered.Code)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		clock := kittest.NewClock()
+		system := kit.NewSystem(kit.SystemConfig{Name: "beside", Clock: clock})
+		t.Cleanup(system.Shutdown)
+		first := s.coordinatorIn(system)
+		if code := s.commit(first, 1); code != protocol.None {
+			t.Fatalf("got %s, want the offset committed", code)
+		}
+		answers := make(chan coordinatorkit.Answered, 1)
+		asker := s.broker.System.Spawn("asker", kit.Spec{New: func() kit.Actor { return collector(answers) }})
+		before := s.core.Proposals.Load()
+		s.core.Hold.Store(true) // and never told to go on: the answer is lost
+		first.Tell(groupactor.Ask{Group: "g", Body: groupactor.Fetch{Places: []offsets.TopicPartition{place}}, ReplyTo: asker})
+		requesttest.Eventually(t, func() bool { return s.core.Proposals.Load() > before })
+		s.core.Hold.Store(false)
+		clock.Advance(confirmWithin)
+		if got := s.committed(first); got != 1 {
+			t.Errorf("got offset %d, want 1", got)
+		}
+		if answered := <-answers; answered.Code != protocol.CoordinatorNotAvailable {
+			t.Errorf("got %s for the one who waited, want COORDINATOR_NOT_AVAILABLE", answered.Code)
+		}
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -94,122 +95,134 @@ func (s *stage) settles(to kit.Address, want int64) {
 func TestOffsetsOfTransactionsSurviveANewCoordinator(t *testing.T) {
 	for name, commit := range map[string]bool{"committed": true, "aborted": false} {
 		t.Run(name, func(t *testing.T) {
-			s := newStage(t)
-			first := s.coordinator()
-			if code := s.commit(first, 5); code != protocol.None {
-				t.Fatal(code)
-			}
-			if code := s.commitIn(first, producer, 10); code != protocol.None {
-				t.Fatal(code)
-			}
-			second := s.coordinator()
-			for who, one := range map[string]kit.Address{"the same": first, "the next": second} {
-				if _, code := s.stable(one); code != protocol.UnstableOffsetCommit {
-					t.Errorf("%s coordinator: got %s before the marker, want UNSTABLE_OFFSET_COMMIT", who, code)
+			synctest.Test(t, func(t *testing.T) {
+				s := newStage(t)
+				first := s.coordinator()
+				if code := s.commit(first, 5); code != protocol.None {
+					t.Fatal(code)
 				}
-				if got := s.committed(one); got != 5 {
-					t.Errorf("%s coordinator: got offset %d before the marker, want 5", who, got)
+				if code := s.commitIn(first, producer, 10); code != protocol.None {
+					t.Fatal(code)
 				}
-			}
-			s.end(producer, commit)
-			want := int64(5)
-			if commit {
-				want = 10
-			}
-			for _, one := range []kit.Address{first, second, s.coordinator()} {
-				if offset, code := s.stable(one); code != protocol.None || offset != want {
-					t.Errorf("got offset %d and %s after the marker, want %d at once", offset, code, want)
+				second := s.coordinator()
+				for who, one := range map[string]kit.Address{"the same": first, "the next": second} {
+					if _, code := s.stable(one); code != protocol.UnstableOffsetCommit {
+						t.Errorf("%s coordinator: got %s before the marker, want UNSTABLE_OFFSET_COMMIT", who, code)
+					}
+					if got := s.committed(one); got != 5 {
+						t.Errorf("%s coordinator: got offset %d before the marker, want 5", who, got)
+					}
 				}
-			}
+				s.end(producer, commit)
+				want := int64(5)
+				if commit {
+					want = 10
+				}
+				for _, one := range []kit.Address{first, second, s.coordinator()} {
+					if offset, code := s.stable(one); code != protocol.None || offset != want {
+						t.Errorf("got offset %d and %s after the marker, want %d at once", offset, code, want)
+					}
+				}
+			})
 		})
 	}
 }
 
 func TestATransactionThatIsNotVerifiedCommitsNoOffsets(t *testing.T) {
-	s := newStage(t)
-	first := s.coordinator()
-	s.settles(first, -1)
-	answered := s.ask(first, groupactor.Commit{
-		Generation:  -1,
-		Items:       []groupactor.CommitItem{{TopicPartition: place, Retention: -1}},
-		Transaction: &groupactor.Transaction{ProducerID: 7, ProducerEpoch: 1},
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		first := s.coordinator()
+		s.settles(first, -1)
+		answered := s.ask(first, groupactor.Commit{
+			Generation:  -1,
+			Items:       []groupactor.CommitItem{{TopicPartition: place, Retention: -1}},
+			Transaction: &groupactor.Transaction{ProducerID: 7, ProducerEpoch: 1},
+		})
+		if codes, _ := answered.Result.([]protocol.Code); len(codes) != 1 || codes[0] != protocol.InvalidTxnState {
+			t.Fatalf("got %+v, want INVALID_TXN_STATE", answered)
+		}
+		s.settles(first, -1)
 	})
-	if codes, _ := answered.Result.([]protocol.Code); len(codes) != 1 || codes[0] != protocol.InvalidTxnState {
-		t.Fatalf("got %+v, want INVALID_TXN_STATE", answered)
-	}
-	s.settles(first, -1)
 }
 
 func TestAZombieCommitsNoOffsets(t *testing.T) {
-	s := newStage(t)
-	first := s.coordinator()
-	if code := s.commitIn(first, producer, 10); code != protocol.None {
-		t.Fatal(code)
-	}
-	next := producer
-	next.Epoch++
-	s.end(next, false) // as a coordinator that fences does
-	if code := s.commitIn(first, producer, 11); code != protocol.InvalidProducerEpoch {
-		t.Errorf("got %s, want INVALID_PRODUCER_EPOCH", code)
-	}
-	s.settles(first, -1)
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		first := s.coordinator()
+		if code := s.commitIn(first, producer, 10); code != protocol.None {
+			t.Fatal(code)
+		}
+		next := producer
+		next.Epoch++
+		s.end(next, false) // as a coordinator that fences does
+		if code := s.commitIn(first, producer, 11); code != protocol.InvalidProducerEpoch {
+			t.Errorf("got %s, want INVALID_PRODUCER_EPOCH", code)
+		}
+		s.settles(first, -1)
+	})
 }
 
 // The next transaction of a producer begins before the coordinator has heard of the end of the one before:
 // its write is told after the marker that stands before it.
 func TestTransactionsThatFollowEachOtherKeepTheirOrder(t *testing.T) {
-	s := newStage(t)
-	first := s.coordinator()
-	for offset := range int64(50) {
-		if code := s.commitIn(first, producer, offset); code != protocol.None {
-			t.Fatal(code)
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		first := s.coordinator()
+		for offset := range int64(50) {
+			if code := s.commitIn(first, producer, offset); code != protocol.None {
+				t.Fatal(code)
+			}
+			s.end(producer, offset%2 == 0)
+			if offset%2 == 1 {
+				continue
+			}
+			if code := s.commitIn(first, producer, 1000); code != protocol.None {
+				t.Fatal(code)
+			}
+			if got := s.committed(first); got != offset {
+				t.Fatalf("got offset %d under the next transaction, want %d", got, offset)
+			}
+			s.end(producer, false)
 		}
-		s.end(producer, offset%2 == 0)
-		if offset%2 == 1 {
-			continue
-		}
-		if code := s.commitIn(first, producer, 1000); code != protocol.None {
-			t.Fatal(code)
-		}
-		if got := s.committed(first); got != offset {
-			t.Fatalf("got offset %d under the next transaction, want %d", got, offset)
-		}
-		s.end(producer, false)
-	}
-	s.settles(first, 48)
-	s.settles(s.coordinator(), 48)
+		s.settles(first, 48)
+		s.settles(s.coordinator(), 48)
+	})
 }
 
 func TestAGroupThatFailsIsReadWithItsTransactions(t *testing.T) {
-	s := newStage(t)
-	first := s.coordinator()
-	if code := s.commitIn(first, producer, 10); code != protocol.None {
-		t.Fatal(code)
-	}
-	if got := s.ask(first, (*kmsg.HeartbeatRequest)(nil)); got.Code != protocol.NotCoordinator {
-		t.Fatalf("got %+v from a group that panics, want NOT_COORDINATOR", got)
-	}
-	requesttest.Eventually(t, func() bool {
-		_, code := s.stable(first)
-		return code == protocol.UnstableOffsetCommit
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		first := s.coordinator()
+		if code := s.commitIn(first, producer, 10); code != protocol.None {
+			t.Fatal(code)
+		}
+		if got := s.ask(first, (*kmsg.HeartbeatRequest)(nil)); got.Code != protocol.NotCoordinator {
+			t.Fatalf("got %+v from a group that panics, want NOT_COORDINATOR", got)
+		}
+		requesttest.Eventually(t, func() bool {
+			_, code := s.stable(first)
+			return code == protocol.UnstableOffsetCommit
+		})
+		s.end(producer, true)
+		s.settles(first, 10)
 	})
-	s.end(producer, true)
-	s.settles(first, 10)
 }
 
 // Whoever was told that a transaction has ended is shown its offsets, however much was written before the
 // marker: the search goes on to the end of the log, and not for one piece.
 func TestMarkersAreSearchedToTheEndOfTheLog(t *testing.T) {
-	s := newStage(t)
-	actor := &Actor{options: Options{Replica: s.broker.Replica(image.OffsetsTopic, 0)}, markers: newMarkers()}
-	s.broker.AppendTransactional(image.OffsetsTopic, 0, producer)
-	actor.markers.opened(producer.ID, "g", 0)
-	for range 5 {
-		s.broker.Append(image.OffsetsTopic, 0, strings.Repeat("x", coordinatorkit.ReadBytes/2))
-	}
-	s.broker.EndTransaction(image.OffsetsTopic, 0, producer, true)
-	actor.catchUp()
-	if end := actor.options.Replica.View().End(); !actor.markers.idle() || actor.markers.next != end {
-		t.Errorf("got a search that ended at %d, want the marker before %d found", actor.markers.next, end)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		actor := &Actor{options: Options{Replica: s.broker.Replica(image.OffsetsTopic, 0)}, markers: newMarkers()}
+		s.broker.AppendTransactional(image.OffsetsTopic, 0, producer)
+		actor.markers.opened(producer.ID, "g", 0)
+		for range 5 {
+			s.broker.Append(image.OffsetsTopic, 0, strings.Repeat("x", coordinatorkit.ReadBytes/2))
+		}
+		s.broker.EndTransaction(image.OffsetsTopic, 0, producer, true)
+		actor.catchUp()
+		if end := actor.options.Replica.View().End(); !actor.markers.idle() || actor.markers.next != end {
+			t.Errorf("got a search that ended at %d, want the marker before %d found", actor.markers.next, end)
+		}
+	})
 }

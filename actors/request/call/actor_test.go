@@ -99,7 +99,7 @@ func (s *stage) answered(t *testing.T, replies int32) {
 func TestAnswerComesWithTheLastReply(t *testing.T) {
 	s := start(t, &task{ask: 2, more: 1, deadline: time.Second})
 	for i := range 3 {
-		q := kittest.Expect[question](t, s.other, time.Second)
+		q := kittest.Expect[question](t, s.other, kittest.Deadline)
 		if q.token != uint64(i+1) {
 			t.Errorf("token %d, want %d", q.token, i+1)
 		}
@@ -118,12 +118,12 @@ func TestTaskWithoutQuestionsAnswersAtOnce(t *testing.T) {
 func TestTaskWithoutTimeAnswersAtOnceAndAsksAllTheSame(t *testing.T) {
 	s := start(t, &task{ask: 1})
 	s.answered(t, 0)
-	kittest.Expect[question](t, s.other, time.Second)
+	kittest.Expect[question](t, s.other, kittest.Deadline)
 }
 
 func TestDeadlineAnswersWithWhatThereIs(t *testing.T) {
 	s := start(t, &task{ask: 2, deadline: time.Second})
-	q := kittest.Expect[question](t, s.other, time.Second)
+	q := kittest.Expect[question](t, s.other, kittest.Deadline)
 	q.replyTo.Tell("one")
 	s.clock.Advance(time.Second - 1)
 	s.conn.ExpectNone(t)
@@ -135,7 +135,7 @@ func TestDeadlineAnswersWithWhatThereIs(t *testing.T) {
 
 func TestLastReplyStopsTheClock(t *testing.T) {
 	s := start(t, &task{ask: 1, deadline: time.Second})
-	kittest.Expect[question](t, s.other, time.Second).replyTo.Tell("one")
+	kittest.Expect[question](t, s.other, kittest.Deadline).replyTo.Tell("one")
 	s.answered(t, 1)
 	if due, any := s.clock.Next(); any {
 		t.Errorf("a timer is still set for %v", due)
@@ -160,10 +160,10 @@ func TestFailedTaskIsTheConnectionsToAnswer(t *testing.T) {
 
 func TestSecondAnswerCountsForNobodyElse(t *testing.T) {
 	s := start(t, &task{ask: 2, deadline: time.Second})
-	first := kittest.Expect[question](t, s.other, time.Second)
+	first := kittest.Expect[question](t, s.other, kittest.Deadline)
 	first.replyTo.Tell("one")
 	first.replyTo.Tell("one again, since its actor has failed")
 	s.conn.ExpectNone(t)
-	kittest.Expect[question](t, s.other, time.Second).replyTo.Tell("two")
+	kittest.Expect[question](t, s.other, kittest.Deadline).replyTo.Tell("two")
 	s.answered(t, 2)
 }

@@ -188,145 +188,159 @@ func (s *stage) completes(to kit.Address) {
 }
 
 func TestMarkersGoToTheLeader(t *testing.T) {
-	s := newStage(t)
-	c := s.coordinator()
-	p := s.begin(c)
-	s.commit(c, p)
-	s.completes(c)
-	s.with(func() {
-		marker := s.lastSent.Markers[0]
-		if marker.ProducerID != p.ID || marker.ProducerEpoch != p.Epoch+1 || !marker.Committed ||
-			marker.CoordinatorEpoch != requesttest.Epoch || marker.TransactionVersion != 2 {
-			t.Errorf("got marker %+v", marker)
-		}
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		c := s.coordinator()
+		p := s.begin(c)
+		s.commit(c, p)
+		s.completes(c)
+		s.with(func() {
+			marker := s.lastSent.Markers[0]
+			if marker.ProducerID != p.ID || marker.ProducerEpoch != p.Epoch+1 || !marker.Committed ||
+				marker.CoordinatorEpoch != requesttest.Epoch || marker.TransactionVersion != 2 {
+				t.Errorf("got marker %+v", marker)
+			}
+		})
 	})
 }
 
 // TestMarkersFollowTheLeader has the first leader refuse them, be out of reach, and be nobody, before another
 // one takes them.
 func TestMarkersFollowTheLeader(t *testing.T) {
-	s := newStage(t)
-	c := s.coordinator()
-	p := s.begin(c)
-	s.with(func() { s.codes[1] = protocol.NotLeaderOrFollower })
-	s.commit(c, p)
-	tried := func(times int) func() bool {
-		return func() bool {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			return len(s.markers[1]) >= times
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		c := s.coordinator()
+		p := s.begin(c)
+		s.with(func() { s.codes[1] = protocol.NotLeaderOrFollower })
+		s.commit(c, p)
+		tried := func(times int) func() bool {
+			return func() bool {
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				return len(s.markers[1]) >= times
+			}
 		}
-	}
-	requesttest.Eventually(t, tried(2))
-	s.with(func() { s.leaders[orders] = partition.NoLeader })
-	s.with(func() { s.silent[2], s.leaders[orders] = true, 2 })
-	if got := s.state(c); got != transaction.PrepareCommit {
-		t.Errorf("got state %v before the partition knows", got)
-	}
-	s.with(func() { s.silent[2] = false })
-	s.completes(c)
-	s.with(func() {
-		if len(s.markers[2]) != 1 {
-			t.Errorf("the new leader was told %d times, want once", len(s.markers[2]))
+		requesttest.Eventually(t, tried(2))
+		s.with(func() { s.leaders[orders] = partition.NoLeader })
+		s.with(func() { s.silent[2], s.leaders[orders] = true, 2 })
+		if got := s.state(c); got != transaction.PrepareCommit {
+			t.Errorf("got state %v before the partition knows", got)
 		}
+		s.with(func() { s.silent[2] = false })
+		s.completes(c)
+		s.with(func() {
+			if len(s.markers[2]) != 1 {
+				t.Errorf("the new leader was told %d times, want once", len(s.markers[2]))
+			}
+		})
 	})
 }
 
 // A partition that knows a later epoch of the producer cannot be told, and need not be.
 func TestPartitionThatKnowsBetterIsNotToldForEver(t *testing.T) {
-	s := newStage(t)
-	c := s.coordinator()
-	p := s.begin(c)
-	s.with(func() { s.codes[1] = protocol.InvalidProducerEpoch })
-	s.commit(c, p)
-	s.completes(c)
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		c := s.coordinator()
+		p := s.begin(c)
+		s.with(func() { s.codes[1] = protocol.InvalidProducerEpoch })
+		s.commit(c, p)
+		s.completes(c)
+	})
 }
 
 // A partition that this node does not know may be one that it has not heard of yet. Only the controller
 // knows.
 func TestOnlyTheControllerSaysThatAPartitionIsGone(t *testing.T) {
-	gone := []protocol.Code{protocol.UnknownTopicOrPartition, protocol.InvalidTopicException, protocol.None}
-	for _, code := range gone {
-		s := newStage(t)
-		c := s.coordinator()
-		p := s.begin(c)
-		s.with(func() {
-			delete(s.leaders, orders)
-			s.missing = protocol.InvalidPartitions // there are that many
-		})
-		s.commit(c, p)
-		requesttest.Eventually(t, func() bool {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			return s.checks >= 2
-		})
-		if got := s.state(c); got != transaction.PrepareCommit {
-			t.Errorf("got state %v while the partition exists", got)
-		}
-		s.with(func() { s.missing = code })
-		s.completes(c)
-		s.with(func() {
-			if len(s.markers) > 0 {
-				t.Errorf("got markers %v for a partition that is gone", s.markers)
+	synctest.Test(t, func(t *testing.T) {
+		gone := []protocol.Code{protocol.UnknownTopicOrPartition, protocol.InvalidTopicException, protocol.None}
+		for _, code := range gone {
+			s := newStage(t)
+			c := s.coordinator()
+			p := s.begin(c)
+			s.with(func() {
+				delete(s.leaders, orders)
+				s.missing = protocol.InvalidPartitions // there are that many
+			})
+			s.commit(c, p)
+			requesttest.Eventually(t, func() bool {
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				return s.checks >= 2
+			})
+			if got := s.state(c); got != transaction.PrepareCommit {
+				t.Errorf("got state %v while the partition exists", got)
 			}
-		})
-	}
+			s.with(func() { s.missing = code })
+			s.completes(c)
+			s.with(func() {
+				if len(s.markers) > 0 {
+					t.Errorf("got markers %v for a partition that is gone", s.markers)
+				}
+			})
+		}
+	})
 }
 
 func TestNextCoordinatorGoesOnWithWhatWasDecided(t *testing.T) {
-	s := newStage(t)
-	first := s.coordinator()
-	p := s.begin(first)
-	s.with(func() { s.silent[1] = true })
-	s.commit(first, p)
-	if err := s.broker.System.StopAndWait(t.Context(), first); err != nil {
-		t.Fatal(err)
-	}
-	s.with(func() { s.silent[1] = false })
-	second := s.coordinator()
-	s.completes(second)
-	next := transaction.Producer{ID: p.ID, Epoch: p.Epoch + 1}
-	s.must(second, Add{Producer: next, Places: []transaction.TopicPartition{orders}, Generation: transaction.SecondGeneration})
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		first := s.coordinator()
+		p := s.begin(first)
+		s.with(func() { s.silent[1] = true })
+		s.commit(first, p)
+		if err := s.broker.System.StopAndWait(t.Context(), first); err != nil {
+			t.Fatal(err)
+		}
+		s.with(func() { s.silent[1] = false })
+		second := s.coordinator()
+		s.completes(second)
+		next := transaction.Producer{ID: p.ID, Epoch: p.Epoch + 1}
+		s.must(second, Add{Producer: next, Places: []transaction.TopicPartition{orders}, Generation: transaction.SecondGeneration})
+	})
 }
 
 // KIP-360: a producer that goes on with its id repeats the request if the answer got lost with the
 // coordinator.
 func TestNextCoordinatorKnowsARepeatedRequestForTheNextEpoch(t *testing.T) {
-	s := newStage(t)
-	first := s.coordinator()
-	has := s.must(first, transaction.Init{TimeoutMillis: 1000}).Result.(transaction.Producer)
-	again := transaction.Init{TimeoutMillis: 1000, Expected: &has}
-	lost := s.must(first, again).Result
-	if err := s.broker.System.StopAndWait(t.Context(), first); err != nil {
-		t.Fatal(err)
-	}
-	if got := s.must(s.coordinator(), again).Result; got != lost {
-		t.Errorf("got %+v, want %+v once more", got, lost)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		first := s.coordinator()
+		has := s.must(first, transaction.Init{TimeoutMillis: 1000}).Result.(transaction.Producer)
+		again := transaction.Init{TimeoutMillis: 1000, Expected: &has}
+		lost := s.must(first, again).Result
+		if err := s.broker.System.StopAndWait(t.Context(), first); err != nil {
+			t.Fatal(err)
+		}
+		if got := s.must(s.coordinator(), again).Result; got != lost {
+			t.Errorf("got %+v, want %+v once more", got, lost)
+		}
+	})
 }
 
 // A record whose outcome is not known is refused, and so is everything after it by the same coordinator:
 // what it has in memory may not be what the log will say.
 func TestCoordinatorStopsWhenAnOutcomeIsNotKnown(t *testing.T) {
-	for _, lost := range []error{group.ErrLostLeadership, group.ErrNotLeader{}} {
-		s := newStage(t)
-		first := s.coordinator()
-		p := s.begin(first)
-		s.core.Refuse.Store(&lost)
-		end := transaction.End{Producer: p, Commit: true, Generation: transaction.SecondGeneration}
-		if got := s.ask(first, end); got.Code != protocol.NotCoordinator {
-			t.Errorf("got %v, want NOT_COORDINATOR", got.Code)
+	synctest.Test(t, func(t *testing.T) {
+		for _, lost := range []error{group.ErrLostLeadership, group.ErrNotLeader{}} {
+			s := newStage(t)
+			first := s.coordinator()
+			p := s.begin(first)
+			s.core.Refuse.Store(&lost)
+			end := transaction.End{Producer: p, Commit: true, Generation: transaction.SecondGeneration}
+			if got := s.ask(first, end); got.Code != protocol.NotCoordinator {
+				t.Errorf("got %v, want NOT_COORDINATOR", got.Code)
+			}
+			s.core.Refuse.Store(nil)
+			select {
+			case <-first.Done():
+			case <-time.After(20 * time.Second):
+				t.Fatal("the coordinator goes on, want it stopped")
+			}
+			if got := s.state(s.coordinator()); got != transaction.Ongoing {
+				t.Errorf("got state %v, want what was committed", got)
+			}
 		}
-		s.core.Refuse.Store(nil)
-		select {
-		case <-first.Done():
-		case <-time.After(20 * time.Second):
-			t.Fatal("the coordinator goes on, want it stopped")
-		}
-		if got := s.state(s.coordinator()); got != transaction.Ongoing {
-			t.Errorf("got state %v, want what was committed", got)
-		}
-	}
+	})
 }
 
 // An answer of the partition's group that got lost keeps no id busy: the next coordinator goes on with what
@@ -376,105 +390,117 @@ func TestMemoryAloneDecidesNothing(t *testing.T) {
 		"committed":    {true, func(p producer) any { return commit(p, old) }, protocol.NotCoordinator},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStage(t)
-			c := s.coordinator()
-			p := s.begin(c)
-			if one.ended {
-				s.must(c, commit(p, old))
-				s.completes(c)
-			}
-			lost := group.ErrLostLeadership
-			s.core.Refuse.Store(&lost)
-			if got := s.ask(c, one.body(p)); got.Code != one.want {
-				t.Errorf("got %v, want %v", got.Code, one.want)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				s := newStage(t)
+				c := s.coordinator()
+				p := s.begin(c)
+				if one.ended {
+					s.must(c, commit(p, old))
+					s.completes(c)
+				}
+				lost := group.ErrLostLeadership
+				s.core.Refuse.Store(&lost)
+				if got := s.ask(c, one.body(p)); got.Code != one.want {
+					t.Errorf("got %v, want %v", got.Code, one.want)
+				}
+			})
 		})
 	}
 }
 
 // A coordinator of an earlier term writes nothing, though this node leads again.
 func TestCoordinatorOfAnEarlierTermWritesNothing(t *testing.T) {
-	s := newStage(t)
-	options := Options{
-		Loaded:  func() {},
-		Replica: s.broker.Replica(image.TransactionsTopic, 0), Epoch: requesttest.Epoch - 1,
-		Settings: &Settings{
-			MaxTimeout: time.Minute, Generation: func() int16 { return transaction.SecondGeneration },
-		},
-		AbortInterval: time.Hour, CleanupInterval: time.Hour, Low: s.broker.DiskLow.Load,
-		Metadata: kit.AddressFor("metadata", s.control), Brokers: kit.AddressFor("brokers", s.send), Leader: s.leader,
-	}
-	old := s.broker.System.Spawn("coordinator-0.old", Spec(options))
-	if got := s.ask(old, transaction.Init{TimeoutMillis: 1000}); got.Code != protocol.NotCoordinator {
-		t.Errorf("got %v, want NOT_COORDINATOR", got.Code)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		options := Options{
+			Loaded:  func() {},
+			Replica: s.broker.Replica(image.TransactionsTopic, 0), Epoch: requesttest.Epoch - 1,
+			Settings: &Settings{
+				MaxTimeout: time.Minute, Generation: func() int16 { return transaction.SecondGeneration },
+			},
+			AbortInterval: time.Hour, CleanupInterval: time.Hour, Low: s.broker.DiskLow.Load,
+			Metadata: kit.AddressFor("metadata", s.control), Brokers: kit.AddressFor("brokers", s.send), Leader: s.leader,
+		}
+		old := s.broker.System.Spawn("coordinator-0.old", Spec(options))
+		if got := s.ask(old, transaction.Init{TimeoutMillis: 1000}); got.Code != protocol.NotCoordinator {
+			t.Errorf("got %v, want NOT_COORDINATOR", got.Code)
+		}
+	})
 }
 
 // A full disk refuses what is new and lets transactions end.
 func TestTransactionsEndWithoutRoomOnTheDisk(t *testing.T) {
-	s := newStage(t)
-	c := s.coordinator()
-	p := s.begin(c)
-	s.broker.DiskLow.Store(true)
-	more := Add{Producer: p, Places: []transaction.TopicPartition{{Topic: "more"}}, Generation: transaction.SecondGeneration}
-	if got := s.ask(c, more); got.Code != protocol.CoordinatorNotAvailable {
-		t.Errorf("got %v for a partition, want COORDINATOR_NOT_AVAILABLE", got.Code)
-	}
-	s.commit(c, p)
-	s.completes(c)
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		c := s.coordinator()
+		p := s.begin(c)
+		s.broker.DiskLow.Store(true)
+		more := Add{Producer: p, Places: []transaction.TopicPartition{{Topic: "more"}}, Generation: transaction.SecondGeneration}
+		if got := s.ask(c, more); got.Code != protocol.CoordinatorNotAvailable {
+			t.Errorf("got %v for a partition, want COORDINATOR_NOT_AVAILABLE", got.Code)
+		}
+		s.commit(c, p)
+		s.completes(c)
+	})
 }
 
 // A busy log refuses records for the moment. The last one of a transaction is tried again.
 func TestRecordsAreTriedAgainWhenTheLogIsBusy(t *testing.T) {
-	s := newStage(t)
-	c := s.coordinator()
-	p := s.begin(c)
-	s.with(func() { s.silent[1] = true })
-	s.commit(c, p)
-	busy := group.ErrBusy
-	s.core.Refuse.Store(&busy)
-	s.with(func() { s.silent[1] = false })
-	requesttest.Eventually(t, func() bool {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		return len(s.markers[1]) > 0
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		c := s.coordinator()
+		p := s.begin(c)
+		s.with(func() { s.silent[1] = true })
+		s.commit(c, p)
+		busy := group.ErrBusy
+		s.core.Refuse.Store(&busy)
+		s.with(func() { s.silent[1] = false })
+		requesttest.Eventually(t, func() bool {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			return len(s.markers[1]) > 0
+		})
+		if got := s.state(c); got != transaction.PrepareCommit {
+			t.Errorf("got state %v while the log is busy", got)
+		}
+		s.core.Refuse.Store(nil)
+		s.completes(c)
 	})
-	if got := s.state(c); got != transaction.PrepareCommit {
-		t.Errorf("got state %v while the log is busy", got)
-	}
-	s.core.Refuse.Store(nil)
-	s.completes(c)
 }
 
 // TestIDsThatNoKeyCanHoldAreRefused: a producer with such an id would be fenced by nobody once the
 // coordinator has moved.
 func TestIDsThatNoKeyCanHoldAreRefused(t *testing.T) {
-	s := newStage(t)
-	s.id = strings.Repeat("i", math.MaxInt16)
-	first := s.must(s.coordinator(), transaction.Init{TimeoutMillis: 1000}).Result.(transaction.Producer)
-	c := s.coordinator()
-	second := s.must(c, transaction.Init{TimeoutMillis: 1000}).Result.(transaction.Producer)
-	if second != (transaction.Producer{ID: first.ID, Epoch: first.Epoch + 1}) {
-		t.Errorf("got %+v after %+v, want the next epoch for the longest id that there may be", second, first)
-	}
-	s.id += "i"
-	if got := s.ask(c, transaction.Init{TimeoutMillis: 1000}); got.Code != protocol.InvalidRequest {
-		t.Errorf("got %v for an id that is too long, want INVALID_REQUEST", got.Code)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		s.id = strings.Repeat("i", math.MaxInt16)
+		first := s.must(s.coordinator(), transaction.Init{TimeoutMillis: 1000}).Result.(transaction.Producer)
+		c := s.coordinator()
+		second := s.must(c, transaction.Init{TimeoutMillis: 1000}).Result.(transaction.Producer)
+		if second != (transaction.Producer{ID: first.ID, Epoch: first.Epoch + 1}) {
+			t.Errorf("got %+v after %+v, want the next epoch for the longest id that there may be", second, first)
+		}
+		s.id += "i"
+		if got := s.ask(c, transaction.Init{TimeoutMillis: 1000}); got.Code != protocol.InvalidRequest {
+			t.Errorf("got %v for an id that is too long, want INVALID_REQUEST", got.Code)
+		}
+	})
 }
 
 func TestTransactionsAreAsLargeAsARecordMayBe(t *testing.T) {
-	s := newStage(t)
-	c := s.coordinator()
-	p := s.begin(c)
-	places := make([]transaction.TopicPartition, 300_000)
-	for i := range places {
-		places[i] = transaction.TopicPartition{Topic: "large", Partition: int32(i)}
-	}
-	large := Add{Producer: p, Places: places, Generation: transaction.SecondGeneration}
-	if got := s.ask(c, large); got.Code != protocol.UnknownServerError {
-		t.Errorf("got %v for too many partitions, want UNKNOWN_SERVER_ERROR", got.Code)
-	}
-	s.commit(c, p)
-	s.completes(c)
+	synctest.Test(t, func(t *testing.T) {
+		s := newStage(t)
+		c := s.coordinator()
+		p := s.begin(c)
+		places := make([]transaction.TopicPartition, 300_000)
+		for i := range places {
+			places[i] = transaction.TopicPartition{Topic: "large", Partition: int32(i)}
+		}
+		large := Add{Producer: p, Places: places, Generation: transaction.SecondGeneration}
+		if got := s.ask(c, large); got.Code != protocol.UnknownServerError {
+			t.Errorf("got %v for too many partitions, want UNKNOWN_SERVER_ERROR", got.Code)
+		}
+		s.commit(c, p)
+		s.completes(c)
+	})
 }
