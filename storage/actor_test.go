@@ -19,8 +19,6 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
-const patience = time.Second // of probes; nothing takes that long
-
 // node is a storage actor under test, with a parent and a disk that the test can break.
 type node struct {
 	*kittest.Seeded
@@ -60,7 +58,7 @@ func (n *node) start() {
 func (n *node) opened() storage.Opened {
 	n.t.Helper()
 	n.start()
-	return kittest.Expect[storage.Opened](n.t, n.parent, patience)
+	return kittest.Expect[storage.Opened](n.t, n.parent, kittest.Deadline)
 }
 
 func (n *node) stop() {
@@ -78,7 +76,7 @@ func entry(group wal.GroupID, index uint64) wal.Update {
 func (n *node) append(o storage.Opened, u wal.Update) error {
 	n.t.Helper()
 	o.WAL.Tell(walactor.Append{Update: u, ReplyTo: n.asker.Address})
-	return kittest.Expect[walactor.Appended](n.t, n.asker, patience).Err
+	return kittest.Expect[walactor.Appended](n.t, n.asker, kittest.Deadline).Err
 }
 
 func TestNodeFindsItsDataAgain(t *testing.T) {
@@ -147,7 +145,7 @@ func TestWhatCannotBeOpenedIsExplainedOnce(t *testing.T) {
 		n := newNode(t, 1, vfs.NewMem())
 		c.prepare(n)
 		n.start()
-		m := kittest.Expect[storage.Failed](t, n.parent, patience)
+		m := kittest.Expect[storage.Failed](t, n.parent, kittest.Deadline)
 		t.Logf("%s: %v", name, m.Err)
 		if !c.check(m.Err) {
 			t.Errorf("%s: got %v", name, m.Err)
@@ -177,7 +175,7 @@ func TestFailedLogIsToldToTheParentOnce(t *testing.T) {
 			t.Errorf("got %v, want ErrFailed", err)
 		}
 	}
-	if m := kittest.Expect[storage.Failed](t, n.parent, patience); !errors.Is(m.Err, syscall.EIO) {
+	if m := kittest.Expect[storage.Failed](t, n.parent, kittest.Deadline); !errors.Is(m.Err, syscall.EIO) {
 		t.Errorf("got %v", m.Err)
 	}
 	n.parent.ExpectNone(t)
@@ -220,7 +218,7 @@ func TestJanitorThatPanicsIsMadeAnewAndKnowsTheGroups(t *testing.T) {
 	n.panicOnLook(2)
 	n.Advance(20 * time.Second)
 	o.Janitor.Tell(janitor.CheckpointNow{ReplyTo: n.asker.Address, Token: 5})
-	if m := kittest.Expect[janitor.CheckpointsMade](t, n.asker, patience); m.Made != 2 || m.Missed != 1 ||
+	if m := kittest.Expect[janitor.CheckpointsMade](t, n.asker, kittest.Deadline); m.Made != 2 || m.Missed != 1 ||
 		m.Token != 5 {
 		t.Errorf("got %+v, want checkpoints of the two groups that are registered", m)
 	}
@@ -232,13 +230,13 @@ func TestJanitorThatKeepsPanickingEndsTheNode(t *testing.T) {
 	o := n.opened()
 	n.panicOnLook(1000)
 	n.Advance(time.Minute)
-	m := kittest.Expect[storage.Failed](t, n.parent, patience)
+	m := kittest.Expect[storage.Failed](t, n.parent, kittest.Deadline)
 	if !strings.Contains(m.Err.Error(), "janitor keeps failing") {
 		t.Errorf("got %v", m.Err)
 	}
 	n.parent.ExpectNone(t)
 	o.Janitor.Tell(janitor.CheckpointNow{ReplyTo: n.asker.Address})
-	if m := kittest.Expect[janitor.CheckpointsMade](t, n.asker, patience); !errors.Is(m.Err, kit.ErrStopped) {
+	if m := kittest.Expect[janitor.CheckpointsMade](t, n.asker, kittest.Deadline); !errors.Is(m.Err, kit.ErrStopped) {
 		t.Errorf("got %+v, want ErrStopped", m)
 	}
 }
@@ -274,7 +272,7 @@ func TestADirectoryThatLacksItsLogIsRefused(t *testing.T) {
 			}
 		}
 		n.start()
-		err = kittest.Expect[storage.Failed](t, n.parent, patience).Err
+		err = kittest.Expect[storage.Failed](t, n.parent, kittest.Deadline).Err
 		if _, refused := errors.AsType[*datadir.RefusedError](err); !refused {
 			t.Fatalf("noted: %v: got %v, want a refusal", noted, err)
 		}

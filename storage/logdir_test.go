@@ -22,7 +22,7 @@ const fastLog = "/fast/log"
 func (n *node) refused(words ...string) {
 	n.t.Helper()
 	n.start()
-	err := kittest.Expect[storage.Failed](n.t, n.parent, patience).Err
+	err := kittest.Expect[storage.Failed](n.t, n.parent, kittest.Deadline).Err
 	n.t.Log(err)
 	if _, is := errors.AsType[*datadir.RefusedError](err); !is {
 		n.t.Errorf("got %v, want a refusal", err)

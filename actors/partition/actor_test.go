@@ -2,7 +2,6 @@ package partition
 
 import (
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
 
@@ -19,8 +18,8 @@ func TestTheNewsOfALeaderCountsMoreThanAnOlderDescription(t *testing.T) {
 	replica := NewReplica("orders", [16]byte{1}, 0, 7, &Config{})
 	replica.ID = 9
 	one := parent.Spawn(t, "partition-orders-0", Spec(replica, &Options{Raft: raft.Address, Log: zerolog.Nop()}))
-	kittest.Expect[raftactor.Start](t, raft, time.Second).Refuse(raftactor.ErrExists)
-	question := kittest.Expect[raftactor.Describe](t, raft, time.Second)
+	kittest.Expect[raftactor.Start](t, raft, kittest.Deadline).Refuse(raftactor.ErrExists)
+	question := kittest.Expect[raftactor.Describe](t, raft, kittest.Deadline)
 
 	one.Tell(group.LeaderChanged{Group: 7, Leader: 9, Term: 3, Ready: true})
 	s.Run()

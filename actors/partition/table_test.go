@@ -44,8 +44,8 @@ func TestTableIsVisitedInOrderAsItIs(t *testing.T) {
 	})
 }
 
-// TestWhoLooksWhileTheTableChangesKeepsNothingOld has readers that sort while topics come.
-func TestWhoLooksWhileTheTableChangesKeepsNothingOld(t *testing.T) {
+// TestConcurrentLookupsKeepNothingOld has readers that sort while topics come.
+func TestConcurrentLookupsKeepNothingOld(t *testing.T) {
 	table := NewTable()
 	var readers sync.WaitGroup
 	done := make(chan struct{})

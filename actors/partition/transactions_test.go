@@ -267,9 +267,9 @@ func TestMarkerOfTheLastTransactionLeavesTheVerificationOfTheNext(t *testing.T) 
 	wantCode(t, "after a marker of the first generation", old.Err, protocol.InvalidTxnState)
 }
 
-// TestVerificationThatIsNotedBesideAMarkerStays has a producer whose next transaction comes in the moment in
+// TestConcurrentMarkerKeepsAVerification has a producer whose next transaction comes in the moment in
 // which the marker of the last one is written.
-func TestVerificationThatIsNotedBesideAMarkerStays(t *testing.T) {
+func TestConcurrentMarkerKeepsAVerification(t *testing.T) {
 	b := newBench(t)
 	known := &b.replica.transactions
 	const rounds = 100_000
@@ -303,7 +303,7 @@ func TestVerificationThatIsNotedBesideAMarkerStays(t *testing.T) {
 }
 
 // The second batch of a transaction is looked at while the leader takes the first.
-func TestATransactionThatBeginsMeanwhileIsNotVerifiedAgain(t *testing.T) {
+func TestConcurrentBeginIsNotVerifiedAgain(t *testing.T) {
 	r := new(Replica)
 	for producer := range int64(5000) {
 		first, _ := r.Verify(producer, 0, 0, true, 0)

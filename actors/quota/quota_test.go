@@ -210,7 +210,7 @@ func TestInventedClientIDsFillNoMemory(t *testing.T) {
 }
 
 // A meter that is swept while connections use it must not let them use twice as much.
-func TestManyGoroutinesShareAMeter(t *testing.T) {
+func TestConcurrentUsersShareAMeter(t *testing.T) {
 	w := newWorld()
 	w.limit(everyID, quotas.ProducerByteRate, 1000)
 	const goroutines, each = 8, 2000

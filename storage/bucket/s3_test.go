@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/chronik-go/chronik/actors/memnet"
 )
 
 func TestRefusalsAreSaidInWords(t *testing.T) {
@@ -128,7 +130,7 @@ func TestAStalledRequestEnds(t *testing.T) {
 func TestAServiceThatIsAwayIsNamed(t *testing.T) {
 	m := newMock(t)
 	b := open(t, m.options())
-	m.Close()
+	b.(checked).store.(*s3).transport.next.DialContext = memnet.New().DialContext // which refuses everybody
 	says(t, b.Remove(t.Context(), "a"), "s3://logs", "cannot be reached")
 }
 

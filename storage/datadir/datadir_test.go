@@ -180,8 +180,8 @@ func TestFoundersThatNobodyCouldReadBackAreRefused(t *testing.T) {
 	}
 }
 
-// TestChangesFromManySidesAreAllKept has the founders, the cluster and readers at the same time.
-func TestChangesFromManySidesAreAllKept(t *testing.T) {
+// TestConcurrentChangesAreAllKept has the founders, the cluster and readers at the same time.
+func TestConcurrentChangesAreAllKept(t *testing.T) {
 	for range 20 {
 		fs := vfs.NewMem()
 		d := mustOpen(t, fs, 1)

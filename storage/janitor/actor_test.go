@@ -17,8 +17,6 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
-const patience = time.Second // of probes; nothing takes that long
-
 // bench is a janitor with a real log and groups that the test plays.
 type bench struct {
 	*kittest.Seeded
@@ -112,7 +110,7 @@ func (b *bench) write(g *groupActor, n int) {
 		g.last++
 		u := wal.Update{Group: g.id, Entries: []wal.Entry{{Term: 1, Index: g.last, Data: make([]byte, 1000)}}}
 		b.log.Tell(walactor.Append{Update: u, ReplyTo: b.asker.Address})
-		if m := kittest.Expect[walactor.Appended](b.t, b.asker, patience); m.Err != nil {
+		if m := kittest.Expect[walactor.Appended](b.t, b.asker, kittest.Deadline); m.Err != nil {
 			b.t.Fatal(m.Err)
 		}
 	}
@@ -121,13 +119,13 @@ func (b *bench) write(g *groupActor, n int) {
 // stats asks the log.
 func (b *bench) stats() wal.Stats {
 	b.log.Tell(walactor.Pins{ReplyTo: b.asker.Address})
-	return kittest.Expect[walactor.Pinned](b.t, b.asker, patience).Stats
+	return kittest.Expect[walactor.Pinned](b.t, b.asker, kittest.Deadline).Stats
 }
 
 func (b *bench) checkpointNow() janitor.CheckpointsMade {
 	b.t.Helper()
 	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address, Token: 77})
-	m := kittest.Expect[janitor.CheckpointsMade](b.t, b.asker, patience)
+	m := kittest.Expect[janitor.CheckpointsMade](b.t, b.asker, kittest.Deadline)
 	if m.Token != 77 {
 		b.t.Fatalf("got token %d, want 77", m.Token)
 	}
@@ -153,7 +151,7 @@ func TestGrowingLogMakesTheOldestGroupsWriteCheckpoints(t *testing.T) {
 		t.Errorf("the log has %d live bytes, want about 100 KiB at most", s.LiveBytes)
 	}
 	b.log.Tell(walactor.Load{Group: 1, ReplyTo: b.asker.Address})
-	m := kittest.Expect[walactor.Loaded](t, b.asker, patience)
+	m := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline)
 	if c := m.State.Checkpoint; c.Index != 1 || c.Term != 1 || string(c.Machine) != "machine" ||
 		string(c.ConfState) != "conf" {
 		t.Errorf("the log has checkpoint %+v", c)
@@ -222,7 +220,7 @@ func TestARoundWaitsForTheLogToSayWhoIsInIt(t *testing.T) {
 		b.write(stays, 1)
 		b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address})
 		b.janitor.Tell(janitor.Unregister{Group: 2})
-		if m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, patience); m.Made != 1 {
+		if m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline); m.Made != 1 {
 			t.Fatalf("seed %d: got %+v, want one checkpoint", seed, m)
 		}
 	}
@@ -270,13 +268,13 @@ func TestSilentAndFailingGroupsAreMissedAndTheRestGoesOn(t *testing.T) {
 	b.Advance(9 * time.Second)
 	b.asker.ExpectNone(t)
 	b.Advance(2 * time.Second)
-	m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, patience)
+	m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline)
 	if m.Made != 4 || m.Missed != 4 {
 		t.Errorf("got %+v, want 4 made and 4 missed", m)
 	}
 	b.groups[1].silent, b.groups[2].silent = false, false
 	b.Advance(11 * time.Second)
-	m = kittest.Expect[janitor.CheckpointsMade](t, b.asker, patience)
+	m = kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline)
 	if m.Token != 2 || m.Made > 2 {
 		t.Errorf("the second asker got %+v, want a round of its own", m)
 	}
@@ -299,7 +297,7 @@ func TestGroupThatWasRebuiltIsAskedAgain(t *testing.T) {
 	g.silent = false
 	b.register(g, "second")
 	for {
-		if m, ok := b.asker.Next(t, patience).(janitor.CheckpointsMade); ok {
+		if m, ok := b.asker.Next(t, kittest.Deadline).(janitor.CheckpointsMade); ok {
 			if m.Made != 1 || m.Missed != 0 {
 				t.Errorf("got %+v, want the checkpoint of the rebuilt group", m)
 			}
@@ -319,7 +317,7 @@ func TestGroupThatWasDownWhenAskedIsAskedWhenItIsBack(t *testing.T) {
 	b.asker.All()
 	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address})
 	b.register(g, "second")
-	if m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, patience); m.Made != 1 {
+	if m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline); m.Made != 1 {
 		t.Errorf("got %+v, want 1 checkpoint", m)
 	}
 }
@@ -333,7 +331,7 @@ func TestUnregisteredGroupIsNotWaitedFor(t *testing.T) {
 	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address})
 	b.Run()
 	b.janitor.Tell(janitor.Unregister{Group: 1})
-	if m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, patience); m.Made != 0 || m.Missed != 1 {
+	if m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline); m.Made != 0 || m.Missed != 1 {
 		t.Errorf("got %+v, want 1 missed", m)
 	}
 }
@@ -372,7 +370,7 @@ func TestCheckpointOfARemovedGroupDoesNotBringItBack(t *testing.T) {
 		t.Errorf("got %+v, want a missed checkpoint", m)
 	}
 	b.log.Tell(walactor.Load{Group: 1, ReplyTo: b.asker.Address})
-	if m := kittest.Expect[walactor.Loaded](t, b.asker, patience); m.Found {
+	if m := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline); m.Found {
 		t.Errorf("the group is back: %+v", m.State)
 	}
 }
@@ -390,8 +388,8 @@ func TestACheckpointDoesNotOutliveItsGroup(t *testing.T) {
 		b.log.Tell(walactor.Load{Group: 1, ReplyTo: b.asker.Address})
 	}
 	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address})
-	loaded := kittest.Expect[walactor.Loaded](t, b.asker, patience)
-	if m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, patience); m.Made != 0 || m.Missed != 1 {
+	loaded := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline)
+	if m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline); m.Made != 0 || m.Missed != 1 {
 		t.Errorf("got %+v, want a missed checkpoint", m)
 	}
 	if s := b.stats(); loaded.State.Checkpoint.Index != 0 || s.Oldest == nil || g.checkpointed != 0 {

@@ -9,10 +9,10 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// TestReadersAndAppendsGoOnDuringCompaction appends and checkpoints as the owner does, compacts without a pause
+// TestConcurrentReadsAndAppendsDuringCompaction appends and checkpoints as the owner does, compacts without a pause
 // and reads from everywhere, also through views that are long outdated. No reader may notice: an error or a
 // gap would send a consumer elsewhere.
-func TestReadersAndAppendsGoOnDuringCompaction(t *testing.T) {
+func TestConcurrentReadsAndAppendsDuringCompaction(t *testing.T) {
 	c := compactConfig()
 	c.SegmentBytes, c.Handles = 5000, NewHandleCache(4, 2000) // files are closed and opened all the time
 	l := openLog(t, newMem(t), c, nil, Boot)

@@ -34,8 +34,8 @@ func TestLateFlushBringsNoFilesBack(t *testing.T) {
 	same(t, openLog(t, fs.DurableClone(), smallConfig(), state, Boot), leader)
 }
 
-// TestFlushesTakeTurns runs flushes of earlier captures beside a restore and the end of it.
-func TestFlushesTakeTurns(t *testing.T) {
+// TestConcurrentFlushesTakeTurns runs flushes of earlier captures beside a restore and the end of it.
+func TestConcurrentFlushesTakeTurns(t *testing.T) {
 	leader := leaderLog(t)
 	all := copyOf(t, leader, nil, 200)
 	var writing atomic.Bool

@@ -10,9 +10,9 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// TestPlacingAndAppendingGoOnAtTheSameTime has one goroutine place batches as the write-ahead log's turn does,
+// TestConcurrentPlacingAndAppending has one goroutine place batches as the write-ahead log's turn does,
 // another one append them as the owner does, with checkpoints and new segments, and a third one read.
-func TestPlacingAndAppendingGoOnAtTheSameTime(t *testing.T) {
+func TestConcurrentPlacingAndAppending(t *testing.T) {
 	const rounds = 1500
 	c := Config{SegmentBytes: 40_000, RetentionBytes: -1, RetentionMs: -1, TopicID: testTopic}
 	c.Placer = NewPlacer(nil, nil)

@@ -12,9 +12,9 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// TestReadersDisturbNobody runs readers of current and old views beside appends, rolls, retention, flushes
+// TestConcurrentReadersDisturbNobody runs readers of current and old views beside appends, rolls, retention, flushes
 // and rebuilds, on real files. Record values name their offset, so every reader knows what is right.
-func TestReadersDisturbNobody(t *testing.T) {
+func TestConcurrentReadersDisturbNobody(t *testing.T) {
 	const seed = 11
 	t.Logf("seed %d", seed)
 	dir := t.TempDir() + "/topic-0"

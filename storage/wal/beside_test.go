@@ -9,9 +9,9 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// TestFramesThatASyncHasEndedForAreDurable has several syncs run on goroutines of their own while the log
+// TestConcurrentSyncMakesItsFramesDurable has several syncs run on goroutines of their own while the log
 // takes more and starts new files, and looks at each end what a power failure would leave at that moment.
-func TestFramesThatASyncHasEndedForAreDurable(t *testing.T) {
+func TestConcurrentSyncMakesItsFramesDurable(t *testing.T) {
 	disk, options := vfs.NewMem(), seededOptions(1)
 	options.Syncs = 3
 	w := mustOpen(t, disk, options)

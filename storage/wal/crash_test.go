@@ -14,14 +14,18 @@ import (
 
 var (
 	firstSeed = flag.Uint64("seed", 1, "first seed of the random tests")
-	seeds     = flag.Uint64("seeds", defaultSeeds, "number of seeds of the random tests")
+	seeds     = flag.Uint64("seeds", 1000, "number of seeds of the random tests; with -short at most 100")
 )
 
 // TestCrashesLoseNothingSynced drives a log with random updates, cuts the power at a random file operation,
 // in the middle of anything, and checks that what is found afterwards is exactly the state after some
 // append that was not before the last successful sync.
 func TestCrashesLoseNothingSynced(t *testing.T) {
-	for seed := *firstSeed; seed < *firstSeed+*seeds; seed++ {
+	count := *seeds
+	if testing.Short() {
+		count = min(count, 100)
+	}
+	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 		run := newCrashRun(seed)
 		if err := run.do(); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)

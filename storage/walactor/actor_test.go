@@ -20,8 +20,7 @@ import (
 )
 
 const (
-	dir    = "/wal"
-	second = time.Second // how long probes wait at most; nothing takes that long
+	dir = "/wal"
 )
 
 // bench is a log actor under test with a disk that the test can break.
@@ -85,7 +84,7 @@ func (b *bench) load(group wal.GroupID, token uint64) {
 // appended runs what is waiting and returns the next answer, which must be about a token.
 func (b *bench) appended(token uint64) error {
 	b.t.Helper()
-	m := kittest.Expect[walactor.Appended](b.t, b.asker, second)
+	m := kittest.Expect[walactor.Appended](b.t, b.asker, kittest.Deadline)
 	if m.Token != token {
 		b.t.Fatalf("got the answer to %d, want that to %d", m.Token, token)
 	}
@@ -94,7 +93,7 @@ func (b *bench) appended(token uint64) error {
 
 func (b *bench) loaded(token uint64) wal.State {
 	b.t.Helper()
-	m := kittest.Expect[walactor.Loaded](b.t, b.asker, second)
+	m := kittest.Expect[walactor.Loaded](b.t, b.asker, kittest.Deadline)
 	if m.Token != token || m.Err != nil {
 		b.t.Fatalf("got %+v, want the state for %d", m, token)
 	}
@@ -160,7 +159,7 @@ func TestLoadSeesWhatWasSentBeforeAndNothingElse(t *testing.T) {
 	if n := len(b.loaded(4).Entries); n != 3 {
 		t.Errorf("second load: got %d entries, want 3", n)
 	}
-	if m := kittest.Expect[walactor.Loaded](t, b.asker, second); m.Found {
+	if m := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline); m.Found {
 		t.Errorf("got %+v for a group that does not exist", m)
 	}
 }
@@ -181,7 +180,7 @@ func TestFailedSyncEndsTheLogForEverybody(t *testing.T) {
 				t.Errorf("%s: got %v, want ErrFailed with its cause", kind, err)
 			}
 		}
-		if m := kittest.Expect[walactor.Failed](t, b.parent, second); !errors.Is(m.Err, syscall.EIO) {
+		if m := kittest.Expect[walactor.Failed](t, b.parent, kittest.Deadline); !errors.Is(m.Err, syscall.EIO) {
 			t.Errorf("%s: the parent got %v", kind, m.Err)
 		}
 		b.inject = nil
@@ -196,13 +195,13 @@ func TestFailedSyncEndsTheLogForEverybody(t *testing.T) {
 				t.Errorf("%s: later append: got %v, want ErrFailed", kind, err)
 			}
 		}
-		if m := kittest.Expect[walactor.Loaded](t, b.asker, second); !errors.Is(m.Err, walactor.ErrFailed) {
+		if m := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline); !errors.Is(m.Err, walactor.ErrFailed) {
 			t.Errorf("%s: later load: got %v, want ErrFailed", kind, m.Err)
 		}
-		if m := kittest.Expect[walactor.Pinned](t, b.asker, second); !errors.Is(m.Err, walactor.ErrFailed) {
+		if m := kittest.Expect[walactor.Pinned](t, b.asker, kittest.Deadline); !errors.Is(m.Err, walactor.ErrFailed) {
 			t.Errorf("%s: later pins: got %v, want ErrFailed", kind, m.Err)
 		}
-		if m := kittest.Expect[walactor.Released](t, b.asker, second); !errors.Is(m.Err, walactor.ErrFailed) {
+		if m := kittest.Expect[walactor.Released](t, b.asker, kittest.Deadline); !errors.Is(m.Err, walactor.ErrFailed) {
 			t.Errorf("%s: later release: got %v, want ErrFailed", kind, m.Err)
 		}
 		if b.syncs != 0 {
@@ -294,19 +293,19 @@ func TestGrownIsToldWhenAFileIsStarted(t *testing.T) {
 	b := newBench(t, 1)
 	b.log.Tell(walactor.Subscribe{Who: b.parent.Address})
 	b.log.Tell(walactor.Subscribe{Who: b.parent.Address})
-	first := kittest.Expect[walactor.Grown](t, b.parent, second)
-	kittest.Expect[walactor.Grown](t, b.parent, second)
+	first := kittest.Expect[walactor.Grown](t, b.parent, kittest.Deadline)
+	kittest.Expect[walactor.Grown](t, b.parent, kittest.Deadline)
 	for i := range uint64(20) {
 		b.append(entries(1, i+1, 1000), i)
 		b.Run()
 	}
-	grown := kittest.Expect[walactor.Grown](t, b.parent, second)
+	grown := kittest.Expect[walactor.Grown](t, b.parent, kittest.Deadline)
 	if grown.Stats.Files <= first.Stats.Files {
 		t.Errorf("got %+v after %+v, want more files", grown.Stats, first.Stats)
 	}
 	b.parent.ExpectNone(t)
 	b.log.Tell(walactor.Pins{Keep: 0, ReplyTo: b.parent.Address, Token: 3})
-	if m := kittest.Expect[walactor.Pinned](t, b.parent, second); fmt.Sprint(m.Groups) != "[1]" ||
+	if m := kittest.Expect[walactor.Pinned](t, b.parent, kittest.Deadline); fmt.Sprint(m.Groups) != "[1]" ||
 		m.Token != 3 {
 		t.Errorf("got %+v, want group 1", m)
 	}

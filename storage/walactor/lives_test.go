@@ -15,7 +15,7 @@ func TestOnlyTheLifeThatALoadBeganWritesCheckpoints(t *testing.T) {
 	b := newBench(t, 1)
 	load := func(group wal.GroupID) walactor.Loaded {
 		b.load(group, 0)
-		return kittest.Expect[walactor.Loaded](t, b.asker, second)
+		return kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline)
 	}
 	checkpoint := func(group wal.GroupID, index, life uint64) error {
 		c := &wal.Checkpoint{Index: index, Term: 1, ConfState: []byte("conf")}

@@ -44,7 +44,7 @@ func TestALongLoadLetsOthersCommit(t *testing.T) {
 	if got := len(state.Entries); got != pieces {
 		t.Errorf("got %d entries, want the %d that were there before", got, pieces)
 	}
-	if unknown := kittest.Expect[walactor.Loaded](t, b.asker, second); unknown.Token != 101 || unknown.Found {
+	if unknown := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline); unknown.Token != 101 || unknown.Found {
 		t.Errorf("got %+v, want that there was no such group then", unknown)
 	}
 	b.Run()
@@ -67,7 +67,7 @@ func TestALoadUnderWayIsRefusedAtTheEnd(t *testing.T) {
 	b.load(long, 100)
 	b.Step()
 	b.System.Stop(b.log)
-	m := kittest.Expect[walactor.Loaded](t, b.asker, second)
+	m := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline)
 	if m.Token != 100 || !errors.Is(m.Err, kit.ErrStopped) {
 		t.Errorf("got %+v, want ErrStopped", m)
 	}

@@ -107,7 +107,7 @@ func (b *bench) wantAppended(tokens ...uint64) {
 	b.t.Helper()
 	left := slices.Clone(tokens)
 	for len(left) > 0 {
-		m := kittest.Expect[walactor.Appended](b.t, b.asker, second)
+		m := kittest.Expect[walactor.Appended](b.t, b.asker, kittest.Deadline)
 		i := slices.Index(left, m.Token)
 		if i < 0 || m.Err != nil {
 			b.t.Fatalf("got %+v, want one of %d without an error", m, left)
@@ -246,7 +246,7 @@ func TestAFailedSyncElsewhereFailsTheLog(t *testing.T) {
 	if written > 0 {
 		t.Errorf("%d writes to the log", written)
 	}
-	kittest.Expect[walactor.Failed](t, b.parent, second)
+	kittest.Expect[walactor.Failed](t, b.parent, kittest.Deadline)
 }
 
 // TestEmbedTellsThePlacerWhenItIsDurable: and a group whose updates are refused has to Load first.
@@ -257,7 +257,7 @@ func TestEmbedTellsThePlacerWhenItIsDurable(t *testing.T) {
 	b.wantAppended(1)
 	p.calls = nil
 	b.log.Tell(walactor.Embed{Group: 1, From: 2, Placer: p, ReplyTo: b.asker.Address, Token: 3})
-	if m := kittest.Expect[walactor.Embedded](t, b.asker, second); m.Err != nil || m.Token != 3 || m.Group != 1 {
+	if m := kittest.Expect[walactor.Embedded](t, b.asker, kittest.Deadline); m.Err != nil || m.Token != 3 || m.Group != 1 {
 		t.Fatalf("got %+v", m)
 	}
 	p.want("forget")
@@ -271,7 +271,7 @@ func TestEmbedTellsThePlacerWhenItIsDurable(t *testing.T) {
 	}
 	p.calls = nil
 	b.log.Tell(walactor.Embed{Group: 1, From: 1, Placer: p, ReplyTo: b.asker.Address, Token: 6})
-	if m := kittest.Expect[walactor.Embedded](t, b.asker, second); m.Err == nil {
+	if m := kittest.Expect[walactor.Embedded](t, b.asker, kittest.Deadline); m.Err == nil {
 		t.Error("a group that has to Load was served")
 	}
 	p.want()
@@ -300,7 +300,7 @@ func TestWhatIsWrittenElsewhereDelaysNobody(t *testing.T) {
 			t.Helper()
 			synctest.Wait()
 			for _, token := range tokens {
-				if m := kittest.Expect[walactor.Appended](t, probe, second); m.Token != token || m.Err != nil {
+				if m := kittest.Expect[walactor.Appended](t, probe, kittest.Deadline); m.Token != token || m.Err != nil {
 					t.Fatalf("got %+v, want %d", m, token)
 				}
 			}
@@ -315,14 +315,14 @@ func TestWhatIsWrittenElsewhereDelaysNobody(t *testing.T) {
 		send(2, 2, 10, 5)
 		want(5)
 		log.Tell(walactor.Load{Group: 2, ReplyTo: probe.Address, Token: 6})
-		if m := kittest.Expect[walactor.Loaded](t, probe, second); m.Token != 6 || len(m.State.Entries) != 2 {
+		if m := kittest.Expect[walactor.Loaded](t, probe, kittest.Deadline); m.Token != 6 || len(m.State.Entries) != 2 {
 			t.Fatalf("got %+v, want the other group's entries", m)
 		}
 		close(p.release)
 		synctest.Wait()
-		first := kittest.Expect[walactor.Appended](t, probe, second)
-		then := kittest.Expect[walactor.Appended](t, probe, second)
-		loaded := kittest.Expect[walactor.Loaded](t, probe, second)
+		first := kittest.Expect[walactor.Appended](t, probe, kittest.Deadline)
+		then := kittest.Expect[walactor.Appended](t, probe, kittest.Deadline)
+		loaded := kittest.Expect[walactor.Loaded](t, probe, kittest.Deadline)
 		if first.Token != 1 || then.Token != 3 || len(loaded.State.Entries) != 2 {
 			t.Errorf("got %d, %d and %d entries, want 1, 3 and both", first.Token, then.Token, len(loaded.State.Entries))
 		}
@@ -409,7 +409,7 @@ func TestQuietGroupsAreServedWhileAllChildrenAreBusy(t *testing.T) {
 		for index := range uint64(10) {
 			log.Tell(walactor.Append{Update: entries(quiet, index+1, 1000), ReplyTo: probe.Address, Token: quiet})
 			synctest.Wait()
-			if m := kittest.Expect[walactor.Appended](t, probe, second); m.Token != quiet || m.Err != nil {
+			if m := kittest.Expect[walactor.Appended](t, probe, kittest.Deadline); m.Token != quiet || m.Err != nil {
 				t.Fatalf("got %+v, want the answer to the quiet group", m)
 			}
 		}

@@ -1,5 +1,0 @@
-//go:build !race
-
-package wal_test
-
-const defaultSeeds = 1000
