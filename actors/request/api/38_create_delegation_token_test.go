@@ -114,20 +114,25 @@ func TestWhoHadATokenMadeSeesIt(t *testing.T) {
 		protocol.DelegationTokenOwnerMismatch)
 }
 
-// TestTokensOfManyOwnersAreFoundAtOnce asks with a request that has a million names and little else.
+// TestTokensOfManyOwnersAreFoundAtOnce asks with a request that has many names and little else. Its cost is not
+// the product of owners and tokens.
 func TestTokensOfManyOwnersAreFoundAtOnce(t *testing.T) {
 	c := newTokenCluster(t)
-	for range 100 {
-		ask[*kmsg.CreateDelegationTokenResponse](c.host, &kmsg.CreateDelegationTokenRequest{Version: 3})
-	}
 	r := &kmsg.DescribeDelegationTokenRequest{Version: 3,
-		Owners: make([]kmsg.DescribeDelegationTokenRequestOwner, 1_000_000)}
-	begun := time.Now()
-	if seen := ask[*kmsg.DescribeDelegationTokenResponse](c.host, r); len(seen.TokenDetails) != 0 {
-		t.Errorf("nobody has %d tokens", len(seen.TokenDetails))
+		Owners: make([]kmsg.DescribeDelegationTokenRequestOwner, 100_000)}
+	costWithMore := func(tokens int) time.Duration {
+		for range tokens {
+			ask[*kmsg.CreateDelegationTokenResponse](c.host, &kmsg.CreateDelegationTokenRequest{Version: 3})
+		}
+		return cost(t, func() {
+			seen := describeTokens(c.env, c.client, &protocol.Request{Body: r}).(*kmsg.DescribeDelegationTokenResponse)
+			if seen.ErrorCode != 0 || len(seen.TokenDetails) != 0 {
+				t.Errorf("nobody has %d tokens", len(seen.TokenDetails))
+			}
+		})
 	}
-	if took := time.Since(begun); took > 10*time.Second { // not owners times tokens
-		t.Errorf("it took %v", took)
+	if one, hundred := costWithMore(1), costWithMore(99); hundred > 8*one {
+		t.Errorf("the request costs %v with one token and %v with a hundred, want about the same", one, hundred)
 	}
 	r.Owners = append(r.Owners[:1], kmsg.DescribeDelegationTokenRequestOwner{PrincipalType: "User", PrincipalName: "ann"})
 	if seen := ask[*kmsg.DescribeDelegationTokenResponse](c.host, r); len(seen.TokenDetails) != 100 {

@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -79,15 +78,13 @@ func TestRefusedQuotasLeaveTheOthersAlone(t *testing.T) {
 func TestAnEntityOfManyPartsIsRefusedAtOnce(t *testing.T) {
 	c := newUpgraded(t)
 	c.env.Settings.Access.Enforced, c.client.Principal = true, "User:eve"
-	entry := limited(pointer("ann"), "producer_byte_rate", 1)
-	for i := range 100_000 {
-		entry.Entity = append(entry.Entity, kmsg.AlterClientQuotasRequestEntryEntity{Type: strconv.Itoa(i)})
-	}
-	begun := time.Now()
-	got := ask[*kmsg.AlterClientQuotasResponse](c.host, &kmsg.AlterClientQuotasRequest{Version: 1,
-		Entries: []kmsg.AlterClientQuotasRequestEntry{entry}}).Entries
-	wantCode(t, "eve", got[0].ErrorCode, protocol.ClusterAuthorizationFailed)
-	if took := time.Since(begun); took > 10*time.Second {
-		t.Errorf("it took %v", took)
-	}
+	wantLinear(t, func(parts int) {
+		entry := limited(pointer("ann"), "producer_byte_rate", 1)
+		for i := range parts {
+			entry.Entity = append(entry.Entity, kmsg.AlterClientQuotasRequestEntryEntity{Type: strconv.Itoa(i)})
+		}
+		r := &kmsg.AlterClientQuotasRequest{Version: 1, Entries: []kmsg.AlterClientQuotasRequestEntry{entry}}
+		got := alterQuotas(c.env, c.client, &protocol.Request{Body: r}).Response().(*kmsg.AlterClientQuotasResponse).Entries
+		wantCode(t, "eve", got[0].ErrorCode, protocol.ClusterAuthorizationFailed)
+	})
 }
