@@ -44,7 +44,7 @@ func TestAMetadataActorThatIsBuiltMeanwhileIsAsked(t *testing.T) {
 	}))
 	select {
 	case <-asked:
-	case <-time.After(10 * time.Second):
+	case <-time.After(kittest.Deadline):
 		t.Error("the manager has asked nobody for the image")
 	}
 }
