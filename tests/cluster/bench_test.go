@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 )
 
-// BenchmarkFailover kills the leader of a partition under load and reports for how long its partitions acknowledged
-// nothing, which includes up to 5 ms between two records.
+// BenchmarkFailover kills the leader of a partition under load and reports for how long its partitions
+// acknowledged nothing, which includes up to 5 ms between two records.
 func BenchmarkFailover(b *testing.B) {
 	c := running(b, lab.Options{}, loadPartitions)
 	o := options(c, loadPartitions, 1200, loadBytes)
@@ -27,10 +27,10 @@ func BenchmarkFailover(b *testing.B) {
 	b.ReportMetric(median(gaps).Seconds()*1000, "ms-unavailable")
 }
 
-// BenchmarkIdleCluster reports the processor use of the busiest of three idle nodes with 300 partitions, over ten
-// seconds.
+// BenchmarkIdleCluster reports the processor use of the busiest of three idle nodes with 300 partitions, over
+// ten seconds.
 func BenchmarkIdleCluster(b *testing.B) {
-	c, names := idleCluster(b, lab.Options{}, 300)
+	c, names := idleCluster(b, 300)
 	c.AwaitPreferred(lab.Patience, names...)
 	lab.Pass(b.Context(), settling)
 	var percent float64

@@ -44,19 +44,7 @@ func TestCompactionKilled(t *testing.T) {
 	parallel(t)
 	random := seeded(t)
 	updates, keys, kills := form(1_000_000, 10_000_000), form(100_000, 1_000_000), form(10, 100)
-	c := newCluster(t, lab.Options{Warnings: []string{linkLost, controllerLost, heldUp}, Env: compacting()})
-	c.StartAll()
-	client := c.Client(c.Node(1), kgo.SeedBrokers(c.Seeds()...), kgo.DefaultProduceTopic(changes),
-		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.StopProducerOnDataLossDetected(),
-		kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.ProducerBatchMaxBytes(64<<10), kgo.MaxBufferedRecords(20_000), kgo.ProducerLinger(5*time.Millisecond))
-	c.CreateWith(func(ctx context.Context, client *kgo.Client) error {
-		return topics.CreateReplicated(ctx, client, changes, changePartitions, 3, map[string]string{
-			"min.insync.replicas": "2", "cleanup.policy": "compact", "internal.segment.bytes": "1000000",
-			"min.cleanable.dirty.ratio": "0.1", "delete.retention.ms": "1000",
-		})
-	})
-	c.AwaitInSync(lab.Patience, changes)
+	c, client := compactingCluster(t)
 	l := newChangelog(keys)
 	share := updates / kills
 	shares := make(chan int, kills)
@@ -83,22 +71,14 @@ func TestCompactionKilled(t *testing.T) {
 		c.AwaitInSync(lab.Patience, changes)
 	}
 	l.await(c, int64(updates))
-	c.Until(lab.Patience, "a kill interrupts a compaction", func(context.Context) error {
-		if interrupted > 0 {
-			return nil
-		}
-		shares <- share
-		updates += share
-		defer l.await(c, int64(updates))
-		n := caughtCompacting(t, c)
-		if n == nil {
-			return errors.New("no node was seen compacting")
-		}
-		n.Kill()
+	if interrupted == 0 {
+		killCompacting(t, c, func() {
+			shares <- share
+			updates += share
+		})
 		kills, interrupted = kills+1, 1
-		n.Start()
-		return nil
-	})
+		l.await(c, int64(updates))
+	}
 	sealing, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()
 	if err := l.seal(sealing, client, random); err != nil {
@@ -120,6 +100,41 @@ func TestCompactionKilled(t *testing.T) {
 	}
 	row(t, fmt.Sprintf("%d updates of %d keys, compacted while nodes are killed with -9: exactly the last values, "+
 		"the same on all replicas", updates, keys), "yes", wrong == nil, "%s", figure)
+}
+
+// compactingCluster starts three nodes with the compacted topic, and returns a client that writes to it.
+func compactingCluster(t *testing.T) (*lab.Cluster, *kgo.Client) {
+	t.Helper()
+	c := newCluster(t, lab.Options{Warnings: []string{linkLost, controllerLost, heldUp}, Env: compacting()})
+	c.StartAll()
+	client := c.Client(c.Node(1), kgo.SeedBrokers(c.Seeds()...), kgo.DefaultProduceTopic(changes),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.StopProducerOnDataLossDetected(),
+		kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.ProducerBatchMaxBytes(64<<10), kgo.MaxBufferedRecords(20_000), kgo.ProducerLinger(5*time.Millisecond))
+	c.CreateWith(func(ctx context.Context, client *kgo.Client) error {
+		return topics.CreateReplicated(ctx, client, changes, changePartitions, 3, map[string]string{
+			"min.insync.replicas": "2", "cleanup.policy": "compact", "internal.segment.bytes": "1000000",
+			"min.cleanable.dirty.ratio": "0.1", "delete.retention.ms": "1000",
+		})
+	})
+	c.AwaitInSync(lab.Patience, changes)
+	return c, client
+}
+
+// killCompacting kills a node in the middle of a compaction and starts it again. It calls write before each
+// look, so that there is something to compact.
+func killCompacting(t *testing.T, c *lab.Cluster, write func()) {
+	t.Helper()
+	c.Until(lab.Patience, "a kill interrupts a compaction", func(context.Context) error {
+		write()
+		n := caughtCompacting(t, c)
+		if n == nil {
+			return errors.New("no node was seen compacting")
+		}
+		n.Kill()
+		n.Start()
+		return nil
+	})
 }
 
 // caughtCompacting watches all nodes for a while, and returns one that it has frozen in a compaction, if any.

@@ -16,7 +16,7 @@ import (
 // record to be acknowledged.
 func TestAsManyCopiesAsAskedFor(t *testing.T) {
 	parallel(t)
-	c := newCluster(t, lab.Options{Warnings: []string{linkLost, controllerLost}})
+	c := newCluster(t, lab.Options{Env: linksTimeOut, Warnings: []string{linkLost, controllerLost}})
 	c.StartAll()
 	follower := c.AwaitQuorum().Leader%3 + 1
 	first, second := follower%3+1, (follower+1)%3+1

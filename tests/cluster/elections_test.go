@@ -11,11 +11,12 @@ import (
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 )
 
-// withoutElections runs a trial that must cause no election, and returns the elections that the trial reports.
+// withoutElections runs a trial that must cause no election, and returns the elections that the trial
+// reports.
 //
 // A starved machine causes elections by itself, because Raft's timeouts cannot be configured. An ordinary run
-// therefore repeats the trial until one passes without an election. A product that causes the election does so in every
-// trial, and fails at the deadline. A measurement has the machine to itself and makes one trial.
+// therefore repeats the trial until one passes without an election. A product that causes the election does
+// so in every trial, and fails at the deadline. A measurement has the machine to itself and makes one trial.
 func withoutElections(t *testing.T, trial func() error) error {
 	t.Helper()
 	if full {

@@ -23,13 +23,14 @@ import (
 // client of a frozen node but its own clock.
 var answerTime = form(2*time.Second, 300*time.Millisecond)
 
-// pastElection is a number of records that the load takes longer to send than a follower waits for its leader.
+// pastElection is a number of records that the load takes longer to send than a follower waits for its
+// leader.
 var pastElection = 3 * loadRate / 2
 
 func TestLeaderFrozen(t *testing.T) {
 	parallel(t)
 	random := seeded(t)
-	c := running(t, lab.Options{Warnings: []string{linkLost, controllerLost}}, loadPartitions)
+	c := running(t, lab.Options{Env: linksTimeOut, Warnings: []string{linkLost, controllerLost}}, loadPartitions)
 	o := options(c, loadPartitions, loadRate, loadBytes)
 	o.AnswerTime = answerTime
 	l := startLoad(t, o)
@@ -39,6 +40,7 @@ func TestLeaderFrozen(t *testing.T) {
 	var elections, stale []error
 	freeze := func() error {
 		late, led := lateWriterOfALeader(t, c, random)
+		l.AwaitInFlight()
 		node, frozen := c.Node(late.node), l.Now()
 		node.Freeze()
 		late.write(t)
@@ -60,8 +62,8 @@ func TestLeaderFrozen(t *testing.T) {
 	row(t, "leader thawed: stale writes that it acknowledges", "0", len(stale) == 0, "%d %v", len(stale), stale)
 }
 
-// lateWriterOfALeader connects to a node that leads partitions of both topics. It also returns the partitions of the
-// load that this node leads.
+// lateWriterOfALeader connects to a node that leads partitions of both topics. It also returns the partitions
+// of the load that this node leads.
 func lateWriterOfALeader(t *testing.T, c *lab.Cluster, random *rand.Rand) (late *lateWriter, led []int32) {
 	t.Helper()
 	c.Until(lab.Patience, "a write to a leader of both topics", func(ctx context.Context) error {
@@ -236,11 +238,11 @@ func followerOf(c *lab.Cluster, partitions int) *lab.Node {
 	return c.Node(follower)
 }
 
-// TestFollowerFrozen checks that records are acknowledged while a follower is frozen, both before and after the other
-// nodes have noticed it, and that the follower causes no election when it returns.
+// TestFollowerFrozen checks that records are acknowledged while a follower is frozen, both before and after
+// the other nodes have noticed it, and that the follower causes no election when it returns.
 func TestFollowerFrozen(t *testing.T) {
 	parallel(t)
-	c := newCluster(t, lab.Options{Warnings: []string{linkLost, controllerLost}})
+	c := newCluster(t, lab.Options{Env: linksTimeOut, Warnings: []string{linkLost, controllerLost}})
 	c.StartAll()
 	follower := followerOf(c, loadPartitions)
 	c.AwaitInSync(lab.Patience, topic)

@@ -41,8 +41,8 @@ func newDrives(t *testing.T) (folders []string, disks []*drive.Drive) {
 	return folders, disks
 }
 
-// TestDiskHangs keeps the disk of one node from answering. While the disk hangs, the node answers a write to a
-// partition that it leads, and the partitions that it follows go on acknowledging records.
+// TestDiskHangs keeps the disk of one node from answering. While the disk hangs, the node answers a write to
+// a partition that it leads, and the partitions that it follows go on acknowledging records.
 func TestDiskHangs(t *testing.T) {
 	parallel(t)
 	folders, disks := newDrives(t)
@@ -114,7 +114,8 @@ func hangFollower(t *testing.T, c *lab.Cluster, n *lab.Node, disk *drive.Drive) 
 	})
 }
 
-// awaitStallLines waits until a node has logged that its disk stalls, and returns how often it did for this stall.
+// awaitStallLines waits until a node has logged that its disk stalls, and returns how often it did for this
+// stall.
 func awaitStallLines(c *lab.Cluster, n *lab.Node) (lines int) {
 	c.Until(lab.Patience, "the node logs that its disk stalls", func(context.Context) error {
 		lines = 0

@@ -21,7 +21,7 @@ const settling = 12 * time.Second
 // atRest watches a cluster that nobody uses.
 func atRest(t *testing.T, partitions int32, percent float64, memory int64) {
 	parallel(t)
-	c, names := idleCluster(t, lab.Options{Env: patientLinks}, partitions)
+	c, names := idleCluster(t, partitions)
 	stretch := form(10*time.Second, 10*time.Minute)
 	var used float64
 	elections := withoutElections(t, func() error {
@@ -44,11 +44,11 @@ func atRest(t *testing.T, partitions int32, percent float64, memory int64) {
 	}
 }
 
-// idleCluster starts three nodes with so many partitions and returns the names of their topics. There are ten topics,
-// because one with thousands of partitions would also test the size of a metadata response.
-func idleCluster(t testing.TB, options lab.Options, partitions int32) (c *lab.Cluster, names []string) {
+// idleCluster starts three nodes with so many partitions and returns the names of their topics. There are ten
+// topics, because one with thousands of partitions would also test the size of a metadata response.
+func idleCluster(t testing.TB, partitions int32) (c *lab.Cluster, names []string) {
 	t.Helper()
-	c = newCluster(t, options)
+	c = newCluster(t, lab.Options{})
 	c.StartAll()
 	for i := range 10 {
 		names = append(names, fmt.Sprintf("quiet-%d", i))
@@ -71,8 +71,8 @@ func busiestNode(ctx context.Context, c *lab.Cluster, stretch time.Duration) (pe
 	return percent
 }
 
-// largestNode returns the resident bytes of the largest node. An ordinary run first waits for them to fall to the
-// bound, because a slow machine takes longer to collect the garbage of the start.
+// largestNode returns the resident bytes of the largest node. An ordinary run first waits for them to fall to
+// the bound, because a slow machine takes longer to collect the garbage of the start.
 func largestNode(ctx context.Context, c *lab.Cluster, bound int64) (resident int64) {
 	// The caller judges the figure, so the error is of no use.
 	_ = lab.Poll(ctx, form(lab.Patience, 0), func(context.Context) error {

@@ -17,6 +17,7 @@ func victim(c *lab.Cluster, view lab.View, random *rand.Rand) (*lab.Node, []int3
 
 // killLeader kills a node and returns for how long the given partitions were unavailable.
 func killLeader(c *lab.Cluster, l *load.Load, node *lab.Node, partitions []int32) time.Duration {
+	l.AwaitInFlight()
 	killed := l.Now()
 	node.Kill()
 	awaitServed(c, l, partitions, killed)
@@ -60,6 +61,7 @@ func TestWholeClusterKilled(t *testing.T) {
 	var gaps []time.Duration
 	for range form(2, 10) {
 		awaitServed(c, l, l.Partitions(), l.Now())
+		l.AwaitInFlight()
 		killAll(c)
 		for _, n := range c.Members() {
 			n.Launch()
@@ -87,6 +89,7 @@ func TestRollingRestart(t *testing.T) {
 	begun := l.Now()
 	for range form(1, 5) {
 		for _, n := range c.Members() {
+			l.AwaitInFlight()
 			from := l.Now()
 			n.Stop()
 			stopped := l.Now()

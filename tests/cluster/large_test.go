@@ -16,8 +16,8 @@ import (
 func TestABatchIsTakenByAllReplicasOrByNone(t *testing.T) {
 	parallel(t)
 	c := newCluster(t, lab.Options{
-		Env: append([]string{"CHRONIK_LIMITS_REQUEST_BYTES=200MiB", "CHRONIK_LOG_MAX_MESSAGE_BYTES=150MiB",
-			"CHRONIK_LIMITS_PEER_QUEUE=150MiB", "CHRONIK_LIMITS_REQUEST_MEMORY=512MiB"}, patientLinks...),
+		Env: []string{"CHRONIK_LIMITS_REQUEST_BYTES=200MiB", "CHRONIK_LOG_MAX_MESSAGE_BYTES=150MiB",
+			"CHRONIK_LIMITS_PEER_QUEUE=150MiB", "CHRONIK_LIMITS_REQUEST_MEMORY=512MiB"},
 		Warnings: []string{linkLost, heldUp, `largest batch between nodes`},
 	})
 	c.StartAll()

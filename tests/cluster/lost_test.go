@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -49,17 +50,19 @@ func kept(t *testing.T, c *lab.Cluster, name string, count int) {
 // does not answer for a moment, as a machine that is short of memory, and goes on.
 func TestNodeThatIsSilentForAMomentKeepsItsRecords(t *testing.T) {
 	parallel(t)
-	c := newCluster(t, lab.Options{Warnings: []string{heldUp, linkLost, controllerLost, removed, refused}})
+	c := newCluster(t, lab.Options{Env: linksTimeOut, Warnings: []string{heldUp, linkLost, controllerLost, removed, refused}})
 	c.StartAll()
 	c.CreateAssigned("alone", [][]int32{{3}})
 	c.AwaitInSync(lab.Patience, "alone")
 	keep(t, c, "alone", 0, 6, large)
 	release := holdCopies(c, "alone")
 	left := make(chan error, 1)
-	go func() {
+	var removing sync.WaitGroup
+	t.Cleanup(removing.Wait)
+	removing.Go(func() {
 		_, err := repeatCommand(t, c.Node(1), "cluster", "remove-node", "3", "--force", "--within", lab.Patience.String())
 		left <- err
-	}()
+	})
 	client := c.Client(c.Node(1))
 	c.Until(lab.Patience, "the partition is being moved", func(ctx context.Context) error {
 		moving, err := c.Reassigning(ctx, client)

@@ -19,12 +19,12 @@ func TestSlowLink(t *testing.T) {
 	t.Run("lossy", func(t *testing.T) { slowLink(t, "one link losing 20 %", wire.Fault{Loss: 0.2}) })
 }
 
-// slowLink makes a fault on the link between a leader and a follower, in both directions, and checks that records are
-// acknowledged while the fault lasts.
+// slowLink makes a fault on the link between a leader and a follower, in both directions, and checks that
+// records are acknowledged while the fault lasts.
 func slowLink(t *testing.T, what string, fault wire.Fault) {
 	parallel(t)
 	network := broken(t)
-	c := newCluster(t, lab.Options{Network: network, Warnings: []string{linkLost, controllerLost}})
+	c := newCluster(t, lab.Options{Network: network, Env: linksTimeOut, Warnings: []string{linkLost, controllerLost}})
 	c.StartAll()
 	follower := followerOf(c, loadPartitions)
 	leader := c.AwaitInSync(lab.Patience, topic)[topic][0].Replicas[0]
@@ -61,7 +61,7 @@ var isolations = []struct {
 func TestFollowerIsolated(t *testing.T) {
 	parallel(t)
 	network := broken(t)
-	c := newCluster(t, lab.Options{Network: network, Warnings: []string{linkLost, controllerLost}})
+	c := newCluster(t, lab.Options{Network: network, Env: linksTimeOut, Warnings: []string{linkLost, controllerLost}})
 	c.StartAll()
 	follower := followerOf(c, loadPartitions)
 	c.AwaitInSync(lab.Patience, topic)
@@ -97,7 +97,7 @@ func TestFollowerIsolated(t *testing.T) {
 func TestLeaderIsolated(t *testing.T) {
 	parallel(t)
 	network := broken(t)
-	c := newCluster(t, lab.Options{Network: network, Warnings: []string{linkLost, controllerLost}})
+	c := newCluster(t, lab.Options{Network: network, Env: linksTimeOut, Warnings: []string{linkLost, controllerLost}})
 	c.StartAll()
 	c.Create(topic, loadPartitions, 3)
 	o := options(c, loadPartitions, loadRate, loadBytes)
@@ -107,6 +107,7 @@ func TestLeaderIsolated(t *testing.T) {
 	var gaps []time.Duration
 	for range form(2, 10) {
 		node, led := victim(c, c.AwaitInSync(lab.Patience, topic), random)
+		l.AwaitInFlight()
 		cut := l.Now()
 		for _, other := range c.Members() {
 			if other != node {

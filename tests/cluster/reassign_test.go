@@ -98,8 +98,9 @@ func command(t *testing.T, n *lab.Node, arguments ...string) string {
 	return output
 }
 
-// repeatCommand runs a subcommand until it succeeds, as an operator does when the controller has changed or the time
-// of --within has run out. Commands that work on files, and all commands of a measurement, run only once.
+// repeatCommand runs a subcommand until it succeeds, as an operator does when the controller has changed or
+// the time of --within has run out. Commands that work on files, and all commands of a measurement, run only
+// once.
 func repeatCommand(t *testing.T, n *lab.Node, arguments ...string) (output string, err error) {
 	t.Helper()
 	err = lab.Poll(t.Context(), lab.Patience, func(context.Context) error {

@@ -16,7 +16,7 @@ import (
 // TestInSyncIsMeasured looks at what clients are told of a follower that dies, freezes and comes back.
 func TestInSyncIsMeasured(t *testing.T) {
 	parallel(t)
-	c := newCluster(t, lab.Options{Warnings: []string{linkLost, controllerLost}})
+	c := newCluster(t, lab.Options{Env: linksTimeOut, Warnings: []string{linkLost, controllerLost}})
 	c.StartAll()
 	follower := followerOf(c, loadPartitions)
 	c.AwaitInSync(lab.Patience, topic)

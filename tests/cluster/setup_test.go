@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 	"github.com/chronik-go/chronik/tests/cluster/load"
 	"github.com/chronik-go/chronik/tests/cluster/wire"
@@ -38,9 +39,13 @@ const refused = `^(refused a connection from another node|node does not accept t
 
 const topic = "orders"
 
-// patientLinks keeps a link from timing out, for tests in which no node is frozen or cut off. A measurement uses the
-// default.
-var patientLinks = form([]string{"CHRONIK_LIMITS_PEER_SILENCE=" + lab.Patience.String()}, nil)
+// In an ordinary run links do not time out, which spares a starved machine most of its elections; a killed
+// node is noticed by its closed sockets. A test that freezes a node or cuts a link asks for the default with
+// linksTimeOut.
+var (
+	patientLinks = form([]string{"CHRONIK_LIMITS_PEER_SILENCE=" + lab.Patience.String()}, nil)
+	linksTimeOut = form([]string{"CHRONIK_LIMITS_PEER_SILENCE=" + link.DefaultSilence.String()}, nil)
+)
 
 // longDeadline is the deadline of the steps that handle gigabytes in a measurement.
 var longDeadline = form(lab.Patience, 10*time.Minute)
@@ -64,7 +69,7 @@ func newCluster(t testing.TB, options lab.Options) *lab.Cluster {
 	}
 	options.Warnings = append(options.Warnings, slowDisk)
 	options.Lines = append(options.Lines, slowSync, slowOpen, slowCopy)
-	options.Env = slices.Concat(options.Env, []string{
+	options.Env = slices.Concat(patientLinks, options.Env, []string{
 		"CHRONIK_STORAGE_RESERVE_BYTES=0", // The disk is not what is tested, and machines that build are short of it.
 		"CHRONIK_TOPICS_AUTO_CREATE=false", "CHRONIK_LIMITS_DRAIN_TIME=" + lab.Patience.String(),
 	})
@@ -100,8 +105,8 @@ func seeded(t *testing.T) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, 0))
 }
 
-// The load of the tests that break something. The rate of a measurement shows a stall of a few milliseconds in each
-// partition, and two cores carry it with three nodes.
+// The load of the tests that break something. The rate of a measurement shows a stall of a few milliseconds
+// in each partition, and two cores carry it with three nodes.
 const loadPartitions, loadBytes = 6, 500
 
 var (
@@ -138,8 +143,8 @@ func served(l *load.Load, partitions []int32, after time.Duration) func(context.
 	return func(context.Context) error { return cmp.Or(lab.Permanent(l.Err()), l.Served(partitions, after)) }
 }
 
-// awaitAcked returns when so many more records are acknowledged, with a new one on every partition. It returns
-// the window in which that happened.
+// awaitAcked returns when so many more records are acknowledged, with a new one on every partition. It
+// returns the window in which that happened.
 func awaitAcked(c *lab.Cluster, l *load.Load, records int) load.Window {
 	from, before := l.Now(), l.Acked()
 	awaitServed(c, l, l.Partitions(), from)

@@ -47,7 +47,8 @@ func TestClusterOfOne(t *testing.T) {
 	t.Logf("at rest after %d records: %d MiB", l.Acked(), node.RSS()>>20)
 }
 
-// acknowledgesNothing lets the load run for a second and fails the test if a record of that second is acknowledged.
+// acknowledgesNothing lets the load run for a second and fails the test if a record of that second is
+// acknowledged.
 func acknowledgesNothing(t *testing.T, l *load.Load, state string) {
 	t.Helper()
 	from := l.Now()

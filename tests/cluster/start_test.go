@@ -92,13 +92,14 @@ func TestThreeNodesStartedTogether(t *testing.T) {
 		1500*time.Millisecond, took...)
 }
 
-// starts founds so many clusters with the given function. Each must elect its metadata leader in one election.
+// starts founds so many clusters with the given function. Each must elect its metadata leader in one
+// election.
 func starts(t *testing.T, how string, count int, start func(c *lab.Cluster)) {
 	t.Helper()
 	var elections []error
 	for range count {
 		elections = append(elections, withoutElections(t, func() error {
-			c := newCluster(t, lab.Options{Env: patientLinks})
+			c := newCluster(t, lab.Options{})
 			defer c.End()
 			start(c)
 			return oneElection(t, c)
@@ -107,8 +108,8 @@ func starts(t *testing.T, how string, count int, start func(c *lab.Cluster)) {
 	electionsRow(t, "started "+how+": further elections of the metadata, or a term above 2", elections...)
 }
 
-// oneElection returns an error unless the metadata has elected exactly one leader, at term 1 or 2. Two leaders in one
-// term fail the test, since no delay excuses them.
+// oneElection returns an error unless the metadata has elected exactly one leader, at term 1 or 2. Two
+// leaders in one term fail the test, since no delay excuses them.
 func oneElection(t *testing.T, c *lab.Cluster) error {
 	t.Helper()
 	awaitElection(c)

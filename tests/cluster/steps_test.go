@@ -53,7 +53,7 @@ func TestCoordinatorKilledAtEachStep(t *testing.T) {
 			parallel(t)
 			c := running(t, lab.Options{
 				Warnings: []string{linkLost, controllerLost, heldUp},
-				Env:      []string{"CHRONIK_ADMIN_FAULTS=true"},
+				Env:      append([]string{"CHRONIK_ADMIN_FAULTS=true"}, fewStates...),
 			}, transactionPartitions)
 			l := &transactions{c: c, options: generation.options, cancel: func() {}}
 			c.Until(lab.Patience, "the first transaction, which creates "+transactionTopic, func(context.Context) error {
@@ -81,8 +81,9 @@ func TestCoordinatorKilledAtEachStep(t *testing.T) {
 	}
 }
 
-// killAt kills the coordinator of a transaction at a step and tells whether the step was met. Unless the step is
-// optional, it makes new transactions until one meets it: on a slow machine the coordinator may move or be late.
+// killAt kills the coordinator of a transaction at a step and tells whether the step was met. Unless the step
+// is optional, it makes new transactions until one meets it: on a slow machine the coordinator may move or be
+// late.
 func (l *transactions) killAt(t *testing.T, s step, point string, commit bool) (met bool) {
 	t.Helper()
 	l.c.Until(lab.Patience, point+" "+s.what, func(context.Context) error {

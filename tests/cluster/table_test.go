@@ -23,8 +23,9 @@ func TestMain(m *testing.M) {
 	os.Exit(status)
 }
 
-// full tells whether this run is a measurement for the table: the tests are long, run one at a time, and fail when a
-// time or a rate misses its bound. Otherwise they run side by side and no verdict depends on the machine's speed.
+// full tells whether this run is a measurement for the table: the tests are long, run one at a time, and fail
+// when a time or a rate misses its bound. Otherwise they run side by side and no verdict depends on the
+// machine's speed.
 var full = os.Getenv("CHRONIK_CLUSTER") == "full"
 
 // form chooses between the value for an ordinary run and the one for a measurement.
@@ -40,7 +41,8 @@ var (
 	table   []string
 )
 
-// row adds a line to the table and fails the test if the bound is not kept. It is for checks that hold at any speed.
+// row adds a line to the table and fails the test if the bound is not kept. It is for checks that hold at any
+// speed.
 func row(t *testing.T, what, bound string, kept bool, figure string, arguments ...any) {
 	t.Helper()
 	measured := fmt.Sprintf(figure, arguments...)

@@ -16,8 +16,8 @@ import (
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 )
 
-// The size of each partition, and the rates at which it is copied in bytes per second. At heldRate a copy takes hours,
-// so it is still under way whenever a test looks.
+// The size of each partition, and the rates at which it is copied in bytes per second. At heldRate a copy
+// takes hours, so it is still under way whenever a test looks.
 const (
 	throttledBytes = 16 << 20
 	throttledRate  = 4 << 20
@@ -72,9 +72,9 @@ func holdCopies(c *lab.Cluster, name string) (release func()) {
 	return func() { throttleReplicas(c, "leader", name, "") }
 }
 
-// TestThrottledReplicasAreCopiedSlowly throttles either side of a copy. While the copy is under way, its partition
-// acknowledges records and a partition that is not throttled is moved completely. The copy ends when the throttle is
-// removed.
+// TestThrottledReplicasAreCopiedSlowly throttles either side of a copy. While the copy is under way, its
+// partition acknowledges records and a partition that is not throttled is moved completely. The copy ends
+// when the throttle is removed.
 func TestThrottledReplicasAreCopiedSlowly(t *testing.T) {
 	parallel(t)
 	// Both old replicas are throttled on the leader's side, because either may lead.

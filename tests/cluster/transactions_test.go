@@ -20,6 +20,10 @@ import (
 // transactionTopic is where the state of transactions is kept.
 const transactionTopic = "__transaction_state"
 
+// fewStates gives that topic fewer partitions in an ordinary run, because each one makes a restart more
+// expensive.
+var fewStates = form([]string{"CHRONIK_TRANSACTIONS_STATE_PARTITIONS=5"}, nil)
+
 // transactionPartitions is how many partitions each transaction writes to.
 const transactionPartitions = 4
 
@@ -223,8 +227,8 @@ func (l *transactions) verify(t *testing.T) error {
 	return nil
 }
 
-// endAll commits one more transaction under each transactional id, which ends any transaction that its writer has left
-// open. These transactions name a writer that does not exist. It returns the number of the last one.
+// endAll commits one more transaction under each transactional id, which ends any transaction that its writer
+// has left open. These transactions name a writer that does not exist. It returns the number of the last one.
 func (l *transactions) endAll(ctx context.Context) (last int, err error) {
 	for writer := range writers {
 		err := lab.Poll(ctx, lab.Patience, func(context.Context) error {
@@ -310,7 +314,7 @@ func TestTransactionCoordinatorKilled(t *testing.T) {
 func coordinatorKilled(t *testing.T, generation string, options []kgo.Opt) {
 	parallel(t)
 	random := seeded(t)
-	c := running(t, lab.Options{Warnings: []string{linkLost, controllerLost}}, transactionPartitions)
+	c := running(t, lab.Options{Env: fewStates, Warnings: []string{linkLost, controllerLost}}, transactionPartitions)
 	l := startTransactions(t, c, options...)
 	l.awaitEnded(2)
 	var gaps []time.Duration

@@ -32,14 +32,16 @@ func awaitWitnesses(t *testing.T, c *lab.Cluster, want int) {
 
 // loseEach kills one node after the other; the partitions have to go on without it.
 //
-// A new witness joins as a learner, and no interface shows when it becomes a voter. If a partition stalls, the node is
-// therefore started and killed again, with twice the time. A witness that never votes fails every trial.
+// A new witness joins as a learner, and no interface shows when it becomes a voter. If a partition stalls,
+// the node is therefore started and killed again, with twice the time. A witness that never votes fails every
+// trial.
 func loseEach(t *testing.T, c *lab.Cluster, l *load.Load, nodes ...*lab.Node) {
 	t.Helper()
 	for _, node := range nodes {
 		trial := form(5*time.Second, lab.Patience)
 		c.Until(lab.Patience, fmt.Sprintf("the partitions go on without node %d", node.ID), func(ctx context.Context) error {
 			awaitAcked(c, l, warmUp)
+			l.AwaitInFlight()
 			node.Kill()
 			err := lab.Poll(ctx, trial, served(l, l.Partitions(), l.Now()))
 			trial *= 2

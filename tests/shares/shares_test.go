@@ -184,8 +184,8 @@ func shareUnder(t *testing.T, network *wire.Network, strike strike) {
 }
 
 // noteElections adds the changes of leaders that no strike has caused: a partition goes back to its preferred
-// leader some seconds after one, and on a busy machine a node may seem silent. The span of a change reaches back to
-// the time that the node wrote into its log, because a slow machine reads the line late.
+// leader some seconds after one, and on a busy machine a node may seem silent. The span of a change reaches
+// back to the time that the node wrote into its log, because a slow machine reads the line late.
 func noteElections(t *testing.T, c *lab.Cluster, b *book) {
 	t.Helper()
 	for index := range places {

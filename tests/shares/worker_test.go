@@ -151,8 +151,8 @@ func (w *worker) work() bool {
 	return true
 }
 
-// pollFailed judges an error of a poll. A poll that found nothing ends with its context, and the client recovers by
-// itself from a retriable error and from the loss of its membership.
+// pollFailed judges an error of a poll. A poll that found nothing ends with its context, and the client
+// recovers by itself from a retriable error and from the loss of its membership.
 func (w *worker) pollFailed(topic string, partition int32, err error) {
 	var session *kgo.ErrGroupSession
 	switch {
@@ -164,8 +164,8 @@ func (w *worker) pollFailed(topic string, partition int32, err error) {
 	}
 }
 
-// die closes the worker's connections. The fault lasts until every node has had the processor since, which a round trip
-// shows, and a second more.
+// die closes the worker's connections. The fault lasts until every node has had the processor since, which a
+// round trip shows, and a second more.
 func (w *worker) die() {
 	begun := w.book.now()
 	w.line.cut()

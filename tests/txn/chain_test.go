@@ -148,8 +148,8 @@ func (l *link) once(session *kgo.GroupTransactSession) error {
 	return err
 }
 
-// pollFailed judges an error of a poll. A poll that found nothing ends with its context, and a member that has lost its
-// session joins again by itself.
+// pollFailed judges an error of a poll. A poll that found nothing ends with its context, and a member that
+// has lost its session joins again by itself.
 func (l *link) pollFailed(topic string, partition int32, err error) {
 	var session *kgo.ErrGroupSession
 	switch {
@@ -307,8 +307,8 @@ func (c *chain) test() {
 		len(due), c.commits.Load(), c.aborts.Load(), c.fenced.Load(), c.crashes.Load())
 }
 
-// disturb kills nodes and replaces links at even intervals between the kills. On a busy machine an instance may be
-// replaced before it has begun to work, so the replacements go on until a zombie has been fenced.
+// disturb kills nodes and replaces links at even intervals between the kills. On a busy machine an instance
+// may be replaced before it has begun to work, so the replacements go on until a zombie has been fenced.
 func (c *chain) disturb(random *rand.Rand) {
 	breaker, replaced := c.breaker(random), 0
 	replace := func() {
@@ -348,8 +348,8 @@ func (c *chain) breaker(random *rand.Rand) *breaker {
 	return b
 }
 
-// replaceOne replaces the instance of a link. With crash, an instance that is a process is killed in the middle of its
-// work; any other one works on until it is fenced.
+// replaceOne replaces the instance of a link. With crash, an instance that is a process is killed in the
+// middle of its work; any other one works on until it is fenced.
 func (c *chain) replaceOne(random *rand.Rand, crash bool) {
 	l := c.links[random.IntN(links)]
 	before := l.process.get()

@@ -20,7 +20,7 @@
 //
 // A program works until its standard input ends. The README.md there describes its output.
 //
-// The tests run side by side and cause a fixed number of faults: 30 kills each for the history and the chain, 16
-// rounds of faults of every kind, and 20 kills under each program. Clients are paced, and run at full speed just
-// before each fault. With CHRONIK_SOAK=30m each test goes on for at least that long.
+// The tests run side by side and cause a fixed number of faults: 30 kills each for the history and the chain,
+// 16 rounds of faults of every kind, and 20 kills under each program. Clients are paced, and run at full
+// speed just before each fault. With CHRONIK_SOAK=30m each test goes on for at least that long.
 package txn

@@ -47,8 +47,8 @@ const (
 	transactionsTopic = "__transaction_state"
 )
 
-// running starts three nodes with topics of so many partitions. Their links do not time out, which spares a starved
-// machine most of its elections; a killed node is noticed by its closed sockets.
+// running starts three nodes with topics of so many partitions. Their links do not time out, which spares a
+// starved machine most of its elections; a killed node is noticed by its closed sockets.
 func running(t *testing.T, partitions int32, topics ...string) *lab.Cluster {
 	t.Helper()
 	patientLinks := "CHRONIK_LIMITS_PEER_SILENCE=" + lab.Patience.String()
@@ -81,7 +81,8 @@ type breaker struct {
 	random  *rand.Rand
 	targets []target
 	topics  []string // whose replicas have to be in sync before the next node is killed
-	// The clients under test follow pace, and progress counts their steps. Each kill comes after at least so many steps.
+	// The clients under test follow pace, and progress counts their steps. Each kill comes after at least so
+	// many steps.
 	pace     *load.Pace
 	progress *atomic.Int64
 	steps    int64
@@ -138,8 +139,8 @@ func awaitMore(t *testing.T, c *lab.Cluster, counter *atomic.Int64, more int64) 
 	})
 }
 
-// killOne waits until the clients have recovered from the last kill, and then kills a node while they work at full
-// speed. The node is back and in sync when killOne returns.
+// killOne waits until the clients have recovered from the last kill, and then kills a node while they work at
+// full speed. The node is back and in sync when killOne returns.
 func (b *breaker) killOne() {
 	b.t.Helper()
 	awaitMore(b.t, b.c, b.progress, 1)

@@ -51,9 +51,9 @@ var troubles = []trouble{
 func hasNetwork(n *nemesis) bool { return n.network != nil }
 func hasDrives(n *nemesis) bool  { return n.drives != nil }
 
-// run makes trouble, of one or two nodes at a time, while the writers work at full speed. Half of the time everything
-// is in sync and transactions commit again before the next trouble, and half of the time that comes while the last one
-// heals.
+// run makes trouble, of one or two nodes at a time, while the writers work at full speed. Half of the time
+// everything is in sync and transactions commit again before the next trouble, and half of the time that
+// comes while the last one heals.
 func (n *nemesis) run(l *clients, topics ...string) {
 	n.t.Helper()
 	n.done = map[string]int{}
@@ -85,11 +85,11 @@ func (n *nemesis) run(l *clients, topics ...string) {
 		}
 		n.startAll()
 		if n.random.IntN(2) == 0 {
-			n.c.AwaitInSync(lab.Patience, topics...)
+			n.startAll(topics...)
 			awaitMore(n.t, n.c, &l.counts.committed, writers)
 		}
 	}
-	n.c.AwaitInSync(lab.Patience, topics...)
+	n.startAll(topics...)
 	n.t.Logf("trouble: %v", n.done)
 }
 
@@ -102,8 +102,9 @@ func (n *nemesis) healDisks() {
 }
 
 // startAll starts what has ended, because it was killed or because its disk was full, and returns when all nodes
-// serve.
-func (n *nemesis) startAll() {
+// serve and the replicas of the given topics are in sync. It keeps looking for nodes that have ended, because
+// one whose disk was full may answer for a while before it exits.
+func (n *nemesis) startAll(topics ...string) {
 	n.t.Helper()
 	n.c.Until(lab.Patience, "all nodes serve", func(ctx context.Context) error {
 		for _, node := range n.c.Members() {
@@ -116,7 +117,11 @@ func (n *nemesis) startAll() {
 				return fmt.Errorf("node %d: %w", node.ID, err)
 			}
 		}
-		return nil
+		if len(topics) == 0 {
+			return nil
+		}
+		_, err := n.c.InSync(ctx, topics...)
+		return err
 	})
 }
 

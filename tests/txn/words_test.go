@@ -26,7 +26,8 @@ const (
 	wordPlaces              = 4
 	words                   = 100
 	wordInstances           = 2
-	// disturbances is how often an instance is crashed or frozen, and linesBetween how many lines are written before each.
+	// disturbances is how often an instance is crashed or frozen, and linesBetween how many lines are written
+	// before each.
 	disturbances, linesBetween = 4, 1000
 	// deadAfter is longer than the group takes to give up an instance that is silent; count-words has the time.
 	deadAfter = 6 * time.Second

@@ -25,8 +25,8 @@ type Entry struct {
 // MetadataGroup is the name of the metadata's Raft group in the log.
 const MetadataGroup = "meta"
 
-// slowMachineWarnings are what healthy nodes log when they wait too long for the processor or the disk: links time
-// out, leaders change, and steps with a time limit are repeated or left to the next start.
+// slowMachineWarnings are what healthy nodes log when they wait too long for the processor or the disk: links
+// time out, leaders change, and steps with a time limit are repeated or left to the next start.
 var slowMachineWarnings = []string{
 	`^(link is down|cannot connect to node)$`,
 	`^(cannot allocate producer ids|broker could not register with the cluster; retrying)$`,

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Until calls ask until it returns nil. It fails the test at the deadline, or when ask returns a Permanent error.
+// Until calls ask until it returns nil. It fails the test at the deadline, or when ask returns a Permanent
+// error.
 func (c *Cluster) Until(within time.Duration, what string, ask func(context.Context) error) {
 	c.t.Helper()
 	begun := time.Now()
@@ -39,7 +40,8 @@ func Poll(parent context.Context, within time.Duration, ask func(context.Context
 	}
 }
 
-// Permanent marks an error that another attempt cannot cure, so that Poll returns it at once. It returns nil for nil.
+// Permanent marks an error that another attempt cannot cure, so that Poll returns it at once. It returns nil
+// for nil.
 func Permanent(err error) error {
 	if err == nil {
 		return nil

@@ -35,8 +35,9 @@ func (c *Cluster) CreateAssigned(name string, assignment [][]int32) {
 	})
 }
 
-// CreateWith makes a topic with the given request. It repeats a request that fails, because the controller may
-// change meanwhile or take a slow node for dead. A request that failed may have made the topic all the same.
+// CreateWith makes a topic with the given request. It repeats a request that fails, because the controller
+// may change meanwhile or take a slow node for dead. A request that failed may have made the topic all the
+// same.
 func (c *Cluster) CreateWith(create func(context.Context, *kgo.Client) error) {
 	c.t.Helper()
 	client := c.Client(c.Running()[0])
@@ -123,8 +124,8 @@ func (c *Cluster) AwaitQuorum() Quorum {
 	return quorum
 }
 
-// Reassign asks for other replicas of partitions of a topic; nil cancels what is under way. It repeats the request
-// after a retriable error, such as a change of the controller.
+// Reassign asks for other replicas of partitions of a topic; nil cancels what is under way. It repeats the
+// request after a retriable error, such as a change of the controller.
 func (c *Cluster) Reassign(client *kgo.Client, name string, target map[int32][]int32) error {
 	return Poll(c.t.Context(), Patience, func(ctx context.Context) error {
 		err := reassign(ctx, client, name, target)

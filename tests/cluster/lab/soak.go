@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Soak returns for how long a test has to go on causing faults: the duration in CHRONIK_SOAK, or 0 without it.
+// Soak returns for how long a test has to go on causing faults: the duration in CHRONIK_SOAK, or 0 without
+// it.
 func Soak(t testing.TB) time.Duration {
 	t.Helper()
 	text := os.Getenv("CHRONIK_SOAK")
@@ -21,8 +22,8 @@ func Soak(t testing.TB) time.Duration {
 	return soak
 }
 
-// Rounds yields the numbers from 0 to count-1, and further ones until the time of Soak has passed. It ends early
-// when the test has failed.
+// Rounds yields the numbers from 0 to count-1, and further ones until the time of Soak has passed. It ends
+// early when the test has failed.
 func Rounds(t testing.TB, count int) iter.Seq[int] {
 	t.Helper()
 	soak := Soak(t)

@@ -161,7 +161,7 @@ func (c *Cluster) AwaitInSync(within time.Duration, topics ...string) View {
 	c.t.Helper()
 	var view View
 	c.Until(within, "all replicas in sync", func(ctx context.Context) (err error) {
-		view, err = c.healthy(ctx, topics)
+		view, err = c.InSync(ctx, topics...)
 		return err
 	})
 	return view
@@ -172,7 +172,7 @@ func (c *Cluster) AwaitPreferred(within time.Duration, topics ...string) View {
 	c.t.Helper()
 	var view View
 	c.Until(within, "preferred leaders", func(ctx context.Context) (err error) {
-		if view, err = c.healthy(ctx, topics); err != nil {
+		if view, err = c.InSync(ctx, topics...); err != nil {
 			return err
 		}
 		for _, topic := range topics {
@@ -187,7 +187,8 @@ func (c *Cluster) AwaitPreferred(within time.Duration, topics ...string) View {
 	return view
 }
 
-func (c *Cluster) healthy(ctx context.Context, topics []string) (common View, err error) {
+// InSync makes the check of AwaitInSync once, and returns what is wrong as an error.
+func (c *Cluster) InSync(ctx context.Context, topics ...string) (common View, err error) {
 	for _, n := range c.Running() {
 		view, err := n.View(ctx, topics...)
 		if err != nil {

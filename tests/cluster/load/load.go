@@ -4,10 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/tests/node"
 )
 
 // Options say what is sent, and to where.
@@ -23,8 +26,8 @@ type Options struct {
 	// AnswerTime bounds the wait for the answer to a request, where a frozen node must be given up. 0 leaves
 	// the client's default.
 	AnswerTime time.Duration
-	// Tick is how often a producer sends the records that are due; 0 means every millisecond. A longer tick saves
-	// processor time, because records share requests and fsyncs, and adds to the measured latency.
+	// Tick is how often a producer sends the records that are due; 0 means every millisecond. A longer tick
+	// saves processor time, because records share requests and fsyncs, and adds to the measured latency.
 	Tick time.Duration
 	// First is the id of the first producer; loads of one topic need distinct ids.
 	First uint32
@@ -42,6 +45,7 @@ type Load struct {
 	cancel    context.CancelFunc
 	running   sync.WaitGroup
 	producers []*producer
+	sent      chan struct{} // A producer that has just sent records tells whoever waits here.
 }
 
 type producer struct {
@@ -55,7 +59,7 @@ type producer struct {
 // Start starts the producers.
 func Start(options Options) (*Load, error) {
 	ctx, cancel := context.WithCancel(context.Background())
-	l := &Load{options: options, book: newBook(options.Partitions), cancel: cancel}
+	l := &Load{options: options, book: newBook(options.Partitions), cancel: cancel, sent: make(chan struct{})}
 	for i, seed := range options.Seeds {
 		p := &producer{
 			id: options.First + uint32(i), load: l, next: make([]int64, options.Partitions),
@@ -111,6 +115,10 @@ func (p *producer) run(ctx context.Context) {
 			due := time.Duration(float64(sent) / rate * float64(time.Second))
 			p.send(int32(sent)%p.load.options.Partitions, due)
 		}
+		select {
+		case p.load.sent <- struct{}{}:
+		default:
+		}
 	}
 }
 
@@ -131,6 +139,19 @@ func (p *producer) send(partition int32, due time.Duration) {
 
 // Now is the present time on the load's clock, which its windows are given in.
 func (l *Load) Now() time.Duration { return time.Since(l.begun) }
+
+// flightTime is about how long a record takes from its producer to its acknowledgement on an idle machine.
+const flightTime = 3 * time.Millisecond
+
+// AwaitInFlight returns a random moment after the producers' next tick, when its records are probably on
+// their way. A fault that follows meets them, which it seldom would by chance when the Tick is long.
+func (l *Load) AwaitInFlight() {
+	select {
+	case <-l.sent:
+		time.Sleep(rand.N(flightTime))
+	case <-time.After(node.Deadline): // The caller's next wait for an acknowledgement reports the hang.
+	}
+}
 
 // Stop lets the producers finish what they have under way. It returns what any of them gave up.
 func (l *Load) Stop(ctx context.Context) error {

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// Pace slows down clients that would otherwise use all of the processor, except during a burst. A test causes its fault
-// at the end of a burst, so that the fault meets requests in flight although the clients are idle most of the time.
+// Pace slows down clients that would otherwise use all of the processor, except during a burst. A test causes
+// its fault at the end of a burst, so that the fault meets requests in flight although the clients are idle
+// most of the time.
 type Pace struct {
 	pause time.Duration
 
