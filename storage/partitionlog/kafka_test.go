@@ -13,8 +13,8 @@ import (
 )
 
 // TestKafkasOwnToolReadsTheFiles lets DumpLogSegments of Kafka judge every file: it recomputes what the
-// indexes should say. It runs where CHRONIK_KAFKA_CLASSPATH names the jars of org.apache.kafka:kafka_2.13
-// and what they need.
+// indexes should say. It runs where CHRONIK_KAFKA_CLASSPATH names the jars of org.apache.kafka:kafka-tools
+// 4.4 and of what it needs.
 func TestKafkasOwnToolReadsTheFiles(t *testing.T) {
 	classpath := os.Getenv("CHRONIK_KAFKA_CLASSPATH")
 	if classpath == "" {
@@ -34,19 +34,9 @@ func TestKafkasOwnToolReadsTheFiles(t *testing.T) {
 	state, err := flush()
 	must(t, err)
 	must(t, l.Checkpointed(state))
-	names, err := vfs.OS().List(dir)
-	must(t, err)
+	dumps := dumpWithKafka(t, classpath, dir)
 	records := 0
-	for _, name := range names {
-		if _, _, ok := parseName(name); !ok {
-			continue
-		}
-		out, err := exec.Command("java", "-cp", classpath, "kafka.tools.DumpLogSegments",
-			"--deep-iteration", "--files", dir+"/"+name).CombinedOutput()
-		text := string(out)
-		if err != nil || strings.Contains(text, "ismatch") || strings.Contains(text, "xception") {
-			t.Errorf("%s: %v\n%s", name, err, text)
-		}
+	for name, text := range dumps {
 		if strings.HasSuffix(name, suffixSnapshot) && strings.Count(text, "producerId:") != l.producers.Len() {
 			t.Errorf("%s: want %d producers:\n%s", name, l.producers.Len(), text)
 		}
@@ -63,5 +53,34 @@ func TestKafkasOwnToolReadsTheFiles(t *testing.T) {
 	if want := int(l.View().End()); records != want {
 		t.Errorf("Kafka counts %d records, want %d", records, want)
 	}
-	t.Logf("%d files of %d segments, %d records", len(names), l.View().Segments(), records)
+	t.Logf("%d files of %d segments, %d records", len(dumps), l.View().Segments(), records)
+}
+
+// dumpWithKafka runs DumpLogSegments once for all files of a log, and returns its output by the path of each file.
+func dumpWithKafka(t *testing.T, classpath, dir string) map[string]string {
+	t.Helper()
+	names, err := vfs.OS().List(dir)
+	must(t, err)
+	var paths []string
+	for _, name := range names {
+		if _, _, ok := parseName(name); ok {
+			paths = append(paths, dir+"/"+name)
+		}
+	}
+	out, err := exec.CommandContext(t.Context(), "java", "-XX:TieredStopAtLevel=1", "-cp", classpath,
+		"org.apache.kafka.tools.DumpLogSegments", "--deep-iteration", "--files", strings.Join(paths, ","),
+	).CombinedOutput()
+	all := string(out)
+	if err != nil || strings.Contains(all, "ismatch") || strings.Contains(all, "xception") {
+		t.Fatalf("DumpLogSegments: %v\n%s", err, all)
+	}
+	dumps := map[string]string{}
+	for _, dump := range strings.Split(all, "Dumping ")[1:] {
+		path, text, _ := strings.Cut(dump, "\n")
+		dumps[path] = text
+	}
+	if len(dumps) != len(paths) {
+		t.Fatalf("got the dumps of %d files, want %d", len(dumps), len(paths))
+	}
+	return dumps
 }
