@@ -5,4 +5,7 @@
 //
 //	CHRONIK_IMPORT_MIB=20 go test -count=1 ./tests/imports        a part of make interop
 //	CHRONIK_IMPORT_MIB=1024 go test -count=1 -v ./tests/imports   the full size, with figures
+//
+// Maven keeps Kafka in its local repository, ~/.m2. The class path is kept in chronik/ in the user's cache
+// directory, so Maven runs only when the version changes or a file is gone.
 package imports

@@ -1,6 +1,7 @@
 package imports
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"os"
@@ -19,9 +20,6 @@ import (
 	"github.com/chronik-go/chronik/tests/node"
 )
 
-// patience bounds every wait.
-const patience = 5 * time.Minute
-
 var program string
 
 // size is how much to copy in MiB; 0: nothing, since there need not be any Java.
@@ -35,6 +33,26 @@ func TestMain(m *testing.M) {
 	os.Exit(node.Main(&program, m.Run))
 }
 
+// deadline bounds every wait. It grows with the amount that is copied, beyond the 20 MiB that CI copies.
+func deadline() time.Duration { return node.Deadline + time.Duration(max(0, size-20))*time.Second }
+
+// bounded returns a context that ends with the test, or after the deadline.
+func bounded(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), deadline())
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// eventually polls until a condition holds, and fails the test after the deadline.
+func eventually(t *testing.T, what string, condition func() bool) {
+	t.Helper()
+	for begun := time.Now(); !condition(); time.Sleep(100 * time.Millisecond) {
+		if time.Since(begun) > deadline() {
+			t.Fatalf("waited %v for %s", deadline(), what)
+		}
+	}
+}
+
 // Topics of all kinds come over from Apache Kafka with their offsets, though the import is killed in the middle:
 // records, configs and the positions of groups are equal then, and writing goes on where it was.
 func TestTopicsOfKafkaComeOverWhole(t *testing.T) {
@@ -42,18 +60,16 @@ func TestTopicsOfKafkaComeOverWhole(t *testing.T) {
 	topics := fill(t, source, max(2*len(kinds), min(50, size)), size<<20)
 	rest(t, source, topics)
 	commit(t, source, topics)
-	target := startChronik(t)
+	data := filepath.Join(t.TempDir(), "data")
+	importPartly(t, source, data)
+	target := startChronik(t, data).Address
+	copied, total := sum(t, target, topics), sum(t, source, topics)
+	if copied == 0 || copied >= total {
+		t.Fatalf("the import was killed with %d of %d offsets copied, want a part", copied, total)
+	}
+	t.Logf("killed with %d of %d offsets copied", copied, total)
 
 	began := time.Now()
-	interrupted := start(t, source, target, "--at-once", "1")
-	copied := waitFor(t, target, topics, source)
-	if err := interrupted.Process.Signal(syscall.SIGKILL); err != nil {
-		t.Fatal("the import ended before it was killed")
-	}
-	_ = interrupted.Wait() // with the signal as its error
-	t.Logf("killed after %v with %d offsets copied", time.Since(began).Round(time.Millisecond), copied)
-
-	began = time.Now()
 	again := start(t, source, target)
 	if err := again.Wait(); err != nil {
 		t.Fatalf("%v\n%s", err, output(t, again))
@@ -74,6 +90,29 @@ func TestTopicsOfKafkaComeOverWhole(t *testing.T) {
 	readWithJava(t, classes, target, want, "trimmed-0", "payments-0", "state-0")
 }
 
+// importPartly starts an import into a node with the given data directory, and kills it in the middle. The import reaches
+// the node through a proxy that forwards only an eighth of the size, so it cannot finish however late the kill comes.
+func importPartly(t *testing.T, source, data string) {
+	t.Helper()
+	p := listen(t, int64(size)<<20/8)
+	target := startChronik(t, data, "CHRONIK_ADVERTISE="+p.address())
+	go p.serve(target.Address)
+	command := start(t, source, p.address(), "--at-once", "1")
+	select {
+	case <-p.exhausted:
+	case <-bounded(t).Done():
+		t.Fatalf("the import does not come forward:\n%s", output(t, command))
+	}
+	if err := command.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	_ = command.Wait() // Its error is the signal.
+	p.close()
+	if err := target.Stop(deadline()); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // readWithJava reads topics with Kafka's own consumer, across holes at the start, in the middle and at the end, up to the
 // last records, which look has written behind them.
 func readWithJava(t *testing.T, classes, address string, seen map[string]sight, topics ...string) {
@@ -84,32 +123,33 @@ func readWithJava(t *testing.T, classes, address string, seen map[string]sight, 
 			count += one.records + 1
 		}
 	}
-	text := run(t, "java", "-XX:TieredStopAtLevel=1", "-cp", classes, "org.apache.kafka.tools.consumer.ConsoleConsumer",
+	text := run(t, "java", jvm(classes, "org.apache.kafka.tools.consumer.ConsoleConsumer",
 		"--bootstrap-server", address, "--include", strings.Join(topics, "|"), "--from-beginning",
-		"--isolation-level", "read_committed", "--timeout-ms", "60000", "--max-messages", strconv.Itoa(count))
+		"--isolation-level", "read_committed", "--timeout-ms", fmt.Sprint(deadline().Milliseconds()),
+		"--max-messages", strconv.Itoa(count))...)
 	if want := fmt.Sprintf("Processed a total of %d messages", count); !strings.Contains(text, want) {
 		t.Errorf("got %s, want %s", text[max(0, len(text)-500):], want)
 	}
 }
 
-func startChronik(t *testing.T) string {
+func startChronik(t *testing.T, data string, environment ...string) *node.Process {
 	t.Helper()
 	address, err := node.FreeAddress()
 	if err != nil {
 		t.Fatal(err)
 	}
-	process, err := node.Start(t.Context(), node.Options{Binary: program, Data: filepath.Join(t.TempDir(), "data"), Address: address})
+	process, err := node.Start(bounded(t), node.Options{Binary: program, Data: data, Address: address, Env: environment})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(process.Kill)
-	return address
+	return process
 }
 
 // start starts an import.
 func start(t *testing.T, source, target string, more ...string) *exec.Cmd {
 	t.Helper()
-	command := exec.Command(program, append([]string{"import", "--from", source, "--server", target, "--yes"}, more...)...)
+	command := exec.CommandContext(bounded(t), program, append([]string{"import", "--from", source, "--server", target, "--yes"}, more...)...)
 	command.Env = []string{"HOME=" + t.TempDir()}
 	log, err := os.Create(filepath.Join(t.TempDir(), "output"))
 	if err != nil {
@@ -132,35 +172,21 @@ func output(t *testing.T, command *exec.Cmd) string {
 	return string(text)
 }
 
-// waitFor returns when a part of the source is in the target, a small one where all would be over soon, and how many offsets that is.
-func waitFor(t *testing.T, target string, topics []string, source string) int64 {
+// sum adds up the end offsets of those of the topics that exist, as soon as all of their partitions have leaders.
+func sum(t *testing.T, address string, topics []string) (total int64) {
 	t.Helper()
-	here, there := kadm.NewClient(connect(t, target)), kadm.NewClient(connect(t, source))
-	total := sum(t, there, topics)
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
-		if copied := sum(t, here, topics); copied > total*int64(size)/3000 {
-			return copied
-		}
-	}
-	t.Fatal("the import does not come forward")
-	return 0
-}
-
-// sum adds up the ends of topics, as far as they exist.
-func sum(t *testing.T, admin *kadm.Client, topics []string) int64 {
-	t.Helper()
-	there, err := admin.ListTopics(t.Context(), topics...)
+	admin := kadm.NewClient(connect(t, address))
+	all, err := admin.ListTopics(bounded(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	total := int64(0)
-	if names := there.Names(); len(names) > 0 {
-		ends, err := admin.ListEndOffsets(t.Context(), names...)
-		if err != nil && !strings.Contains(err.Error(), "UNKNOWN") {
-			t.Fatal(err)
-		}
-		ends.Each(func(one kadm.ListedOffset) { total += max(one.Offset, 0) })
-	}
+	names := slices.DeleteFunc(all.Names(), func(name string) bool { return !slices.Contains(topics, name) })
+	var ends kadm.ListedOffsets
+	eventually(t, "the end offsets of "+address, func() bool {
+		ends, err = admin.ListEndOffsets(bounded(t), names...)
+		return err == nil && ends.Error() == nil
+	})
+	ends.Each(func(one kadm.ListedOffset) { total += one.Offset })
 	return total
 }
 
@@ -168,7 +194,7 @@ func sum(t *testing.T, admin *kadm.Client, topics []string) int64 {
 func commit(t *testing.T, address string, topics []string) {
 	t.Helper()
 	admin := kadm.NewClient(connect(t, address))
-	ends, err := admin.ListEndOffsets(t.Context(), topics...)
+	ends, err := admin.ListEndOffsets(bounded(t), topics...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -177,7 +203,7 @@ func commit(t *testing.T, address string, topics []string) {
 		ends.Each(func(one kadm.ListedOffset) {
 			offsets.Add(kadm.Offset{Topic: one.Topic, Partition: one.Partition, At: one.Offset / int64(i+1), LeaderEpoch: 0, Metadata: group})
 		})
-		if err := admin.CommitAllOffsets(t.Context(), group, offsets); err != nil {
+		if err := admin.CommitAllOffsets(bounded(t), group, offsets); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -186,7 +212,7 @@ func commit(t *testing.T, address string, topics []string) {
 func positionsOf(t *testing.T, address string) map[string]string {
 	t.Helper()
 	found := map[string]string{}
-	for name, group := range kadm.NewClient(connect(t, address)).FetchManyOffsets(t.Context(), "billing", "audit") {
+	for name, group := range kadm.NewClient(connect(t, address)).FetchManyOffsets(bounded(t), "billing", "audit") {
 		if group.Err != nil {
 			t.Fatal(group.Err)
 		}
@@ -205,13 +231,9 @@ func rest(t *testing.T, address string, topics []string) {
 		if !strings.HasPrefix(topic, "state") {
 			continue
 		}
-		for deadline := time.Now().Add(patience); firstOf(t, address, topic) == 0; {
-			if time.Now().After(deadline) {
-				t.Fatalf("%s is not compacted", topic)
-			}
-		}
+		eventually(t, topic+" to be compacted", func() bool { return firstOf(t, address, topic) > 0 })
 		calm := []kadm.AlterConfig{{Op: kadm.DeleteConfig, Name: "segment.ms"}, {Name: "min.cleanable.dirty.ratio", Value: new("0.99")}}
-		if _, err := admin.AlterTopicConfigs(t.Context(), calm, topic); err != nil {
+		if _, err := admin.AlterTopicConfigs(bounded(t), calm, topic); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -223,7 +245,11 @@ func firstOf(t *testing.T, address, topic string) int64 {
 	start := kgo.NewOffset().AtStart()
 	reader := connect(t, address, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: start}}))
 	defer reader.Close()
-	records := reader.PollFetches(t.Context()).Records()
+	fetches := reader.PollFetches(bounded(t))
+	if err := fetches.Err(); err != nil {
+		t.Fatal(err)
+	}
+	records := fetches.Records()
 	if len(records) == 0 {
 		t.Fatalf("%s has no records", topic)
 	}

@@ -1,7 +1,6 @@
 package imports
 
 import (
-	"context"
 	"encoding/binary"
 	"fmt"
 	"hash/fnv"
@@ -27,11 +26,11 @@ func look(t *testing.T, address string, topics []string) map[string]sight {
 	t.Helper()
 	client := connect(t, address, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	admin := kadm.NewClient(client)
-	starts, err := admin.ListStartOffsets(t.Context(), topics...)
+	starts, err := admin.ListStartOffsets(bounded(t), topics...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	ends, err := admin.ListEndOffsets(t.Context(), topics...)
+	ends, err := admin.ListEndOffsets(bounded(t), topics...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,13 +41,12 @@ func look(t *testing.T, address string, topics []string) map[string]sight {
 		seen[nameOf(one.Topic, one.Partition)] = sight{start: start.Offset, end: one.Offset}
 		last = append(last, &kgo.Record{Topic: one.Topic, Partition: one.Partition, Key: []byte("last")})
 	})
-	if err := client.ProduceSync(t.Context(), last...).FirstErr(); err != nil {
+	if err := client.ProduceSync(bounded(t), last...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 	reader := connect(t, address, kgo.ConsumeTopics(topics...), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()))
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
+	ctx := bounded(t)
 	for left := len(last); left > 0; {
 		fetches := reader.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
@@ -82,7 +80,7 @@ func (s *sight) add(r *kgo.Record) {
 // configsOf returns the configs that are set for topics.
 func configsOf(t *testing.T, address string, topics []string) map[string]string {
 	t.Helper()
-	answers, err := kadm.NewClient(connect(t, address)).DescribeTopicConfigs(t.Context(), topics...)
+	answers, err := kadm.NewClient(connect(t, address)).DescribeTopicConfigs(bounded(t), topics...)
 	if err != nil {
 		t.Fatal(err)
 	}

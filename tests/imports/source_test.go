@@ -2,6 +2,7 @@ package imports
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strconv"
@@ -11,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/chronik-go/chronik/tests/node"
 )
 
 // kind is what the topics of a source are like. They take turns.
@@ -50,9 +53,10 @@ func fill(t *testing.T, address string, topics, bytes int) []string {
 	t.Helper()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
-	group, ctx := errgroup.WithContext(t.Context())
+	group, ctx := errgroup.WithContext(bounded(t))
 	group.SetLimit(4)
 	admin := kadm.NewClient(connect(t, address))
+	admin.SetTimeoutMillis(int32(node.Deadline.Milliseconds()))
 	names := make([]string, topics)
 	for i := range topics {
 		one := &kinds[i%len(kinds)]
@@ -62,7 +66,7 @@ func fill(t *testing.T, address string, topics, bytes int) []string {
 			configs[key] = &value
 		}
 		if _, err := admin.CreateTopic(ctx, one.partitions, 1, configs, names[i]); err != nil {
-			t.Fatal(err)
+			t.Fatal(errors.Join(err, group.Wait())) // A writer that fails ends the context.
 		}
 		group.Go(func() error {
 			w := &writer{ctx, address, one, names[i], bytes / topics, rand.New(rand.NewPCG(seed, uint64(i))), admin}
@@ -79,9 +83,7 @@ func fill(t *testing.T, address string, topics, bytes int) []string {
 }
 
 func (w *writer) client(options ...kgo.Opt) (*kgo.Client, error) {
-	return kgo.NewClient(append([]kgo.Opt{
-		kgo.SeedBrokers(w.address), kgo.DefaultProduceTopic(w.topic), kgo.ProducerBatchCompression(w.kind.codec),
-	}, options...)...)
+	return newClient(w.address, append(options, kgo.DefaultProduceTopic(w.topic), kgo.ProducerBatchCompression(w.kind.codec))...)
 }
 
 // record returns a record whose text compresses somewhat, sometimes with headers, or without key or value.
@@ -140,7 +142,7 @@ func (w *writer) small() error {
 // transactions writes some that are committed and some that are aborted, the last one too.
 func (w *writer) transactions() error {
 	const each = 50_000
-	client, err := w.client(kgo.TransactionalID(w.topic))
+	client, err := w.client(kgo.TransactionalID(w.topic), kgo.TransactionTimeout(node.Deadline))
 	if err != nil {
 		return err
 	}
