@@ -58,7 +58,6 @@ var attacks = map[string]attack{
 	scramKind:       {act: (*attacker).guessScram, guesses: true},
 	secureKind:      {act: (*attacker).guessSecure, guesses: true},
 	secureScramKind: {act: (*attacker).guessSecureScram, guesses: true},
-	patientKind:     {act: (*attacker).guess},
 }
 
 // turn waits for the next deed; false at the end of the assault. The first comes after a random part of the

@@ -10,14 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Attacks on logins. Each attempt has a connection of its own. All but the last kind begin their attempts at a fixed
-// rate and do not wait for answers.
+// Attacks on logins. Each attempt has a connection of its own. Attempts begin at a fixed rate and do not wait for
+// each other.
 const (
 	plainKind       = "PLAIN"
 	scramKind       = "SCRAM"
 	secureKind      = "TLS" // with PLAIN
 	secureScramKind = "TLS with SCRAM"
-	patientKind     = "PLAIN, one attempt after the other"
 )
 
 // guess tries a password with PLAIN. The deed is done when the broker has it.

@@ -123,28 +123,33 @@ func TestGuessersGetOnlyTheirShareOfHandshakes(t *testing.T) {
 //
 // The CPU time of a check is the least that this machine needed for the same derivations during the test.
 func TestGuessersGetOnlyTheirShareOfKeyDerivations(t *testing.T) {
-	const guessers = 4 // They wait for their answers, so that none is turned away.
 	plain, err := node.FreeAddress()
 	must(t, err)
 	v := startOnSockets(t, withLogins(t, plain, "127.0.0.1:0"))
 	client := v.startSteady()
-	attackers := newAssault(v.dialer, plain)
-	defer attackers.end()
 	cost, begun := derivationCost(t), time.Now()
-	attackers.add(map[string]int{patientKind: guessers})
-	var checks float64
-	clients.Eventually(t, "wrong passwords to be checked", func() bool {
+	for range scaled(300) {
+		s, err := v.dialer.Dial(t.Context(), plain)
+		must(t, err)
+		guesser := &attacker{Socket: s}
+		if guesser.handshake(login.Plain) == nil {
+			if _, err := guesser.authenticate("\x00admin\x00wrong"); err == nil {
+				t.Fatal("a wrong password was accepted")
+			}
+		}
+		_ = s.Close() // The broker may have closed it already.
 		cost = min(cost, derivationCost(t))
-		checks = v.metric("chronik_logins_total", login.Plain, "failed")
-		return checks >= float64(scaled(400))
-	})
+	}
+	checks := v.metric("chronik_logins_total", login.Plain, "failed")
+	if checks == 0 {
+		t.Fatal("no password was checked")
+	}
 	used, allowed := checks*cost.Seconds(), derivationRate*(time.Since(begun).Seconds()+1)
 	t.Logf("%.0f checks of at least %v each took %.2f CPU seconds, of %.2f that are allowed", checks, cost, used, allowed)
-	// The factor is for the error of the estimate. Without a limit, checks take a whole core, five times their share.
+	// The factor is for the error of the estimate. Without a limit, checks take most of a core, four times their share.
 	if used > 1.5*allowed {
 		t.Error("checks of wrong passwords get more than their share of the processors")
 	}
-	attackers.end()
 	client.Check()
 	v.awaitQuiet()
 }

@@ -44,7 +44,8 @@ func StartSteady(t testing.TB, dial Dialer, address string, pause time.Duration)
 		t.Cleanup(client.Close)
 		return client
 	}
-	producer := connect(kgo.AllowAutoTopicCreation(), kgo.ProducerLinger(0), kgo.DefaultProduceTopic(SteadyTopic))
+	producer := connect(kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(-1), kgo.ProducerLinger(0),
+		kgo.DefaultProduceTopic(SteadyTopic))
 	consumer := connect(kgo.ConsumeTopics(SteadyTopic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.AllowAutoTopicCreation(), kgo.FetchMaxWait(200*time.Millisecond))
 	t.Cleanup(func() {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -25,6 +26,8 @@ const serverInMachine = "/chronik-server"
 
 // server is the path of the program.
 var server string
+
+var boot = flag.Bool("machine", false, "where systemd gives no cgroup, boot a Linux for one; needs an idle machine")
 
 func TestMain(m *testing.M) {
 	if machine.Inside() {

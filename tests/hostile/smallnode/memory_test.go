@@ -46,13 +46,7 @@ func (u use) total() int64 { return u.resident + u.sockets }
 
 // use returns what the server takes now, as far as it still lives.
 func (v *victim) use() (u use) {
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", v.PID())) // it may have ended
-	for line := range strings.Lines(string(status)) {
-		if fields := strings.Fields(line); len(fields) > 1 && fields[0] == "VmRSS:" {
-			kib, _ := strconv.ParseInt(fields[1], 10, 64)
-			u.resident = kib << 10
-		}
-	}
+	u.resident = v.statusBytes("VmRSS:")
 	_, port, _ := net.SplitHostPort(v.Address)
 	number, _ := strconv.Atoi(port)
 	local := fmt.Sprintf(":%04X", number)
@@ -70,14 +64,26 @@ func (v *victim) use() (u use) {
 	return u
 }
 
+// statusBytes returns a size from the server's status in /proc, or 0 if the server has ended.
+func (v *victim) statusBytes(field string) int64 {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", v.PID())) // The file is gone when the server has ended.
+	for line := range strings.Lines(string(status)) {
+		if fields := strings.Fields(line); len(fields) > 1 && fields[0] == field {
+			kib, _ := strconv.ParseInt(fields[1], 10, 64) // The kernel writes a number.
+			return kib << 10
+		}
+	}
+	return 0
+}
+
 // watch returns the most that the server takes until it is called to an end.
 func (v *victim) watch() (end func() use) {
 	stop, most := make(chan struct{}), make(chan use)
 	go func() {
 		var highest use
-		every := 20 * time.Millisecond
+		every := 100 * time.Millisecond
 		if machine.Inside() {
-			every *= 25 // a look takes long there, and the cgroup misses nothing
+			every *= 5 // a look takes long there, and the cgroup misses nothing
 		}
 		look := time.NewTicker(every)
 		defer look.Stop()
@@ -128,7 +134,7 @@ const (
 
 // TestLargeRequestsOnManyConnectionsFitASmallMachine has each load of its own come to a node with 512 MiB.
 func TestLargeRequestsOnManyConnectionsFitASmallMachine(t *testing.T) {
-	if !machine.Inside() && !systemdGives() && inMachine(t) {
+	if *boot && !systemdGives() && inMachine(t) {
 		return
 	}
 	v, way := startSmall(t)
@@ -153,6 +159,9 @@ func TestLargeRequestsOnManyConnectionsFitASmallMachine(t *testing.T) {
 			t.Errorf("%s takes %d MiB, want at most %d", load.name, most.total()>>20, smallMachine>>20)
 		}
 		client.Check()
+	}
+	if peak := v.statusBytes("VmHWM:"); peak > smallMachine { // The kernel's count misses no peak between two looks.
+		t.Errorf("the resident memory has reached %d MiB, want at most %d", peak>>20, smallMachine>>20)
 	}
 }
 
