@@ -72,7 +72,7 @@ func TestClientsDoNotNoticeThatCertificatesAreExchanged(t *testing.T) {
 	}
 	steady, passing := &witness{seen: map[string]bool{}}, &witness{seen: map[string]bool{}}
 	lasting, err := kgo.NewClient(options(steady, kgo.DefaultProduceTopic("orders"), kgo.ConsumeTopics("orders"),
-		kgo.AllowAutoTopicCreation(), kgo.MetadataMinAge(50*time.Millisecond),
+		kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(-1), kgo.MetadataMinAge(50*time.Millisecond),
 		kgo.ConnIdleTimeout(15*time.Minute), // it closes connections that it does not use after 20 s
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))...)
 	if err != nil {

@@ -16,7 +16,8 @@ import (
 func clientOf(t testing.TB, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	client, err := kgo.NewClient(append([]kgo.Opt{
-		kgo.SeedBrokers(open), kgo.MetadataMinAge(100 * time.Millisecond), kgo.RequestTimeoutOverhead(node.Deadline),
+		kgo.SeedBrokers(open), kgo.MetadataMinAge(100 * time.Millisecond), kgo.UnknownTopicRetries(-1),
+		kgo.RequestTimeoutOverhead(node.Deadline),
 	}, options...)...)
 	if err != nil {
 		t.Fatal(err)

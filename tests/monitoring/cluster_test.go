@@ -86,7 +86,8 @@ func start(t *testing.T, network broker.Network, silence time.Duration, free fun
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9) // later ones name topics by id
 	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.MaxVersions(versions),
-		kgo.Dialer(network.DialContext), kgo.MetadataMinAge(100*time.Millisecond), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		kgo.Dialer(network.DialContext), kgo.MetadataMinAge(100*time.Millisecond), kgo.UnknownTopicRetries(-1),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -131,7 +131,7 @@ func TestARestartedNodeIsReadyWhenItHasCaughtUp(t *testing.T) {
 	c := startCluster(ctx, t)
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.options[0].Address, c.options[1].Address, c.options[2].Address),
 		kgo.DefaultProduceTopic("orders"), kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.MetadataMinAge(100*time.Millisecond))
+		kgo.UnknownTopicRetries(-1), kgo.MetadataMinAge(100*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}

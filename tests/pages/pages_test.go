@@ -99,7 +99,7 @@ func (b *books) check(after string) {
 	defer cancel()
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.world.serving()...), kgo.AllowAutoTopicCreation(),
 		kgo.DefaultProduceTopic(topic), kgo.ConsumeTopics(topic), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
-		kgo.ProducerLinger(0), kgo.MetadataMinAge(100*time.Millisecond))
+		kgo.ProducerLinger(0), kgo.UnknownTopicRetries(-1), kgo.MetadataMinAge(100*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
