@@ -136,7 +136,7 @@ func (c *campaign) run(count int) {
 	if c.done < count && !c.t.Failed() {
 		c.t.Errorf("got %d crashes, want %d: nothing is hit any more", c.done, count)
 	}
-	for range mostIdle { // a short run may have measured too little
+	for range 4 * mostIdle { // a short run may have measured too little
 		if c.t.Failed() || !c.table.lacksTimes() {
 			break
 		}

@@ -33,8 +33,9 @@ func TestCrashDoesNotHoldUpAStop(t *testing.T) {
 			"broker/listener-kafka", "broker/partitions", "broker/partitions/**", "broker/metadata", "broker/groups",
 			"broker/local",
 		}
-		n, hit, slowest := w.nodes[0], 0, time.Duration(0)
-		for range stops {
+		n, done, hit, slowest := w.nodes[0], 0, 0, time.Duration(0)
+		// Most faults wait for a message that a stop does not bring, so the test goes on until enough have struck.
+		for ; done < stops || hit < stops/10 && done < 10*stops; done++ {
 			fault := kit.Fault{
 				Path: parts[random.IntN(len(parts))], Nth: 1 + random.IntN(6), Step: 1 + random.IntN(8),
 				Point: []kit.Point{kit.Before, kit.Middle, kit.After}[random.IntN(3)],
@@ -53,9 +54,9 @@ func TestCrashDoesNotHoldUpAStop(t *testing.T) {
 			n.faults.Clear()
 			n.start()
 		}
-		t.Logf("%d of %d stops had a crash; the slowest took %v", hit, stops, slowest)
+		t.Logf("%d of %d stops had a crash; the slowest took %v", hit, done, slowest)
 		if hit < stops/10 {
-			t.Errorf("%d of %d stops had a crash, want more", hit, stops)
+			t.Errorf("%d of %d stops had a crash, want %d", hit, done, stops/10)
 		}
 	})
 }

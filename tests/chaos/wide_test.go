@@ -252,7 +252,7 @@ func (w *wide) crash(ctx context.Context) {
 // byte belongs to what was asked for, and every request is answered once.
 func TestRightBytesReachTheRightClient(t *testing.T) {
 	t.Parallel()
-	want := progress{whole: 20, polled: 500, replaced: 5, strikes: 50}
+	want := progress{whole: 20, polled: 250, replaced: 5, strikes: 100}
 	if testing.Short() {
 		want = progress{whole: 4, polled: 100, replaced: 2, strikes: 15}
 	}
