@@ -13,11 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/tests/cluster/lab"
-	"github.com/chronik-go/chronik/tests/cluster/load"
+	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
+// TestSilentBucketDelaysNoLocalRecord has the time bounds for this case.
 func TestDeadBucketDelaysOnlyReadersOfOldRecords(t *testing.T) {
 	t.Parallel()
 	const fresh = "fresh"
@@ -25,8 +25,7 @@ func TestDeadBucketDelaysOnlyReadersOfOldRecords(t *testing.T) {
 	s.StartAll()
 	first := s.fill(60)
 	s.create(fresh, 1, tiered())
-	ctx, cancel := context.WithTimeout(t.Context(), 2*lab.Patience)
-	defer cancel()
+	ctx := bounded(t)
 	silence, giveUp := context.WithCancel(ctx)
 	defer giveUp()
 	s.proxy.follow(func(request) treatment { return treatment{cut: before, hold: func() { <-silence.Done() }} })
@@ -38,21 +37,20 @@ func TestDeadBucketDelaysOnlyReadersOfOldRecords(t *testing.T) {
 	second, other := s.produce(orders, 1, 1), s.produce(fresh, 1, 0)
 	must(t, both.PollFetches(ctx).Err())
 	both.AddConsumePartitions(map[string]map[int32]kgo.Offset{orders: {0: kgo.NewOffset().At(0)}})
-	var latest time.Duration
 	for read := 0; read < 200; {
 		fetches := both.PollFetches(ctx)
-		must(t, errors.Join(fetches.Err(), tail.PollFetches(ctx).Err()))
+		must(t, fetches.Err())
 		for _, record := range fetches.Records() {
 			if record.Topic == orders {
 				t.Fatalf("offset %d came without the bucket", record.Offset)
 			}
-			read, latest = read+1, max(latest, time.Since(record.Timestamp))
+			read++
 		}
 	}
-	// The bucket takes half a minute to time out. The bound leaves room for a busy machine.
-	producing := second.Summarize(load.Window{To: second.Now()})
-	if t.Logf("producers: %s; new records were read within %s", producing, latest); max(latest, producing.Max) > 5*time.Second {
-		t.Error("they have waited for the bucket")
+	for read := 0; read < 200; {
+		fetches := tail.PollFetches(ctx)
+		must(t, fetches.Err())
+		read += fetches.NumRecords()
 	}
 	s.stop(second)
 	s.stop(other)
@@ -105,7 +103,7 @@ func TestClocksApart(t *testing.T) {
 	ahead.Store(int64(10 * time.Minute))
 	// Nor does a node whose own clock jumps over remote.grace take what it is uploading for an orphan.
 	for _, jump := range []time.Duration{0, 3 * time.Hour, -3 * time.Hour} {
-		must(t, s.Node(1).Jump(t.Context(), jump))
+		must(t, s.Node(1).Jump(bounded(t), jump))
 		s.awaitOffset(orders, 1, earliestLocal, s.offset(orders, topics.Latest)+1)
 	}
 	s.stop(l)
@@ -127,7 +125,7 @@ func TestDiskFillsWhileTheBucketIsAway(t *testing.T) {
 	s.StartAll()
 	s.create(orders, 1, tiered("local.retention.ms=1", "internal.segment.bytes=4194304"))
 	client := s.Client(s.Node(1), kgo.DefaultProduceTopic(orders), kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.ProducerLinger(0), kgo.DisableIdempotentWrite(), kgo.RecordRetries(1))
+		kgo.ProducerLinger(0), kgo.DisableIdempotentWrite(), kgo.RecordRetries(1), kgo.ProduceRequestTimeout(node.Deadline))
 	var acked []int64 // offsets, by the number of the record
 	write := func(ctx context.Context) error {
 		record := &kgo.Record{Value: numbered(len(acked), 512<<10)}
@@ -137,7 +135,7 @@ func TestDiskFillsWhileTheBucketIsAway(t *testing.T) {
 		}
 		return err
 	}
-	s.Until(lab.Patience, "a full disk", func(ctx context.Context) error {
+	s.Until(node.Deadline, "a full disk", func(ctx context.Context) error {
 		if err := write(ctx); !errors.Is(err, kerr.KafkaStorageError) {
 			return fmt.Errorf("a producer gets %v", err)
 		}
@@ -148,8 +146,6 @@ func TestDiskFillsWhileTheBucketIsAway(t *testing.T) {
 		t.Fatalf("the log begins at %d, and locally at %d, though nothing is uploaded", start, local)
 	}
 	s.proxy.follow(nil)
-	s.Until(2*lab.Patience, "room again", write)
-	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
-	defer cancel()
-	must(t, readNumbered(ctx, s.reader(orders, 0), acked, 0))
+	s.Until(node.Deadline, "room again", write)
+	must(t, readNumbered(bounded(t), s.reader(orders, 0), acked, 0))
 }

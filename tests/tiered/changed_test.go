@@ -21,6 +21,7 @@ import (
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
@@ -52,8 +53,8 @@ func (s *site) segments(name string) (segments []stored) {
 		if id, suffix, _ := archive.Parse(object.Name); suffix == archive.SuffixIndex {
 			one := stored{name: strings.TrimSuffix(object.Name, suffix), base: int64(id.Base)}
 			var logErr, indexErr error
-			one.log, logErr = s.bucket.Read(s.t.Context(), one.name+archive.SuffixLog, 1<<30)
-			one.index, indexErr = s.bucket.Read(s.t.Context(), object.Name, 1<<30)
+			one.log, logErr = s.bucket.Read(bounded(s.t), one.name+archive.SuffixLog, 1<<30)
+			one.index, indexErr = s.bucket.Read(bounded(s.t), object.Name, 1<<30)
 			must(s.t, errors.Join(logErr, indexErr))
 			segments = append(segments, one)
 		}
@@ -64,8 +65,8 @@ func (s *site) segments(name string) (segments []stored) {
 // replace overwrites the objects of a segment behind the back of the cluster.
 func (s *site) replace(name string, log, index []byte) {
 	s.t.Helper()
-	must(s.t, weed.overwrite(s.t.Context(), s.prefix+"/"+name+archive.SuffixLog, log))
-	must(s.t, weed.overwrite(s.t.Context(), s.prefix+"/"+name+archive.SuffixIndex, index))
+	must(s.t, weed.overwrite(bounded(s.t), s.prefix+"/"+name+archive.SuffixLog, log))
+	must(s.t, weed.overwrite(bounded(s.t), s.prefix+"/"+name+archive.SuffixIndex, index))
 }
 
 // forget starts the only node again, without what it has read from the bucket.
@@ -81,7 +82,7 @@ func (s *site) awaitRefusal(what string, offset int64) {
 	s.t.Helper()
 	client := s.Client(s.Node(1), kgo.MaxVersions(kversion.V2_8_0())) // which names topics by their names
 	defer client.Close()
-	s.Until(lab.Patience, "a refusal of "+what, func(ctx context.Context) error {
+	s.Until(node.Deadline, "a refusal of "+what, func(ctx context.Context) error {
 		records, err := fetch(ctx, client, offset)
 		if len(records) > 0 || errors.Is(err, kerr.OffsetOutOfRange) {
 			s.t.Fatalf("%s: got %d bytes and %v", what, len(records), err)
@@ -134,10 +135,10 @@ func TestWhatIsChangedOrGoneIsNeverServed(t *testing.T) {
 	}
 	s.verify(l) // it heals without a restart
 
-	objects, err := s.bucket.List(t.Context(), "")
+	objects, err := s.bucket.List(bounded(t), "")
 	must(t, err)
 	for _, object := range objects {
-		must(t, s.bucket.Remove(t.Context(), object.Name))
+		must(t, s.bucket.Remove(bounded(t), object.Name))
 	}
 	s.forget()
 	s.awaitRefusal("an emptied bucket", 0)
@@ -169,7 +170,7 @@ func TestSecondClusterOnAPrefixIsRefused(t *testing.T) {
 func TestWhatNothingRefersToGoesAfterTheGrace(t *testing.T) {
 	t.Parallel()
 	const deleted = "deleted"
-	s, ctx := newSite(t, troubled(1)), t.Context()
+	s := newSite(t, troubled(1))
 	s.StartAll()
 	s.create(deleted, 1, tiered())
 	doomed := s.produce(deleted, 1, 0)
@@ -180,7 +181,7 @@ func TestWhatNothingRefersToGoesAfterTheGrace(t *testing.T) {
 	_, belowCluster, _ := strings.Cut(model, "/")
 	foreign := []string{path.Dir(model) + "/notes.txt", "another/" + belowCluster + archive.SuffixLog}
 	for _, name := range foreign {
-		must(t, s.bucket.Put(ctx, name, bucket.BodyOf([]byte("not of this cluster"))))
+		must(t, s.bucket.Put(bounded(t), name, bucket.BodyOf([]byte("not of this cluster"))))
 	}
 
 	// The answer to the last request of one upload is lost, so the node makes another and leaves two orphans.
@@ -204,9 +205,9 @@ func TestWhatNothingRefersToGoesAfterTheGrace(t *testing.T) {
 		}
 		return treatment{}
 	})
-	must(t, topics.Delete(ctx, s.admin(), deleted))
+	must(t, topics.Delete(bounded(t), s.admin(), deleted))
 	second := s.produce(orders, 1, 1)
-	s.Until(lab.Patience, "the removal", func(context.Context) error {
+	s.Until(node.Deadline, "the removal", func(context.Context) error {
 		if left := s.objects(deleted); len(left) > 0 || removed.Load() < 2 {
 			return fmt.Errorf("%d objects of the deleted topic are left, and %d orphans removed", len(left), removed.Load())
 		}
@@ -214,8 +215,8 @@ func TestWhatNothingRefersToGoesAfterTheGrace(t *testing.T) {
 	})
 	s.stop(second)
 	for _, name := range foreign {
-		_, err := s.bucket.Read(ctx, name, 100)
-		must(t, errors.Join(err, s.bucket.Remove(ctx, name)))
+		_, err := s.bucket.Read(bounded(t), name, 100)
+		must(t, errors.Join(err, s.bucket.Remove(bounded(t), name)))
 	}
 	s.awaitTidy(orders)
 	s.verify(first, second)

@@ -1,9 +1,10 @@
 // Package tiered shows that no record is lost or changed on its way through a bucket.
 //
 // Real server processes use a real S3 server, SeaweedFS, through a proxy that cuts, delays, corrupts,
-// throttles and refuses, and that holds a chosen request while its sender is killed. install.sh gets
-// SeaweedFS; where it cannot, these tests say so and skip, and with CI=true they fail. Only the power is cut
-// in one process, on simulated disks with a folder for a bucket.
+// throttles and refuses, and that holds a chosen request while its sender is killed. install.sh installs
+// SeaweedFS into the user's cache directory, once. Where it cannot, these tests say so and skip, and with
+// CI=true they fail. Power loss and the time bounds are tested in this process, in virtual time, on
+// simulated disks with a folder for a bucket.
 //
 //	file             shows
 //	service_test     the real server does what storage/bucket takes S3 for
@@ -11,19 +12,21 @@
 //	kill_test        kill -9 at each step of upload and removal
 //	power_test       power loss at each file operation of them; -seed repeats a run, -seeds makes more
 //	away_test        a dead bucket, wrong keys, clocks apart, a disk that fills meanwhile
+//	silent_test      a bucket that answers nothing delays no producer and no reader of local records
 //	changed_test     objects that are changed or gone; two clusters on one prefix; what nothing refers to
 //	restore_test     a cluster that is destroyed under load and restored
-//	measure_test     all read back, the latency of producers, and the rate of reading against a bare client
+//	large_test       segments that are read in several parts
+//	bench_test       the latency of producers, and the rate of reading against a bare client
 //
-// The measurement is small unless it is given a size. From 1 GB on it fails when a figure misses its goal. It
-// needs a quiet machine, and room for the bytes and a third more in the temporary folder:
+// The benchmarks print their figures beside the goals. They are small unless they are given a size, and
+// need a quiet machine, and room for the bytes and a third more in the temporary folder:
 //
-//	go test -count=1 -timeout 0 -v -run TestMeasure ./tests/tiered -bytes 20000000000
+//	go test -timeout 0 -v -run '^$' -bench . -benchtime 1x ./tests/tiered -bytes 20000000000
 //
 // A real bucket takes neither processors nor disk from the node. With -apart this one takes as little as it
 // can, which tells what producers pay for tiering itself. It needs 2 GB in /dev/shm:
 //
-//	go test -count=1 -timeout 0 -v -run TestMeasureProducing ./tests/tiered -bytes 20000000000 -apart
+//	go test -timeout 0 -v -run '^$' -bench Producing -benchtime 1x ./tests/tiered -bytes 20000000000 -apart
 //
 // It has only tests; nothing imports it.
 package tiered

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
@@ -87,7 +88,7 @@ func TestBadWayToTheBucketLosesNothing(t *testing.T) {
 	committed := s.transact(rand.New(rand.NewPCG(seed, 2)), 120)
 	s.awaitOffset(orders, partitions, earliestLocal, 60)
 
-	gone := s.Node(s.AwaitInSync(lab.Patience, payments)[payments][0].Leader)
+	gone := s.Node(s.AwaitInSync(node.Deadline, payments)[payments][0].Leader)
 	gone.Kill() // others go on from what it has uploaded, and serve it
 	s.awaitOffset(orders, partitions, earliestLocal, slices.Max(s.awaitOffset(orders, partitions, topics.Latest, 0)))
 	s.awaitOffset(payments, 1, earliestLocal, 100)
@@ -95,7 +96,7 @@ func TestBadWayToTheBucketLosesNothing(t *testing.T) {
 	committed.check(t, s)
 	s.verify(l)
 	gone.Start()
-	s.AwaitPreferred(2*lab.Patience, orders, payments)
+	s.AwaitPreferred(node.Deadline, orders, payments)
 	committed.check(t, s)
 	s.verify(l)
 	must(t, w.spent("put"))
@@ -111,7 +112,7 @@ func TestWipedReplicaCopiesOnlyWhatIsLocal(t *testing.T) {
 	s.create(payments, 1, tiered())
 	committed := s.transact(rand.New(rand.NewPCG(seed(t), 0)), 200)
 	local := s.awaitOffset(payments, 1, earliestLocal, s.offset(payments, topics.Latest)-20)[0]
-	wiped := s.Node(s.AwaitInSync(lab.Patience, payments)[payments][0].Replicas[0])
+	wiped := s.Node(s.AwaitInSync(node.Deadline, payments)[payments][0].Replicas[0])
 	wiped.Kill()
 	wiped.Wipe()
 	s.proxy.follow(func(r request) treatment {
@@ -121,11 +122,11 @@ func TestWipedReplicaCopiesOnlyWhatIsLocal(t *testing.T) {
 		return treatment{}
 	})
 	wiped.Start()
-	s.AwaitInSync(lab.Patience, payments)
+	s.AwaitInSync(node.Deadline, payments)
 	if got := localBytes(t, wiped, payments+"-0"); got > 3*segmentBytes {
 		t.Errorf("it has copied %d bytes, and only the records from %d on are local", got, local)
 	}
-	s.AwaitPreferred(2*lab.Patience, payments)
+	s.AwaitPreferred(node.Deadline, payments)
 	s.proxy.follow(nil)
 	if got := s.offset(payments, topics.Earliest); got != 0 {
 		t.Errorf("with the new replica as its leader the log begins at %d", got)

@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
@@ -39,8 +41,7 @@ func (s *site) killAt(at step) *lab.Node {
 			<-killed
 		}}
 	})
-	ctx, cancel := context.WithTimeout(s.t.Context(), 2*lab.Patience)
-	defer cancel()
+	ctx := bounded(s.t)
 	select {
 	case id := <-reached:
 		s.Node(id).Kill()
@@ -71,11 +72,11 @@ func TestKillAtEachStepOfAnUpload(t *testing.T) {
 			l := s.produce(orders, 1, 0)
 			for _, at := range uploadSteps {
 				s.killAt(at).Start()
-				s.AwaitInSync(lab.Patience, orders)
+				s.AwaitInSync(node.Deadline, orders)
 			}
 			local := s.offset(orders, earliestLocal)
 			s.awaitOffset(orders, 1, earliestLocal, local+1)
-			leader := s.Node(s.AwaitInSync(lab.Patience, orders)[orders][0].Leader)
+			leader := s.Node(s.AwaitInSync(node.Deadline, orders)[orders][0].Leader)
 			leader.Kill() // as it removes local segments
 			leader.Start()
 			s.awaitOffset(orders, 1, earliestLocal, s.offset(orders, topics.Latest))
@@ -89,12 +90,12 @@ func TestKillAtEachStepOfAnUpload(t *testing.T) {
 // A leader that is replaced in the middle of an upload finishes it, after the next one has looked for orphans.
 func TestUploadOfAFormerLeaderIsRemoved(t *testing.T) {
 	t.Parallel()
-	s, ctx := newSite(t, lab.Options{Nodes: 3, Env: []string{"CHRONIK_REMOTE_GRACE=5s"}}), t.Context()
+	s := newSite(t, lab.Options{Nodes: 3, Env: []string{"CHRONIK_REMOTE_GRACE=5s"}})
 	s.StartAll()
 	s.create(orders, 1, tiered())
-	replicas := s.AwaitPreferred(lab.Patience, orders)[orders][0].Replicas
+	replicas := s.AwaitPreferred(node.Deadline, orders)[orders][0].Replicas
 	former, next := replicas[0], replicas[1]
-	held, release := context.WithCancel(ctx)
+	held, release := context.WithCancel(t.Context())
 	defer release()
 	s.proxy.follow(func(r request) treatment {
 		if r.node == former && r.operation == "put" && isSegment(r) {
@@ -102,10 +103,10 @@ func TestUploadOfAFormerLeaderIsRemoved(t *testing.T) {
 		}
 		return treatment{}
 	})
-	await := func(node int32, operation, suffix string) {
-		s.Until(lab.Patience, fmt.Sprintf("%s %s by node %d", operation, suffix, node), func(context.Context) error {
+	await := func(id int32, operation, suffix string) {
+		s.Until(node.Deadline, fmt.Sprintf("%s %s by node %d", operation, suffix, id), func(context.Context) error {
 			if s.proxy.count(func(r request) bool {
-				return r.node == node && r.operation == operation && isSegment(r) && strings.HasSuffix(r.path, suffix)
+				return r.node == id && r.operation == operation && isSegment(r) && strings.HasSuffix(r.path, suffix)
 			}) == 0 {
 				return errors.New("there is none")
 			}
@@ -117,7 +118,7 @@ func TestUploadOfAFormerLeaderIsRemoved(t *testing.T) {
 	must(t, s.Reassign(s.admin(), orders, map[int32][]int32{0: {next, former, replicas[2]}}))
 	var partitions kadm.TopicsSet
 	partitions.Add(orders, 0)
-	_, err := kadm.NewClient(s.admin()).ElectLeaders(ctx, kadm.ElectPreferredReplica, partitions)
+	_, err := kadm.NewClient(s.admin()).ElectLeaders(bounded(t), kadm.ElectPreferredReplica, partitions)
 	must(t, err)
 	await(next, "put", archive.SuffixIndex)
 	release()
@@ -152,16 +153,30 @@ func TestKillAtEachStepOfARemoval(t *testing.T) {
 	s.stop(l)
 	s.awaitTidy(brief)
 	s.verify(kept)
-	from, end := s.offset(brief, topics.Earliest), s.offset(brief, topics.Latest)
-	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
-	defer cancel()
-	for reader := s.reader(brief, from); from < end; {
+	for !s.readsWithoutGap(brief) {
+		t.Log("retention has moved the start of the log meanwhile")
+	}
+}
+
+// readsWithoutGap fails the test unless a topic has a record at every offset from its start to its end. It returns
+// false if retention has overtaken the reader.
+func (s *site) readsWithoutGap(name string) bool {
+	s.t.Helper()
+	next, end := s.offset(name, topics.Earliest), s.offset(name, topics.Latest)
+	ctx, reader := bounded(s.t), s.reader(name, next)
+	defer reader.Close()
+	for next < end {
 		fetches := reader.PollFetches(ctx)
-		must(t, fetches.Err())
+		if errors.Is(fetches.Err(), kerr.OffsetOutOfRange) && s.offset(name, topics.Earliest) > next {
+			return false
+		}
+		must(s.t, fetches.Err())
 		for _, record := range fetches.Records() {
-			if from++; record.Offset != from-1 {
-				t.Fatalf("got offset %d, want %d", record.Offset, from-1)
+			if record.Offset != next {
+				s.t.Fatalf("got offset %d, want %d", record.Offset, next)
 			}
+			next++
 		}
 	}
+	return true
 }

@@ -70,6 +70,7 @@ func kindOf(op vfs.Op) string {
 // story is a topic whose records are uploaded, removed locally, and then deleted in part. It outlives the node.
 type story struct {
 	disk, volume *vfs.Mem // of the node and of the bucket
+	onBucket     func()   // if set, it is called before each operation on the bucket
 	acked        []int64
 	deleting     bool // DeleteRecords was sent
 	deleted      bool // and acknowledged
@@ -202,10 +203,16 @@ func (s *story) boot(t *testing.T) *machine {
 	c.DataDir, c.Bind.Kafka, c.Bind.Metrics = "/data", "node:9092", config.Off
 	c.Storage.WALFileBytes, c.Storage.CheckpointBytes, c.Storage.ReserveBytes = 1<<20, 1<<20, 0
 	c.Remote.URL, c.Remote.Grace, c.Remote.BackupInterval = mountPoint, grace, config.Unlimited
+	volume := vfs.NewFaulty(s.volume, func(vfs.Op) error {
+		if s.onBucket != nil {
+			s.onBucket()
+		}
+		return nil
+	})
 	var err error
 	m.running, err = broker.Start(m.ctx, broker.Options{
 		Config: c, Network: m.network.Host("node"), Log: zerolog.New(m).Level(zerolog.InfoLevel),
-		FS: vfs.NewFaulty(vfs.Mount(s.disk, mountPoint, s.volume), m.inject),
+		FS: vfs.NewFaulty(vfs.Mount(s.disk, mountPoint, volume), m.inject),
 	})
 	must(t, err)
 	m.client = m.connect(kgo.ProducerBatchCompression(kgo.NoCompression()))

@@ -63,7 +63,7 @@ type proxy struct {
 	requests map[request]int // without their time
 }
 
-func newProxy(t *testing.T, server string) *proxy {
+func newProxy(t testing.TB, server string) *proxy {
 	p := &proxy{
 		server: server, requests: map[request]int{},
 		transport: &http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true},
@@ -73,7 +73,7 @@ func newProxy(t *testing.T, server string) *proxy {
 }
 
 // endpoint returns a new URL for a node.
-func (p *proxy) endpoint(t *testing.T, node int32) string {
+func (p *proxy) endpoint(t testing.TB, node int32) string {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { p.serve(node, w, r) }))
 	t.Cleanup(func() {
 		p.follow(nil)

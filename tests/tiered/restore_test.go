@@ -12,13 +12,14 @@ import (
 
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/tests/cluster/lab"
+	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
 func TestDestroyedClusterComesBackWithAllThatWasUploaded(t *testing.T) {
 	t.Parallel()
 	const partitions, group, position = 3, "billing", 7
-	old, ctx := newSite(t, lab.Options{Nodes: 3}), t.Context()
+	old := newSite(t, lab.Options{Nodes: 3})
 	old.StartAll()
 	old.create(orders, partitions, tiered())
 	old.create(payments, 1, tiered())
@@ -27,7 +28,7 @@ func TestDestroyedClusterComesBackWithAllThatWasUploaded(t *testing.T) {
 	old.awaitOffset(orders, partitions, latestTiered, position)
 	var positions kadm.Offsets
 	positions.AddOffset(orders, 1, position, -1)
-	must(t, kadm.NewClient(old.admin()).CommitAllOffsets(ctx, group, positions))
+	must(t, kadm.NewClient(old.admin()).CommitAllOffsets(bounded(t), group, positions))
 	old.command("backup")
 	old.awaitOffset(payments, 1, latestTiered, 60)
 	noted := old.awaitOffset(orders, partitions, latestTiered, slices.Max(old.awaitOffset(orders, partitions, topics.Latest, 0)))
@@ -36,7 +37,7 @@ func TestDestroyedClusterComesBackWithAllThatWasUploaded(t *testing.T) {
 	for _, n := range slices.DeleteFunc(slices.Clone(old.Nodes), func(n *lab.Node) bool { return n == first }) {
 		n.Kill()
 	}
-	l.Close()
+	old.abandon(l)
 	for _, n := range old.Nodes {
 		n.Wipe()
 	}
@@ -45,7 +46,7 @@ func TestDestroyedClusterComesBackWithAllThatWasUploaded(t *testing.T) {
 	s.StartAll()
 	uploaded, uploadedPayments := s.uploadedEnds(orders, partitions), s.uploadedEnds(payments, 1)[0]
 	t.Log(s.command("restore", "--from", s.url(), "--yes"))
-	s.AwaitInSync(lab.Patience, orders, payments)
+	s.AwaitInSync(node.Deadline, orders, payments)
 	if ends := s.awaitOffset(orders, partitions, topics.Latest, 0); !slices.Equal(ends, uploaded) {
 		t.Fatalf("the partitions end at %d, and they were uploaded up to %d", ends, uploaded)
 	}
@@ -56,7 +57,7 @@ func TestDestroyedClusterComesBackWithAllThatWasUploaded(t *testing.T) {
 		}
 	}
 	t.Logf("%d records were acknowledged, and %d of them not uploaded", l.Acked(), lost)
-	restored, err := kadm.NewClient(s.admin()).FetchOffsets(ctx, group)
+	restored, err := kadm.NewClient(s.admin()).FetchOffsets(bounded(t), group)
 	if got, _ := restored.Lookup(orders, 1); err != nil || got.At != position {
 		t.Errorf("the group is at %d, %v; want %d", got.At, err, position)
 	}

@@ -32,7 +32,7 @@ var apart = flag.Bool("apart", false, "keep the S3 server out of the node's way,
 	"its files are in memory, and it gets only the processor time that is left")
 
 func TestMain(m *testing.M) {
-	_ = flag.Set("test.parallel", "3") // most of the time goes by in waiting; the command line still wins
+	_ = flag.Set("test.parallel", "6") // most of the time goes by in waiting; the command line still wins
 	os.Exit(node.Main(&binary, func() int {
 		defer weed.stop()
 		return m.Run()
@@ -59,7 +59,7 @@ type seaweed struct {
 var errNotInstalled = errors.New("SeaweedFS cannot be installed")
 
 // need starts the server if no test has yet.
-func (w *seaweed) need(t *testing.T) {
+func (w *seaweed) need(t testing.TB) {
 	t.Helper()
 	w.once.Do(func() { w.err = w.start() })
 	if errors.Is(w.err, errNotInstalled) && os.Getenv("CI") != "true" {
@@ -103,7 +103,7 @@ func (w *seaweed) start() (err error) {
 	if w.Client, err = w.clientOf(w.address); err != nil {
 		return err
 	}
-	if err := lab.Poll(context.Background(), 2*lab.Patience, w.serves); err != nil {
+	if err := lab.Poll(context.Background(), node.Deadline, w.serves); err != nil {
 		said, _ := os.ReadFile(log.Name()) // the first error is the one to tell
 		return fmt.Errorf("SeaweedFS does not serve: %w\n%s", err, said[max(0, len(said)-4000):])
 	}

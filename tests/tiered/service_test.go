@@ -14,7 +14,7 @@ import (
 // The tests of storage/bucket have a mock. What they take S3 for is true of a real server.
 func TestRealServerKeepsThePromisesOfABucket(t *testing.T) {
 	t.Parallel()
-	s, ctx := newSite(t, lab.Options{}), t.Context()
+	s, ctx := newSite(t, lab.Options{}), bounded(t)
 	b, data := s.bucket, numbered(1, 1<<20)
 	const name = "a/b+c %41/x.log"
 	must(t, b.Put(ctx, name, bucket.BodyOf(data)))

@@ -22,6 +22,7 @@ import (
 	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 	"github.com/chronik-go/chronik/tests/cluster/load"
+	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
@@ -30,6 +31,7 @@ var firstSeed = flag.Uint64("seed", 0, "seed of the random choices; 0: drawn")
 const (
 	orders       = "orders"
 	segmentBytes = 256 << 10
+	recordBytes  = 16 << 10
 	grace        = 2 * time.Second
 )
 
@@ -39,22 +41,24 @@ const earliestLocal, latestTiered = -4, -5
 // site is a cluster with a prefix in the bucket, and the proxy between them.
 type site struct {
 	*lab.Cluster
-	t      *testing.T
+	t      testing.TB
 	prefix string
 	proxy  *proxy
 	bucket bucket.Bucket // not through the proxy
+
+	pressures map[*load.Load]*backpressure
 }
 
 // newSite prepares a cluster with a new prefix.
-func newSite(t *testing.T, options lab.Options) *site {
+func newSite(t testing.TB, options lab.Options) *site {
 	t.Helper()
 	return newSiteAt(t, t.Name()+"-"+cryptorand.Text()[:6], options)
 }
 
-func newSiteAt(t *testing.T, prefix string, options lab.Options) *site {
+func newSiteAt(t testing.TB, prefix string, options lab.Options) *site {
 	t.Helper()
 	weed.need(t)
-	s := &site{t: t, prefix: prefix, proxy: newProxy(t, weed.address)}
+	s := &site{t: t, prefix: prefix, proxy: newProxy(t, weed.address), pressures: map[*load.Load]*backpressure{}}
 	var err error
 	s.bucket, err = bucket.Open(bucket.Options{
 		URL: s.url(), Endpoint: "http://" + weed.address, AccessKey: accessKey, SecretKey: weed.secret,
@@ -65,16 +69,21 @@ func newSiteAt(t *testing.T, prefix string, options lab.Options) *site {
 		endpoints = append(endpoints, s.proxy.endpoint(t, id+1))
 	}
 	options.Binary = binary
+	deadline := node.Deadline.String()
 	options.Env = append([]string{
 		"CHRONIK_REMOTE_URL=" + s.url(), "CHRONIK_REMOTE_ACCESS_KEY=" + accessKey, "CHRONIK_REMOTE_SECRET_KEY=" + weed.secret,
 		"CHRONIK_REMOTE_GRACE=" + grace.String(), "CHRONIK_REMOTE_CACHE_BYTES=32MiB",
 		"CHRONIK_LOG_RETENTION_CHECK_INTERVAL=500ms",
-		"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_STORAGE_WAL_FILE_BYTES=8MiB", "CHRONIK_TOPICS_AUTO_CREATE=false",
-		"CHRONIK_GROUPS_OFFSETS_PARTITIONS=1", "CHRONIK_TRANSACTIONS_STATE_PARTITIONS=1", "CHRONIK_LIMITS_PEER_SILENCE=2s",
+		"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB", "CHRONIK_TOPICS_AUTO_CREATE=false",
+		"CHRONIK_GROUPS_OFFSETS_PARTITIONS=1", "CHRONIK_TRANSACTIONS_STATE_PARTITIONS=1",
+		// A slow machine must not reach a time limit of the node. A killed node is noticed by its closed connections.
+		"CHRONIK_LIMITS_PEER_SILENCE=" + deadline, "CHRONIK_LIMITS_PRODUCE_TIME=" + deadline,
+		"CHRONIK_LIMITS_REQUEST_TIME=" + deadline, "CHRONIK_LIMITS_DRAIN_TIME=" + deadline,
+		"CHRONIK_LIMITS_HOLD_TIME=unlimited",
 	}, options.Env...)
 	// Nodes are killed, and the machine is busy.
 	options.Warnings = append(options.Warnings, `^(link is down|cannot connect to node|cannot allocate producer ids)$`,
-		`^broker could not register`, `^disk (is slow to sync|sync has finished)`, `^actor is slow to handle a message$`)
+		`^broker could not register`, `^disk (is slow to sync|sync has finished)`)
 	s.Cluster = lab.New(t, options)
 	for i, n := range s.Nodes {
 		n.Env = []string{"CHRONIK_REMOTE_ENDPOINT=" + endpoints[i]}
@@ -109,22 +118,24 @@ func (s *site) create(name string, partitions int32, configs map[string]string) 
 	s.t.Helper()
 	client := s.admin()
 	defer client.Close()
-	must(s.t, topics.CreateReplicated(s.t.Context(), client, name, partitions, int16(len(s.Nodes)), configs))
-	s.AwaitInSync(lab.Patience, name)
+	must(s.t, topics.CreateReplicated(bounded(s.t), client, name, partitions, int16(len(s.Nodes)), configs))
+	s.AwaitInSync(node.Deadline, name)
 }
 
-// produce starts a load of about a megabyte a second.
+// produce starts a load of a megabyte a second, or less while the uploads are behind.
 func (s *site) produce(name string, partitions int32, first uint32) *load.Load {
 	s.t.Helper()
+	pressure := newBackpressure(s.proxy)
 	options := func(seed string) []kgo.Opt {
-		return append(s.Impatient(seed), kgo.ProducerBatchMaxBytes(segmentBytes/2))
+		return append(s.Impatient(seed), kgo.ProducerBatchMaxBytes(segmentBytes/2), kgo.WithHooks(pressure))
 	}
 	l, err := load.Start(load.Options{
 		Topic: name, Partitions: partitions, Seeds: []string{s.Running()[0].Kafka}, Impatient: options,
-		Rate: 60, Bytes: 16 << 10, First: first,
+		Rate: 60, Bytes: recordBytes, First: first,
 	})
 	must(s.t, err)
-	s.t.Cleanup(l.Close)
+	s.pressures[l] = pressure
+	s.t.Cleanup(func() { s.abandon(l) })
 	return l
 }
 
@@ -140,17 +151,20 @@ func (s *site) fill(records int64) *load.Load {
 
 func (s *site) stop(l *load.Load) {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), lab.Patience)
-	defer cancel()
-	must(s.t, l.Stop(ctx))
+	s.pressures[l].release()
+	must(s.t, l.Stop(bounded(s.t)))
+}
+
+// abandon ends a load without waiting for its last records.
+func (s *site) abandon(l *load.Load) {
+	s.pressures[l].release()
+	l.Close()
 }
 
 // verify reads a topic from its start and compares it with what its loads had acknowledged.
 func (s *site) verify(loads ...*load.Load) {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), 2*lab.Patience)
-	defer cancel()
-	must(s.t, load.Verify(ctx, s.Running()[0].Kafka, loads...))
+	must(s.t, load.Verify(bounded(s.t), s.Running()[0].Kafka, loads...))
 }
 
 // reader returns a client that reads the first partition of a topic from an offset on, and from no other.
@@ -164,7 +178,7 @@ func (s *site) awaitOffset(name string, partitions int32, kind, least int64) (of
 	s.t.Helper()
 	client := s.admin()
 	defer client.Close()
-	s.Until(2*lab.Patience, fmt.Sprintf("offset %d of %s at %d", kind, name, least), func(ctx context.Context) (err error) {
+	s.Until(node.Deadline, fmt.Sprintf("offset %d of %s at %d", kind, name, least), func(ctx context.Context) (err error) {
 		if offsets, err = topics.Offsets(ctx, client, name, partitions, kind); err == nil && slices.Min(offsets) < least {
 			err = fmt.Errorf("they are %d", offsets)
 		}
@@ -183,7 +197,7 @@ func (s *site) offset(name string, kind int64) int64 {
 func (s *site) awaitLog(words string) {
 	s.t.Helper()
 	wanted := regexp.MustCompile(words)
-	s.Until(2*lab.Patience, "a line of the log", func(context.Context) error {
+	s.Until(node.Deadline, "a line of the log", func(context.Context) error {
 		for _, n := range s.Nodes {
 			for _, entry := range n.Entries() {
 				if strings.Contains(entry.Line, weed.secret) {
@@ -207,7 +221,7 @@ func objectsOf(ctx context.Context, b bucket.Bucket, name string) ([]bucket.Obje
 
 func (s *site) objects(name string) []bucket.Object {
 	s.t.Helper()
-	objects, err := objectsOf(s.t.Context(), s.bucket, name)
+	objects, err := objectsOf(bounded(s.t), s.bucket, name)
 	must(s.t, err)
 	return objects
 }
@@ -236,7 +250,7 @@ func tidy(objects []bucket.Object, start int64) error {
 // awaitTidy returns when the bucket has nothing of a topic but its segments. All partitions begin where the first does.
 func (s *site) awaitTidy(name string) {
 	s.t.Helper()
-	s.Until(lab.Patience+10*grace, "only the segments of "+name+" in the bucket", func(context.Context) error {
+	s.Until(node.Deadline, "only the segments of "+name+" in the bucket", func(context.Context) error {
 		start, folders := s.offset(name, topics.Earliest), map[string][]bucket.Object{}
 		for _, object := range s.objects(name) {
 			folders[path.Dir(object.Name)] = append(folders[path.Dir(object.Name)], object)
@@ -251,7 +265,7 @@ func (s *site) awaitTidy(name string) {
 }
 
 // localBytes is the size of a partition's segments on a node.
-func localBytes(t *testing.T, n *lab.Node, partition string) (size int64) {
+func localBytes(t testing.TB, n *lab.Node, partition string) (size int64) {
 	t.Helper()
 	files, err := n.Segments(partition)
 	must(t, err)
@@ -273,7 +287,14 @@ func seed(t *testing.T) uint64 {
 	return seed
 }
 
-func must(t *testing.T, err error) {
+// bounded returns a context for one step of a test, which ends if the step hangs.
+func bounded(t testing.TB) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

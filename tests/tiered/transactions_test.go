@@ -2,15 +2,12 @@ package tiered
 
 import (
 	"bytes"
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"github.com/chronik-go/chronik/tests/cluster/lab"
 )
 
 // payments is a topic of one partition that is written in transactions.
@@ -23,8 +20,7 @@ type ledger map[int64][]byte
 // half of the time.
 func (s *site) transact(random *rand.Rand, records int) ledger {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(s.t.Context(), 2*lab.Patience)
-	defer cancel()
+	ctx := bounded(s.t)
 	type writer struct {
 		*kgo.Client
 		open []*kgo.Record
@@ -69,8 +65,7 @@ func (l ledger) check(t *testing.T, s *site) {
 		last = max(last, offset)
 	}
 	for _, from := range []int64{0, last / 3, last / 2} {
-		ctx, cancel := context.WithTimeout(t.Context(), 2*lab.Patience)
-		defer cancel()
+		ctx := bounded(t)
 		client := s.reader(payments, from, kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(100*time.Millisecond))
 		for next := from; next <= last; {
 			fetches := client.PollFetches(ctx)

@@ -21,13 +21,14 @@ import (
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 	"github.com/chronik-go/chronik/tests/cluster/load"
+	"github.com/chronik-go/chronik/tests/node"
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
-var measuredBytes = flag.Int64("bytes", 120e6, "bytes that TestMeasureReading sends through a topic")
+var measuredBytes = flag.Int64("bytes", 120e6, "bytes that BenchmarkReading sends through a topic")
 
 const (
-	judgedFrom  = 1e9 // bytes; the figures of smaller runs are only printed
+	largeFrom   = 1e9 // bytes from which on a measurement uses large segments and long rounds
 	largeRecord = 100_000
 	// mostLocal is where the producer waits for uploads, so that the disk need not hold everything twice.
 	mostLocal = 500e6
@@ -43,7 +44,7 @@ type scale struct {
 }
 
 func scaleOf(bytes int64) scale {
-	if bytes < judgedFrom {
+	if bytes < largeFrom {
 		return scale{local: 10e6, segment: 8 << 20, rounds: 1, round: 2 * time.Second}
 	}
 	return scale{local: 200e6, segment: 64 << 20, rounds: 4, round: 20 * time.Second}
@@ -56,8 +57,8 @@ func (c scale) configs() map[string]string {
 }
 
 // measured starts one node with the usual settings, which reaches the S3 server directly, and returns the
-// environment with which it would go through the proxy. Measurements run before the tests that share the machine.
-func measured(t *testing.T) (s *site, throughProxy []string) {
+// environment with which it would go through the proxy.
+func measured(t testing.TB) (s *site, throughProxy []string) {
 	s = newSite(t, lab.Options{Nodes: 1, Env: []string{
 		"CHRONIK_REMOTE_CACHE_BYTES=1GiB", "CHRONIK_REMOTE_GRACE=1h", "CHRONIK_STORAGE_WAL_FILE_BYTES=64MiB",
 		"CHRONIK_LOG_RETENTION_CHECK_INTERVAL=5m",
@@ -69,23 +70,28 @@ func measured(t *testing.T) (s *site, throughProxy []string) {
 	return s, throughProxy
 }
 
-func TestMeasureProducing(t *testing.T) {
-	s, _ := measured(t)
+// BenchmarkProducing prints the p99 of producers with and without tiered storage. It makes one measurement,
+// whatever b.N is.
+func BenchmarkProducing(b *testing.B) {
+	s, _ := measured(b)
 	plain, uploading, tiered := s.latencies(scaleOf(*measuredBytes))
-	t.Logf("produce p99 with uploads alone: %s, %.2f x", load.Round(uploading), float64(uploading)/float64(plain))
-	goal(t, tiered <= plain*12/10, "produce p99 at 10 MB/s: %s tiered, %s without: %.2f x (goal: at most 1.2)",
+	b.Logf("produce p99 with uploads alone: %s, %.2f x", load.Round(uploading), float64(uploading)/float64(plain))
+	b.Logf("produce p99 at 10 MB/s: %s tiered, %s without: %.2f x (goal: at most 1.2)",
 		load.Round(tiered), load.Round(plain), float64(tiered)/float64(plain))
+	b.ReportMetric(float64(tiered)/float64(plain), "p99-ratio")
 }
 
-func TestMeasureReading(t *testing.T) {
-	s, throughProxy := measured(t)
+// BenchmarkReading prints how fast a consumer reads from the bucket, and how fast a bare S3 client does. It makes
+// one measurement, whatever b.N is.
+func BenchmarkReading(b *testing.B) {
+	s, throughProxy := measured(b)
 	size, n := scaleOf(*measuredBytes), s.Node(1)
 	s.create(orders, 1, size.configs())
 	acked := s.pour(*measuredBytes/largeRecord, size)
 	remote := s.offset(orders, earliestLocal)
 	s.compare("directly", weed.Client, acked, remote)
-	must(t, readNumbered(t.Context(), s.reader(orders, remote), acked, remote))
-	t.Logf("all %d records were read back and are equal, %d of them from the bucket", len(acked), remote)
+	must(b, readNumbered(bounded(b), s.reader(orders, remote), acked, remote))
+	b.Logf("all %d records were read back and are equal, %d of them from the bucket", len(acked), remote)
 
 	n.Env = throughProxy
 	s.forget()
@@ -93,16 +99,9 @@ func TestMeasureReading(t *testing.T) {
 	s.proxy.follow(func(request) treatment {
 		return treatment{delay: 20 * time.Millisecond, limits: []*rate.Limiter{limit(80e6), all}}
 	})
-	bare, err := weed.clientOf(strings.TrimPrefix(s.proxy.endpoint(t, 0), "http://"))
-	must(t, err)
+	bare, err := weed.clientOf(strings.TrimPrefix(s.proxy.endpoint(b, 0), "http://"))
+	must(b, err)
 	s.compare("as from S3", bare, acked, min(remote, mostShaped/largeRecord))
-}
-
-func goal(t *testing.T, met bool, format string, arguments ...any) {
-	t.Helper()
-	if t.Logf(format, arguments...); !met && *measuredBytes >= judgedFrom {
-		t.Error("that misses the goal")
-	}
 }
 
 // latencies returns the p99 of paced producing to three topics: one without tiering, one that is uploaded and stays
@@ -117,7 +116,7 @@ func (s *site) latencies(size scale) (plain, uploading, tiered time.Duration) {
 	var all [3][]time.Duration
 	for range size.rounds {
 		for i, name := range names {
-			if *measuredBytes >= judgedFrom {
+			if *measuredBytes >= largeFrom {
 				unix.Sync() // what the S3 server has not written yet
 			}
 			round := s.pace(name, size.round)
@@ -130,7 +129,7 @@ func (s *site) latencies(size scale) (plain, uploading, tiered time.Duration) {
 	}
 	for i, name := range names {
 		slices.Sort(all[i])
-		must(s.t, topics.Delete(s.t.Context(), s.admin(), name))
+		must(s.t, topics.Delete(bounded(s.t), s.admin(), name))
 	}
 	return load.Percentile(all[0], 99), load.Percentile(all[1], 99), load.Percentile(all[2], 99)
 }
@@ -141,7 +140,7 @@ const pacedRecord, pacedEvery = 20_000, 2 * time.Millisecond
 func (s *site) pace(name string, length time.Duration) []time.Duration {
 	client, ctx := s.producer(name), s.t.Context()
 	defer client.Close()
-	must(s.t, client.ProduceSync(ctx, &kgo.Record{Value: numbered(0, pacedRecord)}).FirstErr()) // connects
+	must(s.t, client.ProduceSync(bounded(s.t), &kgo.Record{Value: numbered(0, pacedRecord)}).FirstErr()) // connects
 	took, begun := make([]time.Duration, length/pacedEvery), time.Now()
 	for i := range took {
 		due := begun.Add(time.Duration(i) * pacedEvery)
@@ -152,7 +151,7 @@ func (s *site) pace(name string, length time.Duration) []time.Duration {
 			}
 		})
 	}
-	must(s.t, client.Flush(ctx))
+	must(s.t, client.Flush(bounded(s.t)))
 	slices.Sort(took)
 	return took
 }
@@ -180,7 +179,7 @@ func (s *site) pour(records int64, size scale) []int64 {
 			}
 		})
 	}
-	must(s.t, client.Flush(ctx))
+	must(s.t, client.Flush(bounded(s.t)))
 	s.awaitOffset(orders, 1, earliestLocal, records-(size.local+size.segment)/largeRecord-1)
 	s.t.Logf("%d MB written and uploaded at %.0f MB/s; at most %d MB of segments were on the disk, now %d MB", records*largeRecord/1e6,
 		megabytes(records*largeRecord, begun), peak/1e6, localBytes(s.t, s.Node(1), orders+"-0")/1e6)
@@ -198,14 +197,14 @@ func (s *site) compare(how string, bare *minio.Client, acked []int64, end int64)
 	reader := s.reader(orders, 0, kgo.FetchMaxPartitionBytes(8<<20))
 	defer reader.Close()
 	begun, cpu := time.Now(), s.Node(1).CPU()
-	ctx, cancel := context.WithTimeout(s.t.Context(), lab.Patience+time.Duration(end)*10*time.Millisecond)
+	ctx, cancel := context.WithTimeout(s.t.Context(), node.Deadline+time.Duration(end)*10*time.Millisecond)
 	defer cancel()
 	must(s.t, readNumbered(ctx, reader, acked[:end], 0))
 	ours, cpu := megabytes(end*largeRecord, begun), s.Node(1).CPU()-cpu
 	reader.Close()
 	second := s.download(bare, end)
 	ratio := ours / ((first + second) / 2)
-	goal(s.t, ratio >= 0.7, "reading %d MB %s: consumer %.0f MB/s (%s of the node's CPU), bare client %.0f and %.0f MB/s: "+
+	s.t.Logf("reading %d MB %s: consumer %.0f MB/s (%s of the node's CPU), bare client %.0f and %.0f MB/s: "+
 		"%.2f x (goal: at least 0.7)", end*largeRecord/1e6, how, ours, cpu, first, second, ratio)
 }
 
@@ -222,7 +221,7 @@ func (s *site) download(client *minio.Client, end int64) float64 {
 		}
 		for at := int64(0); at < object.Bytes; at += rangeBytes {
 			group.Go(func() error {
-				got, err := getRange(s.t.Context(), client, s.prefix+"/"+object.Name, at, min(at+rangeBytes, object.Bytes))
+				got, err := getRange(bounded(s.t), client, s.prefix+"/"+object.Name, at, min(at+rangeBytes, object.Bytes))
 				total.Add(got)
 				return err
 			})
