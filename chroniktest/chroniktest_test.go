@@ -146,16 +146,16 @@ func TestAClusterInVirtualTimeOutlivesItsNodes(t *testing.T) {
 func TestEveryAcknowledgedRecordSurvivesKills(t *testing.T) {
 	b := chroniktest.Start(t, chroniktest.Topics(1, "orders"))
 	client := b.Client(t)
+	produce(t, client, "first") // the client has its producer id, so the kills meet records
 	acked := make(chan string, 1000)
+	acked <- "first"
 	for round := range 5 {
 		for i := range 100 {
 			value := fmt.Sprint(round, " ", i)
 			client.Produce(t.Context(), &kgo.Record{Topic: "orders", Value: []byte(value)}, func(_ *kgo.Record, err error) {
-				if err != nil {
-					t.Errorf("produce %s: %v", value, err)
-					return
+				if err == nil { // a kill during the handshake of a connection can fail records
+					acked <- value
 				}
-				acked <- value
 			})
 		}
 		b.Restart()
