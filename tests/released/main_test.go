@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/chronik-go/chronik/tests/node"
@@ -61,10 +62,15 @@ func checkFlags() error {
 
 func recording() bool { return *record != "" }
 
+// oneGoCommand keeps parallel tests from compiling the same packages at the same time.
+var oneGoCommand sync.Mutex
+
 // goCommand runs the go command in dir and returns its standard output. It uses the build configuration of
 // node.Build, so that no package is compiled a second time.
 func goCommand(t *testing.T, dir string, args ...string) []byte {
 	t.Helper()
+	oneGoCommand.Lock()
+	defer oneGoCommand.Unlock()
 	command := exec.CommandContext(t.Context(), "go", args...)
 	command.Dir, command.Env = dir, append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath")
 	var messages bytes.Buffer
