@@ -82,8 +82,6 @@ require (
 )
 
 tool (
-	github.com/chronik-go/chronik/cmd/chronik-server
-	github.com/chronik-go/chronik/tests/runner
 	google.golang.org/protobuf/cmd/protoc-gen-go
 	honnef.co/go/tools/cmd/staticcheck
 )

@@ -32,7 +32,8 @@ func Start(command *exec.Cmd, longer time.Duration) error {
 	return startHeld(command, func(resume func()) { time.AfterFunc(longer, resume) })
 }
 
-// startHeld starts a command each of whose syncs waits until the function that hold was given for it is called.
+// startHeld starts a command each of whose syncs waits until the function that hold was given for it is
+// called.
 func startHeld(command *exec.Cmd, hold func(resume func())) error {
 	if _, err := exec.LookPath(command.Path); err != nil {
 		return err

@@ -16,9 +16,10 @@ const (
 	highestPort = 32_000
 )
 
-// reservations holds one UDP socket for each TCP port that this process has given out. A test process takes a TCP
-// port only if it can bind the UDP port of the same number. So two test processes never choose the same port, a
-// node that is down finds its port free again, and the kernel ends all reservations when the process exits.
+// reservations holds one UDP socket for each TCP port that this process has given out. A test process takes a
+// TCP port only if it can bind the UDP port of the same number. So two test processes never choose the same
+// port, a node that is down finds its port free again, and the kernel ends all reservations when the process
+// exits.
 var reservations struct {
 	sync.Mutex
 	sockets []net.PacketConn

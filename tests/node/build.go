@@ -1,17 +1,17 @@
 package node
 
 import (
-	"bytes"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 )
 
-// Main provides the server binary, runs the tests and returns their exit status. Call it from TestMain. The path
-// of the binary goes to the variable that binary points to.
+const server = "github.com/chronik-go/chronik/cmd/chronik-server"
+
+// Main provides the server binary, runs the tests and returns their exit status. Call it from TestMain. The
+// path of the binary goes to the variable that binary points to.
 func Main(binary *string, run func() int) int {
 	if err := disableResultCache(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -33,30 +33,23 @@ func Main(binary *string, run func() int) int {
 
 // Build writes the server of the working tree to path, with the race detector if the caller runs with it.
 //
-// The server is listed as a tool in go.mod, because Go keeps the executables of tools in its build cache. All test
-// packages therefore share one compilation and one link, and none of them can get a binary of older sources.
+// Unlike go build, go run keeps the executable in the build cache. All test packages therefore share one
+// compilation and one link, and none of them can get a binary of older sources.
 func Build(path string) error {
-	locate := exec.Command("go", "tool", "-n", "chronik-server")
-	locate.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath")
+	build := exec.Command("go", "run", "-trimpath", fmt.Sprintf("-race=%t", Race), "-exec", "cp", server, path)
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if Race {
-		locate.Env = append(os.Environ(), "CGO_ENABLED=1", "GOFLAGS=-trimpath -race")
+		build.Env = append(build.Env, "CGO_ENABLED=1")
 	}
-	var messages bytes.Buffer
-	locate.Stderr = &messages
-	cached, err := locate.Output()
-	if err != nil {
-		return fmt.Errorf("build the server: %w\n%s", err, &messages)
+	if messages, err := build.CombinedOutput(); err != nil {
+		return fmt.Errorf("build the server: %w\n%s", err, messages)
 	}
-	program, err := os.ReadFile(strings.TrimSpace(string(cached)))
-	if err != nil {
-		return fmt.Errorf("read the server from the build cache: %w", err)
-	}
-	return os.WriteFile(path, program, 0o755)
+	return nil
 }
 
-// disableResultCache keeps go test from caching the result of this test binary. The cache knows only the packages
-// that a test imports, so it would report a pass after the server has changed. It stores no result for a binary
-// that has not written the log of the files that it opened.
+// disableResultCache keeps go test from caching the result of this test binary. The cache knows only the
+// packages that a test imports, so it would report a pass after the server has changed. It stores no result
+// for a binary that has not written the log of the files that it opened.
 func disableResultCache() error {
 	flag.Parse()
 	return flag.Set("test.testlogfile", "")

@@ -1,13 +1,13 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -18,6 +18,9 @@ type goPackage struct {
 	testImports []string // These are the directories of the packages that its tests import.
 	readsTree   bool     // A path in its source leads out of its directory, so it may read any other file.
 }
+
+// parentPath matches the start of a string literal that leads to the parent directory.
+var parentPath = regexp.MustCompile(`"\.\.[/"]`)
 
 // Dependencies that no import shows.
 var (
@@ -32,7 +35,8 @@ var (
 // affectedSince returns the packages whose tests can be affected by the differences between a commit and the
 // working tree, including untracked files.
 func affectedSince(root, commit string) ([]string, error) {
-	changed, err := output(root, "git", "diff", "--name-only", "--no-renames", "-z", "--end-of-options", commit, "--")
+	changed, err := output(root,
+		"git", "diff", "--name-only", "--no-renames", "-z", "--end-of-options", commit, "--")
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +49,8 @@ func affectedSince(root, commit string) ([]string, error) {
 		return nil, err
 	}
 	var patterns []string
-	for _, dir := range affected(packages, strings.FieldsFunc(changed+untracked, func(r rune) bool { return r == 0 })) {
+	files := strings.FieldsFunc(changed+untracked, func(r rune) bool { return r == 0 })
+	for _, dir := range affected(packages, files) {
 		patterns = append(patterns, "./"+dir)
 	}
 	return patterns, nil
@@ -119,7 +124,7 @@ func listPackages(root string) (map[string]goPackage, error) {
 			if err != nil {
 				return nil, err
 			}
-			p.readsTree = p.readsTree || bytes.Contains(source, []byte(`"../`)) || bytes.Contains(source, []byte(`".."`))
+			p.readsTree = p.readsTree || parentPath.Match(source)
 		}
 		packages[strings.TrimPrefix(listed.ImportPath, module)] = p
 	}

@@ -1,13 +1,13 @@
 // Runner runs the stages of the Makefile, records how long they take and prints the report of CI.
 //
-//	go tool runner test NAME FLAGS... -- PACKAGES...   run go test, and print one line for each package
-//	go tool runner stage NAME COMMAND...               run any other command
-//	go tool runner report [-skips]                     print the time of each stage and the slowest tests
-//	go tool runner affected COMMIT                     list the packages that changes since COMMIT can affect
+//	runner test NAME FLAGS... -- PACKAGES...   run go test, and print one line for each package
+//	runner stage NAME COMMAND...               run any other command
+//	runner report [-skips]                     print the time of each stage and the slowest tests
+//	runner affected COMMIT                     list the packages that changes since COMMIT can affect
 //
 // Each stage writes NAME.json to bin/results, and a stage of tests also keeps the events of go test -json in
 // NAME.events. With -skips, the report fails if a test was skipped in every stage that contained it.
 //
-// It imports only the standard library, so that it is built in a second and can report that the broker does not
-// compile. A library such as gotestsum would print the tests, but it knows neither stages nor CPU time.
+// It imports only the standard library, so that it is built in a second and can report that the broker does
+// not compile. A library such as gotestsum would print the tests, but it knows neither stages nor CPU time.
 package main

@@ -23,8 +23,8 @@ const (
 	cpuPrefix = "runner: CPU time "
 )
 
-// runTests runs go test on the packages. It never uses cached results. A stage without packages does nothing, which
-// is the usual case for most stages of make test-changed.
+// runTests runs go test on the packages. It never uses cached results. A stage without packages does nothing,
+// which is the usual case for most stages of make test-changed.
 func runTests(out io.Writer, results, name string, flags, packages []string) error {
 	if len(packages) == 0 {
 		return nil
@@ -41,10 +41,11 @@ func runTests(out io.Writer, results, name string, flags, packages []string) err
 		return err
 	}
 	// The packages come before the flags, since go test passes everything after a flag of a test to that test.
-	fixed := []string{"test", "-json", "-count=1", "-vet=off", "-exec", fmt.Sprintf("'%s' %s", self, execCommand)}
+	fixed := []string{"test", "-json", "-count=1", "-vet=off", "-exec", "'" + self + "' " + execCommand}
 	command := exec.Command("go", slices.Concat(fixed, packages, flags)...)
+	command.Env = append(os.Environ(), "GOGC=400") // The compiler and the linker then need less CPU time.
 	if slices.Contains(flags, "-race") {
-		command.Env = append(os.Environ(), "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=50")
+		command.Env = append(command.Env, "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=50")
 	}
 	c, events := newCollector(out, name), bufio.NewWriter(file)
 	err = c.stage.run(command, func(line []byte) {
@@ -60,9 +61,11 @@ func runTests(out io.Writer, results, name string, flags, packages []string) err
 }
 
 // execTestBinary runs a test binary for go test and prints its CPU time, which go test does not report.
+// The binary runs with the default garbage collector, not with the setting for the compiler.
 func execTestBinary(args []string) error {
 	command := exec.Command(args[0], args[1:]...)
 	command.Stdout, command.Stderr = os.Stdout, os.Stderr
+	command.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GOGC=") })
 	err := command.Run()
 	if state := command.ProcessState; state != nil {
 		fmt.Printf("%s%s\n", cpuPrefix, state.UserTime()+state.SystemTime())
@@ -76,8 +79,8 @@ type event struct {
 	Elapsed                       float64
 }
 
-// collector turns events into results. It prints output only for packages that fail, and of these only the output
-// of the tests that have failed or have not finished.
+// collector turns events into results. It prints output only for packages that fail, and of these only the
+// output of the tests that have failed or have not finished.
 type collector struct {
 	out     io.Writer
 	stage   *stage

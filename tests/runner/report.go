@@ -15,8 +15,8 @@ import (
 
 const slowestTests = 20
 
-// report prints the stored stages. It fails if one of them has failed, and with failOnSkips also if a test was
-// skipped in every stage that contained it.
+// report prints the stored stages. It fails if one of them has failed, and with failOnSkips also if a test
+// was skipped in every stage that contained it.
 func report(out io.Writer, results string, failOnSkips bool) error {
 	stages, err := loadStages(results)
 	if err != nil {
@@ -109,8 +109,8 @@ func printSlowest(out io.Writer, stages []stage) {
 	}
 }
 
-// outcomes returns one result for each test, sorted by name. A failure in any stage counts over a pass, and a pass
-// over a skip.
+// outcomes returns one result for each test, sorted by name. A failure in any stage counts over a pass, and a
+// pass over a skip.
 func outcomes(stages []stage) []result {
 	weight := map[string]int{"skip": 1, "pass": 2, "fail": 3}
 	byName := map[string]result{}

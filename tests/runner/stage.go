@@ -32,11 +32,12 @@ type result struct {
 	CPU     time.Duration // It is known for packages only.
 }
 
-// outputDelay is how long a stage waits for its output to close after its command has exited. A process that the
-// command has left behind would otherwise keep the stage running for ever.
+// outputDelay is how long a stage waits for its output to close after its command has exited. A process that
+// the command has left behind would otherwise keep the stage running for ever.
 const outputDelay = 10 * time.Second
 
-// runStage runs a command and prefixes its output with the name of the stage, because stages run side by side.
+// runStage runs a command and prefixes its output with the name of the stage, because stages run side by
+// side.
 func runStage(out io.Writer, results, name string, args []string) error {
 	s := &stage{Name: name}
 	command := exec.Command(args[0], args[1:]...)
