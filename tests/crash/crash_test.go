@@ -22,14 +22,14 @@ func TestMain(m *testing.M) { os.Exit(node.Main(&server, m.Run)) }
 const (
 	kills = 50
 	// Between two kills so many records are acknowledged.
-	leastLoad, mostLoad = 100, 4000
+	leastLoad, mostLoad = 100, 2000
 	// Every so many rounds everything is read again from the beginning.
 	fullReadEvery = 10
 )
 
 // small files and checkpoints make every kind of file end, roll and be used again within the test.
 var settings = []string{
-	"CHRONIK_STORAGE_WAL_FILE_BYTES=2MiB", "CHRONIK_STORAGE_CHECKPOINT_BYTES=8MiB", "CHRONIK_LOG_SEGMENT_BYTES=1MiB",
+	"CHRONIK_STORAGE_WAL_FILE_BYTES=1MiB", "CHRONIK_STORAGE_CHECKPOINT_BYTES=4MiB", "CHRONIK_LOG_SEGMENT_BYTES=1MiB",
 	"CHRONIK_STORAGE_RESERVE_BYTES=0", "CHRONIK_LOG_LEVEL=info", "CHRONIK_LIMITS_DRAIN_TIME=" + node.Deadline.String(),
 }
 

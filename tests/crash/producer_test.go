@@ -15,7 +15,7 @@ import (
 const (
 	topic = "crash"
 	// underWay bounds the records of a producer that are not acknowledged yet.
-	underWay = 400
+	underWay = 200
 	// Producers with an id below this one are idempotent.
 	idempotents = 3
 	producers   = 5
