@@ -1,10 +1,10 @@
 package hostile
 
 import (
-	"crypto/pbkdf2"
+	"crypto/hmac"
 	"crypto/sha256"
 	"crypto/sha512"
-	"errors"
+	"hash"
 	"runtime"
 	"testing"
 	"testing/synctest"
@@ -155,15 +155,23 @@ func TestGuessersGetOnlyTheirShareOfKeyDerivations(t *testing.T) {
 }
 
 // derivationCost estimates the CPU time of the two key derivations that a wrong PLAIN password causes. It computes a
-// sixteenth of their iterations, so that a sample is cheap and rarely interrupted.
+// sixteenth of their iterations, so that a sample is cheap and rarely interrupted. It computes only the HMACs: the
+// estimate must not be too high, and crypto/pbkdf2 is slower than the broker under the race detector.
 func derivationCost(t *testing.T) time.Duration {
 	const part = 16
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	var before, after unix.Timespec
 	must(t, unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &before))
-	_, err256 := pbkdf2.Key(sha256.New, rightPassword, []byte("salt"), login.Iterations/part, sha256.Size)
-	_, err512 := pbkdf2.Key(sha512.New, rightPassword, []byte("salt"), login.Iterations/part, sha512.Size)
-	must(t, errors.Join(err256, err512, unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &after)))
+	for _, function := range []func() hash.Hash{sha256.New, sha512.New} {
+		mac := hmac.New(function, []byte(rightPassword))
+		last := mac.Sum(nil)
+		for range login.Iterations / part {
+			mac.Reset()
+			mac.Write(last)
+			last = mac.Sum(last[:0])
+		}
+	}
+	must(t, unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &after))
 	return part * time.Duration(after.Nano()-before.Nano())
 }
