@@ -42,7 +42,10 @@ func TestDestroyedClusterComesBackWithAllThatWasUploaded(t *testing.T) {
 		n.Wipe()
 	}
 
-	s := newSiteAt(t, old.prefix, troubled(3))
+	options := troubled(3)
+	// A sweep that happens to run during the restore is refused, and logs that.
+	options.Lines = append(options.Lines, "the restore from the bucket is not complete")
+	s := newSiteAt(t, old.prefix, options)
 	s.StartAll()
 	uploaded, uploadedPayments := s.uploadedEnds(orders, partitions), s.uploadedEnds(payments, 1)[0]
 	t.Log(s.command("restore", "--from", s.url(), "--yes"))
