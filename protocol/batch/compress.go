@@ -3,7 +3,6 @@ package batch
 import (
 	"bytes"
 	"encoding/binary"
-	"sync"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/snappy"
@@ -68,7 +67,7 @@ func lz4Level(level int) lz4.CompressionLevel {
 }
 
 // zstdEncoders spares the megabytes that a new encoder takes. The library has four levels.
-var zstdEncoders [zstd.SpeedBestCompression + 1]sync.Pool
+var zstdEncoders [zstd.SpeedBestCompression + 1]channelPool
 
 // compressZstd takes an encoder for itself alone, as many as there are processors are in use at once.
 func compressZstd(level int, data []byte) []byte {

@@ -41,7 +41,7 @@ type zstdDecoder struct {
 	wide  *zstdDecoder // reads it again with a large window; nil: not in use
 }
 
-var zstds = sync.Pool{New: func() any { return newZstd(commonWindow) }}
+var zstds = channelPool{sync.Pool{New: func() any { return newZstd(commonWindow) }}}
 
 func newZstd(window uint64) *zstdDecoder {
 	d, err := zstd.NewReader(nil,
