@@ -7,8 +7,6 @@ import { complaints, open, start } from "./stage.js";
 let stage;
 /** @type {Awaited<ReturnType<typeof open>>} */
 let chromium;
-const patience = { timeout: 30_000 };
-
 before(async () => {
   [stage, chromium] = await Promise.all([start("-logins"), open()]);
 });
@@ -43,33 +41,33 @@ async function visit(t, path, user = stage.user, password = stage.password, node
 test("a group is moved to a time in the zone of the reader, and back, when the moves were seen", async (t) => {
   const page = await visit(t, "/groups");
   await page.getByRole("link", { name: "search-index" }).click();
-  await page.getByText("240", { exact: true }).first().waitFor(patience);
+  await page.getByText("240", { exact: true }).first().waitFor();
   assert.equal(await page.getByLabel("Offset", { exact: true }).isVisible(), false, "only what is chosen asks for more");
   await page.getByLabel("what was written since a time").check();
   await page.getByLabel("Date and time in Europe/Berlin").fill("2001-07-01T12:00");
   await page.getByRole("button", { name: "Show the moves" }).click();
-  await page.getByText("Move group search-index?").waitFor(patience);
+  await page.getByText("Move group search-index?").waitFor();
   const again = await page.locator("input[name=again]").inputValue();
   assert.equal(new URLSearchParams(again).get("zone"), "120", "summer time in Berlin");
   await page.getByRole("button", { name: "Move" }).click();
-  await page.getByText("Group search-index was moved.").waitFor(patience);
+  await page.getByText("Group search-index was moved.").waitFor();
 
   await page.getByLabel("the end, to skip what is there").check();
   await page.getByRole("button", { name: "Show the moves" }).click();
-  await page.getByText("1 001 records will be skipped").waitFor(patience);
+  await page.getByText("1 001 records will be skipped").waitFor();
   await page.getByRole("link", { name: "Leave it as it is" }).click();
-  await page.getByText("1 001", { exact: true }).first().waitFor(patience);
+  await page.getByText("1 001", { exact: true }).first().waitFor();
 });
 
 test("a group with a hostile name is found, shown and deleted, and stays text", async (t) => {
   const page = await visit(t, "/groups");
   await page.getByRole("link", { name: "<img src=x" }).click();
-  await page.getByRole("heading", { name: "<img src=x" }).waitFor(patience);
+  await page.getByRole("heading", { name: "<img src=x" }).waitFor();
   await page.getByRole("button", { name: "Delete…" }).click();
-  await page.getByText("Delete group <img src=x").waitFor(patience);
+  await page.getByText("Delete group <img src=x").waitFor();
   assert.equal(await page.locator("main img").count(), 0);
   await page.getByRole("button", { name: "Delete" }).click();
-  await page.getByText("was deleted.").waitFor(patience);
+  await page.getByText("was deleted.").waitFor();
   assert.equal(await page.getByRole("link", { name: "<img src=x" }).count(), 0);
   assert.match(await page.title(), /^Groups/);
 });
@@ -81,18 +79,18 @@ test("a user is made, allowed to rule, and warned before they shut themselves ou
   await admin.getByLabel("Password").fill("long enough");
   await admin.getByLabel("Once more").fill("long enough");
   await admin.getByRole("button", { name: "Make" }).click();
-  await admin.getByText("User lena was made.").waitFor(patience);
+  await admin.getByText("User lena was made.").waitFor();
   await admin.getByLabel("Do what").selectOption("everything, as an administrator");
   await admin.getByRole("button", { name: "Show what that means" }).click();
-  await admin.getByText("lena may do everything.").waitFor(patience);
+  await admin.getByText("lena may do everything.").waitFor();
   await admin.getByRole("button", { name: "Allow" }).click();
-  await admin.getByRole("cell", { name: "the cluster", exact: true }).waitFor(patience);
+  await admin.getByRole("cell", { name: "the cluster", exact: true }).waitFor();
 
   const lena = await visit(t, "/access/users/lena", "lena", "long enough", 1);
   await lena.getByRole("row", { name: "the cluster" }).getByRole("button", { name: "Remove everything on the cluster" }).click();
-  await lena.getByText("You shut yourself out").waitFor(patience);
+  await lena.getByText("You shut yourself out").waitFor();
   await lena.getByRole("link", { name: "Leave it as it is" }).click();
-  await lena.getByRole("cell", { name: "the cluster", exact: true }).waitFor(patience);
+  await lena.getByRole("cell", { name: "the cluster", exact: true }).waitFor();
 });
 
 test("a quota is set for a user and deleted", async (t) => {
@@ -100,12 +98,12 @@ test("a quota is set for a user and deleted", async (t) => {
   await page.getByLabel("User", { exact: true }).fill("lena");
   await page.getByLabel("Write").fill("10MB");
   await page.getByRole("button", { name: "Show what that means" }).click();
-  await page.getByText("User lena: write").waitFor(patience);
+  await page.getByText("User lena: write").waitFor();
   await page.getByRole("button", { name: "Set" }).click();
-  await page.getByRole("rowheader", { name: "user lena" }).waitFor(patience);
+  await page.getByRole("rowheader", { name: "user lena" }).waitFor();
   await page.getByRole("button", { name: "Delete…" }).click();
   await page.getByRole("button", { name: "Delete" }).click();
-  await page.getByText("Nobody is limited.").waitFor(patience);
+  await page.getByText("Nobody is limited.").waitFor();
 });
 
 test("these pages fit a phone, and a reader of the screen can name each field", async (t) => {

@@ -7,8 +7,6 @@ import { complaints, open, start } from "./stage.js";
 let stage;
 /** @type {Awaited<ReturnType<typeof open>>} */
 let chromium;
-const patience = { timeout: 20_000 };
-
 before(async () => {
   [stage, chromium] = await Promise.all([start(), open()]);
 });
@@ -39,46 +37,46 @@ test("a node that dies is gone from the links, and its tree says so until it is 
   const page = await visit(t, "/nodes");
   const node = page.getByRole("region", { name: "Node 3" });
   const links = page.getByRole("rowheader", { name: "Node 3" });
-  await links.waitFor(patience);
+  await links.waitFor();
   const tree = await visit(t, "/tree?node=3");
-  await tree.getByRole("link", { name: "link-1" }).waitFor(patience);
+  await tree.getByRole("link", { name: "link-1" }).waitFor();
 
   assert.equal(await stage.tell("kill 3"), "done");
-  await node.getByText("gone").waitFor(patience);
-  await links.waitFor({ ...patience, state: "detached" });
-  await tree.getByText("Node 3 does not answer").waitFor(patience);
+  await node.getByText("gone").waitFor();
+  await links.waitFor({ state: "detached" });
+  await tree.getByText("Node 3 does not answer").waitFor();
 
   assert.equal(await stage.tell("run 3"), "done");
-  await node.getByText("up", { exact: true }).waitFor(patience);
-  await links.waitFor(patience);
-  await tree.getByRole("link", { name: "link-1" }).waitFor(patience);
+  await node.getByText("up", { exact: true }).waitFor();
+  await links.waitFor();
+  await tree.getByRole("link", { name: "link-1" }).waitFor();
 });
 
 test("an actor that is made to fail heals while one looks", async (t) => {
   const page = await visit(t, "/tree");
   await page.getByRole("link", { name: "group", exact: true }).click();
   await page.getByRole("link", { name: "group-payments-0" }).click();
-  await page.getByText("raftactor/group/doc.go").waitFor(patience);
+  await page.getByText("raftactor/group/doc.go").waitFor();
   await page.getByRole("button", { name: "Make it fail…" }).click();
-  await page.getByText("Loses: leadership").waitFor(patience);
+  await page.getByText("Loses: leadership").waitFor();
   await page.getByRole("button", { name: "Make it fail" }).click();
-  await page.getByText("It has failed and was built again").waitFor(patience);
+  await page.getByText("It has failed and was built again").waitFor();
 
   await page.getByRole("link", { name: "Node 1" }).click();
-  await page.getByRole("region", { name: "Failures" }).getByRole("link", { name: "group-payments-0" }).waitFor(patience);
+  await page.getByRole("region", { name: "Failures" }).getByRole("link", { name: "group-payments-0" }).waitFor();
 });
 
 test("a node leaves when its copies have moved, and loses none by accident", async (t) => {
   const page = await visit(t, "/nodes");
   await page.getByLabel("Node", { exact: true }).selectOption("3");
   await page.getByRole("button", { name: "Remove…" }).click();
-  await page.getByText("copies move to other nodes first").waitFor(patience);
+  await page.getByText("copies move to other nodes first").waitFor();
   await page.getByRole("button", { name: "Remove" }).click();
-  await page.getByText("Nothing is lost by that, but it has to be allowed.").waitFor(patience);
+  await page.getByText("Nothing is lost by that, but it has to be allowed.").waitFor();
 
   await page.getByLabel("Go on with fewer copies").check();
   await page.getByRole("button", { name: "Remove…" }).click();
   await page.getByRole("button", { name: "Remove" }).click();
-  await page.getByText("Node 3 is being removed.").waitFor(patience);
-  await page.getByRole("region", { name: "Node 3" }).waitFor({ ...patience, state: "detached" });
+  await page.getByText("Node 3 is being removed.").waitFor();
+  await page.getByRole("region", { name: "Node 3" }).waitFor({ state: "detached" });
 });

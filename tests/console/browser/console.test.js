@@ -7,8 +7,6 @@ import { complaints, open, start } from "./stage.js";
 let stage;
 /** @type {Awaited<ReturnType<typeof open>>} */
 let chromium;
-const patience = { timeout: 30_000 };
-
 before(async () => {
   [stage, chromium] = await Promise.all([start(), open()]);
 });
@@ -37,22 +35,22 @@ async function visit(t, path, node = 0) {
 
 test("a node that dies and comes back is seen without a reload", async (t) => {
   const page = await visit(t, "/");
-  await page.getByText("All is well").waitFor(patience);
+  await page.getByText("All is well").waitFor();
   const row = page.getByRole("row").filter({ has: page.getByRole("rowheader", { name: "3" }) });
   assert.equal(await stage.tell("kill 3"), "done");
-  await row.getByText("gone").waitFor(patience);
-  await page.getByText("Node 3 cannot be reached").first().waitFor(patience);
+  await row.getByText("gone").waitFor();
+  await page.getByText("Node 3 cannot be reached").first().waitFor();
   assert.equal(await stage.tell("run 3"), "done");
-  await page.getByText("All is well").waitFor(patience);
+  await page.getByText("All is well").waitFor();
 });
 
 test("a page whose own node dies says so and goes on when it is back", async (t) => {
   const page = await visit(t, "/", 1);
-  await page.getByText("All is well").waitFor(patience);
+  await page.getByText("All is well").waitFor();
   assert.equal(await stage.tell("kill 2"), "done");
-  await page.getByText("no answer from the node").waitFor(patience);
+  await page.getByText("no answer from the node").waitFor();
   assert.equal(await stage.tell("run 2"), "done");
-  await page.getByText("no answer from the node").waitFor({ ...patience, state: "hidden" });
+  await page.getByText("no answer from the node").waitFor({ state: "hidden" });
 });
 
 test("a topic is made, found, changed and deleted by its name", async (t) => {
@@ -62,8 +60,8 @@ test("a topic is made, found, changed and deleted by its name", async (t) => {
   await page.getByLabel("Partitions").fill("2");
   await page.getByLabel("Configs").fill("retention.ms=7d\ncleanup.policy=delete");
   await page.getByRole("button", { name: "Create" }).click();
-  await page.getByText("Topic lamps.sold was created.").waitFor(patience);
-  await page.getByText("604800000 (7d 0h)").first().waitFor(patience);
+  await page.getByText("Topic lamps.sold was created.").waitFor();
+  await page.getByText("604800000 (7d 0h)").first().waitFor();
 
   await page.goto(`${stage.consoles[2]}/topics`);
   await page.getByLabel("Search").fill("SOLD lamps");
@@ -71,16 +69,16 @@ test("a topic is made, found, changed and deleted by its name", async (t) => {
   await page.getByRole("link", { name: "lamps.sold" }).click();
 
   await page.getByRole("button", { name: "Delete…" }).click();
-  await page.getByText("Delete topic lamps.sold?").waitFor(patience);
+  await page.getByText("Delete topic lamps.sold?").waitFor();
   await page.getByLabel("Type lamps.sold to go on").fill("lamps.sold");
   await page.getByRole("button", { name: "Delete for good" }).click();
-  await page.getByText("Topic lamps.sold was deleted.").waitFor(patience);
+  await page.getByText("Topic lamps.sold was deleted.").waitFor();
   assert.equal(await page.getByRole("link", { name: "lamps.sold" }).count(), 0);
 });
 
 test("names of others stay text, also when the page goes on", async (t) => {
   const page = await visit(t, "/topics/orders");
-  await page.getByRole("rowheader", { name: "<img src=x onerror=" }).waitFor(patience);
+  await page.getByRole("rowheader", { name: "<img src=x onerror=" }).waitFor();
   await page.evaluate(() => new Promise((resolve) => {
     new EventSource(location.href).addEventListener("live", resolve); // the page hears the same
   }));
@@ -94,7 +92,7 @@ test("what a person has opened stays open while numbers change", async (t) => {
   await summary.click();
   const records = page.locator(".figures dd").first();
   const before = await records.textContent();
-  await page.waitForFunction((old) => document.querySelector(".figures dd")?.textContent !== old, before, patience);
+  await page.waitForFunction((old) => document.querySelector(".figures dd")?.textContent !== old, before);
   assert.equal(await page.locator("details[open]").count(), 1);
 });
 

@@ -4,8 +4,6 @@ import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { complaints, open, start } from "./stage.js";
 
-const patience = { timeout: 30_000 };
-
 test("records are written, seen live, searched for, and kept as JSON", async (t) => {
   const [stage, chromium] = await Promise.all([start(), open()]);
   t.after(async () => {
@@ -22,19 +20,19 @@ test("records are written, seen live, searched for, and kept as JSON", async (t)
   // Another tab writes; the one that follows shows it without a reload.
   const live = await chromium.browser.newPage();
   await live.goto(`${stage.consoles[1]}/records?topic=orders&from=live`);
-  await live.getByText("Nothing has come yet.").waitFor(patience);
+  await live.getByText("Nothing has come yet.").waitFor();
   await page.getByText("Write a record", { exact: true }).click();
   await page.locator("#new-key").fill("from a browser");
   await page.locator("#new-value").fill(stage.hostile.replaceAll(/\p{Cc}/gu, "") + "\nsecond line");
   await page.getByRole("button", { name: "Write", exact: true }).click();
-  await page.getByText("Written to partition").waitFor(patience);
-  await live.locator("#found > tr", { hasText: "from a browser" }).waitFor(patience);
+  await page.getByText("Written to partition").waitFor();
+  await live.locator("#found > tr", { hasText: "from a browser" }).waitFor();
   await live.getByRole("button", { name: "Stop" }).click();
 
   // One key is searched for in all partitions; the page goes on until it has looked everywhere.
   await page.locator("#key").fill("from a browser");
   await page.getByRole("button", { name: "Search" }).click();
-  await page.getByText("That is all.").waitFor(patience);
+  await page.getByText("That is all.").waitFor();
   assert.equal(await rows.count(), 1);
   assert.equal(await page.title(), "Records of orders · Chronik", "no record has changed the page");
 
@@ -46,7 +44,7 @@ test("records are written, seen live, searched for, and kept as JSON", async (t)
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   await rows.first().getByRole("link").click();
   await page.getByRole("button", { name: "Copy as JSON" }).click();
-  await page.getByText("Copied.").waitFor(patience);
+  await page.getByText("Copied.").waitFor();
   assert.deepEqual(JSON.parse(await page.evaluate(() => navigator.clipboard.readText())), kept);
   assert.deepEqual(heard, []);
 });

@@ -8,6 +8,9 @@ import { chromium } from "playwright-core";
 
 const repository = new URL("../../..", import.meta.url).pathname;
 
+// Every wait for the browser ends after this many milliseconds. That catches hangs, and is no bound on speed.
+const deadline = 180_000;
+
 /**
  * @typedef {object} Stage
  * @property {string[]} consoles addresses, by node from 0
@@ -58,6 +61,7 @@ export async function open() {
   const profile = await mkdtemp(join(tmpdir(), "chronik-browser-"));
   const browser = await chromium.launchPersistentContext(profile, {
     executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
+    timeout: deadline,
     timezoneId: "Europe/Berlin",
     locale: "en-GB",
     args: [
@@ -65,6 +69,7 @@ export async function open() {
       "--disable-component-update", "--disable-sync",
     ],
   });
+  browser.setDefaultTimeout(deadline);
   return {
     browser,
     end: async () => {

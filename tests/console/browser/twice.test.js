@@ -3,8 +3,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { open, start } from "./stage.js";
 
-const patience = { timeout: 30_000 };
-
 test("two clicks write one record, and a refusal can be read at leisure", async (t) => {
   const [stage, chromium] = await Promise.all([start(), open()]);
   t.after(async () => {
@@ -13,9 +11,10 @@ test("two clicks write one record, and a refusal can be read at leisure", async 
   });
   const page = await chromium.browser.newPage();
   let sent = 0;
+  const clickedTwice = page.waitForEvent("console", (message) => message.text() === "clicked twice");
   await page.route("**/records?*", async (route) => {
     if (route.request().method() === "POST") sent++;
-    await new Promise((resolve) => setTimeout(resolve, 500)); // a node that takes its time
+    if (sent > 0) await clickedTwice; // The node answers only after the second click.
     await route.continue();
   });
   await page.goto(`${stage.consoles[0]}/records?topic=orders`);
@@ -23,9 +22,12 @@ test("two clicks write one record, and a refusal can be read at leisure", async 
   await page.locator("#new-value").fill("once");
   await page.getByRole("button", { name: "Write", exact: true }).evaluate((/** @type {HTMLElement} */ button) => {
     button.click();
-    setTimeout(() => button.click(), 200);
+    setTimeout(() => {
+      button.click();
+      console.log("clicked twice");
+    }, 200);
   });
-  await page.getByText("Written to partition").waitFor(patience);
+  await page.getByText("Written to partition").waitFor();
   assert.equal(sent, 1);
 
   // The numbers of the topic go on, and the reason is there still.
@@ -34,9 +36,9 @@ test("two clicks write one record, and a refusal can be read at leisure", async 
   await page.locator("#value").fill("1");
   await page.getByRole("button", { name: "Change" }).click();
   const reason = page.locator(".message.bad");
-  await reason.waitFor(patience);
+  await reason.waitFor();
   const records = page.locator("#live dd").first();
   const before = await records.textContent();
-  await page.waitForFunction((old) => document.querySelector("#live dd")?.textContent !== old, before, patience);
+  await page.waitForFunction((old) => document.querySelector("#live dd")?.textContent !== old, before);
   assert.ok(await reason.isVisible());
 });

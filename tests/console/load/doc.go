@@ -1,3 +1,3 @@
 // Package load measures what a search in the console, and pages that are open, cost a node and its clients.
-// Its tests are run by hand.
+// It has only benchmarks.
 package load

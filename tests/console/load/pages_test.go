@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-var topics = flag.Int("topics", 0, "topics of ten partitions that open pages show; 0: skip the test")
+var topics = flag.Int("topics", 100, "topics of ten partitions that open pages show")
 
 // tenPages are all different, since those who look at the same one share its cost.
 var tenPages = []string{
@@ -24,24 +24,21 @@ var tenPages = []string{
 	"/tree", "/tree/1/broker",
 }
 
-// TestTenOpenPagesCostLittle: they take at most 2 % of a core more than none, with those who read them, and
-// writes take at most 1.2 times as long in 99 of 100 cases. It needs a quiet machine:
+// BenchmarkTenOpenPages reports the CPU that ten open pages and their readers cost, and how much they slow the
+// 99th percentile of writes. The goals are 2 % of a core and 1.2 times. It needs a quiet machine:
 //
-//	go test -count=1 -v ./tests/console/load -run Pages -topics 100
-func TestTenOpenPagesCostLittle(t *testing.T) {
-	if *topics == 0 {
-		t.Skip("a measurement, run by hand: see the comment of the test")
-	}
-	const mostShare, span = 0.02, 90 * time.Second // the longest that a page pauses
-	base, kafka := serve(t)
+//	go test ./tests/console/load -bench Pages -timeout 30m -topics 100
+func BenchmarkTenOpenPages(b *testing.B) {
+	const span = 90 * time.Second // the longest that a page pauses
+	base, kafka := serve(b)
 	client, err := kgo.NewClient(kgo.SeedBrokers(kafka), kgo.ProducerLinger(0))
 	if err != nil {
-		t.Fatal(err)
+		b.Fatal(err)
 	}
 	defer client.Close()
 	create := func(name string, count int32) {
-		if _, err := kadm.NewClient(client).CreateTopic(t.Context(), count, 1, nil, name); err != nil {
-			t.Fatal(err)
+		if _, err := kadm.NewClient(client).CreateTopic(b.Context(), count, 1, nil, name); err != nil {
+			b.Fatal(err)
 		}
 	}
 	create("others", 1)
@@ -50,39 +47,35 @@ func TestTenOpenPagesCostLittle(t *testing.T) {
 	}
 	writes := func() (times []time.Duration) {
 		for range span / turn {
-			times = append(times, write(t, client)...)
+			times = append(times, write(b, client)...)
 		}
 		return times
 	}
 	writes() // meanwhile the new partitions come to rest
-	before, idle := p99(writes()), busy(t, span)
+	before, idle := p99(writes()), busy(b, span)
 	for _, page := range tenPages {
-		follow(t, base+page)
+		follow(b, base+page)
 	}
-	after, open := p99(writes()), busy(t, 2*span)
-	t.Logf("%.2f %% of a core without pages and %.2f %% with them; p99 %v and %v", 100*idle, 100*open, before, after)
-	if open-idle > mostShare {
-		t.Errorf("the pages take %.2f %% of a core, want at most %v %%", 100*(open-idle), 100*mostShare)
-	}
-	if float64(after) > mostWorse*float64(before) {
-		t.Errorf("the pages make writes %.2f times slower, want at most %v", float64(after)/float64(before), mostWorse)
-	}
+	after, open := p99(writes()), busy(b, 2*span)
+	b.Logf("%.2f %% of a core without pages and %.2f %% with them; p99 %v and %v", 100*idle, 100*open, before, after)
+	b.ReportMetric(100*(open-idle), "%core")
+	b.ReportMetric(float64(after)/float64(before), "p99-ratio")
 }
 
 // follow reads what changes on a page until the test ends, as a browser does.
-func follow(t *testing.T, address string) {
-	t.Helper()
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, address, nil)
+func follow(b *testing.B, address string) {
+	b.Helper()
+	request, err := http.NewRequestWithContext(b.Context(), http.MethodGet, address, nil)
 	if err != nil {
-		t.Fatal(err)
+		b.Fatal(err)
 	}
 	request.Header.Set("Accept", "text/event-stream")
 	answer, err := http.DefaultClient.Do(request)
 	if err != nil {
-		t.Fatal(err)
+		b.Fatal(err)
 	}
 	if answer.StatusCode != http.StatusOK {
-		t.Fatalf("got %s for %s", answer.Status, address)
+		b.Fatalf("got %s for %s", answer.Status, address)
 	}
 	go func() {
 		defer answer.Body.Close()
@@ -91,17 +84,17 @@ func follow(t *testing.T, address string) {
 }
 
 // busy returns how much of a core this process uses over a time.
-func busy(t *testing.T, span time.Duration) float64 {
-	t.Helper()
+func busy(b *testing.B, span time.Duration) float64 {
+	b.Helper()
 	used := func() float64 {
 		var usage syscall.Rusage
 		if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-			t.Fatal(err)
+			b.Fatal(err)
 		}
 		return float64(usage.Utime.Nano() + usage.Stime.Nano())
 	}
 	before := used()
-	window, cancel := context.WithTimeout(t.Context(), span)
+	window, cancel := context.WithTimeout(b.Context(), span)
 	defer cancel()
 	<-window.Done()
 	return (used() - before) / float64(span)

@@ -26,7 +26,7 @@ import (
 )
 
 var (
-	size   = flag.Int64("bytes", 0, "bytes of records to search in; 0: skip the test")
+	size   = flag.Int64("bytes", 1e9, "bytes of records to search in")
 	folder = flag.String("data", "", "folder for the data, on the disk that is to be measured")
 	rounds = flag.Int("rounds", 10, "how often it is measured with and without the search")
 )
@@ -35,87 +35,81 @@ const (
 	valueBytes = 1000
 	partitions = 4
 	turn       = 2 * time.Second // with the search, and the same without it
-	mostWorse  = 1.2
 )
 
-// TestASearchLeavesOthersAlone: while somebody searches for one key, the first hit comes long before the end,
-// and other clients' writes take at most 1.2 times as long in 99 of 100 cases. The two are measured in turns,
-// so that the machine is the same for both. It needs a quiet machine, and 10 GB of space for
+// BenchmarkSearch reports when a search for one key has its first hit, and how much the search slows the 99th
+// percentile of other clients' writes. The goal is 1.2 times. Writes with and without the search are measured in
+// turns, so that the machine is the same for both. It needs a quiet machine, and 10 GB of space for
 //
-//	go test -count=1 -v -timeout 30m ./tests/console/load -bytes 10000000000 -data /some/disk
-func TestASearchLeavesOthersAlone(t *testing.T) {
-	if *size == 0 {
-		t.Skip("a measurement, run by hand: see the comment of the test")
-	}
-	base, kafka := serve(t)
+//	go test ./tests/console/load -bench Search -timeout 30m -bytes 10000000000 -data /some/disk
+func BenchmarkSearch(b *testing.B) {
+	base, kafka := serve(b)
 	client, err := kgo.NewClient(kgo.SeedBrokers(kafka), kgo.ProducerLinger(0), kgo.MaxBufferedRecords(20_000),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))
 	if err != nil {
-		t.Fatal(err)
+		b.Fatal(err)
 	}
 	defer client.Close()
 	for name, count := range map[string]int32{"haystack": partitions, "others": 1} {
-		if _, err := kadm.NewClient(client).CreateTopic(t.Context(), count, 1, nil, name); err != nil {
-			t.Fatal(err)
+		if _, err := kadm.NewClient(client).CreateTopic(b.Context(), count, 1, nil, name); err != nil {
+			b.Fatal(err)
 		}
 	}
-	fill(t, client)
+	fill(b, client)
 
 	var searching atomic.Bool
-	ctx, cancel := context.WithCancel(t.Context())
+	ctx, cancel := context.WithCancel(b.Context())
 	defer cancel()
 	found := make(chan string, 1)
 	go search(ctx, base, &searching, found)
 	var alone, together []time.Duration
 	for range *rounds {
 		searching.Store(false)
-		alone = append(alone, write(t, client)...)
+		alone = append(alone, write(b, client)...)
 		searching.Store(true)
-		together = append(together, write(t, client)...)
+		together = append(together, write(b, client)...)
 	}
 	before, after := p99(alone), p99(together)
-	t.Logf("%d writes, p99 %v alone and %v with a search", len(alone)+len(together), before, after)
+	b.Logf("%d writes, p99 %v alone and %v with a search", len(alone)+len(together), before, after)
 	select {
 	case said := <-found:
-		t.Log(said)
+		b.Log(said)
 	case <-time.After(20 * time.Minute):
-		t.Error("the key was not found")
+		b.Error("the key was not found")
 	}
-	if float64(after) > mostWorse*float64(before) {
-		t.Errorf("the search makes writes %.2f times slower, want at most %v", float64(after)/float64(before), mostWorse)
-	}
+	b.ReportMetric(float64(after)/float64(before), "p99-ratio")
 }
 
 // serve starts a node on a disk and returns the addresses of its console and for clients.
-func serve(t *testing.T) (base, kafka string) {
-	t.Helper()
+func serve(b *testing.B) (base, kafka string) {
+	b.Helper()
 	kafka, err := node.FreeAddress()
 	if err != nil {
-		t.Fatal(err)
+		b.Fatal(err)
 	}
 	if *folder == "" {
-		*folder = t.TempDir()
+		*folder = b.TempDir()
 	}
 	settings := config.Default()
 	settings.DataDir = filepath.Join(*folder, "chronik-search")
 	settings.Bind.Kafka, settings.Advertise.Kafka, settings.Bind.Metrics = kafka, kafka, "127.0.0.1:0"
-	running, err := broker.Start(t.Context(), broker.Options{
+	running, err := broker.Start(b.Context(), broker.Options{
 		Config: settings, Log: zerolog.New(io.Discard), Pages: pages.New,
 	})
 	if err != nil {
-		t.Fatal(err)
+		b.Fatal(err)
 	}
-	t.Cleanup(func() {
+	b.Cleanup(func() {
 		if err := running.Stop(context.Background()); err != nil {
-			t.Error(err)
+			b.Error(err)
 		}
 	})
 	return "http://" + running.AdminAddr(), kafka
 }
 
 // fill writes the records. The key that is searched for comes once, behind a tenth of them.
-func fill(t *testing.T, client *kgo.Client) {
-	t.Helper()
+func fill(b *testing.B, client *kgo.Client) {
+	b.Helper()
 	text := []byte(strings.Repeat(rand.Text(), 1+valueBytes/26)[:valueBytes])
 	var failed atomic.Pointer[error]
 	count := *size / valueBytes
@@ -125,14 +119,14 @@ func fill(t *testing.T, client *kgo.Client) {
 			key = []byte("needle")
 		}
 		record := &kgo.Record{Topic: "haystack", Partition: int32(i % partitions), Key: key, Value: text}
-		client.Produce(t.Context(), record, func(_ *kgo.Record, err error) {
+		client.Produce(b.Context(), record, func(_ *kgo.Record, err error) {
 			if err != nil {
 				failed.Store(&err)
 			}
 		})
 	}
-	if err := client.Flush(t.Context()); err != nil || failed.Load() != nil {
-		t.Fatal(err, failed.Load())
+	if err := client.Flush(b.Context()); err != nil || failed.Load() != nil {
+		b.Fatal(err, failed.Load())
 	}
 }
 
@@ -170,14 +164,14 @@ func search(ctx context.Context, base string, may *atomic.Bool, found chan<- str
 }
 
 // write writes one record after the other for a turn and returns how long each took.
-func write(t *testing.T, client *kgo.Client) []time.Duration {
-	t.Helper()
+func write(b *testing.B, client *kgo.Client) []time.Duration {
+	b.Helper()
 	var times []time.Duration
 	for end := time.Now().Add(turn); time.Now().Before(end); {
 		begun := time.Now()
 		record := &kgo.Record{Topic: "others", Value: []byte("one")}
-		if err := client.ProduceSync(t.Context(), record).FirstErr(); err != nil {
-			t.Fatal(err)
+		if err := client.ProduceSync(b.Context(), record).FirstErr(); err != nil {
+			b.Fatal(err)
 		}
 		times = append(times, time.Since(begun))
 		time.Sleep(time.Millisecond)

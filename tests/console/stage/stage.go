@@ -18,6 +18,7 @@ import (
 	"github.com/chronik-go/chronik/actors/console/pages"
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/storage/vfs"
+	testnode "github.com/chronik-go/chronik/tests/node"
 )
 
 // Admin and its Password are a user who may do everything, where people log in.
@@ -150,7 +151,7 @@ func (s *Stage) Client(more ...kgo.Opt) (*kgo.Client, error) {
 
 // Close stops all nodes.
 func (s *Stage) Close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), testnode.Deadline)
 	defer cancel()
 	var all sync.WaitGroup
 	errs := make([]error, len(s.nodes))
