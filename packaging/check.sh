@@ -20,9 +20,10 @@ trap 'rm -rf "$work"' EXIT
 say() { printf '\n== %s (%d s)\n' "$1" "$SECONDS"; }
 
 say "tools"
-tools=$work/tools
-micromamba create --yes --quiet --prefix "$tools" --channel conda-forge kubernetes-helm docker-compose >/dev/null
-PATH=$PATH:$tools/bin
+. tests/install.sh
+fill_tools() { micromamba create --yes --quiet --prefix "$1/conda" --channel conda-forge kubernetes-helm docker-compose; }
+tools=$(cached packaging-tools fill_tools)
+PATH=$PATH:$tools/conda/bin
 
 say "build for this machine"
 arch=$(go env GOARCH)
@@ -30,6 +31,7 @@ go run -C packaging/dist . -only "linux/$arch" -out "$work/dist"
 (cd "$work/dist" && sha256sum --quiet --check SHA256SUMS)
 
 say "Helm chart"
+go vet -C packaging/dist .
 go test -C packaging/dist -count=1 -short .
 packaging/check/chart.sh "$work/dist"
 

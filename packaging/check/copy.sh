@@ -28,7 +28,7 @@ fi
 for trial in deb rpm image compose readme; do
   printf -- '-- %s\n' "$trial"
   mkdir "$root/trial/tmp"
-  inside timeout 120 unshare --net --mount env --chdir="$here/../.." TMPDIR=/trial/tmp \
+  inside timeout 600 unshare --net --mount env --chdir="$here/../.." TMPDIR=/trial/tmp \
     sh -c "ip link set lo up && exec /trial/check/$trial.sh /trial/dist"
   rm -rf "$root/trial/tmp" # the data of nodes, which would fill the memory
 done

@@ -1,34 +1,32 @@
 #!/usr/bin/env bash
 # Checks the alerts, and asks a real Prometheus that scrapes a cluster all that dashboards ask:
 #   packaging/monitoring/check.sh
-# Prometheus is taken from PATH, or else from Debian (apt) or conda-forge (micromamba) into a folder that is
-# removed at the end; nothing is installed on the machine. conda-forge has no promtool: then the alerts are only
+# Prometheus is taken from PATH, or else from Debian (apt) or conda-forge (micromamba) into the user's cache
+# directory; nothing is installed on the machine. conda-forge has no promtool: then the alerts are only
 # loaded, and their tests do not run.
 set -euo pipefail
 cd "$(dirname "$0")"
 
-tools=$(mktemp -d)
-trap 'rm -rf "$tools"' EXIT
-mkdir "$tools/bin"
+. ../../tests/install.sh
 
 from_debian() {
-  command -v apt-get && cd "$tools" &&
-    { apt-get download prometheus || { apt-get update && apt-get download prometheus; }; } &&
-    dpkg -x prometheus_*.deb deb && mv deb/usr/bin/prometheus deb/usr/bin/promtool bin/
+  command -v apt-get && cd "$1" &&
+    { apt-get download prometheus || { flock "$cache/apt.lock" apt-get update && apt-get download prometheus; }; } &&
+    dpkg -x prometheus_*.deb deb && mv deb/usr/bin/prometheus deb/usr/bin/promtool .
 }
 
 from_conda() {
-  command -v micromamba && micromamba create -y -p "$tools/conda" -c conda-forge prometheus &&
-    mv "$tools/conda/bin/prometheus" "$tools/bin/"
+  command -v micromamba && micromamba create -q -y -p "$1/conda" -c conda-forge prometheus && mv "$1/conda/bin/prometheus" "$1"
 }
 
+fill_prometheus() { (from_debian "$1") || from_conda "$1"; }
+
 if ! command -v prometheus >/dev/null; then
-  if ! (from_debian) >"$tools/log" 2>&1 && ! (from_conda) >>"$tools/log" 2>&1; then
-    cat "$tools/log" >&2
+  if ! tools=$(cached prometheus fill_prometheus); then
     echo "check.sh: cannot get Prometheus, see above; put prometheus and promtool into PATH" >&2
     exit 1
   fi
-  PATH="$tools/bin:$PATH"
+  PATH=$tools:$PATH
 fi
 
 if command -v promtool >/dev/null; then
@@ -38,5 +36,6 @@ if command -v promtool >/dev/null; then
 else
   echo "check.sh: there is no promtool: the tests of the alerts are left out" >&2
 fi
-# The other tests of the folder need no Prometheus, so that "make test" runs them.
-PROMETHEUS=$(command -v prometheus) go test -count=1 -run '^TestDashboardsShowData$' ../../tests/monitoring
+# The other tests of the folder need no Prometheus, and run with the other Go tests.
+cd ../..
+PROMETHEUS=$(command -v prometheus) go run ./tests/runner test dashboards -run '^TestDashboardsShowData$' -- ./tests/monitoring

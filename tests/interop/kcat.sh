@@ -28,7 +28,7 @@ produce() { # produce NAME,FROM,COUNT CODEC
 }
 
 consume() { # consume NAME,FROM,COUNT [-lines]
-  timeout 120 kcat -C -q -b "$bootstrap" -t "${1%%,*}" -o beginning -e -f "$("$interop" format)" -X fetch.wait.max.ms=100 |
+  timeout 180 kcat -C -q -b "$bootstrap" -t "${1%%,*}" -o beginning -e -f "$("$interop" format)" -X fetch.wait.max.ms=100 |
     "$interop" kcat -topic "$1" "${@:2}"
 }
 

@@ -5,6 +5,7 @@
 #   logins.sh CLIENT WORK [COMMAND...]    runs one client, tools among them
 set -u
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+. "$here/common.sh"
 what=$1 work=$2
 shift 2
 dir=$work/logins
@@ -27,32 +28,20 @@ start() {
 
 # tools: the official ones, which take what they need from --command-config.
 tools() {
-  local passed=0 failed=0
-  expect() { # expect NAME PATTERN COMMAND...
-    local name=$1 pattern=$2 output
-    shift 2
-    output=$(timeout 60 java -Xshare:auto -XX:TieredStopAtLevel=1 -cp "$classpath" "$@" 2>&1)
-    if grep -qE -- "$pattern" <<<"$output"; then
-      passed=$((passed + 1))
-    else
-      failed=$((failed + 1))
-      printf 'FAIL tools logins: %s: want %s, got\n%s\n' "$name" "$pattern" "$(head -5 <<<"$output")"
-    fi
-  }
-  local classpath=$1
-  expect PLAIN '^interop-logins$' org.apache.kafka.tools.TopicCommand --list --bootstrap-server "$LOGIN_ADDRESS" --command-config "$dir/plain.properties"
-  expect SCRAM-SHA-512 'Created topic' org.apache.kafka.tools.TopicCommand --create --topic interop-logins-tools --bootstrap-server "$LOGIN_ADDRESS" \
-    --command-config "$dir/scram.properties"
-  expect certificate 'Completed updating config for user bob' org.apache.kafka.tools.ConfigCommand --alter --entity-type users --entity-name bob \
-    --add-config 'SCRAM-SHA-256=[password=another]' --bootstrap-server "$CERTIFICATE_ADDRESS" --command-config "$dir/cert.properties"
+  local classpath=$1 work=$dir
+  . "$here/checks.sh"
+  expect "log in with PLAIN" '^interop-logins$' tool TopicCommand --list --bootstrap-server "$LOGIN_ADDRESS" \
+    --command-config "$dir/plain.properties"
+  expect "log in with SCRAM-SHA-512" 'Created topic' tool TopicCommand --create --topic interop-logins-tools \
+    --bootstrap-server "$LOGIN_ADDRESS" --command-config "$dir/scram.properties"
+  expect "log in with a certificate" 'Completed updating config for user bob' tool ConfigCommand --alter --entity-type users \
+    --entity-name bob --add-config 'SCRAM-SHA-256=[password=another]' --bootstrap-server "$CERTIFICATE_ADDRESS" \
+    --command-config "$dir/cert.properties"
   echo "$passed passed, $failed failed"
 }
 
 [ "$what" = start ] && { start; exit; }
-for _ in $(seq 600); do # a minute
-  [ -e "$dir/environment" ] && break
-  sleep 0.1
-done
+until [ -e "$dir/environment" ] || [ "$SECONDS" -ge "$deadline" ]; do sleep 0.1; done
 set -a
 . "$dir/environment"
 set +a

@@ -12,10 +12,9 @@ records=${RECORDS:-100000}
 suites=${SUITES:-$root/../shared/suites}
 nodes=${NODES:-1}
 [ "$nodes" -gt 1 ] && ONLY=${ONLY:-groups,suites}
-clients=${ONLY:-kcat,franz,sarama,kafkago,confluent,kafkapython,java,tools,kafkajs,logins,transactions,dataset,shares,streams,tiered,suites,groups,exactly-once}
-export PYTHONDONTWRITEBYTECODE=1 KAFKAJS_NO_PARTITIONER_WARNING=1 NODE_NO_WARNINGS=1
-brokers=() lanes=() beside=() sudo=() bootstrap='' session=''
-[ "$(id -u)" -eq 0 ] || sudo=(sudo)
+clients=${ONLY:-kcat,franz,sarama,kafkago,confluent,kafkapython,java,tools,kafkajs,logins,transactions,dataset,dump,shares,streams,tiered,suites,groups,exactly-once}
+export CGO_ENABLED=0 GOFLAGS=-trimpath PYTHONDONTWRITEBYTECODE=1 KAFKAJS_NO_PARTITIONER_WARNING=1 NODE_NO_WARNINGS=1
+brokers=() lanes=() beside=() bootstrap='' session=''
 mkdir -p "$work/logs" "$work/results" "$work/lags" "$work/installed"
 
 stop() {
@@ -37,103 +36,8 @@ trap 'exit 130' INT TERM
 wanted() { [[ ",$clients," == *",$1,"* ]]; }
 any_of() { for one in "$@"; do wanted "$one" && return 0; done; return 1; }
 
-# --- installing -----------------------------------------------------------------------------------------------
-
-install_go() { (cd "$here/go" && go build -o "$work/interop" .); }
-install_checks() { (cd "$here/go" && go vet ./... && go test ./...); }
-install_server() { (cd "$root" && CGO_ENABLED=0 go build -trimpath -o "$work/chronik-server" ./cmd/chronik-server); }
-
-# install_system gets what the package manager of Debian and its kin has: kcat, and the runtimes and tools by
-# which the other clients come. Only what is missing, all at once, since apt works for one at a time.
-install_system() {
-  local missing=()
-  has() { command -v "$1" >/dev/null; }
-  any_of kcat suites && ! has kcat && missing+=(kcat)
-  any_of confluent kafkapython logins transactions shares suites groups exactly-once && ! python3 -c 'import ensurepip, venv' && missing+=(python3 python3-venv)
-  any_of java tools logins transactions shares streams tiered groups exactly-once && ! has javac && missing+=(default-jdk-headless)
-  any_of java tools logins transactions shares streams tiered groups exactly-once && ! has mvn && missing+=(maven)
-  any_of kafkajs logins groups suites && ! has node && missing+=(nodejs)
-  any_of kafkajs logins groups suites && ! has npm && missing+=(npm)
-  [ ${#missing[@]} -eq 0 ] && return
-  echo "installing ${missing[*]}"
-  has apt-get || { echo "there is no apt-get: install them by other means"; return 1; }
-  "${sudo[@]}" apt-get update -qq &&
-    "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}"
-}
-install_python() {
-  python3 -m venv "$work/venv" && "$work/venv/bin/pip" install -q --disable-pip-version-check -r "$here/python/requirements.txt"
-}
-# The suites know kafka-python as it was before version 3. On a busy machine some members of 3.0.12 stop for good in a
-# rebalance, waiting for a task of the client's own event loop, while the broker has answered all of their requests.
-# Members of version 2 do not.
-install_older() {
-  "$work/venv/bin/pip" install -q --disable-pip-version-check --no-deps --target "$work/older" kafka-python==2.3.3
-}
-install_kafkatop() { "$work/venv/bin/pip" install -q --disable-pip-version-check kafkatop==1.16; }
-install_java() {
-  mvn -q -B -f "$here/java/pom.xml" -Dstyle.color=never -Dinterop.build="$work/java" compile \
-    dependency:build-classpath -Dmdep.outputFile="$work/java/classpath"
-}
-install_kafkajs() {
-  mkdir -p "$work/kafkajs"
-  cp "$here"/kafkajs/*.mjs "$here"/kafkajs/package*.json "$here/kafkajs/.npmrc" "$work/kafkajs/"
-  (cd "$work/kafkajs" && npm ci --no-audit --no-fund)
-}
-
-# install_programs makes what tests/txn runs: programs that take their arguments and know nothing of paths.
-install_programs() {
-  mkdir -p "$work/programs"
-  program() {
-    printf '#!/usr/bin/env bash\nexec%s "$@"\n' "$(printf ' %q' "${@:2}")" >"$work/programs/$1"
-    chmod +x "$work/programs/$1"
-  }
-  local java=(java -Xshare:auto -XX:TieredStopAtLevel=1 -Xmx256m -cp "$(java_path)")
-  program chain-java "${java[@]}" interop.Chain
-  program count-words "${java[@]}" interop.WordCount
-  program count-in-group "${java[@]}" interop.StreamsGroup
-  program chain-librdkafka "$work/venv/bin/python" "$here/python/chain.py"
-}
-
-install() { # install NAME: a failure counts as one failed check
-  if ! "install_$1" >"$work/logs/install-$1.log" 2>&1; then
-    printf 'FAIL install %s\n' "$1"
-    tail -5 "$work/logs/install-$1.log"
-    echo "0 passed, 1 failed" >"$work/results/install-$1"
-  fi
-  touch "$work/installed/$1"
-}
-
-# installed NAME... waits until they are: who needs nothing else begins meanwhile. What is not there after ten minutes
-# is missing, and says so by failing.
-installed() {
-  local name deadline=$((SECONDS + 600))
-  for name in "$@"; do
-    until [ -e "$work/installed/$name" ] || [ "$SECONDS" -ge "$deadline" ]; do sleep 0.2; done
-  done
-}
-
-# install_all returns when the nodes and the clients in Go can start; the rest goes on, two at a time, since
-# downloads and compilers take turns on the cores.
-install_all() {
-  install system # gets what the others install with
-  (any_of java tools logins transactions shares streams tiered groups exactly-once && install java
-   touch "$work/installed/java"
-   install checks) &
-  beside+=($!)
-  (any_of confluent kafkapython logins transactions shares suites groups exactly-once && install python
-   touch "$work/installed/python"
-   any_of kafkajs logins groups && install kafkajs
-   touch "$work/installed/kafkajs"
-   any_of suites groups && install older
-   touch "$work/installed/older"
-   wanted groups && install kafkatop
-   touch "$work/installed/kafkatop"
-   wanted exactly-once && installed java && install programs
-   touch "$work/installed/programs") &
-  beside+=($!)
-  install go # needed by everything else here
-  [ -n "${BOOTSTRAP:-}" ] || [ "$clients" = exactly-once ] || install server
-}
+. "$here/common.sh"
+. "$here/install.sh"
 
 # --- the nodes ------------------------------------------------------------------------------------------------
 
@@ -156,8 +60,8 @@ launch() {
 
 # ready N waits until that node serves and adds its address to those of the others.
 ready() {
-  local address
-  for _ in $(seq 300); do
+  local address end=$((SECONDS + deadline))
+  while [ "$SECONDS" -lt "$end" ]; do
     address=$(sed -nE '/chronik is ready/s/.*"kafka":"([^"]+)".*/\1/p' "$work/logs/node$1-$session.log")
     [ -n "$address" ] && { bootstrap=${bootstrap:+$bootstrap,}$address; return; }
     kill -0 "${brokers[-nodes + $1 - 1]}" 2>/dev/null || break
@@ -197,8 +101,8 @@ start_nodes() {
 
 # --- the runs -------------------------------------------------------------------------------------------------
 
-java_path() { echo "$work/java/classes:$(cat "$work/java/classpath")"; }
-java_main() { java -Xshare:auto -cp "$(java_path)" interop.Main "$@"; }
+java_path() { cat "$work/java/classpath"; }
+java_main() { "${jvm[@]}" -cp "$(java_path)" interop.Main "$@"; }
 
 own() { # own CLIENT
   case $1 in
@@ -216,6 +120,7 @@ own() { # own CLIENT
     shares-tools) bash "$here/shares.sh" "$bootstrap" "$(java_path)" ;;
     streams-tools) bash "$here/streams.sh" "$bootstrap" "$(java_path)" ;;
     tiered-tools) bash "$here/tiered.sh" "$bootstrap" "$(java_path)" "$data" ;;
+    dump-tools) go_test kafka-dump ./storage/partitionlog KafkasOwnTool ;;
     dataset) "$work/interop" dataset -bootstrap "$bootstrap" ;;
   esac
 }
@@ -224,7 +129,7 @@ own() { # own CLIENT
 group() {
   local host=()
   case $1 in
-    java) host=(java -Xshare:auto -XX:TieredStopAtLevel=1 -Xmx256m -cp "$(java_path)" interop.Host) ;;
+    java) host=("${jvm[@]}" -Xmx256m -cp "$(java_path)" interop.Host) ;;
     confluent) host=("$work/venv/bin/python" "$here/python/confluent_member.py" host) ;;
     kafkapython) host=(env PYTHONPATH="$work/older" "$work/venv/bin/python" "$here/python/kafkapython_member.py" host) ;;
     kafkajs) host=(node "$work/kafkajs/host.mjs") ;;
@@ -240,23 +145,21 @@ group_lane() { # group_lane CLIENT:PROTOCOL...: one after the other
   done
 }
 
-# under_kills TEST: one that kills nodes of a cluster of its own, under clients that are installed here.
-under_kills() {
+# go_test NAME PACKAGE PATTERN runs the Go tests that need a program which is installed here. A skip is a failure.
+go_test() {
   local output status
-  output=$(cd "$root" && CHRONIK_TXN_PROGRAMS=$work/programs CHRONIK_TXN_TIME=${CHRONIK_TXN_TIME:-80s} \
-    go test -timeout 0 -count=1 -v -run "$1" ./tests/txn 2>&1)
+  output=$(cd "$root" && CHRONIK_TXN_PROGRAMS=$work/programs CHRONIK_KAFKA_CLASSPATH=$(java_path) \
+    go run ./tests/runner test "$1" -timeout 0 -parallel 2 -run "$3" -- "$2" 2>&1)
   status=$?
-  echo "$output"
-  if [ "$status" -eq 0 ] && grep -q -- '--- PASS' <<<"$output" && ! grep -q -- '--- SKIP' <<<"$output"; then
-    echo "1 passed, 0 failed"
-  else
-    sed -nE 's/^ +([a-z_]+_test.go:)/FAIL \1/p' <<<"$output"
+  sed -E "s/^$1: ([0-9]+ passed)/\1/" <<<"$output"
+  if [ "$status" -ne 0 ] || ! grep -q ' 0 failed, 0 skipped$' <<<"$output"; then
+    tail -n 60 <<<"$output" | sed 's/^/FAIL /'
     echo "0 passed, 1 failed"
   fi
 }
 
 groups() {
-  installed java python older kafkajs kafkatop
+  installed java python older kafkajs
   group_lane java:classic franz:classic kafkajs:classic confluent:consumer sarama:classic confluent:classic \
     kafkapython:classic franz:consumer java:consumer
   record lag lag
@@ -264,7 +167,7 @@ groups() {
 
 lag() { # what the tools say that the groups have left
   "$work/interop" lag -bootstrap "$bootstrap" -kafkatop "$work/venv/bin/kafkatop" -lags "$(printf '%s,' "$work"/lags/* | sed 's/,$//')" \
-    java -Xshare:auto -XX:TieredStopAtLevel=1 -cp "$(java_path)"
+    "${jvm[@]}" -cp "$(java_path)"
 }
 
 # suite_lane SUITE...: one after the other. At full length no suite runs beside another: members of watermill's many
@@ -291,9 +194,9 @@ cross() { # cross CLIENT TOPICS...: read what others wrote
 }
 
 record() { # record NAME COMMAND...: keeps the log and the closing line, prints what failed
-  local name=$1 log=$work/logs/$1.log begun=$SECONDS line
+  local name=$1 log=$work/logs/$1.log TIMEFORMAT='%0R s, CPU %0U + %0S s' line took
   shift
-  "$@" >"$log" 2>&1
+  took=$({ time "$@" >"$log" 2>&1; } 2>&1)
   line=$(grep -E '^[0-9]+ passed, [0-9]+ failed' "$log" | tail -1)
   if [ -z "$line" ]; then
     line='0 passed, 1 failed'
@@ -302,7 +205,7 @@ record() { # record NAME COMMAND...: keeps the log and the closing line, prints 
   grep -E '^(FAIL|dataset)' "$log"
   sed -nE 's/^FAIL .*\(.*see ([^)]*)\)$/\1/p' "$log" | xargs -r tail -n 15 # which is gone with the run
   echo "$line" >"$work/results/$name"
-  printf '%-22s %s (%d s)\n' "$name" "$line" $((SECONDS - begun))
+  printf '%-22s %s (%s)\n' "$name" "$line" "$took"
 }
 
 # needs CLIENT names what has to be installed for it.
@@ -337,20 +240,15 @@ login_lane() {
   installed kafkajs
   login kafkajs node "$work/kafkajs/logins.mjs"
   installed java
-  login java java -Xshare:auto -XX:TieredStopAtLevel=1 -cp "$(java_path)" interop.Logins
+  login java "${jvm[@]}" -cp "$(java_path)" interop.Logins
   login tools "$(java_path)"
   exec {hold}>&-
   wait "$node"
 }
 
-exactly_once() { # each on a cluster of its own; two at a time if nothing else runs
+exactly_once() { # Each test kills the nodes of a cluster of its own.
   installed programs
-  record chain-java under_kills OtherClients/java &
-  [ "$clients" = exactly-once ] || wait
-  record chain-librdkafka under_kills OtherClients/librdkafka
-  record count-words under_kills EveryWord
-  record count-in-group under_kills StreamsGroup
-  wait
+  record exactly-once go_test exactly-once ./tests/txn 'OtherClients|EveryWord|StreamsGroup'
 }
 
 # others CLIENT N SKIP: N topics that others wrote, spread from the SKIPth on, of codecs that the client can read.
@@ -425,7 +323,7 @@ lanes+=($!)
 lane sarama kafkago transactions-confluent kafkapython confluent kafkajs &
 lanes+=($!)
 # This lane mostly waits, for locks to end and for members. A node that others have started may have no bucket.
-lane shares-java shares-confluent shares-tools streams-tools ${data:+tiered-tools} &
+lane shares-java shares-confluent shares-tools streams-tools dump-tools ${data:+tiered-tools} &
 lanes+=($!)
 wait "${lanes[@]}"
 (cross_lane 0 franz java kcat confluent

@@ -11,7 +11,7 @@ topic=interop-share-tools group=interop-share-tools
 groups() { tool consumer.group.ShareGroupCommand --bootstrap-server "$bootstrap" "$@"; }
 take() { # take COUNT: as many records, accepted by the time it ends
   tool consumer.ConsoleShareConsumer --bootstrap-server "$bootstrap" --topic "$topic" --group "$group" \
-    --max-messages "$1" --timeout-ms 30000 "${@:2}" 2>/dev/null
+    --max-messages "$1" --timeout-ms "${deadline}000" "${@:2}" 2>/dev/null
 }
 
 topics --create --topic "$topic" --partitions 1 >/dev/null

@@ -10,7 +10,7 @@ lines=interop-streams-lines totals=interop-streams-totals group=interop-streams-
 
 groups() { tool streams.StreamsGroupCommand --bootstrap-server "$bootstrap" "$@"; }
 begin() { # the application, which ends when end closes its input
-  exec {hold}> >(exec java -Xshare:auto -XX:TieredStopAtLevel=1 -Xmx256m -cp "$classpath" \
+  exec {hold}> >(exec "${jvm[@]}" -Xmx256m -cp "$classpath" \
     interop.StreamsGroup "$bootstrap" "$group" "$work/state" "$lines" "$totals" >"$work/said" 2>&1)
   application=$!
 }
@@ -20,7 +20,7 @@ end() {
 }
 counted() { # counted COUNT: as many totals, which are committed with what led to them
   tool consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic "$totals" --from-beginning \
-    --max-messages "$1" --timeout-ms 30000 --isolation-level read_committed 2>/dev/null | tr '\n' ','
+    --max-messages "$1" --timeout-ms "${deadline}000" --isolation-level read_committed 2>/dev/null | tr '\n' ','
 }
 
 topics --create --topic "$totals" --partitions 1 >/dev/null &

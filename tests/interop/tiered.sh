@@ -11,7 +11,7 @@ topic=interop-tiered records=5000
 offset() { tool GetOffsetShell --bootstrap-server "$bootstrap" --topic "$topic" --time "$1" | sed -n "s/^$topic:0://p"; }
 consume() { # consume FROM COUNT: says whether these are the lines that were written
   tool consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic "$topic" --partition 0 --offset "$1" \
-    --max-messages "$2" --timeout-ms 30000 2>"$work/err" >"$work/read"
+    --max-messages "$2" --timeout-ms "${deadline}000" 2>"$work/err" >"$work/read"
   tail -n "+$((${1/earliest/0} + 1))" "$work/lines" | head -n "$2" | cmp - "$work/read" && echo equal || cat "$work/err"
 }
 holds() { [ "$@" ] && echo yes || echo "not so: $*"; }
@@ -26,7 +26,8 @@ expect "alter config" 'Completed updating config' alter local.retention.bytes=1
 expect "describe config" 'local.retention.bytes=1 ' configs --describe --entity-type topics --entity-name "$topic"
 expect "describe topic" 'remote.storage.enable=true' topics --describe --topic "$topic"
 expect "more local than in all is refused" 'InvalidConfigurationException' alter retention.ms=1000,local.retention.ms=2000
-for _ in $(seq 30); do # a tool takes a second or two
+end=$((SECONDS + deadline))
+while [ "$SECONDS" -lt "$end" ]; do
   local=$(offset earliest-local)
   [ "${local:-0}" -gt 4000 ] && break
 done

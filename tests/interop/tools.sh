@@ -28,7 +28,7 @@ produce() {
 }
 consume() {
   tool consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic "$topic" --partition 0 --offset "$1" \
-    --max-messages "$2" --timeout-ms 30000 --formatter-property print.key=true --formatter-property key.separator=:
+    --max-messages "$2" --timeout-ms "${deadline}000" --formatter-property print.key=true --formatter-property key.separator=:
 }
 dump() {
   tool DumpLogSegments --deep-iteration --print-data-log --files "$data/topics/$topic-0/00000000000000000000.log" >"$work/dump" 2>&1
@@ -63,8 +63,9 @@ expect "earliest offset afterwards" "^$topic:0:15000\$" tool GetOffsetShell --bo
 expect "producer performance" '5000 records sent' tool ProducerPerformance --topic "$topic" --num-records 5000 --record-size 100 --throughput -1 --bootstrap-server "$bootstrap"
 metrics() { tool ClientMetricsCommand --bootstrap-server "$bootstrap" "$@"; }
 reported() { # what a producer in Java, which writes for some seconds, has told the node of itself
-  for records in 4000 20000; do # on a busy machine the first may be over before it has reported
-    tool ProducerPerformance --topic "$topic" --num-records $records --record-size 100 --throughput 1000 --bootstrap-server "$bootstrap"
+  local end=$((SECONDS + deadline))
+  while [ "$SECONDS" -lt "$end" ]; do # The producer may end before its first report.
+    tool ProducerPerformance --topic "$topic" --num-records 4000 --record-size 100 --throughput 1000 --bootstrap-server "$bootstrap"
     exec 3<>"/dev/tcp/${http%:*}/${http##*:}"
     printf 'GET /metrics HTTP/1.0\r\n\r\n' >&3
     grep '^chronik_client_counters_total.*producer.*java.*} [1-9]' <&3 && return
@@ -82,7 +83,7 @@ stamped() {
   topics --create --topic "$topic-stamped" --config message.timestamp.type=LogAppendTime &&
     echo hello | tool ConsoleProducer --bootstrap-server "$bootstrap" --topic "$topic-stamped" &&
     tool consumer.ConsoleConsumer --bootstrap-server "$bootstrap" --topic "$topic-stamped" --partition 0 --offset earliest \
-      --max-messages 1 --timeout-ms 30000 --formatter-property print.timestamp=true
+      --max-messages 1 --timeout-ms "${deadline}000" --formatter-property print.timestamp=true
 }
 acls() { tool AclCommand --bootstrap-server "$bootstrap" "$@" --operation Write --topic "$topic-guarded"; }
 write_guarded() { echo hello | tool ConsoleProducer --bootstrap-server "$bootstrap" --topic "$topic-guarded"; }

@@ -150,9 +150,27 @@ func ports(arguments []string) error {
 			return err
 		}
 		defer listener.Close() // after the last: no port is given out twice
+		if err := reserve(listener); err != nil {
+			return err
+		}
 		fmt.Println(listener.Addr().(*net.TCPAddr).Port)
 	}
 	return nil
+}
+
+// reserve leaves a connection of the listener in the state TIME_WAIT. For the next minute the kernel then
+// gives the port to no other socket by chance, while a server that asks for it with SO_REUSEADDR gets it.
+func reserve(listener net.Listener) error {
+	client, err := net.Dial("tcp", listener.Addr().String())
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	accepted, err := listener.Accept()
+	if err != nil {
+		return err
+	}
+	return accepted.Close()
 }
 
 func mustTopic(text string) runner.Topic {

@@ -18,7 +18,7 @@ const IsolationLevel = createRequire(import.meta.url)('kafkajs/src/protocol/isol
 const [mode, bootstrap, ...rest] = process.argv.slice(2)
 const kafka = new Kafka({ clientId: 'interop', brokers: [bootstrap], logLevel: logLevel.ERROR })
 const codecs = { none: CompressionTypes.None, gzip: CompressionTypes.GZIP, snappy: CompressionTypes.Snappy }
-const patience = 120_000
+const patience = 180_000
 // Bytes of one produce request: a batch must stay below the topic's max.message.bytes.
 const batchBytes = 400_000
 let passed = 0

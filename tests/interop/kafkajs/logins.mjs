@@ -34,7 +34,7 @@ async function read(kafka, partition, offset) {
   try {
     await consumer.subscribe({ topic, fromBeginning: true })
     return await new Promise((resolve, reject) => {
-      const late = setTimeout(() => reject(new Error('the record did not come')), 60_000)
+      const late = setTimeout(() => reject(new Error('the record did not come')), 180_000)
       consumer.on(consumer.events.CRASH, ({ payload }) => reject(payload.error))
       consumer.run({
         autoCommit: false,

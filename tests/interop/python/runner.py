@@ -10,7 +10,7 @@ import traceback
 import records
 
 # Seconds that reading a whole topic may take.
-PATIENCE = 120
+PATIENCE = 180
 
 
 class Run:

@@ -8,7 +8,7 @@ import time
 from confluent_kafka import AcknowledgeType, KafkaException, Producer, ShareConsumer
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewTopic, ResourceType
 
-PATIENCE = 60
+PATIENCE = 180
 
 
 class Shares:

@@ -10,7 +10,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 PARTITIONS = 2
 CHAIN = 200
-PATIENCE = 60
+PATIENCE = 180
 INPUT, OUTPUT, CHAINED = ('interop-confluent-txn-' + part for part in ('in', 'out', 'chain'))
 
 

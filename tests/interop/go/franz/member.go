@@ -2,6 +2,7 @@ package franz
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -44,7 +45,18 @@ func Member(ctx context.Context, settings member.Settings, teller *member.Teller
 func step(ctx context.Context, client *kgo.Client, topic string, teller *member.Teller) {
 	defer client.AllowRebalance()
 	var records []member.Record
-	client.PollFetches(ctx).EachRecord(func(r *kgo.Record) {
+	fetches := client.PollFetches(ctx)
+	fetches.EachError(func(_ string, _ int32, err error) {
+		var session *kgo.ErrGroupSession
+		switch {
+		case ctx.Err() != nil: // The member is leaving.
+		case errors.As(err, &session): // The member has lost its session, and the client joins again.
+			teller.Refused(err)
+		default:
+			teller.Failed(err)
+		}
+	})
+	fetches.EachRecord(func(r *kgo.Record) {
 		records = append(records, member.Record{Partition: r.Partition, Offset: r.Offset, Value: r.Value})
 	})
 	if len(records) == 0 {

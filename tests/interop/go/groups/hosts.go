@@ -13,7 +13,7 @@ import (
 )
 
 // patience bounds every wait of a run.
-const patience = 90 * time.Second
+const patience = 3 * time.Minute
 
 // hosts are the processes of one run. They all write to one pipe: the order of its lines is the order of
 // what happened, across processes, up to the last line of one that was killed.

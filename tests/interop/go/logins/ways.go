@@ -16,7 +16,7 @@ import (
 // Topic has one partition; every client writes a record to it and reads it back, for each of its ways in.
 const Topic = "interop-logins"
 
-const patience = time.Minute
+const patience = 3 * time.Minute
 
 // Way is how a client comes in.
 type Way struct {

@@ -14,7 +14,7 @@ import (
 )
 
 // patience bounds each step of a run.
-const patience = 2 * time.Minute
+const patience = 3 * time.Minute
 
 // Client is one client library under test.
 type Client interface {

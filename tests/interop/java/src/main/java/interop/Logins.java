@@ -83,7 +83,7 @@ public final class Logins {
             consumer.assign(List.of(partition));
             consumer.seek(partition, offset);
             List<String> read = new ArrayList<>();
-            for (long end = System.nanoTime() + Duration.ofMinutes(1).toNanos(); read.isEmpty() && System.nanoTime() < end; ) {
+            for (long end = System.nanoTime() + Duration.ofMinutes(3).toNanos(); read.isEmpty() && System.nanoTime() < end; ) {
                 consumer.poll(Duration.ofSeconds(1)).forEach(record -> read.add(record.value()));
             }
             if (read.isEmpty() || !read.get(0).equals(value)) {

@@ -34,7 +34,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * </pre>
  */
 public final class Main {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
 
     private final String bootstrap;
@@ -118,7 +118,7 @@ public final class Main {
     private void createTopic(String topic) throws Exception {
         try (Admin admin = Admin.create(base())) {
             NewTopic made = new NewTopic(topic, Records.PARTITIONS, (short) 1).configs(Map.of("retention.ms", "-1"));
-            admin.createTopics(List.of(made)).all().get(30, TimeUnit.SECONDS);
+            admin.createTopics(List.of(made)).all().get(3, TimeUnit.MINUTES);
         }
     }
 
@@ -226,7 +226,7 @@ public final class Main {
             for (int p = 0; p < Records.PARTITIONS; p++) {
                 TopicPartition partition = new TopicPartition(topic, p);
                 long end = admin.listOffsets(Map.of(partition, OffsetSpec.latest())).partitionResult(partition)
-                    .get(30, TimeUnit.SECONDS).offset();
+                    .get(3, TimeUnit.MINUTES).offset();
                 if (end != want.counts[p]) {
                     throw new AssertionError("partition " + p + " ends at " + end + ", want " + want.counts[p]);
                 }

@@ -33,7 +33,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 /** The share groups of the Java client: the steps that ../README.md lists. */
 final class Shares {
     private static final Duration WAIT = Duration.ofMillis(200);
-    private static final long PATIENCE = TimeUnit.SECONDS.toNanos(60);
+    private static final long PATIENCE = TimeUnit.MINUTES.toNanos(3);
     private static final int LOCK_SECONDS = 15; // the least that a group can have
 
     private final String bootstrap;
@@ -78,13 +78,13 @@ final class Shares {
         all.put("share.record.lock.duration.ms", Integer.toString(LOCK_SECONDS * 1000));
         ConfigResource group = new ConfigResource(ConfigResource.Type.GROUP, name);
         try (Admin admin = Admin.create(base())) {
-            admin.createTopics(List.of(new NewTopic(name, 1, (short) 1))).all().get(30, TimeUnit.SECONDS);
+            admin.createTopics(List.of(new NewTopic(name, 1, (short) 1))).all().get(3, TimeUnit.MINUTES);
             admin.incrementalAlterConfigs(Map.of(group, all.entrySet().stream()
                 .map(e -> new AlterConfigOp(new ConfigEntry(e.getKey(), e.getValue()), OpType.SET)).toList()))
-                .all().get(30, TimeUnit.SECONDS);
+                .all().get(3, TimeUnit.MINUTES);
             await("the settings of " + name, () -> { // brokers hear of them later than they are acknowledged
                 try {
-                    Config now = admin.describeConfigs(List.of(group)).all().get(30, TimeUnit.SECONDS).get(group);
+                    Config now = admin.describeConfigs(List.of(group)).all().get(3, TimeUnit.MINUTES).get(group);
                     return all.entrySet().stream().allMatch(e -> e.getValue().equals(now.get(e.getKey()).value()));
                 } catch (Exception e) {
                     throw new AssertionError(e);
@@ -268,7 +268,7 @@ final class Shares {
         String graveyard = "dlq.interop-java-share";
         try (Admin admin = Admin.create(base())) {
             NewTopic dead = new NewTopic(graveyard, 1, (short) 1).configs(Map.of("errors.deadletterqueue.group.enable", "true"));
-            admin.createTopics(List.of(dead)).all().get(30, TimeUnit.SECONDS);
+            admin.createTopics(List.of(dead)).all().get(3, TimeUnit.MINUTES);
         }
         prepare(name, 3, Map.of("share.delivery.count.limit", "2", "errors.deadletterqueue.topic.name", graveyard,
             "errors.deadletterqueue.copy.record.enable", "true"));

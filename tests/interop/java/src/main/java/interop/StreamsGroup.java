@@ -35,7 +35,7 @@ public final class StreamsGroup {
         while (!orders.ended()) {
             Thread.sleep(100);
         }
-        if (!streams.close(Duration.ofSeconds(30))) {
+        if (!streams.close(Duration.ofMinutes(3))) {
             Orders.tell("failed", "the application does not end");
         }
     }

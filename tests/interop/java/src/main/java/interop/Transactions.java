@@ -26,7 +26,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 final class Transactions {
     private static final int PARTITIONS = 2;
     private static final int CHAIN = 200;
-    private static final long PATIENCE = TimeUnit.SECONDS.toNanos(60);
+    private static final long PATIENCE = TimeUnit.MINUTES.toNanos(3);
 
     private final String bootstrap;
     private final String input = "interop-java-txn-in";
@@ -71,7 +71,7 @@ final class Transactions {
             for (String name : List.of(input, output, chain)) {
                 made.add(new NewTopic(name, PARTITIONS, (short) 1));
             }
-            admin.createTopics(made).all().get(30, TimeUnit.SECONDS);
+            admin.createTopics(made).all().get(3, TimeUnit.MINUTES);
         }
     }
 

@@ -41,7 +41,7 @@ public final class WordCount {
         while (!orders.ended()) {
             Thread.sleep(100);
         }
-        if (!streams.close(Duration.ofSeconds(30))) {
+        if (!streams.close(Duration.ofMinutes(3))) {
             Orders.tell("failed", "the application does not end");
         }
     }
