@@ -11,14 +11,15 @@ import (
 	"github.com/chronik-go/chronik/tests/node"
 )
 
-// kernelName is the file name of a Linux kernel that runs as a process, and kernelPackage is Debian's package of it.
+// kernelName is the file name of a Linux kernel that runs as a process, and kernelPackage is Debian's package
+// of it.
 const (
 	kernelName    = "linux.uml"
 	kernelPackage = "user-mode-linux"
 )
 
-// kernel returns the path of the kernel that is installed, or else that of Debian's, which is downloaded once into
-// the user's cache directory. Nothing is installed, so that it needs no root.
+// kernel returns the path of the kernel that is installed, or else that of Debian's, which is downloaded once
+// into the user's cache directory. Nothing is installed, so that it needs no root.
 func kernel(ctx context.Context) (string, error) {
 	if installed, err := exec.LookPath(kernelName); err == nil {
 		return installed, nil

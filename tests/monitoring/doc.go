@@ -3,5 +3,6 @@
 // packaging/monitoring or of the dashboards that others have made for kafka_exporter.
 //
 // The queries need a real Prometheus: packaging/monitoring/check.sh gets one and names it in PROMETHEUS.
-// Without it that test is skipped. The other tests run their clusters in virtual time. Nothing imports the package.
+// Without it that test is skipped. The other tests run their clusters in virtual time. Nothing imports the
+// package.
 package monitoring

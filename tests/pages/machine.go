@@ -82,7 +82,8 @@ func (w *world) there(m *machine, text string) string {
 	return strings.NewReplacer(pairs...).Replace(text)
 }
 
-// waiting matches the commands that give up after a time, and that go on where they were when they are repeated.
+// waiting matches the commands that give up after a time, and that go on where they were when they are
+// repeated.
 var waiting = regexp.MustCompile(` --(wait|within) `)
 
 // finish runs a step. A command that only ran out of the time that the page gives it is repeated, as a person

@@ -71,10 +71,10 @@
 //
 // # Time bounds
 //
-// bounds_test.go asserts the bounds that docs/performance.md publishes for clusters, in virtual time: forming,
-// failover, leaving the ISR, and writes beside a frozen follower. A turn of an actor takes no virtual time, so
-// these tests judge timeouts, round trips and syncs, and not the processor. For the processor, idle_test.go
-// counts the messages and timers of an idle cluster.
+// bounds_test.go asserts the bounds that docs/performance.md publishes for clusters, in virtual time:
+// forming, failover, leaving the ISR, and writes beside a frozen follower. A turn of an actor takes no
+// virtual time, so these tests judge timeouts, round trips and syncs, and not the processor. For the
+// processor, idle_test.go counts the messages and timers of an idle cluster.
 //
 // # One seed, one run
 //

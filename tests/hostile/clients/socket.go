@@ -75,7 +75,8 @@ func (s *Socket) Listen(wait time.Duration) (Outcome, []byte) {
 	return Replied, frame
 }
 
-// Send writes any bytes and listens for the outcome. The write and the wait for a reply each take at most so long.
+// Send writes any bytes and listens for the outcome. The write and the wait for a reply each take at most so
+// long.
 func (s *Socket) Send(data []byte, wait time.Duration) (Outcome, []byte) {
 	_ = s.SetWriteDeadline(time.Now().Add(wait))
 	_, _ = s.Write(data) // The broker may close the connection before all is written.

@@ -29,8 +29,8 @@ type Steady struct {
 	wrong   error
 }
 
-// StartSteady starts the normal client, which runs until the test ends. It pauses for so long after each record.
-// In virtual time the pause must be above zero, or time never advances.
+// StartSteady starts the normal client, which runs until the test ends. It pauses for so long after each
+// record. In virtual time the pause must be above zero, or time never advances.
 func StartSteady(t testing.TB, dial Dialer, address string, pause time.Duration) *Steady {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -101,7 +101,8 @@ func (s *Steady) consume(ctx context.Context, client *kgo.Client) {
 	}
 }
 
-// Check fails the test unless every record acknowledged so far is read, in order, and one more is acknowledged.
+// Check fails the test unless every record acknowledged so far is read, in order, and one more is
+// acknowledged.
 func (s *Steady) Check() {
 	s.t.Helper()
 	s.mu.Lock()
@@ -119,7 +120,8 @@ func (s *Steady) Check() {
 	}
 }
 
-// Latencies returns, in ascending order, how long each produce took that was acknowledged since the last call.
+// Latencies returns, in ascending order, how long each produce took that was acknowledged since the last
+// call.
 func (s *Steady) Latencies() []time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
