@@ -1,53 +1,91 @@
-# Bare `make` lists the targets. Everything but `interop`, `answers-record`, `bench-peers` and the end of `soak` needs
-# Go and nothing else, and the race detector gcc. `faults` skips its tests with S3 without micromamba or SeaweedFS.
+# Bare `make` lists the targets. `make test` needs Go and nothing else; docs/testing.md says what the others need.
 SHELL       := bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
-.PHONY: help build run test faults lint fuzz interop console answers-record bench bench-peers bench-short sim soak dist packages
+MAKEFLAGS   += --no-print-directory
+.PHONY: help build run test test-changed lint unit race faults processes seeds report fuzz interop imports console \
+        answers-record bench bench-peers bench-short measure sim soak dist packages
 
-PACKAGES := ./...
-# Tests with whole clusters and crashes, and those that start a program hundreds of times, without the detector.
-# Those that measure times while things fail run alone; the others beside the seeds. The cache of go test does
-# not see the programs that they build.
-APART    := ./tests/cluster ./tests/txn ./tests/chaos ./tests/crash ./tests/pages ./tests/commands ./tests/tiered
-# The race detector makes a seed cost ten times as much, so -short takes fewer of them there. It also takes
-# fewer hostile clients; the test with all of them compares latencies and gets the machine to itself.
-SEEDED   := ./storage/... ./raftactor/... ./actors/metadata ./actors/transactions/coordinator ./actors/groups/consumer \
-            ./actors/kit ./protocol/batch ./tests/powerloss
-# Go links the race detector with a C compiler on Linux. Where there is none, the tests run without.
-RACE      = $(shell [ "$$(go env CGO_ENABLED)" = 1 ] && command -v $$(go env CC) >/dev/null && echo -race)
+# Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
+# all checkouts share the build cache.
+export CGO_ENABLED := 0
+export GOFLAGS     := $(sort $(shell go env GOFLAGS) -trimpath)
+
+PACKAGES ?= ./...
+SINCE    ?= HEAD
 FUZZTIME ?= 20s
 SOAKTIME ?= 30m
 SIMTIME  ?= 1m
 
+# These packages start server processes, and mostly wait for them. The longest come first.
+PROCESSES  := ./tests/cluster ./tests/txn ./tests/tiered ./tests/crash ./tests/shares ./tests/upgrade ./tests/hostile \
+              ./tests/hostile/smallnode ./tests/commands ./tests/pages ./tests/released ./tests/disk ./tests/packages \
+              ./tests/certs ./tests/bench/peers
+# These packages take more seeds or larger inputs without -short.
+SEEDED     := ./tests/powerloss ./storage ./storage/partitionlog ./storage/wal ./raftactor ./raftactor/group \
+              ./protocol/batch ./actors/conn ./actors/kit ./actors/metadata ./actors/groups/consumer \
+              ./actors/groups/groupactor ./actors/transactions/coordinator
+# The tests of these packages run several goroutines. All others run on one, where the race detector finds nothing.
+CONCURRENT := ./actors/broker ./actors/console/pages ./commands/backup ./commands/imports ./chroniktest ./actors/login \
+              ./raftactor/link% ./actors/admin ./actors/audit ./actors/certs ./actors/console ./actors/coordinatorkit \
+              ./actors/exporter ./actors/groups/coordinator ./actors/kit% ./actors/listener ./actors/local \
+              ./actors/memnet ./actors/metadata ./actors/replicamanager ./actors/request/fetch \
+              ./actors/request/produce ./actors/telemetry ./actors/tier ./actors/transactions/coordinator \
+              ./cmd/chronik-server ./commands/records ./raftactor/catchup ./raftactor/throttle ./storage/bucket \
+              ./storage/vfs ./storage/walactor ./tests/monitoring ./tests/quota ./tests/rights
+# In these packages only the tests named TestConcurrent... do.
+MIXED      := ./storage/partitionlog ./storage/wal ./storage/datadir ./actors/partition ./actors/quota
+# These tests of actors/conn move hundreds of megabytes, or count allocations.
+BULK       := KeepToTheirQuotas|LongPollsHoldNo|AllocationsPerRequest|BudgetHoldsBack|RecordInFlightCosts|PiecesArrive|TenThousand
+
+RUNNER   = go run ./tests/runner
+# SELECTED lists the directories of PACKAGES, and $(call among,PATTERNS) those of them that match, in the given order.
+SELECTED = $(eval SELECTED := $(subst $(shell go list -m),.,$(shell go list -e $(PACKAGES))))$(SELECTED)
+among    = $(foreach pattern,$(1),$(filter $(pattern),$(SELECTED)))
+
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 13
+	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 14
 
 build: ## build bin/chronik-server, one static binary
-	CGO_ENABLED=0 go build -trimpath -o bin/chronik-server ./cmd/chronik-server
+	go build -o bin/chronik-server ./cmd/chronik-server
 
 run: build ## build and start one node: Kafka on port 9092, data in ./data
 	./bin/chronik-server start
 
-test: lint ## lint, and every test but those of `make faults` under the race detector
-	@[ -n "$(RACE)" ] || echo "no C compiler: testing without the race detector, which needs one"
-	GORACE=atexit_sleep_ms=50 go test $(RACE) -short -vet off -timeout 10m $$(go list $(PACKAGES) | grep -vxF "$$(go list $(APART))")
+test: unit lint ## run the linters, and the tests that need no server process
 
-faults: ## clusters that are killed, frozen and cut off; bad buckets; crashes of actors; simulations; hostile clients; all commands
-	go test -count=1 -short -timeout 15m ./tests/cluster
-	go test -count=1 -timeout 15m ./tests/tiered
-	CHRONIK_TXN_TIME=2m go test -count=1 -timeout 15m -p 2 ./tests/txn ./tests/commands ./tests/crash ./tests/pages $(SEEDED)
-	CHRONIK_SIM_TIME=30s go test -count=1 -timeout 5m -run '^TestSoak$$' ./tests/sim -seed 5000000
-	go test -count=1 -timeout 5m -tags simbugs -run '^TestPlanted' ./tests/sim
-	go test -count=1 -timeout 15m -run 'Latency|Crowd|Connections' ./tests/hostile
-	go test $(RACE) $(CHAOS) -count=1 -timeout 15m ./tests/chaos
+test-changed: ## run the Go tests that the changes since the commit SINCE (HEAD) can affect
+	@packages=$$($(RUNNER) affected '$(SINCE)' | xargs); \
+	  if [ -z "$$packages" ]; then echo "nothing has changed since $(SINCE)"; \
+	  else $(MAKE) test race faults PACKAGES="$$packages"; fi
 
-# What is checked is compiled as it is tested, and the checker as the server is: nothing is compiled twice.
-lint: ## gofmt, go vet and the staticcheck that go.mod pins
-	@unformatted=$$(gofmt -l $$(git ls-files -co --exclude-standard '*.go')); \
-	  if [ -n "$$unformatted" ]; then echo "not gofmt'ed:"; echo "$$unformatted"; exit 1; fi
-	go vet $(RACE) $(PACKAGES)
-	GOFLAGS=$(RACE) $$(CGO_ENABLED=0 go tool -n staticcheck) $(PACKAGES)
+unit:
+	@$(RUNNER) test unit -short -timeout 20m -- $(filter-out $(PROCESSES) ./tests/chaos ./tests/imports,$(SELECTED))
+
+lint: ## run gofmt, go vet and the staticcheck that go.mod pins
+	@GOGC=400 $(RUNNER) stage lint bash -euc '! gofmt -l */ | sed "s/^/not formatted: /" | grep .  || exit 1; \
+	  go vet $(PACKAGES); go run honnef.co/go/tools/cmd/staticcheck $(PACKAGES)'
+
+race: ## run the tests of concurrent code under the race detector, which needs a C compiler
+	@$(RUNNER) test race -race -short -timeout 30m -- $(call among,$(CONCURRENT))
+	@$(RUNNER) test race-mixed -race -short -timeout 30m -run '^TestConcurrent' -- $(call among,$(MIXED))
+	@$(RUNNER) test race-conn -race -short -timeout 30m -skip '$(BULK)' -- $(call among,./actors/conn)
+	@$(RUNNER) test race-chaos -race -short -timeout 30m -tags synctests -- $(call among,./tests/chaos)
+
+faults: ## run `processes` and `seeds` side by side
+	@$(MAKE) -j 2 -k processes seeds
+
+processes: ## kill, freeze, cut off and upgrade real servers; hostile clients; bad buckets; all commands
+	@$(if $(call among,$(PROCESSES)),go run -exec true ./cmd/chronik-server)
+	@$(RUNNER) test processes -p 3 -parallel 6 -timeout 40m -- $(call among,$(PROCESSES))
+
+seeds: ## simulate clusters, crash actors and cut the power, with all seeds; check that planted bugs are found
+	@$(RUNNER) test sim -tags simbugs -timeout 40m -- $(call among,./tests/sim)
+	@$(RUNNER) test chaos -tags synctests -timeout 40m -- $(call among,./tests/chaos)
+	@$(RUNNER) test seeds -timeout 40m -- $(call among,$(SEEDED))
+
+report: ## print the time of each stage that has run, and the 20 slowest tests
+	@$(RUNNER) report $(REPORT)
 
 fuzz: ## run every fuzz target for FUZZTIME (20s each)
 	@go list -f '{{.Dir}} {{join .TestGoFiles " "}} {{join .XTestGoFiles " "}}' $(PACKAGES) | \
@@ -60,12 +98,14 @@ fuzz: ## run every fuzz target for FUZZTIME (20s each)
 	  done; \
 	done
 
-interop: ## install real Kafka clients, run them against a node and compare every record; import from Kafka
-	bash tests/interop/run.sh
-	CHRONIK_IMPORT_MIB=20 go test -count=1 -timeout 10m ./tests/imports
+interop: ## install real Kafka clients, run them against a node and compare every record
+	@$(RUNNER) stage interop bash tests/interop/run.sh
+
+imports: ## import topics from a real Apache Kafka; needs Java and Maven
+	@CHRONIK_IMPORT_MIB=20 $(RUNNER) test imports -timeout 30m -- ./tests/imports
 
 console: ## use the console in Chromium, on a cluster of three
-	bash tests/console/run.sh
+	@$(RUNNER) stage console bash tests/console/run.sh
 
 answers-record: ## ask Apache Kafka what tests/answers compares with; needs Java and Maven
 	go test -count=1 -timeout 30m ./tests/answers -record
@@ -77,21 +117,23 @@ bench-peers: ## measure beside Apache Kafka and NATS JetStream; needs Java, Mave
 	go run ./tests/bench/peers $(BENCH_PEERS)
 
 bench-short: ## one node beside the floor in a minute; fails when a ratio is grossly worse than it was
-	go run ./tests/bench/peers -short
+	@$(RUNNER) stage bench-short go run ./tests/bench/peers -short
+
+measure: bench-short ## print a few figures in real time: bench-short, a failover, an idle cluster, a latency under attack
+	@$(RUNNER) stage measure bash -ec 'tests/cluster/measure.sh --quick; \
+	  go test -vet=off -run "^$$" -bench Guessers/TLS -benchtime 2x ./tests/hostile'
 
 sim: ## simulate clusters in virtual time for SIMTIME (1m), with new seeds, and check that planted bugs are found
-	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^TestSoak$$' ./tests/sim $(SIM)
+	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^TestSeeds$$' ./tests/sim $(SIM)
 	go test -timeout 0 -count=1 -v -tags simbugs -run '^TestPlanted' ./tests/sim | grep -v -- '--- PASS: .*/.*/\|=== RUN'
 
 soak: ## ten thousand crashes of actors, then crash, transaction and hostile-client runs for SOAKTIME (30m)
-	CHRONIK_CHAOS_CRASHES=10000 go test -timeout 0 -count=1 -parallel 6 -v ./tests/chaos
-	CHRONIK_SOAK=$(SOAKTIME) CHRONIK_TXN_TIME=$(SOAKTIME) \
-	  go test -timeout 0 -count=1 -v ./tests/crash ./tests/txn ./tests/hostile
-	CHRONIK_TXN_TIME=$(SOAKTIME) ONLY=exactly-once bash tests/interop/run.sh
+	CHRONIK_CHAOS_CRASHES=10000 go test -timeout 0 -count=1 -tags synctests -v ./tests/chaos
+	CHRONIK_SOAK=$(SOAKTIME) go test -timeout 0 -count=1 -parallel 6 -v ./tests/crash ./tests/txn ./tests/hostile
+	CHRONIK_SOAK=$(SOAKTIME) ONLY=exactly-once bash tests/interop/run.sh
 
 dist: ## build archives, packages, images and the Helm chart, with checksums, in dist/
 	go run -C packaging/dist .
 
 packages: ## install and run what `make dist` builds, in a copy of this machine; needs Linux and root
-	packaging/check.sh
-	packaging/monitoring/check.sh
+	@$(RUNNER) stage packages bash -ec 'packaging/check.sh; packaging/monitoring/check.sh'
