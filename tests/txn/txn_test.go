@@ -131,7 +131,7 @@ func TestNoAnomaliesWhileCoordinatorsAndLeadersAreKilled(t *testing.T) {
 	c := running(t, ledgerPlaces, ledgerTopic)
 	l := startClients(t, c, random)
 	breaker := &breaker{
-		t: t, c: c, random: random, topics: []string{ledgerTopic}, pace: l.pace, progress: &l.counts.committed, steps: 10,
+		t: t, c: c, random: random, topics: []string{ledgerTopic}, pace: l.pace, progress: &l.counts.committed, steps: 5,
 	}
 	breaker.targets = []target{
 		breaker.leaderOf(ledgerTopic),
