@@ -8,22 +8,16 @@ import (
 
 // TestProposalsWaitForAChangeOfTheMembers: who is put out must have nothing that those who stay may lose.
 func TestProposalsWaitForAChangeOfTheMembers(t *testing.T) {
-	c := newCluster(t, 1, 3)
-	c.heal()
-	var leader *replica
-	for _, r := range c.replicas {
-		if r.core.preparer != nil {
-			leader = r
+	g := newGrowingGroup(t, 3, 0)
+	c, leader := g.cluster, g.leader
+	c.want = Want{Voters: []uint64{leader.id}}
+	g.setWant(c.want)
+	for !leader.core.changing() {
+		if !g.event() {
+			t.Fatal("no change is under way")
 		}
 	}
-	c.want = Want{Voters: []uint64{leader.id}}
-	leader.core.Want(c.want)
-	leader.core.Tick()
-	leader.run()
 	last := leader.core.last
-	if !leader.core.changing() {
-		t.Fatal("no change is under way")
-	}
 	c.token++
 	c.open[c.token] = "held"
 	leader.core.Propose([]Propose{{Request: "held", Token: c.token}})
