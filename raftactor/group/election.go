@@ -82,6 +82,9 @@ func (c *Core) linkChanged(node int32, up bool) {
 func (c *Core) replicaChanged(id uint64, up bool) {
 	c.dirty = true
 	c.want.probe = 0 // the replica may have lost its disk since it acknowledged the probe
+	if c.leading && c.wants() {
+		c.idleTicks = 0 // a change of the voters that waited for this replica may be possible now
+	}
 	switch {
 	case c.leading && up:
 		c.reassure(id)

@@ -236,3 +236,16 @@ func TestOnlyASingleVoterGrowsToAnEvenNumberWhileANodeIsDown(t *testing.T) {
 		g.expect(all...)
 	}
 }
+
+// Learner 2 waits for learner 3 in an idle group. Once node 3 is down, the leader must not sleep on the promotion.
+func TestLearnerIsPromotedWhenTheOtherOneGoesDownInAnIdleGroup(t *testing.T) {
+	g := newGrowingGroup(t, 1, 2)
+	g.silent[3] = true
+	g.setWant(Want{Voters: []uint64{1, 2, 3}})
+	g.pass(5 * electionTicks)
+	g.changeLink(g.leader, g.replica(3))
+	g.pass(5 * electionTicks)
+	if got := g.leader.core.members.electors(); !slices.Equal(got, []uint64{1, 2}) {
+		t.Fatalf("got the voters %v without a write, want 1 and 2:\n%s", got, g.describe())
+	}
+}
