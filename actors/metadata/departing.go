@@ -56,10 +56,18 @@ func (a *Actor) intended() group.Want {
 }
 
 // remaining returns the members with no vote for those that leave, nor for those that are away and have none.
+//
+// While a voter is away, a promotion may have to wait for it. If no voter leaves, nobody is promoted then, so
+// that the membership can settle and the removal does not wait as well.
 func (a *Actor) remaining() group.Want {
+	voterAway, voterLeaves := false, false
+	for _, voter := range a.voting {
+		voterAway = voterAway || !a.there(image.ReplicaID(voter).Broker())
+		voterLeaves = voterLeaves || a.departing.has(image.ReplicaID(voter))
+	}
 	return members(a.image, func(replica image.ReplicaID) bool {
 		votes := a.voting == nil || slices.Contains(a.voting, uint64(replica))
-		return a.departing.has(replica) || !votes && !a.there(replica.Broker())
+		return a.departing.has(replica) || !votes && (!a.there(replica.Broker()) || voterAway && !voterLeaves)
 	})
 }
 

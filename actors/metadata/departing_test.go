@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"slices"
 	"testing"
 	"time"
 
@@ -221,4 +222,29 @@ func (m *member) survive() {
 	if err = errors.Join(err, log.Append([]wal.Update{one.Update}), log.Sync(), log.Close()); err != nil {
 		m.t.Fatal(err)
 	}
+}
+
+// While one of three voters is down, nodes 4 and 5 get no vote. Their removal must not wait for such a promotion.
+func TestLearnerIsRemovedWhileAPromotionWaitsForAVoter(t *testing.T) {
+	inCluster(t, seedOf(t), three, func(w *cluster) {
+		w.formThree()
+		w.crash(3)
+		for _, id := range []int32{4, 5} {
+			w.configured = append(slices.Clone(w.configured), id)
+			if _, err := w.nodes[1].do(controller.ExpectBroker{ID: id, Raft: fmt.Sprint("localhost:", id)}); err != nil {
+				t.Fatal(err)
+			}
+			w.start(id)
+			w.eventually(10*time.Second, "the new node is registered", func() bool {
+				return w.nodes[1].current.Image().Broker(id) != nil && w.nodes[id].current.caughtUp.Load()
+			})
+			if id == 4 {
+				w.advance(time.Second)
+				w.crash(4) // Two learners that both run would be promoted together.
+			}
+		}
+		w.advance(time.Second)
+		w.checkVoters(1, 2, 3)
+		w.removeVia(w.nodes[1], 4, false)
+	})
 }
