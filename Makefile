@@ -40,7 +40,8 @@ BULK       := KeepToTheirQuotas|LongPollsHoldNo|AllocationsPerRequest|BudgetHold
 
 RUNNER   = go run ./tests/runner
 # SELECTED lists the directories of PACKAGES, and $(call among,PATTERNS) those of them that match, in the given order.
-SELECTED = $(eval SELECTED := $(subst $(shell go list -m),.,$(shell go list -e $(PACKAGES))))$(SELECTED)
+SELECTED = $(eval SELECTED := $(subst $(shell go list -m),.,$(shell go list $(PACKAGES) || echo FAILED)))$(CHECKED)
+CHECKED  = $(if $(filter FAILED,$(SELECTED)),$(error go list $(PACKAGES) has failed),$(SELECTED))
 among    = $(foreach pattern,$(1),$(filter $(pattern),$(SELECTED)))
 
 help: ## list the targets

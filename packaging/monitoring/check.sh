@@ -3,7 +3,7 @@
 #   packaging/monitoring/check.sh
 # Prometheus is taken from PATH, or else from Debian (apt) or conda-forge (micromamba) into the user's cache
 # directory; nothing is installed on the machine. conda-forge has no promtool: then the alerts are only
-# loaded, and their tests do not run.
+# loaded, and their tests do not run, which is a failure in CI.
 set -euo pipefail
 cd "$(dirname "$0")"
 
@@ -19,10 +19,8 @@ from_conda() {
   command -v micromamba && micromamba create -q -y -p "$1/conda" -c conda-forge prometheus && mv "$1/conda/bin/prometheus" "$1"
 }
 
-fill_prometheus() { (from_debian "$1") || from_conda "$1"; }
-
 if ! command -v prometheus >/dev/null; then
-  if ! tools=$(cached prometheus fill_prometheus); then
+  if ! tools=$(cached prometheus-debian from_debian || cached prometheus-conda from_conda); then
     echo "check.sh: cannot get Prometheus, see above; put prometheus and promtool into PATH" >&2
     exit 1
   fi
@@ -35,6 +33,7 @@ if command -v promtool >/dev/null; then
   promtool test rules alerts_test.yml
 else
   echo "check.sh: there is no promtool: the tests of the alerts are left out" >&2
+  [ -z "${CI:-}" ] || exit 1
 fi
 # The other tests of the folder need no Prometheus, and run with the other Go tests.
 cd ../..

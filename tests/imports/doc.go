@@ -3,7 +3,7 @@
 //
 // Kafka takes Java and Maven, so the test runs only when CHRONIK_IMPORT_MIB says how much to copy:
 //
-//	CHRONIK_IMPORT_MIB=20 go test -count=1 ./tests/imports        a part of make interop
+//	CHRONIK_IMPORT_MIB=20 go test -count=1 ./tests/imports        what make imports runs
 //	CHRONIK_IMPORT_MIB=1024 go test -count=1 -v ./tests/imports   the full size, with figures
 //
 // Maven keeps Kafka in its local repository, ~/.m2. The class path is kept in chronik/ in the user's cache

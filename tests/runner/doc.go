@@ -1,4 +1,4 @@
-// Runner runs the stages of the Makefile, records how long they take and prints the report of CI.
+// Command runner runs the stages of the Makefile, records how long they take and prints the report of CI.
 //
 //	runner test NAME FLAGS... -- PACKAGES...   run go test, and print one line for each package
 //	runner stage NAME COMMAND...               run any other command
