@@ -84,6 +84,9 @@ func newSiteAt(t testing.TB, prefix string, options lab.Options) *site {
 	// Nodes are killed, and the machine is busy.
 	options.Warnings = append(options.Warnings, `^(link is down|cannot connect to node|cannot allocate producer ids)$`,
 		`^broker could not register`, `^disk (is slow to sync|sync has finished)`)
+	// When one request is cancelled, SeaweedFS closes an internal connection and fails other requests on it with
+	// this message. The nodes try again.
+	options.Lines = append(options.Lines, "We encountered an internal error, please try again")
 	s.Cluster = lab.New(t, options)
 	for i, n := range s.Nodes {
 		n.Env = []string{"CHRONIK_REMOTE_ENDPOINT=" + endpoints[i]}

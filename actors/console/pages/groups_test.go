@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -87,6 +88,9 @@ func TestAShareGroupShowsWhoWorksOnWhat(t *testing.T) {
 				r := kmsg.NewPtrShareGroupHeartbeatRequest()
 				r.GroupID, r.MemberID, r.MemberEpoch, r.SubscribedTopicNames = "stokers", member, epochs[member], []string{"payments"}
 				response, err := r.RequestWith(c.ctx, client)
+				if err == nil && kerr.IsRetriable(kerr.ErrorForCode(response.ErrorCode)) {
+					return false // The coordinator is still loading.
+				}
 				if err != nil || response.ErrorCode != 0 {
 					t.Fatalf("got %+v, %v", response, err)
 				}
