@@ -2,6 +2,8 @@ package login
 
 import (
 	"context"
+	"encoding/base64"
+	"math/big"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -99,8 +101,17 @@ func TestScramHidesWhichUsersExist(t *testing.T) {
 	if other, _ := first("somebody"); other == salt {
 		t.Error("two unknown users have the same salt")
 	}
-	if known, knownRest := first("ann"); len(known) != len(salt) || knownRest != rest {
-		t.Errorf("a known user gets %s,%s, an unknown one %s,%s", known, knownRest, salt, rest)
+	known, knownRest := first("ann")
+	if knownRest != rest {
+		t.Errorf("a known user gets %s, an unknown one %s", knownRest, rest)
+	}
+	// Salts have no leading zeros, so two of the same kind may differ in length.
+	for _, encoded := range []string{known, salt} {
+		text, _ := base64.StdEncoding.DecodeString(encoded)
+		number, ok := new(big.Int).SetString(string(text), 36)
+		if !ok || number.BitLen() > 130 || number.BitLen() < 80 {
+			t.Errorf("got the salt %q, want 130 random bits in base 36", text)
+		}
 	}
 }
 
