@@ -155,15 +155,6 @@ func (p *cachedPart) from(start protocol.Offset) *View {
 }
 
 // abortedFrom returns the aborted transactions that may have records in the part from an offset on.
-func (p *cachedPart) abortedFrom(from protocol.Offset) (found []AbortedTransaction) {
-	for n := p.aborted.reaching(from); n < p.aborted.entries(); n++ {
-		e := p.aborted.entry(n)
-		if e.first < p.view.end {
-			found = append(found, AbortedTransaction{e.producer, e.first})
-		}
-		if e.stable >= p.view.end {
-			break
-		}
-	}
-	return found
+func (p *cachedPart) abortedFrom(from protocol.Offset) []AbortedTransaction {
+	return p.aborted.between(from, p.view.end)
 }

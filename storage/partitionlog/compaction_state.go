@@ -1,0 +1,28 @@
+package partitionlog
+
+import "github.com/chronik-go/chronik/protocol"
+
+// CompactionState says what compaction may have removed from a log. A reader that copies the log in several
+// steps needs it to tell whether its copy has the last value of every key, and no deleted key.
+type CompactionState struct {
+	// Compacted is the offset below which no key occurs twice. It holds for reads that begin afterwards.
+	Compacted protocol.Offset
+	// Mapped is the offset below which a record may have caused the removal of earlier records of its key. It
+	// holds for reads that have ended before.
+	Mapped protocol.Offset
+	// Purged is the offset below which tombstones may be gone. It holds for reads that have ended before.
+	Purged protocol.Offset
+}
+
+// CompactionState may be called from any goroutine, and waits while compaction records its progress.
+func (l *Log) CompactionState() CompactionState {
+	f := l.files
+	f.noting.Lock()
+	defer f.noting.Unlock()
+	state := CompactionState{Compacted: f.reached().compacted, Purged: f.purge.purged()}
+	state.Mapped = max(state.Compacted, state.Purged)
+	if f.noted != nil { // it names the end of a pass before the pass exchanges any segment
+		state.Mapped = max(state.Mapped, f.noted.compacted, f.noted.pass.end)
+	}
+	return state
+}

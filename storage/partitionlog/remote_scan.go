@@ -1,0 +1,53 @@
+package partitionlog
+
+import (
+	"hash/crc32"
+
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// RemoteScan reads a remote segment from its objects alone, without a log that refers to it.
+type RemoteScan struct {
+	ID     RemoteID
+	Index  []byte                                  // the content of the .index object
+	ReadAt func(into []byte, position int64) error // reads the .log object
+}
+
+// Parts visits the parts of the segment that have offsets from a given one on, each checked against its
+// checksum. A part is a run of whole batches; it comes with the aborted transactions that may have records in
+// it, and belongs to the visitor.
+//
+// Errors: ErrChanged, and those of ReadAt and visit.
+func (s RemoteScan) Parts(from protocol.Offset, visit func([]byte, []AbortedTransaction) error) error {
+	index, err := decodeRemoteIndex(s.Index, s.ID)
+	if err != nil {
+		return err
+	}
+	for _, part := range index.parts[index.reaching(from):] {
+		data := make([]byte, part.bytes)
+		if err := s.ReadAt(data, part.position); err != nil {
+			return err
+		}
+		if crc32.Checksum(data, castagnoli) != part.crc {
+			return ErrChanged
+		}
+		if err := visit(data, index.aborted.between(part.base, part.end)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// between returns the aborted transactions that may have records from one offset up to another.
+func (x abortedIndex) between(from, to protocol.Offset) (found []AbortedTransaction) {
+	for n := x.reaching(from); n < x.entries(); n++ {
+		e := x.entry(n)
+		if e.first < to {
+			found = append(found, AbortedTransaction{e.producer, e.first})
+		}
+		if e.stable >= to {
+			break
+		}
+	}
+	return found
+}
