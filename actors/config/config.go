@@ -203,7 +203,8 @@ type Remote struct {
 	CacheBytes     Size          `toml:"cache_bytes" default:"1GiB" help:"room in data_dir for what was read from the bucket; at least 32MiB; 0 takes the default"`
 	Lag            time.Duration `toml:"lag" default:"1h" help:"records of a segment that is still open are uploaded after waiting this long; unlimited waits until it is closed; 0 takes the default"`
 	Grace          time.Duration `toml:"grace" default:"1h" help:"how long an object that no partition refers to stays in the bucket; 0 takes the default"`
-	BackupInterval time.Duration `toml:"backup_interval" default:"5m" help:"how often topics, configs, users, ACLs and the positions of groups are written to the bucket; unlimited: never; 0 takes the default"`
+	BackupInterval time.Duration `toml:"backup_interval" default:"5m" help:"how often a backup is written to the bucket; unlimited: only on request; 0 takes the default"`
+	BackupTopics   string        `toml:"backup_topics" default:"compacted" help:"the topics whose records a backup includes: compacted, all or none; the topic config remote.backup.enable overrides it"`
 }
 
 // Memory steers the garbage collector. GOMEMLIMIT and GOGC in the environment win.

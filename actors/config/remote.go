@@ -20,6 +20,7 @@ func (v validator) remote(r *Remote, dataDir string) {
 	v.duration("remote.lag", r.Lag, time.Millisecond, true)
 	v.duration("remote.grace", r.Grace, time.Millisecond, false)
 	v.duration("remote.backup_interval", r.BackupInterval, time.Millisecond, true)
+	v.oneOf("remote.backup_topics", r.BackupTopics, []string{"compacted", "all", "none"})
 	if r.URL == "" {
 		v.withoutService(r, "has no use without remote.url, which names the bucket")
 		return
@@ -56,6 +57,9 @@ func (r *Remote) fillIn() {
 	}
 	if r.BackupInterval == 0 {
 		r.BackupInterval = usual.BackupInterval
+	}
+	if r.BackupTopics = strings.ToLower(strings.TrimSpace(r.BackupTopics)); r.BackupTopics == "" {
+		r.BackupTopics = usual.BackupTopics
 	}
 }
 

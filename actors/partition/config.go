@@ -22,6 +22,7 @@ type Config struct {
 	MinInsyncReplicas    int    // for acks=all
 	Tiered               bool   // remote.storage.enable
 	Restored             string // the backup that a tiered topic was restored from; "": it was not
+	RestorePending       bool   // a restore is still loading records from a backup
 }
 
 // ConfigOf returns the configuration of a topic whose values are spread over these layers.
@@ -38,6 +39,7 @@ func ConfigOf(layers kafkaconfig.Layers) *Config {
 		MinInsyncReplicas:    int(effective.MinInsyncReplicas),
 		Tiered:               effective.Tiered,
 		Restored:             effective.Restored,
+		RestorePending:       effective.RestorePending,
 	}
 	if name := levelOf[c.Compression]; name != "" {
 		c.CompressionLevel, _ = strconv.Atoi(layers.TopicValue(name)) // checked when it was set

@@ -25,6 +25,13 @@ type Append struct {
 	Verification *Verification
 }
 
+// AppendRestored is the request of a group.Propose that appends a batch from a backup, which names its own
+// offset (batch.SetPlace). It is the only append that a topic with Config.RestorePending takes, and no other
+// topic takes it. Its result is Appended.
+type AppendRestored struct {
+	Batch batch.Batch
+}
+
 // Appended is the result of an Append: the batch is committed and readable.
 type Appended struct {
 	BaseOffset protocol.Offset

@@ -35,15 +35,14 @@ var _ applier.Preparer = (*Preparer)(nil)
 
 // Prepare implements applier.Preparer.
 func (p *Preparer) Prepare(request any) applier.Prepared {
-	switch request.(type) {
-	case Append, EndTransaction, DeleteRecords:
-		if p.restoring() {
-			return applier.Prepared{Err: errRestoring}
-		}
+	if err := p.checkRestore(request); err != nil {
+		return applier.Prepared{Err: err}
 	}
 	switch r := request.(type) {
 	case Append:
 		return p.prepareAppend(r)
+	case AppendRestored:
+		return p.prepareAppend(Append{Batch: r.Batch, AppendTime: batch.NoTimestamp})
 	case EndTransaction:
 		return p.prepareEndTransaction(r)
 	case DeleteRecords:

@@ -19,7 +19,7 @@ type ChangeRemote struct {
 	Epoch  protocol.LeaderEpoch
 }
 
-// SkipTo is the request of a group.Propose that moves the end of a partition which is Restoring towards an
+// SkipTo is the request of a group.Propose that moves the end of a partition which is Adopting towards an
 // offset, by a batch without records. One such batch has fewer than 1<<31 offsets, so it may take several.
 type SkipTo struct {
 	Offset protocol.Offset
@@ -32,10 +32,14 @@ type ChangedRemote struct{}
 // The asker looks at the log again.
 var ErrOvertaken = errors.New("the log has changed meanwhile")
 
-// Restoring tells whether the partition waits for the segments that another cluster has left in the bucket.
-// It serves nobody until then: readers would pass over their offsets, and writers take them. view is the
-// replica's.
+// Restoring reports whether a restore has yet to bring back records of the partition. It serves no client
+// until then: readers would pass over their offsets, and writers take them. view is the replica's.
 func (r *Replica) Restoring(view *partitionlog.View) bool {
+	return r.Config().RestorePending || r.Adopting(view)
+}
+
+// Adopting reports whether the partition waits for the segments that another cluster has left in the bucket.
+func (r *Replica) Adopting(view *partitionlog.View) bool {
 	return r.Config().Restored != "" && view.Remote().Number == 0
 }
 
@@ -57,13 +61,39 @@ func remoteTailOf(view *partitionlog.View) remoteTail {
 	return remoteTail{number: remote.Number, version: remote.Version, end: remote.End, local: view.LocalStart()}
 }
 
-// restoring is Replica.Restoring at the tail.
-func (p *Preparer) restoring() bool {
+// adopting is Replica.Adopting at the tail.
+func (p *Preparer) adopting() bool {
 	return p.remote.number == 0 && p.config != nil && p.config().Restored != ""
 }
 
 // errRestoring has clients ask again.
 var errRestoring = protocol.Errorf(protocol.NotLeaderOrFollower, "the partition is being restored")
+
+// errNotRestoring refuses the records of a backup once clients may use the partition.
+var errNotRestoring = errors.New("the partition is not being restored")
+
+// checkRestore keeps clients out of a partition during its restore, and the restore out afterwards.
+func (p *Preparer) checkRestore(request any) error {
+	pending := p.config != nil && p.config().RestorePending
+	switch request.(type) {
+	case Append, EndTransaction:
+		if pending || p.adopting() {
+			return errRestoring
+		}
+	case DeleteRecords:
+		if p.adopting() {
+			return errRestoring
+		}
+	case AppendRestored:
+		if p.adopting() {
+			return errRestoring
+		}
+		if !pending {
+			return errNotRestoring
+		}
+	}
+	return nil
+}
 
 // prepareChangeRemote checks a change against the tail.
 func (p *Preparer) prepareChangeRemote(r ChangeRemote) applier.Prepared {
@@ -76,7 +106,7 @@ func (p *Preparer) prepareChangeRemote(r ChangeRemote) applier.Prepared {
 	switch change.Kind {
 	case partitionlog.RemoteAdd:
 		s := change.Segments[0]
-		fits = !p.restoring() && s.Base <= tail.end && tail.end < s.End && s.End <= p.next
+		fits = !p.adopting() && s.Base <= tail.end && tail.end < s.End && s.End <= p.next
 		tail.end = s.End
 	case partitionlog.RemoteEvict:
 		fits = tail.local < change.Offset && change.Offset <= tail.end
@@ -86,7 +116,7 @@ func (p *Preparer) prepareChangeRemote(r ChangeRemote) applier.Prepared {
 		fits = tail.number > 0 && change.Version >= tail.version
 		start, tail.end = tail.local, tail.local
 	case partitionlog.RemoteAdopt:
-		fits = p.restoring()
+		fits = p.adopting()
 		start, tail.end, tail.local = adoptedStart(&change, p.next), p.next, p.next
 	}
 	if !fits {
@@ -113,7 +143,7 @@ func adoptedStart(change *partitionlog.RemoteChange, end protocol.Offset) protoc
 // prepareSkipTo proposes the next filler.
 func (p *Preparer) prepareSkipTo(r SkipTo) applier.Prepared {
 	switch {
-	case !p.restoring():
+	case !p.adopting():
 		return applier.Prepared{Err: ErrOvertaken}
 	case r.Offset <= p.next:
 		return applier.Prepared{Answer: ChangedRemote{}, Wait: true}

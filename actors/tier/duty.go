@@ -111,7 +111,7 @@ func (d *duty) notice(now time.Time, view *partitionlog.View) {
 // taskOf returns what the partition needs next, and for an upload the offset that it goes up to. Removals and
 // uploads take turns, since neither may starve the other.
 func (a *actor) taskOf(now time.Time, d *duty, view *partitionlog.View) (task, protocol.Offset) {
-	if d.replica.Restoring(view) {
+	if d.replica.Adopting(view) {
 		return adopt, 0
 	}
 	grace := a.options.Grace

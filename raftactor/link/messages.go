@@ -13,13 +13,14 @@ type Service uint8
 const (
 	ServiceMetadata Service = 1
 	ServiceLeaders  Service = 2
-	ServiceGroups   Service = 3 // the host of the raft groups
-	ServiceKafka    Service = 4 // requests of Kafka between brokers
-	ServiceAudit    Service = 5 // records of who did what
-	ServiceExporter Service = 6 // where partitions end, for metrics
-	ServicePages    Service = 7 // what the HTTP listener shows
-	ServiceConsole  Service = 8 // requests of people who look at the console of another node
-	ServiceLetters  Service = 9 // records for the dead-letter topics of share groups
+	ServiceGroups   Service = 3  // the host of the raft groups
+	ServiceKafka    Service = 4  // requests of Kafka between brokers
+	ServiceAudit    Service = 5  // records of who did what
+	ServiceExporter Service = 6  // where partitions end, for metrics
+	ServicePages    Service = 7  // what the HTTP listener shows
+	ServiceConsole  Service = 8  // requests of people who look at the console of another node
+	ServiceLetters  Service = 9  // records for the dead-letter topics of share groups
+	ServiceBackup   Service = 10 // saving and loading the records of backups; problems with the bucket
 )
 
 // Dial tells a link to connect now, with the shortest back-off from now on. Instance may say which process

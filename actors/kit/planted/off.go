@@ -4,19 +4,21 @@ package planted
 
 // The mistakes; see on.go.
 const (
-	StampEarly       = false
-	ShortRange       = false
-	ForgetProducers  = false
-	CutReply         = false
-	MarkerOrder      = false
-	KeepVotes        = false
-	GiveUpLiving     = false
-	ScratchEarly     = false
-	GiveAwayEarly    = false
-	TrustPlaces      = false
-	PassHeld         = false
-	EndAllLocks      = false
-	ForgetDeliveries = false
-	AcceptEarly      = false
-	PassReturned     = false
+	StampEarly           = false
+	ShortRange           = false
+	ForgetProducers      = false
+	CutReply             = false
+	MarkerOrder          = false
+	KeepVotes            = false
+	GiveUpLiving         = false
+	ScratchEarly         = false
+	GiveAwayEarly        = false
+	TrustPlaces          = false
+	PassHeld             = false
+	EndAllLocks          = false
+	ForgetDeliveries     = false
+	AcceptEarly          = false
+	PassReturned         = false
+	MissPurgedTombstones = false
+	RemoveNeededChunks   = false
 )

@@ -36,4 +36,9 @@ var (
 	AcceptEarly bool
 	// PassReturned has a share group pass over records that came back, for later ones.
 	PassReturned bool
+	// MissPurgedTombstones has a backup continue the one before although compaction has purged tombstones that
+	// no backup has seen, so deleted keys come back.
+	MissPurgedTombstones bool
+	// RemoveNeededChunks has a backup remove the chunks of records that only older, kept backups refer to.
+	RemoveNeededChunks bool
 )

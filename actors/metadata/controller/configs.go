@@ -24,7 +24,7 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 	}
 	switch {
 	case resource.topic != nil:
-		keepRestored(resource.current, next)
+		keepRestoreState(resource.current, next, r.Changes)
 		err = p.checkTopic(tail, resource.topic.Name, resource.current, next)
 	case resource.group != "":
 		err = kafkaconfig.ValidateGroup(next, resource.current, p.layers(tail, nil))
@@ -60,12 +60,20 @@ func (p *Planner) checkTopic(tail *image.Image, name string, has, next image.Con
 	return nil
 }
 
-// keepRestored lets no request change from which backup a topic was restored. A partition with records of its
-// own would give them up for what the bucket has.
-func keepRestored(has image.Configs, next map[string]string) {
-	delete(next, kafkaconfig.RemoteRestored)
-	if backup, restored := has[kafkaconfig.RemoteRestored]; restored {
-		next[kafkaconfig.RemoteRestored] = backup
+// keepRestoreState protects the configs that a restore sets when it creates a topic. With another
+// RemoteRestored, a partition would give up its own records for those in the bucket. RestorePending goes only
+// when a request deletes it by name, so a tool that replaces all configs does not open a half-restored topic.
+func keepRestoreState(has image.Configs, next map[string]string, changes []Change) {
+	for _, name := range []string{kafkaconfig.RemoteRestored, kafkaconfig.RestorePending} {
+		delete(next, name)
+		if value, set := has[name]; set {
+			next[name] = value
+		}
+	}
+	for _, change := range changes {
+		if change.Name == kafkaconfig.RestorePending && change.Operation == Delete {
+			delete(next, change.Name)
+		}
 	}
 }
 

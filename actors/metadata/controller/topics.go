@@ -75,6 +75,7 @@ func (p *Planner) topicConfigs(tail *image.Image, r CreateTopic) (map[string]str
 	}
 	if r.ID.IsZero() { // no restore, but perhaps a tool that copies the configs of a restored topic
 		delete(configs, kafkaconfig.RemoteRestored)
+		delete(configs, kafkaconfig.RestorePending)
 	}
 	return configs, p.checkTopic(tail, r.Name, nil, configs)
 }

@@ -77,10 +77,11 @@ func Supported() Ranges {
 //	3       users, quotas and delegation tokens; what a new cluster begins with of them
 //	4       what clients are asked to report
 //	5       tiered storage; topics that are restored with their ids
+//	6       backups of records; topics that are closed to clients during their restore
 const Format = "chronik.format"
 
 // formatRead is the newest format that this program reads.
-const formatRead = 5
+const formatRead = 6
 
 // Registered returns the features with which a broker registers: those that it supports, and its Format. The
 // map belongs to the caller.

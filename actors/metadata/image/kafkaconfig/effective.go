@@ -17,10 +17,11 @@ type Effective struct {
 	Delete, Compact    bool   // cleanup.policy
 	Tiered             bool   // remote.storage.enable
 	Restored           string // RemoteRestored of a tiered topic
+	RestorePending     bool   // a restore is still loading its records
 }
 
 // EffectiveTopic returns the effective configs of a topic. Retention is off unless the cleanup policy has
-// "delete".
+// "delete". Neither retention nor compaction runs while a restore loads the topic.
 func EffectiveTopic(l Layers) Effective {
 	e := Effective{
 		MaxMessageBytes:    int32(l.topicInt(MaxMessageBytes)),
@@ -33,13 +34,14 @@ func EffectiveTopic(l Layers) Effective {
 		e.Delete = e.Delete || policy == PolicyDelete
 		e.Compact = e.Compact || policy == PolicyCompact
 	}
-	e.Log = l.log(e.Delete)
+	e.RestorePending = l.Topic[RestorePending] != ""
+	e.Log = l.log(e.Delete && !e.RestorePending)
 	if e.Tiered = IsTiered(l.Topic); e.Tiered {
 		e.Compact = false // the default of the brokers may have changed since the topic was checked
 		e.Restored = l.TopicValue(RemoteRestored)
 		l.tier(&e.Log)
 	}
-	e.Log.Compact = e.Compact
+	e.Log.Compact = e.Compact && !e.RestorePending
 	return e
 }
 

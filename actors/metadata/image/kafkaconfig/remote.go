@@ -18,6 +18,13 @@ const (
 // for that.
 func IsTiered(configs map[string]string) bool { return isTrue(configs[RemoteStorage]) }
 
+// BackupChoice returns what a topic with these configs of its own says about backups of its records, and
+// whether it says anything.
+func BackupChoice(configs map[string]string) (included, set bool) {
+	value, set := configs[RemoteBackup]
+	return isTrue(value), set
+}
+
 func isTrue(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
 
 // tier adds what the log of a tiered topic works with. As in Kafka, local retention holds also where the

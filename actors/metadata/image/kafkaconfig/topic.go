@@ -21,10 +21,12 @@ const (
 	MaxMessageBytes        = "max.message.bytes"
 	MinCompactionLag       = "min.compaction.lag.ms"
 	MinInsyncReplicas      = "min.insync.replicas"
+	RemoteBackup           = "remote.backup.enable"
 	RemoteCopyDisable      = "remote.log.copy.disable"
 	RemoteDeleteOnDisable  = "remote.log.delete.on.disable"
 	RemoteRestored         = "internal.remote.restored"
 	RemoteStorage          = "remote.storage.enable"
+	RestorePending         = "internal.restore.pending"
 	RetentionBytes         = "retention.bytes"
 	RetentionMillis        = "retention.ms"
 	SegmentBytes           = "segment.bytes"
@@ -201,6 +203,10 @@ var Topic = newTable([]Definition{
 			"Files of the write-ahead log always do.",
 	},
 	{
+		Name: RemoteBackup, Type: Boolean, NoDefault: true, Hidden: true,
+		Doc: "Whether backups include the records of the topic. Where it is not set, remote.backup_topics decides.",
+	},
+	{
 		Name: "remote.copy.lag.bytes", Type: Long, Default: "-1", Effect: Absent,
 		Synonyms: []Synonym{{Name: "log.remote.copy.lag.bytes"}},
 		Doc:      "Bytes that tiered storage may be behind. A segment is uploaded as soon as it is closed.",
@@ -225,6 +231,10 @@ var Topic = newTable([]Definition{
 	{
 		Name: RemoteStorage, Type: Boolean, Default: "false",
 		Doc: "Whether segments are copied to tiered storage, the bucket of remote.url.",
+	},
+	{
+		Name: RestorePending, Type: String, NoDefault: true, Hidden: true,
+		Doc: "Backup from which the records of the topic are being restored. Clients cannot use it meanwhile.",
 	},
 	{
 		Name: RetentionBytes, Type: Long, Default: "-1",
