@@ -4,6 +4,8 @@ import (
 	"io"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/chronik-go/chronik/commands/session"
 )
 
@@ -19,6 +21,10 @@ type From struct {
 	CA           *string  `name:"from-ca" placeholder:"FILE" group:"from" help:"Authority that signed the server's certificate, if this machine does not know it."`
 	Cert         *string  `name:"from-cert" placeholder:"FILE" group:"from" help:"Certificate to show to the server."`
 	Key          *string  `name:"from-cert-key" placeholder:"FILE" group:"from" help:"Key of the certificate, if that file lacks it."`
+
+	// Connect returns a client of the source in place of the flags, as session.World.Connect does for the new
+	// cluster. The caller closes the client.
+	Connect func(more ...kgo.Opt) (*kgo.Client, error) `kong:"-"`
 }
 
 // password is the variable of the environment with the password for the other cluster.
@@ -26,11 +32,11 @@ const password = "CHRONIK_FROM_PASSWORD="
 
 // session returns a session with the other cluster. What the environment says about this one is not for that.
 func (f *From) session(here *session.Session) (*session.Session, error) {
-	if len(f.Server) == 0 && f.Profile == nil {
+	if len(f.Server) == 0 && f.Profile == nil && f.Connect == nil {
 		return nil, session.Misuse("--from says which cluster to copy from: --from HOST:PORT")
 	}
 	world := here.World
-	world.Environ, world.Stdout = nil, io.Discard
+	world.Environ, world.Stdout, world.Connect = nil, io.Discard, f.Connect
 	for _, variable := range here.Environ {
 		name, _, _ := strings.Cut(variable, "=")
 		switch secret, found := strings.CutPrefix(variable, password); {
