@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -19,8 +20,10 @@ import (
 
 // Options are what the actor works with.
 type Options struct {
-	Place   *archive.Place
-	Cache   *partitionlog.PartCache
+	Place *archive.Place
+	Cache *partitionlog.PartCache
+	// Problem is where the actor says why reads from the bucket fail, with nil when none does; nil: nowhere.
+	Problem *atomic.Pointer[error]
 	Metrics prometheus.Registerer
 	Log     zerolog.Logger
 }

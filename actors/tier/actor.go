@@ -28,6 +28,8 @@ type Options struct {
 	Grace    time.Duration // that an object stays to which nothing refers; below 0: for ever
 	// StartOf returns where a partition started when a backup was made; nil: at 0.
 	StartOf func(ctx context.Context, backup string, topicID [16]byte, partition int32) (protocol.Offset, error)
+	// Keeps tells whether the objects of a deleted topic have to stay for now; nil: none have to.
+	Keeps func(ctx context.Context, topicID [16]byte) (bool, error)
 	// Problem is where the actor says why uploads do not get on, with nil when they do; nil: nowhere.
 	Problem *atomic.Pointer[error]
 	Metrics prometheus.Registerer

@@ -151,6 +151,13 @@ func clearTopics(ctx context.Context, o *Options, m *metrics, before map[[16]byt
 		if suspects[topic.ID] = true; !before[topic.ID] {
 			continue
 		}
+		if o.Keeps != nil {
+			if keeps, err := o.Keeps(ctx, topic.ID); err != nil {
+				return nil, err
+			} else if keeps {
+				continue
+			}
+		}
 		objects, err := o.Place.Bucket().List(ctx, archive.FolderOfTopic(claim.Root, topic.Name, topic.ID))
 		if err != nil {
 			return nil, err

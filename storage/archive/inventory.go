@@ -1,0 +1,144 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+)
+
+// SegmentObject is an object that belongs to a segment: its .log, its .index, or a half-written one of them.
+type SegmentObject struct {
+	bucket.Object
+	ID     partitionlog.RemoteID
+	Suffix string
+}
+
+// Inventory is the content of the folder of one partition, as one owner sees it. It leaves out the objects
+// with names that no cluster gives.
+type Inventory struct {
+	Folder  string
+	Objects []SegmentObject // sorted by name, so an index comes before its log
+	Lists   []SegmentList   // of all owners
+	// Damaged says why a list of this owner cannot be used. Nothing in the folder may be removed then.
+	Damaged error
+
+	owner     uint32
+	ambiguous error // says why a list of abandoned segments cannot be used, whoever wrote it
+	adopted   map[partitionlog.RemoteID]bool
+	adopter   uint32 // the newest Raft group of the owner that has adopted
+	abandoned map[partitionlog.RemoteID]bool
+}
+
+// ReadInventory lists the folder of a partition and reads its segment lists.
+func ReadInventory(ctx context.Context, b bucket.Bucket, claim Claim, of partitionlog.Origin,
+) (*Inventory, error) {
+	folder := Folder(claim.Root, of)
+	objects, err := b.List(ctx, folder)
+	if err != nil {
+		return nil, err
+	}
+	return inventoryOf(ctx, b, claim, folder, objects)
+}
+
+// ReadInventories is ReadInventory for all partitions of a topic that have a folder, with one listing.
+func ReadInventories(ctx context.Context, b bucket.Bucket, claim Claim, topic TopicFolder,
+) ([]*Inventory, error) {
+	top := FolderOfTopic(claim.Root, topic.Name, topic.ID)
+	objects, err := b.List(ctx, top)
+	if err != nil {
+		return nil, err
+	}
+	folders := map[string][]bucket.Object{}
+	for _, object := range objects {
+		if folder := path.Dir(object.Name); path.Dir(folder) == top && isPartitionFolder(folder) {
+			folders[folder] = append(folders[folder], object)
+		}
+	}
+	var all []*Inventory
+	for _, folder := range slices.Sorted(maps.Keys(folders)) {
+		one, err := inventoryOf(ctx, b, claim, folder, folders[folder])
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, one)
+	}
+	return all, nil
+}
+
+func inventoryOf(ctx context.Context, b bucket.Bucket, claim Claim, folder string, objects []bucket.Object,
+) (*Inventory, error) {
+	v := &Inventory{Folder: folder, owner: claim.Owner, abandoned: map[partitionlog.RemoteID]bool{}}
+	for _, object := range objects {
+		if path.Dir(object.Name) != folder {
+			continue
+		}
+		if id, suffix, ok := Parse(object.Name); ok {
+			v.Objects = append(v.Objects, SegmentObject{object, id, suffix})
+		} else if list, ok := parseListName(object.Name); ok {
+			if err := v.readList(ctx, b, list); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return v, nil
+}
+
+func (v *Inventory) readList(ctx context.Context, b bucket.Bucket, named SegmentList) error {
+	list, err := named.read(ctx, b, v.Folder)
+	if err == nil {
+		v.Add(list)
+		return nil
+	}
+	if !errors.Is(err, errDamagedList) && !errors.Is(err, bucket.ErrMissing) {
+		return err
+	}
+	if named.Owner == v.owner {
+		v.Damaged = err
+	}
+	if named.Kind == Abandoned {
+		v.ambiguous = err
+	}
+	return nil
+}
+
+// Add takes a stored list into account. A partition that has lost all its replicas adopts again, so only the
+// adoption by its newest Raft group counts.
+func (v *Inventory) Add(list SegmentList) {
+	v.Lists = append(v.Lists, list)
+	if list.Owner != v.owner || list.Kind == Adopted && list.Group < v.adopter {
+		return
+	}
+	set := v.abandoned
+	if list.Kind == Adopted {
+		if v.adopted == nil || list.Group > v.adopter {
+			v.adopted, v.adopter = map[partitionlog.RemoteID]bool{}, list.Group
+		}
+		set = v.adopted
+	}
+	for _, id := range list.Segments {
+		set[id] = true
+	}
+}
+
+// HasAdoption tells whether the owner has recorded which segments it has adopted.
+func (v *Inventory) HasAdoption() bool { return v.adopted != nil }
+
+// IsAdopted tells whether the owner has adopted a segment.
+func (v *Inventory) IsAdopted(id partitionlog.RemoteID) bool { return v.adopted[id] }
+
+// Owns tells whether the owner may remove a segment once no partition refers to it: the owner has adopted it,
+// or has written and not abandoned it.
+func (v *Inventory) Owns(id partitionlog.RemoteID) bool {
+	return v.Damaged == nil && (v.adopted[id] || id.Owner == v.owner && !v.abandoned[id])
+}
+
+// HasOwnList tells whether the owner has written a list. If so, it removes all lists of the folder after the
+// last segment of a deleted topic.
+func (v *Inventory) HasOwnList() bool {
+	return slices.ContainsFunc(v.Lists, func(list SegmentList) bool { return list.Owner == v.owner })
+}
