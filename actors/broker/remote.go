@@ -22,6 +22,9 @@ const (
 // cacheDir is the folder in the data directory for what is read from the bucket.
 const cacheDir = "remote-cache"
 
+// claimFile is the file in the data directory which records that a folder was claimed as the bucket.
+const claimFile = "remote-claim"
+
 // remote is the bucket of a node.
 type remote struct {
 	place   *archive.Place
@@ -39,6 +42,7 @@ func (a *Actor) openRemote(c *kit.Context) error {
 	opened, err := bucket.Open(bucket.Options{
 		URL: settings.URL, Endpoint: settings.Endpoint, Region: settings.Region, AccessKey: settings.AccessKey,
 		SecretKey: settings.SecretKey, CA: settings.CA, Role: settings.Role, FS: a.options.FS,
+		Addressing: settings.Addressing, Encryption: settings.Encryption, KMSKeyID: settings.KMSKeyID,
 		Count: tier.Counter(a.options.registry),
 	})
 	if err != nil {
@@ -47,6 +51,7 @@ func (a *Actor) openRemote(c *kit.Context) error {
 	current, table, recaller := a.current, a.table, c.Self().Child(nameRecall)
 	a.remote = &remote{place: archive.NewPlace(opened,
 		func() string { return current.Image().ClusterID() }, func() bool { return hasRemoteSegments(table) })}
+	a.remote.place.RecordClaimIn(a.options.FS, a.storage.Dir.Path(claimFile))
 	a.remote.backups, a.remote.metrics = jobs.NewStore(a.remote.place), backup.NewMetrics(a.options.registry)
 	a.handles.Cache, err = partitionlog.OpenPartCache(a.options.FS, a.storage.Dir.Path(cacheDir),
 		int64(settings.CacheBytes), kit.Random.Uint32(), a.handles.Handles,

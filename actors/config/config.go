@@ -200,6 +200,9 @@ type Remote struct {
 	SecretKey      string        `toml:"secret_key" is:"secret" help:"secret of that key"`
 	Role           bool          `toml:"role" default:"false" help:"where no key is found, use the role of the machine or the pod (IAM)"`
 	CA             string        `toml:"ca" is:"path" help:"PEM file with authorities that sign the certificate of the endpoint, besides those of the system"`
+	Addressing     string        `toml:"addressing" default:"auto" help:"where requests name the bucket: path (endpoint/bucket), virtual-host (bucket.endpoint), or auto, which is virtual-host at Amazon, Google and Alibaba and path elsewhere"`
+	Encryption     string        `toml:"encryption" default:"none" help:"server-side encryption that uploads ask for: sse-s3, sse-kms, or none, which leaves it to the default of the bucket"`
+	KMSKeyID       string        `toml:"kms_key_id" help:"id, alias or ARN of the KMS key for sse-kms; empty: the default key of the service"`
 	CacheBytes     Size          `toml:"cache_bytes" default:"1GiB" help:"room in data_dir for what was read from the bucket; at least 32MiB; 0 takes the default"`
 	Lag            time.Duration `toml:"lag" default:"1h" help:"records of a segment that is still open are uploaded after waiting this long; unlimited waits until it is closed; 0 takes the default"`
 	Grace          time.Duration `toml:"grace" default:"1h" help:"how long an object that no partition refers to stays in the bucket; 0 takes the default"`

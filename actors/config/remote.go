@@ -1,7 +1,9 @@
 package config
 
 import (
+	"cmp"
 	"math"
+	"net"
 	"net/url"
 	"path/filepath"
 	"strings"
@@ -58,9 +60,15 @@ func (r *Remote) fillIn() {
 	if r.BackupInterval == 0 {
 		r.BackupInterval = usual.BackupInterval
 	}
-	if r.BackupTopics = strings.ToLower(strings.TrimSpace(r.BackupTopics)); r.BackupTopics == "" {
-		r.BackupTopics = usual.BackupTopics
-	}
+	r.BackupTopics = keyword(r.BackupTopics, usual.BackupTopics)
+	r.Addressing = keyword(r.Addressing, usual.Addressing)
+	r.Encryption = keyword(r.Encryption, usual.Encryption)
+	r.KMSKeyID = strings.TrimSpace(r.KMSKeyID)
+}
+
+// keyword returns text in lower case and without spaces around it, or usual if nothing is left.
+func keyword(text, usual string) string {
+	return cmp.Or(strings.ToLower(strings.TrimSpace(text)), usual)
 }
 
 // folder returns the path that a valid URL names, unless it is one of S3.
@@ -92,7 +100,9 @@ func (v validator) withoutService(r *Remote, reason string) {
 	}{
 		{"remote.endpoint", r.Endpoint != ""}, {"remote.region", r.Region != ""},
 		{"remote.access_key", r.AccessKey != ""}, {"remote.secret_key", r.SecretKey != ""},
-		{"remote.role", r.Role}, {"remote.ca", r.CA != ""},
+		{"remote.role", r.Role}, {"remote.ca", r.CA != ""}, {"remote.kms_key_id", r.KMSKeyID != ""},
+		{"remote.addressing", r.Addressing != bucket.AddressingAuto},
+		{"remote.encryption", r.Encryption != bucket.EncryptionNone},
 	} {
 		if s.isSet {
 			v.found.add("", s.key, reason)
@@ -101,6 +111,13 @@ func (v validator) withoutService(r *Remote, reason string) {
 }
 
 func (v validator) service(r *Remote) {
+	v.oneOf("remote.addressing", r.Addressing,
+		[]string{bucket.AddressingAuto, bucket.AddressingPath, bucket.AddressingVirtualHost})
+	v.oneOf("remote.encryption", r.Encryption,
+		[]string{bucket.EncryptionNone, bucket.EncryptionS3, bucket.EncryptionKMS})
+	if r.KMSKeyID != "" && r.Encryption != bucket.EncryptionKMS {
+		v.found.add("", "remote.kms_key_id", "has no use unless remote.encryption is sse-kms")
+	}
 	switch {
 	case r.AccessKey != "" && r.SecretKey == "":
 		v.found.add("", "remote.secret_key", "is missing; it goes with remote.access_key")
@@ -121,5 +138,7 @@ func (v validator) service(r *Remote) {
 			"remote.url, and keys have settings of their own")
 	case address.Scheme == "http" && r.CA != "":
 		v.found.add("", "remote.ca", "has no use with an endpoint that begins with http://")
+	case r.Addressing == bucket.AddressingVirtualHost && net.ParseIP(address.Hostname()) != nil:
+		v.found.add("", "remote.addressing", "cannot be virtual-host with an IP address as remote.endpoint")
 	}
 }

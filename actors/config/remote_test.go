@@ -30,6 +30,12 @@ func TestRemoteIsChecked(t *testing.T) {
 		{Remote{URL: s3, Endpoint: "s3.example.com:9000"}, "remote.endpoint: is no URL"},
 		{Remote{URL: s3, Endpoint: "https://a:hunter2@s3.example.com"}, "remote.endpoint: has more than"},
 		{Remote{URL: s3, Endpoint: "http://s3.example.com", CA: "ca.pem"}, "remote.ca: has no use"},
+		{Remote{URL: s3, Encryption: " SSE-KMS", KMSKeyID: "alias/Logs", Addressing: "Virtual-Host"}, ""},
+		{Remote{URL: s3, Encryption: "sse-c"}, "is not one of none, sse-s3, sse-kms"},
+		{Remote{URL: s3, Encryption: "sse-s3", KMSKeyID: "k"}, "remote.kms_key_id: has no use"},
+		{Remote{URL: "/mnt/bucket", Encryption: "sse-s3"}, "remote.encryption: has no use with a folder"},
+		{Remote{URL: s3, Addressing: "dns"}, "is not one of auto, path, virtual-host"},
+		{Remote{URL: s3, Addressing: "virtual-host", Endpoint: "http://127.0.0.1:9000"}, "remote.addressing: cannot"},
 		{Remote{URL: s3, CacheBytes: 1 << 20}, "remote.cache_bytes: 1MiB is not between"},
 		{Remote{URL: s3, Grace: Unlimited}, "remote.grace: cannot be unlimited"},
 	} {
@@ -52,7 +58,10 @@ func TestProgramsWithoutRemoteGetItsDefaults(t *testing.T) {
 	if _, err := whole.Complete(); err != nil {
 		t.Fatal(err)
 	}
-	want := Remote{CacheBytes: 1 << 30, Lag: time.Hour, Grace: time.Hour, BackupInterval: 5 * time.Minute}
+	want := Remote{
+		CacheBytes: 1 << 30, Lag: time.Hour, Grace: time.Hour, BackupInterval: 5 * time.Minute,
+		BackupTopics: "compacted", Addressing: "auto", Encryption: "none",
+	}
 	if whole.Remote != want {
 		t.Errorf("got %+v, want %+v", whole.Remote, want)
 	}

@@ -33,6 +33,7 @@ type Place struct {
 	cluster func() string
 	inUse   func() bool
 	root    atomic.Pointer[string]
+	record  claimRecord
 }
 
 // NewPlace returns the place of a cluster in a bucket. cluster returns its id, "" while that is not known.
@@ -49,7 +50,7 @@ func (p *Place) Bucket() bucket.Bucket { return p.bucket }
 
 // Claim makes sure that this cluster owns the prefix now, and claims one that is empty. Errors: ErrForeign;
 // ErrEmpty if partitions have segments that should be there, since a folder that is not mounted and a URL
-// with a slip look the same; those of the bucket.
+// with a slip look the same, or if this node has seen a claim in the folder before; those of the bucket.
 func (p *Place) Claim(ctx context.Context) (Claim, error) {
 	claim, err := p.Look(ctx)
 	switch {
@@ -57,7 +58,7 @@ func (p *Place) Claim(ctx context.Context) (Claim, error) {
 		return Claim{}, fmt.Errorf("%w, though partitions have segments there: check remote.url, or give "+
 			"them up with remote.storage.enable=false and remote.log.delete.on.disable=true", err)
 	case errors.Is(err, ErrEmpty):
-		return p.succeed(ctx, Claim{Root: p.cluster()})
+		return p.claimEmpty(ctx)
 	case err != nil:
 		return Claim{}, err
 	}
@@ -80,6 +81,7 @@ func (p *Place) TakeOver(ctx context.Context) (Claim, error) {
 	if err != nil || claim.Cluster == p.cluster() {
 		return claim, err
 	}
+	p.requireClaim(claim)
 	return p.succeed(ctx, claim)
 }
 
@@ -125,6 +127,7 @@ func (p *Place) Look(ctx context.Context) (Claim, error) {
 	}
 	claim.Owner, claim.Settled = newest, settled
 	p.root.Store(&claim.Root)
+	p.noteClaim(claim)
 	return claim, nil
 }
 

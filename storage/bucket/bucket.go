@@ -13,12 +13,13 @@ import (
 )
 
 // Bucket is a place for objects. Names are relative to the prefix of its URL and have slashes between their
-// parts. All methods may be called from any goroutine.
+// parts. All methods may be called from any goroutine. They retry transient failures for ten seconds, so
+// callers need no loop of their own.
 type Bucket interface {
 	// Put stores an object of at most 256 MiB, whole or not at all. It never overwrites: ErrExists.
 	Put(ctx context.Context, name string, body Body) error
-	// ReadAt fills all of into with the bytes from offset on, by one request. An object that ends before is an
-	// error; one that is not there is ErrMissing.
+	// ReadAt fills all of into with the bytes from offset on, by one request. An object that ends before is
+	// ErrShort; one that is not there is ErrMissing.
 	ReadAt(ctx context.Context, name string, into []byte, offset int64) error
 	// Read returns a whole object. One of more than limit bytes is an error; one that is not there is
 	// ErrMissing.
@@ -31,6 +32,10 @@ type Bucket interface {
 	Folders(ctx context.Context, folder string) ([]string, error)
 	// Remove removes an object. One that is not there is no error.
 	Remove(ctx context.Context, name string) error
+	// RequireMarker names an object by which a folder is recognised. From then on Put and Remove fail unless
+	// the folder holds that object with that content. Without the object, listings outside its directory fail
+	// too, and no object there is reported as missing. S3 has no mount point, and ignores the call.
+	RequireMarker(name string, content []byte)
 	// String returns the URL, which has no secrets.
 	String() string
 	// Rest closes the connections that are not in use. The bucket stays usable.
@@ -61,6 +66,8 @@ var (
 	ErrExists = errors.New("the object is there already")
 	// ErrMissing is wrapped by ReadAt and Read when the bucket answers and has no such object.
 	ErrMissing = errors.New("there is no such object")
+	// ErrShort is wrapped by ReadAt when the object ends before the range does.
+	ErrShort = errors.New("the object is shorter")
 )
 
 // Options say where a bucket is and how to get in. A folder needs only URL.
@@ -76,11 +83,29 @@ type Options struct {
 	Role bool   // at last ask for the keys of the machine's or the pod's role (IAM)
 	FS   vfs.FS // of a folder; nil: the real one
 
+	Addressing string // one of the Addressing constants; empty: AddressingAuto
+	Encryption string // one of the Encryption constants; empty: EncryptionNone
+	KMSKeyID   string // id, alias or ARN of the key for EncryptionKMS; empty: the service's default key
+
 	// Count, if set, is called once for each HTTP request or operation on a folder, from any goroutine, with
 	// "get", "put", "list" or "delete" and the bytes of objects that were moved. ErrMissing and ErrExists are
 	// passed on as such, since they need not be failures.
 	Count func(operation string, bytes int64, err error)
 }
+
+// The values of Options.Addressing.
+const (
+	AddressingAuto        = "auto"         // virtual-host at Amazon, Google and Alibaba, and path elsewhere
+	AddressingPath        = "path"         // https://endpoint/bucket/object
+	AddressingVirtualHost = "virtual-host" // https://bucket.endpoint/object
+)
+
+// The values of Options.Encryption, which is the server-side encryption that uploads ask for.
+const (
+	EncryptionNone = "none" // the default of the bucket applies
+	EncryptionS3   = "sse-s3"
+	EncryptionKMS  = "sse-kms"
+)
 
 // The operations of Options.Count.
 const (
@@ -120,24 +145,26 @@ func Open(options Options) (Bucket, error) {
 
 // store is a kind of bucket. It gets valid arguments, and its errors say only the cause.
 type store interface {
-	put(ctx context.Context, name string, body Body) error
+	put(ctx context.Context, name string, body Body) (attempts int, err error)
 	readAt(ctx context.Context, name string, into []byte, offset int64) error
 	read(ctx context.Context, name string, limit int64) ([]byte, error)
 	list(ctx context.Context, folder string) ([]Object, error)
 	folders(ctx context.Context, folder string) ([]string, error)
 	remove(ctx context.Context, name string) error
+	requireMarker(m *marker)
 	rest()
 }
 
 var (
-	errName    = errors.New("a part of the name is empty or only dots")
-	errTooMany = fmt.Errorf("there are more than %d entries", maxListed)
+	errName     = errors.New("a part of the name is empty or only dots")
+	errTooMany  = final{fmt.Errorf("there are more than %d entries", maxListed)}
+	errConflict = errors.New("somebody else is storing an object of that name")
 )
 
 func validName(name string) bool { return name != "." && fs.ValidPath(name) }
 
 func errShort(end int64) error {
-	return fmt.Errorf("the object is shorter than the %d bytes that it should have at least", end)
+	return final{fmt.Errorf("%w than the %d bytes that it should have at least", ErrShort, end)}
 }
 
 func errLarge(bytes, limit int64) error {

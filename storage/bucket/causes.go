@@ -37,21 +37,20 @@ var causes = map[string]string{
 	"SlowDownWrite":                wordsThrottled,
 	"TooManyRequests":              wordsThrottled,
 	"RequestLimitExceeded":         wordsThrottled,
+	"Throttling":                   wordsThrottled,
+	"ThrottlingException":          wordsThrottled,
+	"KMS.ThrottlingException":      wordsThrottled,
+	"RequestThrottled":             wordsThrottled,
 	"BadDigest":                    wordsDigest,
 	"InvalidDigest":                wordsDigest,
 	"AuthorizationHeaderMalformed": wordsRegion,
 	"PermanentRedirect":            wordsRegion,
 	"InvalidRegion":                wordsRegion,
 	"InvalidObjectState":           "the object was moved to an archive class, from which it cannot be read",
-	"ConditionalRequestConflict":   "somebody else is storing an object of that name",
+	"ConditionalRequestConflict":   errConflict.Error(),
 }
 
 var errCut = errors.New("the connection was cut")
-
-// final is a cause that is in words already, and that a second try would meet again.
-type final struct{ error }
-
-func (f final) Unwrap() error { return f.error }
 
 // answerOf returns the refusal of the service that err is; its status is 0 if err is something else.
 func answerOf(err error) minio.ErrorResponse {
@@ -65,17 +64,29 @@ func outOfRange(err error) bool {
 	return answerOf(err).StatusCode == http.StatusRequestedRangeNotSatisfiable
 }
 
-// passing tells whether the same request may succeed right away. One that was throttled or has waited in
-// vain is left to the caller's back-off.
-func passing(err error) bool {
-	if _, isFinal := errors.AsType[final](err); isFinal {
-		return false
+// transientS3 reports whether a request that failed with err may succeed if it is sent again.
+func transientS3(err error) bool {
+	answer := answerOf(err)
+	if answer.StatusCode == 0 {
+		_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+		_, noTLS := errors.AsType[tls.RecordHeaderError](err)
+		return !untrusted && !noTLS && !errors.Is(err, http.ErrSchemeMismatch) && answer.Code == ""
 	}
-	switch answerOf(err).StatusCode {
-	case 0, http.StatusInternalServerError, http.StatusBadGateway:
+	switch answer.Code {
+	case "RequestTimeout", "IncompleteBody", "ConditionalRequestConflict", "OperationAborted":
 		return true
 	}
-	return false
+	return causes[answer.Code] == wordsThrottled || transientStatus(answer.StatusCode)
+}
+
+func transientStatus(status int) bool {
+	switch status {
+	case http.StatusRequestTimeout, http.StatusTooManyRequests:
+		return true
+	case http.StatusNotImplemented, http.StatusHTTPVersionNotSupported, http.StatusInsufficientStorage:
+		return false
+	}
+	return status >= http.StatusInternalServerError
 }
 
 // explain returns the cause of a failed request in words.
@@ -91,7 +102,11 @@ func (s *s3) explain(err error) error {
 		return ErrMissing
 	case answer.StatusCode == http.StatusForbidden && s.transport.clocksApart():
 		words = causes["RequestTimeTooSkewed"] // which not every service says
+	case answer.Code == "AccessDenied" && s.encryption != nil: // The permission may be one for the KMS key.
+		words += ": " + s.quote(answer.Message)
 	case known:
+	case answer.StatusCode == http.StatusNotImplemented:
+		words = "the service lacks a feature: " + s.quote(answer.Message)
 	case answer.StatusCode == http.StatusTooManyRequests:
 		words = wordsThrottled
 	case answer.StatusCode >= http.StatusInternalServerError:

@@ -3,6 +3,8 @@ package bucket
 import (
 	"cmp"
 	"context"
+	"crypto/md5"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,6 +20,10 @@ func (c checked) String() string { return c.url }
 
 func (c checked) Rest() { c.store.rest() }
 
+func (c checked) RequireMarker(name string, content []byte) {
+	c.store.requireMarker(&marker{name, content})
+}
+
 func (c checked) Put(ctx context.Context, name string, body Body) error {
 	switch {
 	case !validName(name):
@@ -25,7 +31,37 @@ func (c checked) Put(ctx context.Context, name string, body Body) error {
 	case body.Bytes < 0 || body.Bytes > maxObjectBytes:
 		return c.failed("put", name, errLarge(body.Bytes, maxObjectBytes))
 	}
-	return c.failed("put", name, c.store.put(ctx, name, body))
+	attempts, err := c.store.put(ctx, name, body)
+	if attempts > 1 && errors.Is(err, ErrExists) { // An attempt that seemed to fail may have stored the object.
+		err = c.compare(ctx, name, body)
+	}
+	return c.failed("put", name, err)
+}
+
+// compareBytes is how much of an object compare reads by one request.
+const compareBytes = 8 << 20
+
+// compare returns nil if an object has the content of body, and ErrExists if it has another. It reads the
+// object, because an ETag is no MD5 with SSE-KMS, nor at every service.
+func (c checked) compare(ctx context.Context, name string, body Body) error {
+	sum, buffer := md5.New(), make([]byte, min(body.Bytes, compareBytes))
+	for at := int64(0); at < body.Bytes; at += compareBytes {
+		piece := buffer[:min(compareBytes, body.Bytes-at)]
+		if err := c.store.readAt(ctx, name, piece, at); errors.Is(err, ErrShort) {
+			return ErrExists
+		} else if err != nil {
+			return err
+		}
+		sum.Write(piece)
+	}
+	if [md5.Size]byte(sum.Sum(nil)) != body.MD5 {
+		return ErrExists
+	}
+	err := c.store.readAt(ctx, name, make([]byte, 1), body.Bytes)
+	if errors.Is(err, ErrShort) { // The object ends where the body does.
+		return nil
+	}
+	return cmp.Or(err, ErrExists)
 }
 
 func (c checked) ReadAt(ctx context.Context, name string, into []byte, offset int64) error {

@@ -6,20 +6,17 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
 )
 
 const (
 	amazon      = "https://s3.amazonaws.com"
 	usualRegion = "us-east-1" // which services without regions expect
-	roleTime    = 10 * time.Second
 )
 
 func newS3(at location, options Options) (*s3, error) {
@@ -35,6 +32,14 @@ func newS3(at location, options Options) (*s3, error) {
 	if err != nil {
 		return nil, err
 	}
+	lookup, known := lookups[cmp.Or(options.Addressing, AddressingAuto)]
+	if !known {
+		return nil, fmt.Errorf("the addressing %q is unknown", options.Addressing)
+	}
+	encryption, err := encryptionOf(options)
+	if err != nil {
+		return nil, err
+	}
 	region := cmp.Or(options.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
 	if region == "" && !strings.HasSuffix(endpoint.Hostname(), ".amazonaws.com") {
 		region = usualRegion
@@ -42,13 +47,15 @@ func newS3(at location, options Options) (*s3, error) {
 	watched := newTransport(trust, options.Count)
 	client, err := minio.NewCore(endpoint.Host, &minio.Options{
 		Creds: keys, Secure: endpoint.Scheme == "https", Region: region, Transport: watched,
-		MaxRetries: 1, // counts the first try; see s3.try
+		BucketLookup: lookup,
+		MaxRetries:   1, // counts the first attempt; the library would not repeat an answer that is cut
 	})
 	if err != nil {
 		return nil, fmt.Errorf("the endpoint: %w", err)
 	}
 	return &s3{
 		client: *client, transport: watched, bucket: at.bucket, prefix: slashed(at.path),
+		keys: keys, encryption: encryption,
 		secrets: []string{options.SecretKey, os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")},
 	}, nil
 }
@@ -65,19 +72,23 @@ func parseEndpoint(text string) (*url.URL, error) {
 	return address, nil
 }
 
-// keysOf returns the source of keys. Where it finds none, requests are sent without a signature.
-func keysOf(options Options) (*credentials.Credentials, error) {
-	switch {
-	case (options.AccessKey == "") != (options.SecretKey == ""):
-		return nil, errors.New("an access key and a secret key go together, and only one is given")
-	case options.AccessKey != "":
-		return credentials.NewStaticV4(options.AccessKey, options.SecretKey, ""), nil
+var lookups = map[string]minio.BucketLookupType{
+	AddressingAuto:        minio.BucketLookupAuto,
+	AddressingPath:        minio.BucketLookupPath,
+	AddressingVirtualHost: minio.BucketLookupDNS,
+}
+
+// encryptionOf returns the server-side encryption that uploads ask for, or nil.
+func encryptionOf(options Options) (encrypt.ServerSide, error) {
+	switch options.Encryption {
+	case "", EncryptionNone:
+		return nil, nil
+	case EncryptionS3:
+		return encrypt.NewSSE(), nil
+	case EncryptionKMS:
+		return encrypt.NewSSEKMS(options.KMSKeyID, nil)
 	}
-	sources := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
-	if options.Role { // only when asked: elsewhere than at Amazon, nobody knows who answers at that address
-		sources = append(sources, &credentials.IAM{Client: &http.Client{Timeout: roleTime}})
-	}
-	return credentials.NewChainCredentials(sources), nil
+	return nil, fmt.Errorf("the encryption %q is unknown", options.Encryption)
 }
 
 func trustOf(file string) (*tls.Config, error) {

@@ -1,13 +1,17 @@
 package bucket
 
 import (
+	"cmp"
 	"context"
 	"crypto/md5"
 	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path"
+	"slices"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -25,9 +29,10 @@ const (
 // folder keeps each object as a file below root, which it never makes: a root that is missing is most often
 // a volume that is not mounted, and objects must not land on the disk beneath it.
 type folder struct {
-	fs    vfs.FS
-	root  string
-	count func(operation string, bytes int64, err error)
+	fs     vfs.FS
+	root   string
+	count  func(operation string, bytes int64, err error)
+	marker atomic.Pointer[marker] // nil until RequireMarker is called
 }
 
 func newFolder(root string, options Options) *folder {
@@ -37,56 +42,63 @@ func newFolder(root string, options Options) *folder {
 	return &folder{fs: options.FS, root: root, count: options.Count}
 }
 
-// do runs and counts one operation, which moves so many bytes if it succeeds.
+// do runs an operation with retries, and counts each attempt. work returns the bytes that it has moved.
 func (f *folder) do(ctx context.Context, operation string, work func() (int64, error)) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	var moved int64
-	err := f.mounted()
-	if err == nil {
-		moved, err = work()
-	}
-	if err != nil {
-		moved = 0
-	}
-	f.count(operation, moved, err)
-	return err
+	return withContextError(ctx, retry(ctx, transientFile, func() error {
+		var moved int64
+		err := f.checkRoot()
+		if err == nil {
+			moved, err = work()
+		}
+		if err != nil {
+			moved = 0
+		}
+		f.count(operation, moved, err)
+		return err
+	}))
 }
 
-func (f *folder) mounted() error {
-	info, err := f.fs.Stat(f.root)
-	switch {
-	case vfs.IsNotExist(err):
-		return errors.New("the folder does not exist; is it mounted?")
-	case err != nil:
-		return err
-	case !info.IsDir:
-		return errors.New("it is a file, not a folder")
-	}
-	return nil
+// transientFile reports whether an error of the file system may pass without an operator. Network file
+// systems have many such errors (EIO, ESTALE, ETIMEDOUT), so the permanent ones are listed.
+func transientFile(err error) bool {
+	return !slices.ContainsFunc([]error{
+		fs.ErrPermission, fs.ErrExist, vfs.ErrTooLarge, syscall.EROFS, syscall.ENOSPC, syscall.EDQUOT,
+		syscall.EFBIG, syscall.ENOTDIR, syscall.EISDIR, syscall.ENAMETOOLONG, syscall.ELOOP,
+	}, func(permanent error) bool { return errors.Is(err, permanent) })
 }
 
 func (*folder) rest() {}
 
 func (f *folder) at(name string) string { return path.Join(f.root, name) }
 
-func (f *folder) put(ctx context.Context, name string, body Body) error {
-	return f.do(ctx, operationPut, func() (int64, error) {
-		if err := f.vacant(name); err != nil {
-			return 0, err
-		}
-		temporary := name + "." + rand.Text()[:12] + partSuffix
-		err := f.write(ctx, temporary, body)
-		if err == nil {
-			err = f.publish(temporary, name)
-		}
-		if err != nil {
-			_ = f.unlink(temporary) // what stays is in listings, and is removed from there
-			return 0, err
-		}
-		return body.Bytes, f.syncAbove(name)
+func (f *folder) put(ctx context.Context, name string, body Body) (attempts int, err error) {
+	err = f.do(ctx, operationPut, func() (int64, error) {
+		attempts++
+		return body.Bytes, f.guarded(func() error { return f.putOnce(ctx, name, body) })
 	})
+	return attempts, err
+}
+
+func (f *folder) putOnce(ctx context.Context, name string, body Body) error {
+	if err := f.vacant(name); err != nil {
+		return err
+	}
+	temporary := name + "." + rand.Text()[:12] + partSuffix
+	err := f.write(ctx, temporary, body)
+	if err == nil {
+		err = f.checkMarker() // The volume may have gone just before the file was created.
+	}
+	if err == nil {
+		err = f.publish(temporary, name)
+	}
+	if err != nil {
+		_ = f.unlink(temporary) // what stays is in listings, and is removed from there
+		return err
+	}
+	return f.syncAbove(name)
 }
 
 // vacant returns nil if there is no object of that name.
@@ -127,6 +139,9 @@ func (f *folder) create(name string) (file vfs.File, err error) {
 		if !vfs.IsNotExist(err) && !vfs.IsExist(err) {
 			break
 		}
+		if err := f.checkMarker(); err != nil { // The directory may have gone with the volume.
+			return nil, err
+		}
 	}
 	return file, err
 }
@@ -139,7 +154,7 @@ func copyBody(ctx context.Context, file vfs.File, body Body) error {
 		}
 		piece := buffer[:min(copyBytes, body.Bytes-at)]
 		if n, err := body.ReadAt(piece, at); n < len(piece) {
-			return fmt.Errorf("read what is to be stored: %w", err)
+			return final{fmt.Errorf("read what is to be stored: %w", err)}
 		}
 		sum.Write(piece)
 		if _, err := file.WriteAt(piece, at); err != nil {
@@ -150,7 +165,7 @@ func copyBody(ctx context.Context, file vfs.File, body Body) error {
 		}
 	}
 	if [md5.Size]byte(sum.Sum(nil)) != body.MD5 {
-		return errors.New(wordsDigest)
+		return final{errors.New(wordsDigest)}
 	}
 	return nil
 }
@@ -165,7 +180,7 @@ func (f *folder) publish(temporary, name string) error {
 	case err == nil:
 		defer lock.Close()
 	case errors.Is(err, vfs.ErrLocked):
-		return errors.New("somebody else is storing an object of that name")
+		return errConflict
 	case !errors.Is(err, syscall.ENOLCK) && !errors.Is(err, errors.ErrUnsupported):
 		return err
 	} // on a file system without locks the look has to do
@@ -193,7 +208,7 @@ func (f *folder) readAt(ctx context.Context, name string, into []byte, offset in
 	return f.do(ctx, operationGet, func() (int64, error) {
 		file, err := f.fs.Open(f.at(name))
 		if err != nil {
-			return 0, missing(err)
+			return 0, f.missing(name, err)
 		}
 		defer file.Close()
 		n, err := file.ReadAt(into, offset)
@@ -210,14 +225,14 @@ func (f *folder) readAt(ctx context.Context, name string, into []byte, offset in
 func (f *folder) read(ctx context.Context, name string, limit int64) (data []byte, err error) {
 	err = f.do(ctx, operationGet, func() (int64, error) {
 		data, err = vfs.ReadFile(f.fs, f.at(name), limit)
-		return int64(len(data)), missing(err)
+		return int64(len(data)), f.missing(name, err)
 	})
 	return data, err
 }
 
-func missing(err error) error {
+func (f *folder) missing(name string, err error) error {
 	if absent(err) {
-		return ErrMissing
+		return cmp.Or(f.checkAbsence(path.Dir(name)), ErrMissing)
 	}
 	return err
 }
@@ -226,7 +241,9 @@ func missing(err error) error {
 func absent(err error) bool { return vfs.IsNotExist(err) || errors.Is(err, syscall.ENOTDIR) }
 
 func (f *folder) remove(ctx context.Context, name string) error {
-	return f.do(ctx, operationDelete, func() (int64, error) { return 0, f.unlink(name) })
+	return f.do(ctx, operationDelete, func() (int64, error) {
+		return 0, f.guarded(func() error { return f.unlink(name) })
+	})
 }
 
 // unlink removes a file durably, and the folders that this leaves empty.
@@ -248,6 +265,7 @@ func (f *folder) unlink(name string) error {
 
 func (f *folder) list(ctx context.Context, dir string) (objects []Object, err error) {
 	err = f.do(ctx, operationList, func() (int64, error) {
+		objects = nil
 		return 0, f.walk(ctx, dir, func(object Object) error {
 			if objects = append(objects, object); len(objects) > maxListed {
 				return errTooMany
@@ -262,6 +280,7 @@ var errFound = errors.New("an object was found") // ends a walk
 
 func (f *folder) folders(ctx context.Context, dir string) (names []string, err error) {
 	err = f.do(ctx, operationList, func() (int64, error) {
+		names = nil
 		entries, err := f.entries(dir)
 		for _, entry := range entries {
 			err := f.walk(ctx, path.Join(dir, entry), func(Object) error { return errFound })
@@ -289,7 +308,7 @@ func (f *folder) walk(ctx context.Context, dir string, visit func(Object) error)
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case absent(err):
-			continue
+			err = f.checkAbsence(dir)
 		case err != nil:
 		case info.IsDir:
 			err = f.walk(ctx, name, visit)
@@ -309,8 +328,8 @@ func (f *folder) entries(dir string) ([]string, error) {
 		return nil, nil
 	}
 	names, err := f.fs.List(f.at(dir))
-	if absent(err) {
-		return nil, nil
+	if absent(err) || err == nil && len(names) == 0 {
+		return nil, f.checkAbsence(dir)
 	}
 	return names, err
 }

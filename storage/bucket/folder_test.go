@@ -6,12 +6,15 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // The power fails before each operation of a Put and a Remove in turn, with many fates for what is not synced.
-func TestPowerLossLeavesAnObjectWholeOrAbsent(t *testing.T) {
+func TestPowerLossLeavesAnObjectWholeOrAbsent(t *testing.T) { synctest.Test(t, losePower) }
+
+func losePower(t *testing.T) {
 	const name = "c/topics/t/0/segment.log"
 	ctx, data := t.Context(), bytes.Repeat([]byte("record"), 2000)
 	for cut, finished := 0, false; !finished; cut++ {

@@ -2,19 +2,24 @@ package bucket
 
 import (
 	"bytes"
+	"context"
 	"crypto/md5"
 	"encoding/base64"
 	"encoding/xml"
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/chronik-go/chronik/actors/memnet"
 )
 
 const (
@@ -27,6 +32,7 @@ const (
 // mock is as much of S3 as the package uses. Of a signature it checks the name of the key.
 type mock struct {
 	*httptest.Server
+	dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 	mu      sync.Mutex
 	objects map[string][]byte
@@ -38,6 +44,33 @@ func newMock(t *testing.T) *mock {
 	m.Server = httptest.NewServer(m)
 	t.Cleanup(m.Close)
 	return m
+}
+
+// inVirtualTime runs a test with a mock on a network in memory, to which every host name leads.
+func inVirtualTime(t *testing.T, test func(*testing.T, *mock)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		network := memnet.New()
+		listener, err := network.Listen(t.Context(), "tcp", "127.0.0.1:9000")
+		must(t, err)
+		m := &mock{objects: map[string][]byte{}, Server: &httptest.Server{URL: "http://s3.localhost:9000"}}
+		m.dial = func(ctx context.Context, kind, _ string) (net.Conn, error) {
+			return network.DialContext(ctx, kind, listener.Addr().String())
+		}
+		server := &http.Server{Handler: m}
+		go server.Serve(listener)
+		defer time.Sleep(time.Minute) // net/http lingers on connections that it closes
+		defer server.Close()
+		test(t, m)
+	})
+}
+
+// open returns a bucket that is connected to a mock of inVirtualTime.
+func (m *mock) open(t *testing.T, options Options) Bucket {
+	b := open(t, options)
+	next := b.(checked).store.(*s3).transport.next
+	next.Proxy, next.DialContext = nil, m.dial
+	return b
 }
 
 func (m *mock) options() Options {

@@ -2,88 +2,79 @@ package bucket
 
 import (
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
+	"sync"
+	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
 )
-
-// tries is how often a request is sent. The second try is for a connection that the other side had closed,
-// and for the odd 500 that S3 asks its clients to expect.
-const tries = 2
 
 // s3 keeps objects in a bucket of S3.
 type s3 struct {
-	client    minio.Core
-	transport *transport
-	bucket    string
-	prefix    string // empty, or ends with a slash
-	secrets   []string
+	client     minio.Core
+	transport  *transport
+	bucket     string
+	prefix     string // empty, or ends with a slash
+	secrets    []string
+	keys       *credentials.Credentials
+	encryption encrypt.ServerSide // nil if uploads ask for none
+
+	unconditional atomic.Bool // the service answers If-None-Match with 501
+	uploading     sync.Map    // the names for which putIfAbsent is running
 }
 
-// try sends a request, again if that may help, and returns the cause of its failure in words.
+// try sends a request with retries, and returns the cause of its failure in words.
 func (s *s3) try(ctx context.Context, request func() error) error {
-	var err error
-	for range tries {
-		if err = request(); err == nil {
-			return nil
+	err := retry(ctx, transientS3, func() error {
+		err := request()
+		if answerOf(err).Code == "ExpiredToken" { // The provider may have newer keys.
+			s.keys.Expire()
+			err = request()
 		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if !passing(err) {
-			break
-		}
-	}
-	return s.explain(err)
-}
-
-func (s *s3) put(ctx context.Context, name string, body Body) error {
-	// The payload is unsigned: the MD5 is among the signed headers, and SHA-256 would read it all once more.
-	options := minio.PutObjectOptions{DisableContentSha256: true, ContentType: "application/octet-stream"}
-	options.SetMatchETagExcept("*")
-	sum := base64.StdEncoding.EncodeToString(body.MD5[:])
-	var earlier error
-	return s.try(ctx, func() error {
-		content := io.NewSectionReader(body, 0, body.Bytes)
-		_, err := s.client.PutObject(ctx, s.bucket, s.prefix+name, content, body.Bytes, sum, "", options)
-		if earlier != nil && taken(err) { // perhaps by the first try, whose answer was lost
-			return earlier
-		}
-		earlier = err
 		return err
 	})
+	if err == nil {
+		return nil
+	}
+	return withContextError(ctx, s.explain(err))
 }
 
+func (*s3) requireMarker(*marker) {}
+
 func (s *s3) readAt(ctx context.Context, name string, into []byte, offset int64) error {
+	return s.try(ctx, func() error { return s.getRange(ctx, name, into, offset) })
+}
+
+// getRange is one attempt of readAt.
+func (s *s3) getRange(ctx context.Context, name string, into []byte, offset int64) error {
 	var options minio.GetObjectOptions
 	end := offset + int64(len(into))
 	if err := options.SetRange(offset, end-1); err != nil {
 		return err
 	}
-	return s.try(ctx, func() error {
-		content, info, header, err := s.client.GetObject(ctx, s.bucket, s.prefix+name, options)
-		if outOfRange(err) {
-			return final{errShort(end)}
-		}
-		if err != nil {
-			return err
-		}
-		defer content.Close()
-		// A service may answer with the whole object, which will do if its beginning was asked for.
-		sent := header.Get("Content-Range")
-		if !strings.HasPrefix(sent, fmt.Sprintf("bytes %d-", offset)) && (sent != "" || offset > 0) {
-			return final{fmt.Errorf("the service sent the range %q, not the one from %d on", sent, offset)}
-		}
-		if info.Size >= 0 && info.Size < int64(len(into)) {
-			return final{errShort(end)}
-		}
-		_, err = io.ReadFull(content, into)
+	content, info, header, err := s.client.GetObject(ctx, s.bucket, s.prefix+name, options)
+	if outOfRange(err) {
+		return errShort(end)
+	}
+	if err != nil {
 		return err
-	})
+	}
+	defer content.Close()
+	// A service may answer with the whole object, which will do if its beginning was asked for.
+	sent := header.Get("Content-Range")
+	if !strings.HasPrefix(sent, fmt.Sprintf("bytes %d-", offset)) && (sent != "" || offset > 0) {
+		return final{fmt.Errorf("the service sent the range %q, not the one from %d on", sent, offset)}
+	}
+	if info.Size >= 0 && info.Size < int64(len(into)) {
+		return errShort(end)
+	}
+	_, err = io.ReadFull(content, into)
+	return err
 }
 
 func (s *s3) read(ctx context.Context, name string, limit int64) (data []byte, err error) {
@@ -135,6 +126,8 @@ func (s *s3) folders(ctx context.Context, folder string) (names []string, err er
 // entries returns what is in a folder. Unless all depths are asked for, a name that ends with a slash stands
 // for all that begin with it.
 func (s *s3) entries(ctx context.Context, folder string, allDepths bool) (entries []Object, err error) {
+	var pageErr error
+	ctx = context.WithValue(ctx, pageErrorKey{}, &pageErr)
 	owners := false
 	options := minio.ListObjectsOptions{
 		Prefix: s.prefix + slashed(folder), Recursive: allDepths, FetchOwner: &owners,
@@ -143,12 +136,14 @@ func (s *s3) entries(ctx context.Context, folder string, allDepths bool) (entrie
 		entries = nil
 		for info := range s.client.ListObjectsIter(ctx, s.bucket, options) {
 			switch {
+			case ctx.Err() != nil && pageErr != nil:
+				return pageErr
 			case info.Err != nil:
 				return info.Err
 			case !strings.HasPrefix(info.Key, options.Prefix):
-				return fmt.Errorf("the service listed %q, which is not in that folder", info.Key)
+				return final{fmt.Errorf("the service listed %q, which is not in that folder", info.Key)}
 			case len(entries) == maxListed:
-				return final{errTooMany}
+				return errTooMany
 			}
 			entries = append(entries, Object{Name: info.Key[len(s.prefix):], Bytes: info.Size})
 		}

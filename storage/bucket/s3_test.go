@@ -2,7 +2,6 @@ package bucket
 
 import (
 	"encoding/pem"
-	"errors"
 	"io"
 	"log"
 	"net/http"
@@ -20,31 +19,39 @@ func TestRefusalsAreSaidInWords(t *testing.T) {
 	for _, c := range []struct {
 		status     int
 		code, want string
-		requests   int32
+		transient  bool
 	}{
-		{403, "SignatureDoesNotMatch", "wrong key", 1},
-		{403, "RequestTimeTooSkewed", "clocks", 1},
-		{403, "AccessDenied", "access denied", 1},
-		{404, "NoSuchBucket", "no such bucket", 1},
-		{503, "SlowDown", "throttled", 1},
-		{429, "Busy", "throttled", 1},
-		{500, "InternalError", "the service is failing", tries},
-		{400, "Odd", "so says the mock of (secret)", 1},
+		{403, "SignatureDoesNotMatch", "wrong key", false},
+		{403, "RequestTimeTooSkewed", "clocks", false},
+		{403, "AccessDenied", "access denied", false},
+		{404, "NoSuchBucket", "no such bucket", false},
+		{503, "SlowDown", "throttled", true},
+		{429, "Busy", "throttled", true},
+		{500, "InternalError", "the service is failing", true},
+		{504, "Timeout", "the service is failing", true},
+		{400, "RequestTimeout", "refuses", true},
+		{409, "ConditionalRequestConflict", "somebody else", true},
+		{400, "Odd", "so says the mock of (secret)", false},
 	} {
-		m, ctx := newMock(t), t.Context()
-		var requests atomic.Int32
-		m.intercept(func(w http.ResponseWriter, _ *http.Request) bool {
-			requests.Add(1)
-			refuse(w, c.status, c.code)
-			return true
+		inVirtualTime(t, func(t *testing.T, m *mock) {
+			var requests atomic.Int32
+			m.intercept(func(w http.ResponseWriter, _ *http.Request) bool {
+				requests.Add(1)
+				refuse(w, c.status, c.code)
+				return true
+			})
+			b, ctx, began := m.open(t, m.options()), t.Context(), time.Now()
+			_, readErr := b.Read(ctx, "a", 1)
+			_, listErr := b.List(ctx, "a")
+			for _, err := range []error{readErr, listErr, b.Put(ctx, "a", BodyOf(nil)), b.Remove(ctx, "a")} {
+				says(t, err, "s3://logs/a prefix", c.want, c.code)
+			}
+			took, sent := time.Since(began)/4, requests.Load()
+			retried := took >= 10*time.Second && took < 11*time.Second && sent >= 4*8 && sent <= 4*16
+			if c.transient && !retried || !c.transient && sent != 4 {
+				t.Errorf("%s: four calls sent %d requests, and took %s each", c.code, sent, took)
+			}
 		})
-		b := open(t, m.options())
-		_, readErr := b.Read(ctx, "a", 1)
-		_, listErr := b.List(ctx, "a")
-		for _, err := range []error{readErr, listErr, b.Put(ctx, "a", BodyOf(nil)), b.Remove(ctx, "a")} {
-			says(t, err, "s3://logs/a prefix", c.want, c.code)
-		}
-		equal(t, requests.Load() == 4*c.requests, nil, "true")
 	}
 }
 
@@ -64,18 +71,6 @@ func TestAForeign404IsNoEmptyListing(t *testing.T) {
 	m.intercept(func(w http.ResponseWriter, r *http.Request) bool { http.NotFound(w, r); return true })
 	_, err := open(t, m.options()).List(t.Context(), "a")
 	says(t, err, "404")
-}
-
-func TestAPutWhoseAnswerIsLostDoesNotBlameAnother(t *testing.T) {
-	m := newMock(t)
-	m.intercept(func(_ http.ResponseWriter, r *http.Request) bool {
-		m.intercept(nil)
-		m.serve(httptest.NewRecorder(), r)
-		panic(http.ErrAbortHandler)
-	})
-	err := open(t, m.options()).Put(t.Context(), "a", BodyOf([]byte("data")))
-	says(t, err, "the connection was cut")
-	equal(t, errors.Is(err, ErrExists), nil, "false")
 }
 
 func TestABodyThatIsCutIsAskedForAgain(t *testing.T) {
@@ -108,30 +103,31 @@ func TestAWholeObjectIsNotTakenForARange(t *testing.T) {
 }
 
 func TestAStalledRequestEnds(t *testing.T) {
-	m, ctx, over := newMock(t), t.Context(), make(chan struct{})
-	defer close(over)
-	m.intercept(func(w http.ResponseWriter, r *http.Request) bool {
-		if r.Method == http.MethodGet {
-			beginAnswer(w)
+	inVirtualTime(t, func(t *testing.T, m *mock) {
+		ctx, over := t.Context(), make(chan struct{})
+		defer close(over)
+		m.intercept(func(w http.ResponseWriter, r *http.Request) bool {
+			if r.Method == http.MethodGet {
+				beginAnswer(w)
+			}
+			<-over
+			return true
+		})
+		b := m.open(t, m.options())
+		_, listErr := b.List(ctx, "")
+		for _, err := range []error{
+			listErr, b.ReadAt(ctx, "a", make([]byte, 4), 0), b.Remove(ctx, "a"), b.Put(ctx, "a", BodyOf(make([]byte, 16<<20))),
+		} {
+			says(t, err, "timed out")
 		}
-		<-over
-		return true
 	})
-	b := open(t, m.options())
-	b.(checked).store.(*s3).transport.stall = 50 * time.Millisecond
-	_, listErr := b.List(ctx, "")
-	for _, err := range []error{
-		listErr, b.ReadAt(ctx, "a", make([]byte, 4), 0), b.Remove(ctx, "a"), b.Put(ctx, "a", BodyOf(make([]byte, 16<<20))),
-	} {
-		says(t, err, "timed out")
-	}
 }
 
 func TestAServiceThatIsAwayIsNamed(t *testing.T) {
-	m := newMock(t)
-	b := open(t, m.options())
-	b.(checked).store.(*s3).transport.next.DialContext = memnet.New().DialContext // which refuses everybody
-	says(t, b.Remove(t.Context(), "a"), "s3://logs", "cannot be reached")
+	inVirtualTime(t, func(t *testing.T, m *mock) {
+		m.dial = memnet.New().DialContext // which refuses everybody
+		says(t, m.open(t, m.options()).Remove(t.Context(), "a"), "s3://logs", "cannot be reached")
+	})
 }
 
 func TestKeysComeFromOptionsThenEnvironmentThenFile(t *testing.T) {

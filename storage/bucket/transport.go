@@ -1,8 +1,10 @@
 package bucket
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
+	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +13,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/minio/minio-go/v7"
 )
 
 const (
@@ -26,18 +30,21 @@ const (
 	bufferBytes     = 64 << 10
 	// maxSkew is a little less than the 15 minutes that S3 allows between the clocks.
 	maxSkew = 14 * time.Minute
+	// maxPageBytes bounds a page of a listing, which has a thousand names of up to 1 KiB.
+	maxPageBytes = 64 << 20
 )
+
+var errTimedOut = errors.New("timed out")
 
 // transport gives every HTTP request its deadlines, and counts it.
 type transport struct {
 	next  *http.Transport
 	count func(operation string, bytes int64, err error)
-	stall time.Duration
 	skew  atomic.Int64 // between our clock and that in the last answer, as a time.Duration
 }
 
 func newTransport(trust *tls.Config, count func(string, int64, error)) *transport {
-	return &transport{count: count, stall: stallTime, next: &http.Transport{
+	return &transport{count: count, next: &http.Transport{
 		Proxy:               http.ProxyFromEnvironment,
 		DialContext:         (&net.Dialer{Timeout: dialTime}).DialContext,
 		TLSClientConfig:     trust,
@@ -51,22 +58,68 @@ func newTransport(trust *tls.Config, count func(string, int64, error)) *transpor
 
 func (t *transport) clocksApart() bool { return time.Duration(t.skew.Load()).Abs() > maxSkew }
 
-// RoundTrip implements http.RoundTripper. A request is counted when the body of its answer is closed.
-func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
+// RoundTrip implements http.RoundTripper. Each page of a listing has retries of its own. The library can only
+// start a listing over, and a long one would never end at a service that throttles a share of all requests.
+func (t *transport) RoundTrip(req *http.Request) (resp *http.Response, err error) {
+	if operationOf(req) != operationList {
+		return t.send(req)
+	}
+	err = retry(req.Context(), transientS3, func() error {
+		resp, err = t.fetchPage(req)
+		if last, wanted := req.Context().Value(pageErrorKey{}).(*error); wanted && req.Context().Err() == nil {
+			*last = err
+		}
+		return err
+	})
+	return resp, err
+}
+
+// pageErrorKey is the key in a context of an *error that gets the outcome of each attempt at a page. If the
+// context ends during the retries, the library reports only that, and drops the cause.
+type pageErrorKey struct{}
+
+// fetchPage receives a whole page of a listing. It returns a transient refusal as an error.
+func (t *transport) fetchPage(req *http.Request) (*http.Response, error) {
+	resp, err := t.send(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	page, err := io.ReadAll(io.LimitReader(resp.Body, maxPageBytes))
+	if err != nil {
+		return nil, withoutEOF(err)
+	}
+	if transientStatus(resp.StatusCode) {
+		refusal := minio.ErrorResponse{StatusCode: resp.StatusCode, Code: resp.Status, Message: resp.Status}
+		_ = xml.Unmarshal(page, &refusal) // the status has to do for a proxy that sends no XML
+		return nil, refusal
+	}
+	resp.Body = io.NopCloser(bytes.NewReader(page))
+	return resp, nil
+}
+
+// withoutEOF renames an early end of the connection, because the library replaces errors that speak of EOF.
+func withoutEOF(err error) error {
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return errCut
+	}
+	return err
+}
+
+// send sends a request once. The request is counted when the body of its answer is closed.
+func (t *transport) send(req *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(req.Context())
 	e := &exchange{transport: t, operation: operationOf(req), ctx: ctx, cancel: cancel, began: time.Now()}
-	e.watchdog = time.AfterFunc(t.stall, func() {
-		cancel(final{fmt.Errorf("timed out: the service is silent for %s, or far too slow", t.stall)})
+	e.watchdog = time.AfterFunc(stallTime, func() {
+		cancel(fmt.Errorf("%w: the service is silent for %s, or far too slow", errTimedOut, stallTime))
 	})
 	req = req.WithContext(ctx)
 	if req.Body != nil && req.Body != http.NoBody {
-		req.Body = sentBody{req.Body, e}
+		req.Body = &sentBody{req.Body, e, req.ContentLength}
 	}
 	resp, err := t.next.RoundTrip(req)
 	if err != nil {
-		if err = e.cause(err); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			err = errCut // the library replaces an error that speaks of EOF
-		}
+		err = withoutEOF(e.cause(err))
 		e.end(err)
 		return nil, err
 	}
@@ -118,13 +171,14 @@ type exchange struct {
 func (e *exchange) progress(bytes int) {
 	earned := time.Duration(e.moved.Add(int64(bytes))/slowestRate) * time.Second
 	if e.ctx.Err() == nil {
-		e.watchdog.Reset(min(e.transport.stall, 2*e.transport.stall+earned-time.Since(e.began)))
+		e.watchdog.Reset(min(stallTime, 2*stallTime+earned-time.Since(e.began)))
 	}
 }
 
 // cause returns why the request was ended from our side, if it was, else err.
 func (e *exchange) cause(err error) error {
-	if cause, ok := errors.AsType[final](context.Cause(e.ctx)); ok {
+	cause := context.Cause(e.ctx)
+	if _, isFinal := errors.AsType[final](cause); isFinal || errors.Is(cause, errTimedOut) {
 		return cause
 	}
 	return err
@@ -145,11 +199,15 @@ func (e *exchange) end(err error) {
 type sentBody struct {
 	io.ReadCloser
 	exchange *exchange
+	left     int64 // bytes that are still to be sent
 }
 
-func (b sentBody) Read(into []byte) (int, error) {
+func (b *sentBody) Read(into []byte) (int, error) {
 	n, err := b.ReadCloser.Read(into)
 	b.exchange.progress(n)
+	if b.left -= int64(n); err == io.EOF && b.left > 0 {
+		err = fmt.Errorf("it ends %d bytes early", b.left)
+	}
 	if err != nil && err != io.EOF {
 		err = final{fmt.Errorf("read what is to be stored: %w", err)}
 		b.exchange.cancel(err) // net/http would report it as a failure of the connection
