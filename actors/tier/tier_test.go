@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -279,7 +280,7 @@ func TestABucketThatAllowsNoRemovalStillTakesUploads(t *testing.T) {
 		w.write(1000)
 		w.trouble.Store(new(func(op vfs.Op) error {
 			if op.Kind == vfs.OpRemove && !strings.HasSuffix(op.Name, ".part") {
-				return errors.New("not allowed")
+				return syscall.EACCES
 			}
 			return nil
 		}))
