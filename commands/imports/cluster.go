@@ -73,6 +73,9 @@ func newCluster(client *kgo.Client, role string) *cluster {
 	}
 }
 
+// uncached has kadm ask the cluster for metadata. Its cache may lack new partitions, or have deleted topics.
+func uncached(ctx context.Context) context.Context { return kadm.WithAuthorizedOps(ctx) }
+
 // find asks for a topic, unless it is known.
 func (c *cluster) find(ctx context.Context, name string) (kadm.TopicDetail, error) {
 	c.mu.Lock()
@@ -81,7 +84,7 @@ func (c *cluster) find(ctx context.Context, name string) (kadm.TopicDetail, erro
 	if known {
 		return found, nil
 	}
-	all, err := c.admin.ListTopics(ctx, name)
+	all, err := c.admin.ListTopics(uncached(ctx), name)
 	if err != nil {
 		return found, err
 	}
@@ -172,8 +175,13 @@ type fetched struct {
 	aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction
 }
 
-// fetch reads committed records from an offset on, at most so many bytes, but one batch at least. It does not
-// wait for records. The error is kerr.OffsetOutOfRange if the log begins later or ends earlier.
+// fetchWait is how long a leader may wait for records, which it may have to read from tiered storage.
+const fetchWait = 5 * time.Second
+
+// fetch reads committed records from an offset on, at most so many bytes, but one batch at least. Callers ask
+// only for offsets that the log has, so an empty answer is asked for again: the records are on their way from
+// tiered storage, or a quota holds them back. The error is kerr.OffsetOutOfRange if the log begins later or
+// ends earlier.
 func (c *cluster) fetch(ctx context.Context, at place, from protocol.Offset, bytes int32) (fetched, error) {
 	var found fetched
 	err := c.atLeader(ctx, at, func(leader *kgo.Broker, id kadm.TopicID) error {
@@ -182,6 +190,7 @@ func (c *cluster) fetch(ctx context.Context, at place, from protocol.Offset, byt
 		topic := kmsg.NewFetchRequestTopic()
 		topic.Topic, topic.TopicID, topic.Partitions = at.topic, id, append(topic.Partitions, part)
 		req := kmsg.NewPtrFetchRequest()
+		req.MinBytes, req.MaxWaitMillis = 1, int32(fetchWait.Milliseconds())
 		req.MaxBytes, req.IsolationLevel, req.Topics = bytes, 1, append(req.Topics, topic)
 		response, err := leader.Request(ctx, req)
 		if err != nil {
@@ -196,6 +205,9 @@ func (c *cluster) fetch(ctx context.Context, at place, from protocol.Offset, byt
 		}
 		one := &answer.Topics[0].Partitions[0]
 		found = fetched{one.RecordBatches, one.AbortedTransactions}
+		if one.ErrorCode == 0 && len(found.records) == 0 {
+			return fmt.Errorf("partition %d: nothing comes from offset %d on", at.number, from)
+		}
 		return kerr.ErrorForCode(one.ErrorCode)
 	})
 	return found, err

@@ -1,12 +1,15 @@
 package imports
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/commands/session"
 	"github.com/chronik-go/chronik/commands/show"
@@ -71,8 +74,8 @@ func (c *Command) Run(s *session.Session) error {
 			return err
 		}
 	}
-	if len(r.Topics) == 0 {
-		return errors.New("the source has no topics to copy")
+	if len(r.Topics)+len(r.acls.add)+len(r.acls.remove)+len(r.acls.revoked) == 0 {
+		return cmp.Or(r.problem(), errors.New("the source has no topics to copy"))
 	}
 	if err := r.findAble(s.Context); err != nil {
 		return err
@@ -110,29 +113,23 @@ func (c *Command) begin(s, there *session.Session) (*run, error) {
 	if source.Cluster != "" && source.Cluster == target.Cluster {
 		return nil, session.Misuse("--from names the cluster that the copy would go to: give that with --server")
 	}
-	r.nodes = len(target.Brokers)
+	r.nodes, r.sourceID = len(target.Brokers), source.Cluster
 	return r, nil
 }
 
 // findAble finds out early whether the new cluster takes copies, where it has a topic to ask about.
 func (r *run) findAble(ctx context.Context) error {
-	for _, one := range r.Topics {
-		if one.State != isNew {
-			r.able = true
-			return r.to.probe(ctx, one.Name)
-		}
-	}
 	others, err := r.to.admin.ListTopics(ctx)
 	if err != nil {
 		return err
 	}
 	for _, other := range others.Sorted() {
 		err := r.to.probe(ctx, other.Topic)
-		if r.able = err == nil; r.able || errors.Is(err, errUnable) {
+		if err == nil || errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, errUnable) {
 			return err
 		}
 	}
-	return nil // there is none that this user may write to: the first new one will tell
+	return nil // there is none that this user may write to: StateTopic will tell
 }
 
 // work does what was planned.
@@ -145,6 +142,7 @@ func (r *run) work(s *session.Session) error {
 		}
 		total += *one.Bytes
 	}
+	defer r.releaseRest(s)
 	if err := r.prepare(s.Context); err != nil {
 		return err
 	}
@@ -159,6 +157,21 @@ func (r *run) work(s *session.Session) error {
 	}
 	r.Bytes, r.Seconds = r.written.Load(), time.Since(began).Seconds()
 	return err
+}
+
+// releaseRest releases the topics that an interruption or an error has left held, or names them.
+func (r *run) releaseRest(s *session.Session) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Context), releaseTime)
+	defer cancel()
+	var names []string
+	for _, one := range r.Topics {
+		if one.held && r.release(ctx, one) != nil {
+			names = append(names, one.Name)
+		}
+	}
+	if len(names) > 0 {
+		s.Note("Retention and compaction may be off for %s until an import has ended.", few(names))
+	}
 }
 
 // strangers returns the users of the source that the new cluster does not have. Passwords cannot be copied.
@@ -186,7 +199,7 @@ func (r *run) report(s *session.Session) error {
 		return errors.Join(s.Value(r.result), r.problem())
 	}
 	records := int64(0)
-	for _, one := range r.Topics {
+	for _, one := range r.active() {
 		for i := range one.parts {
 			records += one.parts[i].left()
 		}
@@ -197,7 +210,7 @@ func (r *run) report(s *session.Session) error {
 	}
 	rate := int64(float64(r.Bytes) / max(r.Seconds, 0.001))
 	err := s.Line("%s copied%s: %s offsets, %s in %s (%s/s). They have all that was committed at %s.",
-		counted(len(r.Topics), "topic", "topics"), compared, show.Count(records), show.Bytes(r.Bytes),
+		counted(len(r.active()), "topic", "topics"), compared, show.Count(records), show.Bytes(r.Bytes),
 		show.Time(time.Duration(r.Seconds*float64(time.Second))), show.Bytes(rate), r.UpTo.Format(time.TimeOnly))
 	placed := 0
 	for _, one := range r.Groups {
@@ -212,6 +225,9 @@ func (r *run) report(s *session.Session) error {
 		err = s.Line("%s, %s.", counted(placed, "group has its positions", "groups have their positions"),
 			counted(r.ACLs, "ACL added", "ACLs added"))
 	}
+	if err == nil && r.ACLsRemoved > 0 {
+		err = s.Line("%s.", counted(r.ACLsRemoved, "revoked ACL removed", "revoked ACLs removed"))
+	}
 	if len(r.Users) > 0 {
 		s.Note("No cluster gives out passwords, so users have to be made anew: %s.", strings.Join(r.Users, ", "))
 	}
@@ -220,11 +236,15 @@ func (r *run) report(s *session.Session) error {
 
 // problem says what is missing in the copy.
 func (r *run) problem() error {
-	if len(r.Open) == 0 {
-		return nil
+	var all []error
+	for _, problem := range r.Problems {
+		all = append(all, errors.New(problem))
 	}
-	return fmt.Errorf("open transactions hold back the last records of %s: run the command again when they "+
-		"have ended", few(r.Open))
+	if len(r.Open) > 0 {
+		all = append(all, fmt.Errorf("open transactions hold back the last records of %s: run the command again "+
+			"when they have ended", few(r.Open)))
+	}
+	return errors.Join(all...)
 }
 
 func counted(number int, one, many string) string {

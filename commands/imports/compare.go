@@ -25,7 +25,8 @@ type comparison struct {
 	compacted bool
 	settled   protocol.Offset
 
-	equal int64 // records on both sides
+	stale staleKeys // tracks nothing unless compareKeys has set it
+	equal int64     // records on both sides
 }
 
 // errDifferent says that the copy is not one of the source's log.
@@ -43,8 +44,10 @@ type reading struct {
 
 // entry stands for one record.
 type entry struct {
-	offset protocol.Offset
-	sum    uint64
+	offset    protocol.Offset
+	sum       uint64
+	key       uint64 // its hash
+	tombstone bool
 }
 
 // reading returns the records of a partition between two offsets.
@@ -88,6 +91,17 @@ func (r *reading) head() (batch.Batch, error) {
 		return nil, nil
 	}
 	return r.queue[0], nil
+}
+
+// all yields the remaining batches with committed records. An error is the last thing that it yields.
+func (r *reading) all(yield func(batch.Batch, error) bool) {
+	for {
+		b, err := r.head()
+		if b == nil && err == nil || !yield(b, err) || err != nil {
+			return
+		}
+		r.queue = r.queue[1:]
+	}
 }
 
 // committed returns the batches of a fetch that have committed records, and the offset behind the last batch.
@@ -138,7 +152,7 @@ func entries(b batch.Batch, seed maphash.Seed, from, until protocol.Offset) ([]e
 			part([]byte(header.Key))
 			part(header.Value)
 		}
-		all = append(all, entry{r.Offset, sum.Sum64()})
+		all = append(all, entry{r.Offset, sum.Sum64(), maphash.Bytes(seed, r.Key), r.Value == nil})
 		return true
 	})
 	return all, err
@@ -146,7 +160,9 @@ func entries(b batch.Batch, seed maphash.Seed, from, until protocol.Offset) ([]e
 
 // run compares everything and returns an errDifferent at the first difference.
 func (c *comparison) run() error {
-	c.seed = maphash.MakeSeed()
+	if c.seed == (maphash.Seed{}) {
+		c.seed = maphash.MakeSeed()
+	}
 	for {
 		if same, err := c.skipEqual(); err != nil {
 			return err
@@ -165,12 +181,16 @@ func (c *comparison) run() error {
 			return nil
 		case more && also && ours == theirs:
 			c.equal++
+			delete(c.stale.offsets, ours.key)
 			c.copy.left, c.source.left = c.copy.left[1:], c.source.left[1:]
 		case more && also && ours.offset == theirs.offset:
 			return fmt.Errorf("%w at offset %d", errDifferent, ours.offset)
 		case !also || more && ours.offset < theirs.offset:
 			if !c.compacted && ours.offset >= c.source.start {
 				return fmt.Errorf("%w: only the copy has one at offset %d", errDifferent, ours.offset)
+			}
+			if err := c.stale.add(ours); err != nil {
+				return err
 			}
 			c.copy.left = c.copy.left[1:]
 		default:
@@ -184,7 +204,7 @@ func (c *comparison) run() error {
 
 // skipEqual passes a batch that both logs have in the same bytes.
 func (c *comparison) skipEqual() (bool, error) {
-	if len(c.copy.left) > 0 || len(c.source.left) > 0 {
+	if len(c.copy.left) > 0 || len(c.source.left) > 0 || len(c.stale.offsets) > 0 {
 		return false, nil
 	}
 	ours, err := c.copy.head()

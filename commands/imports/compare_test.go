@@ -5,9 +5,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -110,43 +107,5 @@ func TestWorkOnTopics(t *testing.T) {
 		if err != nil || got.State != test.state || got.Records != test.records || got.Partitions != 2 {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}
-	}
-}
-
-// A group goes where it is in the source, unless it is further already or that was not copied.
-func TestGroupsNeverGoBack(t *testing.T) {
-	wanted, now := kadm.Offsets{}, kadm.OffsetResponses{"a": {
-		1: {Offset: kadm.Offset{At: 9}}, 2: {Offset: kadm.Offset{At: 3}},
-	}}
-	for number, at := range []int64{5, 5, 5, 50} {
-		wanted.AddOffset("a", int32(number), at, -1)
-	}
-	passed, beyond := ahead(wanted, now, map[string][]protocol.Offset{"a": {5, 10, 10, 10}})
-	if passed != 1 || beyond != 1 || len(wanted["a"]) != 2 || wanted["a"][0].At != 5 || wanted["a"][2].At != 5 {
-		t.Errorf("got %d passed, %d beyond, left %v", passed, beyond, wanted)
-	}
-}
-
-// ACLs come along that are about a topic that is copied, by name or by pattern, or about no topic, and that
-// are new.
-func TestWhichPermissionsAreCopied(t *testing.T) {
-	on := func(name string, pattern kmsg.ACLResourcePatternType) permission {
-		return permission{kind: kmsg.ACLResourceTypeTopic, name: name, pattern: pattern}
-	}
-	for one, want := range map[permission]bool{
-		on("orders", kmsg.ACLResourcePatternTypeLiteral):   true,
-		on("ord", kmsg.ACLResourcePatternTypeLiteral):      false,
-		on("ord", kmsg.ACLResourcePatternTypePrefixed):     true,
-		on("*", kmsg.ACLResourcePatternTypeLiteral):        true,
-		on("orders-", kmsg.ACLResourcePatternTypePrefixed): false,
-		{kind: kmsg.ACLResourceTypeGroup, name: "billing"}: true,
-	} {
-		if got := one.concerns("orders"); got != want {
-			t.Errorf("%+v: got %v, want %v", one, got, want)
-		}
-	}
-	a, b := permission{name: "a"}, permission{name: "b"}
-	if got := missing([]permission{a, b}, []permission{b}); !slices.Equal(got, []permission{a}) {
-		t.Errorf("got %+v", got)
 	}
 }

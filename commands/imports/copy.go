@@ -25,6 +25,9 @@ const (
 type copier struct {
 	from, to *cluster
 	copied   func(bytes int64) // is told about what was written
+
+	end  protocol.Offset // up to where copy has read the source, which may be beyond its goal
+	gaps bool            // compaction had removed records from what copy has read
 }
 
 // load is a number of batches for a partition.
@@ -106,6 +109,7 @@ func (c *copier) read(ctx context.Context, at place, from, until protocol.Offset
 	if err != nil {
 		return fmt.Errorf("%s, partition %s: %w", c.from.role, at, err)
 	}
+	c.end, c.gaps = t.covered, t.gaps
 	return send(rest)
 }
 
@@ -172,24 +176,21 @@ func placeOf(batches []batch.Batch, end protocol.Offset) protocol.Offset {
 	return place
 }
 
-// begin deletes what the source does not have any more at the start of a partition, which was copied up to an
-// offset.
-func (c *copier) begin(ctx context.Context, at place, copied protocol.Offset) error {
-	start, err := c.from.offset(ctx, at, logStart)
-	if err != nil {
-		return err
-	}
-	start = min(start, copied)
+// trim deletes the records of the copy before an offset.
+func (c *copier) trim(ctx context.Context, at place, start protocol.Offset) error {
 	now, err := c.to.offset(ctx, at, logStart)
 	if err != nil || now >= start {
 		return err
 	}
 	offsets := kadm.Offsets{}
 	offsets.AddOffset(at.topic, at.number, int64(start), -1)
-	answers, err := c.to.admin.DeleteRecords(ctx, offsets)
-	if err == nil {
-		err = answers.Error()
-	}
+	err = patiently(ctx, func() error {
+		answers, err := c.to.admin.DeleteRecords(ctx, offsets)
+		if err = errors.Join(err, answers.Error()); errors.Is(err, kerr.PolicyViolation) {
+			return errors.New("the leader still has the topic as compacted")
+		}
+		return err
+	}, func() {})
 	if err != nil {
 		return fmt.Errorf("%s, partition %s: deleting what is before offset %d: %w", c.to.role, at, start, err)
 	}

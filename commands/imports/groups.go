@@ -14,131 +14,173 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// positions are the offsets that groups have committed, by group.
-type positions map[string]kadm.Offsets
-
 // group is what is printed about one.
 type group struct {
 	Name      string `json:"name"`
 	Positions int    `json:"positions"`         // that were copied
+	Removed   int    `json:"removed,omitempty"` // positions that the source no longer has
 	Problem   string `json:"problem,omitempty"` // why some or all were not
 }
 
 // share is the type of groups whose positions are no offsets that members commit.
 const share = "share"
 
-// positionsIn returns where the groups are in some topics, and the groups that have no positions to copy.
-func (c *cluster) positionsIn(ctx context.Context, topics []*work) (positions, []group, error) {
-	var names []string
-	strange := []group{}
-	for _, shard := range c.client.RequestSharded(ctx, kmsg.NewPtrListGroupsRequest()) {
+// fetchPositions asks the source for the offsets of its groups. It asks by name for the groups of earlier
+// imports, since a list also lacks the groups that the user may not see.
+func (r *run) fetchPositions(ctx context.Context) error {
+	names := map[string]bool{}
+	for key := range r.state {
+		if key.Source == r.sourceID && key.Group != "" && r.command.selects(key.Topic) {
+			names[key.Group] = true
+		}
+	}
+	r.Groups, r.positions = []group{}, nil
+	for _, shard := range r.from.client.RequestSharded(ctx, kmsg.NewPtrListGroupsRequest()) {
 		if shard.Err != nil {
-			return nil, nil, fmt.Errorf("%s, groups: %w", c.role, shard.Err)
+			return fmt.Errorf("%s, groups: %w", r.from.role, shard.Err)
 		}
 		answer := shard.Resp.(*kmsg.ListGroupsResponse)
 		if err := kerr.ErrorForCode(answer.ErrorCode); err != nil {
-			return nil, nil, fmt.Errorf("%s, groups: %w", c.role, err)
+			return fmt.Errorf("%s, groups: %w", r.from.role, err)
 		}
 		for _, one := range answer.Groups {
 			if one.GroupType == share {
-				strange = append(strange, group{Name: one.Group, Problem: "a share group has no positions to copy; " +
-					"it begins where share.auto.offset.reset says"})
+				r.Groups = append(r.Groups, group{Name: one.Group, Problem: "a share group has no positions to " +
+					"copy; it begins where share.auto.offset.reset says"})
 				continue
 			}
-			names = append(names, one.Group)
+			names[one.Group] = true
 		}
 	}
-	copied := ends(topics)
-	found := positions{}
-	for name, answer := range c.admin.FetchManyOffsets(ctx, names...) {
-		if answer.Err != nil {
-			return nil, nil, fmt.Errorf("%s, group %s: %w", c.role, name, answer.Err)
-		}
-		offsets := kadm.Offsets{}
-		answer.Fetched.Each(func(one kadm.OffsetResponse) {
-			if copied[one.Topic] != nil && one.Err == nil && one.At >= 0 {
-				const noEpoch = -1 // that of the old cluster means nothing here
-				offsets.Add(kadm.Offset{
-					Topic: one.Topic, Partition: one.Partition, At: one.At, LeaderEpoch: noEpoch, Metadata: one.Metadata,
-				})
-			}
-		})
-		if len(offsets) > 0 {
-			found[name] = offsets
-		}
-	}
-	return found, strange, nil
+	r.positions = r.from.admin.FetchManyOffsets(ctx, slices.Collect(maps.Keys(names))...)
+	return nil
 }
 
-// ends returns up to where the partitions of topics were copied.
-func ends(topics []*work) map[string][]protocol.Offset {
-	found := make(map[string][]protocol.Offset, len(topics))
-	for _, one := range topics {
-		found[one.Name] = make([]protocol.Offset, len(one.parts))
-		for i := range one.parts {
-			found[one.Name][i] = one.parts[i].compared
-		}
+// fetchError returns why the offsets of a group are unknown. A group that does not exist has no offsets.
+func (c *cluster) fetchError(answer kadm.FetchOffsetsResponse) error {
+	err := errors.Join(answer.Err, answer.Fetched.Error())
+	if err == nil || errors.Is(err, kerr.GroupIDNotFound) {
+		return nil
 	}
-	return found
+	return fmt.Errorf("%s: %w", c.role, err)
 }
 
-// ahead removes the positions that a group has already passed in the new cluster, where it is at work then,
-// and those beyond what was copied. It returns how many there were of each.
-func ahead(
-	wanted kadm.Offsets, now kadm.OffsetResponses, copied map[string][]protocol.Offset,
-) (passed, beyond int) {
-	for topic, parts := range wanted {
-		for number, one := range parts {
-			there, found := now.Lookup(topic, number)
-			switch ends := copied[topic]; {
-			case found && there.Err == nil && there.At > one.At:
-				delete(parts, number)
-				passed++
-			case int(number) >= len(ends) || protocol.Offset(one.At) > ends[number]:
-				delete(parts, number)
-				beyond++
-			}
-		}
-		if len(parts) == 0 {
-			delete(wanted, topic)
-		}
-	}
-	return passed, beyond
+// groupPlan says what an import does about the offsets of one group.
+type groupPlan struct {
+	commit         kadm.Offsets
+	remove         kadm.TopicsSet
+	passed, beyond int   // Partitions where the group is further on its own, or beyond what was copied.
+	before, after  state // What is recorded before and after the offsets change.
 }
 
-// place gives the groups their positions, where nobody is using them yet.
-func (c *cluster) place(ctx context.Context, all positions, topics []*work) ([]group, error) {
-	copied := ends(topics)
-	names := slices.Sorted(maps.Keys(all))
-	now := c.admin.FetchManyOffsets(ctx, names...)
-	groups := []group{}
-	for _, name := range names {
-		wanted, done := all[name], group{Name: name}
-		passed, beyond := ahead(wanted, now[name].Fetched, copied)
-		switch {
-		case passed > 0:
-			done.Problem = fmt.Sprintf("it is further in %d partitions of the new cluster, and stays there", passed)
-		case beyond > 0:
-			done.Problem = fmt.Sprintf("its positions in %d partitions are beyond what was copied", beyond)
+// planGroup compares the offsets of a group in both clusters. Only an offset that an import has committed
+// moves back or is deleted.
+func (r *run) planGroup(name string, there, here kadm.OffsetResponses) groupPlan {
+	plan := groupPlan{before: state{}, after: state{}}
+	for _, topic := range r.Topics {
+		key := stateKey{Source: r.sourceID, Topic: topic.Name, Group: name}
+		known := r.state[key]
+		if topic.failed() || known == nil && there[topic.Name] == nil {
+			continue
 		}
-		if len(wanted) > 0 {
-			answers, err := c.admin.CommitOffsets(ctx, name, wanted)
-			if err == nil {
-				err = answers.Error()
+		before, after := map[int32][]int64{}, map[int32][]int64{}
+		for i, p := range topic.parts {
+			number := int32(i)
+			wanted, now := offsetIn(there, topic.Name, number), offsetIn(here, topic.Name, number)
+			imported := known != nil && known.CopyID == topic.copyID && slices.Contains(known.Offsets[number], now.At)
+			if imported {
+				before[number] = []int64{now.At}
 			}
 			switch {
-			case errors.Is(err, kerr.UnknownMemberID), errors.Is(err, kerr.IllegalGeneration),
-				errors.Is(err, kerr.StaleMemberEpoch), errors.Is(err, kerr.RebalanceInProgress):
-				done.Problem = "it has members in the new cluster, and keeps its positions"
-			case err != nil:
-				return groups, fmt.Errorf("%s, group %s: %w", c.role, name, err)
+			case wanted.At < 0 && imported:
+				plan.remove.Add(topic.Name, number)
+			case wanted.At < 0:
+			case now.At > wanted.At && !imported:
+				plan.passed++
+			case protocol.Offset(wanted.At) > p.compared && p.compared < p.there.end:
+				plan.beyond++
+				after[number] = before[number]
 			default:
-				for _, parts := range wanted {
-					done.Positions += len(parts)
-				}
+				wanted.LeaderEpoch = -1 // The epochs of the source mean nothing in the new cluster.
+				plan.commit.Add(wanted)
+				before[number], after[number] = append(before[number], wanted.At), []int64{wanted.At}
 			}
 		}
-		groups = append(groups, done)
+		plan.before[key], plan.after[key] = &stateValue{CopyID: topic.copyID, Offsets: before}, nil
+		if len(after) > 0 {
+			plan.after[key] = &stateValue{CopyID: topic.copyID, Offsets: after}
+		}
 	}
-	return groups, nil
+	return plan
+}
+
+// offsetIn returns the committed offset of a partition, which is at -1 if there is none.
+func offsetIn(all kadm.OffsetResponses, topic string, partition int32) kadm.Offset {
+	if found, there := all.Lookup(topic, partition); there {
+		return found.Offset
+	}
+	return kadm.Offset{At: -1}
+}
+
+// syncGroups gives the groups their positions, where nobody is using them yet.
+func (r *run) syncGroups(ctx context.Context) {
+	names := slices.Sorted(maps.Keys(r.positions))
+	now := r.to.admin.FetchManyOffsets(ctx, names...)
+	groups := []group{}
+	for _, name := range names {
+		done := group{Name: name}
+		err := errors.Join(r.from.fetchError(r.positions[name]), r.to.fetchError(now[name]))
+		if err == nil {
+			err = r.syncGroup(ctx, &done, r.planGroup(name, r.positions[name].Fetched, now[name].Fetched))
+		}
+		if err != nil {
+			done.Problem = err.Error()
+			r.fail(fmt.Errorf("group %q: %w", name, err))
+		}
+		if done != (group{Name: name}) {
+			groups = append(groups, done)
+		}
+	}
+	r.Groups = append(groups, r.Groups...)
+}
+
+func (r *run) syncGroup(ctx context.Context, done *group, plan groupPlan) error {
+	if err := r.save(ctx, plan.before); err != nil {
+		return err
+	}
+	switch err := r.to.changeOffsets(ctx, done, plan); {
+	case errors.Is(err, kerr.UnknownMemberID), errors.Is(err, kerr.IllegalGeneration),
+		errors.Is(err, kerr.StaleMemberEpoch), errors.Is(err, kerr.RebalanceInProgress),
+		errors.Is(err, kerr.GroupSubscribedToTopic), errors.Is(err, kerr.NonEmptyGroup):
+		done.Problem = "it has members in the new cluster, and keeps its positions"
+		for key := range plan.after {
+			plan.after[key] = nil // The offsets belong to the members from now on.
+		}
+	case err != nil:
+		return fmt.Errorf("%s: %w", r.to.role, err)
+	case plan.passed > 0:
+		done.Problem = fmt.Sprintf("it is further in %d partitions of the new cluster, and stays there", plan.passed)
+	case plan.beyond > 0:
+		return fmt.Errorf("its positions in %d partitions are beyond what was copied", plan.beyond)
+	}
+	return r.save(ctx, plan.after)
+}
+
+// changeOffsets commits and deletes the offsets of a group, and counts them in done.
+func (c *cluster) changeOffsets(ctx context.Context, done *group, plan groupPlan) error {
+	if len(plan.commit) > 0 {
+		commit := func() error { return c.admin.CommitAllOffsets(ctx, done.Name, plan.commit) }
+		if err := patiently(ctx, commit, func() {}); err != nil {
+			return err
+		}
+		plan.commit.Each(func(kadm.Offset) { done.Positions++ })
+	}
+	if len(plan.remove) > 0 {
+		answers, err := c.admin.DeleteOffsets(ctx, done.Name, plan.remove)
+		if err := errors.Join(err, answers.Error()); err != nil {
+			return err
+		}
+		plan.remove.Each(func(string, int32) { done.Removed++ })
+	}
+	return nil
 }

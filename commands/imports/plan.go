@@ -1,13 +1,13 @@
 package imports
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
-
-	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/commands/session"
 	"github.com/chronik-go/chronik/commands/show"
@@ -20,18 +20,30 @@ type work struct {
 	State      string            `json:"state"` // before
 	Partitions int               `json:"partitions"`
 	Copies     int               `json:"copies"`
-	Records    int64             `json:"records"` // offsets that the copy lacked
-	Bytes      *int64            `json:"bytes"`   // about; null: the source does not say
-	Configs    map[string]string `json:"configs"` // that the copy has; null: none were to be copied
+	Records    int64             `json:"records"`           // offsets that the copy lacked
+	Bytes      *int64            `json:"bytes"`             // about; null: the source does not say
+	Configs    map[string]string `json:"configs"`           // that the copy has; null: none were to be copied
+	Problem    string            `json:"problem,omitempty"` // why the copy is not equal to the source
 
-	parts []part
+	parts            []part
+	sourceID, copyID string
+	source           topicConfigs
+	own              map[string]string // the configs that are set for the copy, apart from the held ones
+	imported         map[string]string // the configs that earlier imports have set
+	held             bool              // this import has to release the topic
 }
+
+func (w *work) failed() bool { return w.Problem != "" }
 
 // part is one partition of a topic.
 type part struct {
 	there    span            // what the source has
 	before   protocol.Offset // where the copy ended when the import began
 	compared protocol.Offset // up to where both are known to be equal
+	start    protocol.Offset // where the copy begins now
+	end      protocol.Offset // where the copy ends now, unless writing
+	writing  bool            // a write has begun and is not known to have ended
+	size     *int64          // in the source, nil if it is unknown
 }
 
 // The states of a topic before the import.
@@ -41,19 +53,22 @@ const (
 	isWhole   = "copied"
 )
 
+// importAgain says what to do about a copy that no import can bring up to date.
+const importAgain = "delete the copy to import it again, or leave it out with --except"
+
 // differentError refuses a topic of the new cluster that is no copy of the source's.
 type differentError struct{ topic, reason string }
 
 func (d *differentError) Error() string {
-	return fmt.Sprintf("the new cluster has a topic %q that is no copy of the source's: %s. Nothing was "+
+	return fmt.Sprintf("the new cluster has a topic %q that is no copy of the source's: %s. It was not "+
 		"changed. Delete that topic, or leave it out with --except", d.topic, d.reason)
 }
 
 // workOn plans the work for a topic by what both clusters have of it; copy is nil if there is none.
 func workOn(source, copy *log) (*work, error) {
-	w := &work{Name: source.name, State: isNew, Copies: source.copies}
+	w := &work{Name: source.name, State: isNew, Copies: source.copies, sourceID: source.id}
 	if copy != nil {
-		w.Copies, w.State = copy.copies, isWhole
+		w.Copies, w.State, w.copyID = copy.copies, isWhole, copy.id
 		if len(copy.spans) > len(source.spans) {
 			reason := fmt.Sprintf("it has %d partitions and not %d", len(copy.spans), len(source.spans))
 			return nil, &differentError{source.name, reason}
@@ -69,7 +84,7 @@ func workOn(source, copy *log) (*work, error) {
 			reason := fmt.Sprintf("partition %d ends at offset %d, and the source's at %d", i, here.end, one.there.end)
 			return nil, &differentError{source.name, reason}
 		}
-		one.before = here.end
+		one.start, one.before, one.end = here.start, here.end, here.end
 		if here.end < one.there.stable && w.State == isWhole {
 			w.State = isPartial
 		}
@@ -90,16 +105,20 @@ func (w *work) follow(source *log) {
 	}
 }
 
-// isCompacted tells whether a topic may lose records whose key has a newer one.
-func isCompacted(configs map[string]string) bool { return strings.Contains(configs[policy], "compact") }
-
-// plan looks at both clusters and changes nothing.
-func (r *run) plan(ctx context.Context) error {
-	names, err := r.from.choose(ctx, r.command.Topics, r.command.Except)
+// plan looks at both clusters and changes nothing. A topic that cannot be copied becomes a problem of the
+// run, and is not among its topics.
+func (r *run) plan(ctx context.Context) (err error) {
+	if r.state, err = r.to.loadState(ctx); err != nil {
+		return err
+	}
+	names, err := r.choose(ctx)
 	if err != nil {
 		return err
 	}
-	source, err := r.from.survey(ctx, names)
+	if r.defaults, err = r.to.defaults(ctx); err != nil {
+		return err
+	}
+	sources, err := r.from.survey(ctx, names)
 	if err != nil {
 		return err
 	}
@@ -107,78 +126,127 @@ func (r *run) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.configs, err = r.from.configs(ctx, names); err != nil && r.wants(configsPart) {
-		return err
-	}
-	now, err := r.to.configs(ctx, namesOf(copies))
-	if err != nil {
-		return err
-	}
-	sizes := r.from.sizes(ctx, source)
+	there, here := r.from.configs(ctx, namesOf(sources)), r.to.configs(ctx, namesOf(copies))
+	sizes := r.from.sizes(ctx, sources)
+	r.foreignTopics = map[string]bool{}
 	for _, name := range names {
-		if source[name] == nil {
-			return fmt.Errorf("topic %q has gone from the source", name)
+		source, copy := sources[name], copies[name]
+		imported := copy != nil && r.stateOf(copy) != nil
+		if source == nil && !imported {
+			continue
 		}
-		one, err := workOn(source[name], copies[name])
+		one, err := r.matchTopic(source, copy, there[name], here[name])
+		if err == nil {
+			one.estimate(source, sizes)
+			err = r.planTopic(ctx, one, copy)
+		}
 		if err != nil {
-			return err
+			r.foreignTopics[name] = copy != nil && !imported
+			r.failTopic(&work{Name: name}, err)
+			continue
 		}
-		if copies[name] != nil {
-			if err := r.recognize(ctx, one, copies[name], now[name]); err != nil {
-				return err
-			}
-		} else if one.Copies = min(one.Copies, r.nodes); r.command.Copies > 0 {
-			one.Copies = r.command.Copies
-		}
-		if size, known := sizes[name]; known {
-			one.Bytes = new(portion(size, one.Records, source[name].records()))
-		}
-		within(r.configs[name], one.Copies)
 		r.Topics = append(r.Topics, one)
 	}
-	return r.planRest(ctx)
-}
-
-func namesOf(logs map[string]*log) []string {
-	var names []string
-	for name := range logs {
-		names = append(names, name)
-	}
-	return slices.Sorted(slices.Values(names))
-}
-
-// planRest plans configs, ACLs and what comes with them.
-func (r *run) planRest(ctx context.Context) (err error) {
-	if r.wants(configsPart) {
-		if r.ConfigsLeftOut, err = r.to.fit(ctx, r.configs); err != nil {
-			return err
-		}
-		for _, one := range r.Topics {
-			one.Configs = r.configs[one.Name]
-		}
-	}
-	if !r.wants(aclsPart) {
-		return nil
-	}
-	there, err := r.from.permissions(ctx)
-	if errors.Is(err, kerr.SecurityDisabled) || err == nil && len(there) == 0 {
-		return nil
-	}
-	if err != nil {
+	if err := cmp.Or(ctx.Err(), r.fitConfigs(ctx)); err != nil {
 		return err
 	}
-	here, err := r.to.permissions(ctx)
-	if r.Unguarded = errors.Is(err, kerr.SecurityDisabled); r.Unguarded {
-		return nil
+	return r.planACLs(ctx)
+}
+
+func namesOf(logs map[string]*log) []string { return slices.Sorted(maps.Keys(logs)) }
+
+// matchTopic returns the work for a topic unless its metadata rules out a copy. A log is nil where the cluster
+// lacks the topic.
+func (r *run) matchTopic(source, copy *log, there, here topicConfigs) (*work, error) {
+	var known *stateValue
+	if copy != nil {
+		known = r.stateOf(copy)
 	}
+	switch err := source.check(0); {
+	case there.effective[restorePending] != "" || here.effective[restorePending] != "":
+		return nil, errors.New("a restore is still loading its records")
+	case err != nil:
+		return nil, err
+	case copy != nil && copy.err != nil:
+		return nil, copy.err
+	case there.err != nil && r.wants(configsPart):
+		return nil, fmt.Errorf("%s, configs: %w", r.from.role, there.err)
+	case here.err != nil:
+		return nil, fmt.Errorf("%s, configs: %w", r.to.role, here.err)
+	case known != nil && known.SourceID != "" && known.SourceID != source.id &&
+		slices.ContainsFunc(copy.spans, func(s span) bool { return s.end > 0 }):
+		return nil, errors.New("the source has deleted the topic and created it again: " + importAgain)
+	}
+	one, err := workOn(source, copy)
 	if err != nil {
+		return nil, err
+	}
+	if one.source, one.own = there, withoutHold(here.own, known); known != nil {
+		one.imported = merged(known.Configs)
+	}
+	return one, nil
+}
+
+// planTopic checks the records of an existing copy, and decides on replicas and configs.
+func (r *run) planTopic(ctx context.Context, one *work, copy *log) error {
+	if copy == nil {
+		one.Copies = cmp.Or(r.command.Copies, min(one.Copies, r.nodes))
+	} else if err := r.recognize(ctx, one, copy, r.stateOf(copy)); err != nil {
+		return err
+	} else if err := r.checkStart(ctx, one, copy); err != nil {
 		return err
 	}
-	r.permissions = slices.DeleteFunc(missing(there, here), func(one permission) bool {
-		return !slices.ContainsFunc(r.Topics, func(topic *work) bool { return one.concerns(topic.Name) })
-	})
-	r.ACLs = len(r.permissions)
+	if !r.wants(configsPart) {
+		return r.checkRetention(ctx, one)
+	}
+	if r.copyCompacts(one) && !one.mayCompact() { // The copy may have lost records that the source now keeps.
+		for i := range one.parts {
+			one.parts[i].compared = 0
+		}
+	}
+	one.Configs = r.wantedConfigs(one)
 	return nil
+}
+
+// copyCompacts reports whether the copy was a compacted topic before this import.
+func (r *run) copyCompacts(one *work) bool {
+	return one.State != isNew && isCompacted(merged(r.defaults, one.own))
+}
+
+// fitConfigs leaves out the configs that the new cluster does not take, and the topics that need them.
+func (r *run) fitConfigs(ctx context.Context) (err error) {
+	if !r.wants(configsPart) {
+		return nil
+	}
+	configs := map[string]map[string]string{}
+	for _, one := range r.Topics {
+		configs[one.Name] = one.Configs
+	}
+	r.ConfigsLeftOut, err = r.to.fit(ctx, configs)
+	for _, out := range r.ConfigsLeftOut {
+		for _, one := range r.Topics {
+			if slices.Contains(recordConfigs, out.Key) && slices.Contains(out.Topics, one.Name) {
+				r.failTopic(one, fmt.Errorf("the new cluster does not take %s=%s: %s", out.Key, out.Value, out.Reason))
+			}
+		}
+	}
+	r.Topics = r.active()
+	return err
+}
+
+// estimate takes note of the sizes of the source's partitions, which lack what is only in tiered storage.
+func (w *work) estimate(source *log, sizes map[place]int64) {
+	total := int64(0)
+	for i := range w.parts {
+		size, known := sizes[place{w.Name, int32(i)}]
+		if !known {
+			return
+		}
+		if total += size; w.source.effective[tiered] != "true" {
+			w.parts[i].size = &size
+		}
+	}
+	w.Bytes = new(portion(total, w.Records, source.records()))
 }
 
 // records returns how many offsets there are.
@@ -215,6 +283,21 @@ func (r *run) show(s *session.Session) error {
 	for _, one := range r.ConfigsLeftOut {
 		s.Note("The new cluster does not take %s=%s (%s): %s will be without it.", one.Key, one.Value, one.Reason,
 			few(one.Topics))
+	}
+	for _, note := range r.Notes {
+		s.Note("%s", note)
+	}
+	for _, problem := range r.Problems {
+		s.Note("Not copied: %s.", problem)
+	}
+	for _, one := range describeACLs(r.acls.remove) {
+		s.Note("The source has revoked the ACL %q: it will be removed.", one)
+	}
+	for _, one := range describeACLs(r.acls.filtered) {
+		s.Note("The ACL %q is for topics that are not copied: it is left out.", one)
+	}
+	for _, one := range describeACLs(r.acls.foreign) {
+		s.Note("Only the new cluster has the ACL %q: it stays.", one)
 	}
 	if r.Unguarded {
 		s.Note("The new cluster lets everybody do everything (access.acls is off): the ACLs are left out.")

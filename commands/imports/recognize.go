@@ -8,52 +8,64 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-const (
-	window = 500 // offsets that are compared at either end of a partition
-	enough = 4   // partitions after which a topic is known well enough
-)
+// window is how many offsets are compared at either end of a partition.
+const window = 500
 
-// recognize makes sure that a topic which is there already is a copy of the source's, by the records at the
-// ends of its partitions. Up to where a finished import has come both are known to be equal.
-func (r *run) recognize(ctx context.Context, one *work, here *log, configs map[string]string) error {
-	known, some := 0, false
+// recognize makes sure that a topic which is there already is a copy of the source's, by what imports have
+// recorded of it (known, which may be nil) and by the records at the ends of its partitions.
+func (r *run) recognize(ctx context.Context, one *work, here *log, known *stateValue) error {
+	common, unproven := false, false
 	for i, copy := range here.spans {
-		low, high := max(copy.start, one.parts[i].there.start), copy.end
-		some = some || copy.start < copy.end
-		for _, ends := range [][2]protocol.Offset{{max(low, high-window), high}, {low, min(low+window, high)}} {
-			if ends[0] >= ends[1] {
-				continue
+		at, low, high := place{one.Name, int32(i)}, max(copy.start, one.parts[i].there.start), copy.end
+		if known != nil {
+			if err := r.checkWriters(ctx, at, copy, known); err != nil {
+				return err
 			}
-			c := r.comparison(ctx, place{one.Name, int32(i)}, ends[0], ends[1])
-			c.settled = high
+			one.parts[i].compared = min(offsetAt(known.Compared, at.number), high)
+		}
+		unproven = unproven || known == nil && copy.start < high || one.sourceID == "" && low < high
+		for _, ends := range [][2]protocol.Offset{{max(low, high-window), high}, {low, min(low+window, high)}} {
+			c := r.comparison(ctx, one, at, ends[0], ends[1])
+			c.settled, c.compacted = high, c.compacted || ends[1] <= one.parts[i].compared && one.sourceID != ""
 			if err := c.run(); errors.Is(err, errDifferent) {
 				return &differentError{one.Name, fmt.Sprintf("in partition %d, %v", i, err)}
 			} else if err != nil {
 				return err
 			}
-			if c.equal > 0 {
-				known++
-			}
-		}
-		if !isHeld(configs) {
-			one.parts[i].compared = high
-		}
-		if known > enough {
-			some = false // enough of them
+			common = common || c.equal > 0
 		}
 	}
-	if some && known == 0 {
+	if unproven && !common {
 		return &differentError{one.Name, "they have no records in common"}
 	}
 	return nil
 }
 
-// isHeld tells whether a topic is as it is while records are copied: an import has begun and not ended.
-func isHeld(configs map[string]string) bool {
-	for key, value := range held {
-		if configs[key] != value {
-			return false
+// checkWriters refuses a copy to which a client has written. After an interrupted import the end of the copy
+// is unknown; then a producer id gives a client away, since copied batches have none.
+func (r *run) checkWriters(ctx context.Context, at place, copy span, known *stateValue) error {
+	written := &differentError{at.topic, fmt.Sprintf("somebody has written to partition %d", at.number)}
+	if known.Ends != nil {
+		if copy.end > offsetAt(known.Ends, at.number) {
+			return written
+		}
+		return nil
+	}
+	for b, err := range r.to.reading(ctx, at, max(copy.start, copy.stable-window), copy.stable).all {
+		if err != nil {
+			return err
+		}
+		if b.HasProducer() {
+			return written
 		}
 	}
-	return true
+	return nil
+}
+
+// offsetAt returns the offset of a partition, which is 0 for a partition that was added later.
+func offsetAt(offsets []protocol.Offset, partition int32) protocol.Offset {
+	if int(partition) < len(offsets) {
+		return offsets[partition]
+	}
+	return 0
 }

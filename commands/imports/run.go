@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/chronik-go/chronik/commands/session"
 	"github.com/chronik-go/chronik/commands/show"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -21,14 +21,17 @@ type run struct {
 	result
 	command  *Command
 	from, to *cluster
-	nodes    int  // of the new cluster
-	able     bool // the new cluster is known to take copies with their offsets
+	nodes    int    // of the new cluster
+	sourceID string // the id of the source cluster
 
-	configs     map[string]map[string]string // by topic
-	permissions []permission
-	positions   positions
-	progress    *show.Progress
-	written     atomic.Int64 // bytes
+	state         state
+	defaults      map[string]string // the default configs of topics in the new cluster
+	foreignTopics map[string]bool   // topics of the new cluster that only share a name with the source's
+	acls          aclPlan
+	positions     kadm.FetchOffsetsResponses // of the source's groups
+	positionsErr  error                      // why there are none
+	progress      *show.Progress
+	written       atomic.Int64 // bytes
 }
 
 // result is what is printed.
@@ -43,12 +46,19 @@ type result struct {
 	Open           []string  `json:"open"`           // partitions where a transaction holds back the rest
 	Bytes          int64     `json:"bytes"`
 	Seconds        float64   `json:"seconds"`
+
+	ACLsRemoved  int      `json:"acls_removed"`         // that the source has revoked
+	ACLsFiltered []string `json:"acls_of_other_topics"` // left out with their topics
+	ACLsForeign  []string `json:"acls_not_in_source"`   // that stay
+	Notes        []string `json:"notes"`
+	Problems     []string `json:"problems"` // differences that make the command fail
 }
 
 // emptyResult has lists and no null in JSON.
 func emptyResult() result {
 	return result{
 		Topics: []*work{}, ConfigsLeftOut: []leftOut{}, Groups: []group{}, Users: []string{}, Open: []string{},
+		ACLsFiltered: []string{}, ACLsForeign: []string{}, Notes: []string{}, Problems: []string{},
 	}
 }
 
@@ -60,45 +70,46 @@ const (
 	// after a minute, unless their producer has asked for more time.
 	openTime  = 75 * time.Second
 	openPause = 500 * time.Millisecond
+	// releaseTime is how long an interrupted import tries to give topics their configs back.
+	releaseTime = 3 * time.Second
 )
+
+func (r *run) note(format string, values ...any) {
+	r.Notes = append(r.Notes, fmt.Sprintf(format, values...))
+}
+
+// fail records an error, if there is one. The import goes on, and fails in the end.
+func (r *run) fail(err error) {
+	if err != nil {
+		r.Problems = append(r.Problems, err.Error())
+	}
+}
+
+// failTopic is fail for an error that ends the copying of one topic.
+func (r *run) failTopic(one *work, err error) {
+	if err != nil {
+		one.Problem = cmp.Or(one.Problem, err.Error())
+		r.fail(fmt.Errorf("topic %q: %w", one.Name, err))
+	}
+}
+
+// active returns the topics that have not failed.
+func (r *run) active() []*work {
+	return filter(r.Topics, func(one *work) bool { return !one.failed() })
+}
 
 // prepare makes the topics ready for records.
 func (r *run) prepare(ctx context.Context) error {
+	if err := r.createStateTopic(ctx); err != nil {
+		return err
+	}
+	if err := r.denyReading(ctx); err != nil {
+		return err
+	}
 	for _, one := range r.Topics {
-		if one.State != isNew {
-			if err := r.to.hold(ctx, one.Name); err != nil {
-				return err
-			}
-			continue
-		}
-		if err := r.create(ctx, one); err != nil {
-			return err
-		}
-		if r.able {
-			continue
-		}
-		if err := r.to.probe(ctx, one.Name); err != nil {
-			_, _ = r.to.admin.DeleteTopics(ctx, one.Name) // it is empty, and the first error says what matters
-			return err
-		}
-		r.able = true
+		r.failTopic(one, r.hold(ctx, one))
 	}
-	return nil
-}
-
-// create makes a topic that keeps everything for now.
-func (r *run) create(ctx context.Context, one *work) error {
-	configs := map[string]*string{}
-	for _, all := range []map[string]string{one.Configs, held} {
-		for key, value := range all {
-			configs[key] = &value
-		}
-	}
-	answer, err := r.to.admin.CreateTopic(ctx, int32(one.Partitions), int16(one.Copies), configs, one.Name)
-	if err != nil {
-		return fmt.Errorf("%s, topic %s: %w", r.to.role, one.Name, session.Refused(err, answer.ErrMessage))
-	}
-	return nil
+	return ctx.Err()
 }
 
 // copyAll copies in rounds until the copy has all that the source has.
@@ -131,90 +142,114 @@ func (r *run) copyAll(ctx context.Context) error {
 }
 
 // look finds out what the source has now. The positions of groups come first, so that they are not beyond it.
-func (r *run) look(ctx context.Context) (err error) {
+func (r *run) look(ctx context.Context) error {
 	if r.wants(groupsPart) {
-		if r.positions, r.Groups, err = r.from.positionsIn(ctx, r.Topics); err != nil {
-			return err
-		}
+		r.positionsErr = patiently(ctx, func() error { return r.fetchPositions(ctx) }, func() {})
 	}
-	names := make([]string, len(r.Topics))
-	for i, one := range r.Topics {
-		names[i] = one.Name
+	var names []string
+	for _, one := range r.active() {
+		names = append(names, one.Name)
 	}
-	var found map[string]*log
-	err = patiently(ctx, func() error {
-		found, err = r.from.survey(ctx, names)
-		return err
-	}, func() {})
+	found, err := r.from.survey(ctx, names)
 	if err != nil {
 		return err
 	}
-	for _, one := range r.Topics {
-		source := found[one.Name]
-		if source == nil || len(source.spans) < one.Partitions {
-			return fmt.Errorf("the source has deleted topic %q meanwhile: run the command again", one.Name)
+	for _, one := range r.active() {
+		err := found[one.Name].check(one.Partitions)
+		if err == nil {
+			one.follow(found[one.Name])
+			err = r.to.widen(ctx, one.Name, one.Partitions)
 		}
-		one.follow(source)
-		if err := r.to.widen(ctx, one.Name, one.Partitions); err != nil {
-			return err
+		r.failTopic(one, err)
+	}
+	return ctx.Err()
+}
+
+// round copies and compares what is committed now. A partition that fails stops no other topic.
+func (r *run) round(ctx context.Context) error {
+	type step struct {
+		topic  *work
+		number int32
+		left   int64
+	}
+	var steps []step
+	for _, one := range r.active() {
+		for i, p := range one.parts {
+			if p.compared < p.there.stable || p.start < p.there.start {
+				steps = append(steps, step{one, int32(i), p.left()})
+			}
+		}
+	}
+	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(b.left, a.left) })
+	failures := make([]error, len(steps))
+	var group errgroup.Group
+	group.SetLimit(r.command.AtOnce)
+	for i, one := range steps {
+		group.Go(func() error {
+			failures[i] = r.copyPartition(ctx, one.topic, place{one.topic.Name, one.number})
+			return ctx.Err()
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	for i, one := range steps {
+		if !one.topic.failed() {
+			r.failTopic(one.topic, failures[i])
 		}
 	}
 	return nil
 }
 
-// round copies and compares what is committed now.
-func (r *run) round(ctx context.Context) error {
-	type step struct {
-		at   place
-		part *part
-	}
-	var steps []step
-	for _, one := range r.Topics {
-		for i := range one.parts {
-			steps = append(steps, step{place{one.Name, int32(i)}, &one.parts[i]})
-		}
-	}
-	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(b.part.left(), a.part.left()) })
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(r.command.AtOnce)
-	for _, one := range steps {
-		if one.part.compared >= one.part.there.stable {
-			continue
-		}
-		group.Go(func() error { return r.one(ctx, one.at, one.part) })
-	}
-	return group.Wait()
-}
-
-// one copies one partition, and compares it.
-func (r *run) one(ctx context.Context, at place, p *part) error {
+// copyPartition copies one partition, has it begin where the source begins, and compares it.
+func (r *run) copyPartition(ctx context.Context, one *work, at place) error {
+	p := &one.parts[at.number]
 	copier := &copier{from: r.from, to: r.to, copied: func(bytes int64) {
 		r.progress.Add(bytes)
 		r.written.Add(bytes)
 	}}
+	resumed, empty := p.compared < p.end, p.end == 0
+	p.writing = true
 	if err := copier.copy(ctx, at, p.there.stable); err != nil {
 		return err
 	}
-	if err := copier.begin(ctx, at, p.there.stable); err != nil {
+	p.writing, p.end = false, max(p.end, p.there.stable, copier.end)
+	start, err := r.from.offset(ctx, at, logStart)
+	if err != nil {
 		return err
 	}
-	if !r.command.Unchecked {
-		c := r.comparison(ctx, at, p.compared, p.there.stable)
-		c.settled = p.before
-		if err := c.run(); err != nil {
-			return fmt.Errorf("partition %s was copied, but is not equal: %w", at, err)
-		}
+	p.start = min(start, p.end)
+	if err := copier.trim(ctx, at, p.start); err != nil {
+		return err
 	}
-	p.compared = p.there.stable
-	return nil
+	switch {
+	case r.command.Unchecked && empty:
+	case copier.gaps, resumed && (one.mayCompact() || r.copyCompacts(one)):
+		// A tombstone can only have been missed in a gap, or in what an earlier import has left uncompared.
+		p.compared = 0
+		err = r.compareKeys(ctx, one, at, p.start, maxStaleKeys)
+	case !r.command.Unchecked:
+		err = r.comparison(ctx, one, at, max(p.compared, p.start), p.end).run()
+	}
+	if errors.Is(err, errDifferent) {
+		return fmt.Errorf("partition %s was copied, but is not equal: %w: %s", at, err, importAgain)
+	}
+	if err == nil {
+		p.compared = p.end
+	}
+	return err
 }
 
 // comparison prepares to compare a range of offsets.
-func (r *run) comparison(ctx context.Context, at place, from, until protocol.Offset) *comparison {
-	return &comparison{
+func (r *run) comparison(ctx context.Context, one *work, at place, from, until protocol.Offset) *comparison {
+	c := &comparison{
 		source: r.from.reading(ctx, at, from, until), copy: r.to.reading(ctx, at, from, until), from: from,
-		compacted: r.configs == nil || isCompacted(r.configs[at.topic]),
+		compacted: one.mayCompact() || r.copyCompacts(one),
 	}
+	if one.mayCompact() || !r.wants(configsPart) && c.compacted {
+		c.settled = one.parts[at.number].before
+	}
+	return c
 }
 
 // ends returns where the logs of the source end, committed or not.
@@ -231,7 +266,7 @@ func (r *run) ends() map[place]protocol.Offset {
 // short returns the partitions that are not committed up to their goals.
 func (r *run) short(goals map[place]protocol.Offset) []string {
 	open := []string{}
-	for _, one := range r.Topics {
+	for _, one := range r.active() {
 		for i, part := range one.parts {
 			if at := (place{one.Name, int32(i)}); part.there.stable < goals[at] {
 				open = append(open, at.String())
@@ -241,17 +276,22 @@ func (r *run) short(goals map[place]protocol.Offset) []string {
 	return open
 }
 
-// finish gives topics, users and groups what they had.
-func (r *run) finish(ctx context.Context) error {
+// releaseAll gives the held topics their configs, the failed ones too.
+func (r *run) releaseAll(ctx context.Context) {
 	for _, one := range r.Topics {
-		if err := r.to.settle(ctx, one.Name, one.Configs); err != nil {
-			return err
+		if one.held {
+			err := r.release(ctx, one)
+			one.held = err != nil
+			r.failTopic(one, err)
 		}
 	}
-	if err := r.to.permit(ctx, r.permissions); err != nil {
-		return err
-	}
-	placed, err := r.to.place(ctx, r.positions, r.Topics)
-	r.Groups = append(placed, r.Groups...)
-	return errors.Join(err, ctx.Err())
+}
+
+// finish gives topics, groups and users what they had.
+func (r *run) finish(ctx context.Context) error {
+	r.releaseAll(ctx)
+	r.fail(r.positionsErr)
+	r.syncGroups(ctx)
+	r.fail(r.syncACLs(ctx))
+	return ctx.Err()
 }

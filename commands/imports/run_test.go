@@ -147,7 +147,7 @@ func TestATopicThatIsMadeAnewIsNotMixed(t *testing.T) {
 			t.Fatal(err)
 		}
 		write(t, source.Client(t), 30)
-		if err := r.copyAll(bounded(t)); err == nil {
+		if err := r.copyAll(bounded(t)); err != nil || r.problem() == nil {
 			t.Error("the records of the new topic were added to those of the old one")
 		}
 		if end, err := to.offset(bounded(t), orders, logEnd); err != nil || end != protocol.Offset(10) {

@@ -15,6 +15,7 @@ import (
 type translator struct {
 	covered protocol.Offset // the next offset that the copy needs
 	seen    protocol.Offset // the next offset to fetch: what is between has nothing to copy
+	gaps    bool            // compaction has removed records from what was fetched
 }
 
 // translate returns the batches to write for what was fetched at t.seen. The bytes of records become theirs.
@@ -63,6 +64,7 @@ func (t *translator) each(
 			return err
 		}
 		next := one.NextOffset()
+		t.gaps = t.gaps || next > t.seen && protocol.Offset(one.Count()) < next-min(t.seen, one.BaseOffset())
 		drop := uncommitted.Hides(one) || one.Count() == 0
 		if next > t.seen && !drop {
 			if err := visit(one); err != nil {

@@ -78,7 +78,13 @@ func TestTopicsOfKafkaComeOverWhole(t *testing.T) {
 	t.Logf("went on for %v, with at most %d MiB of memory and %v of processor time:\n%s", time.Since(began).Round(time.Millisecond),
 		usage.Maxrss>>10, again.ProcessState.UserTime()+again.ProcessState.SystemTime(), output(t, again))
 
-	same(t, "configs", configsOf(t, target, topics), configsOf(t, source, topics))
+	configs := configsOf(t, source, topics)
+	for _, topic := range topics {
+		if key := topic + " retention.ms"; configs[key] == "" {
+			configs[key] = "864000000" // Kafka has log.retention.hours=240, and describes that as a default.
+		}
+	}
+	same(t, "configs", configsOf(t, target, topics), configs)
 	same(t, "positions", positionsOf(t, target), positionsOf(t, source))
 	want := look(t, source, topics)
 	same(t, "records", look(t, target, topics), want)

@@ -1,0 +1,85 @@
+package imports
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// aclsOf parses ACLs for reading topics: +name allows, -name denies, and name* is a prefix.
+func aclsOf(text string) (all []permission) {
+	for word := range strings.FieldsSeq(text) {
+		one := permission{kmsg.ACLResourceTypeTopic, word[1:], kmsg.ACLResourcePatternTypeLiteral, "User:ann", "*",
+			kmsg.ACLOperationRead, kmsg.ACLPermissionTypeAllow}
+		if word[0] == '-' {
+			one.Effect = kmsg.ACLPermissionTypeDeny
+		}
+		if prefix, found := strings.CutSuffix(one.Name, "*"); found && prefix != "" {
+			one.Name, one.Pattern = prefix, kmsg.ACLResourcePatternTypePrefixed
+		}
+		all = append(all, one)
+	}
+	return all
+}
+
+func (m move) hasACLs(want []permission) {
+	m.Helper()
+	got, err := m.to.permissions(m.to.ctx)
+	m.to.must(err)
+	m.equal(describeACLs(got), fmt.Sprint(describeACLs(want)))
+}
+
+func TestWhichACLsGoWithTheSelectedTopics(t *testing.T) {
+	for _, test := range []struct{ topics, except, source, want string }{
+		{"", "", "+* -secret* +team* +later", "+* -secret* +team* +later"},
+		{"orders", "", "+* -secret* +team*", "+* -secret*"},
+		{"orders", "", "+ord +ord* +orders-* -ordinals -secret*", "+ord* -ordinals"},
+		{"a-*", "", "+a-later +a-b* +a* +b*", "+a-later +a-b* +a*"},
+		{"", "test* x", "+test-1 +test-* +te* -test-2 +x +x*", "+te* -test-2 +x*"},
+		{"", "", "+foreign -foreign", "-foreign"},
+	} {
+		r := &run{
+			command:       &Command{Topics: strings.Fields(test.topics), Except: strings.Fields(test.except)},
+			foreignTopics: map[string]bool{"foreign": true},
+		}
+		move{T: t}.equal(r.compareACLs(aclsOf(test.source), nil).add, fmt.Sprint(aclsOf(test.want)))
+	}
+}
+
+func TestRevokedACLsAreRemovedIfAnImportCreatedThem(t *testing.T) {
+	testMove(t, func(m move) {
+		ctx, others := m.to.ctx, aclsOf("+group* -txn +kafka-cluster")
+		others[0].Kind, others[1].Kind = kmsg.ACLResourceTypeGroup, kmsg.ACLResourceTypeTransactionalId
+		others[2].Kind = kmsg.ACLResourceTypeCluster
+		m.from.create("a")
+		m.from.must(m.from.permit(ctx, aclsOf("+* -secret* +later +both* -both-x")), m.to.permit(ctx, aclsOf("+own +both*")))
+		m.begin(Command{})
+		m.hasACLs(aclsOf("+own +both* -secret* -both-x"))
+		m.from.must(m.from.permit(ctx, others))
+		m.imports(Command{})
+		m.hasACLs(append(aclsOf("+own +* -secret* +later +both* -both-x"), others...))
+
+		m.from.must(m.from.revoke(ctx, append(aclsOf("+* -secret* +later +both* -both-x"), others...)))
+		m.contains(m.imports(Command{}, "revoked", "PREFIXED TOPIC both"), `TOPIC own": it stays`)
+		m.hasACLs(aclsOf("+own +both* -both-x"))
+		m.to.must(m.to.revoke(ctx, aclsOf("+both*")), m.to.permit(ctx, aclsOf("+later")))
+		m.imports(Command{})
+		m.hasACLs(aclsOf("+own +later"))
+	})
+}
+
+func TestEveryKindOfACLSurvivesInTheState(t *testing.T) {
+	for kind := kmsg.ACLResourceTypeTopic; kind <= kmsg.ACLResourceTypeUser; kind++ {
+		for operation := kmsg.ACLOperationAll; operation <= 16; operation++ {
+			got, want := stateKey{}, stateKey{ACL: aclsOf("-a*")[0]}
+			want.ACL.Kind, want.ACL.Operation = kind, operation
+			record, err := encodeState(want, nil)
+			if err != nil || json.Unmarshal(record.Key, &got) != nil || got != want {
+				t.Errorf("got %v, %v from %s, want %v", got, err, record.Key, want)
+			}
+		}
+	}
+}
