@@ -75,6 +75,9 @@ func (c *Command) Run(s *session.Session) error {
 		}
 	}
 	if len(r.Topics)+len(r.acls.add)+len(r.acls.remove)+len(r.acls.revoked) == 0 {
+		if s.JSON && len(r.Problems) > 0 {
+			return r.report(s)
+		}
 		return cmp.Or(r.problem(), errors.New("the source has no topics to copy"))
 	}
 	if err := r.findAble(s.Context); err != nil {

@@ -101,7 +101,8 @@ func (c *cluster) defaults(ctx context.Context) (map[string]string, error) {
 	name := trialName()
 	answers, err := c.admin.ValidateCreateTopics(ctx, 1, 1, nil, name)
 	answer := answers[name]
-	if err = cmp.Or(err, session.Refused(answer.Err, answer.ErrMessage)); err == nil && len(answer.Configs) == 0 {
+	err = cmp.Or(err, session.Refused(answer.Err, answer.ErrMessage))
+	if err == nil && len(answer.Configs) == 0 {
 		err = errors.New("it does not tell them, which takes DescribeConfigs on all topics")
 	}
 	if err != nil {

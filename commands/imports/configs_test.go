@@ -1,11 +1,14 @@
 package imports
 
 import (
+	"context"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/commands/session"
 )
 
 var withoutConfigs = Command{Without: []string{configsPart}}
@@ -65,6 +68,13 @@ func TestWithoutConfigsKeepsThoseOfTheOperator(t *testing.T) {
 		m.imports(withoutConfigs)
 		m.equal(m.to.own("a"), "map[cleanup.policy:compact max.message.bytes:6000 retention.ms:-1]")
 		m.equal(m.to.records("a"), "0:k=1")
+
+		interrupted := m.begin(withoutConfigs)
+		m.to.set("a", "max.message.bytes=7000")
+		ctx, cancel := context.WithCancel(m.to.ctx)
+		cancel()
+		interrupted.releaseRest(session.New(session.World{Context: ctx, Stderr: m.Output()}, &session.Flags{}))
+		m.equal(m.to.own("a"), "map[cleanup.policy:compact max.message.bytes:7000 retention.ms:-1]")
 	})
 }
 

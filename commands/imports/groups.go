@@ -159,7 +159,8 @@ func (r *run) syncGroup(ctx context.Context, done *group, plan groupPlan) error 
 	case err != nil:
 		return fmt.Errorf("%s: %w", r.to.role, err)
 	case plan.passed > 0:
-		done.Problem = fmt.Sprintf("it is further in %d partitions of the new cluster, and stays there", plan.passed)
+		done.Problem = fmt.Sprintf("it is further in %d partitions of the new cluster, and stays there",
+			plan.passed)
 	case plan.beyond > 0:
 		return fmt.Errorf("its positions in %d partitions are beyond what was copied", plan.beyond)
 	}

@@ -73,6 +73,11 @@ func (r *run) create(ctx context.Context, one *work) error {
 
 // release gives a held topic the configs that it keeps, and records how far it was copied.
 func (r *run) release(ctx context.Context, one *work) error {
+	if !r.wants(configsPart) { // The operator may have changed configs while the topic was held.
+		if now := r.to.configs(ctx, []string{one.Name})[one.Name]; now.err == nil {
+			one.own = withoutHold(now.own, &stateValue{Held: true, Saved: one.own})
+		}
+	}
 	next, final := one.snapshot(), one.own
 	if r.wants(configsPart) {
 		next.Configs, final = one.Configs, merged(one.operatorConfigs(), one.Configs)

@@ -155,8 +155,8 @@ func (r *run) plan(ctx context.Context) (err error) {
 
 func namesOf(logs map[string]*log) []string { return slices.Sorted(maps.Keys(logs)) }
 
-// matchTopic returns the work for a topic unless its metadata rules out a copy. A log is nil where the cluster
-// lacks the topic.
+// matchTopic returns the work for a topic unless its metadata rules out a copy. A log is nil where the
+// cluster lacks the topic.
 func (r *run) matchTopic(source, copy *log, there, here topicConfigs) (*work, error) {
 	var known *stateValue
 	if copy != nil {

@@ -28,8 +28,8 @@ type log struct {
 	err    error // why the spans are unknown
 }
 
-var errDeleted = errors.New("the source has deleted the topic, or hides it from this user: delete its copy, " +
-	"or leave it out with --except")
+var errDeleted = errors.New("the source has deleted the topic, or hides it from this user: " +
+	"delete its copy, or leave it out with --except")
 
 // check returns why a topic of the source, which is nil if it is gone, cannot be copied any further.
 func (l *log) check(partitions int) error {
