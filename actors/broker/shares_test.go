@@ -74,5 +74,18 @@ func TestShareGroupFromItsFirstMemberToItsEnd(t *testing.T) {
 		}
 		n.mustDelete(ctx, "workers", protocol.None)
 		n.mustList(ctx)
+
+		named := []kmsg.DescribeShareGroupOffsetsRequestGroupTopic{{Topic: "orders", Partitions: []int32{0}}}
+		got, err := n.ask(ctx, &kmsg.DescribeShareGroupOffsetsRequest{
+			Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: "workers"}, {GroupID: "nobody", Topics: named}},
+		}, 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		unknown := got.(*kmsg.DescribeShareGroupOffsetsResponse).Groups
+		if unknown[0].ErrorCode != 0 || len(unknown[0].Topics) != 0 || unknown[1].ErrorCode != 0 ||
+			unknown[1].Topics[0].Partitions[0].StartOffset != -1 {
+			t.Errorf("got %+v for unknown groups, want neither errors nor offsets", unknown)
+		}
 	})
 }

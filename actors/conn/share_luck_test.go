@@ -4,16 +4,19 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/conn"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request/requesttest"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/storage/vfs"
 )
 
 // acknowledged returns what a worker hears of its acknowledgement.
@@ -183,6 +186,36 @@ func TestDeadLetters(t *testing.T) {
 			t.Errorf("got %q although the disk was full", got)
 		}
 	})
+}
+
+func TestADeadLetterOutlastsAFailedRead(t *testing.T) {
+	for failures, want := range map[int32]string{2: "bad topic=jobs", 1000: " topic=jobs"} {
+		synctest.Test(t, func(t *testing.T) {
+			var left atomic.Int32
+			s := serve(t, vfs.NewFaulty(vfs.NewMem(), func(op vfs.Op) error {
+				if op.Kind == vfs.OpRead && !strings.Contains(op.Name, "dlq") && left.Add(-1) >= 0 {
+					return vfs.ErrInjected
+				}
+				return nil
+			}), conn.Settings{})
+			s.CreateTopic("jobs", 1, nil)
+			s.CreateTopic("dlq.jobs", 1, map[string]string{"errors.deadletterqueue.group.enable": "true"})
+			s.ShareGroups()
+			s.InitShares("workers", "jobs", 0, 0)
+			s.ConfigureGroup("workers", map[string]string{
+				"errors.deadletterqueue.topic.name": "dlq.jobs", "errors.deadletterqueue.copy.record.enable": "true",
+			})
+			s.Append("jobs", 0, "bad")
+			one := s.worker("one")
+			one.fetch(one.ask("jobs", 0, 0))
+			left.Store(failures)
+			one.fetch(says(sated(one.ask("jobs", 0)), "jobs", 0, 0, 3))
+			s.Eventually(func() bool { return s.ShareState("workers", "jobs", 0).Start == 1 })
+			if got := lettersIn(t, s, "dlq.jobs"); len(got) != 1 || !strings.HasPrefix(got[0], want) {
+				t.Errorf("with %d failed reads: got %q, want %q", failures, got, want)
+			}
+		})
+	}
 }
 
 // lettersIn returns the records of a dead-letter topic with their headers.

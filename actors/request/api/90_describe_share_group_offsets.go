@@ -80,7 +80,9 @@ func (s *shareOffsets) Answer(q *call.Questions, reply any) {
 	case coordinatorkit.Answered:
 		group := s.asked[m.Token]
 		one := &s.groups[group]
-		one.code = m.Code
+		if one.code = m.Code; one.code == protocol.GroupIDNotFound {
+			one.code = protocol.None // As in Kafka, an unknown group is one without offsets.
+		}
 		one.kept, _ = m.Result.(records.Partitions)
 		s.askLeaders(q, group)
 	case interbroker.Answered:

@@ -55,14 +55,15 @@ type session struct {
 // part is one partition of a session.
 type part struct {
 	handout.Key
-	session *session
-	token   uint64      // of questions about it
-	wanted  bool        // the session fetches it
-	at      kit.Address // the actor of the share-partition; zero: the manager knows it
-	dry     bool        // it had nothing, and will say Ready
-	called  bool        // it has said so, and waits to hear whether we come
-	retried bool        // its actor was gone, and the manager has been asked
-	bytes   int         // that it had, if that was too little
+	session  *session
+	token    uint64      // of questions about it
+	wanted   bool        // the session fetches it
+	at       kit.Address // the actor of the share-partition; zero: the manager knows it
+	dry      bool        // it had nothing, and will say Ready
+	called   bool        // it has said so, and waits to hear whether we come
+	answered uint64      // number of the last request whose response has its records or its error
+	retried  bool        // its actor was gone, and the manager has been asked
+	bytes    int         // that it had, if that was too little
 }
 
 // update adds and forgets partitions; new ones get their tokens from number. What a worker has in hand of one

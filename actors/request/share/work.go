@@ -153,9 +153,15 @@ func (a *Actor) plenty() bool {
 	return bytes >= a.work.limits.Least
 }
 
-// ask asks one partition for records, or notes why the client gets none.
+// ask asks one partition for records, or notes why the client gets none. A response has room for one
+// result of each partition: a second would replace records that are acquired already, or add an error for
+// which the client drops them.
 func (a *Actor) ask(c *kit.Context, one *part) bool {
 	w := a.work
+	if one.answered == w.number {
+		a.pass(one)
+		return false
+	}
 	if code := a.topicRefusal(one.Topic); code != protocol.None {
 		a.pass(one)
 		a.fail(one, code)
@@ -183,7 +189,7 @@ func (a *Actor) tell(one *part, message any) {
 func (a *Actor) fail(one *part, code protocol.Code) {
 	w := a.work
 	answer := w.of(one.Key)
-	answer.code = code
+	answer.code, one.answered = code, w.number
 	w.found = w.found || code != protocol.UnknownTopicID && code != protocol.UnknownTopicOrPartition
 }
 
@@ -199,8 +205,8 @@ func (a *Actor) onAcquired(c *kit.Context, m handout.Acquired) {
 	one.at = m.From
 	switch {
 	case m.Err != nil && !one.retried:
-		one.retried = true
-		a.ask(c, one)
+		one.retried = a.ask(c, one)
+		a.advance(c) // The topic may be gone too, and then no answer is to come.
 		return
 	case m.Err != nil:
 		m.Code = protocol.NotLeaderOrFollower
@@ -221,6 +227,7 @@ func (a *Actor) onAcquired(c *kit.Context, m handout.Acquired) {
 func (w *work) take(one *part, region partitionlog.Region, m *handout.Acquired) {
 	answer := w.of(one.Key)
 	answer.region, answer.ranges = region, m.Ranges
+	one.answered = w.number
 	for _, r := range m.Ranges {
 		w.limits.Records -= int(r.Last-r.First) + 1
 	}

@@ -37,6 +37,7 @@ type letter struct {
 	next   protocol.Offset // that is not written yet
 	end    protocol.Offset // after those of the write under way
 	failed int             // attempts in a row
+	unread int             // attempts in a row to read the records that are to be copied
 }
 
 const (
@@ -157,9 +158,17 @@ func (a *Actor) append(c *kit.Context, token uint64, topic *image.Topic, setting
 	leader := a.options.Leaders.Newest(kept.Group, replica, a.options.Node)
 	most := partition.ConfigOf(a.options.Layers(topic)).MaxMessageBytes
 	records, err := one.compose(c.Now(), settings.Copy, most)
+	if err == nil {
+		one.unread = 0
+	} else if one.unread++; one.unread >= attempts { // The headers alone still say where the records are.
+		a.log.Error().Err(err).Str("group", one.Group).Str("topic", one.Source.Topic).
+			Int32("partition", one.Source.Partition).Int64("offset", int64(one.next)).
+			Msg("cannot read records; their dead letters go without content")
+		records, err = one.compose(c.Now(), false, most)
+	}
 	switch {
 	case err != nil:
-		a.ended(c, token, err)
+		a.retry(c, token, one.unread)
 	case leader.Node == partition.NoLeader:
 		a.ended(c, token, errNoLeader)
 	case leader.Node == a.options.Node:
@@ -217,7 +226,7 @@ func (a *Actor) ended(c *kit.Context, token uint64, err error) {
 			a.giveUp(c, token, err)
 			return
 		}
-		c.After(min(cmp.Or(a.options.Pause, firstPause)<<(one.failed-1), longestPause), again{token})
+		a.retry(c, token, one.failed)
 	default:
 		a.options.Metrics.wrote(int(one.end - one.next))
 		if one.next, one.failed = one.end, 0; one.next > one.Last {
@@ -226,6 +235,11 @@ func (a *Actor) ended(c *kit.Context, token uint64, err error) {
 		}
 		a.write(c, token)
 	}
+}
+
+// retry schedules the next attempt after so many failures.
+func (a *Actor) retry(c *kit.Context, token uint64, failures int) {
+	c.After(min(cmp.Or(a.options.Pause, firstPause)<<(failures-1), longestPause), again{token})
 }
 
 func (a *Actor) giveUp(c *kit.Context, token uint64, err error) {

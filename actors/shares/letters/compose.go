@@ -1,7 +1,6 @@
 package letters
 
 import (
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,7 +8,6 @@ import (
 
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
-	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // The headers of a letter are Kafka's.
@@ -36,18 +34,17 @@ const (
 )
 
 // compose returns the next batch of a letter, and notes where it ends. Records that the log does not have any
-// more, and those that would be too large, go without their content. The error says that they are on
-// their way from a bucket.
+// more, and those that would be too large, go without their content. The error says why the others
+// cannot be read now.
 func (l *letter) compose(now time.Time, copies bool, most int) (batch.Batch, error) {
 	most = min(most-batch.HeaderSize, maxWrite)
 	last := min(l.Last, l.next+maxRecords-1)
 	var contents map[protocol.Offset]batch.Record
 	if copies {
-		region, err := l.Source.View().Read(l.next, most, true)
-		if _, coming := errors.AsType[*partitionlog.NotHere](err); coming {
+		var err error
+		if contents, last, err = l.read(last, most); err != nil {
 			return nil, err
 		}
-		contents, last = l.read(region, last, most)
 	}
 	var records []batch.Record
 	size := 0
@@ -99,23 +96,27 @@ func (l *letter) envelope(offset protocol.Offset, content batch.Record, now time
 }
 
 // read returns the contents of the next records up to last, about so many bytes, and the offset that it has
-// come to. It releases the region that has them. What cannot be read is left out.
-func (l *letter) read(region partitionlog.Region, last protocol.Offset, most int,
-) (map[protocol.Offset]batch.Record, protocol.Offset) {
-	contents := map[protocol.Offset]batch.Record{}
-	if region.Length == 0 {
-		return contents, last
+// come to.
+func (l *letter) read(last protocol.Offset, most int,
+) (map[protocol.Offset]batch.Record, protocol.Offset, error) {
+	contents, view := map[protocol.Offset]batch.Record{}, l.Source.View()
+	if l.next < view.Start() {
+		return contents, min(last, view.Start()-1), nil
+	}
+	region, err := view.Read(l.next, most, true)
+	if err != nil || region.Length == 0 {
+		return contents, last, err
 	}
 	defer region.Release()
 	data := make([]byte, region.Length)
 	if _, err := region.ReadAt(data, 0); err != nil {
-		return contents, last
+		return nil, last, err
 	}
 	size, full := 0, false
 	for next := l.next; next <= last && !full; {
 		b, rest, err := batch.Split(data)
 		if err != nil || b == nil { // the rest comes with the next write
-			return contents, max(l.next, min(last, next-1))
+			return contents, max(l.next, min(last, next-1)), nil
 		}
 		if data, next = rest, b.NextOffset(); b.IsControl() {
 			continue
@@ -133,7 +134,7 @@ func (l *letter) read(region partitionlog.Region, last protocol.Offset, most int
 			return true
 		})
 	}
-	return contents, last
+	return contents, last, nil
 }
 
 func cloned(headers []batch.RecordHeader) []batch.RecordHeader {

@@ -23,6 +23,7 @@
 //	does not allow letters, or has a wrong name
 //	no leader, a full disk, a lost link         it is tried attempts times, with growing pauses, and given up
 //	a record too large for the topic            it goes without its content
+//	a record that cannot be read                the same after attempts reads, and the log has the cause
 //
 // A record whose letter is given up is archived all the same, as in Kafka: it must not hold up its group. The
 // log says so, and chronik_share_dead_letters_total counts it.

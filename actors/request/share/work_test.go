@@ -1,0 +1,71 @@
+package share
+
+import (
+	"testing"
+	"testing/synctest"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/actors/request/requesttest"
+	"github.com/chronik-go/chronik/actors/shares/handout"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// connection is the parent of the actor under test.
+type connection struct {
+	spec    kit.Spec
+	request Request
+	done    chan fetch.Done
+}
+
+func (p *connection) Receive(c *kit.Context) {
+	switch m := c.Message().(type) {
+	case kit.Started:
+		c.Spawn("share", p.spec).Tell(p.request)
+	case fetch.Done:
+		p.done <- m
+	}
+}
+
+// Partition 0 gives a record, gets another one and says Ready, all before partition 1 has answered.
+func TestAPartitionGivesRecordsOnceInAFetch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := requesttest.New(t, vfs.NewMem())
+		b.CreateTopic("jobs", 2, nil)
+		b.ShareGroups()
+		b.InitShares("workers", "jobs", 0, 0)
+		b.InitShares("workers", "jobs", 1, 0)
+		first := b.Append("jobs", 0, "first")
+		manager, held := b.Env.Shares, make(chan any, 8)
+		b.Env.Shares = kit.AddressFor("held", func(m any) { held <- m })
+		body := &kmsg.ShareFetchRequest{
+			Version: 2, GroupID: new("workers"), MemberID: new("one"), MaxBytes: 1 << 20, MaxRecords: 10, BatchSize: 10,
+			Topics: []kmsg.ShareFetchRequestTopic{{
+				TopicID:    requesttest.TopicID("jobs"),
+				Partitions: []kmsg.ShareFetchRequestTopicPartition{{Partition: 0}, {Partition: 1}},
+			}},
+		}
+		parent := &connection{
+			spec: Spec(b.Env, new(Sessions), request.Client{}, nil), done: make(chan fetch.Done, 1),
+			request: Request{Request: &protocol.Request{Header: protocol.Header{Key: body.Key(), Version: 2}, Body: body}},
+		}
+		b.System.Spawn("connection", kit.Spec{New: func() kit.Actor { return parent }})
+		synctest.Wait()
+		asked := (<-held).(handout.Acquire)
+		manager.Tell(asked)
+		synctest.Wait()
+		b.Append("jobs", 0, "the second")
+		asked.ReplyTo.Tell(handout.Ready{Token: asked.Token})
+		manager.Tell(<-held)
+		done := <-parent.done
+		frame := done.Take()
+		defer frame.Release()
+		if s := frame.Splices; len(s) != 1 || s[0].Region.Position != 0 || s[0].Region.Length != int64(len(first)) {
+			t.Errorf("got %+v, want the first batch", s)
+		}
+	})
+}
