@@ -3,11 +3,14 @@ package groups
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
@@ -16,7 +19,8 @@ import (
 // Bounds of looking up how old records are. Each partition costs a request that brings one batch of records.
 const (
 	mostAges    = 5000
-	agesAtOnce  = 32
+	agesAtOnce  = 12 // below the 16 fetches that a node lets wait for a bucket on one connection
+	emptyPause  = 100 * time.Millisecond
 	ageTime     = 10 * time.Second
 	mostMarkers = 8 // batches without a record that are skipped: ends of transactions, what compaction leaves
 )
@@ -55,18 +59,21 @@ func (c *cluster) age(groups []*group, most int) error {
 	for _, one := range wanted {
 		work.Go(func() error {
 			defer progress.Add(1)
-			if written, ok := c.written(ctx, topics[one.Topic], one); ok {
-				one.Behind = new(max(0, time.Since(written)).Round(time.Millisecond).Seconds())
-			} else {
+			written, err := c.written(ctx, topics[one.Topic], one)
+			if err != nil {
 				unknown.Add(1)
+				return fmt.Errorf("%s-%d: %w", one.Topic, one.Partition, err)
 			}
+			one.Behind = new(max(0, time.Since(written)).Round(time.Millisecond).Seconds())
 			return nil
 		})
 	}
-	_ = work.Wait() // nothing in it fails
-	why := "it takes the right to read the topic"
-	if ctx.Err() != nil {
-		why = "the cluster takes too long for all"
+	why := work.Wait() // the first error; the other partitions are looked at all the same
+	switch {
+	case errors.Is(why, kerr.TopicAuthorizationFailed):
+		why = errors.New("it takes the right to read the topic")
+	case errors.Is(why, context.DeadlineExceeded):
+		why = errors.New("the cluster takes too long for all")
 	}
 	cancel()
 	progress.End()
@@ -112,35 +119,59 @@ func furthest(groups []*group) []*position {
 
 // written returns when the next record of a partition was written. If only ends of transactions are left,
 // there is none, and that is now.
-func (c *cluster) written(ctx context.Context, topic kadm.TopicDetail, p *position) (time.Time, bool) {
+func (c *cluster) written(ctx context.Context, topic kadm.TopicDetail, p *position) (time.Time, error) {
 	partition, there := topic.Partitions[p.Partition]
 	if !there || partition.Leader < 0 {
-		return time.Time{}, false
+		return time.Time{}, cmp.Or(topic.Err, errors.New("it has no leader"))
 	}
 	leader, offset := c.client.Broker(int(partition.Leader)), p.next()
 	for range mostMarkers {
-		answer, err := leader.RetriableRequest(ctx, fetchOne(topic, p.Partition, offset))
+		answer, err := fetchBatch(ctx, leader.RetriableRequest, fetchOne(topic, p.Partition, offset))
 		if err != nil {
-			return time.Time{}, false
-		}
-		fetched, ok := answer.(*kmsg.FetchResponse)
-		if !ok || len(fetched.Topics) != 1 || len(fetched.Topics[0].Partitions) != 1 {
-			return time.Time{}, false
+			return time.Time{}, err
 		}
 		records, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
 			Offset: offset, Topic: p.Topic, Partition: p.Partition,
-		}, &fetched.Topics[0].Partitions[0], kgo.DefaultDecompressor(), nil)
+		}, answer, kgo.DefaultDecompressor(), nil)
 		switch {
+		case len(records.Records) > 0 && records.Records[0].Timestamp.UnixMilli() < 0:
+			return time.Time{}, errors.New("the record has no timestamp")
 		case len(records.Records) > 0:
-			return records.Records[0].Timestamp, records.Records[0].Timestamp.UnixMilli() >= 0
+			return records.Records[0].Timestamp, nil
 		case records.Err != nil || next <= offset:
-			return time.Time{}, false
+			return time.Time{}, cmp.Or(records.Err, errors.New("the answer has no whole batch"))
 		case p.End != nil && next >= *p.End:
-			return time.Now(), true
+			return time.Now(), nil
 		}
 		offset = next
 	}
-	return time.Time{}, false
+	return time.Time{}, fmt.Errorf("the next %d batches have no record", mostMarkers)
+}
+
+// fetchBatch sends a fetch of one partition until the answer has a batch or an error, or ctx ends.
+func fetchBatch(
+	ctx context.Context, send func(context.Context, kmsg.Request) (kmsg.Response, error), r *kmsg.FetchRequest,
+) (*kmsg.FetchResponseTopicPartition, error) {
+	for {
+		answer, err := send(ctx, r)
+		if err != nil {
+			return nil, err
+		}
+		fetched := answer.(*kmsg.FetchResponse)
+		if err := kerr.ErrorForCode(fetched.ErrorCode); err != nil {
+			return nil, err
+		}
+		if len(fetched.Topics) > 0 && len(fetched.Topics[0].Partitions) > 0 {
+			if one := &fetched.Topics[0].Partitions[0]; one.ErrorCode != 0 || len(one.RecordBatches) > 0 {
+				return one, kerr.ErrorForCode(one.ErrorCode)
+			}
+		}
+		select {
+		case <-time.After(emptyPause):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
 }
 
 // fetchOne asks for the one batch that has an offset: a leader sends at least that, however small the limits.

@@ -1,8 +1,10 @@
 package groups
 
 import (
+	"context"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -119,4 +121,18 @@ func TestAGroupThatMovesIsListedOnce(t *testing.T) {
 	if got := strings.Join(names, " "); got != "another moves stays" {
 		t.Errorf("got %s", got)
 	}
+}
+
+func TestTheAgeIsAskedForAgainAfterAnEmptyAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		answers := [][]kmsg.FetchResponseTopicPartition{nil, {{HighWatermark: 9}}, {{RecordBatches: []byte("batch")}}}
+		got, err := fetchBatch(t.Context(), func(context.Context, kmsg.Request) (kmsg.Response, error) {
+			next := answers[0]
+			answers = answers[1:]
+			return &kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{Partitions: next}}}, nil
+		}, nil)
+		if err != nil || string(got.RecordBatches) != "batch" {
+			t.Errorf("got %+v, %v", got, err)
+		}
+	})
 }

@@ -1,13 +1,16 @@
 package measure
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
+	"fmt"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -137,6 +140,7 @@ func (l *load) read(s *session.Session, from, to map[int32]int64) (result, error
 	timed.on.Store(true)
 	client, err := s.Client(
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{l.topic.name: begin}), kgo.WithHooks(&timed),
+		kgo.KeepRetryableFetchErrors(),
 	)
 	if err != nil {
 		return result{}, err
@@ -146,10 +150,8 @@ func (l *load) read(s *session.Session, from, to map[int32]int64) (result, error
 	defer end()
 	count, bytes, began := int64(0), int64(0), time.Now()
 	for len(left) > 0 {
-		ctx, cancel := context.WithTimeout(s.Context, silence)
-		fetched := client.PollFetches(ctx)
-		cancel()
-		if err := fetched.Err(); err != nil {
+		fetched, err := nextRecords(s.Context, client)
+		if err != nil {
 			return result{}, err
 		}
 		fetched.EachPartition(func(part kgo.FetchTopicPartition) {
@@ -169,6 +171,32 @@ func (l *load) read(s *session.Session, from, to map[int32]int64) (result, error
 	took := time.Since(began)
 	end()
 	return resultOf(count, bytes, took, &timed.times), nil
+}
+
+// nextRecords polls until there are records. If none come for too long, it returns the cluster's last error.
+func nextRecords(ctx context.Context, client *kgo.Client) (kgo.Fetches, error) {
+	const backoff = 100 * time.Millisecond
+	waiting, cancel := context.WithTimeout(ctx, silence)
+	defer cancel()
+	cause := context.DeadlineExceeded
+	for waiting.Err() == nil {
+		fetched := client.PollFetches(waiting)
+		for _, problem := range fetched.Errors() {
+			if kerr.IsRetriable(problem.Err) {
+				cause = fmt.Errorf("partition %d: %w", problem.Partition, problem.Err)
+			} else if waiting.Err() == nil {
+				return nil, problem.Err
+			}
+		}
+		if fetched.NumRecords() > 0 {
+			return fetched, nil
+		}
+		select {
+		case <-time.After(backoff):
+		case <-waiting.Done():
+		}
+	}
+	return nil, cmp.Or(ctx.Err(), fmt.Errorf("no record came for %s: %w", silence, cause))
 }
 
 // text returns bytes that compress to half, as much data does.

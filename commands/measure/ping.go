@@ -180,7 +180,7 @@ func (p *place) read(ctx context.Context, offset int64) error {
 	}
 }
 
-// fetch asks once. An error can pass if the leader has moved or is not reached.
+// fetch asks once. An error can pass if the leader has moved, is not reached, or answers without records.
 func (p *place) fetch(ctx context.Context, offset int64) (passes bool, err error) {
 	req := kmsg.NewPtrFetchRequest()
 	req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.SessionEpoch = 1000, 1, 1<<20, -1
@@ -198,14 +198,14 @@ func (p *place) fetch(ctx context.Context, offset int64) (passes bool, err error
 		return kerr.IsRetriable(err), err
 	}
 	if len(answer.Topics) == 0 || len(answer.Topics[0].Partitions) == 0 {
-		return false, errors.New("the cluster answers without the partition; a quota may hold it back")
+		return true, errors.New("the cluster answers without the partition; a quota may hold it back")
 	}
 	got := answer.Topics[0].Partitions[0]
 	if err := kerr.ErrorForCode(got.ErrorCode); err != nil {
 		return kerr.IsRetriable(err), err
 	}
 	if len(got.RecordBatches) == 0 {
-		return false, fmt.Errorf("the record at offset %d was acknowledged and is not there", offset)
+		return true, fmt.Errorf("the record at offset %d was acknowledged and is not there", offset)
 	}
 	return false, nil
 }

@@ -141,7 +141,7 @@ func TestAMemberComesBack(t *testing.T) {
 		read := func() {
 			for records := []*kgo.Record(nil); len(records) == 0; {
 				var err error
-				if records, err = poll(ctx, client, quiet); err == nil {
+				if records, err = newPoller(client).poll(ctx, quiet); err == nil {
 					err = m.print(client, records, true, out)
 				}
 				if err != nil {

@@ -2,10 +2,8 @@ package records
 
 import (
 	"context"
-	"errors"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/commands/session"
@@ -20,9 +18,9 @@ func (r *Read) follow(s *session.Session, source *source, parts []*partition, ou
 	if err != nil {
 		return err
 	}
-	known := offsets(parts)
+	known, consumer := offsets(parts), newPoller(client)
 	for looked := time.Now(); !out.full(); {
-		records, err := poll(s.Context, client, lookEvery)
+		records, err := consumer.poll(s.Context, lookEvery)
 		if err != nil {
 			return err
 		}
@@ -58,39 +56,10 @@ func (s *source) addNew(ctx context.Context, client *kgo.Client, known map[strin
 	}
 }
 
-// consuming bounds what the consumer holds in memory.
+// consuming bounds what the consumer holds in memory, and has it pass on all errors to a poller.
 func consuming() []kgo.Opt {
 	return []kgo.Opt{
 		kgo.FetchMaxBytes(readAhead / chunksAhead), kgo.FetchMaxPartitionBytes(largestChunk),
-		kgo.MaxConcurrentFetches(chunksAhead), kgo.FetchMaxWait(longPoll),
+		kgo.MaxConcurrentFetches(chunksAhead), kgo.FetchMaxWait(longPoll), kgo.KeepRetryableFetchErrors(),
 	}
-}
-
-// poll waits for records, at most for a time. Errors that the consumer gets over are none.
-func poll(ctx context.Context, client *kgo.Client, most time.Duration) ([]*kgo.Record, error) {
-	waiting, cancel := context.WithTimeout(ctx, most)
-	defer cancel()
-	fetched := client.PollFetches(waiting)
-	for _, problem := range fetched.Errors() {
-		over := waiting.Err() != nil && errors.Is(problem.Err, waiting.Err())
-		if !over && !rejoins(problem.Err) {
-			return nil, problem.Err
-		}
-	}
-	return fetched.Records(), ctx.Err()
-}
-
-// rejoins tells whether an error only says that the consumer is out of its group for a moment.
-func rejoins(err error) bool {
-	if _, out := errors.AsType[*kgo.ErrGroupSession](err); !out {
-		return false
-	}
-	code, answered := errors.AsType[*kerr.Error](err)
-	return !answered || code.Retriable || expelled(err)
-}
-
-// expelled tells whether the group has gone on without a member that was silent for long, as after a night's
-// sleep of its machine.
-func expelled(err error) bool {
-	return errors.Is(err, kerr.UnknownMemberID) || errors.Is(err, kerr.IllegalGeneration)
 }

@@ -34,6 +34,7 @@ type member struct {
 	topics   []string
 	final    map[slot]int64 // the last record there was at the start; none for an empty partition
 	position map[slot]int64 // where the group goes on
+	probed   time.Time      // when probe last ended
 
 	mu      sync.Mutex
 	mine    map[slot]bool // given by the group
@@ -74,8 +75,9 @@ func (r *Read) asMember(
 		return err
 	}
 	defer client.AllowRebalance() // or leaving the group would wait for it
+	consumer := newPoller(client)
 	for last := time.Now(); !out.full(); client.AllowRebalance() {
-		records, err := poll(s.Context, client, quiet)
+		records, err := consumer.poll(s.Context, quiet)
 		if err != nil {
 			return err
 		}
@@ -240,8 +242,29 @@ func (m *member) over(idle bool, since time.Duration) (bool, error) {
 	}
 	for _, one := range mine {
 		if final, there := m.final[one]; there && m.position[one] <= final {
+			if since > mostSilent && time.Since(m.probed) > since/2 {
+				return false, m.probe(one)
+			}
 			return false, nil
 		}
 	}
 	return true, nil
+}
+
+// probe reads the next record of a partition from which the consumer gets none, and returns the cause if that
+// fails too. The consumer does not report a leader that it cannot reach.
+func (m *member) probe(at slot) error {
+	ctx, cancel := context.WithCancel(m.session.Context)
+	defer cancel()
+	parts, err := m.source.find(ctx, []string{at.topic}, []int32{at.number})
+	if err != nil {
+		return err
+	}
+	parts[0].next, parts[0].until = m.position[at], m.final[at]+1
+	record, err := m.source.merge(ctx, parts).next(ctx)
+	if record == nil && err == nil { // Compaction has removed the rest meanwhile.
+		m.position[at] = parts[0].until
+	}
+	m.probed = time.Now()
+	return err
 }

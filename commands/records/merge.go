@@ -19,10 +19,13 @@ type merged struct {
 
 // merge begins to read ranges. The context has to end when no more records are wanted.
 func (s *source) merge(ctx context.Context, parts []*partition) *merged {
-	m := &merged{}
+	m, limits := &merged{}, map[int32]*fetchLimit{}
 	for i, part := range parts {
+		if limits[part.leader] == nil {
+			limits[part.leader] = newFetchLimit(ctx)
+		}
 		if part.next < part.until {
-			m.opening = append(m.opening, s.stream(ctx, part, i, len(parts)))
+			m.opening = append(m.opening, s.stream(ctx, part, limits[part.leader], i, len(parts)))
 		}
 	}
 	return m

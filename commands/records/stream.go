@@ -27,6 +27,45 @@ const (
 	mostSilent = time.Minute // for all of them; then the records are gone
 )
 
+// fetchesPerLeader is below the 16 fetches that a node lets wait on one connection. Beyond those it answers
+// at once, without the records that are still on their way from a bucket.
+const fetchesPerLeader = 12
+
+// fetchLimit bounds the streams that fetch from one leader at the same time. When one of them gives up, so do
+// those that wait: the read has failed, and each of them could take as long again to find that out.
+type fetchLimit struct {
+	slots  chan struct{}
+	failed context.Context
+	fail   context.CancelCauseFunc
+}
+
+func newFetchLimit(ctx context.Context) *fetchLimit {
+	l := &fetchLimit{slots: make(chan struct{}, fetchesPerLeader)}
+	l.failed, l.fail = context.WithCancelCause(ctx)
+	return l
+}
+
+func (l *fetchLimit) acquire() error {
+	select {
+	case l.slots <- struct{}{}:
+		return nil
+	default:
+	}
+	select {
+	case l.slots <- struct{}{}:
+		return nil
+	case <-l.failed.Done():
+		return context.Cause(l.failed)
+	}
+}
+
+func (l *fetchLimit) release(err error) {
+	if err != nil {
+		l.fail(err)
+	}
+	<-l.slots
+}
+
 // stream delivers the records of one range in order, a little ahead of who takes them.
 type stream struct {
 	of      *partition
@@ -36,6 +75,7 @@ type stream struct {
 	chunks  chan chunk // closed behind the last
 
 	source *source
+	limit  *fetchLimit
 	part   partition // this and the rest are owned by the goroutine that fetches
 	moved  time.Time // when the cluster last had something to send, or said why not
 	size   int32
@@ -48,11 +88,11 @@ type chunk struct {
 }
 
 // stream begins to fetch a range, as one of several.
-func (s *source) stream(ctx context.Context, part *partition, rank, among int) *stream {
+func (s *source) stream(ctx context.Context, part *partition, limit *fetchLimit, rank, among int) *stream {
 	one := &stream{
 		of: part, rank: rank, at: part.next, chunks: make(chan chunk, 1), source: s, part: *part,
 		size:   int32(min(max(readAhead/chunksAhead/among, smallestChunk), largestChunk)),
-		unpack: kgo.DefaultDecompressor(),
+		unpack: kgo.DefaultDecompressor(), limit: limit,
 	}
 	go one.fetchAll(ctx)
 	return one
@@ -80,19 +120,8 @@ func (s *stream) fill(ctx context.Context) (bool, error) {
 // fetchAll runs in a goroutine of its own until the range has been delivered or nobody wants it any more.
 func (s *stream) fetchAll(ctx context.Context) {
 	defer close(s.chunks)
-	for s.moved = time.Now(); s.part.next < s.part.until; {
-		before := s.part.next
-		records, err := s.fetch(ctx)
-		if err == nil && len(records) == 0 {
-			if s.part.next > before {
-				s.moved = time.Now()
-			}
-			if time.Since(s.moved) < mostSilent {
-				continue
-			}
-			err = fmt.Errorf("%s had records up to offset %d when the read began, and has none from %d on now: "+
-				"they are lost, or their leader lacks them", &s.part, s.part.until-1, s.part.next)
-		}
+	for s.part.next < s.part.until {
+		records, err := s.advance(ctx)
 		select {
 		case s.chunks <- chunk{records, err}:
 		case <-ctx.Done():
@@ -101,8 +130,27 @@ func (s *stream) fetchAll(ctx context.Context) {
 		if err != nil {
 			return
 		}
-		s.moved = time.Now() // whoever takes the records may have looked at others for long
 	}
+}
+
+// advance fetches until the position has moved. An empty answer is never the end of the range: a node that is
+// busy, or that waits for a bucket, sends one too.
+func (s *stream) advance(ctx context.Context) (records []*kgo.Record, err error) {
+	if err := s.limit.acquire(); err != nil {
+		return nil, err
+	}
+	defer func() { s.limit.release(err) }()
+	before := s.part.next
+	for s.moved = time.Now(); time.Since(s.moved) < mostSilent; {
+		if records, err = s.fetch(ctx); err != nil || s.part.next > before {
+			return records, err
+		}
+		if err := pause(ctx, retryEvery); err != nil {
+			return nil, err
+		}
+	}
+	return nil, fmt.Errorf("%s had records up to offset %d when the read began, and has none from %d on now: "+
+		"they are lost, or their leader lacks them", &s.part, s.part.until-1, s.part.next)
 }
 
 // fetch returns the next records and moves the position behind them and behind all that is no record. It
@@ -114,7 +162,7 @@ func (s *stream) fetch(ctx context.Context) ([]*kgo.Record, error) {
 			return records, err
 		}
 		if !passing(err) || time.Since(began) > patience {
-			return nil, fmt.Errorf("read %s from offset %d: %w", &s.part, s.part.next, err)
+			return nil, fmt.Errorf("read %s from offset %d: %w", &s.part, s.part.next, withHint(err))
 		}
 		if err := pause(ctx, retryEvery); err != nil {
 			return nil, err
@@ -194,9 +242,8 @@ func (s *stream) open(ctx context.Context, answer *kmsg.FetchResponseTopicPartit
 		return nil, err
 	}
 	level := kgo.ReadUncommitted()
-	end := answer.HighWatermark
 	if s.source.committed {
-		level, end = kgo.ReadCommitted(), answer.LastStableOffset
+		level = kgo.ReadCommitted()
 	}
 	opened, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
 		Offset: s.part.next, IsolationLevel: level, Topic: s.part.topic, Partition: s.part.number,
@@ -212,8 +259,6 @@ func (s *stream) open(ctx context.Context, answer *kmsg.FetchResponseTopicPartit
 		s.part.next = next
 	case len(answer.RecordBatches) > 0:
 		return nil, fmt.Errorf("%w: no whole batch in %d bytes", errDamaged, len(answer.RecordBatches))
-	case end >= s.part.until: // nothing is left there
-		s.part.next = s.part.until
 	}
 	return records, nil
 }

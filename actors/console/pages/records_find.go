@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -94,7 +95,7 @@ func (v *visit) find(query search.Query, topic kadm.TopicDetail) (search.Found, 
 // settleParts deals with what could not be read: a leader that has moved is found by the next step, and what
 // has expired is left out.
 func (v *visit) settleParts(topic string, parts []search.Part) error {
-	var waiting []string
+	unread := map[int16][]string{} // partitions by error code
 	for i := range parts {
 		one := &parts[i]
 		one.Hits = nil
@@ -115,12 +116,24 @@ func (v *visit) settleParts(topic string, parts []search.Part) error {
 				one.From = max(one.From, start.Offset)
 			}
 		default:
-			waiting = append(waiting, strconv.Itoa(int(one.Partition)))
+			unread[one.Problem] = append(unread[one.Problem], strconv.Itoa(int(one.Partition)))
 		}
 		one.Problem = 0
 	}
-	if len(waiting) > 0 {
-		v.note("The search waits for a leader of partition " + strings.Join(waiting, ", ") + ".")
+	for _, code := range slices.Sorted(maps.Keys(unread)) {
+		v.note(whyUnread(code, strings.Join(unread[code], ", ")))
 	}
 	return nil
+}
+
+// whyUnread returns the note about partitions whose fetches were answered with an error code.
+func whyUnread(code int16, partitions string) string {
+	switch code {
+	case kerr.LeaderNotAvailable.Code, kerr.NotLeaderForPartition.Code:
+		return "The search waits for a leader of partition " + partitions + "."
+	case kerr.KafkaStorageError.Code:
+		return "Records of partition " + partitions + " are missing here: the leader cannot read its disk or " +
+			"the bucket, and its log says why."
+	}
+	return "Records of partition " + partitions + " are missing here: " + kerr.ErrorForCode(code).Error()
 }

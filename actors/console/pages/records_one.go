@@ -89,8 +89,10 @@ func (v *visit) whole(name string, places []spot) ([]search.Hit, error) {
 		}
 		switch {
 		case len(query.Parts) < left:
-		case len(v.notes) > 0: // a node has not answered, or a partition has no leader
+		case len(v.notes) > 0: // a node has not answered, or a partition cannot be read
 			return nil, errors.New(v.notes[len(v.notes)-1])
+		case found.Wait > 0:
+			return nil, errors.New("a quota holds these records back; try again later")
 		default:
 			return hits, nil // there is nothing yet
 		}

@@ -46,8 +46,6 @@ func (s *step) forward(p *Part) error {
 		return err
 	case got.size > 0:
 		p.From = min(max(p.From, got.next), p.Until)
-	case got.end >= p.Until:
-		p.From = p.Until // nothing is left there
 	default:
 		p.rested = true
 	}
@@ -71,7 +69,7 @@ func (s *step) backward(p *Part) error {
 			return err
 		}
 		if got.size == 0 {
-			break // nothing is left there
+			break // at is the last stable offset, or beyond it
 		}
 		if fetches == 1 {
 			low = max(p.From, min(low, got.first))

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/protocol"
 )
 
 // Bounds of a step.
@@ -100,7 +101,6 @@ func (s *step) spent(first bool) bool {
 type chunk struct {
 	first int64 // where the first batch begins
 	next  int64 // behind the last one that was looked at
-	end   int64 // of what readers see at the moment
 	size  int
 }
 
@@ -122,9 +122,12 @@ func (s *step) fetch(p *Part, at, floor int64, size int32, visit func(*kgo.Recor
 	if p.Problem = one.ErrorCode; p.Problem != 0 {
 		return chunk{}, nil
 	}
-	got := chunk{next: at, end: one.LastStableOffset, size: len(one.RecordBatches)}
+	got := chunk{next: at, size: len(one.RecordBatches)}
 	s.bytes += int64(got.size)
 	if got.size < 8 {
+		if at < one.LastStableOffset { // The records exist, so the next step asks for them again.
+			p.Problem = int16(protocol.RequestTimedOut)
+		}
 		got.size = 0
 		return got, nil
 	}

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,6 +31,11 @@ type logs [][]batch.Batch
 
 // throttle is what all answers say about the client's quota, in milliseconds.
 var throttle int32
+
+// emptyOneIn, unless it is 0, makes one in so many answers come without its records.
+var emptyOneIn int32
+
+var answers atomic.Int32
 
 // serve answers fetch requests on a connection as a broker does: from the batch that has the offset, at least
 // one batch, and the last one may be cut.
@@ -68,6 +74,9 @@ func (l logs) answer(asked *kmsg.FetchRequest) *kmsg.FetchResponse {
 		one.LastStableOffset = int64(own[len(own)-1].NextOffset())
 	}
 	one.RecordBatches = []byte{}
+	if emptyOneIn > 0 && answers.Add(1)%emptyOneIn == 0 {
+		own = nil
+	}
 	for _, b := range own {
 		if int64(b.LastOffset()) >= wanted.FetchOffset && len(one.RecordBatches) < int(wanted.PartitionMaxBytes) {
 			if len(one.RecordBatches) > 0 {
@@ -148,6 +157,14 @@ func TestAQuotaOnlyDelaysASearch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		throttle = 1
 		defer func() { throttle = 0 }()
+		findAll(t, 10)
+	})
+}
+
+func TestAnEmptyAnswerOnlyDelaysASearch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		emptyOneIn = mostFetches + 1
+		defer func() { emptyOneIn = 0 }()
 		findAll(t, 10)
 	})
 }

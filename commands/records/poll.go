@@ -1,0 +1,93 @@
+package records
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// poller polls a consumer, and gives up on a partition that stays unreadable. By itself the consumer would
+// retry for ever and say nothing.
+type poller struct {
+	client  *kgo.Client
+	failing map[slot]failures
+}
+
+// failures has the times of the first and the last of a partition's consecutive errors.
+type failures struct{ first, last time.Time }
+
+func newPoller(client *kgo.Client) *poller {
+	return &poller{client: client, failing: map[slot]failures{}}
+}
+
+// poll waits for records, at most for a time. Errors that the consumer gets over are none.
+func (p *poller) poll(ctx context.Context, most time.Duration) ([]*kgo.Record, error) {
+	waiting, cancel := context.WithTimeout(ctx, most)
+	defer cancel()
+	fetched := p.client.PollFetches(waiting)
+	fetched.EachPartition(func(part kgo.FetchTopicPartition) {
+		if len(part.Records) > 0 {
+			delete(p.failing, slot{part.Topic, part.Partition})
+		}
+	})
+	retried := false
+	for _, problem := range fetched.Errors() {
+		switch {
+		case waiting.Err() != nil && errors.Is(problem.Err, waiting.Err()), rejoins(problem.Err):
+		case !kerr.IsRetriable(problem.Err):
+			return nil, problem.Err
+		case p.persists(problem):
+			return nil, fmt.Errorf("read %s-%d: %w", problem.Topic, problem.Partition, withHint(problem.Err))
+		default:
+			retried = true
+		}
+	}
+	if retried && fetched.NumRecords() == 0 { // The consumer does not back off after errors that it passes on.
+		return nil, pause(ctx, retryEvery)
+	}
+	return fetched.Records(), ctx.Err()
+}
+
+// persists notes a retriable error, and reports whether its partition has been unreadable for too long. A
+// missing leader does not count, since --follow is meant to outlast the restart of a cluster.
+func (p *poller) persists(problem kgo.FetchError) bool {
+	if err := problem.Err; !errors.Is(err, kerr.KafkaStorageError) && !errors.Is(err, kerr.CorruptMessage) &&
+		!errors.Is(err, kerr.UnknownTopicID) {
+		return false
+	}
+	at, now := slot{problem.Topic, problem.Partition}, time.Now()
+	run := p.failing[at]
+	if now.Sub(run.last) > patience {
+		run.first = now
+	}
+	run.last = now
+	p.failing[at] = run
+	return now.Sub(run.first) > patience
+}
+
+// withHint adds to a storage error where to find its cause, which Kafka's protocol does not carry.
+func withHint(err error) error {
+	if errors.Is(err, kerr.KafkaStorageError) {
+		return fmt.Errorf("the leader cannot read its disk or the bucket, and its log says why: %w", err)
+	}
+	return err
+}
+
+// rejoins tells whether an error only says that the consumer is out of its group for a moment.
+func rejoins(err error) bool {
+	if _, out := errors.AsType[*kgo.ErrGroupSession](err); !out {
+		return false
+	}
+	code, answered := errors.AsType[*kerr.Error](err)
+	return !answered || code.Retriable || expelled(err)
+}
+
+// expelled tells whether the group has gone on without a member that was silent for long, as after a night's
+// sleep of its machine.
+func expelled(err error) bool {
+	return errors.Is(err, kerr.UnknownMemberID) || errors.Is(err, kerr.IllegalGeneration)
+}
