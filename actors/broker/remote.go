@@ -88,6 +88,7 @@ func (a *Actor) remoteParts() []string {
 
 func (a *Actor) recallSpec() kit.Spec {
 	return recall.Spec(recall.Options{
+		Table: a.table,
 		Place: a.remote.place, Cache: a.handles.Cache, Metrics: a.options.registry, Log: a.options.Log,
 	})
 }

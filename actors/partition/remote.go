@@ -53,12 +53,14 @@ type remoteTail struct {
 	number  uint64
 	version uint64
 	end     protocol.Offset // of the uploaded records
-	local   protocol.Offset // start of the local ones
+	local   protocol.Offset // below which replicas may delete their local records
 }
 
 func remoteTailOf(view *partitionlog.View) remoteTail {
 	remote := view.Remote()
-	return remoteTail{number: remote.Number, version: remote.Version, end: remote.End, local: view.LocalStart()}
+	return remoteTail{
+		number: remote.Number, version: remote.Version, end: remote.End, local: view.EvictionOffset(),
+	}
 }
 
 // adopting is Replica.Adopting at the tail.

@@ -74,7 +74,8 @@ func (r *Replica) View() *partitionlog.View {
 	return log.View()
 }
 
-// Log returns the log, nil until it has been opened. Only the machine may change it; anybody may compact it.
+// Log returns the log, nil until it has been opened. Only the machine may change it; anybody may compact it,
+// and confirm its remote segments.
 func (r *Replica) Log() *partitionlog.Log { return r.log.Load() }
 
 // Leadership returns the leader, as this replica knows it.

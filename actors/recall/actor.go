@@ -13,8 +13,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/storage/archive"
-	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
@@ -22,6 +22,7 @@ import (
 type Options struct {
 	Place *archive.Place
 	Cache *partitionlog.PartCache
+	Table *partition.Table // tells which segments have expired
 	// Problem is where the actor says why reads from the bucket fail, with nil when none does; nil: nowhere.
 	Problem *atomic.Pointer[error]
 	Metrics prometheus.Registerer
@@ -31,7 +32,7 @@ type Options struct {
 const (
 	// mostDownloads bounds the requests at once; each has a part in memory.
 	mostDownloads = 16
-	// attempts is how often something is fetched before its readers get the error.
+	// attempts is how often bytes that fail their checksum are fetched before their readers get the error.
 	attempts = 3
 )
 
@@ -53,16 +54,20 @@ func (m ended) Refuse(err error) {
 
 // actor fetches parts. See the package comment for its card.
 type actor struct {
-	options Options
-	metrics *metrics
-	log     zerolog.Logger // sampled
-	waiting []*partitionlog.Recall
-	running int
-	errands kit.Errands
+	options  Options
+	metrics  *metrics
+	log      zerolog.Logger // sampled
+	waiting  []*partitionlog.Recall
+	running  int
+	errands  kit.Errands
+	failures failures
 }
 
 // Spec returns how to spawn the actor.
 func Spec(o Options) kit.Spec {
+	if o.Problem == nil {
+		o.Problem = new(atomic.Pointer[error])
+	}
 	metrics := newMetrics(o.Metrics)
 	log := o.Log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute})
 	return kit.Spec{New: func() kit.Actor { return &actor{options: o, metrics: metrics, log: log} }, Log: &o.Log}
@@ -77,8 +82,10 @@ func (a *actor) Receive(c *kit.Context) {
 		a.onRecall(c, m)
 	case ended:
 		a.onEnded(c, m)
+	case rechecked:
+		a.onRechecked(c, m)
 	case tick:
-		a.onTick()
+		a.onTick(c)
 	case kit.Stopped:
 		a.onStopped()
 	}
@@ -103,14 +110,17 @@ func (a *actor) begin(c *kit.Context) {
 
 func (a *actor) onEnded(c *kit.Context, m ended) {
 	a.running--
+	a.failures.note(m.recall, m.err)
 	if m.err != nil {
 		a.log.Warn().Err(m.err).Msg("cannot fetch records from the bucket")
+		a.reviewFailures(c)
 		m.recall.Refuse(m.err)
 	}
 	a.begin(c)
 }
 
-func (a *actor) onTick() {
+func (a *actor) onTick(c *kit.Context) {
+	a.reviewFailures(c)
 	a.options.Cache.Tick()
 	a.metrics.cached.Set(float64(a.options.Cache.Bytes()))
 }
@@ -132,11 +142,11 @@ type download struct {
 func (d download) run(ctx context.Context) (err error) {
 	for range attempts {
 		d.metrics.requests.Inc()
-		if err = d.attempt(ctx); err == nil || ctx.Err() != nil {
+		if err = d.fetch(ctx, d.store); err == nil || ctx.Err() != nil {
 			return err
 		}
 		d.metrics.errors.Inc()
-		if errors.Is(err, bucket.ErrMissing) || errors.Is(err, archive.ErrEmpty) {
+		if !errors.Is(err, partitionlog.ErrChanged) {
 			break
 		}
 	}
@@ -146,7 +156,8 @@ func (d download) run(ctx context.Context) (err error) {
 // buffers hold parts between the bucket and the cache.
 var buffers = sync.Pool{New: func() any { return new([]byte) }}
 
-func (d download) attempt(ctx context.Context) error {
+// fetch reads the bytes of the recall from the bucket and passes them to use.
+func (d download) fetch(ctx context.Context, use func([]byte) error) error {
 	root, err := d.place.Root(ctx)
 	if err != nil {
 		return err
@@ -168,8 +179,15 @@ func (d download) attempt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := d.recall.Store(data); err != nil {
+	if err := use(data); err != nil {
 		return fmt.Errorf("%s of bucket %s at %d: %w", name, from, d.recall.Position, err)
+	}
+	return nil
+}
+
+func (d download) store(data []byte) error {
+	if err := d.recall.Store(data); err != nil {
+		return err
 	}
 	d.metrics.bytes.Add(float64(len(data)))
 	return nil

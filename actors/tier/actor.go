@@ -1,6 +1,7 @@
 package tier
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -30,7 +31,8 @@ type Options struct {
 	StartOf func(ctx context.Context, backup string, topicID [16]byte, partition int32) (protocol.Offset, error)
 	// Keeps tells whether the objects of a deleted topic have to stay for now; nil: none have to.
 	Keeps func(ctx context.Context, topicID [16]byte) (bool, error)
-	// Problem is where the actor says why uploads do not get on, with nil when they do; nil: nowhere.
+	// Problem is where the actor says why uploads do not get on, or why a replica here cannot see its objects,
+	// with nil when all is well; nil: nowhere.
 	Problem *atomic.Pointer[error]
 	Metrics prometheus.Registerer
 	Log     zerolog.Logger
@@ -66,6 +68,7 @@ type actor struct {
 	asking   retry  // for it
 	searched uint64 // version of the image that was last searched for a tiered topic
 
+	checks   objectChecks
 	clearing clearing
 	shedding shedding
 }
@@ -96,6 +99,8 @@ func (a *actor) Receive(c *kit.Context) {
 		a.onClaimed(c, m)
 	case ended:
 		a.onEnded(c, m)
+	case checked:
+		a.onChecked(c, m)
 	case cleared:
 		a.onCleared(c, m)
 	case kit.Stopped:
@@ -127,7 +132,7 @@ func (a *actor) onLook(c *kit.Context) {
 	a.duties = led
 	a.shedding.end()
 	a.metrics.forgetOthers()
-	a.report(problem)
+	a.report(problem, a.checkReplicas(c))
 	a.maybeFound(c)
 	a.maybeClear(c)
 	a.begin(c)
@@ -154,15 +159,18 @@ func (a *actor) dutyOf(replica *partition.Replica) *duty {
 	return d
 }
 
-// report publishes what keeps uploads from getting on.
-func (a *actor) report(problem error) {
-	if problem == nil {
-		a.options.Problem.Store(nil)
+// report publishes what keeps uploads from getting on, or else why this node cannot see uploaded objects.
+func (a *actor) report(uploads, checks error) {
+	if uploads == nil {
 		a.metrics.up.Set(1)
-		return
+	} else {
+		a.metrics.up.Set(0)
 	}
-	a.options.Problem.Store(&problem)
-	a.metrics.up.Set(0)
+	if problem := cmp.Or(uploads, checks); problem != nil {
+		a.options.Problem.Store(&problem)
+	} else {
+		a.options.Problem.Store(nil)
+	}
 }
 
 // begin starts errands while there may be more, once the bucket is known to be ours.

@@ -4,21 +4,20 @@ import (
 	"context"
 	"fmt"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// mostIndexes bounds how many indexes one errand asks the bucket for at once.
-const mostIndexes = 8
-
 // adopt makes the segments that an earlier owner has left the beginning of a restored partition.
+//
+// The list of them goes into the bucket first, and the first leader's list binds all later ones. Otherwise a
+// segment that arrives between two attempts could be listed as adopted, be unknown to the partition, and be
+// removed for that.
 func (e *errand) adopt(ctx context.Context) error {
-	r := e.replica
-	found, err := archive.Chain(ctx, e.options.Place.Bucket(), e.claim, r.Topic, r.TopicID, r.Partition)
+	r, b := e.replica, e.options.Place.Bucket()
+	found, err := archive.Inspect(ctx, b, e.claim, r.Origin())
 	if err != nil {
 		return err
 	}
@@ -28,16 +27,22 @@ func (e *errand) adopt(ctx context.Context) error {
 			return err
 		}
 	}
-	segments, err := e.describe(ctx, found)
+	// A partition whose records have all expired must not give their offsets out again.
+	list := archive.SegmentList{Kind: archive.Adopted, Owner: e.claim.Owner, Group: uint32(r.Group), End: start}
+	for _, s := range found.Segments {
+		if s.End > start {
+			list.Segments, list.End = append(list.Segments, s.RemoteID), s.End
+		}
+	}
+	if list, err = list.Put(ctx, b, archive.Folder(e.claim.Root, r.Origin())); err != nil {
+		return err
+	}
+	segments, err := e.describe(ctx, list.Segments, found.Segments)
 	if err != nil {
 		return err
 	}
-	end := start // a partition whose records have all expired must not give their offsets out again
-	if len(found) > 0 {
-		end = max(end, found[len(found)-1].End)
-	}
-	for r.View().End() < end {
-		if err := e.propose(ctx, partition.SkipTo{Offset: end}); err != nil {
+	for r.View().End() < list.End {
+		if err := e.propose(ctx, partition.SkipTo{Offset: list.End}); err != nil {
 			return err
 		}
 	}
@@ -46,25 +51,27 @@ func (e *errand) adopt(ctx context.Context) error {
 	})
 }
 
-// describe reads the indexes of segments. One that is damaged stops the restore of its partition, and does
-// not become a gap: the next sweep would remove records that a person may still be able to save.
-func (e *errand) describe(ctx context.Context, found []archive.Found) ([]partitionlog.RemoteSegment, error) {
-	segments, from := make([]partitionlog.RemoteSegment, len(found)), e.options.Place.Bucket()
-	all, ctx := errgroup.WithContext(ctx)
-	all.SetLimit(mostIndexes)
-	for i, one := range found {
-		all.Go(func() error {
-			name := archive.Name(e.claim.Root, e.replica.Origin(), one.RemoteID) + archive.SuffixIndex
-			index, err := from.Read(ctx, name, partitionlog.MaxRemoteIndexBytes)
-			if err != nil {
-				return err
-			}
-			if segments[i], err = partitionlog.DescribeRemote(index, one.RemoteID); err != nil {
-				return fmt.Errorf("%s of bucket %s: %w; move it and its .log away to go on without their records",
-					name, from, err)
-			}
-			return nil
-		})
+// describe returns the segments of an adoption. It asks the bucket only for those that are not among the
+// inspected ones, which an earlier attempt has chosen.
+func (e *errand) describe(ctx context.Context, ids []partitionlog.RemoteID,
+	inspected []partitionlog.RemoteSegment,
+) (segments []partitionlog.RemoteSegment, err error) {
+	known := make(map[partitionlog.RemoteID]partitionlog.RemoteSegment, len(inspected))
+	for _, s := range inspected {
+		known[s.RemoteID] = s
 	}
-	return segments, all.Wait()
+	place, origin := e.options.Place, e.replica.Origin()
+	for _, id := range ids {
+		s, ok := known[id]
+		if !ok {
+			if s, err = archive.Describe(ctx, place.Bucket(), e.claim.Root, origin, id); err == nil {
+				err = place.CheckSegment(ctx, origin, s)
+			}
+			if err != nil {
+				return nil, fmt.Errorf("cannot read a segment that was whole when the restore began: %w", err)
+			}
+		}
+		segments = append(segments, s)
+	}
+	return segments, nil
 }

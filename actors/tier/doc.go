@@ -11,7 +11,7 @@
 //	mailbox   one by one
 //	blocks    on disk when retention looks at a segment without a summary; its errands wait for the bucket.
 //	          When it stops it waits for their end
-//	receives  look, claimed, ended, cleared (errands)
+//	receives  look, claimed, ended, checked, cleared (errands)
 //	sends     group.Propose with partition.ChangeRemote, partition.SkipTo or group.Confirm; janitor.Wanted
 //
 // # The life of a record
@@ -21,8 +21,9 @@
 //	   waited remote.lag
 //	2  .log and .index are uploaded       nothing refers to them: the next leader uploads again, and sweeps
 //	3  RemoteAdd is committed             every replica knows the segment
-//	4  RemoteEvict is committed, by       the files go with a checkpoint of each replica
-//	   local.retention.*
+//	4  RemoteEvict is committed, by       each replica looks for the objects again, and its files go with
+//	   local.retention.*, and each        its next checkpoint
+//	   replica has seen the objects
 //	5  the log start passes it            nothing refers to the objects: the next leader sweeps
 //	6  a sweep finds its objects, and     the next leader finds what is left
 //	   one remote.grace later removes them
@@ -30,13 +31,19 @@
 // What is remote is a part of the partition's replicated state, so there is no second system of metadata, and
 // a former leader's change is refused like its records are. A partition has one errand at a time.
 //
+// Every replica, led or not, looks for the objects in its own view of the bucket before its local records go
+// (object_check.go). The leader does so before it proposes the eviction.
+//
 // # Sweeps
 //
 // An object is removed only if all of this holds: this cluster owns the prefix at that moment and has
-// finished its restore; the object has a name that a cluster gives; two sweeps at least remote.grace apart
+// finished its restore; this cluster has written or adopted it; two sweeps at least remote.grace apart
 // have found that nothing refers to it; and after the second listing a majority has confirmed that this
-// replica still leads. The times are the node's own, so the clock of the bucket does not matter. Objects of
-// an earlier owner, or from before a partition lost all its replicas, go only where it has adopted them.
+// replica still leads. The times are the node's own, so the clock of the bucket does not matter.
+//
+// Lists in the bucket say which segments were adopted, and which were abandoned when a data directory went
+// back to an older copy (segment_lists.go). So the rule holds for every later leader, and after the deletion
+// of the topic. All other unused segments are orphans: a sweep warns of them, and the operator removes them.
 //
 // Listings cost money, so a partition is swept only when there may be something: twice with a new leader,
 // after a failed upload, when segments have expired, and while objects are under suspicion. The folders of
@@ -45,8 +52,8 @@
 // # Restored topics
 //
 // The partitions of a topic that a restore has created serve nobody (partition.Replica.Restoring) until their
-// leader has listed their folder, moved the end of the log behind the segments there, and committed them as
-// its beginning (adopt.go). Each step can be repeated by the next leader.
+// leader has inspected their folder, moved the end of the log behind the segments there, and committed them
+// as its beginning (adopt.go). Each step can be repeated by the next leader.
 //
 // # When the bucket is away
 //

@@ -28,6 +28,7 @@ type duty struct {
 	stable protocol.Offset
 	still  time.Time
 
+	compared bool            // a sweep has compared the bucket with the log, which uploads wait for
 	untidy   bool            // there may be objects that nothing refers to
 	first    protocol.Offset // end of the first remote segment at the last look; 0: there was none
 	swept    time.Time
@@ -85,7 +86,8 @@ func (a *actor) changeOf(c *kit.Context, d *duty, view *partitionlog.View) *part
 		return &partitionlog.RemoteChange{Kind: partitionlog.RemoteForget, Version: current.Version()}
 	}
 	config := d.replica.Config().Log
-	if to, due, _ := view.Evictable(c.Now().UnixMilli(), config); due && config.Uploads {
+	to, _, _ := view.Evictable(c.Now().UnixMilli(), config)
+	if to = min(to, view.ConfirmedEnd()); to > view.EvictionOffset() && config.Uploads {
 		return &partitionlog.RemoteChange{Kind: partitionlog.RemoteEvict, Offset: to}
 	}
 	return nil
@@ -113,6 +115,9 @@ func (d *duty) notice(now time.Time, view *partitionlog.View) {
 func (a *actor) taskOf(now time.Time, d *duty, view *partitionlog.View) (task, protocol.Offset) {
 	if d.replica.Adopting(view) {
 		return adopt, 0
+	}
+	if !d.compared {
+		return sweep, 0
 	}
 	grace := a.options.Grace
 	if d.untidy && len(d.garbage) == 0 && grace >= 0 && now.Sub(d.swept) >= max(grace, lookEvery) {
@@ -185,14 +190,13 @@ func (a *actor) send(c *kit.Context, d *duty) {
 // onEnded notes how an errand has ended, and goes on with its partition at once.
 func (a *actor) onEnded(c *kit.Context, m ended) {
 	d := m.duty
+	blocksUploads := m.task == upload || m.task == adopt || !d.compared
 	d.busy, d.last = false, m.task
 	a.running--
 	switch {
 	case m.task == sweep:
-		// The leader before may be in the middle of an upload, which the first sweep of a term does not see.
-		d.untidy = d.untidy || d.swept.IsZero()
 		if d.swept = c.Now(); m.err == nil {
-			d.findings = m.findings
+			a.noteFindings(c, d, m.findings)
 		}
 	case m.task == discard && m.err == nil:
 		d.garbage = d.garbage[min(len(d.garbage), claimEvery):]
@@ -203,19 +207,21 @@ func (a *actor) onEnded(c *kit.Context, m ended) {
 		d.garbage = nil
 	}
 	d.untidy = d.untidy || m.err != nil || len(d.suspects) > 0 || m.task == adopt
-	a.judge(c, m)
+	a.judge(c, m, blocksUploads)
 	if a.dutyOf(d.replica) == d {
 		a.tend(c, d)
+		a.checks.maybeQueue(c.Now(), a.checks.replicas[d.replica])
+		a.startChecks(c)
 	}
 	a.begin(c)
 }
 
-// judge paces and reports a partition whose errand has failed. Sweeps have their own pace, and must not hold
-// up uploads: a bucket may well allow no removal at all.
-func (a *actor) judge(c *kit.Context, m ended) {
+// judge paces and reports a partition whose errand has failed. Sweeps after the first have their own pace,
+// and must not hold up uploads: a bucket may well allow no removal at all.
+func (a *actor) judge(c *kit.Context, m ended, blocksUploads bool) {
 	d := m.duty
 	moved := errors.Is(m.err, errMoved)
-	if m.task == upload || m.task == adopt {
+	if blocksUploads {
 		if d.retry.after(c.Now(), m.err); moved {
 			d.retry.err = nil
 		}
@@ -225,12 +231,12 @@ func (a *actor) judge(c *kit.Context, m ended) {
 	}
 	a.until = time.Time{} // reading a segment for nothing costs more than asking
 	event := a.log.Warn().Err(m.err).Str("topic", d.replica.Topic).Int32("partition", d.replica.Partition)
-	switch m.task {
-	case upload:
-		event.Msg("cannot upload records; they stay on the local disk")
-	case sweep, discard:
-		event.Msg("cannot remove what has expired from the bucket")
-	default:
+	switch {
+	case m.task == adopt:
 		event.Msg("cannot restore partition from the bucket")
+	case blocksUploads:
+		event.Msg("cannot upload records; they stay on the local disk")
+	default:
+		event.Msg("cannot remove what has expired from the bucket")
 	}
 }

@@ -68,7 +68,7 @@ func newWorld(t *testing.T) *world {
 
 func (w *world) start() {
 	c := config.Default()
-	c.DataDir, c.Bind.Kafka, c.Advertise.Kafka, c.Bind.Metrics = "/data", "node:9092", "node:9092", config.Off
+	c.DataDir, c.Bind.Kafka, c.Advertise.Kafka, c.Bind.Metrics = "/data", "node:9092", "node:9092", "node:10001"
 	c.Storage.WALFileBytes, c.Storage.CheckpointBytes, c.Storage.ReserveBytes = 1<<20, 4<<20, 0
 	c.Groups.OffsetsPartitions, c.Log.RetentionCheckInterval = 1, 5*time.Second
 	c.Remote.URL, c.Remote.Grace, c.Remote.Lag, c.Remote.BackupInterval = "/bucket", grace, lag, config.Unlimited

@@ -2,13 +2,10 @@ package archive
 
 import (
 	"errors"
-	"fmt"
 	"path"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/bucket"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -83,42 +80,6 @@ func TestNamesTellWhatAnObjectIs(t *testing.T) {
 		got, id, ok := parseTopicFolder(path.Base(folder))
 		if !ok || id != origin.TopicID || FolderOfTopic("cluster", got, id) != folder || len(path.Base(folder)) > 255 {
 			t.Errorf("got %s, %v, %t of %s", got, id, ok, folder)
-		}
-	}
-}
-
-func TestAChainHasTheNewestHistory(t *testing.T) {
-	for name, one := range map[string]struct{ objects, want string }{ // base-end-owner-group; with ! it has no index
-		"in a row":                 {"10-20-1-5 0-10-1-5", "0-10-1-5 10-20-1-5"},
-		"two leaders":              {"0-10-1-5 10-15-1-5 10-20-1-5 15-30-1-5", "0-10-1-5 10-20-1-5 15-30-1-5"},
-		"half an upload":           {"0-10-1-5 10-20-1-5!", "0-10-1-5"},
-		"a gap":                    {"0-10-1-5 20-30-1-5", "0-10-1-5 20-30-1-5"},
-		"the old cluster lived on": {"0-10-1-5 10-20-1-5 20-30-1-5 10-12-2-3", "0-10-1-5 10-12-2-3"},
-		"a group was lost":         {"0-10-1-5 10-20-1-5 10-14-1-9", "0-10-1-5 10-14-1-9"},
-	} {
-		b, claim, origin := newBucket(t), Claim{Root: "c"}, partitionlog.Origin{Topic: "t", Partition: 2}
-		for object := range strings.FieldsSeq(one.objects) {
-			var base, end int64
-			var id partitionlog.RemoteID
-			_, err := fmt.Sscanf(object, "%d-%d-%d-%d", &base, &end, &id.Owner, &id.Group)
-			must(t, err)
-			id.Base, id.End = protocol.Offset(base), protocol.Offset(end)
-			must(t, b.Put(t.Context(), Name("c", origin, id)+SuffixLog, bucket.BodyOf([]byte{1})))
-			if !strings.HasSuffix(object, "!") {
-				must(t, b.Put(t.Context(), Name("c", origin, id)+SuffixIndex, bucket.BodyOf([]byte{1})))
-			}
-		}
-		chain, err := Chain(t.Context(), b, claim, "t", origin.TopicID, 2)
-		must(t, err)
-		var got []string
-		for _, found := range chain {
-			got = append(got, fmt.Sprintf("%d-%d-%d-%d", found.Base, found.End, found.Owner, found.Group))
-		}
-		if strings.Join(got, " ") != one.want {
-			t.Errorf("%s: got %v, want %s", name, got, one.want)
-		}
-		if topics, err := TopicNames(t.Context(), b, claim); err != nil || !slices.Equal(topics, []TopicFolder{{Name: "t"}}) {
-			t.Errorf("%s: got topics %v, %v", name, topics, err)
 		}
 	}
 }

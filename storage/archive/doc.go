@@ -4,6 +4,7 @@
 //	owners/0000000002.settled             the restore by that owner is complete
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.log      record batches
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.index    their index
+//	<cluster>/topics/<topic>-<topic id>/<partition>/<kind>-<owner>-<unique>.list           a segment list
 //	<cluster>/backups/...                 see actors/backup
 //
 // <cluster> is the id of the first owner, so that a restore moves nothing. <base> is the first offset of a
@@ -23,9 +24,19 @@
 //	root <id of the first owner>
 //	crc32c <of the lines before, 8 hexadecimal digits>
 //
+// # Segment lists
+//
+// An owner removes only the segments that it has written or adopted, and none that it has abandoned. Lists of
+// the kinds "adopted" and "abandoned" say which those are. They are text too:
+//
+//	chronik-segments 1
+//	end <offset at which the adoption ends, else 0>
+//	<base>-<end>-<owner>-<unique>         one line for each segment
+//	crc32c <of the lines before>
+//
 // # What it does not do
 //
 // It does not know which segments a partition has: that is the replicated state of the partition. Only a
-// restore, which has no such state, goes by the names (Chain). Its functions wait for the bucket, so no actor
-// calls them in a turn. Imported by actors/tier, actors/recall, actors/backup and actors/broker.
+// restore, which has no such state, goes by the objects (Inspect). Its functions wait for the bucket, so no
+// actor calls them in a turn. Imported by actors/tier, actors/recall, actors/backup and actors/broker.
 package archive

@@ -159,3 +159,17 @@ func Describe(ctx context.Context, b bucket.Bucket, root string, of partitionlog
 	}
 	return segment, fmt.Errorf("%s of bucket %s: %w", name, b, err)
 }
+
+// CheckSegment makes sure that this node can read the index of a segment, and that its .log has all its
+// bytes. It takes two small requests, where a listing would grow with the partition.
+func (p *Place) CheckSegment(ctx context.Context, of partitionlog.Origin, s partitionlog.RemoteSegment,
+) error {
+	root, err := p.Root(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := Describe(ctx, p.Bucket(), root, of, s.RemoteID); err != nil {
+		return err
+	}
+	return p.Bucket().ReadAt(ctx, Name(root, of, s.RemoteID)+SuffixLog, make([]byte, 1), s.Bytes-1)
+}

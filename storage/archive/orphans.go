@@ -24,8 +24,8 @@ const (
 
 // Orphans returns the orphans of all topics, in the order in which to remove them. claim must be that of the
 // calling cluster. exists tells whether that cluster has a topic, or needs its objects for another reason; it
-// must know all topics of the restore. Objects with names that no cluster gives are no orphans, since somebody
-// else may use them.
+// must know all topics of the restore. Objects with names that no cluster gives are no orphans, since
+// somebody else may use them.
 //
 // Errors: ErrUnsettled, a damaged segment list, and those of the bucket.
 func Orphans(ctx context.Context, b bucket.Bucket, claim Claim, exists func(topicID [16]byte) bool,

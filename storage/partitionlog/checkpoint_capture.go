@@ -52,6 +52,7 @@ func (l *Log) capture() (flush func() (State, error), err error) {
 	}
 	if l.remote != nil {
 		c.state.remote, c.state.remoteStart = l.remote.number, l.remote.start
+		c.state.evictTo = l.eviction.allowed
 	}
 	if l.Behind() {
 		c.state.open = l.open

@@ -35,12 +35,13 @@ import (
 //	renewal                 uint8    from version 4 on: 1 or 2, the directory of a copy, see copy_renewal.go;
 //	                                 in version 5 also 0, none
 //	remote number, start    varint, varint   from version 5 on, see remote_file.go
+//	eviction offset         varint   from version 6 on, see remote_evict.go
 //	CRC-32C                 uint32   of everything before
 //
 // Version 2 is written only while the producer table is behind the log, that is when a Restore was
 // interrupted, version 3 only if there are data of transactions, version 4 only from a new copy of the log
-// until its next checkpoint, and version 5 once the log has had segments in a bucket. So an older program can
-// use the log nearly always.
+// until its next checkpoint, version 5 once the log has had segments in a bucket, and version 6 only while
+// local records wait for the replica to see them there. So an older program can use the log nearly always.
 type State []byte
 
 // The versions of a State.
@@ -50,6 +51,7 @@ const (
 	stateVersionTransactions = 3
 	stateVersionRenewal      = 4
 	stateVersionRemote       = 5
+	stateVersionEviction     = 6
 )
 
 // state is a decoded State.
@@ -64,6 +66,7 @@ type state struct {
 	renewal        renewal
 	remote         uint64 // number of the table of remote segments; 0: there is none
 	remoteStart    protocol.Offset
+	evictTo        protocol.Offset // counts only if it is above start
 }
 
 // emptyState is that of a log to which nothing was ever appended.
@@ -101,12 +104,17 @@ func (s *state) encode() State {
 	if version >= stateVersionRemote {
 		data = binary.AppendUvarint(binary.AppendUvarint(data, s.remote), uint64(s.remoteStart))
 	}
+	if version >= stateVersionEviction {
+		data = binary.AppendUvarint(data, uint64(s.evictTo))
+	}
 	return binary.BigEndian.AppendUint32(data, crc32.Checksum(data, castagnoli))
 }
 
 // version returns the first version that has all fields in use.
 func (s *state) version() byte {
 	switch {
+	case s.evictTo > s.start:
+		return stateVersionEviction
 	case s.remote != 0:
 		return stateVersionRemote
 	case s.renewal != noRenewal:
@@ -127,7 +135,7 @@ func decodeState(data State) (state, error) {
 	if n < 1 || crc32.Checksum(data[:n], castagnoli) != binary.BigEndian.Uint32(data[n:]) {
 		return state{}, errState
 	}
-	if data[0] < stateVersion || data[0] > stateVersionRemote {
+	if data[0] < stateVersion || data[0] > stateVersionEviction {
 		return state{}, fmt.Errorf("%w that this version can read: it has version %d, written by a newer one",
 			errState, data[0])
 	}
@@ -158,6 +166,10 @@ func decodeState(data State) (state, error) {
 	if data[0] >= stateVersionRemote {
 		s.remote, s.remoteStart = uint64(d.offset()), d.offset()
 		d.failed = d.failed || s.remote == 0
+	}
+	if data[0] >= stateVersionEviction {
+		s.evictTo = d.offset()
+		d.failed = d.failed || s.evictTo <= s.start || s.evictTo > s.end
 	}
 	if d.failed || len(d.data) > 0 || !s.sound() {
 		return state{}, errState

@@ -31,6 +31,9 @@ import (
 //	kind 5, header of a log that has had segments in a bucket, in place of kind 1; its start is the local one
 //	  table                  remoteTable.encode
 //	  the rest               as in kind 4, where purged may be 0
+//	kind 6, header of a log whose local records wait for their eviction (remote_evict.go), in place of kind 5
+//	  eviction offset        varint
+//	  the rest               as in kind 5
 //	kind 2, batches          whole record batches as they are in the segments, contiguous from piece to piece
 //	kind 3, producers, after all batches
 //	  last                   uint8    1 in the last piece, else 0
@@ -52,6 +55,7 @@ const (
 	pieceProducers = 3
 	piecePurged    = 4
 	pieceRemote    = 5
+	pieceEviction  = 6
 
 	// pieceFrame is what version, kind and checksum take.
 	pieceFrame = 2 + 4
@@ -100,18 +104,24 @@ type header struct {
 	purged       protocol.Offset
 	anew         bool
 	remote       *remoteTable
+	evictTo      protocol.Offset // counts only if it is above start
 }
 
 func (h *header) encode() []byte {
 	kind := byte(pieceHeader)
 	switch {
+	case h.evictTo > h.start:
+		kind = pieceEviction
 	case h.remote != nil:
 		kind = pieceRemote
 	case h.purged > 0:
 		kind = piecePurged
 	}
 	data := newPiece(kind, 80+8*len(h.epochs))
-	if kind == pieceRemote {
+	if kind == pieceEviction {
+		data = binary.AppendUvarint(data, uint64(h.evictTo))
+	}
+	if h.remote != nil {
 		data = h.remote.encode(data)
 	}
 	if kind != pieceHeader {
@@ -134,13 +144,16 @@ func flag(is bool) byte {
 
 // isHeader tells whether pieces of a kind come first.
 func isHeader(kind byte) bool {
-	return kind == pieceHeader || kind == piecePurged || kind == pieceRemote
+	return kind == pieceHeader || kind == piecePurged || kind == pieceRemote || kind == pieceEviction
 }
 
 func decodeHeader(kind byte, body []byte) (header, error) {
 	var h header
 	d := decoder{data: body}
-	if kind == pieceRemote {
+	if kind == pieceEviction {
+		h.evictTo = d.offset()
+	}
+	if kind == pieceRemote || kind == pieceEviction {
 		h.remote = d.table()
 	}
 	if kind != pieceHeader {
@@ -165,7 +178,7 @@ func (h *header) sound() bool {
 	if h.start > h.end || h.from > h.end || h.producersEnd > h.end || !h.epochs.sound() {
 		return false
 	}
-	if h.remote != nil && (h.remote.end > h.end || h.remote.start > h.start) {
+	if h.remote != nil && (h.remote.end > h.end || h.remote.start > h.start || h.evictTo > h.end) {
 		return false
 	}
 	return h.start == h.end || h.epochs.at(h.start) != protocol.NoLeaderEpoch

@@ -64,6 +64,9 @@ func (l *Log) maybeRenew(piece []byte) error {
 	if err != nil || !h.anew || l.end == 0 || h.topicID != l.config.TopicID {
 		return err
 	}
+	if err := l.checkReplaceable(&h); err != nil {
+		return err
+	}
 	r := &l.renewing
 	l.giveUpRenewal()
 	r.number, r.end = r.last.other(), h.end

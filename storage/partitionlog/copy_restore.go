@@ -134,6 +134,12 @@ func (l *Log) beginRestore(kind byte, body []byte) error {
 	if h.from > l.end && h.start <= l.end {
 		return sourceError("it begins at %d and leaves a gap after %d", h.from, l.end)
 	}
+	if h.from > l.end {
+		if err := l.checkReplaceable(&h); err != nil {
+			return err
+		}
+	}
+	l.eviction.offered = nil
 	// The table comes first, since the local start is about to rely on it. But it must not name records that
 	// the log lacks: if the copy ends here and all other replicas are lost, others get their offsets.
 	l.remote = l.remote.newer(h.remote.upTo(max(l.end, h.start)))
@@ -191,11 +197,16 @@ func (l *Log) beginWith(b batch.Batch) {
 }
 
 // followStart raises the log start to that of the source as soon as the log reaches that far.
+// Records that the source has only evicted stay until this replica has seen them in the bucket.
 func (l *Log) followStart() error {
-	if start := l.restoring.header.start; start <= l.end {
-		return l.advanceStart(start)
+	h := &l.restoring.header
+	if h.start > l.end {
+		return nil
 	}
-	return nil
+	if err := l.advanceStart(h.deletedBelow()); err != nil || h.start <= l.start {
+		return err
+	}
+	return l.evict(h.start)
 }
 
 // restoreBatches appends the batches that the log does not have yet.
@@ -349,7 +360,9 @@ func (l *Log) restored() (flush func() (State, error), err error) {
 	}
 	if r.header.remote != nil {
 		l.remote = l.remote.newer(r.header.remote)
-		l.publish()
+		if err := l.evict(r.header.evictTo); err != nil {
+			return nil, err
+		}
 	}
 	l.settleOpen()
 	return l.capture()

@@ -37,7 +37,7 @@ func (l *Log) Share(have []byte) (*Source, error) {
 	s := &Source{view: l.View(), producers: l.producers.Clone(), limit: maxPieceBytes}
 	s.header = header{
 		topicID: l.config.TopicID, start: l.start, end: l.end, producersEnd: l.producersEnd, epochs: l.epochs,
-		purged: l.files.purge.purged(), remote: l.remote,
+		purged: l.files.purge.purged(), remote: l.remote, evictTo: l.eviction.allowed,
 	}
 	s.next = l.start
 	if have == nil {

@@ -148,6 +148,7 @@
 //
 //	uploader   Uploadable, Pack   the next run of committed batches, checked, with an index of its parts
 //	owner      ChangeRemote       it is there; later: the local files may go (Evictable)
+//	anybody    ConfirmRemote      this node has seen it there (Unconfirmed); only then do the local files go
 //	reader     Read and others    *NotHere if the part is not in the PartCache, which sends a Recall
 //	anybody    Recall.Store       checks the part and keeps it as a file; the reader is woken and reads again
 //

@@ -13,7 +13,8 @@ import (
 // Log is the log of one partition replica. Its methods belong to one owner, the applier, except View, which
 // anybody may call.
 type Log struct {
-	// mu is held by the owner in each of its calls, and by a compaction while it exchanges segments.
+	// mu is held by the owner in each of its calls, by ConfirmRemote, and by a compaction while it exchanges
+	// segments.
 	mu        sync.Mutex
 	files     *files
 	config    Config
@@ -27,6 +28,7 @@ type Log struct {
 	tail      tail
 	epochs    epochs
 	remote    *remoteTable // what is in a bucket; start is that of the local part
+	eviction  eviction
 	producers *Producers
 	// producersEnd is the end of the batches that producers includes. It is the end of the log, except from
 	// when a Restore appends batches to the moment when its last piece, or the entries that it was ahead of,
@@ -123,7 +125,7 @@ func (l *Log) publish() {
 			size: l.active.size, maxTimestamp: l.active.maxTimestamp, maxOffset: l.active.maxOffset,
 			mark: l.active.current, index: l.active.indexes, behind: l.indexIsBehind(), tail: l.tail,
 		},
-		remote: l.remote, current: &l.view,
+		remote: l.remote, eviction: l.eviction, current: &l.view,
 	}
 	l.view.Store(v)
 	l.placer.follow(l)

@@ -16,9 +16,10 @@ type RemoteKind byte
 const (
 	// RemoteAdd notes that the one segment of the change has been uploaded. It continues those before it.
 	RemoteAdd RemoteKind = iota + 1
-	// RemoteEvict removes the records below Offset, the end of a remote segment, from the local disk.
+	// RemoteEvict lets the records below Offset, the end of a remote segment, leave the local disk. Each
+	// replica deletes them once it has confirmed their segments (remote_evict.go).
 	RemoteEvict
-	// RemoteForget gives up all remote segments: the log starts where its local part does.
+	// RemoteForget gives up all remote segments: the log starts at its EvictionOffset.
 	RemoteForget
 	// RemoteAdopt makes the segments of another cluster the beginning of the log, from Offset on. The log
 	// has fillers up to their end by then, and no records.
@@ -81,6 +82,10 @@ func (l *Log) ChangeRemote(c *RemoteChange) error {
 	case RemoteAdd:
 		l.addRemote(&next, c.Segments[0])
 	case RemoteForget:
+		if err := l.advanceStart(l.eviction.allowed); err != nil {
+			return err
+		}
+		l.eviction = eviction{}
 		next.start, next.end, next.segments, next.epochs = l.start, l.start, nil, nil
 	case RemoteAdopt:
 		l.adoptRemote(&next, c)
@@ -118,12 +123,4 @@ func (l *Log) adoptRemote(t *remoteTable, c *RemoteChange) {
 		t.start = max(c.Offset, t.segments[0].Base)
 		t.epochs = epochs{{0, t.start}}
 	}
-}
-
-// evict raises the start of the local part, never beyond what is uploaded.
-func (l *Log) evict(to protocol.Offset) error {
-	if l.remote == nil {
-		return nil
-	}
-	return l.advanceStart(min(to, l.remote.end, l.end))
 }

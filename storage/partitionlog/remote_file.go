@@ -97,6 +97,7 @@ func (o *opening) loadRemote() error {
 		return &CorruptError{File: name, Reason: "it is no table of remote segments"}
 	}
 	l.remote = table.from(o.state.remoteStart)
+	l.eviction.allowed = o.state.evictTo
 	l.files.remoteDurable.Store(number)
 	return nil
 }

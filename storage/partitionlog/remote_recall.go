@@ -37,6 +37,28 @@ func (r *Recall) Awaited() bool {
 	return r.awaited
 }
 
+// SameAs tells whether another recall asks for the same bytes.
+func (r *Recall) SameAs(other *Recall) bool { return r.key == other.key }
+
+// NeededBy tells whether a view of the partition still has the records that the recall is about.
+func (r *Recall) NeededBy(v *View) bool {
+	segments := v.remote.between(r.key.End-1, r.key.End)
+	return len(segments) > 0 && segments[0].RemoteID == r.key.RemoteID && (r.Index() || r.part.end > v.Start())
+}
+
+// Check returns ErrChanged unless the bucket has sent what was uploaded. It also works after the recall has
+// ended.
+func (r *Recall) Check(data []byte) error {
+	if r.Index() {
+		_, err := decodeRemoteIndex(data, r.key.RemoteID)
+		return err
+	}
+	if int64(len(data)) != r.Bytes || crc32.Checksum(data, castagnoli) != r.part.crc {
+		return ErrChanged
+	}
+	return nil
+}
+
 // Store checks what the bucket has sent and hands it to the readers. It may change data, and does not keep
 // those of a part. After an error, such as ErrChanged or one of the disk, the recall is still open.
 func (r *Recall) Store(data []byte) error {
@@ -47,8 +69,8 @@ func (r *Recall) Store(data []byte) error {
 		}
 		return err
 	}
-	if int64(len(data)) != r.Bytes || crc32.Checksum(data, castagnoli) != r.part.crc {
-		return ErrChanged
+	if err := r.Check(data); err != nil {
+		return err
 	}
 	r.makeRoom()
 	part, err := r.describe(data)

@@ -68,6 +68,14 @@ func (t *remoteTable) reaching(offset protocol.Offset) int {
 	return sort.Search(len(t.segments), func(i int) bool { return t.segments[i].End > offset })
 }
 
+// between returns the segments that have offsets from one up to another.
+func (t *remoteTable) between(from, to protocol.Offset) []RemoteSegment {
+	if t == nil || from >= to {
+		return nil
+	}
+	return t.segments[t.reaching(from):min(t.reaching(to-1)+1, len(t.segments))]
+}
+
 // from returns the table of a log whose records below start are deleted.
 func (t *remoteTable) from(start protocol.Offset) *remoteTable {
 	if t == nil || start <= t.start {

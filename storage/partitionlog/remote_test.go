@@ -65,6 +65,7 @@ func (s *store) tier(l *Log) {
 	for c := s.upload(l.View(), false); c != nil; c = s.upload(l.View(), false) {
 		must(s.t, l.ChangeRemote(c))
 	}
+	must(s.t, l.ConfirmRemote(l.View().Remote().Segments))
 	must(s.t, l.ChangeRemote(&RemoteChange{Kind: RemoteEvict, Offset: l.View().Remote().End}))
 }
 
@@ -238,6 +239,8 @@ func playTiered(t *testing.T, rng *rand.Rand) {
 	epoch := protocol.LeaderEpoch(1)
 	for step := range 400 {
 		switch v, n := r.log.View(), rng.IntN(100); {
+		case n < 8: // A confirmation is no entry, so a replay does not repeat it.
+			must(t, r.log.ConfirmRemote(v.Unconfirmed(v.End(), 1+rng.IntN(5))))
 		case n < 66:
 			epoch += protocol.LeaderEpoch(rng.IntN(30) / 29)
 			b := randomBatch(rng, v.End(), epoch, 20+rng.Int64N(int64(step)+100))
@@ -265,7 +268,7 @@ func playTiered(t *testing.T, rng *rand.Rand) {
 			fresh := &tieredReplica{fs: newMem(t)}
 			fresh.log = openLog(t, fresh.fs, config, nil, Boot)
 			fresh.state = restoreAll(t, fresh.log, copyOf(t, r.log, fresh.log.Have(), 700))
-			if got := fresh.log.View(); got.LocalStart() != v.LocalStart() || got.Size() > v.Size() {
+			if got := fresh.log.View(); got.LocalStart() != v.LocalStart() || got.EvictionOffset() != v.EvictionOffset() || got.Size() > v.Size() {
 				t.Fatalf("the copy has %d bytes from %d, want only what is local", got.Size(), got.LocalStart())
 			}
 			r = fresh

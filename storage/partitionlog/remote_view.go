@@ -9,6 +9,8 @@ type Remote struct {
 	Number   uint64 // of the last RemoteChange; 0: there was none
 	Version  uint64 // of the cluster's metadata that it went by
 	Restored bool   // the log began with the segments of another cluster
+	// Inherited is the offset at which those segments end.
+	Inherited protocol.Offset
 	// FirstGroup has added the log's first segment; 0: none has. What earlier groups wrote, it has never known.
 	FirstGroup uint32
 	// End is the offset before which everything is uploaded or deleted.
@@ -25,7 +27,7 @@ func (v *View) Remote() Remote {
 	}
 	return Remote{
 		Number: t.number, Version: t.version, Restored: t.restored, End: max(t.end, v.start),
-		FirstGroup: t.firstGroup, Segments: t.segments, Bytes: t.bytes,
+		Inherited: t.inherited, FirstGroup: t.firstGroup, Segments: t.segments, Bytes: t.bytes,
 	}
 }
 
@@ -110,5 +112,5 @@ func (v *View) Evictable(now int64, c Config) (to protocol.Offset, ok, waits boo
 	if n := v.remote.reaching(wanted); n > 0 {
 		to = v.remote.segments[n-1].End
 	}
-	return to, to > v.start, waits
+	return to, to > v.EvictionOffset(), waits
 }

@@ -17,6 +17,7 @@ type View struct {
 	sealed     int64 // bytes of all segments but the active one
 	epochs     epochs
 	active     activeView
+	eviction   eviction
 	remote     *remoteTable          // start is that of the local part
 	current    *atomic.Pointer[View] // of the same Log, for readers that find a segment replaced
 }

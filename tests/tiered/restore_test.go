@@ -65,13 +65,28 @@ func TestDestroyedClusterComesBackWithAllThatWasUploaded(t *testing.T) {
 		t.Errorf("the group is at %d, %v; want %d", got.At, err, position)
 	}
 
-	// It goes on where the bucket ends, and the sweep that removes the half upload spares the rest.
+	// It goes on where the bucket ends, and the half upload stays until the operator removes the orphans.
 	more := s.produce(orders, partitions, 1)
 	s.awaitOffset(orders, partitions, earliestLocal, slices.Max(uploaded)+1)
 	s.stop(more)
+	s.removeOrphans()
 	s.awaitTidy(orders)
 	s.verify(l, more)
 	committed.checkRestored(t, s, uploadedPayments)
+}
+
+// removeOrphans removes the objects that the restore has not adopted. There must be some.
+func (s *site) removeOrphans() {
+	s.t.Helper()
+	claim, err := archive.NewPlace(s.bucket, func() string { return "" }, nil).Look(bounded(s.t))
+	must(s.t, err)
+	orphans, err := archive.Orphans(bounded(s.t), s.bucket, claim, func([16]byte) bool { return true })
+	if err != nil || len(orphans) == 0 {
+		s.t.Fatalf("got no orphans, %v; want the half upload", err)
+	}
+	for _, orphan := range orphans {
+		must(s.t, s.bucket.Remove(bounded(s.t), orphan.Name))
+	}
 }
 
 // command runs one of chronik-server at the first node.

@@ -234,6 +234,9 @@ func (s *site) objects(name string) []bucket.Object {
 func tidy(objects []bucket.Object, start int64) error {
 	suffixes := map[string]string{}
 	for _, object := range objects {
+		if strings.HasPrefix(path.Base(object.Name), string(archive.Adopted)) {
+			continue
+		}
 		_, suffix, _ := archive.Parse(object.Name)
 		suffixes[strings.TrimSuffix(object.Name, suffix)] += suffix
 	}

@@ -1,0 +1,105 @@
+package tier_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// restartOn starts the node on another disk, or with nil on the same, and returns a copy of the disk that it
+// had. The bucket keeps its objects.
+func (w *world) restartOn(disk *vfs.Mem) *vfs.Mem {
+	w.client.Close()
+	w.stop()
+	before, from, names := w.fs.DurableClone(), w.bucket(), w.objects()
+	if disk != nil {
+		w.fs = disk
+	}
+	for _, name := range without(names, w.objects()) {
+		data, err := from.Read(w.t.Context(), name, 1<<20)
+		must(w.t, err)
+		must(w.t, w.bucket().Put(w.t.Context(), name, bucket.BodyOf(data)))
+	}
+	w.start()
+	w.client = w.newClient(kgo.DefaultProduceTopic(topic), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	w.admin = kadm.NewClient(w.client)
+	return before
+}
+
+// without returns the names that are not among others.
+func without(names, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(others, name) })
+}
+
+func (w *world) segmentObjects() []string {
+	return slices.DeleteFunc(w.objects(), func(name string) bool { _, _, ok := archive.Parse(name); return !ok })
+}
+
+func (w *world) wantOrphans(want []string) {
+	w.t.Helper()
+	claim, err := archive.NewPlace(w.bucket(), func() string { return "" }, nil).Look(w.t.Context())
+	must(w.t, err)
+	orphans, err := archive.Orphans(w.t.Context(), w.bucket(), claim, func([16]byte) bool { return true })
+	must(w.t, err)
+	var got []string
+	for _, orphan := range orphans {
+		got = append(got, orphan.Name)
+	}
+	if len(want) == 0 || !slices.Equal(got, want) {
+		w.t.Errorf("got the orphans %v, want %v", got, want)
+	}
+}
+
+func TestANodeOnAnOlderCopyKeepsWhatWasUploadedSince(t *testing.T) {
+	tiered(t, func(w *world) {
+		older, known := w.restartOn(nil), w.objects()
+		w.write(30)
+		_, err := w.admin.CreateTopic(w.t.Context(), 1, 1, map[string]*string{"remote.storage.enable": new("true")}, "later")
+		must(w.t, err)
+		must(w.t, w.client.ProduceSync(w.t.Context(), &kgo.Record{Topic: "later"}).FirstErr())
+		pass(lag + 3*time.Second)
+		forgotten := without(w.objects(), known)
+
+		// Before the first sweep other records take the offsets, and another topic takes the id of the Raft group.
+		w.restartOn(older)
+		w.written, w.began = 100, w.began.Add(time.Hour)
+		w.write(60)
+		_, err = w.admin.CreateTopic(w.t.Context(), 1, 1, nil, "other")
+		must(w.t, err)
+		pass(3 * grace)
+		w.wantOrphans(forgotten)
+		w.read(0)
+
+		_, err = w.admin.DeleteTopics(w.t.Context(), topic, "other")
+		must(w.t, err)
+		w.restartOn(nil)
+		pass(3 * grace)
+		if got := w.segmentObjects(); !slices.Equal(got, forgotten) {
+			w.t.Errorf("got %v after the deletion of all topics, want %v", got, forgotten)
+		}
+	})
+}
+
+func TestANodeThatGetsItsNewerCopyBackUsesNoOrphans(t *testing.T) {
+	tiered(t, func(w *world) {
+		older := w.restartOn(nil)
+		w.write(100)
+		pass(3 * time.Second)
+		newer, used := w.restartOn(older), w.objects()
+		w.write(20)
+		pass(3 * time.Second)
+		meanwhile := without(w.segmentObjects(), used)
+		w.restartOn(newer)
+		w.written = 200
+		pass(3 * grace)
+		w.wantOrphans(meanwhile)
+		w.read(0)
+	})
+}
