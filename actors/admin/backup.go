@@ -6,26 +6,46 @@ import (
 	"errors"
 	"net/http"
 	"strconv"
+	"strings"
+	"time"
 )
 
-// Backup asks for a backup of all that the cluster knows except its records.
+// Backup asks for a backup.
 type Backup struct{}
 
 // ListBackups asks which backups the bucket has.
 type ListBackups struct{}
 
+// VerifyBackup asks that everything be read and checked that the restore of a backup would use.
+type VerifyBackup struct {
+	Backup string // its name; without one, the newest
+}
+
+// ListOrphans asks which objects in the bucket the cluster neither uses nor removes by itself.
+type ListOrphans struct{}
+
+// RemoveOrphans asks that those objects be removed.
+type RemoveOrphans struct {
+	Digest string `json:"digest"` // from the list; nothing is removed if that has changed
+}
+
 // Restore asks that this cluster takes the place of the one that has left its backups and records in a
-// bucket.
+// bucket, or that single topics be brought back.
 type Restore struct {
-	From   string `json:"from"`              // URL of the bucket
-	Backup string `json:"backup,omitempty"`  // its name; without one, the newest
-	DryRun bool   `json:"dry_run,omitempty"` // only say what would be done
+	From         string `json:"from"`                    // URL of the bucket; not needed with Topics
+	Backup       string `json:"backup,omitempty"`        // its name; without one, the newest
+	DryRun       bool   `json:"dry_run,omitempty"`       // only say what would be done
+	AllowMissing bool   `json:"allow_missing,omitempty"` // go on without objects that are lost or damaged
+
+	Topics []string  `json:"topics,omitempty"`
+	As     string    `json:"as,omitempty"`   // the new name of the one topic
+	Until  time.Time `json:"until,omitzero"` // leave out later records of Topics
 }
 
 // JobNumber asks how far a job is.
 type JobNumber uint64
 
-// Job is the answer to the four requests above, which may take longer than a call can wait. While it is under
+// Job is the answer to the requests above, which may take longer than a call can wait. While it is under
 // way, GET /admin/jobs/<id> at the same node tells more.
 type Job struct {
 	Changed        // Message says what the job does at the moment, or why it has failed
@@ -42,12 +62,50 @@ func routeJobs(mux *http.ServeMux, options Options) {
 		options.Note(askerOf(r), Backup{}, options.answerJob(w, r, Backup{}))
 	})
 	mux.HandleFunc("POST /admin/restore", options.restore)
+	mux.HandleFunc("POST /admin/restore/topics", options.restore)
+	mux.HandleFunc("POST /admin/orphans/remove", options.removeOrphans)
 	mux.HandleFunc("GET /admin/backups", func(w http.ResponseWriter, r *http.Request) {
-		if options.mayChange(w, r) {
-			_ = options.answerJob(w, r, ListBackups{}) // the asker is told, and nothing has changed
-		}
+		options.readBucket(w, r, ListBackups{})
+	})
+	mux.HandleFunc("GET /admin/orphans", func(w http.ResponseWriter, r *http.Request) {
+		options.readBucket(w, r, ListOrphans{})
+	})
+	mux.HandleFunc("POST /admin/backups/verify", func(w http.ResponseWriter, r *http.Request) {
+		options.readBucket(w, r, VerifyBackup{Backup: r.URL.Query().Get("backup")})
 	})
 	mux.HandleFunc("GET /admin/jobs/{id}", options.describeJob)
+}
+
+func (o *Options) readBucket(w http.ResponseWriter, r *http.Request, request any) {
+	if o.mayChange(w, r) {
+		_ = o.answerJob(w, r, request) // the caller is told, and nothing has changed
+	}
+}
+
+func (o *Options) removeOrphans(w http.ResponseWriter, r *http.Request) {
+	var request RemoveOrphans
+	switch {
+	case !read(w, r, &request):
+	case request.Digest == "":
+		writeJSON(w, http.StatusBadRequest, Changed{Message: "digest: is missing"})
+	default:
+		o.Note(askerOf(r), request, o.answerJob(w, r, request))
+	}
+}
+
+// mistake returns what is wrong with a request for the route of single topics, or for that of the cluster.
+// The routes differ so that an older node, which knows no Topics, never restores the cluster in their place.
+func (r *Restore) mistake(topics bool) string {
+	switch {
+	case topics && len(r.Topics) == 0:
+		return "topics: is missing"
+	case topics:
+	case len(r.Topics) > 0 || r.As != "" || !r.Until.IsZero():
+		return "topics, as and until are for /admin/restore/topics"
+	case r.From == "":
+		return "from: is missing"
+	}
+	return ""
 }
 
 func (o *Options) restore(w http.ResponseWriter, r *http.Request) {
@@ -55,8 +113,8 @@ func (o *Options) restore(w http.ResponseWriter, r *http.Request) {
 	if !read(w, r, &request) {
 		return
 	}
-	if request.From == "" {
-		writeJSON(w, http.StatusBadRequest, Changed{Message: "from: is missing"})
+	if mistake := request.mistake(strings.HasSuffix(r.Pattern, "/topics")); mistake != "" {
+		writeJSON(w, http.StatusBadRequest, Changed{Message: mistake})
 		return
 	}
 	if err := o.answerJob(w, r, request); !request.DryRun {

@@ -29,10 +29,26 @@ type Status struct {
 	Traffic       Traffic `json:"traffic"`
 	// Certificates are those of the listeners with TLS.
 	Certificates []Certificate `json:"certificates,omitempty"`
+	Backup       *BackupStatus `json:"backup,omitempty"` // nil without a bucket
 	ClusterStatus
 	Problems []string `json:"problems"` // a sentence for each thing that someone should look at; filled by admin
 	Build    Build    `json:"build"`
 }
+
+// BackupStatus describes the newest backup, and how all nodes get on with the bucket.
+type BackupStatus struct {
+	Name         string    `json:"name,omitempty"` // empty if the node knows no backup
+	Time         time.Time `json:"time,omitzero"`
+	NewestRecord time.Time `json:"newest_record,omitzero"` // the largest timestamp in the covered topics
+	// Uncovered are the topics whose records are not in the bucket, up to MostUncovered of UncoveredCount.
+	Uncovered      []string `json:"uncovered_topics"`
+	UncoveredCount int      `json:"uncovered_count"`
+	Restoring      []string `json:"restoring,omitempty"` // topics that are closed until their restore is complete
+	Problems       []string `json:"-"`                   // they become a part of Status.Problems
+}
+
+// MostUncovered bounds BackupStatus.Uncovered.
+const MostUncovered = 100
 
 // Traffic is what clients have sent and got since the node started.
 type Traffic struct {
@@ -147,9 +163,7 @@ func (s *Status) findProblems() []string {
 			add("the link to node %d at %s is %s%s", link.Node, link.Address, link.State, reason(link.Error))
 		}
 	}
-	if s.BucketProblem != "" {
-		add("node %d cannot upload records: %s", s.NodeID, s.BucketProblem)
-	}
+	found = append(found, s.bucketProblems()...)
 	if s.OfflineCount > 0 {
 		add("%d partitions have no leader", s.OfflineCount)
 	}
@@ -158,6 +172,21 @@ func (s *Status) findProblems() []string {
 	}
 	if s.Offline > 0 {
 		add("%d replicas on node %d were given up; its log says why", s.Offline, s.NodeID)
+	}
+	return found
+}
+
+// bucketProblems returns the problems with backups and tiered storage.
+func (s *Status) bucketProblems() (found []string) {
+	if s.Backup != nil {
+		found = append(found, s.Backup.Problems...)
+		for _, topic := range s.Backup.Restoring {
+			found = append(found, fmt.Sprintf("topic %s is closed to clients until its restore is complete; if that "+
+				"does not run any more, repeat chronik-server restore", topic))
+		}
+	}
+	if s.BucketProblem != "" {
+		found = append(found, fmt.Sprintf("node %d cannot upload records: %s", s.NodeID, s.BucketProblem))
 	}
 	return found
 }

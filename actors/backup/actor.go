@@ -1,20 +1,25 @@
 package backup
 
 import (
+	"context"
 	"errors"
+	"reflect"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 // The package comment says what these are for.
 const (
 	firstTime = 2 * time.Second
-	lookTime  = 10 * time.Second
+	lookTime  = time.Second
 	retryTime = 30 * time.Second
 	logTime   = 10 * time.Minute
 
@@ -32,8 +37,11 @@ var (
 type Options struct {
 	Node     *jobs.Node
 	Interval time.Duration // between backups; below 0: only on request
-	Metrics  *Metrics
-	Log      zerolog.Logger
+	// UploadProblem and ReadProblem are where tiered storage says why it cannot use the bucket.
+	UploadProblem, ReadProblem *atomic.Pointer[error]
+	Health                     *atomic.Pointer[Health] // where the actor publishes
+	Metrics                    *Metrics
+	Log                        zerolog.Logger
 }
 
 // Actor runs backups and restores. See the package comment for its card.
@@ -43,18 +51,23 @@ type Actor struct {
 	open    []*job // waiting and running, oldest first
 	ended   []Described
 	logged  time.Time // when a failure was last logged; zero after a success
+	monitor monitor
 }
 
 // job is one that has not finished.
 type job struct {
-	state     Described
-	kind      Kind
-	wish      jobs.Wish
+	state Described
+	Task
 	scheduled bool // the next due is armed at its end
 	running   bool
 }
 
-func (j *job) writes() bool { return j.kind == Write || j.kind == Restore && !j.wish.DryRun }
+func (j *job) restores() bool { return j.Kind == Restore && !j.Wish.DryRun }
+
+// writes reports whether the job changes the bucket. The restore of single topics only reads it.
+func (j *job) writes() bool {
+	return j.Kind == Write || j.Digest != "" || j.restores() && len(j.Wish.Topics) == 0
+}
 
 // Spec returns how to spawn the actor.
 func Spec(options Options) kit.Spec {
@@ -65,7 +78,19 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		a.arm(c, firstTime)
+		a.onStarted(c)
+	case tick:
+		a.onTick(c)
+	case probed:
+		a.onProbed(c, m)
+	case link.Incoming:
+		a.onIncoming(c, m)
+	case served:
+		m.to.Tell(m.answer)
+	case link.Returned:
+		a.onReturned(c, m)
+	case link.Noticed:
+		a.onBucketChanged(c)
 	case due:
 		a.onDue(c)
 	case Begin:
@@ -81,6 +106,31 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
+func (a *Actor) onStarted(c *kit.Context) {
+	a.monitor = monitor{since: c.Now(), peers: map[int32]nodeHealth{}, polled: map[int32]bool{}}
+	a.arm(c, firstTime)
+	c.Every(tickTime, tick{})
+	a.onTick(c)
+}
+
+// onIncoming answers another node, which asks for the health of this one or for a step of its job.
+func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
+	if len(m.Body) == 0 {
+		answerHealth(m, a.ownHealth(a.options.UploadProblem.Load()))
+		return
+	}
+	node, answer := a.options.Node, link.Answer{Token: m.Token}
+	a.errands.Go(c, func(ctx context.Context) (err error) {
+		ctx, cancel := context.WithTimeout(ctx, m.Timeout)
+		defer cancel()
+		answer.Body, err = node.Answer(ctx, m.Body)
+		return err
+	}, func(err error) any {
+		answer.Err = err
+		return served{m.ReplyTo, answer}
+	})
+}
+
 // arm has due come after some time, or after the interval if that is shorter.
 func (a *Actor) arm(c *kit.Context, after time.Duration) {
 	if a.options.Interval > 0 {
@@ -94,15 +144,22 @@ func (a *Actor) onDue(c *kit.Context) {
 		a.arm(c, lookTime)
 		return
 	}
-	a.add(c, &job{kind: Write, scheduled: true})
+	a.add(c, &job{Task: Task{Kind: Write}, scheduled: true})
 }
 
+// onBegin starts a job. A command that is repeated after an interruption waits for the restore that it began.
 func (a *Actor) onBegin(c *kit.Context, m Begin) {
+	for _, one := range a.open {
+		if one.restores() && reflect.DeepEqual(one.Task, m.Task) {
+			m.ReplyTo.Tell(one.state)
+			return
+		}
+	}
 	if len(a.open) >= mostOpen {
 		m.Refuse(errBusy)
 		return
 	}
-	one := &job{kind: m.Kind, wish: m.Wish}
+	one := &job{Task: m.Task}
 	a.add(c, one)
 	m.ReplyTo.Tell(one.state)
 }
@@ -123,7 +180,7 @@ func (a *Actor) maybeRun(c *kit.Context) {
 			continue
 		}
 		one.running, one.state.Step = true, "looking at the bucket"
-		w := work{node: a.options.Node, actor: c.Self(), job: one.state.Job, kind: one.kind, wish: one.wish}
+		w := work{node: a.options.Node, actor: c.Self(), job: one.state.Job, Task: one.Task}
 		w.start(c, &a.errands)
 	}
 }
@@ -157,23 +214,32 @@ func (a *Actor) onFinished(c *kit.Context, m finished) {
 		a.ended = slices.Delete(a.ended, 0, max(0, len(a.ended)-mostFinished))
 	}
 	switch {
-	case one.kind == Write:
+	case one.Kind == Write:
 		a.noteBackup(c, one, m)
-	case one.writes():
-		a.noteRestore(c, m)
+	case one.restores():
+		a.noteRestore(c, one, m)
 	}
+	a.publish(c)
 	a.maybeRun(c)
 }
 
 // noteBackup counts and logs a backup, and arms the next one.
 func (a *Actor) noteBackup(c *kit.Context, one *job, m finished) {
-	next := a.options.Interval
-	if m.err != nil {
-		next = retryTime
-		a.options.Metrics.failures.Inc()
-		a.maybeWarn(c, m.err, "cannot write a backup")
+	next, err := a.options.Interval, m.err
+	written, _ := m.result.(*jobs.Written)
+	if a.monitor.writeErr = err; err == nil {
+		a.monitor.newest = written
+		if a.announce(c); len(written.Unsaved) > 0 {
+			err = errors.New(strings.Join(written.Unsaved, "; "))
+		}
 	} else {
-		a.noteWritten(c, m.result.(*jobs.Written))
+		next = retryTime // not after an incomplete backup: many of those would push the complete ones out
+	}
+	if err != nil {
+		a.options.Metrics.failures.Inc()
+		a.maybeWarn(c, err, "cannot write a backup")
+	} else {
+		a.noteWritten(c, written)
 	}
 	if one.scheduled {
 		a.arm(c, next)
@@ -203,13 +269,20 @@ func (a *Actor) maybeWarn(c *kit.Context, err error, message string) {
 	}
 }
 
-func (a *Actor) noteRestore(c *kit.Context, m finished) {
-	if m.err != nil {
+func (a *Actor) noteRestore(c *kit.Context, one *job, m finished) {
+	report, _ := m.result.(*jobs.Report)
+	switch topics := one.Wish.Topics; {
+	case m.err != nil && len(topics) > 0:
+		c.Log().Error().Err(m.err).Strs("topics", topics).Msg("cannot restore topics")
+	case m.err != nil:
 		c.Log().Error().Err(m.err).Stringer("bucket", a.options.Node.Store).Msg("cannot restore the cluster")
-		return
-	}
-	if report := m.result.(*jobs.Report); report.State == jobs.Restored {
+	case len(topics) > 0:
+		c.Log().Info().Strs("topics", topics).Msg("topics are restored")
+	case report.State == jobs.Restored:
 		c.Log().Info().Str("bucket", report.Bucket).Int("topics", len(report.Topics)).Msg("cluster is restored")
-		a.add(c, &job{kind: Write})
+		a.monitor.since = c.Now()
+		clear(a.monitor.peers) // they have said that the bucket is another cluster's
+		a.announce(c)
+		a.add(c, &job{Task: Task{Kind: Write}})
 	}
 }

@@ -1,17 +1,18 @@
-// Package backup writes all that a cluster knows except its records to the bucket, on a schedule and on
-// request, and restores a new cluster from there. The work is done by package jobs; the format is in package
-// manifest.
+// Package backup writes backups to the bucket, restores from them, and tells whether both can be relied on.
+// Package jobs does the work, package chunks moves the records, and package manifest has the format.
 //
 //	actor     backup
 //	parent    broker, if remote.url is set
 //	children  none
-//	owns      the schedule; the jobs of this node with their goroutines; the results of the last ones
+//	owns      the schedule; the jobs of this node with their goroutines; the results of the last ones; Health
 //	on panic  rebuilt by the broker; its jobs end, and commands that wait for them are told so
 //	loses     jobs under way: a backup is whole or not there, and a restore is repeated
 //	mailbox   one by one
 //	blocks    only when it stops, until its jobs have ended; each of them waits on a goroutine of its own
-//	receives  Begin, Describe, due, progressed, finished
-//	sends     Described; its jobs send metadata.Submit and interbroker.Ask
+//	receives  Begin, Describe, due, progressed, finished, tick, probed, served, link.Incoming,
+//	          link.Returned, link.Noticed
+//	sends     Described, link.Call, link.Notice, link.Answer; its jobs send metadata.Submit, interbroker.Ask,
+//	          link.Call and group.Propose
 //
 // # Jobs
 //
@@ -31,12 +32,22 @@
 // then one in each interval. The others look every lookTime whether they lead by now. A backup that fails is
 // tried again after retryTime, and logged at most once in logTime.
 //
+// # Health
+//
+// Every node probes the bucket itself: it reads the owner and looks for a newer backup, every probeTime,
+// every reprobeTime while that fails, and when another node announces a backup. Every tickTime it asks the
+// other nodes for their problems, and waits up to pollTime. So each node's status has those of all.
+//
+// It is a problem that there is no backup, from startupTime after the start, and that the newest one is older
+// than overdueFactor intervals and overdueMargin.
+//
 // # Bounds
 //
 //	what                 bound          what happens there
 //	unfinished jobs      mostOpen       Begin is refused
 //	finished jobs        mostFinished   the oldest is forgotten
-//	time of a backup     backupTime     it fails
+//
+// A job has no deadline as a whole, since its time follows the amount of records. Each of its steps has one.
 //
 // Imported by actors/broker.
 package backup

@@ -3,17 +3,24 @@ package backup
 import (
 	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/raftactor/link"
 )
 
 // Begin starts a job. It is answered with Described, without waiting for the job.
 type Begin struct {
-	Kind    Kind
-	Wish    jobs.Wish // of a Restore
+	Task
 	ReplyTo kit.Address
 }
 
 // Refuse implements kit.Refusable.
 func (m Begin) Refuse(err error) { m.ReplyTo.Tell(Described{Err: err}) }
+
+// Task is what a job is asked to do.
+type Task struct {
+	Kind   Kind
+	Wish   jobs.Wish // of a Restore; Verify takes its Backup
+	Digest string    // of the Orphans to remove; "": they are only listed
+}
 
 // Kind is what a job does.
 type Kind int
@@ -23,6 +30,8 @@ const (
 	Write   Kind = iota // *jobs.Written
 	List                // *jobs.Listing
 	Restore             // *jobs.Report
+	Verify              // *jobs.Report
+	Orphans             // *jobs.Orphans
 )
 
 // Describe asks how far a job is. It is answered with Described.
@@ -68,3 +77,25 @@ type finished struct {
 
 // IsReply implements kit.Reply: the actor may have stopped.
 func (finished) IsReply() {}
+
+// tick says that it is time to bring the published Health up to date.
+type tick struct{}
+
+// probed brings what this node has found in the bucket.
+type probed struct {
+	generation int // of the monitor, when the probe began
+	newest     *jobs.Written
+	err        error
+}
+
+// IsReply implements kit.Reply: the actor may have stopped.
+func (probed) IsReply() {}
+
+// served brings the answer to a request of another node.
+type served struct {
+	to     kit.Address
+	answer link.Answer
+}
+
+// Refuse implements kit.Refusable: the other node is answered also if the actor has stopped.
+func (m served) Refuse(error) { m.to.Tell(m.answer) }

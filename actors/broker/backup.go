@@ -7,18 +7,62 @@ import (
 
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/backup"
+	"github.com/chronik-go/chronik/actors/backup/chunks"
 	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
 // errNoBucket is the answer to backups and restores on a node that has nowhere to keep them.
 var errNoBucket = errors.New("this node has no bucket; set remote.url on all nodes and restart them")
 
 func (a *Actor) backupSpec() kit.Spec {
+	settings := &a.options.Config.Remote
+	node := &jobs.Node{
+		Env: a.shared.Env, Store: a.remote.backups, Chunks: chunks.NewLeader(a.table, a.remote.place),
+		Topics: settings.BackupTopics,
+	}
+	if a.cluster != nil {
+		node.Link = a.cluster.peers.Link
+	}
 	return backup.Spec(backup.Options{
-		Node:     &jobs.Node{Env: a.shared.Env, Store: a.remote.backups},
-		Interval: a.options.Config.Remote.BackupInterval, Metrics: a.remote.metrics, Log: a.options.Log,
+		Node: node, Interval: settings.BackupInterval, Metrics: a.remote.metrics, Log: a.options.Log,
+		UploadProblem: &a.report.bucket, ReadProblem: &a.remote.readProblem, Health: &a.report.backup,
 	})
+}
+
+// backupService returns who answers other nodes about backups.
+func (a *Actor) backupService(c *kit.Context) kit.Address {
+	if a.options.Config.Remote.URL == "" {
+		return backup.WithoutBucket(a.options.Config.NodeID)
+	}
+	return c.Self().Child(nameBackup)
+}
+
+// backupStatus returns what the status says about backups, nil on a node that has no bucket and needs none.
+func (r *report) backupStatus(i *image.Image) *admin.BackupStatus {
+	health := r.backup.Load()
+	if health == nil {
+		for topic := range i.Topics() {
+			included, _ := kafkaconfig.BackupChoice(topic.Configs)
+			if included || kafkaconfig.IsTiered(topic.Configs) {
+				health = &backup.Health{Problems: []string{backup.NoBucket(r.node).Error()}}
+			}
+		}
+	}
+	if health == nil {
+		return nil
+	}
+	uncovered := jobs.Uncovered(i, health.Newest)
+	status := &admin.BackupStatus{
+		Uncovered: uncovered[:min(len(uncovered), admin.MostUncovered)], UncoveredCount: len(uncovered),
+		Restoring: jobs.Pending(i), Problems: health.Problems,
+	}
+	if newest := health.Newest; newest != nil {
+		status.Name, status.Time, status.NewestRecord = newest.Name, newest.Time, newest.NewestRecord
+	}
+	return status
 }
 
 // jobStarter passes on what the HTTP listener is asked about backups, on its goroutines.
@@ -40,14 +84,23 @@ func (a *Actor) jobStarter(c *kit.Context) func(ctx context.Context, request any
 
 // messageFor returns the message that a request of the HTTP listener stands for.
 func messageFor(request any, replyTo kit.Address) any {
+	task := backup.Task{Kind: backup.Write}
 	switch m := request.(type) {
 	case admin.JobNumber:
 		return backup.Describe{Job: uint64(m), ReplyTo: replyTo}
 	case admin.Restore:
-		wish := jobs.Wish{From: m.From, Backup: m.Backup, DryRun: m.DryRun}
-		return backup.Begin{Kind: backup.Restore, Wish: wish, ReplyTo: replyTo}
+		task.Kind, task.Wish = backup.Restore, jobs.Wish{
+			From: m.From, Backup: m.Backup, DryRun: m.DryRun, AllowMissing: m.AllowMissing,
+			Topics: m.Topics, As: m.As, Until: m.Until.UTC(),
+		}
 	case admin.ListBackups:
-		return backup.Begin{Kind: backup.List, ReplyTo: replyTo}
+		task.Kind = backup.List
+	case admin.VerifyBackup:
+		task.Kind, task.Wish.Backup = backup.Verify, m.Backup
+	case admin.ListOrphans:
+		task.Kind = backup.Orphans
+	case admin.RemoveOrphans:
+		task.Kind, task.Digest = backup.Orphans, m.Digest
 	}
-	return backup.Begin{Kind: backup.Write, ReplyTo: replyTo}
+	return backup.Begin{Task: task, ReplyTo: replyTo}
 }

@@ -101,6 +101,7 @@ func (a *Actor) network(c *kit.Context) *raftactor.Network {
 				link.ServicePages:    c.Self().Child(nameAdmin),
 				link.ServiceConsole:  c.Self().Child(nameConsole),
 				link.ServiceLetters:  c.Self().Child(nameShares).Child(shares.Letters),
+				link.ServiceBackup:   a.backupService(c),
 			},
 		},
 	}

@@ -28,7 +28,7 @@ func (a *Actor) noteChange() func(by admin.Asker, change any, err error) {
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.ID)}
 		case admin.RemoveNode:
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.ID)}
-		case admin.Backup, admin.Restore:
+		case admin.Backup, admin.Restore, admin.RemoveOrphans:
 			event.Outcome = admin.ErrUnderWay.Error() // the call only begins the job
 		}
 		goesOn := ""

@@ -1,6 +1,9 @@
 package broker
 
 import (
+	"context"
+	"sync/atomic"
+
 	"github.com/chronik-go/chronik/actors/backup"
 	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/actors/kit"
@@ -30,6 +33,8 @@ type remote struct {
 	place   *archive.Place
 	backups *jobs.Store
 	metrics *backup.Metrics
+
+	readProblem atomic.Pointer[error] // why reads of tiered records fail; nil: they do not
 }
 
 // openRemote prepares the bucket and its cache, if the configuration has one. It does not ask the bucket: a
@@ -53,6 +58,7 @@ func (a *Actor) openRemote(c *kit.Context) error {
 		func() string { return current.Image().ClusterID() }, func() bool { return hasRemoteSegments(table) })}
 	a.remote.place.RecordClaimIn(a.options.FS, a.storage.Dir.Path(claimFile))
 	a.remote.backups, a.remote.metrics = jobs.NewStore(a.remote.place), backup.NewMetrics(a.options.registry)
+	a.report.backup.Store(new(backup.Health))
 	a.handles.Cache, err = partitionlog.OpenPartCache(a.options.FS, a.storage.Dir.Path(cacheDir),
 		int64(settings.CacheBytes), kit.Random.Uint32(), a.handles.Handles,
 		func(r *partitionlog.Recall) { recaller.Tell(r) })
@@ -90,16 +96,20 @@ func (a *Actor) recallSpec() kit.Spec {
 	return recall.Spec(recall.Options{
 		Table: a.table,
 		Place: a.remote.place, Cache: a.handles.Cache, Metrics: a.options.registry, Log: a.options.Log,
+		Problem: &a.remote.readProblem,
 	})
 }
 
 func (a *Actor) tierSpec() kit.Spec {
-	settings, current := &a.options.Config, a.current
+	settings, current, backups := &a.options.Config, a.current, a.remote.backups
 	return tier.Spec(tier.Options{
 		Place: a.remote.place, Table: a.table, Janitor: a.storage.Janitor, Image: current.Image,
 		Controls: func() bool { return current.Controller() == settings.NodeID },
-		StartOf:  a.remote.backups.StartOf,
-		Lag:      settings.Remote.Lag, Grace: settings.Remote.Grace, Problem: &a.report.bucket,
+		StartOf:  backups.StartOf,
+		Keeps: func(ctx context.Context, id [16]byte) (bool, error) {
+			return backups.Keeps(ctx, current.Image(), id)
+		},
+		Lag: settings.Remote.Lag, Grace: settings.Remote.Grace, Problem: &a.report.bucket,
 		Metrics: a.options.registry, Log: a.options.Log,
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/backup"
 	"github.com/chronik-go/chronik/actors/certs"
 	"github.com/chronik-go/chronik/actors/conn"
 	"github.com/chronik-go/chronik/actors/kit"
@@ -30,7 +31,8 @@ type report struct {
 	state   atomic.Pointer[reported]
 	strays  atomic.Pointer[func() int] // nil until the data directory is open
 	space   atomic.Pointer[janitor.Space]
-	bucket  atomic.Pointer[error] // why uploads fail; nil: they do not
+	bucket  atomic.Pointer[error]         // why uploads fail; nil: they do not
+	backup  atomic.Pointer[backup.Health] // nil on a node without a bucket
 
 	elections elections
 }
@@ -71,6 +73,7 @@ func (r *report) Status() admin.Status {
 		UptimeSeconds: r.now().Sub(r.begun).Seconds(), Kafka: state.kafka,
 		Brokers: len(i.Brokers()), Controller: r.current.Controller(),
 		Topics: i.TopicCount(), Partitions: i.PartitionCount(), Build: admin.ReadBuild(),
+		Backup: r.backupStatus(i),
 	}
 	if state.notReady != nil {
 		status.NotReady = state.notReady.Error()

@@ -20,6 +20,7 @@
 //
 //	request             result                when
 //	Append              Appended              the batch is committed, or was there already
+//	AppendRestored      Appended              a batch of a backup is committed at its own offset
 //	EndTransaction      EndedTransaction      the marker of a transaction is committed
 //	DeleteRecords       DeletedRecords        the log start has moved, or was there already
 //	ExpireProducers     ExpiredProducers      producers are forgotten, or there were none to forget

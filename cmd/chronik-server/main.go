@@ -57,8 +57,8 @@ type commandLine struct {
 	Bench  measure.Bench    `cmd:"" help:"Measure how much can be written and read, and how fast it is answered."`
 
 	Cluster    clusterCommand     `cmd:"" help:"Show a cluster or change its nodes."`
-	Backup     backup.Backup      `cmd:"" help:"Write topics, configs, users, permissions and positions of groups to the bucket now, or list the backups."`
-	Restore    backup.Restore     `cmd:"" help:"Make a new cluster the successor of a lost one, from its bucket."`
+	Backup     backup.Backup      `cmd:"" help:"Write a backup to the bucket now, list or verify the backups, or find orphaned objects."`
+	Restore    backup.Restore     `cmd:"" help:"Rebuild a lost cluster from its bucket, or bring single topics back."`
 	Recover    recoverCommand     `cmd:"" help:"Make a stopped node the only voter when most nodes are lost for good."`
 	Tree       treeCommand        `cmd:"" help:"Show the live tree of actors of a node."`
 	Fault      faultCommand       `cmd:"" help:"Make actors of a test node fail, or change its clock."`

@@ -30,6 +30,7 @@ func printStatus(out *show.Printer, s *admin.Status) {
 			"directory, as *-stray\n", s.Strays, s.NodeID)
 	}
 	printFewCopies(out, s)
+	printBackup(out, s.Backup)
 	if s.Healthy() {
 		say(out, "healthy")
 		return
@@ -45,6 +46,21 @@ func printFewCopies(out *show.Printer, s *admin.Status) {
 	if s.FewCopies > 0 {
 		say(out, "%d partitions have fewer copies than replication_factor says; "+
 			"chronik-server cluster raise-copies adds what is missing", s.FewCopies)
+	}
+}
+
+// printBackup says what a restore would bring back. A topic that is not covered is no error.
+func printBackup(out *show.Printer, b *admin.BackupStatus) {
+	switch {
+	case b == nil:
+		return
+	case b.Name == "":
+		say(out, "no backup is known yet")
+	default:
+		say(out, "the last backup is %s, of %s", show.Text(b.Name), show.Ago(b.Time))
+	}
+	for _, line := range show.Coverage(b.NewestRecord, b.Uncovered, b.UncoveredCount) {
+		say(out, "%s", line)
 	}
 }
 

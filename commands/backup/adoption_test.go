@@ -40,8 +40,7 @@ func removesOnlyAdoptedSegments(t *testing.T, listed bool) {
 	}
 
 	c := start(t, old.bucket, 1, func(s *config.Config) { s.Remote.Grace = time.Second })
-	report, err := c.run(&Restore{From: c.bucket, Yes: true}, false, nil)
-	t.Log(report, err) // How the command reports the gaps is the subject of other tests.
+	result[jobs.Report](c, &Restore{From: c.bucket, Yes: true, AllowMissing: true})
 	c.reads("events", 0, 0, 7, jobs.Range{Start: 1, End: 2}, jobs.Range{Start: 3, End: 4}, jobs.Range{Start: 5, End: 6})
 	c.Kill(1)
 	for _, name := range late {

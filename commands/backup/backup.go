@@ -2,6 +2,9 @@ package backup
 
 import (
 	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/backup/jobs"
@@ -14,31 +17,72 @@ import (
 type Backup struct {
 	session.Flags
 
-	List bool `name:"list" help:"Write nothing; read the backups in the bucket and list them."`
+	Action string `arg:"" optional:"" enum:"write,list,verify,orphans" default:"write" help:"write, list, verify or orphans."`
+	List   bool   `name:"list" help:"The same as backup list."`
+	Backup string `name:"backup" placeholder:"NAME" help:"With verify: check this backup (default the newest)."`
+	Remove bool   `name:"remove" help:"With orphans: remove the listed objects."`
+	Yes    bool   `name:"yes" short:"y" help:"Do not ask."`
 }
 
 // Help implements kong.HelpProvider.
 func (b *Backup) Help() string {
 	return `
-A cluster with remote.url writes a backup by itself every remote.backup_interval. Records are not in it: those of
-topics with remote.storage.enable=true are in the bucket anyway, and those of other topics are not kept.
+A cluster with remote.url writes a backup by itself every remote.backup_interval. It has topics, configs, users, ACLs,
+quotas, the positions of groups, and the records of the topics that remote.backup_topics names.
+
+  backup          writes a backup now
+  backup list     lists the backups in the bucket
+  backup verify   rehearses a restore: reads and checks every object, and writes nothing
+  backup orphans  lists the objects that this cluster neither uses nor removes by itself
 
 It takes the configuration of a node, with -c.`
 }
 
-// Run writes a backup, or lists them.
+// Run does what the action says.
 func (b *Backup) Run(s *session.Session) error {
-	node, err := s.Node()
-	if err != nil {
-		return err
+	switch {
+	case b.Backup != "" && b.Action != "verify":
+		return session.Misuse("--backup goes with backup verify")
+	case b.Remove && b.Action != "orphans":
+		return session.Misuse("--remove goes with backup orphans")
+	case b.List && (b.Action == "verify" || b.Action == "orphans"):
+		return session.Misuse("--list does not go with backup %s", b.Action)
 	}
-	if b.List {
+	node, err := s.Node()
+	switch {
+	case err != nil:
+		return err
+	case b.List || b.Action == "list":
 		return list(s, node)
+	case b.Action == "verify":
+		return b.verify(s, node)
+	case b.Action == "orphans":
+		return b.orphans(s, node)
 	}
 	written, err := run[jobs.Written](s, node, writing)
-	if err != nil {
-		return err
+	if err == nil {
+		err = printWritten(s, written)
 	}
+	if err == nil && len(written.Unsaved) > 0 {
+		return fmt.Errorf("backup %s is not complete: %s", written.Name, strings.Join(written.Unsaved, "; "))
+	}
+	return err
+}
+
+func (b *Backup) verify(s *session.Session, node *nodeapi.Client) error {
+	path := "/admin/backups/verify?backup=" + url.QueryEscape(b.Backup)
+	report, err := run[jobs.Report](s, node, call{method: http.MethodPost, path: path})
+	if err == nil {
+		err = printReport(s, report)
+	}
+	if err == nil && len(report.Problems) > 0 {
+		return fmt.Errorf("the backup cannot be restored whole: %s, such as %s",
+			counted(len(report.Problems), "problem"), report.Problems[0])
+	}
+	return err
+}
+
+func printWritten(s *session.Session, written *jobs.Written) error {
 	if s.JSON {
 		return s.Value(written)
 	}
@@ -48,8 +92,16 @@ func (b *Backup) Run(s *session.Session) error {
 	if written.NotPruned != "" {
 		s.Note("Old backups were not removed: %s", written.NotPruned)
 	}
-	return s.Line("backup %s is in %s: %s", show.Text(written.Name), show.Text(written.Bucket),
-		contents(&written.Summary))
+	lines := []string{
+		fmt.Sprintf("backup %s is in %s: %s", show.Text(written.Name), show.Text(written.Bucket),
+			contents(&written.Summary)),
+	}
+	if written.Uncovered != nil { // a node of an older version does not tell
+		lines = append(lines, fmt.Sprintf("it has %s of records besides tiered storage; %s were uploaded now",
+			show.Bytes(written.RecordBytes), show.Bytes(written.UploadedBytes)))
+		lines = append(lines, show.Coverage(written.NewestRecord, written.Uncovered, len(written.Uncovered))...)
+	}
+	return s.Line("%s", strings.Join(lines, "\n"))
 }
 
 // contents says what a backup has.
@@ -82,14 +134,16 @@ func list(s *session.Session, node *nodeapi.Client) error {
 	table := s.Table("BACKUP", "TIME", "TOPICS", "PARTITIONS", "GROUPS", "USERS", "SIZE", "STATE")
 	for i := range found.Backups {
 		one := &found.Backups[i]
-		size, state := show.Right(show.Bytes(one.Bytes)), show.Marked("ok", nil)
+		size, state := show.Right(show.Bytes(one.Bytes+one.RecordBytes)), show.Marked("ok", nil)
 		if one.Problem != "" {
 			s.Note("%s", one.Problem)
 			none := show.Right("-")
 			table.Row(one.Name, "-", none, none, none, none, size, show.Marked("unreadable", s.Bad))
 			continue
 		}
-		if !one.Complete() {
+		if len(one.Unsaved) > 0 {
+			state = show.Marked("lacks some records", s.Bad)
+		} else if !one.Complete() {
 			state = show.Marked("some offsets are older", s.Odd)
 		}
 		table.Row(one.Name, moment(one.Time), one.Topics, one.Partitions, one.Groups, one.Users, size, state)

@@ -29,7 +29,12 @@ var (
 	listing = call{method: http.MethodGet, path: "/admin/backups"}
 )
 
-func restoring(request admin.Restore) call { return call{http.MethodPost, "/admin/restore", request} }
+func restoring(request admin.Restore) call {
+	if len(request.Topics) > 0 {
+		return call{http.MethodPost, "/admin/restore/topics", request}
+	}
+	return call{http.MethodPost, "/admin/restore", request}
+}
 
 // run has the node do a job, shows how far it is, and returns its result. The node bounds its time.
 func run[T any](s *session.Session, node *nodeapi.Client, begin call) (*T, error) {

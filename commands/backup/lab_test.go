@@ -162,12 +162,13 @@ func (c *cluster) config(topic, key string) string {
 	return ""
 }
 
-// write writes records whose values are their offsets, and checks that they get those.
+// write writes records whose keys and values are their offsets, and checks that they get those.
 func (c *cluster) write(topic string, partition int32, from, to int64) {
 	c.t.Helper()
 	var records []*kgo.Record
 	for offset := from; offset < to; offset++ {
-		records = append(records, &kgo.Record{Topic: topic, Partition: partition, Value: fmt.Append(nil, offset)})
+		text := fmt.Append(nil, offset)
+		records = append(records, &kgo.Record{Topic: topic, Partition: partition, Key: text, Value: text})
 	}
 	c.must(c.client.ProduceSync(c.ctx, records...).FirstErr())
 	if records[0].Offset != from {

@@ -15,6 +15,7 @@ var ladder = [][]string{
 	{"actors/broker"},
 	{"actors/console", "actors/backup"},
 	{"actors/backup/jobs"},
+	{"actors/backup/chunks"},
 	{"actors/backup/manifest"},
 	{"actors/listener", "actors/admin", "actors/config", "actors/local", "actors/exporter"},
 	{"actors/conn", "actors/local/pull", "actors/console/search"},

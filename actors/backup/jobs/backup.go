@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -10,56 +11,70 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/storage/archive"
-	"github.com/chronik-go/chronik/storage/bucket"
 )
 
 // retaining are the configs of a topic that decide how long its records stay.
 var retaining = []string{
 	kafkaconfig.CleanupPolicy, kafkaconfig.RetentionBytes, kafkaconfig.RetentionMillis,
 	kafkaconfig.LocalRetentionBytes, kafkaconfig.LocalRetentionMillis,
+	kafkaconfig.DeleteRetention, kafkaconfig.MinCompactionLag,
 }
 
-// Backup writes a backup, and removes old ones.
-func (n *Node) Backup(ctx context.Context, tell Progress) (*Written, error) {
+// backupAttempts bounds how often a backup begins again because another node has been faster.
+const backupAttempts = 5
+
+// Backup writes a backup, and removes old ones. If the records of some partitions cannot be saved, it still
+// writes the rest and names those in Summary.Unsaved.
+func (n *Node) Backup(ctx context.Context, tell Progress) (written *Written, err error) {
+	for range backupAttempts {
+		if written, err = n.tryBackup(ctx, tell); !errors.Is(err, errOvertaken) {
+			break
+		}
+	}
+	return written, err
+}
+
+func (n *Node) tryBackup(ctx context.Context, tell Progress) (*Written, error) {
 	tell("reading the backup before", 0, 0)
 	claim, err := n.Store.claim(ctx)
 	if err != nil {
 		return nil, err
 	}
-	before, err := n.previous(ctx, claim)
+	all, err := n.Store.list(ctx, claim)
 	if err != nil {
 		return nil, err
 	}
-	folders, err := archive.TopicNames(ctx, n.Store.place.Bucket(), claim)
+	before, err := n.previous(ctx, all)
 	if err != nil {
 		return nil, err
 	}
-	m, err := n.collect(ctx, folders, before, tell)
+	s, err := n.newSaver(ctx, claim.Root, nextName(claim, all))
 	if err != nil {
 		return nil, err
 	}
-	data, err := manifest.Encode(m)
+	m, err := s.collect(ctx, claim, before, tell)
 	if err != nil {
 		return nil, err
 	}
 	tell("writing the backup", 0, 0)
-	all, err := n.Store.put(ctx, data)
+	unseen := s.confirm(ctx, m) // a faster backup removes the chunks of this one, so errOvertaken comes first
+	if all, err = n.Store.checkNext(ctx, s.name); err != nil || unseen != nil {
+		return nil, cmp.Or(err, unseen)
+	}
+	one, err := n.Store.put(ctx, claim, s.name, m)
 	if err != nil {
 		return nil, err
 	}
-	written := &Written{Bucket: n.Store.String(), Summary: summaryOf(all[0], m)}
-	if err := n.Store.prune(ctx, all, restoredFrom(n.Env.Image())); err != nil {
+	written := n.Store.writtenOf(one, m)
+	written.UploadedBytes = s.uploaded.Load()
+	if err := n.prune(ctx, claim, slices.Insert(all, 0, one), s.stored); err != nil {
 		written.NotPruned = err.Error()
 	}
 	return written, nil
 }
 
 // previous returns the newest backup that can be read, an empty one if there is none.
-func (n *Node) previous(ctx context.Context, claim archive.Claim) (*manifest.Manifest, error) {
-	all, err := n.Store.list(ctx, claim)
-	if err != nil {
-		return nil, err
-	}
+func (n *Node) previous(ctx context.Context, all []stored) (*manifest.Manifest, error) {
 	for {
 		_, m, skipped, err := n.Store.newest(ctx, all)
 		switch {
@@ -73,57 +88,108 @@ func (n *Node) previous(ctx context.Context, claim archive.Claim) (*manifest.Man
 	}
 }
 
-// restoredFrom returns the objects of the backups that topics were restored from.
-func restoredFrom(i *image.Image) map[string]bool {
-	objects := map[string]bool{}
-	for topic := range i.Topics() {
-		if object := topic.Configs[kafkaconfig.RemoteRestored]; object != "" {
-			objects[object] = true
-		}
-	}
-	return objects
-}
-
-// collect asks the cluster for all that a backup has.
-func (n *Node) collect(ctx context.Context, folders []archive.TopicFolder, before *manifest.Manifest,
-	tell Progress,
+// collect asks the cluster for all that a backup has. A topic that is half restored counts as deleted.
+func (s *saver) collect(ctx context.Context, claim archive.Claim, before *manifest.Manifest, tell Progress,
 ) (*manifest.Manifest, error) {
-	i, err := n.current(ctx)
+	folders, err := archive.TopicNames(ctx, s.Store.place.Bucket(), claim)
+	if err != nil {
+		return nil, err
+	}
+	i, err := s.current(ctx)
 	if err != nil {
 		return nil, err
 	}
 	m := settingsOf(i)
-	m.Time = n.Env.Now().UTC()
+	s.now = s.Env.Now().UTC()
+	m.Time = s.now
 	for _, one := range folders {
-		if i.TopicByID(one.ID) == nil {
+		if topic := i.TopicByID(one.ID); topic == nil || isPending(topic) {
 			m.Deleted = append(m.Deleted, one.ID)
 		}
 	}
 	tell("asking groups", 0, 0)
-	if m.Groups, m.Unlisted, err = n.positions(ctx, i, before); err != nil {
+	if m.Groups, m.Unlisted, err = s.positions(ctx, i, before); err != nil {
 		return nil, err
 	}
-	topics := slices.DeleteFunc(slices.Collect(i.Topics()), (*image.Topic).Internal)
-	extents, earlier := extentsOf(topics), before.TopicsByID()
-	total := len(extents)
-	if _, err := n.measure(ctx, extents, askTime, func(done int) {
-		tell("asking partitions", done, total)
-	}); err != nil {
-		return nil, err
-	}
+	topics := slices.DeleteFunc(slices.Collect(i.Topics()), func(t *image.Topic) bool {
+		return t.Internal() || isPending(t)
+	})
 	for _, topic := range topics {
-		kept := n.topicOf(i, topic)
-		for _, one := range extents[:len(topic.Partitions)] {
-			p := manifest.Partition{Start: one.start, End: one.end}
-			if one.err != nil {
-				p = earlier[kept.ID].Partition(one.index)
-				p.Carried = true
-			}
-			kept.Partitions = append(kept.Partitions, p)
-		}
-		m.Topics, extents = append(m.Topics, kept), extents[len(topic.Partitions):]
+		m.Topics = append(m.Topics, s.topicOf(i, topic))
 	}
-	return m, nil
+	return m, s.collectPartitions(ctx, m, extentsOf(topics), before, tell)
+}
+
+// collectPartitions fills in the offsets and the records of all partitions.
+func (s *saver) collectPartitions(ctx context.Context, m *manifest.Manifest, extents []*extent,
+	before *manifest.Manifest, tell Progress,
+) error {
+	if _, err := s.askLeaders(ctx, extents, askTime, s.measureAt, func(done int) {
+		tell("asking partitions", done, len(extents))
+	}); err != nil {
+		return err
+	}
+	topics, earlier := m.TopicsByID(), before.TopicsByID()
+	var described, covered []*extent
+	for _, e := range extents {
+		topic := topics[e.partition().Topic]
+		p, old := manifest.Partition{Start: e.start, End: e.end}, earlier[topic.ID].Partition(e.index)
+		if e.err != nil {
+			p = manifest.Partition{Start: old.Start, End: old.End, Uploads: old.Uploads, Carried: true}
+		} else if topic.Covered || topic.Tiered && s.Env.Image().Reads(image.RecordBackupFormat) {
+			described = append(described, e)
+		}
+		if topic.Covered {
+			p.Records, covered = old.Records, append(covered, e)
+		}
+		topic.Partitions = append(topic.Partitions, p)
+	}
+	if err := s.describeStable(ctx, described, topics); err != nil {
+		return err
+	}
+	done := tell.counter("saving records of partitions", len(covered))
+	err := each(ctx, len(covered), func(ctx context.Context, i int) error {
+		defer done()
+		p := &topics[covered[i].partition().Topic].Partitions[covered[i].index]
+		if err := s.save(ctx, covered[i], p); err != nil {
+			p.Unsaved = err.Error()
+		}
+		return nil
+	})
+	dropDeleted(m, s.Env.Image())
+	return err
+}
+
+// describeStable fixes where the records of the backup end in each partition. It waits a little for the
+// transactions that were open when the positions of groups were read: such a position may be committed while
+// the markers for the records of the same transaction are still on their way.
+func (s *saver) describeStable(ctx context.Context, all []*extent,
+	topics map[manifest.TopicID]*manifest.Topic,
+) error {
+	_, err := s.askLeaders(ctx, all, askTime, func(ctx context.Context, leader int32, batch []*extent) {
+		s.describeAt(ctx, leader, batch)
+		for _, e := range batch {
+			if topic := topics[e.partition().Topic]; e.err == nil {
+				topic.Partitions[e.index].Uploads = e.log.Uploads
+				if topic.Covered && e.log.Stable < e.end {
+					e.err = errors.New("a transaction is open")
+				}
+			}
+		}
+	}, func(int) {})
+	return err
+}
+
+// dropDeleted leaves out the topics that were deleted before their records were saved.
+func dropDeleted(m *manifest.Manifest, i *image.Image) {
+	m.Topics = slices.DeleteFunc(m.Topics, func(t manifest.Topic) bool {
+		gone := i.TopicByID(image.TopicID(t.ID)) == nil &&
+			slices.ContainsFunc(t.Partitions, func(p manifest.Partition) bool { return p.Unsaved != "" })
+		if gone {
+			m.Deleted = append(m.Deleted, t.ID)
+		}
+		return gone
+	})
 }
 
 // topicOf returns a topic without its partitions.
@@ -131,7 +197,7 @@ func (n *Node) topicOf(i *image.Image, topic *image.Topic) manifest.Topic {
 	layers := n.Env.Layers(i, topic)
 	kept := manifest.Topic{
 		Name: topic.Name, ID: manifest.TopicID(topic.ID), Configs: maps.Clone(topic.Configs),
-		Tiered: kafkaconfig.IsTiered(topic.Configs), Inherited: manifest.Configs{},
+		Tiered: kafkaconfig.IsTiered(topic.Configs), Covered: n.covers(i, topic), Inherited: manifest.Configs{},
 	}
 	delete(kept.Configs, kafkaconfig.RemoteRestored)
 	for _, p := range topic.Partitions {
@@ -139,38 +205,10 @@ func (n *Node) topicOf(i *image.Image, topic *image.Topic) manifest.Topic {
 	}
 	for _, name := range retaining {
 		local := name == kafkaconfig.LocalRetentionBytes || name == kafkaconfig.LocalRetentionMillis
-		if _, own := topic.Configs[name]; !own && (kept.Tiered || !local) {
+		compaction := name == kafkaconfig.DeleteRetention || name == kafkaconfig.MinCompactionLag
+		if _, own := topic.Configs[name]; !own && (kept.Tiered || !local) && (kept.Covered || !compaction) {
 			kept.Inherited[name] = layers.TopicValue(name)
 		}
 	}
 	return kept
-}
-
-// List reads all backups, whoever owns them.
-func (n *Node) List(ctx context.Context) (*Listing, error) {
-	listing := &Listing{Bucket: n.Store.String(), Backups: []Summary{}}
-	claim, err := n.Store.place.Look(ctx)
-	if errors.Is(err, archive.ErrEmpty) {
-		return listing, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	all, err := n.Store.list(ctx, claim)
-	if err != nil {
-		return nil, err
-	}
-	for _, one := range all { // not at once: each may be large
-		m, err := n.Store.open(ctx, one)
-		switch {
-		case err == nil:
-			listing.Backups = append(listing.Backups, summaryOf(one, m))
-		case errors.Is(err, manifest.ErrDamaged) || errors.Is(err, manifest.ErrNewer):
-			listing.Backups = append(listing.Backups,
-				Summary{Name: one.name.String(), Bytes: one.Bytes, Problem: err.Error()})
-		case !errors.Is(err, bucket.ErrMissing):
-			return nil, err
-		}
-	}
-	return listing, nil
 }

@@ -3,6 +3,7 @@ package jobs
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -25,15 +26,25 @@ type placed struct {
 	topic string
 }
 
+// errHasMembers says why a group takes no positions.
+var errHasMembers = errors.New("it has members already")
+
+func (r *restore) commitConsumerGroups(ctx context.Context) error { return r.commitAll(ctx, false) }
+
+func (r *restore) commitShareGroups(ctx context.Context) error { return r.commitAll(ctx, true) }
+
 // commitAll gives the groups their positions. A position beyond what came back moves to the end of that: new
 // records get the offsets of the lost ones, and the group must not skip them.
-func (r *restore) commitAll(ctx context.Context) error {
-	groups, topics := r.backup.Groups, map[manifest.TopicID]*Topic{}
+func (r *restore) commitAll(ctx context.Context, share bool) error {
+	groups := slices.DeleteFunc(slices.Clone(r.backup.Groups), func(g manifest.Group) bool {
+		return g.Share != share
+	})
+	topics := map[manifest.TopicID]*Topic{}
 	for _, one := range r.report.Topics {
-		topics[one.ID] = one
+		topics[one.source.ID] = one
 	}
 	var moved atomic.Int64
-	refusals, done := make([]error, len(groups)), r.counter("setting positions of groups", len(groups))
+	refusals, done := make([]error, len(groups)), r.tell.counter("setting positions of groups", len(groups))
 	err := each(ctx, len(groups), func(ctx context.Context, i int) error {
 		positions, changed := clamped(groups[i].Positions, topics)
 		moved.Add(int64(changed))
@@ -92,7 +103,10 @@ func (r *restore) commit(ctx context.Context, group *manifest.Group, batch []pla
 			return nil, nil
 		case protocol.UnknownMemberID, protocol.NonEmptyGroup, protocol.IllegalGeneration,
 			protocol.RebalanceInProgress, protocol.StaleMemberEpoch:
-			return nil, fmt.Errorf("it has members already, so stop them first: %w", err)
+			if !r.succeeds { // the group may be at work on other topics
+				return errHasMembers, nil
+			}
+			return nil, fmt.Errorf("%w, so stop them first: %w", errHasMembers, err)
 		case protocol.InvalidGroupID, protocol.GroupIDNotFound, protocol.OffsetMetadataTooLarge,
 			protocol.InvalidCommitOffsetSize, protocol.UnsupportedVersion:
 			return err, nil

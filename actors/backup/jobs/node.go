@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/chronik-go/chronik/actors/backup/chunks"
 	"github.com/chronik-go/chronik/actors/interbroker"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
@@ -20,11 +22,12 @@ import (
 
 // Bounds of jobs; the package comment says what happens at them.
 const (
-	atOnce     = 16
-	perRequest = 2000
-	askTime    = 2 * time.Second
-	bucketTime = 10 * time.Second
-	stallTime  = 2 * time.Minute
+	atOnce       = 16
+	perRequest   = 2000
+	askTime      = 2 * time.Second
+	readsAtOnce  = 4
+	transferTime = 10 * time.Minute
+	stallTime    = 2 * time.Minute
 
 	requestTime = 10 * time.Second
 	leastPause  = 10 * time.Millisecond
@@ -33,8 +36,11 @@ const (
 
 // Node is what jobs work with. Any goroutine may use it.
 type Node struct {
-	Env   *request.Env
-	Store *Store
+	Env    *request.Env
+	Store  *Store
+	Chunks *chunks.Leader
+	Link   func(node int32) kit.Address // the link to another node; nil in a cluster of one
+	Topics string                       // remote.backup_topics
 }
 
 // Progress is told what a job does, and how many of how many things are done; total is 0 if it does not
@@ -115,8 +121,13 @@ func errorOf(code int16) error {
 // each calls a function for the numbers from 0 to count, atOnce at a time, and ends at the first error. A
 // panic becomes an error: on a goroutine of its own it would end the process.
 func each(ctx context.Context, count int, do func(ctx context.Context, i int) error) error {
+	return eachOf(ctx, count, atOnce, do)
+}
+
+// eachOf is each with another limit.
+func eachOf(ctx context.Context, count, limit int, do func(ctx context.Context, i int) error) error {
 	group, within := errgroup.WithContext(ctx)
-	group.SetLimit(atOnce)
+	group.SetLimit(limit)
 	for i := 0; i < count && within.Err() == nil; i++ {
 		group.Go(func() (err error) {
 			defer func() {
@@ -131,6 +142,23 @@ func each(ctx context.Context, count int, do func(ctx context.Context, i int) er
 		return err
 	}
 	return ctx.Err()
+}
+
+// inOrder runs steps until one fails.
+func inOrder(ctx context.Context, steps ...func(context.Context) error) error {
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// counter begins a step and returns what counts one of its things as done.
+func (tell Progress) counter(step string, total int) func() {
+	var done atomic.Int64
+	tell(step, 0, total)
+	return func() { tell(step, int(done.Add(1)), total) }
 }
 
 // patience paces the repetitions of something that may succeed later.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/backup/chunks"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
@@ -23,7 +24,8 @@ type extent struct {
 	topic      *image.Topic
 	index      int32
 	start, end int64
-	err        error // why they are not known
+	log        *chunks.Log // nil until describeAt has an answer
+	err        error       // why the last question has no answer
 }
 
 var errNotAnswered = errors.New("its leader has not answered")
@@ -39,15 +41,16 @@ func extentsOf(topics []*image.Topic) []*extent {
 	return all
 }
 
-// measure asks for the offsets of partitions until all have answered, or none has for some time. It returns
-// those that have not.
-func (n *Node) measure(ctx context.Context, all []*extent, limit time.Duration, tell func(done int),
+// askLeaders asks the leaders of partitions until all have answered, or none has for some time. It returns
+// the partitions without an answer.
+func (n *Node) askLeaders(ctx context.Context, all []*extent, limit time.Duration,
+	ask func(ctx context.Context, leader int32, batch []*extent), tell func(done int),
 ) (left []*extent, err error) {
 	left, wait := slices.Clone(all), patience{limit: limit}
 	for {
 		leaders, batches := n.byLeader(left)
 		err := each(ctx, len(batches), func(ctx context.Context, i int) error {
-			n.measureAt(ctx, leaders[i], batches[i])
+			ask(ctx, leaders[i], batches[i])
 			return nil
 		})
 		before := len(left)

@@ -24,7 +24,8 @@ type planner struct {
 	backup  *manifest.Manifest // empty if there is none
 	object  string             // of the backup, or None
 	older   bool               // it was chosen although there are newer ones
-	folders []archive.TopicFolder
+	owner   uint32             // of the bucket when the backup was written; 0 if there is none
+	folders []folder
 	image   *image.Image // of this cluster
 	nodes   int
 	layers  kafkaconfig.Layers // of this cluster, with the defaults of the backup
@@ -34,8 +35,7 @@ type planner struct {
 
 // topics returns the topics by name, and notes about them.
 func (p *planner) topics() (topics []*Topic, notes []string) {
-	p.about = map[string][]string{}
-	folders, deleted := map[manifest.TopicID]archive.TopicFolder{}, map[manifest.TopicID]bool{}
+	folders, deleted := map[manifest.TopicID]folder{}, map[manifest.TopicID]bool{}
 	for _, one := range p.folders {
 		folders[one.ID] = one
 	}
@@ -51,6 +51,9 @@ func (p *planner) topics() (topics []*Topic, notes []string) {
 		if _, unknown := folders[one.ID]; !unknown || deleted[one.ID] || one.Partitions == 0 {
 			continue
 		}
+		if one.owner < p.owner { // it is older than the cluster that wrote the backup, and was no part of it
+			continue
+		}
 		if topic := p.late(one); topic != nil {
 			topics = append(topics, topic)
 		}
@@ -59,18 +62,29 @@ func (p *planner) topics() (topics []*Topic, notes []string) {
 	for _, one := range topics {
 		p.finish(one)
 	}
+	return topics, p.notes()
+}
+
+// notes returns what was said about topics.
+func (p *planner) notes() (notes []string) {
 	for _, sentence := range slices.Sorted(maps.Keys(p.about)) {
 		notes = append(notes, sentence+": "+named(p.about[sentence])+".")
 	}
-	return topics, notes
+	return notes
 }
 
-func (p *planner) say(topic, sentence string) { p.about[sentence] = append(p.about[sentence], topic) }
+func (p *planner) say(topic, sentence string) {
+	if p.about == nil {
+		p.about = map[string][]string{}
+	}
+	p.about[sentence] = append(p.about[sentence], topic)
+}
 
 // known returns a topic of the backup, which has so many partitions in the bucket.
 func (p *planner) known(was *manifest.Topic, inBucket int32) *Topic {
 	topic := &Topic{
 		Name: was.Name, ID: was.ID, Copies: was.Copies, Tiered: was.Tiered, InBackup: true, was: was,
+		Covered: was.Covered, source: folder{TopicFolder: archive.TopicFolder{Name: was.Name, ID: was.ID}},
 		Partitions: make([]Partition, max(len(was.Partitions), int(inBucket))), configs: manifest.Configs{},
 	}
 	for name, value := range was.Configs {
@@ -98,7 +112,7 @@ func (p *planner) known(was *manifest.Topic, inBucket int32) *Topic {
 }
 
 // late returns a topic that was made after the backup, nil if it cannot come back.
-func (p *planner) late(folder archive.TopicFolder) *Topic {
+func (p *planner) late(folder folder) *Topic {
 	name := folder.Name
 	if cut, is := strings.CutSuffix(name, cutMark); is {
 		name = cut + cutEnding // it has the same folder
@@ -111,7 +125,7 @@ func (p *planner) late(folder archive.TopicFolder) *Topic {
 	topic := &Topic{
 		Name: name, ID: folder.ID, Tiered: true, Partitions: make([]Partition, folder.Partitions),
 		Copies:  min(int(p.layers.BrokerInt(kafkaconfig.DefaultReplicationFactor)), p.nodes),
-		configs: manifest.Configs{},
+		configs: manifest.Configs{}, source: folder,
 	}
 	p.keepAll(topic)
 	return topic
@@ -126,7 +140,7 @@ func (p *planner) keepAll(topic *Topic) {
 
 // distinct chooses among topics that had the same name, one after the other. The one that was made after the
 // backup is the newer one and wins, unless an older backup was asked for: that is how to get back a deleted
-// topic. The bucket does not say which of two later ones is newer.
+// topic. Among several later ones the newest wins.
 func (p *planner) distinct(topics []*Topic) []*Topic {
 	rank := func(t *Topic) int {
 		switch {
@@ -137,14 +151,16 @@ func (p *planner) distinct(topics []*Topic) []*Topic {
 		}
 		return 2
 	}
-	slices.SortStableFunc(topics, func(a, b *Topic) int { return cmp.Compare(rank(a), rank(b)) })
+	slices.SortStableFunc(topics, func(a, b *Topic) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), b.source.compareAge(a.source))
+	})
 	taken := map[string]bool{}
 	topics = slices.DeleteFunc(topics, func(one *Topic) bool {
 		key := strings.ReplaceAll(one.Name, ".", "_") // such names collide
 		lost := taken[key]
 		if taken[key] = true; lost {
 			p.say(one.Name+" with the id "+image.TopicID(one.ID).String(), "These topics are left out, and their "+
-				"records will be removed from the bucket, because another topic has had the name before or since")
+				"records stay in the bucket, because another topic has had the name before or since")
 		}
 		return lost
 	})
@@ -169,52 +185,25 @@ func (p *planner) finish(topic *Topic) {
 	}
 	if topic.Tiered {
 		topic.configs[kafkaconfig.RemoteStorage], topic.configs[kafkaconfig.RemoteRestored] = "true", p.object
-	} else {
-		p.say(topic.Name, "These topics had no tiered storage, and come back empty")
+	}
+	if topic.Covered {
+		topic.configs[kafkaconfig.RestorePending] = pendingRestore{backup: p.object, topic: topic.ID}.String()
+		if problem := unsavedOf(topic.was); problem != "" {
+			p.say(problem, "The backup is not complete")
+		}
+	} else if !topic.Tiered {
+		p.say(topic.Name, "These topics were neither tiered nor covered by the backup, and come back empty")
 	}
 }
 
 // named lists names in a sentence.
-func named(names []string) string {
-	text := strings.Join(names[:min(len(names), mostNamed)], ", ")
-	if more := len(names) - mostNamed; more > 0 {
+func named(names []string) string { return listed(names, ", ") }
+
+// listed joins the first texts, and counts the others.
+func listed(texts []string, separator string) string {
+	text := strings.Join(texts[:min(len(texts), mostNamed)], separator)
+	if more := len(texts) - mostNamed; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text
-}
-
-// partitionOf returns which offsets of a partition come back. Uploaded is what the bucket has, with ascending
-// ends. Live is what the restored partition says, nil before there is one; it may have got new records, lost
-// old ones to retention, or found less than the names in the bucket promise.
-func partitionOf(topic *Topic, index int32, uploaded []Range, live *extent) Partition {
-	was := topic.was.Partition(index)
-	p := Partition{Partition: index, Missing: []Range{}}
-	if was.End != manifest.Unknown {
-		p.BackupEnd = &was.End
-	}
-	if topic.Tiered {
-		p.Start, p.End = was.Start, was.Start
-	}
-	if first := slices.IndexFunc(uploaded, func(one Range) bool { return one.End > was.Start }); first >= 0 {
-		p.Start, p.End = max(was.Start, uploaded[first].Start), uploaded[len(uploaded)-1].End
-	}
-	known := max(was.End, p.End)
-	if live != nil {
-		p.Start, p.End = live.start, max(live.start, min(p.End, live.end))
-	}
-	next := was.Start
-	for _, one := range uploaded {
-		start, end := max(one.Start, p.Start), min(one.End, p.End)
-		if start >= end {
-			continue
-		}
-		if start > next {
-			p.Missing = append(p.Missing, Range{next, start})
-		}
-		next = max(next, end)
-	}
-	if known > next {
-		p.Missing = append(p.Missing, Range{next, known})
-	}
-	return p
 }

@@ -5,7 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"sync/atomic"
+	"sync"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/backup/manifest"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
@@ -17,33 +18,57 @@ import (
 
 // Wish says how to restore.
 type Wish struct {
-	From   string // URL of the bucket, which has to be that of this node
-	Backup string // a name, None, or "" for the newest
-	DryRun bool   // only plan
+	From         string // URL of the bucket, which has to be that of this node; may be empty with Topics
+	Backup       string // a name, None, or "" for the newest
+	DryRun       bool   // only plan
+	AllowMissing bool   // go on without the records of objects that cannot be used
+
+	Topics []string  // restore only these, into a running cluster
+	As     string    // the new name of the one topic; "": its old one
+	Until  time.Time // leave out later records of Topics; zero: none
 }
 
 // restore is one attempt.
 type restore struct {
 	*Node
-	asked  Wish
-	tell   Progress
-	claim  archive.Claim
-	backup *manifest.Manifest // empty if none is used
-	report *Report
+	asked    Wish
+	succeeds bool // this cluster takes the place of the owner of the bucket
+	tell     Progress
+	claim    archive.Claim
+	backup   *manifest.Manifest // empty if none is used
+	report   *Report
+
+	inventories []*inventory // of all partitions of the report, in their order
+	cuts        sync.Map     // the results of firstLater, since backups share most of their objects
 }
 
-// Restore makes this cluster the successor of the one that owns the bucket, or goes on with that. After a
-// restore that is complete it only returns the report of that.
-func (n *Node) Restore(ctx context.Context, asked Wish, tell Progress) (*Report, error) {
-	if err := n.checkURL(asked.From); err != nil {
-		return nil, err
+func (n *Node) newRestore(ctx context.Context, asked Wish, tell Progress) (*restore, error) {
+	if name, is := manifest.ParseName(asked.Backup); is {
+		asked.Backup = name.String()
 	}
+	asked.Until = asked.Until.Truncate(time.Millisecond)
 	claim, err := n.Store.place.Look(ctx)
+	report := &Report{Bucket: n.Store.String(), Notes: []string{}}
+	return &restore{Node: n, asked: asked, tell: tell, claim: claim, report: report}, err
+}
+
+// Restore brings single topics back, or makes this cluster the successor of the one that owns the bucket. It
+// goes on with a restore that was interrupted. A cluster that is restored only returns the report of that.
+func (n *Node) Restore(ctx context.Context, asked Wish, tell Progress) (*Report, error) {
+	if asked.From != "" {
+		if err := n.checkURL(asked.From); err != nil {
+			return nil, err
+		}
+	}
+	r, err := n.newRestore(ctx, asked, tell)
 	if err != nil {
 		return nil, err
 	}
-	r := &restore{Node: n, asked: asked, tell: tell, claim: claim}
-	r.report = &Report{State: Interrupted, Bucket: n.Store.String()}
+	if len(asked.Topics) > 0 {
+		return r.restoreTopics(ctx)
+	}
+	claim := r.claim
+	r.succeeds, r.report.State = true, Interrupted
 	switch ours := claim.Cluster == n.Env.Image().ClusterID(); {
 	case ours && claim.Settled:
 		return r.earlier(ctx)
@@ -54,7 +79,7 @@ func (n *Node) Restore(ctx context.Context, asked Wish, tell Progress) (*Report,
 		return nil, err
 	}
 	if asked.DryRun {
-		return r.report, r.survey(ctx, nil)
+		return r.report, nil
 	}
 	if err := r.run(ctx); err != nil {
 		return nil, fmt.Errorf("%w. The restore is not complete; repeat the command to go on with it", err)
@@ -89,15 +114,8 @@ func (r *restore) run(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, step := range []func(context.Context) error{
-		r.skipProducerIDs, r.restoreAccess, r.createTopics, r.restoreConfigs, r.awaitPartitions, r.commitAll,
-		r.settle,
-	} {
-		if err := step(ctx); err != nil {
-			return err
-		}
-	}
-	return nil
+	return inOrder(ctx, r.recordChoice, r.skipProducerIDs, r.restoreAccess, r.createTopics, r.restoreConfigs,
+		r.loadRecords, r.openTopics, r.awaitPartitions, r.commitConsumerGroups, r.commitShareGroups, r.settle)
 }
 
 func (r *restore) restoreAccess(ctx context.Context) error {
@@ -116,7 +134,7 @@ func (r *restore) restoreConfigs(ctx context.Context) error {
 
 func (r *restore) createTopics(ctx context.Context) error {
 	topics := r.report.Topics
-	done := r.counter("creating topics", len(topics))
+	done := r.tell.counter("creating topics", len(topics))
 	return each(ctx, len(topics), func(ctx context.Context, i int) error {
 		defer done()
 		if err := r.createTopic(ctx, topics[i]); err != nil {
@@ -180,9 +198,12 @@ func (r *restore) awaitPartitions(ctx context.Context) error {
 		}
 		all = append(all, extentsOf([]*image.Topic{topic})[:len(one.Partitions)]...)
 	}
-	left, err := r.measure(ctx, all, stallTime, func(done int) {
+	left, err := r.askLeaders(ctx, all, stallTime, r.measureAt, func(done int) {
 		r.tell("waiting for partitions", done, len(all))
 	})
+	if err == nil && len(left) == 0 {
+		left, err = r.askLeaders(ctx, all, stallTime, r.describeAt, func(int) {})
+	}
 	if err != nil {
 		return err
 	}
@@ -190,7 +211,8 @@ func (r *restore) awaitPartitions(ctx context.Context) error {
 		return fmt.Errorf("%d partitions are not ready, and the logs of their leaders say why; the first is "+
 			"%s-%d: %w", len(left), left[0].topic.Name, left[0].index, left[0].err)
 	}
-	return r.survey(ctx, all)
+	r.summarize(all)
+	return nil
 }
 
 // settle keeps the report and ends the restore. Of two attempts that come this far, the report of the first
@@ -220,7 +242,7 @@ func (r *restore) reportObject() string {
 func (r *restore) earlier(ctx context.Context) (*Report, error) {
 	if r.claim.Owner == 1 {
 		return nil, fmt.Errorf("%s has never belonged to another cluster than this one, so there is nothing to "+
-			"restore; a restore needs a new cluster with the remote.url of the old one", r.Store)
+			"restore; a restore needs a new cluster with the remote.url of the old one, or --topic", r.Store)
 	}
 	text, err := r.Store.place.Bucket().Read(ctx, r.reportObject(), manifest.MostBytes)
 	report := new(Report)
@@ -238,11 +260,4 @@ func (r *restore) earlier(ctx context.Context) (*Report, error) {
 // note adds a sentence to the report. It is not for the goroutines of each.
 func (r *restore) note(format string, values ...any) {
 	r.report.Notes = append(r.report.Notes, fmt.Sprintf(format, values...))
-}
-
-// counter begins a step and returns what counts one of its things as done.
-func (r *restore) counter(step string, total int) func() {
-	var done atomic.Int64
-	r.tell(step, 0, total)
-	return func() { r.tell(step, int(done.Add(1)), total) }
 }

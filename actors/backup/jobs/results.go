@@ -1,6 +1,8 @@
 package jobs
 
 import (
+	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/backup/manifest"
@@ -22,6 +24,13 @@ type Summary struct {
 	ACLs       int `json:"acls"`
 	Quotas     int `json:"quotas"`
 
+	Covered      int       `json:"covered_topics"`         // whose records the backup or tiered storage has
+	Uncovered    []string  `json:"uncovered_topics"`       // which would come back empty
+	NewestRecord time.Time `json:"newest_record,omitzero"` // the largest timestamp in the covered topics
+	RecordBytes  int64     `json:"record_bytes"`           // in its chunks, which it shares with other backups
+	// Unsaved has a sentence for each topic whose newest records the backup should have, and lacks.
+	Unsaved []string `json:"unsaved,omitempty"`
+
 	// These did not answer, and have the values of the backup before, if that had any.
 	CarriedPartitions int  `json:"carried_partitions,omitempty"`
 	CarriedGroups     int  `json:"carried_groups,omitempty"`
@@ -42,7 +51,11 @@ func summaryOf(one stored, m *manifest.Manifest) Summary {
 		if m.Topics[i].Tiered {
 			s.Tiered++
 		}
+		if problem := unsavedOf(&m.Topics[i]); problem != "" {
+			s.Unsaved = append(s.Unsaved, problem)
+		}
 		for _, p := range m.Topics[i].Partitions {
+			s.RecordBytes += p.Records.Bytes()
 			if s.Partitions++; p.Carried {
 				s.CarriedPartitions++
 			}
@@ -53,7 +66,29 @@ func summaryOf(one stored, m *manifest.Manifest) Summary {
 			s.CarriedGroups++
 		}
 	}
+	covered, uncovered := coverageOf(m)
+	s.Covered, s.Uncovered = len(covered), uncovered
+	for _, topic := range covered {
+		if topic.NewestRecord.After(s.NewestRecord) {
+			s.NewestRecord = topic.NewestRecord
+		}
+	}
 	return s
+}
+
+// unsavedOf says which partitions of a topic could not be saved, and why; "" if all were.
+func unsavedOf(topic *manifest.Topic) string {
+	var names []string
+	reason := ""
+	for index, p := range topic.Partitions {
+		if p.Unsaved != "" {
+			names, reason = append(names, fmt.Sprintf("%s-%d", topic.Name, index)), cmp.Or(reason, p.Unsaved)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("the newest records of %s were not saved: %s", named(names), reason)
 }
 
 // Written is the result of a backup.
@@ -61,6 +96,14 @@ type Written struct {
 	Bucket string `json:"bucket"`
 	Summary
 	NotPruned string `json:"not_pruned,omitempty"` // why old backups were not removed
+
+	Coverage      []TopicCoverage `json:"coverage"`
+	UploadedBytes int64           `json:"uploaded_bytes"` // of records, for this backup
+}
+
+func (s *Store) writtenOf(one stored, m *manifest.Manifest) *Written {
+	covered, _ := coverageOf(m)
+	return &Written{Bucket: s.String(), Summary: summaryOf(one, m), Coverage: covered}
 }
 
 // Listing is the backups of a bucket, from new to old.
@@ -75,6 +118,7 @@ const (
 	Interrupted = "interrupted" // one was begun, and this is the plan to finish it
 	Restored    = "restored"
 	Earlier     = "restored earlier" // nothing was left to do, and this is the report of that time
+	Verified    = "verified"         // it was rehearsed, and nothing is changed
 )
 
 // Report says what a restore will do, or has done.
@@ -85,6 +129,10 @@ type Report struct {
 	Backup *Summary `json:"backup"`                   // null: there is none
 	Topics []*Topic `json:"topics"`
 	Notes  []string `json:"notes"` // sentences about what does not come back as it was
+
+	Problems  []string `json:"problems,omitempty"`   // records that the bucket should have, and why they cannot be used
+	Ignored   []string `json:"ignored,omitempty"`    // segments without an index; they stay in the bucket
+	ReadBytes int64    `json:"read_bytes,omitempty"` // of records, by a verification
 }
 
 // Topic is a topic that comes back.
@@ -92,10 +140,13 @@ type Topic struct {
 	Name       string           `json:"name"`
 	ID         manifest.TopicID `json:"id"`
 	Copies     int              `json:"copies"`
-	Tiered     bool             `json:"tiered"`    // else it comes back empty
-	InBackup   bool             `json:"in_backup"` // else it was made afterwards, and its configs are unknown
+	Tiered     bool             `json:"tiered"`
+	Covered    bool             `json:"covered"`          // by the backup; a topic that is neither comes back empty
+	Backup     string           `json:"backup,omitempty"` // that a single topic is restored from
+	InBackup   bool             `json:"in_backup"`        // else it was made afterwards, and its configs are unknown
 	Partitions []Partition      `json:"partitions"`
 
+	source  folder // its name and id in the bucket
 	configs manifest.Configs
 	was     *manifest.Topic // nil unless InBackup
 }
@@ -108,12 +159,6 @@ type Partition struct {
 	End       int64   `json:"end"`        // the offset that the first new record gets
 	BackupEnd *int64  `json:"backup_end"` // null: the backup does not know
 	Missing   []Range `json:"missing"`    // known to have existed: before Start, in gaps, and after End
-}
-
-// Range is the offsets from Start up to, and without, End.
-type Range struct {
-	Start int64 `json:"start"`
-	End   int64 `json:"end"`
 }
 
 // Counts returns how many offsets come back, and how many do not.

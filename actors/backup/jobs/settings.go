@@ -78,7 +78,7 @@ type change struct {
 
 // apply makes changes in any order, and repeats those that may succeed later.
 func (r *restore) apply(ctx context.Context, step string, changes []change) error {
-	refusals, done := make([]error, len(changes)), r.counter(step, len(changes))
+	refusals, done := make([]error, len(changes)), r.tell.counter(step, len(changes))
 	err := each(ctx, len(changes), func(ctx context.Context, i int) error {
 		defer done()
 		err := r.insist(ctx, changes[i].request)

@@ -18,18 +18,19 @@ import (
 // None stands for the name of a backup in a restore that uses none.
 const None = "none"
 
-const (
-	// putAttempts bounds how often a backup gets another name because a node has taken the one before.
-	putAttempts = 5
-	// mostStarts bounds the backups whose start offsets are kept in memory. A cluster is restored from one.
-	mostStarts = 4
-)
+// mostStarts bounds the backups whose start offsets are kept in memory. A cluster is restored from one.
+const mostStarts = 4
+
+// errOvertaken says that another node has written a backup since this one began.
+var errOvertaken = errors.New("other nodes write backups at the same time")
 
 // Store is the backups in a bucket. Any goroutine may use it.
 type Store struct {
 	place *archive.Place
 
-	times sync.Map // manifest.Name → time.Time, of the backups that were there at the last pruning
+	// These cache what was read of the backups in the last listing.
+	times      sync.Map // stored → time.Time
+	references sync.Map // stored → *references
 
 	reading chan struct{} // holds one while starts is used; unlike with a mutex, a wait can be called off
 	starts  map[string]map[manifest.TopicID]*manifest.Topic
@@ -64,6 +65,13 @@ func (s *Store) list(ctx context.Context, claim archive.Claim) ([]stored, error)
 		}
 	}
 	slices.SortFunc(all, func(a, b stored) int { return b.name.Compare(a.name) })
+	for _, cache := range []*sync.Map{&s.times, &s.references} {
+		for one := range cache.Range {
+			if !slices.Contains(all, one.(stored)) {
+				cache.Delete(one)
+			}
+		}
+	}
 	return all, nil
 }
 
@@ -107,76 +115,71 @@ func (s *Store) newest(ctx context.Context, all []stored,
 	return stored{}, nil, skipped, nil
 }
 
-// put stores a backup under the next name and reads it back. It returns all backups, the new one first.
-func (s *Store) put(ctx context.Context, data []byte) (all []stored, err error) {
-	for range putAttempts {
-		claim, err := s.claim(ctx)
-		if err == nil {
-			all, err = s.list(ctx, claim)
-		}
-		if err != nil {
-			return nil, err
-		}
-		name := manifest.Name{Owner: claim.Owner, Sequence: 1}
-		for _, one := range all {
-			name.Sequence = max(name.Sequence, one.name.Sequence+1)
-		}
-		object := bucket.Object{Name: objectOf(claim, name), Bytes: int64(len(data))}
-		err = s.place.Bucket().Put(ctx, object.Name, bucket.BodyOf(data))
-		if errors.Is(err, bucket.ErrExists) {
-			continue
-		}
-		if err == nil {
-			_, err = s.read(ctx, object.Name)
-		}
-		return slices.Insert(all, 0, stored{object, name}), err
+// nextName returns the name of the backup that follows all.
+func nextName(claim archive.Claim, all []stored) manifest.Name {
+	name := manifest.Name{Owner: claim.Owner, Sequence: 1}
+	for _, one := range all {
+		name.Sequence = max(name.Sequence, one.name.Sequence+1)
 	}
-	return nil, fmt.Errorf("write a backup to %s: its name was taken %d times", s, putAttempts)
+	return name
+}
+
+// checkNext returns all backups, or errOvertaken if a name is no longer the next one.
+func (s *Store) checkNext(ctx context.Context, name manifest.Name) ([]stored, error) {
+	claim, err := s.claim(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.list(ctx, claim)
+	if err == nil && nextName(claim, all) != name {
+		err = errOvertaken
+	}
+	return all, err
+}
+
+// put stores a backup and reads it back.
+func (s *Store) put(ctx context.Context, claim archive.Claim, name manifest.Name, m *manifest.Manifest,
+) (stored, error) {
+	data, err := manifest.Encode(m)
+	if err != nil {
+		return stored{}, err
+	}
+	one := stored{bucket.Object{Name: objectOf(claim, name), Bytes: int64(len(data))}, name}
+	switch err = s.place.Bucket().Put(ctx, one.Name, bucket.BodyOf(data)); {
+	case errors.Is(err, bucket.ErrExists):
+		err = errOvertaken
+	case err == nil:
+		_, err = s.read(ctx, one.Name)
+	}
+	return one, err
 }
 
 // claim makes sure that this cluster may write backups. One of a cluster that is half restored would become
 // the newest, and lack what has not come back yet.
 func (s *Store) claim(ctx context.Context) (archive.Claim, error) {
-	claim, err := s.place.Claim(ctx)
+	return s.settled(s.place.Claim(ctx))
+}
+
+// settled passes a claim on, and refuses that of a cluster whose restore is not complete.
+func (s *Store) settled(claim archive.Claim, err error) (archive.Claim, error) {
 	if err == nil && !claim.Settled {
-		err = fmt.Errorf("the restore from %s is not complete; if it does not run any more, repeat "+
-			"chronik-server restore", s)
+		err = s.errUnsettled()
 	}
 	return claim, err
 }
 
-// prune removes the backups that are spare, except for the objects that are needed.
-func (s *Store) prune(ctx context.Context, all []stored, needed map[string]bool) error {
-	if len(all) <= manifest.KeptNewest {
-		return nil
-	}
-	dated, objects := make([]manifest.Dated, len(all)), map[manifest.Name]string{}
-	for i, one := range all {
-		when, err := s.timeOf(ctx, one)
-		if err != nil {
-			return err
-		}
-		dated[i], objects[one.name] = manifest.Dated{Name: one.name, Time: when}, one.Name
-	}
-	for name := range s.times.Range {
-		if objects[name.(manifest.Name)] == "" {
-			s.times.Delete(name)
-		}
-	}
-	for _, name := range manifest.Spare(dated) {
-		if needed[objects[name]] {
-			continue
-		}
-		if err := s.place.Bucket().Remove(ctx, objects[name]); err != nil {
-			return err
-		}
-	}
-	return nil
+func (s *Store) errUnsettled() error {
+	return fmt.Errorf("the restore from %s is not complete; if it does not run any more, repeat "+
+		"chronik-server restore", s)
+}
+
+func (s *Store) errNoBackup(name string) error {
+	return fmt.Errorf("%s has no backup %q; chronik-server backup --list shows what it has", s, name)
 }
 
 // timeOf returns when a backup was made, zero if it has no header.
 func (s *Store) timeOf(ctx context.Context, one stored) (time.Time, error) {
-	if known, is := s.times.Load(one.name); is {
+	if known, is := s.times.Load(one); is {
 		return known.(time.Time), nil
 	}
 	if one.Bytes < manifest.HeaderBytes {
@@ -189,7 +192,7 @@ func (s *Store) timeOf(ctx context.Context, one stored) (time.Time, error) {
 	}
 	when, is := manifest.TimeOf(header)
 	if is {
-		s.times.Store(one.name, when)
+		s.times.Store(one, when)
 	}
 	return when, nil
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -16,8 +17,9 @@ import (
 )
 
 const (
-	magic   = "CHRKBACK"
-	version = 1
+	magic = "CHRKBACK"
+	// version is the newest format. A backup without records is written as version 1, which older programs read.
+	version = 2
 
 	atVersion, atTime, atLength, atChecksum = 8, 12, 20, 28
 	// HeaderBytes is how much of a backup TimeOf needs.
@@ -55,11 +57,19 @@ func Encode(m *Manifest) ([]byte, error) {
 			len(text), len(data), mostTextBytes, MostBytes)
 	}
 	copy(data, magic)
-	binary.BigEndian.PutUint32(data[atVersion:], version)
+	binary.BigEndian.PutUint32(data[atVersion:], m.version())
 	binary.BigEndian.PutUint64(data[atTime:], uint64(m.Time.UnixMilli()))
 	binary.BigEndian.PutUint64(data[atLength:], uint64(len(data)-HeaderBytes))
 	binary.BigEndian.PutUint32(data[atChecksum:], checksum(data))
 	return data, nil
+}
+
+// version returns the oldest format whose readers restore all of the backup.
+func (m *Manifest) version() uint32 {
+	if slices.ContainsFunc(m.Topics, func(t Topic) bool { return t.Covered }) {
+		return version
+	}
+	return 1
 }
 
 // Decode parses a backup. Errors wrap ErrDamaged or ErrNewer.
@@ -73,7 +83,7 @@ func Decode(data []byte) (*Manifest, error) {
 	if binary.BigEndian.Uint32(data[atChecksum:]) != checksum(data) {
 		return nil, fmt.Errorf("%w: its checksum is wrong", ErrDamaged)
 	}
-	if has := binary.BigEndian.Uint32(data[atVersion:]); has != version {
+	if has := binary.BigEndian.Uint32(data[atVersion:]); has < 1 || has > version {
 		return nil, fmt.Errorf("%w: its format is %d, and this one reads %d", ErrNewer, has, version)
 	}
 	m, err := unpack(data[HeaderBytes:])
@@ -128,6 +138,9 @@ func (m *Manifest) check() error {
 		for index, p := range t.Partitions {
 			if p.Start < 0 || p.End < p.Start && p.End != Unknown {
 				return fmt.Errorf("partition %s-%d goes from %d to %d", t.Name, index, p.Start, p.End)
+			}
+			if err := p.Records.check(); err != nil {
+				return fmt.Errorf("partition %s-%d: %w", t.Name, index, err)
 			}
 		}
 	}

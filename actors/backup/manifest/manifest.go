@@ -53,6 +53,7 @@ type Topic struct {
 	ID      TopicID `json:"id"`
 	Copies  int     `json:"copies"`
 	Tiered  bool    `json:"tiered,omitempty"`
+	Covered bool    `json:"covered,omitempty"` // the backup is meant to have its records
 	Configs Configs `json:"configs,omitempty"` // its own
 	// Inherited has the defaults that decided how long its records stayed. They may come from the configuration
 	// file of the nodes, which a new cluster need not have.
@@ -68,6 +69,11 @@ type Partition struct {
 	Start   int64 `json:"start"`
 	End     int64 `json:"end"`               // or Unknown
 	Carried bool  `json:"carried,omitempty"` // it did not answer: the offsets are those of the backup before
+
+	Uploads *Uploads `json:"uploads,omitempty"` // nil unless it is tiered
+	Records *Records `json:"records,omitempty"` // nil unless its topic is Covered
+	// Unsaved says why Records lacks the newest records, or is nil, although the topic is Covered.
+	Unsaved string `json:"unsaved,omitempty"`
 }
 
 // Credential is what checks the password of a user by one SCRAM mechanism.

@@ -47,8 +47,40 @@ func encoded(t testing.TB, m *Manifest) []byte {
 	return data
 }
 
-func TestABackupOfVersion1IsRead(t *testing.T) {
-	const file = "testdata/version-1.backup"
+func withRecords() *Manifest {
+	m := example()
+	m.Topics[0].Covered = true
+	m.Topics[0].Partitions[0] = Partition{
+		Start: 1, End: 30, Unsaved: "it has no leader", Uploads: &Uploads{Ranges: []Range{{0, 10}}, MaxTimestamp: 5},
+		Records: &Records{Start: 10, End: 20, Group: 7, Compacted: 12, Mapped: 13, Refreshed: m.Time, Chunks: []Chunk{{
+			ChunkID: ChunkID{Base: 9, End: 19, Owner: 2, Sequence: 3, Sum: "00112233445566778899aabbccddeeff"},
+			Bytes:   100, MaxTimestamp: 6, Last: Fingerprint{Offset: 18, CRC: 99},
+		}}},
+	}
+	return m
+}
+
+func TestOnlyABackupWithRecordsHasVersion2(t *testing.T) {
+	for want, m := range map[uint32]*Manifest{1: example(), 2: withRecords()} {
+		if got := binary.BigEndian.Uint32(encoded(t, m)[atVersion:]); got != want {
+			t.Errorf("got version %d, want %d", got, want)
+		}
+	}
+}
+
+func TestAChunkThatWouldNameAnotherObjectIsDamage(t *testing.T) {
+	m := withRecords()
+	m.Topics[0].Partitions[0].Records.Chunks[0].Sum = "/../../other"
+	if _, err := Decode(encoded(t, m)); !errors.Is(err, ErrDamaged) {
+		t.Errorf("got %v, want damage", err)
+	}
+}
+
+func TestABackupOfVersion1IsRead(t *testing.T) { isRead(t, "testdata/version-1.backup", example) }
+
+func TestABackupOfVersion2IsRead(t *testing.T) { isRead(t, "testdata/version-2.backup", withRecords) }
+
+func isRead(t *testing.T, file string, example func() *Manifest) {
 	if *write {
 		if err := os.WriteFile(file, encoded(t, example()), 0o644); err != nil {
 			t.Fatal(err)

@@ -18,6 +18,11 @@ const (
 // for that.
 func IsTiered(configs map[string]string) bool { return isTrue(configs[RemoteStorage]) }
 
+// Uploads reports whether a topic with these configs of its own copies new records to tiered storage.
+func Uploads(configs map[string]string) bool {
+	return IsTiered(configs) && !isTrue(configs[RemoteCopyDisable])
+}
+
 // BackupChoice returns what a topic with these configs of its own says about backups of its records, and
 // whether it says anything.
 func BackupChoice(configs map[string]string) (included, set bool) {

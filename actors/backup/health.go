@@ -1,0 +1,228 @@
+package backup
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/backup/jobs"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/raftactor/link"
+)
+
+// The package comment says what these are for.
+const (
+	tickTime      = time.Second
+	pollTime      = 5 * time.Second
+	probeTime     = 30 * time.Second
+	reprobeTime   = 3 * time.Second
+	startupTime   = 5 * time.Second
+	overdueFactor = 3
+	overdueMargin = time.Minute
+)
+
+// Health is what a node knows about the backups of its cluster and about the bucket. It is immutable.
+type Health struct {
+	Newest   *jobs.Written // nil if this node knows no backup
+	Problems []string      // a sentence for each, of all nodes
+}
+
+// nodeHealth is what a node answers, as JSON, to a call without a body.
+type nodeHealth struct {
+	Newest   string   // the name of the newest backup that it knows
+	Problems []string // those of that node alone
+}
+
+// monitor is the part of the actor's state that Health is made from.
+type monitor struct {
+	since    time.Time // the start of the actor, or the end of a restore
+	newest   *jobs.Written
+	writeErr error // of the last backup of this node, unless there has been a newer one
+
+	probing    bool
+	probed     time.Time // when the last probe ended; zero if one is due
+	probeErr   error
+	generation int // counts what has outdated a running probe
+
+	peers  map[int32]nodeHealth
+	polled map[int32]bool // the nodes whose answer is awaited
+}
+
+// NoBucket returns the problem of a node without a bucket in a cluster that uses one.
+func NoBucket(node int32) error {
+	return fmt.Errorf("node %d has no remote.url, so it neither uploads nor backs up records", node)
+}
+
+// WithoutBucket returns what answers other nodes in the place of the actor, on a node without a bucket.
+func WithoutBucket(node int32) kit.Address {
+	problem := NoBucket(node)
+	return kit.AddressFor("backup", func(message any) {
+		if m, is := message.(link.Incoming); is && len(m.Body) > 0 {
+			m.Refuse(problem)
+		} else if is {
+			answerHealth(m, nodeHealth{Problems: []string{problem.Error()}})
+		}
+	})
+}
+
+func answerHealth(m link.Incoming, health nodeHealth) {
+	body, err := json.Marshal(health)
+	m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: body, Err: err})
+}
+
+// peerNodes returns the other nodes, once all run a version that has this service.
+func (a *Actor) peerNodes() (nodes []int32) {
+	env := a.options.Node.Env
+	if i := env.Image(); a.options.Node.Link != nil && i.Reads(image.RecordBackupFormat) {
+		for _, broker := range i.Brokers() {
+			if broker.ID != env.NodeID {
+				nodes = append(nodes, broker.ID)
+			}
+		}
+	}
+	return nodes
+}
+
+// onTick asks the other nodes for their problems, and the bucket if that is due.
+func (a *Actor) onTick(c *kit.Context) {
+	m, nodes := &a.monitor, a.peerNodes()
+	maps.DeleteFunc(m.peers, func(node int32, _ nodeHealth) bool { return !slices.Contains(nodes, node) })
+	for _, node := range nodes {
+		if !m.polled[node] {
+			m.polled[node] = true
+			a.options.Node.Link(node).Tell(link.Call{
+				Node: node, Service: link.ServiceBackup, Timeout: pollTime, ReplyTo: c.Self(), Token: uint64(node),
+			})
+		}
+	}
+	a.maybeProbe(c)
+	a.publish(c)
+}
+
+// onReturned notes the problems of another node. That a node does not answer is in the status anyway.
+func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
+	node := int32(m.Token)
+	delete(a.monitor.polled, node)
+	delete(a.monitor.peers, node)
+	var health nodeHealth
+	if m.Err == nil && json.Unmarshal(m.Body, &health) == nil {
+		a.monitor.peers[node] = health
+	}
+	a.publish(c)
+}
+
+// announce tells the other nodes that there is a new backup, or that the bucket has become this cluster's.
+func (a *Actor) announce(c *kit.Context) {
+	for _, node := range a.peerNodes() {
+		a.options.Node.Link(node).Tell(link.Notice{Service: link.ServiceBackup})
+	}
+	a.monitor.writeErr, a.monitor.probeErr = nil, nil
+	a.onBucketChanged(c)
+}
+
+func (a *Actor) onBucketChanged(c *kit.Context) {
+	a.monitor.generation++
+	a.monitor.probed = time.Time{}
+	a.maybeProbe(c)
+}
+
+// maybeProbe reads the owner of the bucket and looks for a newer backup, if that is due.
+func (a *Actor) maybeProbe(c *kit.Context) {
+	m, node, pause := &a.monitor, a.options.Node, probeTime
+	elsewhere := ""
+	for _, peer := range m.peers {
+		elsewhere = max(elsewhere, peer.Newest)
+	}
+	if m.probeErr != nil || m.newest == nil && elsewhere != "" {
+		pause = reprobeTime
+	}
+	if m.probing || c.Now().Sub(m.probed).Abs() < pause || node.Env.Image().ClusterID() == "" {
+		return
+	}
+	m.probing = true
+	result := probed{generation: m.generation, newest: m.newest}
+	a.errands.Go(c, func(ctx context.Context) (err error) {
+		result.newest, err = node.Newest(ctx, result.newest)
+		if result.newest == nil && err == nil && elsewhere != "" {
+			err = fmt.Errorf("%s lacks backup %s, which another node sees: all nodes need the same bucket, and a "+
+				"folder has to be shared among them", node.Store, elsewhere)
+		}
+		return err
+	}, func(err error) any {
+		result.err = err
+		return result
+	})
+}
+
+func (a *Actor) onProbed(c *kit.Context, result probed) {
+	m := &a.monitor
+	if m.probing = false; result.generation != m.generation {
+		a.maybeProbe(c)
+		return
+	}
+	if result.newest != nil && result.newest != m.newest && !result.newest.Time.Before(m.since) {
+		m.writeErr = nil // another node has written one
+	}
+	m.newest, m.probeErr, m.probed = result.newest, result.err, c.Now()
+	a.publish(c)
+}
+
+// ownHealth returns the problems that other nodes cannot see by themselves.
+func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
+	m := &a.monitor
+	add := func(what string, err *error) {
+		if err != nil && *err != nil {
+			health.Problems = append(health.Problems,
+				fmt.Sprintf("node %d cannot %s: %v", a.options.Node.Env.NodeID, what, *err))
+		}
+	}
+	add("upload records", upload)
+	add("read records from the bucket", a.options.ReadProblem.Load())
+	if add("write a backup", &m.writeErr); m.writeErr == nil {
+		add("use the bucket", &m.probeErr)
+	}
+	if m.newest != nil {
+		if health.Newest = m.newest.Name; m.newest.NotPruned != "" {
+			err := errors.New(m.newest.NotPruned)
+			add("remove old backups", &err)
+		}
+	}
+	return health
+}
+
+// backupProblems says what is wrong with the newest backup. A node that has just started gives the schedule
+// time for its first one.
+func (a *Actor) backupProblems(now time.Time) (problems []string) {
+	m, interval := &a.monitor, a.options.Interval
+	running := now.Sub(m.since).Abs()
+	if m.newest == nil {
+		if m.probeErr == nil && (running >= startupTime || interval < 0 && !m.probed.IsZero()) {
+			problems = append(problems, fmt.Sprintf("%s has no backup; chronik-server backup writes one",
+				a.options.Node.Store))
+		}
+		return problems
+	}
+	for _, unsaved := range m.newest.Unsaved {
+		problems = append(problems, "the last backup is not complete: "+unsaved)
+	}
+	age := now.Sub(m.newest.Time)
+	if interval > 0 && running >= overdueMargin && (age-overdueMargin)/overdueFactor > interval {
+		problems = append(problems, fmt.Sprintf("the last backup is of %s, although one is due every %s",
+			m.newest.Time.Format(time.RFC3339), interval))
+	}
+	return problems
+}
+
+// publish leaves out why this node cannot upload, since its status has that as a field of its own.
+func (a *Actor) publish(c *kit.Context) {
+	problems := append(a.backupProblems(c.Now()), a.ownHealth(nil).Problems...)
+	for _, node := range slices.Sorted(maps.Keys(a.monitor.peers)) {
+		problems = append(problems, a.monitor.peers[node].Problems...)
+	}
+	a.options.Health.Store(&Health{Newest: a.monitor.newest, Problems: problems})
+}

@@ -1,0 +1,68 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+
+	"github.com/chronik-go/chronik/actors/backup/manifest"
+	"github.com/chronik-go/chronik/storage/archive"
+)
+
+// mostPartitions bounds the number of a partition that only the name of a folder tells: one stray folder must
+// not make a topic of millions.
+const mostPartitions = 100_000
+
+// folder is the folder of a topic in tiered storage.
+type folder struct {
+	archive.TopicFolder
+	// owner and group are the newest owner of the bucket and its newest Raft group that have uploaded there.
+	// They are 0 until dateFolders has found a segment.
+	owner, group uint32
+}
+
+// compareAge orders the folders of topics that had the same name from old to new. A cluster numbers its Raft
+// groups in the order of their creation, so no clock is needed.
+func (f folder) compareAge(other folder) int {
+	return cmp.Or(cmp.Compare(f.owner, other.owner), cmp.Compare(f.group, other.group))
+}
+
+// folders returns the topics that have a folder, with their numbers of partitions.
+func (r *restore) folders(ctx context.Context) ([]folder, error) {
+	b := r.Store.place.Bucket()
+	topics, err := archive.TopicNames(ctx, b, r.claim)
+	if err != nil {
+		return nil, err
+	}
+	all, done := make([]folder, len(topics)), r.tell.counter("listing topics", len(topics))
+	return all, each(ctx, len(all), func(ctx context.Context, i int) error {
+		defer done()
+		all[i].TopicFolder = topics[i]
+		names, err := b.Folders(ctx, archive.FolderOfTopic(r.claim.Root, all[i].Name, all[i].ID))
+		for _, name := range names {
+			if index, err := strconv.ParseUint(name, 10, 31); err == nil && index < mostPartitions {
+				all[i].Partitions = max(all[i].Partitions, int32(index)+1)
+			}
+		}
+		return err
+	})
+}
+
+// dateFolders finds the age of the folders, except for those of known topics.
+func (r *restore) dateFolders(ctx context.Context, all []folder, known map[manifest.TopicID]*manifest.Topic,
+) error {
+	return each(ctx, len(all), func(ctx context.Context, i int) error {
+		f := &all[i]
+		if known[f.ID] != nil {
+			return nil
+		}
+		objects, err := r.Store.place.Bucket().List(ctx, archive.FolderOfTopic(r.claim.Root, f.Name, f.ID))
+		for _, object := range objects {
+			id, _, ok := archive.Parse(object.Name)
+			if ok && f.compareAge(folder{owner: id.Owner, group: id.Group}) < 0 {
+				f.owner, f.group = id.Owner, id.Group
+			}
+		}
+		return err
+	})
+}

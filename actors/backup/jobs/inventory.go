@@ -1,0 +1,168 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/backup/chunks"
+	"github.com/chronik-go/chronik/actors/backup/manifest"
+	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+)
+
+// inventory is what the bucket has of one partition.
+type inventory struct {
+	topic *Topic
+	index int32
+	was   manifest.Partition // as the backup has it, less what is not wanted
+
+	segments, saved []Range         // the offsets that tiered storage and the backup have
+	sources         []chunks.Source // the objects with those offsets, by their start
+	problems        []string        // objects that should be there and cannot be used
+	ignored         []string        // objects of uploads that were not finished
+}
+
+func (v *inventory) String() string { return fmt.Sprintf("%s-%d", v.topic.source.Name, v.index) }
+
+// offsets returns which offsets come back. live is the restored partition, nil before there is one.
+func (v *inventory) offsets(live *extent) Partition {
+	available := union(v.segments, v.saved)
+	if live != nil && live.log != nil && live.log.Uploads != nil && v.topic.adopts() {
+		// Objects that have arrived since the partition adopted its segments are not a part of it.
+		available = without(available, without([]Range{{End: live.log.Untiered}}, live.log.Uploads.Ranges))
+	}
+	return partitionOf(v.topic.Tiered || v.topic.Covered, v.index, v.was, available, live)
+}
+
+// lose notes that the records of a source cannot be had.
+func (v *inventory) lose(source *chunks.Source, reason string) {
+	if source.Chunk != nil {
+		v.saved = without(v.saved, []Range{source.Range})
+	} else {
+		v.segments = without(v.segments, []Range{source.Range})
+	}
+	v.complain(source.Range, reason)
+}
+
+func (v *inventory) complain(offsets Range, reason string) {
+	v.problems = append(v.problems,
+		fmt.Sprintf("%s, offsets %d-%d: %s", v, offsets.Start, offsets.End-1, reason))
+}
+
+// inventoriesOf returns an empty inventory for each partition of some topics, in order.
+func inventoriesOf(topics ...*Topic) (all []*inventory) {
+	for _, topic := range topics {
+		for index := range int32(len(topic.Partitions)) {
+			all = append(all, &inventory{topic: topic, index: index, was: topic.was.Partition(index)})
+		}
+	}
+	return all
+}
+
+// survey finds the objects of partitions, and compares their sizes. It reads no records.
+func (r *restore) survey(ctx context.Context, all []*inventory) error {
+	listing, err := r.Store.listChunks(ctx, r.claim.Root)
+	if err != nil {
+		return err
+	}
+	done := r.tell.counter("listing partitions", len(all))
+	return each(ctx, len(all), func(ctx context.Context, i int) error {
+		defer done()
+		v, source := all[i], all[i].topic.source
+		origin := partitionlog.Origin{Topic: source.Name, TopicID: source.ID, Partition: v.index}
+		if v.topic.Tiered {
+			found, err := archive.Inspect(ctx, r.Store.place.Bucket(), r.claim, origin)
+			if err != nil {
+				return err
+			}
+			r.addSegments(v, origin, found)
+		}
+		v.addChunks(r.claim.Root, origin, listing)
+		slices.SortStableFunc(v.sources, func(a, b chunks.Source) int { return cmp.Compare(a.Start, b.Start) })
+		return nil
+	})
+}
+
+func (r *restore) addSegments(v *inventory, origin partitionlog.Origin, found archive.Inspection) {
+	// What this cluster has uploaded since it began to take the place of the old one is no part of the restore.
+	resumed := r.succeeds && r.claim.Cluster == r.Env.Image().ClusterID()
+	wanted := func(id partitionlog.RemoteID) bool {
+		return int64(id.End) > v.was.Start && (!resumed || id.Owner != r.claim.Owner)
+	}
+	for _, segment := range found.Segments {
+		if source := chunks.SegmentSource(r.claim.Root, origin, segment); wanted(segment.RemoteID) {
+			v.sources, v.segments = append(v.sources, source), append(v.segments, source.Range)
+		}
+	}
+	v.segments = union(v.segments)
+	explained := []Range{{End: v.was.Start}}
+	for _, one := range found.Unusable {
+		switch offsets := (Range{Start: int64(one.Base), End: int64(one.End)}); {
+		case !wanted(one.RemoteID):
+		case one.Damaged:
+			v.complain(offsets, one.Object+": "+one.Reason)
+			explained = append(explained, offsets)
+		default:
+			v.ignored = append(v.ignored, one.Object)
+		}
+	}
+	if v.was.Uploads == nil {
+		return
+	}
+	// Retention removes the oldest segments, and deleting the topic all of them. After a disaster nobody can
+	// tell whether that has happened since the backup, so such offsets are only reported as missing.
+	if r.succeeds && !v.topic.Covered {
+		return
+	}
+	for _, gone := range without(v.was.Uploads.Ranges, union(v.segments, explained)) {
+		if expired := len(v.segments) == 0 || gone.End <= v.segments[0].Start; !expired || !r.succeeds {
+			v.complain(gone, "their segments are no longer in the bucket")
+		}
+	}
+}
+
+func (v *inventory) addChunks(root string, origin partitionlog.Origin, listing chunkListing) {
+	records := v.was.Records
+	if records == nil {
+		return
+	}
+	v.saved = union([]Range{{Start: records.Start, End: records.End}})
+	for _, chunk := range records.Chunks {
+		source := chunks.ChunkSource(root, origin, chunk)
+		switch bytes, has := listing[source.Name]; {
+		case chunk.End <= v.was.Start || len(without([]Range{source.Range}, v.segments)) == 0:
+		case !has:
+			v.lose(&source, source.Name+" is missing")
+		case bytes != chunk.Bytes:
+			v.lose(&source, fmt.Sprintf("%s has %d bytes instead of %d", source.Name, bytes, chunk.Bytes))
+		default:
+			v.sources = append(v.sources, source)
+		}
+	}
+}
+
+// summarize puts the offsets and problems of all partitions into the report. live has the restored partitions
+// in the order of the inventories, or is nil.
+func (r *restore) summarize(live []*extent) {
+	r.report.Problems, r.report.Ignored = nil, nil
+	for i, v := range r.inventories {
+		var now *extent
+		if live != nil {
+			now = live[i]
+		}
+		v.topic.Partitions[v.index] = v.offsets(now)
+		r.report.Problems = append(r.report.Problems, v.problems...)
+		r.report.Ignored = append(r.report.Ignored, v.ignored...)
+	}
+}
+
+// checkProblems refuses to go on without records that the bucket should have, unless the operator agrees.
+func (r *restore) checkProblems(problems []string) error {
+	if len(problems) == 0 || r.asked.AllowMissing {
+		return nil
+	}
+	return fmt.Errorf("some records cannot be restored: %s. Put the objects back, choose another --backup, or "+
+		"go on without the records with --allow-missing", listed(problems, "; "))
+}

@@ -1,0 +1,112 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/backup/chunks"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/storage/archive"
+)
+
+// Orphans are the objects in the bucket that this cluster neither uses nor removes by itself.
+type Orphans struct {
+	Bucket  string   `json:"bucket"`
+	Objects []Orphan `json:"objects"`
+	Digest  string   `json:"digest"` // identifies this list in the request that removes it
+	Removed bool     `json:"removed"`
+}
+
+// Orphan is one such object.
+type Orphan struct {
+	Name   string `json:"name"`
+	Bytes  int64  `json:"bytes"`
+	Reason string `json:"reason"`
+}
+
+// Orphans lists the orphans. With the digest of an earlier list it removes them, unless the list has changed:
+// an object that has arrived since must not go unseen.
+func (n *Node) Orphans(ctx context.Context, remove string, tell Progress) (*Orphans, error) {
+	claim, err := n.Store.settled(n.Store.place.Confirm(ctx))
+	if err != nil {
+		return nil, err
+	}
+	i, err := n.current(ctx)
+	if err != nil {
+		return nil, err
+	}
+	backups, err := n.Store.list(ctx, claim)
+	if err != nil {
+		return nil, err
+	}
+	found := &Orphans{Bucket: n.Store.String()}
+	if found.Objects, err = n.findOrphans(ctx, claim, backups); err != nil {
+		return nil, err
+	}
+	digest, names := sha256.New(), make([]string, len(found.Objects))
+	for at, one := range found.Objects {
+		names[at] = one.Name
+		fmt.Fprintln(digest, one.Name, one.Bytes)
+	}
+	switch found.Digest = hex.EncodeToString(digest.Sum(nil)); remove {
+	case "":
+		return found, nil
+	case found.Digest:
+	default:
+		return nil, errors.New("the orphans have changed since they were listed; nothing was removed")
+	}
+	if err := n.checkIndependent(ctx, i, claim, backups); err != nil {
+		return nil, fmt.Errorf("nothing was removed: %w", err)
+	}
+	tell("removing objects", 0, 0)
+	found.Removed = true
+	return found, n.Store.remove(ctx, names)
+}
+
+// findOrphans returns the orphans by name, so a backup comes before its chunks.
+func (n *Node) findOrphans(ctx context.Context, claim archive.Claim, backups []stored) ([]Orphan, error) {
+	segments, err := archive.Orphans(ctx, n.Store.place.Bucket(), claim, func(id [16]byte) bool {
+		return n.Env.Image().TopicByID(id) != nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	found, needed := []Orphan{}, restoredFrom(n.Env.Image())
+	for _, one := range segments {
+		found = append(found, Orphan{one.Name, one.Bytes, one.Reason})
+	}
+	for _, one := range backups {
+		if one.name.Owner < claim.Owner && !needed[one.Name] {
+			found = append(found, Orphan{one.Name, one.Bytes, "a backup of an earlier cluster"})
+		}
+	}
+	listing, err := n.Store.listChunks(ctx, claim.Root)
+	for object, bytes := range listing {
+		if id, ok := chunks.Parse(object); ok && id.Owner < claim.Owner {
+			found = append(found, Orphan{object, bytes, "records in the backups of an earlier cluster"})
+		}
+	}
+	slices.SortFunc(found, func(a, b Orphan) int { return cmp.Compare(a.Name, b.Name) })
+	return found, err
+}
+
+// checkIndependent makes sure that this cluster can do without the backups of earlier ones.
+func (n *Node) checkIndependent(ctx context.Context, i *image.Image, claim archive.Claim, backups []stored,
+) error {
+	if pending := Pending(i); len(pending) > 0 {
+		return fmt.Errorf("the restore of these topics is not complete: %s", named(pending))
+	}
+	which, m, _, err := n.Store.newest(ctx, backups)
+	if err != nil {
+		return err
+	}
+	if m == nil || which.name.Owner != claim.Owner || len(summaryOf(which, m).Unsaved) > 0 {
+		return errors.New("this cluster has no complete backup of its own; run chronik-server backup first")
+	}
+	return nil
+}

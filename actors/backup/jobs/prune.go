@@ -1,0 +1,195 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"iter"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/backup/chunks"
+	"github.com/chronik-go/chronik/actors/backup/manifest"
+	"github.com/chronik-go/chronik/actors/kit/planted"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/bucket"
+)
+
+// Backups may run at several nodes at once, and no clock decides which chunks can go. A backup takes its
+// sequence number N before it uploads, names its chunks with N, and refers only to those and to the chunks of
+// a kept backup. It fails if another one has become backup N meanwhile. So once backup N exists, a chunk with
+// a number up to N that no kept backup refers to will never be referred to.
+
+// removalsPerClaim is how many objects are removed on the strength of one look at the owner of the bucket.
+const removalsPerClaim = 100
+
+// chunkListing has the sizes of the objects in the folder of the chunks, by their names.
+type chunkListing map[string]int64
+
+func (s *Store) listChunks(ctx context.Context, root string) (chunkListing, error) {
+	objects, err := s.place.Bucket().List(ctx, chunks.Root(root))
+	listing := make(chunkListing, len(objects))
+	for _, one := range objects {
+		listing[one.Name] = one.Bytes
+	}
+	return listing, err
+}
+
+// chunksOf yields the chunks of a backup with the names of their objects.
+func chunksOf(root string, m *manifest.Manifest) iter.Seq2[string, manifest.Chunk] {
+	return func(yield func(string, manifest.Chunk) bool) {
+		for i := range m.Topics {
+			for index, p := range m.Topics[i].Partitions {
+				for _, chunk := range p.Records.AllChunks() {
+					if !yield(chunks.Name(root, originOf(&m.Topics[i], int32(index)), chunk.ChunkID), chunk) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+// references is what a backup needs in the bucket. It is small enough to be cached for all kept backups.
+type references struct {
+	chunks []uint64           // sorted hashes of the names of objects; a collision only keeps an object longer
+	tiered []manifest.TopicID // covered topics that have records in tiered storage
+}
+
+var nameSeed = maphash.MakeSeed()
+
+func (s *Store) referencesOf(ctx context.Context, root string, one stored) (*references, error) {
+	if known, is := s.references.Load(one); is {
+		return known.(*references), nil
+	}
+	m, err := s.open(ctx, one)
+	if err != nil {
+		return nil, err
+	}
+	found := new(references)
+	for object := range chunksOf(root, m) {
+		found.chunks = append(found.chunks, maphash.String(nameSeed, object))
+	}
+	slices.Sort(found.chunks)
+	for i := range m.Topics {
+		if t := &m.Topics[i]; t.Covered && t.Tiered {
+			found.tiered = append(found.tiered, t.ID)
+		}
+	}
+	s.references.Store(one, found)
+	return found, nil
+}
+
+// restoredFrom returns the objects of the backups that topics have been, or are being, restored from.
+func restoredFrom(i *image.Image) map[string]bool {
+	objects := map[string]bool{}
+	for topic := range i.Topics() {
+		if object := topic.Configs[kafkaconfig.RemoteRestored]; object != "" {
+			objects[object] = true
+		}
+		if pending, is := pendingOf(topic); is {
+			objects[pending.backup] = true
+		}
+	}
+	return objects
+}
+
+// prune removes the spare backups of this cluster, and then its chunks that no kept backup refers to. all has
+// the backups from new to old, beginning with the one just written. Those of earlier clusters stay.
+func (n *Node) prune(ctx context.Context, claim archive.Claim, all []stored, listing chunkListing) error {
+	own := slices.DeleteFunc(all, func(one stored) bool { return one.name.Owner != claim.Owner })
+	kept, err := n.Store.pruneBackups(ctx, own, restoredFrom(n.Env.Image()))
+	if err != nil {
+		return err
+	}
+	if planted.RemoveNeededChunks {
+		kept = kept[:1]
+	}
+	var spare []string
+	for object := range listing {
+		if id, ok := chunks.Parse(object); ok && id.Owner == claim.Owner && id.Sequence <= kept[0].name.Sequence {
+			spare = append(spare, object)
+		}
+	}
+	for i := 0; i < len(kept) && len(spare) > 0; i++ {
+		needed, err := n.Store.referencesOf(ctx, claim.Root, kept[i])
+		if err != nil {
+			return fmt.Errorf("it is not known which records the kept backups need: %w", err)
+		}
+		spare = slices.DeleteFunc(spare, func(object string) bool {
+			_, found := slices.BinarySearch(needed.chunks, maphash.String(nameSeed, object))
+			return found
+		})
+	}
+	return n.Store.remove(ctx, spare)
+}
+
+// pruneBackups removes the backups that are spare and not needed, and returns the others.
+func (s *Store) pruneBackups(ctx context.Context, all []stored, needed map[string]bool) ([]stored, error) {
+	if len(all) <= manifest.KeptNewest {
+		return all, nil
+	}
+	dated := make([]manifest.Dated, len(all))
+	for i, one := range all {
+		when, err := s.timeOf(ctx, one)
+		if err != nil {
+			return nil, err
+		}
+		dated[i] = manifest.Dated{Name: one.name, Time: when}
+	}
+	var kept []stored
+	spare := manifest.Spare(dated)
+	for _, one := range all {
+		if needed[one.Name] || !slices.Contains(spare, one.name) {
+			kept = append(kept, one)
+		} else if err := s.place.Bucket().Remove(ctx, one.Name); err != nil {
+			return nil, err
+		}
+	}
+	return kept, nil
+}
+
+// remove removes objects for as long as the bucket belongs to this cluster.
+func (s *Store) remove(ctx context.Context, objects []string) error {
+	for some := range slices.Chunk(objects, removalsPerClaim) {
+		if _, err := s.claim(ctx); err != nil {
+			return err
+		}
+		if err := each(ctx, len(some), func(ctx context.Context, i int) error {
+			return s.place.Bucket().Remove(ctx, some[i])
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Keeps reports whether the segments of a deleted tiered topic are still needed, by a kept backup of this
+// cluster that covers the topic or by a restore that copies them.
+func (s *Store) Keeps(ctx context.Context, i *image.Image, id [16]byte) (bool, error) {
+	for topic := range i.Topics() {
+		if pending, is := pendingOf(topic); is && pending.topic == id {
+			return true, nil
+		}
+	}
+	claim, err := s.place.Look(ctx)
+	if err != nil {
+		return false, err
+	}
+	all, err := s.list(ctx, claim)
+	for _, one := range all {
+		if one.name.Owner != claim.Owner {
+			continue
+		}
+		switch needed, err := s.referencesOf(ctx, claim.Root, one); {
+		case errors.Is(err, bucket.ErrMissing): // it was pruned meanwhile
+		case err != nil:
+			return false, err
+		case slices.Contains(needed.tiered, id):
+			return true, nil
+		}
+	}
+	return false, err
+}
