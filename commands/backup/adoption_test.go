@@ -62,7 +62,7 @@ func removesOnlyAdoptedSegments(t *testing.T, listed bool) {
 
 	var offsets kadm.Offsets
 	offsets.AddOffset("events", 0, 6, -1)
-	_, err = c.admin.DeleteRecords(c.ctx, offsets)
+	_, err := c.admin.DeleteRecords(c.ctx, offsets)
 	c.must(err)
 	wantLeft("DeleteRecords", objects[3:4], objects[6:8], objects[10:])
 
