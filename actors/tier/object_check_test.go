@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -66,6 +68,46 @@ func TestReplicasKeepTheRecordsThatTheyCannotSeeInTheBucket(t *testing.T) {
 			must(t, fetches.Err())
 			read += fetches.NumRecords()
 		}
+	})
+}
+
+func TestALaggingReplicaCatchesUpOnceItSeesItsRecordsInTheBucket(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		folder := t.TempDir()
+		b := chroniktest.Start(t, chroniktest.Nodes(3), chroniktest.Folder(t.TempDir()), chroniktest.Configure(func(c *config.Config) {
+			c.Remote.URL, c.Remote.Lag = folder, time.Second
+		}))
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+		defer cancel()
+		client := b.Client(t, kgo.DefaultProduceTopic(topic), kgo.MetadataMinAge(100*time.Millisecond))
+		topics := kadm.NewClient(client)
+		_, err := topics.CreateTopic(ctx, 1, 3, map[string]*string{"remote.storage.enable": new("true"), "local.retention.ms": new("1")}, topic)
+		must(t, err)
+		wantInSync := func(want int) {
+			t.Helper()
+			pass(20 * time.Second)
+			listed, err := topics.ListTopics(ctx, topic)
+			must(t, err)
+			if got := listed[topic].Partitions[0].ISR; len(got) != want {
+				t.Fatalf("the replicas %v are in sync, want %d", got, want)
+			}
+		}
+		must(t, client.ProduceSync(ctx, &kgo.Record{}).FirstErr())
+		pass(500 * time.Millisecond)
+		b.Cut(3)
+		pass(10 * time.Second)
+		must(t, client.ProduceSync(ctx, &kgo.Record{}).FirstErr())
+		pass(10 * time.Second)
+		b.Kill(1, 2) // Their Raft logs begin at the last checkpoint afterwards, so node 3 needs a copy.
+		b.Restart(1, 2)
+		logs, err := filepath.Glob(folder + "/*/topics/*/0/*.log")
+		must(t, err)
+		must(t, os.Rename(logs[0], folder+"/aside"))
+		b.Heal(3)
+		wantInSync(2)
+		must(t, os.Rename(folder+"/aside", logs[0]))
+		pass(20 * time.Second)
+		wantInSync(3)
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"path"
 	"path/filepath"
@@ -184,14 +185,14 @@ func TestWhatNothingRefersToGoesAfterTheGrace(t *testing.T) {
 		must(t, s.bucket.Put(bounded(t), name, bucket.BodyOf([]byte("not of this cluster"))))
 	}
 
-	// The answer to the last request of one upload is lost, so the node makes another and leaves two orphans.
+	// The index of one upload is refused, so the node makes another and leaves a .log behind.
 	var orphaned atomic.Pointer[time.Time]
 	var removed atomic.Int32
 	deletedAt := time.Now()
 	s.proxy.follow(func(r request) treatment {
 		now, since, ofOrders := time.Now(), &deletedAt, strings.Contains(r.path, "/topics/"+orders)
 		if ofOrders && r.operation == "put" && strings.HasSuffix(r.path, archive.SuffixIndex) && orphaned.CompareAndSwap(nil, &now) {
-			return treatment{cut: done}
+			return treatment{status: http.StatusForbidden, code: "AccessDenied"}
 		}
 		if r.operation != "delete" || !isSegment(r) {
 			return treatment{}
@@ -208,8 +209,8 @@ func TestWhatNothingRefersToGoesAfterTheGrace(t *testing.T) {
 	must(t, topics.Delete(bounded(t), s.admin(), deleted))
 	second := s.produce(orders, 1, 1)
 	s.Until(node.Deadline, "the removal", func(context.Context) error {
-		if left := s.objects(deleted); len(left) > 0 || removed.Load() < 2 {
-			return fmt.Errorf("%d objects of the deleted topic are left, and %d orphans removed", len(left), removed.Load())
+		if left := s.objects(deleted); len(left) > 0 || removed.Load() == 0 {
+			return fmt.Errorf("%d objects of the deleted topic are left, and %d of the failed upload removed", len(left), removed.Load())
 		}
 		return nil
 	})

@@ -1,10 +1,12 @@
 package tiered
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"net/http"
+	"path"
 	"slices"
 	"sync"
 	"testing"
@@ -112,11 +114,22 @@ func TestWipedReplicaCopiesOnlyWhatIsLocal(t *testing.T) {
 	s.create(payments, 1, tiered())
 	committed := s.transact(rand.New(rand.NewPCG(seed(t), 0)), 200)
 	local := s.awaitOffset(payments, 1, earliestLocal, s.offset(payments, topics.Latest)-20)[0]
+	s.Until(node.Deadline, "the eviction at all replicas", func(context.Context) error { // Any of them may lead next.
+		for _, n := range s.Nodes {
+			if got := localBytes(t, n, payments+"-0"); got > 3*segmentBytes {
+				return fmt.Errorf("node %d has %d bytes", n.ID, got)
+			}
+		}
+		return nil
+	})
 	wiped := s.Node(s.AwaitInSync(node.Deadline, payments)[payments][0].Replicas[0])
 	wiped.Kill()
 	wiped.Wipe()
+	readsRecords := func(r request) bool { // The check of a segment reads its index and its last byte.
+		return r.node == wiped.ID && r.operation == "get" && path.Ext(r.path) == ".log" && !r.oneByte
+	}
 	s.proxy.follow(func(r request) treatment {
-		if r.node == wiped.ID && r.operation == "get" && isSegment(r) {
+		if readsRecords(r) {
 			t.Errorf("the new replica reads %s", r.path)
 		}
 		return treatment{}
@@ -132,7 +145,7 @@ func TestWipedReplicaCopiesOnlyWhatIsLocal(t *testing.T) {
 		t.Errorf("with the new replica as its leader the log begins at %d", got)
 	}
 	committed.check(t, s)
-	if s.proxy.count(func(r request) bool { return r.node == wiped.ID && r.operation == "get" && isSegment(r) }) == 0 {
+	if s.proxy.count(readsRecords) == 0 {
 		t.Error("the new replica has served old records without the bucket")
 	}
 }

@@ -24,6 +24,7 @@ type request struct {
 	operation string // get, put, list or delete
 	path      string // for a listing, its prefix
 	signed    time.Time
+	oneByte   bool // it asks for a range of one byte
 }
 
 // moment is how far a request has got.
@@ -100,6 +101,8 @@ func (p *proxy) count(matches func(request) bool) (count int) {
 
 func (p *proxy) treatmentOf(node int32, r *http.Request) treatment {
 	seen := request{node: node, operation: strings.ToLower(r.Method), path: r.URL.Path}
+	first, last, ranged := strings.Cut(strings.TrimPrefix(r.Header.Get("Range"), "bytes="), "-")
+	seen.oneByte = ranged && first == last
 	if query := r.URL.Query(); query.Has("list-type") {
 		seen.operation, seen.path = "list", query.Get("prefix")
 	}
