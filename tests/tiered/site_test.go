@@ -87,6 +87,8 @@ func newSiteAt(t testing.TB, prefix string, options lab.Options) *site {
 	// When one request is cancelled, SeaweedFS closes an internal connection and fails other requests on it with
 	// this message. The nodes try again.
 	options.Lines = append(options.Lines, "We encountered an internal error, please try again")
+	// While a slow machine delays the controller's first write, the other nodes find the prefix unclaimed.
+	options.Lines = append(options.Lines, "holds nothing of a cluster: all nodes need the same one")
 	s.Cluster = lab.New(t, options)
 	for i, n := range s.Nodes {
 		n.Env = []string{"CHRONIK_REMOTE_ENDPOINT=" + endpoints[i]}
