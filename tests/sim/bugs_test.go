@@ -18,6 +18,7 @@ import (
 type bug struct {
 	name   string
 	within uint64                 // so many seeds it is found
+	skip   uint64                 // seeds that are tried last, because the one after them is known to find it
 	lie    func(name string) bool // files that are not synced though the disk says so
 	tamper func(message any)      // sees each message before its actor
 	people bool                   // it takes people to meet it
@@ -89,7 +90,8 @@ func find(t *testing.T, b *bug) {
 		defer b.plant(false)
 	}
 	begun := time.Now()
-	for seed := *firstSeed; seed < *firstSeed+b.within; seed++ {
+	for i := range b.within {
+		seed := *firstSeed + (b.skip+i)%b.within
 		if b.people && nodesOf(seed) != 0 || b.logins && !hasLogins(seed) || b.breaks != "" && !hasShares(seed) {
 			continue
 		}
