@@ -186,7 +186,8 @@ func (s *Status) bucketProblems() (found []string) {
 		}
 	}
 	if s.BucketProblem != "" {
-		found = append(found, fmt.Sprintf("node %d cannot upload records: %s", s.NodeID, s.BucketProblem))
+		found = append(found,
+			fmt.Sprintf("node %d cannot upload records, or find them in the bucket: %s", s.NodeID, s.BucketProblem))
 	}
 	return found
 }

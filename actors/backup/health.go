@@ -181,7 +181,7 @@ func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 				fmt.Sprintf("node %d cannot %s: %v", a.options.Node.Env.NodeID, what, *err))
 		}
 	}
-	add("upload records", upload)
+	add("upload records, or find them in the bucket", upload)
 	add("read records from the bucket", a.options.ReadProblem.Load())
 	if add("write a backup", &m.writeErr); m.writeErr == nil {
 		add("use the bucket", &m.probeErr)

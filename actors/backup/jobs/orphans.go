@@ -1,12 +1,12 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/backup/chunks"
@@ -65,10 +65,10 @@ func (n *Node) Orphans(ctx context.Context, remove string, tell Progress) (*Orph
 	}
 	tell("removing objects", 0, 0)
 	found.Removed = true
-	return found, n.Store.remove(ctx, names)
+	return found, n.Store.remove(ctx, names, 1)
 }
 
-// findOrphans returns the orphans by name, so a backup comes before its chunks.
+// findOrphans returns the orphans in the order of their removal: what refers to an object goes before it.
 func (n *Node) findOrphans(ctx context.Context, claim archive.Claim, backups []stored) ([]Orphan, error) {
 	segments, err := archive.Orphans(ctx, n.Store.place.Bucket(), claim, func(id [16]byte) bool {
 		return n.Env.Image().TopicByID(id) != nil
@@ -86,12 +86,11 @@ func (n *Node) findOrphans(ctx context.Context, claim archive.Claim, backups []s
 		}
 	}
 	listing, err := n.Store.listChunks(ctx, claim.Root)
-	for object, bytes := range listing {
+	for _, object := range slices.Sorted(maps.Keys(listing)) {
 		if id, ok := chunks.Parse(object); ok && id.Owner < claim.Owner {
-			found = append(found, Orphan{object, bytes, "records in the backups of an earlier cluster"})
+			found = append(found, Orphan{object, listing[object], "records in the backups of an earlier cluster"})
 		}
 	}
-	slices.SortFunc(found, func(a, b Orphan) int { return cmp.Compare(a.Name, b.Name) })
 	return found, err
 }
 

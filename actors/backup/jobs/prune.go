@@ -123,7 +123,7 @@ func (n *Node) prune(ctx context.Context, claim archive.Claim, all []stored, lis
 			return found
 		})
 	}
-	return n.Store.remove(ctx, spare)
+	return n.Store.remove(ctx, spare, atOnce)
 }
 
 // pruneBackups removes the backups that are spare and not needed, and returns the others.
@@ -152,12 +152,12 @@ func (s *Store) pruneBackups(ctx context.Context, all []stored, needed map[strin
 }
 
 // remove removes objects for as long as the bucket belongs to this cluster.
-func (s *Store) remove(ctx context.Context, objects []string) error {
+func (s *Store) remove(ctx context.Context, objects []string, concurrency int) error {
 	for some := range slices.Chunk(objects, removalsPerClaim) {
 		if _, err := s.claim(ctx); err != nil {
 			return err
 		}
-		if err := each(ctx, len(some), func(ctx context.Context, i int) error {
+		if err := eachOf(ctx, len(some), concurrency, func(ctx context.Context, i int) error {
 			return s.place.Bucket().Remove(ctx, some[i])
 		}); err != nil {
 			return err

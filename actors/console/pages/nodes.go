@@ -154,7 +154,7 @@ func lacks(own *admin.Status, node *nodeRow) (found []string) {
 		found = append(found, given+"; its log says why")
 	}
 	if status.BucketProblem != "" {
-		found = append(found, "It cannot upload records: "+status.BucketProblem)
+		found = append(found, "It cannot upload records, or find them in the bucket: "+status.BucketProblem)
 	}
 	if status.Strays > 0 {
 		found = append(found, plural(status.Strays, "directory on its disk is", "directories on its disk are")+
