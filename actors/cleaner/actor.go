@@ -197,6 +197,9 @@ func (a *cleaner) onStep(c *kit.Context) {
 		return
 	}
 	moved, done, err := a.job.Step(stepBytes)
+	if err == nil && a.job.Stalled {
+		err = partitionlog.ErrNothingToCompact
+	}
 	a.metrics.bytes.Add(float64(moved))
 	pause := time.Duration(moved) * time.Second / time.Duration(a.options.Pace().Rate)
 	switch {

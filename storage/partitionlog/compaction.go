@@ -70,6 +70,9 @@ type Compaction struct {
 	// Read, Written, Removed and Passes count the work: bytes, bytes, records, passes over the log.
 	Read, Written, Removed int64
 	Passes                 int
+	// Stalled says that nothing could be compacted, because the dirty part begins with a transaction whose
+	// marker is in a segment that cannot be compacted yet. Another compaction at once would end the same way.
+	Stalled bool
 	// Unreadable are the batches whose records no client can read; they stay as they are. Unread is the base
 	// offset of the first one.
 	Unreadable int64

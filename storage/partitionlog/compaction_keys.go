@@ -135,6 +135,7 @@ func (c *Compaction) writeMap(to *[]writtenMap, then func() error) {
 func (c *Compaction) beginCleaning() error {
 	c.reader.close()
 	if c.end <= c.from {
+		c.Stalled = c.Passes == 1
 		return c.finish() // a transaction that is not decided begins here
 	}
 	if c.outcomes == nil {

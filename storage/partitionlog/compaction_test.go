@@ -104,6 +104,22 @@ func TestTombstonesGoAfterTheirHorizon(t *testing.T) {
 	wantContents(t, l.View(), "1 b=1", "5 c=3")
 }
 
+func TestCompactionStallsWhileAMarkerIsInTheActiveSegment(t *testing.T) {
+	l := openLog(t, newMem(t), compactConfig(), nil, Boot)
+	o := batch.Options{Producer: &batch.Producer{ID: 1}, Transactional: true}
+	keyed(t, l, o, "a", "1", "a", "2")
+	closeSegment(t, l)
+	o.Control, o.BaseOffset = true, l.View().End()
+	must(t, l.Append([]batch.Batch{batch.Build(o, batch.Marker(true, 0, 10))}))
+	if c := compactAll(t, l, 1000, 0); !c.Stalled {
+		t.Errorf("the compaction has removed %d records and is not stalled", c.Removed)
+	}
+	closeSegment(t, l)
+	if c := compactAll(t, l, 1000, 0); c.Stalled || c.Removed != 1 {
+		t.Errorf("got stalled=%t and %d removed records, want false and 1", c.Stalled, c.Removed)
+	}
+}
+
 // TestTransactionsUnderCompaction: aborted records go and supersede nothing, an open transaction is not
 // touched nor anything after it, and markers go after their records, a horizon later.
 func TestTransactionsUnderCompaction(t *testing.T) {
