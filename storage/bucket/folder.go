@@ -197,7 +197,9 @@ func (f *folder) publish(temporary, name string) error {
 func (f *folder) syncAbove(name string) error {
 	for name != "." {
 		name = path.Dir(name)
-		if err := f.fs.SyncDir(f.at(name)); err != nil {
+		if err := f.fs.SyncDir(f.at(name)); errors.Is(err, syscall.EIO) {
+			return final{err} // A second fsync may succeed although the name is lost.
+		} else if err != nil {
 			return err
 		}
 	}

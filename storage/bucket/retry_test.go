@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"sync/atomic"
@@ -96,6 +97,30 @@ func TestADeadlineEndsTheRetriesAndKeepsTheCause(t *testing.T) {
 			says(t, call(ctx), "throttled", "deadline")
 			equal(t, time.Since(began), nil, "1s")
 			cancel()
+		}
+	})
+}
+
+func TestAPutThatSucceedsAfterAFailedSyncIsDurable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for cause, want := range map[error]error{syscall.ESTALE: nil, syscall.EIO: syscall.EIO} {
+			disk, failed := mountedMem(t), false
+			b := open(t, Options{URL: root, FS: vfs.NewFaulty(disk, func(op vfs.Op) error {
+				if op.Kind != vfs.OpSyncDir || failed {
+					return nil
+				}
+				failed = true
+				return cause
+			})})
+			if err := b.Put(t.Context(), "a/b", BodyOf([]byte("data"))); !errors.Is(err, want) {
+				t.Errorf("after %v: got %v, want %v", cause, err, want)
+			} else if err == nil {
+				for seed := range uint64(30) {
+					after := open(t, Options{URL: root, FS: disk.CrashClone(rand.New(rand.NewPCG(seed, 0)))})
+					data, err := after.Read(t.Context(), "a/b", 4)
+					equal(t, string(data), err, "data")
+				}
+			}
 		}
 	})
 }
