@@ -58,15 +58,16 @@ func (r *run) compareACLs(there, here []permission) aclPlan {
 	plan.add = filter(absent, func(one permission) bool { return needed(one) && !r.opensForeignTopic(one) })
 	plan.filtered = missing(absent, plan.add)
 
+	elsewhere := r.aclsOfOtherSources()
 	staying := filter(extra, func(one permission) bool {
 		known := r.state[r.aclKey(one)]
-		return one.allows() && known != nil && !(known.Created && needed(one))
+		return one.allows() && known != nil && (!known.Created || !needed(one) || elsewhere[one])
 	})
 	for _, one := range filter(extra, needed) {
 		switch known := r.state[r.aclKey(one)]; {
 		case known == nil:
 			plan.foreign = append(plan.foreign, one)
-		case !known.Created, one.denies() && slices.ContainsFunc(staying, one.overlaps):
+		case !known.Created, elsewhere[one], one.denies() && slices.ContainsFunc(staying, one.overlaps):
 			plan.revoked = append(plan.revoked, one)
 		default:
 			plan.remove = append(plan.remove, one)
@@ -85,6 +86,17 @@ func (r *run) compareACLs(there, here []permission) aclPlan {
 		plan.changes[r.aclKey(one)] = &stateValue{}
 	}
 	return plan
+}
+
+// aclsOfOtherSources returns the ACLs that imports have found in other source clusters.
+func (r *run) aclsOfOtherSources() map[permission]bool {
+	found := map[permission]bool{}
+	for key := range r.state {
+		if key.Source != r.sourceID && key.Topic == "" {
+			found[key.ACL] = true
+		}
+	}
+	return found
 }
 
 // selectsACL reports whether an ACL can apply to a selected topic, existing or not, or is about no topic.
@@ -117,14 +129,23 @@ func (r *run) opensForeignTopic(one permission) bool {
 		one.Pattern == kmsg.ACLResourcePatternTypeLiteral
 }
 
-// denyReading adds the ACLs that forbid reading, before there are records to read.
-func (r *run) denyReading(ctx context.Context) error {
-	return r.addACLs(ctx, filter(r.acls.add, func(one permission) bool {
-		return one.denies() && (one.Operation == kmsg.ACLOperationRead || one.Operation == kmsg.ACLOperationAll)
-	}))
+// withdrawn returns the revoked ALLOWs for whose resources no ACL is to be added. The others go after the
+// additions, because access.open_unruled lets everybody use a resource while it has no ACL.
+func (p *aclPlan) withdrawn() []permission {
+	return filter(p.remove, func(one permission) bool {
+		return one.allows() && !slices.ContainsFunc(p.add, one.overlaps)
+	})
 }
 
-// syncACLs applies the ACLs that the source has now. The steps that narrow access come first, and an error
+// denyReading adds the ACLs that forbid reading and removes withdrawn ones, before there are records to read.
+func (r *run) denyReading(ctx context.Context) error {
+	denied := filter(r.acls.add, func(one permission) bool {
+		return one.denies() && (one.Operation == kmsg.ACLOperationRead || one.Operation == kmsg.ACLOperationAll)
+	})
+	return errors.Join(r.addACLs(ctx, denied), r.removeACLs(ctx, r.acls.withdrawn()))
+}
+
+// syncACLs applies the ACLs that the source has now. DENYs are added first and removed last, and an error
 // ends it, so an interruption never allows what both the old and the new ACLs forbid.
 func (r *run) syncACLs(ctx context.Context) error {
 	if err := r.planACLs(ctx); err != nil {
@@ -134,16 +155,20 @@ func (r *run) syncACLs(ctx context.Context) error {
 		return err
 	}
 	r.ACLsFiltered, r.ACLsForeign = describeACLs(r.acls.filtered), describeACLs(r.acls.foreign)
-	denied, revoked := filter(r.acls.add, permission.denies), filter(r.acls.remove, permission.allows)
-	if err := errors.Join(r.addACLs(ctx, denied), r.removeACLs(ctx, revoked)); err != nil {
+	denied, withdrawn := filter(r.acls.add, permission.denies), r.acls.withdrawn()
+	if err := errors.Join(r.addACLs(ctx, denied), r.removeACLs(ctx, withdrawn)); err != nil {
 		return err
 	}
 	if err := r.addACLs(ctx, filter(r.acls.add, permission.allows)); err != nil {
 		return err
 	}
+	if err := r.removeACLs(ctx, missing(filter(r.acls.remove, permission.allows), withdrawn)); err != nil {
+		return err
+	}
 	for _, one := range describeACLs(r.acls.revoked) {
-		r.fail(fmt.Errorf("the source has revoked the ACL %q, but no import has created it, or it restricts a "+
-			"revoked ACL that stays: remove it with acl remove, or give --without acls", one))
+		r.fail(fmt.Errorf("the source has revoked the ACL %q, but no import has created it, another source "+
+			"has it, or it restricts a revoked ACL that stays: remove it with acl remove, "+
+			"or give --without acls", one))
 	}
 	return r.removeACLs(ctx, filter(r.acls.remove, permission.denies))
 }

@@ -6,7 +6,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 )
 
 // aclsOf parses ACLs for reading topics: +name allows, -name denies, and name* is a prefix.
@@ -82,4 +84,44 @@ func TestEveryKindOfACLSurvivesInTheState(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestARevokedReaderGetsNoNewRecords(t *testing.T) {
+	testMove(t, func(m move) {
+		ctx := m.to.ctx
+		m.from.create("a")
+		m.from.must(m.from.permit(ctx, aclsOf("+a +team-x")))
+		m.imports(Command{})
+		m.from.must(m.from.revoke(ctx, aclsOf("+a +team-x")), m.from.permit(ctx, aclsOf("+team*")))
+		m.begin(Command{})
+		m.hasACLs(aclsOf("+team-x")) // It stays until the ACL that replaces it is added.
+		m.imports(Command{})
+		m.hasACLs(aclsOf("+team*"))
+	})
+}
+
+func TestARevokedACLThatAnotherSourceHasIsNotRemoved(t *testing.T) {
+	r, m, all := &run{command: &Command{}, state: state{}}, move{T: t}, aclsOf("+* -secret*")
+	r.state[stateKey{Source: "first", ACL: all[1]}] = &stateValue{Created: true}
+	r.state[stateKey{Source: "second", ACL: all[1]}] = &stateValue{}
+	r.state[stateKey{Source: "second", ACL: all[0]}] = &stateValue{Created: true}
+	r.sourceID = "first"
+	plan := r.compareACLs(nil, all)
+	m.equal(plan.remove, "[]")
+	m.equal(plan.revoked, fmt.Sprint(all[1:]))
+}
+
+// With access.open_unruled, everybody may use a topic that has no ACL.
+func TestAnInterruptionLeavesNoTopicWithoutACLs(t *testing.T) {
+	testMove(t, func(m move) {
+		ctx := m.to.ctx
+		m.from.must(m.from.permit(ctx, aclsOf("+team-x")))
+		m.imports(Command{})
+		m.from.must(m.from.revoke(ctx, aclsOf("+team-x")), m.from.permit(ctx, aclsOf("+team*")))
+		r, versions := m.begin(Command{}), kversion.Stable()
+		versions.SetMaxKeyVersion(kmsg.CreateACLs.Int16(), -1)
+		r.to = newCluster(m.to.broker.Client(m.T, kgo.MaxVersions(versions)), "the new cluster")
+		m.contains(fmt.Sprint(r.syncACLs(ctx)), "the new cluster, ACLs")
+		m.hasACLs(aclsOf("+team-x"))
+	})
 }

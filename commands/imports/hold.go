@@ -1,10 +1,12 @@
 package imports
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
@@ -38,6 +40,19 @@ func withoutHold(own map[string]string, known *stateValue) map[string]string {
 
 // isHeld reports whether a topic has all of the held configs.
 func isHeld(configs map[string]string) bool { return maps.Equal(configs, merged(configs, held)) }
+
+// withHoldHint adds to the refusal of a topic that it keeps the held configs of a killed import, if it does.
+func withHoldHint(refusal error, own map[string]string, known *stateValue) error {
+	if !known.Held || !isHeld(own) {
+		return refusal
+	}
+	var before []string
+	for _, key := range slices.Sorted(maps.Keys(held)) {
+		before = append(before, key+"="+cmp.Or(known.Saved[key], "(default)"))
+	}
+	return fmt.Errorf("%w. An interrupted import has left its retention and compaction off; if you keep the "+
+		"copy, set %s", refusal, strings.Join(before, ", "))
+}
 
 // hold gives a topic the held configs, and creates it if necessary. It saves the configs that it replaces
 // first, so the next import can put them back if this one is killed.

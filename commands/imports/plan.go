@@ -132,8 +132,9 @@ func (r *run) plan(ctx context.Context) (err error) {
 	for _, name := range names {
 		source, copy := sources[name], copies[name]
 		imported := copy != nil && r.stateOf(copy) != nil
-		if source == nil && !imported {
-			continue
+		if source == nil && !imported && r.state[r.topicKey(name)] != nil &&
+			!slices.Contains(r.command.Topics, name) {
+			continue // Both the topic and its copy were deleted.
 		}
 		one, err := r.matchTopic(source, copy, there[name], here[name])
 		if err == nil {
@@ -142,6 +143,9 @@ func (r *run) plan(ctx context.Context) (err error) {
 		}
 		if err != nil {
 			r.foreignTopics[name] = copy != nil && !imported
+			if imported {
+				err = withHoldHint(err, here[name].own, r.stateOf(copy))
+			}
 			r.failTopic(&work{Name: name}, err)
 			continue
 		}

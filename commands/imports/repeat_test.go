@@ -193,3 +193,24 @@ func TestCopiesAreContinuedWithoutStateButNotWithAnUnknownOne(t *testing.T) {
 		m.equal(m.to.own("a"), "map[]")
 	})
 }
+
+func TestANamedTopicThatBothClustersHaveDeletedIsNotSkipped(t *testing.T) {
+	testMove(t, func(m move) {
+		m.from.create("a")
+		m.from.create("b")
+		m.imports(Command{})
+		m.from.remove("a")
+		m.to.remove("a")
+		m.imports(Command{Topics: []string{"a", "b"}}, `"a"`, "has deleted")
+		m.imports(Command{})
+	})
+}
+
+func TestARefusedTopicThatAKilledImportHasHeldIsNamed(t *testing.T) {
+	testMove(t, func(m move) {
+		m.from.create("a", "cleanup.policy=compact")
+		m.begin(Command{})
+		m.from.remove("a")
+		m.imports(Command{}, "has deleted", "retention and compaction", "cleanup.policy=compact")
+	})
+}
