@@ -50,7 +50,8 @@ type Actor struct {
 	errands kit.Errands
 	open    []*job // waiting and running, oldest first
 	ended   []Described
-	logged  time.Time // when a failure was last logged; zero after a success
+	logged  time.Time     // when a failure was last logged; zero after a success
+	backoff time.Duration // after the last backup, if that was incomplete
 	monitor monitor
 }
 
@@ -64,7 +65,7 @@ type job struct {
 
 func (j *job) restores() bool { return j.Kind == Restore && !j.Wish.DryRun }
 
-// writes reports whether the job changes the bucket. The restore of single topics only reads it.
+// writes reports whether the job changes the backups or the owner of the bucket.
 func (j *job) writes() bool {
 	return j.Kind == Write || j.Digest != "" || j.restores() && len(j.Wish.Topics) == 0
 }
@@ -232,10 +233,14 @@ func (a *Actor) noteBackup(c *kit.Context, one *job, m finished) {
 		if a.announce(c); len(written.Unsaved) > 0 {
 			err = errors.New(strings.Join(written.Unsaved, "; "))
 		}
-	} else {
-		next = retryTime // not after an incomplete backup: many of those would push the complete ones out
+	}
+	if written == nil || err == nil {
+		a.backoff = 0
+	} else { // each incomplete backup pushes out an older one
+		a.backoff = min(max(2*a.backoff, retryTime), next)
 	}
 	if err != nil {
+		next = max(a.backoff, retryTime)
 		a.options.Metrics.failures.Inc()
 		a.maybeWarn(c, err, "cannot write a backup")
 	} else {

@@ -30,7 +30,8 @@
 //
 // Only the node that leads the metadata writes backups by itself: the first one firstTime after its start,
 // then one in each interval. The others look every lookTime whether they lead by now. A backup that fails is
-// tried again after retryTime, and logged at most once in logTime.
+// tried again after retryTime, an incomplete one after pauses that double from there, and both are logged at
+// most once in logTime.
 //
 // # Health
 //

@@ -36,6 +36,7 @@ type Health struct {
 type nodeHealth struct {
 	Newest   string   // the name of the newest backup that it knows
 	Problems []string // those of that node alone
+	Topics   string   // its remote.backup_topics
 }
 
 // monitor is the part of the actor's state that Health is made from.
@@ -175,6 +176,7 @@ func (a *Actor) onProbed(c *kit.Context, result probed) {
 // ownHealth returns the problems that other nodes cannot see by themselves.
 func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 	m := &a.monitor
+	health.Topics = a.options.Node.Topics
 	add := func(what string, err *error) {
 		if err != nil && *err != nil {
 			health.Problems = append(health.Problems,
@@ -222,7 +224,11 @@ func (a *Actor) backupProblems(now time.Time) (problems []string) {
 func (a *Actor) publish(c *kit.Context) {
 	problems := append(a.backupProblems(c.Now()), a.ownHealth(nil).Problems...)
 	for _, node := range slices.Sorted(maps.Keys(a.monitor.peers)) {
-		problems = append(problems, a.monitor.peers[node].Problems...)
+		peer, own := a.monitor.peers[node], a.options.Node
+		if problems = append(problems, peer.Problems...); peer.Topics != "" && peer.Topics != own.Topics {
+			problems = append(problems, fmt.Sprintf("remote.backup_topics is %q on node %d and %q on node %d, so "+
+				"backups differ by the node that writes them", own.Topics, own.Env.NodeID, peer.Topics, node))
+		}
 	}
 	a.options.Health.Store(&Health{Newest: a.monitor.newest, Problems: problems})
 }

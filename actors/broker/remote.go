@@ -105,7 +105,7 @@ func (a *Actor) tierSpec() kit.Spec {
 	return tier.Spec(tier.Options{
 		Place: a.remote.place, Table: a.table, Janitor: a.storage.Janitor, Image: current.Image,
 		Controls: func() bool { return current.Controller() == settings.NodeID },
-		StartOf:  backups.StartOf,
+		Baseline: backups.Baseline,
 		Keeps: func(ctx context.Context, id [16]byte) (bool, error) {
 			return backups.Keeps(ctx, current.Image(), id)
 		},

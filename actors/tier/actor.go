@@ -14,8 +14,8 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // Options are what the actor works with.
@@ -27,8 +27,8 @@ type Options struct {
 	Controls func() bool   // tells whether this node leads the metadata
 	Lag      time.Duration // that records of an open segment wait at most; below 0: until it is closed
 	Grace    time.Duration // that an object stays to which nothing refers; below 0: for ever
-	// StartOf returns where a partition started when a backup was made; nil: at 0.
-	StartOf func(ctx context.Context, backup string, topicID [16]byte, partition int32) (protocol.Offset, error)
+	// Baseline returns what a backup says about a partition; nil: nothing.
+	Baseline func(ctx context.Context, backup string, of partitionlog.Origin) (archive.Baseline, error)
 	// Keeps tells whether the objects of a deleted topic have to stay for now; nil: none have to.
 	Keeps func(ctx context.Context, topicID [16]byte) (bool, error)
 	// Problem is where the actor says why uploads do not get on, or why a replica here cannot see its objects,

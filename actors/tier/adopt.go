@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
@@ -15,18 +14,19 @@ import (
 // The list of them goes into the bucket first, and the first leader's list binds all later ones. Otherwise a
 // segment that arrives between two attempts could be listed as adopted, be unknown to the partition, and be
 // removed for that.
-func (e *errand) adopt(ctx context.Context) error {
+func (e *errand) adopt(ctx context.Context) (err error) {
 	r, b := e.replica, e.options.Place.Bucket()
-	found, err := archive.Inspect(ctx, b, e.claim, r.Origin())
-	if err != nil {
-		return err
-	}
-	start := protocol.Offset(0)
-	if backup := r.Config().Restored; e.options.StartOf != nil {
-		if start, err = e.options.StartOf(ctx, backup, r.TopicID, r.Partition); err != nil {
+	var backup archive.Baseline
+	if e.options.Baseline != nil {
+		if backup, err = e.options.Baseline(ctx, r.Config().Restored, r.Origin()); err != nil {
 			return err
 		}
 	}
+	found, err := archive.Inspect(ctx, b, e.claim, r.Origin(), backup)
+	if err != nil {
+		return err
+	}
+	start := backup.Start
 	// A partition whose records have all expired must not give their offsets out again.
 	list := archive.SegmentList{Kind: archive.Adopted, Owner: e.claim.Owner, Group: uint32(r.Group), End: start}
 	for _, s := range found.Segments {

@@ -89,6 +89,10 @@ func printWritten(s *session.Session, written *jobs.Written) error {
 	if !written.Complete() {
 		s.Note("%s", gaps(&written.Summary))
 	}
+	if open := written.Unstable; len(open) > 0 {
+		s.Note("The backup ends at an open transaction in %s, such as %s.",
+			counted(len(open), "partition"), open[0])
+	}
 	if written.NotPruned != "" {
 		s.Note("Old backups were not removed: %s", written.NotPruned)
 	}

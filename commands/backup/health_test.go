@@ -105,7 +105,7 @@ func TestAPartitionWithoutALeaderFailsTheBackupAndKeepsItsRecords(t *testing.T) 
 		c.fails(&Backup{}, "backup 1-00000002 is not complete: the newest records of state-")
 		c.fails(&Backup{Action: "verify"}, "were not saved")
 		says(t, c.problemsAt(1), "the last backup is not complete")
-		plan := result[jobs.Report](c, &Restore{Topics: []string{"state"}, As: "copy", DryRun: true})
+		plan := result[jobs.Report](c, &Restore{Topics: []string{"state"}, As: "copy", DryRun: true, AllowMissing: true})
 		for p := range 3 {
 			has(t, plan, "copy", p, "0 to 5")
 		}

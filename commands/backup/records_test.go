@@ -318,7 +318,7 @@ func TestOfTopicsWithOneNameTheNewestComesBackAndOnlyTheOperatorRemovesTheOthers
 		})
 		says(t, fmt.Sprint(err), "have changed since they were listed")
 		removed := result[jobs.Orphans](next, &Backup{Action: "orphans", Remove: true, Yes: true})
-		if got := next.files(".log"); len(removed.Objects) != 2*(lives-1)+2 || len(got) != 2 {
+		if got := next.files(".log"); len(removed.Objects) != 2*(lives-1)+3 || len(got) != 2 {
 			t.Errorf("removed %v and left %v, want one segment and one chunk left", removed.Objects, got)
 		}
 		has(t, result[jobs.Report](next, &Backup{Action: "verify"}), "state", 0, "0 to 20")

@@ -42,7 +42,8 @@ const (
 // records. The partition may upload and remove segments meanwhile.
 //
 // Errors: a damaged list of abandoned segments, and those of the bucket.
-func Inspect(ctx context.Context, b bucket.Bucket, claim Claim, of partitionlog.Origin) (Inspection, error) {
+func Inspect(ctx context.Context, b bucket.Bucket, claim Claim, of partitionlog.Origin, backup Baseline,
+) (Inspection, error) {
 	in := inspector{bucket: b, root: claim.Root, origin: of, sizes: map[string][]int64{}}
 	ids := map[partitionlog.RemoteID]bool{}
 	var lists []SegmentList
@@ -61,7 +62,8 @@ func Inspect(ctx context.Context, b bucket.Bucket, claim Claim, of partitionlog.
 			}
 		}
 	}
-	found, err := in.examineAll(ctx, newestHistory(slices.Collect(maps.Keys(ids)), lists))
+	compatible := backup.compatible(slices.Collect(maps.Keys(ids)), lists)
+	found, err := in.examineAll(ctx, newestHistory(compatible, lists))
 	if err != nil || len(found.Unusable) == 0 {
 		return found, err
 	}

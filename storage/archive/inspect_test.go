@@ -77,7 +77,7 @@ func bucketWith(t *testing.T, objects string) bucket.Bucket {
 }
 
 func inspect(t *testing.T, b bucket.Bucket) string {
-	found, err := Inspect(t.Context(), b, Claim{Root: "c", Owner: 3}, origin)
+	found, err := Inspect(t.Context(), b, Claim{Root: "c", Owner: 3}, origin, Baseline{})
 	must(t, err)
 	var got []string
 	for _, s := range found.Segments {

@@ -116,6 +116,9 @@ func (l *Leader) open(p Partition) (*ledLog, error) {
 
 func uploadsOf(segments []partitionlog.RemoteSegment) *manifest.Uploads {
 	u := &manifest.Uploads{MaxTimestamp: -1}
+	if len(segments) > 0 {
+		u.FirstTimestamp = segments[0].MaxTimestamp
+	}
 	for _, s := range segments {
 		u.MaxTimestamp = max(u.MaxTimestamp, s.MaxTimestamp)
 		if last := len(u.Ranges) - 1; last >= 0 && int64(s.Base) <= u.Ranges[last].End {
@@ -168,5 +171,11 @@ func (l *ledLog) lacks(expected manifest.Fingerprint) (bool, error) {
 		return false, nil
 	}
 	found, _, err := l.read(at, at+1, 0)
-	return len(found.committed) == 0 || found.committed[0].CRC() != expected.CRC, err
+	if len(found.committed) == 0 {
+		return true, err
+	}
+	// A restore cuts the batch in which the log starts, which changes its CRC.
+	has := found.committed[0]
+	mayBeCut := l.replica.Config().Restored != "" && has.BaseOffset() == l.view.Start()
+	return has.CRC() != expected.CRC && !mayBeCut, err
 }

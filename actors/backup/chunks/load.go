@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
+	"github.com/chronik-go/chronik/actors/backup/manifest"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/protocol"
@@ -23,18 +25,14 @@ func (l *Leader) load(ctx context.Context, r *Load) error {
 	}
 	a := &appender{core: led.replica.Core, next: led.view.End(), end: protocol.Offset(r.Range.End)}
 	source, pending := r.Source, led.replica.Config().RestorePending
+	loaded := min(a.next, a.end)
 	switch {
 	case source == nil && !pending:
 		return nil
 	case source == nil:
 		return a.finish(ctx, protocol.Offset(r.Range.Start))
-	case source.Chunk != nil && source.Chunk.Last.Offset < int64(min(a.next, a.end)):
-		if lacks, err := led.lacks(source.Chunk.Last); !lacks || err != nil {
-			return err
-		}
-		return errSkipped(source)
-	case min(source.End, r.Range.End) <= int64(a.next):
-		return nil
+	case source.Chunk != nil && source.Chunk.Last.Offset < int64(loaded):
+		return led.checkLoaded(source, source.Chunk.Last)
 	case !pending:
 		return errSkipped(source)
 	}
@@ -42,8 +40,16 @@ func (l *Leader) load(ctx context.Context, r *Load) error {
 		return bucketError{err}
 	}
 	var refused error
-	err = source.Read(ctx, l.place.Bucket(), int64(a.next), func(batches []batch.Batch) error {
-		refused = a.appendAll(ctx, batches)
+	err = source.Read(ctx, l.place.Bucket(), r.Range.Start, func(batches []batch.Batch) error {
+		batches = slices.DeleteFunc(batches, func(b batch.Batch) bool {
+			return int64(b.NextOffset()) <= r.Range.Start
+		})
+		if len(batches) > 0 && batches[0].NextOffset() <= loaded && source.Chunk == nil {
+			refused = led.checkLoaded(source, fingerprintOf(batches[0]))
+		}
+		if refused == nil {
+			refused = a.appendAll(ctx, batches)
+		}
 		return refused
 	})
 	if err != nil && refused == nil && !errors.Is(err, ErrUnusable) {
@@ -52,8 +58,17 @@ func (l *Leader) load(ctx context.Context, r *Load) error {
 	return err
 }
 
+// checkLoaded makes sure that an earlier attempt, which has come beyond a batch of a source, has appended it.
+func (l *ledLog) checkLoaded(source *Source, one manifest.Fingerprint) error {
+	if lacks, err := l.lacks(one); !lacks || err != nil {
+		return err
+	}
+	return errSkipped(source)
+}
+
 func errSkipped(source *Source) error {
-	return fmt.Errorf("%s %w: an earlier attempt has gone on without it", source.Name, ErrUnusable)
+	return fmt.Errorf("%s %w: an earlier attempt has gone on without it; delete the topic to begin anew",
+		source.Name, ErrUnusable)
 }
 
 // appender proposes batches to a partition, many at a time.

@@ -69,7 +69,7 @@ func (l *ledLog) pack(from, to int64) (chunk manifest.Chunk, data []byte, thinne
 	}
 	for _, one := range batches {
 		chunk.MaxTimestamp = max(chunk.MaxTimestamp, one.MaxTimestamp())
-		chunk.Last = manifest.Fingerprint{Offset: int64(one.LastOffset()), CRC: one.CRC()}
+		chunk.Last = fingerprintOf(one)
 		chunk.End = max(chunk.End, int64(one.NextOffset()))
 	}
 	data = slices.Concat(batches...)

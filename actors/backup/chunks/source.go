@@ -98,6 +98,10 @@ func (s *Source) parts(ctx context.Context, b bucket.Bucket, from int64,
 	return segment.Parts(protocol.Offset(from), visit)
 }
 
+func fingerprintOf(b batch.Batch) manifest.Fingerprint {
+	return manifest.Fingerprint{Offset: int64(b.LastOffset()), CRC: b.CRC()}
+}
+
 func sumOf(data []byte) string {
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:manifest.SumBytes])

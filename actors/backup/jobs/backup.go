@@ -20,14 +20,15 @@ var retaining = []string{
 	kafkaconfig.DeleteRetention, kafkaconfig.MinCompactionLag,
 }
 
-// backupAttempts bounds how often a backup begins again because another node has been faster.
+// backupAttempts bounds how often a backup begins again after errOvertaken or errTruncated.
 const backupAttempts = 5
 
 // Backup writes a backup, and removes old ones. If the records of some partitions cannot be saved, it still
 // writes the rest and names those in Summary.Unsaved.
 func (n *Node) Backup(ctx context.Context, tell Progress) (written *Written, err error) {
 	for range backupAttempts {
-		if written, err = n.tryBackup(ctx, tell); !errors.Is(err, errOvertaken) {
+		written, err = n.tryBackup(ctx, tell)
+		if !errors.Is(err, errOvertaken) && !errors.Is(err, errTruncated) {
 			break
 		}
 	}
@@ -102,7 +103,9 @@ func (s *saver) collect(ctx context.Context, claim archive.Claim, before *manife
 	m := settingsOf(i)
 	s.now = s.Env.Now().UTC()
 	m.Time = s.now
+	hasFolder := map[image.TopicID]bool{}
 	for _, one := range folders {
+		hasFolder[one.ID] = true
 		if topic := i.TopicByID(one.ID); topic == nil || isPending(topic) {
 			m.Deleted = append(m.Deleted, one.ID)
 		}
@@ -115,7 +118,9 @@ func (s *saver) collect(ctx context.Context, claim archive.Claim, before *manife
 		return t.Internal() || isPending(t)
 	})
 	for _, topic := range topics {
-		m.Topics = append(m.Topics, s.topicOf(i, topic))
+		kept := s.topicOf(i, topic)
+		kept.FormerlyTiered = kept.Covered && !kept.Tiered && hasFolder[topic.ID]
+		m.Topics = append(m.Topics, kept)
 	}
 	return m, s.collectPartitions(ctx, m, extentsOf(topics), before, tell)
 }
@@ -140,7 +145,10 @@ func (s *saver) collectPartitions(ctx context.Context, m *manifest.Manifest, ext
 			described = append(described, e)
 		}
 		if topic.Covered {
-			p.Records, covered = old.Records, append(covered, e)
+			covered = append(covered, e)
+			if before.Cluster == m.Cluster { // the operator may remove all that an earlier cluster has left
+				p.Records = old.Records
+			}
 		}
 		topic.Partitions = append(topic.Partitions, p)
 	}

@@ -3,10 +3,13 @@ package jobs
 import (
 	"cmp"
 	"context"
+	"path"
+	"slices"
 	"strconv"
 
 	"github.com/chronik-go/chronik/actors/backup/manifest"
 	"github.com/chronik-go/chronik/storage/archive"
+	"github.com/chronik-go/chronik/storage/bucket"
 )
 
 // mostPartitions bounds the number of a partition that only the name of a folder tells: one stray folder must
@@ -27,13 +30,22 @@ func (f folder) compareAge(other folder) int {
 	return cmp.Or(cmp.Compare(f.owner, other.owner), cmp.Compare(f.group, other.group))
 }
 
-// folders returns the topics that have a folder, with their numbers of partitions.
+// folders returns the topics that have a folder, with their numbers of partitions. It leaves out those
+// that were only half restored.
 func (r *restore) folders(ctx context.Context) ([]folder, error) {
 	b := r.Store.place.Bucket()
 	topics, err := archive.TopicNames(ctx, b, r.claim)
 	if err != nil {
 		return nil, err
 	}
+	markers, err := b.List(ctx, path.Dir(r.incompleteObject(manifest.TopicID{})))
+	if err != nil {
+		return nil, err
+	}
+	topics = slices.DeleteFunc(topics, func(t archive.TopicFolder) bool {
+		name := r.incompleteObject(t.ID)
+		return slices.ContainsFunc(markers, func(m bucket.Object) bool { return m.Name == name })
+	})
 	all, done := make([]folder, len(topics)), r.tell.counter("listing topics", len(topics))
 	return all, each(ctx, len(all), func(ctx context.Context, i int) error {
 		defer done()

@@ -27,9 +27,10 @@ const (
 	cheapRefreshBytes = 256 << 10
 
 	// Small chunks at the end are merged, so that their number does not grow with each backup. That may upload
-	// mergePercent of the partition again, or minMergeBytes.
-	mergePercent  = 3
-	minMergeBytes = 16 << 10
+	// mergePercent of the partition again, or minMergeBytes; or a whole chunk if it has maxSmallChunks.
+	maxSmallChunks = 24
+	mergePercent   = 3
+	minMergeBytes  = 16 << 10
 	// largeChunkBytes is the size from which on a chunk keeps its boundaries in a refresh.
 	largeChunkBytes = chunks.TargetBytes / 2
 )
@@ -106,6 +107,9 @@ func refreshDue(r *manifest.Records, log chunks.Log, now time.Time) bool {
 func (n *increment) reopenSmallChunks() {
 	all := n.records.Chunks
 	limit := min(max(n.records.Bytes()*mergePercent/100, minMergeBytes), chunks.TargetBytes)
+	if int64(len(all)) >= n.records.Bytes()/largeChunkBytes+maxSmallChunks {
+		limit = chunks.TargetBytes
+	}
 	first := len(all) - 1
 	for sum := all[first].Bytes; first > 0; first-- {
 		before := all[first-1]

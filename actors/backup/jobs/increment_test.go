@@ -80,11 +80,12 @@ func TestWhatABackupReadsAgain(t *testing.T) {
 
 func TestSmallBackupsNeitherPileUpChunksNorUploadMuch(t *testing.T) {
 	var records *manifest.Records
-	for end := int64(10_000); end < 15_000; end++ {
+	var total int64
+	for end := int64(10); end < 20_000; end += 10 {
 		before, n := fmt.Sprint(records), newIncrement(records, logUpTo(end), firstDay, allStored)
 		read := complete(t, n, logUpTo(end))
-		if records != nil && read > 1+end*mergePercent/100 || len(n.records.Chunks) > 40 {
-			t.Fatalf("at %d: read %d offsets, and have %d chunks", end, read, len(n.records.Chunks))
+		if total += read; len(n.records.Chunks) > maxSmallChunks+6 || end > 10_000 && total > 20*end {
+			t.Fatalf("at %d: read %d offsets, and have %d chunks", end, total, len(n.records.Chunks))
 		}
 		if fmt.Sprint(records) != before {
 			t.Fatal("the backup before was changed")

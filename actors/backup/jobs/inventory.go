@@ -4,19 +4,23 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/backup/chunks"
 	"github.com/chronik-go/chronik/actors/backup/manifest"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // inventory is what the bucket has of one partition.
 type inventory struct {
-	topic *Topic
-	index int32
-	was   manifest.Partition // as the backup has it, less what is not wanted
+	topic   *Topic
+	index   int32
+	was     manifest.Partition // as the backup has it, less what is not wanted
+	expired int64              // the offset below which the cluster has deleted its segments on purpose
 
 	segments, saved []Range         // the offsets that tiered storage and the backup have
 	sources         []chunks.Source // the objects with those offsets, by their start
@@ -73,13 +77,18 @@ func (r *restore) survey(ctx context.Context, all []*inventory) error {
 		v, source := all[i], all[i].topic.source
 		origin := partitionlog.Origin{Topic: source.Name, TopicID: source.ID, Partition: v.index}
 		if v.topic.Tiered {
-			found, err := archive.Inspect(ctx, r.Store.place.Bucket(), r.claim, origin)
+			backup := baselineOf(source.owner, v.was)
+			found, err := archive.Inspect(ctx, r.Store.place.Bucket(), r.claim, origin, backup)
 			if err != nil {
 				return err
 			}
 			r.addSegments(v, origin, found)
 		}
-		v.addChunks(r.claim.Root, origin, listing)
+		v.addChunks(r.claim.Root, origin, listing, r.adoptedEnd(v))
+		if v.was.Unsaved != "" {
+			v.problems = append(v.problems, fmt.Sprintf("the newest records of %s were not saved (%s), so groups may "+
+				"be ahead of them; backup list shows the complete backups", v, v.was.Unsaved))
+		}
 		slices.SortStableFunc(v.sources, func(a, b chunks.Source) int { return cmp.Compare(a.Start, b.Start) })
 		return nil
 	})
@@ -97,7 +106,7 @@ func (r *restore) addSegments(v *inventory, origin partitionlog.Origin, found ar
 		}
 	}
 	v.segments = union(v.segments)
-	explained := []Range{{End: v.was.Start}}
+	explained := []Range{{End: max(v.was.Start, v.expired)}}
 	for _, one := range found.Unusable {
 		switch offsets := (Range{Start: int64(one.Base), End: int64(one.End)}); {
 		case !wanted(one.RemoteID):
@@ -108,31 +117,83 @@ func (r *restore) addSegments(v *inventory, origin partitionlog.Origin, found ar
 			v.ignored = append(v.ignored, one.Object)
 		}
 	}
-	if v.was.Uploads == nil {
-		return
-	}
-	// Retention removes the oldest segments, and deleting the topic all of them. After a disaster nobody can
-	// tell whether that has happened since the backup, so such offsets are only reported as missing.
+	// The rebuilding of a cluster takes what there is of a tiered topic that the backup does not cover.
 	if r.succeeds && !v.topic.Covered {
 		return
 	}
-	for _, gone := range without(v.was.Uploads.Ranges, union(v.segments, explained)) {
-		if expired := len(v.segments) == 0 || gone.End <= v.segments[0].Start; !expired || !r.succeeds {
+	for _, gone := range without(r.expectedSegments(v), union(v.segments, explained)) {
+		if !r.succeeds || !v.mayHaveExpired(gone, r.Env.Now()) {
 			v.complain(gone, "their segments are no longer in the bucket")
 		}
 	}
 }
 
-func (v *inventory) addChunks(root string, origin partitionlog.Origin, listing chunkListing) {
+// adoptedEnd returns where the segments end that a partition adopts. Chunks can only be appended after them.
+func (r *restore) adoptedEnd(v *inventory) int64 {
+	if len(r.asked.Topics) > 0 || len(v.segments) == 0 {
+		return 0
+	}
+	return v.segments[len(v.segments)-1].End
+}
+
+// expectedSegments returns the offsets that only segments can bring back: those that were uploaded at the
+// time of the backup, and those between them and the last segment.
+func (r *restore) expectedSegments(v *inventory) (expected []Range) {
+	if v.was.Uploads != nil {
+		expected = v.was.Uploads.Ranges
+	}
+	if len(v.segments) == 0 {
+		return expected
+	}
+	since := Range{Start: v.segments[0].Start, End: v.segments[len(v.segments)-1].End}
+	switch records := v.was.Records; {
+	case records != nil && r.adoptedEnd(v) > 0:
+		since.Start = records.Start
+	case records != nil:
+		since.Start = records.End
+	case len(expected) > 0:
+		since.Start = expected[len(expected)-1].End
+	}
+	return union(expected, []Range{since})
+}
+
+// mayHaveExpired reports whether retention can have removed the segments with some offsets since the backup.
+func (v *inventory) mayHaveExpired(gone Range, now time.Time) bool {
+	configs := manifest.Configs{}
+	maps.Copy(configs, v.topic.was.Inherited)
+	maps.Copy(configs, v.topic.configs)
+	retention := retentionOf(kafkaconfig.Layers{Topic: configs})
+	tooOld := func(timestamp int64) bool {
+		return retention.RetentionMs >= 0 && now.UnixMilli()-timestamp > retention.RetentionMs
+	}
+	switch uploads := v.was.Uploads; {
+	case uploads == nil:
+		return false
+	case len(v.segments) == 0:
+		return tooOld(uploads.MaxTimestamp)
+	default:
+		return gone.End <= v.segments[0].Start && (retention.RetentionBytes >= 0 || tooOld(uploads.FirstTimestamp))
+	}
+}
+
+// retentionOf returns the configs of the log of a topic once its restore is complete.
+func retentionOf(layers kafkaconfig.Layers) partitionlog.Config {
+	layers.Topic = maps.Clone(layers.Topic)
+	delete(layers.Topic, kafkaconfig.RestorePending)
+	return kafkaconfig.EffectiveTopic(layers).Log
+}
+
+// addChunks adds the records of the backup from an offset on.
+func (v *inventory) addChunks(root string, origin partitionlog.Origin, listing chunkListing, from int64) {
 	records := v.was.Records
 	if records == nil {
 		return
 	}
-	v.saved = union([]Range{{Start: records.Start, End: records.End}})
+	v.saved = union([]Range{{Start: max(records.Start, from), End: records.End}})
 	for _, chunk := range records.Chunks {
 		source := chunks.ChunkSource(root, origin, chunk)
 		switch bytes, has := listing[source.Name]; {
-		case chunk.End <= v.was.Start || len(without([]Range{source.Range}, v.segments)) == 0:
+		case chunk.End <= max(v.was.Start, from) || len(without([]Range{source.Range}, v.segments)) == 0:
 		case !has:
 			v.lose(&source, source.Name+" is missing")
 		case bytes != chunk.Bytes:

@@ -81,6 +81,10 @@ func (n *Node) findOrphans(ctx context.Context, claim archive.Claim, backups []s
 		found = append(found, Orphan{one.Name, one.Bytes, one.Reason})
 	}
 	for _, one := range backups {
+		if needed[one.Name] { // it would look whole without its chunks
+			refers, err := n.Store.referencesOf(ctx, claim.Root, one)
+			needed[one.Name] = err != nil || len(refers.chunks) == 0
+		}
 		if one.name.Owner < claim.Owner && !needed[one.Name] {
 			found = append(found, Orphan{one.Name, one.Bytes, "a backup of an earlier cluster"})
 		}

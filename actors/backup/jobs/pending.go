@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/storage/bucket"
 )
 
 // pendingRestore is the value of kafkaconfig.RestorePending. It says what is being loaded into a topic, so
@@ -86,3 +88,28 @@ func (t *Topic) loads() bool { return t.configs[kafkaconfig.RestorePending] != "
 
 // adopts reports whether the topic takes over its segments where they are in the bucket.
 func (t *Topic) adopts() bool { return t.configs[kafkaconfig.RemoteRestored] != "" }
+
+// incompleteObject names the marker of a tiered topic that uploads while it is loaded. Without the marker, a
+// later restore would take its folder for the newest topic of that name.
+func (r *restore) incompleteObject(id manifest.TopicID) string {
+	return r.claim.Backups() + "/incomplete/" + image.TopicID(id).String()
+}
+
+// markIncomplete returns the step that writes or removes those markers.
+func (r *restore) markIncomplete(incomplete bool) func(context.Context) error {
+	return func(ctx context.Context) (err error) {
+		for _, topic := range r.report.Topics {
+			switch b, name := r.Store.place.Bucket(), r.incompleteObject(topic.ID); {
+			case !topic.Tiered || r.claim.Cluster != r.Env.Image().ClusterID(): // it uploads nothing
+			case incomplete:
+				err = b.Put(ctx, name, bucket.BodyOf([]byte(topic.Name+"\n")))
+			default:
+				err = b.Remove(ctx, name)
+			}
+			if err != nil && !errors.Is(err, bucket.ErrExists) {
+				return err
+			}
+		}
+		return nil
+	}
+}

@@ -84,7 +84,8 @@ func (p *planner) say(topic, sentence string) {
 func (p *planner) known(was *manifest.Topic, inBucket int32) *Topic {
 	topic := &Topic{
 		Name: was.Name, ID: was.ID, Copies: was.Copies, Tiered: was.Tiered, InBackup: true, was: was,
-		Covered: was.Covered, source: folder{TopicFolder: archive.TopicFolder{Name: was.Name, ID: was.ID}},
+		Covered:    was.Covered,
+		source:     folder{TopicFolder: archive.TopicFolder{Name: was.Name, ID: was.ID}, owner: p.owner},
 		Partitions: make([]Partition, max(len(was.Partitions), int(inBucket))), configs: manifest.Configs{},
 	}
 	for name, value := range was.Configs {
@@ -102,7 +103,7 @@ func (p *planner) known(was *manifest.Topic, inBucket int32) *Topic {
 			p.say(was.Name, fmt.Sprintf("The old cluster had another default, so these topics get %s=%s", name, value))
 		}
 	}
-	if !was.Tiered && inBucket > 0 {
+	if !was.Tiered && !was.FormerlyTiered && inBucket > 0 {
 		topic.Tiered = true
 		p.keepAll(topic)
 		p.say(was.Name, "These topics have records in the bucket although the backup does not say that they are "+
@@ -188,9 +189,6 @@ func (p *planner) finish(topic *Topic) {
 	}
 	if topic.Covered {
 		topic.configs[kafkaconfig.RestorePending] = pendingRestore{backup: p.object, topic: topic.ID}.String()
-		if problem := unsavedOf(topic.was); problem != "" {
-			p.say(problem, "The backup is not complete")
-		}
 	} else if !topic.Tiered {
 		p.say(topic.Name, "These topics were neither tiered nor covered by the backup, and come back empty")
 	}

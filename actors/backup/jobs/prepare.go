@@ -247,12 +247,11 @@ func (r *restore) noteSettings(i *image.Image) {
 func (r *restore) noteExpired(layers kafkaconfig.Layers) {
 	var names []string
 	for _, v := range r.inventories {
-		layers.Topic = maps.Clone(v.topic.configs)
-		delete(layers.Topic, kafkaconfig.RestorePending)
+		layers.Topic = v.topic.configs
 		if len(v.sources) == 0 || v.sources[0].MaxTimestamp < 0 {
 			continue
 		}
-		retention := kafkaconfig.EffectiveTopic(layers).Log.RetentionMs
+		retention := retentionOf(layers).RetentionMs
 		if retention >= 0 && r.Env.Now().UnixMilli()-v.sources[0].MaxTimestamp > retention {
 			names = append(names, v.topic.Name)
 		}

@@ -54,8 +54,9 @@ func chunksOf(root string, m *manifest.Manifest) iter.Seq2[string, manifest.Chun
 
 // references is what a backup needs in the bucket. It is small enough to be cached for all kept backups.
 type references struct {
-	chunks []uint64           // sorted hashes of the names of objects; a collision only keeps an object longer
-	tiered []manifest.TopicID // covered topics that have records in tiered storage
+	chunks   []uint64           // sorted hashes of the names of objects; a collision only keeps an object longer
+	tiered   []manifest.TopicID // covered topics that have records in tiered storage
+	complete bool               // it lacks no records of covered topics
 }
 
 var nameSeed = maphash.MakeSeed()
@@ -68,7 +69,7 @@ func (s *Store) referencesOf(ctx context.Context, root string, one stored) (*ref
 	if err != nil {
 		return nil, err
 	}
-	found := new(references)
+	found := &references{complete: len(summaryOf(one, m).Unsaved) == 0}
 	for object := range chunksOf(root, m) {
 		found.chunks = append(found.chunks, maphash.String(nameSeed, object))
 	}
@@ -100,7 +101,18 @@ func restoredFrom(i *image.Image) map[string]bool {
 // the backups from new to old, beginning with the one just written. Those of earlier clusters stay.
 func (n *Node) prune(ctx context.Context, claim archive.Claim, all []stored, listing chunkListing) error {
 	own := slices.DeleteFunc(all, func(one stored) bool { return one.name.Owner != claim.Owner })
-	kept, err := n.Store.pruneBackups(ctx, own, restoredFrom(n.Env.Image()))
+	pinned := restoredFrom(n.Env.Image())
+	for _, one := range own { // incomplete backups must not push out the last complete one
+		found, err := n.Store.referencesOf(ctx, claim.Root, one)
+		if err != nil && !errors.Is(err, manifest.ErrDamaged) {
+			return err
+		}
+		if err == nil && found.complete {
+			pinned[one.Name] = true
+			break
+		}
+	}
+	kept, err := n.Store.pruneBackups(ctx, own, pinned)
 	if err != nil {
 		return err
 	}
@@ -115,8 +127,11 @@ func (n *Node) prune(ctx context.Context, claim archive.Claim, all []stored, lis
 	}
 	for i := 0; i < len(kept) && len(spare) > 0; i++ {
 		needed, err := n.Store.referencesOf(ctx, claim.Root, kept[i])
+		if errors.Is(err, bucket.ErrMissing) { // a newer backup has pruned it
+			continue
+		}
 		if err != nil {
-			return fmt.Errorf("it is not known which records the kept backups need: %w", err)
+			return fmt.Errorf("it is not known which records %s needs; repair or remove it: %w", kept[i].Name, err)
 		}
 		spare = slices.DeleteFunc(spare, func(object string) bool {
 			_, found := slices.BinarySearch(needed.chunks, maphash.String(nameSeed, object))

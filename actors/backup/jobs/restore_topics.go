@@ -14,7 +14,7 @@ import (
 )
 
 // restoreTopics brings single topics back into a running cluster. Each gets a new id and a copy of all its
-// records, so the restore only reads the bucket, and the original may still exist.
+// records, so the original may still exist.
 func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 	if r.asked.As != "" && len(r.asked.Topics) > 1 {
 		return nil, errors.New("--as names one topic, so it takes one --topic")
@@ -50,7 +50,8 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	// Consumers find their positions as soon as they can read. Share groups take none for a closed topic.
-	if err := inOrder(ctx, r.createTopics, r.loadRecords, r.commitConsumerGroups, r.openTopics); err != nil {
+	if err := inOrder(ctx, r.markIncomplete(true), r.createTopics, r.loadRecords, r.markIncomplete(false),
+		r.commitConsumerGroups, r.openTopics); err != nil {
 		return nil, fmt.Errorf("%w. The restore is not complete; repeat the command to go on with it, or delete "+
 			"its topics", err)
 	}

@@ -30,6 +30,8 @@ type Summary struct {
 	RecordBytes  int64     `json:"record_bytes"`           // in its chunks, which it shares with other backups
 	// Unsaved has a sentence for each topic whose newest records the backup should have, and lacks.
 	Unsaved []string `json:"unsaved,omitempty"`
+	// Unstable are the partitions whose records end at a transaction that was open.
+	Unstable []string `json:"open_transactions,omitempty"`
 
 	// These did not answer, and have the values of the backup before, if that had any.
 	CarriedPartitions int  `json:"carried_partitions,omitempty"`
@@ -54,7 +56,10 @@ func summaryOf(one stored, m *manifest.Manifest) Summary {
 		if problem := unsavedOf(&m.Topics[i]); problem != "" {
 			s.Unsaved = append(s.Unsaved, problem)
 		}
-		for _, p := range m.Topics[i].Partitions {
+		for index, p := range m.Topics[i].Partitions {
+			if p.Records != nil && p.Records.End < p.End && p.Unsaved == "" {
+				s.Unstable = append(s.Unstable, fmt.Sprintf("%s-%d", m.Topics[i].Name, index))
+			}
 			s.RecordBytes += p.Records.Bytes()
 			if s.Partitions++; p.Carried {
 				s.CarriedPartitions++

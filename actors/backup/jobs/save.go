@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/backup/chunks"
 	"github.com/chronik-go/chronik/actors/backup/manifest"
+	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
@@ -26,7 +27,7 @@ type saver struct {
 	stored chunkListing
 	// leftover has, by folder, the chunks that an interrupted attempt at this backup has uploaded.
 	leftover map[string][]manifest.ChunkID
-	failed   sync.Map // int32 → bucketFailure: the other partitions of such a node are not tried
+	failed   sync.Map // int32 → error: the other partitions with such a leader, or none, are not tried
 	uploaded atomic.Int64
 }
 
@@ -56,10 +57,7 @@ func (s *saver) save(ctx context.Context, e *extent, p *manifest.Partition) erro
 		return failure.(error)
 	}
 	origin := partitionlog.Origin{Topic: e.topic.Name, TopicID: e.topic.ID, Partition: e.index}
-	// The chunks of an earlier cluster are not continued, so the operator can remove all that it has left.
-	stored := func(c manifest.Chunk) bool {
-		return c.Owner == s.name.Owner && s.stored[chunks.Name(s.root, origin, c.ChunkID)] == c.Bytes
-	}
+	stored := func(c manifest.Chunk) bool { return s.stored[chunks.Name(s.root, origin, c.ChunkID)] == c.Bytes }
 	known := map[int64][]manifest.ChunkID{}
 	for _, id := range s.leftover[chunks.Folder(s.root, origin)] {
 		known[id.Base] = append(known[id.Base], id)
@@ -77,6 +75,8 @@ func (s *saver) save(ctx context.Context, e *extent, p *manifest.Partition) erro
 	}
 	if failure, is := errors.AsType[bucketFailure](err); is {
 		s.failed.Store(failure.node, failure)
+	} else if errors.Is(err, errNoLeader) {
+		s.failed.Store(int32(partition.NoLeader), err)
 	}
 	if err == nil {
 		p.Records = &n.records
@@ -113,17 +113,27 @@ func (s *saver) read(ctx context.Context, p chunks.Partition, n *increment,
 // confirm makes sure that this node sees the chunks that the leaders have uploaded. It does not if a folder
 // is not shared.
 func (s *saver) confirm(ctx context.Context, m *manifest.Manifest) (err error) {
-	if s.uploaded.Load() == 0 {
-		return nil
+	if s.uploaded.Load() > 0 {
+		if s.stored, err = s.Store.listChunks(ctx, s.root); err != nil {
+			return err
+		}
 	}
-	if s.stored, err = s.Store.listChunks(ctx, s.root); err != nil {
-		return err
-	}
+	var truncated []string
 	for object, chunk := range chunksOf(s.root, m) {
-		if chunk.Sequence == s.name.Sequence && s.stored[object] != chunk.Bytes {
-			return fmt.Errorf("%s was uploaded, but node %d does not find it whole in %s: all nodes need the same "+
+		switch bytes, has := s.stored[object]; {
+		case chunk.Sequence != s.name.Sequence || bytes == chunk.Bytes:
+		case has:
+			truncated = append(truncated, object)
+		default:
+			return fmt.Errorf("%s was uploaded, but node %d does not find it in %s: all nodes need the same "+
 				"bucket, and a folder has to be shared among them", object, s.Env.NodeID, s.Store)
 		}
 	}
+	if len(truncated) > 0 {
+		return errors.Join(fmt.Errorf("%s %w", truncated[0], errTruncated), s.Store.remove(ctx, truncated, atOnce))
+	}
 	return nil
 }
+
+// errTruncated says that a new chunk has the wrong size, and was removed for the next attempt.
+var errTruncated = errors.New("does not have the size that was uploaded")

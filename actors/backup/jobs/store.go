@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
 // None stands for the name of a backup in a restore that uses none.
@@ -197,28 +198,29 @@ func (s *Store) timeOf(ctx context.Context, one stored) (time.Time, error) {
 	return when, nil
 }
 
-// StartOf returns the first offset of a partition in a backup, which is named by its object. It is 0 if the
-// backup is None or lacks the partition. So it is if somebody has removed the backup: records that had been
-// deleted may come back then, which is better than a partition that never does.
-func (s *Store) StartOf(ctx context.Context, object string, topic [16]byte, partition int32,
-) (protocol.Offset, error) {
-	if _, is := manifest.ParseName(path.Base(object)); !is {
-		return 0, nil
+// Baseline returns what a backup, which is named by its object, says about a partition. That is nothing if
+// the backup is None or lacks the partition. So it is if somebody has removed the backup: records that had
+// been deleted may come back then, which is better than a partition that never does.
+func (s *Store) Baseline(ctx context.Context, object string, of partitionlog.Origin,
+) (none archive.Baseline, err error) {
+	name, is := manifest.ParseName(path.Base(object))
+	if !is {
+		return none, nil
 	}
 	select {
 	case s.reading <- struct{}{}:
 		defer func() { <-s.reading }()
 	case <-ctx.Done():
-		return 0, ctx.Err()
+		return none, ctx.Err()
 	}
 	topics, known := s.starts[object]
 	if !known {
 		m, err := s.read(ctx, object)
 		if errors.Is(err, bucket.ErrMissing) {
-			return 0, nil
+			return none, nil
 		}
 		if err != nil {
-			return 0, err
+			return none, err
 		}
 		if len(s.starts) >= mostStarts {
 			clear(s.starts)
@@ -226,5 +228,13 @@ func (s *Store) StartOf(ctx context.Context, object string, topic [16]byte, part
 		topics = m.TopicsByID()
 		s.starts[object] = topics
 	}
-	return protocol.Offset(topics[topic].Partition(partition).Start), nil
+	return baselineOf(name.Owner, topics[of.TopicID].Partition(of.Partition)), nil
+}
+
+func baselineOf(owner uint32, p manifest.Partition) archive.Baseline {
+	b := archive.Baseline{Start: protocol.Offset(p.Start)}
+	if p.Records != nil {
+		b.Owner, b.Group, b.Saved = owner, uint32(p.Records.Group), protocol.Offset(p.Records.Start)
+	}
+	return b
 }

@@ -36,32 +36,48 @@ func (r *restore) chooseUntil(ctx context.Context, all []*version) (*version, er
 }
 
 // bestUntil compares the versions of one topic, and returns nil if none has a record up to the time. A backup
-// from before the time lacks the last records, and a much later one what retention and compaction have
-// removed since. So it takes the later backup with the fewest problems and the most offsets.
+// from before the time lacks the last records, and a later one what was deleted or compacted since. So it
+// takes the later backup with the fewest problems and the most offsets, unless the last earlier one has all
+// of those.
 func (r *restore) bestUntil(ctx context.Context, versions []*version) (best *version, err error) {
 	var most int64
 	var fewest int
-	for at, v := range versions {
-		earlier := v.summary != nil && v.summary.Time.Before(r.asked.Until)
-		if earlier && best != nil {
-			if fewest > 0 {
-				r.note("The last backup before that time is %s.", path.Base(v.object))
-			}
-			break
-		}
+	for _, v := range versions {
 		offsets, problems, err := r.cutVersion(ctx, v)
 		if err != nil {
 			return nil, err
 		}
-		if earlier && at > 0 {
-			v.notes = append(v.notes, "Later backups have no records up to that time, since they were deleted.")
-		}
+		earlier := v.summary != nil && v.summary.Time.Before(r.asked.Until)
 		better := best == nil || problems < fewest || problems == fewest && offsets >= most
+		if earlier && best != nil && !(better && v.includes(best)) {
+			if fewest > 0 || !best.includes(v) {
+				r.note("Backup %s is from before that time, and has records of %s that later backups lack; "+
+					"--backup chooses it.", path.Base(v.object), v.topic.Name)
+			}
+			break
+		}
 		if better && (offsets > 0 || problems > 0) {
 			best, most, fewest = v, offsets, problems
 		}
+		if earlier && best != nil {
+			break
+		}
 	}
 	return best, nil
+}
+
+// includes reports whether a version has all offsets of another one. Both are surveyed.
+func (v *version) includes(other *version) bool {
+	for index, one := range other.inventories {
+		wanted, has := one.offsets(nil), Partition{}
+		if index < len(v.inventories) {
+			has = v.inventories[index].offsets(nil)
+		}
+		if wanted.Start < wanted.End && (has.Start > wanted.Start || has.End < wanted.End) {
+			return false
+		}
+	}
+	return true
 }
 
 // cutVersion surveys a version, and drops its records after the time.

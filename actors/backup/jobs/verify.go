@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/backup/chunks"
-	"github.com/chronik-go/chronik/actors/backup/manifest"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -45,11 +44,7 @@ func (n *Node) Verify(ctx context.Context, backup string, tell Progress) (*Repor
 	for _, problem := range skipped {
 		r.report.Problems = append(r.report.Problems, problem.Error())
 	}
-	if r.report.Backup == nil {
-		return r.report, nil
-	}
-	r.report.Problems = append(r.report.Problems, r.report.Backup.Unsaved...)
-	if len(r.report.Problems) > 0 {
+	if r.report.Backup != nil && len(r.report.Problems) > 0 {
 		if _, err := r.Store.read(ctx, p.object); err != nil {
 			return nil, fmt.Errorf("newer backups may have replaced this one while it was verified: %w", err)
 		}
@@ -63,14 +58,14 @@ func (r *restore) skipExpired(ctx context.Context) error {
 	var extents []*extent
 	for _, v := range r.inventories {
 		topic := i.TopicByID(image.TopicID(v.topic.ID))
-		if v.was.Uploads != nil && topic != nil && int(v.index) < len(topic.Partitions) {
+		if v.topic.Tiered && topic != nil && int(v.index) < len(topic.Partitions) {
 			live[v] = &extent{topic: topic, index: v.index}
 			extents = append(extents, live[v])
 		}
 	}
 	_, err := r.askLeaders(ctx, extents, askTime, r.measureAt, func(int) {})
 	for v, e := range live {
-		v.was.Uploads = &manifest.Uploads{Ranges: without(v.was.Uploads.Ranges, []Range{{End: e.start}})}
+		v.expired = e.start
 	}
 	return err
 }

@@ -73,6 +73,7 @@ func (r *restore) addVersions(found map[string][]*version, i *image.Image, one s
 			continue
 		}
 		p, inBucket := r.newPlanner(i), int32(0)
+		p.owner = one.name.Owner
 		if at := slices.IndexFunc(folders, func(f folder) bool { return f.ID == was.ID }); at >= 0 {
 			inBucket = folders[at].Partitions
 		}
@@ -108,7 +109,7 @@ func (r *restore) addUnlisted(ctx context.Context, found map[string][]*version, 
 	for _, f := range folders {
 		p := r.newPlanner(i)
 		topic := p.late(f)
-		if live := i.TopicByID(f.ID); topic == nil || live != nil && isPending(live) {
+		if topic == nil {
 			continue
 		}
 		p.finish(topic)

@@ -55,6 +55,8 @@ type Topic struct {
 	Tiered  bool    `json:"tiered,omitempty"`
 	Covered bool    `json:"covered,omitempty"` // the backup is meant to have its records
 	Configs Configs `json:"configs,omitempty"` // its own
+	// FormerlyTiered says that a covered topic still had segments in the bucket which it had given up.
+	FormerlyTiered bool `json:"formerly_tiered,omitempty"`
 	// Inherited has the defaults that decided how long its records stayed. They may come from the configuration
 	// file of the nodes, which a new cluster need not have.
 	Inherited  Configs     `json:"inherited,omitempty"`

@@ -64,6 +64,8 @@ type Range struct {
 type Uploads struct {
 	Ranges       []Range `json:"ranges"` // ascending; more than one where a restore has left gaps
 	MaxTimestamp int64   `json:"max_timestamp"`
+	// FirstTimestamp is the largest one in the first segment, which retention.ms removes first.
+	FirstTimestamp int64 `json:"first_timestamp"`
 }
 
 // AllChunks returns the chunks of r, which may be nil.

@@ -1,0 +1,37 @@
+package archive
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+)
+
+// Baseline is what the backup of a restore says about a partition. The zero value stands for no backup.
+type Baseline struct {
+	Start protocol.Offset // the log start offset
+
+	// Owner and Group wrote the records that the backup itself has, from offset Saved on. Owner is 0 if the
+	// backup does not cover the partition.
+	Owner, Group uint32
+	Saved        protocol.Offset
+}
+
+// compatible leaves out the segments that may have other records at the offsets of the backup's own: those of
+// later writers, and those of earlier or abandoned histories that reach beyond Saved.
+func (b Baseline) compatible(ids []partitionlog.RemoteID, lists []SegmentList) []partitionlog.RemoteID {
+	if b.Owner == 0 {
+		return ids
+	}
+	abandoned := map[partitionlog.RemoteID]bool{}
+	for _, list := range lists {
+		for _, id := range list.Segments {
+			abandoned[id] = abandoned[id] || list.Kind == Abandoned
+		}
+	}
+	return slices.DeleteFunc(ids, func(id partitionlog.RemoteID) bool {
+		order := cmp.Or(cmp.Compare(id.Owner, b.Owner), cmp.Compare(id.Group, b.Group))
+		return order > 0 || id.End > b.Saved && (order < 0 || abandoned[id])
+	})
+}
