@@ -123,26 +123,38 @@ func (s *topicSweep) sweepTopic(ctx context.Context, current *image.Image, topic
 				return err
 			}
 		}
-		garbage, damaged = append(garbage, garbageOf(inventory)...), cmp.Or(damaged, inventory.Damaged)
+		if state.forgotten && inventory.HasAdoption() { // Without these lists the segments are orphans.
+			for _, list := range inventory.Adoptions() {
+				garbage = append(garbage, list.Name(inventory.Folder))
+			}
+		} else {
+			garbage = append(garbage, garbageOf(inventory)...)
+		}
+		damaged = cmp.Or(damaged, inventory.Damaged)
 		state.orphans += len(inventory.Orphans(false))
 	}
 	s.absent[topic.ID] = state
 	return cmp.Or(remove(ctx, s.options.Place, s.metrics, garbage), damaged)
 }
 
-// isForgotten tells whether the metadata never had a topic whose objects this cluster wrote. The ids of Raft
-// groups are given out in order and only once, so the groups of a deleted topic are below the next id, and no
-// other topic has them.
+// isForgotten tells whether the metadata never had a topic whose objects this cluster wrote or adopted. The
+// ids of Raft groups are given out in order and only once, so the groups of a deleted topic are below the
+// next id, and no other topic has them.
 func isForgotten(current *image.Image, claim archive.Claim, partitions []*archive.Inventory) bool {
 	groups := map[uint32]bool{}
 	for _, inventory := range partitions {
 		for _, object := range inventory.Objects {
-			if object.ID.Owner != claim.Owner {
-				continue
+			if object.ID.Owner == claim.Owner {
+				groups[object.ID.Group] = true
 			}
-			if groups[object.ID.Group] = true; object.ID.Group >= uint32(current.NextGroup()) {
-				return true
-			}
+		}
+		for _, list := range inventory.Adoptions() {
+			groups[list.Group] = true
+		}
+	}
+	for group := range groups {
+		if group >= uint32(current.NextGroup()) {
+			return true
 		}
 	}
 	for topic := range current.Topics() {

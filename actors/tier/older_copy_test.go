@@ -10,6 +10,7 @@ import (
 
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
+	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
@@ -101,5 +102,44 @@ func TestANodeThatGetsItsNewerCopyBackUsesNoOrphans(t *testing.T) {
 		pass(3 * grace)
 		w.wantOrphans(meanwhile)
 		w.read(0)
+	})
+}
+
+func TestANodeOnACopyFromBeforeItsRestoreKeepsTheAdoptedSegments(t *testing.T) {
+	tiered(t, func(w *world) {
+		ctx, b, known := w.t.Context(), w.bucket(), w.objects()
+		first, err := archive.NewPlace(b, func() string { return "" }, nil).Look(ctx)
+		must(w.t, err)
+		var claim archive.Claim
+		for _, cluster := range []string{"lost", first.Cluster} {
+			place := archive.NewPlace(b, func() string { return cluster }, nil)
+			claim, err = place.TakeOver(ctx)
+			must(w.t, err)
+			must(w.t, place.Settle(ctx, claim))
+		}
+
+		// The bucket says that a Raft group which the metadata has yet to create has adopted a segment.
+		origin := partitionlog.Origin{Topic: "restored", TopicID: [16]byte{1}}
+		id := partitionlog.RemoteID{End: 10, Owner: claim.Owner - 1, Group: 5}
+		for _, suffix := range []string{archive.SuffixLog, archive.SuffixIndex} {
+			must(w.t, b.Put(ctx, archive.Name(claim.Root, origin, id)+suffix, bucket.BodyOf([]byte("data"))))
+		}
+		adopted := without(w.objects(), known)
+		_, err = archive.SegmentList{
+			Kind: archive.Adopted, Owner: claim.Owner, Group: 20, End: id.End, Segments: []partitionlog.RemoteID{id},
+		}.Put(ctx, b, archive.Folder(claim.Root, origin))
+		must(w.t, err)
+		pass(3 * grace)
+
+		// Another topic takes the id of that group, and is deleted.
+		_, err = w.admin.CreateTopic(ctx, 20, 1, nil, "other")
+		must(w.t, err)
+		_, err = w.admin.DeleteTopic(ctx, "other")
+		must(w.t, err)
+		w.restartOn(nil)
+		pass(3 * grace)
+		if lost := without(adopted, w.objects()); len(lost) > 0 || len(adopted) != 2 {
+			w.t.Errorf("of %v, the bucket has lost %v", adopted, lost)
+		}
 	})
 }

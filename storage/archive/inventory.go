@@ -128,6 +128,13 @@ func (v *Inventory) Add(list SegmentList) {
 // HasAdoption tells whether the owner has recorded which segments it has adopted.
 func (v *Inventory) HasAdoption() bool { return v.adopted != nil }
 
+// Adoptions returns the lists of the segments that the owner has adopted.
+func (v *Inventory) Adoptions() []SegmentList {
+	return slices.DeleteFunc(slices.Clone(v.Lists), func(list SegmentList) bool {
+		return list.Kind != Adopted || list.Owner != v.owner
+	})
+}
+
 // IsAdopted tells whether the owner has adopted a segment.
 func (v *Inventory) IsAdopted(id partitionlog.RemoteID) bool { return v.adopted[id] }
 
