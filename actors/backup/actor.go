@@ -117,7 +117,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 // onIncoming answers another node, which asks for the health of this one or for a step of its job.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	if len(m.Body) == 0 {
-		answerHealth(m, a.ownHealth(a.options.UploadProblem.Load()))
+		answerJSON(m, a.ownHealth(a.options.UploadProblem.Load()))
 		return
 	}
 	node, answer := a.options.Node, link.Answer{Token: m.Token}
@@ -217,6 +217,8 @@ func (a *Actor) onFinished(c *kit.Context, m finished) {
 	switch {
 	case one.Kind == Write:
 		a.noteBackup(c, one, m)
+	case one.Kind == Verify && m.err == nil:
+		a.noteVerified(m.result.(*jobs.Report), one.Wish.Backup == "")
 	case one.restores():
 		a.noteRestore(c, one, m)
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/backup/chunks"
 	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -26,6 +27,9 @@ const (
 	overdueMargin = time.Minute
 )
 
+// maxDamagedTold bounds nodeHealth.Damaged. A further verification finds the others again.
+const maxDamagedTold = 1000
+
 // Health is what a node knows about the backups of its cluster and about the bucket. It is immutable.
 type Health struct {
 	Newest   *jobs.Written // nil if this node knows no backup
@@ -37,13 +41,15 @@ type nodeHealth struct {
 	Newest   string   // the name of the newest backup that it knows
 	Problems []string // those of that node alone
 	Topics   string   // its remote.backup_topics
+	Damaged  []string // chunks that its last verification has found damaged
 }
 
 // monitor is the part of the actor's state that Health is made from.
 type monitor struct {
 	since    time.Time // the start of the actor, or the end of a restore
 	newest   *jobs.Written
-	writeErr error // of the last backup of this node, unless there has been a newer one
+	writeErr error        // of the last backup of this node, unless there has been a newer one
+	verified *jobs.Report // the last verification of the newest backup at this node; nil: none
 
 	probing    bool
 	probed     time.Time // when the last probe ended; zero if one is due
@@ -59,20 +65,21 @@ func NoBucket(node int32) error {
 	return fmt.Errorf("node %d has no remote.url, so it neither uploads nor backs up records", node)
 }
 
-// WithoutBucket returns what answers other nodes in the place of the actor, on a node without a bucket.
-func WithoutBucket(node int32) kit.Address {
-	problem := NoBucket(node)
+// WithoutBucket returns what answers other nodes in the place of the actor, on a node without a bucket. It
+// calls asked whenever a node that has one asks for the health of this one.
+func WithoutBucket(node int32, asked func()) kit.Address {
 	return kit.AddressFor("backup", func(message any) {
 		if m, is := message.(link.Incoming); is && len(m.Body) > 0 {
-			m.Refuse(problem)
+			answerJSON(m, chunks.Response{BucketError: "it has no remote.url"})
 		} else if is {
-			answerHealth(m, nodeHealth{Problems: []string{problem.Error()}})
+			asked()
+			answerJSON(m, nodeHealth{Problems: []string{NoBucket(node).Error()}})
 		}
 	})
 }
 
-func answerHealth(m link.Incoming, health nodeHealth) {
-	body, err := json.Marshal(health)
+func answerJSON(m link.Incoming, answer any) {
+	body, err := json.Marshal(answer)
 	m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: body, Err: err})
 }
 
@@ -113,6 +120,7 @@ func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 	var health nodeHealth
 	if m.Err == nil && json.Unmarshal(m.Body, &health) == nil {
 		a.monitor.peers[node] = health
+		a.options.Node.Store.Distrust(health.Damaged)
 	}
 	a.publish(c)
 }
@@ -122,13 +130,13 @@ func (a *Actor) announce(c *kit.Context) {
 	for _, node := range a.peerNodes() {
 		a.options.Node.Link(node).Tell(link.Notice{Service: link.ServiceBackup})
 	}
-	a.monitor.writeErr, a.monitor.probeErr = nil, nil
+	a.monitor.probeErr = nil
 	a.onBucketChanged(c)
 }
 
 func (a *Actor) onBucketChanged(c *kit.Context) {
 	a.monitor.generation++
-	a.monitor.probed = time.Time{}
+	a.monitor.probed, a.monitor.writeErr = time.Time{}, nil
 	a.maybeProbe(c)
 }
 
@@ -173,6 +181,15 @@ func (a *Actor) onProbed(c *kit.Context, result probed) {
 	a.publish(c)
 }
 
+// noteVerified keeps the result of a verification of the newest backup. Later backups may share what is wrong
+// with it, so only another verification ends the problem.
+func (a *Actor) noteVerified(report *jobs.Report, newest bool) {
+	a.options.Node.Store.Distrust(report.DamagedChunks)
+	if newest && len(report.Backup.Unsaved) == 0 { // an incomplete backup is a problem by itself
+		a.monitor.verified = report
+	}
+}
+
 // ownHealth returns the problems that other nodes cannot see by themselves.
 func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 	m := &a.monitor
@@ -187,6 +204,11 @@ func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 	add("read records from the bucket", a.options.ReadProblem.Load())
 	if add("write a backup", &m.writeErr); m.writeErr == nil {
 		add("use the bucket", &m.probeErr)
+	}
+	if v := m.verified; v != nil && len(v.Problems) > 0 {
+		health.Damaged = v.DamagedChunks[:min(len(v.DamagedChunks), maxDamagedTold)]
+		health.Problems = append(health.Problems, fmt.Sprintf("backup %s failed its verification at node %d: %s; "+
+			"write a new one and verify that there", v.Backup.Name, a.options.Node.Env.NodeID, v.Problems[0]))
 	}
 	if m.newest != nil {
 		if health.Newest = m.newest.Name; m.newest.NotPruned != "" {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/backup"
@@ -35,7 +36,8 @@ func (a *Actor) backupSpec() kit.Spec {
 // backupService returns who answers other nodes about backups.
 func (a *Actor) backupService(c *kit.Context) kit.Address {
 	if a.options.Config.Remote.URL == "" {
-		return backup.WithoutBucket(a.options.Config.NodeID)
+		r := a.report
+		return backup.WithoutBucket(r.node, func() { r.bucketElsewhere.Store(new(r.now())) })
 	}
 	return c.Self().Child(nameBackup)
 }
@@ -43,13 +45,8 @@ func (a *Actor) backupService(c *kit.Context) kit.Address {
 // backupStatus returns what the status says about backups, nil on a node that has no bucket and needs none.
 func (r *report) backupStatus(i *image.Image) *admin.BackupStatus {
 	health := r.backup.Load()
-	if health == nil {
-		for topic := range i.Topics() {
-			included, _ := kafkaconfig.BackupChoice(topic.Configs)
-			if included || kafkaconfig.IsTiered(topic.Configs) {
-				health = &backup.Health{Problems: []string{backup.NoBucket(r.node).Error()}}
-			}
-		}
+	if health == nil && r.needsBucket(i) {
+		health = &backup.Health{Problems: []string{backup.NoBucket(r.node).Error()}}
 	}
 	if health == nil {
 		return nil
@@ -63,6 +60,20 @@ func (r *report) backupStatus(i *image.Image) *admin.BackupStatus {
 		status.Name, status.Time, status.NewestRecord = newest.Name, newest.Time, newest.NewestRecord
 	}
 	return status
+}
+
+// bucketElsewhereTime is how long a node counts as having a bucket after it has asked about this one's.
+const bucketElsewhereTime = 10 * time.Second
+
+// needsBucket reports whether another node has a bucket, or a topic asks for one.
+func (r *report) needsBucket(i *image.Image) bool {
+	for topic := range i.Topics() {
+		if included, _ := kafkaconfig.BackupChoice(topic.Configs); included || kafkaconfig.IsTiered(topic.Configs) {
+			return true
+		}
+	}
+	asked := r.bucketElsewhere.Load()
+	return asked != nil && r.now().Sub(*asked).Abs() < bucketElsewhereTime
 }
 
 // jobStarter passes on what the HTTP listener is asked about backups, on its goroutines.

@@ -34,6 +34,8 @@ type report struct {
 	bucket  atomic.Pointer[error]         // why uploads fail; nil: they do not
 	backup  atomic.Pointer[backup.Health] // nil on a node without a bucket
 
+	bucketElsewhere atomic.Pointer[time.Time] // when a node with a bucket last asked this one, which has none
+
 	elections elections
 }
 

@@ -24,6 +24,9 @@ func (v validator) remote(r *Remote, dataDir string) {
 	v.duration("remote.backup_interval", r.BackupInterval, time.Millisecond, true)
 	v.oneOf("remote.backup_topics", r.BackupTopics, []string{"compacted", "all", "none"})
 	if r.URL == "" {
+		if r.BackupTopics == "all" {
+			v.found.add("", "remote.backup_topics", "has no use without remote.url, which names the bucket")
+		}
 		v.withoutService(r, "has no use without remote.url, which names the bucket")
 		return
 	}

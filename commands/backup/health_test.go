@@ -111,3 +111,24 @@ func TestAPartitionWithoutALeaderFailsTheBackupAndKeepsItsRecords(t *testing.T) 
 		}
 	})
 }
+
+func TestADamagedChunkIsAProblemUntilAVerifiedBackupHasReplacedIt(t *testing.T) {
+	virtual(t, func(t *testing.T) {
+		c := start(t, t.TempDir(), 3)
+		c.create("state", 1, compacted)
+		c.write("state", 0, 0, 10)
+		c.backup()
+		back := c.hide(c.files("/records/"))
+		c.allSay(33*time.Second, "cannot use the bucket", "/records/state-")
+		back()
+		c.flip(c.files("/records/")[0])
+		c.fails(&Backup{Action: "verify"}, "its checksum is wrong")
+		c.allSay(6*time.Second, "failed its verification at node 3")
+		c.asked = 1
+		c.backup()
+		c.asked = 3
+		result[jobs.Report](c, &Backup{Action: "verify"})
+		time.Sleep(2 * time.Second)
+		c.isHealthy(1, 2, 3)
+	})
+}

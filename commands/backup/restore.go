@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/alecthomas/kong"
+
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/commands/session"
@@ -37,6 +39,17 @@ positions of groups. The bucket then belongs to the new cluster, and the old one
 With --topic it brings single topics back into a running cluster, from the newest backup that has them.
 
 It takes the configuration of a node, with -c. When it was interrupted, run it again: it goes on where it stopped.`
+}
+
+// Validate is called by kong. It refuses an empty value, such as an unset variable of a script, which would
+// otherwise restore something else than was meant.
+func (r *Restore) Validate(line *kong.Context) error {
+	for _, step := range line.Path {
+		if f := step.Flag; f != nil && (f.Name == "until" && r.Until == "" || f.Name == "as" && r.As == "") {
+			return fmt.Errorf("--%s is empty", f.Name)
+		}
+	}
+	return nil
 }
 
 // request checks the flags.

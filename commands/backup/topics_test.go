@@ -12,19 +12,22 @@ import (
 	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/actors/backup/manifest"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/commands/show"
+	"github.com/chronik-go/chronik/commands/topics"
 )
 
-func (c *cluster) restoreTopic(flags Restore, topics ...string) *jobs.Report {
+func (c *cluster) restoreTopic(flags Restore, names ...string) *jobs.Report {
 	c.t.Helper()
-	flags.Topics, flags.Yes = topics, true
+	flags.Topics, flags.Yes = names, true
 	return result[jobs.Report](c, &flags)
 }
 
-// pauseAround returns the time in the middle of a pause, for --until.
+// pauseAround returns the time in the middle of a pause, as commands print it.
 func pauseAround() string {
 	time.Sleep(time.Second)
 	defer time.Sleep(time.Second)
-	return time.Now().Format(time.RFC3339Nano)
+	printed, _, _ := strings.Cut(show.Ago(time.Now()), " (")
+	return printed
 }
 
 func TestADeletedTopicComesBackWithItsConfigsAndGroups(t *testing.T) {
@@ -74,11 +77,16 @@ func TestAHalfRestoredTopicIsClosedUntilTheRestoreIsRepeated(t *testing.T) {
 			t.Fatal("the topic has taken a record")
 		}
 		says(t, c.problemsAt(1), "topic state is closed to clients")
+		asked := time.Now()
+		text, err := c.run(&topics.List{}, false, nil)
+		if says(t, text, "being restored"); err != nil || time.Since(asked) > 3*time.Second {
+			t.Errorf("got %v after %s, want the list of topics within 3s", err, time.Since(asked))
+		}
 		for range manifest.KeptNewest + 1 { // which neither take the half topic nor remove its source
 			c.backup()
 		}
 		c.flip(second)
-		c.fails(&Restore{Topics: []string{"state"}, Until: "1s", Yes: true}, "was begun, with --backup 1-00000002")
+		c.fails(&Restore{Topics: []string{"state"}, Until: "1s", Yes: true}, "same --topic and --backup 1-00000002")
 		c.restoreTopic(Restore{}, "state")
 		c.reads("state", 0, 0, 20)
 		c.isHealthy(1)

@@ -32,6 +32,9 @@ func moment(text string, now time.Time) (time.Time, error) {
 		return now.Add(-ago), nil
 	}
 	dated := strings.ToUpper(strings.Replace(text, " ", "T", 1))
+	if zoneless, is := strings.CutSuffix(dated, " UTC"); is { // as commands print it
+		dated = zoneless + "Z"
+	}
 	for _, layout := range moments {
 		if found, err := time.ParseInLocation(layout, dated, now.Location()); err == nil {
 			return found, nil

@@ -23,11 +23,11 @@ func Coverage(newest time.Time, names []string, count int) (lines []string) {
 	if count > len(names) {
 		text += fmt.Sprintf(" and %d more", count-len(names))
 	}
-	return append(lines, "not covered, so a restore brings no records (see remote.backup_topics): "+text)
+	return append(lines, "not covered, so a restore would bring them back empty: "+text)
 }
 
 // Ago writes a point in time with its age.
 func Ago(at time.Time) string {
 	age := max(0, time.Since(at)).Round(time.Second)
-	return fmt.Sprintf("%s UTC (%s ago)", at.UTC().Format(time.DateTime), Time(age))
+	return fmt.Sprintf("%s UTC (%s ago)", at.UTC().Format(time.DateTime+".999"), Time(age))
 }

@@ -24,6 +24,7 @@ type look struct {
 	sizes        kadm.DescribedAllLogDirs // by node
 	hidden       error                    // why there are no sizes
 	silent       []kadm.ShardError        // of nodes that have not answered
+	restoring    map[string]bool          // topics that are closed until their restore is complete
 }
 
 // lookAt asks for offsets and sizes. A partition without a leader has neither, which is no error.
@@ -32,11 +33,8 @@ func lookAt(ctx context.Context, client *kadm.Client, topics []kadm.TopicDetail)
 	if len(topics) == 0 {
 		return now, nil // no names would mean all topics
 	}
-	names, err := namesOf(topics), error(nil)
-	if now.ends, err = client.ListEndOffsets(ctx, names...); !now.usable(err) {
-		return nil, err
-	}
-	if now.starts, err = client.ListStartOffsets(ctx, names...); !now.usable(err) {
+	err := now.listOffsets(ctx, client, namesOf(topics))
+	if err != nil {
 		return nil, err
 	}
 	wanted := kadm.TopicsSet{}

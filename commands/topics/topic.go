@@ -22,7 +22,8 @@ type topic struct {
 	Bytes      *int64 `json:"bytes"`      // of one copy
 	DiskBytes  *int64 `json:"disk_bytes"` // of all copies
 	Leaderless int    `json:"partitions_without_leader"`
-	Behind     int    `json:"partitions_behind"` // with fewer copies in sync than they should have
+	Behind     int    `json:"partitions_behind"`   // with fewer copies in sync than they should have
+	Restoring  bool   `json:"restoring,omitempty"` // it is closed to clients until its restore is complete
 	Rate       *rate  `json:"rate,omitempty"`
 
 	Configs map[string]string `json:"configs,omitempty"` // that are set for the topic
@@ -54,7 +55,7 @@ func (p *partition) records() *int64 {
 func describe(one *kadm.TopicDetail, before, now *look) topic {
 	t := topic{
 		Name: one.Topic, ID: base64.RawURLEncoding.EncodeToString(one.ID[:]), Internal: one.IsInternal,
-		Partitions: len(one.Partitions),
+		Partitions: len(one.Partitions), Restoring: now.restoring[one.Topic],
 	}
 	var records, bytes, disks []*int64
 	for _, detail := range one.Partitions.Sorted() {
@@ -96,6 +97,8 @@ func (t *topic) state() string {
 	switch {
 	case t.Leaderless > 0:
 		return fmt.Sprintf("%d without leader", t.Leaderless)
+	case t.Restoring:
+		return "being restored"
 	case t.Behind > 0:
 		return fmt.Sprintf("%d behind", t.Behind)
 	}
@@ -107,7 +110,7 @@ func (t *topic) stateCell(p *show.Printer) show.Cell {
 	switch {
 	case t.Leaderless > 0:
 		return show.Marked(t.state(), p.Bad)
-	case t.Behind > 0:
+	case t.Behind > 0 || t.Restoring:
 		return show.Marked(t.state(), p.Odd)
 	}
 	return show.Marked(t.state(), nil)

@@ -52,7 +52,8 @@ func Uncovered(i *image.Image, newest *Written) []string {
 		}
 	}
 	for topic := range i.Topics() {
-		if !topic.Internal() && !saved[manifest.TopicID(topic.ID)] && !kafkaconfig.Uploads(topic.Configs) {
+		covered := saved[manifest.TopicID(topic.ID)] || kafkaconfig.Uploads(topic.Configs)
+		if !covered && !topic.Internal() && !isPending(topic) {
 			names = append(names, topic.Name)
 		}
 	}

@@ -96,6 +96,8 @@ func (n *Node) describeAt(ctx context.Context, leader int32, batch []*extent) {
 		switch {
 		case err != nil:
 			one.err = err
+		case response.BucketError != "":
+			one.err = bucketFailure{leader, response.BucketError}
 		case len(response.Logs) != len(batch):
 			one.err = errNotAnswered
 		case response.Logs[i].Error != "":

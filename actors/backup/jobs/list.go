@@ -55,12 +55,15 @@ func (n *Node) Newest(ctx context.Context, known *Written) (*Written, error) {
 		return known, err
 	case len(all) == 0:
 		return nil, nil
-	case known != nil && known.Name == all[0].name.String() && known.Bytes == all[0].Bytes:
-		return known, nil
+	case known == nil || known.Name != all[0].name.String() || known.Bytes != all[0].Bytes:
+		m, err := n.Store.open(ctx, all[0])
+		if err != nil {
+			return known, err
+		}
+		known = n.Store.writtenOf(all[0], m)
 	}
-	m, err := n.Store.open(ctx, all[0])
-	if err != nil {
-		return known, err
+	if known.sample != "" {
+		err = n.Store.place.Bucket().ReadAt(ctx, known.sample, make([]byte, 1), 0)
 	}
-	return n.Store.writtenOf(all[0], m), nil
+	return known, err
 }

@@ -82,7 +82,8 @@ func (n *Node) Restore(ctx context.Context, asked Wish, tell Progress) (*Report,
 		return r.report, nil
 	}
 	if err := r.run(ctx); err != nil {
-		return nil, fmt.Errorf("%w. The restore is not complete; repeat the command to go on with it", err)
+		return nil, fmt.Errorf("%w. The restore is not complete; repeat the command to go on with it. "+
+			"To begin anew with another backup, delete all topics first", err)
 	}
 	return r.report, nil
 }

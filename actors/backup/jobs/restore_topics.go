@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -69,7 +70,8 @@ func (r *restore) planTopic(ctx context.Context, i *image.Image, name string, ve
 		target = r.asked.As
 	}
 	if reason := image.InvalidTopicName(target); reason != "" || image.IsInternal(target) {
-		return fmt.Errorf("%q cannot be the name of a restored topic. %s", target, reason)
+		return fmt.Errorf("%q cannot be the name of a restored topic: %s", target,
+			cmp.Or(reason, "it is that of an internal topic"))
 	}
 	id, err := image.NewTopicID(rand.Reader)
 	if has := i.Topic(target); has != nil {
@@ -110,8 +112,8 @@ func (r *restore) resume(topic *image.Topic, versions []*version) ([]*version, e
 		return v.object == pending.backup && v.topic.source.ID == pending.topic
 	})
 	if at < 0 || !pending.until.Equal(r.asked.Until) {
-		return nil, fmt.Errorf("another restore into topic %s was begun, with %s; repeat that command, or delete "+
-			"the topic", topic.Name, pending.flags())
+		return nil, fmt.Errorf("another restore into topic %s was begun; go on with it by the same --topic and "+
+			"%s, or delete the topic", topic.Name, pending.flags())
 	}
 	return versions[at : at+1], nil
 }

@@ -3,6 +3,7 @@ package jobs
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/backup/manifest"
@@ -104,11 +105,18 @@ type Written struct {
 
 	Coverage      []TopicCoverage `json:"coverage"`
 	UploadedBytes int64           `json:"uploaded_bytes"` // of records, for this backup
+
+	sample string // one of its chunks, by which nodes try whether they can read records; "" if it has none
 }
 
 func (s *Store) writtenOf(one stored, m *manifest.Manifest) *Written {
 	covered, _ := coverageOf(m)
-	return &Written{Bucket: s.String(), Summary: summaryOf(one, m), Coverage: covered}
+	written := &Written{Bucket: s.String(), Summary: summaryOf(one, m), Coverage: covered}
+	root, _, _ := strings.Cut(one.Name, "/")
+	for written.sample = range chunksOf(root, m) {
+		break
+	}
+	return written
 }
 
 // Listing is the backups of a bucket, from new to old.
@@ -135,9 +143,10 @@ type Report struct {
 	Topics []*Topic `json:"topics"`
 	Notes  []string `json:"notes"` // sentences about what does not come back as it was
 
-	Problems  []string `json:"problems,omitempty"`   // records that the bucket should have, and why they cannot be used
-	Ignored   []string `json:"ignored,omitempty"`    // segments without an index; they stay in the bucket
-	ReadBytes int64    `json:"read_bytes,omitempty"` // of records, by a verification
+	Problems      []string `json:"problems,omitempty"`   // records that the bucket should have, and why they cannot be used
+	Ignored       []string `json:"ignored,omitempty"`    // segments without an index; they stay in the bucket
+	ReadBytes     int64    `json:"read_bytes,omitempty"` // of records, by a verification
+	DamagedChunks []string `json:"-"`                    // that a verification has found
 }
 
 // Topic is a topic that comes back.

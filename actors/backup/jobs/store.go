@@ -33,6 +33,8 @@ type Store struct {
 	times      sync.Map // stored → time.Time
 	references sync.Map // stored → *references
 
+	damaged sync.Map // string → bool: the names of chunks that no further backup may refer to
+
 	reading chan struct{} // holds one while starts is used; unlike with a mutex, a wait can be called off
 	starts  map[string]map[manifest.TopicID]*manifest.Topic
 }
@@ -46,6 +48,13 @@ func NewStore(place *archive.Place) *Store {
 
 // String returns the URL of the bucket.
 func (s *Store) String() string { return s.place.Bucket().String() }
+
+// Distrust has the next backups of this node upload the records of some chunks again.
+func (s *Store) Distrust(objects []string) {
+	for _, object := range objects {
+		s.damaged.Store(object, true)
+	}
+}
 
 // stored is a backup in a listing.
 type stored struct {

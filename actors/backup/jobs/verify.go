@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/chronik-go/chronik/actors/backup/chunks"
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -81,7 +80,6 @@ func (r *restore) readSources(ctx context.Context) error {
 	for _, v := range r.inventories {
 		for i := range v.sources {
 			checks = append(checks, check{of: v, source: &v.sources[i]})
-			r.report.ReadBytes += v.sources[i].Bytes
 		}
 	}
 	done := r.tell.counter("reading objects with records", len(checks))
@@ -94,8 +92,14 @@ func (r *restore) readSources(ctx context.Context) error {
 		}
 		return c.err
 	})
-	for _, c := range slices.DeleteFunc(checks, func(c check) bool { return c.err == nil }) {
-		c.of.lose(c.source, c.err.Error())
+	for _, c := range checks {
+		if c.err == nil {
+			r.report.ReadBytes += c.source.Bytes
+			continue
+		}
+		if c.of.lose(c.source, c.err.Error()); c.source.Chunk != nil {
+			r.report.DamagedChunks = append(r.report.DamagedChunks, c.source.Name)
+		}
 	}
 	return err
 }
