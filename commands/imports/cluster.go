@@ -63,6 +63,11 @@ func connect(s *session.Session, role string) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The library takes a new connection that is cut for a mistake in TLS or the login, and gives up. The first
+	// client has shown that both are right, so a second one may retry.
+	if retrying, err := s.Client(kgo.AlwaysRetryEOF()); err == nil {
+		client = retrying
+	}
 	return newCluster(client, role), nil
 }
 
