@@ -202,7 +202,8 @@ record() { # record NAME COMMAND...: keeps the log and the closing line, prints 
     line='0 passed, 1 failed'
     tail -5 "$log"
   fi
-  grep -E '^(FAIL|dataset)' "$log"
+  grep '^dataset' "$log"
+  grep -A5 '^FAIL' "$log"
   sed -nE 's/^FAIL .*\(.*see ([^)]*)\)$/\1/p' "$log" | xargs -r tail -n 15 # which is gone with the run
   echo "$line" >"$work/results/$name"
   printf '%-22s %s (%s)\n' "$name" "$line" "$took"

@@ -6,6 +6,10 @@
 set -u
 suites=$1 work=$4 suite=$5
 export BOOTSTRAP=$2 PYTHON=$3 WORK=$4/suites/$5 TEST_S=900
+. "$(dirname "$0")/common.sh"
+# The suites lower their own priority. Beside the other lanes, that would starve them into their time limits.
+nice() { "$@"; }
+export -f nice
 # The records through each chain of franz-go's: upstream's own number takes a quarter of an hour.
 records=50000
 [ -n "${FULL:-}" ] && records=500000
@@ -26,7 +30,7 @@ chaos() {
 }
 
 case $suite in
-  kcat) bash "$suites/kcat.sh" ;;
+  kcat) T=$deadline GT=$deadline bash "$suites/kcat.sh" ;;
   # The suite is written for kafka-python before 3, which gave the answers about configs and groups another shape.
   # That one never sends a request which wants no answer: it takes it for done and does not flush its socket.
   kafka-python) CLIENTS=kafka_python PYTHONPATH=$work/older KNOWN_FAIL='^produce with acks=0' bash "$suites/python.sh" ;;

@@ -36,7 +36,10 @@ dump() {
 }
 seq 1 20000 | sed 's/.*/key-&:the value of line & is &&&/' >"$work/lines"
 
-expect "api versions" 'Produce\(0\): 0 to 1[0-9]' tool BrokerApiVersionsCommand --bootstrap-server "$bootstrap"
+# This tool gives a request five seconds, and does not repeat it.
+printf '%s\n' {request.timeout,socket.connection.setup.timeout{,.max}}".ms=${deadline}000" >"$work/timeouts"
+expect "api versions" 'Produce\(0\): 0 to 1[0-9]' tool BrokerApiVersionsCommand --bootstrap-server "$bootstrap" \
+  --command-config "$work/timeouts"
 expect "cluster id" 'Cluster ID: .{22}' tool ClusterTool cluster-id --bootstrap-server "$bootstrap"
 expect "create topic" "Created topic $topic" topics --create --topic "$topic" --partitions 1 --config retention.ms=123456789
 expect "create it again" "already exists" topics --create --topic "$topic" --partitions 1
