@@ -207,6 +207,9 @@ func (a *Actor) onProgressed(m progressed) {
 }
 
 func (a *Actor) onFinished(c *kit.Context, m finished) {
+	if errors.Is(m.err, jobs.ErrIncomplete) {
+		m.err = a.withUploadProblem(m.err)
+	}
 	at := a.find(m.job)
 	one := a.open[at]
 	a.open = slices.Delete(a.open, at, at+1)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/backup/chunks"
@@ -190,6 +191,24 @@ func (a *Actor) noteVerified(report *jobs.Report, newest bool) {
 	}
 }
 
+// uploading is what a node with an Options.UploadProblem cannot do.
+const uploading = "upload records, or find them in the bucket"
+
+// withUploadProblem adds the first upload problem of any node to the error of a restore. A partition that
+// cannot adopt its segments only tells the restore that it is not ready, while its node knows the cause.
+func (a *Actor) withUploadProblem(err error) error {
+	problems := a.ownHealth(a.options.UploadProblem.Load()).Problems
+	for _, node := range slices.Sorted(maps.Keys(a.monitor.peers)) {
+		problems = append(problems, a.monitor.peers[node].Problems...)
+	}
+	for _, problem := range problems {
+		if strings.Contains(problem, uploading) {
+			return fmt.Errorf("%w. Meanwhile %s", err, problem)
+		}
+	}
+	return err
+}
+
 // ownHealth returns the problems that other nodes cannot see by themselves.
 func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 	m := &a.monitor
@@ -200,7 +219,7 @@ func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 				fmt.Sprintf("node %d cannot %s: %v", a.options.Node.Env.NodeID, what, *err))
 		}
 	}
-	add("upload records, or find them in the bucket", upload)
+	add(uploading, upload)
 	add("read records from the bucket", a.options.ReadProblem.Load())
 	if add("write a backup", &m.writeErr); m.writeErr == nil {
 		add("use the bucket", &m.probeErr)

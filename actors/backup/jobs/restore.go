@@ -16,6 +16,9 @@ import (
 	"github.com/chronik-go/chronik/storage/bucket"
 )
 
+// ErrIncomplete is in the error of a restore of a whole cluster that has failed after its plan was accepted.
+var ErrIncomplete = errors.New("restore is not complete")
+
 // Wish says how to restore.
 type Wish struct {
 	From         string // URL of the bucket, which has to be that of this node; may be empty with Topics
@@ -82,8 +85,8 @@ func (n *Node) Restore(ctx context.Context, asked Wish, tell Progress) (*Report,
 		return r.report, nil
 	}
 	if err := r.run(ctx); err != nil {
-		return nil, fmt.Errorf("%w. The restore is not complete; repeat the command to go on with it. "+
-			"To begin anew with another backup, delete all topics first", err)
+		return nil, fmt.Errorf("%w. The %w; repeat the command to go on with it. "+
+			"To begin anew with another backup, delete all topics first", err, ErrIncomplete)
 	}
 	return r.report, nil
 }
