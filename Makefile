@@ -81,7 +81,7 @@ processes: ## kill, freeze, cut off and upgrade real servers; hostile clients; b
 	@$(RUNNER) test processes -p 3 -parallel 6 -timeout 40m -- $(call among,$(PROCESSES))
 
 seeds: ## simulate clusters, crash actors and cut the power, with all seeds; check that planted bugs are found
-	@$(RUNNER) test sim -tags simbugs -timeout 40m -- $(call among,./tests/sim)
+	@$(RUNNER) test sim -tags simbugs -timeout 40m -- $(call among,./tests/sim ./tests/restore)
 	@$(RUNNER) test chaos -tags synctests -timeout 40m -- $(call among,./tests/chaos)
 	@$(RUNNER) test seeds -timeout 40m -- $(call among,$(SEEDED))
 

@@ -1,0 +1,131 @@
+package restore
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+const (
+	mountPoint = "/bucket"
+	// These folders of a bucket have the manifests of backups, and the chunks with their records.
+	manifestFolder = "/backups/"
+	chunkFolder    = "/records/"
+)
+
+// errInjected is what a failing bucket returns. A command that fails because of it has to quote it.
+var errInjected = fmt.Errorf("injected fault: %w", syscall.EIO)
+
+func isInjected(err error) bool {
+	return err != nil && strings.Contains(err.Error(), errInjected.Error())
+}
+
+// fault says which operations of a bucket fail. The zero value lets all succeed.
+type fault struct {
+	folder  string     // Only paths with this text fail.
+	kind    vfs.OpKind // Only operations of this kind fail, unless it is empty.
+	after   int        // So many matching operations succeed first.
+	percent int        // Each later one fails with this probability.
+}
+
+// bucket is a folder in memory that all nodes of successive clusters mount.
+type bucket struct {
+	files vfs.FS
+
+	mu       sync.Mutex
+	random   *rand.Rand
+	fault    fault
+	injected int
+	observe  func(vfs.Op) // It sees every operation, unless it is nil.
+}
+
+func newBucket(seed uint64) *bucket {
+	return &bucket{files: vfs.NewMem(), random: rand.New(rand.NewPCG(seed, 1))}
+}
+
+// newDisk returns an empty disk on which the bucket is mounted.
+func (b *bucket) newDisk() vfs.FS {
+	return vfs.Mount(vfs.NewMem(), mountPoint, vfs.NewFaulty(b.files, b.inject))
+}
+
+func (b *bucket) inject(op vfs.Op) error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.observe != nil {
+		b.observe(op)
+	}
+	if *showLogs && (op.Kind == vfs.OpRename || op.Kind == vfs.OpRemove) {
+		fmt.Println("  ", time.Now().UTC().Format(clockLayout), op.Kind, op.Name)
+	}
+	f := &b.fault
+	if f.percent == 0 || !strings.Contains(op.Name, f.folder) || f.kind != "" && f.kind != op.Kind {
+		return nil
+	}
+	if f.after--; f.after >= 0 || b.random.IntN(100) >= f.percent {
+		return nil
+	}
+	b.injected++
+	if op.Kind == vfs.OpWrite {
+		return &vfs.ShortWrite{Bytes: op.Length / 2, Err: errInjected}
+	}
+	return errInjected
+}
+
+// setFault replaces the fault, and returns how many operations the former one has failed.
+func (b *bucket) setFault(f fault) (injected int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	injected, b.injected, b.fault = b.injected, 0, f
+	return injected
+}
+
+func (b *bucket) setObserver(observe func(vfs.Op)) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.observe = observe
+}
+
+// objects returns the sorted paths of the complete objects in a folder.
+func (b *bucket) objects(folder string) []string {
+	return slices.DeleteFunc(b.walk("/"), func(name string) bool {
+		return !strings.Contains(name, folder) || strings.HasSuffix(name, ".part")
+	})
+}
+
+func (b *bucket) walk(name string) (files []string) {
+	if info, err := b.files.Stat(name); err == nil && !info.IsDir {
+		return []string{name}
+	}
+	entries, err := b.files.List(name)
+	if !vfs.IsNotExist(err) { // A node may remove a folder at any time.
+		must(err)
+	}
+	for _, entry := range entries {
+		files = append(files, b.walk(path.Join(name, entry))...)
+	}
+	return files
+}
+
+// damage changes a byte of an object, truncates it or removes it, depending on a random number.
+func (b *bucket) damage(name string, number int) (repair func()) {
+	intact, err := vfs.ReadFile(b.files, name, 1<<30)
+	must(err)
+	switch at := number / 3 % len(intact); number % 3 {
+	case 0:
+		changed := slices.Clone(intact)
+		changed[at]++
+		must(vfs.WriteFileSync(b.files, name, changed))
+	case 1:
+		must(vfs.WriteFileSync(b.files, name, intact[:at]))
+	default:
+		must(b.files.Remove(name))
+	}
+	return func() { must(b.files.MkdirAll(path.Dir(name)), vfs.WriteFileSync(b.files, name, intact)) }
+}
