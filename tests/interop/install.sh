@@ -13,8 +13,8 @@ install_system() {
   has() { command -v "$1" >/dev/null; }
   any_of kcat suites && ! has kcat && missing+=(kcat)
   any_of confluent kafkapython logins transactions shares suites groups exactly-once && ! python3 -c 'import ensurepip, venv' && missing+=(python3 python3-venv)
-  any_of java tools dump logins transactions shares streams tiered groups exactly-once && ! has javac && missing+=(default-jdk-headless)
-  any_of java tools dump logins transactions shares streams tiered groups exactly-once && ! has mvn && missing+=(maven)
+  any_of java tools dump logins transactions shares streams restore tiered groups exactly-once && ! has javac && missing+=(default-jdk-headless)
+  any_of java tools dump logins transactions shares streams restore tiered groups exactly-once && ! has mvn && missing+=(maven)
   any_of kafkajs logins groups suites && ! has node && missing+=(nodejs)
   any_of kafkajs logins groups suites && ! has npm && missing+=(npm)
   apt_install "${missing[@]}"
@@ -89,7 +89,7 @@ installed() {
 # downloads and compilers take turns on the cores.
 install_all() {
   install system # gets what the others install with
-  (any_of java tools dump logins transactions shares streams tiered groups exactly-once && install java
+  (any_of java tools dump logins transactions shares streams restore tiered groups exactly-once && install java
    touch "$work/installed/java"
    install checks) &
   beside+=($!)

@@ -12,7 +12,7 @@ records=${RECORDS:-100000}
 suites=${SUITES:-$root/../shared/suites}
 nodes=${NODES:-1}
 [ "$nodes" -gt 1 ] && ONLY=${ONLY:-groups,suites}
-clients=${ONLY:-kcat,franz,sarama,kafkago,confluent,kafkapython,java,tools,kafkajs,logins,transactions,dataset,dump,shares,streams,tiered,suites,groups,exactly-once}
+clients=${ONLY:-kcat,franz,sarama,kafkago,confluent,kafkapython,java,tools,kafkajs,logins,transactions,dataset,dump,shares,streams,restore,tiered,suites,groups,exactly-once}
 export CGO_ENABLED=0 GOFLAGS=-trimpath PYTHONDONTWRITEBYTECODE=1 KAFKAJS_NO_PARTITIONER_WARNING=1 NODE_NO_WARNINGS=1
 brokers=() lanes=() beside=() bootstrap='' session=''
 mkdir -p "$work/logs" "$work/results" "$work/lags" "$work/installed"
@@ -119,6 +119,7 @@ own() { # own CLIENT
     shares-confluent) "$work/venv/bin/python" "$here/python/shares.py" "$bootstrap" ;;
     shares-tools) bash "$here/shares.sh" "$bootstrap" "$(java_path)" ;;
     streams-tools) bash "$here/streams.sh" "$bootstrap" "$(java_path)" ;;
+    restore-java) bash "$here/restore.sh" "$work/chronik-server" "$(java_path)" $("$work/interop" ports 2) ;;
     tiered-tools) bash "$here/tiered.sh" "$bootstrap" "$(java_path)" "$data" ;;
     dump-tools) go_test kafka-dump ./storage/partitionlog KafkasOwnTool ;;
     dataset) "$work/interop" dataset -bootstrap "$bootstrap" ;;
@@ -324,7 +325,8 @@ lanes+=($!)
 lane sarama kafkago transactions-confluent kafkapython confluent kafkajs &
 lanes+=($!)
 # This lane mostly waits, for locks to end and for members. A node that others have started may have no bucket.
-lane shares-java shares-confluent shares-tools streams-tools dump-tools ${data:+tiered-tools} &
+lane shares-java shares-confluent shares-tools streams-tools dump-tools ${data:+tiered-tools} \
+  $([ -n "${BOOTSTRAP:-}" ] || echo restore-java) &
 lanes+=($!)
 wait "${lanes[@]}"
 (cross_lane 0 franz java kcat confluent
