@@ -60,7 +60,7 @@ func (a *actor) tend(c *kit.Context, d *duty) {
 	view := d.replica.View()
 	if change := a.changeOf(c, d, view); change != nil {
 		request := partition.ChangeRemote{Change: *change, Epoch: d.epoch}
-		d.replica.Core.Tell(group.Propose{Request: request, ReplyTo: c.Self()})
+		d.replica.Core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Group: d.replica.Group})
 	}
 	d.notice(c.Now(), view)
 	if d.busy || d.queued {

@@ -37,7 +37,7 @@ func (e *errand) propose(ctx context.Context, request any) error {
 	ctx, cancel := context.WithTimeout(ctx, proposeTime)
 	defer cancel()
 	answer, err := kit.Ask[group.Proposed](ctx, e.system, e.replica.Core, func(replyTo kit.Address) any {
-		return group.Propose{Request: request, ReplyTo: replyTo}
+		return group.Propose{Request: request, ReplyTo: replyTo, Group: e.replica.Group}
 	})
 	if err = errors.Join(err, answer.Err); err != nil {
 		return fmt.Errorf("%w: %w", errMoved, err)

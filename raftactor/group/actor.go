@@ -93,11 +93,14 @@ func (a *Actor) Receive(c *kit.Context) {
 // messages that the loop has not reached, and stop answers all others that wait for this unit.
 func (a *Actor) turn(c *kit.Context, batch kit.Batch) {
 	for m := range batch.All() {
-		if p, ok := m.(Propose); ok {
+		switch p, ok := m.(Propose); {
+		case !ok:
+			a.handle(c, m)
+		case p.Group != 0 && p.Group != a.config.Group:
+			p.Refuse(ErrNotLeader{})
+		default:
 			a.proposals = append(a.proposals, p)
-			continue
 		}
-		a.handle(c, m)
 	}
 	a.propose()
 	a.perform(c)

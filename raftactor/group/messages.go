@@ -16,6 +16,9 @@ type Propose struct {
 	Request any
 	ReplyTo kit.Address
 	Token   uint64
+	// Group, unless it is 0, makes any other group refuse the request with ErrNotLeader. An address has only
+	// the name of a group, which a later group may take while a slow caller is still at work.
+	Group wal.GroupID
 }
 
 // Confirm is a Request that is answered, without a result, when a majority has confirmed that it follows this

@@ -23,7 +23,7 @@ func (l *Leader) load(ctx context.Context, r *Load) error {
 	if err != nil {
 		return err
 	}
-	a := &appender{core: led.replica.Core, next: led.view.End(), end: protocol.Offset(r.Range.End)}
+	a := &appender{replica: led.replica, next: led.view.End(), end: protocol.Offset(r.Range.End)}
 	source, pending := r.Source, led.replica.Config().RestorePending
 	loaded := min(a.next, a.end)
 	switch {
@@ -73,7 +73,7 @@ func errSkipped(source *Source) error {
 
 // appender proposes batches to a partition, many at a time.
 type appender struct {
-	core      kit.Address
+	replica   *partition.Replica
 	next, end protocol.Offset // the offset after what is queued, and the one at which loading stops
 	queued    []any
 }
@@ -134,7 +134,7 @@ func (a *appender) flush(ctx context.Context) (err error) {
 	answers := make(chan error, len(a.queued))
 	replyTo := kit.AddressFor("restore", func(message any) { answers <- message.(group.Proposed).Err })
 	for _, request := range a.queued {
-		a.core.Tell(group.Propose{Request: request, ReplyTo: replyTo})
+		a.replica.Core.Tell(group.Propose{Request: request, ReplyTo: replyTo, Group: a.replica.Group})
 	}
 	for range a.queued {
 		select {
