@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit/planted"
 )
 
-// plantedSeeds bounds the search for a bug. Dozens of these seeds find each one, so the order in which
+// plantedSeeds bounds the search for a bug. A few seeds usually suffice, so the order in which
 // goroutines run does not decide the verdict.
 const plantedSeeds = 300
 

@@ -84,6 +84,7 @@ func (h *history) defaultBackup(command *backup.Restore, newest *snapshot) *snap
 	if at < 0 || h.backups[at].topics[name].id != newest.topics[name].id {
 		failf("--until %s takes another topic %s, from backup %s", command.Until, name, plan.Topics[0].Backup)
 	}
+	command.Backup = h.backups[at].name // An upload may change the choice before the restore runs.
 	return h.backups[at]
 }
 
@@ -120,6 +121,7 @@ func (h *history) restoredUntil(was *topic, name string, until int64, allowMissi
 		if err := compareRecords(got.records, want, was.compacted); err != nil {
 			failf("%s-%d until %d: %w", name, i, until, err)
 		}
+		got.records = append(e.source.between(0, got.start), got.records...)
 		got.groups = got.clamp(e.source.groups)
 		t.partitions = append(t.partitions, got)
 	}

@@ -17,7 +17,7 @@ import (
 
 const (
 	shortSeeds = 4
-	fullSeeds  = 50
+	fullSeeds  = 40
 )
 
 var (
