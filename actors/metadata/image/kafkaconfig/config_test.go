@@ -56,7 +56,8 @@ var kafkaTopicConfigs = map[string]struct {
 }
 
 func TestTopicConfigsAreThoseOfKafka(t *testing.T) {
-	all := slices.DeleteFunc(slices.Clone(Topic.All()), func(d *Definition) bool { return d.Name == RemoteRestored })
+	own := []string{RemoteBackup, RemoteRestored, RestorePending}
+	all := slices.DeleteFunc(slices.Clone(Topic.All()), func(d *Definition) bool { return d.Hidden && slices.Contains(own, d.Name) })
 	if len(all) != len(kafkaTopicConfigs) {
 		t.Errorf("%d topic configs, Kafka has %d", len(all), len(kafkaTopicConfigs))
 	}
