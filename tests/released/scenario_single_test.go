@@ -41,6 +41,7 @@ func playSingleNode(s *scenario) {
 	s.must(os.Mkdir(s.expand("$DIR/bucket"), 0o755))
 	first := s.start("A", singleNodeSettings)
 
+	s.run("backup") // A node with a bucket is healthy only once there is a backup.
 	playTopics(s)
 	playGroups(s)
 	playAccess(s)
