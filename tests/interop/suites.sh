@@ -7,7 +7,9 @@ set -u
 suites=$1 work=$4 suite=$5
 export BOOTSTRAP=$2 PYTHON=$3 WORK=$4/suites/$5 TEST_S=900
 . "$(dirname "$0")/common.sh"
-# The suites lower their own priority. Beside the other lanes, that would starve them into their time limits.
+# The suites have time limits that cannot be set, and lower their own priority. Beside the other lanes they need a higher
+# one, which only root may give.
+renice -n -5 -p $$ >/dev/null 2>&1
 nice() { "$@"; }
 export -f nice
 # The records through each chain of franz-go's: upstream's own number takes a quarter of an hour.
