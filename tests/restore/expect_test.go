@@ -33,6 +33,9 @@ func (h *history) expect(was *topic, index int) (e expectation) {
 		}
 		e.source = partition{start: p.start, end: max(p.end, last.end), records: last.records, groups: p.groups}
 		e.required.Start = max(p.start, h.deletedBelow[partitionID{was.id, index}])
+		if len(was.partitions) == 0 { // It is newer than the backup, and may be a restored copy that never began at 0.
+			e.required.Start = max(e.required.Start, last.start)
+		}
 		if e.required.End = max(p.saved, last.uploaded); h.mayBeRemoved(was) {
 			e.required.End = 0
 		}

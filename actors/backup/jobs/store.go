@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"path"
 	"slices"
 	"sync"
@@ -244,6 +245,8 @@ func baselineOf(owner uint32, p manifest.Partition) archive.Baseline {
 	b := archive.Baseline{Start: protocol.Offset(p.Start)}
 	if p.Records != nil {
 		b.Owner, b.Group, b.Saved = owner, uint32(p.Records.Group), protocol.Offset(p.Records.Start)
+	} else if p.Unsaved != "" { // it has no records of its own, but takes none of a later cluster either
+		b.Owner, b.Group, b.Saved = owner, math.MaxUint32, math.MaxInt64
 	}
 	return b
 }
