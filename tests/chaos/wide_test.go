@@ -56,6 +56,7 @@ func newWide(t *testing.T, partitions int32) *wide {
 	c := settings(self, []config.Peer{self})
 	c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 2<<20, 4<<20
 	c.DataDir, c.Bind.Metrics, c.Advertise.Kafka = t.TempDir(), "127.0.0.1:0", ""
+	c.Listeners[0].Bind = "127.0.0.1:0"
 	ctx, cancel := context.WithTimeout(t.Context(), wideDeadline)
 	defer cancel()
 	running, err := broker.Start(ctx, broker.Options{Config: c, Log: zerolog.Nop(), Faults: w.faults})
