@@ -12,7 +12,7 @@ import (
 )
 
 // What the controller and the founders say of partitions whose majority was lost.
-const refounded = `^(partition lost its majority for good|replaces a group that lost its majority)`
+const refounded = `^(partition has lost the disks of most replicas|partition lost its majority for good|replaces a group that lost its majority)`
 
 // padding makes a record so large that it is written to its segment before it is committed.
 var padding = strings.Repeat(" ", 400<<10)
