@@ -30,6 +30,8 @@ type Status struct {
 	// Certificates are those of the listeners with TLS.
 	Certificates []Certificate `json:"certificates,omitempty"`
 	Backup       *BackupStatus `json:"backup,omitempty"` // nil without a bucket
+	// AccessProblems concern ACLs, certificates, token issuers and listeners. They become a part of Problems.
+	AccessProblems []string `json:"-"`
 	ClusterStatus
 	Problems []string `json:"problems"` // a sentence for each thing that someone should look at; filled by admin
 	Build    Build    `json:"build"`
@@ -164,6 +166,7 @@ func (s *Status) findProblems() []string {
 		}
 	}
 	found = append(found, s.bucketProblems()...)
+	found = append(found, s.AccessProblems...)
 	if s.OfflineCount > 0 {
 		add("%d partitions have no leader", s.OfflineCount)
 	}

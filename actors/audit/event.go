@@ -29,6 +29,7 @@ func (k Kind) String() string {
 type Event struct {
 	Kind      Kind
 	Time      time.Time
+	Reason    string   // why an authentication has failed, or why a connection was closed
 	Principal string   // such as "User:ann"; of a failed login the name that was given, "" if none was
 	Host      string   // address of the client
 	Listener  string   // that it came in through

@@ -142,6 +142,8 @@ type Access struct {
 	FirstUser      string        `toml:"first_user" is:"secret" help:"NAME:PASSWORD of a user who may do everything; made once, when the cluster is formed"`
 	TokenSecret    string        `toml:"token_secret" is:"secret" help:"what delegation tokens are made with, the same on all nodes; without it there are none (delegation.token.secret.key)"`
 	Reauthenticate time.Duration `toml:"reauthenticate" default:"unlimited" help:"how long a login counts; clients log in again on the open connection, and others are cut off (connections.max.reauth.ms)"`
+
+	DisconnectRevoked bool `toml:"disconnect_revoked" default:"false" help:"close a connection when its user is deleted, its password is changed, or its token expires; set it alike on all nodes"`
 }
 
 // First returns the name and the password of the first user; both are empty if there is none.
@@ -246,6 +248,8 @@ type Admin struct {
 	Console bool     `toml:"console" default:"true" help:"show the console, for people with a browser, at / of the HTTP listener"`
 	Pprof   bool     `toml:"pprof" default:"false" help:"serve /debug/pprof"`
 	Faults  bool     `toml:"faults" default:"false" help:"serve /admin/faults, which makes actors fail on purpose; for tests only"`
+
+	RequireLogin bool `toml:"require_login" default:"false" help:"while logins or ACLs are on, callers on this machine need credentials for the admin routes, too"`
 }
 
 // AdminTLS encrypts the HTTP listener. The zero value is plain HTTP.

@@ -131,7 +131,7 @@ func newActor(shared *Shared, socket net.Conn, door *Door) *Actor {
 		writer: newWriter(socket, settings.MaxWriteStall, shared),
 		client: request.Client{
 			Host: HostOf(socket.RemoteAddr()), Listener: door.Name,
-			Principal: cmp.Or(door.Principal, request.Anonymous),
+			Principal: cmp.Or(door.Principal, request.Anonymous), Groups: door.Groups,
 		},
 		credits: make(chan struct{}, settings.MaxInFlight),
 		share:   kit.NewBudget(settings.MaxHeldBytes),

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 
 	"github.com/chronik-go/chronik/actors/login"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
 // Door is what the connections of one listener have in common: how clients come in there. It is built once
@@ -20,4 +21,6 @@ type Door struct {
 	Logins *login.Book
 	// Principal is who comes in here if neither of these finds out; "": nobody is known.
 	Principal string
+	// Groups are the groups of Principal, from the claim of an OAuth token.
+	Groups acl.Groups
 }

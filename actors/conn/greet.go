@@ -20,9 +20,9 @@ const lateness = 100 * time.Millisecond
 // onIdentified keeps who the client is. Its principal is known before the first request that needs it, and
 // does not change while the connection lives: so the fetch actor, which has a copy, keeps the right one.
 func (a *Actor) onIdentified(m identified) {
-	a.client.Principal, a.client.Token = m.principal, m.token
+	a.client.Principal, a.client.Groups, a.client.Token = m.who.Principal, m.who.Groups, m.who.Token
 	a.introduce()
-	if m.principal != request.Anonymous || m.way != certificateWay { // else it has shown no certificate
+	if m.who.Principal != request.Anonymous || m.way != certificateWay { // else it has shown no certificate
 		a.shared.Env.Record(a.client, audit.LoggedIn, m.way, protocol.None)
 	}
 }

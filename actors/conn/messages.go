@@ -3,6 +3,7 @@ package conn
 import (
 	"time"
 
+	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -32,9 +33,8 @@ type greeting struct {
 
 // identified says who the client is, before its first request or its next login is answered.
 type identified struct {
-	principal string
-	token     bool   // it has logged in by a delegation token
-	way       string // the mechanism, or certificateWay
+	who login.Identity
+	way string // the mechanism, or certificateWay
 }
 
 // gaveUp says that a client has left, whose login was to be refused.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/audit"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api"
 	"github.com/chronik-go/chronik/protocol"
@@ -162,7 +163,7 @@ func (r *reader) secure(s *secured) error {
 		return fmt.Errorf("%w: %w", errInsecure, err)
 	}
 	r.throttle.identify(principal)
-	r.to.Tell(identified{principal: principal, way: certificateWay})
+	r.to.Tell(identified{who: login.Identity{Principal: principal}, way: certificateWay})
 	return nil
 }
 
@@ -228,7 +229,7 @@ func (r *reader) take(frame []byte, held *cost) (received, error) {
 	if v.who != nil {
 		r.until = time.Time{}
 		r.throttle.identify(v.who.Principal)
-		r.to.Tell(identified{principal: v.who.Principal, token: v.who.Token, way: v.way})
+		r.to.Tell(identified{who: *v.who, way: v.way})
 	}
 	if v.way != "" {
 		r.metrics.loggedIn(r.door.Name, v.way, v.refusal)

@@ -5,12 +5,14 @@ import (
 
 	"github.com/chronik-go/chronik/actors/console/search"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
 // Person is who acts.
 type Person struct {
-	Principal string // by Kafka's type and name: User:ann
-	Address   string // HOST:PORT of the browser, which ACLs may name
+	Principal string     // by Kafka's type and name: User:ann
+	Address   string     // HOST:PORT of the browser, which ACLs may name
+	Groups    acl.Groups // from the claim of the token with which the person has signed on
 }
 
 // Enter has the actor serve a connection to this node.

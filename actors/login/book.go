@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
@@ -52,9 +53,10 @@ type Token struct {
 
 // Identity is who a client has turned out to be.
 type Identity struct {
-	Principal string    // with its type: "User:ann"
-	Until     time.Time // when the client has to log in again; zero: never
-	Token     bool      // by a delegation token, with which no other tokens may be made
+	Principal string     // with its type: "User:ann"
+	Groups    acl.Groups // from the claim of an OAuth token
+	Until     time.Time  // when the client has to log in again; zero: never
+	Token     bool       // by a delegation token, with which no other tokens may be made
 }
 
 // Book checks the logins of one listener. It may be used from any goroutine.

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/coordinatorkit"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/quota"
@@ -134,6 +135,9 @@ type Client struct {
 	// Principal identifies the client, by Kafka's type and name. It is empty for the other brokers and for
 	// the program that embeds this one, which may do everything.
 	Principal string
+	// Groups are the groups that the client's OAuth token names. The memberships that the cluster stores
+	// count in addition.
+	Groups acl.Groups
 	// Token says that the client has logged in by a delegation token, with which it makes no other.
 	Token bool
 }
@@ -141,13 +145,21 @@ type Client struct {
 // Record tells who did what: see audit.Event for what the arguments mean. Outcome is protocol.None if it was
 // done. Whoever calls it does not wait, and need not care how often that is.
 func (e *Env) Record(c Client, kind audit.Kind, action string, outcome protocol.Code, resources ...string) {
+	e.record(c, audit.Event{Kind: kind, Action: action, Resources: resources}, outcome)
+}
+
+// RecordFailedLogin adds a failed authentication to the audit log. The reason must contain no secret.
+func (e *Env) RecordFailedLogin(c Client, mechanism, reason string) {
+	event := audit.Event{Kind: audit.LoginFailed, Action: mechanism, Reason: reason}
+	e.record(c, event, protocol.SaslAuthenticationFailed)
+}
+
+func (e *Env) record(c Client, event audit.Event, outcome protocol.Code) {
 	if e.Audit == nil {
 		return
 	}
-	event := audit.Event{
-		Kind: kind, Time: e.Now(), Principal: c.Principal, Host: c.Host, Listener: c.Listener, Client: c.ID,
-		Action: action, Resources: resources,
-	}
+	event.Time, event.Principal, event.Host = e.Now(), c.Principal, c.Host
+	event.Listener, event.Client = c.Listener, c.ID
 	if outcome != protocol.None {
 		event.Outcome = outcome.String()
 	}
