@@ -2,6 +2,9 @@
 // is a good part of its cost; one that is given more takes them when it is started again.
 //go:debug updatemaxprocs=0
 
+// Some company CAs issue negative serial numbers. Kafka accepts them, and package tls does only with this.
+//go:debug x509negativeserial=1
+
 package main
 
 import (

@@ -9,7 +9,6 @@ import (
 	"io"
 	"net"
 	"net/url"
-	"os"
 	"strings"
 	"syscall"
 
@@ -18,6 +17,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/certs"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/internal/pemfile"
 )
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
@@ -56,21 +56,14 @@ func (t *target) encryption() (func(host string) *tls.Config, error) {
 	}
 	settings := &tls.Config{MinVersion: tls.VersionTLS12}
 	if authorities := t.authorities(); authorities != "" {
-		pem, err := os.ReadFile(authorities)
+		roots, err := pemfile.Pool(authorities)
 		if err != nil {
 			return nil, Misuse("--ca: %v", err)
 		}
-		settings.RootCAs = x509.NewCertPool()
-		if !settings.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, Misuse("--ca: %s has no certificate in PEM format", authorities)
-		}
+		settings.RootCAs = roots
 	}
 	if t.Cert != "" {
-		key := t.Key
-		if key == "" {
-			key = t.Cert
-		}
-		pair, err := tls.LoadX509KeyPair(t.Cert, key)
+		pair, err := pemfile.LoadKeyPair(t.Cert, t.Key)
 		if err != nil {
 			return nil, Misuse("--cert: %v", err)
 		}

@@ -3,7 +3,6 @@ package bucket
 import (
 	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/url"
@@ -12,6 +11,8 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/encrypt"
+
+	"github.com/chronik-go/chronik/internal/pemfile"
 )
 
 const (
@@ -96,15 +97,10 @@ func trustOf(file string) (*tls.Config, error) {
 	if file == "" {
 		return trust, nil
 	}
-	text, err := os.ReadFile(file)
+	roots, err := pemfile.SystemPoolWith(file)
 	if err != nil {
 		return nil, fmt.Errorf("read the authorities: %w", err)
 	}
-	if trust.RootCAs, err = x509.SystemCertPool(); err != nil {
-		trust.RootCAs = x509.NewCertPool() // a system without authorities still has those of the file
-	}
-	if !trust.RootCAs.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("%s has no certificate in PEM", file)
-	}
+	trust.RootCAs = roots
 	return trust, nil
 }

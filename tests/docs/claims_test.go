@@ -76,7 +76,7 @@ func TestLinksLeadSomewhere(t *testing.T) {
 
 var (
 	quoted = regexp.MustCompile("`([^`\n]+)`")
-	path   = regexp.MustCompile(`^(?:actors|chroniktest|cmd|commands|docs|packaging|protocol|raftactor|storage|tests)/[A-Za-z0-9_./-]+$`)
+	path   = regexp.MustCompile(`^(?:actors|chroniktest|cmd|commands|docs|internal|packaging|protocol|raftactor|storage|tests)/[A-Za-z0-9_./-]+$`)
 	key    = regexp.MustCompile(`^[a-z]+\.[a-z_]+$`)
 	series = regexp.MustCompile(`^chronik_[a-z_]+$`)
 	route  = regexp.MustCompile(`^(?:(?:GET|POST|DELETE) )?(/(?:admin|debug|metrics|healthz|readyz)[a-z/-]*)$`)

@@ -140,7 +140,7 @@ var subject = regexp.MustCompile(`^(Package|Command) \S+ `)
 func TestTheTableOfPackagesIsComplete(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("| package | what it does |\n| --- | --- |\n")
-	for _, top := range []string{"actors", "chroniktest", "cmd", "commands", "protocol", "raftactor", "storage", "tests"} {
+	for _, top := range []string{"actors", "chroniktest", "cmd", "commands", "internal", "protocol", "raftactor", "storage", "tests"} {
 		err := filepath.WalkDir(root+top, func(path string, entry fs.DirEntry, err error) error {
 			if err != nil || entry.IsDir() || entry.Name() != "doc.go" {
 				return err

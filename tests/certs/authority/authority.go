@@ -27,9 +27,10 @@ type Wish struct {
 	Subject    pkix.Name
 	RawSubject []byte // an encoded name, instead of Subject
 	Hosts      []string
-	Begin, End time.Time         // zero: an hour ago, and in a year
-	Key        *ecdsa.PrivateKey // nil: a new one
-	Authority  bool              // it may sign others: see Below
+	Begin, End time.Time          // zero: an hour ago, and in a year
+	Key        *ecdsa.PrivateKey  // nil: a new one
+	Authority  bool               // it may sign others: see Below
+	Usages     []x509.ExtKeyUsage // nil: for servers and clients
 }
 
 // Pair is a certificate with its key, both in PEM.
@@ -52,6 +53,13 @@ func (a *Authority) Below(name string) *Authority {
 	key := newKey(a.t)
 	template := template(Wish{Subject: pkix.Name{CommonName: name}, Authority: true})
 	return &Authority{t: a.t, key: key, cert: sign(a.t, template, a.cert, key, a.key)}
+}
+
+// Reissue signs another certificate for the name and the key of an authority, which may be this one.
+func (a *Authority) Reissue(other *Authority, wish Wish) *Authority {
+	a.t.Helper()
+	wish.RawSubject, wish.Authority = other.cert.RawSubject, true
+	return &Authority{t: a.t, key: other.key, cert: sign(a.t, template(wish), a.cert, other.key, a.key)}
 }
 
 // Issue makes a certificate for a server or a client.
@@ -128,6 +136,9 @@ func template(wish Wish) *x509.Certificate {
 	}
 	if wish.Authority {
 		made.KeyUsage, made.ExtKeyUsage = x509.KeyUsageCertSign, nil
+	}
+	if wish.Usages != nil {
+		made.ExtKeyUsage = wish.Usages
 	}
 	if made.NotBefore.IsZero() {
 		made.NotBefore = time.Now().Add(-time.Hour)
