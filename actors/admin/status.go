@@ -27,7 +27,9 @@ type Status struct {
 	Connections   int     `json:"connections"`
 	Disk          Disk    `json:"disk"`
 	Traffic       Traffic `json:"traffic"`
-	// Certificates are those of the listeners with TLS.
+	// CertificateWarnings are about certificates that still work, such as one that expires soon.
+	CertificateWarnings []string `json:"certificate_warnings,omitempty"`
+	// Certificates are those of the listeners with TLS, and the CA files.
 	Certificates []Certificate `json:"certificates,omitempty"`
 	Backup       *BackupStatus `json:"backup,omitempty"` // nil without a bucket
 	// AccessProblems concern ACLs, certificates, token issuers and listeners. They become a part of Problems.
@@ -62,10 +64,12 @@ type Traffic struct {
 	WritingSeconds float64 `json:"writing_seconds"`
 }
 
-// Certificate is that of a listener.
+// Certificate is the one that expires first in the chain of a listener, or in a CA file.
 type Certificate struct {
 	Listener string    `json:"listener"`
 	Ends     time.Time `json:"ends"`
+	File     string    `json:"file"`
+	Subject  string    `json:"subject"`
 }
 
 // Disk is the file system of the data directory.

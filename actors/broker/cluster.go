@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/actors/certs"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/shares"
+	"github.com/chronik-go/chronik/internal/tlsfiles"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/secret"
@@ -30,12 +30,12 @@ func (a *Actor) joinNetwork() error {
 		return nil
 	}
 	one := &cluster{}
-	if t := &settings.PeerTLS; t.Cert != "" {
-		keeper, err := a.keep(certs.Files{Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: "required"}, "peers")
+	if settings.PeerTLS.Cert != "" {
+		keeper, err := a.keep(tlsfiles.Peers(&settings))
 		if err != nil {
 			return fmt.Errorf("[peer_tls]: %w", err)
 		}
-		one.tls = keeper.Peer()
+		one.tls = keeper.Server()
 	}
 	for _, peer := range settings.Peers {
 		if peer.ID != settings.NodeID {
@@ -91,7 +91,7 @@ func (a *Actor) network(c *kit.Context) *raftactor.Network {
 			Listen: a.options.listen(), Address: address, Self: a.cluster.self, TLS: a.cluster.tls,
 			Transport: a.options.Transport, Log: a.options.Log,
 			Known: a.known(), Rate: int(settings.Limits.CatchupRate), CatchUps: int(settings.Limits.Catchups),
-			Heeds: a.heeds(),
+			Heeds: a.heeds(), Addresses: a.addresses(),
 			Services: map[link.Service]kit.Address{
 				link.ServiceMetadata: c.Self().Child(nameMetadata),
 				link.ServiceLeaders:  c.Self().Child(namePartitions),
@@ -115,6 +115,28 @@ func (a *Actor) heeds() func(node int32) bool {
 	return func(node int32) bool {
 		known := current.Image()
 		return len(known.Brokers()) == 1 && !known.Retired(node)
+	}
+}
+
+// addresses returns where a node is reached according to the configuration and the metadata.
+func (a *Actor) addresses() func(node int32) []string {
+	peers, current := a.options.Config.Peers, a.current
+	return func(node int32) (found []string) {
+		for _, peer := range peers {
+			if peer.ID == node {
+				found = append(found, peer.Raft)
+			}
+		}
+		known := current.Image()
+		if broker := known.Broker(node); broker != nil && broker.Raft != "" {
+			found = append(found, broker.Raft)
+		}
+		for _, expected := range known.Expected() {
+			if expected.ID == node {
+				found = append(found, expected.Raft)
+			}
+		}
+		return found
 	}
 }
 

@@ -46,7 +46,7 @@ type reported struct {
 	connections func() int            // nil before there can be any
 	visitors    func() []conn.Visitor // the same
 	traffic     func() conn.Traffic   // the same
-	keepers     []*certs.Keeper       // of the certificates
+	keepers     []*certs.Monitor      // of the certificates
 }
 
 var errStarting = errors.New("the node is starting")
@@ -99,10 +99,7 @@ func (r *report) Status() admin.Status {
 			Writes: traffic.Writes, WritingSeconds: traffic.Writing.Seconds(),
 		}
 	}
-	for _, keeper := range state.keepers {
-		listener, ends := keeper.Ends()
-		status.Certificates = append(status.Certificates, admin.Certificate{Listener: listener, Ends: ends})
-	}
+	reportCertificates(&status, state.keepers)
 	r.table.Each(func(topic *partition.Topic) bool {
 		for _, replica := range topic.Replicas {
 			count(&status, replica)

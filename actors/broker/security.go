@@ -16,12 +16,13 @@ import (
 	"github.com/chronik-go/chronik/actors/listener"
 	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
+	"github.com/chronik-go/chronik/internal/tlsfiles"
 )
 
 // security is what finds out who comes in. It is built once, before anybody does, and outlives listeners that
 // are rebuilt.
 type security struct {
-	keepers []*certs.Keeper
+	keepers []*certs.Monitor
 	metrics *certs.Metrics
 	oauth   *login.OAuth      // nil without OAUTHBEARER
 	logins  *login.Queue      // where the logins of all listeners wait for processor time
@@ -52,12 +53,13 @@ func (a *Actor) secure() error {
 		a.security.oauth = oauth
 	}
 	if t := &settings.Admin.TLS; t.Cert != "" && settings.Bind.Metrics != config.Off {
-		keeper, err := a.keep(certs.Files{Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: t.Clients}, "admin")
+		keeper, err := a.keep(tlsfiles.Admin(settings))
 		if err != nil {
 			return fmt.Errorf("[admin.tls]: %w", err)
 		}
 		a.security.http = keeper.Server()
 	}
+	a.monitorCAFiles()
 	for _, one := range a.doors {
 		if err := a.lock(one); err != nil {
 			return fmt.Errorf("listener %s: %w", one.settings.Name, err)
@@ -71,8 +73,7 @@ func (a *Actor) lock(one *door) error {
 	one.conn = conn.Door{Name: one.settings.Name}
 	if one.settings.Encrypted() {
 		t := &one.settings.TLS
-		files := certs.Files{Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: t.Clients}
-		keeper, err := a.keep(files, one.settings.Name)
+		keeper, err := a.keep(tlsfiles.Listener(&one.settings))
 		if err != nil {
 			return err
 		}
@@ -110,17 +111,6 @@ func (a *Actor) logins(mechanisms []string) *login.Book {
 func (a *Actor) token(id string, m users.Mechanism) (login.Token, bool) {
 	t, valid := a.current.Image().Tokens().Valid(id, a.options.Config.Access.TokenSecret, a.system.Now())
 	return login.Token{Owner: t.Owner, Credential: t.Credentials[m], Until: time.UnixMilli(t.Expires)}, valid
-}
-
-// keep follows the certificate of a listener until the node stops.
-func (a *Actor) keep(files certs.Files, listener string) (*certs.Keeper, error) {
-	keeper, err := certs.Open(files, certs.Options{
-		Listener: listener, Log: a.options.Log, Metrics: a.security.metrics,
-	})
-	if err == nil {
-		a.security.keepers = append(a.security.keepers, keeper)
-	}
-	return keeper, err
 }
 
 // close ends what follows files and addresses.

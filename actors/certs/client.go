@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/pemfile"
 )
 
 // ErrStranger is wrapped by the error of a connection to a server that Client does not trust.
@@ -23,9 +25,6 @@ var ErrStranger = errors.New("the server cannot be trusted")
 // To a server that wants a certificate it shows the one in the file, if that is of an authority that the
 // server names. The files are read when they are needed.
 func Client(files Files, host string) *tls.Config {
-	if files.Key == "" {
-		files.Key = files.Cert
-	}
 	c := client{files, host}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12, ServerName: host,
@@ -54,7 +53,7 @@ func (c client) verify(state tls.ConnectionState) error {
 			}
 		}
 		return fmt.Errorf("%w: it shows a certificate (%s) that is not the one in %s, and %w",
-			ErrStranger, describe(shown), c.files.Cert, err)
+			ErrStranger, pemfile.Describe(shown), c.files.Cert, err)
 	}
 	if c.isFor(shown, own) {
 		return nil
@@ -64,18 +63,11 @@ func (c client) verify(state tls.ConnectionState) error {
 }
 
 func (c client) verifyChain(shown, trusted []*x509.Certificate) error {
-	roots, err := x509.SystemCertPool()
-	if err != nil {
-		roots = x509.NewCertPool() // a machine without authorities, such as a small container
-	}
+	roots := pemfile.SystemPool()
 	for _, one := range trusted {
 		roots.AddCert(one)
 	}
-	between := x509.NewCertPool()
-	for _, one := range shown[1:] {
-		between.AddCert(one)
-	}
-	_, err = shown[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: between})
+	_, err := shown[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: poolOf(shown[1:])})
 	return err
 }
 
@@ -103,34 +95,23 @@ func namesOf(one *x509.Certificate) []string {
 
 // introduce returns the certificate to show; an empty one shows none.
 func (c client) introduce(wish *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-	cert, err := readFile(c.files.Cert)
-	if err != nil {
+	pair, err := pemfile.LoadKeyPair(c.files.Cert, c.files.Key)
+	if err != nil || !pemfile.ValidAt(pair.Leaf, time.Now()) || wish.SupportsCertificate(&pair) != nil {
 		return &tls.Certificate{}, nil
 	}
-	key, err := readFile(c.files.Key)
-	if err != nil {
-		return &tls.Certificate{}, nil
-	}
-	pair, err := loadPair(cert, key, time.Now())
-	if err != nil || wish.SupportsCertificate(pair) != nil {
-		return &tls.Certificate{}, nil
-	}
-	return pair, nil
+	return &pair, nil
 }
 
 func certificatesOf(path string) ([]*x509.Certificate, error) {
 	if path == "" {
 		return nil, nil
 	}
-	read, err := readFile(path)
+	read, err := pemfile.ReadRegular(path)
 	if err != nil {
 		return nil, err
 	}
-	blocks, err := read.blocks()
-	if err != nil {
-		return nil, err
-	}
-	return certificatesIn(blocks, path)
+	bundle, err := read.Bundle(pemfile.Servers)
+	return bundle.CAs, err
 }
 
 func isIn(one *x509.Certificate, list []*x509.Certificate) bool {

@@ -16,13 +16,23 @@
 //	new and usable                             takes them, and says so
 //	written a moment ago                       looks again soon: the key may still be missing
 //	unusable: half of an exchange, a typo,     keeps the earlier ones and says why, once
-//	expired, gone
+//	gone, or with a new defect
 //
 // It compares contents, not times: tools that renew certificates copy, link and rename files, and some of
 // them keep the time of the original.
 //
-// When the program starts there are no earlier files, so whatever is wrong with them is an error. It names
-// the file and what can be done about it.
+// # Checks
+//
+// Files are checked before they are used: for dates, usages and names, and by a handshake in memory. Changed
+// files are refused for any defect that the files in use do not have. At the start there are no earlier
+// files, and a defect is an error of Open or a part of the Status:
+//
+//	defect                                   between nodes   other listeners
+//	unreadable, wrong key, wrong usage       error           error
+//	leaf, issuer or every CA out of date     error           problem
+//	host not named, chain does not verify    error           warning
+//
+// MonitorCAs reports the expiry of a CA file that belongs to no listener.
 //
 // Client is the other side for programs that have the files of the server: they trust its certificate
 // without an authority.
@@ -38,5 +48,5 @@
 //
 // It is no actor: certificates are needed in the middle of a handshake, on the goroutine of a connection, and
 // the only state is the newest usable set of files, which anybody may read. It does not fetch or renew
-// certificates. Imported by actors/broker, actors/conn, cmd and commands.
+// certificates. Imported by actors/broker, actors/conn, internal/tlsfiles, cmd and commands.
 package certs

@@ -72,7 +72,12 @@ func echo(conn *tls.Conn) error {
 
 func open(t *testing.T, files certs.Files, log io.Writer) *certs.Keeper {
 	t.Helper()
-	keeper, err := certs.Open(files, certs.Options{Listener: "outside", Log: zerolog.New(log)})
+	return openWith(t, files, certs.Options{Listener: "outside", Log: zerolog.New(log)})
+}
+
+func openWith(t *testing.T, files certs.Files, options certs.Options) *certs.Keeper {
+	t.Helper()
+	keeper, err := certs.Open(files, options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -206,6 +211,9 @@ func ends(t *testing.T, registry *prometheus.Registry) []float64 {
 	}
 	var values []float64
 	for _, family := range families {
+		if family.GetName() != "chronik_certificate_end_timestamp_seconds" {
+			continue
+		}
 		for _, metric := range family.GetMetric() {
 			values = append(values, metric.GetGauge().GetValue())
 		}
@@ -329,10 +337,6 @@ func TestErrorsAtTheStartHelp(t *testing.T) {
 	pair := ca.Issue(server)
 	cert, key := pair.Write(t, dir, "server")
 	file := func(name, text string) string { return authority.File(t, dir, name, []byte(text)) }
-	old := server
-	old.End = time.Date(2020, 1, 2, 3, 4, 0, 0, time.UTC)
-	old.Begin = old.End.AddDate(-1, 0, 0)
-	oldCert, oldKey := ca.Issue(old).Write(t, dir, "old")
 	_, otherKey := ca.Issue(server).Write(t, dir, "other")
 	locked := "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\nAAAA\n-----END RSA PRIVATE KEY-----\n"
 	for _, one := range []struct {
@@ -354,7 +358,6 @@ func TestErrorsAtTheStartHelp(t *testing.T) {
 		{certs.Files{Cert: cert, Key: otherKey}, "other.key does not belong to the certificate in"},
 		{certs.Files{Cert: cert, Key: file("locked.key", locked)}, "locked.key is encrypted; write it without a password"},
 		{certs.Files{Cert: cert, Key: file("saved.key", strings.ReplaceAll(locked, "\n", "\r\n"))}, "saved.key is encrypted"},
-		{certs.Files{Cert: oldCert, Key: oldKey}, "old.pem (server.example) has expired on 2020-01-02 03:04 UTC; renew it"},
 		{certs.Files{Cert: cert, Key: key, Clients: "required"}, "ca has to name the file"},
 		{certs.Files{Cert: cert, Key: key, Clients: "yes"}, "it can be none, requested or required"},
 		{certs.Files{Cert: cert, Key: key, CA: key, Clients: "required"}, "server.key has a key but no certificate"},

@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/chronik-go/chronik/actors/certs"
 	"github.com/chronik-go/chronik/tests/certs/authority"
 )
@@ -29,7 +31,7 @@ func TestNodesFollowTheFilesOfTheirLinks(t *testing.T) {
 		var sides [2]*tls.Config
 		for i, dir := range dirs {
 			files := certs.Files{Cert: dir + "/node.pem", Key: dir + "/node.key", CA: dir + "/ca.pem", Clients: "required"}
-			sides[i] = open(t, files, &log).Peer()
+			sides[i] = openWith(t, files, certs.Options{Peer: true, Log: zerolog.New(&log)}).Server()
 		}
 		connect := func() (*tls.Conn, error) {
 			client, err := sides[0].GetConfigForClient(nil)

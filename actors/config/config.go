@@ -76,7 +76,7 @@ type Peer struct {
 type PeerTLS struct {
 	Cert string `toml:"cert" is:"path" help:"PEM file with this node's certificate for connections between nodes; leave cert, key and ca empty for plain TCP"`
 	Key  string `toml:"key" is:"path" help:"PEM file with the key of the certificate"`
-	CA   string `toml:"ca" is:"path" help:"PEM file with the authorities that sign the other nodes' certificates"`
+	CA   string `toml:"ca" is:"path" help:"PEM file with the authorities that sign the certificates of all nodes"`
 }
 
 // Topics are the rules for making topics.

@@ -31,6 +31,9 @@ func printStatus(out *show.Printer, s *admin.Status) {
 	}
 	printFewCopies(out, s)
 	printBackup(out, s.Backup)
+	for _, warning := range s.CertificateWarnings {
+		say(out, "warning: %s", show.Text(warning))
+	}
 	if s.Healthy() {
 		say(out, "healthy")
 		return

@@ -2,13 +2,11 @@ package settings
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
 
-	"github.com/chronik-go/chronik/actors/certs"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/commands/session"
@@ -55,8 +53,14 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 	}
 	settings, notes, wrong := startable(source)
 	var later []config.Problem
+	title := "a node could not start:"
 	if wrong == nil {
-		later = append(refusedLater(&settings), badFiles(&settings)...)
+		tls := checkTLS(&settings)
+		later = slices.Concat(refusedLater(&settings), tls.fatal, badFiles(&settings))
+		if len(later) == 0 {
+			title = "a node would start, but some of its connections would fail:"
+		}
+		later, notes = append(later, tls.problems...), append(notes, tls.notes...)
 	}
 	problems := append(problemsOf(wrong), later...)
 	if s.JSON {
@@ -66,7 +70,7 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 	case wrong != nil:
 		return unusable(problems)
 	case len(later) > 0:
-		return errors.New(withProblems("a node could not start:", later))
+		return errors.New(withProblems(title, later))
 	case err != nil || s.JSON:
 		return err
 	}
@@ -100,34 +104,9 @@ func withProblems(title string, problems []config.Problem) string {
 	return strings.Join(lines, "\n")
 }
 
-// badFiles returns which certificates and keys a node could not use.
+// badFiles returns which token keys a node could not use.
 func badFiles(settings *config.Config) []config.Problem {
 	var problems []config.Problem
-	check := func(key string, files certs.Files) {
-		if files.Cert == "" {
-			return
-		}
-		keeper, err := certs.Open(files, certs.Options{Listener: key})
-		if err != nil {
-			problems = append(problems, config.Problem{Key: key, Reason: err.Error()})
-			return
-		}
-		keeper.Close()
-	}
-	for _, one := range settings.Listeners {
-		key := fmt.Sprintf("listener %s: tls", one.Name)
-		check(key, certs.Files{Cert: one.TLS.Cert, Key: one.TLS.Key, CA: one.TLS.CA, Clients: one.TLS.Clients})
-		if _, err := certs.ParseNames(one.TLS.Names); err != nil {
-			problems = append(problems, config.Problem{Key: key + ".names", Reason: err.Error()})
-		}
-	}
-	if own := settings.Admin.TLS; settings.Bind.Metrics != config.Off {
-		check("admin.tls", certs.Files{Cert: own.Cert, Key: own.Key, CA: own.CA, Clients: own.Clients})
-	}
-	if peers := settings.PeerTLS; settings.Bind.Raft != "" {
-		const mutual = config.CertificatesRequired
-		check("peer_tls", certs.Files{Cert: peers.Cert, Key: peers.Key, CA: peers.CA, Clients: mutual})
-	}
 	wantsTokens := func(one config.Listener) bool { return slices.Contains(one.SASL, config.OAuthBearer) }
 	if slices.ContainsFunc(settings.Listeners, wantsTokens) {
 		if err := login.CheckKeys(settings.OAuth.JWKS, settings.OAuth.CA); err != nil {

@@ -65,3 +65,9 @@ func sameIssuer(a, b *x509.Certificate) bool {
 	unknown := len(a.AuthorityKeyId) == 0 || len(b.AuthorityKeyId) == 0
 	return bytes.Equal(a.RawIssuer, b.RawIssuer) && (unknown || bytes.Equal(a.AuthorityKeyId, b.AuthorityKeyId))
 }
+
+// Permits reports whether the extended key usages of a certificate include one. Without any it permits all.
+func Permits(one *x509.Certificate, usage x509.ExtKeyUsage) bool {
+	return len(one.ExtKeyUsage)+len(one.UnknownExtKeyUsage) == 0 ||
+		slices.Contains(one.ExtKeyUsage, usage) || slices.Contains(one.ExtKeyUsage, x509.ExtKeyUsageAny)
+}

@@ -93,8 +93,17 @@ groups:
         expr: chronik_certificate_end_timestamp_seconds - time() < 7 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of listener {{ $labels.listener }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "Put a new one in the place of its file: the node takes it without a restart."
+          summary: "A certificate of {{ $labels.listener }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "GET /admin/status names the certificate and its file. Listeners and peers take a new file without a restart."
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
+
+      - alert: ChronikCertificateRenewalRefused
+        expr: chronik_tls_renewal_refused == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The changed certificate files of {{ $labels.listener }} on {{ $labels.instance }} cannot be used"
+          description: "The earlier ones stay in use, and cluster status says why. Correct the files before the node restarts."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
 
   - name: chronik-partitions

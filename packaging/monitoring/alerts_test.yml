@@ -5,6 +5,20 @@ rule_files:
 evaluation_interval: 1m
 
 tests:
+  - name: a CA expires before its certificates, one renewal is refused, and another one is only slow
+    interval: 1m
+    input_series:
+      - {series: 'chronik_certificate_end_timestamp_seconds{instance="a",listener="peers"}', values: "9000000x60"}
+      - {series: 'chronik_certificate_end_timestamp_seconds{instance="a",listener="peers:ca"}', values: "90000x60"}
+      - {series: 'chronik_tls_renewal_refused{instance="a",listener="peers"}', values: "0 1x60"}
+      - {series: 'chronik_tls_renewal_refused{instance="a",listener="admin"}', values: "0x8 1 1 0x50"}
+    promql_expr_test:
+      - expr: count by (alertname, listener) (ALERTS{alertstate="firing",listener!=""})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="ChronikCertificateExpires",listener="peers:ca"}', value: 1}
+          - {labels: '{alertname="ChronikCertificateRenewalRefused",listener="peers"}', value: 1}
+
   - name: a node is down, and with it the last replica of a partition
     interval: 1m
     input_series:

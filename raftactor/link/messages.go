@@ -21,6 +21,8 @@ const (
 	ServiceConsole  Service = 8  // requests of people who look at the console of another node
 	ServiceLetters  Service = 9  // records for the dead-letter topics of share groups
 	ServiceBackup   Service = 10 // saving and loading the records of backups; problems with the bucket
+
+	ServiceAddresses Service = 16 // the known addresses of a node, to check its certificate against
 )
 
 // Dial tells a link to connect now, with the shortest back-off from now on. Instance may say which process

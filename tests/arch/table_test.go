@@ -13,7 +13,7 @@ var ladder = [][]string{
 	{"commands/session"},
 	{"commands/show", "commands/nodeapi"},
 	{"actors/broker"},
-	{"actors/console", "actors/backup"},
+	{"actors/console", "actors/backup", "internal/tlsfiles"},
 	{"actors/backup/jobs"},
 	{"actors/backup/chunks"},
 	{"actors/backup/manifest"},

@@ -33,7 +33,10 @@ func (h *handler) CatchUp(stream grpc.ServerStream) error {
 		return errNoHello
 	}
 	item := &items[0]
-	if err := h.check(item.Hello); err != nil {
+	if err = h.authenticate(stream.Context(), item.Hello); err == nil {
+		err = h.check(item.Hello)
+	}
+	if err != nil {
 		h.refuse(item.Hello.Node, err)
 		return decline(stream, err)
 	}

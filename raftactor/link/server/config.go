@@ -35,6 +35,9 @@ type Config struct {
 
 	// Known says whether a node may speak to this one; nil: any. Called on any goroutine.
 	Known func(node int32) bool
+	// Addresses returns the addresses of a node according to the configuration and the metadata. With TLS, the
+	// certificate of the node has to name one of their hosts; nil: none is known. Called on any goroutine.
+	Addresses func(node int32) []string
 	// Heeds says whether it counts what a node of the same cluster that is not Known remembers of this node's
 	// directory; nil: never. Called on any goroutine.
 	Heeds func(node int32) bool

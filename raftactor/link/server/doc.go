@@ -23,6 +23,9 @@
 // asked what it remembers of this node's directory. If that shows an older copy, Config.Events gets the error
 // of link.Past.
 //
+// With TLS, the certificate of a control or catch-up stream has to name the node of its hello, by an address
+// that this node or a linked peer knows. A bulk stream has to have the certificate of its session.
+//
 // If Peers has a secret, whoever connects proves that it knows it before it may send anything (package
 // secret).
 //

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"runtime/debug"
@@ -30,6 +31,8 @@ type session struct {
 	number   uint64
 	node     int32
 	instance uint64 // of the peer's process
+
+	certificate *x509.Certificate // of the control stream; nil without TLS
 
 	directory string // of the peer
 	attempt   uint64 // of that process to connect to anybody; grows

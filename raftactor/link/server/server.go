@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"runtime/debug"
 	"sync"
@@ -82,6 +83,10 @@ func newHandler(config Config, log zerolog.Logger) *handler {
 		catchUps: make(chan struct{}, config.CatchUps), throttled: make(chan struct{}, config.CatchUps),
 		sessions: make(map[int32]*session), refused: make(map[int32]string),
 	}
+	h.config.Services = map[link.Service]kit.Address{
+		link.ServiceAddresses: kit.AddressFor("addresses", h.answerLookup),
+	}
+	maps.Copy(h.config.Services, config.Services)
 	if config.Peers != nil && config.Peers.Secret().IsSet() {
 		h.gate = secret.NewGate(config.Peers.Secret(), h.turnedAway)
 	}
@@ -110,10 +115,14 @@ func (h *handler) Control(stream grpc.ServerStream) error {
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
 	s := newSession(h, stream, cancel)
+	s.certificate = certificateOf(ctx)
 	h.others.Go(func() { s.read(ctx, stream) })
 	greet, err := s.await(ctx)
 	if err != nil {
 		return err
+	}
+	if err := h.authenticate(ctx, greet.Hello); err != nil {
+		return h.refuseCertificate(stream, &greet, err)
 	}
 	answer, admitted := h.welcome(s, &greet)
 	if !admitted && answer.Kind == 0 {
@@ -134,6 +143,17 @@ func (h *handler) Control(stream grpc.ServerStream) error {
 		err = cause
 	}
 	return err
+}
+
+// refuseCertificate answers a hello that its certificate does not prove. Nothing in that hello counts. A peer
+// that may be a node which is not added yet still learns of the cluster, so that it bootstraps no other.
+func (h *handler) refuseCertificate(stream grpc.ServerStream, greet *wire.Item, err error) error {
+	h.refuse(greet.Hello.Node, err)
+	answer := []wire.Item{{Kind: wire.Refuse, Text: err.Error()}}
+	if names(certificateOf(stream.Context()), greet.Hello.Raft) {
+		answer = h.remind(greet, answer[0])
+	}
+	return stream.SendMsg(&wire.Frame{Items: answer})
 }
 
 // welcome returns the answer to a hello, and whether the session is the one of its node now. There is no
@@ -199,7 +219,7 @@ func (h *handler) Bulk(stream grpc.ServerStream) error {
 		return errNoHello
 	}
 	s := h.find(frame.Items[0].Number)
-	if s == nil {
+	if s == nil || !s.certificate.Equal(certificateOf(stream.Context())) { // Session numbers are no secret.
 		return errReplaced
 	}
 	defer s.cancel(errBulk) // however this ends, so does the session

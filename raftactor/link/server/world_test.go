@@ -132,8 +132,9 @@ func (w *world) newNode(id int32, change ...func(*server.Config, *link.Options))
 	n.delivered = func(delivery) {}
 	n.config = server.Config{
 		Address: "127.0.0.1:0", Self: n.self, Events: n.events.Address, Log: zerolog.Nop(),
-		Services: map[link.Service]kit.Address{link.ServiceMetadata: n.service.Address},
-		Deliver:  n.deliver,
+		Services:  map[link.Service]kit.Address{link.ServiceMetadata: n.service.Address},
+		Deliver:   n.deliver,
+		Addresses: func(int32) []string { return []string{"127.0.0.1:1"} },
 	}
 	options := link.Options{Silence: 2 * kittest.Deadline} // silence ends no link before the test fails
 	if w.memory != nil {

@@ -81,6 +81,13 @@ func (a *Authority) Issue(wish Wish) Pair {
 	}
 }
 
+// SelfSigned makes a certificate that is signed with its own key.
+func SelfSigned(t testing.TB, wish Wish) Pair {
+	t.Helper()
+	wish.Key = newKey(t)
+	return (&Authority{t: t, key: wish.Key, cert: template(wish)}).Issue(wish)
+}
+
 // PEM returns the certificate of the authority.
 func (a *Authority) PEM() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.cert.Raw})

@@ -1,0 +1,54 @@
+package broker
+
+import (
+	"fmt"
+
+	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/certs"
+	"github.com/chronik-go/chronik/internal/tlsfiles"
+)
+
+// keep follows the certificate of a listener until the node stops.
+func (a *Actor) keep(endpoint tlsfiles.Endpoint) (*certs.Keeper, error) {
+	endpoint.Options.Log, endpoint.Options.Metrics = a.options.Log, a.security.metrics
+	keeper, err := certs.Open(endpoint.Files, endpoint.Options)
+	if err == nil {
+		a.security.keepers = append(a.security.keepers, keeper.Monitor)
+	}
+	return keeper, err
+}
+
+// monitorCAFiles watches the expiry of the CAs with which the node verifies servers. Whether an unusable file
+// stops the node is decided by the part that needs the file.
+func (a *Actor) monitorCAFiles() {
+	for _, file := range tlsfiles.CAFiles(&a.options.Config) {
+		options := certs.Options{Listener: file.Setting, Log: a.options.Log, Metrics: a.security.metrics}
+		monitor, err := certs.MonitorCAs(file.Path, options)
+		if err != nil {
+			a.options.Log.Warn().Err(err).Str("setting", file.Setting).Msg("the expiry of a CA file is not watched")
+			continue
+		}
+		a.security.keepers = append(a.security.keepers, monitor)
+	}
+}
+
+// reportCertificates adds the certificates of a node to its status.
+func reportCertificates(status *admin.Status, monitors []*certs.Monitor) {
+	for _, monitor := range monitors {
+		found, prefix := monitor.Status(), fmt.Sprintf("node %d, %s: ", status.NodeID, monitor.Name())
+		for _, one := range found.Expiries {
+			status.Certificates = append(status.Certificates,
+				admin.Certificate{Listener: one.Name, Ends: one.Ends, File: one.File, Subject: one.Subject})
+		}
+		for _, text := range found.Warnings {
+			status.CertificateWarnings = append(status.CertificateWarnings, prefix+text)
+		}
+		for _, text := range found.Problems {
+			status.AccessProblems = append(status.AccessProblems, prefix+text)
+		}
+		if found.Refused != "" {
+			status.AccessProblems = append(status.AccessProblems,
+				prefix+"changed certificate files are refused, and the earlier ones stay in use: "+found.Refused)
+		}
+	}
+}

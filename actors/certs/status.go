@@ -1,0 +1,110 @@
+package certs
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/internal/pemfile"
+)
+
+// A certificate expires soon in its last two weeks. With a short lifetime it does so in the last sixth of
+// that, since automatic renewal usually comes when a third is left.
+const (
+	warnBefore     = 14 * 24 * time.Hour
+	warnPartOfLife = 6
+)
+
+// Status describes the files that are in use. Its slices are read only.
+type Status struct {
+	Expiries []Expiry
+	Problems []string // Connections fail, or will fail after a restart.
+	Warnings []string
+	Refused  string // why changed files are not in use; empty if there are none
+}
+
+// Expiry is the certificate that expires first among those that are in use of one file.
+type Expiry struct {
+	Name    string // of the listener, with ":ca" for its CA file; or of the setting, such as "oauth.ca"
+	File    string
+	Subject string
+	Ends    time.Time
+}
+
+// status describes the credentials of a listener that was opened at a time.
+func (c *credentials) status(listener string, opened, now time.Time) (s Status) {
+	for _, d := range c.defects {
+		if d.severity == warning {
+			s.Warnings = append(s.Warnings, d.err.Error())
+		} else {
+			s.Problems = append(s.Problems, d.err.Error())
+		}
+	}
+	life := lifetime(c.chain[0])
+	s.addExpiry(listener, c.files.cert.Path, c.chain, life, now)
+	if c.files.auth != tls.NoClientCert {
+		s.addCAs(listener+":ca", c.files.ca.Path, c.cas, life, opened, now)
+	}
+	return s
+}
+
+// addExpiry notes when the certificates of a file expire. An issuer is announced at least as early as a leaf
+// with the lifetime leafLife would be.
+func (s *Status) addExpiry(
+	name, path string, all []*x509.Certificate, leafLife time.Duration, now time.Time,
+) {
+	first := slices.MinFunc(all, byExpiry)
+	s.Expiries = append(s.Expiries, Expiry{name, path, pemfile.Describe(first), first.NotAfter})
+	for _, one := range all {
+		left := one.NotAfter.Sub(now)
+		if left >= 0 && left <= min(warnBefore, max(leafLife, lifetime(one))/warnPartOfLife) {
+			s.Warnings = append(s.Warnings, fmt.Sprintf("%s expires soon, on %s; put a new one into the file",
+				describe(one, path), day(one.NotAfter)))
+		}
+	}
+}
+
+// addCAs describes a CA file. A CA does not count if the file has its successor. One that had expired before
+// the file was opened is only a warning while others are valid: most large bundles have such a CA, and it
+// would hide the next expiry from the metric for ever.
+func (s *Status) addCAs(
+	name, path string, bundle pemfile.Bundle, leafLife time.Duration, opened, now time.Time,
+) {
+	for _, err := range bundle.Skipped {
+		s.Warnings = append(s.Warnings, err.Error()+"; it is not trusted")
+	}
+	last := slices.MaxFunc(bundle.CAs, byExpiry)
+	var used []*x509.Certificate
+	for _, ca := range bundle.CAs {
+		switch {
+		case hasSuccessor(ca, bundle.CAs, now):
+		case ca != last && ca.NotAfter.Before(opened):
+			s.Warnings = append(s.Warnings, dateError(ca, path, opened).Error()+" or remove it")
+		default:
+			used = append(used, ca)
+			if now.After(ca.NotAfter) {
+				s.addProblem(dateError(ca, path, now))
+			}
+		}
+	}
+	s.addProblem(noValidCA(bundle.CAs, path, now))
+	s.addExpiry(name, path, used, leafLife, now)
+}
+
+func (s *Status) addProblem(err error) {
+	if err != nil && !slices.Contains(s.Problems, err.Error()) {
+		s.Problems = append(s.Problems, err.Error())
+	}
+}
+
+func hasSuccessor(ca *x509.Certificate, all []*x509.Certificate, now time.Time) bool {
+	return slices.ContainsFunc(all, func(other *x509.Certificate) bool {
+		return pemfile.SameIdentity(other, ca) && other.NotAfter.After(ca.NotAfter) && pemfile.ValidAt(other, now)
+	})
+}
+
+func byExpiry(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }
+
+func lifetime(one *x509.Certificate) time.Duration { return one.NotAfter.Sub(one.NotBefore) }

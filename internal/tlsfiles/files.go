@@ -1,0 +1,69 @@
+package tlsfiles
+
+import (
+	"net"
+
+	"github.com/chronik-go/chronik/actors/certs"
+	"github.com/chronik-go/chronik/actors/config"
+)
+
+// Endpoint has the arguments of certs.Open for one port.
+type Endpoint struct {
+	Files   certs.Files
+	Options certs.Options
+}
+
+// CAFile is a file of CAs with which the node verifies a server.
+type CAFile struct{ Setting, Path string }
+
+// Listener describes a Kafka listener of a completed configuration.
+func Listener(l *config.Listener) Endpoint {
+	return Endpoint{
+		certs.Files{Cert: l.TLS.Cert, Key: l.TLS.Key, CA: l.TLS.CA, Clients: l.TLS.Clients},
+		certs.Options{Listener: l.Name, Hosts: appendHost(nil, l.Advertise)},
+	}
+}
+
+// Admin describes the HTTP listener. It advertises no host, so no name is checked.
+func Admin(c *config.Config) Endpoint {
+	t := &c.Admin.TLS
+	return Endpoint{
+		certs.Files{Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: t.Clients},
+		certs.Options{Listener: "admin", OwnClient: true},
+	}
+}
+
+// Peers describes the links between nodes. Peers try both the advertised address and the one in [[peers]].
+// A node without [[peers]] may advertise a default that nobody dials, so a missing name does not stop it.
+func Peers(c *config.Config) Endpoint {
+	t, hosts := &c.PeerTLS, appendHost(nil, c.Advertise.Raft)
+	for _, peer := range c.Peers {
+		if peer.ID == c.NodeID {
+			hosts = appendHost(hosts, peer.Raft)
+		}
+	}
+	return Endpoint{
+		certs.Files{Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: config.CertificatesRequired},
+		certs.Options{Listener: "peers", Peer: true, Hosts: hosts, RequireName: len(c.Peers) > 1},
+	}
+}
+
+// CAFiles returns the CA files of the services that a configuration uses.
+func CAFiles(c *config.Config) []CAFile {
+	var files []CAFile
+	add := func(setting, path string, used bool) {
+		if used && path != "" {
+			files = append(files, CAFile{setting, path})
+		}
+	}
+	add("remote.ca", c.Remote.CA, c.Remote.URL != "")
+	add("oauth.ca", c.OAuth.CA, c.OAuth.JWKS != "" || c.OAuth.Issuer != "")
+	return files
+}
+
+func appendHost(hosts []string, address string) []string {
+	if host, _, err := net.SplitHostPort(address); err == nil && host != "" {
+		return append(hosts, host)
+	}
+	return hosts
+}
