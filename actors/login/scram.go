@@ -13,12 +13,13 @@ import (
 // longestMessage bounds the messages of PLAIN and SCRAM, in bytes. Names and passwords are far shorter.
 const longestMessage = 16 << 10
 
-// scramSteps are the two messages of SCRAM (RFC 5802, RFC 7677). The library checks them; what is Kafka's
-// own is here: delegation tokens, which clients announce by the extension tokenauth=true of their first
-// message.
+// scramSteps are the two messages of SCRAM (RFC 5802, RFC 7677). The library answers the first, and
+// scramChallenge the second. Kafka adds delegation tokens, which clients announce by the extension
+// tokenauth=true of their first message.
 type scramSteps struct {
 	mechanism    users.Mechanism
 	conversation *scram.ServerConversation
+	challenge    scramChallenge
 	who          Identity
 	missing      bool // the client plays against a made-up credential
 }
@@ -31,11 +32,11 @@ func (s *scramSteps) step(_ context.Context, x *Exchange, message []byte) ([]byt
 		reply, err := s.first(x, string(message))
 		return reply, nil, err
 	}
-	reply, err := s.conversation.Step(string(message))
-	if err != nil || !s.conversation.Valid() || s.missing {
+	reply, err := s.challenge.verify(string(message))
+	if err != nil || s.missing {
 		return nil, nil, s.failure(err)
 	}
-	return []byte(reply), &s.who, nil
+	return reply, &s.who, nil
 }
 
 // first answers the client's first message.
@@ -43,7 +44,8 @@ func (s *scramSteps) first(x *Exchange, message string) ([]byte, error) {
 	byToken := announcesToken(message)
 	server, err := hashes[s.mechanism].NewServer(func(name string) (scram.StoredCredentials, error) {
 		x.user = name
-		return s.lookUp(x.book, name, byToken), nil
+		s.challenge.credential = s.lookUp(x.book, name, byToken)
+		return s.challenge.credential, nil
 	})
 	if err != nil {
 		return nil, err
@@ -57,6 +59,7 @@ func (s *scramSteps) first(x *Exchange, message string) ([]byte, error) {
 	if other != "" && other != name {
 		return nil, actsForOther(name, other)
 	}
+	s.challenge.hash, s.challenge.clientFirst, s.challenge.serverFirst = hashes[s.mechanism], message, reply
 	return []byte(reply), nil
 }
 
@@ -87,8 +90,7 @@ func (s *scramSteps) lookUp(b *Book, name string, byToken bool) scram.StoredCred
 	}
 }
 
-// failure says for the log why the client's last message did not do. The library's errors may quote what the
-// client sent.
+// failure says for the log why the client's last message did not do.
 func (s *scramSteps) failure(err error) error {
 	name := quoted(s.conversation.Username())
 	switch {
@@ -96,10 +98,10 @@ func (s *scramSteps) failure(err error) error {
 		return errors.New("there is no delegation token " + name)
 	case s.missing:
 		return errors.New("there is no user " + name + " with a password for " + s.mechanism.String())
-	case err != nil && err.Error() == "challenge proof invalid":
+	case errors.Is(err, errWrongProof):
 		return errors.New("wrong password of " + name)
 	}
-	return errors.New("a broken last message of SCRAM from " + name)
+	return errors.New("a broken last message of SCRAM from " + name + ": " + err.Error())
 }
 
 // announcesToken returns whether the client's first message says that the name in it is a delegation

@@ -2,6 +2,7 @@
 # kcat through the run that every client gets; see README.md. kcat makes topics only by producing to them, with
 # the broker's number of partitions, so the ones used here are made before.
 #   kcat.sh own BOOTSTRAP RECORDS INTEROP      kcat.sh cross BOOTSTRAP INTEROP NAME,FROM,COUNT...
+#   kcat.sh logins BOOTSTRAP, in the environment of logins.sh
 set -u
 passed=0 failed=0
 mode=$1 bootstrap=$2
@@ -36,7 +37,21 @@ seek() { # seek TOPIC: the offset asked for is the first that comes
   test "$(kcat -C -q -b "$bootstrap" -t "$1" -p 0 -o 77 -c 1 -f '%o')" = 77
 }
 
-if [ "$mode" = own ]; then
+sasl_kcat() { # sasl_kcat MECHANISM PASSWORD ARGUMENTS...
+  timeout 180 kcat -b "$bootstrap" -t interop-logins -X security.protocol=SASL_SSL -X "ssl.ca.location=$LOGIN_DIR/ca.pem" \
+    -X "sasl.mechanism=$1" -X "sasl.username=$LOGIN_USER" -X "sasl.password=$2" "${@:3}"
+}
+
+round_trip() { # round_trip MECHANISM: writes a record and reads it back
+  echo "kcat with $1" | sasl_kcat "$1" "$LOGIN_PASSWORD" -P -p 0 &&
+    sasl_kcat "$1" "$LOGIN_PASSWORD" -C -q -m 180 -p 0 -o beginning -e -X fetch.wait.max.ms=100 | grep -ax "kcat with $1"
+}
+
+if [ "$mode" = logins ]; then
+  for mechanism in PLAIN SCRAM-SHA-256 SCRAM-SHA-512; do
+    check "log in with $mechanism" round_trip "$mechanism"
+  done
+elif [ "$mode" = own ]; then
   records=$1 interop=$2 from=0
   share=$((records / 5))
   for codec in none gzip snappy lz4 zstd; do

@@ -47,6 +47,7 @@ set -a
 set +a
 case $what in
   franz | sarama | kafkago) "$interop" logins -client "$what" ;;
+  kcat) bash "$here/kcat.sh" logins "$LOGIN_ADDRESS" ;;
   tools) tools "$@" ;;
   *) "$@" ;;
 esac

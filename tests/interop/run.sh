@@ -236,6 +236,7 @@ login_lane() {
   login franz
   login sarama
   login kafkago
+  login kcat
   installed python
   login confluent "$work/venv/bin/python" "$here/python/logins.py" confluent
   login kafkapython "$work/venv/bin/python" "$here/python/logins.py" kafkapython
