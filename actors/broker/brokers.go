@@ -5,9 +5,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/interbroker"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/api"
 	"github.com/chronik-go/chronik/actors/request/call"
@@ -23,7 +23,7 @@ func (a *Actor) brokersSpec() kit.Spec {
 	}
 	options.Handle = func(from int32, r *protocol.Request, answer func(kmsg.Response),
 	) (kmsg.Response, interbroker.Work) {
-		client := request.Client{ID: "broker-" + strconv.Itoa(int(from)), Listener: config.DefaultListener}
+		client := request.Client{ID: "broker-" + strconv.Itoa(int(from)), Listener: image.NoListener}
 		response, task := api.Handle(env, client, r)
 		if response != nil {
 			return response, interbroker.Work{}

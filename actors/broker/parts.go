@@ -188,7 +188,7 @@ func (a *Actor) spawn(c *kit.Context, name string) {
 		}))
 	case nameLocal:
 		c.Spawn(name, local.Spec(local.Options{
-			Env: a.shared.Env, Sessions: a.shared.Sessions, Budget: a.shared.Budget, Listener: config.DefaultListener,
+			Env: a.shared.Env, Sessions: a.shared.Sessions, Budget: a.shared.Budget, Listener: image.NoListener,
 			Log: a.options.Log,
 		}))
 	case nameConsole:

@@ -80,6 +80,7 @@ func (r *report) Status() admin.Status {
 	if state.notReady != nil {
 		status.NotReady = state.notReady.Error()
 	}
+	status.AccessProblems = append(status.AccessProblems, listenerProblems(i.Brokers())...)
 	if strays := r.strays.Load(); strays != nil {
 		status.Strays = (*strays)()
 	}

@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -111,7 +110,7 @@ func (r *report) links() []admin.LinkStatus {
 }
 
 func clientAddress(broker *image.Broker) string {
-	endpoint, has := broker.Endpoint(config.DefaultListener)
+	endpoint, has := broker.Endpoint(image.NoListener)
 	if !has {
 		return ""
 	}

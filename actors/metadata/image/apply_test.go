@@ -268,8 +268,8 @@ func TestTopicNames(t *testing.T) {
 
 func TestBrokerAnswersForItsListener(t *testing.T) {
 	broker := &image.Broker{Endpoints: []image.Endpoint{{Listener: "A", Port: 1}, {Listener: "B", Port: 2}}}
-	for listener, port := range map[string]int32{"A": 1, "B": 2, "C": 1} {
-		if at, found := broker.Endpoint(listener); !found || at.Port != port {
+	for listener, port := range map[string]int32{"A": 1, "B": 2, "b": 2, "C": 0, image.NoListener: 1} {
+		if at, found := broker.Endpoint(listener); found != (port > 0) || at.Port != port {
 			t.Errorf("%s: %+v, %v", listener, at, found)
 		}
 	}

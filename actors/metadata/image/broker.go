@@ -2,6 +2,7 @@ package image
 
 import (
 	"strconv"
+	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
 )
@@ -48,19 +49,44 @@ func InsideOf(broker int32) Endpoint {
 	return Endpoint{Listener: Inside, Host: InsideHost + strconv.Itoa(int(broker)), Port: 1}
 }
 
-// Endpoint returns where clients of a listener reach the broker. A broker without that listener answers
-// with its first one, since a cluster is usually configured alike; false means it has none at all.
+// NoListener is the listener name of callers that have no client connection: the other brokers, and the
+// program that embeds this one. They are told the main endpoint of every broker.
+const NoListener = ""
+
+// mainListener is the name of the listener of bind.kafka. A broker without it has its first listener as its
+// main endpoint.
+const mainListener = "kafka"
+
+// Endpoint returns where clients of a listener reach the broker, or false if the broker lacks that listener.
+// No other listener stands in for it: its security may differ, and its address may be private. As in Kafka,
+// names match in any letter case.
 func (b *Broker) Endpoint(listener string) (Endpoint, bool) {
 	if b == nil || len(b.Endpoints) == 0 {
 		return Endpoint{}, false
 	}
-	if listener == Inside {
+	switch listener {
+	case Inside:
 		return InsideOf(b.ID), true
+	case NoListener:
+		if endpoint, found := b.Endpoint(mainListener); found {
+			return endpoint, true
+		}
+		return b.Endpoints[0], true
 	}
+	var otherCase Endpoint
 	for _, endpoint := range b.Endpoints {
 		if endpoint.Listener == listener {
 			return endpoint, true
 		}
+		if strings.EqualFold(endpoint.Listener, listener) {
+			otherCase = endpoint
+		}
 	}
-	return b.Endpoints[0], true
+	return otherCase, otherCase.Listener != ""
+}
+
+// HasListener reports whether clients of a listener can reach the broker, which may be nil.
+func (b *Broker) HasListener(listener string) bool {
+	_, found := b.Endpoint(listener)
+	return found
 }

@@ -215,7 +215,7 @@ func (m *metadataAnswer) response() *kmsg.MetadataResponse {
 	}
 	response := kmsg.NewPtrMetadataResponse()
 	response.ClusterID = pointer(m.image.ClusterID())
-	response.ControllerID = m.controller()
+	response.ControllerID = m.controller(m.client.Listener)
 	if m.request.IncludeClusterAuthorizedOperations {
 		response.AuthorizedOperations = mayWithCluster(m.env, m.client)
 	}
@@ -302,7 +302,7 @@ func (m *metadataAnswer) topicAnswer(topic *image.Topic) kmsg.MetadataResponseTo
 	answer.Partitions = make([]kmsg.MetadataResponseTopicPartition, len(topic.Partitions))
 	local := m.topic(topic)
 	for i, partition := range topic.Partitions {
-		answer.Partitions[i] = m.partitionAnswer(m.placement(partition, local), partition.Index)
+		answer.Partitions[i] = m.partitionAnswer(m.placement(partition, local, m.client.Listener), partition.Index)
 	}
 	return answer
 }
@@ -311,23 +311,22 @@ func (m *metadataAnswer) partitionAnswer(at placement, index int32) kmsg.Metadat
 	answer := kmsg.NewMetadataResponseTopicPartition()
 	answer.Partition, answer.Leader, answer.LeaderEpoch = index, at.leader, at.epoch
 	answer.Replicas, answer.ISR, answer.OfflineReplicas = at.replicas, at.inSync, at.offline
+	if m.request.Version == 0 && len(at.offline) > 0 {
+		answer.Replicas, answer.ISR = at.withoutOffline(at.replicas), at.withoutOffline(at.inSync)
+		answer.ErrorCode = int16(protocol.ReplicaNotAvailable)
+	}
 	if code := m.leaderProblem(at.leader, m.client.Listener); code != protocol.None {
 		if m.request.Version < 6 {
 			code = protocol.LeaderNotAvailable
 		}
 		answer.Leader, answer.ErrorCode = noLeader, int16(code)
-		return answer
-	}
-	if m.request.Version == 0 && len(at.offline) > 0 {
-		answer.Replicas = m.withoutOffline(at)
-		answer.ErrorCode = int16(protocol.ReplicaNotAvailable)
 	}
 	return answer
 }
 
-func (m *metadataAnswer) withoutOffline(at placement) []int32 {
+func (at placement) withoutOffline(brokers []int32) []int32 {
 	var known []int32
-	for _, broker := range at.replicas {
+	for _, broker := range brokers {
 		if !slices.Contains(at.offline, broker) {
 			known = append(known, broker)
 		}

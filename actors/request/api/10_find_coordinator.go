@@ -197,7 +197,7 @@ func cutLast(key string) (before, after string) {
 // leader returns where the client reaches the leader of a partition.
 func (f *coordinatorSearch) leader(topic *image.Topic, index int32) (address, protocol.Code) {
 	p, _ := topic.Partition(index)
-	leader := f.placement(p, f.topic(topic)).leader
+	leader := f.placement(p, f.topic(topic), f.client.Listener).leader
 	broker := f.image.Broker(leader)
 	if broker == nil {
 		return address{}, protocol.CoordinatorNotAvailable

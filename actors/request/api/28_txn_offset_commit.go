@@ -163,7 +163,7 @@ func (l look) coordinatorOf(id string) (int32, bool) {
 		return 0, false
 	}
 	p, _ := topic.Partition(coordinatorkit.PartitionOf(id, int32(len(topic.Partitions))))
-	leader := l.placement(p, l.topic(topic)).leader
+	leader := l.placement(p, l.topic(topic), image.NoListener).leader
 	return leader, leader != partition.NoLeader
 }
 

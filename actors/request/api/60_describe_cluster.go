@@ -30,7 +30,7 @@ func describeCluster(env *request.Env, client request.Client, r *protocol.Reques
 	}
 	l := look{env, env.Image()}
 	response.ClusterID = l.image.ClusterID()
-	response.ControllerID = l.controller()
+	response.ControllerID = l.controller(client.Listener)
 	if body.IncludeClusterAuthorizedOperations {
 		response.ClusterAuthorizedOperations = mayWithCluster(env, client)
 	}

@@ -159,7 +159,7 @@ func (d *partitionDescriber) topicAnswer(t *image.Topic, first, last int,
 	answer.AuthorizedOperations = d.env.Operations(d.client, topicOperations, acl.Topic(t.Name))
 	local := d.topic(t)
 	for _, partition := range t.Partitions[first:last] {
-		at := d.placement(partition, local)
+		at := d.placement(partition, local, d.client.Listener)
 		one := kmsg.NewDescribeTopicPartitionsResponseTopicPartition()
 		one.Partition, one.LeaderID, one.LeaderEpoch = partition.Index, at.leader, at.epoch
 		one.Replicas, one.ISR, one.OfflineReplicas = at.replicas, at.inSync, at.offline

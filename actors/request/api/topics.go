@@ -43,7 +43,7 @@ type placement struct {
 	epoch    int32 // of the leader, -1 when none is known
 	replicas []int32
 	inSync   []int32
-	offline  []int32 // replicas that are offline, or whose brokers are not registered
+	offline  []int32 // replicas that are offline, or whose brokers are not registered with the listener
 }
 
 // look finds placements. It works on one image, so that an answer does not mix two.
@@ -55,11 +55,11 @@ type look struct {
 // topic returns the replicas of a topic on this broker, nil if it has none.
 func (l look) topic(t *image.Topic) *partition.Topic { return l.env.Replicas.TopicByID(t.ID) }
 
-// placement looks a partition up. local is the result of topic.
+// placement looks a partition up for the clients of a listener. local is the result of topic.
 //
 // The in-sync replicas are those that the leader has measured, not the configured ones. A leader that has not
 // reported any is only in sync with itself, and without a leader there are no known ones.
-func (l look) placement(p image.Partition, local *partition.Topic) placement {
+func (l look) placement(p image.Partition, local *partition.Topic, listener string) placement {
 	at := placement{
 		leader:   noLeader,
 		epoch:    int32(protocol.NoLeaderEpoch),
@@ -68,7 +68,7 @@ func (l look) placement(p image.Partition, local *partition.Topic) placement {
 		offline:  []int32{},
 	}
 	for _, replica := range p.Replicas {
-		if l.image.Broker(replica.Broker()) == nil || l.env.IsOffline(p.Group, replica) {
+		if !l.image.Broker(replica.Broker()).HasListener(listener) || l.env.IsOffline(p.Group, replica) {
 			at.offline = append(at.offline, replica.Broker())
 		}
 	}
@@ -116,7 +116,7 @@ func (l look) leaderProblem(leader int32, listener string) protocol.Code {
 	if broker == nil {
 		return protocol.LeaderNotAvailable
 	}
-	if _, reachable := broker.Endpoint(listener); !reachable {
+	if !broker.HasListener(listener) {
 		return protocol.ListenerNotFound
 	}
 	return protocol.None
@@ -169,11 +169,15 @@ func (l look) majority() bool {
 	return 2*alive > len(registered)
 }
 
-// controller returns the broker that takes changes, -1 if none is known or it is not present.
-func (l look) controller() int32 {
+// controller returns the broker that takes changes, -1 if none is known or it is not present. If that broker
+// lacks the client's listener, this broker is named, which forwards changes as all brokers of Kafka do.
+func (l look) controller(listener string) int32 {
 	id := l.env.Controller()
 	if !l.present(id) {
 		return -1
+	}
+	if !l.image.Broker(id).HasListener(listener) {
+		return l.env.NodeID
 	}
 	return id
 }

@@ -80,6 +80,7 @@ func (a *Actor) onRead(c *kit.Context, m Read) {
 	r := m.Request.Body.(*kmsg.FetchRequest)
 	a.last++
 	w := newWork(a.last, m, r, int(a.env.Settings.FetchMaxBytes))
+	w.limits.listener = a.client.Listener
 	if partitionCount(r) > maxPartitions {
 		a.refuse(c, w, protocol.InvalidRequest)
 		return

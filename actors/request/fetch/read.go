@@ -15,6 +15,7 @@ import (
 type limits struct {
 	version   int16
 	rack      string // where the client is, "" if it does not say
+	listener  string // through which the client is connected
 	maxBytes  int
 	committed bool // isolation level read_committed: nothing above the last stable offset
 }

@@ -30,7 +30,7 @@ func (i *item) ahead(l limits, leadership *partition.Leadership, end protocol.Of
 //
 // Only replicas that the leader has measured to be in sync count: a consumer that was sent to a lagging one
 // would wait there for records that the leader already has. If there are several in the rack, partitions
-// choose different ones, so that they share the work.
+// choose different ones, so that they share the work. A broker that lacks the client's listener is left out.
 func (i *item) nearer(l limits, leadership *partition.Leadership) *image.Broker {
 	if l.rack == "" || l.version < firstRacks || !leadership.Ready || len(leadership.InSync) < 2 {
 		return nil
@@ -42,7 +42,7 @@ func (i *item) nearer(l limits, leadership *partition.Leadership) *image.Broker 
 	var found []*image.Broker
 	for _, id := range leadership.InSync {
 		broker := current.Broker(id)
-		if broker != nil && broker.Rack == l.rack && id != i.env.NodeID && i.env.IsAlive(id) {
+		if broker.HasListener(l.listener) && broker.Rack == l.rack && id != i.env.NodeID && i.env.IsAlive(id) {
 			found = append(found, broker)
 		}
 	}
