@@ -310,6 +310,7 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 			return
 		}
 	}
+	a.shared.Env.Quotas.Refresh()
 	a.caughtUp = a.caughtUp || m.CaughtUp
 	known := registered(m.Image, a.options.Config.NodeID, a.doors.endpoints())
 	if a.phase != joining || !a.caughtUp || !known || a.electing {

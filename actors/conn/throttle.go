@@ -34,13 +34,15 @@ import (
 //
 // A fetch that begins when consumer_byte_rate is used up gets an empty answer, and others get no more than
 // the quota has left, or a little if that is next to nothing.
+//
+// Unlike in Kafka, a muted connection goes on as soon as a changed quota allows it.
 type throttle struct {
 	book  *quota.Book
 	host  string
 	user  atomic.Pointer[string] // the principal; nil before the login, when no quota counts
 	now   func() time.Time
 	begun time.Time
-	until atomic.Int64 // since begun, when the client may go on
+	mutes [quotas.ConnectionCreationRate + 1]atomic.Pointer[mute] // by quota; nil: not muted by it
 	idle  time.Duration
 	stop  context.Context // done when the connection closes
 	over  context.Context // or when it drains
@@ -50,6 +52,12 @@ type throttle struct {
 	written   quota.Account // of the reader
 	read      quota.Account // this and the next of the actor
 	processed quota.Account
+}
+
+// mute is the time for which one quota keeps a connection from being read.
+type mute struct {
+	until    time.Duration // since throttle.begun
+	clientID string        // of the request that has exceeded the quota
 }
 
 func newThrottle(a *Actor) *throttle {
@@ -74,23 +82,44 @@ func (t *throttle) identify(principal string) { t.user.Store(&principal) }
 func (t *throttle) who(clientID string) quota.Who { return quota.WhoIs(*t.user.Load(), clientID) }
 
 // pause holds the client for some time from now, unless it is held for longer.
-func (t *throttle) pause(k quotas.Key, wait time.Duration) {
+func (t *throttle) pause(k quotas.Key, clientID string, wait time.Duration) {
 	if wait <= 0 {
 		return
 	}
 	t.book.Throttled(k, wait)
-	until := int64(t.now().Sub(t.begun) + wait)
-	for old := t.until.Load(); old < until && !t.until.CompareAndSwap(old, until); old = t.until.Load() {
+	next := &mute{until: t.now().Sub(t.begun) + wait, clientID: clientID}
+	for {
+		old := t.mutes[k].Load()
+		if old != nil && t.remaining(k, old) >= wait || t.mutes[k].CompareAndSwap(old, next) {
+			return
+		}
 	}
 }
 
 // left returns how long the client is still held.
-func (t *throttle) left() time.Duration {
-	until := t.until.Load()
-	if until == 0 {
-		return 0
+func (t *throttle) left() (longest time.Duration) {
+	for k := range t.mutes {
+		m := t.mutes[k].Load()
+		if m == nil {
+			continue
+		}
+		if wait := t.remaining(quotas.Key(k), m); wait > 0 {
+			longest = max(longest, wait)
+		} else {
+			t.mutes[k].CompareAndSwap(m, nil)
+		}
 	}
-	return max(0, time.Duration(until)-t.now().Sub(t.begun))
+	return longest
+}
+
+// remaining returns the rest of a mute, which is shorter if its quota has been raised or removed since. A
+// connection beyond connection_creation_rate has been refused already, and is closed within a second.
+func (t *throttle) remaining(k quotas.Key, m *mute) time.Duration {
+	wait := m.until - t.now().Sub(t.begun)
+	if wait <= 0 || k == quotas.ConnectionCreationRate {
+		return wait
+	}
+	return min(wait, t.book.Wait(k, t.who(m.clientID)))
 }
 
 // admit counts a new connection, before anything is done for it. One too many is closed, but late, so that
@@ -100,7 +129,7 @@ func (t *throttle) admit() error {
 	if wait == 0 {
 		return nil
 	}
-	t.pause(quotas.ConnectionCreationRate, wait)
+	t.pause(quotas.ConnectionCreationRate, "", wait)
 	if err := t.hold(); err != nil {
 		return err
 	}
@@ -113,22 +142,19 @@ var errTooOften = errors.New("a host opens more connections than its connection_
 // hold lets the reader wait until the client may go on, the connection drains, or it is closed. A client
 // that is held for longer than a connection may be idle is disconnected, as in Kafka.
 func (t *throttle) hold() error {
-	for idle := t.idle; ; {
-		wait := t.left()
-		if wait == 0 || t.over.Err() != nil {
-			break
-		}
+	for idle := t.idle; t.left() > 0 && t.over.Err() == nil; {
 		if idle <= 0 {
 			return fmt.Errorf("%w: held by a quota for longer than a connection may be idle", os.ErrDeadlineExceeded)
 		}
-		wait = min(wait, idle)
-		idle -= wait
-		timer := time.NewTimer(wait)
+		changed := t.book.Changed() // before the wait is computed, so that no change is missed
+		begun, timer := time.Now(), time.NewTimer(min(t.left(), idle))
 		select {
 		case <-timer.C:
+		case <-changed:
 		case <-t.over.Done():
-			timer.Stop()
 		}
+		timer.Stop()
+		idle -= time.Since(begun)
 	}
 	if t.stop.Err() != nil {
 		return net.ErrClosed
@@ -142,7 +168,8 @@ func (t *throttle) arrived(m *received) {
 		return
 	}
 	if t.book.Has(quotas.ProducerByteRate) && m.err == nil && kmsg.Key(m.request.Key) == kmsg.Produce {
-		t.pause(quotas.ProducerByteRate, t.written.Use(t.who(m.request.ClientID), float64(m.bytes)))
+		id := m.request.ClientID
+		t.pause(quotas.ProducerByteRate, id, t.written.Use(t.who(id), float64(m.bytes)))
 	}
 }
 
@@ -153,7 +180,7 @@ func (t *throttle) answer(to *protocol.Request, body kmsg.Response) {
 		return
 	}
 	if told, _ := response.Throttle(); told > 0 {
-		t.pause(quotas.ControllerMutationRate, time.Duration(told)*time.Millisecond)
+		t.pause(quotas.ControllerMutationRate, to.ClientID, time.Duration(told)*time.Millisecond)
 	}
 	t.process(to.ClientID)
 	if left := t.left(); left > 0 {
@@ -175,7 +202,7 @@ func (t *throttle) fetch(r *protocol.Request) (empty bool) {
 	if !limited {
 		return false
 	}
-	t.pause(quotas.ConsumerByteRate, wait)
+	t.pause(quotas.ConsumerByteRate, r.ClientID, wait)
 	switch body := r.Body.(type) {
 	case *kmsg.FetchRequest:
 		body.MaxBytes = int32(min(float64(body.MaxBytes), room))
@@ -189,7 +216,7 @@ func (t *throttle) fetch(r *protocol.Request) (empty bool) {
 // records does not count: clients that wait for the same quota would use it up with their questions.
 func (t *throttle) fetched(to *protocol.Request, frame []byte, size int64) {
 	if t.book.Has(quotas.ConsumerByteRate) && size > int64(len(frame)) {
-		t.pause(quotas.ConsumerByteRate, t.read.Use(t.who(to.ClientID), float64(size)))
+		t.pause(quotas.ConsumerByteRate, to.ClientID, t.read.Use(t.who(to.ClientID), float64(size)))
 	}
 	t.process(to.ClientID)
 	if left := t.left(); left > 0 {
@@ -206,7 +233,7 @@ func (t *throttle) process(clientID string) {
 	if spent := t.busy.Load(); spent > 0 && t.user.Load() != nil {
 		t.busy.Add(-spent)
 		percent := 100 * time.Duration(spent).Seconds()
-		t.pause(quotas.RequestPercentage, t.processed.Use(t.who(clientID), percent))
+		t.pause(quotas.RequestPercentage, clientID, t.processed.Use(t.who(clientID), percent))
 	}
 }
 

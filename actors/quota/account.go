@@ -65,16 +65,18 @@ func (a *Account) limited(who Who) bool {
 	if a.book == nil {
 		return false
 	}
-	set := a.book.read()
-	if !set.Has(a.key) {
-		return false
-	}
-	if a.set != set || a.who != who {
-		a.set, a.who, a.meter = set, who, nil
-		a.limit, _ = set.Limit(who.User, who.ClientID, a.key)
-		if a.limit.Value > 0 {
-			a.meter = a.book.table.meter(entry{a.limit.Whose, a.key}, a.book.time())
+	for {
+		set := a.book.limits().set
+		if !set.Has(a.key) {
+			return false
 		}
+		if a.set != set || a.who != who {
+			a.set, a.who, a.meter = set, who, nil
+			a.limit, _ = set.Limit(who.User, who.ClientID, a.key)
+		}
+		if a.limit.Value == 0 || a.meter != nil {
+			return a.meter != nil
+		}
+		a.meter = a.book.table.meter(set, entry{a.limit.Whose, a.key}, a.book.time())
 	}
-	return a.limit.Value > 0
 }

@@ -84,21 +84,23 @@ func (b *Book) time() time.Duration { return b.now().Sub(b.begun) }
 // one should wait, and the connection should end after that time.
 func (b *Book) Connect(host string) time.Duration {
 	const k = quotas.ConnectionCreationRate
-	if !b.Has(k) {
-		return 0
-	}
-	limit, set := b.read().LimitOfAddress(host, k)
-	if !set {
-		return 0
-	}
-	one, credit := cost(1, limit.Value), b.rules[k].credit
-	for {
-		now := b.time()
+	for b.Has(k) {
+		set, now := b.limits().set, b.time()
+		limit, limited := set.LimitOfAddress(host, k)
+		if !limited {
+			break
+		}
+		m := b.table.meter(set, entry{limit.Whose, k}, now)
+		if m == nil {
+			continue
+		}
 		// This connection has to be within the credit too.
-		if over, ok := b.table.meter(entry{limit.Whose, k}, now).try(now, one, credit-one); ok {
+		one := cost(1, limit.Value)
+		if over, ok := m.try(now, one, b.rules[k].credit-one); ok {
 			return b.delay(k, over)
 		}
 	}
+	return 0
 }
 
 // delay returns how long somebody has to wait who has used more than the credit.

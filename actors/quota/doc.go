@@ -25,6 +25,14 @@
 // which is a tenth more than the limit in the long run and disturbs everybody else. Here it gets a second's
 // worth and then the rate.
 //
+// # When a limit changes
+//
+//	the limit is                     the unpaid use
+//	raised                           is paid at the new rate, as in Kafka
+//	lowered                          takes as long as before
+//	removed                          is forgotten
+//	overridden for another entity    stays with the old entity, whose meter the client has left
+//
 // # Bounds
 //
 // A meter that is paid for says as much as none, so it goes when room is needed. A client that invents client

@@ -7,7 +7,10 @@ import (
 )
 
 // meter says until when the use of an entity is paid for, as the time since the Book began.
-type meter struct{ paid atomic.Int64 }
+type meter struct {
+	paid atomic.Int64
+	rate float64 // the limit at which use is charged; a meter is replaced when its limit changes
+}
 
 // gone is the state of a meter that is not in the table any more; who still has it looks for the new one.
 const gone = math.MinInt64
@@ -52,4 +55,14 @@ func (m *meter) try(now, cost, credit time.Duration) (over time.Duration, ok boo
 func (m *meter) retire(now time.Duration) bool {
 	old := m.paid.Load()
 	return old <= int64(now) && m.paid.CompareAndSwap(old, gone)
+}
+
+// successor makes the meter gone, and returns a meter with its debt for another rate. At a higher rate the
+// unpaid amount takes less time. At a lower rate it takes the same time as before: a second's use of a high
+// limit would otherwise block a client for an hour, although it has kept to that limit.
+func (m *meter) successor(now time.Duration, rate float64) *meter {
+	debt := max(0, time.Duration(m.paid.Swap(gone))-now)
+	next := &meter{rate: rate}
+	next.paid.Store(int64(now + time.Duration(float64(debt)*min(1, m.rate/rate))))
+	return next
 }

@@ -2,6 +2,7 @@ package quota
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
@@ -20,7 +21,8 @@ const (
 // table has the meters in use. It is asked when a connection first uses a quota, and again when the limits or
 // its client id have changed.
 type table struct {
-	mutex  sync.Mutex // held briefly
+	mutex  sync.Mutex             // held briefly
+	limits atomic.Pointer[limits] // whose rates the meters have; stored with the mutex held
 	meters map[entry]*meter
 	most   int           // at this size it is looked through
 	swept  time.Duration // when that was
@@ -37,16 +39,21 @@ const keys = quotas.ConnectionCreationRate + 1
 
 func newTable() *table {
 	t := &table{meters: make(map[entry]*meter), most: fewMeters}
+	t.limits.Store(&limits{replaced: make(chan struct{})})
 	for i := range t.others {
 		t.others[i] = new(meter)
 	}
 	return t
 }
 
-// meter returns the one of an entry, a new one if it has none.
-func (t *table) meter(of entry, now time.Duration) *meter {
+// meter returns the one of an entry, a new one if it has none. It returns nil if set, in which the caller has
+// found the entry, has been replaced meanwhile.
+func (t *table) meter(set *quotas.Set, of entry, now time.Duration) *meter {
 	t.mutex.Lock()
 	defer t.mutex.Unlock()
+	if set != t.limits.Load().set {
+		return nil
+	}
 	if m := t.meters[of]; m != nil {
 		return m
 	}
@@ -56,7 +63,7 @@ func (t *table) meter(of entry, now time.Duration) *meter {
 	if len(t.meters) >= maxMeters {
 		return t.others[of.key]
 	}
-	m := new(meter)
+	m := &meter{rate: of.rateIn(set)}
 	t.meters[of] = m
 	return m
 }
