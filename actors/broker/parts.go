@@ -320,7 +320,7 @@ func (a *Actor) groupsSpec(c *kit.Context) kit.Spec {
 			Modern: consumer.Settings{
 				Session: settings.ConsumerSessionTime, Heartbeat: settings.ConsumerHeartbeat,
 				MaxSize: int(settings.ConsumerMaxSize), Assignors: strings.Split(settings.ConsumerAssignors, ","),
-				Migration: migration, ClassicMaxSize: int(settings.MaxSize),
+				Migration: migration, ClassicMaxSize: int(settings.MaxSize), ACLs: a.options.Config.Access.ACLs,
 				NewID: func() string { return uuid(crand.Reader) },
 			},
 			Image:            a.current.Image,

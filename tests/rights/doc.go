@@ -14,6 +14,7 @@
 //	scene_test      a topic, a group and a producer for one line, and what an administrator sees of them
 //	fill_test       a request about the things of a scene, made from the fields that it has
 //	tokens_test     delegation tokens, for which clients log in, and which have owners
+//	hidden_test     topics that assignments and answers about groups must not show
 //	node_test       a node in this process, in virtual time, with a client and an administrator
 //
 // A new API needs a line, or the test says so. The permissions are those of the table "Operations and

@@ -41,7 +41,16 @@ type Settings struct {
 }
 
 // Client is the client that sends a request.
-type Client struct{ ID, Host string }
+type Client struct {
+	ID, Host string
+	Access   TopicAccess // set with a ConsumerGroupHeartbeat only, and never written to the log
+}
+
+// TopicAccess answers for one client by the newest ACLs. Its values are comparable, and equal values give
+// equal answers.
+type TopicAccess interface {
+	MayDescribe(topic string) bool
+}
 
 // Ticket identifies a request that waits for its answer. 0 is none.
 type Ticket uint64

@@ -77,7 +77,7 @@ func Restore(id string, data []byte, settings *Settings, now time.Time) (*Group,
 
 func (g *Group) restored(one *kmsg.GroupMetadataValueMember, now time.Time) *member {
 	m := &member{
-		id: one.MemberID, instance: one.InstanceID, client: Client{one.ClientID, one.ClientHost},
+		id: one.MemberID, instance: one.InstanceID, client: Client{ID: one.ClientID, Host: one.ClientHost},
 		session:    time.Duration(one.SessionTimeoutMillis) * time.Millisecond,
 		rebalance:  time.Duration(one.RebalanceTimeoutMillis) * time.Millisecond,
 		assignment: one.Assignment,

@@ -79,7 +79,7 @@ func (p *player) call(t *testing.T, line string) []string {
 		p.now = p.begun.Add(duration(t, args["name"]))
 		p.group.Tick(p.now)
 	case "join":
-		p.group.Join(p.now, Client{"c", "/h"}, joinOf(t, args), p.ticket(args["name"]))
+		p.group.Join(p.now, Client{ID: "c", Host: "/h"}, joinOf(t, args), p.ticket(args["name"]))
 	case "sync":
 		p.group.Sync(p.now, p.syncOf(t, args), p.ticket(args["name"]))
 	case "heartbeat":

@@ -24,12 +24,15 @@ func (g *Group) advance(now time.Time, from admitted, next *member, has said, to
 	if from.isNew || !next.saysTheSame(from.m) {
 		g.put(next)
 		g.write(records.MemberKind, next.id, records.MemberValue(next.record()))
+	} else if g.filters(next) && next.stale {
+		g.put(next)
 	}
 	var added *member
 	if from.isNew && from.replaces == nil {
 		added = next
 	}
 	g.refresh(now, topics, g.epoch == 0 || !next.readsTheSame(from.m), added)
+	next = g.members[next.id]
 	if g.epoch > g.targetEpoch && g.aimsIn(now) == 0 {
 		g.aim()
 		g.aimed = now
@@ -88,13 +91,16 @@ func (g *Group) aimsIn(now time.Time) time.Duration {
 // all that may have changed is a member that was added, the others are not looked at.
 func (g *Group) refresh(now time.Time, topics Topics, bump bool, added *member) {
 	looked := g.lookUp(now, topics)
+	if g.settings.ACLs && g.searchers > 0 {
+		looked = g.authorize(topics, looked || topics.Version() != g.seen, added)
+	}
 	known := topics.Version() == g.seen && !looked
 	if bump = bump || looked; !bump && known {
 		return
 	}
 	var read map[string]records.Topic
 	if known && added != nil {
-		read = g.subscribedWith(added, topics)
+		read = g.subscribedWith(g.members[added.id], topics)
 	} else {
 		read = g.subscribed(topics)
 	}
@@ -148,6 +154,9 @@ func (g *Group) subscribedWith(added *member, topics Topics) map[string]records.
 func (g *Group) namesOf(m *member) []string {
 	if m.regex == "" {
 		return m.names
+	}
+	if g.filters(m) {
+		return slices.Concat(m.names, m.permitted)
 	}
 	return append(slices.Clone(m.names), g.regexes[m.regex].Topics...)
 }
@@ -239,9 +248,8 @@ func (g *Group) forget(wanted map[string]bool) bool {
 	return changed
 }
 
-// aim makes the target assignment of the present epoch.
-func (g *Group) aim() {
-	g.touch()
+// assign returns what the assignor makes of the members, their topics and the present target.
+func (g *Group) assign() map[string]records.Partitions {
 	in := assignor.Group{Partitions: map[records.TopicID]int32{}}
 	for _, topic := range g.topics {
 		in.Partitions[topic.ID] = topic.Partitions
@@ -255,7 +263,13 @@ func (g *Group) aim() {
 		}
 		in.Members = append(in.Members, one)
 	}
-	target := assignor.ByName(g.Assignor())(in)
+	return assignor.ByName(g.Assignor())(in)
+}
+
+// aim makes the target assignment of the present epoch.
+func (g *Group) aim() {
+	g.touch()
+	target := g.assign()
 	for _, id := range slices.Sorted(maps.Keys(g.members)) {
 		before, known := g.target[id]
 		if known && before.Equal(target[id]) {

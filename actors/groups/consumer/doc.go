@@ -3,9 +3,9 @@
 // time and the topics of the cluster go in, answers and records for the log come out.
 //
 // The group has an epoch, which rises with everything that may change the assignment: members that join or
-// leave, subscriptions, topics. Each epoch has a target assignment, and the heartbeats of each member lead it
-// to its part of the target: first it gives up partitions that it is to lose, then it gets those that are
-// free.
+// leave, subscriptions, topics, permissions. Each epoch has a target assignment, and the heartbeats of each
+// member lead it to its part of the target: first it gives up partitions that it is to lose, then it gets
+// those that are free.
 //
 //	state of the group   while
 //	Empty                it has no members
@@ -51,6 +51,7 @@
 //	heartbeat.go  ConsumerGroupHeartbeat
 //	check.go      requests that are invalid for any group; epochs
 //	advance.go    the next epoch, topics, regular expressions, the target assignment
+//	authorize.go  which matches of its regular expression a member may be assigned
 //	reconcile.go  the next step of a member towards the target
 //	said.go       the partitions that a member reports, and what follows from that
 //	leave.go      members that leave or are fenced; deadlines

@@ -54,6 +54,7 @@ type Settings struct {
 	Assignors      []string      // that members may ask for; the first one is taken where they ask for none
 	Migration      Migration
 	ClassicMaxSize int           // a larger group is not turned into a classic one
+	ACLs           bool          // a regular expression matches only topics that its member may describe
 	NewID          func() string // returns an unused id
 }
 

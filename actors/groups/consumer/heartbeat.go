@@ -39,10 +39,14 @@ func (g *Group) Heartbeat(now time.Time, who client, r *kmsg.ConsumerGroupHeartb
 	return response
 }
 
+// minInterval bounds a shortened heartbeat interval. librdkafka uses the interval as the timeout of its next
+// heartbeat, whose answer has to wait for a commit.
+const minInterval = time.Second
+
 // interval returns when a member is to come again: one that has joined as soon as there is a target for it.
 func (g *Group) interval(now time.Time, from admitted) time.Duration {
 	if from.isNew && g.epoch > g.targetEpoch {
-		return min(g.aimsIn(now)+time.Millisecond, g.settings.Heartbeat)
+		return min(max(g.aimsIn(now)+time.Millisecond, minInterval), g.settings.Heartbeat)
 	}
 	return g.settings.Heartbeat
 }

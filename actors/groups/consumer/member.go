@@ -21,6 +21,7 @@ type member struct {
 	assignor  string   // that it asks for; empty: any
 	rebalance time.Duration
 	classic   *records.ClassicMember // nil: it speaks the newer protocol
+	regexAccess
 
 	epoch    int32
 	previous int32 // its epoch before, which it may still have if an answer was lost
@@ -46,7 +47,7 @@ func (m *member) reconciledTo(epoch int32) bool {
 // withRequest returns the member as a heartbeat describes it. Fields that the request leaves out stay.
 func (m *member) withRequest(r *kmsg.ConsumerGroupHeartbeatRequest, who client) *member {
 	c := *m
-	c.client, c.classic = who, nil
+	c.client, c.classic = client{ID: who.ID, Host: who.Host}, nil
 	if r.InstanceID != nil {
 		c.instance = *r.InstanceID
 	}
@@ -64,6 +65,9 @@ func (m *member) withRequest(r *kmsg.ConsumerGroupHeartbeatRequest, who client) 
 	}
 	if r.SubscribedTopicRegex != nil {
 		c.regex = *r.SubscribedTopicRegex
+	}
+	if c.regex != "" && (c.regex != m.regex || who.Access != m.access) {
+		c.access, c.stale = who.Access, true
 	}
 	return &c
 }

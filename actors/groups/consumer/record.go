@@ -43,6 +43,7 @@ func Restore(id string, values map[records.ModernKey][]byte, settings *Settings,
 		}
 	}
 	for name, m := range members {
+		g.restoreAccess(m)
 		g.put(m)
 		g.heard(now, m)
 		g.timersOf(name).unheard = true

@@ -63,18 +63,28 @@ func (g *Group) hasToSay(r *kmsg.ConsumerGroupHeartbeatRequest, m *member) bool 
 }
 
 // untaken returns the partitions that a member has to give back but has not reported. Partitions of deleted
-// topics are ignored: the member may never have found them.
+// topics, and of topics that its regular expression may not match, are ignored: the member may never have
+// found them.
 func (g *Group) untaken(m *member, had records.Partitions) records.Partitions {
 	missing := m.assigned.Minus(g.target[m.id]).Minus(had)
-	return missing.Keep(func(topic records.TopicID, _ int32) bool { return g.reads(topic) })
+	return missing.Keep(func(topic records.TopicID, _ int32) bool {
+		name, read := g.topicName(topic)
+		return read && !g.forbids(m, name)
+	})
 }
 
 // reads tells whether a topic exists that some member reads.
 func (g *Group) reads(id records.TopicID) bool {
+	_, read := g.topicName(id)
+	return read
+}
+
+// topicName returns the name of a topic that some member reads, or false for any other topic.
+func (g *Group) topicName(id records.TopicID) (string, bool) {
 	for _, topic := range g.topics {
 		if topic.ID == id {
-			return true
+			return topic.Name, true
 		}
 	}
-	return false
+	return "", false
 }

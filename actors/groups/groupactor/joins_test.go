@@ -77,8 +77,8 @@ func TestManyMembersThatJoinTogetherShareTheirAssignment(t *testing.T) {
 	if c.targets > 150 {
 		t.Errorf("got %d assignments for %d members that join in 0.2 s, want 150 at most", c.targets, members)
 	}
-	if last.HeartbeatIntervalMillis > 200 {
-		t.Errorf("got %d ms until the last member may come again, want 200 at most", last.HeartbeatIntervalMillis)
+	if last.HeartbeatIntervalMillis != 1000 { // librdkafka makes it the timeout of the next heartbeat
+		t.Errorf("got %d ms until the last member may come again, want 1000", last.HeartbeatIntervalMillis)
 	}
 	c.now = c.now.Add(time.Duration(last.HeartbeatIntervalMillis) * time.Millisecond)
 	if got := c.beat(fmt.Sprint("m", members-1)); got.HeartbeatIntervalMillis != 5000 {

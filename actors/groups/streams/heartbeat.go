@@ -19,6 +19,8 @@ type Answer struct {
 	// Create are topics that the application lacks. Whoever passes the answer on has them made, if the client
 	// has the right to that.
 	Create []Internal
+	// Topology is the group's, whose topics the answer may name. It is nil if the answer names no topics.
+	Topology *records.Topology
 }
 
 // Heartbeat handles a StreamsGroupHeartbeat that Check has accepted.
@@ -93,7 +95,7 @@ func (g *Group) answer(now time.Time, from admitted, m *member, r *kmsg.StreamsG
 ) *Answer {
 	response := kmsg.NewPtrStreamsGroupHeartbeatResponse()
 	response.MemberID, response.MemberEpoch = m.id, m.epoch
-	response.HeartbeatIntervalMillis = int32(g.interval(now, m).Milliseconds())
+	response.HeartbeatIntervalMillis = int32(g.interval(now, m, p).Milliseconds())
 	response.TaskOffsetIntervalMillis = int32(g.settings.OffsetsEvery.Milliseconds())
 	response.AcceptableRecoveryLag = g.settings.AcceptableLag
 	response.AcceptableRecoveryLagLegacy = int32(min(g.settings.AcceptableLag, math.MaxInt32))
@@ -112,11 +114,17 @@ func (g *Group) answer(now time.Time, from admitted, m *member, r *kmsg.StreamsG
 		response.PartitionsByUserEndpoint = g.placesOfState(p)
 	}
 	response.Status = g.statuses(now, m, r.Version, p)
-	return &Answer{response, p.create}
+	return &Answer{response, p.create, g.topology}
 }
 
 // interval returns when a member is to come again: one without tasks as soon as there is a target.
-func (g *Group) interval(now time.Time, m *member) time.Duration {
+//
+// The interval is never shortened while source topics are missing. Kafka Streams waits for them for twice the
+// interval that comes with that status, and then ends the application (KAFKA-19521).
+func (g *Group) interval(now time.Time, m *member, p *plan) time.Duration {
+	if p.problem != nil && p.problem.StatusCode == missingSources {
+		return g.settings.Heartbeat
+	}
 	if g.epoch > g.targetEpoch && m.assigned.Empty() {
 		return min(g.aimsIn(now)+time.Millisecond, g.settings.Heartbeat)
 	}

@@ -25,6 +25,11 @@ const (
 	tagsKnownInVersion         = 1 // first version of the heartbeat whose clients know of missing tags
 )
 
+// NamesTopics reports whether the detail of a status with this code contains names of topics.
+func NamesTopics(status int8) bool {
+	return status == missingSources || status == wrongPartitions || status == MissingInternalTopics
+}
+
 // plan is what a topology comes to with the topics that there are.
 type plan struct {
 	hash    int64            // of its topics

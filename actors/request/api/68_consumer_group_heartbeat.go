@@ -16,7 +16,7 @@ import (
 //	1    subscriptions by a regular expression; clients make their member ids (KIP-1082)
 //
 // It is served while the feature group.version is on. A member that subscribes by name may do so to topics
-// that it may describe; an expression matches others, too, which then cannot be read.
+// that it may describe; a regular expression matches only such topics.
 
 func consumerGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.ConsumerGroupHeartbeatRequest)

@@ -43,6 +43,10 @@ func consumerGroupDescribe(env *request.Env, client request.Client, r *protocol.
 			if !mayKnow(env, client, &answer) {
 				answer = unauthorizedGroup(answer.Group)
 			}
+			for j := range answer.Members {
+				member := &answer.Members[j]
+				member.SubscribedTopics = topicAccess{env, client}.visible(member.SubscribedTopics)
+			}
 			response.Groups = append(response.Groups, answer)
 		}
 		return response

@@ -34,6 +34,10 @@ func shareGroupDescribe(env *request.Env, client request.Client, r *protocol.Req
 			case body.IncludeAuthorizedOperations:
 				answer.AuthorizedOperations = env.Operations(client, groupOperations, acl.Group(answer.GroupID))
 			}
+			for j := range answer.Members {
+				member := &answer.Members[j]
+				member.SubscribedTopicNames = topicAccess{env, client}.visible(member.SubscribedTopicNames)
+			}
 			response.Groups = append(response.Groups, answer)
 		}
 		return response

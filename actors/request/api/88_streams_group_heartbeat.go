@@ -141,10 +141,16 @@ func (t *streamsHeartbeat) response(one question) kmsg.Response {
 		err := cmp.Or(t.refusal, error(&protocol.Error{Code: one.code}))
 		return streams.Refused(err).StreamsGroupHeartbeatResponse
 	}
-	response := answer.StreamsGroupHeartbeatResponse
-	if t.creation == nil {
-		return response
+	if t.creation != nil {
+		t.reportCreation(answer.StreamsGroupHeartbeatResponse)
 	}
+	topicAccess{t.env, t.client}.redact(answer)
+	return answer.StreamsGroupHeartbeatResponse
+}
+
+// reportCreation adds the outcome of creating the internal topics to a response. They are created only when
+// all source topics exist, so the short interval never becomes the client's timeout for a source topic.
+func (t *streamsHeartbeat) reportCreation(response *kmsg.StreamsGroupHeartbeatResponse) {
 	if problems := failures(t.creation.Response().(*kmsg.CreateTopicsResponse)); problems != "" {
 		for i := range response.Status {
 			if response.Status[i].StatusCode == streams.MissingInternalTopics {
@@ -154,7 +160,6 @@ func (t *streamsHeartbeat) response(one question) kmsg.Response {
 	} else {
 		response.HeartbeatIntervalMillis = min(response.HeartbeatIntervalMillis, comeAgainMillis)
 	}
-	return response
 }
 
 // failures says which topics could not be made. That another member has made one is fine.

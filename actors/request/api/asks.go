@@ -58,10 +58,14 @@ const longestRebalance = math.MaxInt32 * time.Millisecond
 
 // askGroups returns the task of a request about consumer groups, without items yet.
 func askGroups(env *request.Env, client request.Client) *asks {
-	who := classic.Client{ID: client.ID, Host: "/" + client.Host}
+	host := "/" + client.Host
 	return &asks{
 		timeout: env.Settings.RequestTimeout,
 		tell: func(one *question, replyTo kit.Address, token uint64) {
+			who := classic.Client{ID: client.ID, Host: host}
+			if _, is := one.body.(*kmsg.ConsumerGroupHeartbeatRequest); is {
+				who.Access = topicAccess{env, client}
+			}
 			env.Groups.Tell(groupactor.Ask{
 				Group: one.key, Body: one.body, Client: who, ReplyTo: replyTo, Token: token,
 			})
