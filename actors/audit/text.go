@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 // Record is the JSON of a record in the topic. Fields without a value are left out.
@@ -75,5 +77,5 @@ func (r *Record) encode() []byte {
 	if err != nil {
 		panic("BUG: got a record that is no JSON: " + err.Error())
 	}
-	return text
+	return redact.JSON(text)
 }

@@ -2,10 +2,11 @@ package config
 
 import (
 	"fmt"
-	"net/url"
 	"reflect"
 	"strings"
 	"time"
+
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 // Value is a setting in force. An entry of a list such as [[peers]] is one value, and their keys are alike.
@@ -61,7 +62,7 @@ func (s Setting) text(value reflect.Value) string {
 	case s.Kind == "duration":
 		return durationText(time.Duration(value.Int()))
 	case s.Kind == "text":
-		return withoutPassword(value.String())
+		return redact.URL(value.String())
 	}
 	return fmt.Sprint(value.Interface())
 }
@@ -83,18 +84,6 @@ func durationText(length time.Duration) string {
 	return text
 }
 
-// withoutPassword hides the password in a URL: that of the keys for OAUTHBEARER may have one.
-func withoutPassword(text string) string {
-	if !strings.Contains(text, "://") || !strings.Contains(text, "@") {
-		return text
-	}
-	address, err := url.Parse(text)
-	if err != nil {
-		return secretSet // it cannot be told which part is the password
-	}
-	return address.Redacted()
-}
-
 // inline writes an entry of a list as an inline table of TOML, without what is not given.
 func inline(entry reflect.Value) string {
 	var parts []string
@@ -102,14 +91,16 @@ func inline(entry reflect.Value) string {
 		field, key := entry.Field(i), entry.Type().Field(i).Tag.Get("toml")
 		switch {
 		case field.IsZero() && field.Kind() != reflect.Int32: // 0 is the id of a node
+		case entry.Type().Field(i).Tag.Get("is") == "secret":
+			parts = append(parts, fmt.Sprintf("%s = %q", key, secretSet))
 		case field.Kind() == reflect.Struct:
 			parts = append(parts, key+" = "+inline(field))
 		case field.Kind() == reflect.String:
-			parts = append(parts, fmt.Sprintf("%s = %q", key, field.String()))
+			parts = append(parts, fmt.Sprintf("%s = %q", key, redact.URL(field.String())))
 		case field.Kind() == reflect.Slice:
 			texts := make([]string, field.Len())
 			for j := range texts {
-				texts[j] = fmt.Sprintf("%q", field.Index(j).String())
+				texts[j] = fmt.Sprintf("%q", redact.URL(field.Index(j).String()))
 			}
 			parts = append(parts, key+" = ["+strings.Join(texts, ", ")+"]")
 		default:

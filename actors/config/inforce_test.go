@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -30,7 +31,7 @@ func TestInForceSaysWhereValuesComeFrom(t *testing.T) {
 		{"log.segment_bytes", "1GiB", ""},
 		{"access.first_user", "(set)", "a.toml:8"},
 		{"peer_secret", "(set)", "environment CHRONIK_PEER_SECRET"},
-		{"oauth.jwks", "https://me:xxxxx@keys.example/", "a.toml:10"},
+		{"oauth.jwks", "https://xxxxx@keys.example/", "a.toml:10"},
 		{"peers", `{ id = 2, kafka = "b:1", raft = "b:2" }`, "a.toml:17"},
 	} {
 		if !slices.Contains(values, want) {
@@ -66,5 +67,20 @@ func TestTheFirstNodeMayBeZero(t *testing.T) {
 	values, _, err := InForce(Source{Text: []byte("[[peers]]\nid = 0\nkafka = 'a:1'\n"), Path: "a.toml"})
 	if want := (Value{"peers", `{ id = 0, kafka = "a:1" }`, "a.toml:1"}); err != nil || !slices.Contains(values, want) {
 		t.Errorf("got %v and %v, want %v", ofKey(values, "peers"), err, want)
+	}
+}
+
+// The test walks over all settings, so it covers those that are added later, and a URL given to the wrong one.
+func TestNoSettingShowsTheSecretsOfAURL(t *testing.T) {
+	for _, s := range Settings() {
+		for _, address := range []string{
+			"https://hush:hush@id.example/keys?token=hush#hush", "https://ann:hush %hush@id.example",
+			"'https://hush@id.example", "https://id.example/?a=hush\thush",
+		} {
+			values, notes, err := InForce(Source{Environ: []string{s.Env[0] + "=" + address}})
+			if strings.Contains(fmt.Sprint(values, notes, err), "hush") {
+				t.Errorf("%s = %s: got %v, %q, %v", s.Key, address, ofKey(values, s.Key), notes, err)
+			}
+		}
 	}
 }

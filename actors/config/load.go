@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 // Source is everything a configuration is made from.
@@ -251,7 +253,7 @@ func (p *problems) add(origin, key, reason string) {
 	if p.full() {
 		return
 	}
-	*p = append(*p, Problem{Origin: origin, Key: key, Reason: reason})
+	*p = append(*p, Problem{Origin: origin, Key: redact.Text(key), Reason: redact.Text(reason)})
 }
 
 // Error is a configuration that cannot be used.

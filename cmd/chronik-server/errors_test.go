@@ -11,6 +11,10 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/actors/config"
 )
 
 // What a cluster or a file says in an error cannot drive the terminal, and lines stay lines.
@@ -46,4 +50,20 @@ func TestACommandThatHangsIsLeft(t *testing.T) {
 		}
 		close(end)
 	})
+}
+
+func TestErrorsAndTheLogHideTheSecretsOfURLs(t *testing.T) {
+	const address = "https://hush:hush@127.0.0.1/keys?token=hush"
+	failing := func(context.Context, config.Config, zerolog.Logger) (node, error) {
+		return nil, errors.New("get " + address + ": EOF")
+	}
+	for _, args := range [][]string{
+		{"start"}, {"start", address}, {"start", "--bind", address}, {"start", "-c", address},
+		{"config", "check", address}, {"topic", "list", "--server", address},
+	} {
+		o := runWith(failing, nil, nil, args...)
+		if said := o.stdout.String() + o.stderr.String(); strings.Contains(said, "hush") || !strings.Contains(said, "xxxxx@") {
+			t.Errorf("%q: got %s", args, said)
+		}
+	}
 }

@@ -30,6 +30,7 @@ import (
 	"github.com/chronik-go/chronik/commands/settings"
 	"github.com/chronik-go/chronik/commands/show"
 	"github.com/chronik-go/chronik/commands/topics"
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 const (
@@ -119,7 +120,8 @@ func run(p process) int {
 	case exited >= 0: // --help was served
 		return exited
 	case err != nil:
-		fmt.Fprintf(p.stderr, "chronik-server: %v\nRun chronik-server --help for the commands.\n", err)
+		complain(p, err)
+		fmt.Fprintln(p.stderr, "Run chronik-server --help for the commands.")
 		return exitUsage
 	case parsed.Command() == "version":
 		fmt.Fprintln(p.stdout, admin.ReadBuild())
@@ -171,14 +173,14 @@ func (line *commandLine) settings(environ []string, asking bool) (config.Config,
 
 // complain prints an error. It may have text of a cluster or a node, which must not drive the terminal.
 func complain(p process, err error) {
-	fmt.Fprintf(p.stderr, "chronik-server: %s\n", show.Lines(err.Error()))
+	fmt.Fprintf(p.stderr, "chronik-server: %s\n", show.Lines(redact.Text(err.Error())))
 }
 
 // printSettingsError shows one problem per line, so that a file can be corrected in one go.
 func printSettingsError(w io.Writer, err error) {
 	var problems *config.Error
 	if !errors.As(err, &problems) {
-		fmt.Fprintf(w, "chronik-server: %v\n", err)
+		fmt.Fprintf(w, "chronik-server: %v\n", redact.Error(err))
 		return
 	}
 	fmt.Fprintln(w, "chronik-server: the configuration cannot be used:")

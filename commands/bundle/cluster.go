@@ -8,6 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 // clusterParts is what any Kafka cluster tells about itself, or why it does not.
@@ -144,9 +146,9 @@ func changed(all kadm.ResourceConfigs, sources ...kmsg.ConfigSource) map[string]
 	for _, resource := range all {
 		shown[resource.Name] = make(map[string]string)
 		for _, one := range resource.Configs {
-			value := one.MaybeValue()
+			value := redact.URL(one.MaybeValue())
 			if one.Sensitive {
-				value = concealed
+				value = redact.Placeholder
 			}
 			if slices.Contains(sources, one.Source) {
 				shown[resource.Name][one.Key] = value

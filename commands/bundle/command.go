@@ -62,7 +62,7 @@ func (b *Bundle) Run(s *session.Session) error {
 		return err
 	}
 	for i := range files {
-		files[i].text = hidden.removed(files[i].text)
+		hidden.removeFrom(&files[i])
 	}
 	files = append([]file{{name: "README.txt", text: contents(files, len(nodes) > 0)}}, files...)
 	if err := b.write(s, name, files, now); err != nil {
@@ -75,7 +75,7 @@ func (b *Bundle) Run(s *session.Session) error {
 func (b *Bundle) nodes(s *session.Session) (nodes members, hidden secrets, err error) {
 	settings, source, err := s.Settings()
 	if err != nil {
-		return nil, nil, err
+		return nil, hidden, err
 	}
 	if settings != nil {
 		hidden.add(settings)
@@ -84,7 +84,7 @@ func (b *Bundle) nodes(s *session.Session) (nodes members, hidden secrets, err e
 	for _, path := range b.Also {
 		settings, source, err := session.ReadSettings(config.FilePath(path, s.Environ), s.Environ)
 		if err != nil {
-			return nil, nil, err
+			return nil, hidden, err
 		}
 		hidden.add(settings)
 		nodes.configured(s.Context, settings, source)

@@ -16,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/commands/nodeapi"
 	"github.com/chronik-go/chronik/commands/show"
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 // Bounds of what a command waits for, so that none waits for ever.
@@ -169,7 +170,7 @@ func (s *Session) Progress(what string, total int64, unit func(int64) string) *s
 
 // Note tells a person something beside the answer. Errors in it may have text of the cluster.
 func (s *Session) Note(format string, values ...any) {
-	fmt.Fprintln(s.Stderr, show.Lines(fmt.Sprintf(format, values...)))
+	fmt.Fprintln(s.Stderr, show.Lines(redact.Text(fmt.Sprintf(format, values...))))
 }
 
 func (s *Session) where() (*target, error) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/commands/nodeapi"
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 const (
@@ -159,6 +160,9 @@ func (t *target) chooseDoor() error {
 // hostPort completes the address of a server.
 func hostPort(text string) (string, error) {
 	text = strings.TrimSpace(text)
+	if shown := redact.URL(text); shown != text {
+		return "", Misuse("%q is not HOST:PORT; credentials have flags of their own", shown)
+	}
 	if _, rest, found := strings.Cut(text, "://"); found { // as some clients want it: PLAINTEXT://host:9092
 		text = rest
 	}

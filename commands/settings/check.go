@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/commands/session"
 	"github.com/chronik-go/chronik/commands/show"
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 // Check checks a configuration.
@@ -85,6 +86,7 @@ func result(path string, problems []config.Problem, notes []string) checked {
 		File: path, Usable: len(problems) == 0, Problems: []problem{}, Notes: append([]string{}, notes...),
 	}
 	for _, one := range problems {
+		one.Reason = redact.Text(one.Reason)
 		found.Problems = append(found.Problems, problem(one))
 	}
 	return found

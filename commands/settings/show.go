@@ -11,6 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/commands/session"
 	"github.com/chronik-go/chronik/commands/show"
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 // Show prints the settings of a node.
@@ -104,7 +105,7 @@ func ofNode(s *session.Session, node int32) ([]setting, error) {
 			return nil, fmt.Errorf("node %d: %w", node, err)
 		}
 		for _, one := range answer.Configs {
-			found := setting{one.Key, one.MaybeValue(), sourceWords(one.Source)}
+			found := setting{one.Key, redact.URL(one.MaybeValue()), sourceWords(one.Source)}
 			if one.Sensitive {
 				found.Value = "(hidden)"
 			}

@@ -12,6 +12,8 @@ import (
 	"syscall"
 
 	"github.com/minio/minio-go/v7"
+
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 const (
@@ -119,11 +121,9 @@ func (s *s3) explain(err error) error {
 
 // quote returns a text of the service on one line, short, and without secrets that it may repeat.
 func (s *s3) quote(text string) string {
-	for _, secret := range s.secrets {
-		if secret != "" {
-			text = strings.ReplaceAll(text, secret, "(secret)")
-		}
-	}
+	var known redact.Secrets
+	known.Add(s.secrets...)
+	text = redact.Text(known.Remove(text))
 	return fmt.Sprintf("%.*s", maxQuoted, strings.Join(strings.Fields(text), " "))
 }
 

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 // roleTime bounds one request for the keys of a role.
@@ -78,7 +80,9 @@ func complete(keys credentials.Value) bool {
 // does not unwrap, so that it is not taken for a failure of the bucket's own service.
 type roleError struct{ cause error }
 
-func (e roleError) Error() string { return "get the credentials of the role: " + e.cause.Error() }
+func (e roleError) Error() string {
+	return "get the credentials of the role: " + redact.Text(e.cause.Error())
+}
 
 func (p *providerChain) roleKeys(cc *credentials.CredContext) (credentials.Value, error) {
 	keys, err := p.role.RetrieveWithCredContext(cc)

@@ -63,7 +63,7 @@ var ladder = [][]string{
 	{"storage/vfs"},
 	{"actors/kit"},
 	{"actors/kit/planted"},
-	{"actors/memnet", "internal/pemfile"},
+	{"actors/memnet", "internal/pemfile", "internal/redact"},
 	{"protocol/batch"},
 	{"protocol"},
 	{"actors", "commands"}, // the drawing, and the list of rooms

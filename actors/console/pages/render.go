@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/commands/show"
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 // frame is what templates get.
@@ -132,7 +133,7 @@ func sentence(err error) string {
 	if errors.Is(err, kgo.ErrClientClosed) {
 		return "The node is stopping."
 	}
-	text := []rune(err.Error())
+	text := []rune(redact.Text(err.Error()))
 	if len(text) > 0 {
 		text[0] = unicode.ToUpper(text[0])
 	}
