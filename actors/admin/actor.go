@@ -21,7 +21,10 @@ import (
 type Options struct {
 	Address  string      // HOST:PORT; port 0 takes a free one
 	TLS      *tls.Config // nil: plain HTTP
-	APIKey   string      // empty: changes from loopback only
+	BindHost string      // the host of Address as it is configured, under which local callers may ask
+	APIKey   string      // opens every route, and ends the trust in local callers; may be empty
+	Access   Access
+	Warnings []string // for Status.Warnings
 	Pprof    bool
 	Gatherer prometheus.Gatherer
 	// Kafka writes the metrics of topics and groups as text for Prometheus; nil: they are not served.
@@ -38,8 +41,7 @@ type Options struct {
 	// Job begins a Backup, a ListBackups or a Restore, or looks for a JobNumber, and does not wait for the job.
 	// The error says why there is none, or why it has failed. Nil: there are no such calls.
 	Job func(ctx context.Context, request any) (Job, error)
-	// Note is told who has asked for a change and what became of it, and who was not allowed to ask for one:
-	// the change is nil then, and the error ErrNotAllowed. Nil: nobody is told.
+	// Note is told who has asked for a change and what became of it. Nil: nobody is told.
 	Note func(by Asker, change any, err error)
 	// Link returns the link to another node, whose pages are shown too; nil: there are no others.
 	Link func(node int32) kit.Address
@@ -65,7 +67,7 @@ func Spec(options Options) kit.Spec {
 // server is the actor.
 type server struct {
 	options  Options
-	handler  http.Handler
+	handler  http.Handler  // of the route table, without the console
 	listener net.Listener  // nil while nothing is open; kept from the first moment on: no failure leaks it
 	http     *http.Server  // nil until it serves
 	opening  int           // counts openings, so that the end of an earlier one is told apart
@@ -80,7 +82,7 @@ func newServer(options Options) *server {
 	}
 	return &server{
 		options: options,
-		handler: withPages(newHandler(options), options.Pages),
+		handler: newHandler(options),
 		asked:   make(chan struct{}, mostAsked), relaying: make(chan struct{}, mostRelayed),
 		restarts: kit.Restarts{Limit: 5, Within: time.Minute, Min: 50 * time.Millisecond, Max: 5 * time.Second},
 	}
@@ -112,7 +114,9 @@ func (s *server) open(c *kit.Context) {
 	}
 	s.listener = listener
 	s.opening++
-	s.http = newHTTPServer(s.handler, c.Log())
+	s.http = newHTTPServer(withPages(s.handler, s.options.Pages), c.Log())
+	base := context.WithValue(context.Background(), bindHostKey{}, s.options.BindHost)
+	s.http.BaseContext = func(net.Listener) context.Context { return base }
 	door := bound(listener)
 	s.http.ConnState = door.note
 	go serve(s.http, encrypted(door, s.options.TLS), c.Self(), s.opening)

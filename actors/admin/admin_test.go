@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
@@ -165,24 +164,16 @@ func TestProfilesAreServedWhenSwitchedOn(t *testing.T) {
 	}
 }
 
-// TestChangesAreTakenUnderOwnNamesOnly: a page in a browser here may have its name point at this machine.
-func TestChangesAreTakenUnderOwnNamesOnly(t *testing.T) {
-	own, err := os.Hostname()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for host, want := range map[string]int{
-		"127.0.0.1:10001": http.StatusNotFound, "[::1]:10001": http.StatusNotFound, "localhost": http.StatusNotFound,
-		own + ":10001": http.StatusNotFound, "kafka-1:10001": http.StatusNotFound,
-		"pages.example.com:10001": http.StatusForbidden, "pages.example.com": http.StatusForbidden,
-	} {
-		r := httptest.NewRequest("POST", "/admin/add-node", nil)
-		r.RemoteAddr, r.Host = "127.0.0.1:5", host
-		w := httptest.NewRecorder()
-		newHandler(options()).ServeHTTP(w, r)
-		if w.Code != want {
-			t.Errorf("%s: got %d, want %d", host, w.Code, want)
-		}
+func TestARouteWithoutAPermissionCannotBeServed(t *testing.T) {
+	for _, one := range []Route{route("GET /admin/new", Permission{}, healthz, ""), route("POST /admin/new", public, healthz, "")} {
+		func() {
+			defer func() {
+				if recover() == nil {
+					t.Errorf("%s is served with the permission %+v", one.Pattern, one.Permission)
+				}
+			}()
+			newRouter(options(), []Route{one})
+		}()
 	}
 }
 
@@ -204,8 +195,8 @@ func TestChangesNeedTheKeyOrLoopback(t *testing.T) {
 	} {
 		o := options()
 		o.APIKey = test.configured
-		for _, method := range []string{"POST", "PUT", "DELETE", "PATCH"} {
-			if w := call(newHandler(o), method, "/admin/add-node", test.remote, test.sent); w.Code != test.want {
+		for method, path := range map[string]string{"POST": "/admin/add-node", "DELETE": "/admin/faults", "GET": "/admin/log"} {
+			if w := call(newHandler(o), method, path, test.remote, test.sent); w.Code != test.want {
 				t.Errorf("%+v %s: got %d, want %d", test, method, w.Code, test.want)
 			}
 		}

@@ -55,41 +55,40 @@ type Job struct {
 	Result  any    `json:"result,omitempty"` // see actors/backup/jobs
 }
 
-// routeJobs adds the calls for backups. Those that only read show names and counts, and make the node read
-// the bucket, so they are for those who may make changes too.
-func routeJobs(mux *http.ServeMux, options Options) {
-	mux.HandleFunc("POST /admin/backup", func(w http.ResponseWriter, r *http.Request) {
-		options.Note(askerOf(r), Backup{}, options.answerJob(w, r, Backup{}))
-	})
-	mux.HandleFunc("POST /admin/restore", options.restore)
-	mux.HandleFunc("POST /admin/restore/topics", options.restore)
-	mux.HandleFunc("POST /admin/orphans/remove", options.removeOrphans)
-	mux.HandleFunc("GET /admin/backups", func(w http.ResponseWriter, r *http.Request) {
-		options.readBucket(w, r, ListBackups{})
-	})
-	mux.HandleFunc("GET /admin/orphans", func(w http.ResponseWriter, r *http.Request) {
-		options.readBucket(w, r, ListOrphans{})
-	})
-	mux.HandleFunc("POST /admin/backups/verify", func(w http.ResponseWriter, r *http.Request) {
-		options.readBucket(w, r, VerifyBackup{Backup: r.URL.Query().Get("backup")})
-	})
-	mux.HandleFunc("GET /admin/jobs/{id}", options.describeJob)
-}
-
-func (o *Options) readBucket(w http.ResponseWriter, r *http.Request, request any) {
-	if o.mayChange(w, r) {
-		_ = o.answerJob(w, r, request) // the caller is told, and nothing has changed
+func writeBackup(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		o.Note(askerOf(r), Backup{}, o.answerJob(w, r, Backup{}))
 	}
 }
 
-func (o *Options) removeOrphans(w http.ResponseWriter, r *http.Request) {
-	var request RemoveOrphans
-	switch {
-	case !read(w, r, &request):
-	case request.Digest == "":
-		writeJSON(w, http.StatusBadRequest, Changed{Message: "digest: is missing"})
-	default:
-		o.Note(askerOf(r), request, o.answerJob(w, r, request))
+func listBackups(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		_ = o.answerJob(w, r, ListBackups{}) // the answer has the error
+	}
+}
+
+func verifyBackup(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		_ = o.answerJob(w, r, VerifyBackup{Backup: r.URL.Query().Get("backup")}) // the answer has the error
+	}
+}
+
+func listOrphans(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		_ = o.answerJob(w, r, ListOrphans{}) // the answer has the error
+	}
+}
+
+func removeOrphans(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		var request RemoveOrphans
+		switch {
+		case !read(w, r, &request):
+		case request.Digest == "":
+			writeJSON(w, http.StatusBadRequest, Changed{Message: "digest: is missing"})
+		default:
+			o.Note(askerOf(r), request, o.answerJob(w, r, request))
+		}
 	}
 }
 
@@ -108,30 +107,31 @@ func (r *Restore) mistake(topics bool) string {
 	return ""
 }
 
-func (o *Options) restore(w http.ResponseWriter, r *http.Request) {
-	var request Restore
-	if !read(w, r, &request) {
-		return
-	}
-	if mistake := request.mistake(strings.HasSuffix(r.Pattern, "/topics")); mistake != "" {
-		writeJSON(w, http.StatusBadRequest, Changed{Message: mistake})
-		return
-	}
-	if err := o.answerJob(w, r, request); !request.DryRun {
-		o.Note(askerOf(r), request, err)
+func restore(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		var request Restore
+		if !read(w, r, &request) {
+			return
+		}
+		if mistake := request.mistake(strings.HasSuffix(r.Pattern, "/topics")); mistake != "" {
+			writeJSON(w, http.StatusBadRequest, Changed{Message: mistake})
+			return
+		}
+		if err := o.answerJob(w, r, request); !request.DryRun {
+			o.Note(askerOf(r), request, err)
+		}
 	}
 }
 
-func (o *Options) describeJob(w http.ResponseWriter, r *http.Request) {
-	if !o.mayChange(w, r) {
-		return
+func describeJob(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		number, err := strconv.ParseUint(r.PathValue("id"), 10, 64)
+		if err != nil {
+			writeJSON(w, http.StatusBadRequest, Changed{Message: "that is not the id of a job"})
+			return
+		}
+		_ = o.answerJob(w, r, JobNumber(number)) // the answer has the error
 	}
-	number, err := strconv.ParseUint(r.PathValue("id"), 10, 64)
-	if err != nil {
-		writeJSON(w, http.StatusBadRequest, Changed{Message: "that is not the id of a job"})
-		return
-	}
-	_ = o.answerJob(w, r, JobNumber(number)) // the asker is told, and nothing has changed
 }
 
 // answerJob passes a request on and says how far its job is. It returns why there is none, or why it has

@@ -118,42 +118,42 @@ func checkID(id int32) error {
 // change is one of the requests above.
 type change interface{ check() error }
 
-func addNode(do changer) http.HandlerFunc {
+func addNode(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		request := AddNode{ID: -1}
 		if read(w, r, &request) {
-			do.answer(w, r, request, &request.ID, fmt.Sprintf("node %d may join; start it", request.ID))
+			o.answer(w, r, request, &request.ID, fmt.Sprintf("node %d may join; start it", request.ID))
 		}
 	}
 }
 
-func removeNode(do changer) http.HandlerFunc {
+func removeNode(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		request := RemoveNode{ID: -1}
 		if read(w, r, &request) {
-			do.answer(w, r, request, &request.ID, fmt.Sprintf("node %d has left", request.ID))
+			o.answer(w, r, request, &request.ID, fmt.Sprintf("node %d has left", request.ID))
 		}
 	}
 }
 
-func rebalance(do changer) http.HandlerFunc {
+func rebalance(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		do.answer(w, r, Rebalance{}, nil, "replicas are being spread over the nodes")
+		o.answer(w, r, Rebalance{}, nil, "replicas are being spread over the nodes")
 	}
 }
 
-func raiseCopies(do changer) http.HandlerFunc {
+func raiseCopies(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		do.answer(w, r, RaiseCopies{}, nil, "partitions are getting their missing copies")
+		o.answer(w, r, RaiseCopies{}, nil, "partitions are getting their missing copies")
 	}
 }
 
-func found(do changer) http.HandlerFunc {
+func found(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var request Found
 		if read(w, r, &request) {
 			without := strings.Trim(fmt.Sprint(request.Without), "[]")
-			do.answer(w, r, request, nil, "a cluster is being founded without "+without)
+			o.answer(w, r, request, nil, "a cluster is being founded without "+without)
 		}
 	}
 }
@@ -174,22 +174,16 @@ func read(w http.ResponseWriter, r *http.Request, request any) bool {
 	return true
 }
 
-// changer makes changes, and tells who has asked for them.
-type changer struct {
-	do   func(ctx context.Context, change any) error // Options.Change
-	note func(by Asker, change any, err error)       // Options.Note
-}
-
 // answer makes the change and says how it went.
-func (do changer) answer(w http.ResponseWriter, r *http.Request, request change, node *int32, done string) {
+func (o *Options) answer(w http.ResponseWriter, r *http.Request, request change, node *int32, done string) {
 	if err := request.check(); err != nil {
 		writeJSON(w, http.StatusBadRequest, Changed{Message: err.Error(), NodeID: node})
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), changeTime)
 	defer cancel()
-	err := do.do(ctx, request)
-	do.note(askerOf(r), request, err)
+	err := o.Change(ctx, request)
+	o.Note(askerOf(r), request, err)
 	switch {
 	case err == nil:
 		writeJSON(w, http.StatusOK, Changed{Success: true, Message: done, NodeID: node})

@@ -12,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
 func post(h http.Handler, path, body string) *httptest.ResponseRecorder {
@@ -55,7 +57,7 @@ func TestChangesReachTheClusterAsTheyWereAsked(t *testing.T) {
 	}
 }
 
-// TestWhoAsksForAChangeIsTold, and who may not.
+// TestWhoAsksForAChangeIsTold, unless the request is refused.
 func TestWhoAsksForAChangeIsTold(t *testing.T) {
 	o := options()
 	failed, told := errors.New("no such node"), []any{}
@@ -65,13 +67,13 @@ func TestWhoAsksForAChangeIsTold(t *testing.T) {
 	o.APIKey = "key"
 	post(newHandler(o), "/admin/remove-node", `{"node_id": 5}`)
 	here := Asker{Host: "127.0.0.1"}
-	want := []any{here, RemoveNode{ID: 4}, failed, here, nil, ErrNotAllowed}
+	want := []any{here, RemoveNode{ID: 4}, failed}
 	if !reflect.DeepEqual(told, want) {
 		t.Errorf("got %v, want %v", told, want)
 	}
 	told = nil
 	change := httptest.NewRequest("POST", "/admin/rebalance", http.NoBody)
-	answer, err := Inside(newHandler(o), 1, "User:ann", "192.0.2.1:5").RoundTrip(change)
+	answer, err := Inside(newHandler(o), 1, "User:ann", acl.Groups{}, "192.0.2.1:5").RoundTrip(change)
 	if err != nil || answer.StatusCode != http.StatusConflict {
 		t.Fatalf("got %+v, %v, want that the change has failed", answer, err)
 	}

@@ -28,13 +28,9 @@ type Clients struct {
 	Clients []Client `json:"clients"`
 }
 
-// listClients shows who is connected, to those who may make changes: names and addresses are nobody else's
-// business.
+// listClients shows who is connected.
 func listClients(options Options) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		if !options.mayChange(w, r) {
-			return
-		}
+	return func(w http.ResponseWriter, _ *http.Request) {
 		answer := Clients{NodeID: options.Status().NodeID, Clients: options.Clients()}
 		slices.SortFunc(answer.Clients, func(a, b Client) int {
 			return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Address, b.Address))

@@ -8,32 +8,15 @@
 //	loses     HTTP requests under way
 //	mailbox   one by one
 //	blocks    no; requests are answered on the server's own goroutines from immutable values and counters,
-//	          and only changes wait there, for 20 s at most
+//	          and only logins and changes wait there, for 20 s at most
 //	receives  link.Incoming, served, reopen (private)
 //	sends     Opened or Failed to Options.Owner; link.Call, link.Answer
 //
 // # What is served
 //
-//	GET /metrics        Prometheus: the node and its parts
-//	GET /metrics/kafka  Prometheus: topics and consumer groups, under the names of kafka_exporter
-//	GET /healthz        200 while the process serves at all
-//	GET /readyz         200 when Kafka clients are served, producers too, else 503 and the reason
-//	GET /readyz?exclude=disk
-//	                    the same, but 200 with a full disk, too: consumers are served. For those who send
-//	                    clients elsewhere when the answer is no, or restart the node
-//	GET /readyz?include=copies
-//	                    the same, but 503 until the node has got what it missed before its start, and its vote.
-//	                    For those who restart one node after the other; both parameters can be given
-//	GET /admin/health   the same as JSON
-//	GET /admin/status   what the node is and has, the cluster as it sees it, and what is wrong, as JSON
-//	GET /admin/clients  who is connected, as JSON; for those who may make changes
-//	GET /admin/log      the last lines of the log, the same
-//	GET /admin/tree     the live supervision tree: state, mailbox, rate, age, restarts and last failure of each
-//	                    actor, as JSON
-//	GET /debug/pprof/   profiles, when switched on
-//
-// Every page of another node can be had from this one, by those who may make changes: GET /admin/tree?node=3
-// goes over the link to node 3, whose own listener may be open to its machine only.
+// routes.go has the table of all routes, each with its permission; docs/admin-api.md shows it. With the
+// parameter node, a GET or a change that the table marks is relayed: GET /admin/tree?node=3 goes over the
+// link to node 3, whose own listener may be open to its machine only. Changes take these bodies:
 //
 //	POST /admin/add-node      {"node_id": 4, "kafka_addr": "d:9092", "raft_addr": "d:5001"}
 //	POST /admin/remove-node   {"node_id": 4, "force": false}; 202 until its replicas have moved: ask again.
@@ -43,15 +26,12 @@
 //	POST /admin/found         {"without": [3]} founds a new cluster although some of its nodes are missing
 //
 // Backups and restores are jobs of the node that is asked. The answer is a Job: 202 with its id while it
-// runs, then 200 with its result, or 409. All four calls are for those who may make changes.
+// runs, then 200 with its result, or 409.
 //
 //	POST /admin/backup        writes a backup to the bucket
 //	GET /admin/backups        reads and lists the backups
 //	POST /admin/restore       {"from": "s3://bucket/prefix", "backup": "1-00000042", "dry_run": true}
 //	GET /admin/jobs/<id>      how far one of these is
-//
-// Whoever reaches the listener may read the rest without a login: names of topics and groups, offsets, sizes,
-// addresses of nodes. Records and secrets are shown to nobody.
 //
 // Paths without a route are left to Options.Pages, the console, which has its own logins. At / browsers get
 // that, and programs a list of the routes.
@@ -70,10 +50,15 @@
 // 200 when it is done, 202 when it is still going on, 400 for a malformed request, 409 when it is not
 // possible (the message says why), and 504 when there was no answer in time.
 //
-// A call below /admin/ that changes something needs the configured key in the header X-API-Key. Without a
-// configured key it is accepted from this machine only, addressed by one of the machine's own names. The
-// check is made before the paths are told apart, so that a call added later cannot forget it. Calls that
-// show users or the log make the same check.
+// # Who may call
+//
+//	a request from   is authenticated by                       and authorized by
+//	the listener     API key, password, token or certificate   the table and the ACLs
+//	the console      its session                               the same
+//	a peer link      the node that relays it                   the node that relays it
+//
+// Without an API key and without Access.RequireLogin, a local caller needs no credentials. WhyNotLocal
+// decides what is local, for the console too.
 //
 // # What it does not do
 //

@@ -30,13 +30,13 @@ type ArmedFault struct {
 	Strikes int `json:"strikes"`
 }
 
-func addFault(faults *kit.Faults) http.HandlerFunc {
+func addFault(options Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var f Fault
 		if !read(w, r, &f) {
 			return
 		}
-		id, err := faults.Add(kit.Fault{
+		id, err := options.Faults.Add(kit.Fault{
 			Path: f.Path, Message: f.Message, Nth: f.Nth, OneIn: f.OneIn, Seed: f.Seed, Times: f.Times,
 			Point: kit.Point(f.Point), Step: f.Step, Do: kit.Effect(f.Do),
 			For: time.Duration(f.ForMillis) * time.Millisecond,
@@ -50,10 +50,10 @@ func addFault(faults *kit.Faults) http.HandlerFunc {
 	}
 }
 
-func listFaults(faults *kit.Faults) http.HandlerFunc {
+func listFaults(options Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		list := []ArmedFault{}
-		for _, one := range faults.List() {
+		for _, one := range options.Faults.List() {
 			f := one.Fault
 			list = append(list, ArmedFault{
 				ID: one.ID, Seen: one.Seen, Strikes: one.Strikes, Fault: Fault{
@@ -66,9 +66,9 @@ func listFaults(faults *kit.Faults) http.HandlerFunc {
 	}
 }
 
-func clearFaults(faults *kit.Faults) http.HandlerFunc {
+func clearFaults(options Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
-		faults.Clear()
+		options.Faults.Clear()
 		writeJSON(w, http.StatusOK, Changed{Success: true, Message: "no fault is armed"})
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
 // Routes returns what the listener serves, for those who ask in this process: see Inside.
@@ -40,29 +42,29 @@ func isRoute(r *http.Request) bool {
 	return false
 }
 
-// Inside returns how a program asks the routes of a node from within this one, without a port. It may see
-// everything and make changes: whoever passes questions of people on has made sure that they may ask.
-func Inside(routes http.Handler, node int32, user, from string) http.RoundTripper {
-	return inside{routes: routes, node: node, user: user, from: from}
+// Inside returns a transport to the routes of a node, for the console of this one. The console has
+// authenticated the principal, who is at the address from (HOST:PORT). The route table authorizes it.
+func Inside(
+	routes http.Handler, node int32, principal string, groups acl.Groups, from string,
+) http.RoundTripper {
+	who := caller{source: fromConsole}
+	who.Principal, who.Groups, who.Host, who.Listener = principal, groups, hostOf(from), listenerName
+	return inside{routes: routes, node: node, who: who}
 }
 
 type inside struct {
-	routes http.Handler // of this node, which passes on what is for others
+	routes http.Handler // of this node, which relays requests for others
 	node   int32
-	user   string // who asks, and from which HOST:PORT: for the audit
-	from   string
+	who    caller
 }
 
 // RoundTrip implements http.RoundTripper.
 func (i inside) RoundTrip(request *http.Request) (*http.Response, error) {
-	ctx := context.WithValue(context.WithValue(request.Context(), passedOn{}, true), userOf{}, i.user)
-	asked := request.Clone(ctx)
-	asked.RemoteAddr = i.from
+	asked := request.Clone(context.WithValue(request.Context(), callerKey{}, i.who))
 	if asked.Body == nil {
 		asked.Body = http.NoBody
 	}
-	if asked.Method == http.MethodGet { // changes are the same wherever they are asked for
-		query := asked.URL.Query()
+	if query := asked.URL.Query(); !query.Has(nodeParameter) { // routes that are not relayed ignore it
 		query.Set(nodeParameter, strconv.Itoa(int(i.node)))
 		asked.URL.RawQuery = query.Encode()
 	}

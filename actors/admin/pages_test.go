@@ -9,7 +9,7 @@ import (
 // TestAPageThatFailsInsideIsAnError: who asks from a goroutine of their own does not take the node down with it.
 func TestAPageThatFailsInsideIsAnError(t *testing.T) {
 	broken := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic("broken") })
-	way := inside{routes: broken, node: 1, from: "127.0.0.1:5"}
+	way := inside{routes: broken, node: 1}
 	answer, err := way.RoundTrip(httptest.NewRequest(http.MethodGet, "/admin/status", http.NoBody))
 	if err == nil {
 		t.Errorf("got %+v, want an error", answer)

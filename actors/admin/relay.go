@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -31,63 +33,86 @@ const (
 	pageBytes   = 32 << 20         // a larger page is not passed on
 )
 
-// passedOn marks a request that another node has let in.
-type passedOn struct{}
+// These headers name the caller of a relayed request, for the audit log. They are read only from peer links.
+const (
+	principalHeader = "X-Chronik-Principal"
+	hostHeader      = "X-Chronik-Host"
+)
 
-// relay has calls that name another node answered by that one. They are for those who may make changes: the
-// other node cannot tell who asks.
-func relay(options Options, next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		query := r.URL.Query()
-		wanted := query.Get(nodeParameter)
-		if wanted == "" || r.Method != http.MethodGet {
-			next.ServeHTTP(w, r)
-			return
+// relay has an authorized request answered by the node that it names. If that is this node, local answers.
+func (o *Options) relay(w http.ResponseWriter, r *http.Request, local http.HandlerFunc) {
+	wanted := r.URL.Query().Get(nodeParameter)
+	id, err := strconv.ParseInt(wanted, 10, 32)
+	if err != nil {
+		http.Error(w, strconv.Quote(wanted)+" is not the id of a node", http.StatusBadRequest)
+		return
+	}
+	w.Header().Set(NodeHeader, strconv.FormatInt(id, 10))
+	if int32(id) == o.Status().NodeID {
+		local(w, r)
+		return
+	}
+	question, err := relayedRequest(w, r)
+	if err != nil {
+		http.Error(w, "cannot relay the request: "+err.Error(), http.StatusBadRequest)
+		return
+	}
+	answer, err := o.askNode(r.Context(), int32(id), question)
+	if err != nil {
+		text := fmt.Sprintf("node %d does not answer: %v", id, err)
+		if strings.Contains(err.Error(), refusedByOldNode) {
+			text = fmt.Sprintf("node %d runs an older version, which does not have %s", id, r.Pattern)
 		}
-		id, err := strconv.ParseInt(wanted, 10, 32)
-		if err != nil {
-			http.Error(w, strconv.Quote(wanted)+" is not the id of a node", http.StatusBadRequest)
-			return
+		http.Error(w, text, http.StatusBadGateway)
+		return
+	}
+	for _, name := range []string{"Content-Type", "Content-Encoding", "X-Content-Type-Options"} {
+		if value := answer.Header.Get(name); value != "" {
+			w.Header().Set(name, value)
 		}
-		if !options.mayChange(w, r) {
-			return
-		}
-		w.Header().Set(NodeHeader, strconv.FormatInt(id, 10))
-		if int32(id) == options.Status().NodeID {
-			next.ServeHTTP(w, r)
-			return
-		}
-		query.Del(nodeParameter)
-		address := *r.URL
-		address.RawQuery = query.Encode()
-		answer, err := options.askNode(r.Context(), int32(id), address.RequestURI(), r.Header)
-		if err != nil {
-			http.Error(w, fmt.Sprintf("node %d does not answer: %v", id, err), http.StatusBadGateway)
-			return
-		}
-		for _, name := range []string{"Content-Type", "Content-Encoding", "X-Content-Type-Options"} {
-			if value := answer.Header.Get(name); value != "" {
-				w.Header().Set(name, value)
-			}
-		}
-		w.WriteHeader(answer.StatusCode)
-		_, _ = io.Copy(w, answer.Body) // fails only when the client has gone
-	})
+	}
+	w.WriteHeader(answer.StatusCode)
+	_, _ = io.Copy(w, answer.Body) // fails only when the client has gone
 }
 
-// askNode gets a page from another node.
-func (o *Options) askNode(
-	ctx context.Context, node int32, uri string, header http.Header,
-) (*http.Response, error) {
-	if o.Link == nil {
-		return nil, fmt.Errorf("this node knows no others")
-	}
-	question, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://node"+uri, http.NoBody)
+// refusedByOldNode is the error of a node that accepts only GET over its peer links.
+const refusedByOldNode = "changes are not passed on"
+
+// relayedRequest returns the request for the other node. It names the caller and has no credentials.
+func relayedRequest(w http.ResponseWriter, r *http.Request) (*http.Request, error) {
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, changeBytes))
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range []string{"Accept", "Accept-Encoding"} { // and not the key, which is this node's
-		question.Header.Set(name, header.Get(name))
+	address, query := *r.URL, r.URL.Query()
+	query.Del(nodeParameter)
+	address.RawQuery = query.Encode()
+	method, _, _ := strings.Cut(r.Pattern, " ") // so HEAD travels as GET
+	relayed, err := http.NewRequest(method, "http://node"+address.RequestURI(), bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range []string{"Accept", "Accept-Encoding", "Content-Type"} {
+		relayed.Header.Set(name, r.Header.Get(name))
+	}
+	who := callerOf(r)
+	relayed.Header.Set(principalHeader, url.QueryEscape(who.Principal))
+	relayed.Header.Set(hostHeader, who.Host)
+	return relayed, nil
+}
+
+// relayedCaller returns the caller that another node has named.
+func relayedCaller(r *http.Request) caller {
+	who := caller{source: fromPeer}
+	who.Principal, _ = url.QueryUnescape(r.Header.Get(principalHeader)) // relayedRequest has escaped it
+	who.Host, who.Listener = r.Header.Get(hostHeader), listenerName
+	return who
+}
+
+// askNode sends a request over the link to another node.
+func (o *Options) askNode(ctx context.Context, node int32, question *http.Request) (*http.Response, error) {
+	if o.Link == nil {
+		return nil, fmt.Errorf("this node knows no others")
 	}
 	var body bytes.Buffer
 	if err := question.Write(&body); err != nil {

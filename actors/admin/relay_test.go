@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -70,7 +72,7 @@ func TestPagesOfOtherNodesAreShown(t *testing.T) {
 	}
 }
 
-// A node changes nothing for another one, whatever that asks for.
+// A node makes a change for another one only if the table marks the route as relayed.
 func TestChangesAreNotPassedOn(t *testing.T) {
 	o := options()
 	o.Change = func(context.Context, any) error { t.Error("a change was made"); return nil }
@@ -79,8 +81,8 @@ func TestChangesAreNotPassedOn(t *testing.T) {
 		Body: []byte("POST /admin/rebalance HTTP/1.1\r\nHost: node\r\n\r\n"), Timeout: time.Minute,
 		ReplyTo: kit.AddressFor("asker", func(m any) { answers <- m.(link.Answer) }),
 	})
-	if got := <-answers; got.Err == nil {
-		t.Errorf("got %s", got.Body)
+	if got := <-answers; !strings.HasPrefix(string(got.Body), "HTTP/1.1 405") {
+		t.Errorf("got %s, %v", got.Body, got.Err)
 	}
 }
 
@@ -94,7 +96,7 @@ func TestProgramsInsideReachOtherNodes(t *testing.T) {
 	o := options()
 	o.Link = func(int32) kit.Address { return link8 }
 	for node, want := range map[int32]string{7: `"cluster_id": "cluster"`, 8: `"cluster_id": "there"`} {
-		answer, err := Inside(newHandler(o), node, "", "127.0.0.1:5").RoundTrip(httptest.NewRequest("GET", "/admin/status", http.NoBody))
+		answer, err := Inside(newHandler(o), node, "", acl.Groups{}, "127.0.0.1:5").RoundTrip(httptest.NewRequest("GET", "/admin/status", http.NoBody))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -137,5 +139,56 @@ func TestPagesForOthersAreBounded(t *testing.T) {
 		if got := <-answers; got.Err != nil {
 			t.Errorf("got %v for a page that has waited", got.Err)
 		}
+	}
+}
+
+func TestAMarkedChangeIsRelayedWithItsBodyAndCaller(t *testing.T) {
+	routes := []Route{route("POST /admin/echo", alterCluster, func(o Options) http.HandlerFunc {
+		return func(w http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body)
+			fmt.Fprintf(w, "%d %v %s key=%s.", o.Status().NodeID, askerOf(r), body, r.Header.Get(APIKeyHeader))
+		}
+	}, "").relayed()}
+	other := options()
+	other.Status = func() Status { return Status{NodeID: 8} }
+	peer := newServer(other)
+	peer.handler = newRouter(other, routes)
+	o := options()
+	o.APIKey = "secret"
+	o.Link = func(node int32) kit.Address {
+		return linked(kit.AddressFor("admin", func(m any) {
+			if incoming := m.(link.Incoming); node == 8 {
+				peer.onIncoming(incoming)
+			} else {
+				incoming.Refuse(errors.New("changes are not passed on"))
+			}
+		}))
+	}
+	h := newRouter(o, routes)
+	for _, test := range []struct {
+		node, key, body string
+		status          int
+		want            string
+	}{
+		{"8", "secret", "hello", 200, "8 {192.0.2.1 } hello key=."},
+		{"7", "secret", "hello", 200, "7 {192.0.2.1 } hello"},
+		{"8", "", "hello", 401, APIKeyHeader},
+		{"8", "secret", strings.Repeat("x", changeBytes+1), 400, "too large"},
+		{"9", "secret", "hello", 502, "node 9 runs an older version"},
+	} {
+		r, w := httptest.NewRequest("POST", "/admin/echo?node="+test.node, strings.NewReader(test.body)), httptest.NewRecorder()
+		r.Header.Set(APIKeyHeader, test.key)
+		r.Header.Set(principalHeader, "User:claimed")
+		h.ServeHTTP(w, r)
+		if w.Code != test.status || !strings.Contains(w.Body.String(), test.want) {
+			t.Errorf("node %s: got %d %s, want %d %s", test.node, w.Code, w.Body, test.status, test.want)
+		}
+	}
+	answer, err := Inside(h, 8, "User:zoë\n+", acl.Groups{}, "[::1]:5").RoundTrip(httptest.NewRequest("POST", "/admin/echo", nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := io.ReadAll(answer.Body); !strings.HasPrefix(string(got), "8 {::1 User:zoë\n+}") {
+		t.Errorf("got %q, want the caller at node 8", got)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -27,7 +26,7 @@ const (
 	requestTime = 10 * time.Second
 	replyTime   = 30 * time.Second
 	idleTime    = 2 * time.Minute
-	headerBytes = 16 << 10
+	headerBytes = 64 << 10 // an OAuth token with hundreds of groups fits
 	// connections at once. A further one replaces the connection that has been silent for longest, so that a
 	// client that keeps many open does not lock out the probes. Scrapers and probes need a handful.
 	connections = 128
@@ -74,14 +73,12 @@ func (s *server) show(m link.Incoming) {
 		}
 	}()
 	question, err := http.ReadRequest(bufio.NewReader(bytes.NewReader(m.Body)))
-	if err == nil && question.Method != http.MethodGet {
-		err = errors.New("changes are not passed on")
-	}
 	if err != nil {
 		m.Refuse(err)
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithValue(context.Background(), passedOn{}, true), m.Timeout)
+	ctx := context.WithValue(context.Background(), callerKey{}, relayedCaller(question))
+	ctx, cancel := context.WithTimeout(ctx, m.Timeout)
 	defer cancel()
 	select {
 	case s.relaying <- struct{}{}:

@@ -36,6 +36,8 @@ type Status struct {
 	AccessProblems []string `json:"-"`
 	ClusterStatus
 	Problems []string `json:"problems"` // a sentence for each thing that someone should look at; filled by admin
+	// Warnings name risky settings. Unlike Problems, they leave the node healthy.
+	Warnings []string `json:"warnings,omitempty"`
 	Build    Build    `json:"build"`
 }
 

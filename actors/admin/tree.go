@@ -39,7 +39,7 @@ func adminTree(options Options) http.HandlerFunc {
 		nodes, now := options.Tree()
 		before := rates.turn(nodes, now)
 		tree := Tree{NodeID: options.Status().NodeID, Actors: actorsOf(nodes, now, before)}
-		if r.Context().Value(userOf{}) == nil {
+		if callerOf(r).source != fromConsole {
 			writeJSON(w, http.StatusOK, tree)
 			return
 		}

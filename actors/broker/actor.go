@@ -98,6 +98,9 @@ type Actor struct {
 	remote   *remote // nil: the node has no bucket
 	doors    doors   // for clients
 	security *security
+
+	adminAccess admin.Access // outlives an HTTP listener that is rebuilt
+
 	pages    console.Pages // nil: there are none
 	http     net.Addr
 	raft     net.Addr // that peers reach; nil until it is bound

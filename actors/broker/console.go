@@ -2,9 +2,7 @@ package broker
 
 import (
 	"net/http"
-	"slices"
 
-	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/login"
@@ -26,21 +24,13 @@ func (a *Actor) pagesOf(c *kit.Context, routes http.Handler) http.Handler {
 		return a.pages
 	}
 	host := &console.Host{
-		NodeID: settings.NodeID, Open: !a.knowsUsers(), TLS: a.security.http != nil, Tests: a.options.Faults != nil,
+		NodeID: settings.NodeID, Open: !settings.HasLogins(), TLS: a.security.http != nil,
 		Actor: c.Self().Child(nameConsole), Here: routes, Env: a.shared.Env, Log: a.options.Log,
-		Logins: a.logins([]string{login.Plain}),
+		Logins: a.logins([]string{login.Plain}), Tests: a.options.Faults != nil,
 	}
 	if a.cluster != nil {
 		host.Links = a.cluster.peers
 	}
 	a.pages = a.options.Pages(host)
 	return a.pages
-}
-
-// knowsUsers tells whether it matters who somebody is: clients log in somewhere, or not all may do
-// everything.
-func (a *Actor) knowsUsers() bool {
-	return a.options.Config.Access.ACLs || slices.ContainsFunc(a.doors, func(one *door) bool {
-		return len(one.settings.SASL) > 0 || one.settings.TLS.Clients == config.CertificatesRequired
-	})
 }

@@ -22,8 +22,6 @@ func (a *Actor) noteChange() func(by admin.Asker, change any, err error) {
 		}
 		event.Action = strings.TrimPrefix(fmt.Sprintf("%T", change), "admin.")
 		switch m := change.(type) {
-		case nil:
-			event.Kind, event.Action = audit.Refused, "Change"
 		case admin.AddNode:
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.ID)}
 		case admin.RemoveNode:
@@ -36,8 +34,6 @@ func (a *Actor) noteChange() func(by admin.Asker, change any, err error) {
 		case errors.Is(err, admin.ErrUnderWay):
 			event.Outcome = admin.ErrUnderWay.Error()
 			goesOn = fmt.Sprint(by, event.Action, event.Resources)
-		case errors.Is(err, admin.ErrNotAllowed):
-			event.Outcome = protocol.ClusterAuthorizationFailed.String()
 		case err != nil:
 			event.Outcome = protocol.CodeOf(err).String()
 		}

@@ -91,7 +91,10 @@ func (a *Actor) prepare(c *kit.Context) error {
 			MaxAnswerBytes: a.memory.limit, SocketBytes: a.memory.socket,
 		},
 	}
-	return a.secure()
+	if err := a.secure(); err != nil {
+		return err
+	}
+	return a.prepareAdminAccess()
 }
 
 // returnTime is how long clients are still told the address of a node that has ended. In Kafka that is the
@@ -393,6 +396,7 @@ func (a *Actor) adminSpec(c *kit.Context) kit.Spec {
 	if a.cluster != nil {
 		options.Link = a.cluster.peers.Link
 	}
+	a.secureAdmin(&options)
 	options.Pages = a.pagesOf(c, admin.Routes(options))
 	return admin.Spec(options)
 }

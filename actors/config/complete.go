@@ -46,7 +46,7 @@ func (c *Config) Complete() (notes []string, err error) {
 	if password := c.Access.FirstUser; password != trim(password) {
 		notes = append(notes, "access.first_user ends with a blank, which belongs to the password")
 	}
-	return slices.Concat(notes, c.pairs(), c.openToNodes()), nil
+	return slices.Concat(notes, c.pairs(), c.openToNodes(), c.AdminWarnings()), nil
 }
 
 // openToNodes returns a note if strangers can connect as nodes.

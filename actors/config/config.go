@@ -244,12 +244,13 @@ type ClientMetrics struct {
 // Admin is about the HTTP listener.
 type Admin struct {
 	TLS     AdminTLS `toml:"tls"`
-	APIKey  string   `toml:"api_key" is:"secret" env:"CHRONIK_ADMIN_API_KEY" help:"key that requests which change something carry in X-API-Key; without it they are accepted from this machine only"`
+	APIKey  string   `toml:"api_key" is:"secret" env:"CHRONIK_ADMIN_API_KEY" help:"key that opens every admin route, in the header X-API-Key; with it, callers on this machine need credentials, too"`
 	Console bool     `toml:"console" default:"true" help:"show the console, for people with a browser, at / of the HTTP listener"`
 	Pprof   bool     `toml:"pprof" default:"false" help:"serve /debug/pprof"`
 	Faults  bool     `toml:"faults" default:"false" help:"serve /admin/faults, which makes actors fail on purpose; for tests only"`
 
-	RequireLogin bool `toml:"require_login" default:"false" help:"while logins or ACLs are on, callers on this machine need credentials for the admin routes, too"`
+	RequireLogin  bool `toml:"require_login" default:"false" help:"while logins or ACLs are on, callers on this machine need credentials for the admin routes, too, and so do the status, the tree, profiles and the metrics of topics and groups"`
+	PublicMetrics bool `toml:"public_metrics" default:"false" help:"serve the metrics of topics and groups without credentials in spite of admin.require_login"`
 }
 
 // AdminTLS encrypts the HTTP listener. The zero value is plain HTTP.
@@ -258,4 +259,5 @@ type AdminTLS struct {
 	Key     string `toml:"key" is:"path" help:"PEM file with its key, if that is not in admin.tls.cert"`
 	CA      string `toml:"ca" is:"path" help:"PEM file with the authorities that sign certificates of clients; the commands of chronik-server trust them too"`
 	Clients string `toml:"clients" default:"none" help:"none, requested or required: whether clients of the HTTP listener need a certificate"`
+	Names   string `toml:"names" help:"rules that map a client certificate to a principal, or DEFAULT for its subject (ssl.principal.mapping.rules); if set, a certificate is a login even without access.acls"`
 }

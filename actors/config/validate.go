@@ -190,6 +190,9 @@ func (v validator) adminTLS(t *AdminTLS) {
 	if t.Clients = strings.ToLower(t.Clients); t.Clients == "" {
 		t.Clients = NoCertificates
 	}
+	if t.Names != "" && t.Clients == NoCertificates {
+		v.found.add("", "admin.tls.names", "has no effect unless admin.tls.clients is requested or required")
+	}
 	if t.Cert != "" || t.Key != "" || t.CA != "" || t.Clients != NoCertificates {
 		checkTLS(t.Cert, t.CA, t.Clients, func(key, reason string) { v.found.add("", "admin.tls."+key, reason) })
 	}

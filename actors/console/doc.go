@@ -30,8 +30,8 @@
 // other nodes go over the links, which nodes have anyway and trust. A relay sends one request at a time and
 // waits for the answer: that keeps the order, and franz-go has further connections for what may take long.
 //
-// Host.Routes asks the HTTP listener of every node for its status, tree and changes, see package admin. That
-// knows no users: a page asks first what its user may do with the cluster.
+// Host.Routes asks the HTTP listener of every node for its status, tree and changes, see package admin. Its
+// route table decides what the person may do.
 //
 // # Who somebody is
 //

@@ -100,7 +100,7 @@ func (h *Host) Seal(principal string) Seal {
 
 // Routes returns how to ask the HTTP listener of a node, see admin.Inside.
 func (h *Host) Routes(who Person, node int32) http.RoundTripper {
-	return admin.Inside(h.Here, node, who.Principal, who.Address)
+	return admin.Inside(h.Here, node, who.Principal, who.Groups, who.Address)
 }
 
 // HasUsers tells whether anybody has a password.

@@ -3,6 +3,7 @@ package nodeapi
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -32,6 +33,9 @@ type Client struct {
 	base string // "http://127.0.0.1:10001"
 	key  string
 	http *http.Client
+	tls  *tls.Config // nil: plain HTTP
+
+	login *login // nil: there is no password or token
 }
 
 // New takes address and key from the node's own configuration.
@@ -40,17 +44,51 @@ func New(settings config.Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	// No proxy: the one in the environment is for the internet, and this is one of our own nodes.
-	scheme, transport := "http", &http.Transport{}
+	scheme, encryption := "http", (*tls.Config)(nil)
 	if own := settings.Admin.TLS; own.Cert != "" {
 		host, _, _ := net.SplitHostPort(address) // Dialable has joined it
 		files := certs.Files{Cert: own.Cert, Key: own.Key, CA: own.CA}
-		scheme, transport.TLSClientConfig = "https", certs.Client(files, host)
+		scheme, encryption = "https", certs.Client(files, host)
 	}
-	return &Client{
-		id: settings.NodeID, base: scheme + "://" + address, key: settings.Admin.APIKey,
-		http: &http.Client{Transport: transport},
-	}, nil
+	client := At(scheme+"://"+address, settings.Admin.APIKey, encryption)
+	client.id = settings.NodeID
+	return client, nil
+}
+
+// unknownID is the id of a node of which only the URL is known.
+const unknownID = -1
+
+// At returns a client for the listener at a URL such as https://node-1.example:10001. The key may be empty.
+func At(base, key string, encryption *tls.Config) *Client {
+	return &Client{id: unknownID, base: base, key: key, tls: encryption, http: &http.Client{
+		// No proxy: the one in the environment is for the internet, and this is one of our own nodes.
+		Transport: &http.Transport{TLSClientConfig: encryption},
+		// A redirect could take the credentials to another host, or to plain HTTP.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}}
+}
+
+// PreferCertificate makes a client from New present this certificate in place of the node's own, provided
+// that the listener accepts its CA: it may be meant for the Kafka listeners only.
+func (a *Client) PreferCertificate(certificate *tls.Certificate) {
+	if a.tls == nil {
+		return
+	}
+	fallback := a.tls.GetClientCertificate
+	a.tls.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		if request.SupportsCertificate(certificate) == nil {
+			return certificate, nil
+		}
+		return fallback(request)
+	}
+}
+
+// name returns how errors refer to the node.
+func (a *Client) name() string {
+	if a.id == unknownID {
+		return "the node"
+	}
+	return fmt.Sprintf("node %d", a.id)
 }
 
 // Over returns a client for a node that is reached in another way than by its address.
@@ -93,9 +131,11 @@ func (a *Client) Ready(ctx context.Context, copies bool) (said string, err error
 	if copies {
 		path += "&include=copies"
 	}
-	code, body, err := a.Call(ctx, AskTime, http.MethodGet, path, nil)
+	probe := *a
+	probe.login = nil // the route is public, and a probe must never prompt
+	code, body, err := probe.Call(ctx, AskTime, http.MethodGet, path, nil)
 	if err == nil && code != http.StatusOK {
-		err = fmt.Errorf("node %d is not ready: %s", a.id, refusal(code, body))
+		err = fmt.Errorf("%s is not ready: %s", a.name(), refusal(code, body))
 	}
 	return strings.TrimSpace(string(body)), err
 }
@@ -113,10 +153,10 @@ func (a *Client) Read(ctx context.Context, path string, into any) error {
 	case err != nil:
 		return err
 	case code != http.StatusOK:
-		return &RefusedError{Code: code, text: fmt.Sprintf("node %d at %s: %s", a.id, a.base, refusal(code, body))}
+		return &RefusedError{Code: code, text: fmt.Sprintf("%s at %s: %s", a.name(), a.base, refusal(code, body))}
 	case len(body) == AnswerBytes:
-		return fmt.Errorf("node %d at %s has more to tell than the %d MiB that this command reads",
-			a.id, a.base, AnswerBytes>>20)
+		return fmt.Errorf("%s at %s has more to tell than the %d MiB that this command reads",
+			a.name(), a.base, AnswerBytes>>20)
 	}
 	if err := json.Unmarshal(body, into); err != nil {
 		return undecodable(a.base, err)
@@ -164,8 +204,8 @@ func (a *Client) Job(ctx context.Context, method, path string, request, result a
 	case code != http.StatusOK && code != http.StatusAccepted:
 		return job, &RefusedError{Code: code, text: refusal(code, body)}
 	case len(body) == AnswerBytes:
-		return job, fmt.Errorf("node %d has finished, but its result has more than the %d MiB that this command "+
-			"reads", a.id, AnswerBytes>>20)
+		return job, fmt.Errorf("%s has finished, but its result has more than the %d MiB that this command "+
+			"reads", a.name(), AnswerBytes>>20)
 	}
 	if err := json.Unmarshal(body, &job); err != nil {
 		return job, undecodable(a.base, err)
@@ -173,43 +213,67 @@ func (a *Client) Job(ctx context.Context, method, path string, request, result a
 	return job, nil
 }
 
-// Call sends a request and returns the status and the body of the answer, whatever they are.
+// Call sends a request and returns the status and the body of the answer. Of the statuses, only 401 and 403
+// are errors.
 func (a *Client) Call(
 	ctx context.Context, within time.Duration, method, path string, content any,
 ) (code int, body []byte, err error) {
-	ctx, cancel := context.WithTimeout(ctx, within)
-	defer cancel()
 	var text []byte
 	if content != nil {
 		if text, err = json.Marshal(content); err != nil {
 			panic("BUG: request: " + err.Error())
 		}
 	}
-	request, err := http.NewRequestWithContext(ctx, method, a.base+a.page(path), bytes.NewReader(text))
+	got, err := a.withLogin(func(authorization string) (reply, error) {
+		ctx, cancel := context.WithTimeout(ctx, within) // a prompt for the password does not count
+		defer cancel()
+		return a.send(ctx, method, path, text, authorization)
+	})
+	return got.code, got.body, err
+}
+
+// reply is a response that was read.
+type reply struct {
+	code   int
+	header http.Header
+	body   []byte
+}
+
+func (a *Client) send(
+	ctx context.Context, method, path string, content []byte, authorization string,
+) (reply, error) {
+	request, err := http.NewRequestWithContext(ctx, method, a.base+a.page(path), bytes.NewReader(content))
 	if err != nil {
-		return 0, nil, err
+		return reply{}, err
 	}
 	request.Header.Set("Content-Type", "application/json")
-	if a.key != "" {
+	if authorization != "" {
+		request.Header.Set("Authorization", authorization)
+	} else if a.key != "" {
 		request.Header.Set(admin.APIKeyHeader, a.key)
 	}
 	response, err := a.http.Do(request)
 	if err != nil {
-		return 0, nil, a.unreached(err)
+		return reply{}, a.unreached(err)
 	}
 	defer func() { _ = response.Body.Close() }() // it was read, or the call failed
-	body, err = io.ReadAll(io.LimitReader(response.Body, AnswerBytes))
+	body, err := io.ReadAll(io.LimitReader(response.Body, AnswerBytes))
 	if err != nil {
-		return 0, nil, fmt.Errorf("node %d closed the connection in the middle of its answer: %w", a.id, err)
+		return reply{}, fmt.Errorf("%s closed the connection in the middle of its answer: %w", a.name(), err)
 	}
 	if response.StatusCode == http.StatusBadRequest && bytes.Contains(body, []byte(wantsHTTPS)) {
-		return 0, nil, fmt.Errorf("node %d at %s speaks HTTPS, but this configuration has no admin.tls.cert; "+
-			"give the command the configuration of the node", a.id, a.base)
+		if a.id == unknownID {
+			return reply{}, fmt.Errorf("%s speaks HTTPS: begin the admin URL with https://", a.base)
+		}
+		return reply{}, fmt.Errorf("%s at %s speaks HTTPS, but this configuration has no admin.tls.cert; "+
+			"give the command the configuration of the node", a.name(), a.base)
 	}
-	if a.of != nil && response.StatusCode == http.StatusOK && response.Header.Get(admin.NodeHeader) == "" {
-		return 0, nil, fmt.Errorf("node %d is older than this command and passes nothing to node %d", a.id, *a.of)
+	handled := response.StatusCode < http.StatusMultipleChoices || response.StatusCode == http.StatusNotFound
+	if a.of != nil && handled && response.Header.Get(admin.NodeHeader) == "" {
+		return reply{}, fmt.Errorf("%s is older than this command and passes nothing to node %d",
+			a.name(), *a.of)
 	}
-	return response.StatusCode, body, nil
+	return reply{response.StatusCode, response.Header, body}, nil
 }
 
 // wantsHTTPS is what net/http answers a request without TLS where it expects some.
@@ -218,17 +282,21 @@ const wantsHTTPS = "HTTP request to an HTTPS server"
 // unreached explains why there is no answer.
 func (a *Client) unreached(err error) error {
 	switch {
+	case a.id == unknownID && errors.As(err, new(*tls.CertificateVerificationError)):
+		return fmt.Errorf("the certificate of %s is not trusted; --ca names its authority: %w", a.base, err)
+	case a.id == unknownID:
+		return fmt.Errorf("%s does not answer; check the admin URL and --cert: %w", a.base, err)
 	case errors.Is(err, certs.ErrStranger):
-		return fmt.Errorf("node %d: %w; admin.tls.cert or admin.tls.ca of this configuration has to fit the node. "+
-			"If its certificate has just been changed, repeat the command", a.id, err)
+		return fmt.Errorf("%s: %w; admin.tls.cert or admin.tls.ca of this configuration has to fit the node. "+
+			"If its certificate has just been changed, repeat the command", a.name(), err)
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return fmt.Errorf("node %d at %s speaks plain HTTP, but this configuration has admin.tls.cert; "+
-			"restart the node if it was added after the start", a.id, a.base)
+		return fmt.Errorf("%s at %s speaks plain HTTP, but this configuration has admin.tls.cert; "+
+			"restart the node if it was added after the start", a.name(), a.base)
 	case strings.Contains(err.Error(), "remote error: tls:"): // the type is private to crypto/tls
-		return fmt.Errorf("node %d refuses the certificate of this command, which is that of admin.tls.cert; "+
-			"it has to be valid for clients too, and signed by an authority in admin.tls.ca: %w", a.id, err)
+		return fmt.Errorf("%s refuses the certificate of this command, which is that of admin.tls.cert; "+
+			"it has to be valid for clients too, and signed by an authority in admin.tls.ca: %w", a.name(), err)
 	}
-	return fmt.Errorf("node %d does not answer; is it running? %w", a.id, err)
+	return fmt.Errorf("%s does not answer; is it running? %w", a.name(), err)
 }
 
 // undecodable is the error for an answer that is not what a node sends.

@@ -9,7 +9,8 @@ import (
 )
 
 // Of returns a client for another node of the cluster, which need not be reachable from here: the node that
-// was named by its configuration passes on what is asked.
+// was named by its configuration relays the requests. Of the changes, it relays only those that the route
+// table of package admin marks.
 func (a *Client) Of(node int32) *Client {
 	other := *a
 	other.of = &node

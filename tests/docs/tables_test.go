@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/memnet"
@@ -159,4 +160,21 @@ func TestTheTableOfPackagesIsComplete(t *testing.T) {
 		}
 	}
 	page.Compare(t, root+"docs/architecture.md", "packages", b.String())
+}
+
+// The page of the admin API has every route with its permission.
+func TestTheTableOfRoutesIsComplete(t *testing.T) {
+	var b strings.Builder
+	b.WriteString("| route | permission | serves |\n| --- | --- | --- |\n")
+	for _, one := range admin.Table() {
+		needs := "`" + one.Operation.String() + "`"
+		switch one.Exposure {
+		case admin.Public:
+			needs = "public"
+		case admin.PublicByDefault, admin.PublicMetrics:
+			needs = "public, or " + needs + " with `require_login`"
+		}
+		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", strings.TrimSuffix(one.Pattern, "{$}"), needs, one.Summary)
+	}
+	page.Compare(t, root+"docs/admin-api.md", "routes", b.String())
 }

@@ -48,7 +48,7 @@ func newObservations() *observations {
 }
 
 // registration finds the patterns that the HTTP listener registers.
-var registration = regexp.MustCompile(`Handle(?:Func)?\("([A-Z]+ /[^"]*?)(?:\{\$\})?"`)
+var registration = regexp.MustCompile(`(?:Handle|HandleFunc|route)\("([A-Z]+ /[^"]*?)(?:\{\$\})?"`)
 
 // checkCoverage keeps a release from being recorded while it has a route or a command that no scenario uses.
 func checkCoverage(t *testing.T, seen *observations) {

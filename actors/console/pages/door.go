@@ -2,13 +2,12 @@ package pages
 
 import (
 	"errors"
-	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
-	"os"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/login"
 )
@@ -18,41 +17,11 @@ func (s *site) refusal(r *http.Request) string {
 	if !s.host.Open {
 		return ""
 	}
-	const instead = " Where clients log in, people can log in here too: see docs/access.md."
-	from, err := netip.ParseAddrPort(r.RemoteAddr)
-	switch {
-	case err != nil || !from.Addr().Unmap().IsLoopback():
-		return "Nobody logs in to this cluster, so its console is for browsers on the machine of a node." + instead
-	case r.Header.Get("Forwarded") != "" || r.Header.Get("X-Forwarded-For") != "" || r.Header.Get("Via") != "":
-		return "Nobody logs in to this cluster, and a proxy speaks for anybody." + instead
-	case !r.ProtoAtLeast(1, 1):
-		return "Nobody logs in to this cluster, and HTTP/1.0 is what proxies speak." + instead
-	case !isOwn(r.Host) || !isOwnOrigin(r.Header.Get("Origin")):
-		return "The address in the browser is no name of this machine: open localhost."
+	if reason := admin.WhyNotLocal(r); reason != "" {
+		return "Nobody logs in to this cluster, so its console is for browsers on the machine of a node, and " +
+			reason + ". Where clients log in, people can log in here too: see docs/access.md."
 	}
 	return ""
-}
-
-// isOwn tells whether a Host is this machine as seen from itself. A page of the world outside may point a
-// name of its own here, to pass for one of ours.
-func isOwn(host string) bool {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
-	host = strings.ToLower(strings.Trim(host, "[]"))
-	if address, err := netip.ParseAddr(host); err == nil {
-		return address.Unmap().IsLoopback()
-	}
-	own, err := os.Hostname()
-	return host == "localhost" || strings.HasSuffix(host, ".localhost") ||
-		err == nil && strings.EqualFold(host, own)
-}
-
-// isOwnOrigin tells whether a form may stand at an address of this machine. Behind a proxy that does not say
-// what it is, the browser still names the address that it sees.
-func isOwnOrigin(origin string) bool {
-	at, err := url.Parse(origin)
-	return err == nil && (at.Host == "" || isOwn(at.Host))
 }
 
 // whoIs returns who sends a request.
@@ -65,7 +34,7 @@ func (s *site) whoIs(r *http.Request) (console.Person, bool) {
 		return console.Person{}, false
 	}
 	principal, ok := s.sessions.find(cookie.Value)
-	return console.Person{Principal: principal, Address: r.RemoteAddr}, ok
+	return console.Person{Principal: principal, Address: admin.ClientAddress(r)}, ok
 }
 
 // toLogin shows the way to those who have not logged in, and afterwards the way back.
@@ -114,7 +83,7 @@ func (s *site) logIn(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	e := entrance{User: r.PostFormValue("user"), To: r.PostFormValue("to")}
-	entry, err := s.host.LogIn(r.Context(), e.User, r.PostFormValue("password"), r.RemoteAddr)
+	entry, err := s.host.LogIn(r.Context(), e.User, r.PostFormValue("password"), admin.ClientAddress(r))
 	if err != nil {
 		status := http.StatusUnauthorized
 		e.Problem = "This name and this password do not belong together."

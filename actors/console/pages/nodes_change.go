@@ -14,12 +14,9 @@ import (
 
 // change has the cluster make a change of its nodes, which takes the right to alter it.
 func (v *visit) change(name string, request any) (admin.Changed, error) {
-	if err := v.mayRule(); err != nil {
-		return admin.Changed{}, err
-	}
 	changed, err := v.node(v.host.NodeID).Change(v.ctx, name, request)
 	var refused *nodeapi.RefusedError
-	if errors.As(err, &refused) && refused.Code < http.StatusInternalServerError {
+	if errors.As(err, &refused) && refused.Code < http.StatusInternalServerError && !isForbidden(err) {
 		err = misuse("%v", err) // the cluster is well, and what was asked for is not possible
 	}
 	return changed, err

@@ -9,8 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// clusterRight asks the cluster whether a client may alter it. Routes of the HTTP listener do not know users,
-// so pages that use them for changes, the log or the clients ask this before.
+// clusterRight asks the cluster whether a client may alter it.
 func clusterRight(ctx context.Context, client *kgo.Client) error {
 	request := kmsg.NewPtrDescribeClusterRequest()
 	request.IncludeClusterAuthorizedOperations = true

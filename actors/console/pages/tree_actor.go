@@ -169,9 +169,6 @@ func makeFail(v *visit) (said, to string, err error) {
 	case shown.Node != v.host.NodeID:
 		return "", "", misuse("open the console of node %d: a node makes only its own actors fail", shown.Node)
 	}
-	if err := v.mayRule(); err != nil {
-		return "", "", err
-	}
 	fault := how.Fault
 	fault.Path = shown.Path
 	_, err = v.node(shown.Node).Do(v.ctx, http.MethodPost, faultsPath, fault)
@@ -179,9 +176,6 @@ func makeFail(v *visit) (said, to string, err error) {
 }
 
 func disarm(v *visit) (said, to string, err error) {
-	if err := v.mayRule(); err != nil {
-		return "", "", err
-	}
 	changed, err := v.node(v.host.NodeID).Do(v.ctx, http.MethodDelete, faultsPath, nil)
 	return cmp.Or(changed.Message, "No fault is armed") + ".", "", err
 }

@@ -111,8 +111,7 @@ func (v *visit) admin() (*kadm.Client, error) {
 	return kadm.NewClient(client), nil
 }
 
-// node returns a client for the HTTP listener of a node. That does not know the person: what not everybody
-// may see or do needs mayRule before.
+// node returns a client for the HTTP listener of a node. The route table checks the person's permissions.
 func (v *visit) node(id int32) *nodeapi.Client { return nodeapi.Over(v.host.Routes(v.who, id), id) }
 
 // mayRule returns nil if the person may change the cluster, which takes what Kafka wants for that.
@@ -160,5 +159,5 @@ func isForbidden(err error) bool {
 			return true
 		}
 	}
-	return false
+	return nodeapi.IsDenied(err)
 }

@@ -1,0 +1,204 @@
+package admin
+
+import (
+	"crypto/subtle"
+	"crypto/x509"
+	"hash/crc32"
+	"net"
+	"net/http"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+
+	"github.com/chronik-go/chronik/actors/login"
+	"github.com/chronik-go/chronik/actors/request"
+)
+
+// APIKeyHeader carries the key of Options.APIKey.
+const APIKeyHeader = "X-API-Key"
+
+// listenerName is the name of the HTTP listener in the audit log.
+const listenerName = "admin"
+
+// Access connects the routes to the users and the ACLs of the cluster. The zero value knows no users.
+type Access struct {
+	// Env decides by the ACLs and has the audit log. It may be nil only if the other fields are not set.
+	Env *request.Env
+	// Logins checks passwords by PLAIN and tokens by OAUTHBEARER. It is nil while logins are off.
+	Logins *login.Book
+	// FirstUser checks the password of access.first_user on the bootstrap routes, until the node has metadata.
+	// It is nil without that setting, and on a node that has ever belonged to a cluster.
+	FirstUser *login.Book
+	// Certificate maps a verified client certificate to a principal. If it is nil, certificates are no login.
+	Certificate func(*x509.Certificate) (string, error)
+	// Starting reports whether the node has yet to catch up with the metadata. Nil means that it has caught up.
+	Starting func() bool
+
+	RequireLogin  bool // local callers need credentials, and the routes that are PublicByDefault are closed
+	PublicMetrics bool // RequireLogin does not apply to metrics
+
+	pending *pendingLogins
+}
+
+// source says how a request has reached the routes.
+type source uint8
+
+const (
+	fromListener source = iota
+	fromConsole         // the console has authenticated the caller
+	fromPeer            // another node has authenticated and authorized the caller
+)
+
+// caller is the sender of a request.
+type caller struct {
+	request.Client
+	source source
+	// trusted exempts the caller from ACLs: it has the API key, is local, or is about to found the cluster.
+	trusted bool
+}
+
+// callerKey is the key of the caller in the context of a request.
+type callerKey struct{}
+
+func callerOf(r *http.Request) caller {
+	who, _ := r.Context().Value(callerKey{}).(caller)
+	return who
+}
+
+// Asker is the caller of a change, for the audit log.
+type Asker struct {
+	Host string // address, without the port
+	User string // such as "User:ann"; empty for the API key and for local callers
+}
+
+func askerOf(r *http.Request) Asker {
+	who := callerOf(r)
+	return Asker{Host: who.Host, User: who.Principal}
+}
+
+// authenticate identifies the sender of a request to the listener. With a refusal, the caller has the
+// principal that was claimed, if any.
+func (o *Options) authenticate(r *http.Request, bootstrap bool) (caller, *refusal) {
+	who := caller{Client: request.Client{Host: hostOf(ClientAddress(r)), Listener: listenerName}}
+	access, key := &o.Access, r.Header.Get(APIKeyHeader)
+	switch {
+	case o.APIKey != "" && key != "":
+		if subtle.ConstantTimeCompare([]byte(key), []byte(o.APIKey)) != 1 {
+			return who, unauthorized("header " + APIKeyHeader + " does not match admin.api_key")
+		}
+		who.trusted = true
+	case access.Logins != nil && r.Header.Get("Authorization") != "":
+		return access.logIn(r, who, bootstrap)
+	case o.trustsLocal() && WhyNotLocal(r) == "":
+		// This precedes certificates because local commands present the node's own, which has no ACLs.
+		who.trusted = true
+	case access.Certificate != nil && r.TLS != nil && len(r.TLS.VerifiedChains) > 0 && signOfProxy(r) == "":
+		principal, err := access.Certificate(r.TLS.VerifiedChains[0][0])
+		if err != nil {
+			return who, failedLogin("SSL", "the client certificate maps to no principal", err.Error())
+		}
+		who.Principal = principal
+	default:
+		return who, o.missingCredentials(r)
+	}
+	return who, nil
+}
+
+func (o *Options) trustsLocal() bool { return o.APIKey == "" && !o.Access.RequireLogin }
+
+// missingCredentials tells a caller without credentials which ones this node accepts.
+func (o *Options) missingCredentials(r *http.Request) *refusal {
+	const key = "admin.api_key in the header " + APIKeyHeader
+	switch logins := o.Access.Logins != nil; {
+	case logins && o.APIKey != "":
+		return unauthorized("this needs a login, or " + key)
+	case o.APIKey != "":
+		return unauthorized("this needs " + key)
+	case o.Access.RequireLogin:
+		return unauthorized("this needs a login, since admin.require_login is set")
+	case logins:
+		return unauthorized("this needs a login, since " + WhyNotLocal(r))
+	}
+	return &refusal{
+		status: http.StatusForbidden,
+		answer: "without admin.api_key or logins, this is accepted from this machine only, and " + WhyNotLocal(r),
+	}
+}
+
+// logIn checks the header Authorization by the SASL mechanism that corresponds to its scheme.
+func (a *Access) logIn(r *http.Request, who caller, bootstrap bool) (caller, *refusal) {
+	mechanism, message := saslMessage(r)
+	if mechanism == "" {
+		return who, failedLogin("HTTP", "the header Authorization is neither valid Basic nor Bearer", "")
+	}
+	book := a.Logins
+	if mechanism == login.Plain && !a.hasMetadata() {
+		if book = a.FirstUser; book == nil || !bootstrap {
+			return who, noMetadata
+		}
+	}
+	exchange, err := book.Begin(mechanism)
+	if err != nil {
+		return who, failedLogin(mechanism, "this node does not accept "+mechanism+" logins", "")
+	}
+	pending := a.pending.of(who.Host)
+	defer pending.Add(-1)
+	if pending.Add(1) > maxPendingLogins {
+		return who, &refusal{status: http.StatusServiceUnavailable, answer: tooManyLogins, mechanism: mechanism}
+	}
+	// Forwarded requests share the queue of the zero address.
+	exchange.From, _ = netip.ParseAddr(who.Host)
+	_, identity, _ := exchange.Step(r.Context(), []byte(message)) // Refusal has the error, also of a token
+	if identity != nil {
+		who.Principal, who.Groups, who.trusted = identity.Principal, identity.Groups, book == a.FirstUser
+		return who, nil
+	}
+	failure := exchange.Refusal()
+	if failure.User != "" {
+		who.Principal = "User:" + failure.User
+	}
+	refused := failedLogin(mechanism, "the user name or the password is wrong", failure.Cause)
+	switch {
+	case failure.Busy:
+		refused.status, refused.answer = http.StatusServiceUnavailable, tooManyLogins
+	case mechanism == login.OAuthBearer:
+		refused.answer = "the token is not valid; the node's audit log says why"
+	default:
+		refused = a.byMetadata(refused)
+	}
+	return who, refused
+}
+
+// saslMessage translates the header Authorization. The mechanism is empty if the header is not understood.
+func saslMessage(r *http.Request) (mechanism, message string) {
+	if user, password, ok := r.BasicAuth(); ok {
+		return login.Plain, "\x00" + user + "\x00" + password
+	}
+	if scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " "); strings.EqualFold(scheme, "Bearer") {
+		return login.OAuthBearer, "n,,\x01auth=Bearer " + token + "\x01\x01"
+	}
+	return "", ""
+}
+
+func (a *Access) hasMetadata() bool { return a.Env.Image().ClusterID() != "" }
+
+// maxPendingLogins bounds the requests of one host in the login queue; further ones get 503. Each holds a
+// connection, so a host that guesses passwords could otherwise lock out the probes.
+const maxPendingLogins = connections / 4
+
+const tooManyLogins = "the login cannot be checked at the moment; try again"
+
+// pendingLogins counts the requests in the login queue, by a hash of their host.
+type pendingLogins [256]atomic.Int32
+
+func (p *pendingLogins) of(host string) *atomic.Int32 {
+	return &p[byte(crc32.ChecksumIEEE([]byte(host)))]
+}
+
+// hostOf returns an address without its port.
+func hostOf(address string) string {
+	if host, _, err := net.SplitHostPort(address); err == nil {
+		return host
+	}
+	return address
+}

@@ -1,0 +1,128 @@
+package admin
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/audit"
+	"github.com/chronik-go/chronik/actors/login"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// refusal says why a request is not served.
+type refusal struct {
+	status    int
+	answer    string // for the caller; it never reveals whether a user exists
+	reason    string // for the audit log, if that may know more than the answer
+	mechanism string // of the login that has failed; empty if none has
+}
+
+func unauthorized(answer string) *refusal {
+	return &refusal{status: http.StatusUnauthorized, answer: answer}
+}
+
+func failedLogin(mechanism, answer, reason string) *refusal {
+	return &refusal{status: http.StatusUnauthorized, answer: answer, reason: reason, mechanism: mechanism}
+}
+
+var (
+	noMetadata = &refusal{
+		status: http.StatusServiceUnavailable,
+		answer: "the node knows no users and ACLs yet; use admin.api_key, or, for the status and the founding " +
+			"of a new cluster, access.first_user",
+	}
+	staleMetadata = &refusal{
+		status: http.StatusServiceUnavailable,
+		answer: "the node is starting, and its users and ACLs may be stale; ask another node, or use admin.api_key",
+	}
+)
+
+// authorize returns the caller of a request, and a refusal unless that caller may use the route. A request
+// that is to be relayed needs a login even for a public route: the other node's listener may be private.
+func (o *Options) authorize(r *http.Request, route Route, relay bool) (who caller, refused *refusal) {
+	who = callerOf(r)
+	if o.Access.isPublic(route.Exposure) && (!relay || who.source == fromConsole) {
+		return who, nil
+	}
+	if who.source == fromListener {
+		if who, refused = o.authenticate(r, route.bootstrap && !relay); refused != nil {
+			return who, refused
+		}
+	}
+	return who, o.Access.check(who, route)
+}
+
+func (a *Access) isStarting() bool { return a.Starting != nil && a.Starting() }
+
+// byMetadata makes a refusal temporary if it rests on users or ACLs that the node may still be replaying, so
+// that a command which waits for the node goes on waiting.
+func (a *Access) byMetadata(refused *refusal) *refusal {
+	if a.isStarting() {
+		refused.status = http.StatusServiceUnavailable
+		refused.answer += ", as far as this node knows while it is starting"
+	}
+	return refused
+}
+
+func (a *Access) isPublic(exposure Exposure) bool {
+	switch exposure {
+	case Public:
+		return true
+	case PublicMetrics:
+		return !a.RequireLogin || a.PublicMetrics
+	case PublicByDefault:
+		return !a.RequireLogin
+	}
+	return false
+}
+
+// check applies the ACLs to a caller that is authenticated.
+func (a *Access) check(who caller, route Route) *refusal {
+	if who.trusted || a.Logins == nil { // without logins there are no ACLs
+		return nil
+	}
+	client, env := who.Client, *a.Env
+	if !a.hasMetadata() {
+		env.Settings.Access.Unruled = false // ACLs that are not loaded yet must not count as absent
+	}
+	client.Principal = cmp.Or(client.Principal, request.Anonymous) // the empty principal is that of a broker
+	switch {
+	case !env.May(client, route.Operation, acl.Cluster):
+		return a.byMetadata(&refusal{status: http.StatusForbidden, answer: fmt.Sprintf(
+			"%s from %s lacks the permission %s on the cluster", client.Principal, client.Host, route.Operation)})
+	case !route.reads() && !route.bootstrap && a.isStarting():
+		return staleMetadata
+	}
+	return nil
+}
+
+// refuse answers a request that is not served, and adds it to the audit log.
+func (o *Options) refuse(w http.ResponseWriter, route Route, who caller, refused *refusal) {
+	o.Access.audit(route, who, refused)
+	if logins := o.Access.Logins; logins != nil && refused.status == http.StatusUnauthorized {
+		w.Header().Add("WWW-Authenticate", `Basic realm="chronik", charset="UTF-8"`)
+		if slices.Contains(logins.Mechanisms(), login.OAuthBearer) {
+			w.Header().Add("WWW-Authenticate", `Bearer realm="chronik"`)
+		}
+	}
+	http.Error(w, refused.answer, refused.status)
+}
+
+func (a *Access) audit(route Route, who caller, refused *refusal) {
+	switch reason := cmp.Or(refused.reason, refused.answer); {
+	case a.Env == nil:
+	case refused.mechanism != "":
+		a.Env.RecordFailedLogin(who.Client, refused.mechanism, reason)
+	default:
+		a.Env.Audit.Record(audit.Event{
+			Kind: audit.Refused, Time: a.Env.Now(), Reason: route.Pattern + ": " + reason,
+			Principal: cmp.Or(who.Principal, request.Anonymous), Host: who.Host, Listener: listenerName,
+			Action: route.Operation.String(), Resources: []string{acl.Cluster.Type.String() + ":" + acl.Cluster.Name},
+			Outcome: protocol.ClusterAuthorizationFailed.String(),
+		})
+	}
+}

@@ -1,0 +1,122 @@
+package admin
+
+import (
+	"net/http"
+	"net/http/pprof"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+)
+
+// Exposure says when a route is served without credentials.
+type Exposure uint8
+
+// Exposures.
+const (
+	Protected       Exposure = iota // never
+	PublicByDefault                 // unless Access.RequireLogin is set
+	PublicMetrics                   // like PublicByDefault, and always with Access.PublicMetrics
+	Public                          // always
+)
+
+// Permission says who may use a route.
+type Permission struct {
+	// Operation is what a caller needs on the cluster. A public route needs it only with the parameter node.
+	Operation acl.Operation
+	Exposure  Exposure
+}
+
+var (
+	public          = Permission{acl.Describe, Public}
+	scrape          = Permission{acl.Describe, PublicMetrics}
+	inspect         = Permission{acl.Describe, PublicByDefault}
+	profile         = Permission{acl.Alter, PublicByDefault}
+	describeCluster = Permission{acl.Describe, Protected}
+	alterCluster    = Permission{acl.Alter, Protected}
+)
+
+// Route is one line of the route table.
+type Route struct {
+	Pattern string // method and path, in the syntax of http.ServeMux
+	Permission
+	Summary string // for the manual
+
+	handler   func(Options) http.HandlerFunc
+	enabled   func(Options) bool // nil: always
+	relay     bool
+	bootstrap bool
+}
+
+func route(pattern string, needs Permission, handler func(Options) http.HandlerFunc, summary string) Route {
+	return Route{Pattern: pattern, Permission: needs, Summary: summary, handler: handler}
+}
+
+// when makes the route answer 404 on a node whose options fail the test.
+func (r Route) when(enabled func(Options) bool) Route { r.enabled = enabled; return r }
+
+// relayed lets the parameter node send a change to another node, with its body and its caller. Every GET is
+// relayed without this mark.
+func (r Route) relayed() Route { r.relay = true; return r }
+
+// forBootstrap marks a route that operators need before the cluster is founded; see Access.FirstUser.
+func (r Route) forBootstrap() Route { r.bootstrap = true; return r }
+
+// Table returns all routes, including those that a node serves only with certain settings.
+func Table() []Route { return slices.Clone(table) }
+
+// table is the only place where a handler gets a path, so none is served without a permission.
+var table = []Route{
+	route("GET /{$}", public, index, "a list of routes; browsers get the console"),
+	route("GET /healthz", public, healthz, "200 while the process runs"),
+	route("GET /readyz", public, readyz, "200 when Kafka clients are served, else 503 and the reason"),
+	route("GET /admin/health", public, adminHealth, "the same as JSON"),
+	route("GET /metrics", public, nodeMetrics, "metrics of the node, for Prometheus"),
+	route("GET /metrics/kafka", scrape, kafkaMetrics, "topics, groups and lag, named as by kafka_exporter").
+		when(func(o Options) bool { return o.Kafka != nil }),
+
+	route("GET /admin/status", inspect, adminStatus, "`cluster status`").forBootstrap(),
+	route("GET /admin/tree", inspect, adminTree, "`tree`").when(func(o Options) bool { return o.Tree != nil }),
+	route("GET /admin/clients", describeCluster, listClients, "`client list`").
+		when(func(o Options) bool { return o.Clients != nil }),
+	route("GET /admin/log", alterCluster, recentLog, "the last 512 KiB of the log, with the audit lines").
+		when(func(o Options) bool { return o.Recent != nil }),
+
+	route("POST /admin/add-node", alterCluster, addNode, "`cluster add-node`").when(hasChanges),
+	route("POST /admin/remove-node", alterCluster, removeNode, "`cluster remove-node`").when(hasChanges),
+	route("POST /admin/rebalance", alterCluster, rebalance, "`cluster rebalance`").when(hasChanges),
+	route("POST /admin/raise-copies", alterCluster, raiseCopies, "`cluster raise-copies`").when(hasChanges),
+	route("POST /admin/found", alterCluster, found, "`cluster found`").when(hasChanges).forBootstrap(),
+
+	// Jobs that only read need Alter too: they cause requests to the bucket, and all results share one route.
+	route("POST /admin/backup", alterCluster, writeBackup, "`backup`, as a job").when(hasJobs),
+	route("GET /admin/backups", alterCluster, listBackups, "`backup list`, as a job").when(hasJobs),
+	route("POST /admin/backups/verify", alterCluster, verifyBackup, "`backup verify`, as a job").when(hasJobs),
+	route("GET /admin/orphans", alterCluster, listOrphans, "`backup orphans`, as a job").when(hasJobs),
+	route("POST /admin/orphans/remove", alterCluster, removeOrphans, "removes them, given the list's `digest`").
+		when(hasJobs),
+	route("POST /admin/restore", alterCluster, restore, "`restore`, as a job").when(hasJobs),
+	route("POST /admin/restore/topics", alterCluster, restore, "`restore --topic`, as a job").when(hasJobs),
+	route("GET /admin/jobs/{id}", alterCluster, describeJob, "progress and result of a job").when(hasJobs),
+
+	route("GET /admin/faults", inspect, listFaults, "`fault list`, with `admin.faults`").when(hasFaults),
+	route("POST /admin/faults", alterCluster, addFault, "`fault add`").when(hasFaults),
+	route("DELETE /admin/faults", alterCluster, clearFaults, "`fault clear`").when(hasFaults),
+	route("POST /admin/clock", alterCluster, jumpClock, "`fault clock`").
+		when(func(o Options) bool { return o.Clock != nil }),
+
+	route("GET /debug/pprof/", profile, fixed(pprof.Index), "Go's profiles, with `admin.pprof`").when(hasPprof),
+	route("GET /debug/pprof/cmdline", profile, fixed(pprof.Cmdline), "the command line").when(hasPprof),
+	route("GET /debug/pprof/profile", profile, fixed(pprof.Profile), "a CPU profile").when(hasPprof),
+	route("GET /debug/pprof/symbol", profile, fixed(pprof.Symbol), "names of functions").when(hasPprof),
+	route("GET /debug/pprof/trace", profile, fixed(pprof.Trace), "an execution trace").when(hasPprof),
+}
+
+func hasChanges(o Options) bool { return o.Change != nil }
+func hasJobs(o Options) bool    { return o.Job != nil }
+func hasFaults(o Options) bool  { return o.Faults != nil }
+func hasPprof(o Options) bool   { return o.Pprof }
+
+// fixed adapts a handler that needs no options.
+func fixed(handler http.HandlerFunc) func(Options) http.HandlerFunc {
+	return func(Options) http.HandlerFunc { return handler }
+}

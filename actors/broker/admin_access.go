@@ -1,0 +1,57 @@
+package broker
+
+import (
+	"errors"
+	"fmt"
+	"net"
+
+	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/certs"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/login"
+	"github.com/chronik-go/chronik/actors/metadata/image/users"
+)
+
+// prepareAdminAccess decides which credentials the HTTP listener accepts.
+func (a *Actor) prepareAdminAccess() error {
+	settings, report, access := &a.options.Config, a.report, &a.adminAccess
+	if settings.Bind.Metrics == config.Off {
+		return nil
+	}
+	*access = admin.Access{
+		Env: a.shared.Env, PublicMetrics: settings.Admin.PublicMetrics,
+		Starting: func() bool { return errors.Is(report.Ready(), errStarting) },
+	}
+	// Where ACLs do not deny by default, every certificate of the CA would be that of an administrator, also
+	// a scraper's. The operator has to ask for that.
+	if rules := settings.Admin.TLS.Names; rules != "" || settings.Access.ACLs && !settings.Access.OpenUnruled {
+		names, err := certs.ParseNames(rules)
+		if err != nil {
+			return fmt.Errorf("admin.tls.names: %w", err)
+		}
+		access.Certificate = names.Principal
+	}
+	if !settings.HasLogins() {
+		return nil
+	}
+	access.Logins = a.logins([]string{login.Plain, login.OAuthBearer})
+	access.RequireLogin = settings.Admin.RequireLogin
+	if a.storage.Dir.ClusterID() != "" || settings.Access.FirstUser == "" {
+		return nil
+	}
+	first, err := firstUser(&settings.Access)
+	access.FirstUser = login.New(login.Options{
+		Mechanisms: []string{login.Plain}, Queue: a.security.logins,
+		Find: func(user string, m users.Mechanism) (users.Credential, bool) {
+			return first.Credentials[m], user == first.Name
+		},
+	})
+	return err
+}
+
+// secureAdmin sets the options of the HTTP listener that concern access.
+func (a *Actor) secureAdmin(options *admin.Options) {
+	settings := &a.options.Config
+	options.Access, options.Warnings = a.adminAccess, settings.AdminWarnings()
+	options.BindHost, _, _ = net.SplitHostPort(settings.Bind.Metrics) // the configuration was validated
+}

@@ -1,0 +1,18 @@
+package config
+
+import "slices"
+
+// HasLogins reports whether the identity of a client matters: a listener authenticates its clients, or ACLs
+// are enforced. The console and the admin routes then take logins.
+func (c *Config) HasLogins() bool {
+	return c.Access.ACLs || slices.ContainsFunc(c.Listeners, func(one Listener) bool { return one.Closed() })
+}
+
+// AdminWarnings returns a sentence if logins are on and the HTTP listener still trusts local callers.
+func (c *Config) AdminWarnings() []string {
+	if !c.HasLogins() || c.Bind.Metrics == Off || c.Admin.RequireLogin || c.Admin.APIKey != "" {
+		return nil
+	}
+	return []string{"logins are on, but every program on this machine can use the admin routes without " +
+		"credentials, and so can the clients of a TCP proxy on it; set admin.require_login, or admin.api_key"}
+}
