@@ -3,16 +3,20 @@ package main
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/commands/nodeapi"
+	"github.com/chronik-go/chronik/commands/session"
 	"github.com/chronik-go/chronik/commands/show"
 )
 
 // clusterCommand talks to the HTTP listener of the node whose configuration it is given.
 type clusterCommand struct {
+	session.NodeFlags
+
 	Config *string `short:"c" name:"config" placeholder:"FILE" help:"Configuration of the node to ask, which can be any node of the cluster ($CHRONIK_CONFIG)."`
 
 	Status     statusCommand     `cmd:"" help:"Print nodes, links and partitions; the exit status is 1 if something is wrong."`
@@ -91,26 +95,39 @@ func (line *commandLine) asking(command string) asking {
 	}[command]
 }
 
+// nodeFlags returns the flags of a command that asks a node, and the value of its --config.
+func (line *commandLine) nodeFlags(command string) (*session.NodeFlags, *string) {
+	switch group, _, _ := strings.Cut(command, " "); group {
+	case "tree":
+		return &line.Tree.NodeFlags, line.Tree.Config
+	case "fault":
+		return &line.Fault.NodeFlags, line.Fault.Config
+	}
+	return &line.Cluster.NodeFlags, line.Cluster.Config
+}
+
 // ask runs a command that asks a node and returns the exit status.
-func ask(p process, line *commandLine, command asking) int {
-	settings, _, err := line.settings(p.environ, true)
+func ask(p process, line *commandLine, command string) int {
+	ctx, cancel := untilSignal(p)
+	defer cancel()
+	world := session.World{Context: ctx, Environ: p.environ, Stdin: p.stdin, Stdout: p.stdout, Stderr: p.stderr}
+	flags, file := line.nodeFlags(command)
+	node, err := flags.Connect(world, file, func() (config.Config, error) {
+		settings, _, err := line.settings(p.environ, true)
+		return settings, err
+	})
 	if err != nil {
 		printSettingsError(p.stderr, err)
 		return exitUsage
 	}
-	node, err := nodeapi.New(settings)
-	if err != nil {
-		complain(p, err)
+	out := show.NewPrinter(p.stdout, false, config.Variable(p.environ, "NO_COLOR") == "")
+	if err = line.asking(command)(ctx, node, out); err == nil {
+		return exitOK
+	}
+	if complain(p, err); session.IsMisuse(err) {
 		return exitUsage
 	}
-	ctx, cancel := untilSignal(p)
-	defer cancel()
-	out := show.NewPrinter(p.stdout, false, config.Variable(p.environ, "NO_COLOR") == "")
-	if err := command(ctx, node, out); err != nil {
-		complain(p, err)
-		return exitFailed
-	}
-	return exitOK
+	return exitFailed
 }
 
 func (s *statusCommand) run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
@@ -118,7 +135,7 @@ func (s *statusCommand) run(ctx context.Context, node *nodeapi.Client, out *show
 	if s.Wait > 0 {
 		waiting, cancel := context.WithTimeout(ctx, s.Wait)
 		defer cancel()
-		for (err != nil || !status.Healthy()) && pause(waiting, statusEvery) {
+		for (err != nil || !status.Healthy()) && !nodeapi.IsDenied(err) && pause(waiting, statusEvery) {
 			status, err = node.Status(ctx)
 		}
 	}
@@ -224,6 +241,8 @@ func awaitMoves(
 	for {
 		status, err := node.Status(ctx)
 		switch {
+		case nodeapi.IsDenied(err):
+			return fmt.Errorf("the moves go on, but cannot be watched: %w", err)
 		case err != nil: // the node may be restarting; the rebalancing goes on
 		case status.Reassigning == 0:
 			say(out, "%s", done)

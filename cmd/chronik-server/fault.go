@@ -8,11 +8,14 @@ import (
 
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/commands/nodeapi"
+	"github.com/chronik-go/chronik/commands/session"
 	"github.com/chronik-go/chronik/commands/show"
 )
 
 // faultCommand makes actors of a running node fail, if its configuration allows that (admin.faults).
 type faultCommand struct {
+	session.NodeFlags
+
 	Config *string `short:"c" name:"config" placeholder:"FILE" help:"Configuration of the node to ask ($CHRONIK_CONFIG)."`
 
 	Add   addFaultCommand    `cmd:"" help:"Arm a fault."`

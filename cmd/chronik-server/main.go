@@ -133,7 +133,7 @@ func run(p process) int {
 	if parsed.Command() == "recover" {
 		return recoverNode(p, &line)
 	}
-	if command := line.asking(parsed.Command()); command != nil {
+	if command := parsed.Command(); line.asking(command) != nil {
 		return ask(p, &line, command)
 	}
 	return start(p, &line)

@@ -8,11 +8,14 @@ import (
 
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/commands/nodeapi"
+	"github.com/chronik-go/chronik/commands/session"
 	"github.com/chronik-go/chronik/commands/show"
 )
 
 // treeCommand draws the live supervision tree of the node whose configuration it is given.
 type treeCommand struct {
+	session.NodeFlags
+
 	Config *string       `short:"c" name:"config" placeholder:"FILE" help:"Configuration of the node to ask ($CHRONIK_CONFIG)."`
 	Watch  bool          `name:"watch" short:"w" help:"Redraw the tree until interrupted."`
 	Every  time.Duration `name:"every" placeholder:"TIME" default:"2s" help:"Time between two redraws (default 2s)."`
@@ -30,7 +33,7 @@ func (t *treeCommand) run(ctx context.Context, node *nodeapi.Client, out *show.P
 	for {
 		tree, err := node.Tree(ctx)
 		switch {
-		case err != nil && !t.Watch:
+		case err != nil && !t.Watch, nodeapi.IsDenied(err):
 			return err
 		case err != nil: // it may be restarted meanwhile
 			fmt.Fprint(out, clearScreen, show.Lines(err.Error()), "\n")

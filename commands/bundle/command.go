@@ -79,7 +79,14 @@ func (b *Bundle) nodes(s *session.Session) (nodes members, hidden secrets, err e
 	}
 	if settings != nil {
 		hidden.add(settings)
-		nodes.configured(s.Context, settings, source)
+		nodes.configured(s, settings, source)
+	}
+	if s.HasAdminURL() {
+		client, err := s.Node()
+		if err != nil {
+			return nil, hidden, err
+		}
+		nodes.addWithPeers(s.Context, member{client: client})
 	}
 	for _, path := range b.Also {
 		settings, source, err := session.ReadSettings(config.FilePath(path, s.Environ), s.Environ)
@@ -87,7 +94,7 @@ func (b *Bundle) nodes(s *session.Session) (nodes members, hidden secrets, err e
 			return nil, hidden, err
 		}
 		hidden.add(settings)
-		nodes.configured(s.Context, settings, source)
+		nodes.configured(s, settings, source)
 	}
 	return nodes, hidden, nil
 }

@@ -7,13 +7,14 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/commands/nodeapi"
+	"github.com/chronik-go/chronik/commands/session"
 )
 
 // member is a node to collect from.
 type member struct {
 	id     int32
 	folder string          // in the archive; no two have the same
-	source *config.Source  // of its configuration; nil: another node passes on what is asked
+	source *config.Source  // of its configuration; nil: that was not given
 	client *nodeapi.Client // nil: it has no HTTP listener, or none that can be reached
 	err    error           // why
 }
@@ -22,10 +23,16 @@ type member struct {
 type members []member
 
 // configured adds a node whose configuration was given.
-func (m *members) configured(ctx context.Context, settings *config.Config, source *config.Source) {
+func (m *members) configured(s *session.Session, settings *config.Config, source *config.Source) {
 	one := member{id: settings.NodeID, source: source}
+	one.client, one.err = s.NodeOf(settings)
+	m.addWithPeers(s.Context, one)
+}
+
+// addWithPeers adds a node, and the nodes to which it relays requests.
+func (m *members) addWithPeers(ctx context.Context, one member) {
 	var others []*nodeapi.Client
-	if one.client, one.err = nodeapi.New(*settings); one.err == nil {
+	if one.client != nil {
 		// One that does not answer is asked for each part all the same: some may be there.
 		others, _, _ = one.client.Everyone(ctx)
 	}

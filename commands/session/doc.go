@@ -11,6 +11,7 @@
 //
 //	[profile.production]
 //	server = ["a.example:9094", "b.example:9094"]
+//	admin_url = "https://a.example:10001"
 //	user = "ann"
 //	password_file = "ann.txt"       # beside this file; without one the command asks
 //	ca = "ca.pem"                   # implies tls = true

@@ -9,6 +9,7 @@ import (
 type Flags struct {
 	Config       *string  `short:"c" name:"config" group:"where" placeholder:"FILE" help:"Ask the node that has this configuration ($CHRONIK_CONFIG)."`
 	Server       []string `short:"s" name:"server" group:"where" placeholder:"HOST:PORT" help:"Ask this cluster; any of its nodes will do ($CHRONIK_SERVER, default 127.0.0.1:9092)."`
+	AdminURL     *string  `name:"admin-url" group:"where" placeholder:"URL" help:"Address of a node's HTTP listener, for the commands that use it, such as https://node-1.example:10001."`
 	Profile      *string  `name:"profile" group:"where" placeholder:"NAME" help:"Take all of this from ~/.config/chronik/profiles.toml ($CHRONIK_PROFILE)."`
 	User         *string  `short:"u" name:"user" group:"where" placeholder:"NAME" help:"Log in as this user ($CHRONIK_USER); the password comes from $CHRONIK_PASSWORD, --password-file or a question."`
 	PasswordFile *string  `name:"password-file" group:"where" placeholder:"FILE" help:"File with the password in its first line."`

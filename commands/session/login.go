@@ -13,21 +13,28 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 )
 
+// mechanism reports whether the session logs in, and returns the mechanism if one was chosen.
+func (s *Session) mechanism() (wanted string, logsIn bool, err error) {
+	t := s.target
+	wanted = strings.ToUpper(strings.TrimSpace(t.Mechanism))
+	logsIn = t.User != "" || wanted == config.OAuthBearer
+	switch {
+	case !logsIn && t.Mechanism != "":
+		return "", false, Misuse("--mechanism is a way to log in, and nobody does: name the --user")
+	case !logsIn && s.flags.PasswordFile != nil:
+		return "", false, Misuse("--password-file is for a login, and nobody logs in: name the --user")
+	case wanted != "" && !slices.Contains(mechanisms, wanted):
+		return "", false, Misuse("--mechanism: %q is none of %s", t.Mechanism, strings.Join(mechanisms, ", "))
+	}
+	return wanted, logsIn, nil
+}
+
 // logins returns the ways to log in, to be tried one after the other.
 func (s *Session) logins() ([]sasl.Mechanism, error) {
 	t := s.target
-	if t.User == "" && !strings.EqualFold(t.Mechanism, config.OAuthBearer) {
-		if t.Mechanism != "" {
-			return nil, Misuse("--mechanism is a way to log in, and nobody does: name the --user")
-		}
-		if s.flags.PasswordFile != nil {
-			return nil, Misuse("--password-file is for a login, and nobody logs in: name the --user")
-		}
-		return nil, nil
-	}
-	wanted := strings.ToUpper(strings.TrimSpace(t.Mechanism))
-	if wanted != "" && !slices.Contains(mechanisms, wanted) {
-		return nil, Misuse("--mechanism: %q is none of %s", t.Mechanism, strings.Join(mechanisms, ", "))
+	wanted, logsIn, err := s.mechanism()
+	if !logsIn {
+		return nil, err
 	}
 	if err := s.findPassword(); err != nil {
 		return nil, err

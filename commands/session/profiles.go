@@ -21,6 +21,7 @@ import (
 // Profile is how one cluster is reached.
 type Profile struct {
 	Server       servers `toml:"server"`
+	AdminURL     string  `toml:"admin_url"`
 	User         string  `toml:"user"`
 	Password     string  `toml:"password"`
 	PasswordFile string  `toml:"password_file"`
@@ -92,7 +93,7 @@ func tomlProblem(path string, err error) string {
 		one := unknown.Errors[0]
 		line, _ := one.Position()
 		return fmt.Sprintf("%s:%d: %s is not known; a profile has server, user, password, password_file, "+
-			"mechanism, tls, ca, cert and key", path, line, strings.Join(one.Key(), "."))
+			"mechanism, tls, ca, cert, key and admin_url", path, line, strings.Join(one.Key(), "."))
 	}
 	if wrong, ok := errors.AsType[*toml.DecodeError](err); ok {
 		line, _ := wrong.Position()

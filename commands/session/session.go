@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -52,6 +53,8 @@ type Session struct {
 	ways   []sasl.Mechanism // to log in that are left to try; nil until the first client
 	admin  *kadm.Client
 	open   []*kgo.Client
+
+	prompting sync.Mutex // the clients of several nodes may need the password at the same time
 }
 
 // New prepares a session; it connects when a client is asked for.
@@ -136,21 +139,6 @@ func (s *Session) connect(options []kgo.Opt) (*kgo.Client, error) {
 		return nil, err
 	}
 	return client, nil
-}
-
-// Node returns a client for the HTTP listener of the node whose configuration was given.
-func (s *Session) Node() (*nodeapi.Client, error) {
-	if s.Ask != nil {
-		return s.Ask()
-	}
-	target, err := s.where()
-	if err != nil {
-		return nil, err
-	}
-	if target.settings == nil {
-		return nil, Misuse("this asks the HTTP listener of a node: give the configuration of the node with -c FILE")
-	}
-	return nodeapi.New(*target.settings)
 }
 
 // Settings returns the configuration of the node that the command was told to ask, and what it was read from;

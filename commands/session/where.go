@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"net"
 	"strings"
 
@@ -54,6 +55,8 @@ func findPlace(flags *Flags, environ []string) (*target, error) {
 		return ofProfile(*flags.Profile, environ)
 	case flags.Config != nil:
 		return ofNode(config.FilePath(*flags.Config, environ), environ)
+	case flags.AdminURL != nil: // like --server, it does not get the password of a profile that is not named
+		return &target{Profile: Profile{Server: strings.Split(cmp.Or(server, defaultServer), ",")}}, nil
 	case server != "":
 		return &target{Profile: Profile{Server: strings.Split(server, ",")}}, nil
 	case profile != "":
@@ -120,7 +123,7 @@ func (t *target) override(flags *Flags, environ []string) {
 	t.User = user
 	for given, place := range map[*string]*string{
 		flags.Mechanism: &t.Mechanism, flags.PasswordFile: &t.PasswordFile,
-		flags.CA: &t.CA, flags.Cert: &t.Cert, flags.Key: &t.Key,
+		flags.CA: &t.CA, flags.Cert: &t.Cert, flags.Key: &t.Key, flags.AdminURL: &t.AdminURL,
 	} {
 		if given != nil {
 			*place = *given
