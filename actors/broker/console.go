@@ -27,6 +27,7 @@ func (a *Actor) pagesOf(c *kit.Context, routes http.Handler) http.Handler {
 		NodeID: settings.NodeID, Open: !settings.HasLogins(), TLS: a.security.http != nil,
 		Actor: c.Self().Child(nameConsole), Here: routes, Env: a.shared.Env, Log: a.options.Log,
 		Logins: a.logins([]string{login.Plain}), Tests: a.options.Faults != nil,
+		OAuth: a.security.oauth, URL: settings.Admin.ConsoleURL,
 	}
 	if a.cluster != nil {
 		host.Links = a.cluster.peers

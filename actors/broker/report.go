@@ -36,6 +36,8 @@ type report struct {
 
 	bucketElsewhere atomic.Pointer[time.Time] // when a node with a bucket last asked this one, which has none
 
+	issuerProblems atomic.Pointer[func() []string] // nil without a token issuer
+
 	elections elections
 }
 
@@ -92,6 +94,7 @@ func (r *report) Status() admin.Status {
 	if problem := r.bucket.Load(); problem != nil {
 		status.BucketProblem = (*problem).Error()
 	}
+	status.AccessProblems = append(status.AccessProblems, r.tokenIssuerProblems()...)
 	if state.connections != nil {
 		status.Connections = state.connections()
 		traffic := state.traffic()

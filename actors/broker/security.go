@@ -3,7 +3,6 @@ package broker
 import (
 	"crypto/tls"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -24,7 +23,7 @@ import (
 type security struct {
 	keepers []*certs.Monitor
 	metrics *certs.Metrics
-	oauth   *login.OAuth      // nil without OAUTHBEARER
+	oauth   *login.OAuth      // nil without a token issuer
 	logins  *login.Queue      // where the logins of all listeners wait for processor time
 	http    *tls.Config       // of the HTTP listener; nil: plain HTTP
 	sockets *listener.Sockets // of clients, which all listeners count together
@@ -39,18 +38,8 @@ func newSecurity(registry prometheus.Registerer) *security {
 // secure makes the doors ready for clients. Its errors are sentences for people.
 func (a *Actor) secure() error {
 	settings := &a.options.Config
-	needsOAuth := func(one *door) bool { return slices.Contains(one.settings.SASL, config.OAuthBearer) }
-	if slices.ContainsFunc(a.doors, needsOAuth) {
-		o := &settings.OAuth
-		oauth, err := login.OpenOAuth(login.OAuthOptions{
-			Keys: o.JWKS, CA: o.CA, Issuer: o.Issuer, Audience: listOf(o.Audience), Scope: listOf(o.Scope),
-			ClockSkew: o.ClockSkew, SubjectClaim: o.SubjectClaim, ScopeClaim: o.ScopeClaim, Refresh: o.Refresh,
-			Log: a.options.Log,
-		})
-		if err != nil {
-			return fmt.Errorf("[oauth]: %w", err)
-		}
-		a.security.oauth = oauth
+	if err := a.openOAuth(); err != nil {
+		return err
 	}
 	if t := &settings.Admin.TLS; t.Cert != "" && settings.Bind.Metrics != config.Off {
 		keeper, err := a.keep(tlsfiles.Admin(settings))

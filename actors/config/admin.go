@@ -2,9 +2,12 @@ package config
 
 import "slices"
 
-// HasLogins reports whether the identity of a client matters: a listener authenticates its clients, or ACLs
-// are enforced. The console and the admin routes then take logins.
+// HasLogins reports whether the identity of a client matters: a listener authenticates its clients, the
+// console has single sign-on, or ACLs are enforced. The console and the admin routes then take logins.
 func (c *Config) HasLogins() bool {
+	if slices.ContainsFunc(c.TokenIssuers(), func(one OAuth) bool { return one.ClientID != "" }) {
+		return true
+	}
 	return c.Access.ACLs || slices.ContainsFunc(c.Listeners, func(one Listener) bool { return one.Closed() })
 }
 

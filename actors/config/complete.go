@@ -36,6 +36,8 @@ func (c *Config) Complete() (notes []string, err error) {
 	c.completePeers(&found)
 	c.completeReplication()
 	notes = append(notes, c.completeListeners(&found)...)
+	notes = append(notes, c.completeIssuers(&found)...)
+	c.Admin.completeConsoleURL(&found)
 	c.completeBind(&found)
 	notes = append(notes, c.completeAdvertise(&found)...)
 	c.completeRaft(&found)

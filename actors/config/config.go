@@ -29,6 +29,7 @@ type Config struct {
 	Transactions Transactions `toml:"transactions"`
 	Access       Access       `toml:"access"`
 	OAuth        OAuth        `toml:"oauth"`
+	Issuers      []OAuth      `toml:"issuers"`
 	Audit        Audit        `toml:"audit"`
 	Limits       Limits       `toml:"limits"`
 	Storage      Storage      `toml:"storage"`
@@ -218,19 +219,6 @@ type Memory struct {
 	GCPercent int32 `toml:"gc_percent" default:"100" help:"how much the heap may grow between two collections, in percent of its live data, which counts as at least 64 MiB; 20 while live data grows slowly"`
 }
 
-// OAuth says whose tokens count at listeners with OAUTHBEARER.
-type OAuth struct {
-	JWKS         string        `toml:"jwks" help:"file or URL with the keys that sign tokens; needed for OAUTHBEARER, like issuer and audience (sasl.oauthbearer.jwks.endpoint.url)"`
-	CA           string        `toml:"ca" is:"path" help:"PEM file with the authority of that URL, if this machine does not know it"`
-	Issuer       string        `toml:"issuer" help:"who has to have issued a token (sasl.oauthbearer.expected.issuer)"`
-	Audience     string        `toml:"audience" help:"for whom; one of several, separated by commas, is enough (sasl.oauthbearer.expected.audience)"`
-	Scope        string        `toml:"scope" help:"what a token has to allow, separated by commas"`
-	ClockSkew    time.Duration `toml:"clock_skew" default:"30s" help:"by how much the clock of the issuer may differ (sasl.oauthbearer.clock.skew.seconds)"`
-	SubjectClaim string        `toml:"subject_claim" default:"sub" help:"claim with the name of the user (sasl.oauthbearer.sub.claim.name)"`
-	ScopeClaim   string        `toml:"scope_claim" default:"scope" help:"claim with the scopes (sasl.oauthbearer.scope.claim.name)"`
-	Refresh      time.Duration `toml:"refresh" default:"1h" help:"how often the keys are fetched again (sasl.oauthbearer.jwks.endpoint.refresh.ms)"`
-}
-
 // Audit is about the record of who did what. The log has it in any case.
 type Audit struct {
 	Topic bool `toml:"topic" default:"false" help:"also write who did what into the topic __chronik_audit"`
@@ -251,6 +239,8 @@ type Admin struct {
 
 	RequireLogin  bool `toml:"require_login" default:"false" help:"while logins or ACLs are on, callers on this machine need credentials for the admin routes, too, and so do the status, the tree, profiles and the metrics of topics and groups"`
 	PublicMetrics bool `toml:"public_metrics" default:"false" help:"serve the metrics of topics and groups without credentials in spite of admin.require_login"`
+
+	ConsoleURL string `toml:"console_url" help:"address at which browsers reach the console behind a proxy, such as https://chronik.example; single sign-on returns there"`
 }
 
 // AdminTLS encrypts the HTTP listener. The zero value is plain HTTP.

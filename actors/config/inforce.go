@@ -31,7 +31,7 @@ func InForce(source Source) (values []Value, notes []string, err error) {
 	for _, s := range settings {
 		values = append(values, Value{s.Key, s.text(whole.FieldByIndex(s.path)), source.origins[s.Key]})
 	}
-	for _, name := range []string{peersKey, listenersKey} {
+	for _, name := range []string{peersKey, listenersKey, issuersKey} {
 		entries, _ := fieldOf(whole, name)
 		for i := range entries.Len() {
 			values = append(values, Value{name, inline(entries.Index(i)), source.origins[entryKey(name, i)]})
@@ -103,6 +103,8 @@ func inline(entry reflect.Value) string {
 				texts[j] = fmt.Sprintf("%q", redact.URL(field.Index(j).String()))
 			}
 			parts = append(parts, key+" = ["+strings.Join(texts, ", ")+"]")
+		case field.Type() == durationType:
+			parts = append(parts, fmt.Sprintf("%s = %q", key, durationText(time.Duration(field.Int()))))
 		default:
 			parts = append(parts, fmt.Sprintf("%s = %v", key, field.Interface()))
 		}

@@ -129,7 +129,7 @@ func (c *Config) completeListeners(found *problems) (notes []string) {
 		}
 		addresses[l.Bind] = l.Name
 		l.completeTLS(inEntry)
-		notes = append(notes, l.completeLogins(&c.OAuth, inEntry)...)
+		notes = append(notes, l.completeLogins(c.acceptsAccessTokens(), inEntry)...)
 	}
 	return notes
 }
@@ -199,7 +199,7 @@ func checkTLS(cert, ca, clients string, wrong func(key, reason string)) {
 	}
 }
 
-func (l *Listener) completeLogins(oauth *OAuth, wrong func(key, reason string)) (notes []string) {
+func (l *Listener) completeLogins(hasIssuer bool, wrong func(key, reason string)) (notes []string) {
 	given := l.SASL
 	l.SASL = nil
 	for _, mechanism := range given {
@@ -210,8 +210,8 @@ func (l *Listener) completeLogins(oauth *OAuth, wrong func(key, reason string)) 
 			l.SASL = append(l.SASL, mechanism)
 		}
 	}
-	if slices.Contains(l.SASL, OAuthBearer) && (oauth.JWKS == "" || oauth.Issuer == "" || oauth.Audience == "") {
-		wrong("sasl", "OAUTHBEARER needs to know whose tokens count: set jwks, issuer and audience in [oauth]")
+	if slices.Contains(l.SASL, OAuthBearer) && !hasIssuer {
+		wrong("sasl", "OAUTHBEARER needs to know whose tokens count: set issuer and audience in [oauth]")
 	}
 	for _, secret := range []string{Plain, OAuthBearer} {
 		if !l.Encrypted() && slices.Contains(l.SASL, secret) {

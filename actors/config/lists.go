@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/pelletier/go-toml/v2/unstable"
@@ -12,6 +13,7 @@ import (
 var lists = map[string]any{
 	peersKey:     Peer{ID: noID},
 	listenersKey: Listener{},
+	issuersKey:   Default().OAuth,
 }
 
 // listOf splits a key into the list that it belongs to and the key within an entry; "" if it belongs to none.
@@ -99,10 +101,22 @@ func (f *tomlFile) entryValue(entry reflect.Value, node *unstable.Node, name, re
 			f.problems.add(f.origin(node), key, "takes a "+kind)
 			return
 		}
-		if err := setField(field, kind, clean(string(value.Data))); err != nil {
+		var err error
+		if isSecretKey(entry.Type(), rest) {
+			err = setSecret(field, trim(string(value.Data)))
+		} else {
+			err = setField(field, kind, clean(string(value.Data)))
+		}
+		if err != nil {
 			f.problems.add(f.origin(node), key, err.Error())
 		}
 	}
+}
+
+// isSecretKey reports whether a key of a list's entry holds a secret.
+func isSecretKey(entry reflect.Type, key string) bool {
+	isIt := func(s Setting) bool { return s.Key == key && s.isSecret }
+	return slices.ContainsFunc(describe(entry, nil, ""), isIt)
 }
 
 // texts sets a list of texts. One text with commas means the same.

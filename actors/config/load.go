@@ -199,6 +199,7 @@ func (c *Config) expandPaths(home string, found *problems) {
 		}
 		*field = path
 	}
+	c.expandIssuerPaths(home, found)
 	for i := range c.Listeners {
 		t := &c.Listeners[i].TLS
 		for key, field := range map[string]*string{"cert": &t.Cert, "key": &t.Key, "ca": &t.CA} {

@@ -48,7 +48,6 @@ func (c *Config) validate(found *problems) {
 	v.groups(c)
 	v.transactions(c)
 	v.access(&c.Access)
-	v.oauth(&c.OAuth)
 	v.collector("client_metrics.endpoint", c.ClientMetrics.Endpoint)
 	v.adminTLS(&c.Admin.TLS)
 	v.limits(c)
@@ -168,11 +167,6 @@ func (v validator) access(a *Access) {
 		a.Reauthenticate = Unlimited
 	}
 	v.duration("access.reauthenticate", a.Reauthenticate, time.Second, true)
-}
-
-func (v validator) oauth(o *OAuth) {
-	v.duration("oauth.clock_skew", o.ClockSkew, 0, false)
-	v.duration("oauth.refresh", o.Refresh, time.Second, false)
 }
 
 // collector accepts a URL for HTTP. A wrong one may have a password, so the reason does not quote it.

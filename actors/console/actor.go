@@ -77,7 +77,7 @@ func (a *Actor) enter(c *kit.Context, who Person, socket net.Conn) {
 	a.spawned++
 	number := strconv.FormatUint(a.spawned, 10)
 	log := c.Log().With().Str("conn", number).Str("peer", who.Address).Logger()
-	door := &conn.Door{Name: image.Inside, Principal: who.Principal}
+	door := &conn.Door{Name: image.Inside, Principal: who.Principal, Groups: who.Groups}
 	c.Spawn("conn-"+number, conn.Spec(a.options.Shared, socket, door, &log))
 }
 

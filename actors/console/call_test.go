@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"reflect"
 	"testing"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
 // FuzzCall: bytes of another node never break this one, and what is understood means the same when it is sent on.
@@ -15,6 +17,8 @@ func FuzzCall(f *testing.F) {
 	for _, seed := range [][]byte{one.encode(), over.encode(), one.encode()[:12], {callVersion + 1}, nil} {
 		f.Add(seed)
 	}
+	one.who.Groups = acl.NewGroups("payments", "interns")
+	f.Add(one.encode())
 	f.Fuzz(func(t *testing.T, sent []byte) {
 		got, err := parseCall(sent)
 		if err != nil {

@@ -3,11 +3,13 @@ package console
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"net"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -49,7 +51,25 @@ func (h *Host) Dial(_ context.Context, who Person, address string) (net.Conn, er
 	}
 	one := &relay{socket: theirs, node: node, link: h.Links.Link(node), who: who, number: kit.Random.Uint64()}
 	go one.run()
-	return ours, nil
+	return relayedConn{Conn: ours, relay: one}, nil
+}
+
+// errNodeTooOld says that a node cannot act for a person with groups.
+var errNodeTooOld = errors.New("must be upgraded before it can serve people with groups from single sign-on")
+
+// relayedConn is the client's end of a relay. It reports errNodeTooOld in place of a bare end of file, so
+// that the page names the cause.
+type relayedConn struct {
+	net.Conn
+	relay *relay
+}
+
+func (c relayedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if refusal := c.relay.refusal.Load(); err != nil && refusal != nil {
+		return n, *refusal
+	}
+	return n, err
 }
 
 // relay passes the requests of one connection on to another node.
@@ -59,6 +79,8 @@ type relay struct {
 	link   kit.Address
 	who    Person
 	number uint64
+
+	refusal atomic.Pointer[error] // is set before socket is closed, if the node is too old
 }
 
 // run ends when the client closes the connection, or when a request gets no answer: the client connects
@@ -77,6 +99,9 @@ func (r *relay) run() {
 		}
 		asked := call{kind: kafkaCall, number: r.number, who: r.who, body: frame}
 		answer, err := ask(context.Background(), r.link, r.node, &asked)
+		if errors.Is(err, errNodeTooOld) {
+			r.refusal.Store(&err)
+		}
 		if err != nil || writeFrame(r.socket, answer) != nil {
 			return
 		}
@@ -96,6 +121,9 @@ func ask(ctx context.Context, to kit.Address, node int32, asked *call) ([]byte, 
 	})
 	select {
 	case m := <-returned:
+		if isVersionRefusal(m.Err) {
+			return nil, fmt.Errorf("node %d %w", node, errNodeTooOld)
+		}
 		return m.Body, m.Err
 	case <-ctx.Done():
 		return nil, ctx.Err()

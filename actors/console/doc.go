@@ -36,12 +36,14 @@
 // # Who somebody is
 //
 // LogIn checks a password as SASL/PLAIN does, in the same queue, and keeps none. A login holds while the user
-// has the same password: Entry.Seal changes with it, also on other nodes. Without logins on any listener and
-// without ACLs there is nothing to log in to: Host.Open is true, and pages are for this machine only.
+// has the same password: Entry.Seal changes with it, also on other nodes. SignOn completes a single sign-on,
+// which holds until the ID token expires. Without logins on any listener, single sign-on and ACLs there is
+// nothing to log in to: Host.Open is true, and pages are for this machine only.
 //
 // # Over the link
 //
 //	call    version 1 | kind | number of the connection, 8 bytes | principal | address | body
+//	        version 2 has the person's groups before the body: a text for each, then an empty text
 //	kind    1  a request of Kafka without its length; the answer is the response without its length
 //	        2  the connection has ended (a notice)
 //	        3  a step of a search: search.Query and search.Found as JSON

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -15,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
@@ -30,6 +32,8 @@ type Host struct {
 	Links  Links        // to the other nodes; nil: there are none
 	Here   http.Handler // the routes of this node's HTTP listener, which passes on what is for others
 	Logins *login.Book  // checks passwords by PLAIN
+	OAuth  *login.OAuth // has the providers for single sign-on; nil without a token issuer
+	URL    string       // the origin at which browsers reach the pages behind a proxy, or empty
 	Env    *request.Env
 	Log    zerolog.Logger
 }
@@ -56,6 +60,10 @@ type Entry struct {
 	Principal string
 	Until     time.Time // zero: as long as the seal holds
 	Seal      Seal
+
+	SSO       bool       // A provider has authenticated the person, so the seal does not count.
+	Groups    acl.Groups // from the provider's token
+	LogoutURL string     // ends the session at the provider; empty if there is no such address
 }
 
 // Seal stands for the password of a user. It changes with it and does not tell it.
@@ -71,11 +79,11 @@ func (h *Host) LogIn(ctx context.Context, user, password, from string) (Entry, e
 	if at, err := netip.ParseAddrPort(from); err == nil {
 		exchange.From = at.Addr()
 	}
-	client := request.Client{ID: clientID, Host: hostOf(from), Listener: image.Inside, Principal: "User:" + user}
+	client := auditClient("User:"+user, from)
 	seal := h.Seal(client.Principal) // before the check: a password that is changed meanwhile opens nothing
 	_, who, err := exchange.Step(ctx, []byte("\x00"+user+"\x00"+password))
 	if err != nil {
-		h.Env.Record(client, audit.LoginFailed, login.Plain, protocol.SaslAuthenticationFailed)
+		h.Env.RecordFailedLogin(client, login.Plain, causeOf(err))
 		return Entry{}, err
 	}
 	h.Env.Record(client, audit.LoggedIn, login.Plain, protocol.None)
@@ -105,6 +113,22 @@ func (h *Host) Routes(who Person, node int32) http.RoundTripper {
 
 // HasUsers tells whether anybody has a password.
 func (h *Host) HasUsers() bool { return h.Env.Image().Users().Len() > 0 }
+
+// HTTPS reports whether browsers reach the pages over TLS, of the node or of a proxy.
+func (h *Host) HTTPS() bool { return h.TLS || strings.HasPrefix(h.URL, "https:") }
+
+// auditClient describes a browser to the audit log.
+func auditClient(principal, address string) request.Client {
+	return request.Client{ID: clientID, Host: hostOf(address), Listener: image.Inside, Principal: principal}
+}
+
+// causeOf returns the reason for a failed login that the audit log gets, and the person does not.
+func causeOf(err error) string {
+	if refusal, ok := errors.AsType[*login.Error](err); ok {
+		return refusal.Cause
+	}
+	return err.Error()
+}
 
 func hostOf(address string) string {
 	if at, err := netip.ParseAddrPort(address); err == nil {

@@ -1,6 +1,7 @@
 package login
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -25,42 +26,26 @@ func (bearerSteps) step(ctx context.Context, x *Exchange, message []byte) ([]byt
 	if err != nil {
 		return nil, nil, err
 	}
-	until, err := x.checkToken(ctx, token)
+	owner, err := x.checkToken(ctx, token)
 	if err != nil {
 		return nil, nil, err
 	}
-	if actsFor != "" && actsFor != x.user {
+	if actsFor != "" && actsFor != owner.user && actsFor != owner.subject {
 		return nil, nil, actsForOther(x.user, actsFor)
 	}
-	return []byte{}, &Identity{Principal: principal(x.user), Until: until}, nil
+	return []byte{}, owner.identity(), nil
 }
 
-// checkToken returns until when a token is good. If its key is unknown it waits for the issuer's newest ones.
-func (x *Exchange) checkToken(ctx context.Context, token string) (time.Time, error) {
-	oauth := x.book.options.OAuth
-	until, err := x.checkInTurn(ctx, token)
-	if !errors.Is(err, errUnknownKey) {
-		return until, err
-	}
-	if err := oauth.keys.await(ctx); err != nil {
-		return until, busy("the key of a token is unknown, and there are no newer ones: " + err.Error())
-	}
-	until, err = x.checkInTurn(ctx, token)
-	if errors.Is(err, errUnknownKey) {
-		return until, invalid("a token whose key the issuer does not have")
-	}
-	return until, err
-}
-
-func (x *Exchange) checkInTurn(ctx context.Context, token string) (until time.Time, err error) {
-	oauth := x.book.options.OAuth
-	late := x.inTurn(ctx, func(func()) {
-		x.user, until, err = oauth.check(token, oauth.keys.newest(), time.Now())
+// checkToken returns the owner of a valid token. If its key is unknown it waits for the issuer's newest keys.
+func (x *Exchange) checkToken(ctx context.Context, token string) (owner tokenOwner, err error) {
+	err = retryWithNewKeys(ctx, func() (err error) {
+		late := x.inTurn(ctx, func(func()) {
+			owner, err = x.book.options.OAuth.check(token, time.Now())
+			x.user = owner.user
+		})
+		return cmp.Or(late, err)
 	})
-	if late != nil {
-		return until, late
-	}
-	return until, err
+	return owner, err
 }
 
 // refusal returns what the client is told, in the form that Kafka gives it, and what the log is.

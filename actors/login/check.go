@@ -2,12 +2,16 @@ package login
 
 import "context"
 
-// CheckKeys returns why OpenOAuth could not use the place of the keys. It asks nobody on the network, since a
-// node starts while the issuer is down.
+// CheckKeys returns why OpenOAuth could not use the place of an issuer's keys, which is empty for discovery.
+// It asks nobody on the network, since a node starts while the provider is down.
 func CheckKeys(place, ca string) error {
-	read, remote, err := sourceOf(place, ca)
-	if err != nil || remote {
-		return err
+	read, remote, err := sourceOf(place, nil)
+	switch {
+	case err != nil:
+	case remote || place == "":
+		_, err = newClient(ca)
+	default:
+		_, err = read(context.Background())
 	}
-	return newKeyring(read, OAuthOptions{}).renew(context.Background())
+	return err
 }

@@ -1,6 +1,7 @@
 package login
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,9 +12,6 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 )
-
-// errUnknownKey is returned by check for a token that is in order, but whose key is not there.
-var errUnknownKey = errors.New("the key of the token is unknown")
 
 // badToken says why a token is refused.
 type badToken struct {
@@ -28,55 +26,81 @@ func invalid(format string, details ...any) error {
 	return &badToken{status: "invalid_token", cause: fmt.Sprintf(format, details...)}
 }
 
-// check returns who a token belongs to, which it does with an error too if the token says so, and until
-// when it is good. It looks at the claims first, so that the keys are only asked for when everything else
-// is in order; nothing of that is believed before the signature is.
-func (o *OAuth) check(token string, keys keySet, now time.Time) (user string, until time.Time, err error) {
-	parsed, err := jwt.ParseSigned(token, algorithms)
-	if err != nil {
-		if wrong := new(jose.ErrUnexpectedSignatureAlgorithm); errors.As(err, &wrong) {
-			return "", until, invalid("a token signed with %s", quoted(string(wrong.Got)))
-		}
-		return "", until, invalid("this is no signed JSON Web Token")
-	}
-	var claims jwt.Claims
-	var all map[string]json.RawMessage
-	if err := parsed.UnsafeClaimsWithoutVerification(&claims, &all); err != nil {
-		return "", until, invalid("a token with broken claims")
-	}
-	if user, err = textClaim(all[o.options.SubjectClaim]); err != nil {
-		return "", until, invalid("a token whose claim %s %v", o.options.SubjectClaim, err)
-	}
-	if err := o.checkClaims(claims, now); err != nil {
-		return user, until, invalid("a token of %s %v", quoted(user), err)
-	}
-	if err := checkSignature(parsed, keys); err != nil {
-		return user, until, err
-	}
-	if err := o.checkScope(all[o.options.ScopeClaim], user); err != nil {
-		return user, until, err
-	}
-	until = claims.Expiry.Time()
-	if !now.Before(until) { // the issuer's clock may be behind
-		until = until.Add(o.options.ClockSkew)
-	}
-	return user, until, nil
+// claimSet is a JSON object of claims whose values are not decoded yet.
+type claimSet map[string]json.RawMessage
+
+// parsedToken is a JSON Web Token whose signature has not been verified by parsing it.
+type parsedToken struct {
+	signed     *jwt.JSONWebToken
+	registered jwt.Claims
+	claims     claimSet
 }
 
-func (o *OAuth) checkClaims(claims jwt.Claims, now time.Time) error {
+func parseToken(token string) (*parsedToken, error) {
+	signed, err := jwt.ParseSigned(token, algorithms)
+	if err != nil {
+		if wrong := new(jose.ErrUnexpectedSignatureAlgorithm); errors.As(err, &wrong) {
+			return nil, invalid("a token signed with %s", quoted(string(wrong.Got)))
+		}
+		return nil, invalid("this is no signed JSON Web Token")
+	}
+	parsed := &parsedToken{signed: signed}
+	if err := signed.UnsafeClaimsWithoutVerification(&parsed.registered, &parsed.claims); err != nil {
+		return nil, invalid("a token with broken claims")
+	}
+	return parsed, nil
+}
+
+// checkAccessToken returns the owner of a token. With an error, the result still has the name that the token
+// claims. Audience and times come before the signature, so that only a token that is otherwise valid can
+// cause the keys to be fetched.
+func (i *tokenIssuer) checkAccessToken(token *parsedToken, now time.Time) (owner tokenOwner, err error) {
+	if owner, err = i.ownerOf(token.claims); err != nil {
+		return owner, err
+	}
+	err = cmp.Or(i.checkAudience(token.registered.Audience), i.checkTimes(token.registered, now))
+	if err != nil {
+		return owner, invalid("a token of %s %v", quoted(owner.user), err)
+	}
+	if err := i.keys.verify(token.signed); err != nil {
+		return owner, err
+	}
+	if err := i.checkScope(token.claims[i.options.ScopeClaim], owner.user); err != nil {
+		return owner, err
+	}
+	owner.until = i.expiry(token.registered, now)
+	owner.groups, err = i.groupsOf(token.claims, owner.user)
+	return owner, err
+}
+
+// expiry returns the end of a login with a token that has passed checkTimes.
+func (i *tokenIssuer) expiry(claims jwt.Claims, now time.Time) time.Time {
+	until := claims.Expiry.Time()
+	if now.Before(until) {
+		return until
+	}
+	return until.Add(i.options.ClockSkew) // The issuer's clock may be behind.
+}
+
+func (i *tokenIssuer) checkAudience(audience jwt.Audience) error {
+	switch {
+	case len(audience) == 0 && !i.options.AllowNoAudience:
+		return errors.New("without an audience, which only allow_no_audience permits")
+	case len(audience) > 0 && !slices.ContainsFunc(i.options.Audience, audience.Contains):
+		return fmt.Errorf("for another audience, %s", quoted(strings.Join(audience, ",")))
+	}
+	return nil
+}
+
+func (i *tokenIssuer) checkTimes(claims jwt.Claims, now time.Time) error {
 	switch {
 	case claims.Expiry == nil:
 		return errors.New("without an end")
 	case claims.IssuedAt == nil:
 		return errors.New("that does not say when it was issued")
 	}
-	expected := jwt.Expected{Issuer: o.options.Issuer, AnyAudience: o.options.Audience, Time: now}
-	err := claims.ValidateWithLeeway(expected, o.options.ClockSkew)
+	err := claims.ValidateWithLeeway(jwt.Expected{Time: now}, i.options.ClockSkew)
 	switch {
-	case errors.Is(err, jwt.ErrInvalidIssuer):
-		return fmt.Errorf("from another issuer, %s", quoted(claims.Issuer))
-	case errors.Is(err, jwt.ErrInvalidAudience):
-		return fmt.Errorf("for another audience, %s", quoted(strings.Join(claims.Audience, ",")))
 	case errors.Is(err, jwt.ErrExpired):
 		return fmt.Errorf("that ended at %s", claims.Expiry.Time().UTC().Format(time.RFC3339))
 	case errors.Is(err, jwt.ErrNotValidYet):
@@ -89,7 +113,7 @@ func (o *OAuth) checkClaims(claims jwt.Claims, now time.Time) error {
 
 // checkScope refuses tokens that do not allow what is needed. The claim is a text with spaces (RFC 8693)
 // or a list.
-func (o *OAuth) checkScope(claim json.RawMessage, subject string) error {
+func (i *tokenIssuer) checkScope(claim json.RawMessage, subject string) error {
 	var scopes []string
 	var text string
 	switch {
@@ -97,33 +121,18 @@ func (o *OAuth) checkScope(claim json.RawMessage, subject string) error {
 	case json.Unmarshal(claim, &text) == nil:
 		scopes = strings.Fields(text)
 	case json.Unmarshal(claim, &scopes) != nil:
-		return invalid("a token of %s whose claim %s is no text", quoted(subject), o.options.ScopeClaim)
+		return invalid("a token of %s whose claim %s is no text", quoted(subject), i.options.ScopeClaim)
 	}
-	for _, needed := range o.options.Scope {
+	for _, needed := range i.options.Scope {
 		if !slices.Contains(scopes, needed) {
 			return &badToken{
 				status: "insufficient_scope",
-				scope:  strings.Join(o.options.Scope, " "),
+				scope:  strings.Join(i.options.Scope, " "),
 				cause:  fmt.Sprintf("a token of %s without the scope %s", quoted(subject), quoted(needed)),
 			}
 		}
 	}
 	return nil
-}
-
-// checkSignature returns nil if one of the keys has signed the token.
-func checkSignature(token *jwt.JSONWebToken, keys keySet) error {
-	header := token.Headers[0]
-	fitting := keys.fitting(header.KeyID, header.Algorithm)
-	if len(fitting) == 0 {
-		return errUnknownKey
-	}
-	for _, key := range fitting {
-		if token.Claims(key.Key) == nil {
-			return nil
-		}
-	}
-	return invalid("a token whose signature is wrong")
 }
 
 // textClaim returns the text of a claim, which must not be blank.

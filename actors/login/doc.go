@@ -5,6 +5,9 @@
 // Kafka requests; actors/conn carries the messages. Users and their credentials come from the newest
 // image of the cluster.
 //
+// OAuth holds the issuers of tokens. It checks the access tokens of OAUTHBEARER, and has an SSO for each
+// issuer at which the console is a client. Both derive the principal and the groups by the same rules.
+//
 // Rules that hold for all mechanisms:
 //
 //   - What a stranger can see does not depend on whether a user exists: neither the words, nor the number

@@ -62,18 +62,16 @@ func FuzzBearer(f *testing.F) {
 }
 
 func FuzzToken(f *testing.F) {
-	key := newEC(f, elliptic.P256())
-	private := jose.JSONWebKey{Key: key, KeyID: "1"}
-	checker := &OAuth{options: OAuthOptions{
-		Issuer: "https://issuer.example", Audience: []string{"kafka"}, SubjectClaim: "sub", ScopeClaim: "scope",
-	}}
+	provider := &issuer{}
+	private := provider.rotate("1", newEC(f, elliptic.P256()), false)
+	checker := provider.publishFile(f).open(f)
 	good := sign(f, private, jose.ES256, claimsOf(nil))
 	f.Add(good)
 	f.Add("e30.e30.e30")
 	f.Fuzz(func(t *testing.T, token string) {
-		user, _, err := checker.check(token, keySet{private.Public()}, time.Now())
+		owner, err := checker.check(token, time.Now())
 		if err == nil && token != good {
-			t.Errorf("%q is let in as %q", token, user)
+			t.Errorf("%q is let in as %q", token, owner.user)
 		}
 	})
 }
@@ -84,13 +82,13 @@ func FuzzKeys(f *testing.F) {
 	f.Add(provider.published())
 	f.Add([]byte(`{"keys":[{"kty":"oct","k":"AAAA"},{"kty":"OKP","crv":"X25519"},7]}`))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		keys, err := parseKeys(data)
-		if (err == nil) != (len(keys) > 0) {
-			t.Errorf("got %d keys and the error %v", len(keys), err)
+		keys, err := parseKeys(data, true)
+		if (err == nil) != (len(keys.usable) > 0) {
+			t.Errorf("got %d keys and the error %v", len(keys.usable), err)
 		}
-		for _, key := range keys {
-			if !key.IsPublic() {
-				t.Errorf("a key that is not public: %v", key.KeyID)
+		for _, key := range keys.usable {
+			if key.public == nil {
+				t.Errorf("a key without a public part: %v", key.id)
 			}
 		}
 	})

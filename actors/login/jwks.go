@@ -2,26 +2,19 @@ package login
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"net/url"
 	"os"
+	"slices"
 	"strings"
-	"time"
 
 	"github.com/go-jose/go-jose/v4"
 )
 
-const (
-	largestKeys  = 1 << 20 // of a file or an answer, in bytes
-	slowestFetch = 10 * time.Second
-	mostRedirect = 3
-)
+// maxDroppedKeys bounds the dropped keys of one JWKS that are remembered and logged.
+const maxDroppedKeys = 100
 
 // algorithms are those that tokens may be signed with. Only asymmetric ones: with the others, everybody
 // who can check a token can also make one.
@@ -30,58 +23,78 @@ var algorithms = []jose.SignatureAlgorithm{
 	jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
 
-// keySet are the public keys of the issuer.
-type keySet []jose.JSONWebKey
+// keyTypes has the type of key for each of the algorithms, by the first two letters of its name.
+var keyTypes = map[string]string{"RS": "RSA", "PS": "RSA", "ES": "EC", "Ed": "OKP"}
 
-// fitting returns the keys that a token may be signed with: those with its key id if it has one.
-func (s keySet) fitting(id, algorithm string) keySet {
-	var keys keySet
-	for _, key := range s {
-		if (id == "" || key.KeyID == id) && (key.Algorithm == "" || key.Algorithm == algorithm) {
+// keySet is the content of a JWKS.
+type keySet struct {
+	usable  []signingKey
+	dropped []droppedKey
+}
+
+// droppedKey is an entry of a JWKS that cannot verify signatures.
+type droppedKey struct {
+	position int // in the JWKS, from 1
+	id       string
+	reason   string
+	expected bool // The entry is not meant for signatures.
+}
+
+// candidates returns the keys that may have signed a token with the given key id, which can be empty, and one
+// of the algorithms. As in jose4j, the algorithm that a key declares only chooses among several keys.
+func (s keySet) candidates(id, algorithm string) []signingKey {
+	var keys []signingKey
+	for _, key := range s.usable {
+		if (id == "" || key.id == id) && key.keyType == keyTypes[algorithm[:2]] {
 			keys = append(keys, key)
 		}
 	}
-	return keys
+	if len(keys) == 1 {
+		return keys
+	}
+	return slices.DeleteFunc(keys, func(key signingKey) bool {
+		return key.algorithm != "" && key.algorithm != algorithm
+	})
 }
 
-// parseKeys reads a JWKS. Keys for other purposes or of unknown kinds are left out, as the standard says.
-func parseKeys(data []byte) (keySet, error) {
+// parseKeys reads a JWKS; remote says that a URL serves it. A set without a usable key is an error, and the
+// result then still lists the dropped keys.
+func parseKeys(data []byte, remote bool) (keySet, error) {
 	var all struct {
 		Keys []json.RawMessage `json:"keys"`
 	}
-	if err := json.Unmarshal(data, &all); err != nil {
-		return nil, errors.New("this is no JSON Web Key Set") // the error could quote what it is
-	}
 	var keys keySet
-	for _, one := range all.Keys {
-		var key jose.JSONWebKey
-		if err := key.UnmarshalJSON(one); err != nil || !key.Valid() || !key.IsPublic() {
-			continue
-		}
-		if key.Use == "" || key.Use == "sig" {
-			keys = append(keys, key)
+	if err := json.Unmarshal(data, &all); err != nil { // The error could quote a secret.
+		return keys, errors.New("the content is no JSON Web Key Set")
+	}
+	for i, entry := range all.Keys {
+		key, err := parseKey(entry, remote)
+		if err == nil {
+			keys.usable = append(keys.usable, key)
+		} else if len(keys.dropped) < maxDroppedKeys {
+			dropped := droppedKey{i + 1, key.id, err.Error(), errors.Is(err, errNotForSignatures)}
+			keys.dropped = append(keys.dropped, dropped)
 		}
 	}
-	if len(keys) == 0 {
-		return nil, errors.New("there is no public key for signatures in it")
+	switch {
+	case len(keys.usable) > 0:
+		return keys, nil
+	case len(keys.dropped) == 0:
+		return keys, errors.New("the JWKS has no keys")
 	}
-	return keys, nil
+	first := keys.dropped[0]
+	return keys, fmt.Errorf("all keys of the JWKS are dropped, %s because %s", quoted(first.id), first.reason)
 }
 
-// sourceOf returns how to read the keys at a place, and whether that needs the network.
-func sourceOf(place, ca string) (read func(context.Context) (keySet, error), remote bool, err error) {
-	address, err := url.Parse(place)
-	switch {
-	case place == "":
-		return nil, false, errors.New("neither a file nor a URL is given")
-	case err == nil && (address.Scheme == "http" || address.Scheme == "https"):
-		client, err := newClient(ca)
-		if err != nil {
-			return nil, false, err
-		}
-		return func(ctx context.Context) (keySet, error) { return fetchKeys(ctx, client, address) }, true, nil
+// keySource reads the present keys of an issuer.
+type keySource func(context.Context) (keySet, error)
+
+// sourceOf returns how to read the JWKS in a file or at a URL, and whether that needs the network.
+func sourceOf(place string, client *http.Client) (read keySource, remote bool, err error) {
+	if parseHTTPURL(place) != nil {
+		return func(ctx context.Context) (keySet, error) { return fetchKeys(ctx, client, place) }, true, nil
 	}
-	if err != nil && strings.HasPrefix(strings.ToLower(place), "http") { // no file: its name would be in the log
+	if isHTTP(place) { // As the name of a missing file, the URL would be logged with its password.
 		return nil, false, errors.New("the URL cannot be read; in a name or password % is written as %25, " +
 			"/ as %2F and @ as %40")
 	}
@@ -89,87 +102,33 @@ func sourceOf(place, ca string) (read func(context.Context) (keySet, error), rem
 	return func(context.Context) (keySet, error) { return readKeys(name) }, false, nil
 }
 
+// isHTTP reports whether a place is meant as an http or https URL, be it well-formed or not.
+func isHTTP(place string) bool {
+	place = strings.ToLower(place)
+	return strings.HasPrefix(place, "http:") || strings.HasPrefix(place, "https:")
+}
+
 func readKeys(name string) (keySet, error) {
 	file, err := os.Open(name)
 	if err != nil {
-		return nil, err
+		return keySet{}, err
 	}
 	defer file.Close()
-	data, err := readBounded(file)
+	data, err := readDocument(file)
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", name, err)
+		return keySet{}, fmt.Errorf("read %s: %w", name, err)
 	}
-	keys, err := parseKeys(data)
+	keys, err := parseKeys(data, false)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return keys, fmt.Errorf("%s: %w", name, err)
 	}
 	return keys, nil
 }
 
-// newClient returns a client that keeps no connections: it is used once an hour.
-func newClient(ca string) (*http.Client, error) {
-	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
-	if ca != "" {
-		trusted, err := x509.SystemCertPool()
-		if err != nil {
-			trusted = x509.NewCertPool()
-		}
-		data, err := os.ReadFile(ca)
-		if err != nil {
-			return nil, err
-		}
-		if !trusted.AppendCertsFromPEM(data) {
-			return nil, fmt.Errorf("%s has no certificate", ca)
-		}
-		transport.TLSClientConfig = &tls.Config{RootCAs: trusted}
-	}
-	return &http.Client{Transport: transport, Timeout: slowestFetch, CheckRedirect: checkRedirect}, nil
-}
-
-// checkRedirect keeps keys that were asked for in safety from coming without it.
-func checkRedirect(to *http.Request, from []*http.Request) error {
-	switch {
-	case len(from) > mostRedirect:
-		return errors.New("it redirects too often")
-	case from[0].URL.Scheme == "https" && to.URL.Scheme != "https":
-		return errors.New("it redirects to an address without TLS")
-	}
-	return nil
-}
-
-func fetchKeys(ctx context.Context, client *http.Client, address *url.URL) (keySet, error) {
-	host := address.Scheme + "://" + address.Host + address.Path // the rest may be secret
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address.String(), nil)
+func fetchKeys(ctx context.Context, client *http.Client, address string) (keySet, error) {
+	data, err := fetchJSON(ctx, client, address, "")
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot be asked", host)
+		return keySet{}, err
 	}
-	request.Header.Set("Accept", "application/jwk-set+json, application/json")
-	response, err := client.Do(request)
-	if err != nil {
-		if inner := new(url.Error); errors.As(err, &inner) {
-			err = inner.Err // without the address
-		}
-		return nil, fmt.Errorf("get %s: %w", host, err)
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("get %s: status %d", host, response.StatusCode)
-	}
-	data, err := readBounded(response.Body)
-	if err != nil {
-		return nil, fmt.Errorf("get %s: %w", host, err)
-	}
-	keys, err := parseKeys(data)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", host, err)
-	}
-	return keys, nil
-}
-
-func readBounded(from io.Reader) ([]byte, error) {
-	data, err := io.ReadAll(io.LimitReader(from, largestKeys+1))
-	if err == nil && len(data) > largestKeys {
-		err = fmt.Errorf("more than %d bytes", largestKeys)
-	}
-	return data, err
+	return parseKeys(data, true)
 }

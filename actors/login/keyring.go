@@ -3,8 +3,7 @@ package login
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strings"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -30,13 +29,15 @@ const (
 // while the URL is down, everybody goes on to log in. A goroutine reads; only logins whose key is unknown
 // wait for it.
 type keyring struct {
-	read    func(context.Context) (keySet, error)
+	read    keySource
 	refresh time.Duration
 	pause   time.Duration // the least one between reads that clients cause
 	log     zerolog.Logger
 
 	keys    atomic.Pointer[keySet]   // nil before the first read that went well
 	next    atomic.Pointer[keysRead] // which has not begun
+	last    atomic.Pointer[keysRead] // the newest read that has ended; nil before the first
+	logged  []droppedKey             // what the log has said; only the reading goroutine uses it
 	wanted  chan struct{}
 	waiting atomic.Int64
 	stop    context.CancelFunc
@@ -49,28 +50,7 @@ type keysRead struct {
 	err  error
 }
 
-func openKeyring(o OAuthOptions) (*keyring, error) {
-	read, remote, err := sourceOf(o.Keys, o.CA)
-	if err != nil {
-		return nil, fmt.Errorf("the keys of OAUTHBEARER: %w", err)
-	}
-	k := newKeyring(read, o)
-	if remote { // it may be down: the node starts without it
-		if strings.HasPrefix(o.Keys, "http:") {
-			o.Log.Warn().Msg("the keys of tokens come without TLS: whoever can change them on the way gets in")
-		}
-		k.start(0)
-		return k, nil
-	}
-	k.refresh = min(k.refresh, fileRefresh)
-	if err := k.renew(context.Background()); err != nil {
-		return nil, fmt.Errorf("the keys of OAUTHBEARER: %w", err)
-	}
-	k.start(k.refresh)
-	return k, nil
-}
-
-func newKeyring(read func(context.Context) (keySet, error), o OAuthOptions) *keyring {
+func newKeyring(read keySource, o OAuthOptions) *keyring {
 	k := &keyring{
 		read: read, refresh: o.Refresh, pause: o.pause, log: o.Log,
 		wanted: make(chan struct{}, 1), stopped: make(chan struct{}),
@@ -90,6 +70,14 @@ func (k *keyring) start(pause time.Duration) {
 func (k *keyring) newest() keySet {
 	if keys := k.keys.Load(); keys != nil {
 		return *keys
+	}
+	return keySet{}
+}
+
+// failure returns the error of the newest read that has ended.
+func (k *keyring) failure() error {
+	if last := k.last.Load(); last != nil {
+		return last.err
 	}
 	return nil
 }
@@ -149,14 +137,34 @@ func (k *keyring) renew(ctx context.Context) (err error) {
 			err = errors.New("reading them failed in an unexpected way")
 		}
 		this.err = err
+		k.last.Store(this)
 		close(this.over)
 	}()
 	keys, err := k.read(ctx)
+	if err == nil || len(keys.dropped) > 0 {
+		k.logDropped(keys.dropped)
+	}
 	if err != nil {
 		return err
 	}
 	k.keys.Store(&keys)
 	return nil
+}
+
+// logDropped names each dropped key once, and not again at every refresh.
+func (k *keyring) logDropped(dropped []droppedKey) {
+	for _, key := range dropped {
+		if slices.Contains(k.logged, key) {
+			continue
+		}
+		level := zerolog.WarnLevel
+		if key.expected {
+			level = zerolog.InfoLevel
+		}
+		k.log.WithLevel(level).Str("kid", key.id[:min(len(key.id), longestQuoted)]).Int("position", key.position).
+			Str("reason", key.reason).Msg("dropped a key of the JWKS")
+	}
+	k.logged = dropped
 }
 
 // await waits for the end of a read that begins after the call.

@@ -111,9 +111,9 @@ type counted struct {
 func (c *counted) read(context.Context) (keySet, error) {
 	c.reads.Add(1)
 	if err := c.err.Load(); err != nil {
-		return nil, *err
+		return keySet{}, *err
 	}
-	return keySet{{KeyID: "1"}}, nil
+	return keySet{usable: []signingKey{{id: "1"}}}, nil
 }
 
 func TestHowOftenKeysAreRead(t *testing.T) {
@@ -146,7 +146,7 @@ func TestHowOftenKeysAreRead(t *testing.T) {
 		time.Sleep(2 * time.Hour)
 		source.reads.Store(0)
 		expect(time.Hour, int64(time.Hour/slowestKeysRetry), "while it is down")
-		if len(ring.newest()) != 1 {
+		if len(ring.newest().usable) != 1 {
 			t.Error("the keys are gone")
 		}
 	})

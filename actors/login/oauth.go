@@ -1,74 +1,122 @@
 package login
 
 import (
-	"errors"
+	"fmt"
+	"net/http"
 	"time"
 
 	"github.com/rs/zerolog"
 )
 
-// OAuthOptions say which tokens of OAUTHBEARER are good. They mean what Kafka's sasl.oauthbearer.* mean.
+// OAuthOptions describe one issuer of tokens. They mean what Kafka's sasl.oauthbearer.* mean.
 type OAuthOptions struct {
-	// Keys is the file, or the http or https URL, of the issuer's public keys: a JWKS (RFC 7517).
+	// Keys is the file, or the http or https URL, of the issuer's public keys: a JWKS (RFC 7517). If it is
+	// empty, Issuer is a URL and the keys are found by OpenID Connect Discovery.
 	Keys string
 
-	// CA is a file of certificates to trust at that URL, beside those of the system. Empty: none.
+	// CA is a file of certificates to trust at the provider, beside those of the system. Empty: none.
 	CA string
 
 	Issuer   string   // must be that of the token
 	Audience []string // one of them must be among those of the token
 
-	// Scope is what a token must allow. None: anything.
+	// AllowNoAudience accepts tokens that name no audience. Tokens for other audiences are still refused.
+	AllowNoAudience bool
+
+	// Scope is what an access token must allow. None: anything.
 	Scope []string
 
 	ClockSkew    time.Duration // how far the issuer's clock may be off
 	SubjectClaim string        // who the client is. Empty: sub
 	ScopeClaim   string        // what the token allows. Empty: scope
+	GroupsClaim  string        // the client's groups, with dots for nested claims. Empty: none
+
+	// UserPrefix and GroupPrefix are put before the names that the issuer's tokens contain.
+	UserPrefix, GroupPrefix string
 
 	// Refresh is how often the keys are read again, unless a token names an unknown one. Zero: hourly.
 	Refresh time.Duration
+
+	// SSO enables single sign-on at this issuer if it has a ClientID.
+	SSO SSOOptions
+
+	// Transport, if it is not nil, carries the requests to the provider in place of the network.
+	Transport http.RoundTripper
 
 	Log zerolog.Logger
 
 	pause time.Duration // the least one between reads that clients cause
 }
 
-// OAuth checks tokens. The listeners of a node share one.
+// OAuth checks the tokens of all issuers. The listeners and the console of a node share one.
 type OAuth struct {
-	options OAuthOptions
-	keys    *keyring
+	issuers []*tokenIssuer
+	sso     []*SSO
 }
 
-// OpenOAuth begins to read the keys, and to keep them up to date until Close. It fails if something is
-// missing that makes tokens safe, or if Keys is a file that has none. An URL that does not answer is
-// asked again.
-func OpenOAuth(o OAuthOptions) (*OAuth, error) {
-	switch {
-	case o.Issuer == "":
-		return nil, errors.New("OAUTHBEARER needs the issuer of its tokens: without it, anybody's would do")
-	case len(o.Audience) == 0:
-		return nil, errors.New("OAUTHBEARER needs an audience: without it, tokens for other services would do")
-	case o.ClockSkew < 0:
-		return nil, errors.New("the clock skew of OAUTHBEARER cannot be negative")
+// OpenOAuth begins to read the keys of the issuers, and keeps them up to date until Close. It fails if
+// something is missing that makes tokens safe, or if a file is unusable. It does not wait for any provider.
+func OpenOAuth(issuers ...OAuthOptions) (*OAuth, error) {
+	o := &OAuth{}
+	for _, options := range issuers {
+		issuer, err := openIssuer(options)
+		if err != nil {
+			o.Close()
+			return nil, fmt.Errorf("issuer %s: %w", options.Issuer, err)
+		}
+		for _, other := range issuers {
+			issuer.users.reserve(other.UserPrefix)
+			issuer.groups.reserve(other.GroupPrefix)
+		}
+		o.issuers = append(o.issuers, issuer)
+		if options.SSO.ClientID != "" {
+			o.sso = append(o.sso, newSSO(issuer))
+		}
 	}
-	if o.SubjectClaim == "" {
-		o.SubjectClaim = "sub"
+	return o, nil
+}
+
+// SSO returns the providers at which people can sign on to the console. A nil OAuth has none.
+func (o *OAuth) SSO() []*SSO {
+	if o == nil {
+		return nil
 	}
-	if o.ScopeClaim == "" {
-		o.ScopeClaim = "scope"
+	return o.sso
+}
+
+// Problems returns a sentence for each issuer whose keys or endpoints cannot be read. A nil OAuth has none.
+func (o *OAuth) Problems() []string {
+	if o == nil {
+		return nil
 	}
-	if o.Refresh <= 0 {
-		o.Refresh = time.Hour
+	var problems []string
+	for _, issuer := range o.issuers {
+		if problem := issuer.problem(); problem != "" {
+			problems = append(problems, problem)
+		}
 	}
-	if o.pause == 0 {
-		o.pause = keysPause
-	}
-	keys, err := openKeyring(o)
-	if err != nil {
-		return nil, err
-	}
-	return &OAuth{options: o, keys: keys}, nil
+	return problems
 }
 
 // Close stops reading keys. Tokens are checked with those that are there.
-func (o *OAuth) Close() { o.keys.close() }
+func (o *OAuth) Close() {
+	for _, issuer := range o.issuers {
+		issuer.keys.close()
+	}
+}
+
+// check validates an access token by the rules and the keys of the issuer that it names.
+func (o *OAuth) check(token string, now time.Time) (tokenOwner, error) {
+	parsed, err := parseToken(token)
+	if err != nil {
+		return tokenOwner{}, err
+	}
+	for _, issuer := range o.issuers {
+		if issuer.options.Issuer == parsed.registered.Issuer {
+			return issuer.checkAccessToken(parsed, now)
+		}
+	}
+	claimed := parsed.registered
+	return tokenOwner{user: claimed.Subject},
+		invalid("a token of %s from another issuer, %s", quoted(claimed.Subject), quoted(claimed.Issuer))
+}

@@ -255,23 +255,18 @@ func TestOAuthNeedsWhatMakesTokensSafe(t *testing.T) {
 }
 
 func BenchmarkToken(b *testing.B) {
-	provider := newIssuer(b)
+	provider := &issuer{}
 	for algorithm, key := range map[jose.SignatureAlgorithm]jose.JSONWebKey{
 		jose.RS256: provider.rotate("rsa", newRSA(), false),
 		jose.ES256: provider.rotate("p256", newEC(b, elliptic.P256()), false),
 		jose.ES512: provider.rotate("p521", newEC(b, elliptic.P521()), false),
 	} {
-		keys, err := parseKeys(provider.published())
-		if err != nil {
-			b.Fatal(err)
-		}
-		checker := &OAuth{options: provider.options()}
-		checker.options.SubjectClaim, checker.options.ScopeClaim = "sub", "scope"
+		checker := provider.publishFile(b).open(b)
 		token := sign(b, key, algorithm, claimsOf(nil))
 		b.Run(string(algorithm), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				if _, _, err := checker.check(token, keys, time.Now()); err != nil {
+				if _, err := checker.check(token, time.Now()); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -8,7 +8,6 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/commands/session"
 	"github.com/chronik-go/chronik/commands/show"
 	"github.com/chronik-go/chronik/internal/redact"
@@ -57,7 +56,7 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 	title := "a node could not start:"
 	if wrong == nil {
 		tls := checkTLS(&settings)
-		later = slices.Concat(refusedLater(&settings), tls.fatal, badFiles(&settings))
+		later = slices.Concat(refusedLater(&settings), tls.fatal, badIssuerFiles(&settings))
 		if len(later) == 0 {
 			title = "a node would start, but some of its connections would fail:"
 		}
@@ -104,16 +103,4 @@ func withProblems(title string, problems []config.Problem) string {
 		lines = append(lines, "  "+show.Text(one.String()))
 	}
 	return strings.Join(lines, "\n")
-}
-
-// badFiles returns which token keys a node could not use.
-func badFiles(settings *config.Config) []config.Problem {
-	var problems []config.Problem
-	wantsTokens := func(one config.Listener) bool { return slices.Contains(one.SASL, config.OAuthBearer) }
-	if slices.ContainsFunc(settings.Listeners, wantsTokens) {
-		if err := login.CheckKeys(settings.OAuth.JWKS, settings.OAuth.CA); err != nil {
-			problems = append(problems, config.Problem{Key: "oauth.jwks", Reason: err.Error()})
-		}
-	}
-	return problems
 }

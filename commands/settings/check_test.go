@@ -33,7 +33,7 @@ func TestFilesThatAStartNeeds(t *testing.T) {
 			t.Fatalf("%s: %v", text, err)
 		}
 		var keys []string
-		for _, one := range append(checkTLS(&settings).fatal, badFiles(&settings)...) {
+		for _, one := range append(checkTLS(&settings).fatal, badIssuerFiles(&settings)...) {
 			keys = append(keys, one.Key)
 		}
 		if got := strings.Join(keys, " "); got != want {

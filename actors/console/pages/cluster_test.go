@@ -50,7 +50,7 @@ func withLogins(t *testing.T, test func(*testing.T, *cluster)) {
 	synctest.Test(t, func(t *testing.T) { test(t, startCluster(t, true)) })
 }
 
-func startCluster(t *testing.T, logins bool) *cluster {
+func startCluster(t *testing.T, logins bool, changes ...func(*broker.Options)) *cluster {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	t.Cleanup(cancel)
@@ -70,9 +70,13 @@ func startCluster(t *testing.T, logins bool) *cluster {
 	errs := make([]error, len(peers))
 	for i, peer := range peers {
 		all.Go(func() {
-			c.nodes[i], errs[i] = broker.Start(ctx, broker.Options{
+			options := broker.Options{
 				Config: c.settings(peer, peers), FS: vfs.NewMem(), Network: c.network, Pages: pages.New,
-			})
+			}
+			for _, change := range changes {
+				change(&options)
+			}
+			c.nodes[i], errs[i] = broker.Start(ctx, options)
 		})
 	}
 	all.Wait()

@@ -9,6 +9,7 @@
 //	file          has
 //	site.go       the way of a request: headers, who it is, which page
 //	door.go       who may look; login and logout
+//	sso.go        single sign-on; sso_state.go binds it to a browser
 //	sessions.go   who has logged in
 //	people.go     the Kafka clients of people, closed when they look away
 //	page.go       what a page and an action are; forms that show first what will happen
@@ -29,6 +30,8 @@
 // who it is, and the seal of the password, nothing else: a session ends with the password, after sessionIdle
 // without a look, after sessionTime, and when the node restarts. There are mostSessions at most; the one that
 // was not used for longest makes room.
+//
+// A session from single sign-on has the groups of the token in place of the seal, and ends with the token.
 //
 // Where nobody logs in anywhere, the console is for browsers on this machine only: the address must be
 // loopback, the Host one of its names, so that no page of the world outside can point its own name here, and

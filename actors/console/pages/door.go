@@ -33,8 +33,8 @@ func (s *site) whoIs(r *http.Request) (console.Person, bool) {
 	if err != nil {
 		return console.Person{}, false
 	}
-	principal, ok := s.sessions.find(cookie.Value)
-	return console.Person{Principal: principal, Address: admin.ClientAddress(r)}, ok
+	entry, ok := s.sessions.find(cookie.Value)
+	return console.Person{Principal: entry.Principal, Address: admin.ClientAddress(r), Groups: entry.Groups}, ok
 }
 
 // toLogin shows the way to those who have not logged in, and afterwards the way back.
@@ -53,6 +53,7 @@ func (s *site) toLogin(w http.ResponseWriter, r *http.Request) {
 // entrance is what the page for logins shows.
 type entrance struct {
 	User, To, Problem string
+	Providers         []providerLink
 	NoUsers           bool
 	Plain             bool // the password travels in the clear
 }
@@ -67,8 +68,10 @@ func (s *site) showLogin(w http.ResponseWriter, r *http.Request) {
 
 func (s *site) entrance(w http.ResponseWriter, r *http.Request, status int, e entrance) {
 	from, err := netip.ParseAddrPort(r.RemoteAddr)
-	e.Plain = !s.host.TLS && (err != nil || !from.Addr().Unmap().IsLoopback())
-	e.NoUsers = !s.host.HasUsers()
+	viaProxy := s.host.URL == "https://"+r.Host || r.Header.Get("X-Forwarded-Proto") == "https"
+	encrypted := s.host.TLS || s.host.HTTPS() && viaProxy
+	e.Plain = !encrypted && (err != nil || !from.Addr().Unmap().IsLoopback())
+	e.NoUsers, e.Providers = !s.host.HasUsers(), s.providerLinks(e.To)
 	s.render(w, status, "login", &frame{Title: "Log in", Node: s.host.NodeID, Data: e})
 }
 
@@ -98,10 +101,15 @@ func (s *site) logIn(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *site) logOut(w http.ResponseWriter, r *http.Request) {
+	var providerLogout string
 	if cookie, err := r.Cookie(s.sessions.cookie); err == nil {
-		s.sessions.close(cookie.Value)
+		providerLogout = s.sessions.close(cookie.Value)
 	}
 	http.SetCookie(w, &http.Cookie{Name: s.sessions.cookie, Path: "/", MaxAge: -1})
+	if providerLogout != "" {
+		s.forward(w, "Logged out", providerLogout)
+		return
+	}
 	http.Redirect(w, r, "/login", http.StatusSeeOther)
 }
 

@@ -28,8 +28,14 @@ type audience struct {
 	site *site
 
 	mu    sync.Mutex
-	shows map[string]*showing
+	shows map[showingKey]*showing
 	count int
+}
+
+// showingKey identifies a page as seen with certain rights.
+type showingKey struct {
+	who identity
+	uri string
 }
 
 // showing is a page that somebody looks at. All who see the same share it.
@@ -39,7 +45,7 @@ type showing struct {
 	end       context.CancelFunc
 }
 
-func newAudience(s *site) *audience { return &audience{site: s, shows: make(map[string]*showing)} }
+func newAudience(s *site) *audience { return &audience{site: s, shows: make(map[showingKey]*showing)} }
 
 func wantsEvents(r *http.Request) bool {
 	return strings.Contains(r.Header.Get("Accept"), "text/event-stream")
@@ -52,8 +58,7 @@ func (a *audience) follow(w http.ResponseWriter, r *http.Request, one *page) {
 		return
 	}
 	v := a.site.visit(a.site.ctx, r)
-	who := identityOf(v.who)
-	key := strings.Join([]string{who.principal, who.host, r.URL.RequestURI()}, "\x00")
+	key := showingKey{identityOf(v.who), r.URL.RequestURI()}
 	changes := make(chan []byte, 1)
 	if !a.join(key, changes, one, v) {
 		http.Error(w, "too many pages are followed at once", http.StatusServiceUnavailable)
@@ -67,29 +72,28 @@ func (a *audience) follow(w http.ResponseWriter, r *http.Request, one *page) {
 	alive := time.NewTicker(aliveEvery)
 	defer alive.Stop()
 	for {
-		var err error
+		event, part := "alive", []byte(nil)
 		select {
-		case part := <-changes:
-			err = out.send("live", part)
+		case part = <-changes:
+			event = "live"
 		case <-alive.C:
-			if _, in := a.site.whoIs(r); !in {
-				_ = out.send("gone", nil) // the page finds out by itself otherwise
-				return
-			}
-			err = out.send("alive", nil)
 		case <-r.Context().Done():
 			return
 		case <-a.site.ctx.Done():
 			return
 		}
-		if err != nil {
+		if _, in := a.site.whoIs(r); !in { // Nothing is sent after the end of the session.
+			_ = out.send("gone", nil) // the page finds out by itself otherwise
+			return
+		}
+		if out.send(event, part) != nil {
 			return
 		}
 	}
 }
 
 // join adds a follower, and begins the show for the first one.
-func (a *audience) join(key string, changes chan []byte, one *page, v *visit) bool {
+func (a *audience) join(key showingKey, changes chan []byte, one *page, v *visit) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.count >= mostFollowers {
@@ -110,7 +114,7 @@ func (a *audience) join(key string, changes chan []byte, one *page, v *visit) bo
 	return true
 }
 
-func (a *audience) leave(key string, changes chan []byte) {
+func (a *audience) leave(key showingKey, changes chan []byte) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.count--

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/console"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
 const (
@@ -35,12 +36,15 @@ type people struct {
 	closed  bool
 }
 
-// identity is who acts, and from which machine: ACLs may name that.
-type identity struct{ principal, host string }
+// identity is all that ACLs can name of a person. People share a client or a page only if it is equal.
+type identity struct {
+	principal, host string
+	groups          acl.Groups
+}
 
 func identityOf(who console.Person) identity {
 	host, _, _ := net.SplitHostPort(who.Address) // the server has made it
-	return identity{who.Principal, host}
+	return identity{who.Principal, host, who.Groups}
 }
 
 type client struct {

@@ -51,7 +51,7 @@ func (s *sessions) open(entry console.Entry) *http.Cookie {
 	s.live[key(value)] = &guest{Entry: entry, begun: now, used: now}
 	return &http.Cookie{
 		Name: s.cookie, Value: value, Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode,
-		Secure: s.host.TLS,
+		Secure: s.host.HTTPS(),
 	}
 }
 
@@ -68,27 +68,32 @@ func (s *sessions) makeRoom() {
 }
 
 // find returns who has a session, and notes that it is used.
-func (s *sessions) find(value string) (principal string, ok bool) {
+func (s *sessions) find(value string) (console.Entry, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	at, now := key(value), s.now()
 	one := s.live[at]
 	switch {
 	case one == nil:
-		return "", false
+		return console.Entry{}, false
 	case now.Sub(one.used) > sessionIdle, now.Sub(one.begun) > sessionTime,
-		!one.Until.IsZero() && now.After(one.Until), s.host.Seal(one.Principal) != one.Seal:
+		!one.Until.IsZero() && now.After(one.Until), !one.SSO && s.host.Seal(one.Principal) != one.Seal:
 		delete(s.live, at)
-		return "", false
+		return console.Entry{}, false
 	}
 	one.used = now
-	return one.Principal, true
+	return one.Entry, true
 }
 
-func (s *sessions) close(value string) {
+// close ends a session, and returns the address that ends it at the provider too, if there is one.
+func (s *sessions) close(value string) (logoutURL string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if one := s.live[key(value)]; one != nil {
+		logoutURL = one.LogoutURL
+	}
 	delete(s.live, key(value))
+	return logoutURL
 }
 
 // key is what a session is found by: who reads the memory of the node has no cookie yet.

@@ -14,6 +14,7 @@ type site struct {
 	ctx      context.Context // ends with the node
 	end      context.CancelFunc
 	sessions *sessions
+	states   stateCipher
 	people   *people
 	audience *audience
 	traces   *traces
@@ -27,6 +28,7 @@ type site struct {
 func New(host *console.Host) console.Pages {
 	s := &site{host: host, sessions: newSessions(host), traces: newTraces(), pages: http.NewServeMux()}
 	s.ctx, s.end = context.WithCancel(context.Background())
+	s.states = newStateCipher()
 	s.people = newPeople(host)
 	s.audience = newAudience(s)
 	for _, one := range known {
@@ -40,8 +42,15 @@ func New(host *console.Host) console.Pages {
 	public.HandleFunc("GET /login", s.showLogin)
 	public.HandleFunc("POST /login", s.logIn)
 	public.HandleFunc("POST /logout", s.logOut)
+	s.handleSignOns(public)
 	public.HandleFunc("/", s.enter)
-	s.all = http.NewCrossOriginProtection().Handler(public)
+	protection := http.NewCrossOriginProtection()
+	if host.URL != "" { // A proxy may replace the Host header, which the Origin of a form is compared with.
+		if err := protection.AddTrustedOrigin(host.URL); err != nil {
+			host.Log.Error().Err(err).Msg("the address of the console is no origin")
+		}
+	}
+	s.all = protection.Handler(public)
 	return s
 }
 

@@ -26,28 +26,45 @@ const deadline = 180_000;
  * @param {string[]} flags
  * @returns {Promise<Stage>}
  */
-export async function start(...flags) {
-  const built = process.env.CHRONIK_STAGE;
-  const [program, ...first] = built ? [built] : ["go", "run", "./tests/console/serve"];
-  const cluster = spawn(/** @type {string} */ (program), [...first, ...flags], {
+export function start(...flags) {
+  return launch(process.env.CHRONIK_STAGE, "tests/console/serve", flags);
+}
+
+/**
+ * Starts the OpenID provider. CHRONIK_PROVIDER is a program that was built before, else go run builds it.
+ * @returns {Promise<{issuer: string} & Pick<Stage, "tell" | "end">>}
+ */
+export function startProvider() {
+  return launch(process.env.CHRONIK_PROVIDER, "tests/console/provider", []);
+}
+
+/**
+ * Runs a program that prints a line of JSON, and then answers each command with a line.
+ * @param {string | undefined} built
+ * @param {string} folder of its source
+ * @param {string[]} flags
+ */
+async function launch(built, folder, flags) {
+  const [program, ...first] = built ? [built] : ["go", "run", "-C", folder, "."];
+  const child = spawn(/** @type {string} */ (program), [...first, ...flags], {
     cwd: repository,
     stdio: ["pipe", "pipe", "inherit"],
   });
-  const lines = createInterface({ input: cluster.stdout })[Symbol.asyncIterator]();
+  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   const next = async () => {
     const { value, done } = await lines.next();
-    if (done) throw new Error("the cluster has ended");
+    if (done) throw new Error(`${folder} has ended`);
     return /** @type {string} */ (value);
   };
   return {
     ...JSON.parse(await next()),
-    tell: async (command) => {
-      cluster.stdin.write(`${command}\n`);
+    tell: async (/** @type {string} */ command) => {
+      child.stdin.write(`${command}\n`);
       return next();
     },
     end: async () => {
-      const ended = new Promise((resolve) => cluster.once("exit", resolve));
-      cluster.stdin.end();
+      const ended = new Promise((resolve) => child.once("exit", resolve));
+      child.stdin.end();
       await ended;
     },
   };

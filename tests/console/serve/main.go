@@ -17,8 +17,9 @@ import (
 func main() {
 	logins := flag.Bool("logins", false, "have people log in")
 	many := flag.Bool("many", false, "make 10,000 partitions and 1,000 groups")
+	issuer := flag.String("issuer", "", "with -logins: offer single sign-on at this tests/console/provider")
 	flag.Parse()
-	if err := run(*logins, *many); err != nil {
+	if err := run(*logins, *many, *issuer); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -27,18 +28,23 @@ func main() {
 // startTime bounds how long the cluster takes to serve.
 const startTime = time.Minute
 
-func run(logins, many bool) error {
+func run(logins, many bool, issuer string) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	starting, started := context.WithTimeout(ctx, startTime)
 	defer started()
 	log := zerolog.New(os.Stderr).Level(zerolog.WarnLevel)
-	cluster, err := stage.Start(starting, stage.Options{Logins: logins, Log: log})
+	cluster, err := stage.Start(starting, stage.Options{Logins: logins, Issuer: issuer, Log: log})
 	if err != nil {
 		return err
 	}
 	if err := cluster.Furnish(starting); err != nil {
 		return err
+	}
+	if issuer != "" {
+		if err := cluster.GrantGroups(starting); err != nil {
+			return err
+		}
 	}
 	if many {
 		if err := cluster.Crowd(ctx); err != nil {

@@ -1,0 +1,192 @@
+package config
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	oauthKey   = "oauth"
+	issuersKey = "issuers"
+)
+
+// maxIssuers bounds [[issuers]]; a longer list is a mistake.
+const maxIssuers = 100
+
+// OAuth describes an issuer of tokens, for OAUTHBEARER and for single sign-on to the console. It is the table
+// [oauth], and each entry of [[issuers]]. A program starts an entry from Default().OAuth.
+type OAuth struct {
+	JWKS         string        `toml:"jwks" help:"file or URL with the keys that sign tokens; empty: they are found by OpenID discovery at the issuer (sasl.oauthbearer.jwks.endpoint.url)"`
+	CA           string        `toml:"ca" is:"path" help:"PEM file with the authority of the provider's certificate, if this machine does not know it"`
+	Issuer       string        `toml:"issuer" help:"who has to have issued a token (sasl.oauthbearer.expected.issuer); further issuers are entries of [[issuers]], with the keys of this table"`
+	Audience     string        `toml:"audience" help:"for whom; one of several, separated by commas, is enough (sasl.oauthbearer.expected.audience)"`
+	Scope        string        `toml:"scope" help:"what an access token has to allow, separated by commas"`
+	ClockSkew    time.Duration `toml:"clock_skew" default:"30s" help:"by how much the clock of the issuer may differ (sasl.oauthbearer.clock.skew.seconds)"`
+	SubjectClaim string        `toml:"subject_claim" default:"sub" help:"claim with the name of the user (sasl.oauthbearer.sub.claim.name)"`
+	ScopeClaim   string        `toml:"scope_claim" default:"scope" help:"claim with the scopes (sasl.oauthbearer.scope.claim.name)"`
+	Refresh      time.Duration `toml:"refresh" default:"1h" help:"how often the keys are fetched again (sasl.oauthbearer.jwks.endpoint.refresh.ms)"`
+
+	AllowNoAudience bool   `toml:"allow_no_audience" default:"false" help:"accept tokens that name no audience; tokens for other audiences are still refused"`
+	GroupsClaim     string `toml:"groups_claim" help:"claim with the groups of the user, such as groups or realm_access.roles; empty: tokens name no groups"`
+	UserPrefix      string `toml:"user_prefix" help:"text before the user names of this issuer, to tell them from those of other issuers and from users with passwords"`
+	GroupPrefix     string `toml:"group_prefix" help:"text before the group names of this issuer, to tell them from other groups"`
+
+	ClientID     string `toml:"client_id" help:"id of the console as a client of the provider; it turns single sign-on on"`
+	ClientSecret string `toml:"client_secret" is:"secret" help:"secret of that client; empty for a public client"`
+	ClientScopes string `toml:"client_scopes" default:"openid,profile,email" help:"scopes that single sign-on requests, separated by commas"`
+	Name         string `toml:"name" default:"the host of the issuer" help:"name of the provider on the login page, and in the redirect URI /login/NAME/callback"`
+}
+
+// acceptsAccessTokens reports whether any token of the issuer can be valid for OAUTHBEARER.
+func (o OAuth) acceptsAccessTokens() bool {
+	return o.Issuer != "" && (strings.Trim(o.Audience, ", ") != "" || o.AllowNoAudience)
+}
+
+// TokenIssuers returns [oauth], if it is complete, and the entries of [[issuers]].
+func (c *Config) TokenIssuers() []OAuth {
+	if key, _ := c.OAuth.flaw(); key != "" {
+		return c.Issuers
+	}
+	return append([]OAuth{c.OAuth}, c.Issuers...)
+}
+
+// NeedsTokenIssuers reports whether a mistake in an issuer's settings or files stops the node. That is not so
+// for an [oauth] table that stands alone, with neither a listener nor single sign-on that uses it.
+func (c *Config) NeedsTokenIssuers() bool {
+	offersBearer := func(l Listener) bool { return slices.Contains(l.SASL, OAuthBearer) }
+	return len(c.Issuers) > 0 || c.OAuth.ClientID != "" || slices.ContainsFunc(c.Listeners, offersBearer)
+}
+
+// acceptsAccessTokens reports whether a listener can offer OAUTHBEARER.
+func (c *Config) acceptsAccessTokens() bool {
+	return c.OAuth.acceptsAccessTokens() || slices.ContainsFunc(c.Issuers, OAuth.acceptsAccessTokens)
+}
+
+// flaw returns the first key that makes the issuer unusable, with the reason. The key is empty if none does.
+func (o OAuth) flaw() (key, reason string) {
+	discoverable := plainWebURL(o.Issuer) != nil
+	switch {
+	case o.Issuer == "":
+		return "issuer", "is missing; it is the claim iss of the tokens, such as https://login.example"
+	case o.ClientSecret != "" && o.ClientID == "":
+		return "client_id", "is missing, although client_secret is set"
+	case !o.acceptsAccessTokens() && o.ClientID == "":
+		return "audience", "is missing; if the tokens name no audience, set allow_no_audience"
+	case !discoverable && o.ClientID != "":
+		return "issuer", "must be a URL like https://login.example for single sign-on"
+	case !discoverable && o.JWKS == "":
+		return "jwks", "is missing, and discovery needs an issuer that is a URL like https://login.example"
+	case o.Name != "" && (!validHost(o.Name) || strings.Trim(o.Name, ".") == ""):
+		return "name", fmt.Sprintf("%q is no name: give one of letters, digits, . _ and -", o.Name)
+	}
+	return "", ""
+}
+
+// plainWebURL returns nil unless text is an http or https URL without credentials, query and fragment.
+func plainWebURL(text string) *url.URL {
+	address, err := url.Parse(text)
+	if err != nil || address.Hostname() == "" || address.User != nil || strings.ContainsAny(text, "?#") {
+		return nil
+	}
+	if address.Scheme != "http" && address.Scheme != "https" {
+		return nil
+	}
+	return address
+}
+
+// completeIssuers fills in and checks [oauth] and [[issuers]]. The listeners are complete by then.
+func (c *Config) completeIssuers(found *problems) (notes []string) {
+	if len(c.Issuers) > maxIssuers {
+		found.add("", issuersKey, fmt.Sprintf("%d are listed; at most %d can be", len(c.Issuers), maxIssuers))
+		return nil
+	}
+	o := &c.OAuth
+	o.complete(oauthKey, found)
+	isGiven := o.Issuer+o.JWKS+o.Audience+o.ClientID+o.ClientSecret != ""
+	if len(c.Issuers) > 0 { // Entries inherit nothing, so a restriction in [oauth] would be lost silently.
+		isGiven = *o != Default().OAuth
+	}
+	switch key, reason := o.flaw(); {
+	case key == "" || !isGiven:
+	case c.NeedsTokenIssuers():
+		found.add("", oauthKey+"."+key, reason)
+	default:
+		notes = append(notes, "[oauth] has no effect: "+key+" "+reason)
+	}
+	c.Issuers = slices.Clone(c.Issuers) // The caller's entries stay as they are.
+	for i := range c.Issuers {
+		c.Issuers[i].complete(issuersKey, found)
+		if key, reason := c.Issuers[i].flaw(); key != "" {
+			found.add("", issuersKey+"."+key, fmt.Sprintf("entry %d: %s", i+1, reason))
+		}
+	}
+	issuers := c.TokenIssuers()
+	for i, one := range issuers {
+		for _, earlier := range issuers[:i] {
+			notes = append(notes, compareIssuers(&earlier, &one, found)...)
+		}
+		if one.ClientID != "" && !c.Access.ACLs {
+			notes = append(notes, "without access.acls, everybody who can sign on at "+one.Issuer+
+				" may do everything in the console")
+		}
+	}
+	return notes
+}
+
+func (o *OAuth) complete(table string, found *problems) {
+	validator{found}.duration(table+".clock_skew", o.ClockSkew, 0, false)
+	validator{found}.duration(table+".refresh", o.Refresh, time.Second, false)
+	if address := plainWebURL(o.Issuer); address != nil && o.ClientID != "" && o.Name == "" {
+		o.Name = address.Hostname()
+	}
+}
+
+// compareIssuers refuses two issuers that cannot be told apart, and notes the names that they share.
+func compareIssuers(a, b *OAuth, found *problems) (notes []string) {
+	switch {
+	case a.Issuer == b.Issuer:
+		found.add("", issuersKey+".issuer", fmt.Sprintf("%q is listed twice", a.Issuer))
+	case a.ClientID != "" && b.ClientID != "" && a.Name == b.Name:
+		found.add("", issuersKey+".name", fmt.Sprintf("%q is the name of two providers; set name", a.Name))
+	}
+	const shared = "issuers %s and %s have the same %[3]s_prefix: equal names in their tokens are the same %[3]s"
+	if a.UserPrefix == b.UserPrefix {
+		notes = append(notes, fmt.Sprintf(shared, a.Issuer, b.Issuer, "user"))
+	}
+	if a.GroupsClaim != "" && b.GroupsClaim != "" && a.GroupPrefix == b.GroupPrefix {
+		notes = append(notes, fmt.Sprintf(shared, a.Issuer, b.Issuer, "group"))
+	}
+	return notes
+}
+
+// completeConsoleURL writes admin.console_url as an origin, without a slash at its end.
+func (a *Admin) completeConsoleURL(found *problems) {
+	if a.ConsoleURL == "" {
+		return
+	}
+	address := plainWebURL(a.ConsoleURL)
+	if address == nil || address.Path != "" && address.Path != "/" {
+		found.add("", "admin.console_url", "is no URL without a path, like https://chronik.example")
+		return
+	}
+	a.ConsoleURL = address.Scheme + "://" + strings.ToLower(address.Host)
+}
+
+// expandIssuerPaths replaces ~ in the files of [[issuers]].
+func (c *Config) expandIssuerPaths(home string, found *problems) {
+	for i := range c.Issuers {
+		for key, field := range map[string]*string{"jwks": &c.Issuers[i].JWKS, "ca": &c.Issuers[i].CA} {
+			if !strings.HasPrefix(*field, "~") {
+				continue
+			}
+			path, err := expandPath(*field, home)
+			if err != nil {
+				found.add("", issuersKey+"."+key, err.Error())
+			}
+			*field = path
+		}
+	}
+}
