@@ -93,6 +93,7 @@ type Actor struct {
 	shared   *conn.Shared
 	groups   *groupactor.Metrics
 	clients  *telemetry.Metrics
+	otlp     telemetry.Collector
 	cluster  *cluster // the other nodes; nil for a cluster of one
 	handles  *partition.Options
 	remote   *remote // nil: the node has no bucket

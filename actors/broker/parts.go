@@ -45,7 +45,7 @@ const (
 )
 
 // prepare makes what the parts share, once the data directory is open.
-func (a *Actor) prepare(c *kit.Context) error {
+func (a *Actor) prepare(c *kit.Context) (err error) {
 	openFiles := a.boundDescriptors(c)
 	a.boundMemory(c)
 	settings := a.options.Config
@@ -74,6 +74,9 @@ func (a *Actor) prepare(c *kit.Context) error {
 	a.table.Meter(a.options.registry)
 	a.groups = groupactor.NewMetrics(a.options.registry)
 	a.clients = telemetry.NewMetrics(a.options.registry)
+	if a.otlp, err = loadCollector(&settings.ClientMetrics); err != nil {
+		return err
+	}
 	a.countStrays(dir)
 	a.report.space.Store(a.storage.Space)
 	budget := kit.NewBudget(int64(settings.Limits.RequestMemory))
@@ -187,7 +190,7 @@ func (a *Actor) spawn(c *kit.Context, name string) {
 	case nameTelemetry:
 		c.Spawn(name, telemetry.Spec(telemetry.Options{
 			Node: a.options.Config.NodeID, Image: a.current.Image, Metrics: a.clients,
-			Endpoint: a.options.Config.ClientMetrics.Endpoint, Log: a.options.Log,
+			Collector: a.otlp, Log: a.options.Log,
 		}))
 	case nameLocal:
 		c.Spawn(name, local.Spec(local.Options{

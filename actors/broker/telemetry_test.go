@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"encoding/pem"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -13,13 +14,17 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/tests/certs/authority"
 )
 
 // TestClientsReportWhatTheyAreAskedFor configures a subscription and lets franz-go produce: it reports by itself, the
 // node adds that up, and the collector learns who it was.
 func TestClientsReportWhatTheyAreAskedFor(t *testing.T) {
 	reports := make(chan *otlp.MetricsData, 100)
-	collector := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	collector := httptest.NewTLSServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if got := r.Header.Get("Authorization"); got != "Bearer a" {
+			t.Errorf("got the header %q", got)
+		}
 		body, _ := io.ReadAll(r.Body)
 		report := &otlp.MetricsData{}
 		if err := proto.Unmarshal(body, report); err != nil {
@@ -31,6 +36,9 @@ func TestClientsReportWhatTheyAreAskedFor(t *testing.T) {
 	network, registry := memnet.New(), prometheus.NewRegistry()
 	node := embedded(t, memoryDisk(), network, "here", func(o *Options) {
 		o.Metrics, o.Config.ClientMetrics.Endpoint = registry, collector.URL
+		o.Config.ClientMetrics.Headers = "Authorization=Bearer%20a"
+		o.Config.ClientMetrics.CA = authority.File(t, t.TempDir(), "ca.pem",
+			pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: collector.Certificate().Raw}))
 	})
 	defer stopNode(t, node)
 	ctx := bounded(t)

@@ -224,11 +224,6 @@ type Audit struct {
 	Topic bool `toml:"topic" default:"false" help:"also write who did what into the topic __chronik_audit"`
 }
 
-// ClientMetrics is about what clients report of themselves (KIP-714).
-type ClientMetrics struct {
-	Endpoint string `toml:"endpoint" help:"URL of an OpenTelemetry collector that the reports are forwarded to, such as http://collector:4318; empty: they are only added up at /metrics"`
-}
-
 // Admin is about the HTTP listener.
 type Admin struct {
 	TLS     AdminTLS `toml:"tls"`

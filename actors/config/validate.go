@@ -3,7 +3,6 @@ package config
 import (
 	"fmt"
 	"math"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -48,7 +47,7 @@ func (c *Config) validate(found *problems) {
 	v.groups(c)
 	v.transactions(c)
 	v.access(&c.Access)
-	v.collector("client_metrics.endpoint", c.ClientMetrics.Endpoint)
+	v.clientMetrics(&c.ClientMetrics)
 	v.adminTLS(&c.Admin.TLS)
 	v.limits(c)
 	v.storage(&c.Storage)
@@ -167,17 +166,6 @@ func (v validator) access(a *Access) {
 		a.Reauthenticate = Unlimited
 	}
 	v.duration("access.reauthenticate", a.Reauthenticate, time.Second, true)
-}
-
-// collector accepts a URL for HTTP. A wrong one may have a password, so the reason does not quote it.
-func (v validator) collector(key, endpoint string) {
-	if endpoint == "" {
-		return
-	}
-	address, err := url.Parse(endpoint)
-	if err != nil || address.Host == "" || address.Scheme != "http" && address.Scheme != "https" {
-		v.found.add("", key, "is no URL like http://collector:4318")
-	}
 }
 
 func (v validator) adminTLS(t *AdminTLS) {

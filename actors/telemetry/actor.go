@@ -16,11 +16,11 @@ const sweepEvery = time.Minute
 
 // Options are the parts that the actor works with.
 type Options struct {
-	Node     int32
-	Image    func() *image.Image
-	Metrics  *Metrics
-	Endpoint string // URL of a collector that takes OTLP/HTTP; empty: there is none
-	Log      zerolog.Logger
+	Node      int32
+	Image     func() *image.Image
+	Metrics   *Metrics
+	Collector Collector
+	Log       zerolog.Logger
 }
 
 // Actor takes in what clients report. See the package comment for its card.

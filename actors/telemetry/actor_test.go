@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -41,6 +42,7 @@ type stage struct {
 	registry *prometheus.Registry
 	options  Options
 	token    uint64
+	flushes  atomic.Int32  // pauses that have ended
 	written  chan struct{} // gets one when the actor has dealt with the end of a write to the collector
 }
 
@@ -51,8 +53,8 @@ func newStage(t *testing.T, endpoint string, log io.Writer) *stage {
 	s.probe = kittest.NewProbe(s.system, "conn")
 	s.configure("all", map[string]string{"metrics": "*", "interval.ms": "60000"})
 	s.options = Options{
-		Node: 7, Image: func() *image.Image { return s.image }, Metrics: NewMetrics(s.registry), Endpoint: endpoint,
-		Log: zerolog.New(log),
+		Node: 7, Image: func() *image.Image { return s.image }, Metrics: NewMetrics(s.registry),
+		Collector: Collector{Endpoint: endpoint}, Log: zerolog.New(log),
 	}
 	s.start()
 	return s
@@ -61,7 +63,7 @@ func newStage(t *testing.T, endpoint string, log io.Writer) *stage {
 func (s *stage) start() {
 	spec := Spec(s.options)
 	build := spec.New
-	spec.New = func() kit.Actor { return watched{build(), s.written} }
+	spec.New = func() kit.Actor { return watched{build(), s.written, &s.flushes} }
 	s.actor = s.probe.Spawn(s.T, "telemetry", spec)
 }
 
@@ -69,12 +71,16 @@ func (s *stage) start() {
 type watched struct {
 	kit.Actor
 	written chan<- struct{}
+	flushes *atomic.Int32
 }
 
 func (w watched) Receive(c *kit.Context) {
 	w.Actor.Receive(c)
-	if _, ended := c.Message().(delivered); ended {
+	switch c.Message().(type) {
+	case delivered:
 		w.written <- struct{}{}
+	case flush:
+		w.flushes.Add(1)
 	}
 }
 

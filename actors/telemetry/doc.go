@@ -53,6 +53,7 @@
 //	bytes that wait for the collector   maxOutbox      the oldest are dropped and counted
 //	resources of a report               maxResources   it is not forwarded
 //	one write to the collector          patience       it is repeated after a pause
+//	a pause that the collector asks for maxRetryAfter  the write is repeated then
 //
 // It knows no Kafka request; actors/request/api does. Imported by that and by actors/broker.
 package telemetry

@@ -74,8 +74,11 @@ type flush struct{}
 
 // delivered says how a write to the collector has ended.
 type delivered struct {
-	err   error
-	final bool // there is no use in repeating it
+	err        error
+	final      bool   // there is no use in repeating it
+	retryAfter string // the Retry-After header of a failure that is not final
+	rejected   int64  // data points that the collector has dropped from a successful write
+	warning    string // the collector's message about a successful write
 }
 
 // IsReply implements kit.Reply: the actor may have gone meanwhile.

@@ -1,6 +1,7 @@
 package telemetry
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -22,13 +23,14 @@ const (
 	patience  = 10 * time.Second // with one write
 	firstWait = time.Second      // after a failed one
 	longWait  = time.Minute      // after many
+	warnEvery = 10 * time.Minute // about partial successes
 
 	maxResources = 64 // that one report is about; clients are about one
 )
 
 // outbox brings reports to the collector, one write after the other. It belongs to the actor.
 type outbox struct {
-	collector *collector // nil: there is none
+	collector *exporter // nil: there is none
 	metrics   *Metrics
 	node      int32
 
@@ -36,8 +38,9 @@ type outbox struct {
 	bytes   int
 	writing int // of them are being written; 0: there is no write
 	cancel  context.CancelFunc
-	paused  bool // flush comes
-	failing bool // the log has said so
+	paused  bool      // flush comes
+	last    delivered // the result of the last write
+	warned  time.Time // when a partial success was last logged
 	retries kit.Restarts
 }
 
@@ -46,8 +49,8 @@ func newOutbox(options *Options) *outbox {
 		metrics: options.Metrics, node: options.Node,
 		retries: kit.Restarts{Limit: kit.NoLimit, Min: firstWait, Max: longWait},
 	}
-	if options.Endpoint != "" {
-		o.collector = newCollector(options.Endpoint)
+	if options.Collector.Endpoint != "" {
+		o.collector = newExporter(options.Collector)
 	}
 	return o
 }
@@ -136,17 +139,15 @@ func (o *outbox) onFlush(c *kit.Context) {
 	o.write(c)
 }
 
-// onDelivered goes on with the next reports, or with the same ones after a pause.
+// onDelivered goes on with the next reports, or pauses after a failure.
 func (o *outbox) onDelivered(c *kit.Context, m delivered) {
 	o.cancel()
+	o.logChange(c, m)
 	switch {
 	case m.err == nil:
-		if o.failing {
-			c.Log().Info().Str("collector", o.collector.name).Msg("metrics of clients are forwarded again")
-		}
-		o.failing = false
 		o.retries.Healthy()
 		o.metrics.forwarded.Add(float64(o.writing))
+		o.metrics.rejected.Add(float64(m.rejected))
 		o.forget()
 	case m.final:
 		o.metrics.lost.Add(float64(o.writing))
@@ -157,14 +158,30 @@ func (o *outbox) onDelivered(c *kit.Context, m delivered) {
 		o.write(c)
 		return
 	}
-	if !o.failing {
-		o.failing = true
-		c.Log().Warn().Err(m.err).Str("collector", o.collector.name).
-			Msg("cannot forward metrics of clients; retrying")
-	}
-	wait, _ := o.retries.Failed(c.Now()) // without a limit there is always a next time
+	backoff, _ := o.retries.Failed(c.Now()) // without a limit there is always a next time
 	o.paused = true
-	c.After(wait, flush{})
+	c.After(cmp.Or(retryDelay(m.retryAfter, c.Now()), backoff), flush{})
+}
+
+// logChange logs the result of a write if it is of another kind than the last one. Partial successes may
+// alternate with full ones, so they are logged at intervals instead.
+func (o *outbox) logChange(c *kit.Context, m delivered) {
+	log, name := c.Log(), o.collector.name
+	switch {
+	case (m.err == nil) == (o.last.err == nil) && m.final == o.last.final:
+	case m.err == nil:
+		log.Info().Str("collector", name).Msg("metrics of clients are forwarded again")
+	case m.final:
+		log.Warn().Err(m.err).Str("collector", name).Msg("cannot forward metrics of clients; they are dropped")
+	default:
+		log.Warn().Err(m.err).Str("collector", name).Msg("cannot forward metrics of clients; retrying")
+	}
+	o.last = m
+	if isPartial := m.rejected > 0 || m.warning != ""; isPartial && c.Now().Sub(o.warned) >= warnEvery {
+		o.warned = c.Now()
+		log.Warn().Str("collector", name).Int64("rejected_points", m.rejected).Str("reason", m.warning).
+			Msg("collector reports a partial success for metrics of clients")
+	}
 }
 
 // forget removes the reports that were written.

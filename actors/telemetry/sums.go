@@ -32,6 +32,7 @@ type Metrics struct {
 	leftOut   prometheus.Counter
 	forwarded prometheus.Counter
 	lost      prometheus.Counter
+	rejected  prometheus.Counter
 	instances prometheus.Gauge
 }
 
@@ -80,6 +81,8 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 			"Reported values that are not in the sums: cumulative ones, and those of too many versions or metrics."),
 		forwarded: counter("chronik_client_reports_forwarded_total", "Reports that the collector has taken."),
 		lost:      counter("chronik_client_reports_lost_total", "Reports that could not be forwarded."),
+		rejected: counter("chronik_client_points_rejected_total",
+			"Data points that the collector has rejected in reports that it has taken."),
 		instances: kit.Registered(registry, prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "chronik_client_instances", Help: "Clients that have asked this node lately what to report."})),
 	})

@@ -56,6 +56,7 @@ func CAFiles(c *config.Config) []CAFile {
 			files = append(files, CAFile{setting, path})
 		}
 	}
+	add("client_metrics.ca", c.ClientMetrics.CA, c.ClientMetrics.Endpoint != "")
 	add("remote.ca", c.Remote.CA, c.Remote.URL != "")
 	add("oauth.ca", c.OAuth.CA, c.OAuth.JWKS != "" || c.OAuth.Issuer != "")
 	return files
