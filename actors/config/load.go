@@ -64,6 +64,7 @@ func Load(source Source) (Config, []string, error) {
 		return c, notes, &Error{Problems: found}
 	}
 	c.findNodeID(&source, &found)
+	c.applyAdvertiseVariables(&source, &found)
 	more, err := c.Complete()
 	if others, ok := errors.AsType[*Error](err); ok {
 		found = append(found, others.Problems...)
@@ -107,6 +108,9 @@ func applyEnviron(c *Config, environ []string, origins origins, found *problems)
 		for i := range peers {
 			origins.add(entryKey(peersKey, i), "environment "+peersVariable)
 		}
+	}
+	for i := range c.Listeners {
+		known = append(known, c.Listeners[i].advertiseVariable())
 	}
 	return slips(values, known)
 }
