@@ -114,7 +114,7 @@ func (s *server) open(c *kit.Context) {
 	}
 	s.listener = listener
 	s.opening++
-	s.http = newHTTPServer(withPages(s.handler, s.options.Pages), c.Log())
+	s.http = newHTTPServer(withPages(s.handler, s.options.Access.requireTLS(s.options.Pages)), c.Log())
 	base := context.WithValue(context.Background(), bindHostKey{}, s.options.BindHost)
 	s.http.BaseContext = func(net.Listener) context.Context { return base }
 	door := bound(listener)

@@ -36,6 +36,7 @@ type Access struct {
 
 	RequireLogin  bool // local callers need credentials, and the routes that are PublicByDefault are closed
 	PublicMetrics bool // RequireLogin does not apply to metrics
+	RequireTLS    bool // other machines get only the public routes over plain HTTP
 
 	pending *pendingLogins
 }

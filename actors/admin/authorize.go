@@ -49,6 +49,9 @@ func (o *Options) authorize(r *http.Request, route Route, relay bool) (who calle
 		return who, nil
 	}
 	if who.source == fromListener {
+		if o.Access.lacksTLS(r) {
+			return who, tlsRequired
+		}
 		if who, refused = o.authenticate(r, route.bootstrap && !relay); refused != nil {
 			return who, refused
 		}

@@ -4,6 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os"
+	"strings"
+
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 // health is what GET /admin/health shows.
@@ -27,6 +31,16 @@ func index(options Options) http.HandlerFunc {
 	}
 }
 
+// commandLine answers like pprof.Cmdline, without the secrets of URLs.
+func commandLine(w http.ResponseWriter, _ *http.Request) {
+	arguments := make([]string, len(os.Args))
+	for i, argument := range os.Args {
+		arguments[i] = redact.URL(argument)
+	}
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	fmt.Fprint(w, strings.Join(arguments, "\x00"))
+}
+
 func adminHealth(options Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		node := options.Status()
@@ -44,23 +58,30 @@ func adminHealth(options Options) http.HandlerFunc {
 func adminStatus(options Options) http.HandlerFunc {
 	build := ReadBuild()
 	return func(w http.ResponseWriter, _ *http.Request) {
-		answer := options.Status()
-		answer.Build, answer.Ready = build, true
-		if err := options.Ready(); err != nil {
-			answer.Ready, answer.NotReady = false, err.Error()
-		}
-		if options.Cluster != nil {
-			answer.ClusterStatus = options.Cluster()
-		}
-		answer.Problems, answer.Warnings = answer.findProblems(), options.Warnings
+		answer := options.fullStatus()
+		answer.Build = build
 		writeJSON(w, http.StatusOK, answer)
 	}
+}
+
+// fullStatus returns the status of the node and its cluster, with their problems.
+func (o *Options) fullStatus() Status {
+	answer := o.Status()
+	answer.Ready = true
+	if err := o.Ready(); err != nil {
+		answer.Ready, answer.NotReady = false, err.Error()
+	}
+	if o.Cluster != nil {
+		answer.ClusterStatus = o.Cluster()
+	}
+	answer.Problems, answer.Warnings = answer.findProblems(), o.Warnings
+	return answer
 }
 
 func writeJSON(w http.ResponseWriter, status int, value any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	encoder := json.NewEncoder(w)
+	encoder := json.NewEncoder(redact.Writer(w))
 	encoder.SetIndent("", "  ")
 	_ = encoder.Encode(value) // fails only when the client has gone
 }

@@ -3,9 +3,11 @@ package admin
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -18,21 +20,22 @@ type question struct {
 	withoutDisk bool // exclude=disk
 	// The node has to have got what it missed while it was down: the next one may be stopped then.
 	withCopies bool // include=copies
+	// The status has to be free of problems. The answer names none of them, because the route is public.
+	withCluster bool // include=cluster
 }
 
 // ask reads the parameters. Those that have other names change nothing, as ever.
 func ask(parameters url.Values) (q question, err error) {
-	for _, one := range []struct {
-		name, known string
-		wanted      *bool
-	}{
-		{"exclude", "disk", &q.withoutDisk}, {"include", "copies", &q.withCopies},
-	} {
-		for _, value := range parameters[one.name] {
-			if value != one.known {
-				return q, fmt.Errorf("%s=%q is not known; there is %[1]s=%[3]s", one.name, value, one.known)
+	known := map[string]map[string]*bool{
+		"exclude": {"disk": &q.withoutDisk}, "include": {"copies": &q.withCopies, "cluster": &q.withCluster},
+	}
+	for name, wanted := range known {
+		for _, value := range parameters[name] {
+			if wanted[value] == nil {
+				values := strings.Join(slices.Sorted(maps.Keys(wanted)), " or ")
+				return q, fmt.Errorf("%s=%q is not known; there is %[1]s=%[3]s", name, value, values)
 			}
-			*one.wanted = true
+			*wanted[value] = true
 		}
 	}
 	return q, nil
@@ -55,6 +58,9 @@ func readyz(options Options) http.HandlerFunc {
 			} else {
 				caughtUp.Store(true)
 			}
+		}
+		if (err == nil || full) && asked.withCluster && len(options.fullStatus().Problems) > 0 {
+			err, full = errors.New("the cluster needs attention; cluster status says why"), false
 		}
 		switch {
 		case err == nil:

@@ -105,7 +105,7 @@ var table = []Route{
 		when(func(o Options) bool { return o.Clock != nil }),
 
 	route("GET /debug/pprof/", profile, fixed(pprof.Index), "Go's profiles, with `admin.pprof`").when(hasPprof),
-	route("GET /debug/pprof/cmdline", profile, fixed(pprof.Cmdline), "the command line").when(hasPprof),
+	route("GET /debug/pprof/cmdline", profile, fixed(commandLine), "the command line").when(hasPprof),
 	route("GET /debug/pprof/profile", profile, fixed(pprof.Profile), "a CPU profile").when(hasPprof),
 	route("GET /debug/pprof/symbol", profile, fixed(pprof.Symbol), "names of functions").when(hasPprof),
 	route("GET /debug/pprof/trace", profile, fixed(pprof.Trace), "an execution trace").when(hasPprof),

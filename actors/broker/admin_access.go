@@ -35,7 +35,7 @@ func (a *Actor) prepareAdminAccess() error {
 		return nil
 	}
 	access.Logins = a.logins([]string{login.Plain, login.OAuthBearer})
-	access.RequireLogin = settings.Admin.RequireLogin
+	access.RequireLogin, access.RequireTLS = settings.Admin.RequireLogin, settings.Admin.RequireTLS
 	if a.storage.Dir.ClusterID() != "" || settings.Access.FirstUser == "" {
 		return nil
 	}

@@ -233,6 +233,7 @@ type Admin struct {
 	Faults  bool     `toml:"faults" default:"false" help:"serve /admin/faults, which makes actors fail on purpose; for tests only"`
 
 	RequireLogin  bool `toml:"require_login" default:"false" help:"while logins or ACLs are on, callers on this machine need credentials for the admin routes, too, and so do the status, the tree, profiles and the metrics of topics and groups"`
+	RequireTLS    bool `toml:"require_tls" default:"false" help:"while logins or ACLs are on, other machines get neither the console nor routes that need credentials over plain HTTP"`
 	PublicMetrics bool `toml:"public_metrics" default:"false" help:"serve the metrics of topics and groups without credentials in spite of admin.require_login"`
 
 	ConsoleURL string `toml:"console_url" help:"address at which browsers reach the console behind a proxy, such as https://chronik.example; single sign-on returns there"`

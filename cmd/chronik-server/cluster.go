@@ -33,7 +33,8 @@ type statusCommand struct {
 }
 
 type readyCommand struct {
-	Copies bool `name:"copies" help:"And that it has got the records that it missed while it was down: the next node can be restarted then."`
+	Copies  bool `name:"copies" help:"And that it has got the records that it missed while it was down: the next node can be restarted then."`
+	Healthy bool `name:"healthy" help:"And that cluster status finds nothing wrong. Unlike that command, this needs no credentials."`
 
 	Wait time.Duration `name:"wait" placeholder:"TIME" help:"Wait until it does, for at most this long."`
 }
@@ -152,18 +153,25 @@ func (s *statusCommand) run(ctx context.Context, node *nodeapi.Client, out *show
 // run asks for this node alone: a supervisor that restarts it must not do so for the sake of its neighbours,
 // nor for a full disk, with which it goes on to serve consumers.
 func (r *readyCommand) run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	said, err := node.Ready(ctx, r.Copies)
+	said, err := r.check(ctx, node)
 	if r.Wait > 0 {
 		waiting, cancel := context.WithTimeout(ctx, r.Wait)
 		defer cancel()
 		for err != nil && pause(waiting, statusEvery) {
-			said, err = node.Ready(ctx, r.Copies)
+			said, err = r.check(ctx, node)
 		}
 	}
 	if err == nil {
 		say(out, "%s", said)
 	}
 	return err
+}
+
+func (r *readyCommand) check(ctx context.Context, node *nodeapi.Client) (said string, err error) {
+	if said, err = node.Ready(ctx, r.Copies); err == nil && r.Healthy {
+		err = node.Healthy(ctx)
+	}
+	return said, err
 }
 
 func (a *addNodeCommand) run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {

@@ -65,6 +65,7 @@ func TestCommandsLogInToTheHTTPListener(t *testing.T) {
 		expect(command+" --profile kafka", exitUsage, "admin_url")
 	}
 	expect("cluster ready NODE", exitOK, "ready")
+	expect("cluster ready --healthy --wait 1m NODE", exitOK, "ready")
 	expect("cluster ready URL", exitOK, "ready", "CHRONIK_USER=root")
 	expect("tree --watch URL", exitFailed, "--user")
 	expect("tree --admin-url "+url, exitFailed, "--ca")
