@@ -6,11 +6,13 @@ set -euo pipefail
 source "$(dirname "${BASH_SOURCE[0]}")/service.sh"
 package=$(echo "$1"/*.deb)
 configuration=/etc/chronik/chronik.toml
+template=/usr/share/chronik/chronik.toml
 
 dpkg --install "$package"
 asked
 systemd-analyze verify chronik.service
 [ "$(stat -c %U:%G:%a $configuration)" = root:chronik:640 ]
+grep -qx 'require_login = true' $configuration
 chronik version
 bash -c 'source /usr/share/bash-completion/completions/chronik && complete -p chronik' >/dev/null
 
@@ -19,20 +21,22 @@ ready
 asked start
 echo hello | chronik write greetings
 
-# upgrade NUMBER: to a package that differs in its version and in the configuration that it brings.
+# upgrade NUMBER: to a package that differs in its version and in the configuration that it brings. A question
+# of dpkg would make it fail.
 contents=$(mktemp -d)
 dpkg-deb --raw-extract "$package" "$contents"
 upgrade() {
   sed -i "s/^Version: .*/Version: 99.$1-1/" "$contents/DEBIAN/control"
-  echo "# new in 99.$1" >>"$contents/$configuration"
+  echo "# new in 99.$1" >>"$contents/$template"
   dpkg-deb --build -Znone "$contents" "$contents.deb" >/dev/null
-  dpkg --install --force-confold "$contents.deb" | tee /run/said
+  dpkg --install "$contents.deb" </dev/null | tee /run/said
 }
 
-upgrade 1 # nobody has changed the configuration, so the new one takes its place
+cp $configuration /run/before
+upgrade 1 # the configuration stays although nobody has changed it
 asked restart
 ready
-grep -q "new in 99.1" $configuration
+cmp $configuration /run/before
 [ "$(stat -c %U:%G:%a $configuration)" = root:chronik:640 ]
 
 echo "# a change" >>$configuration
@@ -41,7 +45,7 @@ asked restart
 ready
 [ "$(chronik read greetings)" = hello ]
 grep -q "a change" $configuration
-grep -q "new in 99.2" $configuration.dpkg-dist
+grep -q "new in 99.2" $template
 
 echo "of_another_version = 1" >>$configuration
 upgrade 3 # the new program would not start, so the old one goes on
@@ -74,3 +78,19 @@ dpkg --purge chronik | tee /run/said
 [ ! -e /etc/chronik ]
 grep -q "$configuration was deleted" /run/said
 [ -e /var/lib/chronik/meta.properties ] # records are nobody's configuration
+
+# In earlier packages the configuration is a conffile. Edited or not, it outlives an upgrade and a removal.
+grep -v -e ^require_login -e ^disconnect_revoked "$contents/$template" >"$contents/$configuration"
+echo $configuration >"$contents/DEBIAN/conffiles"
+sed -i "s/^Version: .*/Version: 0~earlier-1/" "$contents/DEBIAN/control"
+dpkg-deb --build -Znone "$contents" "$contents.deb" >/dev/null
+for edit in "" "# a change"; do
+  dpkg --install "$contents.deb"
+  printf %s "$edit" >>$configuration
+  cp $configuration /run/before
+  dpkg --install "$package" </dev/null
+  dpkg --remove chronik
+  cmp $configuration /run/before
+  dpkg --purge chronik
+  [ ! -e /etc/chronik ]
+done

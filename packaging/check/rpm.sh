@@ -13,6 +13,7 @@ rm -rf /var/lib/chronik # of the trial before
 rpm --install --nodeps "$package"
 asked
 [ "$(stat -c %U:%G:%a $configuration)" = root:chronik:640 ]
+grep -qx 'require_login = true' $configuration
 systemctl enable --now chronik
 ready
 asked start
@@ -24,6 +25,8 @@ asked restart
 ready
 [ "$(chronik read greetings)" = hello ]
 grep -q "a change" $configuration
+[ "$(stat -c %U:%G:%a $configuration)" = root:chronik:640 ]
+[ ! -e /etc/chronik/.chronik.toml.upgrade ]
 
 rpm --erase chronik
 asked stop

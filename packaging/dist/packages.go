@@ -102,10 +102,9 @@ func (r *release) sharedFiles() (files.Contents, error) {
 			Source: linux("chronik.toml"), Destination: "/etc/chronik/chronik.toml", Packager: "rpm",
 			Type: files.TypeConfigNoReplace, FileInfo: &files.ContentFileInfo{Mode: 0o640, Group: "chronik"},
 		},
-		{ // its group is made by postinst, after the files are unpacked
-			Source: linux("chronik.toml"), Destination: "/etc/chronik/chronik.toml", Packager: "deb",
-			Type: files.TypeConfigNoReplace, FileInfo: mode(0o640),
-		},
+		// The postinst of the .deb copies this file to /etc/chronik at the first installation.
+		{Source: linux("chronik.toml"), Destination: "/usr/share/chronik/chronik.toml", FileInfo: mode(0o644)},
+		{Destination: "/etc/chronik", Packager: "deb", Type: files.TypeDir, FileInfo: mode(0o755)},
 		{
 			Source: filepath.Join(root, "LICENSE"), Destination: "/usr/share/licenses/chronik/LICENSE",
 			Packager: "rpm", Type: files.TypeRPMLicense, FileInfo: mode(0o644),

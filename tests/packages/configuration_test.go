@@ -41,6 +41,9 @@ func TestAnInstalledNodeServesItsOwnMachineOnly(t *testing.T) {
 	if want := "127.0.0.1:9092"; settings.Bind.Kafka != want {
 		t.Errorf("got %s for clients, want %s", settings.Bind.Kafka, want)
 	}
+	if !settings.Admin.RequireLogin || !settings.Access.DisconnectRevoked {
+		t.Error("a new installation lacks admin.require_login or access.disconnect_revoked")
+	}
 }
 
 // example is a line of the configuration that waits for its # to be taken away.
