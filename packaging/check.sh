@@ -24,6 +24,7 @@ say "tools"
 fill_tools() { micromamba create --yes --quiet --prefix "$1/conda" --channel conda-forge kubernetes-helm docker-compose; }
 tools=$(cached packaging-tools fill_tools)
 PATH=$PATH:$tools/conda/bin
+{ command -v curl && command -v openssl; } >/dev/null || apt_install curl openssl
 
 say "build for this machine"
 arch=$(go env GOARCH)

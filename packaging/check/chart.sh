@@ -1,28 +1,102 @@
 #!/usr/bin/env bash
-# chart.sh DIST: checks the Helm chart, and that the program takes the configurations which it writes.
+# chart.sh DIST: checks the Helm chart, and runs the program with the configurations and environments that it renders.
+# It needs root, for a network of its own in which the chart's ports are free.
 set -euo pipefail
-chart=$(echo "$1"/*-chart.tgz)
+[ $$ = 1 ] || exec unshare --net --mount --pid --fork --kill-child --mount-proc "$0" "$@"
+chart=$(realpath "$1"/*-chart.tgz)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 tar --extract --gzip --file "$(echo "$1"/chronik-*-linux-*.tar.gz)" --directory "$work" --strip-components 1
+tar --extract --gzip --file "$chart" --directory "$work" --strip-components 1 chronik/values-production.yaml
+cd "$work"
 
 helm lint --quiet --strict "$chart"
 
-# try NAME [FLAG...]: the first node has to take the configuration.
-try() {
-  helm template orders "$chart" --namespace shop "${@:2}" >"$work/$1.yaml"
-  # The block below "chronik.toml: |", without its indentation.
-  sed -n '/^  chronik.toml: |/,/^---/{s/^    //p}' "$work/$1.yaml" >"$work/$1.toml"
-  grep -q 'raft = "orders-1.orders-nodes.shop.svc:5001"' "$work/$1.toml"
-  CHRONIK_NODE_ID=1 "$work/chronik" config check "$work/$1.toml"
-}
-try usual
-try one --set nodes=1
-try full --set nodes=5,storage.class=fast,secrets.settings=passwords,secrets.files=certificates \
-  --set-string settings='[log]
-retention_time = "3d"
+# All names lead to one address of this network. It is no loopback address, so its requests count as another pod's.
+machine=192.0.2.1
+ip link set lo up
+ip address add $machine/32 dev lo
+printf '127.0.0.1 localhost\n%s orders-1.orders-nodes.shop.svc kafka-1.example.com\n' $machine >hosts
+mount --bind hosts /etc/hosts
 
+# render [FLAG...] writes release.yaml, and from it the configuration and the variables that have literal values.
+render() {
+  helm template orders "$chart" --namespace shop "$@" >release.yaml
+  sed -n "/^  chronik.toml: |/,/^---/{s#/secrets/#$work/#g; s/^    //p}" release.yaml >chronik.toml
+  grep -q 'raft = "orders-1.orders-nodes.shop.svc:5001"' chronik.toml
+  mapfile -t variables < <(sed -n '/- name: CHRONIK_/{N; s/.*name: \(.*\)\n *value: /\1=/p}' release.yaml |
+    sed "s/\"//g; s/\$(HOST_IP)/$machine/g")
+  pod=(env --ignore-environment "${variables[@]}" CHRONIK_CONFIG=chronik.toml CHRONIK_NODE_ID=1
+    CHRONIK_ACCESS_FIRST_USER=admin:password CHRONIK_STORAGE_WAL_FILE_BYTES=4MiB)
+}
+
+# says TEXT COMMAND...: the output of the command has to contain the text.
+says() {
+  local output
+  output=$("${@:2}" 2>&1) || :
+  [[ $output == *"$1"* ]] || { printf '%s\ngot: %s\nwant: %s\n' "${*:2}" "$output" "$1"; return 1; }
+}
+
+# start runs node 1, its readiness probe and its preStop hook.
+start() {
+  "${pod[@]}" ./chronik start 2>log &
+  node=$!
+  "${pod[@]}" ./chronik cluster ready --copies --wait 60s || { cat log; return 1; }
+  sed -n 's#.*command: \[/usr/bin/chronik-server, \(.*\)\]#\1#p' release.yaml | tr -d , | xargs -L 1 "${pod[@]}" ./chronik
+}
+stop() { kill "$node"; wait "$node"; rm -r data; }
+status() { curl --silent --noproxy '*' --max-time 60 --output /dev/null --write-out '%{http_code}' "$@"; }
+
+render
+"${pod[@]}" ./chronik config check
+
+echo "-- logins without TLS, and NodePorts"
+logins=(--set external.type=NodePort --set-string settings='
 [[listeners]]
-name = "safe"
-bind = "0.0.0.0:9094"
-sasl = ["SCRAM-SHA-512"]'
+name = "internal"
+bind = ":9092"
+sasl = ["SCRAM-SHA-512"]
+[[listeners]]
+name = "external"
+bind = ":9094"
+sasl = ["SCRAM-SHA-512"]')
+render "${logins[@]}" --set nodes=5
+says "advertise = \"$machine:30005\"" "${pod[@]}" CHRONIK_NODE_ID=5 ./chronik config show
+render "${logins[@]}" --set nodes=1
+start
+says 200 status $machine:10001/metrics
+says 200 status $machine:10001/metrics/kafka
+says 403 status $machine:10001/login
+says 403 status --user admin:password $machine:10001/admin/log
+says 401 status localhost:10001/admin/log
+says 200 status --user admin:password localhost:10001/admin/log
+stop
+
+echo "-- the upgrade of a release without the secure defaults"
+render "${logins[@]}" --set nodes=1 --is-upgrade
+start
+says 200 status $machine:10001/login
+says 200 status localhost:10001/admin/log
+stop
+
+echo "-- the example for production"
+issue() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 90 "$@" 2>/dev/null; }
+issue -subj /CN=ca -keyout ca.key -out ca.crt
+issue -subj /CN=orders -keyout tls.key -out tls.crt -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE \
+  -addext extendedKeyUsage=serverAuth,clientAuth \
+  -addext 'subjectAltName=DNS:*.orders-nodes.shop.svc,DNS:orders.shop.svc,DNS:*.example.com'
+render --values values-production.yaml
+says 'advertise = "kafka-3.example.com:9094"' "${pod[@]}" CHRONIK_NODE_ID=3 ./chronik config show
+sed -i '/^  \[remote\]/,$d' values-production.yaml # There is no bucket and no OpenID provider here.
+render --values values-production.yaml
+"${pod[@]}" CHRONIK_NODE_ID=3 ./chronik config check
+render --values values-production.yaml --set nodes=1
+start
+client() { CHRONIK_PASSWORD=password ./chronik "$@" --server kafka-1.example.com:9094 --ca ca.crt --user admin; }
+client topic create greetings
+echo hello | client write greetings
+says hello client read greetings
+says ://kafka-1.example.com:9094 client config show --node 1
+says 401 status --cacert ca.crt https://orders-1.orders-nodes.shop.svc:10001/metrics/kafka
+says 200 status --cacert ca.crt --user admin:password https://orders-1.orders-nodes.shop.svc:10001/metrics/kafka
+stop

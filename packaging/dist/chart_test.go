@@ -175,7 +175,7 @@ func TestServicesLeadToTheListeners(t *testing.T) {
 func TestAnUpgradeMayLackValues(t *testing.T) {
 	for _, value := range []string{
 		"settings", "secrets", "secrets.settings", "secrets.files", "resources", "image.tag", "image.pullSecrets",
-		"storage.class",
+		"storage.class", "secureDefaults", "external", "serviceAccount", "env", "podLabels", "tolerations",
 	} {
 		if got := nodes(t, "--set="+value+"=null").at("spec.replicas"); got != 3 {
 			t.Errorf("without %s: got %v nodes, want 3", value, got)

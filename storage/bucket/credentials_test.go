@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
 // withoutKeys hides the keys and roles of the machine, and returns options that have none either.
@@ -96,4 +98,32 @@ func TestARoleThatFailsIsReportedAndAskedAgain(t *testing.T) {
 		writeCredentials(t, "[other]\n")
 		must(t, b.Remove(t.Context(), "a"))
 	})
+}
+
+// EKS gives a pod its role through environment variables and a token file, which it replaces now and then.
+func TestTheRoleOfAServiceAccountIsAssumedWithItsCurrentToken(t *testing.T) {
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet { // the agent of Pod Identity
+			fmt.Fprintf(w, `{"AccessKeyId": %q, "SecretAccessKey": "x"}`, r.Header.Get("Authorization"))
+			return
+		}
+		fmt.Fprintf(w, `<AssumeRoleWithWebIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/">
+			<AssumeRoleWithWebIdentityResult><Credentials><AccessKeyId>%s</AccessKeyId>
+			<SecretAccessKey>x</SecretAccessKey></Credentials></AssumeRoleWithWebIdentityResult>
+			</AssumeRoleWithWebIdentityResponse>`, r.FormValue("WebIdentityToken"))
+	}))
+	defer service.Close()
+	for _, variable := range []string{"AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"} {
+		withoutKeys(t, newMock(t))
+		file := filepath.Join(t.TempDir(), "token")
+		t.Setenv(variable, file)
+		t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", service.URL)
+		chain := providerChain{role: &credentials.IAM{Client: service.Client(), Endpoint: service.URL}}
+		for _, token := range []string{"first", "second"} {
+			must(t, os.WriteFile(file, []byte(token), 0o600))
+			if keys, err := chain.Retrieve(); err != nil || keys.AccessKeyID != token {
+				t.Errorf("%s: got the key %q and %v, want that of the token %s", variable, keys.AccessKeyID, err, token)
+			}
+		}
+	}
 }

@@ -52,8 +52,8 @@ func TestProbesWorkWhateverTheHTTPListenerWants(t *testing.T) {
 	defer one.Kill()
 	chart := read(t, "helm/chronik/templates/nodes.yaml")
 	commands := regexp.MustCompile(`command: \[/usr/bin/chronik-server, (.+)\]`).FindAllStringSubmatch(chart, -1)
-	if len(commands) != 2 {
-		t.Fatalf("the chart has commands %q, want one that tells whether a node is ready and one before it stops", commands)
+	if len(commands) != 3 {
+		t.Fatalf("the chart has commands %q, want one that tells whether a node is ready and two for its stop", commands)
 	}
 	for _, found := range commands {
 		command := exec.CommandContext(ctx, binary, strings.Split(found[1], ", ")...)

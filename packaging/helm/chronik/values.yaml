@@ -40,3 +40,60 @@ secrets:
   # Name of a Secret whose entries are files, such as tls.crt. They are in /secrets, for settings to name. With
   # admin.tls.clients = "required" the certificate of admin.tls has to be one for clients, too: probes show it.
   files: ""
+  # Secret settings for a Secret that the chart creates, such as CHRONIK_PEER_SECRET: "...". They take precedence over
+  # those of secrets.settings. Helm stores them with the release.
+  values: {}
+  # Whether "helm upgrade" restarts the nodes if one of these Secrets has changed.
+  restartOnChange: true
+
+# Turns on admin.require_login, admin.require_tls and access.disconnect_revoked, unless settings has them. They have no
+# effect without logins or ACLs. With auto they are on in a new installation, and an upgrade keeps what the release has.
+# Tools that only run "helm template", such as Argo CD, cannot tell the two apart: set true or false there.
+secureDefaults: auto
+
+# Access for clients outside of Kubernetes, through one Service for each node. {id} stands for the node's number.
+external:
+  # LoadBalancer or NodePort. Empty: there is no access from outside.
+  type: ""
+  # The name of the entry of [[listeners]] in settings that these clients use.
+  listener: external
+  # The host that clients are told, such as "kafka-{id}.example.com". With NodePort, empty means the IP address of the
+  # machine that runs the pod.
+  host: ""
+  # With NodePort: the port of node 1. Node 2 has the next one, and so on.
+  firstNodePort: 30001
+  # Annotations of each Service, such as external-dns.alpha.kubernetes.io/hostname: "kafka-{id}.example.com".
+  annotations: {}
+  # With LoadBalancer: its loadBalancerClass, and the networks that may connect.
+  class: ""
+  sourceRanges: []
+  # Local keeps the addresses of clients, which ACLs, quotas and the audit log use. Empty means Local, except for a
+  # NodePort with a host, which may name another machine than the pod's and therefore needs Cluster.
+  trafficPolicy: ""
+  # The host, port and annotations of single nodes, such as "2": {host: 192.0.2.7}.
+  nodes: {}
+  # Allows a listener without authentication, or one that takes PLAIN or OAUTHBEARER without TLS.
+  allowInsecure: false
+
+serviceAccount:
+  # Whether the chart creates the account. With auto it does if there are annotations.
+  create: auto
+  # Empty: the name of the release if the account is created, and otherwise the default account of the namespace.
+  name: ""
+  # Such as eks.amazonaws.com/role-arn. A node uses the role for its bucket if settings has remote.role = true.
+  annotations: {}
+
+# More environment variables, as in a container. A value may contain $(CHRONIK_NODE_ID).
+env: []
+
+# Annotations of the StatefulSet, and annotations and labels of its pods.
+annotations: {}
+podAnnotations: {}
+podLabels: {}
+
+# Scheduling, as in a pod. Without topologySpreadConstraints the nodes prefer different machines.
+nodeSelector: {}
+tolerations: []
+affinity: {}
+topologySpreadConstraints: []
+priorityClassName: ""

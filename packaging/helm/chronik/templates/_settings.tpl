@@ -24,7 +24,7 @@ wrong with them, the first node that gets them says, and the others go on as the
 {{- $advertised := list (dig "advertise" "kafka" "" $settings) -}}
 {{- range $settings.listeners }}{{ $advertised = append $advertised .advertise }}{{ end -}}
 {{- if and (gt $nodes 1) (compact $advertised) }}
-  {{- fail "settings: with advertise clients are told one address for all nodes: leave it out, and each node has its own" }}
+  {{- fail "settings: with advertise clients are told one address for all nodes: leave it out, and use the value external for clients outside" }}
 {{- end -}}
 {{- if and (contains "\"/secrets/" (toJson $settings)) (not (.Values.secrets).files) }}
   {{- fail "settings name files in /secrets: secrets.files has to name the Secret with them" }}

@@ -3,6 +3,8 @@ kind: ConfigMap
 metadata:
   name: {{ .Release.Name }}
   labels: {{- include "labels" . | nindent 4 }}
+  annotations:
+    chronik/secure-defaults: {{ include "secureDefaults" . | quote }}
 data:
   chronik.toml: |
     {{- with .Values.settings }}

@@ -3,6 +3,9 @@ kind: StatefulSet
 metadata:
   name: {{ .Release.Name }}
   labels: {{- include "labels" . | nindent 4 }}
+  {{- with .Values.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
   replicas: {{ .Values.nodes }}
   serviceName: {{ .Release.Name }}-nodes
@@ -15,11 +18,24 @@ spec:
     matchLabels: {{- include "selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "labels" . | nindent 8 }}
+      labels: {{- merge (include "labels" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       annotations:
         # Another configuration restarts the nodes.
         checksum/configuration: {{ include (print .Template.BasePath "/configuration.yaml") . | sha256sum }}
+        {{- with include "secrets.checksum" . }}
+        checksum/secrets: {{ quote . }}
+        {{- end }}
+        {{- with (.Values.serviceAccount).annotations }}
+        # A pod gets its cloud role when it is created.
+        checksum/service-account: {{ toJson . | sha256sum | quote }}
+        {{- end }}
+        {{- with .Values.podAnnotations }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
     spec:
+      {{- with include "createdAccount" . | default (.Values.serviceAccount).name }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       # Time for preStop and limits.drain_time.
@@ -32,12 +48,19 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile:
           type: RuntimeDefault
+      {{- range $key := list "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" "priorityClassName" }}
+      {{- with index $.Values $key }}
+      {{- dict $key . | toYaml | nindent 6 }}
+      {{- end }}
+      {{- end }}
+      {{- if not .Values.topologySpreadConstraints }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "selector" . | nindent 14 }}
+      {{- end }}
       {{- with (.Values.image).pullSecrets }}
       imagePullSecrets:
         {{- range . }}
@@ -59,10 +82,18 @@ spec:
               value: 0.0.0.0:10001
             - name: CHRONIK_BIND_RAFT
               value: 0.0.0.0:5001
-          {{- with (.Values.secrets).settings }}
+            {{- with print (include "secureDefaults.env" .) (include "external.env" .) }}
+            {{- trim . | nindent 12 }}
+            {{- end }}
+            {{- with .Values.env }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          {{- with list (.Values.secrets).settings (and (.Values.secrets).values (print .Release.Name "-values")) | compact }}
           envFrom:
+            {{- range . }}
             - secretRef:
                 name: {{ . }}
+            {{- end }}
           {{- end }}
           ports:
             {{- range include "ports" . | fromJsonArray }}
@@ -92,7 +123,13 @@ spec:
             preStop:
               exec:
                 # Whoever stops this node, the others may lack records just now: another machine may have failed.
+                {{- $mayNeedLogin := or (eq (include "secureDefaults" .) "true") (toJson .Values | lower | contains "require_login") }}
+                {{- if or $mayNeedLogin (not .Values.image.tag) }}
+                command: [/usr/bin/chronik-server, cluster, ready, --healthy, --wait, 60s]
+                {{- else }}
+                # The image may be older than the chart, and lack "ready --healthy".
                 command: [/usr/bin/chronik-server, cluster, status, --wait, 60s]
+                {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
             allowPrivilegeEscalation: false
@@ -101,7 +138,9 @@ spec:
               drop: [ALL]
           volumeMounts:
             - {name: data, mountPath: /data}
-            - {name: configuration, mountPath: /etc/chronik}
+            # A subPath is not updated in a running container. Otherwise the probes of all nodes would read new
+            # settings, such as admin.tls, before their nodes are restarted, and would fail at the same time.
+            - {name: configuration, mountPath: /etc/chronik/chronik.toml, subPath: chronik.toml}
             {{- if (.Values.secrets).files }}
             - {name: secrets, mountPath: /secrets, readOnly: true}
             {{- end }}

@@ -1,0 +1,59 @@
+{{/* "true" or "false": the value secureDefaults, with auto resolved. The ConfigMap records it for the next upgrade. */}}
+{{- define "secureDefaults" -}}
+{{- if kindIs "bool" .Values.secureDefaults -}}
+  {{- .Values.secureDefaults -}}
+{{- else if .Release.IsInstall -}}
+  true
+{{- else -}}
+  {{- lookup "v1" "ConfigMap" .Release.Namespace .Release.Name | dig "metadata" "annotations" "chronik/secure-defaults" "false" -}}
+{{- end -}}
+{{- end }}
+
+{{/* The secure defaults are environment variables, so that the text of settings reaches the nodes as it is written. */}}
+{{- define "secureDefaults.env" -}}
+{{- if eq (include "secureDefaults" .) "true" -}}
+{{- $settings := include "settings" . | fromJson -}}
+{{- $given := keys ((.Values.secrets).values | default dict) -}}
+{{- range .Values.env }}{{ $given = append $given .name }}{{ end -}}
+{{- $defaults := list "admin.require_login" "admin.require_tls" "access.disconnect_revoked" -}}
+{{- /* Without TLS a scraper cannot log in. */ -}}
+{{- if not (or (dig "admin" "tls" "cert" "" $settings) (has "CHRONIK_ADMIN_TLS_CERT" $given)) -}}
+  {{- $defaults = append $defaults "admin.public_metrics" -}}
+{{- end -}}
+{{- range $defaults -}}
+{{- $key := splitList "." . -}}
+{{- $variable := printf "CHRONIK_%s" (join "_" $key | upper) -}}
+{{- if not (or (has $variable $given) (hasKey (get $settings (first $key) | default dict) (last $key))) }}
+- name: {{ $variable }}
+  value: "true"
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end }}
+
+{{/*
+A checksum of all Secrets that the nodes read, or nothing. More people may read pods than Secrets, so the checksum
+goes through scrypt (derivePassword), which makes it slow to test guessed passwords against it.
+*/}}
+{{- define "secrets.checksum" -}}
+{{- $secrets := .Values.secrets | default dict -}}
+{{- if ne (toString $secrets.restartOnChange) "false" -}}
+  {{- $contents := list $secrets.values -}}
+  {{- range list $secrets.settings $secrets.files | compact -}}
+    {{- $contents = append $contents (lookup "v1" "Secret" $.Release.Namespace .).data -}}
+  {{- end -}}
+  {{- with compact $contents -}}
+    {{- derivePassword 1 "maximum" (toJson .) (include "domain" $) "checksum" | sha256sum -}}
+  {{- end -}}
+{{- end -}}
+{{- end }}
+
+{{/* The name of the service account if the chart creates one, or nothing. */}}
+{{- define "createdAccount" -}}
+{{- $account := .Values.serviceAccount | default dict -}}
+{{- if kindIs "bool" $account.create | ternary $account.create $account.annotations -}}
+  {{- $account.name | default .Release.Name -}}
+{{- else if $account.annotations -}}
+  {{- fail "serviceAccount.annotations have no effect with create: false: annotate the existing account" -}}
+{{- end -}}
+{{- end }}

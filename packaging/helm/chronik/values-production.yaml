@@ -1,0 +1,59 @@
+# An example for production on Amazon EKS. docs/kubernetes.md says what the two Secrets contain.
+image:
+  repository: registry.example/chronik
+storage: {size: 500Gi, class: gp3}
+resources:
+  requests: {cpu: "2", memory: 8Gi}
+  limits: {memory: 8Gi}
+
+secureDefaults: true
+secrets: {settings: orders-settings, files: orders-tls}
+
+external:
+  type: LoadBalancer
+  host: kafka-{id}.example.com
+  sourceRanges: [192.0.2.0/24]
+  annotations:
+    external-dns.alpha.kubernetes.io/hostname: kafka-{id}.example.com
+
+serviceAccount:
+  annotations:
+    eks.amazonaws.com/role-arn: arn:aws:iam::123456789012:role/chronik-orders
+
+tolerations:
+  - {key: dedicated, value: chronik, effect: NoSchedule}
+affinity:
+  podAntiAffinity:
+    requiredDuringSchedulingIgnoredDuringExecution:
+      - topologyKey: topology.kubernetes.io/zone
+        labelSelector:
+          matchLabels: {app.kubernetes.io/instance: orders}
+
+settings: |
+  access.acls = true
+  audit.topic = true
+  topics.auto_create = false
+  admin.tls = { cert = "/secrets/tls.crt", key = "/secrets/tls.key" }
+  peer_tls = { cert = "/secrets/tls.crt", key = "/secrets/tls.key", ca = "/secrets/ca.crt" }
+
+  [[listeners]]
+  name = "internal"
+  bind = ":9092"
+  tls = { cert = "/secrets/tls.crt", key = "/secrets/tls.key" }
+  sasl = ["SCRAM-SHA-512"]
+
+  [[listeners]]
+  name = "external"
+  bind = ":9094"
+  tls = { cert = "/secrets/tls.crt", key = "/secrets/tls.key" }
+  sasl = ["SCRAM-SHA-512"]
+
+  [remote]
+  url = "s3://example-chronik/orders"
+  role = true
+
+  [oauth]
+  issuer = "https://login.example.com/realms/staff"
+  groups_claim = "groups"
+  name = "staff"
+  client_id = "chronik-console"
