@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 // maxDroppedKeys bounds the dropped keys of one JWKS that are remembered and logged.
@@ -94,7 +96,7 @@ func sourceOf(place string, client *http.Client) (read keySource, remote bool, e
 	if parseHTTPURL(place) != nil {
 		return func(ctx context.Context) (keySet, error) { return fetchKeys(ctx, client, place) }, true, nil
 	}
-	if isHTTP(place) { // As the name of a missing file, the URL would be logged with its password.
+	if isHTTP(place) {
 		return nil, false, errors.New("the URL cannot be read; in a name or password % is written as %25, " +
 			"/ as %2F and @ as %40")
 	}
@@ -110,8 +112,8 @@ func isHTTP(place string) bool {
 
 func readKeys(name string) (keySet, error) {
 	file, err := os.Open(name)
-	if err != nil {
-		return keySet{}, err
+	if err != nil { // The name may be a mistyped URL.
+		return keySet{}, fmt.Errorf("open %s: %w", redact.URL(name), errors.Unwrap(err))
 	}
 	defer file.Close()
 	data, err := readDocument(file)

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"github.com/chronik-go/chronik/internal/pemfile"
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 const (
@@ -62,14 +63,14 @@ func fetchJSON(ctx context.Context, client *http.Client, address, accessToken st
 	if err != nil {
 		return nil, errors.New("the URL is malformed")
 	}
-	shown := request.URL.Scheme + "://" + request.URL.Host + request.URL.Path
+	shown := redact.URL(address)
 	request.Header.Set("Accept", "application/json, application/jwk-set+json")
 	if accessToken != "" {
 		request.Header.Set("Authorization", "Bearer "+accessToken)
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		return nil, fmt.Errorf("get %s: %w", shown, withoutURL(err))
+		return nil, redact.Error(err)
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
@@ -80,14 +81,6 @@ func fetchJSON(ctx context.Context, client *http.Client, address, accessToken st
 		return nil, fmt.Errorf("get %s: %w", shown, err)
 	}
 	return data, nil
-}
-
-// withoutURL returns the cause of a failed request without its URL, which may contain a secret.
-func withoutURL(err error) error {
-	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return failed.Err
-	}
-	return err
 }
 
 // readDocument reads at most maxDocumentBytes, and returns UTF-8 without a byte order mark.

@@ -12,6 +12,8 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 	"golang.org/x/sync/semaphore"
+
+	"github.com/chronik-go/chronik/internal/redact"
 )
 
 const (
@@ -163,7 +165,7 @@ func (s *SSO) redeem(
 			refused.Response.StatusCode, quoted(refused.ErrorCode))
 	}
 	if err != nil {
-		return nil, busy("the token endpoint: " + withoutURL(err).Error())
+		return nil, busy("the token endpoint: " + redact.Error(err).Error())
 	}
 	return tokens, nil
 }
