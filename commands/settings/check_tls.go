@@ -26,6 +26,9 @@ func checkTLS(settings *config.Config) (found tlsFindings) {
 	}
 	if settings.Bind.Metrics != config.Off {
 		found.checkEndpoint("admin.tls", tlsfiles.Admin(settings))
+		if _, err := certs.ParseNames(settings.Admin.TLS.Names); err != nil {
+			found.refuse("admin.tls.names", err)
+		}
 	}
 	if settings.Bind.Raft != "" {
 		found.checkEndpoint("peer_tls", tlsfiles.Peers(settings))
