@@ -13,6 +13,7 @@ import (
 func init() {
 	add(page{
 		name: "overview", path: "/{$}", title: "Overview", place: 1, every: 3 * time.Second, show: showOverview,
+		fallback: "/topics", // every login leads here, and should not end in a refusal
 	})
 }
 

@@ -20,6 +20,8 @@ type page struct {
 	show  func(*visit) (any, error)
 	does  map[string]action                       // by the value of the field "do" of its forms
 	send  func(*visit, http.ResponseWriter) error // in place of show: a file, for scripts and to keep
+
+	fallback string // the page for people who may not see this one; "": they are told so
 }
 
 // action is what a form does.
@@ -72,6 +74,10 @@ func (s *site) look(one *page) http.HandlerFunc {
 		}
 		said := v.said(w, r)
 		data, err := one.show(v)
+		if one.fallback != "" && isForbidden(err) {
+			http.Redirect(w, r, one.fallback, http.StatusSeeOther)
+			return
+		}
 		if err != nil {
 			v.fail(w, err)
 			return

@@ -59,13 +59,13 @@ func TestAnActorThatIsMadeToFailHeals(t *testing.T) {
 	})
 }
 
-// TestWhoMayNotMakesNothingFail: it takes the right to alter the cluster.
+// TestWhoMayNotMakesNothingFail: it takes the lacks the permission ALTER.
 func TestWhoMayNotMakesNothingFail(t *testing.T) {
 	withLogins(t, func(t *testing.T, c *cluster) {
 		b := c.looker(1, "carl")
 		again := formOf("do", "fail", "how", "once").Encode()
 		status, text := b.post("/tree/1/broker/storage/janitor", "again", again)
-		if status != http.StatusForbidden || !strings.Contains(html.UnescapeString(text), "right to alter the cluster") {
+		if status != http.StatusForbidden || !strings.Contains(html.UnescapeString(text), "lacks the permission ALTER") {
 			t.Errorf("got %d %s, want 403 and a sentence", status, text)
 		}
 		_, text = c.browse(1).as(stage.Admin, stage.Password).get("/tree/1/broker/storage/janitor")
