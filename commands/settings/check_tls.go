@@ -34,10 +34,13 @@ func checkTLS(settings *config.Config) (found tlsFindings) {
 		found.checkEndpoint("peer_tls", tlsfiles.Peers(settings))
 	}
 	for _, file := range tlsfiles.CAFiles(settings) {
-		if monitor, err := certs.MonitorCAs(file.Path, certs.Options{}); err != nil {
-			found.refuse(file.Setting, err)
-		} else {
+		switch monitor, err := certs.MonitorCAs(file.Path, certs.Options{}); {
+		case err == nil:
 			found.collect(file.Setting, monitor)
+		case file.Optional:
+			found.notes = append(found.notes, file.Setting+": "+err.Error())
+		default:
+			found.refuse(file.Setting, err)
 		}
 	}
 	return found

@@ -17,6 +17,9 @@ func TestCertificatesAreCheckedAgainstTheSettings(t *testing.T) {
 peers = [{ id = 1, kafka = "one:1", raft = "one:2" }, { id = 2, kafka = "two:1", raft = "two:2" }]
 peer_tls = { cert = %q, key = %q, ca = %q }
 remote = { url = "s3://bucket", endpoint = "https://127.0.0.1:1", ca = %q }
+client_metrics = { endpoint = "https://127.0.0.1:1", ca = %[4]q }
+oauth = { issuer = "https://127.0.0.1:1/a", audience = "a", ca = %[4]q }
+issuers = [{ issuer = "https://127.0.0.1:1/b", audience = "a", ca = %[4]q }]
 listeners = [{ name = "a", bind = ":1", tls = { cert = %[1]q, key = %[2]q } }]`,
 		cert, key, authority.File(t, dir, "ca.pem", ca.PEM()), authority.File(t, dir, "old.pem", ca.Reissue(ca, past).PEM()))
 	settings, _, err := config.Load(config.Source{Path: "a.toml", Text: text})
@@ -30,6 +33,9 @@ listeners = [{ name = "a", bind = ":1", tls = { cert = %[1]q, key = %[2]q } }]`,
 	}{
 		{found.fatal, "peer_tls", "does not name the advertised host one"},
 		{found.problems, "remote.ca", "has expired"},
+		{found.problems, "client_metrics.ca", "has expired"},
+		{found.problems, "oauth.ca", "has expired"},
+		{found.problems, "issuers.1.ca", "has expired"},
 		{found.notes, "listener a", "does not name the advertised host one"},
 	} {
 		if got := fmt.Sprint(one.got); !strings.Contains(got, one.key) || !strings.Contains(got, one.reason) {

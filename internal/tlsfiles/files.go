@@ -1,6 +1,7 @@
 package tlsfiles
 
 import (
+	"fmt"
 	"net"
 
 	"github.com/chronik-go/chronik/actors/certs"
@@ -14,7 +15,10 @@ type Endpoint struct {
 }
 
 // CAFile is a file of CAs with which the node verifies a server.
-type CAFile struct{ Setting, Path string }
+type CAFile struct {
+	Setting, Path string
+	Optional      bool // The node starts even if the file is unusable.
+}
 
 // Listener describes a Kafka listener of a completed configuration.
 func Listener(l *config.Listener) Endpoint {
@@ -53,12 +57,17 @@ func CAFiles(c *config.Config) []CAFile {
 	var files []CAFile
 	add := func(setting, path string, used bool) {
 		if used && path != "" {
-			files = append(files, CAFile{setting, path})
+			files = append(files, CAFile{Setting: setting, Path: path})
 		}
 	}
 	add("client_metrics.ca", c.ClientMetrics.CA, c.ClientMetrics.Endpoint != "")
 	add("remote.ca", c.Remote.CA, c.Remote.URL != "")
-	add("oauth.ca", c.OAuth.CA, c.OAuth.JWKS != "" || c.OAuth.Issuer != "")
+	if complete := len(c.TokenIssuers()) > len(c.Issuers); complete && c.OAuth.CA != "" {
+		files = append(files, CAFile{Setting: "oauth.ca", Path: c.OAuth.CA, Optional: !c.NeedsTokenIssuers()})
+	}
+	for i, issuer := range c.Issuers {
+		add(fmt.Sprintf("issuers.%d.ca", i+1), issuer.CA, true)
+	}
 	return files
 }
 
