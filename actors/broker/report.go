@@ -83,6 +83,7 @@ func (r *report) Status() admin.Status {
 		status.NotReady = state.notReady.Error()
 	}
 	status.AccessProblems = append(status.AccessProblems, listenerProblems(i.Brokers())...)
+	status.AccessProblems = append(status.AccessProblems, aclProblems(i.ACLs())...)
 	if strays := r.strays.Load(); strays != nil {
 		status.Strays = (*strays)()
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/listener"
 	"github.com/chronik-go/chronik/actors/login"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/internal/tlsfiles"
 )
@@ -99,7 +100,10 @@ func (a *Actor) logins(mechanisms []string) *login.Book {
 // token finds a delegation token that is valid now.
 func (a *Actor) token(id string, m users.Mechanism) (login.Token, bool) {
 	t, valid := a.current.Image().Tokens().Valid(id, a.options.Config.Access.TokenSecret, a.system.Now())
-	return login.Token{Owner: t.Owner, Credential: t.Credentials[m], Until: time.UnixMilli(t.Expires)}, valid
+	return login.Token{
+		Owner: t.Owner, Groups: acl.NewGroups(t.Groups...), Credential: t.Credentials[m],
+		Until: time.UnixMilli(t.Expires),
+	}, valid
 }
 
 // close ends what follows files and addresses.

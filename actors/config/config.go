@@ -137,7 +137,7 @@ type Transactions struct {
 // Access has the settings for permissions.
 type Access struct {
 	ACLs        bool   `toml:"acls" default:"false" help:"allow clients only what an ACL allows, and let ACLs be changed (authorizer.class.name); set it alike on all nodes"`
-	SuperUsers  string `toml:"super_users" help:"principals that may do everything, such as User:admin;User:ops (super.users)"`
+	SuperUsers  string `toml:"super_users" help:"principals that may do everything, such as User:admin;Group:ops (super.users)"`
 	OpenUnruled bool   `toml:"open_unruled" default:"false" help:"allow everybody to use resources that have no ACL (allow.everyone.if.no.acl.found)"`
 
 	FirstUser      string        `toml:"first_user" is:"secret" help:"NAME:PASSWORD of a user who may do everything; made once, when the cluster is formed"`

@@ -47,6 +47,7 @@ type Options struct {
 // Token is a delegation token: a client that has it acts as its owner.
 type Token struct {
 	Owner      string           // with its type: "User:ann"
+	Groups     acl.Groups       // that the owner had claimed when it created the token
 	Credential users.Credential // of the token's HMAC in base 64, which is the password that clients use
 	Until      time.Time
 }

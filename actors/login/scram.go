@@ -74,6 +74,7 @@ func (s *scramSteps) lookUp(b *Book, name string, byToken bool) scram.StoredCred
 			var token Token
 			token, found = b.options.Token(name, s.mechanism)
 			s.who.Principal, s.who.Until, credential = token.Owner, token.Until, token.Credential
+			s.who.Groups = token.Groups
 		}
 	} else {
 		credential, found = b.options.Find(name, s.mechanism)

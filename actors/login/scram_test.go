@@ -13,6 +13,7 @@ import (
 	franz "github.com/twmb/franz-go/pkg/sasl/scram"
 	"github.com/xdg-go/scram"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
@@ -119,12 +120,15 @@ func TestScramWithDelegationTokens(t *testing.T) {
 	here := newTown()
 	until := time.Now().Add(time.Hour).Truncate(time.Millisecond)
 	here.addToken(t, "id-1", "aG1hYw==", "User:ann", until)
+	token := here.tokens["id-1"]
+	token.Groups = acl.NewGroups("temps")
+	here.tokens["id-1"] = token
 	here.add(t, "id-2", "password")
 	who, err := talk(t, here.book(), scramClients("id-1", "aG1hYw==", true)[0])
 	if err != nil {
 		t.Fatal(err)
 	}
-	if *who != (Identity{Principal: "User:ann", Until: until, Token: true}) {
+	if *who != (Identity{Principal: "User:ann", Groups: token.Groups, Until: until, Token: true}) {
 		t.Errorf("got %+v", *who)
 	}
 	for name, client := range map[string]sasl.Mechanism{

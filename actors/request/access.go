@@ -1,8 +1,6 @@
 package request
 
 import (
-	"slices"
-
 	"github.com/chronik-go/chronik/actors/audit"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/protocol"
@@ -12,11 +10,24 @@ import (
 // everything.
 type Access struct {
 	Enforced   bool     // what no ACL allows is refused (authorizer.class.name)
-	SuperUsers []string // principals that may do everything (super.users)
+	SuperUsers []string // users and groups that may do everything (super.users)
 	Unruled    bool     // what no ACL is about is open to everybody (allow.everyone.if.no.acl.found)
 	// TokenSecret is what delegation tokens are made with, the same on all nodes (delegation.token.secret.key).
 	// Empty: there are none.
 	TokenSecret string
+}
+
+// Decide answers a question by the configuration and the ACLs, with the reason.
+func (a *Access) Decide(rules acl.Set, q acl.Question, on acl.Resource) acl.Decision {
+	if !a.Enforced {
+		return acl.Decision{Allowed: true, Reason: acl.NotEnforced}
+	}
+	for _, principal := range a.SuperUsers {
+		if rules.Identifies(principal, q) {
+			return acl.Decision{Allowed: true, Reason: acl.SuperUser, SuperUser: principal}
+		}
+	}
+	return rules.Decide(q, on, a.Unruled)
 }
 
 // Anonymous is the principal of a client that has not authenticated itself.
@@ -45,13 +56,17 @@ var refusals = map[acl.ResourceType]protocol.Code{
 
 // May checks a permission without logging a refusal: for lists, and for the operations that a client may use.
 func (e *Env) May(c Client, operation acl.Operation, on acl.Resource) bool {
-	return e.ungoverned(c) || e.Image().ACLs().Allows(questionOf(c, operation), on, e.Settings.Access.Unruled)
+	if e.ungoverned(c) {
+		return true
+	}
+	// Decide never refuses what the ACLs allow, so the usual request skips its search for super users.
+	access, rules, q := &e.Settings.Access, e.Image().ACLs(), questionOf(c, operation)
+	return rules.Allows(q, on, access.Unruled) || access.Decide(rules, q, on).Allowed
 }
 
 // MaySome tells whether a client may do something with any resource of a type (KIP-679).
 func (e *Env) MaySome(c Client, operation acl.Operation, kind acl.ResourceType) bool {
-	return e.ungoverned(c) || e.Settings.Access.Unruled ||
-		e.Image().ACLs().AllowsSome(questionOf(c, operation), kind)
+	return e.May(c, operation, acl.Probe(kind)) || e.Image().ACLs().AllowsSome(questionOf(c, operation), kind)
 }
 
 // Operations returns which of the supported operations a client may do with a resource (KIP-430), as bits
@@ -61,7 +76,7 @@ func (e *Env) Operations(c Client, supported int32, on acl.Resource) int32 {
 		return supported
 	}
 	var allowed int32
-	for operation := acl.Read; operation <= acl.IdempotentWrite; operation++ {
+	for operation := acl.Read; supported>>operation > 0; operation++ {
 		if bit := int32(1) << operation; supported&bit != 0 && e.May(c, operation, on) {
 			allowed |= bit
 		}
@@ -69,12 +84,9 @@ func (e *Env) Operations(c Client, supported int32, on acl.Resource) int32 {
 	return allowed
 }
 
-// ungoverned tells whether ACLs do not concern a client.
-func (e *Env) ungoverned(c Client) bool {
-	rules := &e.Settings.Access
-	return !rules.Enforced || c.Principal == "" || slices.Contains(rules.SuperUsers, c.Principal)
-}
+// ungoverned reports whether a client may do everything whatever the metadata says.
+func (e *Env) ungoverned(c Client) bool { return !e.Settings.Access.Enforced || c.Principal == "" }
 
 func questionOf(c Client, operation acl.Operation) acl.Question {
-	return acl.Question{Principal: c.Principal, Host: c.Host, Operation: operation}
+	return acl.Question{Principal: c.Principal, Host: c.Host, Operation: operation, Groups: c.Groups}
 }

@@ -52,6 +52,7 @@ type commandLine struct {
 	Debug  bundle.Command   `cmd:"" help:"Help to find out what is wrong."`
 	User   access.Users     `cmd:"" help:"List, create, change and delete users."`
 	ACL    access.ACLs      `cmd:"" name:"acl" help:"Say who may do what."`
+	Role   access.Roles     `cmd:"" help:"List, add and remove the members of roles, which ACLs name as Group:NAME."`
 	Quota  access.Quotas    `cmd:"" help:"Limit how much users, clients and addresses may take."`
 	Config settings.Command `cmd:"" help:"Show the settings of a node, or check a configuration."`
 	Read   records.Read     `cmd:"" help:"Print records of topics."`

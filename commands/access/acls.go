@@ -3,6 +3,7 @@ package access
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -16,10 +17,11 @@ import (
 type ACLs struct {
 	session.Flags
 
-	List   ListACLs   `cmd:"" help:"List who may do what."`
-	Allow  Allow      `cmd:"" help:"Allow something, such as: acl allow ann read orders --group billing."`
-	Deny   Deny       `cmd:"" help:"Deny something, whatever else allows it."`
-	Remove RemoveACLs `cmd:"" help:"Remove what was allowed or denied, given in the same words, or all of a user."`
+	List    ListACLs   `cmd:"" help:"List who may do what."`
+	Allow   Allow      `cmd:"" help:"Allow something, such as: acl allow ann read orders --group billing."`
+	Deny    Deny       `cmd:"" help:"Deny something, whatever else allows it."`
+	Remove  RemoveACLs `cmd:"" help:"Remove what was allowed or denied, given in the same words, or all of a user."`
+	Explain Explain    `cmd:"" help:"Say whether a user may do something, and which rule decides: acl explain ann read orders."`
 }
 
 // find returns the rules that a filter of Kafka picks, in order.
@@ -31,6 +33,24 @@ func find(s *session.Session, client *kgo.Client, filter *kmsg.DescribeACLsReque
 	if err := refused(answer.ErrorCode, answer.ErrorMessage); err != nil {
 		return nil, err
 	}
+	return rulesOf(answer), nil
+}
+
+// findOf returns the rules of one principal that a filter picks. Stored rules may have any type of principal,
+// so a name with a colon is tried as a principal before it is taken for the name of a user.
+func findOf(s *session.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest, name string,
+) ([]rule, error) {
+	if name != principalOf(name) && strings.Contains(name, ":") {
+		filter.Principal = &name
+		if rules, err := find(s, client, filter); err != nil || len(rules) > 0 {
+			return rules, err
+		}
+	}
+	filter.Principal = new(principalOf(name))
+	return find(s, client, filter)
+}
+
+func rulesOf(answer *kmsg.DescribeACLsResponse) []rule {
 	rules := []rule{}
 	for _, on := range answer.Resources {
 		for _, one := range on.ACLs {
@@ -40,7 +60,7 @@ func find(s *session.Session, client *kgo.Client, filter *kmsg.DescribeACLsReque
 			})
 		}
 	}
-	return sorted(rules), nil
+	return sorted(rules)
 }
 
 func refused(code int16, sentence *string) error {
@@ -60,17 +80,13 @@ func anyRule() *kmsg.DescribeACLsRequest {
 
 // ListACLs prints rules.
 type ListACLs struct {
-	Who string `arg:"" optional:"" name:"who" help:"Only what is said of this user; '*' is everybody (default all)."`
+	Who string `arg:"" optional:"" name:"who" help:"Only what is said of this user or Group:NAME; '*' is everybody (default all)."`
 	On  string `name:"on" placeholder:"NAME" help:"Only what counts for this topic, group:NAME, transaction:NAME, token:NAME, user:NAME or cluster."`
 }
 
 // Run lists the rules.
 func (l *ListACLs) Run(s *session.Session) error {
 	filter := anyRule()
-	if l.Who != "" {
-		principal := principalOf(l.Who)
-		filter.Principal = &principal
-	}
 	if l.On != "" {
 		on, err := resourceOf(l.On)
 		if err != nil {
@@ -88,7 +104,12 @@ func (l *ListACLs) Run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
-	rules, err := find(s, client, filter)
+	var rules []rule
+	if l.Who == "" {
+		rules, err = find(s, client, filter)
+	} else {
+		rules, err = findOf(s, client, filter, l.Who)
+	}
 	switch {
 	case err != nil:
 		return err

@@ -37,6 +37,9 @@ func Lines(rules []Rule) []Line {
 		if one.From == anything {
 			one.From = "anywhere"
 		}
+		if first.Binding().CheckUsable() != nil {
+			one.From += " (matches no client)"
+		}
 		lines, from = append(lines, one), next
 	}
 	return lines

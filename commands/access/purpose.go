@@ -11,12 +11,12 @@ import (
 
 // Purpose says who may do what, in the words of a command line.
 type Purpose struct {
-	Who          string   `arg:"" name:"who" help:"Name of a user, '*' for everybody."`
+	Who          string   `arg:"" name:"who" help:"Name of a user, Group:NAME for a role, '*' for everybody."`
 	What         string   `arg:"" name:"what" help:"read, write, group, admin, or one of Kafka's operations, such as describe-configs."`
 	Names        []string `arg:"" optional:"" name:"on" help:"Names of topics, after group names of groups; 'orders-*' stands for all that begin so. Kafka's operations also take group:NAME, transaction:NAME, token:NAME, user:NAME and cluster."`
 	Groups       []string `name:"group" sep:"none" placeholder:"NAME" help:"With read: the consumer group to read with."`
 	Transactions []string `name:"transaction" sep:"none" placeholder:"ID" help:"With write: the transactional id to write with."`
-	Hosts        []string `name:"host" placeholder:"IP" help:"Only for clients from there (default anywhere)."`
+	Hosts        []string `name:"host" placeholder:"IP" help:"Only for clients from this address or CIDR range (default anywhere)."`
 }
 
 // The words for what people want. All else is an operation of Kafka.
@@ -115,6 +115,9 @@ func (p *Purpose) everything() ([]grant, error) {
 func (p *Purpose) rules(permission kmsg.ACLPermissionType) ([]rule, error) {
 	if p.Who == "" {
 		return nil, session.Misuse("the name of the user is empty")
+	}
+	if err := checkType(p.Who); err != nil {
+		return nil, err
 	}
 	if err := checkHosts(p.Hosts); err != nil {
 		return nil, err

@@ -7,12 +7,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/commands/session"
 )
 
 // RemoveACLs removes rules. Its arguments are those of Allow, and all but the user may be missing.
 type RemoveACLs struct {
-	Who          string   `arg:"" name:"who" help:"Name of a user, '*' for what is said of everybody."`
+	Who          string   `arg:"" name:"who" help:"Name of a user, Group:NAME for a role, '*' for what is said of everybody."`
 	What         string   `arg:"" optional:"" name:"what" help:"As it was allowed or denied (default all)."`
 	Names        []string `arg:"" optional:"" name:"on" help:"As they were named."`
 	Groups       []string `name:"group" sep:"none" placeholder:"NAME" help:"With read: the consumer group."`
@@ -31,9 +32,8 @@ func (r *RemoveACLs) Run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
-	filter, principal := anyRule(), principalOf(r.Who)
-	filter.Principal = &principal
-	rules, err := find(s, client, filter)
+	principal := principalOf(r.Who)
+	rules, err := findOf(s, client, anyRule(), r.Who)
 	if err != nil {
 		return err
 	}
@@ -60,10 +60,10 @@ func (r *RemoveACLs) Run(s *session.Session) error {
 
 // wanted returns which rules are meant.
 func (r *RemoveACLs) wanted() (func(rule) bool, error) {
-	if err := checkHosts(r.Hosts); err != nil {
-		return nil, err
+	fromThere := func(one rule) bool {
+		return len(r.Hosts) == 0 ||
+			slices.ContainsFunc(r.Hosts, func(host string) bool { return acl.SameHost(host, one.Host) })
 	}
-	fromThere := func(one rule) bool { return len(r.Hosts) == 0 || slices.Contains(r.Hosts, one.Host) }
 	if r.What == "" {
 		if len(r.Groups)+len(r.Transactions) > 0 { // else all that the user may do would go
 			return nil, session.Misuse("--group goes with %s, and --transaction with %s: say what is removed",

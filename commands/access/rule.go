@@ -2,12 +2,12 @@ package access
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/commands/session"
 	"github.com/chronik-go/chronik/commands/show"
 )
@@ -34,6 +34,14 @@ type resource struct {
 }
 
 func (r *rule) resource() resource { return resource{r.Type, r.Name, r.Pattern} }
+
+// Binding returns the rule as the metadata has it.
+func (r *rule) Binding() acl.Binding {
+	return acl.Binding{
+		Pattern: acl.Pattern{Resource: acl.Resource{Type: r.Type, Name: r.Name}, Kind: r.Pattern},
+		Entry:   acl.Entry{Principal: r.Principal, Host: r.Host, Operation: r.Operation, Permission: r.Permission},
+	}
+}
 
 // kinds are the types of resources, with the words for them here.
 var kinds = []struct {
@@ -75,7 +83,7 @@ func resourceOf(word string) (resource, error) {
 	for _, known := range kinds {
 		if found && strings.EqualFold(kind, known.word) {
 			if known.of == kmsg.ACLResourceTypeUser && name != anything {
-				name = principalOf(name)
+				name = userPrefix + strings.TrimPrefix(name, userPrefix)
 			}
 			return named(known.of, name)
 		}
@@ -99,24 +107,6 @@ func (r resource) String() string {
 	return "the cluster"
 }
 
-const userPrefix = "User:"
-
-// principalOf returns what Kafka calls a user.
-func principalOf(user string) string {
-	if strings.HasPrefix(user, userPrefix) {
-		return user
-	}
-	return userPrefix + user
-}
-
-// who names a principal for people.
-func who(principal string) string {
-	if principal == userPrefix+anything {
-		return "everybody"
-	}
-	return strings.TrimPrefix(principal, userPrefix)
-}
-
 // operationWord is how an operation is typed and shown: describe-configs.
 func operationWord(operation kmsg.ACLOperation) string {
 	if operation == kmsg.ACLOperationAll {
@@ -128,8 +118,8 @@ func operationWord(operation kmsg.ACLOperation) string {
 // checkHosts refuses what no client can come from.
 func checkHosts(hosts []string) error {
 	for _, host := range hosts {
-		if _, err := netip.ParseAddr(host); err != nil && host != anything {
-			return session.Misuse("--host: %s is no IP address, and names of hosts are not looked up", quoted(host))
+		if err := acl.CheckHost(host); err != nil {
+			return session.Misuse("--host: %s %v", quoted(host), err)
 		}
 	}
 	return nil

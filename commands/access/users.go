@@ -223,7 +223,8 @@ func (d *DeleteUsers) Run(s *session.Session) error {
 	}
 	if len(deleted) > 0 {
 		problems = append(problems, s.Line("%s deleted", counted(len(deleted), "user")))
-		s.Note("ACLs and quotas stay, and count for a new user of the same name: see acl remove and quota delete.")
+		s.Note("Roles, ACLs and quotas stay, and count for a new user of the same name: " +
+			"see role remove, acl remove and quota delete.")
 	}
 	return errors.Join(problems...)
 }

@@ -18,6 +18,8 @@ type aclPlan struct {
 	revoked  []permission // The source has revoked them, but the import must not remove them.
 	foreign  []permission // No import has seen them in the source.
 	filtered []permission // They are for topics that are not selected.
+	unusable []permission // They can match no client, so the new cluster refuses them.
+	withheld []permission // They are ALLOWs that an unusable DENY may restrict in the source.
 	changes  state        // Records the ACLs that both clusters have, and forgets those that neither has.
 }
 
@@ -57,6 +59,7 @@ func (r *run) compareACLs(there, here []permission) aclPlan {
 	}
 	plan.add = filter(absent, func(one permission) bool { return needed(one) && !r.opensForeignTopic(one) })
 	plan.filtered = missing(absent, plan.add)
+	plan.leaveOutUnusable()
 
 	elsewhere := r.aclsOfOtherSources()
 	staying := filter(extra, func(one permission) bool {
@@ -86,6 +89,29 @@ func (r *run) compareACLs(there, here []permission) aclPlan {
 		plan.changes[r.aclKey(one)] = &stateValue{}
 	}
 	return plan
+}
+
+// leaveOutUnusable takes the ACLs that cannot be created out of the additions. A source with an authorizer of
+// its own may enforce such a DENY, so no ALLOW for the same resources is added without it.
+func (p *aclPlan) leaveOutUnusable() {
+	p.unusable = filter(p.add, func(one permission) bool { return one.check() != nil })
+	denied, usable := filter(p.unusable, permission.denies), missing(p.add, p.unusable)
+	p.withheld = filter(usable, func(one permission) bool {
+		return one.allows() && slices.ContainsFunc(denied, one.overlaps)
+	})
+	p.add = missing(usable, p.withheld)
+}
+
+// problems returns an error for each ACL that should be copied and is not.
+func (p *aclPlan) problems() (problems []error) {
+	for _, one := range p.unusable {
+		problems = append(problems, fmt.Errorf("the ACL %q is left out, since it can match no client here: "+
+			"replace it in the source, or give --without acls (%w)", one, one.check()))
+	}
+	for _, one := range p.withheld {
+		problems = append(problems, fmt.Errorf("the ACL %q is left out with a DENY that may restrict it", one))
+	}
+	return problems
 }
 
 // aclsOfOtherSources returns the ACLs that imports have found in other source clusters.
@@ -155,6 +181,9 @@ func (r *run) syncACLs(ctx context.Context) error {
 		return err
 	}
 	r.ACLsFiltered, r.ACLsForeign = describeACLs(r.acls.filtered), describeACLs(r.acls.foreign)
+	for _, problem := range r.acls.problems() {
+		r.fail(problem)
+	}
 	denied, withdrawn := filter(r.acls.add, permission.denies), r.acls.withdrawn()
 	if err := errors.Join(r.addACLs(ctx, denied), r.removeACLs(ctx, withdrawn)); err != nil {
 		return err

@@ -125,3 +125,13 @@ func TestAnInterruptionLeavesNoTopicWithoutACLs(t *testing.T) {
 		m.hasACLs(aclsOf("+team-x"))
 	})
 }
+
+func TestNoALLOWIsCopiedWithoutItsUnusableDENY(t *testing.T) {
+	r, m, all := &run{command: &Command{}}, move{T: t}, aclsOf("-team-x +mail +team* +other -team-y")
+	all[0].Principal, all[1].Host, all[3].Host = "Role:temps", "app.example", "10.0.0.0/8"
+	plan := r.compareACLs(all, nil)
+	m.equal(plan.add, fmt.Sprint(all[3:]))
+	for _, one := range all[:3] {
+		m.contains(fmt.Sprint(plan.problems()), one.String())
+	}
+}

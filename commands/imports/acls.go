@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/commands/session"
 )
 
@@ -82,6 +83,16 @@ func (c *cluster) permissions(ctx context.Context) ([]permission, error) {
 
 func (p permission) allows() bool { return p.Effect == kmsg.ACLPermissionTypeAllow }
 func (p permission) denies() bool { return !p.allows() }
+
+// check returns why Chronik refuses to create the ACL.
+func (p permission) check() error {
+	return acl.Binding{
+		Pattern: acl.Pattern{Resource: acl.Resource{Type: p.Kind, Name: p.Name}, Kind: p.Pattern},
+		Entry:   acl.Entry{Principal: p.Principal, Host: p.Host, Operation: p.Operation, Permission: p.Effect},
+	}.CheckUsable()
+}
+
+func (p permission) namesGroup() bool { return strings.HasPrefix(p.Principal, acl.GroupPrefix) }
 
 func (p permission) isWildcard() bool {
 	return p.Name == "*" && p.Pattern == kmsg.ACLResourcePatternTypeLiteral

@@ -300,6 +300,12 @@ func (r *run) show(s *session.Session) error {
 	for _, one := range describeACLs(r.acls.filtered) {
 		s.Note("The ACL %q is for topics that are not copied: it is left out.", one)
 	}
+	for _, problem := range r.acls.problems() {
+		s.Note("The import will be incomplete: %v.", problem)
+	}
+	if slices.ContainsFunc(r.acls.add, permission.namesGroup) {
+		s.Note("Some ACLs name groups, whose members are not copied: see role add.")
+	}
 	for _, one := range describeACLs(r.acls.foreign) {
 		s.Note("Only the new cluster has the ACL %q: it stays.", one)
 	}

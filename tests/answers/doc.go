@@ -13,6 +13,8 @@
 //	compare_test.go   differences, including intended ones
 //	judge_test.go     tests that differences and marks are reported
 //	chronik_test.go   nodes in this process, in virtual time, so that no wait takes real time
+//	rulesets_test.go  generates ACLs and requests for permissions
+//	decisions_test.go compares the decisions about them with those in testdata
 //	kafka_test.go     the real Kafka, for -record
 //
 // It does not compare wording: error messages for people are left out.

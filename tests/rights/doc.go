@@ -13,6 +13,8 @@
 //	needs_test      permissions as words and as ACLs
 //	scene_test      a topic, a group and a producer for one line, and what an administrator sees of them
 //	fill_test       a request about the things of a scene, made from the fields that it has
+//	roles_test      members of roles and acl explain, which are tagged fields of the ACL APIs
+//	bench_test      the CPU time that authorization adds to a produce request
 //	tokens_test     delegation tokens, for which clients log in, and which have owners
 //	hidden_test     topics that assignments and answers about groups must not show
 //	node_test       a node in this process, in virtual time, with a client and an administrator

@@ -237,6 +237,9 @@ func (r *restore) noteSettings(i *image.Image) {
 	if len(r.backup.ACLs) > 0 && !r.Env.Settings.Access.Enforced {
 		r.note("This node does not enforce ACLs, so those of the backup have no effect until access.acls is on.")
 	}
+	if unusable := unusableACLs(r.backup); len(unusable) > 0 {
+		r.note("These ACLs come back as they were, but match no client; the status says why: %s.", named(unusable))
+	}
 	if summary := r.report.Backup; summary != nil && !summary.Complete() {
 		r.note("Some partitions or groups did not answer when the backup was made, so it may have older offsets " +
 			"for them, or none.")

@@ -23,6 +23,7 @@ type Summary struct {
 	Groups     int `json:"groups"`
 	Users      int `json:"users"`
 	ACLs       int `json:"acls"`
+	Members    int `json:"role_members"`
 	Quotas     int `json:"quotas"`
 
 	Covered      int       `json:"covered_topics"`         // whose records the backup or tiered storage has
@@ -49,6 +50,7 @@ func summaryOf(one stored, m *manifest.Manifest) Summary {
 	s := Summary{
 		Name: one.name.String(), Bytes: one.Bytes, Time: m.Time, Cluster: m.Cluster, Topics: len(m.Topics),
 		Groups: len(m.Groups), Users: m.Users(), ACLs: len(m.ACLs), Quotas: len(m.Quotas), Unlisted: m.Unlisted,
+		Members: len(m.Members),
 	}
 	for i := range m.Topics {
 		if m.Topics[i].Tiered {

@@ -54,6 +54,9 @@ func settingsOf(i *image.Image) *manifest.Manifest {
 			Operation: int8(one.Operation), Permission: int8(one.Permission),
 		})
 	}
+	for one := range i.ACLs().Members() {
+		m.Members = append(m.Members, manifest.Member(one))
+	}
 	for entity, values := range i.Quotas().All() {
 		quota := manifest.Quota{Entity: map[string]*string{}, Limits: map[string]float64{}}
 		for _, part := range entity.Parts() {
@@ -127,7 +130,8 @@ func (r *restore) skipProducerIDs(ctx context.Context) error {
 	}
 }
 
-// accessChanges returns the changes that bring back users, ACLs and quotas. What the cluster has stays.
+// accessChanges returns the changes that bring back users, ACLs, members of groups and quotas. What the
+// cluster has stays.
 func accessChanges(m *manifest.Manifest, i *image.Image) []change {
 	var changes []change
 	own := ownUsers(m, i)
@@ -147,6 +151,13 @@ func accessChanges(m *manifest.Manifest, i *image.Image) []change {
 			create.ACLs = append(create.ACLs, bindingOf(one))
 		}
 		changes = append(changes, change{what: "ACLs", request: create})
+	}
+	for some := range slices.Chunk(m.Members, aclsPerChange) {
+		var alter controller.AlterMembers
+		for _, one := range some {
+			alter.Add = append(alter.Add, acl.Member(one))
+		}
+		changes = append(changes, change{what: "members of roles", request: alter})
 	}
 	for _, quota := range m.Quotas {
 		changes = append(changes, quotaChange(quota, i))
@@ -168,6 +179,17 @@ func ownUsers(m *manifest.Manifest, i *image.Image) map[string]bool {
 		}
 	}
 	return own
+}
+
+// unusableACLs describes the ACLs of a backup that can match no client. They are restored all the same,
+// because access.open_unruled would open a resource that lost its only ACL.
+func unusableACLs(m *manifest.Manifest) (described []string) {
+	for _, one := range m.ACLs {
+		if b := bindingOf(one); b.CheckUsable() != nil {
+			described = append(described, b.String())
+		}
+	}
+	return described
 }
 
 func bindingOf(one manifest.ACL) acl.Binding {

@@ -10,7 +10,8 @@
 // The checksum is checked before the version, and later versions keep the header. That tells a damaged
 // backup, in whose place an older one is taken, from one of a newer program, which is refused. Within a
 // version fields are only added, and only such that an older program can do without. Version 2 adds
-// Topic.Covered and Partition.Records, without which an older program would restore topics empty.
+// Topic.Covered and Partition.Records, without which an older program would restore topics empty. Version 3
+// adds Manifest.Members, without which users would escape the DENYs of their groups.
 //
 // A backup is named <owner>-<sequence>: the number of the cluster among the owners of the bucket, and one
 // more than the highest sequence there was. The order of backups never depends on a clock.

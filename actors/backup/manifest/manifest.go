@@ -23,6 +23,7 @@ type Manifest struct {
 	ClientMetrics map[string]Configs `json:"client_metrics,omitempty"`
 	Credentials   []Credential       `json:"credentials,omitempty"`
 	ACLs          []ACL              `json:"acls,omitempty"`
+	Members       []Member           `json:"members,omitempty"`
 	Quotas        []Quota            `json:"quotas,omitempty"`
 
 	Groups []Group `json:"groups,omitempty"`
@@ -97,6 +98,12 @@ type ACL struct {
 	Host       string `json:"host"`
 	Operation  int8   `json:"operation"`
 	Permission int8   `json:"permission"`
+}
+
+// Member says that a user belongs to a group that ACLs can name.
+type Member struct {
+	Group     string `json:"group"`
+	Principal string `json:"principal"`
 }
 
 // Quota is the limits of one entity.

@@ -60,8 +60,14 @@ func withRecords() *Manifest {
 	return m
 }
 
-func TestOnlyABackupWithRecordsHasVersion2(t *testing.T) {
-	for want, m := range map[uint32]*Manifest{1: example(), 2: withRecords()} {
+func withMembers() *Manifest {
+	m := withRecords()
+	m.Members = []Member{{Group: "ops", Principal: "User:ann"}}
+	return m
+}
+
+func TestABackupHasTheOldestVersionThatHoldsIt(t *testing.T) {
+	for want, m := range map[uint32]*Manifest{1: example(), 2: withRecords(), 3: withMembers()} {
 		if got := binary.BigEndian.Uint32(encoded(t, m)[atVersion:]); got != want {
 			t.Errorf("got version %d, want %d", got, want)
 		}
@@ -79,6 +85,8 @@ func TestAChunkThatWouldNameAnotherObjectIsDamage(t *testing.T) {
 func TestABackupOfVersion1IsRead(t *testing.T) { isRead(t, "testdata/version-1.backup", example) }
 
 func TestABackupOfVersion2IsRead(t *testing.T) { isRead(t, "testdata/version-2.backup", withRecords) }
+
+func TestABackupOfVersion3IsRead(t *testing.T) { isRead(t, "testdata/version-3.backup", withMembers) }
 
 func isRead(t *testing.T, file string, example func() *Manifest) {
 	if *write {

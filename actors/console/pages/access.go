@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/commands/access"
 )
 
@@ -23,12 +24,16 @@ type userRow struct {
 	} `json:"credentials"`
 }
 
-// person is somebody who logs in with a password, or of whom an ACL says something.
+// person is a user or a role that has a password, an ACL or a membership.
 type person struct {
-	Name     string // everybody is "*"
+	Name     string // everybody is "*", and a role "Group:NAME"
 	Password bool
 	Rules    []access.Rule
+	Related  []string // the names of a user's roles, or of a role's members
 }
+
+// Role reports whether this is a group of users.
+func (p *person) Role() bool { return strings.HasPrefix(p.Name, acl.GroupPrefix) }
 
 // Lines are what the person may do and may not, in words.
 func (p *person) Lines() []access.Line { return access.Lines(p.Rules) }
@@ -67,7 +72,7 @@ func showAccess(v *visit) (any, error) {
 	return &accessShown{v.rulesKept(), listOf(v, people, func(p *person) string { return p.Name })}, nil
 }
 
-// everyPerson joins users and ACLs, by name.
+// everyPerson joins users, ACLs and memberships, by name.
 func (v *visit) everyPerson() ([]*person, error) {
 	var users []userRow
 	if err := v.run(&access.ListUsers{}, &users); err != nil {
@@ -87,11 +92,19 @@ func (v *visit) everyPerson() ([]*person, error) {
 		return found[name]
 	}
 	for _, one := range users {
-		of(one.Name).Password = len(one.Credentials) > 0
+		of(access.NameOf(acl.UserPrefix + one.Name)).Password = len(one.Credentials) > 0
 	}
 	for _, one := range rules {
-		p := of(strings.TrimPrefix(one.Principal, "User:"))
+		p := of(access.NameOf(one.Principal))
 		p.Rules = append(p.Rules, one)
+	}
+	// Listing the ACLs has needed the same permission as listing members. These come from this node, because
+	// during an upgrade a request could reach a node that knows no roles.
+	if !v.rulesKept().NoRules {
+		for one := range v.host.Env.Image().ACLs().Members() {
+			user, role := of(access.NameOf(one.Principal)), of(acl.GroupPrefix+one.Group)
+			user.Related, role.Related = append(user.Related, role.Name), append(role.Related, user.Name)
+		}
 	}
 	people := make([]*person, 0, len(found))
 	for _, name := range slices.Sorted(maps.Keys(found)) {
@@ -120,7 +133,7 @@ func createUser(v *visit) (said, to string, err error) {
 		return "", "", err
 	}
 	name := strings.TrimSpace(v.form.Get("name"))
-	if name == "" || name == everybody {
+	if name == "" || name == everybody || strings.HasPrefix(name, acl.GroupPrefix) {
 		return "", "", misuse("%q cannot be the name of a user.", name)
 	}
 	var users []userRow

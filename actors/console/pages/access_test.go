@@ -8,6 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/tests/console/stage"
 )
 
@@ -169,6 +172,28 @@ func TestWithoutLoginsTheAccessPageSaysHowToBegin(t *testing.T) {
 	withoutLogins(t, func(t *testing.T, c *cluster) {
 		if _, text := c.browse(1).get("/access"); !strings.Contains(text, "Nobody logs in to this cluster") {
 			t.Errorf("got %s, want how to begin", text)
+		}
+	})
+}
+
+func TestARoleHasAPageWithItsMembers(t *testing.T) {
+	withLogins(t, func(t *testing.T, c *cluster) {
+		add := kmsg.NewPtrCreateACLsRequest()
+		acl.MembersTag.Set(&add.UnknownTags, acl.MemberChange{Add: []acl.Member{{Group: "pay", Principal: "User:kim"}}})
+		_, err := add.RequestWith(c.ctx, c.client)
+		c.must(err)
+		admin := c.browse(1).as(stage.Admin, stage.Password)
+		says := teller(t, admin, "/access/users/Group:pay")
+		rule := formOf("do", "rule", "may", "yes", "what", "read", "on", "orders", "host", "10.0.0.0/8")
+		text := says("Group:pay may read topic orders, from 10.0.0.0/8", "again", rule.Encode())
+		if !strings.Contains(text, `href="/access/users/kim"`) || strings.Contains(text, "Give a password") {
+			t.Errorf("got %s, want the member and no form for a password", text)
+		}
+		says("A role is no user", "do", "password", "password", "secret", "repeated", "secret")
+		for _, path := range []string{"/access", "/access/users/kim"} {
+			if _, text := admin.get(path); !strings.Contains(text, "<bdi>Group:pay</bdi>") {
+				t.Errorf("%s: got %s, want the role", path, text)
+			}
 		}
 	})
 }

@@ -16,21 +16,26 @@ type keys struct {
 	passwords []string // names of the users who have one
 }
 
-// may tells whether somebody can change access. A host of "*" asks for the right that holds anywhere.
-func (k *keys) may(name, host string) bool {
-	question := acl.Question{Principal: "User:" + name, Host: host, Operation: acl.Alter}
-	return slices.Contains(k.passwords, name) && (!k.Enforced || slices.Contains(k.SuperUsers, "User:"+name) ||
-		k.rules.Allows(question, acl.Cluster, k.Unruled))
+// may reports whether a client that has logged in can change access.
+func (k *keys) may(who acl.Question) bool {
+	who.Operation = acl.Alter
+	return k.Decide(k.rules, who, acl.Cluster).Allowed
 }
 
+// anybody reports whether a user with a password can change access, by rights that hold for every host.
 func (k *keys) anybody() bool {
-	return slices.ContainsFunc(k.passwords, func(name string) bool { return k.may(name, everybody) })
+	return slices.ContainsFunc(k.passwords, func(name string) bool {
+		return k.may(acl.Question{Principal: acl.UserPrefix + name})
+	})
 }
 
-// lost says what somebody should know who changes the keys from one to the other.
-func lost(before, after *keys, self, host string) []string {
+// lost says what somebody should know who changes the keys from one to the other. A person who had no
+// password has used single sign-on, and needs none afterwards either.
+func lost(before, after *keys, self acl.Question) []string {
 	var warnings []string
-	if before.may(self, host) && !after.may(self, host) {
+	name := strings.TrimPrefix(self.Principal, acl.UserPrefix)
+	deleted := slices.Contains(before.passwords, name) && !slices.Contains(after.passwords, name)
+	if before.may(self) && (deleted || !after.may(self)) {
 		warnings = append(warnings, "You shut yourself out: you could not change access any more.")
 	}
 	if before.anybody() && !after.anybody() {
@@ -52,7 +57,8 @@ func (v *visit) shutOut(rules acl.Set, gone string) []string {
 	}
 	after := &keys{Access: before.Access, rules: rules, passwords: slices.Clone(before.passwords)}
 	after.passwords = slices.DeleteFunc(after.passwords, func(name string) bool { return name == gone })
-	return lost(before, after, strings.TrimPrefix(v.who.Principal, "User:"), identityOf(v.who).host)
+	self := acl.Question{Principal: v.who.Principal, Host: identityOf(v.who).host, Groups: v.who.Groups}
+	return lost(before, after, self)
 }
 
 // warn adds warnings, and has who reads them type that this is meant.
@@ -74,17 +80,8 @@ func (p *plan) listRules(rules []access.Rule) {
 	}
 }
 
-func binding(one access.Rule) acl.Binding {
-	return acl.Binding{
-		Pattern: acl.Pattern{Resource: acl.Resource{Type: one.Type, Name: one.Name}, Kind: one.Pattern},
-		Entry: acl.Entry{
-			Principal: one.Principal, Host: one.Host, Operation: one.Operation, Permission: one.Permission,
-		},
-	}
-}
-
 // haveRules tells whether this node knows that all of some ACLs are there, or that none is.
 func (v *visit) haveRules(rules []access.Rule, want bool) bool {
 	known := v.host.Env.Image().ACLs()
-	return !slices.ContainsFunc(rules, func(one access.Rule) bool { return known.Has(binding(one)) != want })
+	return !slices.ContainsFunc(rules, func(one access.Rule) bool { return known.Has(one.Binding()) != want })
 }

@@ -15,16 +15,21 @@ import (
 func TestTheLastWhoMayChangeAccess(t *testing.T) {
 	rules := func(principals ...string) (set acl.Set) {
 		for _, one := range principals {
+			if !strings.Contains(one, ":") {
+				one = acl.UserPrefix + one
+			}
 			set = set.With(acl.Binding{
 				Pattern: acl.Pattern{Resource: acl.Cluster, Kind: kmsg.ACLResourcePatternTypeLiteral},
 				Entry: acl.Entry{
-					Principal: "User:" + one, Host: "*", Operation: acl.Alter, Permission: kmsg.ACLPermissionTypeAllow,
+					Principal: one, Host: "*", Operation: acl.Alter, Permission: kmsg.ACLPermissionTypeAllow,
 				},
 			})
 		}
 		return set
 	}
 	enforced := request.Access{Enforced: true}
+	self := acl.Question{Principal: "User:ann", Host: "192.0.2.1", Groups: acl.NewGroups("claimed")}
+	bobInOps := acl.Member{Group: "ops", Principal: "User:bob"}
 	both := &keys{enforced, rules("ann", "bob"), []string{"ann", "bob"}}
 	for name, test := range map[string]struct {
 		before, after *keys
@@ -40,10 +45,13 @@ func TestTheLastWhoMayChangeAccess(t *testing.T) {
 			&keys{request.Access{Enforced: true, SuperUsers: []string{"User:bob"}}, rules("ann"), both.passwords},
 			&keys{request.Access{Enforced: true, SuperUsers: []string{"User:bob"}}, rules(), both.passwords}, "You",
 		},
-		"ACLs do not count": {&keys{passwords: both.passwords}, &keys{passwords: []string{"bob"}}, "You"},
+		"a member of a role stays": {both, &keys{enforced, rules("Group:ops").WithMember(bobInOps), both.passwords}, "You"},
+		"a claimed role stays":     {both, &keys{enforced, rules("Group:claimed"), both.passwords}, "Nobody"},
+		"single sign-on":           {&keys{enforced, rules("Group:claimed"), nil}, &keys{enforced, rules(), nil}, "You"},
+		"ACLs do not count":        {&keys{passwords: both.passwords}, &keys{passwords: []string{"bob"}}, "You"},
 	} {
 		var got []string
-		for _, warning := range lost(test.before, test.after, "ann", "192.0.2.1") {
+		for _, warning := range lost(test.before, test.after, self) {
 			first, _, _ := strings.Cut(warning, " ")
 			got = append(got, first)
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/commands/access"
 )
@@ -71,16 +72,27 @@ func showPerson(v *visit) (any, error) {
 	}
 	shown := &personShown{rulesKept: v.rulesKept(), person: *p, Everybody: p.Name == everybody}
 	shown.List = listOf(v, p.Lines(), func(line access.Line) string { return line.On })
-	shown.Self = !v.host.Open && v.who.Principal == "User:"+p.Name
+	shown.Self = !v.host.Open && access.NameOf(v.who.Principal) == p.Name
 	v.title = p.Name
 	if shown.Everybody {
 		v.title = "Everybody"
 		return shown, nil
 	}
-	if err := v.run(&access.ListQuotas{Of: []string{"user=" + p.Name}}, &shown.Quotas); err != nil {
+	if p.Role() {
+		return shown, nil
+	}
+	if err := v.run(&access.ListQuotas{Of: []string{"user=" + v.userName()}}, &shown.Quotas); err != nil {
 		v.note(sentence(err))
 	}
 	return shown, nil
+}
+
+// userName returns the name with which the user of this page logs in: see access.NameOf.
+func (v *visit) userName() string {
+	if rest, typed := strings.CutPrefix(v.value("user"), acl.UserPrefix+acl.GroupPrefix); typed {
+		return acl.GroupPrefix + rest
+	}
+	return v.value("user")
 }
 
 func (v *visit) hasPassword(name string) bool {
@@ -97,7 +109,10 @@ func changePassword(v *visit) (said, to string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	name := v.value("user")
+	if strings.HasPrefix(v.value("user"), acl.GroupPrefix) {
+		return "", "", misuse("A role is no user who logs in.")
+	}
+	name := v.userName()
 	if name == everybody {
 		return "", "", misuse("Everybody is no user who logs in.")
 	}
@@ -108,7 +123,7 @@ func changePassword(v *visit) (said, to string, err error) {
 }
 
 func planUserDeletion(v *visit) (*plan, error) {
-	name := v.value("user")
+	name := v.userName()
 	if err := v.mayRule(); err != nil {
 		return nil, err
 	}
@@ -120,7 +135,7 @@ func planUserDeletion(v *visit) (*plan, error) {
 		Sentences: []string{
 			"The password is gone, so this user cannot log in any more. Open connections stay until they have to " +
 				"log in again.",
-			"Permissions and quotas stay, and count for a new user of the same name.",
+			"Permissions, roles and quotas stay, and count for a new user of the same name.",
 		},
 	}
 	p.warn(v.shutOut(v.host.Env.Image().ACLs(), name))
@@ -128,7 +143,7 @@ func planUserDeletion(v *visit) (*plan, error) {
 }
 
 func deleteUser(v *visit) (said, to string, err error) {
-	name := v.value("user")
+	name := v.userName()
 	if err := v.run(&access.DeleteUsers{Names: []string{name}, Yes: true}, nil); err != nil {
 		return "", "", err
 	}
@@ -169,7 +184,7 @@ func planRule(v *visit) (*plan, error) {
 	p.listRules(rules)
 	after := v.host.Env.Image().ACLs()
 	for _, rule := range rules {
-		after = after.With(binding(rule))
+		after = after.With(rule.Binding())
 	}
 	p.warn(v.shutOut(after, ""))
 	return p, nil
@@ -247,7 +262,7 @@ func planRuleRemoval(v *visit) (*plan, error) {
 	p.listRules(rules)
 	after := v.host.Env.Image().ACLs()
 	for _, rule := range rules {
-		after = after.Without(binding(rule))
+		after = after.Without(rule.Binding())
 	}
 	p.warn(v.shutOut(after, ""))
 	return p, nil

@@ -12,7 +12,8 @@ import (
 // MaxACLs bounds the ACLs of a cluster: every broker has all of them in memory.
 const MaxACLs = 100_000
 
-// CreateACLs adds ACLs, all of them or none.
+// CreateACLs adds ACLs, all of them or none. It accepts those that can match no client, which a restore has
+// to bring back; the CreateAcls API refuses them.
 type CreateACLs struct{ ACLs []acl.Binding }
 
 // DeleteACLs removes the ACLs that any of the filters picks.
@@ -20,6 +21,9 @@ type DeleteACLs struct{ Filters []acl.Filter }
 
 // createACLs skips ACLs that exist already.
 func createACLs(tail *image.Image, r CreateACLs) (*metadatapb.Command, error) {
+	if err := checkRolesFormat(tail, r); err != nil {
+		return nil, err
+	}
 	current, added := tail.ACLs(), []acl.Binding(nil)
 	for _, one := range r.ACLs {
 		if err := one.Check(); err != nil {
@@ -42,12 +46,10 @@ func deleteACLs(tail *image.Image, r DeleteACLs) (*metadatapb.Command, error) {
 		}
 	}
 	var removed []acl.Binding
-	for one := range tail.ACLs().All() {
-		for _, filter := range r.Filters {
-			if filter.Passes(one) {
-				removed = append(removed, one)
-				break
-			}
+	left := tail.ACLs()
+	for _, filter := range r.Filters {
+		for one := range left.Matching(filter) {
+			left, removed = left.Without(one), append(removed, one)
 		}
 	}
 	return alterACLs(nil, removed), nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 )
 
@@ -47,6 +48,9 @@ func EncodeRequest(request any) (*metadatapb.Question, bool) {
 	case DeleteACLs:
 		return &metadatapb.Question{Kind: &metadatapb.Question_DeleteAcls{
 			DeleteAcls: encodeDeleteACLs(r)}}, true
+	case AlterMembers:
+		return &metadatapb.Question{Kind: &metadatapb.Question_AlterMembers{
+			AlterMembers: image.MemberChangeProto(acl.MemberChange(r))}}, true
 	case AlterQuota:
 		return &metadatapb.Question{Kind: &metadatapb.Question_AlterQuota{AlterQuota: encodeAlterQuota(r)}}, true
 	case CreateToken:
@@ -118,6 +122,8 @@ func DecodeRequest(q *metadatapb.Question) (any, error) {
 		return CreateACLs{ACLs: image.ACLs(k.CreateAcls.GetAcls())}, nil
 	case *metadatapb.Question_DeleteAcls:
 		return decodeDeleteACLs(k.DeleteAcls), nil
+	case *metadatapb.Question_AlterMembers:
+		return AlterMembers(image.MemberChangeFrom(k.AlterMembers)), nil
 	case *metadatapb.Question_AlterQuota:
 		return decodeAlterQuota(k.AlterQuota), nil
 	case *metadatapb.Question_CreateToken:

@@ -47,6 +47,7 @@ func requests() []any {
 		controller.Rebalance{},
 		controller.UpdateFeatures{ValidateOnly: true, Updates: []features.Update{
 			{Name: "f", Level: 2, Upgrade: features.UpgradeOnly}, {Name: "g", Upgrade: features.SafeDowngrade}}},
+		controller.AlterMembers{Add: aliceInOps, Remove: aliceInOps},
 		controller.CreateACLs{ACLs: []acl.Binding{readOrders}},
 		controller.DeleteACLs{Filters: []acl.Filter{{Type: 1, Kind: 1, Operation: 1, Permission: 1, Name: text("a"),
 			Host: text("")}, {Type: 2, Kind: 3, Principal: text("User:a"), Operation: 4, Permission: 2}}},
@@ -122,7 +123,7 @@ func TestEventsTravel(t *testing.T) {
 	}
 	events = append(events, w.complete("b", 0), w.do(controller.DeleteTopic{ID: w.tail.Topic("a").ID}),
 		image.ReassignmentsPlanned{Partitions: 4}, image.FeaturesUpdated{Levels: map[string]int32{"f": 2, "g": 0}},
-		image.ClusterFormed{ClusterID: "c"}, nil)
+		image.MembersAltered{Add: aliceInOps}, image.ClusterFormed{ClusterID: "c"}, nil)
 	w.upgraded(1, 2, 3, 4)
 	events = append(events, w.do(controller.AlterCredential{Key: alice, Credential: &aPassword}),
 		w.do(controller.AlterCredential{Key: alice}),

@@ -20,6 +20,7 @@
 //	SeatWitnesses         SeatWitnesses          image.PartitionsReassigned
 //	AllocateProducerIDs   AllocateProducerIds    image.ProducerIDsAllocated
 //	UpdateFeatures        UpdateFeatures         image.FeaturesUpdated
+//	AlterMembers          AlterMembers           image.MembersAltered
 //	CreateACLs            AlterAcls              image.ACLsAltered
 //	DeleteACLs            AlterAcls              image.ACLsAltered
 //	AlterCredential       AlterCredential        image.CredentialAltered

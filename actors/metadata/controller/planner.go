@@ -104,6 +104,19 @@ func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
 	case UpdateFeatures:
 		command, err := p.updateFeatures(tail, r)
 		return finish(tail, command, err, r.ValidateOnly)
+	case FormCluster:
+		command, err := p.formCluster(tail, r)
+		return finish(tail, command, err, false)
+	}
+	return p.planAccess(tail, request)
+}
+
+// planAccess plans the changes of ACLs, members, users, quotas and tokens.
+func (p *Planner) planAccess(tail *image.Image, request any) (Plan, error) {
+	switch r := request.(type) {
+	case AlterMembers:
+		command, err := alterMembers(tail, r)
+		return finish(tail, command, err, false)
 	case CreateACLs:
 		command, err := createACLs(tail, r)
 		return finish(tail, command, err, false)
@@ -124,9 +137,6 @@ func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
 		return finish(tail, command, err, false)
 	case SweepTokens:
 		return finish(tail, sweepTokens(tail, r), nil, false)
-	case FormCluster:
-		command, err := p.formCluster(tail, r)
-		return finish(tail, command, err, false)
 	}
 	panic(fmt.Sprintf("BUG: got request %T, want one of package controller", request))
 }
@@ -150,10 +160,11 @@ func finish(tail *image.Image, command *metadatapb.Command, err error, validateO
 // changesNothing tells whether a command would leave the image as it is.
 func changesNothing(command *metadatapb.Command) bool {
 	alter, update, acls := command.GetAlterConfig(), command.GetUpdateFeatures(), command.GetAlterAcls()
-	quota, tokens := command.GetAlterQuota(), command.GetAlterTokens()
+	quota, tokens, members := command.GetAlterQuota(), command.GetAlterTokens(), command.GetAlterMembers()
 	return alter != nil && len(alter.GetSet()) == 0 && len(alter.GetRemove()) == 0 ||
 		update != nil && len(update.GetFeatures()) == 0 ||
 		acls != nil && len(acls.GetAdd()) == 0 && len(acls.GetRemove()) == 0 ||
+		members != nil && len(members.GetAdd()) == 0 && len(members.GetRemove()) == 0 ||
 		quota != nil && len(quota.GetLimits()) == 0 ||
 		tokens != nil && tokens.GetSet() == nil && len(tokens.GetRemove()) == 0
 }

@@ -43,6 +43,9 @@ func createToken(tail *image.Image, r CreateToken) (*metadatapb.Command, error) 
 	if err := readByAll(tail, "Delegation tokens"); err != nil {
 		return nil, err
 	}
+	if err := checkRolesFormat(tail, r); err != nil {
+		return nil, err
+	}
 	return alterTokens(&metadatapb.AlterTokens{Set: image.TokenProto(r.Token)}), nil
 }
 
@@ -91,6 +94,9 @@ func alterTokens(c *metadatapb.AlterTokens) *metadatapb.Command {
 
 // Unread returns why other brokers cannot be asked for a change yet: an older version does not know it.
 func Unread(i *image.Image, request any) error {
+	if err := checkRolesFormat(i, request); err != nil {
+		return err
+	}
 	switch r := request.(type) {
 	case CreateTopic:
 		if !r.ID.IsZero() && !i.Reads(image.RemoteFormat) {

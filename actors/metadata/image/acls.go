@@ -7,7 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 )
 
-// ACLs returns the ACLs. The configuration of the brokers decides whether they are enforced.
+// ACLs returns the ACLs and the members of groups. The configuration decides whether they are enforced.
 func (i *Image) ACLs() acl.Set { return i.acls }
 
 func (i *Image) alterACLs(c *metadatapb.AlterAcls) (Event, error) {

@@ -54,6 +54,8 @@ func (i *Image) apply(command *metadatapb.Command) (Event, error) {
 		return i.updateFeatures(kind.UpdateFeatures)
 	case *metadatapb.Command_AlterAcls:
 		return i.alterACLs(kind.AlterAcls)
+	case *metadatapb.Command_AlterMembers:
+		return i.alterMembers(kind.AlterMembers)
 	case *metadatapb.Command_ReassignPartitions:
 		return i.reassignPartitions(kind.ReassignPartitions)
 	case *metadatapb.Command_CompleteReassignment:

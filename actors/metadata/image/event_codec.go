@@ -3,6 +3,7 @@ package image
 import (
 	"fmt"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 )
 
@@ -39,6 +40,9 @@ func EncodeEvent(event Event) *metadatapb.Event {
 	case ACLsAltered:
 		return &metadatapb.Event{Kind: &metadatapb.Event_AclsAltered{
 			AclsAltered: &metadatapb.AlterAcls{Add: ACLProto(e.Added), Remove: ACLProto(e.Removed)}}}
+	case MembersAltered:
+		return &metadatapb.Event{Kind: &metadatapb.Event_MembersAltered{
+			MembersAltered: MemberChangeProto(acl.MemberChange(e))}}
 	case QuotaAltered:
 		return &metadatapb.Event{Kind: &metadatapb.Event_QuotaAltered{QuotaAltered: QuotaProto(e.Entity)}}
 	case TokensAltered:
@@ -123,6 +127,8 @@ func DecodeEvent(stored *metadatapb.Event) (Event, error) {
 	case *metadatapb.Event_AclsAltered:
 		altered := e.AclsAltered
 		return ACLsAltered{Added: ACLs(altered.GetAdd()), Removed: ACLs(altered.GetRemove())}, nil
+	case *metadatapb.Event_MembersAltered:
+		return MembersAltered(MemberChangeFrom(e.MembersAltered)), nil
 	case *metadatapb.Event_QuotaAltered:
 		entity, err := entityFrom(e.QuotaAltered.GetEntity())
 		if err != nil {

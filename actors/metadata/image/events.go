@@ -96,6 +96,9 @@ type FeaturesUpdated struct{ Levels map[string]int32 }
 // ACLsAltered says which ACLs were added and which removed.
 type ACLsAltered struct{ Added, Removed []acl.Binding }
 
+// MembersAltered says which memberships were added and which removed.
+type MembersAltered acl.MemberChange
+
 // CredentialAltered says whose password changed, or was removed.
 type CredentialAltered struct {
 	Key     users.Key
@@ -132,5 +135,6 @@ func (ProducerIDsAllocated) isEvent()  {}
 func (FeaturesUpdated) isEvent()       {}
 func (ACLsAltered) isEvent()           {}
 func (CredentialAltered) isEvent()     {}
+func (MembersAltered) isEvent()        {}
 func (QuotaAltered) isEvent()          {}
 func (TokensAltered) isEvent()         {}

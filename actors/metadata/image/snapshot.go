@@ -48,6 +48,7 @@ func (i *Image) Snapshot() *metadatapb.Snapshot {
 	}
 	s.Founders = i.Founders()
 	s.Acls = ACLProto(slices.Collect(i.acls.All()))
+	s.Members = membersTo(slices.Collect(i.acls.Members()))
 	s.Secret, s.Quotas, s.ClientMetrics = i.secret, i.quotasTo(), i.clientMetricsTo()
 	for token := range i.tokens.All() {
 		s.Tokens = append(s.Tokens, TokenProto(token))
@@ -88,6 +89,9 @@ func FromSnapshot(s *metadatapb.Snapshot) (*Image, error) {
 		if _, has := i.users.Find(key.User, key.Mechanism); has || i.setCredential(key, credential) != nil {
 			return nil, corrupt("malformed or repeated password of %q for %s", key.User, key.Mechanism)
 		}
+	}
+	if err := i.restoreMembers(s.GetMembers()); err != nil {
+		return nil, err
 	}
 	if err := i.restoreQuotas(s.GetQuotas()); err != nil {
 		return nil, err

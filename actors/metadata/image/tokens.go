@@ -26,7 +26,7 @@ func (i *Image) alterTokens(c *metadatapb.AlterTokens) (Event, error) {
 // TokenProto returns the durable form of a delegation token.
 func TokenProto(t users.Token) *metadatapb.Token {
 	stored := &metadatapb.Token{
-		Id: t.ID, Owner: t.Owner, Requester: t.Requester, Renewers: t.Renewers,
+		Id: t.ID, Owner: t.Owner, Requester: t.Requester, Renewers: t.Renewers, Groups: t.Groups,
 		IssuedMs: t.Issued, ExpiresMs: t.Expires, LastMs: t.Last, Digest: t.Digest,
 	}
 	for _, m := range users.Mechanisms() {
@@ -43,7 +43,7 @@ func TokenFrom(stored *metadatapb.Token) users.Token {
 	t := users.Token{
 		ID: stored.GetId(), Owner: stored.GetOwner(), Requester: stored.GetRequester(),
 		Renewers: stored.GetRenewers(), Issued: stored.GetIssuedMs(), Expires: stored.GetExpiresMs(),
-		Last: stored.GetLastMs(), Digest: stored.GetDigest(),
+		Last: stored.GetLastMs(), Digest: stored.GetDigest(), Groups: stored.GetGroups(),
 		Credentials: make(map[users.Mechanism]users.Credential, len(stored.GetCredentials())),
 	}
 	for _, one := range stored.GetCredentials() {

@@ -23,6 +23,8 @@ func commands() map[string]*Command {
 	return map[string]*Command{
 		"form_cluster": {Kind: &Command_FormCluster{FormCluster: &FormCluster{
 			ClusterId: "AbCdEfGhIjKlMnOpQrStUv", Features: map[string]int32{"b": 2, "a": 1}}}},
+		"alter_members": {Kind: &Command_AlterMembers{AlterMembers: &AlterMembers{
+			Add: []*Member{{Group: "ops", Principal: "User:ann"}}, Remove: []*Member{{Group: "dev", Principal: "User:bob"}}}}},
 		"register_broker": {Kind: &Command_RegisterBroker{RegisterBroker: &RegisterBroker{Id: 7, Directory: id,
 			Endpoints: []*Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 9092, SecurityProtocol: "PLAINTEXT"}},
 			Rack:      "r"}}},
@@ -208,6 +210,9 @@ func TestSnapshotsReadWhatVersion1Wrote(t *testing.T) {
 
 		"snapshot_client_metrics": clientMetricsSnapshot(),
 		"snapshot_witnesses":      witnessesSnapshot(),
+		"snapshot_members": {
+			Members: []*Member{{Group: "ops", Principal: "User:ann"}}, Tokens: []*Token{{Id: "t", Groups: []string{"dev"}}},
+		},
 	} {
 		data, err := EncodeSnapshot(one)
 		if err != nil {

@@ -106,6 +106,7 @@ type Question struct {
 	//	*Question_AlterQuota
 	//	*Question_CreateToken
 	//	*Question_LimitToken
+	//	*Question_AlterMembers
 	Kind          isQuestion_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -369,6 +370,15 @@ func (x *Question) GetLimitToken() *LimitTokenRequest {
 	return nil
 }
 
+func (x *Question) GetAlterMembers() *AlterMembers {
+	if x != nil {
+		if x, ok := x.Kind.(*Question_AlterMembers); ok {
+			return x.AlterMembers
+		}
+	}
+	return nil
+}
+
 type isQuestion_Kind interface {
 	isQuestion_Kind()
 }
@@ -465,6 +475,10 @@ type Question_LimitToken struct {
 	LimitToken *LimitTokenRequest `protobuf:"bytes,25,opt,name=limit_token,json=limitToken,proto3,oneof"`
 }
 
+type Question_AlterMembers struct {
+	AlterMembers *AlterMembers `protobuf:"bytes,26,opt,name=alter_members,json=alterMembers,proto3,oneof"`
+}
+
 func (*Question_CreateTopic) isQuestion_Kind() {}
 
 func (*Question_DeleteTopic) isQuestion_Kind() {}
@@ -510,6 +524,8 @@ func (*Question_AlterQuota) isQuestion_Kind() {}
 func (*Question_CreateToken) isQuestion_Kind() {}
 
 func (*Question_LimitToken) isQuestion_Kind() {}
+
+func (*Question_AlterMembers) isQuestion_Kind() {}
 
 // SeatWitnessesRequest asks for the witnesses that partitions of a topic lack.
 type SeatWitnessesRequest struct {
@@ -1932,6 +1948,7 @@ type Event struct {
 	//	*Event_QuotaAltered
 	//	*Event_TokensAltered
 	//	*Event_ClientMetricsConfigured
+	//	*Event_MembersAltered
 	Kind          isEvent_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2154,6 +2171,15 @@ func (x *Event) GetClientMetricsConfigured() string {
 	return ""
 }
 
+func (x *Event) GetMembersAltered() *AlterMembers {
+	if x != nil {
+		if x, ok := x.Kind.(*Event_MembersAltered); ok {
+			return x.MembersAltered
+		}
+	}
+	return nil
+}
+
 type isEvent_Kind interface {
 	isEvent_Kind()
 }
@@ -2238,6 +2264,10 @@ type Event_ClientMetricsConfigured struct {
 	ClientMetricsConfigured string `protobuf:"bytes,21,opt,name=client_metrics_configured,json=clientMetricsConfigured,proto3,oneof"`
 }
 
+type Event_MembersAltered struct {
+	MembersAltered *AlterMembers `protobuf:"bytes,22,opt,name=members_altered,json=membersAltered,proto3,oneof"`
+}
+
 func (*Event_ClusterFormed) isEvent_Kind() {}
 
 func (*Event_BrokerRegistered) isEvent_Kind() {}
@@ -2277,6 +2307,8 @@ func (*Event_QuotaAltered) isEvent_Kind() {}
 func (*Event_TokensAltered) isEvent_Kind() {}
 
 func (*Event_ClientMetricsConfigured) isEvent_Kind() {}
+
+func (*Event_MembersAltered) isEvent_Kind() {}
 
 type ClusterFormed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3221,7 +3253,7 @@ var File_forward_proto protoreflect.FileDescriptor
 
 const file_forward_proto_rawDesc = "" +
 	"\n" +
-	"\rforward.proto\x12\x13chronik.metadata.v1\x1a\x0emetadata.proto\"\xff\x0e\n" +
+	"\rforward.proto\x12\x13chronik.metadata.v1\x1a\x0emetadata.proto\"\xc9\x0f\n" +
 	"\bQuestion\x12\x12\n" +
 	"\x04hops\x18\x01 \x01(\rR\x04hops\x12\x1d\n" +
 	"\n" +
@@ -3253,7 +3285,8 @@ const file_forward_proto_rawDesc = "" +
 	"alterQuota\x12?\n" +
 	"\fcreate_token\x18\x18 \x01(\v2\x1a.chronik.metadata.v1.TokenH\x00R\vcreateToken\x12I\n" +
 	"\vlimit_token\x18\x19 \x01(\v2&.chronik.metadata.v1.LimitTokenRequestH\x00R\n" +
-	"limitTokenB\x06\n" +
+	"limitToken\x12H\n" +
+	"\ralter_members\x18\x1a \x01(\v2!.chronik.metadata.v1.AlterMembersH\x00R\falterMembersB\x06\n" +
 	"\x04kind\"z\n" +
 	"\x14SeatWitnessesRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12-\n" +
@@ -3366,7 +3399,7 @@ const file_forward_proto_rawDesc = "" +
 	"\tnot_begun\x18\x03 \x01(\bR\bnotBegun\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\x04R\aversion\x120\n" +
 	"\x05event\x18\x05 \x01(\v2\x1a.chronik.metadata.v1.EventR\x05event\x123\n" +
-	"\x06quorum\x18\x06 \x01(\v2\x1b.chronik.metadata.v1.QuorumR\x06quorum\"\xd8\f\n" +
+	"\x06quorum\x18\x06 \x01(\v2\x1b.chronik.metadata.v1.QuorumR\x06quorum\"\xa6\r\n" +
 	"\x05Event\x12K\n" +
 	"\x0ecluster_formed\x18\x01 \x01(\v2\".chronik.metadata.v1.ClusterFormedH\x00R\rclusterFormed\x12T\n" +
 	"\x11broker_registered\x18\x02 \x01(\v2%.chronik.metadata.v1.BrokerRegisteredH\x00R\x10brokerRegistered\x12N\n" +
@@ -3388,7 +3421,8 @@ const file_forward_proto_rawDesc = "" +
 	"\x12credential_altered\x18\x12 \x01(\v2&.chronik.metadata.v1.CredentialAlteredH\x00R\x11credentialAltered\x12A\n" +
 	"\rquota_altered\x18\x13 \x01(\v2\x1a.chronik.metadata.v1.QuotaH\x00R\fquotaAltered\x12K\n" +
 	"\x0etokens_altered\x18\x14 \x01(\v2\".chronik.metadata.v1.TokensAlteredH\x00R\rtokensAltered\x12<\n" +
-	"\x19client_metrics_configured\x18\x15 \x01(\tH\x00R\x17clientMetricsConfiguredB\x06\n" +
+	"\x19client_metrics_configured\x18\x15 \x01(\tH\x00R\x17clientMetricsConfigured\x12L\n" +
+	"\x0fmembers_altered\x18\x16 \x01(\v2!.chronik.metadata.v1.AlterMembersH\x00R\x0emembersAlteredB\x06\n" +
 	"\x04kindJ\x04\b\x0e\x10\x0fR\x0ffeature_changed\".\n" +
 	"\rClusterFormed\x12\x1d\n" +
 	"\n" +
@@ -3533,18 +3567,19 @@ var file_forward_proto_goTypes = []any{
 	(*AllocateProducerIds)(nil),      // 45: chronik.metadata.v1.AllocateProducerIds
 	(*AlterCredential)(nil),          // 46: chronik.metadata.v1.AlterCredential
 	(*Token)(nil),                    // 47: chronik.metadata.v1.Token
-	(*Seat)(nil),                     // 48: chronik.metadata.v1.Seat
-	(*Reassignment)(nil),             // 49: chronik.metadata.v1.Reassignment
-	(*Assignment)(nil),               // 50: chronik.metadata.v1.Assignment
-	(*Succession)(nil),               // 51: chronik.metadata.v1.Succession
-	(*Acl)(nil),                      // 52: chronik.metadata.v1.Acl
-	(*EntityPart)(nil),               // 53: chronik.metadata.v1.EntityPart
-	(*Broker)(nil),                   // 54: chronik.metadata.v1.Broker
-	(*Expected)(nil),                 // 55: chronik.metadata.v1.Expected
-	(*Topic)(nil),                    // 56: chronik.metadata.v1.Topic
-	(*UpdateFeatures)(nil),           // 57: chronik.metadata.v1.UpdateFeatures
-	(*AlterAcls)(nil),                // 58: chronik.metadata.v1.AlterAcls
-	(*Quota)(nil),                    // 59: chronik.metadata.v1.Quota
+	(*AlterMembers)(nil),             // 48: chronik.metadata.v1.AlterMembers
+	(*Seat)(nil),                     // 49: chronik.metadata.v1.Seat
+	(*Reassignment)(nil),             // 50: chronik.metadata.v1.Reassignment
+	(*Assignment)(nil),               // 51: chronik.metadata.v1.Assignment
+	(*Succession)(nil),               // 52: chronik.metadata.v1.Succession
+	(*Acl)(nil),                      // 53: chronik.metadata.v1.Acl
+	(*EntityPart)(nil),               // 54: chronik.metadata.v1.EntityPart
+	(*Broker)(nil),                   // 55: chronik.metadata.v1.Broker
+	(*Expected)(nil),                 // 56: chronik.metadata.v1.Expected
+	(*Topic)(nil),                    // 57: chronik.metadata.v1.Topic
+	(*UpdateFeatures)(nil),           // 58: chronik.metadata.v1.UpdateFeatures
+	(*AlterAcls)(nil),                // 59: chronik.metadata.v1.AlterAcls
+	(*Quota)(nil),                    // 60: chronik.metadata.v1.Quota
 }
 var file_forward_proto_depIdxs = []int32{
 	3,  // 0: chronik.metadata.v1.Question.create_topic:type_name -> chronik.metadata.v1.CreateTopicRequest
@@ -3570,54 +3605,56 @@ var file_forward_proto_depIdxs = []int32{
 	19, // 20: chronik.metadata.v1.Question.alter_quota:type_name -> chronik.metadata.v1.AlterQuotaRequest
 	47, // 21: chronik.metadata.v1.Question.create_token:type_name -> chronik.metadata.v1.Token
 	20, // 22: chronik.metadata.v1.Question.limit_token:type_name -> chronik.metadata.v1.LimitTokenRequest
-	48, // 23: chronik.metadata.v1.SeatWitnessesRequest.left:type_name -> chronik.metadata.v1.Seat
-	49, // 24: chronik.metadata.v1.CreateTopicRequest.assignments:type_name -> chronik.metadata.v1.Reassignment
-	5,  // 25: chronik.metadata.v1.CreateTopicRequest.configs:type_name -> chronik.metadata.v1.OptionalConfig
-	50, // 26: chronik.metadata.v1.CreatePartitionsRequest.assignments:type_name -> chronik.metadata.v1.Assignment
-	8,  // 27: chronik.metadata.v1.AlterConfigRequest.changes:type_name -> chronik.metadata.v1.ConfigChange
-	12, // 28: chronik.metadata.v1.SucceedRequest.partitions:type_name -> chronik.metadata.v1.PartitionSuccession
-	51, // 29: chronik.metadata.v1.PartitionSuccession.succession:type_name -> chronik.metadata.v1.Succession
-	16, // 30: chronik.metadata.v1.UpdateFeaturesRequest.updates:type_name -> chronik.metadata.v1.FeatureUpdate
-	52, // 31: chronik.metadata.v1.CreateAclsRequest.acls:type_name -> chronik.metadata.v1.Acl
-	22, // 32: chronik.metadata.v1.DeleteAclsRequest.filters:type_name -> chronik.metadata.v1.AclFilter
-	53, // 33: chronik.metadata.v1.AlterQuotaRequest.entity:type_name -> chronik.metadata.v1.EntityPart
-	21, // 34: chronik.metadata.v1.AlterQuotaRequest.limits:type_name -> chronik.metadata.v1.LimitChange
-	24, // 35: chronik.metadata.v1.Outcome.event:type_name -> chronik.metadata.v1.Event
-	36, // 36: chronik.metadata.v1.Outcome.quorum:type_name -> chronik.metadata.v1.Quorum
-	25, // 37: chronik.metadata.v1.Event.cluster_formed:type_name -> chronik.metadata.v1.ClusterFormed
-	26, // 38: chronik.metadata.v1.Event.broker_registered:type_name -> chronik.metadata.v1.BrokerRegistered
-	54, // 39: chronik.metadata.v1.Event.broker_unregistered:type_name -> chronik.metadata.v1.Broker
-	55, // 40: chronik.metadata.v1.Event.broker_expected:type_name -> chronik.metadata.v1.Expected
-	56, // 41: chronik.metadata.v1.Event.topic_created:type_name -> chronik.metadata.v1.Topic
-	56, // 42: chronik.metadata.v1.Event.topic_deleted:type_name -> chronik.metadata.v1.Topic
-	27, // 43: chronik.metadata.v1.Event.partitions_created:type_name -> chronik.metadata.v1.PartitionsCreated
-	56, // 44: chronik.metadata.v1.Event.topic_configured:type_name -> chronik.metadata.v1.Topic
-	28, // 45: chronik.metadata.v1.Event.broker_configured:type_name -> chronik.metadata.v1.BrokerConfigured
-	29, // 46: chronik.metadata.v1.Event.producer_ids_allocated:type_name -> chronik.metadata.v1.ProducerIdsAllocated
-	32, // 47: chronik.metadata.v1.Event.partitions_reassigned:type_name -> chronik.metadata.v1.PartitionsReassigned
-	35, // 48: chronik.metadata.v1.Event.reassignment_completed:type_name -> chronik.metadata.v1.ReassignmentCompleted
-	33, // 49: chronik.metadata.v1.Event.reassignments_planned:type_name -> chronik.metadata.v1.ReassignmentsPlanned
-	57, // 50: chronik.metadata.v1.Event.features_updated:type_name -> chronik.metadata.v1.UpdateFeatures
-	58, // 51: chronik.metadata.v1.Event.acls_altered:type_name -> chronik.metadata.v1.AlterAcls
-	31, // 52: chronik.metadata.v1.Event.credential_altered:type_name -> chronik.metadata.v1.CredentialAltered
-	59, // 53: chronik.metadata.v1.Event.quota_altered:type_name -> chronik.metadata.v1.Quota
-	30, // 54: chronik.metadata.v1.Event.tokens_altered:type_name -> chronik.metadata.v1.TokensAltered
-	54, // 55: chronik.metadata.v1.BrokerRegistered.broker:type_name -> chronik.metadata.v1.Broker
-	54, // 56: chronik.metadata.v1.BrokerRegistered.previous:type_name -> chronik.metadata.v1.Broker
-	56, // 57: chronik.metadata.v1.BrokerRegistered.topics:type_name -> chronik.metadata.v1.Topic
-	56, // 58: chronik.metadata.v1.PartitionsCreated.topic:type_name -> chronik.metadata.v1.Topic
-	56, // 59: chronik.metadata.v1.PartitionsReassigned.topic:type_name -> chronik.metadata.v1.Topic
-	34, // 60: chronik.metadata.v1.PartitionsReassigned.refounded:type_name -> chronik.metadata.v1.Refounded
-	34, // 61: chronik.metadata.v1.ReassignmentsPlanned.refounded:type_name -> chronik.metadata.v1.Refounded
-	56, // 62: chronik.metadata.v1.ReassignmentCompleted.topic:type_name -> chronik.metadata.v1.Topic
-	37, // 63: chronik.metadata.v1.Quorum.members:type_name -> chronik.metadata.v1.QuorumMember
-	0,  // 64: chronik.metadata.v1.Standing.state:type_name -> chronik.metadata.v1.State
-	39, // 65: chronik.metadata.v1.Standing.founders:type_name -> chronik.metadata.v1.Founder
-	66, // [66:66] is the sub-list for method output_type
-	66, // [66:66] is the sub-list for method input_type
-	66, // [66:66] is the sub-list for extension type_name
-	66, // [66:66] is the sub-list for extension extendee
-	0,  // [0:66] is the sub-list for field type_name
+	48, // 23: chronik.metadata.v1.Question.alter_members:type_name -> chronik.metadata.v1.AlterMembers
+	49, // 24: chronik.metadata.v1.SeatWitnessesRequest.left:type_name -> chronik.metadata.v1.Seat
+	50, // 25: chronik.metadata.v1.CreateTopicRequest.assignments:type_name -> chronik.metadata.v1.Reassignment
+	5,  // 26: chronik.metadata.v1.CreateTopicRequest.configs:type_name -> chronik.metadata.v1.OptionalConfig
+	51, // 27: chronik.metadata.v1.CreatePartitionsRequest.assignments:type_name -> chronik.metadata.v1.Assignment
+	8,  // 28: chronik.metadata.v1.AlterConfigRequest.changes:type_name -> chronik.metadata.v1.ConfigChange
+	12, // 29: chronik.metadata.v1.SucceedRequest.partitions:type_name -> chronik.metadata.v1.PartitionSuccession
+	52, // 30: chronik.metadata.v1.PartitionSuccession.succession:type_name -> chronik.metadata.v1.Succession
+	16, // 31: chronik.metadata.v1.UpdateFeaturesRequest.updates:type_name -> chronik.metadata.v1.FeatureUpdate
+	53, // 32: chronik.metadata.v1.CreateAclsRequest.acls:type_name -> chronik.metadata.v1.Acl
+	22, // 33: chronik.metadata.v1.DeleteAclsRequest.filters:type_name -> chronik.metadata.v1.AclFilter
+	54, // 34: chronik.metadata.v1.AlterQuotaRequest.entity:type_name -> chronik.metadata.v1.EntityPart
+	21, // 35: chronik.metadata.v1.AlterQuotaRequest.limits:type_name -> chronik.metadata.v1.LimitChange
+	24, // 36: chronik.metadata.v1.Outcome.event:type_name -> chronik.metadata.v1.Event
+	36, // 37: chronik.metadata.v1.Outcome.quorum:type_name -> chronik.metadata.v1.Quorum
+	25, // 38: chronik.metadata.v1.Event.cluster_formed:type_name -> chronik.metadata.v1.ClusterFormed
+	26, // 39: chronik.metadata.v1.Event.broker_registered:type_name -> chronik.metadata.v1.BrokerRegistered
+	55, // 40: chronik.metadata.v1.Event.broker_unregistered:type_name -> chronik.metadata.v1.Broker
+	56, // 41: chronik.metadata.v1.Event.broker_expected:type_name -> chronik.metadata.v1.Expected
+	57, // 42: chronik.metadata.v1.Event.topic_created:type_name -> chronik.metadata.v1.Topic
+	57, // 43: chronik.metadata.v1.Event.topic_deleted:type_name -> chronik.metadata.v1.Topic
+	27, // 44: chronik.metadata.v1.Event.partitions_created:type_name -> chronik.metadata.v1.PartitionsCreated
+	57, // 45: chronik.metadata.v1.Event.topic_configured:type_name -> chronik.metadata.v1.Topic
+	28, // 46: chronik.metadata.v1.Event.broker_configured:type_name -> chronik.metadata.v1.BrokerConfigured
+	29, // 47: chronik.metadata.v1.Event.producer_ids_allocated:type_name -> chronik.metadata.v1.ProducerIdsAllocated
+	32, // 48: chronik.metadata.v1.Event.partitions_reassigned:type_name -> chronik.metadata.v1.PartitionsReassigned
+	35, // 49: chronik.metadata.v1.Event.reassignment_completed:type_name -> chronik.metadata.v1.ReassignmentCompleted
+	33, // 50: chronik.metadata.v1.Event.reassignments_planned:type_name -> chronik.metadata.v1.ReassignmentsPlanned
+	58, // 51: chronik.metadata.v1.Event.features_updated:type_name -> chronik.metadata.v1.UpdateFeatures
+	59, // 52: chronik.metadata.v1.Event.acls_altered:type_name -> chronik.metadata.v1.AlterAcls
+	31, // 53: chronik.metadata.v1.Event.credential_altered:type_name -> chronik.metadata.v1.CredentialAltered
+	60, // 54: chronik.metadata.v1.Event.quota_altered:type_name -> chronik.metadata.v1.Quota
+	30, // 55: chronik.metadata.v1.Event.tokens_altered:type_name -> chronik.metadata.v1.TokensAltered
+	48, // 56: chronik.metadata.v1.Event.members_altered:type_name -> chronik.metadata.v1.AlterMembers
+	55, // 57: chronik.metadata.v1.BrokerRegistered.broker:type_name -> chronik.metadata.v1.Broker
+	55, // 58: chronik.metadata.v1.BrokerRegistered.previous:type_name -> chronik.metadata.v1.Broker
+	57, // 59: chronik.metadata.v1.BrokerRegistered.topics:type_name -> chronik.metadata.v1.Topic
+	57, // 60: chronik.metadata.v1.PartitionsCreated.topic:type_name -> chronik.metadata.v1.Topic
+	57, // 61: chronik.metadata.v1.PartitionsReassigned.topic:type_name -> chronik.metadata.v1.Topic
+	34, // 62: chronik.metadata.v1.PartitionsReassigned.refounded:type_name -> chronik.metadata.v1.Refounded
+	34, // 63: chronik.metadata.v1.ReassignmentsPlanned.refounded:type_name -> chronik.metadata.v1.Refounded
+	57, // 64: chronik.metadata.v1.ReassignmentCompleted.topic:type_name -> chronik.metadata.v1.Topic
+	37, // 65: chronik.metadata.v1.Quorum.members:type_name -> chronik.metadata.v1.QuorumMember
+	0,  // 66: chronik.metadata.v1.Standing.state:type_name -> chronik.metadata.v1.State
+	39, // 67: chronik.metadata.v1.Standing.founders:type_name -> chronik.metadata.v1.Founder
+	68, // [68:68] is the sub-list for method output_type
+	68, // [68:68] is the sub-list for method input_type
+	68, // [68:68] is the sub-list for extension type_name
+	68, // [68:68] is the sub-list for extension extendee
+	0,  // [0:68] is the sub-list for field type_name
 }
 
 func init() { file_forward_proto_init() }
@@ -3650,6 +3687,7 @@ func file_forward_proto_init() {
 		(*Question_AlterQuota)(nil),
 		(*Question_CreateToken)(nil),
 		(*Question_LimitToken)(nil),
+		(*Question_AlterMembers)(nil),
 	}
 	file_forward_proto_msgTypes[1].OneofWrappers = []any{}
 	file_forward_proto_msgTypes[4].OneofWrappers = []any{}
@@ -3675,6 +3713,7 @@ func file_forward_proto_init() {
 		(*Event_QuotaAltered)(nil),
 		(*Event_TokensAltered)(nil),
 		(*Event_ClientMetricsConfigured)(nil),
+		(*Event_MembersAltered)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

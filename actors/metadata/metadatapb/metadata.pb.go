@@ -99,6 +99,7 @@ type Command struct {
 	//	*Command_AlterCredential
 	//	*Command_AlterQuota
 	//	*Command_AlterTokens
+	//	*Command_AlterMembers
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -294,6 +295,15 @@ func (x *Command) GetAlterTokens() *AlterTokens {
 	return nil
 }
 
+func (x *Command) GetAlterMembers() *AlterMembers {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_AlterMembers); ok {
+			return x.AlterMembers
+		}
+	}
+	return nil
+}
+
 type isCommand_Kind interface {
 	isCommand_Kind()
 }
@@ -366,6 +376,10 @@ type Command_AlterTokens struct {
 	AlterTokens *AlterTokens `protobuf:"bytes,19,opt,name=alter_tokens,json=alterTokens,proto3,oneof"`
 }
 
+type Command_AlterMembers struct {
+	AlterMembers *AlterMembers `protobuf:"bytes,20,opt,name=alter_members,json=alterMembers,proto3,oneof"`
+}
+
 func (*Command_FormCluster) isCommand_Kind() {}
 
 func (*Command_RegisterBroker) isCommand_Kind() {}
@@ -399,6 +413,8 @@ func (*Command_AlterCredential) isCommand_Kind() {}
 func (*Command_AlterQuota) isCommand_Kind() {}
 
 func (*Command_AlterTokens) isCommand_Kind() {}
+
+func (*Command_AlterMembers) isCommand_Kind() {}
 
 // FormCluster is the first command of a cluster: it gives the cluster its id and its feature levels.
 type FormCluster struct {
@@ -1318,6 +1334,112 @@ func (x *Acl) GetPermission() int32 {
 	return 0
 }
 
+// AlterMembers removes memberships and then adds others. Since format 7 of the metadata.
+type AlterMembers struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Add           []*Member              `protobuf:"bytes,1,rep,name=add,proto3" json:"add,omitempty"`
+	Remove        []*Member              `protobuf:"bytes,2,rep,name=remove,proto3" json:"remove,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AlterMembers) Reset() {
+	*x = AlterMembers{}
+	mi := &file_metadata_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AlterMembers) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AlterMembers) ProtoMessage() {}
+
+func (x *AlterMembers) ProtoReflect() protoreflect.Message {
+	mi := &file_metadata_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AlterMembers.ProtoReflect.Descriptor instead.
+func (*AlterMembers) Descriptor() ([]byte, []int) {
+	return file_metadata_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *AlterMembers) GetAdd() []*Member {
+	if x != nil {
+		return x.Add
+	}
+	return nil
+}
+
+func (x *AlterMembers) GetRemove() []*Member {
+	if x != nil {
+		return x.Remove
+	}
+	return nil
+}
+
+// Member says that a user belongs to a group that ACLs can name.
+type Member struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`         // without a type
+	Principal     string                 `protobuf:"bytes,2,opt,name=principal,proto3" json:"principal,omitempty"` // with its type, as in "User:ann"
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Member) Reset() {
+	*x = Member{}
+	mi := &file_metadata_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Member) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Member) ProtoMessage() {}
+
+func (x *Member) ProtoReflect() protoreflect.Message {
+	mi := &file_metadata_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Member.ProtoReflect.Descriptor instead.
+func (*Member) Descriptor() ([]byte, []int) {
+	return file_metadata_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Member) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *Member) GetPrincipal() string {
+	if x != nil {
+		return x.Principal
+	}
+	return ""
+}
+
 // AlterCredential sets what a mechanism needs to check the password of a user, or removes it.
 type AlterCredential struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1330,7 +1452,7 @@ type AlterCredential struct {
 
 func (x *AlterCredential) Reset() {
 	*x = AlterCredential{}
-	mi := &file_metadata_proto_msgTypes[15]
+	mi := &file_metadata_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1342,7 +1464,7 @@ func (x *AlterCredential) String() string {
 func (*AlterCredential) ProtoMessage() {}
 
 func (x *AlterCredential) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[15]
+	mi := &file_metadata_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1355,7 +1477,7 @@ func (x *AlterCredential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterCredential.ProtoReflect.Descriptor instead.
 func (*AlterCredential) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{15}
+	return file_metadata_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AlterCredential) GetCredential() *Credential {
@@ -1394,7 +1516,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_metadata_proto_msgTypes[16]
+	mi := &file_metadata_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1406,7 +1528,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[16]
+	mi := &file_metadata_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1419,7 +1541,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{16}
+	return file_metadata_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Credential) GetUser() string {
@@ -1475,7 +1597,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_metadata_proto_msgTypes[17]
+	mi := &file_metadata_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1487,7 +1609,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[17]
+	mi := &file_metadata_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1500,7 +1622,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{17}
+	return file_metadata_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Quota) GetEntity() []*EntityPart {
@@ -1528,7 +1650,7 @@ type EntityPart struct {
 
 func (x *EntityPart) Reset() {
 	*x = EntityPart{}
-	mi := &file_metadata_proto_msgTypes[18]
+	mi := &file_metadata_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1540,7 +1662,7 @@ func (x *EntityPart) String() string {
 func (*EntityPart) ProtoMessage() {}
 
 func (x *EntityPart) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[18]
+	mi := &file_metadata_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1553,7 +1675,7 @@ func (x *EntityPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntityPart.ProtoReflect.Descriptor instead.
 func (*EntityPart) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{18}
+	return file_metadata_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EntityPart) GetType() string {
@@ -1580,7 +1702,7 @@ type Limit struct {
 
 func (x *Limit) Reset() {
 	*x = Limit{}
-	mi := &file_metadata_proto_msgTypes[19]
+	mi := &file_metadata_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1592,7 +1714,7 @@ func (x *Limit) String() string {
 func (*Limit) ProtoMessage() {}
 
 func (x *Limit) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[19]
+	mi := &file_metadata_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1605,7 +1727,7 @@ func (x *Limit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Limit.ProtoReflect.Descriptor instead.
 func (*Limit) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{19}
+	return file_metadata_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Limit) GetKey() string {
@@ -1633,7 +1755,7 @@ type AlterTokens struct {
 
 func (x *AlterTokens) Reset() {
 	*x = AlterTokens{}
-	mi := &file_metadata_proto_msgTypes[20]
+	mi := &file_metadata_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1645,7 +1767,7 @@ func (x *AlterTokens) String() string {
 func (*AlterTokens) ProtoMessage() {}
 
 func (x *AlterTokens) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[20]
+	mi := &file_metadata_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1658,7 +1780,7 @@ func (x *AlterTokens) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTokens.ProtoReflect.Descriptor instead.
 func (*AlterTokens) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{20}
+	return file_metadata_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AlterTokens) GetSet() *Token {
@@ -1687,13 +1809,14 @@ type Token struct {
 	LastMs        int64                  `protobuf:"varint,7,opt,name=last_ms,json=lastMs,proto3" json:"last_ms,omitempty"` // until when it can be renewed
 	Digest        []byte                 `protobuf:"bytes,8,opt,name=digest,proto3" json:"digest,omitempty"`                // SHA-256 of the HMAC, which is stored nowhere
 	Credentials   []*Credential          `protobuf:"bytes,9,rep,name=credentials,proto3" json:"credentials,omitempty"`      // by mechanism, without a user
+	Groups        []string               `protobuf:"bytes,10,rep,name=groups,proto3" json:"groups,omitempty"`               // that the OAuth token of the owner claimed; since format 7
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_metadata_proto_msgTypes[21]
+	mi := &file_metadata_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1705,7 +1828,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[21]
+	mi := &file_metadata_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1718,7 +1841,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{21}
+	return file_metadata_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Token) GetId() string {
@@ -1784,6 +1907,13 @@ func (x *Token) GetCredentials() []*Credential {
 	return nil
 }
 
+func (x *Token) GetGroups() []string {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
 // ReassignPartitions gives partitions of one topic other replicas. Until the Raft group of a partition has
 // changed its members, the partition has the old replicas too.
 type ReassignPartitions struct {
@@ -1799,7 +1929,7 @@ type ReassignPartitions struct {
 
 func (x *ReassignPartitions) Reset() {
 	*x = ReassignPartitions{}
-	mi := &file_metadata_proto_msgTypes[22]
+	mi := &file_metadata_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1811,7 +1941,7 @@ func (x *ReassignPartitions) String() string {
 func (*ReassignPartitions) ProtoMessage() {}
 
 func (x *ReassignPartitions) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[22]
+	mi := &file_metadata_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1824,7 +1954,7 @@ func (x *ReassignPartitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignPartitions.ProtoReflect.Descriptor instead.
 func (*ReassignPartitions) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{22}
+	return file_metadata_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ReassignPartitions) GetId() []byte {
@@ -1860,7 +1990,7 @@ type Reassignment struct {
 
 func (x *Reassignment) Reset() {
 	*x = Reassignment{}
-	mi := &file_metadata_proto_msgTypes[23]
+	mi := &file_metadata_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1872,7 +2002,7 @@ func (x *Reassignment) String() string {
 func (*Reassignment) ProtoMessage() {}
 
 func (x *Reassignment) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[23]
+	mi := &file_metadata_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1885,7 +2015,7 @@ func (x *Reassignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reassignment.ProtoReflect.Descriptor instead.
 func (*Reassignment) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{23}
+	return file_metadata_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Reassignment) GetPartition() int32 {
@@ -1925,7 +2055,7 @@ type Succession struct {
 
 func (x *Succession) Reset() {
 	*x = Succession{}
-	mi := &file_metadata_proto_msgTypes[24]
+	mi := &file_metadata_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1937,7 +2067,7 @@ func (x *Succession) String() string {
 func (*Succession) ProtoMessage() {}
 
 func (x *Succession) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[24]
+	mi := &file_metadata_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1950,7 +2080,7 @@ func (x *Succession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Succession.ProtoReflect.Descriptor instead.
 func (*Succession) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{24}
+	return file_metadata_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Succession) GetGroup() uint64 {
@@ -1993,7 +2123,7 @@ type CompleteReassignment struct {
 
 func (x *CompleteReassignment) Reset() {
 	*x = CompleteReassignment{}
-	mi := &file_metadata_proto_msgTypes[25]
+	mi := &file_metadata_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2005,7 +2135,7 @@ func (x *CompleteReassignment) String() string {
 func (*CompleteReassignment) ProtoMessage() {}
 
 func (x *CompleteReassignment) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[25]
+	mi := &file_metadata_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2018,7 +2148,7 @@ func (x *CompleteReassignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteReassignment.ProtoReflect.Descriptor instead.
 func (*CompleteReassignment) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{25}
+	return file_metadata_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CompleteReassignment) GetId() []byte {
@@ -2053,7 +2183,7 @@ type SeatWitnesses struct {
 
 func (x *SeatWitnesses) Reset() {
 	*x = SeatWitnesses{}
-	mi := &file_metadata_proto_msgTypes[26]
+	mi := &file_metadata_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2065,7 +2195,7 @@ func (x *SeatWitnesses) String() string {
 func (*SeatWitnesses) ProtoMessage() {}
 
 func (x *SeatWitnesses) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[26]
+	mi := &file_metadata_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2078,7 +2208,7 @@ func (x *SeatWitnesses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeatWitnesses.ProtoReflect.Descriptor instead.
 func (*SeatWitnesses) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{26}
+	return file_metadata_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SeatWitnesses) GetId() []byte {
@@ -2108,7 +2238,7 @@ type Seat struct {
 
 func (x *Seat) Reset() {
 	*x = Seat{}
-	mi := &file_metadata_proto_msgTypes[27]
+	mi := &file_metadata_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2120,7 +2250,7 @@ func (x *Seat) String() string {
 func (*Seat) ProtoMessage() {}
 
 func (x *Seat) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[27]
+	mi := &file_metadata_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2133,7 +2263,7 @@ func (x *Seat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seat.ProtoReflect.Descriptor instead.
 func (*Seat) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{27}
+	return file_metadata_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Seat) GetPartition() int32 {
@@ -2174,7 +2304,7 @@ type ExpectBroker struct {
 
 func (x *ExpectBroker) Reset() {
 	*x = ExpectBroker{}
-	mi := &file_metadata_proto_msgTypes[28]
+	mi := &file_metadata_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2186,7 +2316,7 @@ func (x *ExpectBroker) String() string {
 func (*ExpectBroker) ProtoMessage() {}
 
 func (x *ExpectBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[28]
+	mi := &file_metadata_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2199,7 +2329,7 @@ func (x *ExpectBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectBroker.ProtoReflect.Descriptor instead.
 func (*ExpectBroker) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{28}
+	return file_metadata_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ExpectBroker) GetBroker() *Expected {
@@ -2221,7 +2351,7 @@ type Expected struct {
 
 func (x *Expected) Reset() {
 	*x = Expected{}
-	mi := &file_metadata_proto_msgTypes[29]
+	mi := &file_metadata_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2233,7 +2363,7 @@ func (x *Expected) String() string {
 func (*Expected) ProtoMessage() {}
 
 func (x *Expected) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[29]
+	mi := &file_metadata_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2246,7 +2376,7 @@ func (x *Expected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expected.ProtoReflect.Descriptor instead.
 func (*Expected) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{29}
+	return file_metadata_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Expected) GetId() int32 {
@@ -2292,13 +2422,14 @@ type Snapshot struct {
 	Quotas         []*Quota               `protobuf:"bytes,17,rep,name=quotas,proto3" json:"quotas,omitempty"`                                      // in the order of their entities
 	Tokens         []*Token               `protobuf:"bytes,18,rep,name=tokens,proto3" json:"tokens,omitempty"`                                      // by id
 	ClientMetrics  []*ClientMetrics       `protobuf:"bytes,19,rep,name=client_metrics,json=clientMetrics,proto3" json:"client_metrics,omitempty"`   // by name
+	Members        []*Member              `protobuf:"bytes,20,rep,name=members,proto3" json:"members,omitempty"`                                    // by principal and group
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_metadata_proto_msgTypes[30]
+	mi := &file_metadata_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2310,7 +2441,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[30]
+	mi := &file_metadata_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2323,7 +2454,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{30}
+	return file_metadata_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Snapshot) GetClusterId() string {
@@ -2459,6 +2590,13 @@ func (x *Snapshot) GetClientMetrics() []*ClientMetrics {
 	return nil
 }
 
+func (x *Snapshot) GetMembers() []*Member {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
 // Broker is a registered broker.
 type Broker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2477,7 +2615,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_metadata_proto_msgTypes[31]
+	mi := &file_metadata_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2489,7 +2627,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[31]
+	mi := &file_metadata_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2502,7 +2640,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{31}
+	return file_metadata_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Broker) GetId() int32 {
@@ -2579,7 +2717,7 @@ type Retired struct {
 
 func (x *Retired) Reset() {
 	*x = Retired{}
-	mi := &file_metadata_proto_msgTypes[32]
+	mi := &file_metadata_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2591,7 +2729,7 @@ func (x *Retired) String() string {
 func (*Retired) ProtoMessage() {}
 
 func (x *Retired) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[32]
+	mi := &file_metadata_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2604,7 +2742,7 @@ func (x *Retired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retired.ProtoReflect.Descriptor instead.
 func (*Retired) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{32}
+	return file_metadata_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Retired) GetId() int32 {
@@ -2634,7 +2772,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_metadata_proto_msgTypes[33]
+	mi := &file_metadata_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2646,7 +2784,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[33]
+	mi := &file_metadata_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2659,7 +2797,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{33}
+	return file_metadata_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Topic) GetName() string {
@@ -2710,7 +2848,7 @@ type Partition struct {
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_metadata_proto_msgTypes[34]
+	mi := &file_metadata_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2722,7 +2860,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[34]
+	mi := &file_metadata_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2735,7 +2873,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{34}
+	return file_metadata_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Partition) GetGroup() uint64 {
@@ -2826,7 +2964,7 @@ type Config struct {
 
 func (x *Config) Reset() {
 	*x = Config{}
-	mi := &file_metadata_proto_msgTypes[35]
+	mi := &file_metadata_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2838,7 +2976,7 @@ func (x *Config) String() string {
 func (*Config) ProtoMessage() {}
 
 func (x *Config) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[35]
+	mi := &file_metadata_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2851,7 +2989,7 @@ func (x *Config) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Config.ProtoReflect.Descriptor instead.
 func (*Config) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{35}
+	return file_metadata_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Config) GetName() string {
@@ -2879,7 +3017,7 @@ type BrokerConfigs struct {
 
 func (x *BrokerConfigs) Reset() {
 	*x = BrokerConfigs{}
-	mi := &file_metadata_proto_msgTypes[36]
+	mi := &file_metadata_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2891,7 +3029,7 @@ func (x *BrokerConfigs) String() string {
 func (*BrokerConfigs) ProtoMessage() {}
 
 func (x *BrokerConfigs) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[36]
+	mi := &file_metadata_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2904,7 +3042,7 @@ func (x *BrokerConfigs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerConfigs.ProtoReflect.Descriptor instead.
 func (*BrokerConfigs) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{36}
+	return file_metadata_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *BrokerConfigs) GetBroker() int32 {
@@ -2932,7 +3070,7 @@ type GroupConfigs struct {
 
 func (x *GroupConfigs) Reset() {
 	*x = GroupConfigs{}
-	mi := &file_metadata_proto_msgTypes[37]
+	mi := &file_metadata_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2944,7 +3082,7 @@ func (x *GroupConfigs) String() string {
 func (*GroupConfigs) ProtoMessage() {}
 
 func (x *GroupConfigs) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[37]
+	mi := &file_metadata_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2957,7 +3095,7 @@ func (x *GroupConfigs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupConfigs.ProtoReflect.Descriptor instead.
 func (*GroupConfigs) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{37}
+	return file_metadata_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *GroupConfigs) GetGroup() string {
@@ -2985,7 +3123,7 @@ type ClientMetrics struct {
 
 func (x *ClientMetrics) Reset() {
 	*x = ClientMetrics{}
-	mi := &file_metadata_proto_msgTypes[38]
+	mi := &file_metadata_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2997,7 +3135,7 @@ func (x *ClientMetrics) String() string {
 func (*ClientMetrics) ProtoMessage() {}
 
 func (x *ClientMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[38]
+	mi := &file_metadata_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3010,7 +3148,7 @@ func (x *ClientMetrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientMetrics.ProtoReflect.Descriptor instead.
 func (*ClientMetrics) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{38}
+	return file_metadata_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ClientMetrics) GetName() string {
@@ -3038,7 +3176,7 @@ type Feature struct {
 
 func (x *Feature) Reset() {
 	*x = Feature{}
-	mi := &file_metadata_proto_msgTypes[39]
+	mi := &file_metadata_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3050,7 +3188,7 @@ func (x *Feature) String() string {
 func (*Feature) ProtoMessage() {}
 
 func (x *Feature) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[39]
+	mi := &file_metadata_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3063,7 +3201,7 @@ func (x *Feature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Feature.ProtoReflect.Descriptor instead.
 func (*Feature) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{39}
+	return file_metadata_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Feature) GetName() string {
@@ -3084,8 +3222,7 @@ var File_metadata_proto protoreflect.FileDescriptor
 
 const file_metadata_proto_rawDesc = "" +
 	"\n" +
-	"\x0emetadata.proto\x12\x13chronik.metadata.v1\"\xdb\n" +
-	"\n" +
+	"\x0emetadata.proto\x12\x13chronik.metadata.v1\"\xa5\v\n" +
 	"\aCommand\x12E\n" +
 	"\fform_cluster\x18\x01 \x01(\v2 .chronik.metadata.v1.FormClusterH\x00R\vformCluster\x12N\n" +
 	"\x0fregister_broker\x18\x02 \x01(\v2#.chronik.metadata.v1.RegisterBrokerH\x00R\x0eregisterBroker\x12T\n" +
@@ -3106,7 +3243,8 @@ const file_metadata_proto_rawDesc = "" +
 	"\x10alter_credential\x18\x11 \x01(\v2$.chronik.metadata.v1.AlterCredentialH\x00R\x0falterCredential\x12=\n" +
 	"\valter_quota\x18\x12 \x01(\v2\x1a.chronik.metadata.v1.QuotaH\x00R\n" +
 	"alterQuota\x12E\n" +
-	"\falter_tokens\x18\x13 \x01(\v2 .chronik.metadata.v1.AlterTokensH\x00R\valterTokensB\x06\n" +
+	"\falter_tokens\x18\x13 \x01(\v2 .chronik.metadata.v1.AlterTokensH\x00R\valterTokens\x12H\n" +
+	"\ralter_members\x18\x14 \x01(\v2!.chronik.metadata.v1.AlterMembersH\x00R\falterMembersB\x06\n" +
 	"\x04kindJ\x04\b\t\x10\n" +
 	"R\vset_feature\"\xda\x02\n" +
 	"\vFormCluster\x12\x1d\n" +
@@ -3190,7 +3328,13 @@ const file_metadata_proto_rawDesc = "" +
 	"\toperation\x18\x06 \x01(\x05R\toperation\x12\x1e\n" +
 	"\n" +
 	"permission\x18\a \x01(\x05R\n" +
-	"permission\"\x82\x01\n" +
+	"permission\"r\n" +
+	"\fAlterMembers\x12-\n" +
+	"\x03add\x18\x01 \x03(\v2\x1b.chronik.metadata.v1.MemberR\x03add\x123\n" +
+	"\x06remove\x18\x02 \x03(\v2\x1b.chronik.metadata.v1.MemberR\x06remove\"<\n" +
+	"\x06Member\x12\x14\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
+	"\tprincipal\x18\x02 \x01(\tR\tprincipal\"\x82\x01\n" +
 	"\x0fAlterCredential\x12?\n" +
 	"\n" +
 	"credential\x18\x01 \x01(\v2\x1f.chronik.metadata.v1.CredentialR\n" +
@@ -3222,7 +3366,7 @@ const file_metadata_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x01R\x05value\"S\n" +
 	"\vAlterTokens\x12,\n" +
 	"\x03set\x18\x01 \x01(\v2\x1a.chronik.metadata.v1.TokenR\x03set\x12\x16\n" +
-	"\x06remove\x18\x02 \x03(\tR\x06remove\"\x97\x02\n" +
+	"\x06remove\x18\x02 \x03(\tR\x06remove\"\xaf\x02\n" +
 	"\x05Token\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x1c\n" +
@@ -3233,7 +3377,9 @@ const file_metadata_proto_rawDesc = "" +
 	"expires_ms\x18\x06 \x01(\x03R\texpiresMs\x12\x17\n" +
 	"\alast_ms\x18\a \x01(\x03R\x06lastMs\x12\x16\n" +
 	"\x06digest\x18\b \x01(\fR\x06digest\x12A\n" +
-	"\vcredentials\x18\t \x03(\v2\x1f.chronik.metadata.v1.CredentialR\vcredentials\"{\n" +
+	"\vcredentials\x18\t \x03(\v2\x1f.chronik.metadata.v1.CredentialR\vcredentials\x12\x16\n" +
+	"\x06groups\x18\n" +
+	" \x03(\tR\x06groups\"{\n" +
 	"\x12ReassignPartitions\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12A\n" +
 	"\n" +
@@ -3270,7 +3416,7 @@ const file_metadata_proto_rawDesc = "" +
 	"\bExpected\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04raft\x18\x02 \x01(\tR\x04raft\x12\x14\n" +
-	"\x05kafka\x18\x03 \x01(\tR\x05kafka\"\xd5\a\n" +
+	"\x05kafka\x18\x03 \x01(\tR\x05kafka\"\x8c\b\n" +
 	"\bSnapshot\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x18\n" +
@@ -3293,7 +3439,8 @@ const file_metadata_proto_rawDesc = "" +
 	"\x06secret\x18\x10 \x01(\fR\x06secret\x122\n" +
 	"\x06quotas\x18\x11 \x03(\v2\x1a.chronik.metadata.v1.QuotaR\x06quotas\x122\n" +
 	"\x06tokens\x18\x12 \x03(\v2\x1a.chronik.metadata.v1.TokenR\x06tokens\x12I\n" +
-	"\x0eclient_metrics\x18\x13 \x03(\v2\".chronik.metadata.v1.ClientMetricsR\rclientMetrics\"\xaa\x02\n" +
+	"\x0eclient_metrics\x18\x13 \x03(\v2\".chronik.metadata.v1.ClientMetricsR\rclientMetrics\x125\n" +
+	"\amembers\x18\x14 \x03(\v2\x1b.chronik.metadata.v1.MemberR\amembers\"\xaa\x02\n" +
 	"\x06Broker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12 \n" +
@@ -3360,7 +3507,7 @@ func file_metadata_proto_rawDescGZIP() []byte {
 }
 
 var file_metadata_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_metadata_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_metadata_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_metadata_proto_goTypes = []any{
 	(Resource)(0),                // 0: chronik.metadata.v1.Resource
 	(*Command)(nil),              // 1: chronik.metadata.v1.Command
@@ -3378,34 +3525,36 @@ var file_metadata_proto_goTypes = []any{
 	(*UpdateFeatures)(nil),       // 13: chronik.metadata.v1.UpdateFeatures
 	(*AlterAcls)(nil),            // 14: chronik.metadata.v1.AlterAcls
 	(*Acl)(nil),                  // 15: chronik.metadata.v1.Acl
-	(*AlterCredential)(nil),      // 16: chronik.metadata.v1.AlterCredential
-	(*Credential)(nil),           // 17: chronik.metadata.v1.Credential
-	(*Quota)(nil),                // 18: chronik.metadata.v1.Quota
-	(*EntityPart)(nil),           // 19: chronik.metadata.v1.EntityPart
-	(*Limit)(nil),                // 20: chronik.metadata.v1.Limit
-	(*AlterTokens)(nil),          // 21: chronik.metadata.v1.AlterTokens
-	(*Token)(nil),                // 22: chronik.metadata.v1.Token
-	(*ReassignPartitions)(nil),   // 23: chronik.metadata.v1.ReassignPartitions
-	(*Reassignment)(nil),         // 24: chronik.metadata.v1.Reassignment
-	(*Succession)(nil),           // 25: chronik.metadata.v1.Succession
-	(*CompleteReassignment)(nil), // 26: chronik.metadata.v1.CompleteReassignment
-	(*SeatWitnesses)(nil),        // 27: chronik.metadata.v1.SeatWitnesses
-	(*Seat)(nil),                 // 28: chronik.metadata.v1.Seat
-	(*ExpectBroker)(nil),         // 29: chronik.metadata.v1.ExpectBroker
-	(*Expected)(nil),             // 30: chronik.metadata.v1.Expected
-	(*Snapshot)(nil),             // 31: chronik.metadata.v1.Snapshot
-	(*Broker)(nil),               // 32: chronik.metadata.v1.Broker
-	(*Retired)(nil),              // 33: chronik.metadata.v1.Retired
-	(*Topic)(nil),                // 34: chronik.metadata.v1.Topic
-	(*Partition)(nil),            // 35: chronik.metadata.v1.Partition
-	(*Config)(nil),               // 36: chronik.metadata.v1.Config
-	(*BrokerConfigs)(nil),        // 37: chronik.metadata.v1.BrokerConfigs
-	(*GroupConfigs)(nil),         // 38: chronik.metadata.v1.GroupConfigs
-	(*ClientMetrics)(nil),        // 39: chronik.metadata.v1.ClientMetrics
-	(*Feature)(nil),              // 40: chronik.metadata.v1.Feature
-	nil,                          // 41: chronik.metadata.v1.FormCluster.FeaturesEntry
-	nil,                          // 42: chronik.metadata.v1.CreateTopic.ConfigsEntry
-	nil,                          // 43: chronik.metadata.v1.AlterConfig.SetEntry
+	(*AlterMembers)(nil),         // 16: chronik.metadata.v1.AlterMembers
+	(*Member)(nil),               // 17: chronik.metadata.v1.Member
+	(*AlterCredential)(nil),      // 18: chronik.metadata.v1.AlterCredential
+	(*Credential)(nil),           // 19: chronik.metadata.v1.Credential
+	(*Quota)(nil),                // 20: chronik.metadata.v1.Quota
+	(*EntityPart)(nil),           // 21: chronik.metadata.v1.EntityPart
+	(*Limit)(nil),                // 22: chronik.metadata.v1.Limit
+	(*AlterTokens)(nil),          // 23: chronik.metadata.v1.AlterTokens
+	(*Token)(nil),                // 24: chronik.metadata.v1.Token
+	(*ReassignPartitions)(nil),   // 25: chronik.metadata.v1.ReassignPartitions
+	(*Reassignment)(nil),         // 26: chronik.metadata.v1.Reassignment
+	(*Succession)(nil),           // 27: chronik.metadata.v1.Succession
+	(*CompleteReassignment)(nil), // 28: chronik.metadata.v1.CompleteReassignment
+	(*SeatWitnesses)(nil),        // 29: chronik.metadata.v1.SeatWitnesses
+	(*Seat)(nil),                 // 30: chronik.metadata.v1.Seat
+	(*ExpectBroker)(nil),         // 31: chronik.metadata.v1.ExpectBroker
+	(*Expected)(nil),             // 32: chronik.metadata.v1.Expected
+	(*Snapshot)(nil),             // 33: chronik.metadata.v1.Snapshot
+	(*Broker)(nil),               // 34: chronik.metadata.v1.Broker
+	(*Retired)(nil),              // 35: chronik.metadata.v1.Retired
+	(*Topic)(nil),                // 36: chronik.metadata.v1.Topic
+	(*Partition)(nil),            // 37: chronik.metadata.v1.Partition
+	(*Config)(nil),               // 38: chronik.metadata.v1.Config
+	(*BrokerConfigs)(nil),        // 39: chronik.metadata.v1.BrokerConfigs
+	(*GroupConfigs)(nil),         // 40: chronik.metadata.v1.GroupConfigs
+	(*ClientMetrics)(nil),        // 41: chronik.metadata.v1.ClientMetrics
+	(*Feature)(nil),              // 42: chronik.metadata.v1.Feature
+	nil,                          // 43: chronik.metadata.v1.FormCluster.FeaturesEntry
+	nil,                          // 44: chronik.metadata.v1.CreateTopic.ConfigsEntry
+	nil,                          // 45: chronik.metadata.v1.AlterConfig.SetEntry
 }
 var file_metadata_proto_depIdxs = []int32{
 	2,  // 0: chronik.metadata.v1.Command.form_cluster:type_name -> chronik.metadata.v1.FormCluster
@@ -3416,62 +3565,66 @@ var file_metadata_proto_depIdxs = []int32{
 	10, // 5: chronik.metadata.v1.Command.create_partitions:type_name -> chronik.metadata.v1.CreatePartitions
 	11, // 6: chronik.metadata.v1.Command.alter_config:type_name -> chronik.metadata.v1.AlterConfig
 	12, // 7: chronik.metadata.v1.Command.allocate_producer_ids:type_name -> chronik.metadata.v1.AllocateProducerIds
-	23, // 8: chronik.metadata.v1.Command.reassign_partitions:type_name -> chronik.metadata.v1.ReassignPartitions
-	26, // 9: chronik.metadata.v1.Command.complete_reassignment:type_name -> chronik.metadata.v1.CompleteReassignment
-	29, // 10: chronik.metadata.v1.Command.expect_broker:type_name -> chronik.metadata.v1.ExpectBroker
+	25, // 8: chronik.metadata.v1.Command.reassign_partitions:type_name -> chronik.metadata.v1.ReassignPartitions
+	28, // 9: chronik.metadata.v1.Command.complete_reassignment:type_name -> chronik.metadata.v1.CompleteReassignment
+	31, // 10: chronik.metadata.v1.Command.expect_broker:type_name -> chronik.metadata.v1.ExpectBroker
 	13, // 11: chronik.metadata.v1.Command.update_features:type_name -> chronik.metadata.v1.UpdateFeatures
 	14, // 12: chronik.metadata.v1.Command.alter_acls:type_name -> chronik.metadata.v1.AlterAcls
-	27, // 13: chronik.metadata.v1.Command.seat_witnesses:type_name -> chronik.metadata.v1.SeatWitnesses
-	16, // 14: chronik.metadata.v1.Command.alter_credential:type_name -> chronik.metadata.v1.AlterCredential
-	18, // 15: chronik.metadata.v1.Command.alter_quota:type_name -> chronik.metadata.v1.Quota
-	21, // 16: chronik.metadata.v1.Command.alter_tokens:type_name -> chronik.metadata.v1.AlterTokens
-	41, // 17: chronik.metadata.v1.FormCluster.features:type_name -> chronik.metadata.v1.FormCluster.FeaturesEntry
-	17, // 18: chronik.metadata.v1.FormCluster.credentials:type_name -> chronik.metadata.v1.Credential
-	15, // 19: chronik.metadata.v1.FormCluster.acls:type_name -> chronik.metadata.v1.Acl
-	6,  // 20: chronik.metadata.v1.RegisterBroker.endpoints:type_name -> chronik.metadata.v1.Endpoint
-	4,  // 21: chronik.metadata.v1.RegisterBroker.features:type_name -> chronik.metadata.v1.FeatureRange
-	8,  // 22: chronik.metadata.v1.CreateTopic.partitions:type_name -> chronik.metadata.v1.Assignment
-	42, // 23: chronik.metadata.v1.CreateTopic.configs:type_name -> chronik.metadata.v1.CreateTopic.ConfigsEntry
-	8,  // 24: chronik.metadata.v1.CreatePartitions.partitions:type_name -> chronik.metadata.v1.Assignment
-	0,  // 25: chronik.metadata.v1.AlterConfig.resource:type_name -> chronik.metadata.v1.Resource
-	43, // 26: chronik.metadata.v1.AlterConfig.set:type_name -> chronik.metadata.v1.AlterConfig.SetEntry
-	40, // 27: chronik.metadata.v1.UpdateFeatures.features:type_name -> chronik.metadata.v1.Feature
-	15, // 28: chronik.metadata.v1.AlterAcls.add:type_name -> chronik.metadata.v1.Acl
-	15, // 29: chronik.metadata.v1.AlterAcls.remove:type_name -> chronik.metadata.v1.Acl
-	17, // 30: chronik.metadata.v1.AlterCredential.credential:type_name -> chronik.metadata.v1.Credential
-	19, // 31: chronik.metadata.v1.Quota.entity:type_name -> chronik.metadata.v1.EntityPart
-	20, // 32: chronik.metadata.v1.Quota.limits:type_name -> chronik.metadata.v1.Limit
-	22, // 33: chronik.metadata.v1.AlterTokens.set:type_name -> chronik.metadata.v1.Token
-	17, // 34: chronik.metadata.v1.Token.credentials:type_name -> chronik.metadata.v1.Credential
-	24, // 35: chronik.metadata.v1.ReassignPartitions.partitions:type_name -> chronik.metadata.v1.Reassignment
-	25, // 36: chronik.metadata.v1.Reassignment.succession:type_name -> chronik.metadata.v1.Succession
-	28, // 37: chronik.metadata.v1.SeatWitnesses.seats:type_name -> chronik.metadata.v1.Seat
-	30, // 38: chronik.metadata.v1.ExpectBroker.broker:type_name -> chronik.metadata.v1.Expected
-	32, // 39: chronik.metadata.v1.Snapshot.brokers:type_name -> chronik.metadata.v1.Broker
-	34, // 40: chronik.metadata.v1.Snapshot.topics:type_name -> chronik.metadata.v1.Topic
-	36, // 41: chronik.metadata.v1.Snapshot.default_configs:type_name -> chronik.metadata.v1.Config
-	37, // 42: chronik.metadata.v1.Snapshot.broker_configs:type_name -> chronik.metadata.v1.BrokerConfigs
-	40, // 43: chronik.metadata.v1.Snapshot.features:type_name -> chronik.metadata.v1.Feature
-	30, // 44: chronik.metadata.v1.Snapshot.expected:type_name -> chronik.metadata.v1.Expected
-	33, // 45: chronik.metadata.v1.Snapshot.retired:type_name -> chronik.metadata.v1.Retired
-	38, // 46: chronik.metadata.v1.Snapshot.group_configs:type_name -> chronik.metadata.v1.GroupConfigs
-	15, // 47: chronik.metadata.v1.Snapshot.acls:type_name -> chronik.metadata.v1.Acl
-	17, // 48: chronik.metadata.v1.Snapshot.credentials:type_name -> chronik.metadata.v1.Credential
-	18, // 49: chronik.metadata.v1.Snapshot.quotas:type_name -> chronik.metadata.v1.Quota
-	22, // 50: chronik.metadata.v1.Snapshot.tokens:type_name -> chronik.metadata.v1.Token
-	39, // 51: chronik.metadata.v1.Snapshot.client_metrics:type_name -> chronik.metadata.v1.ClientMetrics
-	6,  // 52: chronik.metadata.v1.Broker.endpoints:type_name -> chronik.metadata.v1.Endpoint
-	4,  // 53: chronik.metadata.v1.Broker.features:type_name -> chronik.metadata.v1.FeatureRange
-	35, // 54: chronik.metadata.v1.Topic.partitions:type_name -> chronik.metadata.v1.Partition
-	36, // 55: chronik.metadata.v1.Topic.configs:type_name -> chronik.metadata.v1.Config
-	36, // 56: chronik.metadata.v1.BrokerConfigs.configs:type_name -> chronik.metadata.v1.Config
-	36, // 57: chronik.metadata.v1.GroupConfigs.configs:type_name -> chronik.metadata.v1.Config
-	36, // 58: chronik.metadata.v1.ClientMetrics.configs:type_name -> chronik.metadata.v1.Config
-	59, // [59:59] is the sub-list for method output_type
-	59, // [59:59] is the sub-list for method input_type
-	59, // [59:59] is the sub-list for extension type_name
-	59, // [59:59] is the sub-list for extension extendee
-	0,  // [0:59] is the sub-list for field type_name
+	29, // 13: chronik.metadata.v1.Command.seat_witnesses:type_name -> chronik.metadata.v1.SeatWitnesses
+	18, // 14: chronik.metadata.v1.Command.alter_credential:type_name -> chronik.metadata.v1.AlterCredential
+	20, // 15: chronik.metadata.v1.Command.alter_quota:type_name -> chronik.metadata.v1.Quota
+	23, // 16: chronik.metadata.v1.Command.alter_tokens:type_name -> chronik.metadata.v1.AlterTokens
+	16, // 17: chronik.metadata.v1.Command.alter_members:type_name -> chronik.metadata.v1.AlterMembers
+	43, // 18: chronik.metadata.v1.FormCluster.features:type_name -> chronik.metadata.v1.FormCluster.FeaturesEntry
+	19, // 19: chronik.metadata.v1.FormCluster.credentials:type_name -> chronik.metadata.v1.Credential
+	15, // 20: chronik.metadata.v1.FormCluster.acls:type_name -> chronik.metadata.v1.Acl
+	6,  // 21: chronik.metadata.v1.RegisterBroker.endpoints:type_name -> chronik.metadata.v1.Endpoint
+	4,  // 22: chronik.metadata.v1.RegisterBroker.features:type_name -> chronik.metadata.v1.FeatureRange
+	8,  // 23: chronik.metadata.v1.CreateTopic.partitions:type_name -> chronik.metadata.v1.Assignment
+	44, // 24: chronik.metadata.v1.CreateTopic.configs:type_name -> chronik.metadata.v1.CreateTopic.ConfigsEntry
+	8,  // 25: chronik.metadata.v1.CreatePartitions.partitions:type_name -> chronik.metadata.v1.Assignment
+	0,  // 26: chronik.metadata.v1.AlterConfig.resource:type_name -> chronik.metadata.v1.Resource
+	45, // 27: chronik.metadata.v1.AlterConfig.set:type_name -> chronik.metadata.v1.AlterConfig.SetEntry
+	42, // 28: chronik.metadata.v1.UpdateFeatures.features:type_name -> chronik.metadata.v1.Feature
+	15, // 29: chronik.metadata.v1.AlterAcls.add:type_name -> chronik.metadata.v1.Acl
+	15, // 30: chronik.metadata.v1.AlterAcls.remove:type_name -> chronik.metadata.v1.Acl
+	17, // 31: chronik.metadata.v1.AlterMembers.add:type_name -> chronik.metadata.v1.Member
+	17, // 32: chronik.metadata.v1.AlterMembers.remove:type_name -> chronik.metadata.v1.Member
+	19, // 33: chronik.metadata.v1.AlterCredential.credential:type_name -> chronik.metadata.v1.Credential
+	21, // 34: chronik.metadata.v1.Quota.entity:type_name -> chronik.metadata.v1.EntityPart
+	22, // 35: chronik.metadata.v1.Quota.limits:type_name -> chronik.metadata.v1.Limit
+	24, // 36: chronik.metadata.v1.AlterTokens.set:type_name -> chronik.metadata.v1.Token
+	19, // 37: chronik.metadata.v1.Token.credentials:type_name -> chronik.metadata.v1.Credential
+	26, // 38: chronik.metadata.v1.ReassignPartitions.partitions:type_name -> chronik.metadata.v1.Reassignment
+	27, // 39: chronik.metadata.v1.Reassignment.succession:type_name -> chronik.metadata.v1.Succession
+	30, // 40: chronik.metadata.v1.SeatWitnesses.seats:type_name -> chronik.metadata.v1.Seat
+	32, // 41: chronik.metadata.v1.ExpectBroker.broker:type_name -> chronik.metadata.v1.Expected
+	34, // 42: chronik.metadata.v1.Snapshot.brokers:type_name -> chronik.metadata.v1.Broker
+	36, // 43: chronik.metadata.v1.Snapshot.topics:type_name -> chronik.metadata.v1.Topic
+	38, // 44: chronik.metadata.v1.Snapshot.default_configs:type_name -> chronik.metadata.v1.Config
+	39, // 45: chronik.metadata.v1.Snapshot.broker_configs:type_name -> chronik.metadata.v1.BrokerConfigs
+	42, // 46: chronik.metadata.v1.Snapshot.features:type_name -> chronik.metadata.v1.Feature
+	32, // 47: chronik.metadata.v1.Snapshot.expected:type_name -> chronik.metadata.v1.Expected
+	35, // 48: chronik.metadata.v1.Snapshot.retired:type_name -> chronik.metadata.v1.Retired
+	40, // 49: chronik.metadata.v1.Snapshot.group_configs:type_name -> chronik.metadata.v1.GroupConfigs
+	15, // 50: chronik.metadata.v1.Snapshot.acls:type_name -> chronik.metadata.v1.Acl
+	19, // 51: chronik.metadata.v1.Snapshot.credentials:type_name -> chronik.metadata.v1.Credential
+	20, // 52: chronik.metadata.v1.Snapshot.quotas:type_name -> chronik.metadata.v1.Quota
+	24, // 53: chronik.metadata.v1.Snapshot.tokens:type_name -> chronik.metadata.v1.Token
+	41, // 54: chronik.metadata.v1.Snapshot.client_metrics:type_name -> chronik.metadata.v1.ClientMetrics
+	17, // 55: chronik.metadata.v1.Snapshot.members:type_name -> chronik.metadata.v1.Member
+	6,  // 56: chronik.metadata.v1.Broker.endpoints:type_name -> chronik.metadata.v1.Endpoint
+	4,  // 57: chronik.metadata.v1.Broker.features:type_name -> chronik.metadata.v1.FeatureRange
+	37, // 58: chronik.metadata.v1.Topic.partitions:type_name -> chronik.metadata.v1.Partition
+	38, // 59: chronik.metadata.v1.Topic.configs:type_name -> chronik.metadata.v1.Config
+	38, // 60: chronik.metadata.v1.BrokerConfigs.configs:type_name -> chronik.metadata.v1.Config
+	38, // 61: chronik.metadata.v1.GroupConfigs.configs:type_name -> chronik.metadata.v1.Config
+	38, // 62: chronik.metadata.v1.ClientMetrics.configs:type_name -> chronik.metadata.v1.Config
+	63, // [63:63] is the sub-list for method output_type
+	63, // [63:63] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_metadata_proto_init() }
@@ -3497,17 +3650,18 @@ func file_metadata_proto_init() {
 		(*Command_AlterCredential)(nil),
 		(*Command_AlterQuota)(nil),
 		(*Command_AlterTokens)(nil),
+		(*Command_AlterMembers)(nil),
 	}
 	file_metadata_proto_msgTypes[7].OneofWrappers = []any{}
-	file_metadata_proto_msgTypes[18].OneofWrappers = []any{}
-	file_metadata_proto_msgTypes[27].OneofWrappers = []any{}
+	file_metadata_proto_msgTypes[20].OneofWrappers = []any{}
+	file_metadata_proto_msgTypes[29].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metadata_proto_rawDesc), len(file_metadata_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   43,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

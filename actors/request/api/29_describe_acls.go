@@ -14,37 +14,51 @@ import (
 //	2    flexible
 //	3    resources of type USER (KIP-48)
 //
-// It returns ACLs, not permissions: implied ones are not listed.
+// It returns ACLs, not permissions: implied ones are not listed. With an acl.Tag it lists members of groups
+// or explains a decision instead.
 
 func describeACLs(env *request.Env, _ request.Client, r *protocol.Request) kmsg.Response {
 	body := r.Body.(*kmsg.DescribeACLsRequest)
 	response := kmsg.NewPtrDescribeACLsResponse()
+	var err error
+	if data, found := acl.ExplainTag.Find(&body.UnknownTags); found {
+		err = explainDecision(env, data, response)
+	} else if data, found := acl.MembersTag.Find(&body.UnknownTags); found {
+		err = describeMembers(env, data, response)
+	} else {
+		err = listACLs(env, body, response)
+	}
+	response.ErrorCode, response.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
+	return response
+}
+
+func listACLs(env *request.Env, body *kmsg.DescribeACLsRequest, response *kmsg.DescribeACLsResponse) error {
 	filter := acl.Filter{
 		Type: body.ResourceType, Name: body.ResourceName, Kind: body.ResourcePatternType,
 		Principal: body.Principal, Host: body.Host, Operation: body.Operation, Permission: body.PermissionType,
 	}
 	if err := notEnforced(env, filter.Check()); err != nil {
-		response.ErrorCode, response.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
-		return response
+		return err
 	}
-	var last acl.Pattern
-	for one := range env.Image().ACLs().All() {
-		if !filter.Passes(one) {
-			continue
-		}
-		if one.Pattern != last {
-			resource := kmsg.NewDescribeACLsResponseResource()
-			resource.ResourceType, resource.ResourceName = one.Type, one.Name
-			resource.ResourcePatternType = one.Kind
-			response.Resources, last = append(response.Resources, resource), one.Pattern
-		}
-		answer := kmsg.NewDescribeACLsResponseResourceACL()
-		answer.Principal, answer.Host = one.Principal, one.Host
-		answer.Operation, answer.PermissionType = one.Operation, one.Permission
-		resource := &response.Resources[len(response.Resources)-1]
-		resource.ACLs = append(resource.ACLs, answer)
+	for one := range env.Image().ACLs().Matching(filter) {
+		appendACL(response, one)
 	}
-	return response
+	return nil
+}
+
+// appendACL adds an ACL to a response. ACLs of the same pattern have to follow each other.
+func appendACL(response *kmsg.DescribeACLsResponse, one acl.Binding) {
+	all, last := response.Resources, len(response.Resources)-1
+	if last < 0 || all[last].ResourceType != one.Type || all[last].ResourceName != one.Name ||
+		all[last].ResourcePatternType != one.Kind {
+		resource := kmsg.NewDescribeACLsResponseResource()
+		resource.ResourceType, resource.ResourceName, resource.ResourcePatternType = one.Type, one.Name, one.Kind
+		response.Resources, last = append(all, resource), last+1
+	}
+	answer := kmsg.NewDescribeACLsResponseResourceACL()
+	answer.Principal, answer.Host = one.Principal, one.Host
+	answer.Operation, answer.PermissionType = one.Operation, one.Permission
+	response.Resources[last].ACLs = append(response.Resources[last].ACLs, answer)
 }
 
 // notEnforced returns the error of all requests about ACLs to a broker that does not go by them, else err: an

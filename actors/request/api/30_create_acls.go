@@ -17,10 +17,13 @@ import (
 //	3    resources of type USER (KIP-48)
 //
 // ACLs stand for themselves: one may be refused while others are made. Those that can be made are made
-// together.
+// together. With acl.MembersTag it changes members of groups instead.
 
 func createACLs(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.CreateACLsRequest)
+	if data, found := acl.MembersTag.Find(&body.UnknownTags); found {
+		return alterMembers(env, client, data, len(body.Creations))
+	}
 	task := &aclCreation{refused: make([]error, len(body.Creations))}
 	task.env, task.timeout = env, env.Settings.RequestTimeout
 	denied := alterRefusal(env, client, len(body.Creations))
@@ -28,7 +31,7 @@ func createACLs(env *request.Env, client request.Client, r *protocol.Request) ca
 	for i := range body.Creations {
 		one := newACL(&body.Creations[i])
 		if task.refused[i] = denied; denied == nil {
-			task.refused[i] = one.Check()
+			task.refused[i] = one.CheckUsable()
 		}
 		if task.refused[i] == nil {
 			valid = append(valid, one)

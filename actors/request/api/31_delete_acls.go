@@ -53,14 +53,20 @@ type aclDeletion struct {
 // Response implements call.Task.
 func (a *aclDeletion) Response() kmsg.Response {
 	response := kmsg.NewPtrDeleteACLsResponse()
+	var removed acl.Set
+	if altered, is := a.items[0].event.(image.ACLsAltered); is {
+		for _, one := range altered.Removed {
+			removed = removed.With(one)
+		}
+	}
 	for i, err := range a.refused {
 		if err == nil {
 			err = a.items[0].outcome()
 		}
 		one := kmsg.NewDeleteACLsResponseResult()
 		one.ErrorCode, one.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
-		if altered, is := a.items[0].event.(image.ACLsAltered); is && err == nil {
-			one.MatchingACLs = matching(altered.Removed, a.filters[i])
+		if err == nil {
+			one.MatchingACLs = matching(removed, a.filters[i])
 		}
 		response.Results = append(response.Results, one)
 	}
@@ -68,16 +74,14 @@ func (a *aclDeletion) Response() kmsg.Response {
 }
 
 // matching returns the ACLs that a filter picks.
-func matching(removed []acl.Binding, filter acl.Filter) []kmsg.DeleteACLsResponseResultMatchingACL {
+func matching(removed acl.Set, filter acl.Filter) []kmsg.DeleteACLsResponseResultMatchingACL {
 	var found []kmsg.DeleteACLsResponseResultMatchingACL
-	for _, one := range removed {
-		if filter.Passes(one) {
-			answer := kmsg.NewDeleteACLsResponseResultMatchingACL()
-			answer.ResourceType, answer.ResourceName, answer.ResourcePatternType = one.Type, one.Name, one.Kind
-			answer.Principal, answer.Host = one.Principal, one.Host
-			answer.Operation, answer.PermissionType = one.Operation, one.Permission
-			found = append(found, answer)
-		}
+	for one := range removed.Matching(filter) {
+		answer := kmsg.NewDeleteACLsResponseResultMatchingACL()
+		answer.ResourceType, answer.ResourceName, answer.ResourcePatternType = one.Type, one.Name, one.Kind
+		answer.Principal, answer.Host = one.Principal, one.Host
+		answer.Operation, answer.PermissionType = one.Operation, one.Permission
+		found = append(found, answer)
 	}
 	return found
 }

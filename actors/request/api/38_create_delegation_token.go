@@ -66,6 +66,11 @@ func createToken(env *request.Env, client request.Client, r *protocol.Request) c
 			code = refused
 		}
 	}
+	if t.Owner == t.Requester {
+		t.Groups = slices.Collect(client.Groups.All())
+	} else if code == protocol.None && strings.HasPrefix(t.Owner, acl.GroupPrefix) {
+		code = protocol.InvalidPrincipalType // A token of "Group:admins" would have the rights of that group.
+	}
 	for _, renewer := range body.Renewers {
 		if renewer.PrincipalType != userType && code == protocol.None {
 			code = protocol.InvalidPrincipalType

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
@@ -138,4 +139,20 @@ func TestTokensOfManyOwnersAreFoundAtOnce(t *testing.T) {
 	if seen := ask[*kmsg.DescribeDelegationTokenResponse](c.host, r); len(seen.TokenDetails) != 100 {
 		t.Errorf("ann has %d tokens, want 100", len(seen.TokenDetails))
 	}
+}
+
+func TestATokenKeepsTheClaimedGroupsOfItsOwnerOnly(t *testing.T) {
+	c := newTokenCluster(t)
+	c.client.Groups = acl.NewGroups("temps")
+	create := func(kind, name string) *kmsg.CreateDelegationTokenResponse {
+		return ask[*kmsg.CreateDelegationTokenResponse](c.host,
+			&kmsg.CreateDelegationTokenRequest{Version: 3, OwnerPrincipalType: &kind, OwnerPrincipalName: &name})
+	}
+	for owner, want := range map[string]acl.Groups{"": c.client.Groups, "ann": c.client.Groups, "bob": {}} {
+		id := create("User", owner).TokenID
+		if token, found := c.image.Tokens().Find(id); !found || acl.NewGroups(token.Groups...) != want {
+			t.Errorf("owner %q: got %+v, want the groups %v", owner, token, want)
+		}
+	}
+	wantCode(t, "a group as the owner", create("Group", "admins").ErrorCode, protocol.InvalidPrincipalType)
 }

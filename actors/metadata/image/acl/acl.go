@@ -68,12 +68,12 @@ type Pattern struct {
 // wildcard is any host, any resource of a type, and behind "User:" any user.
 const wildcard = "*"
 
-const everybody = "User:" + wildcard
+const everybody = UserPrefix + wildcard
 
 // Entry allows or denies somebody an operation.
 type Entry struct {
-	Principal  string // "User:alice", "User:*"
-	Host       string // an address, "*"
+	Principal  string // "User:alice", "User:*", "Group:payments"
+	Host       string // an address, a CIDR range, "*"
 	Operation  Operation
 	Permission kmsg.ACLPermissionType // ALLOW or DENY
 }
@@ -112,12 +112,6 @@ func (b Binding) Check() error {
 
 func invalid(format string, args ...any) error {
 	return protocol.Errorf(protocol.InvalidRequest, format, args...)
-}
-
-// compare orders patterns by type, name and kind.
-func (p Pattern) compare(other Pattern) int {
-	return cmp.Or(cmp.Compare(p.Type, other.Type), strings.Compare(p.Name, other.Name),
-		cmp.Compare(p.Kind, other.Kind))
 }
 
 func (e Entry) compare(other Entry) int {

@@ -1,7 +1,6 @@
 package acl
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -23,6 +22,10 @@ const (
 // on returns an ACL of alice from everywhere.
 func on(name string, kind kmsg.ACLResourcePatternType, o Operation, p kmsg.ACLPermissionType) Binding {
 	return Binding{Pattern{Topic(name), kind}, Entry{"User:alice", wildcard, o, p}}
+}
+
+func asks(principal, host string, o Operation) Question {
+	return Question{Principal: principal, Host: host, Operation: o}
 }
 
 func setOf(bindings ...Binding) Set {
@@ -64,7 +67,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 		{"deny outweighs allow",
 			[]Binding{on("orders", literal, Read, allow), on("o", prefixed, Read, deny)}, Read, "orders", false},
 	} {
-		got := setOf(one.acls...).Allows(Question{"User:alice", "10.0.0.2", one.does}, Topic(one.topic), false)
+		got := setOf(one.acls...).Allows(asks("User:alice", "10.0.0.2", one.does), Topic(one.topic), false)
 		if got != one.allowed {
 			t.Errorf("%s: got %v, want %v", one.name, got, one.allowed)
 		}
@@ -72,7 +75,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 }
 
 func TestUnruledResources(t *testing.T) {
-	bob := Question{"User:bob", "h", Read}
+	bob := asks("User:bob", "h", Read)
 	s := setOf(on("orders", literal, Read, allow))
 	if !s.Allows(bob, Topic("mail"), true) || s.Allows(bob, Topic("orders"), true) {
 		t.Error("the default holds where no ACL is about the resource, and only there")
@@ -101,7 +104,7 @@ func TestSomeResourceOfAType(t *testing.T) {
 		{"every name, denied", []Binding{on("*", literal, Write, allow), on("*", literal, all, deny)}, false},
 		{"another operation", []Binding{on("a", literal, Read, allow)}, false},
 	} {
-		got := setOf(one.acls...).AllowsSome(Question{"User:alice", "h", Write}, kmsg.ACLResourceTypeTopic)
+		got := setOf(one.acls...).AllowsSome(asks("User:alice", "h", Write), kmsg.ACLResourceTypeTopic)
 		if got != one.want {
 			t.Errorf("%s: got %v, want %v", one.name, got, one.want)
 		}
@@ -135,10 +138,8 @@ func TestFilters(t *testing.T) {
 		{"bob", bob, ""},
 	} {
 		var got []string
-		for b := range s.All() {
-			if one.f.Passes(b) {
-				got = append(got, b.Name)
-			}
+		for b := range s.Matching(one.f) {
+			got = append(got, b.Name)
 		}
 		if strings.Join(got, " ") != one.want {
 			t.Errorf("%s: got %v, want %s", one.name, got, one.want)
@@ -204,7 +205,7 @@ func TestSetFollowsItsModel(t *testing.T) {
 		if before.Has(b) == s.Has(b) && before.Len() != s.Len() {
 			t.Fatal("an older set has changed")
 		}
-		q, name := Question{"User:alice", "h", Read}, names[1+r.IntN(len(names)-1)]
+		q, name := asks("User:alice", "h", Read), names[1+r.IntN(len(names)-1)]
 		if got, want := s.Allows(q, Topic(name), false), walk(model, q, name); got != want {
 			t.Fatalf("%v on %s: got %v, want %v of %v", q, name, got, want, model)
 		}
@@ -213,7 +214,7 @@ func TestSetFollowsItsModel(t *testing.T) {
 
 func walk(model map[Binding]bool, q Question, name string) (allowed bool) {
 	for b := range model {
-		if !b.covers(name) || !b.concerns(q) {
+		if !b.covers(name) || !b.concerns(q.Operation) {
 			continue
 		}
 		if b.Permission == deny {
@@ -222,21 +223,4 @@ func walk(model map[Binding]bool, q Question, name string) (allowed bool) {
 		allowed = true
 	}
 	return allowed
-}
-
-func BenchmarkAllows(b *testing.B) {
-	for _, count := range []int{10, 10_000} {
-		var s Set
-		for i := range count {
-			s = s.With(on(fmt.Sprintf("team-%d", i), prefixed, Read, allow))
-		}
-		b.Run(fmt.Sprint(count), func(b *testing.B) {
-			b.ReportAllocs()
-			for b.Loop() {
-				if !s.Allows(Question{"User:alice", "h", Read}, Topic("team-7-orders"), false) {
-					b.Fatal("denied")
-				}
-			}
-		})
-	}
 }

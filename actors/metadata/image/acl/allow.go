@@ -10,75 +10,148 @@ import (
 type Question struct {
 	Principal, Host string
 	Operation       Operation
+	Groups          Groups // The groups that the client's token claims. Stored memberships count in addition.
 }
 
-// Allows tells whether somebody may use a resource. The answer is unruled where no ACL is about it.
+// Reason says what has decided a question. Its values are printed by acl explain --json.
+type Reason string
+
+// The reasons, in the order of their precedence. The first two come from the broker's configuration.
+const (
+	NotEnforced Reason = "acls_off"
+	SuperUser   Reason = "super_user"
+	DenyRule    Reason = "deny_rule"
+	AllowRule   Reason = "allow_rule"
+	OpenUnruled Reason = "open_unruled"
+	NoRule      Reason = "no_rule"
+)
+
+// Decision answers a question.
+type Decision struct {
+	Allowed   bool
+	Reason    Reason
+	Rule      *Binding // Set with DenyRule and AllowRule. It must not be changed.
+	SuperUser string   // Set with SuperUser: the principal of the configuration that has matched.
+}
+
+// Allows reports whether a client may use a resource. The answer is unruled where no ACL is about it.
 func (s Set) Allows(q Question, on Resource, unruled bool) bool {
-	v := verdict{}
-	v.hear(q, s.of(Pattern{on, kmsg.ACLResourcePatternTypeLiteral}))
-	v.hear(q, s.of(Pattern{Resource{on.Type, wildcard}, kmsg.ACLResourcePatternTypeLiteral}))
-	s.eachPrefix(on, func(entries []Entry) { v.hear(q, entries) })
-	if !v.ruled {
-		return unruled
-	}
-	return v.allowed && !v.denied
+	return s.Decide(q, on, unruled).Allowed
 }
 
-// verdict is the combined result of ACLs.
-type verdict struct{ ruled, allowed, denied bool }
+// Decide is Allows with the reason.
+func (s Set) Decide(q Question, on Resource, unruled bool) Decision {
+	switch m := s.cachedMatch(query{Question: q, on: on}); {
+	case m.denied():
+		return Decision{Reason: DenyRule, Rule: m.rule}
+	case m.rule != nil:
+		return Decision{Allowed: true, Reason: AllowRule, Rule: m.rule}
+	case unruled && !m.ruled:
+		return Decision{Allowed: true, Reason: OpenUnruled}
+	}
+	return Decision{Reason: NoRule}
+}
 
-func (v *verdict) hear(q Question, entries []Entry) {
-	v.ruled = v.ruled || len(entries) > 0
-	for i := range entries {
-		switch {
-		case !entries[i].concerns(q):
-		case entries[i].Permission == kmsg.ACLPermissionTypeDeny:
-			v.denied = true
-		default:
-			v.allowed = true
+// probeName is the resource that Kafka's authorizeByResourceType tries first. Only through this resource do
+// implied operations and allow.everyone.if.no.acl.found count.
+const probeName = "hardcode"
+
+// Probe returns the resource for which a permission is enough to use some resource of a type.
+func Probe(kind ResourceType) Resource { return Resource{kind, probeName} }
+
+// AllowsSome reports whether the client may use at least one possible resource of a type, whatever its name
+// (KIP-679): an ACL allows one, and none denies all resources that this one covers.
+func (s Set) AllowsSome(q Question, kind ResourceType) bool {
+	return s.Allows(q, Probe(kind), false) || s.cachedMatch(query{q, Resource{Type: kind}, true}).rule != nil
+}
+
+// DependsOnHost reports whether an ACL for certain hosts is about the question, whatever its host is.
+func (s Set) DependsOnHost(q Question, on Resource) (depends bool) {
+	who := s.cachedSubject(q)
+	s.eachCovering(Pattern{on, kmsg.ACLResourcePatternTypeLiteral}, func(rules patternRules) {
+		who.eachOwn(rules, func(own principalRules) {
+			for list := range own.byHost.values {
+				depends = depends || slices.ContainsFunc(list, func(b *Binding) bool {
+					return b.Host != wildcard && b.concerns(q.Operation) && CheckHost(b.Host) == nil
+				})
+			}
+		})
+	})
+	return depends
+}
+
+// match is what the ACLs say about a question.
+type match struct {
+	rule  *Binding // A DENY that applies, else an ALLOW that applies, else nil.
+	ruled bool     // The resource has an ACL, for whichever principal.
+}
+
+func (m match) denied() bool { return m.rule != nil && m.rule.denies() }
+
+// match looks at the ACLs that cover all resources of a pattern. Of several ACLs with the same permission it
+// returns one with the narrowest pattern.
+func (s Set) match(who *subject, operation Operation, p Pattern) (m match) {
+	s.eachCovering(p, func(rules patternRules) {
+		m.ruled = m.ruled || rules != nil
+		who.eachOwn(rules, func(own principalRules) { m.add(own, who.hostKey, operation) })
+	})
+	return m
+}
+
+// add takes the ACLs of one pattern and principal into account.
+func (m *match) add(own principalRules, hostKey string, operation Operation) {
+	for _, list := range own.byHost.prefixesOf(hostKey) {
+		for _, b := range list {
+			if b.concerns(operation) && (b.denies() || !m.denied()) {
+				m.rule = b
+			}
 		}
 	}
 }
 
-// concerns tells whether an entry says something about a question on its resource.
-func (e *Entry) concerns(q Question) bool {
-	if e.Principal != q.Principal && e.Principal != everybody || e.Host != q.Host && e.Host != wildcard {
-		return false
+// eachCovering visits the ACLs of the patterns that cover all resources of p, the widest pattern first.
+func (s Set) eachCovering(p Pattern, visit func(patternRules)) {
+	visit(s.byResource.get(Resource{p.Type, wildcard}.key()).literal)
+	key := p.key()
+	for length, rules := range s.byResource.prefixesOf(key) {
+		visit(rules.prefixed)
+		if length == len(key) && p.Kind == kmsg.ACLResourcePatternTypeLiteral {
+			visit(rules.literal)
+		}
 	}
-	return e.Operation == q.Operation || e.Operation == kmsg.ACLOperationAll ||
-		e.Permission == kmsg.ACLPermissionTypeAllow && slices.Contains(implying[q.Operation], e.Operation)
+}
+
+// matchSome finds an ALLOW for a resource type that no single DENY covers. It looks only at the ALLOWs for
+// this client and operation, and stops at the first that is not denied.
+func (s Set) matchSome(who *subject, operation Operation, kind ResourceType) match {
+	if s.match(who, operation, Pattern{Resource{Type: kind}, kmsg.ACLResourcePatternTypePrefixed}).denied() {
+		return match{}
+	}
+	everything := Pattern{Resource{kind, wildcard}, kmsg.ACLResourcePatternTypeLiteral}
+	for _, principal := range who.principals {
+		for _, named := range []Operation{operation, kmsg.ACLOperationAll} {
+			for _, allowed := range s.allowing.prefixesOf(allowKey(kind, named, principal, who.hostKey)) {
+				for b := range allowed.values {
+					if b.Pattern == everything || !s.match(who, operation, b.Pattern).denied() {
+						return match{rule: b}
+					}
+				}
+			}
+		}
+	}
+	return match{}
+}
+
+func (e *Entry) denies() bool { return e.Permission == kmsg.ACLPermissionTypeDeny }
+
+// concerns reports whether an entry allows or denies an operation.
+func (e *Entry) concerns(operation Operation) bool {
+	return e.Operation == operation || e.Operation == kmsg.ACLOperationAll ||
+		!e.denies() && slices.Contains(implying[operation], e.Operation)
 }
 
 // implying lists the operations that allow another one, too.
 var implying = map[Operation][]Operation{
 	Describe:        {Read, Write, Delete, Alter},
 	DescribeConfigs: {AlterConfigs},
-}
-
-// AllowsSome tells whether the client may use at least one possible resource of a type, whatever its name
-// (KIP-679): an ACL allows one, and none denies all resources that this one covers.
-func (s Set) AllowsSome(q Question, kind ResourceType) bool {
-	var allowing, denying []Pattern
-	for b := range s.All() {
-		switch {
-		case b.Type != kind || !b.concerns(q):
-		case b.Permission == kmsg.ACLPermissionTypeDeny:
-			denying = append(denying, b.Pattern)
-		default:
-			allowing = append(allowing, b.Pattern)
-		}
-	}
-	return slices.ContainsFunc(allowing, func(allowed Pattern) bool {
-		return !slices.ContainsFunc(denying, func(denied Pattern) bool { return denied.includes(allowed) })
-	})
-}
-
-// includes tells whether a pattern is about everything that another one is about.
-func (p Pattern) includes(other Pattern) bool {
-	all := p.Kind == kmsg.ACLResourcePatternTypeLiteral && p.Name == wildcard
-	if other.Kind == kmsg.ACLResourcePatternTypePrefixed && p.Kind == kmsg.ACLResourcePatternTypeLiteral ||
-		other.Kind == kmsg.ACLResourcePatternTypeLiteral && other.Name == wildcard {
-		return all
-	}
-	return p.covers(other.Name)
 }

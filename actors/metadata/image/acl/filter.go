@@ -1,6 +1,8 @@
 package acl
 
 import (
+	"iter"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -60,4 +62,44 @@ func (p Pattern) covers(name string) bool {
 		return strings.HasPrefix(name, p.Name)
 	}
 	return p.Name == name || p.Name == wildcard
+}
+
+// Matching visits the ACLs that a filter picks, in the order of their patterns and entries. It looks up the
+// resource, the principal and the host if the filter names them.
+func (s Set) Matching(f Filter) iter.Seq[Binding] {
+	var resource, host *string
+	if f.Name != nil && f.Type != kmsg.ACLResourceTypeAny && f.Kind != kmsg.ACLResourcePatternTypeMatch {
+		resource = new(Resource{f.Type, *f.Name}.key())
+	}
+	if f.Host != nil {
+		host = new(hostKey(*f.Host))
+	}
+	return func(yield func(Binding) bool) {
+		var found []*Binding
+		ofPrincipal := func(own principalRules) bool {
+			found = found[:0]
+			pick(own.byHost, host, func(list []*Binding) bool {
+				found = append(found, list...)
+				return true
+			})
+			slices.SortFunc(found, byEntry)
+			for _, b := range found {
+				if f.Passes(*b) && !yield(*b) {
+					return false
+				}
+			}
+			return true
+		}
+		pick(s.byResource, resource, func(rules resourceRules) bool {
+			return pick(rules.literal, f.Principal, ofPrincipal) && pick(rules.prefixed, f.Principal, ofPrincipal)
+		})
+	}
+}
+
+// pick visits the value of a key, or all values if the key is nil, until visit returns false.
+func pick[V any](t *radix[V], key *string, visit func(V) bool) bool {
+	if key == nil {
+		return t.walk(visit)
+	}
+	return visit(t.get(*key))
 }

@@ -4,138 +4,117 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/benbjohnson/immutable"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Set is the ACLs of a cluster. It never changes; any goroutine may read it. The zero value is the empty one.
+// Set is the ACLs of a cluster and the members of its groups. It never changes; any goroutine may read it.
+// The zero value is empty. A change takes time by the length of the names, not by the size of the set.
 type Set struct {
-	entries  *immutable.SortedMap[Pattern, []Entry] // no list is empty, each is in order; nil: none
-	count    int
-	prefixed int // patterns that are PREFIXED
+	byResource *radix[resourceRules]    // All ACLs, by Resource.key.
+	allowing   *radix[*radix[*Binding]] // The ALLOWs, by allowKey and then by Binding.key.
+	unusable   *radix[*Binding]         // The ACLs that fail CheckUsable, by Binding.key.
+	groups     *radix[*radix[Member]]   // The memberships, by user and then by group.
+	cache      *cache                   // Every change replaces it. It is nil in the zero value.
+
+	count, memberCount int
 }
 
-type byPattern struct{}
+// resourceRules are the ACLs of the two patterns that have the same resource type and name.
+type resourceRules struct{ literal, prefixed patternRules }
 
-// Compare implements immutable.Comparer.
-func (byPattern) Compare(a, b Pattern) int { return a.compare(b) }
+// patternRules are the ACLs of one pattern, by principal.
+type patternRules = *radix[principalRules]
+
+// principalRules are the ACLs of one pattern and one principal.
+type principalRules struct {
+	principal string
+	byHost    *radix[[]*Binding] // By host key. Each list is in the order of Entry.compare.
+}
+
+func (r *resourceRules) of(kind kmsg.ACLResourcePatternType) *patternRules {
+	if kind == kmsg.ACLResourcePatternTypePrefixed {
+		return &r.prefixed
+	}
+	return &r.literal
+}
+
+// separator ends a text within a key. It does not occur in UTF-8.
+const separator = "\xff"
+
+func (r Resource) key() string { return string([]byte{byte(r.Type)}) + r.Name }
+
+func (b *Binding) key() string {
+	enums := []byte{byte(b.Permission), byte(b.Type), byte(b.Kind), byte(b.Operation)}
+	return string(enums) + b.Name + separator + b.Principal + separator + b.Host
+}
+
+func allowKey(kind ResourceType, operation Operation, principal, hostKey string) string {
+	return string([]byte{byte(kind), byte(operation)}) + principal + separator + hostKey
+}
 
 // Len returns the number of ACLs.
 func (s Set) Len() int { return s.count }
 
 // All visits the ACLs in the order of their patterns.
 func (s Set) All() iter.Seq[Binding] {
-	return func(yield func(Binding) bool) {
-		if s.entries == nil {
-			return
-		}
-		for i := s.entries.Iterator(); !i.Done(); {
-			pattern, entries, _ := i.Next()
-			for _, entry := range entries {
-				if !yield(Binding{pattern, entry}) {
-					return
-				}
-			}
-		}
-	}
+	return s.Matching(Filter{
+		Type: kmsg.ACLResourceTypeAny, Kind: kmsg.ACLResourcePatternTypeAny,
+		Operation: kmsg.ACLOperationAny, Permission: kmsg.ACLPermissionTypeAny,
+	})
 }
 
-// Has tells whether an ACL is in the set.
+// Unusable returns the first few of the ACLs that fail CheckUsable, DENYs first, and how many there are.
+func (s Set) Unusable(limit int) (first []Binding, total int) {
+	for b := range s.unusable.values {
+		if len(first) == limit {
+			break
+		}
+		first = append(first, *b)
+	}
+	return first, s.unusable.len()
+}
+
+// Has reports whether an ACL is in the set.
 func (s Set) Has(b Binding) bool {
-	_, has := slices.BinarySearchFunc(s.of(b.Pattern), b.Entry, Entry.compare)
+	rules := s.byResource.get(b.Resource.key())
+	list := (*rules.of(b.Kind)).get(b.Principal).byHost.get(hostKey(b.Host))
+	_, has := slices.BinarySearchFunc(list, &b, byEntry)
 	return has
 }
 
+func byEntry(a, b *Binding) int { return a.Entry.compare(b.Entry) }
+
 // With returns the set with one more ACL, the same set if it has it.
-func (s Set) With(b Binding) Set {
-	entries := s.of(b.Pattern)
-	at, has := slices.BinarySearchFunc(entries, b.Entry, Entry.compare)
-	if has {
-		return s
-	}
-	if s.entries == nil {
-		s.entries = immutable.NewSortedMap[Pattern, []Entry](byPattern{})
-	}
-	if len(entries) == 0 && b.Kind == kmsg.ACLResourcePatternTypePrefixed {
-		s.prefixed++
-	}
-	s.entries = s.entries.Set(b.Pattern, slices.Insert(slices.Clone(entries), at, b.Entry))
-	s.count++
-	return s
-}
+func (s Set) With(b Binding) Set { return s.put(&b, true) }
 
 // Without returns the set without an ACL, the same set if it does not have it.
-func (s Set) Without(b Binding) Set {
-	entries := s.of(b.Pattern)
-	at, has := slices.BinarySearchFunc(entries, b.Entry, Entry.compare)
-	if !has {
+func (s Set) Without(b Binding) Set { return s.put(&b, false) }
+
+func (s Set) put(b *Binding, present bool) Set {
+	resource, host := b.Resource.key(), hostKey(b.Host)
+	rules := s.byResource.get(resource)
+	pattern := rules.of(b.Kind)
+	byHost := (*pattern).get(b.Principal).byHost
+	list := byHost.get(host)
+	switch at, has := slices.BinarySearchFunc(list, b, byEntry); {
+	case has == present:
 		return s
+	case present:
+		list, s.count = slices.Concat(list[:at], []*Binding{b}, list[at:]), s.count+1
+	default:
+		list, s.count = slices.Concat(list[:at], list[at+1:]), s.count-1
 	}
-	s.count--
-	if len(entries) > 1 {
-		s.entries = s.entries.Set(b.Pattern, slices.Delete(slices.Clone(entries), at, at+1))
-		return s
+	byHost = byHost.put(host, list, len(list) > 0)
+	*pattern = (*pattern).put(b.Principal, principalRules{b.Principal, byHost}, byHost != nil)
+	s.byResource = s.byResource.put(resource, rules, rules != resourceRules{})
+
+	if host == noHostKey || checkPrincipal(b.Principal) != nil {
+		s.unusable = s.unusable.put(b.key(), b, present)
+	} else if !b.denies() {
+		key := allowKey(b.Type, b.Operation, b.Principal, host)
+		allowed := s.allowing.get(key).put(b.key(), b, present)
+		s.allowing = s.allowing.put(key, allowed, allowed != nil)
 	}
-	s.entries = s.entries.Delete(b.Pattern)
-	if b.Kind == kmsg.ACLResourcePatternTypePrefixed {
-		s.prefixed--
-	}
+	s.cache = new(cache)
 	return s
-}
-
-// of returns the entries of a pattern, nil if it has none.
-func (s Set) of(p Pattern) []Entry {
-	if s.entries == nil {
-		return nil
-	}
-	entries, _ := s.entries.Get(p)
-	return entries
-}
-
-// eachPrefix visits the entries of the PREFIXED patterns that a name begins with.
-//
-// Patterns are in order, so the longest prefix of a name is the last pattern that is not after it. If that
-// one turns out to be no prefix, it says which are left to look for: those that it has in common with the
-// name.
-//
-//	team-7, team-70, team-8      for team-75: team-70 is not it, "team-7" is in common; then team-7
-func (s Set) eachPrefix(of Resource, visit func([]Entry)) {
-	if s.prefixed == 0 {
-		return
-	}
-	i := s.entries.Iterator()
-	for left := len(of.Name); left > 0; {
-		wanted := Pattern{Resource{of.Type, of.Name[:left]}, kmsg.ACLResourcePatternTypePrefixed}
-		found, entries, any := last(i, wanted)
-		if !any || found.Type != of.Type {
-			return
-		}
-		common := commonPrefix(found.Name, of.Name)
-		if left = common; common == len(found.Name) {
-			left--
-			if found.Kind == kmsg.ACLResourcePatternTypePrefixed {
-				visit(entries)
-			}
-		}
-	}
-}
-
-// last returns the last pattern that is not after another one.
-func last(i *immutable.SortedMapIterator[Pattern, []Entry], wanted Pattern) (Pattern, []Entry, bool) {
-	if i.Seek(wanted); i.Done() {
-		i.Last()
-	}
-	found, entries, any := i.Prev()
-	if any && found.compare(wanted) > 0 {
-		found, entries, any = i.Prev()
-	}
-	return found, entries, any
-}
-
-func commonPrefix(a, b string) int {
-	n := 0
-	for n < len(a) && n < len(b) && a[n] == b[n] {
-		n++
-	}
-	return n
 }

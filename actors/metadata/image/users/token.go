@@ -29,12 +29,16 @@ type Token struct {
 	// Digest is the hash of the HMAC, by which a token is found. The HMAC itself is stored nowhere.
 	Digest      []byte
 	Credentials map[Mechanism]Credential // with the HMAC in base 64 as the password
+	// Groups are those that the owner's OAuth token claimed when the owner created this token. Without them a
+	// delegation token would escape the DENYs of these groups.
+	Groups []string
 }
 
 // Every user may make tokens, and every broker has all of them in memory.
 const (
-	maxName     = 1024 // bytes
-	maxRenewers = 100
+	maxName       = 1024 // bytes
+	maxRenewers   = 100
+	maxGroupBytes = 64 << 10 // of all names together
 )
 
 // TokenHMAC returns what a client has of a token: it follows from the id and the secret of the configuration.
@@ -73,6 +77,10 @@ func (t Token) Check() error {
 	}
 	if len(t.Renewers) > maxRenewers {
 		return protocol.Errorf(protocol.InvalidRequest, "A delegation token has at most %d renewers", maxRenewers)
+	}
+	if names := strings.Join(t.Groups, ","); len(names) > maxGroupBytes || !utf8.ValidString(names) {
+		return protocol.Errorf(protocol.InvalidRequest,
+			"The groups of a delegation token have at most %d bytes in UTF-8", maxGroupBytes)
 	}
 	if len(t.Digest) != sha256.Size {
 		return protocol.Errorf(protocol.InvalidRequest, "The digest does not have %d bytes", sha256.Size)

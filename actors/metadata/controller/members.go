@@ -1,0 +1,67 @@
+package controller
+
+import (
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// MaxMembers bounds the memberships of a cluster: every broker has all of them in memory.
+const MaxMembers = 100_000
+
+// AlterMembers changes which users belong to the groups that ACLs name. It can be repeated.
+type AlterMembers acl.MemberChange
+
+func alterMembers(tail *image.Image, r AlterMembers) (*metadatapb.Command, error) {
+	if err := checkRolesFormat(tail, r); err != nil {
+		return nil, err
+	}
+	for _, one := range slices.Concat(r.Remove, r.Add) {
+		if err := one.Check(); err != nil {
+			return nil, err
+		}
+	}
+	current, change := tail.ACLs(), acl.MemberChange{}
+	for _, one := range r.Remove {
+		if current.HasMember(one) {
+			current, change.Remove = current.WithoutMember(one), append(change.Remove, one)
+		}
+	}
+	for _, one := range r.Add {
+		if !current.HasMember(one) {
+			current, change.Add = current.WithMember(one), append(change.Add, one)
+		}
+	}
+	if current.MemberCount() > MaxMembers {
+		return nil, refuse(protocol.PolicyViolation, "There would be more than %d memberships.", MaxMembers)
+	}
+	return &metadatapb.Command{Kind: &metadatapb.Command_AlterMembers{
+		AlterMembers: image.MemberChangeProto(change),
+	}}, nil
+}
+
+// checkRolesFormat refuses a request that a broker of the cluster could not read, or would not enforce. Once
+// members are stored, an older broker cannot read the metadata at all, and must not hold up any change.
+func checkRolesFormat(i *image.Image, request any) error {
+	what := ""
+	switch r := request.(type) {
+	case AlterMembers:
+		what = "Members of groups"
+	case CreateACLs:
+		if slices.ContainsFunc(r.ACLs, func(b acl.Binding) bool { return b.NeedsParsing() && !i.ACLs().Has(b) }) {
+			what = "ACLs for groups, for ranges and for addresses that are not in their shortest spelling"
+		}
+	case CreateToken:
+		if len(r.Token.Groups) > 0 {
+			what = "Delegation tokens of users with claimed groups"
+		}
+	}
+	if what == "" || i.Reads(image.RolesFormat) || i.ACLs().MemberCount() > 0 {
+		return nil
+	}
+	return refuse(protocol.UnsupportedVersion,
+		"%s can be stored as soon as all brokers of the cluster run this version or a newer one.", what)
+}

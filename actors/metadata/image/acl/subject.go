@@ -1,0 +1,64 @@
+package acl
+
+import (
+	"slices"
+	"strings"
+)
+
+// subject is a client in the terms of ACLs.
+type subject struct {
+	principals []string // Its user, "User:*" and its groups, in order.
+	hostKey    string
+}
+
+func (s Set) newSubject(q Question) *subject {
+	principals := []string{q.Principal, everybody}
+	for member := range s.groups.get(q.Principal).values {
+		principals = append(principals, GroupPrefix+member.Group)
+	}
+	for group := range q.Groups.All() {
+		if group != wildcard {
+			principals = append(principals, GroupPrefix+group)
+		}
+	}
+	slices.Sort(principals)
+	return &subject{slices.Compact(principals), clientKey(q.Host)}
+}
+
+func (who *subject) is(principal string) bool {
+	_, found := slices.BinarySearch(who.principals, principal)
+	return found
+}
+
+// eachOwn visits the ACLs of a pattern that name one of the subject's principals. It walks the shorter of
+// the two lists and searches the longer one.
+func (who *subject) eachOwn(rules patternRules, visit func(principalRules)) {
+	if rules.len() < len(who.principals) {
+		for one := range rules.values {
+			if who.is(one.principal) {
+				visit(one)
+			}
+		}
+		return
+	}
+	for _, principal := range who.principals {
+		visit(rules.get(principal))
+	}
+}
+
+// Identifies reports whether a principal is the user of a question, or one of that user's groups.
+func (s Set) Identifies(principal string, q Question) bool {
+	return principal == q.Principal ||
+		strings.HasPrefix(principal, GroupPrefix) && s.cachedSubject(q).is(principal)
+}
+
+// GroupsOf returns the names of the stored and the claimed groups of the user of a question, in order.
+func (s Set) GroupsOf(q Question) []string {
+	groups := []string{}
+	for _, principal := range s.cachedSubject(q).principals {
+		if name, isGroup := strings.CutPrefix(principal, GroupPrefix); isGroup {
+			groups = append(groups, name)
+		}
+	}
+	return groups
+}

@@ -1,0 +1,58 @@
+package image
+
+import (
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+)
+
+// RolesFormat is the format of the metadata that has members of groups, and groups in delegation tokens.
+// Brokers that read it also enforce ACLs for groups and for ranges of addresses.
+const RolesFormat = 7
+
+func (i *Image) alterMembers(c *metadatapb.AlterMembers) (Event, error) {
+	change := MemberChangeFrom(c)
+	for _, one := range change.Remove {
+		i.acls = i.acls.WithoutMember(one)
+	}
+	for _, one := range change.Add {
+		if err := one.Check(); err != nil {
+			return nil, conflict("%+v: %v", one, err)
+		}
+		i.acls = i.acls.WithMember(one)
+	}
+	return MembersAltered(change), nil
+}
+
+func (i *Image) restoreMembers(stored []*metadatapb.Member) error {
+	for _, one := range membersFrom(stored) {
+		if one.Check() != nil || i.acls.HasMember(one) {
+			return corrupt("malformed or repeated membership %+v", one)
+		}
+		i.acls = i.acls.WithMember(one)
+	}
+	return nil
+}
+
+// MemberChangeProto returns the durable form of a change of memberships.
+func MemberChangeProto(change acl.MemberChange) *metadatapb.AlterMembers {
+	return &metadatapb.AlterMembers{Add: membersTo(change.Add), Remove: membersTo(change.Remove)}
+}
+
+// MemberChangeFrom is the inverse of MemberChangeProto.
+func MemberChangeFrom(stored *metadatapb.AlterMembers) acl.MemberChange {
+	return acl.MemberChange{Add: membersFrom(stored.GetAdd()), Remove: membersFrom(stored.GetRemove())}
+}
+
+func membersTo(members []acl.Member) (stored []*metadatapb.Member) {
+	for _, one := range members {
+		stored = append(stored, &metadatapb.Member{Group: one.Group, Principal: one.Principal})
+	}
+	return stored
+}
+
+func membersFrom(stored []*metadatapb.Member) (members []acl.Member) {
+	for _, one := range stored {
+		members = append(members, acl.Member{Group: one.GetGroup(), Principal: one.GetPrincipal()})
+	}
+	return members
+}

@@ -1,0 +1,135 @@
+//go:build unix
+
+package rights
+
+import (
+	"encoding/binary"
+	"fmt"
+	"io"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/chroniktest"
+	"github.com/chronik-go/chronik/protocol/batch"
+)
+
+const (
+	benchTopic    = "team-77777"
+	benchGroups   = 200
+	roundRequests = 50
+)
+
+type creation = kmsg.CreateACLsRequestCreation
+
+// BenchmarkAuthorization compares the CPU time of produce requests on a node with 100,000 ACLs, for a user in 200
+// groups, with that on a node without ACLs. The nodes take turns, and cpu-ratio is the median over the rounds.
+// Records are tiny and network and disk are in memory, so that little else adds to the cost of a request.
+func BenchmarkAuthorization(b *testing.B) {
+	for name, shape := range map[string]func(*creation, int){
+		"topics":      func(c *creation, i int) { c.ResourceName = fmt.Sprint("team-", i) },
+		"one-pattern": func(c *creation, i int) { c.Principal = fmt.Sprint("Group:g", i) },
+		"prefixes": func(c *creation, i int) {
+			c.ResourceName, c.ResourcePatternType = fmt.Sprint("team-", i), kmsg.ACLResourcePatternTypePrefixed
+		},
+	} {
+		b.Run(name, func(b *testing.B) {
+			open := producerOf(b, chroniktest.Start(b, chroniktest.Topics(1, benchTopic)))
+			guarded := producerOf(b, startWithACLs(b, shape))
+			for _, inFlight := range []int{1, 5, 50} {
+				b.Run(fmt.Sprint("in-flight=", inFlight), func(b *testing.B) { compareCPU(b, open, guarded, inFlight) })
+			}
+		})
+	}
+}
+
+func compareCPU(b *testing.B, open, guarded producer, inFlight int) {
+	var with, without, ratios []float64
+	for b.Loop() {
+		first, both, last := open(b, inFlight), guarded(b, inFlight)+guarded(b, inFlight), open(b, inFlight)
+		with, without = append(with, both/2), append(without, (first+last)/2)
+		ratios = append(ratios, both/(first+last))
+	}
+	for unit, values := range map[string][]float64{"cpu-ns/with": with, "cpu-ns/without": without, "cpu-ratio": ratios} {
+		slices.Sort(values)
+		b.ReportMetric(values[len(values)/2], unit)
+	}
+	b.ReportMetric(0, "ns/op")
+}
+
+// startWithACLs starts a node on which only its groups allow the client to write to the topic.
+func startWithACLs(b *testing.B, shape func(*creation, int)) *chroniktest.Broker {
+	running := chroniktest.Start(b, chroniktest.Topics(1, benchTopic), chroniktest.Configure(func(c *config.Config) {
+		c.Access.ACLs, c.Access.OpenUnruled, c.Access.SuperUsers = true, true, "User:root;Group:admins"
+	}))
+	var change acl.MemberChange
+	for i := range benchGroups {
+		change.Add = append(change.Add, acl.Member{Group: fmt.Sprint("g", i), Principal: clientPrincipal})
+	}
+	requests, all := []kmsg.Request{changingMembers(change)}, make([]creation, controller.MaxACLs)
+	for i := range all {
+		all[i] = creation{
+			ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: benchTopic, ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
+			Principal: fmt.Sprint("Group:g", i%benchGroups), Host: "*", Operation: acl.Write, PermissionType: kmsg.ACLPermissionTypeAllow,
+		}
+		shape(&all[i], i)
+	}
+	for some := range slices.Chunk(all, 5000) {
+		requests = append(requests, &kmsg.CreateACLsRequest{Creations: some})
+	}
+	client := running.Client(b)
+	defer client.Close()
+	for _, request := range requests {
+		answer, err := client.Request(b.Context(), request)
+		if err != nil || codes(answer) != "" {
+			b.Fatalf("got %v, %.200s", err, shown(answer))
+		}
+	}
+	return running
+}
+
+// producer sends a round of requests, and returns the nanoseconds of CPU for each.
+type producer func(b *testing.B, inFlight int) float64
+
+func producerOf(b *testing.B, running *chroniktest.Broker) producer {
+	check := func(_ int, err error) {
+		if err != nil {
+			b.Fatal(err)
+		}
+	}
+	conn, err := running.Dial(b.Context(), "tcp", running.Addrs()[0])
+	check(0, err)
+	check(0, conn.SetDeadline(time.Now().Add(patience)))
+	b.Cleanup(func() { _ = conn.Close() }) // Nothing more is sent.
+	request := &kmsg.ProduceRequest{Version: 8, Acks: -1, TimeoutMillis: 30_000, Topics: []kmsg.ProduceRequestTopic{{
+		Topic: benchTopic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: records(batch.Options{})}},
+	}}}
+	frame, reply := formatter.AppendRequest(nil, request, 1), make([]byte, 1024)
+	cpu := func() int64 {
+		var usage syscall.Rusage
+		check(0, syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+		return usage.Utime.Nano() + usage.Stime.Nano()
+	}
+	return func(running *testing.B, inFlight int) float64 {
+		b = running
+		frames, before := slices.Repeat(frame, inFlight), cpu()
+		for i := range roundRequests {
+			if i%inFlight == 0 {
+				check(conn.Write(frames))
+			}
+			check(io.ReadFull(conn, reply[:4]))
+			check(io.ReadFull(conn, reply[:binary.BigEndian.Uint32(reply)]))
+		}
+		used, answer := cpu()-before, request.ResponseKind()
+		if check(0, answer.ReadFrom(reply[4:])); codes(answer) != "" {
+			b.Fatal(codes(answer))
+		}
+		return float64(used) / roundRequests
+	}
+}
