@@ -93,16 +93,16 @@ func (m match) denied() bool { return m.rule != nil && m.rule.denies() }
 func (s Set) match(who *subject, operation Operation, p Pattern) (m match) {
 	s.eachCovering(p, func(rules patternRules) {
 		m.ruled = m.ruled || rules != nil
-		who.eachOwn(rules, func(own principalRules) { m.add(own, who.hostKey, operation) })
+		who.eachOwn(rules, func(own principalRules) { m.add(own, who, operation) })
 	})
 	return m
 }
 
 // add takes the ACLs of one pattern and principal into account.
-func (m *match) add(own principalRules, hostKey string, operation Operation) {
-	for _, list := range own.byHost.prefixesOf(hostKey) {
+func (m *match) add(own principalRules, who *subject, operation Operation) {
+	for length, list := range own.byHost.prefixesOf(who.denyKey) {
 		for _, b := range list {
-			if b.concerns(operation) && (b.denies() || !m.denied()) {
+			if b.concerns(operation) && (b.denies() || !m.denied() && length <= len(who.hostKey)) {
 				m.rule = b
 			}
 		}

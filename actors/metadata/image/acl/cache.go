@@ -54,7 +54,7 @@ func (s Set) cachedSubject(q Question) *subject {
 		return known.(*subject)
 	}
 	who := s.newSubject(q)
-	size := len(q.Host) + len(who.hostKey) + len(q.Groups.joined())
+	size := len(q.Host) + len(who.denyKey) + len(q.Groups.joined())
 	for _, principal := range who.principals {
 		size += principalBytes + len(principal)
 	}

@@ -9,6 +9,7 @@ import (
 type subject struct {
 	principals []string // Its user, "User:*" and its groups, in order.
 	hostKey    string
+	denyKey    string // The host key for DENY rules. It differs from hostKey only with ForwardedPrefix.
 }
 
 func (s Set) newSubject(q Question) *subject {
@@ -22,7 +23,12 @@ func (s Set) newSubject(q Question) *subject {
 		}
 	}
 	slices.Sort(principals)
-	return &subject{slices.Compact(principals), clientKey(q.Host)}
+	who := &subject{principals: slices.Compact(principals), hostKey: clientKey(q.Host)}
+	who.denyKey = who.hostKey
+	if proxy, forwarded := strings.CutPrefix(q.Host, ForwardedPrefix); forwarded {
+		who.denyKey = clientKey(proxy)
+	}
+	return who
 }
 
 func (who *subject) is(principal string) bool {
