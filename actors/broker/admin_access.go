@@ -24,7 +24,8 @@ func (a *Actor) prepareAdminAccess() error {
 	}
 	// Where ACLs do not deny by default, every certificate of the CA would be that of an administrator, also
 	// a scraper's. The operator has to ask for that.
-	if rules := settings.Admin.TLS.Names; rules != "" || settings.Access.ACLs && !settings.Access.OpenUnruled {
+	deniesByDefault := settings.Access.ACLs && !settings.Access.OpenUnruled
+	if rules := settings.Admin.TLS.Names; rules != "" || deniesByDefault {
 		names, err := certs.ParseNames(rules)
 		if err != nil {
 			return fmt.Errorf("admin.tls.names: %w", err)
@@ -34,7 +35,12 @@ func (a *Actor) prepareAdminAccess() error {
 	if !settings.HasLogins() {
 		return nil
 	}
-	access.Logins = a.logins([]string{login.Plain, login.OAuthBearer})
+	mechanisms := []string{login.Plain}
+	// An [oauth] table that nothing else uses must not make every holder of a token an administrator.
+	if settings.NeedsTokenIssuers() || deniesByDefault {
+		mechanisms = append(mechanisms, login.OAuthBearer)
+	}
+	access.Logins = a.logins(mechanisms)
 	access.RequireLogin, access.RequireTLS = settings.Admin.RequireLogin, settings.Admin.RequireTLS
 	if a.storage.Dir.ClusterID() != "" || settings.Access.FirstUser == "" {
 		return nil
