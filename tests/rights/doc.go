@@ -17,9 +17,14 @@
 //	bench_test      the CPU time that authorization adds to a produce request
 //	tokens_test     delegation tokens, for which clients log in, and which have owners
 //	hidden_test     topics that assignments and answers about groups must not show
+//	routes_test     a line for each route of the admin API, with its permission
+//	console_test    a line for each route and form of the console
+//	logins_test     the credentials of the HTTP listener, proxies, the audit log, and nodes without a quorum
+//	http_test       a node with an HTTP listener, and requests to it
 //	node_test       a node in this process, in virtual time, with a client and an administrator
 //
-// A new API needs a line, or the test says so. The permissions are those of the table "Operations and
-// Resources on Protocols" in Kafka's documentation. Where Kafka's code does something else, that counts, and
-// the line says so.
+// A new API, HTTP route or form of the console needs a line, or the test says so.
+//
+// The permissions of APIs are those of the table "Operations and Resources on Protocols" in Kafka's
+// documentation. Where Kafka's code does something else, that counts, and the line says so.
 package rights

@@ -39,6 +39,10 @@ type node struct {
 
 // startNode starts a node in a bubble, without disk and port.
 func startNode(t *testing.T, changes ...func(*config.Config)) *node {
+	return startWith(t, nodeOptions(changes...))
+}
+
+func nodeOptions(changes ...func(*config.Config)) broker.Options {
 	settings := config.Default()
 	settings.NodeID, settings.DataDir = nodeID, "data"
 	settings.Bind.Kafka, settings.Advertise.Kafka, settings.Bind.Metrics = address, address, config.Off
@@ -48,10 +52,12 @@ func startNode(t *testing.T, changes ...func(*config.Config)) *node {
 	for _, change := range changes {
 		change(&settings)
 	}
-	network := memnet.New()
-	running, err := broker.Start(t.Context(), broker.Options{
-		Config: settings, Network: network, FS: vfs.NewMem(), Log: zerolog.Nop(),
-	})
+	return broker.Options{Config: settings, Network: memnet.New(), FS: vfs.NewMem(), Log: zerolog.Nop()}
+}
+
+func startWith(t *testing.T, options broker.Options) *node {
+	network := options.Network.(*memnet.Network)
+	running, err := broker.Start(t.Context(), options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,10 +124,19 @@ func (n *node) administer(r kmsg.Request) kmsg.Response {
 // rule replaces the ACLs of the client.
 func (n *node) rule(acls []kmsg.CreateACLsRequestCreation) {
 	n.t.Helper()
+	n.ruleFor(clientPrincipal, acls...)
+}
+
+// ruleFor replaces the ACLs of a principal.
+func (n *node) ruleFor(principal string, acls ...kmsg.CreateACLsRequestCreation) {
+	n.t.Helper()
+	for i := range acls {
+		acls[i].Principal = principal
+	}
 	filter := kmsg.NewDeleteACLsRequestFilter()
 	filter.ResourceType, filter.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
 	filter.Operation, filter.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
-	filter.Principal = new(clientPrincipal)
+	filter.Principal = &principal
 	remove, add := kmsg.NewPtrDeleteACLsRequest(), kmsg.NewPtrCreateACLsRequest()
 	remove.Filters, add.Creations = append(remove.Filters, filter), acls
 	for _, r := range []kmsg.Request{remove, add} {

@@ -1,0 +1,230 @@
+package rights
+
+import (
+	"cmp"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"html"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// consoleRoute is a page or a form of the console. Its texts may name things of a scene: {topic}, {group}, {user}.
+type consoleRoute struct {
+	route  string // "GET PATH", or "POST PATH FORM" with the value of the field "do"
+	needs  string // beyond a login
+	query  string
+	form   string
+	status int    // with the permissions; 0 means 200 for a page and 303 for a form
+	denied int    // the status without a permission; 0 means 403
+	hides  string // without a permission the page is shown, but lacks this text
+	after  string // a form of the same page that an administrator sends first
+}
+
+const quotas = "DescribeConfigs Cluster, AlterConfigs Cluster"
+
+var consoleRoutes = []consoleRoute{
+	{route: "GET /{$}", needs: describes, denied: 303},
+	{route: "GET /topics", needs: "Describe Topic", query: "q={prefix}", hides: "{topic}"},
+	{route: "POST /topics create", needs: "Create Cluster or Create Topic", form: "name={fresh}"},
+	{route: "GET /topics/{topic}", needs: "Describe Topic"},
+	{route: "POST /topics/{topic} set", needs: "Describe Topic, AlterConfigs Topic", form: "key=retention.ms&value=1h"},
+	{route: "POST /topics/{topic} partitions", needs: "Alter Topic", form: "partitions=2"},
+	{route: "POST /topics/{topic} delete", needs: "Delete Topic or Delete Cluster"},
+	{route: "GET /records", needs: "Read Topic", query: "topic={topic}", hides: "secret"},
+	{route: "GET /records/lines", needs: "Read Topic", query: "topic={topic}&at=0.0"},
+	{route: "GET /records/{topic}/{partition}/{offset}", needs: "Read Topic"},
+	{route: "POST /records write", needs: "Write Topic", query: "topic={topic}", form: "value=x"},
+	{route: "POST /records lines", needs: "Write Topic", query: "topic={topic}", form: `lines={"value":"x"}`},
+	{route: "GET /groups", needs: "Describe Group or Describe Cluster", query: "q={prefix}", hides: "{group}"},
+	{route: "GET /groups/{group}", needs: "Describe Group"},
+	{route: "POST /groups/{group} move", needs: "Read Group, Read Topic", form: "to=end"},
+	{route: "POST /groups/{group} delete", needs: "Delete Group"},
+	{route: "GET /nodes", needs: describes},
+	{route: "POST /nodes add", needs: alters, form: "node=2&kafka=b:1&raft=b:2", status: 400}, // it has no peers
+	{route: "POST /nodes remove", needs: alters, form: "node=1", status: 400},
+	{route: "POST /nodes balance", needs: alters, status: 400},
+	{route: "POST /nodes raise", needs: alters, status: 400},
+	{route: "GET /access", needs: describes},
+	{route: "POST /access create", needs: alters, form: "name={fresh}&password=x&repeated=x"},
+	{route: "GET /access/users/{user}", needs: describes},
+	{route: "POST /access/users/{user} password", needs: alters, form: "password=x&repeated=x"},
+	{route: "POST /access/users/{user} delete", needs: alters},
+	{route: "POST /access/users/{user} rule", needs: alters, form: "what=write&on={topic}"},
+	{route: "POST /access/users/{user} remove", needs: alters, form: "rules={rules}", after: "do=rule&what=write&on={topic}"},
+	{route: "GET /access/quotas", needs: "DescribeConfigs Cluster"},
+	{route: "POST /access/quotas set", needs: quotas, form: "user={user}&write=1GB"},
+	{route: "POST /access/quotas delete", needs: quotas, form: "user={user}", after: "do=set&user={user}&write=1GB"},
+	{route: "GET /tree", needs: describes},
+	{route: "GET /tree/{node}/{actor...}", needs: describes},
+	{route: "POST /tree/{node}/{actor...} fail", needs: alters, form: "how=once"},
+	{route: "POST /tree/{node}/{actor...} disarm", needs: alters},
+}
+
+// publicConsoleRoutes need no session. Each has a request, and its status for an anonymous browser.
+var publicConsoleRoutes = map[string]struct {
+	request string
+	status  int
+}{
+	"GET /static/": {"GET /static/none", 404},
+	"GET /login":   {"GET /login", 200},
+	"POST /login":  {"POST /login", 401},
+	"POST /logout": {"POST /logout", 303},
+	"/":            {"GET /none", 303},
+
+	"GET /login/{provider}":          {"GET /login/none", 404},
+	"GET /login/{provider}/callback": {"GET /login/none/callback", 404},
+}
+
+func TestEveryConsoleRouteHasALine(t *testing.T) {
+	registered := registeredConsoleRoutes(t)
+	for _, route := range registered {
+		_, public := publicConsoleRoutes[route]
+		if !public && !slices.ContainsFunc(consoleRoutes, func(one consoleRoute) bool { return one.route == route }) {
+			t.Errorf("%s has no line in console_test.go: which permissions does it need?", route)
+		}
+	}
+	for _, one := range consoleRoutes {
+		if !slices.Contains(registered, one.route) {
+			t.Errorf("%s is not found in the sources of the console", one.route)
+		}
+	}
+}
+
+// registeredConsoleRoutes reads the pages, their forms and the other handlers from the sources, because the
+// console exports no list of them.
+func registeredConsoleRoutes(t *testing.T) (routes []string) {
+	files, err := filepath.Glob("../../actors/console/pages/*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := func(e ast.Expr) string { return strings.ReplaceAll(types.ExprString(e), `"`, "") }
+	fields := func(e ast.Expr) map[string]ast.Expr {
+		found := map[string]ast.Expr{}
+		if e != nil {
+			for _, one := range e.(*ast.CompositeLit).Elts {
+				found[text(one.(*ast.KeyValueExpr).Key)] = one.(*ast.KeyValueExpr).Value
+			}
+		}
+		return found
+	}
+	for _, name := range slices.DeleteFunc(files, func(name string) bool { return strings.HasSuffix(name, "_test.go") }) {
+		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for one := range ast.Preorder(file) {
+			switch one := one.(type) {
+			case *ast.CallExpr:
+				registers := strings.HasSuffix(strings.TrimSuffix(text(one.Fun), "Func"), ".Handle")
+				if registers && !strings.HasSuffix(text(one.Args[0]), "one.path") { // that is the loop over the pages
+					routes = append(routes, text(one.Args[0]))
+				}
+			case *ast.CompositeLit:
+				if one.Type == nil || text(one.Type) != "page" || fields(one)["path"] == nil {
+					continue
+				}
+				path := text(fields(one)["path"])
+				routes = append(routes, "GET "+path)
+				for form := range fields(fields(one)["does"]) {
+					routes = append(routes, "POST "+path+" "+form)
+				}
+			}
+		}
+	}
+	return routes
+}
+
+func (c caller) browser() caller {
+	return c.with("Accept", "text/html").with("Content-Type", "application/x-www-form-urlencoded")
+}
+
+// session returns a browser in which ann has logged in.
+func (n *node) session(c caller) caller {
+	n.t.Helper()
+	response, text := n.send(c.browser(), "POST /login", "user=ann&password=ann")
+	if len(response.Cookies()) == 0 {
+		n.t.Fatalf("got %d and no cookie: %s", response.StatusCode, text)
+	}
+	return c.browser().with("Cookie", response.Cookies()[0].Name+"="+response.Cookies()[0].Value)
+}
+
+func TestEveryConsoleRouteNeedsExactlyItsPermissions(t *testing.T) {
+	onHTTPNode(t, requireLogin, func(n *node, _ *nodeLog) {
+		for _, one := range publicConsoleRoutes {
+			n.expect(proxied.browser(), one.request, "user=ann&password=wrong", one.status)
+		}
+		user := n.session(proxied)
+		for _, line := range consoleRoutes {
+			n.scene().checkConsoleRoute(user, line)
+		}
+	})
+}
+
+// consoleRequest prepares the scene for a line, and returns the request, its body and the text that is hidden.
+func (s *scene) consoleRequest(user caller, line consoleRoute) (request, body, hidden string) {
+	s.does(kmsg.AlterUserSCRAMCredentials, 0, alterUser)
+	fill := strings.NewReplacer(
+		"{$}", "", "{topic}", s.topic, "{fresh}", s.fresh, "{group}", s.group, "{user}", s.user, "{prefix}", s.prefix,
+		"{partition}", "0", "{offset}", "0", "{node}", "1", "{actor...}", "broker/exporter",
+	).Replace
+	confirmed := func(form string) string {
+		if line.route == "POST /topics/{topic} delete" {
+			return "again=" + url.QueryEscape(fill(form)) + "&word=" + s.topic
+		}
+		return "again=" + url.QueryEscape(fill(form))
+	}
+	words := strings.Fields(fill(line.route))
+	request = words[0] + " " + words[1] + "?" + fill(line.query)
+	if line.after != "" {
+		s.permit(ann, everything())
+		s.expect(user, request, confirmed(line.after), 303)
+		_, rules, _ := strings.Cut(s.expect(user, "GET "+words[1], "", 200), `name="rules" value="`)
+		rules, _, _ = strings.Cut(rules, `"`)
+		line.form = strings.ReplaceAll(line.form, "{rules}", url.QueryEscape(html.UnescapeString(rules)))
+	}
+	if len(words) > 2 {
+		body = confirmed("do=" + words[2] + "&" + line.form)
+	}
+	return request, body, fill(line.hides)
+}
+
+func (s *scene) checkConsoleRoute(user caller, line consoleRoute) {
+	const caches = 6 * time.Second // the console's clients keep metadata for a moment
+	request, body, hidden := s.consoleRequest(user, line)
+	needs, trial := needsOf(s.t, line.needs), &trial{scene: s, before: s.look()}
+	for _, anonymous := range []caller{local, distant, proxied, user.with("Cookie", user.headers[len(user.headers)-1]+"x")} {
+		if response, _ := s.send(anonymous.browser(), request, body); !strings.HasPrefix(response.Header.Get("Location"), "/login") {
+			s.t.Errorf("%s without a session: got %d, want the login", line.route, response.StatusCode)
+		}
+	}
+	for _, missing := range needs {
+		s.permit(ann, everything(), missing...)
+		time.Sleep(caches)
+		if hidden == "" {
+			s.expect(user, request, body, cmp.Or(line.denied, 403))
+		} else if _, text := s.send(user, request, body); strings.Contains(text, hidden) {
+			s.t.Errorf("%s without %s shows %s", line.route, missing, hidden)
+		}
+	}
+	if difference := trial.difference(); difference != "" {
+		s.t.Errorf("%s has changed something without a permission: %s", line.route, difference)
+	}
+	s.permit(ann, choices(needs)[0])
+	time.Sleep(caches)
+	served := 200
+	if body != "" {
+		served = 303
+	}
+	if !strings.Contains(s.expect(user, request, body, cmp.Or(line.status, served)), hidden) {
+		s.t.Errorf("%s with %s lacks %s", line.route, line.needs, hidden)
+	}
+}
