@@ -32,7 +32,7 @@ CONCURRENT := ./actors/broker ./actors/console/pages ./commands/backup ./command
               ./actors/memnet ./actors/metadata ./actors/replicamanager ./actors/request/fetch \
               ./actors/request/produce ./actors/telemetry ./actors/tier ./actors/transactions/coordinator \
               ./cmd/chronik-server ./commands/records ./raftactor/catchup ./raftactor/throttle ./storage/bucket \
-              ./storage/vfs ./storage/walactor ./tests/monitoring ./tests/quota ./tests/rights
+              ./storage/vfs ./storage/walactor ./tests/monitoring ./tests/quota ./tests/rights ./tests/revocation
 # In these packages only the tests named TestConcurrent... do.
 MIXED      := ./storage/partitionlog ./storage/wal ./storage/datadir ./actors/partition ./actors/quota
 # These tests of actors/conn move hundreds of megabytes, or count allocations.

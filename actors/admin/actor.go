@@ -28,8 +28,11 @@ type Options struct {
 	Pprof    bool
 	Gatherer prometheus.Gatherer
 	// Kafka writes the metrics of topics and groups as text for Prometheus; nil: they are not served.
-	Kafka   func(ctx context.Context, to io.Writer) error
-	Ready   func() error // nil when Kafka clients are served, producers too, else the reason
+	Kafka func(ctx context.Context, to io.Writer) error
+	Ready func() error // nil when Kafka clients are served, producers too, else the reason
+	// Kill closes the selected connections and returns them. If it is nil, the route is not served.
+	Kill func(context.Context, KillClients) ([]Client, error)
+
 	Status  func() Status
 	Cluster func() ClusterStatus // nil: nothing is known of other nodes
 	Clients func() []Client      // open connections; nil: they are not shown

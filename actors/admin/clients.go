@@ -31,11 +31,14 @@ type Clients struct {
 // listClients shows who is connected.
 func listClients(options Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
-		answer := Clients{NodeID: options.Status().NodeID, Clients: options.Clients()}
-		slices.SortFunc(answer.Clients, func(a, b Client) int {
-			return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Address, b.Address))
-		})
-		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(answer) // fails only when the client has gone
+		writeClients(w, options.Status().NodeID, options.Clients())
 	}
+}
+
+func writeClients(w http.ResponseWriter, nodeID int32, clients []Client) {
+	slices.SortFunc(clients, func(a, b Client) int {
+		return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Address, b.Address))
+	})
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(Clients{NodeID: nodeID, Clients: clients}) // fails if the caller has gone
 }

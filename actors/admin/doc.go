@@ -23,6 +23,7 @@
 //	                          With force it also names the partitions that lost records with the node
 //	POST /admin/rebalance     spreads replicas and leaders evenly
 //	POST /admin/raise-copies  adds replicas to partitions that have fewer than replication_factor
+//	POST /admin/clients/kill  {"user": "ann"} closes connections, and answers with them; see KillClients
 //	POST /admin/found         {"without": [3]} founds a new cluster although some of its nodes are missing
 //
 // Backups and restores are jobs of the node that is asked. The answer is a Job: 202 with its id while it

@@ -78,6 +78,8 @@ var table = []Route{
 	route("GET /admin/tree", inspect, adminTree, "`tree`").when(func(o Options) bool { return o.Tree != nil }),
 	route("GET /admin/clients", describeCluster, listClients, "`client list`").
 		when(func(o Options) bool { return o.Clients != nil }),
+	route("POST /admin/clients/kill", alterCluster, killClients, "`client kill`, on one node").
+		when(func(o Options) bool { return o.Kill != nil }).relayed(),
 	route("GET /admin/log", alterCluster, recentLog, "the last 512 KiB of the log, with the audit lines").
 		when(func(o Options) bool { return o.Recent != nil }),
 

@@ -12,24 +12,24 @@ type Kind uint8
 
 // Kinds.
 const (
-	LoggedIn    Kind = iota // a client has proven who it is
-	LoginFailed             // a client has not
-	Refused                 // a client lacks a permission
-	Changed                 // a client has changed the cluster, or has tried to
+	LoggedIn     Kind = iota // a client has proven who it is
+	LoginFailed              // a client has not
+	Refused                  // a client lacks a permission
+	Changed                  // a client has changed the cluster, or has tried to
+	Disconnected             // the broker has closed a connection to end its client's access
 
 	kinds
 )
 
 // String returns the kind as log lines and records have it.
 func (k Kind) String() string {
-	return [kinds]string{"login", "failed login", "refusal", "change"}[k]
+	return [kinds]string{"login", "failed login", "refusal", "change", "disconnect"}[k]
 }
 
 // Event is something that somebody did, tried or was refused. It never holds a password, a key or a token.
 type Event struct {
 	Kind      Kind
 	Time      time.Time
-	Reason    string   // why an authentication has failed, or why a connection was closed
 	Principal string   // such as "User:ann"; of a failed login the name that was given, "" if none was
 	Host      string   // address of the client
 	Listener  string   // that it came in through
@@ -37,6 +37,7 @@ type Event struct {
 	Action    string   // mechanism of a login, operation that was refused, API of a change
 	Resources []string // such as "TOPIC:orders"
 	Outcome   string   // Kafka's name of the error; "" if it was done
+	Reason    string   // why an authentication has failed, or why a connection was closed
 }
 
 // Limits of the text in an event. Clients write much of it.
@@ -48,7 +49,9 @@ const (
 // bounded returns the event with texts that are no longer than the limits. It shares no memory with what is
 // cut off.
 func (e Event) bounded() Event {
-	for _, text := range []*string{&e.Principal, &e.Host, &e.Listener, &e.Client, &e.Action, &e.Outcome} {
+	for _, text := range []*string{
+		&e.Principal, &e.Host, &e.Listener, &e.Client, &e.Action, &e.Outcome, &e.Reason,
+	} {
 		*text = shorten(*text)
 	}
 	kept, size := make([]string, 0, min(len(e.Resources), 8)), 0

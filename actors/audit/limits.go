@@ -10,10 +10,16 @@ import (
 type rate struct{ burst, perMinute float64 }
 
 // What is recorded of one host, and of all together. Everything beyond is counted. At the longest, lines have
-// about 400 bytes, so that whoever tries can make a log grow by 150 MB a day.
+// about 400 bytes, so that whoever tries can make a log grow by 200 MB a day.
 var (
-	ofHost = [kinds]rate{LoggedIn: {100, 60}, LoginFailed: {20, 6}, Refused: {20, 6}, Changed: {500, 60}}
-	ofAll  = [kinds]rate{LoggedIn: {500, 120}, LoginFailed: {100, 30}, Refused: {100, 30}, Changed: {2000, 120}}
+	ofHost = [kinds]rate{
+		LoggedIn: {100, 60}, LoginFailed: {20, 6}, Refused: {20, 6}, Changed: {500, 60},
+		Disconnected: {20, 6},
+	}
+	ofAll = [kinds]rate{
+		LoggedIn: {500, 120}, LoginFailed: {100, 30}, Refused: {100, 30}, Changed: {2000, 120},
+		Disconnected: {100, 30},
+	}
 )
 
 // maxHosts bounds the memory for hosts. Further ones are treated as one, without a name, until others have

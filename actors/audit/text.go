@@ -21,6 +21,7 @@ type Record struct {
 	Client    string    `json:"client,omitempty"`
 	Action    string    `json:"action,omitempty"`
 	Resources []string  `json:"resources,omitempty"`
+	Reason    string    `json:"reason,omitempty"`
 	Outcome   string    `json:"outcome"`         // done, a name of an error, or omitted
 	Count     uint64    `json:"count,omitempty"` // of omitted events
 }
@@ -35,13 +36,14 @@ const (
 var messages = [kinds]string{
 	LoggedIn: "client has logged in", LoginFailed: "client could not log in",
 	Refused: "client lacks a permission", Changed: "client has asked for a change",
+	Disconnected: "client was disconnected",
 }
 
 // recordOf returns the record of an event.
 func recordOf(e *Event) Record {
 	r := Record{
 		Time: e.Time.UTC(), Kind: e.Kind.String(), Principal: e.Principal, Host: e.Host, Listener: e.Listener,
-		Client: e.Client, Action: e.Action, Resources: e.Resources, Outcome: e.Outcome,
+		Client: e.Client, Action: e.Action, Resources: e.Resources, Outcome: e.Outcome, Reason: e.Reason,
 	}
 	if r.Outcome == "" {
 		r.Outcome = done
@@ -67,6 +69,9 @@ func (r *Record) write(log *zerolog.Logger, kind Kind) {
 		Str("action", r.Action)
 	if len(r.Resources) > 0 {
 		line.Strs("resources", r.Resources)
+	}
+	if r.Reason != "" {
+		line.Str("reason", r.Reason)
 	}
 	line.Str("outcome", r.Outcome).Msg(messages[kind])
 }

@@ -1,20 +1,44 @@
 package broker
 
-import "github.com/chronik-go/chronik/actors/admin"
+import (
+	"context"
+
+	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/conn"
+)
 
 // Clients lists the open connections.
 func (r *report) Clients() []admin.Client {
 	clients := []admin.Client{}
-	visitors := r.state.Load().visitors
-	if visitors == nil {
-		return clients
-	}
-	for _, one := range visitors() {
-		clients = append(clients, admin.Client{
-			Software: one.Software, Version: one.SoftwareVersion, ClientID: one.ID, User: one.Principal,
-			Address: one.Address, Listener: one.Listener, Since: one.Since,
-			Requests: one.Requests, BytesIn: one.BytesIn, BytesOut: one.BytesOut,
-		})
+	for _, one := range r.connections() {
+		clients = append(clients, describeConnection(one))
 	}
 	return clients
+}
+
+// Kill closes the selected connections and returns them.
+func (r *report) Kill(ctx context.Context, selection admin.KillClients) ([]admin.Client, error) {
+	clients := []admin.Client{}
+	var selected []conn.Visitor
+	for _, one := range r.connections() {
+		if client := describeConnection(one); selection.Matches(client) {
+			clients, selected = append(clients, client), append(selected, one)
+		}
+	}
+	return clients, conn.Kill(ctx, selected)
+}
+
+func (r *report) connections() []conn.Visitor {
+	if list := r.state.Load().visitors; list != nil {
+		return list()
+	}
+	return nil
+}
+
+func describeConnection(one conn.Visitor) admin.Client {
+	return admin.Client{
+		Software: one.Software, Version: one.SoftwareVersion, ClientID: one.ID, User: one.Principal,
+		Address: one.Address, Listener: one.Listener, Since: one.Since,
+		Requests: one.Requests, BytesIn: one.BytesIn, BytesOut: one.BytesOut,
+	}
 }

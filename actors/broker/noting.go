@@ -3,6 +3,7 @@ package broker
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -26,6 +27,10 @@ func (a *Actor) noteChange() func(by admin.Asker, change any, err error) {
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.ID)}
 		case admin.RemoveNode:
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.ID)}
+		case admin.KillClients:
+			event.Resources = slices.DeleteFunc(
+				[]string{"USER:" + m.User, "CLIENT:" + m.ClientID, "HOST:" + m.Address},
+				func(resource string) bool { _, name, _ := strings.Cut(resource, ":"); return name == "" })
 		case admin.Backup, admin.Restore, admin.RemoveOrphans:
 			event.Outcome = admin.ErrUnderWay.Error() // the call only begins the job
 		}

@@ -133,6 +133,7 @@ func (a *Actor) env(c *kit.Context) *request.Env {
 			Access: request.Access{
 				Enforced: settings.Access.ACLs, SuperUsers: settings.Access.Principals(),
 				Unruled: settings.Access.OpenUnruled, TokenSecret: settings.Access.TokenSecret,
+				DisconnectRevoked: settings.Access.DisconnectRevoked,
 			},
 		},
 		Log:         a.options.Log,
@@ -384,6 +385,7 @@ func (a *Actor) adminSpec(c *kit.Context) kit.Spec {
 		Status:   a.report.Status,
 		Cluster:  a.report.Cluster,
 		Clients:  a.report.Clients,
+		Kill:     a.report.Kill,
 		Recent:   a.options.Recent,
 		Change:   a.changer(c),
 		Job:      a.jobStarter(c),

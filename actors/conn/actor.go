@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/produce"
@@ -59,6 +60,7 @@ type Actor struct {
 	socket   net.Conn // the same, or the TLS connection over it
 	writer   *writer
 	client   request.Client
+	validity login.Validity // of the SASL credential; nil without one
 	visit    *visit
 	throttle *throttle
 
@@ -83,6 +85,7 @@ type Actor struct {
 	spawned  uint64          // children so far, for their names
 	timer    kit.Timer       // of draining and lingering
 	refusal  kit.Timer       // of a late answer, see greet
+	expiry   kit.Timer       // of the client's token
 	farewell string          // why a connection that ends in peace does so
 }
 
@@ -204,7 +207,11 @@ func (a *Actor) on(c *kit.Context, message any) {
 	case received:
 		a.onReceived(c, m)
 	case identified:
-		a.onIdentified(m)
+		a.onIdentified(c, m)
+	case CheckCredential:
+		a.checkCredential(c)
+	case kill:
+		a.disconnect(c, endedKilled, errKilled)
 	case produce.Verified:
 		a.onVerified(c, m)
 	case produce.Done:
@@ -233,7 +240,7 @@ func (a *Actor) on(c *kit.Context, message any) {
 // onStarted starts the reader, which is the connection's only goroutine while it is idle.
 func (a *Actor) onStarted(c *kit.Context) {
 	a.shared.Metrics.open.Add(1)
-	a.appear(c.Now())
+	a.appear(c)
 	r := &reader{
 		socket: a.socket, to: c.Self(), credits: a.credits, stop: a.stop,
 		memory: a.memoryOf(a.shared.Budget, a.shared.spare), large: a.memoryOf(a.shared.large, a.shared.largeSpare),

@@ -13,9 +13,9 @@
 //	mailbox   batched: the replies of a turn leave in one write
 //	blocks    never
 //	receives  identified, received, refused, gaveUp, readEnded, flushed, produce.Verified, produce.Done,
-//	          fetch.Waits, fetch.Done, request.Done, Drain, patienceEnded
+//	          fetch.Waits, fetch.Done, request.Done, Drain, patienceEnded, CheckCredential, kill
 //	sends     group.Propose to partitions, fetch.Read, Hurry and Finish to its fetch actor, share.Request to
-//	          the one for share groups
+//	          the one for share groups, fetch.Reauthenticated to both
 //
 // # The way of a request
 //

@@ -63,11 +63,12 @@ const (
 
 // verdict is what becomes of a frame that the gate has taken.
 type verdict struct {
-	header  protocol.Header
-	answer  []byte          // whole, with its length; nil: none
-	who     *login.Identity // that the client has shown now
-	refusal error           // why the connection closes, after the answer if there is one
-	way     string          // the mechanism of a login that is over; "" if none is
+	header   protocol.Header
+	answer   []byte          // whole, with its length; nil: none
+	who      *login.Identity // that the client has shown now
+	validity login.Validity  // of the credential behind who
+	refusal  error           // why the connection closes, after the answer if there is one
+	way      string          // the mechanism of a login that is over; "" if none is
 }
 
 func newGate(book *login.Book, client net.Addr, now func() time.Time) gate {
@@ -150,7 +151,7 @@ func (g *gate) take(ctx context.Context, frame []byte) verdict {
 	exchange := g.exchange
 	v := g.answer(ctx, frame)
 	if exchange != nil && (v.who != nil || v.refusal != nil) {
-		v.way = exchange.Mechanism()
+		v.way, v.validity = exchange.Mechanism(), exchange.Validity()
 	}
 	return v
 }

@@ -17,14 +17,19 @@ import (
 // time that they take what was wrong.
 const lateness = 100 * time.Millisecond
 
-// onIdentified keeps who the client is. Its principal is known before the first request that needs it, and
-// does not change while the connection lives: so the fetch actor, which has a copy, keeps the right one.
-func (a *Actor) onIdentified(m identified) {
+// onIdentified stores who the client is. The principal never changes while the connection lives, but a
+// re-authentication (KIP-368) can bring a token with other groups. The children that keep a copy of the
+// client get the new one before their next request.
+func (a *Actor) onIdentified(c *kit.Context, m identified) {
 	a.client.Principal, a.client.Groups, a.client.Token = m.who.Principal, m.who.Groups, m.who.Token
 	a.introduce()
 	if m.who.Principal != request.Anonymous || m.way != certificateWay { // else it has shown no certificate
 		a.shared.Env.Record(a.client, audit.LoggedIn, m.way, protocol.None)
 	}
+	a.fetcher.Tell(fetch.Reauthenticated{Client: a.client})
+	a.sharer.Tell(fetch.Reauthenticated{Client: a.client})
+	a.validity = m.validity
+	a.checkCredential(c)
 }
 
 // certificateWay is how the audit names a login by certificate, after Kafka's name for such listeners.
@@ -67,7 +72,7 @@ func (a *Actor) noteRefusal(c *kit.Context, way string, refusal error) {
 		}
 	}
 	if way != "" {
-		a.shared.Env.Record(claimed, audit.LoginFailed, way, protocol.SaslAuthenticationFailed)
+		a.shared.Env.RecordFailedLogin(claimed, way, refusal.Error())
 	}
 	a.shared.Metrics.Complain(c.Log(), endedLogin, refusal)
 }

@@ -213,11 +213,10 @@ func (a *Actor) close(c *kit.Context, reason string, err error) {
 func (a *Actor) release() {
 	a.end()
 	_ = a.socket.Close() // nothing can be done about an error
-	if a.timer != nil {
-		a.timer.Stop()
-	}
-	if a.refusal != nil {
-		a.refusal.Stop()
+	for _, timer := range []kit.Timer{a.timer, a.refusal, a.expiry} {
+		if timer != nil {
+			timer.Stop()
+		}
 	}
 	a.slots.each(func(one *slot) {
 		if one.pending.cost != nil {

@@ -181,6 +181,9 @@ func TestLoginsAreRecorded(t *testing.T) {
 			if !strings.Contains(got, want) || !strings.Contains(got, login.Plain) {
 				t.Errorf("got %s, want a login of %s by PLAIN", got, want)
 			}
+			if strings.Contains(got, "Reason:there is no user") != (want == "User:mallory") {
+				t.Errorf("got %s, want a reason for the failed login only", got)
+			}
 			if strings.Contains(got, secret) || strings.Contains(got, "wrong-word") {
 				t.Errorf("a password is in %s", got)
 			}

@@ -13,6 +13,12 @@ type Drain struct {
 	Within time.Duration
 }
 
+// CheckCredential asks a connection to close if the credential of its client was revoked or has expired.
+type CheckCredential struct{}
+
+// kill asks a connection to close at once.
+type kill struct{}
+
 // received brings one request from the reader. Its memory has been taken from the budget.
 type received struct {
 	request *protocol.Request // nil if there is an err
@@ -33,8 +39,9 @@ type greeting struct {
 
 // identified says who the client is, before its first request or its next login is answered.
 type identified struct {
-	who login.Identity
-	way string // the mechanism, or certificateWay
+	who      login.Identity
+	validity login.Validity // nil for a certificate
+	way      string         // the mechanism, or certificateWay
 }
 
 // gaveUp says that a client has left, whose login was to be refused.

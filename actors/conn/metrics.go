@@ -54,6 +54,8 @@ const (
 	endedTLS        = "tls"       // no TLS handshake, or a certificate that does not do
 	endedLogin      = "login"     // a login failed, or a request came before it
 	endedSession    = "session"   // a login has ended and was not renewed
+	endedRevoked    = "revoked"   // the credential was revoked or has expired
+	endedKilled     = "killed"    // an administrator closed it
 	endedTooOften   = "rate"      // a host opens connections too fast
 	latencyName     = "request_duration_seconds"
 	metricNamespace = "chronik"

@@ -13,7 +13,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/audit"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/login"
 	"github.com/chronik-go/chronik/actors/request"
@@ -146,7 +145,7 @@ func (r *reader) secure(s *secured) error {
 			Reset(s.wire.Conn)
 		}
 		if bad, is := errors.AsType[*tls.CertificateVerificationError](err); is {
-			r.noteCertificate(bad.UnverifiedCertificates[0])
+			r.noteCertificate(bad.UnverifiedCertificates[0], bad.Err)
 		}
 		return insecure(err)
 	}
@@ -159,7 +158,7 @@ func (r *reader) secure(s *secured) error {
 	}
 	principal, err := r.door.Owner(shown)
 	if err != nil {
-		r.noteCertificate(shown)
+		r.noteCertificate(shown, err)
 		return fmt.Errorf("%w: %w", errInsecure, err)
 	}
 	r.throttle.identify(principal)
@@ -168,12 +167,12 @@ func (r *reader) secure(s *secured) error {
 }
 
 // noteCertificate records that a client was turned away for its certificate, by the name in that.
-func (r *reader) noteCertificate(shown *x509.Certificate) {
+func (r *reader) noteCertificate(shown *x509.Certificate, reason error) {
 	client := request.Client{Host: HostOf(r.socket.RemoteAddr()), Listener: r.door.Name}
 	if r.door.Owner != nil {
 		client.Principal, _ = r.door.Owner(shown) // without a rule for it there is none
 	}
-	r.env.Record(client, audit.LoginFailed, certificateWay, protocol.SaslAuthenticationFailed)
+	r.env.RecordFailedLogin(client, certificateWay, reason.Error())
 }
 
 // ignore reads what a client sends after it was turned away. If nobody did, the kernel would reset the
@@ -229,7 +228,7 @@ func (r *reader) take(frame []byte, held *cost) (received, error) {
 	if v.who != nil {
 		r.until = time.Time{}
 		r.throttle.identify(v.who.Principal)
-		r.to.Tell(identified{who: *v.who, way: v.way})
+		r.to.Tell(identified{who: *v.who, validity: v.validity, way: v.way})
 	}
 	if v.way != "" {
 		r.metrics.loggedIn(r.door.Name, v.way, v.refusal)

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/request"
 )
 
@@ -16,11 +17,16 @@ type Visitor struct {
 	Requests int64
 	BytesIn  int64 // of requests
 	BytesOut int64 // of replies
+
+	actor  kit.Address
+	closed <-chan struct{} // is closed when the connection is
 }
 
 // visit is what others may see of a connection. Only its actor writes: nobody contends for the counters, and
 // who wants to see all connections disturbs none.
 type visit struct {
+	actor   kit.Address
+	closed  <-chan struct{} // is closed when the connection is
 	address net.Addr
 	since   time.Time
 	client  atomic.Pointer[request.Client]
@@ -29,8 +35,8 @@ type visit struct {
 }
 
 // appear makes the connection visible.
-func (a *Actor) appear(now time.Time) {
-	a.visit = &visit{address: a.accepted.RemoteAddr(), since: now}
+func (a *Actor) appear(c *kit.Context) {
+	a.visit = &visit{address: a.accepted.RemoteAddr(), since: c.Now(), actor: c.Self(), closed: a.stop.Done()}
 	a.introduce()
 	a.shared.Metrics.visits.Store(a.visit, nil)
 }
@@ -55,6 +61,7 @@ func (m *Metrics) Visitors() []Visitor {
 		visitors = append(visitors, Visitor{
 			Client: *one.client.Load(), Address: one.address.String(), Since: one.since,
 			Requests: one.requests.Load(), BytesIn: one.bytesIn.Load(), BytesOut: one.bytesOut.Load(),
+			actor: one.actor, closed: one.closed,
 		})
 		return true
 	})

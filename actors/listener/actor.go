@@ -54,6 +54,9 @@ type Actor struct {
 	failures  int               // accepts that failed since the last one that did not
 	drain     *Drain
 	timer     kit.Timer
+
+	credentials credentials // at the last poll
+	poll        kit.Timer   // of the next poll
 }
 
 // Spec returns how to spawn a listener.
@@ -102,6 +105,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onAcceptEnded(m)
 	case kit.Terminated:
 		a.onTerminated(m)
+	case pollDue:
+		a.pollCredentials(c)
 	case Drain:
 		a.onDrain(c, m)
 	case drainExpired:
@@ -136,6 +141,7 @@ func (a *Actor) onOpen(c *kit.Context) {
 		listener: a.listener, to: c.Self(), sockets: a.options.Sockets, limit: a.limit, stop: a.stop,
 		taken: a.options.Taken, metrics: a.options.Shared.Metrics, log: c.Log(),
 	}
+	a.pollCredentials(c)
 	go loop.run()
 	c.Log().Info().Stringer("address", a.listener.Addr()).Msg("listening")
 }
@@ -248,6 +254,9 @@ func (a *Actor) shut() {
 
 // onStopping also forgets the connections, which end with it: the counts may be those of others, too.
 func (a *Actor) onStopping() {
+	if a.poll != nil {
+		a.poll.Stop()
+	}
 	a.shut()
 	a.maybeDrained(len(a.hosts))
 	for id, host := range a.hosts {

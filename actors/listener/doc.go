@@ -8,8 +8,8 @@
 //	loses     its connections: clients connect again
 //	mailbox   one by one
 //	blocks    never; binding an address is immediate
-//	receives  Open, accepted, acceptFailed, acceptEnded, Drain, drainExpired
-//	sends     Bound to Options.Events, Drained, conn.Drain to the connections
+//	receives  Open, accepted, acceptFailed, acceptEnded, Drain, drainExpired, pollDue
+//	sends     Bound to Options.Events, Drained, conn.Drain and conn.CheckCredential to the connections
 //
 // The accept loop is a goroutine of its own. It refuses connections above the total limit itself. After a
 // failed accept it pauses for 5 ms to 1 s instead of spinning.

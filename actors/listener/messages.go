@@ -62,3 +62,6 @@ type acceptEnded struct {
 
 // drainExpired says that connections have had their time.
 type drainExpired struct{}
+
+// pollDue says that it is time to look for changed credentials.
+type pollDue struct{}

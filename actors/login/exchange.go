@@ -24,6 +24,7 @@ type Exchange struct {
 	user      string // whom the client claims to be
 	done      bool
 	refusal   *Error
+	validity  Validity // of the credential that the client uses
 }
 
 // steps are the messages of one mechanism. An identity or an error ends them.
@@ -58,6 +59,9 @@ func (x *Exchange) Step(ctx context.Context, message []byte) (reply []byte, who 
 		return nil, nil, x.refusal
 	}
 	x.done = who != nil
+	if x.done && x.validity == nil {
+		x.validity = fixedValidity(who.Until)
+	}
 	if longest := x.book.options.Reauthenticate; who != nil && longest > 0 {
 		end := time.Now().Add(longest)
 		if who.Until.IsZero() || end.Before(who.Until) {

@@ -33,6 +33,7 @@ func (plainSteps) step(ctx context.Context, x *Exchange, message []byte) ([]byte
 	case !same:
 		return nil, nil, wrongPlain("wrong password of " + quoted(user))
 	}
+	x.validity = x.book.passwordValidity(user, mechanism, credential)
 	return []byte{}, &Identity{Principal: principal(user)}, nil
 }
 

@@ -44,7 +44,7 @@ func (s *scramSteps) first(x *Exchange, message string) ([]byte, error) {
 	byToken := announcesToken(message)
 	server, err := hashes[s.mechanism].NewServer(func(name string) (scram.StoredCredentials, error) {
 		x.user = name
-		s.challenge.credential = s.lookUp(x.book, name, byToken)
+		s.challenge.credential = s.lookUp(x, name, byToken)
 		return s.challenge.credential, nil
 	})
 	if err != nil {
@@ -64,12 +64,13 @@ func (s *scramSteps) first(x *Exchange, message string) ([]byte, error) {
 }
 
 // lookUp returns the credential that a name stands for, or a made-up one.
-func (s *scramSteps) lookUp(b *Book, name string, byToken bool) scram.StoredCredentials {
+func (s *scramSteps) lookUp(x *Exchange, name string, byToken bool) scram.StoredCredentials {
+	b := x.book
 	stranger := b.strangers.credential(name, s.mechanism) // for everybody: it takes a moment
 	var credential users.Credential
 	var found bool
 	if byToken {
-		s.who.Token = true
+		s.who.Token, x.validity = true, b.tokenValidity(name, s.mechanism)
 		if b.options.Token != nil {
 			var token Token
 			token, found = b.options.Token(name, s.mechanism)
@@ -78,7 +79,7 @@ func (s *scramSteps) lookUp(b *Book, name string, byToken bool) scram.StoredCred
 		}
 	} else {
 		credential, found = b.options.Find(name, s.mechanism)
-		s.who.Principal = principal(name)
+		s.who.Principal, x.validity = principal(name), b.passwordValidity(name, s.mechanism, credential)
 	}
 	if !found {
 		s.missing = true

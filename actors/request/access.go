@@ -15,6 +15,9 @@ type Access struct {
 	// TokenSecret is what delegation tokens are made with, the same on all nodes (delegation.token.secret.key).
 	// Empty: there are none.
 	TokenSecret string
+	// DisconnectRevoked closes the connections whose password or token is no longer valid, and makes the
+	// deletion of a password remove its user's delegation tokens.
+	DisconnectRevoked bool
 }
 
 // Decide answers a question by the configuration and the ACLs, with the reason.

@@ -154,6 +154,11 @@ func (e *Env) RecordFailedLogin(c Client, mechanism, reason string) {
 	e.record(c, event, protocol.SaslAuthenticationFailed)
 }
 
+// RecordDisconnect adds to the audit log that the broker has closed a connection to end its client's access.
+func (e *Env) RecordDisconnect(c Client, reason string) {
+	e.record(c, audit.Event{Kind: audit.Disconnected, Reason: reason}, protocol.None)
+}
+
 func (e *Env) record(c Client, event audit.Event, outcome protocol.Code) {
 	if e.Audit == nil {
 		return

@@ -22,6 +22,7 @@ type Command struct {
 	session.Flags
 
 	List List `cmd:"" help:"List the connections to all nodes of a Chronik cluster, with what they do now. This asks the HTTP listener of a node, so it needs the configuration of one: -c FILE. --json: all counts are since the connection was opened."`
+	Kill Kill `cmd:"" help:"Close the selected connections on all nodes, and list them. Clients with valid credentials connect again. The command fails if it cannot reach a node."`
 }
 
 // List prints one line for each connection.
@@ -46,17 +47,20 @@ type client struct {
 
 // Run lists the connections.
 func (l *List) Run(s *session.Session) error {
-	nodes, err := l.nodes(s)
+	nodes, down, err := selectNodes(s, l.Node)
 	if err != nil {
 		return err
 	}
-	before := lookAt(s.Context, nodes)
+	for _, id := range down {
+		s.Note("node %d is down, or cannot be reached by the others", id)
+	}
+	before := askAll(s.Context, nodes, listClients)
 	select {
 	case <-s.Context.Done():
 		return s.Context.Err()
 	case <-time.After(rateTime):
 	}
-	now := lookAt(s.Context, nodes)
+	now := askAll(s.Context, nodes, listClients)
 	if err := s.Context.Err(); err != nil {
 		return err
 	}
@@ -89,30 +93,24 @@ func (l *List) Run(s *session.Session) error {
 	return table.End()
 }
 
-// nodes returns those to ask.
-func (l *List) nodes(s *session.Session) ([]*nodeapi.Client, error) {
+// selectNodes returns the nodes to ask and the nodes that are down. If only is not nil, it names one node.
+func selectNodes(s *session.Session, only *int32) (nodes []*nodeapi.Client, down []int32, err error) {
 	node, err := s.Node()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	all, down, err := node.Everyone(s.Context)
-	if err != nil {
-		return nil, err
+	nodes, down, err = node.Everyone(s.Context)
+	if err != nil || only == nil {
+		return nodes, down, err
 	}
-	if l.Node == nil {
-		for _, id := range down {
-			s.Note("node %d is down, or cannot be reached by the others", id)
-		}
-		return all, nil
-	}
-	wanted := slices.DeleteFunc(all, func(one *nodeapi.Client) bool { return one.ID() != *l.Node })
+	nodes = slices.DeleteFunc(nodes, func(one *nodeapi.Client) bool { return one.ID() != *only })
 	switch {
-	case slices.Contains(down, *l.Node):
-		return nil, fmt.Errorf("node %d is down, or cannot be reached by the others", *l.Node)
-	case len(wanted) == 0:
-		return nil, session.Misuse("--node: the cluster has no node %d", *l.Node)
+	case slices.Contains(down, *only):
+		return nil, nil, fmt.Errorf("node %d is down, or cannot be reached by the others", *only)
+	case len(nodes) == 0:
+		return nil, nil, session.Misuse("--node: the cluster has no node %d", *only)
 	}
-	return wanted, nil
+	return nodes, nil, nil
 }
 
 // look is what a node says about its connections at one moment.
@@ -122,8 +120,10 @@ type look struct {
 	err    error
 }
 
-// lookAt asks all nodes at once.
-func lookAt(ctx context.Context, nodes []*nodeapi.Client) []look {
+// askAll asks all nodes at once.
+func askAll(ctx context.Context, nodes []*nodeapi.Client,
+	ask func(context.Context, *nodeapi.Client) (admin.Clients, error),
+) []look {
 	const atOnce = 16
 	looks := make([]look, len(nodes))
 	var work errgroup.Group
@@ -139,7 +139,7 @@ func lookAt(ctx context.Context, nodes []*nodeapi.Client) []look {
 	return looks
 }
 
-func ask(ctx context.Context, node *nodeapi.Client) (admin.Clients, error) {
+func listClients(ctx context.Context, node *nodeapi.Client) (admin.Clients, error) {
 	var answer admin.Clients
 	err := node.Read(ctx, "/admin/clients", &answer)
 	if refused, is := errors.AsType[*nodeapi.RefusedError](err); is && refused.Code == http.StatusNotFound {

@@ -1,2 +1,3 @@
-// Package clients shows who is connected to the nodes of a cluster. Imported by cmd.
+// Package clients shows who is connected to the nodes of a cluster, and closes connections.
+// Imported by cmd.
 package clients

@@ -148,7 +148,21 @@ func (a *Client) Tree(ctx context.Context) (admin.Tree, error) {
 
 // Read asks for a value that the node has as JSON.
 func (a *Client) Read(ctx context.Context, path string, into any) error {
-	code, body, err := a.Call(ctx, AskTime, http.MethodGet, path, nil)
+	return a.callJSON(ctx, AskTime, http.MethodGet, path, nil, into)
+}
+
+// KillClients closes the selected connections of the node, and returns them.
+func (a *Client) KillClients(ctx context.Context, selection admin.KillClients) (admin.Clients, error) {
+	var closed admin.Clients
+	err := a.callJSON(ctx, changeTime, http.MethodPost, "/admin/clients/kill", selection, &closed)
+	return closed, err
+}
+
+// callJSON sends a request that has to be answered with status 200, and decodes the response.
+func (a *Client) callJSON(
+	ctx context.Context, within time.Duration, method, path string, request, into any,
+) error {
+	code, body, err := a.Call(ctx, within, method, path, request)
 	switch {
 	case err != nil:
 		return err

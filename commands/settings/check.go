@@ -18,6 +18,8 @@ type Check struct {
 	session.Flags
 
 	File string `arg:"" optional:"" name:"file" help:"The file (default that of --config or $CHRONIK_CONFIG)."`
+
+	Production bool `help:"Also apply the checklist for production: authentication, TLS, ACLs and auditing."`
 }
 
 // checked is what is printed for a program.
@@ -61,6 +63,12 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 			title = "a node would start, but some of its connections would fail:"
 		}
 		later, notes = append(later, tls.problems...), append(notes, tls.notes...)
+		if c.Production {
+			if len(later) == 0 {
+				title = "a node would start, but the configuration is not safe for production:"
+			}
+			later = append(later, productionProblems(&settings)...)
+		}
 	}
 	problems := append(problemsOf(wrong), later...)
 	if s.JSON {
@@ -76,6 +84,9 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 	}
 	for _, note := range notes {
 		s.Note("Note: %s", show.Text(note))
+	}
+	if c.Production {
+		return s.Line("%s can be used in production", show.Text(path))
 	}
 	return s.Line("%s can be used", show.Text(path))
 }

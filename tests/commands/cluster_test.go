@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -64,7 +66,8 @@ func TestOneNodeTellsOfAll(t *testing.T) {
 	addresses, settings, processes := three(t)
 	chronik(t, "cluster", "status", "-c", settings, "--wait", node.Deadline.String()).succeeds(t)
 	for i, address := range addresses {
-		client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.ClientID(fmt.Sprintf("visitor %d", i+1)))
+		client, err := kgo.NewClient(kgo.SeedBrokers(address), kgo.ClientID(fmt.Sprintf("visitor %d", i+1)),
+			kgo.DisableClientMetrics(), kgo.ConnIdleTimeout(10*time.Minute))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -107,11 +110,25 @@ func TestOneNodeTellsOfAll(t *testing.T) {
 			t.Errorf("node %d: got status %.300s and log %.300s\n%s", id, status, log, files["README.txt"])
 		}
 	}
+	kill := func(more ...string) *call {
+		return chronik(t, append([]string{"client", "kill", "-c", settings}, more...)...).with("CHRONIK_SERVER=")
+	}
+	kill().fails(t, 2, "select the connections")
+	kill("--of=", "--address", "127.0.0.1").fails(t, 2, "--of is empty")
+	var closed []connection
+	kill("--client-id", "visitor 3", "--json").decodes(t, &closed)
+	if third := (connection{3, "visitor 3"}); !slices.Contains(closed, third) || slices.Contains(list(), third) {
+		t.Errorf("closed %v and left %v, want the client of node 3 closed", closed, list())
+	}
 	processes[2].Kill()
 	eventually(t, "node 1 to miss node 3", func() bool { return chronik(t, "cluster", "status", "-c", settings).run(t).status != 0 })
 	chronik(t, "cluster", "status", "-c", settings, "--wait", "1ms").fails(t, 1, "needs attention")
 	got := chronik(t, "client", "list", "-c", settings).with("CHRONIK_SERVER=").run(t)
 	if got.status != 0 || !strings.Contains(got.out, "visitor 2") || !strings.Contains(got.errors, "node 3 is") {
 		t.Errorf("with a node that is down: got %+v", got)
+	}
+	if got := kill("--client-id", "visitor 2").run(t); got.status != 1 || !strings.Contains(got.out, "visitor 2") ||
+		!strings.Contains(got.errors, "node 3 may still have") {
+		t.Errorf("kill with a node that is down: got %+v", got)
 	}
 }

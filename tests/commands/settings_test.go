@@ -141,3 +141,14 @@ func TestACheckRefusesWhatAStartRefuses(t *testing.T) {
 		}
 	}
 }
+
+func TestProductionCheckRefusesAnOpenNode(t *testing.T) {
+	t.Parallel()
+	file := written(t, "")
+	chronik(t, "config", "check", file).succeeds(t)
+	chronik(t, "config", "check", "--production", file).fails(t, 1, "access.acls")
+	got := chronik(t, "config", "check", "--production", "--json", file).run(t)
+	if got.status != 1 || !strings.Contains(got.out, "rule listeners") {
+		t.Errorf("got %+v, want status 1 and the broken rules as JSON", got)
+	}
+}

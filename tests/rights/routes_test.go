@@ -34,6 +34,7 @@ var httpRoutes = map[string]httpRoute{
 	"GET /admin/status":          {needs: describes, open: true},
 	"GET /admin/tree":            {needs: describes, open: true},
 	"GET /admin/clients":         {needs: describes},
+	"POST /admin/clients/kill":   {needs: alters, body: `{"user": "nobody"}`},
 	"GET /admin/log":             {needs: alters},
 	"POST /admin/add-node":       {needs: alters, status: 409, body: `{"node_id": 2, "kafka_addr": "b:1", "raft_addr": "b:2"}`},
 	"POST /admin/remove-node":    {needs: alters, status: 409, body: `{"node_id": 2}`},

@@ -23,6 +23,7 @@ func TestNodesOfTwoVersionsChangeTheSameCluster(t *testing.T) {
 	t.Parallel()
 	c := startReleased(t, "CHRONIK_ACCESS_ACLS=true", "CHRONIK_ACCESS_SUPER_USERS=User:ANONYMOUS",
 		"CHRONIK_GROUPS_OFFSETS_PARTITIONS=3")
+	c.Expect("set admin.require_login") // The released version does not know that setting.
 	var names []string
 	for _, n := range c.Members() {
 		n.Stop()

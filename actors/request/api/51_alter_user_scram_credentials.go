@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,6 +25,9 @@ func alterCredentials(env *request.Env, client request.Client, r *protocol.Reque
 	count := len(body.Deletions) + len(body.Upsertions)
 	task := &credentialAlteration{refused: manyRefusal(env, client, acl.Alter, count)}
 	task.env, task.timeout = env, env.Settings.RequestTimeout
+	if task.refused == nil && env.Settings.Access.DisconnectRevoked {
+		task.removeTokens(body.Deletions)
+	}
 	for _, one := range body.Deletions {
 		task.add(controller.AlterCredential{Key: credentialKey(one.Name, one.Mechanism)})
 	}
@@ -61,6 +65,25 @@ type credentialAlteration struct {
 	changes
 	refused error          // the whole request
 	byUser  map[string]int // index into items
+	tokens  int            // the first so many items remove delegation tokens, and are named after their owners
+}
+
+// removeTokens removes the delegation tokens of the users whose passwords are deleted, since those users
+// could connect again with them. The tokens go first, so that an interrupted request can be repeated.
+func (a *credentialAlteration) removeTokens(deletions []kmsg.AlterUserSCRAMCredentialsRequestDeletion) {
+	current, owners := a.env.Image(), map[string]string{}
+	for _, one := range deletions {
+		if _, exists := current.Users().Find(one.Name, users.Mechanism(one.Mechanism)); exists {
+			owners[userType+":"+one.Name] = one.Name
+		}
+	}
+	for token := range current.Tokens().All() {
+		if user, deleted := owners[token.Owner]; deleted {
+			remove := controller.LimitToken{Digest: token.Digest, By: token.Owner, Remove: true}
+			a.items = append(a.items, change{name: user, request: remove})
+		}
+	}
+	a.tokens = len(a.items)
 }
 
 func (a *credentialAlteration) add(alter controller.AlterCredential) {
@@ -82,8 +105,14 @@ func (a *credentialAlteration) add(alter controller.AlterCredential) {
 // Response implements call.Task.
 func (a *credentialAlteration) Response() kmsg.Response {
 	response := kmsg.NewPtrAlterUserSCRAMCredentialsResponse()
-	for i := range a.items {
-		err := a.items[i].outcome()
+	tokenErrors := map[string]error{}
+	for i := range a.tokens {
+		if err := a.items[i].outcome(); err != nil && protocol.CodeOf(err) != protocol.DelegationTokenNotFound {
+			tokenErrors[a.items[i].name] = err
+		}
+	}
+	for i := a.tokens; i < len(a.items); i++ {
+		err := cmp.Or(a.items[i].outcome(), tokenErrors[a.items[i].name])
 		one := kmsg.NewAlterUserSCRAMCredentialsResponseResult()
 		one.User = a.items[i].name
 		one.ErrorCode, one.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)

@@ -67,6 +67,8 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onExpired(c, m)
 	case recalled:
 		a.onRecalled()
+	case Reauthenticated:
+		a.client = m.Client
 	case Hurry:
 		a.hurry()
 	case Finish:

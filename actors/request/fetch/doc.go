@@ -8,7 +8,7 @@
 //	loses     nothing: the sessions are in Sessions, where the next actor finds them
 //	mailbox   batched: many wake-ups cost one look
 //	blocks    on disk, when a cold read looks up an index or checks a segment for the first time
-//	receives  Read, Hurry, Finish, partition.Woken, recalled, expired
+//	receives  Read, Hurry, Finish, Reauthenticated, partition.Woken, recalled, expired
 //	sends     Done to its parent, once per Read, and Waits before it; partition.Wait and Unwait to partitions
 //
 // One actor serves a connection for the connection's whole life, instead of one actor per waiting fetch. So

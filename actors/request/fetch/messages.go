@@ -1,6 +1,7 @@
 package fetch
 
 import (
+	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -33,6 +34,9 @@ func (d Done) Take() Frame { return d.frame.take() }
 
 // Refuse releases the frame, unless it was taken.
 func (d Done) Refuse(error) { d.frame.Release() }
+
+// Reauthenticated gives the actor the identity with which to authorize further requests (KIP-368).
+type Reauthenticated struct{ Client request.Client }
 
 // Hurry asks the actor to answer the waiting fetches: the client has sent another request.
 type Hurry struct{}

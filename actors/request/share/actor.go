@@ -51,6 +51,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onAcknowledged(c, m)
 	case expired:
 		a.onExpired(c, m)
+	case fetch.Reauthenticated:
+		a.client = m.Client
 	case fetch.Hurry:
 		a.hurry(c)
 	case fetch.Finish:

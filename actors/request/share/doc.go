@@ -10,7 +10,7 @@
 //	mailbox   one by one
 //	blocks    never
 //	receives  Request, handout.Acquired, handout.Ready, handout.Acknowledged, expired, fetch.Hurry,
-//	          fetch.Finish
+//	          fetch.Finish, fetch.Reauthenticated
 //	sends     fetch.Done or request.Done to its parent, once per Request, and fetch.Waits before it;
 //	          handout.Acquire, Acknowledge, Pass and Leave to share-partitions
 //

@@ -1,0 +1,76 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+)
+
+// KillClients selects the connections that POST /admin/clients/kill closes on one node. A connection has to
+// match every field that is set, and at least one field has to be set.
+type KillClients struct {
+	User     string `json:"user,omitempty"` // ann or User:ann
+	ClientID string `json:"client_id,omitempty"`
+	Address  string `json:"address,omitempty"` // an IP address, with or without a port
+}
+
+// Check returns what is wrong with the selection, or nil.
+func (k KillClients) Check() error {
+	if k == (KillClients{}) {
+		return errors.New("name a user, a client id or an address")
+	}
+	if k.Address != "" && !parseAddress(k.Address).IsValid() {
+		return fmt.Errorf("%q is not an IP address, with or without a port", k.Address)
+	}
+	return nil
+}
+
+// Matches reports whether the connection is selected.
+func (k KillClients) Matches(c Client) bool {
+	switch {
+	case k.User != "" && c.User != k.User && c.User != "User:"+k.User:
+		return false
+	case k.ClientID != "" && c.ClientID != k.ClientID:
+		return false
+	case k.Address == "":
+		return true
+	}
+	want, got := parseAddress(k.Address), parseAddress(c.Address)
+	return want.Addr() == got.Addr() && (want.Port() == 0 || want.Port() == got.Port())
+}
+
+// parseAddress returns an address in one spelling, with port 0 if it has no port. The result is invalid if
+// the text is no address.
+func parseAddress(text string) netip.AddrPort {
+	address, err := netip.ParseAddrPort(text)
+	if err != nil {
+		host, _ := netip.ParseAddr(text) // After an error, host is invalid.
+		address = netip.AddrPortFrom(host, 0)
+	}
+	return netip.AddrPortFrom(address.Addr().Unmap().WithZone(""), address.Port())
+}
+
+// killClients answers with the selected connections, once they are closed.
+func killClients(o Options) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		var selection KillClients
+		if !read(w, r, &selection) {
+			return
+		}
+		if err := selection.Check(); err != nil {
+			writeJSON(w, http.StatusBadRequest, Changed{Message: err.Error()})
+			return
+		}
+		ctx, cancel := context.WithTimeout(r.Context(), changeTime)
+		defer cancel()
+		closed, err := o.Kill(ctx, selection)
+		o.Note(askerOf(r), selection, err)
+		if err != nil {
+			writeJSON(w, http.StatusGatewayTimeout, Changed{Message: err.Error()})
+			return
+		}
+		writeClients(w, o.Status().NodeID, closed)
+	}
+}

@@ -1,0 +1,59 @@
+package conn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/chronik-go/chronik/actors/kit"
+)
+
+var (
+	errTokenExpired = errors.New("the token has expired")
+	errKilled       = errors.New("an administrator has closed the connection")
+)
+
+// checkCredential closes the connection if its credential was revoked or has expired. Otherwise it schedules
+// another check for the time of the expiry.
+func (a *Actor) checkCredential(c *kit.Context) {
+	if a.validity == nil || a.phase == closed || !a.shared.Env.Settings.Access.DisconnectRevoked {
+		return
+	}
+	if a.expiry != nil {
+		a.expiry.Stop()
+	}
+	switch expires, revoked := a.validity(); {
+	case revoked != nil:
+		a.disconnect(c, endedRevoked, revoked)
+	case expires.IsZero():
+	case expires.After(c.Now()):
+		a.expiry = c.After(expires.Sub(c.Now()), CheckCredential{})
+	default:
+		a.disconnect(c, endedRevoked, errTokenExpired)
+	}
+}
+
+// disconnect closes the connection without answering its open requests, and audits that. Draining would let
+// a waiting fetch deliver records to a client that has lost its access.
+func (a *Actor) disconnect(c *kit.Context, reason string, cause error) {
+	if a.phase != closed {
+		a.shared.Env.RecordDisconnect(a.client, cause.Error())
+		a.close(c, reason, nil)
+	}
+}
+
+// Kill closes the given connections, and returns when all of them are closed or ctx has ended. Any goroutine
+// outside an actor may call it.
+func Kill(ctx context.Context, connections []Visitor) error {
+	for _, one := range connections {
+		one.actor.Tell(kill{})
+	}
+	for _, one := range connections {
+		select {
+		case <-one.closed:
+		case <-ctx.Done():
+			return fmt.Errorf("the connection from %s has not closed yet: %w", one.Address, ctx.Err())
+		}
+	}
+	return nil
+}
