@@ -141,6 +141,7 @@ func TestABrokenPairLeavesTheOldOneInUseAndIsReportedOnce(t *testing.T) {
 			"damaged or incomplete":              good.Cert[:len(good.Cert)/2],
 			"it is empty":                        nil,
 		} {
+			synctest.Wait() // The keeper's timer fires at this instant, and must not see a half-written file.
 			log.Reset()
 			authority.File(t, dir, "server.pem", text)
 			time.Sleep(time.Minute) // nobody connects, and it is noticed all the same
