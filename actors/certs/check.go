@@ -28,6 +28,7 @@ const (
 	wrongUsage
 	missingName
 	brokenChain
+	unknownCA
 	notOwnClient
 )
 
@@ -35,9 +36,10 @@ const (
 type severity int
 
 const (
-	warning severity = iota // The clients may be configured to accept the certificate.
-	problem                 // The listener is of no use, but the rest of the node is.
-	fatal                   // The node does not start.
+	warning       severity = iota // The clients may be configured to accept the certificate.
+	likelyProblem                 // Only unusual clients or peers accept it; see Options.Strict.
+	problem                       // The listener is of no use, but the rest of the node is.
+	fatal                         // The node does not start.
 )
 
 func (c *credentials) add(kind defectKind, level severity, err error) {
@@ -63,12 +65,12 @@ func (c *credentials) startError() error {
 // check finds the defects. The common ones are looked for one by one, since a handshake reports only the
 // first one, and not in which file it is. The handshake then finds all others.
 func (c *credentials) check(options *Options) error {
-	dates, name, chain := problem, warning, warning
-	if options.Peer {
-		dates, chain = fatal, fatal
-	}
-	if options.RequireName {
-		name = fatal
+	dates, usage, name, chain := problem, likelyProblem, warning, warning
+	switch {
+	case options.HasPeers: // The other nodes may know this one by a host that its own settings lack.
+		dates, usage, name, chain = fatal, fatal, likelyProblem, fatal
+	case options.Peer: // The node may be alone, and then serves without any link.
+		chain = likelyProblem
 	}
 	c.add(leafDates, dates, dateError(c.chain[0], c.files.cert.Path, c.loaded))
 	for _, issuer := range c.chain[1:] {
@@ -77,7 +79,7 @@ func (c *credentials) check(options *Options) error {
 	if c.files.auth != tls.NoClientCert {
 		c.add(caDates, dates, noValidCA(c.cas.CAs, c.files.ca.Path, c.loaded))
 	}
-	c.add(wrongUsage, fatal, c.usageError(options.Peer))
+	c.add(wrongUsage, usage, c.usageError(options.Peer))
 	explained := len(c.defects) > 0
 	c.add(missingName, name, c.nameError(options.Hosts))
 	if options.OwnClient && c.files.auth == tls.RequireAndVerifyClientCert && !explained {
@@ -92,6 +94,8 @@ func (c *credentials) check(options *Options) error {
 	case serverErr != nil && isRemote(clientErr):
 		return c.handshakeError(serverErr, options.Peer)
 	case explained:
+	case options.Peer && isUnknownCA(clientErr): // The CA files of the other nodes may have the CA.
+		c.add(unknownCA, likelyProblem, c.handshakeError(clientErr, options.Peer))
 	case clientErr != nil:
 		c.add(brokenChain, chain, c.handshakeError(clientErr, options.Peer))
 	case serverErr != nil:
@@ -105,7 +109,9 @@ func (c *credentials) check(options *Options) error {
 func (c *credentials) mayReplace(current *credentials, peer bool) error {
 	broken := current.has(leafDates) || current.has(issuerDates) || current.has(caDates)
 	for _, d := range c.defects {
-		if !current.has(d.kind) && (d.severity > warning || !broken) {
+		// Wrong dates end a verification early, so the CA of the files in use may be unknown too.
+		tolerable := broken && (d.severity == warning || d.kind == unknownCA)
+		if !current.has(d.kind) && !tolerable {
 			return d.err
 		}
 	}
@@ -179,13 +185,18 @@ func namesAny(one *x509.Certificate, hosts []string) bool {
 
 func (c *credentials) handshakeError(err error, peer bool) error {
 	remedy := ""
-	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown && peer {
+	if peer && isUnknownCA(err) {
 		remedy = fmt.Sprintf("; %s needs its CA on every node, and %s the intermediate certificates",
 			c.files.ca.Path, c.files.cert.Path)
 	} else if strings.Contains(err.Error(), "negative serial number") {
 		remedy = "; a program that embeds the broker needs the line godebug x509negativeserial=1 in its go.mod"
 	}
 	return fmt.Errorf("%s fails a trial handshake: %w%s", c.describe(), err, remedy)
+}
+
+func isUnknownCA(err error) bool {
+	_, is := errors.AsType[x509.UnknownAuthorityError](err)
+	return is
 }
 
 func (c *credentials) describe() string { return describe(c.chain[0], c.files.cert.Path) }

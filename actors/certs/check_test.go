@@ -19,7 +19,7 @@ import (
 	"github.com/chronik-go/chronik/tests/certs/authority"
 )
 
-var asPeer = certs.Options{Listener: "peers", Peer: true, Hosts: server.Hosts, RequireName: true}
+var asPeer = certs.Options{Listener: "peers", Peer: true, Hosts: server.Hosts, HasPeers: true}
 
 // issue returns a file with a key, its certificate and further certificates.
 func issue(ca *authority.Authority, wish authority.Wish, chain ...*authority.Authority) []byte {
@@ -65,6 +65,7 @@ func TestDefectsAtTheStartAndInARenewal(t *testing.T) {
 			t.Fatal(err)
 		}
 		listener, admin := certs.Options{Hosts: server.Hosts}, certs.Options{OwnClient: true}
+		alone, strict := certs.Options{Peer: true}, certs.Options{Peer: true, HasPeers: true, Strict: true}
 		good := issue(ca, server, ca)
 		for i, one := range []struct {
 			options     certs.Options
@@ -73,13 +74,16 @@ func TestDefectsAtTheStartAndInARenewal(t *testing.T) {
 		}{
 			{asPeer, issue(ca, servers, ca), "error", "is for servers only"},
 			{asPeer, issue(ca, clients, ca), "error", "is not for servers"},
-			{asPeer, issue(ca, elsewhere, ca), "error", "does not name the advertised host server.example"},
-			{asPeer, issue(authority.New(t, "Other"), server), "error", "ca.pem needs its CA"},
-			{asPeer, issue(ca, server), "error", "node.pem the intermediate"},
+			{asPeer, issue(ca, elsewhere, ca), "warning", "does not name the advertised host server.example"},
+			{asPeer, issue(authority.New(t, "Other"), server), "warning", "ca.pem needs its CA"},
+			{asPeer, issue(ca, server), "warning", "node.pem the intermediate"},
 			{asPeer, issue(ca, past, ca), "error", "(server.example) has expired"},
 			{asPeer, issue(ca, server, root.Reissue(ca, past)), "error", "(CN=Between) has expired"},
 			{asPeer, issue(ca, server, root.Reissue(ca, servers)), "error", "incompatible key usage"},
-			{listener, issue(ca, clients, ca), "error", "is not for servers"},
+			{strict, issue(authority.New(t, "Other"), server), "problem", "ca.pem needs its CA"},
+			{alone, issue(ca, servers, ca), "warning", "is for servers only"},
+			{alone, issue(ca, server, root.Reissue(ca, past)), "problem", "(CN=Between) has expired"},
+			{listener, issue(ca, clients, ca), "warning", "is not for servers"},
 			{listener, issue(ca, authority.Wish{Key: weak}, ca), "error", "unsupported certificate curve"},
 			{listener, issue(ca, past, ca), "problem", "(server.example) has expired"},
 			{listener, issue(ca, server, root.Reissue(ca, past)), "problem", "(CN=Between) has expired"},
@@ -209,17 +213,31 @@ func TestTheExpiryOfCAsIsWatched(t *testing.T) {
 	})
 }
 
+func TestNodesThatTrustOnlyEachOthersCAConnectAndRenew(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir, east, west := t.TempDir(), authority.New(t, "East"), authority.New(t, "West")
+		short := authority.Wish{End: time.Now().Add(time.Minute)}
+		one := openWith(t, install(t, dir, issue(east, short), west.PEM()), asPeer)
+		other := openWith(t, install(t, t.TempDir(), issue(west, server), east.PEM()), asPeer)
+		for _, when := range []string{"at the start", "after a late renewal"} {
+			client, _ := one.Server().GetConfigForClient(nil)
+			if _, err := greet(t, other, client.Clone()); err != nil || one.Status().Problems != nil {
+				t.Errorf("%s: got %v and %+v", when, err, one.Status())
+			}
+			time.Sleep(2 * time.Minute)
+			install(t, dir, issue(east, server), west.PEM())
+		}
+	})
+}
+
 func TestSelfSignedNodesNeedNotListThemselves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		own := authority.SelfSigned(t, server)
-		for host, starts := range map[string]bool{"other.example": true, "server.example": false} {
+		for host, clean := range map[string]bool{"other.example": true, "server.example": false} {
 			listed := authority.SelfSigned(t, authority.Wish{Hosts: []string{host}})
-			keeper, err := certs.Open(install(t, t.TempDir(), slices.Concat(own.Cert, own.Key), listed.Cert), asPeer)
-			if (err == nil) != starts {
-				t.Errorf("with another certificate for %s in the CA file: got %v", host, err)
-			}
-			if err == nil {
-				keeper.Close()
+			keeper := openWith(t, install(t, t.TempDir(), slices.Concat(own.Cert, own.Key), listed.Cert), asPeer)
+			if got := keeper.Status().Warnings; (got == nil) != clean {
+				t.Errorf("with another certificate for %s in the CA file: got %q", host, got)
 			}
 		}
 	})

@@ -25,12 +25,8 @@
 //
 // Files are checked before they are used: for dates, usages and names, and by a handshake in memory. Changed
 // files are refused for any defect that the files in use do not have. At the start there are no earlier
-// files, and a defect is an error of Open or a part of the Status:
-//
-//	defect                                   between nodes   other listeners
-//	unreadable, wrong key, wrong usage       error           error
-//	leaf, issuer or every CA out of date     error           problem
-//	host not named, chain does not verify    error           warning
+// files, and a defect is an error of Open only if the node cannot work with it. The others are a part of the
+// Status. docs/tls.md has the table.
 //
 // MonitorCAs reports the expiry of a CA file that belongs to no listener.
 //

@@ -29,12 +29,15 @@ type Options struct {
 
 	// Peer says that the files are those of the links between nodes, where each side verifies the other.
 	Peer bool
+	// HasPeers says, together with Peer, that the configuration lists other nodes.
+	HasPeers bool
 	// OwnClient says that commands present the listener's own certificate if it requires one of its clients.
 	OwnClient bool
-	// Hosts are the names under which the listener is reached. The certificate should name one of them, and
-	// with RequireName it must.
-	Hosts       []string
-	RequireName bool
+	// Hosts are the names under which the listener is reached. The certificate should name one of them.
+	Hosts []string
+	// Strict reports as problems, and not as warnings, the defects that only unusual clients or peers accept.
+	// It is for a check before a start: a running node has to stay healthy with files that work.
+	Strict bool
 }
 
 // Keeper has the newest usable certificate of a listener. Any goroutine may use it.
@@ -166,7 +169,7 @@ func (k *Keeper) renew(set fileSet) error {
 
 func (k *Keeper) report() {
 	current := k.current.Load()
-	status := current.status(k.options.Listener, k.born, time.Now())
+	status := current.status(&k.options, k.born, time.Now())
 	status.Refused = k.refused
 	k.publish(status)
 }

@@ -34,18 +34,18 @@ type Expiry struct {
 }
 
 // status describes the credentials of a listener that was opened at a time.
-func (c *credentials) status(listener string, opened, now time.Time) (s Status) {
+func (c *credentials) status(options *Options, opened, now time.Time) (s Status) {
 	for _, d := range c.defects {
-		if d.severity == warning {
+		if d.severity == warning || d.severity == likelyProblem && !options.Strict {
 			s.Warnings = append(s.Warnings, d.err.Error())
 		} else {
 			s.Problems = append(s.Problems, d.err.Error())
 		}
 	}
 	life := lifetime(c.chain[0])
-	s.addExpiry(listener, c.files.cert.Path, c.chain, life, now)
+	s.addExpiry(options.Listener, c.files.cert.Path, c.chain, life, now)
 	if c.files.auth != tls.NoClientCert {
-		s.addCAs(listener+":ca", c.files.ca.Path, c.cas, life, opened, now)
+		s.addCAs(options.Listener+":ca", c.files.ca.Path, c.cas, life, opened, now)
 	}
 	return s
 }

@@ -50,6 +50,7 @@ func (f *tlsFindings) checkEndpoint(key string, endpoint tlsfiles.Endpoint) {
 	if endpoint.Files.Cert == "" {
 		return
 	}
+	endpoint.Options.Strict = true
 	if keeper, err := certs.Open(endpoint.Files, endpoint.Options); err != nil {
 		f.refuse(key, err)
 	} else {

@@ -31,7 +31,7 @@ listeners = [{ name = "a", bind = ":1", tls = { cert = %[1]q, key = %[2]q } }]`,
 		got         any
 		key, reason string
 	}{
-		{found.fatal, "peer_tls", "does not name the advertised host one"},
+		{found.problems, "peer_tls", "does not name the advertised host one"},
 		{found.problems, "remote.ca", "has expired"},
 		{found.problems, "client_metrics.ca", "has expired"},
 		{found.problems, "oauth.ca", "has expired"},

@@ -38,7 +38,6 @@ func Admin(c *config.Config) Endpoint {
 }
 
 // Peers describes the links between nodes. Peers try both the advertised address and the one in [[peers]].
-// A node without [[peers]] may advertise a default that nobody dials, so a missing name does not stop it.
 func Peers(c *config.Config) Endpoint {
 	t, hosts := &c.PeerTLS, appendHost(nil, c.Advertise.Raft)
 	for _, peer := range c.Peers {
@@ -48,7 +47,7 @@ func Peers(c *config.Config) Endpoint {
 	}
 	return Endpoint{
 		certs.Files{Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: config.CertificatesRequired},
-		certs.Options{Listener: "peers", Peer: true, Hosts: hosts, RequireName: len(c.Peers) > 1},
+		certs.Options{Listener: "peers", Peer: true, Hosts: hosts, HasPeers: len(c.Peers) > 1},
 	}
 }
 
