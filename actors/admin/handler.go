@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/chronik-go/chronik/internal/redact"
@@ -74,7 +75,7 @@ func (o *Options) fullStatus() Status {
 	if o.Cluster != nil {
 		answer.ClusterStatus = o.Cluster()
 	}
-	answer.Problems, answer.Warnings = answer.findProblems(), o.Warnings
+	answer.Problems, answer.Warnings = answer.findProblems(), slices.Concat(o.Warnings, answer.Warnings)
 	return answer
 }
 

@@ -27,8 +27,6 @@ type Status struct {
 	Connections   int     `json:"connections"`
 	Disk          Disk    `json:"disk"`
 	Traffic       Traffic `json:"traffic"`
-	// CertificateWarnings are about certificates that still work, such as one that expires soon.
-	CertificateWarnings []string `json:"certificate_warnings,omitempty"`
 	// Certificates are those of the listeners with TLS, and the CA files.
 	Certificates []Certificate `json:"certificates,omitempty"`
 	Backup       *BackupStatus `json:"backup,omitempty"` // nil without a bucket
@@ -36,7 +34,7 @@ type Status struct {
 	AccessProblems []string `json:"-"`
 	ClusterStatus
 	Problems []string `json:"problems"` // a sentence for each thing that someone should look at; filled by admin
-	// Warnings name risky settings. Unlike Problems, they leave the node healthy.
+	// Warnings name risky settings and certificates. Unlike Problems, they leave the node healthy.
 	Warnings []string `json:"warnings,omitempty"`
 	Build    Build    `json:"build"`
 }

@@ -41,7 +41,7 @@ func reportCertificates(status *admin.Status, monitors []*certs.Monitor) {
 				admin.Certificate{Listener: one.Name, Ends: one.Ends, File: one.File, Subject: one.Subject})
 		}
 		for _, text := range found.Warnings {
-			status.CertificateWarnings = append(status.CertificateWarnings, prefix+text)
+			status.Warnings = append(status.Warnings, prefix+text)
 		}
 		for _, text := range found.Problems {
 			status.AccessProblems = append(status.AccessProblems, prefix+text)

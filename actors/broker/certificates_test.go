@@ -24,6 +24,7 @@ func TestAnExpiredListenerAndARefusedRenewalAreInTheStatus(t *testing.T) {
 		n := startNodeOn(t, memoryDisk(), memnet.New(), func(o *Options) {
 			o.Config.Listeners = []config.Listener{
 				listener("good", authority.Wish{Hosts: hosts}),
+				listener("unnamed", authority.Wish{}),
 				listener("old", authority.Wish{Hosts: hosts, End: time.Now().Add(-time.Minute)}),
 			}
 		})
@@ -35,6 +36,9 @@ func TestAnExpiredListenerAndARefusedRenewalAreInTheStatus(t *testing.T) {
 			}
 		}
 		expect("has expired")
+		if got := n.status(bounded(t)).Warnings; len(got) != 1 || !strings.Contains(got[0], "does not name") {
+			t.Errorf("got the warnings %q, want one about a missing name", got)
+		}
 		listener("old", authority.Wish{Hosts: hosts})
 		listener("good", authority.Wish{Hosts: []string{"elsewhere"}})
 		time.Sleep(11 * time.Second)

@@ -31,7 +31,7 @@ func printStatus(out *show.Printer, s *admin.Status) {
 	}
 	printFewCopies(out, s)
 	printBackup(out, s.Backup)
-	for _, warning := range slices.Concat(s.Warnings, s.CertificateWarnings) {
+	for _, warning := range s.Warnings {
 		say(out, "warning: %s", show.Text(warning))
 	}
 	if s.Healthy() {
