@@ -55,6 +55,20 @@ func TestTheEndpointIsABaseURLOrACompleteOne(t *testing.T) {
 	}
 }
 
+func TestAnUnavailablePathNeitherHidesTheCompleteURLNorLosesReports(t *testing.T) {
+	for _, c := range []struct {
+		asBase, asWritten int
+		delivered         bool
+	}{{503, 200, true}, {502, 200, true}, {503, 404, false}, {404, 503, false}, {429, 200, false}} {
+		e := exporterFor(t, Collector{Endpoint: serve(t, func(w http.ResponseWriter, r *http.Request) {
+			w.WriteHeader(map[string]int{"/in" + defaultPath: c.asBase, "/in": c.asWritten}[r.URL.Path])
+		}) + "/in"})
+		if got := e.export(t.Context(), nil); (got.err == nil) != c.delivered || got.final {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}
+
 // OTLP specification, "Retryable Response Codes".
 func TestOnlyFourStatusCodesAreRetried(t *testing.T) {
 	for want, codes := range map[string][]int{

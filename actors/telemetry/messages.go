@@ -76,6 +76,7 @@ type flush struct{}
 type delivered struct {
 	err        error
 	final      bool   // there is no use in repeating it
+	noBackend  bool   // a 5xx that is not final and asks for no pause, as from a gateway without a route
 	retryAfter string // the Retry-After header of a failure that is not final
 	rejected   int64  // data points that the collector has dropped from a successful write
 	warning    string // the collector's message about a successful write

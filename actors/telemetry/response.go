@@ -42,7 +42,8 @@ func (e *exporter) resultOf(response *http.Response, body []byte) delivered {
 	switch response.StatusCode {
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable,
 		http.StatusGatewayTimeout:
-		return delivered{err: err, retryAfter: response.Header.Get("Retry-After")}
+		pause := response.Header.Get("Retry-After")
+		return delivered{err: err, retryAfter: pause, noBackend: response.StatusCode/100 == 5 && pause == ""}
 	}
 	return delivered{err: err, final: true}
 }

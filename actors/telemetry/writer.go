@@ -28,17 +28,18 @@ func (e *exporter) write(ctx context.Context, actor kit.Address, body []byte) {
 	result = e.export(ctx, body)
 }
 
-// export posts to the candidate URLs until one does not refuse the request for good. Any refusal counts,
-// because gateways answer an unknown path with 400 or 403 as well as with 404.
+// export posts to the candidate URLs until one takes the request. Gateways answer an unknown path with 400,
+// 403, 502 or 503 as well as with 404. The failure is final only if it is so for every candidate.
 func (e *exporter) export(ctx context.Context, body []byte) (result delivered) {
 	for _, address := range e.urls {
-		earlier := result.err
+		earlier := result
 		if result = e.post(ctx, address, body); result.err == nil {
 			e.urls = []string{address}
-		} else if earlier != nil {
-			result.err = fmt.Errorf("%w; without %s: %w", earlier, defaultPath, result.err)
+		} else if earlier.err != nil {
+			result.err = fmt.Errorf("%w; without %s: %w", earlier.err, defaultPath, result.err)
+			result.final = result.final && earlier.final
 		}
-		if !result.final {
+		if !result.final && !result.noBackend {
 			break
 		}
 	}
