@@ -92,11 +92,12 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 }
 
 func result(path string, problems []config.Problem, notes []string) checked {
-	found := checked{
-		File: path, Usable: len(problems) == 0, Problems: []problem{}, Notes: append([]string{}, notes...),
+	found := checked{File: path, Usable: len(problems) == 0, Problems: []problem{}, Notes: []string{}}
+	for _, note := range notes {
+		found.Notes = append(found.Notes, redact.Text(note))
 	}
 	for _, one := range problems {
-		one.Reason = redact.Text(one.Reason)
+		one.Key, one.Reason = redact.Text(one.Key), redact.Text(one.Reason)
 		found.Problems = append(found.Problems, problem(one))
 	}
 	return found
