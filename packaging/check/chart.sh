@@ -87,9 +87,8 @@ issue -subj /CN=orders -keyout tls.key -out tls.crt -CA ca.crt -CAkey ca.key -ad
   -addext 'subjectAltName=DNS:*.orders-nodes.shop.svc,DNS:orders.shop.svc,DNS:*.example.com'
 render --values values-production.yaml
 says 'advertise = "kafka-3.example.com:9094"' "${pod[@]}" CHRONIK_NODE_ID=3 ./chronik config show
+"${pod[@]}" CHRONIK_ACCESS_FIRST_USER=admin:a-password-that-is-long ./chronik config check --production
 sed -i '/^  \[remote\]/,$d' values-production.yaml # There is no bucket and no OpenID provider here.
-render --values values-production.yaml
-"${pod[@]}" CHRONIK_NODE_ID=3 ./chronik config check
 render --values values-production.yaml --set nodes=1
 start
 client() { CHRONIK_PASSWORD=password ./chronik "$@" --server kafka-1.example.com:9094 --ca ca.crt --user admin; }

@@ -92,6 +92,16 @@ func TestSecureDefaultsAreForNewInstallationsAndOutliveUpgrades(t *testing.T) {
 		settings("access.disconnect_revoked = false\n[admin]\nrequire_login = false\nrequire_tls = false"))
 }
 
+func TestSecureDefaultsDoNotOverrideTheSecretWithSettings(t *testing.T) {
+	flags := existing(t, stored("Secret", "a", object{"CHRONIK_ADMIN_PUBLIC_METRICS": "ZmFsc2U="}))
+	for secret, want := range map[string]any{"a": nil, "missing": "true"} {
+		set := nodes(t, append(flags, "--set=secrets.settings="+secret)...)
+		if got := set.variable("CHRONIK_ADMIN_PUBLIC_METRICS"); got != want {
+			t.Errorf("with the Secret %s: got %v, want %v", secret, got, want)
+		}
+	}
+}
+
 func TestPodsRestartWhenASecretChanges(t *testing.T) {
 	checksum := func(setting, file, values string) any {
 		flags := existing(t, stored("Secret", "a", object{"key": setting}), stored("Secret", "b", object{"key": file}))

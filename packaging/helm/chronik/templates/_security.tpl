@@ -14,6 +14,10 @@
 {{- if eq (include "secureDefaults" .) "true" -}}
 {{- $settings := include "settings" . | fromJson -}}
 {{- $given := keys ((.Values.secrets).values | default dict) -}}
+{{- /* A variable of the container would override that of a Secret. */ -}}
+{{- with (.Values.secrets).settings -}}
+  {{- $given = concat $given (keys ((lookup "v1" "Secret" $.Release.Namespace .).data | default dict)) -}}
+{{- end -}}
 {{- range .Values.env }}{{ $given = append $given .name }}{{ end -}}
 {{- $defaults := list "admin.require_login" "admin.require_tls" "access.disconnect_revoked" -}}
 {{- /* Without TLS a scraper cannot log in. */ -}}
