@@ -33,6 +33,8 @@ type Access struct {
 	Certificate func(*x509.Certificate) (string, error)
 	// Starting reports whether the node has yet to catch up with the metadata. Nil means that it has caught up.
 	Starting func() bool
+	// DeniesByDefault says that ACLs are enforced, also on resources without any.
+	DeniesByDefault bool
 
 	RequireLogin  bool // local callers need credentials, and the routes that are PublicByDefault are closed
 	PublicMetrics bool // RequireLogin does not apply to metrics
@@ -111,7 +113,7 @@ func (o *Options) trustsLocal() bool { return o.APIKey == "" && !o.Access.Requir
 func (o *Options) missingCredentials(r *http.Request) *refusal {
 	const key = "admin.api_key in the header " + APIKeyHeader
 	switch logins := o.Access.Logins != nil; {
-	case logins && o.APIKey != "":
+	case o.Access.DeniesByDefault && o.APIKey != "":
 		return unauthorized("this needs a login, or " + key)
 	case o.APIKey != "":
 		return unauthorized("this needs " + key)

@@ -30,6 +30,11 @@ func failedLogin(mechanism, answer, reason string) *refusal {
 }
 
 var (
+	keyRequired = &refusal{
+		status: http.StatusForbidden,
+		answer: "this needs admin.api_key in the header " + APIKeyHeader + "; a login can replace the key only " +
+			"with access.acls and without access.open_unruled",
+	}
 	noMetadata = &refusal{
 		status: http.StatusServiceUnavailable,
 		answer: "the node knows no users and ACLs yet; use admin.api_key, or, for the status and the founding " +
@@ -55,8 +60,17 @@ func (o *Options) authorize(r *http.Request, route Route, relay bool) (who calle
 		if who, refused = o.authenticate(r, route.bootstrap && !relay); refused != nil {
 			return who, refused
 		}
+		if !who.trusted && o.needsAPIKey(route, relay) {
+			return who, keyRequired
+		}
 	}
 	return who, o.Access.check(who, route)
+}
+
+// needsAPIKey reports whether no login can replace the key. Unless ACLs deny by default, every user may have
+// the permissions on the cluster, or be able to create the ACL for them, so the key would guard nothing.
+func (o *Options) needsAPIKey(route Route, relay bool) bool {
+	return o.APIKey != "" && !o.Access.DeniesByDefault && (route.Exposure == Protected || relay)
 }
 
 func (a *Access) isStarting() bool { return a.Starting != nil && a.Starting() }

@@ -24,8 +24,8 @@ func (a *Actor) prepareAdminAccess() error {
 	}
 	// Where ACLs do not deny by default, every certificate of the CA would be that of an administrator, also
 	// a scraper's. The operator has to ask for that.
-	deniesByDefault := settings.Access.ACLs && !settings.Access.OpenUnruled
-	if rules := settings.Admin.TLS.Names; rules != "" || deniesByDefault {
+	access.DeniesByDefault = settings.Access.ACLs && !settings.Access.OpenUnruled
+	if rules := settings.Admin.TLS.Names; rules != "" || access.DeniesByDefault {
 		names, err := certs.ParseNames(rules)
 		if err != nil {
 			return fmt.Errorf("admin.tls.names: %w", err)
@@ -37,7 +37,7 @@ func (a *Actor) prepareAdminAccess() error {
 	}
 	mechanisms := []string{login.Plain}
 	// An [oauth] table that nothing else uses must not make every holder of a token an administrator.
-	if settings.NeedsTokenIssuers() || deniesByDefault {
+	if settings.NeedsTokenIssuers() || access.DeniesByDefault {
 		mechanisms = append(mechanisms, login.OAuthBearer)
 	}
 	access.Logins = a.logins(mechanisms)

@@ -266,3 +266,34 @@ func TestLoginsWorkBeforeTheFoundingAndWithoutAQuorum(t *testing.T) {
 		n.expect(local.as("root", "second"), readStatus, "", 503)
 	})
 }
+
+func TestTheAPIKeyYieldsToALoginOnlyIfACLsDenyByDefault(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(*config.Access)
+		rule   bool
+		want   int
+	}{
+		"no ACLs":      {func(a *config.Access) { a.ACLs, a.TokenSecret = false, "" }, false, 403},
+		"open_unruled": {func(a *config.Access) { a.OpenUnruled = true }, false, 403},
+		"open_unruled and a rule that anybody can create": {func(a *config.Access) { a.OpenUnruled = true }, true, 403},
+		"ACLs": {func(*config.Access) {}, true, 200},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onHTTPNode(t, func(c *config.Config) {
+				c.Admin.APIKey, c.Admin.RequireLogin = "key", true
+				test.change(&c.Access)
+			}, func(n *node, _ *nodeLog) {
+				if test.rule {
+					n.permit(ann, []right{alterCluster})
+				}
+				for _, request := range []string{readLog, "GET /admin/clients", "DELETE /admin/faults", readStatus + "?node=1"} {
+					n.expect(distant.as("ann", "ann"), request, "", test.want)
+					n.expect(distant.with(admin.APIKeyHeader, "key"), request, "", 200)
+				}
+				// The key guards neither the routes that are public by default nor the console.
+				n.expect(distant.as("ann", "ann"), readStatus, "", 200)
+				n.expect(n.session(distant), "POST /tree/1/broker/exporter", "do=disarm", 303)
+			})
+		})
+	}
+}
