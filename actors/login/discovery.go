@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -68,6 +69,29 @@ func (d *discovery) fetch(ctx context.Context) (*providerMetadata, error) {
 		d.last.Store(result)
 	}
 	return result.best()
+}
+
+// startRetries repeats a failed fetch until stop is called. The failure is a problem in the status, and would
+// otherwise stay there until the next sign-on.
+func (d *discovery) startRetries() (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(slowestKeysRetry):
+			}
+			if d.last.Load().err != nil {
+				_, _ = d.fetch(ctx) // It stores the outcome.
+			}
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }
 
 func (r *discoveryResult) best() (*providerMetadata, error) {

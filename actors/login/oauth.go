@@ -101,7 +101,7 @@ func (o *OAuth) Problems() []string {
 // Close stops reading keys. Tokens are checked with those that are there.
 func (o *OAuth) Close() {
 	for _, issuer := range o.issuers {
-		issuer.keys.close()
+		issuer.close()
 	}
 }
 

@@ -15,6 +15,7 @@ type tokenIssuer struct {
 	options       OAuthOptions
 	client        *http.Client
 	discovery     *discovery // nil if the keys are configured and there is no single sign-on
+	stopRetries   func()     // of the discovery; nil without one
 	keys          *keyring
 	remote        bool // Reading the keys needs the network.
 	users, groups namespace
@@ -34,7 +35,17 @@ func openIssuer(o OAuthOptions) (*tokenIssuer, error) {
 	} else {
 		i.keys.start(i.keys.refresh)
 	}
+	if i.discovery != nil {
+		i.stopRetries = i.discovery.startRetries()
+	}
 	return i, nil
+}
+
+func (i *tokenIssuer) close() {
+	i.keys.close()
+	if i.stopRetries != nil {
+		i.stopRetries()
+	}
 }
 
 // loadIssuer checks the options and reads the files that they name. It starts no goroutine.

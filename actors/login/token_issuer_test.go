@@ -106,6 +106,27 @@ func TestAProviderThatIsDownIsReportedAndHoldsUpNoOther(t *testing.T) {
 	})
 }
 
+func TestAFailedDiscoveryIsRepeatedWithoutASignOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		provider := oidcmock.New("https://staff.example")
+		options := discovering(provider)
+		options.Keys = fmt.Sprint(provider.Metadata["jwks_uri"])
+		oauth := openIssuers(t, options)
+		provider.Down.Store(true)
+		if _, err := oauth.SSO()[0].AuthURL(t.Context(), NewAuthRequest("https://console.example"), "1"); err == nil {
+			t.Fatal("a sign-on began although the provider is down")
+		}
+		time.Sleep(3 * slowestKeysRetry)
+		expectProblem(t, oauth, "the endpoints")
+
+		provider.Down.Store(false)
+		time.Sleep(slowestKeysRetry + time.Second)
+		if problems := oauth.Problems(); problems != nil {
+			t.Errorf("after the provider's return: %q", problems)
+		}
+	})
+}
+
 func TestDiscoveryRefusesUnsafeMetadata(t *testing.T) {
 	for _, c := range []struct{ member, value, want string }{
 		{"issuer", "https://staff.example/", "must match exactly"},
