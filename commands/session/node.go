@@ -74,7 +74,7 @@ func (s *Session) Node() (*nodeapi.Client, error) {
 		return nil, Misuse("this asks the HTTP listener of a node: give the configuration of the node with " +
 			"-c FILE, or its address with --admin-url or as admin_url of the profile")
 	}
-	return s.NodeOf(t.settings)
+	return s.configuredNode(t.settings, s.flags.User != nil || s.flags.Mechanism != nil)
 }
 
 // HasAdminURL reports whether Node goes by an admin URL.
@@ -83,8 +83,14 @@ func (s *Session) HasAdminURL() bool {
 	return err == nil && t.AdminURL != ""
 }
 
-// NodeOf returns a client for the HTTP listener of the node that has these settings.
+// NodeOf returns a client for the HTTP listener of the node that has these settings. It is for a command
+// that needs --user for its Kafka requests, so it logs in only if the node does not trust local callers.
 func (s *Session) NodeOf(settings *config.Config) (*nodeapi.Client, error) {
+	return s.configuredNode(settings, false)
+}
+
+// configuredNode returns the client of NodeOf. With asUser it logs in even if the node would trust it.
+func (s *Session) configuredNode(settings *config.Config, asUser bool) (*nodeapi.Client, error) {
 	t, err := s.where()
 	if err != nil {
 		return nil, err
@@ -102,8 +108,7 @@ func (s *Session) NodeOf(settings *config.Config) (*nodeapi.Client, error) {
 		}
 		node.PreferCertificate(&own.Certificates[0])
 	}
-	needed := s.flags.User != nil || s.flags.Mechanism != nil ||
-		settings.HasLogins() && settings.Admin.RequireLogin
+	needed := asUser || settings.HasLogins() && settings.Admin.RequireLogin
 	return node, s.logInTo(node, needed && settings.Admin.APIKey == "")
 }
 
