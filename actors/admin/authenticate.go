@@ -58,6 +58,8 @@ type caller struct {
 	source source
 	// trusted exempts the caller from ACLs: it has the API key, is local, or is about to found the cluster.
 	trusted bool
+	// optional keeps a refusal out of the audit log; see Optional.
+	optional bool
 }
 
 // callerKey is the key of the caller in the context of a request.

@@ -131,7 +131,7 @@ func (o *Options) refuse(w http.ResponseWriter, route Route, who caller, refused
 
 func (a *Access) audit(route Route, who caller, refused *refusal) {
 	switch reason := cmp.Or(refused.reason, refused.answer); {
-	case a.Env == nil:
+	case a.Env == nil, who.optional:
 	case refused.mechanism != "":
 		a.Env.RecordFailedLogin(who.Client, refused.mechanism, reason)
 	default:

@@ -52,6 +52,14 @@ func Inside(
 	return inside{routes: routes, node: node, who: who}
 }
 
+// Optional marks the requests of a context to Inside as ones that the person has not asked for. Their
+// refusals are not audited.
+func Optional(ctx context.Context) context.Context {
+	return context.WithValue(ctx, optionalKey{}, true)
+}
+
+type optionalKey struct{}
+
 type inside struct {
 	routes http.Handler // of this node, which relays requests for others
 	node   int32
@@ -60,6 +68,7 @@ type inside struct {
 
 // RoundTrip implements http.RoundTripper.
 func (i inside) RoundTrip(request *http.Request) (*http.Response, error) {
+	i.who.optional = request.Context().Value(optionalKey{}) != nil
 	asked := request.Clone(context.WithValue(request.Context(), callerKey{}, i.who))
 	if asked.Body == nil {
 		asked.Body = http.NoBody

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"net"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -111,6 +112,12 @@ func (h *Host) Routes(who Person, node int32) http.RoundTripper {
 	return admin.Inside(h.Here, node, who.Principal, who.Groups, who.Address)
 }
 
+// May reports whether the ACLs that this node knows allow a person an operation. It audits nothing.
+func (h *Host) May(who Person, operation acl.Operation, on acl.Resource) bool {
+	client := request.Client{Principal: who.Principal, Groups: who.Groups, Host: hostOf(who.Address)}
+	return h.Env.May(client, operation, on)
+}
+
 // HasUsers tells whether anybody has a password.
 func (h *Host) HasUsers() bool { return h.Env.Image().Users().Len() > 0 }
 
@@ -131,8 +138,8 @@ func causeOf(err error) string {
 }
 
 func hostOf(address string) string {
-	if at, err := netip.ParseAddrPort(address); err == nil {
-		return at.Addr().String()
+	if host, _, err := net.SplitHostPort(address); err == nil {
+		return host
 	}
 	return address
 }

@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
 // Bounds of looking up how old records are. Each partition costs a request that brings one batch of records.
@@ -120,6 +122,9 @@ func furthest(groups []*group) []*position {
 // written returns when the next record of a partition was written. If only ends of transactions are left,
 // there is none, and that is now.
 func (c *cluster) written(ctx context.Context, topic kadm.TopicDetail, p *position) (time.Time, error) {
+	if c.session.Lacks(acl.Read, acl.Topic(p.Topic)) {
+		return time.Time{}, kerr.TopicAuthorizationFailed
+	}
 	partition, there := topic.Partitions[p.Partition]
 	if !there || partition.Leader < 0 {
 		return time.Time{}, cmp.Or(topic.Err, errors.New("it has no leader"))

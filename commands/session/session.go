@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/commands/nodeapi"
 	"github.com/chronik-go/chronik/commands/show"
 	"github.com/chronik-go/chronik/internal/redact"
@@ -41,6 +42,14 @@ type World struct {
 	Connect func(more ...kgo.Opt) (*kgo.Client, error)
 	Ask     func() (*nodeapi.Client, error)
 	Decide  func(question string) error
+	// May checks a permission of the user without a request. It is nil where the ACLs are not known.
+	May func(acl.Operation, acl.Resource) bool
+}
+
+// Lacks reports whether the user is known to lack a permission. Commands ask this before they request a
+// detail that they can do without, because each refused request is a warning in the audit log.
+func (w *World) Lacks(operation acl.Operation, on acl.Resource) bool {
+	return w.May != nil && !w.May(operation, on)
 }
 
 // Session is what a command works with. The world is its process.

@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/commands/session"
 	"github.com/chronik-go/chronik/commands/show"
 )
@@ -46,6 +48,16 @@ func configsOf(ctx context.Context, client *kadm.Client, names []string) (map[st
 		found[one.Name] = settings
 	}
 	return found, nil
+}
+
+// optionalConfigs is like configsOf, but sends no request that is known to be refused.
+func optionalConfigs(s *session.Session, client *kadm.Client, names []string) (map[string][]setting, error) {
+	for _, name := range names {
+		if s.Lacks(acl.DescribeConfigs, acl.Topic(name)) {
+			return nil, fmt.Errorf("configs of %s: %w", quoted(name), kerr.TopicAuthorizationFailed)
+		}
+	}
+	return configsOf(s.Context, client, names)
 }
 
 func settingOf(one *kadm.Config) setting {

@@ -35,12 +35,12 @@ func (d *Delete) Run(s *session.Session) error {
 	if err != nil {
 		return err
 	}
-	now, err := lookAt(s.Context, client, found)
+	now, err := lookAt(s, client, found)
 	if err != nil {
 		return err
 	}
 	names := namesOf(found)
-	groups, err := readersOf(s.Context, client, names)
+	groups, err := readersOf(s, client, names)
 	if err != nil {
 		return err
 	}

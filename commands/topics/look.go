@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/commands/session"
 )
 
@@ -28,14 +30,18 @@ type look struct {
 }
 
 // lookAt asks for offsets and sizes. A partition without a leader has neither, which is no error.
-func lookAt(ctx context.Context, client *kadm.Client, topics []kadm.TopicDetail) (*look, error) {
-	now := &look{at: time.Now()}
+func lookAt(s *session.Session, client *kadm.Client, topics []kadm.TopicDetail) (*look, error) {
+	ctx, now := s.Context, &look{at: time.Now()}
 	if len(topics) == 0 {
 		return now, nil // no names would mean all topics
 	}
 	err := now.listOffsets(ctx, client, namesOf(topics))
 	if err != nil {
 		return nil, err
+	}
+	if s.Lacks(acl.Describe, acl.Cluster) {
+		now.hidden = kerr.ClusterAuthorizationFailed
+		return now, ctx.Err()
 	}
 	wanted := kadm.TopicsSet{}
 	for _, one := range topics {
@@ -127,7 +133,7 @@ func sum(numbers []*int64) *int64 {
 func twice(s *session.Session, client *kadm.Client, topics []kadm.TopicDetail, rates bool,
 ) (before, after *look, err error) {
 	if rates {
-		if before, err = lookAt(s.Context, client, topics); err != nil {
+		if before, err = lookAt(s, client, topics); err != nil {
 			return nil, nil, err
 		}
 		select {
@@ -136,6 +142,6 @@ func twice(s *session.Session, client *kadm.Client, topics []kadm.TopicDetail, r
 			return nil, nil, s.Context.Err()
 		}
 	}
-	after, err = lookAt(s.Context, client, topics)
+	after, err = lookAt(s, client, topics)
 	return before, after, err
 }

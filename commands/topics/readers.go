@@ -1,7 +1,6 @@
 package topics
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/commands/session"
 )
 
@@ -26,7 +26,8 @@ type readership struct {
 }
 
 // readersOf returns the groups that have offsets in topics. The user sees only groups that he may describe.
-func readersOf(ctx context.Context, client *kadm.Client, topics []string) (*readership, error) {
+func readersOf(s *session.Session, client *kadm.Client, topics []string) (*readership, error) {
+	ctx := s.Context
 	groups, err := client.ListGroups(ctx)
 	if !partial(err) {
 		return &readership{hidden: err}, ctx.Err()
@@ -37,9 +38,12 @@ func readersOf(ctx context.Context, client *kadm.Client, topics []string) (*read
 	}
 	var consumers, shares []string // the positions of share groups are asked for in another way
 	for _, one := range groups.Sorted() {
-		if one.ProtocolType == "share" {
+		switch {
+		case s.Lacks(acl.Describe, acl.Group(one.Group)):
+			found.note(one, kerr.GroupAuthorizationFailed, nil, nil)
+		case one.ProtocolType == "share":
 			shares = append(shares, one.Group)
-		} else {
+		default:
 			consumers = append(consumers, one.Group)
 		}
 	}

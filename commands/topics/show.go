@@ -41,8 +41,8 @@ func (c *Show) Run(s *session.Session) error {
 		return err
 	}
 	names := namesOf(found)
-	configs, noConfigs := configsOf(s.Context, client, names)
-	groups, err := readersOf(s.Context, client, names)
+	configs, noConfigs := optionalConfigs(s, client, names)
+	groups, err := readersOf(s, client, names)
 	if err != nil {
 		return err
 	}

@@ -81,6 +81,10 @@ func showPerson(v *visit) (any, error) {
 	if p.Role() {
 		return shown, nil
 	}
+	if !v.host.May(v.who, acl.DescribeConfigs, acl.Cluster) {
+		v.note("Quotas are not shown: that takes the permission DESCRIBE_CONFIGS on the cluster.")
+		return shown, nil
+	}
 	if err := v.run(&access.ListQuotas{Of: []string{"user=" + v.userName()}}, &shown.Quotas); err != nil {
 		v.note(sentence(err))
 	}

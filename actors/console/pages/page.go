@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/chronik-go/chronik/actors/admin"
 )
 
 // page is one address of the console. Its template is templates/<name>.html.
@@ -65,6 +67,9 @@ func (s *site) look(one *page) http.HandlerFunc {
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), patience)
 		defer cancel()
+		if one.fallback != "" {
+			ctx = admin.Optional(ctx)
+		}
 		v := s.visit(ctx, r)
 		if one.send != nil {
 			if err := one.send(v, w); err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/console"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/commands/nodeapi"
 	"github.com/chronik-go/chronik/commands/session"
 )
@@ -67,6 +68,7 @@ func (v *visit) decide(one command, into any, sure func(question string) error) 
 			return client, err
 		},
 		Ask: func() (*nodeapi.Client, error) { return v.node(v.host.NodeID), nil },
+		May: func(operation acl.Operation, on acl.Resource) bool { return v.host.May(v.who, operation, on) },
 	}
 	s := session.New(world, &session.Flags{JSON: true})
 	err := one.Run(s)
