@@ -20,6 +20,7 @@ type aclPlan struct {
 	filtered []permission // They are for topics that are not selected.
 	unusable []permission // They can match no client, so the new cluster refuses them.
 	withheld []permission // They are ALLOWs that an unusable DENY may restrict in the source.
+	retained []permission // They are revoked DENYs that an unusable DENY may replace in the source.
 	changes  state        // Records the ACLs that both clusters have, and forgets those that neither has.
 }
 
@@ -59,7 +60,6 @@ func (r *run) compareACLs(there, here []permission) aclPlan {
 	}
 	plan.add = filter(absent, func(one permission) bool { return needed(one) && !r.opensForeignTopic(one) })
 	plan.filtered = missing(absent, plan.add)
-	plan.leaveOutUnusable()
 
 	elsewhere := r.aclsOfOtherSources()
 	staying := filter(extra, func(one permission) bool {
@@ -76,6 +76,7 @@ func (r *run) compareACLs(there, here []permission) aclPlan {
 			plan.remove = append(plan.remove, one)
 		}
 	}
+	plan.leaveOutUnusable()
 	var recorded []permission
 	for key := range r.state {
 		if key == r.aclKey(key.ACL) {
@@ -92,17 +93,20 @@ func (r *run) compareACLs(there, here []permission) aclPlan {
 }
 
 // leaveOutUnusable takes the ACLs that cannot be created out of the additions. A source with an authorizer of
-// its own may enforce such a DENY, so no ALLOW for the same resources is added without it.
+// its own may enforce such a DENY, so its resources neither get an ALLOW nor lose a DENY.
 func (p *aclPlan) leaveOutUnusable() {
 	p.unusable = filter(p.add, func(one permission) bool { return one.check() != nil })
 	denied, usable := filter(p.unusable, permission.denies), missing(p.add, p.unusable)
 	p.withheld = filter(usable, func(one permission) bool {
 		return one.allows() && slices.ContainsFunc(denied, one.overlaps)
 	})
-	p.add = missing(usable, p.withheld)
+	p.retained = filter(p.remove, func(one permission) bool {
+		return one.denies() && slices.ContainsFunc(denied, one.overlaps)
+	})
+	p.add, p.remove = missing(usable, p.withheld), missing(p.remove, p.retained)
 }
 
-// problems returns an error for each ACL that should be copied and is not.
+// problems returns an error for each ACL that should be copied or removed and is not.
 func (p *aclPlan) problems() (problems []error) {
 	for _, one := range p.unusable {
 		problems = append(problems, fmt.Errorf("the ACL %q is left out, since it can match no client here: "+
@@ -110,6 +114,10 @@ func (p *aclPlan) problems() (problems []error) {
 	}
 	for _, one := range p.withheld {
 		problems = append(problems, fmt.Errorf("the ACL %q is left out with a DENY that may restrict it", one))
+	}
+	for _, one := range p.retained {
+		problems = append(problems,
+			fmt.Errorf("the revoked ACL %q stays, since a DENY that may replace it is left out", one))
 	}
 	return problems
 }

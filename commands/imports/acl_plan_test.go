@@ -135,3 +135,16 @@ func TestNoALLOWIsCopiedWithoutItsUnusableDENY(t *testing.T) {
 		m.contains(fmt.Sprint(plan.problems()), one.String())
 	}
 }
+
+// The source replaces a DENY for a user by a DENY that only its own authorizer understands.
+func TestADENYStaysIfItsReplacementIsUnusable(t *testing.T) {
+	r, m := &run{command: &Command{}, state: state{}}, move{T: t}
+	here, there := aclsOf("+* -secret-x -mail"), aclsOf("+* -secret*")
+	there[1].Principal = "Role:temps"
+	for _, one := range here {
+		r.state[r.aclKey(one)] = &stateValue{Created: true}
+	}
+	plan := r.compareACLs(there, here)
+	m.equal(plan.remove, fmt.Sprint(here[2:]))
+	m.contains(fmt.Sprint(plan.problems()), here[1].String())
+}
