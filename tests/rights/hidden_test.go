@@ -60,6 +60,16 @@ func TestRegexIsAssignedOnlyTopicsThatTheClientMayDescribe(t *testing.T) {
 		assigned(orders)
 		n.mayRead("salaries")
 		assigned(salaries)
+
+		describe := right{operation: acl.Describe, on: kmsg.ACLResourceTypeTopic}
+		n.ruleFor("Group:sales", describe.binding("orders", kmsg.ACLPermissionTypeAllow),
+			describe.binding("salaries", kmsg.ACLPermissionTypeDeny))
+		assigned(salaries)
+		membership := []acl.Member{{Group: "sales", Principal: clientPrincipal}}
+		n.administer(changingMembers(acl.MemberChange{Add: membership}))
+		assigned(orders)
+		n.administer(changingMembers(acl.MemberChange{Remove: membership}))
+		assigned(salaries)
 	})
 }
 
