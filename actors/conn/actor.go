@@ -221,7 +221,7 @@ func (a *Actor) on(c *kit.Context, message any) {
 	case fetch.Done:
 		a.onFetched(m)
 	case request.Done:
-		a.onCalled(m)
+		a.onCalled(c, m)
 	case flushed:
 		a.onFlushed(c, m)
 	case readEnded:

@@ -118,6 +118,9 @@ func (a *Actor) handle(c *kit.Context, p pending) {
 	response, task := api.Handle(a.shared.Env, a.client, p.request)
 	a.noteSoftware(p.request.Body, response)
 	number := a.open(p, false)
+	if a.withholdsToken(c, p.request) {
+		return
+	}
 	if response != nil {
 		a.answer(number, response)
 		return
@@ -181,7 +184,11 @@ func (a *Actor) shareRecords(c *kit.Context, p pending) {
 func returnsRecords(key kmsg.Key) bool { return key == kmsg.Fetch || key == kmsg.ShareFetch }
 
 // onCalled takes the answer of a call actor.
-func (a *Actor) onCalled(m request.Done) { a.answer(m.Slot, m.Body) }
+func (a *Actor) onCalled(c *kit.Context, m request.Done) {
+	if p := a.slots.get(m.Slot); p != nil && !a.withholdsToken(c, p.request) {
+		a.answer(m.Slot, m.Body)
+	}
+}
 
 // onWaits releases the request memory of a fetch while it waits for data.
 func (a *Actor) onWaits(m fetch.Waits) {

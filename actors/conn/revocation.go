@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/protocol"
 )
 
 var (
@@ -31,6 +34,18 @@ func (a *Actor) checkCredential(c *kit.Context) {
 	default:
 		a.disconnect(c, endedRevoked, errTokenExpired)
 	}
+}
+
+// withholdsToken checks the credential at once if a request returns delegation tokens, and reports whether
+// that has closed the connection. A token would outlast the revocation, so the listener's poll is too late.
+// The check is repeated when a token has been created: a lagging node may learn only then that the metadata
+// log has the deletion of the user before the token.
+func (a *Actor) withholdsToken(c *kit.Context, r *protocol.Request) bool {
+	if key := kmsg.Key(r.Key); key != kmsg.CreateDelegationToken && key != kmsg.DescribeDelegationToken {
+		return false
+	}
+	a.checkCredential(c)
+	return a.phase == closed
 }
 
 // disconnect closes the connection without answering its open requests, and audits that. Draining would let

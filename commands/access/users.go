@@ -19,7 +19,7 @@ type Users struct {
 
 	List   ListUsers   `cmd:"" help:"List users who log in with a password."`
 	Set    SetUser     `cmd:"" help:"Create a user or change the password, which is asked for."`
-	Delete DeleteUsers `cmd:"" help:"Delete users. Their open connections stay until they have to log in again."`
+	Delete DeleteUsers `cmd:"" help:"Delete users. Their open connections are closed only with access.disconnect_revoked, or by client kill."`
 }
 
 // user is what is printed about one.

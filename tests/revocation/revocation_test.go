@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
@@ -157,6 +158,43 @@ func TestReauthenticationReplacesTheGroupsOfAConsumer(t *testing.T) {
 		defer cancel()
 		if err := consumer.PollFetches(ctx).Err(); !errors.Is(err, kerr.TopicAuthorizationFailed) {
 			t.Errorf("got %v, want TOPIC_AUTHORIZATION_FAILED", err)
+		}
+	})
+}
+
+// A connection outlives its password until the listener's next poll. A token would last for a day.
+func TestDeletedUserGetsNoDelegationToken(t *testing.T) {
+	for _, request := range []kmsg.Request{
+		kmsg.NewPtrCreateDelegationTokenRequest(), kmsg.NewPtrDescribeDelegationTokenRequest(),
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := start(t, nil)
+			c.setPassword("ann", "hers")
+			ann := c.connect("ann", password("ann", "hers"))
+			c.setPassword("ann", "")
+			time.Sleep(50 * time.Millisecond)
+			for node := 1; node <= nodes; node++ {
+				if _, err := ann.Broker(node).Request(c.ctx, request); err == nil {
+					t.Errorf("node %d has answered %s", node, kmsg.NameForKey(request.Key()))
+				}
+			}
+		})
+	}
+}
+
+func TestLaggingNodeGivesADeletedUserNoDelegationToken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := start(t, nil)
+		c.setPassword("ann", "hers")
+		ann := c.connect("ann", password("ann", "hers"))
+		c.Cut(3)
+		time.Sleep(5 * time.Second)
+		c.admin = kadm.NewClient(c.Client(t, kgo.SeedBrokers(c.Addrs()[0])))
+		c.setPassword("ann", "")
+		defer time.AfterFunc(100*time.Millisecond, func() { c.Heal() }).Stop()
+		created, err := kmsg.NewPtrCreateDelegationTokenRequest().RequestWith(c.ctx, ann.Broker(3))
+		if err == nil && len(created.HMAC) > 0 {
+			t.Errorf("got the token %s", created.TokenID)
 		}
 	})
 }

@@ -138,7 +138,7 @@ func planUserDeletion(v *visit) (*plan, error) {
 		Title: "Delete user " + name + "?", Button: "Delete",
 		Sentences: []string{
 			"The password is gone, so this user cannot log in any more. Open connections stay until they have to " +
-				"log in again.",
+				"log in again, unless access.disconnect_revoked is on.",
 			"Permissions, roles and quotas stay, and count for a new user of the same name.",
 		},
 	}

@@ -25,9 +25,6 @@ func alterCredentials(env *request.Env, client request.Client, r *protocol.Reque
 	count := len(body.Deletions) + len(body.Upsertions)
 	task := &credentialAlteration{refused: manyRefusal(env, client, acl.Alter, count)}
 	task.env, task.timeout = env, env.Settings.RequestTimeout
-	if task.refused == nil && env.Settings.Access.DisconnectRevoked {
-		task.removeTokens(body.Deletions)
-	}
 	for _, one := range body.Deletions {
 		task.add(controller.AlterCredential{Key: credentialKey(one.Name, one.Mechanism)})
 	}
@@ -64,26 +61,51 @@ func manyRefusal(env *request.Env, client request.Client, operation acl.Operatio
 type credentialAlteration struct {
 	changes
 	refused error          // the whole request
-	byUser  map[string]int // index into items
-	tokens  int            // the first so many items remove delegation tokens, and are named after their owners
+	byUser  map[string]int // index into items, until the task starts
+	swept   bool           // the tokens have been looked up again after the deletions
 }
 
-// removeTokens removes the delegation tokens of the users whose passwords are deleted, since those users
-// could connect again with them. The tokens go first, so that an interrupted request can be repeated.
-func (a *credentialAlteration) removeTokens(deletions []kmsg.AlterUserSCRAMCredentialsRequestDeletion) {
-	current, owners := a.env.Image(), map[string]string{}
-	for _, one := range deletions {
-		if _, exists := current.Users().Find(one.Name, users.Mechanism(one.Mechanism)); exists {
-			owners[userType+":"+one.Name] = one.Name
+// Start implements call.Task. The delegation tokens of users whose passwords are deleted go first, so that
+// an interrupted request can be repeated.
+func (a *credentialAlteration) Start(q *call.Questions) {
+	passwords := a.env.Image().Users()
+	a.items = append(a.tokenRemovals(func(key users.Key) bool {
+		_, exists := passwords.Find(key.User, key.Mechanism)
+		return exists
+	}), a.items...)
+	a.changes.Start(q)
+}
+
+// Answer implements call.Task. At the start, this broker may have lacked tokens that the metadata log has
+// before a deletion. It has all of them once the deletion is answered.
+func (a *credentialAlteration) Answer(q *call.Questions, reply any) {
+	if a.changes.Answer(q, reply); q.Open() == 0 && !a.swept {
+		a.swept = true
+		a.items = append(a.items, a.tokenRemovals(func(users.Key) bool { return true })...)
+		a.changes.Start(q)
+	}
+}
+
+// tokenRemovals returns an item, named after the owner, for each delegation token with which a user could
+// connect after the deletion of a password. It skips failed deletions, and those that counts rejects.
+func (a *credentialAlteration) tokenRemovals(counts func(users.Key) bool) (removals []change) {
+	owners := map[string]string{}
+	for _, item := range a.items {
+		alter, is := item.request.(controller.AlterCredential)
+		if is && item.err == nil && alter.Credential == nil && counts(alter.Key) {
+			owners[acl.UserPrefix+item.name] = item.name
 		}
 	}
-	for token := range current.Tokens().All() {
+	if len(owners) == 0 || !a.env.Settings.Access.DisconnectRevoked {
+		return nil
+	}
+	for token := range a.env.Image().Tokens().All() {
 		if user, deleted := owners[token.Owner]; deleted {
 			remove := controller.LimitToken{Digest: token.Digest, By: token.Owner, Remove: true}
-			a.items = append(a.items, change{name: user, request: remove})
+			removals = append(removals, change{name: user, request: remove})
 		}
 	}
-	a.tokens = len(a.items)
+	return removals
 }
 
 func (a *credentialAlteration) add(alter controller.AlterCredential) {
@@ -106,15 +128,18 @@ func (a *credentialAlteration) add(alter controller.AlterCredential) {
 func (a *credentialAlteration) Response() kmsg.Response {
 	response := kmsg.NewPtrAlterUserSCRAMCredentialsResponse()
 	tokenErrors := map[string]error{}
-	for i := range a.tokens {
-		if err := a.items[i].outcome(); err != nil && protocol.CodeOf(err) != protocol.DelegationTokenNotFound {
-			tokenErrors[a.items[i].name] = err
+	var ofUsers []change
+	for _, item := range a.items {
+		if _, isToken := item.request.(controller.LimitToken); !isToken {
+			ofUsers = append(ofUsers, item)
+		} else if err := item.outcome(); err != nil && protocol.CodeOf(err) != protocol.DelegationTokenNotFound {
+			tokenErrors[item.name] = err
 		}
 	}
-	for i := a.tokens; i < len(a.items); i++ {
-		err := cmp.Or(a.items[i].outcome(), tokenErrors[a.items[i].name])
+	for _, item := range ofUsers {
+		err := cmp.Or(item.outcome(), tokenErrors[item.name])
 		one := kmsg.NewAlterUserSCRAMCredentialsResponseResult()
-		one.User = a.items[i].name
+		one.User = item.name
 		one.ErrorCode, one.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
 		response.Results = append(response.Results, one)
 	}

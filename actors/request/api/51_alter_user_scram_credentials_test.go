@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/protocol"
@@ -77,5 +78,49 @@ func TestTooManyPasswordsAtOnceAreRefused(t *testing.T) {
 	got := ask[*kmsg.AlterUserSCRAMCredentialsResponse](c.host, r).Results
 	if len(got) != 1 || protocol.Code(got[0].ErrorCode) != protocol.PolicyViolation || c.submissions != 0 {
 		t.Errorf("got %+v after %d changes", got, c.submissions)
+	}
+}
+
+// newTokenOwner returns a cluster that revokes tokens, where ann has a password, and a request that deletes it.
+func newTokenOwner(t *testing.T) (*cluster, *kmsg.AlterUserSCRAMCredentialsRequest) {
+	c := newTokenCluster(t)
+	c.env.Settings.Access.DisconnectRevoked = true
+	ask[*kmsg.AlterUserSCRAMCredentialsResponse](c.host, &kmsg.AlterUserSCRAMCredentialsRequest{
+		Upsertions: []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{upsertion("ann", users.SHA256)}})
+	return c, &kmsg.AlterUserSCRAMCredentialsRequest{
+		Deletions: []kmsg.AlterUserSCRAMCredentialsRequestDeletion{{Name: "ann", Mechanism: int8(users.SHA256)}}}
+}
+
+func (c *cluster) addToken() {
+	created := ask[*kmsg.CreateDelegationTokenResponse](c.host, &kmsg.CreateDelegationTokenRequest{Version: 3})
+	wantCode(c, "create", created.ErrorCode, protocol.None)
+}
+
+func TestRefusedDeletionKeepsTokens(t *testing.T) {
+	c, deletion := newTokenOwner(t)
+	c.addToken()
+	deletion.Upsertions = append(deletion.Upsertions, upsertion("ann", users.SHA512))
+	got := ask[*kmsg.AlterUserSCRAMCredentialsResponse](c.host, deletion).Results
+	wantCode(t, "ann", got[0].ErrorCode, protocol.DuplicateResource)
+	if c.image.Tokens().Len() != 1 {
+		t.Error("the token was removed")
+	}
+}
+
+func TestDeletionRemovesTokensThatTheBrokerHadNotSeen(t *testing.T) {
+	c, deletion := newTokenOwner(t)
+	c.addToken()
+	stale := c.image
+	c.addToken()
+	before := c.submissions
+	c.env.Image = func() *image.Image {
+		if c.submissions == before {
+			return stale
+		}
+		return c.image
+	}
+	got := ask[*kmsg.AlterUserSCRAMCredentialsResponse](c.host, deletion).Results
+	if left := c.image.Tokens().Len(); len(got) != 1 || got[0].ErrorCode != 0 || left != 0 {
+		t.Errorf("got %+v, and %d tokens are left", got, left)
 	}
 }
