@@ -71,6 +71,7 @@ type Actor struct {
 	dialing bool
 	dialed  time.Time // when the attempt began
 	again   bool      // dial once more, without a wait, when the attempt fails
+	cause   *Dial     // that began the attempt; nil: something else did
 	abandon context.CancelFunc
 
 	session *session // nil: the link is down
@@ -129,7 +130,7 @@ func (a *Actor) dial(c *kit.Context) {
 	if a.at == "" {
 		return
 	}
-	a.dialing, a.dialed, a.again = true, c.Now(), false
+	a.dialing, a.dialed, a.again, a.cause = true, c.Now(), false, nil
 	a.peer.phase.Store(Dialing)
 	d := &dialer{
 		attempt: a.attempt, node: a.config.Node, address: a.at,
@@ -173,14 +174,27 @@ func (a *Actor) onDial(c *kit.Context, m Dial) {
 	case a.session != nil:
 		if m.Instance != 0 && m.Instance != a.session.hello.Instance {
 			a.down(c, errors.New("peer has restarted"))
-			a.dial(c)
+			a.dialFor(c, m)
 		}
-	case !a.dialing || c.Now().Sub(a.dialed) >= patience:
-		a.dial(c)
-	default:
-		// Two nodes that abandoned their attempts whenever the other's hello arrives would never get anywhere.
+	case a.dialing && a.keepsAttempt(c, m):
 		a.again = true
+	default:
+		a.dialFor(c, m)
 	}
+}
+
+// keepsAttempt reports whether the attempt under way is as likely to succeed as a new one: it is young, or it
+// began when the same process of the peer was already known to listen.
+//
+// Age alone is not enough where a handshake takes longer than patience. The hellos of two nodes cross, each
+// node abandons its attempt just before the answer arrives, and the hellos of the new attempts cross again.
+func (a *Actor) keepsAttempt(c *kit.Context, m Dial) bool {
+	return c.Now().Sub(a.dialed) < patience || a.cause != nil && *a.cause == m
+}
+
+func (a *Actor) dialFor(c *kit.Context, m Dial) {
+	a.dial(c)
+	a.cause = &m
 }
 
 func (a *Actor) onSetAddress(c *kit.Context, m SetAddress) {

@@ -35,7 +35,8 @@
 //	dialing   hello answered           up; Up is told
 //	          refused or failed        waiting: 50 ms at first, doubled up to 1 s, with jitter
 //	          1 s is over              failed
-//	          Dial                     dials again once the attempt is older than 100 ms or has failed
+//	          Dial                     dials again at once; but only after a failure if the attempt is younger
+//	                                   than 100 ms, or was begun by a Dial for the same process
 //	up        connection lost, or      waiting; Down is told, the queue is dropped, calls get ErrLost
 //	          silence, 500 ms
 //

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
 )
 
@@ -60,6 +61,22 @@ func TestFrozenProcessHearsItsPeersFirst(t *testing.T) {
 	s.look()
 	if s.ended != nil {
 		t.Fatalf("after a sign of life: %v", s.ended)
+	}
+}
+
+func TestOnlyPongsOfTheSameSessionEndItsSilence(t *testing.T) {
+	earlier, s := newSilence(DefaultSilence), newSilence(DefaultSilence)
+	s.session.born, s.session.watch, s.now = s.session.born.Add(time.Second), &s.watch, time.Second
+	peers := NewPeers(NewSelf(Hello{Node: 1}), Options{})
+	peers.add(2, kit.Address{}).session.Store(s.session)
+	ping := s.session.ping()
+	s.now += pingEvery
+	if peers.Heard(2, earlier.session.ping().Number); s.quiet() != pingEvery {
+		t.Errorf("after a pong of an earlier session: got a silence of %v, want %v", s.quiet(), pingEvery)
+	}
+	s.now += DefaultSilence
+	if peers.Heard(2, ping.Number); s.quiet() != 0 {
+		t.Errorf("after a late pong: got a silence of %v, want none", s.quiet())
 	}
 }
 

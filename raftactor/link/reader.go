@@ -50,7 +50,7 @@ func (r *reader) run(stream grpc.ClientStream) error {
 func (r *reader) handle(item *wire.Item, now time.Duration) error {
 	switch item.Kind {
 	case wire.Pong:
-		r.peer.measure(now - time.Duration(item.Number))
+		r.peer.measure(now - r.session.sentAt(item.Number))
 	case wire.Return:
 		m := returned{attempt: r.session.attempt, number: item.Number, body: item.Body}
 		if item.Failed {
@@ -65,7 +65,8 @@ func (r *reader) handle(item *wire.Item, now time.Duration) error {
 	return nil
 }
 
-// Heard takes a pong that came with a ping of the node. One of an earlier connection says nothing.
+// Heard takes a pong that came with a ping of the node. A pong of an earlier connection is ignored. A late
+// pong counts: its sender is slow and not silent, and a new connection would be no faster.
 func (p *Peers) Heard(node int32, number uint64) {
 	one := p.peer(node)
 	if one == nil {
@@ -76,14 +77,20 @@ func (p *Peers) Heard(node int32, number uint64) {
 		return
 	}
 	now := s.age()
-	if sent := time.Duration(number); sent <= now && now-sent < p.options.Silence {
+	if sent := s.sentAt(number); 0 <= sent && sent <= now {
 		s.watch.heard(now)
 	}
 }
 
-// ping returns a ping with the time, which comes back.
+// ping returns a ping whose number, which comes back in the pong, is the time in Unix nanoseconds.
 func (s *session) ping() wire.Item {
-	return wire.Item{Kind: wire.Ping, Number: uint64(s.age())}
+	return wire.Item{Kind: wire.Ping, Number: uint64(s.born.Add(s.age()).UnixNano())}
+}
+
+// sentAt returns the age that the session had when it sent the ping with a number. The result is negative for
+// a ping of an earlier session.
+func (s *session) sentAt(number uint64) time.Duration {
+	return time.Duration(int64(number) - s.born.UnixNano())
 }
 
 // watch ends a session whose peer is silent: if nothing has come for the limit, and still nothing in the last
