@@ -2,13 +2,16 @@ package tiered
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/chronik-go/chronik/storage/vfs"
 	"github.com/chronik-go/chronik/tests/topics"
@@ -70,5 +73,41 @@ func TestSilentBucketDelaysNoLocalRecord(t *testing.T) {
 		}
 		endSilence()
 		must(t, s.check(m))
+	})
+}
+
+// A fetch of old records fails with a retriable error if the bucket stays silent, and is answered as soon as the
+// bucket answers. The test runs in virtual time.
+func TestFetchWaitsFiveSecondsForTheBucket(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var silent atomic.Bool
+		silence, endSilence := context.WithCancel(t.Context())
+		defer endSilence()
+		s := &story{disk: vfs.NewMem(), volume: vfs.NewMem(), onBucket: func() {
+			if silent.Load() {
+				<-silence.Done()
+			}
+		}}
+		must(t, vfs.MkdirAllSync(s.disk, mountPoint))
+		m := s.boot(t)
+		must(t, topics.Create(m.ctx, m.client, orders, 1, tiered(fmt.Sprint("internal.segment.bytes=", smallSegment))))
+		must(t, s.write(m, written))
+		must(t, m.until(func() error { return m.atLeast(earliestLocal, written-2) }))
+		silent.Store(true)
+		client := m.connect(kgo.MaxVersions(kversion.V2_8_0())) // This version fetches by topic name.
+		defer client.Close()
+
+		begun := time.Now()
+		_, err := fetch(m.ctx, client, 0)
+		if took := time.Since(begun); !errors.Is(err, kerr.KafkaStorageError) || took.Round(time.Second) != 5*time.Second {
+			t.Errorf("got %v after %s, want a storage error after 5s", err, took)
+		}
+		begun = time.Now()
+		time.AfterFunc(2*time.Second, endSilence)
+		records, err := fetch(m.ctx, client, 0)
+		if took := time.Since(begun); err != nil || len(records) == 0 || took.Round(time.Second) != 2*time.Second {
+			t.Errorf("got %d bytes and %v after %s, want records after 2s", len(records), err, took)
+		}
 	})
 }

@@ -89,6 +89,9 @@ func newSiteAt(t testing.TB, prefix string, options lab.Options) *site {
 	options.Lines = append(options.Lines, "We encountered an internal error, please try again")
 	// While a slow machine delays the controller's first write, the other nodes find the prefix unclaimed.
 	options.Lines = append(options.Lines, "holds nothing of a cluster: all nodes need the same one")
+	// A slow machine reaches the fixed time limits of a fetch that waits for the bucket and of a request to the
+	// bucket. Both are repeated. TestFetchWaitsFiveSecondsForTheBucket checks the first limit in virtual time.
+	options.Lines = append(options.Lines, "the bucket has not sent the records in time", "the service is silent for")
 	s.Cluster = lab.New(t, options)
 	for i, n := range s.Nodes {
 		n.Env = []string{"CHRONIK_REMOTE_ENDPOINT=" + endpoints[i]}
