@@ -22,7 +22,8 @@ func (g *Group) comeBack(now time.Time, client Client, r *kmsg.JoinGroupRequest,
 	m.set(client, r)
 	m.heard(now)
 	switch {
-	case g.state == Stable && g.choose() == g.protocol && maps.Equal(g.subscriptions(), g.topics):
+	case g.state == Stable && g.choose() == g.protocol && maps.Equal(g.subscriptions(), g.topics) &&
+		!g.awaitsRevocation(&before):
 		response := g.returned(m, r.Version, wasLeader, before.id)
 		g.save(saving{kind: savesReturn, ticket: t, response: response, now: id, before: &before})
 	case g.state == Stable, g.state == CompletingRebalance:
@@ -32,6 +33,39 @@ func (g *Group) comeBack(now time.Time, client Client, r *kmsg.JoinGroupRequest,
 		m.join = t
 		g.maybeCompleteJoin(now)
 	}
+}
+
+// awaitsRevocation reports whether m owned a partition, when it last joined, that is now assigned to nobody.
+// In a cooperative rebalance (KIP-429), m revokes that partition and rejoins, and only this second rebalance
+// assigns the partition. A restarted member has nothing to revoke, so it would never rejoin.
+func (g *Group) awaitsRevocation(m *member) bool {
+	var subscription kmsg.ConsumerMemberMetadata
+	if g.protocolType != ConsumerType || subscription.ReadFrom(m.metadata(g.protocol)) != nil {
+		return false
+	}
+	type partition struct {
+		topic string
+		index int32
+	}
+	unassigned := map[partition]bool{}
+	for _, owned := range subscription.OwnedPartitions {
+		for _, index := range owned.Partitions {
+			unassigned[partition{owned.Topic, index}] = true
+		}
+	}
+	// Usually m has kept all its partitions, and no other assignment has to be decoded.
+	for _, other := range append([]*member{m}, g.members...) {
+		var assignment kmsg.ConsumerMemberAssignment
+		if len(unassigned) == 0 || assignment.ReadFrom(other.assignment) != nil {
+			continue
+		}
+		for _, assigned := range assignment.Topics {
+			for _, index := range assigned.Partitions {
+				delete(unassigned, partition{assigned.Topic, index})
+			}
+		}
+	}
+	return len(unassigned) > 0
 }
 
 // rename gives a member another id. Requests that wait under the old one are fenced.

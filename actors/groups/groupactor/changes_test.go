@@ -74,15 +74,23 @@ func TestPartitionsHaveOneOwnerWhateverTheProtocol(t *testing.T) {
 		first, seeds = *onlySeed, 1
 	}
 	for n := range uint64(seeds) {
-		s := newShift(t, first+n)
-		for range 400 {
-			s.step()
-		}
-		s.settleDown()
-		if t.Failed() {
+		if runSeed(t, first+n); t.Failed() {
 			return
 		}
 	}
+}
+
+// With this seed, a static member restarts between the two rounds of a cooperative rebalance.
+func TestPartitionThatARestartedMemberHadToRevokeGetsAnOwner(t *testing.T) {
+	runSeed(t, 3222057850398509298)
+}
+
+func runSeed(t *testing.T, seed uint64) {
+	s := newShift(t, seed)
+	for range 400 {
+		s.step()
+	}
+	s.settleDown()
 }
 
 func newShift(t *testing.T, seed uint64) *shift {
