@@ -39,14 +39,16 @@ func (g *Group) saidIn(r *kmsg.ConsumerGroupHeartbeatRequest, m *member) said {
 	case r.MemberEpoch == 0:
 		timers.had = nil
 	case owned != nil && timers.assumed:
-		timers.had = m.revoking.Plus(owned)
+		timers.had = owned
 	case owned != nil:
 		timers.had = timers.had.Plus(owned)
 	}
 	if r.MemberEpoch == 0 || owned != nil {
 		timers.unheard, timers.assumed = false, false
 	}
-	timers.had = timers.had.And(m.assigned.Plus(m.revoking))
+	// This heartbeat may complete a revocation and assign the same partition again. The member then has to
+	// report that partition again, so partitions pending revocation are forgotten here.
+	timers.had = timers.had.And(m.assigned)
 	return said{owned: owned, idle: r.MemberEpoch == 0, had: timers.had}
 }
 
@@ -58,7 +60,7 @@ func (g *Group) hasToSay(r *kmsg.ConsumerGroupHeartbeatRequest, m *member) bool 
 		return false
 	}
 	timers.unheard, timers.assumed = false, true
-	timers.had = m.assigned.Plus(m.revoking)
+	timers.had = m.assigned
 	return true
 }
 

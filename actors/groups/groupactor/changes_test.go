@@ -85,6 +85,11 @@ func TestPartitionThatARestartedMemberHadToRevokeGetsAnOwner(t *testing.T) {
 	runSeed(t, 3222057850398509298)
 }
 
+// With this seed, one heartbeat completes the revocation of a partition and assigns it to the same member again.
+func TestPartitionThatIsAssignedAgainHasToBeReportedAgain(t *testing.T) {
+	runSeed(t, 3422778077751351339)
+}
+
 func runSeed(t *testing.T, seed uint64) {
 	s := newShift(t, seed)
 	for range 400 {
