@@ -47,7 +47,6 @@ func Restore(id string, values map[records.ModernKey][]byte, settings *Settings,
 		g.put(m)
 		g.heard(now, m)
 		g.timersOf(name).unheard = true
-		g.timersOf(name).had = m.revoking // or it would not have been told to give it back
 		// A static member that is temporarily away has nothing to give back, though its state may say so.
 		if len(m.revoking) > 0 && m.classic == nil {
 			g.timersOf(name).rebalance = g.deadlines.Set(now.Add(m.rebalance))

@@ -48,7 +48,7 @@ func Restore(id string, values map[records.ModernKey][]byte, settings *Settings,
 	for name, m := range members {
 		g.put(m)
 		known := g.memoryOf(name)
-		known.unheard, known.had = true, m.revoking.Active // or it would not have been told to give it back
+		known.unheard = true
 		known.session = g.deadlines.Set(now.Add(settings.Session))
 		if m.state == membership.Unrevoked && m.epoch != membership.Absent {
 			known.rebalance = g.deadlines.Set(now.Add(m.rebalance))

@@ -65,7 +65,9 @@ func (g *Group) hear(r *kmsg.StreamsGroupHeartbeatRequest, m *member) {
 	case known.unheard:
 		known.had = m.active()
 	}
-	known.had = known.had.And(m.active())
+	// This heartbeat may complete a revocation and assign the same task again. The member then has to report
+	// that task again, so tasks pending revocation are forgotten here.
+	known.had = known.had.And(m.assigned.Active)
 	known.unheard, known.silent = false, r.Version < firstWithLags
 	if r.TaskOffsets != nil {
 		known.offsets = offsetsIn(r.TaskOffsets)
