@@ -145,6 +145,7 @@ func (o *Options) complete() {
 var formerPackages = map[string]string{
 	"coordinatorkit": "coordinators", "groupactor": "consumers", "interbroker": "brokers", "produce": "write",
 	"replicamanager": "partitions",
+	"remotefetch":    "recall", "sharepartition": "handout", "deadletter": "letters",
 }
 
 // system returns the actor system of the node.

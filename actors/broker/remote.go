@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/actors/recall"
+	"github.com/chronik-go/chronik/actors/remotefetch"
 	"github.com/chronik-go/chronik/actors/tier"
 	"github.com/chronik-go/chronik/storage/archive"
 	"github.com/chronik-go/chronik/storage/bucket"
@@ -93,7 +93,7 @@ func (a *Actor) remoteParts() []string {
 }
 
 func (a *Actor) recallSpec() kit.Spec {
-	return recall.Spec(recall.Options{
+	return remotefetch.Spec(remotefetch.Options{
 		Table: a.table,
 		Place: a.remote.place, Cache: a.handles.Cache, Metrics: a.options.registry, Log: a.options.Log,
 		Problem: &a.remote.readProblem,

@@ -5,8 +5,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/shares"
-	"github.com/chronik-go/chronik/actors/shares/handout"
-	"github.com/chronik-go/chronik/actors/shares/letters"
+	"github.com/chronik-go/chronik/actors/shares/deadletter"
+	"github.com/chronik-go/chronik/actors/shares/sharepartition"
 )
 
 // sharesSpec is how records are handed out to the workers of share groups.
@@ -16,19 +16,19 @@ func (a *Actor) sharesSpec(c *kit.Context) kit.Spec {
 		current := env.Image()
 		return kafkaconfig.ShareOf(current, env.NodeID, current.GroupConfigs(group))
 	}
-	options := letters.Options{
+	options := deadletter.Options{
 		Node: env.NodeID, Image: env.Image, Replicas: env.Replicas, Leaders: env.Leaders, Metadata: env.Metadata,
 		Layers: func(topic *image.Topic) kafkaconfig.Layers { return env.Layers(env.Image(), topic) },
-		Settings: func(group string) letters.Settings {
+		Settings: func(group string) deadletter.Settings {
 			return shares.LettersOf(configs(group), env.Layers(env.Image(), nil))
 		},
-		Low: env.Disk.Low, Metrics: letters.NewMetrics(a.options.registry), Log: a.options.Log,
+		Low: env.Disk.Low, Metrics: deadletter.NewMetrics(a.options.registry), Log: a.options.Log,
 	}
 	if a.cluster != nil {
 		options.Links = a.cluster.peers
 	}
 	return shares.Spec(shares.Options{
 		Table: env.Replicas, Image: env.Image, Configs: configs, Letters: options,
-		Metrics: handout.NewMetrics(a.options.registry), Log: a.options.Log,
+		Metrics: sharepartition.NewMetrics(a.options.registry), Log: a.options.Log,
 	})
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/partition"
-	"github.com/chronik-go/chronik/actors/shares/handout"
-	"github.com/chronik-go/chronik/actors/shares/letters"
+	"github.com/chronik-go/chronik/actors/shares/deadletter"
+	"github.com/chronik-go/chronik/actors/shares/sharepartition"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -21,16 +21,16 @@ type Options struct {
 	Table   *partition.Table
 	Image   func() *image.Image // the newest
 	Configs func(group string) kafkaconfig.Share
-	Letters letters.Options // of the child for dead letters
-	Metrics *handout.Metrics
+	Letters deadletter.Options // of the child for dead letters
+	Metrics *sharepartition.Metrics
 	Log     zerolog.Logger
 }
 
 // Actor is the manager. See the package comment for its card.
 type Actor struct {
 	options Options
-	all     map[handout.Key]kit.Address
-	keys    map[string]handout.Key // by the names of the children
+	all     map[sharepartition.Key]kit.Address
+	keys    map[string]sharepartition.Key // by the names of the children
 	spawned uint64
 	repairs kit.Restarts  // of the child for dead letters
 	pause   time.Duration // before it is built again
@@ -50,7 +50,7 @@ func Spec(options Options) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
 			return &Actor{
-				options: options, all: map[handout.Key]kit.Address{}, keys: map[string]handout.Key{},
+				options: options, all: map[sharepartition.Key]kit.Address{}, keys: map[string]sharepartition.Key{},
 				repairs: kit.Restarts{
 					Limit: kit.NoLimit, Within: time.Minute, Min: 10 * time.Millisecond, Max: 10 * time.Second,
 				},
@@ -64,16 +64,16 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started, deliver:
-		c.Spawn(Letters, letters.Spec(a.options.Letters))
-	case handout.Acquire:
+		c.Spawn(Letters, deadletter.Spec(a.options.Letters))
+	case sharepartition.Acquire:
 		a.onAcquire(c, m)
-	case handout.Acknowledge:
+	case sharepartition.Acknowledge:
 		a.onAcknowledge(c, m)
-	case handout.Pass:
+	case sharepartition.Pass:
 		a.all[m.Key].Tell(m)
-	case handout.Leave:
+	case sharepartition.Leave:
 		a.all[m.Key].Tell(m)
-	case handout.Reload:
+	case sharepartition.Reload:
 		a.all[m.Key].Tell(m)
 	case kit.ChildFailed:
 		a.onChildFailed(c, m)
@@ -82,25 +82,25 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
-func (a *Actor) onAcquire(c *kit.Context, m handout.Acquire) {
+func (a *Actor) onAcquire(c *kit.Context, m sharepartition.Acquire) {
 	if to := a.find(c, m.Key); !to.IsZero() {
 		to.Tell(m)
 		return
 	}
-	m.ReplyTo.Tell(handout.Acquired{Token: m.Token, Code: protocol.NotLeaderOrFollower})
+	m.ReplyTo.Tell(sharepartition.Acquired{Token: m.Token, Code: protocol.NotLeaderOrFollower})
 }
 
-func (a *Actor) onAcknowledge(c *kit.Context, m handout.Acknowledge) {
+func (a *Actor) onAcknowledge(c *kit.Context, m sharepartition.Acknowledge) {
 	if to := a.find(c, m.Key); !to.IsZero() {
 		to.Tell(m)
 		return
 	}
-	m.ReplyTo.Tell(handout.Acknowledged{Token: m.Token, Code: protocol.NotLeaderOrFollower})
+	m.ReplyTo.Tell(sharepartition.Acknowledged{Token: m.Token, Code: protocol.NotLeaderOrFollower})
 }
 
 // find returns the actor of a share-partition, and makes it if need be. The zero Address says that the
 // partition is not led here.
-func (a *Actor) find(c *kit.Context, key handout.Key) kit.Address {
+func (a *Actor) find(c *kit.Context, key sharepartition.Key) kit.Address {
 	if known := a.all[key]; !known.IsZero() {
 		return known
 	}
@@ -111,10 +111,10 @@ func (a *Actor) find(c *kit.Context, key handout.Key) kit.Address {
 	a.spawned++ // names count up, so that one can be made while its predecessor is still leaving
 	shown := url.PathEscape(key.Group[:min(len(key.Group), longestName)])
 	name := "share-" + shown + "-" + replica.Name() + "." + strconv.FormatUint(a.spawned, 10)
-	a.all[key] = c.Spawn(name, handout.Spec(handout.Options{
+	a.all[key] = c.Spawn(name, sharepartition.Spec(sharepartition.Options{
 		Key: key, Replica: replica, Letters: c.Self().Child(Letters), Metrics: a.options.Metrics,
 		Image:    a.options.Image,
-		Settings: func() handout.Settings { return settingsOf(a.options.Configs(key.Group)) }, Log: c.Log(),
+		Settings: func() sharepartition.Settings { return settingsOf(a.options.Configs(key.Group)) }, Log: c.Log(),
 	}))
 	a.keys[name] = key
 	return a.all[key]

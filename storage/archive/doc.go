@@ -38,5 +38,5 @@
 //
 // It does not know which segments a partition has: that is the replicated state of the partition. Only a
 // restore, which has no such state, goes by the objects (Inspect). Its functions wait for the bucket, so no
-// actor calls them in a turn. Imported by actors/tier, actors/recall, actors/backup and actors/broker.
+// actor calls them in a turn. Imported by actors/tier, actors/remotefetch, actors/backup and actors/broker.
 package archive

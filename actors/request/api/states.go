@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/call"
-	"github.com/chronik-go/chronik/actors/shares/handout"
+	"github.com/chronik-go/chronik/actors/shares/sharepartition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 )
@@ -81,7 +81,7 @@ func (s *shareStates) Answer(q *call.Questions, reply any) {
 	_, deleted := proposed.Result.(partition.SharesDeleted)
 	if deleted || begins && !inited.Before {
 		replica := s.items[s.byToken[proposed.Token]].replica
-		s.env.Shares.Tell(handout.Reload{Key: handout.Key{
+		s.env.Shares.Tell(sharepartition.Reload{Key: sharepartition.Key{
 			Group: s.group, Topic: replica.TopicID, Partition: replica.Partition,
 		}})
 	}

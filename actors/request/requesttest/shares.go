@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 	kept "github.com/chronik-go/chronik/actors/partition/shares"
 	"github.com/chronik-go/chronik/actors/shares"
-	"github.com/chronik-go/chronik/actors/shares/letters"
+	"github.com/chronik-go/chronik/actors/shares/deadletter"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 )
@@ -26,11 +26,11 @@ func (b *Broker) ShareGroups() {
 	}
 	b.Env.Shares = b.System.Spawn("shares", shares.Spec(shares.Options{
 		Table: b.Env.Replicas, Image: b.image.Load, Configs: configs, Log: zerolog.Nop(),
-		Letters: letters.Options{
+		Letters: deadletter.Options{
 			Node: NodeID, Image: b.image.Load, Replicas: b.Env.Replicas, Low: b.DiskLow.Load, Log: zerolog.Nop(),
 			Pause:  time.Millisecond,
 			Layers: func(topic *image.Topic) kafkaconfig.Layers { return b.Env.Layers(b.image.Load(), topic) },
-			Settings: func(group string) letters.Settings {
+			Settings: func(group string) deadletter.Settings {
 				return shares.LettersOf(configs(group), b.Env.Layers(b.image.Load(), nil))
 			},
 		},

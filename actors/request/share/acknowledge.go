@@ -4,7 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/shares/handout"
+	"github.com/chronik-go/chronik/actors/shares/sharepartition"
 	"github.com/chronik-go/chronik/actors/shares/window"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -58,7 +58,7 @@ func (a *Actor) acknowledge(c *kit.Context, all []batches, renews bool) {
 	w := a.work
 	for _, one := range all {
 		w.acks = true
-		key := handout.Key{Group: w.session.group, Topic: one.topic, Partition: one.partition}
+		key := sharepartition.Key{Group: w.session.group, Topic: one.topic, Partition: one.partition}
 		place := len(w.answers)
 		w.answers = append(w.answers, &answer{Key: key})
 		outcomes, valid := outcomesOf(one.all, renews)
@@ -75,7 +75,7 @@ func (a *Actor) acknowledge(c *kit.Context, all []batches, renews bool) {
 		if to == nil {
 			to = &part{Key: key}
 		}
-		a.tell(to, handout.Acknowledge{
+		a.tell(to, sharepartition.Acknowledge{
 			Key: key, Session: w.session.number, All: outcomes, ReplyTo: c.Self(),
 			Token: w.number<<placeBits | uint64(place),
 		})

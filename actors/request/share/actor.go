@@ -11,7 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
-	"github.com/chronik-go/chronik/actors/shares/handout"
+	"github.com/chronik-go/chronik/actors/shares/sharepartition"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -43,11 +43,11 @@ func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case Request:
 		a.onRequest(c, m)
-	case handout.Acquired:
+	case sharepartition.Acquired:
 		a.onAcquired(c, m)
-	case handout.Ready:
+	case sharepartition.Ready:
 		a.onReady(c, m)
-	case handout.Acknowledged:
+	case sharepartition.Acknowledged:
 		a.onAcknowledged(c, m)
 	case expired:
 		a.onExpired(c, m)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request/fetch"
-	"github.com/chronik-go/chronik/actors/shares/handout"
+	"github.com/chronik-go/chronik/actors/shares/sharepartition"
 	"github.com/chronik-go/chronik/actors/shares/window"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -22,10 +22,10 @@ func TestFrameIsWhatKmsgMakes(t *testing.T) {
 			header: protocol.Header{Key: int16(kmsg.ShareFetch), Version: version, CorrelationID: 7},
 			code:   protocol.InvalidRequest, lock: 1500 * time.Millisecond,
 			answers: []*answer{
-				{Key: handout.Key{Topic: [16]byte{1}, Partition: 3}, code: protocol.NotLeaderOrFollower,
+				{Key: sharepartition.Key{Topic: [16]byte{1}, Partition: 3}, code: protocol.NotLeaderOrFollower,
 					leader: &partition.Leadership{Node: 2, Epoch: 9}},
-				{Key: handout.Key{Topic: [16]byte{2}}, acknowledged: protocol.InvalidRecordState},
-				{Key: handout.Key{Topic: [16]byte{1}, Partition: 4}, ranges: []window.Range{{First: 5, Last: 9, Deliveries: 2}}},
+				{Key: sharepartition.Key{Topic: [16]byte{2}}, acknowledged: protocol.InvalidRecordState},
+				{Key: sharepartition.Key{Topic: [16]byte{1}, Partition: 4}, ranges: []window.Range{{First: 5, Last: 9, Deliveries: 2}}},
 			},
 		}
 		want := kmsg.NewPtrShareFetchResponse()

@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/shares/handout"
+	"github.com/chronik-go/chronik/actors/shares/sharepartition"
 	"github.com/chronik-go/chronik/actors/shares/window"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -46,15 +46,15 @@ const maxPartitions = 100_000
 type session struct {
 	group, member string
 	number        window.Holder
-	epoch         int32                 // expected next
-	parts         []*part               // that it fetches
-	byKey         map[handout.Key]*part // those, and those that it has fetched before
-	turn          int                   // the place in parts that is asked first
+	epoch         int32                        // expected next
+	parts         []*part                      // that it fetches
+	byKey         map[sharepartition.Key]*part // those, and those that it has fetched before
+	turn          int                          // the place in parts that is asked first
 }
 
 // part is one partition of a session.
 type part struct {
-	handout.Key
+	sharepartition.Key
 	session  *session
 	token    uint64      // of questions about it
 	wanted   bool        // the session fetches it
@@ -73,7 +73,7 @@ func (s *session) update(r *kmsg.ShareFetchRequest, number func(*part) uint64) {
 	for i := range r.Topics {
 		topic := &r.Topics[i]
 		for j := range topic.Partitions {
-			key := handout.Key{Group: s.group, Topic: topic.TopicID, Partition: topic.Partitions[j].Partition}
+			key := sharepartition.Key{Group: s.group, Topic: topic.TopicID, Partition: topic.Partitions[j].Partition}
 			one := s.byKey[key]
 			if one == nil {
 				one = &part{Key: key, session: s}
@@ -89,7 +89,7 @@ func (s *session) update(r *kmsg.ShareFetchRequest, number func(*part) uint64) {
 	for i := range r.ForgottenTopicsData {
 		topic := &r.ForgottenTopicsData[i]
 		for _, partition := range topic.Partitions {
-			key := handout.Key{Group: s.group, Topic: topic.TopicID, Partition: partition}
+			key := sharepartition.Key{Group: s.group, Topic: topic.TopicID, Partition: partition}
 			if one := s.byKey[key]; one != nil && one.wanted {
 				one.wanted, changed = false, true
 			}
@@ -134,7 +134,7 @@ func (a *Actor) enter(group, member string, epoch int32, fetches bool) (*session
 		if !room {
 			return nil, protocol.ShareSessionLimitReached
 		}
-		made := &session{group: group, member: member, number: number, epoch: 1, byKey: map[handout.Key]*part{}}
+		made := &session{group: group, member: member, number: number, epoch: 1, byKey: map[sharepartition.Key]*part{}}
 		a.sessions = append(a.sessions, made)
 		return made, protocol.None
 	case known == nil:
@@ -160,7 +160,7 @@ func (a *Actor) leave(s *session) {
 	for _, one := range kit.InOrder(a.parts) {
 		if one.session == s {
 			delete(a.parts, one.token)
-			a.tell(one, handout.Leave{Key: one.Key, Session: s.number})
+			a.tell(one, sharepartition.Leave{Key: one.Key, Session: s.number})
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request/fetch"
-	"github.com/chronik-go/chronik/actors/shares/handout"
+	"github.com/chronik-go/chronik/actors/shares/sharepartition"
 	"github.com/chronik-go/chronik/actors/shares/window"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/partitionlog"
@@ -34,7 +34,7 @@ type work struct {
 
 	// Of a ShareFetch that wants records.
 	fetches  bool
-	limits   handout.Acquire // what is left of them
+	limits   sharepartition.Acquire // what is left of them
 	patience time.Duration
 	timer    kit.Timer // while it waits
 	over     bool      // it waits no more
@@ -51,7 +51,7 @@ type work struct {
 
 // answer is what the client hears of one partition.
 type answer struct {
-	handout.Key
+	sharepartition.Key
 	code, acknowledged protocol.Code
 	leader             *partition.Leadership // the client should know
 	region             partitionlog.Region
@@ -61,7 +61,7 @@ type answer struct {
 // want says how many records the client takes.
 func (w *work) want(r *kmsg.ShareFetchRequest, most int) {
 	w.fetches = r.MaxRecords > 0
-	w.limits = handout.Acquire{
+	w.limits = sharepartition.Acquire{
 		Session: w.session.number, Records: int(r.MaxRecords), Exact: r.ShareAcquireMode == 1,
 		PerPart: int(r.BatchSize), Bytes: min(max(0, int(r.MaxBytes)), most), Least: max(1, int(r.MinBytes)),
 	}
@@ -69,7 +69,7 @@ func (w *work) want(r *kmsg.ShareFetchRequest, most int) {
 }
 
 // of returns the answer about a partition, which it makes if need be.
-func (w *work) of(key handout.Key) *answer {
+func (w *work) of(key sharepartition.Key) *answer {
 	for _, one := range w.answers {
 		if one.Key == key {
 			return one
@@ -194,7 +194,7 @@ func (a *Actor) fail(one *part, code protocol.Code) {
 }
 
 // onAcquired takes records of the partition that was asked.
-func (a *Actor) onAcquired(c *kit.Context, m handout.Acquired) {
+func (a *Actor) onAcquired(c *kit.Context, m sharepartition.Acquired) {
 	one := a.parts[m.Token]
 	if a.work == nil || one == nil || a.work.asked != one {
 		m.Records.Release()
@@ -224,7 +224,7 @@ func (a *Actor) onAcquired(c *kit.Context, m handout.Acquired) {
 }
 
 // take adds records to the answer. The next request begins with the partition behind.
-func (w *work) take(one *part, region partitionlog.Region, m *handout.Acquired) {
+func (w *work) take(one *part, region partitionlog.Region, m *sharepartition.Acquired) {
 	answer := w.of(one.Key)
 	answer.region, answer.ranges = region, m.Ranges
 	one.answered = w.number
@@ -242,7 +242,7 @@ func (w *work) take(one *part, region partitionlog.Region, m *handout.Acquired) 
 }
 
 // onReady hears that a partition has records again. If nobody waits for them, the next worker is told.
-func (a *Actor) onReady(c *kit.Context, m handout.Ready) {
+func (a *Actor) onReady(c *kit.Context, m sharepartition.Ready) {
 	one := a.parts[m.Token]
 	if one == nil {
 		return // its Leave is on the way
@@ -259,13 +259,13 @@ func (a *Actor) onReady(c *kit.Context, m handout.Ready) {
 func (a *Actor) pass(one *part) {
 	if one.called {
 		one.called = false
-		a.tell(one, handout.Pass{Key: one.Key, Session: one.session.number})
+		a.tell(one, sharepartition.Pass{Key: one.Key, Session: one.session.number})
 	}
 }
 
 // onAcknowledged notes that an acknowledgement is durable, or was refused. Its token is the place of its
 // answer.
-func (a *Actor) onAcknowledged(c *kit.Context, m handout.Acknowledged) {
+func (a *Actor) onAcknowledged(c *kit.Context, m sharepartition.Acknowledged) {
 	w := a.work
 	number, place := m.Token>>placeBits, int(m.Token&(1<<placeBits-1))
 	if w == nil || w.number != number || place >= len(w.answers) {
@@ -286,7 +286,7 @@ const placeBits = 24
 
 // explain adds the leader to the answer of a client that should go elsewhere (KIP-951), and says whether a
 // partition that nobody leads here exists at all.
-func (a *Actor) explain(key handout.Key, code protocol.Code) protocol.Code {
+func (a *Actor) explain(key sharepartition.Key, code protocol.Code) protocol.Code {
 	if code != protocol.NotLeaderOrFollower {
 		return code
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 	"github.com/chronik-go/chronik/actors/request/fetch"
 	"github.com/chronik-go/chronik/actors/request/requesttest"
-	"github.com/chronik-go/chronik/actors/shares/handout"
+	"github.com/chronik-go/chronik/actors/shares/sharepartition"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
@@ -55,11 +55,11 @@ func TestAPartitionGivesRecordsOnceInAFetch(t *testing.T) {
 		}
 		b.System.Spawn("connection", kit.Spec{New: func() kit.Actor { return parent }})
 		synctest.Wait()
-		asked := (<-held).(handout.Acquire)
+		asked := (<-held).(sharepartition.Acquire)
 		manager.Tell(asked)
 		synctest.Wait()
 		b.Append("jobs", 0, "the second")
-		asked.ReplyTo.Tell(handout.Ready{Token: asked.Token})
+		asked.ReplyTo.Tell(sharepartition.Ready{Token: asked.Token})
 		manager.Tell(<-held)
 		done := <-parent.done
 		frame := done.Take()

@@ -21,5 +21,5 @@
 // Neighbours that have everything in common are one run of 24 bytes, and runs leave no gaps. A record in
 // flight costs two of them at worst: if all its neighbours have another fate.
 //
-// It knows no actor, no clock and no log. Imported by actors/shares/handout.
+// It knows no actor, no clock and no log. Imported by actors/shares/sharepartition.
 package window

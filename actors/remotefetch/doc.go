@@ -1,4 +1,4 @@
-// Package recall fetches the parts of remote segments that readers ask for, from the bucket into the cache.
+// Package remotefetch fetches the parts of remote segments that readers ask for, from the bucket into the cache.
 //
 //	actor     recall
 //	parent    broker
@@ -21,4 +21,4 @@
 // failure is the node's Problem until the same bytes can be read, or no replica here needs them.
 //
 // It does not know who reads, or why. Imported by actors/broker.
-package recall
+package remotefetch

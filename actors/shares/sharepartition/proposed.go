@@ -1,4 +1,4 @@
-package handout
+package sharepartition
 
 import (
 	"errors"

@@ -1,4 +1,4 @@
-package handout
+package sharepartition
 
 import (
 	"github.com/prometheus/client_golang/prometheus"

@@ -1,4 +1,4 @@
-package handout
+package sharepartition
 
 import (
 	"slices"
@@ -11,7 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/partition/shares"
-	"github.com/chronik-go/chronik/actors/shares/letters"
+	"github.com/chronik-go/chronik/actors/shares/deadletter"
 	"github.com/chronik-go/chronik/actors/shares/window"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
@@ -156,7 +156,7 @@ func (a *Actor) serve(c *kit.Context, message any) {
 		a.over = true
 	case partition.Woken:
 		a.watched = a.watched && m.Token != a.watch
-	case letters.Delivered:
+	case deadletter.Delivered:
 		a.window.Bury(m.First, m.Last)
 	case expired:
 		a.onExpired(c)
@@ -377,7 +377,7 @@ func (a *Actor) open(c *kit.Context, state *shares.State) {
 
 // send has records written to the dead-letter topic of the group.
 func (a *Actor) send(c *kit.Context, letter window.Letter) {
-	a.options.Letters.Tell(letters.Send{
+	a.options.Letters.Tell(deadletter.Send{
 		Group: a.options.Group, Source: a.replica, First: letter.First, Last: letter.Last,
 		Deliveries: letter.Deliveries, Rejected: letter.Rejected, ReplyTo: c.Self(),
 	})

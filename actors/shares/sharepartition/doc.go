@@ -1,4 +1,4 @@
-// Package handout hands out the records of one partition to the workers of one share group (KIP-932).
+// Package sharepartition hands out the records of one partition to the workers of one share group (KIP-932).
 //
 //	actor     share-<group>-<partition>
 //	parent    shares
@@ -30,4 +30,4 @@
 // single record wakes a single worker, and a worker that has nothing to do costs no message.
 //
 // It knows no connection and no request of Kafka's. Imported by actors/shares and actors/request/share.
-package handout
+package sharepartition

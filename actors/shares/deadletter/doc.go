@@ -1,4 +1,4 @@
-// Package letters writes records that workers of share groups could not process to the dead-letter topics of
+// Package deadletter writes records that workers of share groups could not process to the dead-letter topics of
 // their groups (KIP-1191).
 //
 //	actor     letters
@@ -28,5 +28,5 @@
 // A record whose letter is given up is archived all the same, as in Kafka: it must not hold up its group. The
 // log says so, and chronik_share_dead_letters_total counts it.
 //
-// Imported by actors/shares/handout and actors/shares.
-package letters
+// Imported by actors/shares/sharepartition and actors/shares.
+package deadletter
