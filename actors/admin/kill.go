@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
 // KillClients selects the connections that POST /admin/clients/kill closes on one node. A connection has to
@@ -20,6 +23,9 @@ type KillClients struct {
 func (k KillClients) Check() error {
 	if k == (KillClients{}) {
 		return errors.New("name a user, a client id or an address")
+	}
+	if kind, _, found := strings.Cut(k.User, ":"); found && strings.EqualFold(kind+":", acl.GroupPrefix) {
+		return fmt.Errorf("%q is a role, and connections are selected by user: role list shows its members", k.User)
 	}
 	if k.Address != "" && !parseAddress(k.Address).IsValid() {
 		return fmt.Errorf("%q is not an IP address, with or without a port", k.Address)

@@ -18,14 +18,14 @@ var ErrStranger = errors.New("the server cannot be trusted")
 // such as a command on the server's own machine. The server is trusted when
 //
 //   - its certificate is the one in the file, whoever signed it, and whatever names and age it has;
-//   - or an authority signed it that is in the files or that the machine trusts, and it is for the host,
-//     or for a name that the certificate in the file is for too: commands connect to 127.0.0.1, which is in
-//     none.
+//   - or an authority signed it that is in the files, in the files moreCAs or that the machine trusts, and it
+//     is for the host, or for a name that the certificate in the file is for too: commands connect to
+//     127.0.0.1, which is in none.
 //
 // To a server that wants a certificate it shows the one in the file, if that is of an authority that the
 // server names. The files are read when they are needed.
-func Client(files Files, host string) *tls.Config {
-	c := client{files, host}
+func Client(files Files, host string, moreCAs ...string) *tls.Config {
+	c := client{files, host, append([]string{files.CA}, moreCAs...)}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12, ServerName: host,
 		InsecureSkipVerify:   true, // verify does it, with more ways to be trusted
@@ -37,6 +37,7 @@ func Client(files Files, host string) *tls.Config {
 type client struct {
 	files Files
 	host  string
+	cas   []string // The paths of all CA files. Empty ones are skipped.
 }
 
 func (c client) verify(state tls.ConnectionState) error {
@@ -45,9 +46,14 @@ func (c client) verify(state tls.ConnectionState) error {
 	if len(own) > 0 && isIn(shown, own) {
 		return nil
 	}
-	authorities, caErr := certificatesOf(c.files.CA)
+	var authorities []*x509.Certificate
+	readErrors := []error{ownErr}
+	for _, path := range c.cas {
+		found, err := certificatesOf(path)
+		authorities, readErrors = append(authorities, found...), append(readErrors, err)
+	}
 	if err := c.verifyChain(state.PeerCertificates, append(authorities, own...)); err != nil {
-		for _, unread := range []error{ownErr, caErr} {
+		for _, unread := range readErrors {
 			if unread != nil {
 				err = fmt.Errorf("%w; also, %w", err, unread)
 			}

@@ -145,7 +145,11 @@ func (s *statusCommand) run(ctx context.Context, node *nodeapi.Client, out *show
 	}
 	printStatus(out, &status)
 	if !status.Healthy() {
-		return fmt.Errorf("the cluster needs attention: %d problems", len(status.Problems))
+		noun := "problems"
+		if len(status.Problems) == 1 {
+			noun = "problem"
+		}
+		return fmt.Errorf("the cluster needs attention: %d %s", len(status.Problems), noun)
 	}
 	return nil
 }

@@ -70,6 +70,9 @@ func TestCommandsLogInToTheHTTPListener(t *testing.T) {
 	expect("tree --watch URL", exitFailed, "--user")
 	expect("tree --admin-url "+url, exitFailed, "--ca")
 	expect("tree --admin-url https://root:x@"+running.AdminAddr(), exitUsage, "without a user")
+	expect("tree --ca "+roots+" --admin-url "+strings.Replace(url, "127.0.0.1", "localhost", 1), exitFailed, "for another host")
+	expect("client kill --of Group:pay NODE", exitUsage, "is a role")
+	expect("client list --of Group:pay NODE", exitUsage, "is a role")
 	expect("tree NODE URL", exitUsage, "give one of them")
 	for i, where := range []string{"NODE", "URL --server " + running.Addr()} {
 		line := fmt.Sprintf("debug bundle --cpu 0s --user root -o %s/%d.tgz %s", dir, i, where)

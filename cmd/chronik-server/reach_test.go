@@ -36,12 +36,13 @@ func TestCommandsReachANodeWithTLS(t *testing.T) {
 		{"the node only", certs.Files{Cert: cert, Key: key}, "", "speaks HTTPS, but this configuration has no admin.tls.cert"},
 		{"the command only", certs.Files{}, own, "speaks plain HTTP, but this configuration has admin.tls.cert"},
 		{"another certificate", certs.Files{Cert: cert, Key: key}, fmt.Sprintf("admin.tls.cert = %q\n", foreign), "has to fit the node"},
+		{"the CA of the peers", certs.Files{Cert: cert, Key: key}, fmt.Sprintf("admin.tls.cert = %q\npeer_tls = {cert = %q, key = %q, ca = %q}\n", foreign, cert, key, authorities), ""},
 		{"client certificates", certs.Files{Cert: cert, Key: key, CA: authorities, Clients: "required"}, own, ""},
 		{"client certificates of others", certs.Files{Cert: cert, Key: key, CA: strangers, Clients: "required"}, own, "refuses the certificate of this command"},
 	} {
 		node := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.Header.Get(admin.APIKeyHeader) != testKey {
-				t.Errorf("%s: the key is missing", one.about)
+			if sent := r.Header.Get(admin.APIKeyHeader) == testKey; sent == (r.URL.Path == "/readyz") {
+				t.Errorf("%s: got the key for %s: %v", one.about, r.URL.Path, sent)
 			}
 			fmt.Fprint(w, `{"node_id": 1, "problems": []}`)
 		}))
@@ -58,9 +59,27 @@ func TestCommandsReachANodeWithTLS(t *testing.T) {
 		t.Cleanup(node.Close)
 		_, port, _ := net.SplitHostPort(node.Listener.Addr().String())
 		file := configFile(t, fmt.Sprintf("bind.metrics = '0.0.0.0:%s'\nadmin.api_key = %q\n%s", port, testKey, one.config))
+		if one.about == "another certificate" {
+			if got := runWith(nil, nil, nil, "cluster", "ready", "--healthy", "-c", file); got.status != exitOK {
+				t.Errorf("a probe during a renewal: got %d, %s", got.status, &got.stderr)
+			}
+		}
 		got := runWith(nil, nil, nil, "cluster", "status", "-c", file)
 		if one.want == "" && got.status != exitOK || !strings.Contains(got.stderr.String(), one.want) {
 			t.Errorf("%s: got %d, %s%s, want %q", one.about, got.status, &got.stdout, &got.stderr, one.want)
+		}
+	}
+}
+
+func TestCommandsBehindAProxyThatDropsHeaders(t *testing.T) {
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"node_id": 1, "problems": ["slow"], "nodes": [{"id": 2, "registered": true, "alive": true}]}`)
+	}))
+	defer proxy.Close()
+	for line, want := range map[string]string{"client list": admin.NodeHeader, "cluster status": "1 problem\n"} {
+		got := runWith(nil, nil, nil, append(strings.Fields(line), "--admin-url", proxy.URL)...)
+		if strings.Count(got.stderr.String(), want) != 1 {
+			t.Errorf("%s: got %s, want %q once", line, &got.stderr, want)
 		}
 	}
 }

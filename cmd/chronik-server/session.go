@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 
 	"github.com/alecthomas/kong"
 
@@ -30,15 +31,13 @@ func sessionFlags(parsed *kong.Context) *session.Flags {
 // inSession runs a command of package commands and returns the exit status.
 func inSession(p process, parsed *kong.Context, flags *session.Flags) int {
 	return untilToldTwice(p, func(ctx context.Context) int {
-		s := session.New(session.World{
+		err := session.Run(session.World{
 			Context: ctx, Environ: p.environ, Stdin: p.stdin, Stdout: p.stdout, Stderr: p.stderr,
-		}, flags)
-		defer s.Close()
-		err := parsed.Run(s)
+		}, flags, func(s *session.Session) error { return parsed.Run(s) })
 		switch {
 		case err == nil:
 			return exitOK
-		case s.Interrupted(err):
+		case ctx.Err() != nil && errors.Is(err, context.Canceled):
 			return exitFailed // who ended it knows why
 		}
 		complain(p, session.Explain(err))

@@ -120,3 +120,15 @@ func TestAPasswordFromAnOpenPipe(t *testing.T) {
 		t.Errorf("stopped: got %q and %v", got, err)
 	}
 }
+
+func TestTheCredentialOfTheLoginChangesLast(t *testing.T) {
+	const sha256, sha512 = "SCRAM-SHA-256", "SCRAM-SHA-512"
+	for _, test := range []struct{ login, kept, last string }{
+		{sha256, "", sha256}, {sha256, sha256, sha256}, {sha512, sha512, sha512}, {sha512, sha256, sha512},
+		{"", sha512, sha256}, {"", sha256, sha512},
+	} {
+		if got := changeOrder(test.login, test.kept); got[1].String() != test.last {
+			t.Errorf("%+v: got %v", test, got)
+		}
+	}
+}

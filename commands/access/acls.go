@@ -140,6 +140,9 @@ func (p *Purpose) add(s *session.Session, permission kmsg.ACLPermissionType) err
 	if err != nil {
 		return err
 	}
+	if err := checkNotRole(s, client, p.Who); err != nil {
+		return err
+	}
 	request := kmsg.NewPtrCreateACLsRequest()
 	for _, one := range rules {
 		creation := kmsg.NewCreateACLsRequestCreation()

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -58,7 +59,7 @@ func (e *Explain) Run(s *session.Session) error {
 }
 
 func (e *Explain) request() (*acl.ExplainRequest, error) {
-	if err := checkType(e.Who); err != nil {
+	if err := cmp.Or(checkType(e.Who), session.CheckLineEnds(e.Who, e.On)); err != nil {
 		return nil, err
 	}
 	grants, err := (&Purpose{What: e.What, Names: []string{e.On}}).grants()
@@ -82,12 +83,12 @@ func (e *Explain) request() (*acl.ExplainRequest, error) {
 }
 
 func (e *explained) lines() []string {
-	verdict := "denied: %s may not do %s on %s"
+	verdict := "denied: %s may not %s %s"
 	if e.Allowed {
-		verdict = "allowed: %s may do %s on %s"
+		verdict = "allowed: %s may %s %s"
 	}
 	on := resource{e.Type, e.Name, kmsg.ACLResourcePatternTypeLiteral}
-	lines := []string{fmt.Sprintf(verdict, who(e.Principal), operationWord(e.Operation), on), e.cause()}
+	lines := []string{fmt.Sprintf(verdict, who(e.Principal), verbOf(e.Operation), on), e.cause()}
 	if len(e.Groups) > 0 {
 		lines = append(lines, "roles: "+strings.Join(e.Groups, ", "))
 	}
@@ -95,6 +96,18 @@ func (e *explained) lines() []string {
 		lines = append(lines, "ACLs for certain addresses were left out; give --host to include them")
 	}
 	return lines
+}
+
+// verbOf returns the words between "may" and a resource.
+func verbOf(operation kmsg.ACLOperation) string {
+	switch operation {
+	case kmsg.ACLOperationWrite:
+		return "write to"
+	case kmsg.ACLOperationRead, kmsg.ACLOperationCreate, kmsg.ACLOperationDelete, kmsg.ACLOperationAlter,
+		kmsg.ACLOperationDescribe:
+		return operationWord(operation)
+	}
+	return "do " + operationWord(operation) + " on"
 }
 
 func (e *explained) cause() string {

@@ -12,6 +12,7 @@ import (
 	"io"
 	"math/big"
 	"os"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
@@ -53,7 +54,7 @@ func newPassword(s *session.Session, file, user string) (string, error) {
 
 // passwordIn returns the first line of a text. It does not wait for more: a person may type it into a pipe.
 func passwordIn(from io.Reader, name string) (string, error) {
-	text, err := bufio.NewReader(io.LimitReader(from, mostPassword+1)).ReadBytes('\n')
+	text, err := bufio.NewReader(io.LimitReader(session.InUTF8(from), mostPassword+1)).ReadBytes('\n')
 	switch {
 	case err != nil && !errors.Is(err, io.EOF):
 		return "", session.Misuse("new password: %v", err)
@@ -64,6 +65,9 @@ func passwordIn(from io.Reader, name string) (string, error) {
 	password := session.FirstLine(text)
 	if password == "" {
 		return "", session.Misuse("new password: the first line of %s is empty", name)
+	}
+	if strings.ContainsRune(password, 0) {
+		return "", session.Misuse("new password: %s has a zero byte; save it as UTF-8", name)
 	}
 	return password, nil
 }

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -117,6 +118,10 @@ func (p *Purpose) rules(permission kmsg.ACLPermissionType) ([]rule, error) {
 		return nil, session.Misuse("the name of the user is empty")
 	}
 	if err := checkType(p.Who); err != nil {
+		return nil, err
+	}
+	names := slices.Concat([]string{p.Who}, p.Names, p.Groups, p.Transactions)
+	if err := session.CheckLineEnds(names...); err != nil {
 		return nil, err
 	}
 	if err := checkHosts(p.Hosts); err != nil {

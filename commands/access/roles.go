@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/commands/session"
@@ -65,6 +67,30 @@ func findMembers(s *session.Session, client *kgo.Client, filter acl.Member) ([]a
 	return members, err
 }
 
+// checkNotRole refuses a name without a type that is known as a role and not as a user. A failed lookup is no
+// error, since the broker may have no roles.
+func checkNotRole(s *session.Session, client *kgo.Client, name string) error {
+	if name == principalOf(name) || name == anything ||
+		s.Lacks(kmsg.ACLOperationDescribe, acl.Resource{Type: cluster.Type, Name: cluster.Name}) {
+		return nil
+	}
+	members, err := findMembers(s, client, acl.Member{Group: name})
+	if err != nil {
+		return nil
+	}
+	role := acl.GroupPrefix + name
+	if len(members) == 0 { // A group from OAuth tokens shows only in ACLs.
+		if rules, err := findOf(s, client, anyRule(), role); err != nil || len(rules) == 0 {
+			return nil
+		}
+	} else if _, err := usersNamed(s, kadm.NewClient(client), []string{name}); err != nil {
+		return session.Misuse("%s is a role: write %s, or %s for a user of that name",
+			quoted(name), quoted(role), quoted(userPrefix+name))
+	}
+	s.Note("This is about the user %s. For the role of that name, write %s.", quoted(name), quoted(role))
+	return nil
+}
+
 // Membership names a role and some users on a command line.
 type Membership struct {
 	Role  string   `arg:"" name:"role" help:"Name of the role."`
@@ -101,6 +127,9 @@ type AddMembers struct{ Membership }
 
 // Run adds all of the users or none.
 func (a *AddMembers) Run(s *session.Session) error {
+	if err := cmp.Or(session.CheckLineEnds(a.Role), session.CheckLineEnds(a.Users...)); err != nil {
+		return err
+	}
 	members, err := a.members()
 	if err != nil {
 		return err
@@ -111,6 +140,11 @@ func (a *AddMembers) Run(s *session.Session) error {
 	}
 	if err := alterMembers(s, client, acl.MemberChange{Add: members}); err != nil {
 		return err
+	}
+	for _, user := range a.Users {
+		if strings.Contains(user, ",") && !strings.Contains(user, "=") { // A distinguished name has both.
+			s.Note("%s was taken for one user; separate several users with spaces.", quoted(user))
+		}
 	}
 	return a.report(s, members, "added to")
 }

@@ -34,7 +34,7 @@ func (t terminal) says(line string, want ...string) {
 		ACL  ACLs  `cmd:"" name:"acl"`
 		Role Roles `cmd:""`
 	}
-	parsed, err := kong.Must(&commands).Parse(strings.Fields(line))
+	parsed, err := kong.Must(&commands).Parse(strings.Split(line, " "))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -86,6 +86,17 @@ func TestExplainNamesWhatDecides(t *testing.T) {
 		}
 		says("acl explain ann describe-tokens user:bob", "open_unruled")
 
+		says("acl deny pay read t", "error", `write "Group:pay"`)
+		says("acl deny User:pay read t", "pay may not read")
+		says("acl deny Group:claimed read t", "may not read")
+		says("acl deny claimed read t", `write "Group:claimed"`, "may not read")
+		says("role add ops ann,bob", "taken for one user")
+		for _, line := range []string{"acl deny ann\r read t", "acl deny ann read t\r", "role add ops ann\r", "role add ops\r ann"} {
+			says(line, "error", "carriage return")
+		}
+		says("acl allow eve read local --host 127.0.0.1", "may read")
+		says("acl explain eve read local --host 127.0.0.1", "allowed: eve may read topic local")
+		says("acl explain eve read local --host via-127.0.0.1", "denied: eve may not read topic local")
 		says("acl deny user:ann read orders", "error", `write "User:ann"`)
 		says("acl deny Group:* read orders", "error", "no wildcard")
 		says("acl deny ann read orders --host 10.0.0.0/33", "error", "no valid CIDR range")

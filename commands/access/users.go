@@ -1,6 +1,7 @@
 package access
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/commands/session"
 	"github.com/chronik-go/chronik/commands/show"
 )
@@ -115,7 +117,7 @@ func (u *SetUser) Run(s *session.Session) error {
 	if only != "" && only != kadm.ScramSha256.String() && only != kadm.ScramSha512.String() {
 		return session.Misuse("--only: %s is neither SCRAM-SHA-256 nor SCRAM-SHA-512", quoted(u.Only))
 	}
-	if err := checkLength(u.Name); err != nil {
+	if err := cmp.Or(checkLength(u.Name), session.CheckLineEnds(u.Name)); err != nil {
 		return err
 	}
 	client, err := s.Admin() // before the question: who cannot log in need not think of a password
@@ -129,31 +131,55 @@ func (u *SetUser) Run(s *session.Session) error {
 		}
 	}
 	result := user{Name: u.Name}
-	for _, known := range mechanisms { // a request may change one credential of a user
-		name := known.mechanism.String()
-		if only != "" && only != name {
+	for _, mechanism := range changeOrder(ownCredential(s, client, u.Name), only) {
+		if only != "" && only != mechanism.String() {
+			if err := dropCredential(s, client, u.Name, mechanism); err != nil {
+				return u.half(result, err)
+			}
 			continue
 		}
-		one, err := salted(u.Name, password, known.mechanism)
+		one, err := salted(u.Name, password, mechanism)
 		if err != nil {
 			return err
 		}
 		if err := alteredUser(client.AlterUserSCRAMs(s.Context, nil, []kadm.UpsertSCRAM{one})); err != nil {
 			return u.half(result, err)
 		}
-		result.Credentials = append(result.Credentials, credential{name, rounds})
+		result.Credentials = append(result.Credentials, credential{mechanism.String(), rounds})
 	}
-	for _, known := range mechanisms { // last, so that the user has a password at any time
-		if only != "" && only != known.mechanism.String() {
-			if err := dropCredential(s, client, u.Name, known.mechanism); err != nil {
-				return u.half(result, err)
-			}
-		}
-	}
+	slices.SortFunc(result.Credentials, func(a, b credential) int {
+		return cmp.Compare(a.Mechanism, b.Mechanism)
+	})
 	if s.JSON {
 		return s.Value(result)
 	}
 	return s.Line("%s can log in with %s", show.Text(u.Name), result.mechanisms())
+}
+
+// ownCredential returns the mechanism of the user's credential on which the command's login depends, or "".
+// A node checks PLAIN against SCRAM-SHA-256 if the user has that.
+func ownCredential(s *session.Session, client *kadm.Client, name string) string {
+	if login := s.LoginOf(name); login != config.Plain {
+		return login
+	}
+	switch found, err := usersNamed(s, client, []string{name}); {
+	case err != nil || len(found) == 0: // Kafka keeps the passwords for PLAIN elsewhere.
+		return ""
+	case strings.Contains(found[0].mechanisms(), config.ScramSHA256):
+		return config.ScramSHA256
+	}
+	return config.ScramSHA512
+}
+
+// changeOrder orders a user's credentials, of which a request can change only one. That of the command's own
+// login is last, since its change may close the connection. Otherwise the only one to be kept is first, so
+// that the user has a password at any time.
+func changeOrder(login, kept string) []kadm.ScramMechanism {
+	sha256, sha512 := kadm.ScramSha256, kadm.ScramSha512
+	if login == sha256.String() || login != sha512.String() && kept == sha512.String() {
+		return []kadm.ScramMechanism{sha512, sha256}
+	}
+	return []kadm.ScramMechanism{sha256, sha512}
 }
 
 // half says what was changed before an error.
@@ -207,6 +233,12 @@ func (d *DeleteUsers) Run(s *session.Session) error {
 			return err
 		}
 	}
+	if i := slices.IndexFunc(users, func(one user) bool { return s.LoginOf(one.Name) != "" }); i >= 0 {
+		own := users[i]
+		users = append(slices.Delete(users, i, i+1), own) // Its deletion may close the connection.
+		s.Note("Warning: you are logged in as %s. Once that user is deleted, only another administrator "+
+			"can create it again.", quoted(own.Name))
+	}
 	if err := s.Confirm(d.Yes, "Delete "+counted(len(users), "user")+"?"); err != nil {
 		return err
 	}
@@ -230,8 +262,8 @@ func (d *DeleteUsers) Run(s *session.Session) error {
 }
 
 func deleteUser(s *session.Session, client *kadm.Client, one user) error {
-	for _, known := range mechanisms {
-		if err := dropCredential(s, client, one.Name, known.mechanism); err != nil {
+	for _, mechanism := range changeOrder(ownCredential(s, client, one.Name), "") {
+		if err := dropCredential(s, client, one.Name, mechanism); err != nil {
 			return err
 		}
 	}

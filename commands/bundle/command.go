@@ -5,7 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/commands/nodeapi"
@@ -61,6 +65,7 @@ func (b *Bundle) Run(s *session.Session) error {
 	if err := s.Context.Err(); err != nil {
 		return err
 	}
+	refusal := refusedLogin(files)
 	for i := range files {
 		hidden.removeFrom(&files[i])
 	}
@@ -68,7 +73,21 @@ func (b *Bundle) Run(s *session.Session) error {
 	if err := b.write(s, name, files, now); err != nil {
 		return err
 	}
-	return b.tell(s, files)
+	return errors.Join(b.tell(s, files), refusal)
+}
+
+// refusedLogin returns an error if a Kafka listener has refused the credentials, or an HTTP listener has and
+// the cluster has told nothing. A cluster that is down is no error, since the archive is meant for that case.
+func refusedLogin(files []file) error {
+	answered := slices.ContainsFunc(files, func(one file) bool {
+		return one.err == nil && strings.HasSuffix(one.name, ".json")
+	})
+	for _, one := range files {
+		if errors.Is(one.err, kerr.SaslAuthenticationFailed) || nodeapi.IsDenied(one.err) && !answered {
+			return errors.New("the archive is incomplete, because the login was refused; see its README.txt")
+		}
+	}
+	return nil
 }
 
 // nodes returns the nodes to ask, and their secrets.

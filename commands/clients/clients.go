@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,6 +48,11 @@ type client struct {
 
 // Run lists the connections.
 func (l *List) Run(s *session.Session) error {
+	if l.User != "" {
+		if _, err := (&Kill{User: &l.User}).selection(); err != nil {
+			return session.Misuse("%v", err)
+		}
+	}
 	nodes, down, err := selectNodes(s, l.Node)
 	if err != nil {
 		return err
@@ -66,7 +72,7 @@ func (l *List) Run(s *session.Session) error {
 	}
 	found, silent := []client{}, []error(nil)
 	for i, node := range nodes {
-		if err := errors.Join(before[i].err, now[i].err); err != nil {
+		if err := cmp.Or(before[i].err, now[i].err); err != nil {
 			silent = append(silent, fmt.Errorf("the clients of node %d are not known: %w", node.ID(), err))
 			continue
 		}

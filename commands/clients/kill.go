@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -77,7 +78,7 @@ func (k *Kill) selection() (selection admin.KillClients, err error) {
 	case selection == admin.KillClients{}:
 		return selection, errors.New("select the connections with --of, --client-id or --address")
 	}
-	return selection, selection.Check()
+	return selection, cmp.Or(session.CheckLineEnds(selection.User, selection.ClientID), selection.Check())
 }
 
 func printKilled(s *session.Session, closed []killed) error {

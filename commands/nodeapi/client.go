@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -35,11 +36,12 @@ type Client struct {
 	http *http.Client
 	tls  *tls.Config // nil: plain HTTP
 
-	login *login // nil: there is no password or token
+	login       *login // nil: there is no password or token
+	keyWithheld bool   // There is an API key, but it would cross the network unencrypted.
 }
 
-// New takes address and key from the node's own configuration.
-func New(settings config.Config) (*Client, error) {
+// New takes address and key from the node's own configuration. The files moreCAs name further trusted CAs.
+func New(settings config.Config, moreCAs ...string) (*Client, error) {
 	address, err := Dialable("bind.metrics", settings.Bind.Metrics)
 	if err != nil {
 		return nil, err
@@ -48,10 +50,10 @@ func New(settings config.Config) (*Client, error) {
 	if own := settings.Admin.TLS; own.Cert != "" {
 		host, _, _ := net.SplitHostPort(address) // Dialable has joined it
 		files := certs.Files{Cert: own.Cert, Key: own.Key, CA: own.CA}
-		scheme, encryption = "https", certs.Client(files, host)
+		scheme, encryption = "https", certs.Client(files, host, append(moreCAs, settings.PeerTLS.CA)...)
 	}
-	client := At(scheme+"://"+address, settings.Admin.APIKey, encryption)
-	client.id = settings.NodeID
+	client := At(scheme+"://"+address, "", encryption)
+	client.id, client.key = settings.NodeID, settings.Admin.APIKey
 	return client, nil
 }
 
@@ -59,13 +61,18 @@ func New(settings config.Config) (*Client, error) {
 const unknownID = -1
 
 // At returns a client for the listener at a URL such as https://node-1.example:10001. The key may be empty.
+// It is not sent to another machine over plain HTTP.
 func At(base, key string, encryption *tls.Config) *Client {
-	return &Client{id: unknownID, base: base, key: key, tls: encryption, http: &http.Client{
+	client := &Client{id: unknownID, base: base, key: key, tls: encryption, http: &http.Client{
 		// No proxy: the one in the environment is for the internet, and this is one of our own nodes.
 		Transport: &http.Transport{TLSClientConfig: encryption},
 		// A redirect could take the credentials to another host, or to plain HTTP.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
+	if key != "" && !isConfidential(base) {
+		client.key, client.keyWithheld = "", true
+	}
+	return client
 }
 
 // PreferCertificate makes a client from New present this certificate in place of the node's own, provided
@@ -131,13 +138,26 @@ func (a *Client) Ready(ctx context.Context, copies bool) (said string, err error
 	if copies {
 		path += "&include=copies"
 	}
-	probe := *a
-	probe.login = nil // the route is public, and a probe must never prompt
-	code, body, err := probe.Call(ctx, AskTime, http.MethodGet, path, nil)
+	code, body, err := a.probe().Call(ctx, AskTime, http.MethodGet, path, nil)
 	if err == nil && code != http.StatusOK {
 		err = fmt.Errorf("%s is not ready: %s", a.name(), refusal(code, body))
 	}
 	return strings.TrimSpace(string(body)), err
+}
+
+// probe returns a client for the public readiness route, which sends no secret and never prompts. At the
+// address of the node's own configuration it accepts any certificate: after a refused renewal a node serves
+// one that is in no file any more, and must not be restarted for that.
+func (a *Client) probe() *Client {
+	probe := *a
+	probe.login, probe.key = nil, ""
+	if a.tls != nil && a.tls.VerifyConnection != nil { // Only New sets it.
+		unverified, client := a.tls.Clone(), *a.http
+		unverified.VerifyConnection = nil
+		client.Transport = &http.Transport{TLSClientConfig: unverified, DisableKeepAlives: true}
+		probe.http = &client
+	}
+	return &probe
 }
 
 // Tree asks for the actors of the node.
@@ -284,8 +304,8 @@ func (a *Client) send(
 	}
 	handled := response.StatusCode < http.StatusMultipleChoices || response.StatusCode == http.StatusNotFound
 	if a.of != nil && handled && response.Header.Get(admin.NodeHeader) == "" {
-		return reply{}, fmt.Errorf("%s is older than this command and passes nothing to node %d",
-			a.name(), *a.of)
+		return reply{}, fmt.Errorf("%s is older than this command and passes nothing to node %d, "+
+			"or a proxy drops the response header %s", a.name(), *a.of, admin.NodeHeader)
 	}
 	return reply{response.StatusCode, response.Header, body}, nil
 }
@@ -296,13 +316,18 @@ const wantsHTTPS = "HTTP request to an HTTPS server"
 // unreached explains why there is no answer.
 func (a *Client) unreached(err error) error {
 	switch {
+	case errors.As(err, new(x509.HostnameError)):
+		return fmt.Errorf("the certificate of %s is for another host; use one of its names in the admin URL: %w",
+			a.base, err)
+	case a.id == unknownID && errors.As(err, new(x509.CertificateInvalidError)):
+		return fmt.Errorf("the certificate of %s is not valid: %w", a.base, err)
 	case a.id == unknownID && errors.As(err, new(*tls.CertificateVerificationError)):
 		return fmt.Errorf("the certificate of %s is not trusted; --ca names its authority: %w", a.base, err)
 	case a.id == unknownID:
 		return fmt.Errorf("%s does not answer; check the admin URL and --cert: %w", a.base, err)
 	case errors.Is(err, certs.ErrStranger):
-		return fmt.Errorf("%s: %w; admin.tls.cert or admin.tls.ca of this configuration has to fit the node. "+
-			"If its certificate has just been changed, repeat the command", a.name(), err)
+		return fmt.Errorf("%s: %w; this configuration has to fit the node, or --ca has to name the authority. "+
+			"If the certificate has just been changed, the node's log says whether it was loaded", a.name(), err)
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return fmt.Errorf("%s at %s speaks plain HTTP, but this configuration has admin.tls.cert; "+
 			"restart the node if it was added after the start", a.name(), a.base)

@@ -77,8 +77,23 @@ func TestAChangeForAnotherNodeFailsUnlessItWasRelayed(t *testing.T) {
 			fmt.Fprint(w, "{}")
 		})
 		_, err := client.Of(3).Change(t.Context(), "some", 7)
-		if (err == nil) != (test.node != "") || err != nil && !strings.Contains(err.Error(), "older") {
+		if (err == nil) != (test.node != "") || err != nil && !strings.Contains(err.Error(), admin.NodeHeader) {
 			t.Errorf("%+v: got %v", test, err)
+		}
+	}
+}
+
+func TestTheAPIKeyNeverCrossesTheNetworkUnencrypted(t *testing.T) {
+	for base, want := range map[string]bool{"http://127.0.0.1:1": true, "https://node.example": true, "http://node.example": false} {
+		client := At(base, "key", nil)
+		client.http.Transport = mock(func(w http.ResponseWriter, r *http.Request) {
+			if r.Header.Get(admin.APIKeyHeader) == "" {
+				w.WriteHeader(http.StatusUnauthorized)
+			}
+			fmt.Fprint(w, "{}")
+		})
+		if _, err := client.Status(t.Context()); (err == nil) != want || !want && !strings.Contains(err.Error(), "key was not sent") {
+			t.Errorf("%s: got %v, want the key to be sent: %v", base, err, want)
 		}
 	}
 }

@@ -45,18 +45,12 @@ func (t *target) encryption() (func(host string) *tls.Config, error) {
 	if t.Key != "" && t.Cert == "" {
 		return nil, Misuse("--cert-key is the key of a certificate: name that with --cert")
 	}
-	if t.door != nil && t.door.Encrypted() && t.CA == "" {
-		files := certs.Files{Cert: t.door.TLS.Cert, Key: t.door.TLS.Key, CA: t.door.TLS.CA}
-		if t.Cert == "" {
-			return func(host string) *tls.Config { return certs.Client(files, host) }, nil
-		}
-	}
 	if !t.TLS && (t.door == nil || !t.door.Encrypted()) {
 		return nil, nil
 	}
 	settings := &tls.Config{MinVersion: tls.VersionTLS12}
-	if authorities := t.authorities(); authorities != "" {
-		roots, err := pemfile.Pool(authorities)
+	if t.CA != "" {
+		roots, err := pemfile.Pool(t.CA)
 		if err != nil {
 			return nil, Misuse("--ca: %v", err)
 		}
@@ -70,18 +64,24 @@ func (t *target) encryption() (func(host string) *tls.Config, error) {
 		settings.Certificates = []tls.Certificate{pair}
 	}
 	return func(host string) *tls.Config {
+		if t.door != nil && t.door.Encrypted() && t.CA == "" {
+			return t.listenerTLS(host, settings.Certificates)
+		}
 		one := settings.Clone()
 		one.ServerName = host
 		return one
 	}, nil
 }
 
-// authorities is the file that says whom to trust: a node's own certificate is enough for itself.
-func (t *target) authorities() string {
-	if t.CA == "" && t.door != nil {
-		return t.door.TLS.Cert
+// listenerTLS verifies a host by the node's configuration. The CA of the peer links counts too, since the
+// nodes trust it with all data. The certificates, if any, are presented in place of the node's own.
+func (t *target) listenerTLS(host string, certificates []tls.Certificate) *tls.Config {
+	files := certs.Files{Cert: t.door.TLS.Cert, Key: t.door.TLS.Key, CA: t.door.TLS.CA}
+	settings := certs.Client(files, host, t.settings.PeerTLS.CA)
+	if len(certificates) > 0 {
+		settings.Certificates, settings.GetClientCertificate = certificates, nil
 	}
-	return t.CA
+	return settings
 }
 
 // unreached says what to do about a cluster that does not answer.
@@ -93,6 +93,8 @@ func (t *target) unreached(err error) error {
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return fmt.Errorf("nothing listens at %s: is the node running? --server says where to ask", servers)
+	case errors.Is(err, kerr.SaslAuthenticationFailed) && t.User == "":
+		return fmt.Errorf("%s does not accept the token: %w", servers, err)
 	case errors.Is(err, kerr.SaslAuthenticationFailed) && inQuotes(t.Password):
 		return fmt.Errorf("%s does not let %q in: %w; the quotes around the password were taken for a part of it",
 			servers, t.User, err)
@@ -105,6 +107,9 @@ func (t *target) unreached(err error) error {
 			"TLS, PLAIN and OAUTHBEARER show the password to whoever listens on the way (%w)", servers, err)
 	case errors.Is(err, kerr.UnsupportedSaslMechanism):
 		return fmt.Errorf("%s does not take this way to log in (%s): %w", servers, t.Mechanism, err)
+	case errors.As(err, new(x509.HostnameError)):
+		return fmt.Errorf("%s shows a certificate for another host: give one of its names with --server (%w)",
+			servers, err)
 	case errors.As(err, &unknown):
 		return fmt.Errorf("%s shows a certificate of an authority that this machine does not know: "+
 			"name its file with --ca (%w)", servers, err)
@@ -139,6 +144,8 @@ func Explain(err error) error {
 		return fmt.Errorf("%w; an administrator can allow it: see chronik-server acl --help", err)
 	case errors.As(err, &call):
 		return err
+	case errors.As(err, new(x509.UnknownAuthorityError)) && !strings.Contains(err.Error(), "-ca "):
+		return fmt.Errorf("%w; --ca names the authority that signed the certificates of all nodes", err)
 	case errors.As(err, &connecting) && connecting.Op == "dial" && !errors.Is(err, context.Canceled):
 		return fmt.Errorf("%w; that is the address the cluster gives to clients: "+
 			"advertise in its configuration sets it", err)

@@ -57,6 +57,15 @@ func (s *Session) logins() ([]sasl.Mechanism, error) {
 	return all, nil
 }
 
+// LoginOf returns the mechanism with which the session's clients have logged in as a user. It is empty if
+// they have not, or if that is not known.
+func (s *Session) LoginOf(user string) string {
+	if len(s.ways) == 0 || s.target.User != user || s.ways[0].Name() == config.OAuthBearer {
+		return ""
+	}
+	return s.ways[0].Name()
+}
+
 // findPassword reads the password where it is, or asks for it.
 func (s *Session) findPassword() error {
 	t := s.target
@@ -64,7 +73,7 @@ func (s *Session) findPassword() error {
 		return nil
 	}
 	if t.PasswordFile != "" {
-		text, err := ReadSmall(t.PasswordFile)
+		text, err := readText(t.PasswordFile)
 		if err != nil {
 			return Misuse("password: %v", err)
 		}

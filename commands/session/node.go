@@ -1,7 +1,6 @@
 package session
 
 import (
-	"cmp"
 	"crypto/tls"
 	"encoding/base64"
 	"net/url"
@@ -95,9 +94,7 @@ func (s *Session) configuredNode(settings *config.Config, asUser bool) (*nodeapi
 	if err != nil {
 		return nil, err
 	}
-	reached := *settings
-	reached.Admin.TLS.CA = cmp.Or(reached.Admin.TLS.CA, t.CA)
-	node, err := nodeapi.New(reached)
+	node, err := nodeapi.New(*settings, t.CA)
 	if err != nil {
 		return nil, err
 	}

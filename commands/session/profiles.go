@@ -61,7 +61,7 @@ func readProfiles(environ []string) (found profiles, path string, err error) {
 		path, asked = filepath.Join(folder, "chronik", "profiles.toml"), false
 	}
 	path = config.FilePath(path, environ)
-	text, err := ReadSmall(path)
+	text, err := readText(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && !asked:
 		return profiles{}, path, nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -44,6 +45,8 @@ type World struct {
 	Decide  func(question string) error
 	// May checks a permission of the user without a request. It is nil where the ACLs are not known.
 	May func(acl.Operation, acl.Resource) bool
+
+	abort context.CancelCauseFunc // It ends Context, and is nil outside of Run.
 }
 
 // Lacks reports whether the user is known to lack a permission. Commands ask this before they request a
@@ -97,6 +100,9 @@ func (s *Session) Admin() (*kadm.Client, error) {
 // Client returns a new client, with further options such as the topics to consume. The cluster has answered
 // it.
 func (s *Session) Client(more ...kgo.Opt) (*kgo.Client, error) {
+	if s.abort != nil {
+		more = append(slices.Clip(more), kgo.WithHooks(&loginWatch{abort: s.abort, since: map[int32]time.Time{}}))
+	}
 	if s.Connect != nil {
 		return s.Connect(more...)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -47,7 +48,7 @@ type ExplainRequest struct {
 // Check returns why no client could ask for this permission: INVALID_REQUEST.
 func (r *ExplainRequest) Check() error {
 	switch {
-	case r.Host != "" && !IsAddress(r.Host):
+	case r.Host != "" && !IsAddress(strings.TrimPrefix(r.Host, ForwardedPrefix)):
 		return invalid("The host %.100q is no IP address", r.Host)
 	case r.Operation == kmsg.ACLOperationAll:
 		return invalid("A decision is about one operation, not about all")
