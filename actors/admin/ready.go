@@ -59,7 +59,7 @@ func readyz(options Options) http.HandlerFunc {
 				caughtUp.Store(true)
 			}
 		}
-		if (err == nil || full) && asked.withCluster && len(options.fullStatus().Problems) > 0 {
+		if (err == nil || full) && asked.withCluster && options.delaysRestart() {
 			err, full = errors.New("the cluster needs attention; cluster status says why"), false
 		}
 		switch {
@@ -71,6 +71,12 @@ func readyz(options Options) http.HandlerFunc {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		}
 	}
+}
+
+// delaysRestart reports whether the status has a problem other than settings that differ between nodes.
+func (o *Options) delaysRestart() bool {
+	status := o.fullStatus()
+	return len(status.Problems) > len(status.DriftProblems)
 }
 
 // leaderTime is how long after its start a node may not have heard yet that a partition has a leader.

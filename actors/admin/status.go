@@ -30,8 +30,11 @@ type Status struct {
 	// Certificates are those of the listeners with TLS, and the CA files.
 	Certificates []Certificate `json:"certificates,omitempty"`
 	Backup       *BackupStatus `json:"backup,omitempty"` // nil without a bucket
-	// AccessProblems concern ACLs, certificates, token issuers and listeners. They become a part of Problems.
+	// AccessProblems concern ACLs, certificates and token issuers. They become a part of Problems.
 	AccessProblems []string `json:"-"`
+	// DriftProblems name settings and listeners that differ between nodes. They become a part of Problems, but
+	// /readyz ignores them: the next restart of a rolling change must not wait for that change to end.
+	DriftProblems []string `json:"-"`
 	ClusterStatus
 	Problems []string `json:"problems"` // a sentence for each thing that someone should look at; filled by admin
 	// Warnings name risky settings and certificates. Unlike Problems, they leave the node healthy.
@@ -170,6 +173,7 @@ func (s *Status) findProblems() []string {
 		}
 	}
 	found = append(found, s.bucketProblems()...)
+	found = append(found, s.DriftProblems...)
 	found = append(found, s.AccessProblems...)
 	if s.OfflineCount > 0 {
 		add("%d partitions have no leader", s.OfflineCount)

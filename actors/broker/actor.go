@@ -163,7 +163,9 @@ func spec(system *kit.System, options Options, fail func(error), wrong error) ki
 			a.report = &report{
 				node: options.Config.NodeID, begun: system.Now(), current: a.current, table: a.table,
 				leaders: a.leaders, static: staticConfigs(options.Config), now: system.Now, tree: system.Tree,
+				needsPasswords: options.Config.NeedsPasswords(),
 			}
+			a.report.settings.set(options.Config.NodeID, securitySettingsOf(&options.Config))
 			a.report.state.Store(&reported{notReady: errStarting})
 			return a
 		},
@@ -192,6 +194,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onRemoved(c, m)
 	case raftactor.Forgotten:
 		a.onForgotten(c, m)
+	case link.Up, link.Returned, askSettings:
+		a.compareSettings(c)
 	case link.Refused:
 		a.onPeerRefused(c, m)
 	case raftactor.Offline:
@@ -377,6 +381,9 @@ func (a *Actor) serve(c *kit.Context) {
 	a.tellDoors(c, listener.Open{})
 	a.warnOfOpenDoors(c)
 	a.warnOfFirstUser(c)
+	if a.report.lockedOut() {
+		c.Log().Warn().Msg(lockedOutWarning)
+	}
 	a.publish(nil)
 	a.export(c)
 	a.answer(Ready{Kafka: a.doors.first(), Admin: a.http})

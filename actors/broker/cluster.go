@@ -102,6 +102,7 @@ func (a *Actor) network(c *kit.Context) *raftactor.Network {
 				link.ServiceConsole:  c.Self().Child(nameConsole),
 				link.ServiceLetters:  c.Self().Child(nameShares).Child(shares.Letters),
 				link.ServiceBackup:   a.backupService(c),
+				link.ServiceSettings: a.settingsService(),
 			},
 		},
 	}

@@ -16,10 +16,10 @@
 //	          listener.Drained, local.Drained, admin.Opened, admin.Failed, metadata.ImageChanged,
 //	          metadata.Removed, replicamanager.LeadersReady, openingLook, electionOver, drainLate,
 //	          raftactor.Offline, raftactor.Resigned, janitor.CheckpointsMade, raftactor.Forgotten,
-//	          link.Refused, rebuild
+//	          link.Refused, link.Up, link.Returned, askSettings, rebuild
 //	sends     Ready, Failed, LeaderChanged and Stopped; what local takes; listener.Open, listener.Drain,
 //	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
-//	          janitor.CheckpointNow
+//	          janitor.CheckpointNow, link.Call
 //
 // # From nothing to ready
 //

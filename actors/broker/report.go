@@ -39,6 +39,9 @@ type report struct {
 	issuerProblems atomic.Pointer[func() []string] // nil without a token issuer
 
 	elections elections
+	settings  nodeSettings
+
+	needsPasswords bool // see config.Config.NeedsPasswords
 }
 
 // reported has the values that only the actor knows. It is immutable.
@@ -82,7 +85,11 @@ func (r *report) Status() admin.Status {
 	if state.notReady != nil {
 		status.NotReady = state.notReady.Error()
 	}
-	status.AccessProblems = append(status.AccessProblems, listenerProblems(i.Brokers())...)
+	status.DriftProblems = listenerProblems(i.Brokers())
+	r.reportDrift(&status)
+	if status.Ready && r.lockedOut() {
+		status.Warnings = append(status.Warnings, lockedOutWarning)
+	}
 	status.AccessProblems = append(status.AccessProblems, aclProblems(i.ACLs())...)
 	if strays := r.strays.Load(); strays != nil {
 		status.Strays = (*strays)()

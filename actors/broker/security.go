@@ -149,8 +149,18 @@ func (a *Actor) warnOfFirstUser(c *kit.Context) {
 		}
 	}
 	c.Log().Warn().Str("user", name).Msg("there is no such user: access.first_user counts only when a cluster " +
-		"is formed; make the user with an admin client, through a listener without sasl")
+		"is formed; an administrator can make it with user set. Without one, " + lockedOutAdvice)
 }
+
+const (
+	lockedOutAdvice = "restart one node with a listener without sasl on 127.0.0.1 and, if access.acls is on, " +
+		"with User:ANONYMOUS in access.super_users, and make a user there; see Locked out in docs/access.md"
+	lockedOutWarning = "no Kafka client can log in: every listener needs a password, and the cluster has no " +
+		"user. To get in, " + lockedOutAdvice
+)
+
+// lockedOut reports whether the listeners of this node need passwords while the cluster has none.
+func (r *report) lockedOut() bool { return r.needsPasswords && r.current.Image().Users().Len() == 0 }
 
 // listOf returns what stands between commas.
 func listOf(text string) []string {

@@ -106,7 +106,7 @@ func (c *credentials) check(options *Options) error {
 
 // mayReplace returns an error if changed files have a defect that the files in use do not have. A defect of
 // both is no reason to refuse a renewal, since the certificate in use would then expire.
-func (c *credentials) mayReplace(current *credentials, peer bool) error {
+func (c *credentials) mayReplace(current *credentials, options *Options) error {
 	broken := current.has(leafDates) || current.has(issuerDates) || current.has(caDates)
 	for _, d := range c.defects {
 		// Wrong dates end a verification early, so the CA of the files in use may be unknown too.
@@ -115,8 +115,14 @@ func (c *credentials) mayReplace(current *credentials, peer bool) error {
 			return d.err
 		}
 	}
-	if peer || broken {
+	if options.Peer || broken {
 		return nil
+	}
+	for _, host := range options.KeepHosts {
+		if current.chain[0].VerifyHostname(host) == nil && c.chain[0].VerifyHostname(host) != nil {
+			return fmt.Errorf("%s does not name the host %s, as the one in use does; add the name, or restart "+
+				"the node to drop it", c.describe(), host)
+		}
 	}
 	// The roots of clients are unknown, so only the chain in use can show that an intermediate is missing. The
 	// certificates above the issuer are not compared, since CAs do drop cross-signatures from their chains.

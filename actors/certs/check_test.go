@@ -202,12 +202,12 @@ func TestTheExpiryOfCAsIsWatched(t *testing.T) {
 		}
 		time.Sleep(6 * time.Minute)
 		for _, got := range []certs.Status{bucket.Status(), keeper.Status()} {
-			if len(got.Problems) != 1 || !mentions(got.Problems, "(CN=Short) has expired") {
+			if got.Problems != nil || !mentions(got.Warnings, "(CN=Short) has expired") {
 				t.Errorf("after the expiry: got %+v", got)
 			}
 		}
 		install(t, dir, issue(root, server), root.PEM())
-		if keeper.Status().Problems != nil || !mentions(bucket.Status().Warnings, "restart the node") {
+		if keeper.Status().Warnings != nil || !mentions(bucket.Status().Warnings, "restart the node") {
 			t.Errorf("with a new file: got %+v and %+v", keeper.Status(), bucket.Status())
 		}
 	})
@@ -238,6 +238,25 @@ func TestSelfSignedNodesNeedNotListThemselves(t *testing.T) {
 			keeper := openWith(t, install(t, t.TempDir(), slices.Concat(own.Cert, own.Key), listed.Cert), asPeer)
 			if got := keeper.Status().Warnings; (got == nil) != clean {
 				t.Errorf("with another certificate for %s in the CA file: got %q", host, got)
+			}
+		}
+	})
+}
+
+func TestTheExpiryOfANeededCAIsAProblem(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		root := authority.New(t, "Root")
+		short := root.Reissue(root, authority.Wish{End: time.Now().Add(time.Minute)}).PEM()
+		own := openWith(t, install(t, t.TempDir(), issue(root, server), short, authority.New(t, "Other").PEM()), certs.Options{})
+		only, err := certs.MonitorCAs(authority.File(t, t.TempDir(), "ca.pem", short), certs.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer only.Close()
+		time.Sleep(2 * time.Minute)
+		for _, got := range []certs.Status{own.Status(), only.Status()} {
+			if !mentions(got.Problems, "(CN=Root) has expired") {
+				t.Errorf("got %+v", got)
 			}
 		}
 	})

@@ -35,6 +35,8 @@ type Options struct {
 	OwnClient bool
 	// Hosts are the names under which the listener is reached. The certificate should name one of them.
 	Hosts []string
+	// KeepHosts are names that a renewal must not lose. The certificate in use need not have any of them.
+	KeepHosts []string
 	// Strict reports as problems, and not as warnings, the defects that only unusual clients or peers accept.
 	// It is for a check before a start: a running node has to stay healthy with files that work.
 	Strict bool
@@ -154,7 +156,7 @@ func (k *Keeper) renew(set fileSet) error {
 		}
 		k.candidate = candidate
 	}
-	if err := k.candidate.mayReplace(k.current.Load(), k.options.Peer); err != nil {
+	if err := k.candidate.mayReplace(k.current.Load(), &k.options); err != nil {
 		return err
 	}
 	before := k.current.Swap(k.candidate)

@@ -45,7 +45,7 @@ func (c *credentials) status(options *Options, opened, now time.Time) (s Status)
 	life := lifetime(c.chain[0])
 	s.addExpiry(options.Listener, c.files.cert.Path, c.chain, life, now)
 	if c.files.auth != tls.NoClientCert {
-		s.addCAs(options.Listener+":ca", c.files.ca.Path, c.cas, life, opened, now)
+		s.addCAs(options.Listener+":ca", c.files.ca.Path, c.cas, c.chain, life, opened, now)
 	}
 	return s
 }
@@ -66,16 +66,19 @@ func (s *Status) addExpiry(
 	}
 }
 
-// addCAs describes a CA file. A CA does not count if the file has its successor. One that had expired before
-// the file was opened is only a warning while others are valid: most large bundles have such a CA, and it
-// would hide the next expiry from the metric for ever.
+// addCAs describes a CA file. A CA does not count if the file has its successor. While others are valid, an
+// expired CA is only a warning, since most CAs of a large bundle are unused. The exception is a CA that the
+// node's own chain loses while it runs. A CA that had expired before the file was opened is also left out of
+// the metric, where it would hide the next expiry for ever.
 func (s *Status) addCAs(
-	name, path string, bundle pemfile.Bundle, leafLife time.Duration, opened, now time.Time,
+	name, path string, bundle pemfile.Bundle, own []*x509.Certificate,
+	leafLife time.Duration, opened, now time.Time,
 ) {
 	for _, err := range bundle.Skipped {
 		s.Warnings = append(s.Warnings, err.Error()+"; it is not trusted")
 	}
 	last := slices.MaxFunc(bundle.CAs, byExpiry)
+	noneValid := noValidCA(bundle.CAs, path, now)
 	var used []*x509.Certificate
 	for _, ca := range bundle.CAs {
 		switch {
@@ -84,12 +87,16 @@ func (s *Status) addCAs(
 			s.Warnings = append(s.Warnings, dateError(ca, path, opened).Error()+" or remove it")
 		default:
 			used = append(used, ca)
-			if now.After(ca.NotAfter) {
+			switch {
+			case !now.After(ca.NotAfter):
+			case noneValid != nil || dependsOn(own, ca, bundle.CAs, now):
 				s.addProblem(dateError(ca, path, now))
+			default:
+				s.Warnings = append(s.Warnings, dateError(ca, path, now).Error()+" or remove it")
 			}
 		}
 	}
-	s.addProblem(noValidCA(bundle.CAs, path, now))
+	s.addProblem(noneValid)
 	s.addExpiry(name, path, used, leafLife, now)
 }
 
@@ -97,6 +104,17 @@ func (s *Status) addProblem(err error) {
 	if err != nil && !slices.Contains(s.Problems, err.Error()) {
 		s.Problems = append(s.Problems, err.Error())
 	}
+}
+
+// dependsOn reports whether a chain leads to an expired CA, and to no valid one.
+func dependsOn(
+	chain []*x509.Certificate, expired *x509.Certificate, all []*x509.Certificate, now time.Time,
+) bool {
+	signs := func(ca *x509.Certificate) bool {
+		return slices.ContainsFunc(chain, func(one *x509.Certificate) bool { return pemfile.Signed(ca, one) })
+	}
+	return signs(expired) &&
+		!slices.ContainsFunc(all, func(ca *x509.Certificate) bool { return pemfile.ValidAt(ca, now) && signs(ca) })
 }
 
 func hasSuccessor(ca *x509.Certificate, all []*x509.Certificate, now time.Time) bool {

@@ -48,6 +48,9 @@ func (c *Config) Complete() (notes []string, err error) {
 	if password := c.Access.FirstUser; password != trim(password) {
 		notes = append(notes, "access.first_user ends with a blank, which belongs to the password")
 	}
+	for _, reason := range c.Access.UnusableSuperUsers() {
+		notes = append(notes, "access.super_users "+reason)
+	}
 	return slices.Concat(notes, c.pairs(), c.openToNodes(), c.AdminWarnings()), nil
 }
 

@@ -34,7 +34,7 @@ type statusCommand struct {
 
 type readyCommand struct {
 	Copies  bool `name:"copies" help:"And that it has got the records that it missed while it was down: the next node can be restarted then."`
-	Healthy bool `name:"healthy" help:"And that cluster status finds nothing wrong. Unlike that command, this needs no credentials."`
+	Healthy bool `name:"healthy" help:"And that cluster status finds nothing wrong but differing settings. This needs no credentials."`
 
 	Wait time.Duration `name:"wait" placeholder:"TIME" help:"Wait until it does, for at most this long."`
 }

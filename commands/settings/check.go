@@ -62,7 +62,7 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 		if len(later) == 0 {
 			title = "a node would start, but some of its connections would fail:"
 		}
-		later, notes = append(later, tls.problems...), append(notes, tls.notes...)
+		later, notes = append(later, tls.problems...), slices.Concat(notes, tls.notes, firstUserNotes(&settings))
 		if c.Production {
 			if len(later) == 0 {
 				title = "a node would start, but the configuration is not safe for production:"
@@ -89,6 +89,16 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 		return s.Line("%s can be used in production", show.Text(path))
 	}
 	return s.Line("%s can be used", show.Text(path))
+}
+
+// firstUserNotes returns a note if a new cluster would admit nobody. That is not a problem, since the check
+// cannot know whether the cluster exists and has users.
+func firstUserNotes(c *config.Config) []string {
+	if c.Access.FirstUser != "" || !c.NeedsPasswords() {
+		return nil
+	}
+	return []string{"every listener needs a password and access.first_user is not set, so no Kafka client " +
+		"could log in to a new cluster; set it on all nodes before their first start"}
 }
 
 func result(path string, problems []config.Problem, notes []string) checked {

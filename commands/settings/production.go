@@ -66,6 +66,9 @@ func checkACLs(c *config.Config, require requireFunc) {
 	require(!c.Access.OpenUnruled, "access.open_unruled", "opens resources without an ACL to every client")
 	require(!slices.Contains(c.Access.Principals(), "User:ANONYMOUS"), "access.super_users",
 		"lets unauthenticated clients do everything; remove User:ANONYMOUS")
+	for _, reason := range c.Access.UnusableSuperUsers() {
+		require(false, "access.super_users", reason)
+	}
 }
 
 func checkAdmin(c *config.Config, require requireFunc) {

@@ -34,7 +34,6 @@ func TestManualListsTheProductionRules(t *testing.T) {
 
 // The manual's example passes, and each weakening of it is reported alone.
 func TestProductionRules(t *testing.T) {
-	example := regexp.MustCompile("(?s)```toml\n(.*?)```").FindStringSubmatch(checklist(t))[1]
 	issuer := func(name, userPrefix string) config.OAuth {
 		return config.OAuth{Issuer: name, Audience: "kafka", UserPrefix: userPrefix}
 	}
@@ -53,6 +52,8 @@ func TestProductionRules(t *testing.T) {
 		{"access.acls", func(c *config.Config) { c.Access.ACLs = false }},
 		{"access.open_unruled", func(c *config.Config) { c.Access.OpenUnruled = true }},
 		{"access.super_users", func(c *config.Config) { c.Access.SuperUsers = "User:a; User:ANONYMOUS" }},
+		{"access.super_users", func(c *config.Config) { c.Access.SuperUsers = "user:admin" }},
+		{"access.super_users", func(c *config.Config) { c.Access.SuperUsers = "Group:*" }},
 		{"access.disconnect_revoked", func(c *config.Config) { c.Access.DisconnectRevoked = false }},
 		{"peer_tls", func(c *config.Config) { c.Bind.Raft, c.PeerTLS = "0.0.0.0:5001", config.PeerTLS{} }},
 		{"admin.faults", func(c *config.Config) { c.Admin.Faults = true }},
@@ -66,10 +67,7 @@ func TestProductionRules(t *testing.T) {
 		{"admin.api_key", func(c *config.Config) { c.Admin.APIKey = "short" }},
 		{"audit.topic", func(c *config.Config) { c.Audit.Topic = false }},
 	} {
-		settings, _, err := config.Load(config.Source{Path: "a.toml", Text: []byte(example)})
-		if err != nil {
-			t.Fatal(err)
-		}
+		settings := exampleSettings(t)
 		test.change(&settings)
 		var keys []string
 		for _, one := range productionProblems(&settings) {
@@ -79,4 +77,28 @@ func TestProductionRules(t *testing.T) {
 			t.Errorf("case %d: got problems with %q, want %q", i, got, test.want)
 		}
 	}
+}
+
+func TestAMissingFirstUserIsNoted(t *testing.T) {
+	settings := exampleSettings(t)
+	if got := firstUserNotes(&settings); got != nil {
+		t.Errorf("the manual's example: got %q", got)
+	}
+	if settings.Access.FirstUser = ""; len(firstUserNotes(&settings)) != 1 {
+		t.Error("got no note without a first user")
+	}
+	if settings.Listeners[0].SASL = []string{config.OAuthBearer}; firstUserNotes(&settings) != nil {
+		t.Error("got a note although clients log in with tokens")
+	}
+}
+
+// exampleSettings returns the example of the checklist, with a password in place of the placeholder.
+func exampleSettings(t *testing.T) config.Config {
+	example := regexp.MustCompile("(?s)```toml\n(.*?)```").FindStringSubmatch(checklist(t))[1]
+	example = strings.Replace(example, "PASSWORD", "0123456789abcdef", 1)
+	settings, _, err := config.Load(config.Source{Path: "a.toml", Text: []byte(example)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return settings
 }

@@ -3,6 +3,8 @@ package tlsfiles
 import (
 	"fmt"
 	"net"
+	"net/netip"
+	"net/url"
 
 	"github.com/chronik-go/chronik/actors/certs"
 	"github.com/chronik-go/chronik/actors/config"
@@ -28,13 +30,34 @@ func Listener(l *config.Listener) Endpoint {
 	}
 }
 
-// Admin describes the HTTP listener. It advertises no host, so no name is checked.
+// Admin describes the HTTP listener. It advertises no host, so names are checked only in a renewal.
 func Admin(c *config.Config) Endpoint {
 	t := &c.Admin.TLS
 	return Endpoint{
 		certs.Files{Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: t.Clients},
-		certs.Options{Listener: "admin", OwnClient: true},
+		certs.Options{Listener: "admin", OwnClient: true, KeepHosts: adminHosts(c)},
 	}
+}
+
+// adminHosts returns the hosts of the configuration that lead to the HTTP listener.
+func adminHosts(c *config.Config) (hosts []string) {
+	if console, err := url.Parse(c.Admin.ConsoleURL); err == nil && console.Hostname() != "" {
+		hosts = append(hosts, console.Hostname())
+	}
+	bound, _, _ := net.SplitHostPort(c.Bind.Metrics)
+	address, _ := netip.ParseAddr(bound) // A host name gives the zero address.
+	switch {
+	case address.IsLoopback() || bound == "localhost":
+		return append(hosts, bound, "localhost")
+	case address.IsUnspecified():
+		hosts = append(hosts, "localhost", "127.0.0.1")
+	default:
+		hosts = append(hosts, bound)
+	}
+	for _, one := range c.Doors() {
+		hosts = appendHost(hosts, one.Advertise)
+	}
+	return append(hosts, Peers(c).Options.Hosts...)
 }
 
 // Peers describes the links between nodes. Peers try both the advertised address and the one in [[peers]].

@@ -23,6 +23,7 @@ const (
 	ServiceBackup   Service = 10 // saving and loading the records of backups; problems with the bucket
 
 	ServiceAddresses Service = 16 // the known addresses of a node, to check its certificate against
+	ServiceSettings  Service = 17 // the security settings that all nodes should share
 )
 
 // Dial tells a link to connect now, with the shortest back-off from now on. Instance may say which process

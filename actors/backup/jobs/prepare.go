@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/backup/manifest"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/storage/bucket"
@@ -32,6 +33,9 @@ func (r *restore) plan(ctx context.Context) error {
 	}
 	p := r.newPlanner(i)
 	if _, err := r.choose(ctx, wanted, p); err != nil {
+		return err
+	}
+	if err := checkAccessFormat(p.backup, i); err != nil {
 		return err
 	}
 	if err := r.planTopics(ctx, p); err != nil {
@@ -74,6 +78,16 @@ func checkFormat(i *image.Image) error {
 	if !i.Reads(image.RecordBackupFormat) {
 		return errors.New("a restore needs all nodes of the cluster to have started, with this version or a " +
 			"newer one; chronik-server cluster status shows them")
+	}
+	return nil
+}
+
+// checkAccessFormat refuses a backup with roles or ACLs that a node of the cluster is too old for.
+func checkAccessFormat(m *manifest.Manifest, i *image.Image) error {
+	for _, one := range accessChanges(m, i) {
+		if err := controller.Unread(i, one.request); err != nil {
+			return fmt.Errorf("upgrade all nodes before restoring the %s of this backup: %w", one.what, err)
+		}
 	}
 	return nil
 }

@@ -1,0 +1,38 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/internal/redact"
+)
+
+// NeedsPasswords reports whether every Kafka listener admits only users whose passwords the cluster stores.
+func (c *Config) NeedsPasswords() bool {
+	return !slices.ContainsFunc(c.Doors(), func(one Listener) bool {
+		return len(one.SASL) == 0 || slices.Contains(one.SASL, OAuthBearer)
+	})
+}
+
+// UnusableSuperUsers returns a reason for each entry of super_users that cannot match as it was meant to.
+func (a *Access) UnusableSuperUsers() (reasons []string) {
+	for _, principal := range a.Principals() {
+		kind, name, _ := strings.Cut(principal, ":")
+		why := ""
+		switch packed := strings.ReplaceAll(name, " ", ""); {
+		case kind != "User" && kind != "Group":
+			why = "it begins neither with User: nor with Group:"
+		case name == "*":
+			why = "super users have no wildcard"
+		case name != strings.TrimSpace(name):
+			why = "the blank after the colon counts as a part of the name"
+		case strings.Contains(packed, ",User:") || strings.Contains(packed, ",Group:"):
+			why = "entries are separated by semicolons"
+		default:
+			continue
+		}
+		reasons = append(reasons, fmt.Sprintf("has %q, which matches no client: %s", redact.URL(principal), why))
+	}
+	return reasons
+}
