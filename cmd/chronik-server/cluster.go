@@ -34,7 +34,7 @@ type statusCommand struct {
 
 type readyCommand struct {
 	Copies  bool `name:"copies" help:"And that it has got the records that it missed while it was down: the next node can be restarted then."`
-	Healthy bool `name:"healthy" help:"And that cluster status finds nothing wrong. Unlike that command, this needs no credentials."`
+	Healthy bool `name:"healthy" help:"And that cluster status finds nothing wrong but differing settings. This needs no credentials."`
 
 	Wait time.Duration `name:"wait" placeholder:"TIME" help:"Wait until it does, for at most this long."`
 }
@@ -145,7 +145,11 @@ func (s *statusCommand) run(ctx context.Context, node *nodeapi.Client, out *show
 	}
 	printStatus(out, &status)
 	if !status.Healthy() {
-		return fmt.Errorf("the cluster needs attention: %d problems", len(status.Problems))
+		noun := "problems"
+		if len(status.Problems) == 1 {
+			noun = "problem"
+		}
+		return fmt.Errorf("the cluster needs attention: %d %s", len(status.Problems), noun)
 	}
 	return nil
 }
