@@ -26,12 +26,12 @@ SEEDED     := ./tests/powerloss ./storage ./storage/partitionlog ./storage/wal .
               ./protocol/batch ./actors/conn ./actors/kit ./actors/metadata ./actors/groups/consumer \
               ./actors/groups/groupactor ./actors/transactions/coordinator
 # The tests of these packages run several goroutines. All others run on one, where the race detector finds nothing.
-CONCURRENT := ./actors/broker ./actors/console/pages ./commands/backup ./commands/imports ./chroniktest ./actors/login \
+CONCURRENT := ./actors/broker ./actors/console/pages ./cmd/commands/backup ./cmd/commands/imports ./chroniktest ./actors/login \
               ./raftactor/link% ./actors/admin ./actors/audit ./actors/certs ./actors/console ./actors/coordinatorkit \
               ./actors/exporter ./actors/groups/coordinator ./actors/kit% ./actors/listener ./actors/local \
               ./actors/memnet ./actors/metadata ./actors/replicamanager ./actors/request/fetch \
               ./actors/request/produce ./actors/telemetry ./actors/tier ./actors/transactions/coordinator \
-              ./cmd/chronik-server ./commands/records ./raftactor/catchup ./raftactor/throttle ./storage/bucket \
+              ./cmd/chronik-server ./cmd/commands/records ./raftactor/catchup ./raftactor/throttle ./storage/bucket \
               ./storage/vfs ./storage/walactor ./tests/monitoring ./tests/quota ./tests/rights ./tests/revocation
 # In these packages only the tests named TestConcurrent... do.
 MIXED      := ./storage/partitionlog ./storage/wal ./storage/datadir ./actors/partition ./actors/quota

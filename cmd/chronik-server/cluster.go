@@ -8,9 +8,9 @@ import (
 
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/commands/nodeapi"
-	"github.com/chronik-go/chronik/commands/session"
-	"github.com/chronik-go/chronik/commands/show"
+	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // clusterCommand talks to the HTTP listener of the node whose configuration it is given.

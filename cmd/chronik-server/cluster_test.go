@@ -17,8 +17,8 @@ import (
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
-	"github.com/chronik-go/chronik/commands/nodeapi"
-	"github.com/chronik-go/chronik/commands/show"
+	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
+	"github.com/chronik-go/chronik/cmd/commands/show"
 	"github.com/chronik-go/chronik/storage/janitor"
 	testnode "github.com/chronik-go/chronik/tests/node"
 )

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/commands/nodeapi"
-	"github.com/chronik-go/chronik/commands/session"
-	"github.com/chronik-go/chronik/commands/show"
+	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // faultCommand makes actors of a running node fail, if its configuration allows that (admin.faults).

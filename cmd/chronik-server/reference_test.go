@@ -11,7 +11,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/chronik-go/chronik/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/tests/docs/page"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/chronik-go/chronik/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
 // whereGroup is the title of the flags that all commands in sessions share.

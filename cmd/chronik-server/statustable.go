@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/commands/show"
+	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // printStatus prints the state of a cluster in readable form.

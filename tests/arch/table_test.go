@@ -7,11 +7,11 @@ const module = "github.com/chronik-go/chronik"
 // ladder holds the packages, the highest rung first. A package imports only what is below its own rung; what
 // stands on one rung knows nothing of each other. A pattern that ends in /* stands for any one further part.
 var ladder = [][]string{
-	{"cmd/*"},
+	{"cmd/chronik-server"},
 	{"actors/console/pages"},
-	{"commands/*"},
-	{"commands/session"},
-	{"commands/show", "commands/nodeapi"},
+	{"cmd/commands/*"},
+	{"cmd/commands/session"},
+	{"cmd/commands/show", "cmd/commands/nodeapi"},
 	{"actors/broker"},
 	{"actors/console", "actors/backup", "internal/tlsfiles"},
 	{"actors/backup/jobs"},
@@ -66,7 +66,7 @@ var ladder = [][]string{
 	{"actors/memnet", "internal/pemfile", "internal/redact"},
 	{"protocol/batch"},
 	{"protocol"},
-	{"actors", "commands"}, // the drawing, and the list of rooms
+	{"actors", "cmd/commands"}, // the drawing, and the list of rooms
 }
 
 // helpers are packages for tests: only tests and other helpers import them, and they may import anything.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/backup/jobs"
-	"github.com/chronik-go/chronik/commands/backup"
+	"github.com/chronik-go/chronik/cmd/commands/backup"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 

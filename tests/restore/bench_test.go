@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/commands/backup"
+	"github.com/chronik-go/chronik/cmd/commands/backup"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 

@@ -20,8 +20,8 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/memnet"
-	"github.com/chronik-go/chronik/commands/nodeapi"
-	"github.com/chronik-go/chronik/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
+	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 

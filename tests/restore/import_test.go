@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/commands/imports"
+	"github.com/chronik-go/chronik/cmd/commands/imports"
 )
 
 // importAll imports the live cluster into the target, which may have the result of earlier imports.

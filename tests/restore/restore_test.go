@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/chronik-go/chronik/actors/backup/jobs"
-	"github.com/chronik-go/chronik/commands/backup"
+	"github.com/chronik-go/chronik/cmd/commands/backup"
 )
 
 // restoreCluster destroys the cluster and restores it into a new one, with which the history goes on.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/backup/jobs"
-	"github.com/chronik-go/chronik/commands/backup"
+	"github.com/chronik-go/chronik/cmd/commands/backup"
 )
 
 // restoreTopic brings one topic of a backup into the running cluster, and checks that nothing else changes.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/commands/access"
+	"github.com/chronik-go/chronik/cmd/commands/access"
 )
 
 func init() {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
-	"github.com/chronik-go/chronik/commands/access"
+	"github.com/chronik-go/chronik/cmd/commands/access"
 )
 
 func init() {

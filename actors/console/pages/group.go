@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/commands/groups"
+	"github.com/chronik-go/chronik/cmd/commands/groups"
 )
 
 func init() {

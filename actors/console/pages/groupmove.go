@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/commands/groups"
-	"github.com/chronik-go/chronik/commands/session"
-	"github.com/chronik-go/chronik/commands/show"
+	"github.com/chronik-go/chronik/cmd/commands/groups"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // moveRow is what group seek prints about a partition before it moves the group.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/chronik-go/chronik/commands/groups"
+	"github.com/chronik-go/chronik/cmd/commands/groups"
 )
 
 func init() {

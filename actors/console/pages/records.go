@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/chronik-go/chronik/actors/console/search"
-	"github.com/chronik-go/chronik/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
 func init() {

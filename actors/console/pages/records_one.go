@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/chronik-go/chronik/actors/console/search"
-	"github.com/chronik-go/chronik/commands/records"
+	"github.com/chronik-go/chronik/cmd/commands/records"
 )
 
 func init() {

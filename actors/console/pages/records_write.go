@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chronik-go/chronik/commands/records"
-	"github.com/chronik-go/chronik/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/records"
+	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
 // recordWritten is a record for write --json. What is nil there is null.

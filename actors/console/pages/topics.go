@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/commands/topics"
+	"github.com/chronik-go/chronik/cmd/commands/topics"
 )
 
 func init() {

@@ -17,8 +17,8 @@ import (
 
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/commands/nodeapi"
-	"github.com/chronik-go/chronik/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
+	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
 // visit is one look at a page, or one action. Its methods act as the person who looks.

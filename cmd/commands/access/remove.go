@@ -1,0 +1,110 @@
+package access
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+)
+
+// RemoveACLs removes rules. Its arguments are those of Allow, and all but the user may be missing.
+type RemoveACLs struct {
+	Who          string   `arg:"" name:"who" help:"Name of a user, Group:NAME for a role, '*' for what is said of everybody."`
+	What         string   `arg:"" optional:"" name:"what" help:"As it was allowed or denied (default all)."`
+	Names        []string `arg:"" optional:"" name:"on" help:"As they were named."`
+	Groups       []string `name:"group" sep:"none" placeholder:"NAME" help:"With read: the consumer group."`
+	Transactions []string `name:"transaction" sep:"none" placeholder:"ID" help:"With write: the transactional id."`
+	Hosts        []string `name:"host" placeholder:"IP" help:"Only what is said of clients from there (default any)."`
+	Yes          bool     `name:"yes" short:"y" help:"Do not ask."`
+}
+
+// Run shows the rules, asks, and removes them.
+func (r *RemoveACLs) Run(s *session.Session) error {
+	wanted, err := r.wanted()
+	if err != nil {
+		return err
+	}
+	client, err := s.Client()
+	if err != nil {
+		return err
+	}
+	principal := principalOf(r.Who)
+	rules, err := findOf(s, client, anyRule(), r.Who)
+	if err != nil {
+		return err
+	}
+	rules = slices.DeleteFunc(rules, func(one rule) bool { return !wanted(one) })
+	if len(rules) == 0 {
+		return fmt.Errorf("there is no such ACL of %s; acl list shows which there are", quoted(who(principal)))
+	}
+	if !s.JSON {
+		if err := printRules(s, rules); err != nil {
+			return err
+		}
+	}
+	if err := s.Confirm(r.Yes, "Remove "+counted(len(rules), "ACL")+"?"); err != nil {
+		return err
+	}
+	if err := remove(s, client, rules); err != nil {
+		return err
+	}
+	if s.JSON {
+		return s.Value(rules)
+	}
+	return s.Line("%s removed", counted(len(rules), "ACL"))
+}
+
+// wanted returns which rules are meant.
+func (r *RemoveACLs) wanted() (func(rule) bool, error) {
+	fromThere := func(one rule) bool {
+		return len(r.Hosts) == 0 ||
+			slices.ContainsFunc(r.Hosts, func(host string) bool { return acl.SameHost(host, one.Host) })
+	}
+	if r.What == "" {
+		if len(r.Groups)+len(r.Transactions) > 0 { // else all that the user may do would go
+			return nil, session.Misuse("--group goes with %s, and --transaction with %s: say what is removed",
+				toRead, toWrite)
+		}
+		return fromThere, checkLength(r.Who)
+	}
+	purpose := Purpose{Who: r.Who, What: r.What, Names: r.Names, Groups: r.Groups, Transactions: r.Transactions}
+	grants, err := purpose.grants()
+	if err != nil {
+		return nil, err
+	}
+	return func(one rule) bool {
+		return fromThere(one) && slices.Contains(grants, grant{one.Operation, one.resource()})
+	}, checkLength(r.Who)
+}
+
+// remove removes exactly these rules.
+func remove(s *session.Session, client *kgo.Client, rules []rule) error {
+	request := kmsg.NewPtrDeleteACLsRequest()
+	for _, one := range rules {
+		filter := kmsg.NewDeleteACLsRequestFilter()
+		filter.Principal, filter.Host = &one.Principal, &one.Host
+		filter.PermissionType, filter.Operation = one.Permission, one.Operation
+		filter.ResourceType, filter.ResourceName, filter.ResourcePatternType = one.Type, &one.Name, one.Pattern
+		request.Filters = append(request.Filters, filter)
+	}
+	answer, err := request.RequestWith(s.Context, client)
+	if err != nil {
+		return err
+	}
+	return each(rules, len(answer.Results), func(i int) error {
+		result := answer.Results[i]
+		if err := refused(result.ErrorCode, result.ErrorMessage); err != nil {
+			return err
+		}
+		for _, gone := range result.MatchingACLs {
+			if err := refused(gone.ErrorCode, gone.ErrorMessage); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,95 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
+)
+
+// A node is asked how far a job is after leastPause, then less and less often.
+const (
+	leastPause = 5 * time.Millisecond
+	mostPause  = 250 * time.Millisecond
+)
+
+// call begins a job.
+type call struct {
+	method, path string
+	body         any
+}
+
+var (
+	writing = call{method: http.MethodPost, path: "/admin/backup"}
+	listing = call{method: http.MethodGet, path: "/admin/backups"}
+)
+
+func restoring(request admin.Restore) call {
+	if len(request.Topics) > 0 {
+		return call{http.MethodPost, "/admin/restore/topics", request}
+	}
+	return call{http.MethodPost, "/admin/restore", request}
+}
+
+// run has the node do a job, shows how far it is, and returns its result. The node bounds its time.
+func run[T any](s *session.Session, node *nodeapi.Client, begin call) (*T, error) {
+	result, shown := new(T), meter{session: s}
+	defer shown.end()
+	job, err := node.Job(s.Context, begin.method, begin.path, begin.body, result)
+	for length := leastPause; err == nil && job.UnderWay; length = min(2*length, mostPause) {
+		shown.show(&job)
+		if err = pause(s.Context, length); err == nil {
+			job, err = node.Job(s.Context, http.MethodGet, "/admin/jobs/"+job.ID, nil, result)
+		}
+	}
+	return result, err
+}
+
+func pause(ctx context.Context, length time.Duration) error {
+	timer := time.NewTimer(length)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// meter shows the steps of a job at a terminal, one after the other.
+type meter struct {
+	session  *session.Session
+	progress *show.Progress // nil before the first step
+	step     string
+	done     int
+}
+
+func (m *meter) show(job *admin.Job) {
+	if m.progress == nil || job.Message != m.step {
+		m.end()
+		m.step, m.done = job.Message, 0
+		m.progress = m.session.Progress(show.Text(job.Message)+":", int64(job.Total), show.Count)
+	}
+	m.progress.Add(int64(job.Done - m.done))
+	m.done = job.Done
+}
+
+func (m *meter) end() {
+	if m.progress != nil {
+		m.progress.End()
+		m.progress = nil
+	}
+}
+
+// counted writes a number with its noun.
+func counted[T int | int64](number T, noun string) string {
+	if number == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%s %ss", show.Count(int64(number)), noun)
+}

@@ -1,0 +1,102 @@
+package backup
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/backup/jobs"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
+)
+
+// mostRanges bounds the missing ranges in one row of the table; JSON has all.
+const mostRanges = 5
+
+// printReport shows what comes back or has, partition by partition.
+func printReport(s *session.Session, report *jobs.Report) error {
+	if s.JSON {
+		return s.Value(report)
+	}
+	printSource(s, report)
+	table := s.Table("TOPIC", "PARTITION", "START", "END", "MISSING")
+	for _, topic := range report.Topics {
+		for _, p := range topic.Partitions {
+			table.Row(topic.Name, p.Partition, p.Start, p.End, show.Marked(ranges(p.Missing), s.Odd))
+		}
+	}
+	if err := table.End(); err != nil {
+		return err
+	}
+	printNotes(s, report)
+	there, missing := counts(report.Topics...)
+	sum := fmt.Sprintf("%s with %s; known to be missing: %s", counted(len(report.Topics), "topic"),
+		counted(there, "offset"), show.Count(missing))
+	switch report.State {
+	case jobs.Restored:
+		return s.Line("restored %s", sum)
+	case jobs.Verified:
+		return s.Line("read and checked %s of records, and found %s; a restore would bring %s",
+			show.Bytes(report.ReadBytes), counted(len(report.Problems), "problem"), sum)
+	case jobs.Earlier:
+		return s.Line("nothing was changed; this cluster has restored %s", sum)
+	case jobs.Interrupted:
+		return s.Line("nothing was changed; a restore was begun and is not complete: %s", sum)
+	}
+	return s.Line("nothing was changed; a restore would bring %s", sum)
+}
+
+// printSource says where things come from. The lines after it meet the same error, if there is one.
+func printSource(s *session.Session, report *jobs.Report) {
+	if one := report.Backup; one != nil {
+		_ = s.Line("backup %s in %s, of %s", show.Text(one.Name), show.Text(report.Bucket), show.Ago(one.Time))
+		_ = s.Line("%s\n", contents(one))
+		return
+	}
+	for _, topic := range report.Topics {
+		if topic.Backup != "" {
+			_ = s.Line("topic %s is from backup %s", show.Text(topic.Name), show.Text(topic.Backup))
+		}
+	}
+}
+
+// printNotes says what does not come back as it was. The lines after it meet the same error, if there is one.
+func printNotes(s *session.Session, report *jobs.Report) {
+	_ = s.Line("")
+	for _, note := range report.Notes {
+		_ = s.Line("%s", show.Text(note))
+	}
+	for _, object := range report.Ignored {
+		_ = s.Line("%s has no index and is left out. It stays in the bucket; see backup orphans.",
+			show.Text(object))
+	}
+	for _, problem := range report.Problems {
+		_ = s.Line("%s", s.Bad("! "+show.Text(problem)))
+	}
+	_ = s.Line("Records written after the backup do not come back, unless tiered storage has uploaded them.")
+}
+
+func counts(topics ...*jobs.Topic) (there, missing int64) {
+	for _, topic := range topics {
+		for i := range topic.Partitions {
+			some, lost := topic.Partitions[i].Counts()
+			there, missing = there+some, missing+lost
+		}
+	}
+	return there, missing
+}
+
+// ranges writes offsets with the first and the last of each range: "7, 100-199".
+func ranges(all []jobs.Range) string {
+	var texts []string
+	for _, one := range all[:min(len(all), mostRanges)] {
+		text := fmt.Sprint(one.Start)
+		if one.End-1 > one.Start {
+			text += fmt.Sprint("-", one.End-1)
+		}
+		texts = append(texts, text)
+	}
+	if more := len(all) - mostRanges; more > 0 {
+		texts = append(texts, fmt.Sprintf("and %d more, see --json", more))
+	}
+	return strings.Join(texts, ", ")
+}

@@ -1,0 +1,141 @@
+package backup
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/backup/jobs"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
+)
+
+// Restore is chronik-server restore.
+type Restore struct {
+	session.Flags
+
+	From         string   `name:"from" placeholder:"URL" help:"Bucket of the lost cluster; the nodes of this one have it as remote.url."`
+	Topics       []string `name:"topic" sep:"none" placeholder:"NAME" help:"Restore only this topic, into a running cluster; may be repeated."`
+	As           string   `name:"as" placeholder:"NEW" help:"With one --topic: give it this name."`
+	Until        string   `name:"until" placeholder:"TIME" help:"With --topic: end each partition before its first record that is later, such as 2h (ago) or 2026-12-24T10:30:05Z."`
+	Backup       string   `name:"backup" placeholder:"NAME" help:"Use this backup (default the newest that can be read); none restores the records of tiered topics alone."`
+	AllowMissing bool     `name:"allow-missing" help:"Go on without the records of objects that are lost or damaged."`
+	DryRun       bool     `name:"dry-run" help:"Show what would come back and what is missing, and change nothing."`
+	Yes          bool     `name:"yes" short:"y" help:"Do not ask."`
+}
+
+// Help implements kong.HelpProvider.
+func (r *Restore) Help() string {
+	return `
+To rebuild a lost cluster, start a new one with the same remote.url, keep clients away from it, and run this with
+--from. Topics come back with their configs and with the records that the bucket has; so do users, ACLs, quotas and the
+positions of groups. The bucket then belongs to the new cluster, and the old one writes nothing to it any more.
+
+With --topic it brings single topics back into a running cluster, from the newest backup that has them.
+
+It takes the configuration of a node, with -c. When it was interrupted, run it again: it goes on where it stopped.`
+}
+
+// Validate is called by kong. It refuses an empty value, such as an unset variable of a script, which would
+// otherwise restore something else than was meant.
+func (r *Restore) Validate(line *kong.Context) error {
+	for _, step := range line.Path {
+		if f := step.Flag; f != nil && (f.Name == "until" && r.Until == "" || f.Name == "as" && r.As == "") {
+			return fmt.Errorf("--%s is empty", f.Name)
+		}
+	}
+	return nil
+}
+
+// request checks the flags.
+func (r *Restore) request() (request admin.Restore, err error) {
+	request = admin.Restore{
+		From: r.From, Backup: r.Backup, DryRun: r.DryRun, AllowMissing: r.AllowMissing, Topics: r.Topics, As: r.As,
+	}
+	switch {
+	case slices.Contains(r.Topics, ""):
+		err = session.Misuse("--topic needs the name of a topic")
+	case len(r.Topics) == 0 && (r.As != "" || r.Until != ""):
+		err = session.Misuse("--as and --until go with --topic")
+	case len(r.Topics) == 0 && r.From == "":
+		err = session.Misuse("give --from URL to rebuild a lost cluster, or --topic NAME to bring a topic back")
+	case len(r.Topics) > 1 && r.As != "":
+		err = session.Misuse("--as names one topic, so it takes one --topic")
+	case r.Until != "":
+		request.Until, err = session.Moment(r.Until, time.Now())
+	}
+	return request, err
+}
+
+// Run shows the plan, asks, restores, and says which offsets are there.
+func (r *Restore) Run(s *session.Session) error {
+	request, err := r.request()
+	if err != nil {
+		return err
+	}
+	node, err := s.Node()
+	if err != nil {
+		return err
+	}
+	if !r.Yes || r.DryRun {
+		look := request
+		look.DryRun = true
+		plan, err := run[jobs.Report](s, node, restoring(look))
+		if err != nil {
+			return err
+		}
+		if refusal := r.refusal(plan); refusal != nil || r.DryRun || plan.State == jobs.Earlier {
+			return cmp.Or(printReport(s, plan), refusal)
+		}
+		if err := r.confirm(s, plan); err != nil {
+			return err
+		}
+	}
+	report, err := run[jobs.Report](s, node, restoring(request))
+	if s.Interrupted(err) {
+		s.Note("The node goes on with the restore. Repeat the command to wait for it and see the result.")
+	}
+	if err != nil {
+		return err
+	}
+	return printReport(s, report)
+}
+
+// refusal returns why the node would refuse to carry out a plan, or nil.
+func (r *Restore) refusal(plan *jobs.Report) error {
+	if len(plan.Problems) == 0 || r.AllowMissing || plan.State == jobs.Earlier {
+		return nil
+	}
+	return errors.New("some records cannot be restored. Put the objects back, choose another --backup, or go " +
+		"on without the records with --allow-missing")
+}
+
+// confirm shows a plan, topic by topic, and asks.
+func (r *Restore) confirm(s *session.Session, plan *jobs.Report) error {
+	if !s.JSON {
+		printSource(s, plan)
+		table := s.Table("TOPIC", "PARTITIONS", "COPIES", "OFFSETS", "MISSING")
+		for _, topic := range plan.Topics {
+			there, missing := counts(topic)
+			table.Row(topic.Name, len(topic.Partitions), topic.Copies, show.Right(show.Count(there)),
+				show.Right(show.Count(missing)))
+		}
+		if err := table.End(); err != nil {
+			return err
+		}
+		printNotes(s, plan)
+	}
+	if plan.State == jobs.Interrupted {
+		return s.Confirm(false, "Go on with the restore that was begun?")
+	}
+	if len(r.Topics) > 0 {
+		return s.Confirm(false, "Restore "+counted(len(plan.Topics), "topic")+"?")
+	}
+	return s.Confirm(false, fmt.Sprintf("Restore %s, and take the bucket away from cluster %s for good?",
+		counted(len(plan.Topics), "topic"), show.Text(plan.Former)))
+}

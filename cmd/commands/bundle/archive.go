@@ -1,0 +1,123 @@
+package bundle
+
+import (
+	"archive/tar"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/chronik-go/chronik/cmd/commands/show"
+)
+
+// part is something to collect.
+type part struct {
+	name string
+	get  func(context.Context) ([]byte, error)
+}
+
+// file is what became of a part.
+type file struct {
+	name string
+	text []byte
+	err  error // why there is none, or not all
+}
+
+// collect gets all parts, in their order. One that fails or panics stops no other.
+func collect(ctx context.Context, parts []part, done func()) []file {
+	const atOnce = 8
+	files := make([]file, len(parts))
+	var work errgroup.Group
+	work.SetLimit(atOnce)
+	for i, one := range parts {
+		work.Go(func() error {
+			defer done()
+			limited, cancel := context.WithTimeout(ctx, partTime)
+			defer cancel()
+			files[i] = one.file(limited)
+			return nil
+		})
+	}
+	_ = work.Wait() // nothing in it fails
+	return files
+}
+
+func (p part) file(ctx context.Context) (got file) {
+	got.name = p.name
+	defer func() {
+		if reason := recover(); reason != nil {
+			got.err = fmt.Errorf("this command has failed: %v", reason)
+		}
+	}()
+	got.text, got.err = p.get(ctx)
+	return got
+}
+
+// contents is the first page of the archive.
+func contents(files []file, hasNode bool) []byte {
+	var b strings.Builder
+	b.WriteString("Collected by chronik-server debug bundle. Read it before you pass it on: it has names of\n" +
+		"topics, groups and nodes, and addresses; the log may name users. It has no records, no passwords\n" +
+		"and no keys.\n\nIn it:\n\n")
+	gone := missing(files)
+	for _, one := range files {
+		if len(one.text) > 0 {
+			fmt.Fprintf(&b, "  %-32s %s\n", one.name, show.Bytes(int64(len(one.text))))
+		}
+	}
+	if len(gone) > 0 || !hasNode {
+		b.WriteString("\nNot in it, or not whole:\n\n")
+	}
+	if !hasNode {
+		b.WriteString("  the state of a node: no configuration was given with -c FILE\n")
+	}
+	for _, line := range gone {
+		fmt.Fprintf(&b, "  %s\n", line)
+	}
+	return []byte(b.String())
+}
+
+// missing says what could not be had, or not in full, and why. What follows each other for the same reason,
+// as all of a node that is down, is one line.
+func missing(files []file) (lines []string) {
+	for i := 0; i < len(files); {
+		if files[i].err == nil {
+			i++
+			continue
+		}
+		why := files[i].err.Error()
+		var names []string
+		for ; i < len(files) && files[i].err != nil && files[i].err.Error() == why; i++ {
+			names = append(names, files[i].name)
+		}
+		lines = append(lines, strings.Join(names, ", ")+": "+show.Text(why))
+	}
+	return lines
+}
+
+// archive writes the files into a folder of a compressed archive.
+func archive(to io.Writer, folder string, files []file, now time.Time) error {
+	compressed := gzip.NewWriter(to)
+	out := tar.NewWriter(compressed)
+	for _, one := range files {
+		if len(one.text) == 0 {
+			continue
+		}
+		header := &tar.Header{
+			Typeflag: tar.TypeReg, Name: folder + "/" + one.name, Mode: 0o600, Size: int64(len(one.text)),
+			ModTime: now,
+		}
+		if err := out.WriteHeader(header); err != nil {
+			return err
+		}
+		if _, err := out.Write(one.text); err != nil {
+			return err
+		}
+	}
+	return errors.Join(out.Close(), compressed.Close())
+}

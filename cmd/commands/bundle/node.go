@@ -1,0 +1,108 @@
+package bundle
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+)
+
+// member is a node to collect from.
+type member struct {
+	id     int32
+	folder string          // in the archive; no two have the same
+	source *config.Source  // of its configuration; nil: that was not given
+	client *nodeapi.Client // nil: it has no HTTP listener, or none that can be reached
+	err    error           // why
+}
+
+// members are all nodes to collect from.
+type members []member
+
+// configured adds a node whose configuration was given.
+func (m *members) configured(s *session.Session, settings *config.Config, source *config.Source) {
+	one := member{id: settings.NodeID, source: source}
+	one.client, one.err = s.NodeOf(settings)
+	m.addWithPeers(s.Context, one)
+}
+
+// addWithPeers adds a node, and the nodes to which it relays requests.
+func (m *members) addWithPeers(ctx context.Context, one member) {
+	var others []*nodeapi.Client
+	if one.client != nil {
+		// One that does not answer is asked for each part all the same: some may be there.
+		others, _, _ = one.client.Everyone(ctx)
+	}
+	for _, other := range others {
+		if !other.PassedOn() { // its configuration may leave the id to a flag or a variable
+			one.id = other.ID()
+		}
+	}
+	m.add(one)
+	for _, other := range others {
+		if other.PassedOn() {
+			m.add(member{id: other.ID(), client: other})
+		}
+	}
+}
+
+// add gives a node a folder. Two that claim to be the same one are both there, unless it is known to be the
+// same: one that was found through others gives way to its configuration.
+func (m *members) add(one member) {
+	same := 0
+	for i, other := range *m {
+		switch {
+		case other.id != one.id:
+		case one.source == nil:
+			return
+		case other.source == nil:
+			one.folder = other.folder
+			(*m)[i] = one
+			return
+		default:
+			same++
+		}
+	}
+	if one.folder = fmt.Sprintf("node-%d/", one.id); same > 0 {
+		one.folder = fmt.Sprintf("node-%d-again-%d/", one.id, same)
+	}
+	*m = append(*m, one)
+}
+
+// parts is what the configuration and the HTTP listener of a node have.
+func (m *member) parts(cpu time.Duration) []part {
+	var parts []part
+	if m.source != nil {
+		parts = append(parts, part{m.folder + "configuration.txt", func(context.Context) ([]byte, error) {
+			return settingsText(*m.source)
+		}})
+	}
+	if m.client == nil {
+		none := func(context.Context) ([]byte, error) { return nil, m.err }
+		return append(parts, part{m.folder + "status.json", none})
+	}
+	const (
+		old  = "the node is older than this command and does not have it"
+		dark = "profiles are switched off there; admin.pprof = true in the configuration switches them on"
+	)
+	pages := []struct{ name, path, missing string }{
+		{"status.json", "/admin/status", old}, {"tree.json", "/admin/tree", old},
+		{"metrics.txt", "/metrics", old}, {"metrics-kafka.txt", "/metrics/kafka", old},
+		{"log.txt", "/admin/log", old},
+		{"goroutines.txt", "/debug/pprof/goroutine?debug=1", dark},
+		{"heap.pprof", "/debug/pprof/heap", dark},
+	}
+	if seconds := int(cpu.Round(time.Second).Seconds()); seconds > 0 {
+		path := fmt.Sprintf("/debug/pprof/profile?seconds=%d", seconds)
+		pages = append(pages, struct{ name, path, missing string }{"cpu.pprof", path, dark})
+	}
+	for _, page := range pages {
+		parts = append(parts, part{m.folder + page.name, func(ctx context.Context) ([]byte, error) {
+			return ask(ctx, m.client, page.path, page.missing)
+		}})
+	}
+	return parts
+}

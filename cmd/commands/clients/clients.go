@@ -1,0 +1,192 @@
+package clients
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
+)
+
+// Command is chronik-server client.
+type Command struct {
+	session.Flags
+
+	List List `cmd:"" help:"List the connections to all nodes of a Chronik cluster, with what they do now. This asks the HTTP listener of a node, so it needs the configuration of one: -c FILE. --json: all counts are since the connection was opened."`
+	Kill Kill `cmd:"" help:"Close the selected connections on all nodes, and list them. Clients with valid credentials connect again. The command fails if it cannot reach a node."`
+}
+
+// List prints one line for each connection.
+type List struct {
+	User     string `name:"of" placeholder:"USER" help:"Only connections of this user."`
+	Software string `name:"software" placeholder:"NAME" help:"Only clients whose software has this in its name."`
+	Node     *int32 `name:"node" placeholder:"ID" help:"Only connections to this node."`
+}
+
+// rateTime is how long is measured. It is short enough to wait for, and long enough for a client that polls
+// every half second.
+const rateTime = time.Second
+
+// client is what is printed about a connection.
+type client struct {
+	NodeID int32 `json:"node_id"`
+	admin.Client
+	RequestRate float64 `json:"requests_per_second"`
+	InRate      float64 `json:"bytes_in_per_second"`
+	OutRate     float64 `json:"bytes_out_per_second"`
+}
+
+// Run lists the connections.
+func (l *List) Run(s *session.Session) error {
+	if l.User != "" {
+		if _, err := (&Kill{User: &l.User}).selection(); err != nil {
+			return session.Misuse("%v", err)
+		}
+	}
+	nodes, down, err := selectNodes(s, l.Node)
+	if err != nil {
+		return err
+	}
+	for _, id := range down {
+		s.Note("node %d is down, or cannot be reached by the others", id)
+	}
+	before := askAll(s.Context, nodes, listClients)
+	select {
+	case <-s.Context.Done():
+		return s.Context.Err()
+	case <-time.After(rateTime):
+	}
+	now := askAll(s.Context, nodes, listClients)
+	if err := s.Context.Err(); err != nil {
+		return err
+	}
+	found, silent := []client{}, []error(nil)
+	for i, node := range nodes {
+		if err := cmp.Or(before[i].err, now[i].err); err != nil {
+			silent = append(silent, fmt.Errorf("the clients of node %d are not known: %w", node.ID(), err))
+			continue
+		}
+		found = append(found, compare(before[i].answer, now[i].answer, now[i].at.Sub(before[i].at))...)
+	}
+	if len(silent) == len(nodes) {
+		return silent[0]
+	}
+	for _, err := range silent {
+		s.Note("%v", err)
+	}
+	found = l.choose(found)
+	if s.JSON {
+		return s.Value(found)
+	}
+	table := s.Table(
+		"NODE", "SOFTWARE", "CLIENT", "USER", "ADDRESS", "LISTENER", "SINCE", "REQUESTS/S", "IN/S", "OUT/S")
+	for _, one := range found {
+		table.Row(one.NodeID, one.software(), one.ClientID, one.User, one.Address, one.Listener,
+			show.Right(show.Time(time.Since(one.Since).Truncate(time.Second))),
+			show.Right(fmt.Sprintf("%.1f", one.RequestRate)),
+			show.Right(show.Bytes(int64(one.InRate))), show.Right(show.Bytes(int64(one.OutRate))))
+	}
+	return table.End()
+}
+
+// selectNodes returns the nodes to ask and the nodes that are down. If only is not nil, it names one node.
+func selectNodes(s *session.Session, only *int32) (nodes []*nodeapi.Client, down []int32, err error) {
+	node, err := s.Node()
+	if err != nil {
+		return nil, nil, err
+	}
+	nodes, down, err = node.Everyone(s.Context)
+	if err != nil || only == nil {
+		return nodes, down, err
+	}
+	nodes = slices.DeleteFunc(nodes, func(one *nodeapi.Client) bool { return one.ID() != *only })
+	switch {
+	case slices.Contains(down, *only):
+		return nil, nil, fmt.Errorf("node %d is down, or cannot be reached by the others", *only)
+	case len(nodes) == 0:
+		return nil, nil, session.Misuse("--node: the cluster has no node %d", *only)
+	}
+	return nodes, nil, nil
+}
+
+// look is what a node says about its connections at one moment.
+type look struct {
+	answer admin.Clients
+	at     time.Time
+	err    error
+}
+
+// askAll asks all nodes at once.
+func askAll(ctx context.Context, nodes []*nodeapi.Client,
+	ask func(context.Context, *nodeapi.Client) (admin.Clients, error),
+) []look {
+	const atOnce = 16
+	looks := make([]look, len(nodes))
+	var work errgroup.Group
+	work.SetLimit(atOnce)
+	for i, node := range nodes {
+		work.Go(func() error {
+			answer, err := ask(ctx, node)
+			looks[i] = look{answer, time.Now(), err}
+			return nil
+		})
+	}
+	_ = work.Wait() // nothing in it fails
+	return looks
+}
+
+func listClients(ctx context.Context, node *nodeapi.Client) (admin.Clients, error) {
+	var answer admin.Clients
+	err := node.Read(ctx, "/admin/clients", &answer)
+	if refused, is := errors.AsType[*nodeapi.RefusedError](err); is && refused.Code == http.StatusNotFound {
+		err = fmt.Errorf("it is older than the command and does not tell who is connected: %w", err)
+	}
+	return answer, err
+}
+
+// compare adds rates. A connection is known by its address: no other has the same at the same time, and one
+// that came later was opened later.
+func compare(before, now admin.Clients, passed time.Duration) []client {
+	type key struct {
+		address string
+		since   int64 // times that are the same need not be equal: each has the zone it was written in
+	}
+	old := make(map[key]admin.Client, len(before.Clients))
+	for _, one := range before.Clients {
+		old[key{one.Address, one.Since.UnixNano()}] = one
+	}
+	found := make([]client, len(now.Clients))
+	for i, one := range now.Clients {
+		was := old[key{one.Address, one.Since.UnixNano()}] // of a new connection all counts are zero
+		rate := func(now, before int64) float64 { return float64(now-before) / passed.Seconds() }
+		found[i] = client{
+			NodeID: now.NodeID, Client: one, RequestRate: rate(one.Requests, was.Requests),
+			InRate: rate(one.BytesIn, was.BytesIn), OutRate: rate(one.BytesOut, was.BytesOut),
+		}
+	}
+	return found
+}
+
+// choose keeps what was asked for. Users may be given with Kafka's type before the name or without.
+func (l *List) choose(all []client) []client {
+	chosen := []client{}
+	for _, one := range all {
+		isUser := l.User == "" || one.User == l.User || one.User == "User:"+l.User
+		if isUser && strings.Contains(strings.ToLower(one.software()), strings.ToLower(l.Software)) {
+			chosen = append(chosen, one)
+		}
+	}
+	return chosen
+}
+
+func (c *client) software() string { return strings.TrimSpace(c.Software + " " + c.Version) }

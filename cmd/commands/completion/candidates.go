@@ -1,0 +1,127 @@
+package completion
+
+import (
+	"context"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
+)
+
+// lookTime is how long the cluster may take to tell names. A person waits with a finger on the key.
+const lookTime = time.Second
+
+// candidates returns what may be typed at the end of a line, which begins with current.
+func candidates(s *session.Session, root *kong.Node, before []string, current string) []candidate {
+	at := walk(root, before)
+	if at.flag == nil && !at.onlyArgs && strings.HasPrefix(current, "-") {
+		name, value, isValue := strings.Cut(current, "=")
+		flag := at.find(name)
+		if !isValue || flag == nil {
+			return fitting(at.flags(), current)
+		}
+		at.flag = flag
+		found := fitting(at.values(s), value)
+		for i := range found {
+			if found[i].word != files {
+				found[i].word = name + "=" + found[i].word
+			}
+		}
+		return found
+	}
+	all := at.values(s)
+	if at.flag == nil && !at.onlyArgs {
+		for _, child := range at.node.Children {
+			if !child.Hidden {
+				all = append(all, candidate{child.Name, child.Help})
+			}
+		}
+	}
+	return fitting(all, current)
+}
+
+// flags returns what may be given here, the command's own first.
+func (at *cursor) flags() []candidate {
+	var found []candidate
+	groups := at.node.AllFlags(true)
+	slices.Reverse(groups)
+	for _, group := range groups {
+		for _, flag := range group {
+			found = append(found, candidate{"--" + flag.Name, flag.Help})
+		}
+	}
+	return found
+}
+
+// values returns what the flag or argument at the cursor may be.
+func (at *cursor) values(s *session.Session) []candidate {
+	kind, enum := at.takes()
+	names := enum
+	switch kind {
+	case "FILE", "DIR":
+		return []candidate{{word: files}}
+	case "TOPIC", "ON":
+		names = look(s, at.where, "TOPIC")
+	case "USER", "WHO":
+		names = look(s, at.where, "USER")
+	case "GROUP":
+		names = look(s, at.where, "GROUP")
+	}
+	var found []candidate
+	for _, name := range names {
+		found = append(found, candidate{word: name})
+	}
+	return found
+}
+
+// fitting keeps what begins with what was typed. A name that could do something to the terminal is none that
+// people type.
+func fitting(all []candidate, typed string) []candidate {
+	return slices.DeleteFunc(all, func(one candidate) bool {
+		return one.word != files && !strings.HasPrefix(one.word, typed) || one.word != show.Text(one.word)
+	})
+}
+
+// look asks the cluster for names, as the line says where it is. Nobody is asked for a password, and whatever
+// goes wrong there are no names.
+func look(s *session.Session, where []string, kind string) []string {
+	flags := new(struct{ session.Flags })
+	parser, err := kong.New(flags, kong.Exit(func(int) {}), kong.Writers(io.Discard, io.Discard),
+		kong.ExplicitGroups([]kong.Group{{Key: session.Group}}))
+	if err != nil {
+		return nil
+	}
+	if _, err := parser.Parse(where); err != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(s.Context, lookTime)
+	defer cancel()
+	asking := session.New(session.World{
+		Context: ctx, Environ: s.Environ, Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard,
+	}, &flags.Flags)
+	defer asking.Close()
+	client, err := asking.Admin()
+	if err != nil {
+		return nil
+	}
+	var names []string
+	switch kind {
+	case "TOPIC":
+		found, _ := client.ListTopics(ctx) // what did not answer is missing
+		names = found.Names()
+	case "GROUP":
+		found, _ := client.ListGroups(ctx)
+		names = found.Groups()
+	case "USER":
+		found, _ := client.DescribeUserSCRAMs(ctx)
+		for _, one := range found.Sorted() {
+			names = append(names, one.User)
+		}
+	}
+	return names
+}

@@ -1,0 +1,161 @@
+package completion
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/chronik-go/chronik/cmd/commands/session"
+)
+
+// cursor is where on a command line the next word goes.
+type cursor struct {
+	node      *kong.Node
+	arguments int        // that the command has got
+	flag      *kong.Flag // that waits for its value
+	onlyArgs  bool       // behind --
+	where     []string   // the flags that say where the cluster is, as they were typed
+}
+
+// walk follows the words of a line through the commands. What it does not understand it passes over: the line
+// is not ready.
+func walk(root *kong.Node, words []string) cursor {
+	at := cursor{node: root}
+	for _, word := range words {
+		at.step(word)
+	}
+	return at
+}
+
+func (at *cursor) step(word string) {
+	switch {
+	case at.flag != nil:
+		at.keep(at.flag, word)
+		at.flag = nil
+	case at.onlyArgs:
+		at.arguments++
+	case word == "--":
+		at.onlyArgs = true
+	case len(word) > 1 && word[0] == '-':
+		at.takeFlag(word)
+	default:
+		if child := find(at.node, word); child != nil {
+			at.node = child
+		} else {
+			at.arguments++
+		}
+	}
+}
+
+// FlagsFirst returns the words of a line with the flags of a command before its arguments. The library takes
+// arguments in a row only: of "topic set orders -p 3 retention.ms=1h" the last word would be left over.
+func FlagsFirst(root *kong.Node, words []string) []string {
+	at := cursor{node: root}
+	var commands, flags, arguments []string
+	for _, word := range words {
+		before := at
+		at.step(word)
+		switch {
+		case at.node != before.node:
+			commands, flags = append(append(commands, flags...), word), nil
+		case at.arguments > before.arguments:
+			arguments = append(arguments, word)
+		case at.onlyArgs && !before.onlyArgs: // it goes before all arguments
+		default:
+			flags = append(flags, word)
+		}
+	}
+	if at.onlyArgs {
+		flags = append(flags, "--")
+	}
+	return slices.Concat(commands, flags, arguments)
+}
+
+func find(node *kong.Node, name string) *kong.Node {
+	for _, child := range node.Children {
+		if child.Name == name {
+			return child
+		}
+	}
+	return nil
+}
+
+// takeFlag reads --name, --name=value, -n, -nvalue or several in one: -fn.
+func (at *cursor) takeFlag(word string) {
+	for len(word) > 2 && word[1] != '-' {
+		if first := at.find(word[:2]); first == nil || !first.IsBool() {
+			break
+		}
+		word = "-" + word[2:]
+	}
+	name, value, hasValue := strings.Cut(word, "=")
+	if !strings.HasPrefix(word, "--") {
+		name, value = word[:2], strings.TrimPrefix(word[2:], "=")
+		hasValue = len(word) > 2
+	}
+	flag := at.find(name)
+	switch {
+	case flag == nil:
+	case hasValue:
+		at.keep(flag, value)
+	case flag.IsBool():
+		at.keep(flag, "true")
+	default:
+		at.flag = flag
+	}
+}
+
+// find returns the flag that is written --name or -n here.
+func (at *cursor) find(written string) *kong.Flag {
+	for _, group := range at.node.AllFlags(true) {
+		for _, flag := range group {
+			if written == "--"+flag.Name || flag.Short != 0 && written == "-"+string(flag.Short) {
+				return flag
+			}
+		}
+	}
+	return nil
+}
+
+// keep remembers a flag that says where the cluster is.
+func (at *cursor) keep(flag *kong.Flag, value string) {
+	if flag.Group != nil && flag.Group.Key == session.Group {
+		at.where = append(at.where, "--"+flag.Name+"="+value)
+	}
+}
+
+// takes says what the word at the cursor is, by a placeholder such as TOPIC; "" if it is no value.
+func (at *cursor) takes() (kind string, enum []string) {
+	if at.flag != nil {
+		return kindOf(at.flag.PlaceHolder), enumOf(at.flag.Value)
+	}
+	if len(at.node.Positional) == 0 {
+		return "", nil
+	}
+	argument := at.node.Positional[min(at.arguments, len(at.node.Positional)-1)]
+	if at.arguments >= len(at.node.Positional) && !argument.IsCumulative() {
+		return "", nil
+	}
+	if placeholder := argument.Tag.PlaceHolder; placeholder != "" {
+		return kindOf(placeholder), enumOf(argument)
+	}
+	return kindOf(argument.Name), enumOf(argument)
+}
+
+// kindOf returns the first word of a placeholder: TOPIC of "TOPIC[:PARTITIONS]".
+func kindOf(placeholder string) string {
+	upper := strings.ToUpper(placeholder)
+	end := strings.IndexFunc(upper, func(r rune) bool { return r < 'A' || r > 'Z' })
+	if end < 0 {
+		return upper
+	}
+	return upper[:end]
+}
+
+func enumOf(value *kong.Value) []string {
+	if value.Enum == "" {
+		return nil
+	}
+	return strings.Split(value.Enum, ",")
+}

@@ -1,0 +1,65 @@
+package imports
+
+import (
+	"io"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/cmd/commands/session"
+)
+
+// From says where the cluster to copy from is, and who asks there. Its flags are those of every command, with
+// another name.
+type From struct {
+	Server       []string `name:"from" placeholder:"HOST:PORT" group:"from" help:"Copy from this cluster; any of its nodes will do."`
+	Profile      *string  `name:"from-profile" placeholder:"NAME" group:"from" help:"Take all of this from ~/.config/chronik/profiles.toml."`
+	User         *string  `name:"from-user" placeholder:"NAME" group:"from" help:"Log in there as this user; the password comes from $CHRONIK_FROM_PASSWORD, --from-password-file or a question."`
+	PasswordFile *string  `name:"from-password-file" placeholder:"FILE" group:"from" help:"File with the password in its first line."`
+	Mechanism    *string  `name:"from-mechanism" placeholder:"NAME" group:"from" help:"PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER (default what the server has)."`
+	TLS          bool     `name:"from-tls" group:"from" help:"Connect with TLS."`
+	CA           *string  `name:"from-ca" placeholder:"FILE" group:"from" help:"Authority that signed the server's certificate, if this machine does not know it."`
+	Cert         *string  `name:"from-cert" placeholder:"FILE" group:"from" help:"Certificate to show to the server."`
+	Key          *string  `name:"from-cert-key" placeholder:"FILE" group:"from" help:"Key of the certificate, if that file lacks it."`
+
+	// Connect returns a client of the source in place of the flags, as session.World.Connect does for the new
+	// cluster. The caller closes the client.
+	Connect func(more ...kgo.Opt) (*kgo.Client, error) `kong:"-"`
+}
+
+// password is the variable of the environment with the password for the other cluster.
+const password = "CHRONIK_FROM_PASSWORD="
+
+// session returns a session with the other cluster. What the environment says about this one is not for that.
+func (f *From) session(here *session.Session) (*session.Session, error) {
+	if len(f.Server) == 0 && f.Profile == nil && f.Connect == nil {
+		return nil, session.Misuse("--from says which cluster to copy from: --from HOST:PORT")
+	}
+	world := here.World
+	world.Environ, world.Stdout, world.Connect = nil, io.Discard, f.Connect
+	for _, variable := range here.Environ {
+		name, _, _ := strings.Cut(variable, "=")
+		switch secret, found := strings.CutPrefix(variable, password); {
+		case found:
+			world.Environ = append(world.Environ, "CHRONIK_PASSWORD="+secret)
+		case !strings.HasPrefix(name, "CHRONIK_") || name == "CHRONIK_PROFILES":
+			world.Environ = append(world.Environ, variable)
+		}
+	}
+	return session.New(world, &session.Flags{
+		Server: f.Server, Profile: f.Profile, User: f.User, PasswordFile: f.PasswordFile, Mechanism: f.Mechanism,
+		TLS: f.TLS, CA: f.CA, Cert: f.Cert, Key: f.Key,
+	}), nil
+}
+
+// fromError is an error of the other cluster, which names its flags.
+type fromError struct{ error }
+
+var ownFlags = strings.NewReplacer(
+	"--server", "--from", "--user", "--from-user", "--password-file", "--from-password-file",
+	"--mechanism", "--from-mechanism", "--tls", "--from-tls", "--ca", "--from-ca", "--cert", "--from-cert",
+	"CHRONIK_PASSWORD", "CHRONIK_FROM_PASSWORD",
+)
+
+func (f *fromError) Error() string { return ownFlags.Replace(f.error.Error()) }
+func (f *fromError) Unwrap() error { return f.error }

@@ -1,0 +1,297 @@
+package imports
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/chronik-go/chronik/cmd/commands/show"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// run is one import: what it knows of both clusters, and what comes of it.
+type run struct {
+	result
+	command  *Command
+	from, to *cluster
+	nodes    int    // of the new cluster
+	sourceID string // the id of the source cluster
+
+	state         state
+	defaults      map[string]string // the default configs of topics in the new cluster
+	foreignTopics map[string]bool   // topics of the new cluster that only share a name with the source's
+	acls          aclPlan
+	positions     kadm.FetchOffsetsResponses // of the source's groups
+	positionsErr  error                      // why there are none
+	progress      *show.Progress
+	written       atomic.Int64 // bytes
+}
+
+// result is what is printed.
+type result struct {
+	Topics         []*work   `json:"topics"`
+	ConfigsLeftOut []leftOut `json:"configs_left_out"` // that the new cluster does not take
+	ACLs           int       `json:"acls"`             // that are new
+	Unguarded      bool      `json:"acls_left_out"`    // since the new cluster lets everybody do everything
+	Groups         []group   `json:"groups"`
+	Users          []string  `json:"users_left_out"` // no cluster gives out passwords
+	UpTo           time.Time `json:"up_to"`          // what was committed then was copied
+	Open           []string  `json:"open"`           // partitions where a transaction holds back the rest
+	Bytes          int64     `json:"bytes"`
+	Seconds        float64   `json:"seconds"`
+
+	ACLsRemoved  int      `json:"acls_removed"`         // that the source has revoked
+	ACLsFiltered []string `json:"acls_of_other_topics"` // left out with their topics
+	ACLsForeign  []string `json:"acls_not_in_source"`   // that stay
+	Notes        []string `json:"notes"`
+	Problems     []string `json:"problems"` // differences that make the command fail
+}
+
+// emptyResult has lists and no null in JSON.
+func emptyResult() result {
+	return result{
+		Topics: []*work{}, ConfigsLeftOut: []leftOut{}, Groups: []group{}, Users: []string{}, Open: []string{},
+		ACLsFiltered: []string{}, ACLsForeign: []string{}, Notes: []string{}, Problems: []string{},
+	}
+}
+
+const (
+	// Records that come in while others are copied are copied in another round, until a round is short, or as
+	// long as the one before: then they come as fast as they are copied.
+	shortRound = 2 * time.Second
+	// openTime is how long to wait for transactions that are open when all else is copied. Kafka ends them
+	// after a minute, unless their producer has asked for more time.
+	openTime  = 75 * time.Second
+	openPause = 500 * time.Millisecond
+	// releaseTime is how long an interrupted import tries to give topics their configs back.
+	releaseTime = 3 * time.Second
+)
+
+func (r *run) note(format string, values ...any) {
+	r.Notes = append(r.Notes, fmt.Sprintf(format, values...))
+}
+
+// fail records an error, if there is one. The import goes on, and fails in the end.
+func (r *run) fail(err error) {
+	if err != nil {
+		r.Problems = append(r.Problems, err.Error())
+	}
+}
+
+// failTopic is fail for an error that ends the copying of one topic.
+func (r *run) failTopic(one *work, err error) {
+	if err != nil {
+		one.Problem = cmp.Or(one.Problem, err.Error())
+		r.fail(fmt.Errorf("topic %q: %w", one.Name, err))
+	}
+}
+
+// active returns the topics that have not failed.
+func (r *run) active() []*work {
+	return filter(r.Topics, func(one *work) bool { return !one.failed() })
+}
+
+// prepare makes the topics ready for records.
+func (r *run) prepare(ctx context.Context) error {
+	if err := r.createStateTopic(ctx); err != nil {
+		return err
+	}
+	if err := r.denyReading(ctx); err != nil {
+		return err
+	}
+	for _, one := range r.Topics {
+		r.failTopic(one, r.hold(ctx, one))
+	}
+	return ctx.Err()
+}
+
+// copyAll copies in rounds until the copy has all that the source has.
+func (r *run) copyAll(ctx context.Context) error {
+	var goals map[place]protocol.Offset // what has to be committed at the end
+	var since time.Time                 // of them
+	for last := time.Duration(1<<63 - 1); ; {
+		began := time.Now()
+		if err := r.look(ctx); err != nil {
+			return err
+		}
+		r.UpTo = began
+		if err := r.round(ctx); err != nil {
+			return err
+		}
+		if took := time.Since(began); took > shortRound && took < last {
+			last = took
+			continue
+		}
+		if goals == nil {
+			goals, since = r.ends(), time.Now()
+		}
+		if r.Open = r.short(goals); len(r.Open) == 0 || time.Since(since) > openTime {
+			return nil
+		}
+		if err := pause(ctx, openPause); err != nil {
+			return err
+		}
+	}
+}
+
+// look finds out what the source has now. The positions of groups come first, so that they are not beyond it.
+func (r *run) look(ctx context.Context) error {
+	if r.wants(groupsPart) {
+		r.positionsErr = patiently(ctx, func() error { return r.fetchPositions(ctx) }, func() {})
+	}
+	var names []string
+	for _, one := range r.active() {
+		names = append(names, one.Name)
+	}
+	found, err := r.from.survey(ctx, names)
+	if err != nil {
+		return err
+	}
+	for _, one := range r.active() {
+		err := found[one.Name].check(one.Partitions)
+		if err == nil {
+			one.follow(found[one.Name])
+			err = r.to.widen(ctx, one.Name, one.Partitions)
+		}
+		r.failTopic(one, err)
+	}
+	return ctx.Err()
+}
+
+// round copies and compares what is committed now. A partition that fails stops no other topic.
+func (r *run) round(ctx context.Context) error {
+	type step struct {
+		topic  *work
+		number int32
+		left   int64
+	}
+	var steps []step
+	for _, one := range r.active() {
+		for i, p := range one.parts {
+			if p.compared < p.there.stable || p.start < p.there.start {
+				steps = append(steps, step{one, int32(i), p.left()})
+			}
+		}
+	}
+	slices.SortStableFunc(steps, func(a, b step) int { return cmp.Compare(b.left, a.left) })
+	failures := make([]error, len(steps))
+	var group errgroup.Group
+	group.SetLimit(r.command.AtOnce)
+	for i, one := range steps {
+		group.Go(func() error {
+			failures[i] = r.copyPartition(ctx, one.topic, place{one.topic.Name, one.number})
+			return ctx.Err()
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	for i, one := range steps {
+		if !one.topic.failed() {
+			r.failTopic(one.topic, failures[i])
+		}
+	}
+	return nil
+}
+
+// copyPartition copies one partition, has it begin where the source begins, and compares it.
+func (r *run) copyPartition(ctx context.Context, one *work, at place) error {
+	p := &one.parts[at.number]
+	copier := &copier{from: r.from, to: r.to, copied: func(bytes int64) {
+		r.progress.Add(bytes)
+		r.written.Add(bytes)
+	}}
+	resumed, empty := p.compared < p.end, p.end == 0
+	p.writing = true
+	if err := copier.copy(ctx, at, p.there.stable); err != nil {
+		return err
+	}
+	p.writing, p.end = false, max(p.end, p.there.stable, copier.end)
+	start, err := r.from.offset(ctx, at, logStart)
+	if err != nil {
+		return err
+	}
+	p.start = min(start, p.end)
+	if err := copier.trim(ctx, at, p.start); err != nil {
+		return err
+	}
+	switch {
+	case r.command.Unchecked && empty:
+	case copier.gaps, resumed && (one.mayCompact() || r.copyCompacts(one)):
+		// A tombstone can only have been missed in a gap, or in what an earlier import has left uncompared.
+		p.compared = 0
+		err = r.compareKeys(ctx, one, at, p.start, maxStaleKeys)
+	case !r.command.Unchecked:
+		err = r.comparison(ctx, one, at, max(p.compared, p.start), p.end).run()
+	}
+	if errors.Is(err, errDifferent) {
+		return fmt.Errorf("partition %s was copied, but is not equal: %w: %s", at, err, importAgain)
+	}
+	if err == nil {
+		p.compared = p.end
+	}
+	return err
+}
+
+// comparison prepares to compare a range of offsets.
+func (r *run) comparison(ctx context.Context, one *work, at place, from, until protocol.Offset) *comparison {
+	c := &comparison{
+		source: r.from.reading(ctx, at, from, until), copy: r.to.reading(ctx, at, from, until), from: from,
+		compacted: one.mayCompact() || r.copyCompacts(one),
+	}
+	if one.mayCompact() || !r.wants(configsPart) && c.compacted {
+		c.settled = one.parts[at.number].before
+	}
+	return c
+}
+
+// ends returns where the logs of the source end, committed or not.
+func (r *run) ends() map[place]protocol.Offset {
+	ends := map[place]protocol.Offset{}
+	for _, one := range r.Topics {
+		for i, part := range one.parts {
+			ends[place{one.Name, int32(i)}] = part.there.end
+		}
+	}
+	return ends
+}
+
+// short returns the partitions that are not committed up to their goals.
+func (r *run) short(goals map[place]protocol.Offset) []string {
+	open := []string{}
+	for _, one := range r.active() {
+		for i, part := range one.parts {
+			if at := (place{one.Name, int32(i)}); part.there.stable < goals[at] {
+				open = append(open, at.String())
+			}
+		}
+	}
+	return open
+}
+
+// releaseAll gives the held topics their configs, the failed ones too.
+func (r *run) releaseAll(ctx context.Context) {
+	for _, one := range r.Topics {
+		if one.held {
+			err := r.release(ctx, one)
+			one.held = err != nil
+			r.failTopic(one, err)
+		}
+	}
+}
+
+// finish gives topics, groups and users what they had.
+func (r *run) finish(ctx context.Context) error {
+	r.releaseAll(ctx)
+	r.fail(r.positionsErr)
+	r.syncGroups(ctx)
+	r.fail(r.syncACLs(ctx))
+	return ctx.Err()
+}

@@ -1,0 +1,198 @@
+package imports
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+)
+
+// StateTopic is the compacted topic of the new cluster in which imports record what they have put there.
+const StateTopic = "__chronik_import"
+
+const (
+	stateVersion    = 1
+	stateReplicas   = 3
+	stateBatchBytes = 512 << 10
+)
+
+// stateKey is the key of a record in StateTopic. It names a topic, a group in a topic, or an ACL.
+type stateKey struct {
+	Source string     `json:"source"` // The id of the source cluster.
+	Topic  string     `json:"topic,omitempty"`
+	Group  string     `json:"group,omitempty"`
+	ACL    permission `json:"acl,omitzero"`
+}
+
+// stateValue is the value of a record in StateTopic.
+type stateValue struct {
+	Version int `json:"version"`
+
+	// SourceID and CopyID are topic ids. The state of a topic or group holds only for the copy with CopyID.
+	SourceID string `json:"source_id,omitempty"`
+	CopyID   string `json:"copy_id,omitempty"`
+	// Configs are the topic configs that an import has set.
+	Configs map[string]string `json:"configs,omitempty"`
+	// Held says that the topic may have the held configs, and Saved has its configs from before that.
+	Held  bool              `json:"held,omitempty"`
+	Saved map[string]string `json:"saved,omitempty"`
+	// Compared has the offset of each partition up to which the copy needs no further comparison.
+	Compared []protocol.Offset `json:"compared,omitempty"`
+	// Ends has the end offsets that the last import left. It is nil if that import was interrupted.
+	Ends []protocol.Offset `json:"ends,omitempty"`
+
+	// Offsets has the offset that an import has committed for a group in each partition. While a commit is in
+	// doubt, it has the old and the new offset.
+	Offsets map[int32][]int64 `json:"offsets,omitempty"`
+
+	// Created says that an import has created an ACL. Otherwise an import has found it in both clusters.
+	Created bool `json:"created,omitempty"`
+}
+
+// state is what earlier imports have recorded. Among changes to it, a nil value deletes its key.
+type state map[stateKey]*stateValue
+
+// loadState reads StateTopic, which need not exist.
+func (c *cluster) loadState(ctx context.Context) (state, error) {
+	all := state{}
+	logs, err := c.survey(ctx, []string{StateTopic})
+	found := logs[StateTopic]
+	if err != nil || found == nil {
+		return all, err
+	}
+	if found.err != nil {
+		return nil, found.err
+	}
+	for b, err := range c.reading(ctx, place{StateTopic, 0}, found.spans[0].start, found.spans[0].stable).all {
+		if err != nil {
+			return nil, err
+		}
+		var invalid error
+		err = b.Records(func(record batch.Record) bool {
+			invalid = all.decode(record)
+			return invalid == nil
+		})
+		if err := errors.Join(err, invalid); err != nil {
+			return nil, fmt.Errorf("%s, topic %s, offset %d: cannot read the state of earlier imports: %w",
+				c.role, StateTopic, b.BaseOffset(), err)
+		}
+	}
+	return all, nil
+}
+
+func (s state) decode(record batch.Record) error {
+	var key stateKey
+	if err := json.Unmarshal(record.Key, &key); err != nil {
+		return err
+	}
+	if record.Value == nil {
+		delete(s, key)
+		return nil
+	}
+	value := new(stateValue)
+	if err := json.Unmarshal(record.Value, value); err != nil {
+		return err
+	}
+	if value.Version != stateVersion {
+		return fmt.Errorf("it has format %d, and this program reads format %d", value.Version, stateVersion)
+	}
+	s[key] = value
+	return nil
+}
+
+// createStateTopic creates StateTopic unless it exists. It leaves none in a cluster that takes no copies.
+func (r *run) createStateTopic(ctx context.Context) error {
+	configs := map[string]*string{
+		policy: new("compact"), leastInSync: new("1"), maxMessageBytes: new(held[maxMessageBytes]),
+		"segment.bytes": new("16777216"),
+	}
+	answer, err := r.to.admin.CreateTopic(ctx, 1, int16(min(r.nodes, stateReplicas)), configs, StateTopic)
+	created := err == nil
+	if !created && !errors.Is(err, kerr.TopicAlreadyExists) {
+		return fmt.Errorf("%s, topic %s: %w", r.to.role, StateTopic, session.Refused(err, answer.ErrMessage))
+	}
+	if err = r.to.probe(ctx, StateTopic); err != nil && created {
+		_, _ = r.to.admin.DeleteTopics(ctx, StateTopic) // It is empty, and the first error says what matters.
+	}
+	return err
+}
+
+// save writes changes to StateTopic, and applies them to r.state.
+func (r *run) save(ctx context.Context, changes state) error {
+	var records []batch.Record
+	size := 0
+	for i, key := range slices.Collect(maps.Keys(changes)) {
+		record, err := encodeState(key, changes[key])
+		if err != nil {
+			return err
+		}
+		records, size = append(records, record), size+len(record.Key)+len(record.Value)
+		if size < stateBatchBytes && i < len(changes)-1 {
+			continue
+		}
+		if err := r.to.appendState(ctx, records); err != nil {
+			return err
+		}
+		records, size = nil, 0
+	}
+	for key, value := range changes {
+		if r.state[key] = value; value == nil {
+			delete(r.state, key)
+		}
+	}
+	return nil
+}
+
+func encodeState(key stateKey, value *stateValue) (record batch.Record, err error) {
+	record.Timestamp = time.Now().UnixMilli()
+	if record.Key, err = json.Marshal(key); err == nil && value != nil {
+		value.Version = stateVersion
+		record.Value, err = json.Marshal(value)
+	}
+	return record, err
+}
+
+// appendState appends records to StateTopic. They go as a copied batch, for which the leader checks no
+// timestamps, and which cannot land behind a later batch when its request is delayed.
+func (c *cluster) appendState(ctx context.Context, records []batch.Record) error {
+	at := place{StateTopic, 0}
+	return patiently(ctx, func() error {
+		end, err := c.offset(ctx, at, logEnd)
+		if err != nil {
+			return err
+		}
+		err = c.write(ctx, at, []batch.Batch{batch.Build(batch.Options{BaseOffset: end}, records...).Copied()})
+		if errors.Is(err, errMisplaced) {
+			return fmt.Errorf("%s, topic %s: another import is writing to it", c.role, StateTopic)
+		}
+		return err
+	}, func() {})
+}
+
+func (r *run) topicKey(topic string) stateKey { return stateKey{Source: r.sourceID, Topic: topic} }
+
+// stateOf returns what imports have recorded about a topic of the new cluster, or nil.
+func (r *run) stateOf(copy *log) *stateValue {
+	if known := r.state[r.topicKey(copy.name)]; known != nil && known.CopyID == copy.id {
+		return known
+	}
+	return nil
+}
+
+// idText returns a topic id as text. It is empty where the cluster has no topic ids.
+func idText(id kadm.TopicID) string {
+	if id == (kadm.TopicID{}) {
+		return ""
+	}
+	return id.String()
+}

@@ -1,0 +1,197 @@
+package imports
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// span is what a partition has: offsets from start up to, but not with, end. What follows stable may still be
+// aborted.
+type span struct{ start, stable, end protocol.Offset }
+
+// log is what one cluster has of a topic.
+type log struct {
+	name   string
+	copies int
+	spans  []span // by partition
+	id     string
+	err    error // why the spans are unknown
+}
+
+var errDeleted = errors.New("the source has deleted the topic, or hides it from this user: " +
+	"delete its copy, or leave it out with --except")
+
+// check returns why a topic of the source, which is nil if it is gone, cannot be copied any further.
+func (l *log) check(partitions int) error {
+	switch {
+	case l == nil:
+		return errDeleted
+	case l.err == nil && len(l.spans) < partitions:
+		return errAnew
+	}
+	return l.err
+}
+
+// matches reports whether a topic has one of the given names or patterns.
+func matches(topic string, patterns ...string) bool {
+	picked, _ := session.Pick([]string{topic}, patterns)
+	return len(picked) > 0
+}
+
+// selects reports whether the command is for a topic with this name.
+func (c *Command) selects(topic string) bool {
+	return (len(c.Topics) == 0 || matches(topic, c.Topics...)) && !matches(topic, c.Except...)
+}
+
+// choose returns the selected topics among those of the source and of earlier imports. It fails for a name
+// or pattern that matches none.
+func (r *run) choose(ctx context.Context) ([]string, error) {
+	all, err := r.from.admin.ListTopicsWithInternal(uncached(ctx))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", r.from.role, err)
+	}
+	var names []string
+	for _, one := range all.Sorted() {
+		if !one.IsInternal && one.Topic != StateTopic {
+			names = append(names, one.Topic)
+		} else if slices.Contains(r.command.Topics, one.Topic) {
+			return nil, session.Misuse("%s is a topic of the cluster itself, and not copied as such", one.Topic)
+		}
+	}
+	for key := range r.state {
+		if _, listed := all[key.Topic]; !listed && key == r.topicKey(key.Topic) {
+			names = append(names, key.Topic)
+		}
+	}
+	slices.Sort(names)
+	if _, strange := session.Pick(names, slices.Concat(r.command.Topics, r.command.Except)); len(strange) > 0 {
+		return nil, fmt.Errorf("%s has no topic %q", r.from.role, show.Cut(show.Text(strange[0]), longestName))
+	}
+	return filter(names, r.command.selects), nil
+}
+
+// longestName is how much of a name an error shows.
+const longestName = 249
+
+// survey returns what the cluster has of some topics, by name. Those that it lacks are left out. A topic for
+// which it does not answer until patience ends has an error of its own.
+func (c *cluster) survey(ctx context.Context, names []string) (found map[string]*log, err error) {
+	_ = patiently(ctx, func() error { // The last error is in err or in found.
+		found, err = c.surveyOnce(uncached(ctx), names)
+		for _, topic := range found {
+			if err == nil && topic.err != nil && !isFinal(topic.err) {
+				return topic.err
+			}
+		}
+		return err
+	}, func() {})
+	return found, cmp.Or(ctx.Err(), err)
+}
+
+func (c *cluster) surveyOnce(ctx context.Context, names []string) (map[string]*log, error) {
+	found := make(map[string]*log, len(names))
+	if len(names) == 0 {
+		return found, nil
+	}
+	topics, err := c.admin.ListTopics(ctx) // A request with names fails for all if one of them is forbidden.
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", c.role, err)
+	}
+	for _, name := range names {
+		one, there := topics[name]
+		if !there || errors.Is(one.Err, kerr.UnknownTopicOrPartition) {
+			continue
+		}
+		topic := &log{name: name, id: idText(one.ID), spans: make([]span, len(one.Partitions))}
+		if one.Err != nil {
+			topic.err = fmt.Errorf("%s: %w", c.role, one.Err)
+		} else {
+			topic.err = c.same(name, one.ID)
+		}
+		for _, part := range one.Partitions {
+			topic.copies = max(topic.copies, len(part.Replicas))
+		}
+		found[name] = topic
+	}
+	return found, c.measure(ctx, found)
+}
+
+// measure fills in where the partitions begin and end.
+func (c *cluster) measure(ctx context.Context, topics map[string]*log) error {
+	if len(topics) == 0 {
+		return nil
+	}
+	names := make([]string, 0, len(topics))
+	for name := range topics {
+		names = append(names, name)
+	}
+	list := func(
+		offsets func(context.Context, ...string) (kadm.ListedOffsets, error), set func(*span, protocol.Offset),
+	) error {
+		listed, err := offsets(ctx, names...)
+		if err != nil && !someAnswered(err) {
+			return fmt.Errorf("%s: %w", c.role, err)
+		}
+		for name, topic := range topics {
+			for i := range topic.spans {
+				one, there := listed.Lookup(name, int32(i))
+				switch {
+				case topic.err != nil:
+				case !there:
+					topic.err = fmt.Errorf("%s does not say what is in partition %s; does it have a leader?",
+						c.role, place{name, int32(i)})
+				case one.Err != nil:
+					topic.err = fmt.Errorf("%s, partition %s: %w", c.role, place{name, int32(i)}, one.Err)
+				}
+				set(&topic.spans[i], protocol.Offset(one.Offset))
+			}
+		}
+		return nil
+	}
+	return errors.Join(
+		list(c.admin.ListStartOffsets, func(s *span, at protocol.Offset) { s.start = at }),
+		list(c.admin.ListCommittedOffsets, func(s *span, at protocol.Offset) { s.stable = at }),
+		list(c.admin.ListEndOffsets, func(s *span, at protocol.Offset) { s.end = at }),
+	)
+}
+
+// someAnswered tells whether some nodes have answered and others have not.
+func someAnswered(err error) bool {
+	_, some := errors.AsType[*kadm.ShardErrors](err)
+	return some
+}
+
+// sizes returns how many bytes the leaders have of each partition, nothing for those that are unknown.
+func (c *cluster) sizes(ctx context.Context, topics map[string]*log) map[place]int64 {
+	sizes := map[place]int64{}
+	if len(topics) == 0 {
+		return sizes
+	}
+	wanted := kadm.TopicsSet{}
+	for name, topic := range topics {
+		for i := range topic.spans {
+			wanted.Add(name, int32(i))
+		}
+	}
+	folders, err := c.admin.DescribeAllLogDirs(ctx, wanted)
+	if err != nil {
+		return sizes // only who may see the cluster's configuration is told; the copy does not need it
+	}
+	folders.Each(func(folder kadm.DescribedLogDir) {
+		folder.Topics.Each(func(one kadm.DescribedLogDirPartition) {
+			at := place{one.Topic, one.Partition}
+			sizes[at] = max(sizes[at], one.Size)
+		})
+	})
+	return sizes
+}

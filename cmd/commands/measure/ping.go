@@ -1,0 +1,211 @@
+package measure
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
+)
+
+// Ping is chronik-server ping.
+type Ping struct {
+	session.Flags
+
+	Count int           `short:"n" name:"count" default:"1" placeholder:"N" help:"How often (default 1); 0 goes on until Ctrl-C."`
+	Every time.Duration `name:"every" default:"1s" placeholder:"TIME" help:"Time between two (default 1s)."`
+	Topic string        `name:"topic" placeholder:"NAME" help:"Use this topic, which keeps the records, instead of one that is made and removed."`
+}
+
+// Help is printed by ping --help.
+func (*Ping) Help() string {
+	return `Writes a record, which the cluster has to acknowledge as it does for careful programs, and reads it back.
+Connecting includes TLS and the login. With --json each time is a line with write_ms and read_ms, and the first
+has connect_ms too.`
+}
+
+// pinged is what one round took.
+type pinged struct {
+	Connect float64 `json:"connect_ms,omitempty"`
+	Write   float64 `json:"write_ms"`
+	Read    float64 `json:"read_ms"`
+}
+
+// Run pings.
+func (p *Ping) Run(s *session.Session) (err error) {
+	if p.Count < 0 || p.Every <= 0 {
+		return session.Misuse("--count is a number of times and --every the time between them")
+	}
+	began := time.Now()
+	client, err := s.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))
+	if err != nil {
+		return err
+	}
+	connected := time.Since(began)
+	topic, err := open(s, p.Topic, 1, -1)
+	if err != nil {
+		return err
+	}
+	defer func() { err = topic.end(s, err) }()
+	place, err := find(s.Context, client, topic.name)
+	if err != nil {
+		return err
+	}
+	if _, err := place.write(s.Context); err != nil { // the first one looks up where to go
+		return fmt.Errorf("write: %w", err)
+	}
+	if err := p.rounds(s, place, connected); !s.Interrupted(err) || p.Count > 0 {
+		return err
+	}
+	return nil // Ctrl-C is the way to end it
+}
+
+func (p *Ping) rounds(s *session.Session, place *place, connected time.Duration) error {
+	if !s.JSON {
+		if err := s.Line("connect  %s", show.Time(connected)); err != nil {
+			return err
+		}
+	}
+	next := time.NewTicker(p.Every)
+	defer next.Stop()
+	for round := 1; ; round++ {
+		written := time.Now()
+		offset, err := place.write(s.Context)
+		if err != nil {
+			return fmt.Errorf("write: %w", err)
+		}
+		read := time.Now()
+		if err := place.read(s.Context, offset); err != nil {
+			return fmt.Errorf("read: %w", err)
+		}
+		if err := p.print(s, round, connected, read.Sub(written), time.Since(read)); err != nil {
+			return err
+		}
+		if round == p.Count {
+			return nil
+		}
+		select {
+		case <-next.C:
+		case <-s.Context.Done():
+			return s.Context.Err()
+		}
+	}
+}
+
+func (p *Ping) print(s *session.Session, round int, connect, write, read time.Duration) error {
+	if !s.JSON {
+		return s.Line("write    %s\nread     %s", show.Time(write), show.Time(read))
+	}
+	result := pinged{Write: milliseconds(write), Read: milliseconds(read)}
+	if round == 1 {
+		result.Connect = milliseconds(connect)
+	}
+	line, err := json.Marshal(result)
+	if err != nil {
+		return err
+	}
+	return s.Line("%s", line)
+}
+
+// milliseconds keeps microseconds, which is as exact as a network is.
+func milliseconds(length time.Duration) float64 { return float64(length.Microseconds()) / 1000 }
+
+// place is the first partition of a topic.
+type place struct {
+	client *kgo.Client
+	topic  kadm.TopicDetail
+}
+
+// leaderTime bounds how long a new topic may take to get a leader.
+const leaderTime = 15 * time.Second
+
+// find waits until the topic can be used.
+func find(ctx context.Context, client *kgo.Client, name string) (*place, error) {
+	ctx, cancel := context.WithTimeout(ctx, leaderTime)
+	defer cancel()
+	admin := kadm.NewClient(client)
+	again := time.NewTicker(20 * time.Millisecond)
+	defer again.Stop()
+	for {
+		found, err := admin.ListTopics(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		topic := found[name]
+		if first, there := topic.Partitions[0]; there && topic.Err == nil && first.Leader >= 0 && first.Err == nil {
+			return &place{client, topic}, nil
+		}
+		select {
+		case <-again.C:
+		case <-ctx.Done():
+			return nil, fmt.Errorf("topic %s has no leader: %w", name, ctx.Err())
+		}
+	}
+}
+
+// write returns the offset of the record when the cluster has acknowledged it.
+func (p *place) write(ctx context.Context) (int64, error) {
+	record := &kgo.Record{Topic: p.topic.Topic, Value: []byte("ping")}
+	err := p.client.ProduceSync(ctx, record).FirstErr()
+	return record.Offset, err
+}
+
+// read asks the leader for a record that is there. Finding a leader that has moved is a part of the time.
+func (p *place) read(ctx context.Context, offset int64) error {
+	ctx, cancel := context.WithTimeout(ctx, leaderTime)
+	defer cancel()
+	again := time.NewTicker(20 * time.Millisecond)
+	defer again.Stop()
+	for {
+		passes, err := p.fetch(ctx, offset)
+		if err == nil || !passes {
+			return err
+		}
+		select {
+		case <-again.C:
+		case <-ctx.Done():
+			return err
+		}
+		if now, err := find(ctx, p.client, p.topic.Topic); err == nil {
+			p.topic = now.topic
+		}
+	}
+}
+
+// fetch asks once. An error can pass if the leader has moved, is not reached, or answers without records.
+func (p *place) fetch(ctx context.Context, offset int64) (passes bool, err error) {
+	req := kmsg.NewPtrFetchRequest()
+	req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.SessionEpoch = 1000, 1, 1<<20, -1
+	topic := kmsg.NewFetchRequestTopic()
+	topic.Topic, topic.TopicID = p.topic.Topic, p.topic.ID
+	part := kmsg.NewFetchRequestTopicPartition()
+	part.FetchOffset, part.PartitionMaxBytes = offset, 1<<20
+	topic.Partitions = append(topic.Partitions, part)
+	req.Topics = append(req.Topics, topic)
+	answer, err := req.RequestWith(ctx, p.client.Broker(int(p.topic.Partitions[0].Leader)))
+	if err != nil {
+		return true, err
+	}
+	if err := kerr.ErrorForCode(answer.ErrorCode); err != nil {
+		return kerr.IsRetriable(err), err
+	}
+	if len(answer.Topics) == 0 || len(answer.Topics[0].Partitions) == 0 {
+		return true, errors.New("the cluster answers without the partition; a quota may hold it back")
+	}
+	got := answer.Topics[0].Partitions[0]
+	if err := kerr.ErrorForCode(got.ErrorCode); err != nil {
+		return kerr.IsRetriable(err), err
+	}
+	if len(got.RecordBatches) == 0 {
+		return true, fmt.Errorf("the record at offset %d was acknowledged and is not there", offset)
+	}
+	return false, nil
+}

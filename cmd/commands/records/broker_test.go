@@ -1,0 +1,198 @@
+package records
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/chroniktest"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+)
+
+// bounded returns a context that ends with the test, or after an hour of virtual time: the deadline against hangs.
+func bounded(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// A read goes on with the new leader when a partition has moved.
+func TestReadFollowsTheLeader(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
+		b := chroniktest.Start(t, chroniktest.Nodes(3), chroniktest.Topics(1, "orders"),
+			chroniktest.Configure(func(c *config.Config) { c.ReplicationFactor = 1 }))
+		client := b.Client(t)
+		written := &kgo.Record{Topic: "orders", Value: []byte("first")}
+		if err := client.ProduceSync(ctx, written).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		source := &source{client: client, admin: kadm.NewClient(client)}
+		parts, err := source.find(ctx, []string{"orders"}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		parts[0].leader = parts[0].leader%3 + 1 // where it was when the read began
+		parts[0].until = 1
+		if record, err := source.merge(ctx, parts).next(ctx); err != nil || string(record.Value) != "first" {
+			t.Errorf("got %+v, %v, want the record", record, err)
+		}
+	})
+}
+
+// A cluster that has lost records ends the read with an error, after the records that are there.
+func TestReadEndsWhereRecordsAreLost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
+		client := chroniktest.Start(t, chroniktest.Topics(1, "orders")).Client(t)
+		written := &kgo.Record{Topic: "orders", Value: []byte("first")}
+		if err := client.ProduceSync(ctx, written).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		source := &source{client: client, admin: kadm.NewClient(client)}
+		parts, err := source.find(ctx, []string{"orders"}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		parts[0].until = 5 // so many there were when the read began
+		records := source.merge(ctx, parts)
+		if record, err := records.next(ctx); err != nil || string(record.Value) != "first" {
+			t.Fatalf("got %+v, %v, want the record that is there", record, err)
+		}
+		if record, err := records.next(ctx); err == nil || !strings.Contains(err.Error(), "offset 4") {
+			t.Errorf("got %+v, %v, want an error that names the last offset there was", record, err)
+		}
+	})
+}
+
+// A member without partitions leaves them to others only once the group has shared them out: until then they
+// may be those of a member that has ended without a word.
+func TestAMemberWaitsForItsShare(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &member{
+			session: session.New(session.World{Stdout: io.Discard, Stderr: io.Discard}, new(session.Flags)),
+			mine:    make(map[slot]bool),
+		}
+		share := m.given(true)
+		for _, begin := range []func(){func() {}, func() { m.given(false)(t.Context(), nil, nil) }} {
+			begin()
+			time.Sleep(2 * aloneFor)
+			if over, err := m.over(false, 2*aloneFor); over || err != nil {
+				t.Errorf("while the group shares out its partitions: got %t, %v", over, err)
+			}
+			share(t.Context(), nil, nil)
+			if over, err := m.over(false, 2*aloneFor); over || err != nil {
+				t.Errorf("at once after that: got %t, %v", over, err)
+			}
+			time.Sleep(2 * aloneFor)
+			if over, err := m.over(false, 2*aloneFor); !over || err != nil {
+				t.Errorf("later: got %t, %v, want the end", over, err)
+			}
+		}
+	})
+}
+
+// What was printed is committed however long the group takes to share out its partitions, and a command that
+// is ended waits a little for that.
+func TestACommitWaitsAsLongAsTheCommand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		command, end := context.WithCancel(t.Context())
+		ctx, cancel := outliving(command)
+		defer cancel()
+		time.Sleep(time.Hour)
+		if ctx.Err() != nil {
+			t.Error("the commit was given up while the command went on")
+		}
+		end()
+		time.Sleep(goodbyeFor / 2)
+		if ctx.Err() != nil {
+			t.Error("the commit was given up at once when the command was ended")
+		}
+		time.Sleep(goodbyeFor)
+		if ctx.Err() == nil {
+			t.Error("the commit keeps a command that was ended")
+		}
+	})
+}
+
+// A reader that its group has left behind joins again by itself.
+func TestAMemberComesBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
+		b := chroniktest.Start(t, chroniktest.Topics(1, "orders"))
+		client := b.Client(t, kgo.ConsumerGroup("readers"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit(),
+			kgo.InstanceID("reader"))
+		if err := client.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		m := &member{
+			session:  session.New(session.World{Context: ctx, Stdout: io.Discard, Stderr: io.Discard}, new(session.Flags)),
+			position: make(map[slot]int64),
+		}
+		out := &output{out: bufio.NewWriter(io.Discard), shape: printed{append: AppendLine}}
+		read := func() {
+			for records := []*kgo.Record(nil); len(records) == 0; {
+				var err error
+				if records, err = newPoller(client).poll(ctx, quiet); err == nil {
+					err = m.print(client, records, true, out)
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		read()
+		left, err := kadm.NewClient(b.Client(t)).LeaveGroup(ctx, kadm.LeaveGroup("readers").InstanceIDs("reader"))
+		if err != nil || !left.Ok() {
+			t.Fatal(left, err)
+		}
+		time.Sleep(time.Minute)
+		if err := client.ProduceSync(ctx, &kgo.Record{Topic: "orders"}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+		read()
+	})
+}
+
+// A user whose quota lets a batch through in minutes only is waited for.
+func TestAWriteWaitsForItsQuota(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx := bounded(t)
+		b := chroniktest.Start(t, chroniktest.Topics(1, "orders"))
+		limit := kadm.AlterClientQuotaEntry{
+			Entity: kadm.ClientQuotaEntity{{Type: "client-id"}},
+			Ops:    []kadm.AlterClientQuotaOp{{Key: "producer_byte_rate", Value: 5000}},
+		}
+		answers, err := kadm.NewClient(b.Client(t)).AlterClientQuotas(ctx, []kadm.AlterClientQuotaEntry{limit})
+		if err != nil || len(answers) != 1 || answers[0].Err != nil {
+			t.Fatal(answers, err)
+		}
+		held := new(held)
+		alive, giveUp := context.WithCancel(ctx)
+		p := &producer{
+			client: b.Client(t, kgo.DefaultProduceTopic("orders"), kgo.WithHooks(held), kgo.RecordDeliveryTimeout(0),
+				kgo.ProducerBatchCompression(kgo.NoCompression())),
+			alive: alive, giveUp: giveUp, held: held, topic: "orders", failed: make(chan struct{}), written: map[int32]*span{},
+		}
+		left := 3
+		err = p.writeAll(ctx, func() (*kgo.Record, error) {
+			if left == 0 {
+				return nil, io.EOF
+			}
+			left--
+			return &kgo.Record{Value: make([]byte, 900_000)}, nil
+		})
+		if err != nil || p.count != 3 {
+			t.Errorf("got %v after %d records, want all 3", err, p.count)
+		}
+		time.Sleep(time.Until(held.until())) // the broker looks at the connection again, and sees it closed
+	})
+}

@@ -1,0 +1,65 @@
+package records
+
+import (
+	"context"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/cmd/commands/session"
+)
+
+// lookEvery is how often partitions are looked for that a topic has got meanwhile.
+const lookEvery = 10 * time.Second
+
+// follow prints what comes behind the ranges, as it arrives, until the command is ended.
+func (r *Read) follow(s *session.Session, source *source, parts []*partition, out *output) error {
+	client, err := s.Client(append(consuming(), r.isolation(), kgo.ConsumePartitions(offsets(parts)))...)
+	if err != nil {
+		return err
+	}
+	known, consumer := offsets(parts), newPoller(client)
+	for looked := time.Now(); !out.full(); {
+		records, err := consumer.poll(s.Context, lookEvery)
+		if err != nil {
+			return err
+		}
+		for i := 0; i < len(records) && !out.full(); i++ {
+			if err := out.take(records[i]); err != nil {
+				return err
+			}
+		}
+		if err := out.flush(); err != nil {
+			return err
+		}
+		if len(r.Partitions) == 0 && time.Since(looked) >= lookEvery {
+			looked = time.Now()
+			source.addNew(s.Context, client, known)
+		}
+	}
+	return nil
+}
+
+// addNew follows new partitions from their start. If the cluster does not answer, the next look finds them.
+func (s *source) addNew(ctx context.Context, client *kgo.Client, known map[string]map[int32]kgo.Offset) {
+	for topic, partitions := range known {
+		found, err := s.admin.ListTopicsWithInternal(ctx, topic)
+		if err != nil {
+			continue
+		}
+		for number := range found[topic].Partitions {
+			if _, is := partitions[number]; !is {
+				partitions[number] = kgo.NewOffset().AtStart()
+				client.AddConsumePartitions(map[string]map[int32]kgo.Offset{topic: {number: partitions[number]}})
+			}
+		}
+	}
+}
+
+// consuming bounds what the consumer holds in memory, and has it pass on all errors to a poller.
+func consuming() []kgo.Opt {
+	return []kgo.Opt{
+		kgo.FetchMaxBytes(readAhead / chunksAhead), kgo.FetchMaxPartitionBytes(largestChunk),
+		kgo.MaxConcurrentFetches(chunksAhead), kgo.FetchMaxWait(longPoll), kgo.KeepRetryableFetchErrors(),
+	}
+}

@@ -1,0 +1,69 @@
+package records
+
+import (
+	"bufio"
+	"io"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
+)
+
+// flushEvery is how long what was found may wait for more.
+const flushEvery = 200 * time.Millisecond
+
+// output prints the records that are wanted.
+type output struct {
+	keep     func(*kgo.Record) bool // nil: all
+	shape    printed
+	most     int64 // 0: no bound
+	count    int64
+	terminal bool
+
+	out     *bufio.Writer
+	line    []byte
+	flushed time.Time
+}
+
+func (r *Read) printer(s *session.Session) (*output, error) {
+	keep, err := r.filter()
+	if err != nil {
+		return nil, err
+	}
+	shape, err := r.printed(s.JSON)
+	return &output{
+		keep: keep, shape: shape, most: r.Count, terminal: s.Terminal(), flushed: time.Now(),
+		out: bufio.NewWriterSize(io.Writer(s.Printer), 64<<10),
+	}, err
+}
+
+// full tells whether as many records were printed as were asked for.
+func (o *output) full() bool { return o.most > 0 && o.count >= o.most }
+
+// take prints a record if it is wanted.
+func (o *output) take(record *kgo.Record) error {
+	if o.keep == nil || o.keep(record) {
+		o.count++
+		o.line = o.shape.append(o.line[:0], record)
+		if o.terminal && !o.shape.safe {
+			o.line = append(o.line[:0], show.Lines(string(o.line))...)
+		}
+		if _, err := o.out.Write(o.line); err != nil {
+			return err
+		}
+		if cap(o.line) > 1<<20 { // a large record leaves nothing behind
+			o.line = nil
+		}
+	}
+	if o.out.Buffered() > 0 && time.Since(o.flushed) > flushEvery {
+		return o.flush()
+	}
+	return nil
+}
+
+func (o *output) flush() error {
+	o.flushed = time.Now()
+	return o.out.Flush()
+}

@@ -1,0 +1,167 @@
+package records
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/cmd/commands/session"
+)
+
+// source is a cluster as the place of records.
+type source struct {
+	client    *kgo.Client
+	admin     *kadm.Client // the same, for questions
+	committed bool         // leave out what no transaction has committed
+}
+
+// partition is a range of offsets that is to be read: from next up to, but not with, until.
+type partition struct {
+	topic  string
+	id     kadm.TopicID // zero if the cluster has none
+	number int32
+	leader int32
+
+	next, until int64
+}
+
+func (p *partition) String() string { return fmt.Sprintf("%s-%d", p.topic, p.number) }
+
+// find returns the wanted partitions of topics, or all if none are named.
+func (s *source) find(ctx context.Context, topics []string, wanted []int32) ([]*partition, error) {
+	found, err := s.admin.ListTopicsWithInternal(ctx, topics...)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", strings.Join(topics, ", "), err)
+	}
+	var parts []*partition
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(topics))) {
+		topic := found[name]
+		switch {
+		case errors.Is(topic.Err, kerr.UnknownTopicOrPartition), topic.Err == nil && len(topic.Partitions) == 0:
+			return nil, fmt.Errorf("there is no topic %q: chronik-server topic list shows all", name)
+		case topic.Err != nil:
+			return nil, fmt.Errorf("topic %q: %w", name, topic.Err)
+		}
+		for _, number := range wanted {
+			if _, there := topic.Partitions[number]; !there {
+				return nil, session.Misuse("topic %q has no partition %d, only 0 to %d",
+					name, number, len(topic.Partitions)-1)
+			}
+		}
+		for _, one := range topic.Partitions.Sorted() {
+			if len(wanted) == 0 || slices.Contains(wanted, one.Partition) {
+				parts = append(parts, &partition{topic: name, id: topic.ID, number: one.Partition, leader: one.Leader})
+			}
+		}
+	}
+	return parts, nil
+}
+
+// limit sets the ranges. An offset that is gone or not there yet stands for the nearest that is.
+func (s *source) limit(ctx context.Context, parts []*partition, from, to place) error {
+	topics := topicsOf(parts)
+	first, err := s.admin.ListStartOffsets(ctx, topics...)
+	if err != nil {
+		return err
+	}
+	list := s.admin.ListEndOffsets
+	if s.committed {
+		list = s.admin.ListCommittedOffsets
+	}
+	end, err := list(ctx, topics...)
+	if err != nil {
+		return err
+	}
+	begins, err := s.locate(ctx, topics, from)
+	if err != nil {
+		return err
+	}
+	ends, err := s.locate(ctx, topics, to)
+	if err != nil {
+		return err
+	}
+	for _, part := range parts {
+		low, lowErr := at(first, part)
+		high, highErr := at(end, part)
+		begin, beginErr := begins(part, low, high)
+		stop, stopErr := ends(part, high, high)
+		if err := errors.Join(lowErr, highErr, beginErr, stopErr); err != nil {
+			return err
+		}
+		part.next = min(max(begin, low), high)
+		part.until = max(min(stop, high), part.next)
+	}
+	return nil
+}
+
+// locate returns how a place is found in each partition between its start and its end.
+func (s *source) locate(ctx context.Context, topics []string, where place) (
+	func(part *partition, usual, end int64) (int64, error), error,
+) {
+	if where.kind == atTime {
+		offsets, err := s.admin.ListOffsetsAfterMilli(ctx, where.time.UnixMilli(), topics...)
+		if err != nil {
+			return nil, err
+		}
+		return func(part *partition, _, _ int64) (int64, error) { return at(offsets, part) }, nil
+	}
+	return func(_ *partition, usual, end int64) (int64, error) {
+		switch where.kind {
+		case atStart:
+			return 0, nil
+		case atEnd:
+			return end, nil
+		case atOffset:
+			return where.offset, nil
+		}
+		return usual, nil
+	}, nil
+}
+
+// at returns the offset that was listed for a partition.
+func at(offsets kadm.ListedOffsets, part *partition) (int64, error) {
+	listed, there := offsets.Lookup(part.topic, part.number)
+	switch {
+	case !there:
+		return 0, fmt.Errorf("%s: the cluster does not say which offsets it has; is its leader running?", part)
+	case listed.Err != nil:
+		return 0, fmt.Errorf("%s: %w", part, listed.Err)
+	}
+	return listed.Offset, nil
+}
+
+func topicsOf(parts []*partition) []string {
+	var names []string
+	for _, part := range parts {
+		names = append(names, part.topic)
+	}
+	return slices.Compact(names)
+}
+
+// total is how many offsets there are to pass.
+func total(parts []*partition) int64 {
+	sum := int64(0)
+	for _, part := range parts {
+		sum += part.until - part.next
+	}
+	return sum
+}
+
+// pause waits between two attempts.
+func pause(ctx context.Context, length time.Duration) error {
+	timer := time.NewTimer(length)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

@@ -1,0 +1,163 @@
+package records
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
+)
+
+// Read is chronik-server read.
+type Read struct {
+	session.Flags
+	Shape
+
+	Topics      []string `arg:"" name:"topic" help:"Topics to read."`
+	From        string   `name:"from" default:"start" placeholder:"PLACE" help:"Where to begin: start, end, an offset, or a time such as 10m (ago) or \"2026-12-24 10:30\" (default start)."`
+	To          string   `name:"to" placeholder:"PLACE" help:"Where to end, in the same words; what is there does not belong to it (default the end when the command starts)."`
+	Last        *int64   `name:"last" placeholder:"N" help:"Begin with the last N records of all that is read."`
+	Follow      bool     `short:"f" name:"follow" help:"Go on with new records until Ctrl-C."`
+	Partitions  []int32  `short:"p" name:"partition" placeholder:"N" help:"Read only these partitions."`
+	Group       string   `short:"g" name:"group" placeholder:"NAME" help:"Read as a member of this group: from where it is, and noting what was printed. --from is for partitions that the group has not read."`
+	Uncommitted bool     `name:"uncommitted" help:"Read records of open and aborted transactions too."`
+
+	Count     int64    `short:"n" name:"count" placeholder:"N" help:"End after N records were printed."`
+	WithKey   *string  `name:"key" placeholder:"TEXT" help:"Print only records with this key; /TEXT/ is a regular expression that fits a part of it."`
+	WithValue *string  `name:"value" placeholder:"TEXT" help:"Print only records whose value contains this text or fits /TEXT/."`
+	WithHeads []string `name:"header" sep:"none" placeholder:"NAME[=TEXT]" help:"Print only records with this header; /TEXT/ is a regular expression."`
+}
+
+// Help is printed by read --help.
+func (*Read) Help() string {
+	return `Records of several partitions are printed in the order of their times; within a partition the order of
+offsets is kept. With --json each record is one line, and write --json takes it.`
+}
+
+// Run reads.
+func (r *Read) Run(s *session.Session) error {
+	from, to, err := r.places(time.Now())
+	if err != nil {
+		return err
+	}
+	out, err := r.printer(s)
+	if err != nil {
+		return err
+	}
+	client, err := s.Client()
+	if err != nil {
+		return err
+	}
+	source := &source{client: client, admin: kadm.NewClient(client), committed: !r.Uncommitted}
+	parts, err := source.find(s.Context, r.Topics, r.Partitions)
+	if err != nil {
+		return err
+	}
+	if r.Group != "" {
+		err = r.asMember(s, source, parts, from, out)
+	} else {
+		err = r.ranges(s, source, parts, from, to, out)
+	}
+	if r.Follow && s.Context.Err() != nil && errors.Is(err, context.Canceled) {
+		err = nil // Ctrl-C is the way to end it
+	}
+	return errors.Join(err, out.flush())
+}
+
+// places checks what was asked for.
+func (r *Read) places(now time.Time) (from, to place, err error) {
+	switch {
+	case r.Last != nil && *r.Last < 0 || r.Count < 0:
+		return from, to, session.Misuse("--last and --count want a number of records")
+	case r.Follow && r.To != "":
+		return from, to, session.Misuse("--to says where to end and --follow not to end: give one of them")
+	case r.Group != "" && (r.To != "" || r.Last != nil || len(r.Partitions) > 0):
+		return from, to, session.Misuse("a group decides what is read: leave out --to, --last and --partition; " +
+			"group seek moves its positions")
+	}
+	if from, err = placeOf("--from", r.From, now); err != nil {
+		return from, to, err
+	}
+	to, err = placeOf("--to", r.To, now)
+	return from, to, err
+}
+
+// ranges prints what is there, in order of time, and then what comes if that was asked for.
+func (r *Read) ranges(
+	s *session.Session, source *source, parts []*partition, from, to place, out *output,
+) error {
+	ctx, cancel := context.WithCancel(s.Context)
+	defer cancel() // ends the streams if the output is full before
+	if err := source.limit(ctx, parts, from, to); err != nil {
+		return err
+	}
+	if r.Last != nil {
+		if err := source.last(ctx, parts, *r.Last); err != nil {
+			return err
+		}
+	}
+	if err := r.print(ctx, s, source.merge(ctx, parts), total(parts), out); err != nil {
+		return err
+	}
+	if !r.Follow || out.full() {
+		return nil
+	}
+	if err := out.flush(); err != nil {
+		return err
+	}
+	return r.follow(s, source, parts, out)
+}
+
+// print prints all records and shows how far it is if they go to a file. Elsewhere they are on the terminal
+// themselves, or a program behind a pipe may write to it.
+func (r *Read) print(
+	ctx context.Context, s *session.Session, records *merged, total int64, out *output,
+) error {
+	if isFile(s.Stdout) {
+		progress := s.Progress("read", total, show.Count)
+		defer progress.End()
+		records.passed = progress.Add
+	}
+	for !out.full() {
+		record, err := records.next(ctx)
+		if record == nil || err != nil {
+			return err
+		}
+		if err := out.take(record); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func isFile(out io.Writer) bool {
+	file, is := out.(*os.File)
+	if !is {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode().IsRegular()
+}
+
+// isolation is what the consumer is told.
+func (r *Read) isolation() kgo.Opt {
+	if r.Uncommitted {
+		return kgo.FetchIsolationLevel(kgo.ReadUncommitted())
+	}
+	return kgo.FetchIsolationLevel(kgo.ReadCommitted())
+}
+
+// offsets returns the positions behind the ranges.
+func offsets(parts []*partition) map[string]map[int32]kgo.Offset {
+	var behind kadm.Offsets
+	for _, part := range parts {
+		behind.Add(kadm.Offset{Topic: part.topic, Partition: part.number, At: part.until, LeaderEpoch: -1})
+	}
+	return behind.KOffsets()
+}

@@ -1,0 +1,107 @@
+package records
+
+import (
+	"encoding/hex"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
+)
+
+// Shape says how records are printed.
+type Shape struct {
+	Hex          bool    `name:"hex" xor:"shape" help:"Print keys, headers and values as hexadecimal numbers and text side by side."`
+	Format       *string `name:"format" xor:"shape" placeholder:"TEXT" help:"Print this for each record: %t topic, %p partition, %o offset, %k key, %v value, %d time, %h{%k=%v } headers, %K and %V sizes, %% percent, \\n new line."`
+	KeySeparator *string `name:"key-separator" xor:"shape" placeholder:"TEXT" help:"Print the key and this text before each value; \\t is a tab."`
+}
+
+// printed appends what is printed for a record. What it appends can drive a terminal unless safe is true.
+type printed struct {
+	append func([]byte, *kgo.Record) []byte
+	safe   bool
+}
+
+func (s *Shape) printed(asJSON bool) (printed, error) {
+	given := s.Hex || s.Format != nil || s.KeySeparator != nil
+	switch {
+	case asJSON && given:
+		return printed{}, session.Misuse("--json is a format already: " +
+			"leave out --hex, --format and --key-separator")
+	case asJSON:
+		return printed{AppendLine, true}, nil
+	case s.Hex:
+		return printed{appendHex, true}, nil
+	case s.Format != nil:
+		formatter, err := kgo.NewRecordFormatter(likeKcat(*s.Format))
+		if err != nil {
+			return printed{}, session.Misuse("--format: %v; read --help lists what it can have", err)
+		}
+		return printed{append: formatter.AppendRecord}, nil
+	case s.KeySeparator != nil:
+		between := unescape(*s.KeySeparator)
+		return printed{append: func(b []byte, record *kgo.Record) []byte {
+			b = append(append(b, record.Key...), between...)
+			return append(append(b, record.Value...), '\n')
+		}}, nil
+	}
+	return printed{append: func(b []byte, record *kgo.Record) []byte {
+		return append(append(b, record.Value...), '\n')
+	}}, nil
+}
+
+// likeKcat translates the letters that kcat has for what franz-go writes otherwise: %s and %S for the value
+// and its size, %T for the time in milliseconds. What is in braces belongs to a letter before them.
+func likeKcat(format string) string {
+	var b strings.Builder
+	depth := 0
+	for i := 0; i < len(format); i++ {
+		switch next := format[i]; {
+		case next == '\\' && i+1 < len(format):
+			b.WriteByte(next)
+			i++
+		case next == '%' && i+1 < len(format):
+			b.WriteByte(next)
+			i++
+			if letter := strings.IndexByte("sST", format[i]); letter >= 0 && depth == 0 {
+				b.WriteByte("vVd"[letter])
+				continue
+			}
+		case next == '{':
+			depth++
+		case next == '}':
+			depth--
+		}
+		b.WriteByte(format[i])
+	}
+	return b.String()
+}
+
+// escapes are what people type for characters that a shell makes hard to give.
+var escapes = strings.NewReplacer(`\\`, `\`, `\t`, "\t", `\n`, "\n", `\r`, "\r", `\0`, "\x00")
+
+func unescape(text string) string { return escapes.Replace(text) }
+
+// appendHex writes a record as hexdump -C does, under a line that says where it is.
+func appendHex(b []byte, record *kgo.Record) []byte {
+	b = fmt.Appendf(b, "%s, partition %d, offset %d, %s\n", show.Text(record.Topic), record.Partition,
+		record.Offset, record.Timestamp.UTC().Format(time.RFC3339Nano))
+	b = appendDump(b, "key", record.Key)
+	for _, header := range record.Headers {
+		b = appendDump(b, "header "+show.Text(header.Key), header.Value)
+	}
+	return append(appendDump(b, "value", record.Value), '\n')
+}
+
+func appendDump(b []byte, name string, bytes []byte) []byte {
+	switch {
+	case bytes == nil:
+		return fmt.Appendf(b, "%s: null\n", name)
+	case len(bytes) == 0:
+		return fmt.Appendf(b, "%s: empty\n", name)
+	}
+	return fmt.Appendf(b, "%s: %s\n%s", name, show.Bytes(int64(len(bytes))), hex.Dump(bytes))
+}

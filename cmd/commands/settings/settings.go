@@ -1,0 +1,62 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+)
+
+// Command is chronik-server config.
+type Command struct {
+	Show  Show  `cmd:"" help:"Show which settings a node starts with, and where each comes from."`
+	Check Check `cmd:"" help:"Check a configuration without starting a node; the exit status is that of a start."`
+}
+
+// sourceOf gathers what a start would read: a file, the environment, and the flags of the command line that
+// are settings.
+func sourceOf(path string, environ []string, line *kong.Context) (config.Source, error) {
+	source := config.Source{
+		Path: path, Environ: environ, StoredNode: StoredNode, Flags: map[string]string{},
+	}
+	for _, known := range config.Settings() {
+		for _, flag := range line.Flags() {
+			if value := reflect.Indirect(flag.Target); flag.Set && "--"+flag.Name == known.Flag && value.IsValid() {
+				source.Flags[known.Key] = value.String()
+			}
+		}
+	}
+	if path == "" {
+		return source, nil
+	}
+	text, err := session.ReadSmall(path)
+	source.Text = text
+	if err != nil {
+		err = fmt.Errorf("configuration file: %w", err)
+	}
+	return source, err
+}
+
+// startable tells whether a node could start with a configuration, by what can be seen from outside.
+func startable(source config.Source) (settings config.Config, notes []string, err error) {
+	settings, notes, err = config.Load(source)
+	if err == nil {
+		err = OverlookedData(&settings)
+	}
+	return settings, notes, err
+}
+
+// problemsOf returns what is wrong, one by one.
+func problemsOf(err error) []config.Problem {
+	if several, ok := errors.AsType[*config.Error](err); ok {
+		return several.Problems
+	}
+	if err == nil {
+		return nil
+	}
+	return []config.Problem{{Reason: err.Error()}}
+}

@@ -1,0 +1,132 @@
+package settings
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kong"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/cmd/commands/show"
+	"github.com/chronik-go/chronik/internal/redact"
+)
+
+// Show prints the settings of a node.
+type Show struct {
+	session.Flags
+
+	Changed   bool    `name:"changed" help:"Leave out what has its default."`
+	Node      *int32  `name:"node" placeholder:"ID" help:"Ask a running node instead, of any Kafka cluster, for its configs by Kafka's names."`
+	Bind      *string `name:"bind" placeholder:"ADDR" help:"As with start."`
+	Advertise *string `name:"advertise" placeholder:"HOST[:PORT]" help:"As with start."`
+	NodeID    *string `name:"node-id" placeholder:"N" help:"As with start."`
+}
+
+// setting is what is printed about one.
+type setting struct {
+	Key   string `json:"key"`
+	Value string `json:"value"`
+	From  string `json:"from"`
+}
+
+const fromDefault = "default"
+
+// Run shows the settings that a start would have, or those of a running node.
+func (c *Show) Run(s *session.Session, line *kong.Context) error {
+	settings, err := []setting(nil), error(nil)
+	if c.Node != nil {
+		settings, err = ofNode(s, *c.Node)
+	} else {
+		settings, err = c.ofStart(s, line)
+	}
+	if err != nil {
+		return err
+	}
+	if c.Changed {
+		settings = slices.DeleteFunc(settings, func(one setting) bool { return one.From == fromDefault })
+	}
+	if s.JSON {
+		return s.Value(settings)
+	}
+	table := s.Table("SETTING", "VALUE", "FROM")
+	for _, one := range settings {
+		table.Row(one.Key, one.Value, one.From)
+	}
+	return table.End()
+}
+
+func (c *Show) ofStart(s *session.Session, line *kong.Context) ([]setting, error) {
+	if len(c.Server) > 0 || c.Profile != nil {
+		return nil, session.Misuse("to ask a running node say which: --node ID")
+	}
+	path := config.Path(s.Environ)
+	if c.Config != nil {
+		path = config.FilePath(*c.Config, s.Environ)
+	}
+	source, err := sourceOf(path, s.Environ, line)
+	if err != nil {
+		return nil, session.Misuse("%v", err)
+	}
+	values, notes, err := config.InForce(source)
+	if err != nil {
+		return nil, unusable(problemsOf(err))
+	}
+	if !s.JSON {
+		for _, note := range notes {
+			s.Note("Note: %s", show.Text(note))
+		}
+	}
+	settings := make([]setting, len(values))
+	for i, value := range values {
+		settings[i] = setting{value.Key, value.Text, value.Origin}
+		if value.Origin == "" {
+			settings[i].From = fromDefault
+		}
+	}
+	return settings, nil
+}
+
+// ofNode asks a node for its configs (DescribeConfigs).
+func ofNode(s *session.Session, node int32) ([]setting, error) {
+	client, err := s.Admin()
+	if err != nil {
+		return nil, err
+	}
+	answers, err := client.DescribeBrokerConfigs(s.Context, node)
+	if err != nil {
+		return nil, fmt.Errorf("node %d: %w", node, err)
+	}
+	settings := []setting{}
+	for _, answer := range answers {
+		if err := session.Refused(answer.Err, answer.ErrMessage); err != nil {
+			return nil, fmt.Errorf("node %d: %w", node, err)
+		}
+		for _, one := range answer.Configs {
+			found := setting{one.Key, redact.URL(one.MaybeValue()), sourceWords(one.Source)}
+			if one.Sensitive {
+				found.Value = "(hidden)"
+			}
+			settings = append(settings, found)
+		}
+	}
+	slices.SortFunc(settings, func(a, b setting) int { return strings.Compare(a.Key, b.Key) })
+	return settings, nil
+}
+
+// sourceWords says where a node has a config from.
+func sourceWords(source kmsg.ConfigSource) string {
+	switch source {
+	case kmsg.ConfigSourceDefaultConfig:
+		return fromDefault
+	case kmsg.ConfigSourceStaticBrokerConfig:
+		return "its configuration"
+	case kmsg.ConfigSourceDynamicBrokerConfig:
+		return "set for this node"
+	case kmsg.ConfigSourceDynamicDefaultBrokerConfig:
+		return "set for all nodes"
+	}
+	return strings.ToLower(strings.ReplaceAll(source.String(), "_", " "))
+}
