@@ -1,88 +1,133 @@
-// Package actors holds every actor of the broker, one package per kind. This page shows how they supervise
-// each other; a test compares the drawing with the tree of a running broker.
+// Package actors is the parent directory of the broker's actors and of the packages that support them. This
+// page is their index.
 //
-//	broker                     root of the tree; builds the rest in order, stops it in reverse
-//	├─ storage                 the data directory: lock, identity, write-ahead log
-//	│  ├─ wal                  group commit: one write and one fsync for everything that waited
-//	│  │  ├─ sync-<n>          syncs the log where that takes long, while the next commit is written
-//	│  │  └─ place-<n>         writes large batches of one group straight to their segment, and syncs them
-//	│  └─ janitor              checkpoints, free-space watch
-//	├─ raft                    hosts all Raft groups of this node
-//	│  ├─ server               takes the links of the peers
-//	│  ├─ link-<node>          one per peer: dial, back-off, ordered sending, liveness
+// # Packages
+//
+// The client side accepts connections and serves Kafka requests:
+//
+//   - listener, conn: sockets, request ordering and backpressure
+//   - request: a handler for each Kafka API, and authorization
+//   - login, certs, quota: SASL authentication, TLS certificates, client quotas
+//   - local: requests from actors of the same process
+//
+// The data packages own the records of partitions:
+//
+//   - partition: the replicated state machine of one partition, and its waiting fetches
+//   - cleaner: log compaction
+//   - tier, remotefetch: uploads to tiered storage and reads from it (KIP-405)
+//
+// The coordination packages implement Kafka's coordinators:
+//
+//   - groups: consumer, share and Streams groups, and committed offsets
+//   - shares: share-partitions (KIP-932) and their dead-letter queue
+//   - transactions: the transaction coordinator
+//   - coordinatorkit: code that the group and transaction coordinators have in common
+//
+// The control packages decide what runs where:
+//
+//   - metadata: the controller, the metadata image and the bootstrap of a cluster
+//   - replicamanager: the replicas of this node, retention and unclean recovery
+//   - interbroker: Kafka requests from one broker to another
+//
+// The operations packages serve operators:
+//
+//   - admin, console: the HTTP API with its client, and the web console
+//   - backup: backup and restore
+//   - audit, exporter, telemetry: the audit log, topic and lag metrics, client metrics (KIP-714)
+//
+// The runtime packages assemble and run a node:
+//
+//   - broker, config: the root actor with start and controlled shutdown, and the settings
+//   - kit, memnet: the actor runtime, and an in-memory network
+//
+// Replication, including the ISR and snapshot transfer, is in the top-level directory raftactor. The
+// write-ahead log (WAL) and the segments are in storage.
+//
+// # Supervision tree
+//
+// A test compares this drawing with the tree of a running broker. Actor paths are a released interface, so
+// some of them differ from the names of their packages.
+//
+//	broker                     starts the other actors in order, and stops them in reverse order
+//	├─ storage                 locks and opens the data directory
+//	│  ├─ wal                  group commit: one write and one fsync for all pending entries
+//	│  │  ├─ sync-<n>          runs a slow fsync while the next WAL frame is written
+//	│  │  └─ place-<n>         writes large batches directly to their segment, and fsyncs them
+//	│  └─ janitor              writes checkpoints and monitors free disk space
+//	├─ raft                    hosts all Raft replicas of this node
+//	│  ├─ server               accepts the links of peers
+//	│  ├─ link-<node>          connects to one peer, sends to it in order and detects its failure
 //	│  └─ group-<name>         Raft core of the metadata or of one partition replica
-//	│     ├─ applier           applies committed entries to the group's machine
-//	│     └─ catchup           exists only while this replica catches up from another node
-//	├─ metadata                publishes the immutable image of the cluster; submits changes to it
-//	├─ audit                   writes down who did what, in the log and in a topic
-//	├─ partitions              follows the image: one replica for each partition of this node; retention
-//	│  ├─ cleaner              compacts the logs of compacted topics, one at a time, throttled
-//	│  └─ partition-<name>     waiters and leadership of one replica
-//	├─ brokers                 sends Kafka requests to other brokers, and answers theirs
-//	│  └─ call-<id>            one per request of a broker that waits for other actors or for the disk
-//	├─ groups                  one coordinator for each partition of __consumer_offsets that is led here
-//	│  ├─ expressions          which topics the regular expressions of groups match
-//	│  └─ coordinator-<n>      reads the groups from the log, writes for them, runs their timers
-//	│     └─ consumers-<group> one consumer group: members, generations, offsets
-//	├─ transactions            one coordinator for each partition of __transaction_state that is led here
-//	│  └─ coordinator-<n>      reads the transactional ids from the log, decides, tells the partitions
-//	├─ shares                  hands out records of partitions that are led here to workers of share groups
-//	│  ├─ share-<group>-<...>  one partition for one group: who has which records in hand
-//	│  └─ letters              writes what they cannot process to dead-letter topics
-//	├─ recall                  with a bucket: fetches the old records that readers ask for into a cache
-//	├─ tier                    with a bucket: uploads records, frees the disk of them, removes what has expired
-//	├─ backup                  with a bucket: writes all but the records there; restores a cluster from it
-//	├─ listener-<name>         accepts sockets
-//	│  └─ conn-<n>             one Kafka connection, replies in request order
-//	│     ├─ write-<id>        one per produce request: gathers answers, owns the deadline
-//	│     ├─ fetch-<id>        one as soon as the client fetches: sessions, reads, waiting fetches
-//	│     ├─ share-<id>        one as soon as the client works for a share group: the same for its records
-//	│     └─ call-<id>         one per request that waits for other actors or for the disk
+//	│     ├─ applier           applies committed entries to the state machine
+//	│     └─ catchup           receives a snapshot transfer from another node
+//	├─ metadata                publishes the metadata image, and submits changes to the controller
+//	├─ audit                   writes audit events to the log and to a topic
+//	├─ partitions              replica manager: starts and stops replicas, and runs retention
+//	│  ├─ cleaner              compacts one log at a time, at a limited rate
+//	│  └─ partition-<name>     tracks the leadership and the waiting fetches of one replica
+//	├─ brokers                 sends Kafka requests to other brokers, and serves theirs
+//	│  └─ call-<id>            serves one broker request that waits for other actors or for the disk
+//	├─ groups                  runs a coordinator for each partition of __consumer_offsets led here
+//	│  ├─ expressions          matches the regular expressions of subscriptions against topics
+//	│  └─ coordinator-<n>      loads groups from the log, writes their records and runs their timers
+//	│     └─ consumers-<group> owns the members, assignments and offsets of one group
+//	├─ transactions            runs a coordinator for each partition of __transaction_state led here
+//	│  └─ coordinator-<n>      commits and aborts transactions, and has their markers written
+//	├─ shares                  runs the share-partitions of the partitions led here
+//	│  ├─ share-<group>-<...>  one share-partition: acquires records for share consumers
+//	│  └─ letters              dead-letter queue writer
+//	├─ recall                  remote fetch: downloads tiered records into a cache
+//	├─ tier                    uploads segments to the bucket, and deletes local and expired segments
+//	├─ backup                  writes backups to the bucket, and restores from them
+//	├─ listener-<name>         accepts connections
+//	│  └─ conn-<n>             serves one Kafka connection, and responds in request order
+//	│     ├─ write-<id>        collects the results of one produce request, and owns its deadline
+//	│     ├─ fetch-<id>        serves the fetch requests of the connection
+//	│     ├─ share-<id>        serves the share fetches and acknowledgements of the connection
+//	│     └─ call-<id>         serves one request that waits for other actors or for the disk
 //	├─ local                   serves actors of the same process, without a socket
-//	│  ├─ write-<id>           one per produce: the same as that of a connection
-//	│  ├─ call-<id>            one per request that waits for other actors or for the disk
-//	│  └─ pull-<id>            one per fetch or watch: decodes records
-//	│     └─ fetch-<id>        reads and waits, the same as that of a connection
-//	├─ console                 lets people who look at the console act as Kafka clients
-//	│  ├─ conn-<n>             one of their connections, the same as that of a socket
-//	│  └─ search-<n>           one step of a search for records
-//	├─ telemetry               adds up what clients report about themselves, and forwards it
-//	├─ exporter                says where partitions end and how old records are, for metrics of all nodes
-//	└─ admin                   HTTP: metrics, health, status, the tree
+//	│  ├─ write-<id>           collects the results of one produce request, and owns its deadline
+//	│  ├─ call-<id>            serves one request that waits for other actors or for the disk
+//	│  └─ pull-<id>            decodes the records of one Fetch or Watch
+//	│     └─ fetch-<id>        reads those records, and waits for new ones
+//	├─ console                 gives console users in-process Kafka connections
+//	│  ├─ conn-<n>             serves one Kafka connection of a console user
+//	│  └─ search-<n>           runs one step of a record search
+//	├─ telemetry               aggregates client metrics, and forwards them to a collector
+//	├─ exporter                looks up end offsets and record timestamps for lag metrics
+//	└─ admin                   serves HTTP: metrics, health, status and administration
 //
-// # Who repairs what
+// # Failures
 //
-//	what fails                 what happens
-//	write, fetch, call         the client gets an error in the shape of its request; nobody else notices
-//	conn                       its socket closes; its requests end
-//	listener, admin            rebuilt with growing back-off
-//	local, pull                askers that wait get an error; local is rebuilt
-//	applier or group           both are stopped and rebuilt from the write-ahead log, 5 times in 30 s; then
-//	                           the replica goes offline with an error in the log, and the node works on
-//	partition                  rebuilt; waiting fetches look again
-//	cleaner                    rebuilt; the compaction under way begins anew
-//	metadata, partitions       rebuilt from the image and the groups that run
-//	audit                      rebuilt; records that were not in the topic yet are only in the log
-//	console                    rebuilt; pages that wait for an answer ask again
-//	search                     the asker is told, and asks again from where it was
-//	telemetry                  rebuilt; clients ask again what to report
-//	exporter                   rebuilt; a scrape lacks the lag of some groups
-//	brokers                    rebuilt; whoever asked another broker gets an error and asks again
-//	groups                     rebuilt; its coordinators read their groups from the log
-//	coordinator                the same, for one partition of __consumer_offsets
-//	expressions                rebuilt; groups ask again what their expressions match
-//	consumers                  its coordinator reads it again from the log; members join again
-//	shares                     rebuilt; workers ask again, and get what was not acknowledged once more
-//	share, letters             the same, for one share-partition, and for letters that were on their way
-//	recall                     rebuilt; readers of records in the bucket get an error, and ask again
-//	tier                       rebuilt; uploads under way begin anew
-//	backup                     rebuilt; the next backup comes soon, and a restore has to be repeated
-//	transactions               rebuilt; its coordinators read the log and carry on with what was decided
-//	coordinator of these       the same, for one partition of __transaction_state
-//	link, server               rebuilt with growing back-off; what waited to be sent is lost, as on a network
-//	catchup                    the unit of its group is rebuilt; what was fetched stays
-//	place                      the log takes the data itself
-//	wal, storage               the node stops and says why: a log that failed once is not trusted again
+// To restart an actor, its parent stops it and spawns a new instance.
 //
-// The package has no code but Docs, by which the console shows the cards of actors.
+//	failed actor               consequence
+//	write, fetch, call         The client gets an error response to that request.
+//	conn                       The socket closes, and its requests end.
+//	listener, admin            It is restarted with backoff.
+//	local, pull                Waiting callers get an error, and local is restarted.
+//	applier or group           Both restart from the WAL. After 5 failures in 30 s the replica goes offline.
+//	partition                  It is restarted, and waiting fetches read again.
+//	cleaner                    It is restarted, and the interrupted compaction starts over.
+//	metadata, partitions       It is restarted from the image and the running Raft groups.
+//	audit                      It is restarted. Events not yet in the topic remain only in the log.
+//	console, search            Waiting pages get an error and retry; a search resumes at its position.
+//	telemetry                  It is restarted, and clients fetch their subscriptions again.
+//	exporter                   It is restarted, and one scrape lacks the lag of some groups.
+//	brokers                    It is restarted. Pending requests to other brokers fail and are retried.
+//	groups, its coordinator    It is restarted, and groups are loaded from the log again.
+//	expressions                It is restarted, and groups have their expressions matched again.
+//	consumers                  The coordinator loads the group from the log, and its members rejoin.
+//	shares and its children    It is restarted, and unacknowledged records are delivered again.
+//	remote fetch               It is restarted. Fetches of tiered records fail and are retried.
+//	tier                       It is restarted, and interrupted uploads start over.
+//	backup                     It is restarted and soon writes a backup. A restore has to be repeated.
+//	transactions, its child    It is restarted, and completes the transactions that the log shows as decided.
+//	link, server               It is restarted with backoff. Queued messages are lost, as on a network.
+//	catchup                    Its group is restarted, and keeps the chunks that it has received.
+//	place                      The batch is written to the WAL instead.
+//	wal, storage               The node stops with an error, because the state of the disk is unknown.
+//
+// The only code of this package is Docs, from which the console shows the cards of actors. This package is
+// not part of the supported API.
 package actors

@@ -18,7 +18,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach node {{ $labels.peer }}"
           description: "See whether that node runs, and whether its Raft port is open to the others. `chronik-server cluster status` names the error."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#is-all-well
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#cluster-status
 
       - alert: ChronikDiskFull
         expr: chronik_disk_full == 1
@@ -115,7 +115,7 @@ groups:
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.instance }} have no leader"
           description: "They can be neither written nor read. Too many of their replicas are down: start those nodes."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#is-all-well
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#cluster-status
 
       - alert: ChronikWritesRefused
         expr: sum by (instance) (kafka_cluster_partition_underminisr) > 0
@@ -124,7 +124,7 @@ groups:
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.instance }} refuse writes with acks=all"
           description: "Fewer replicas are in sync than min.insync.replicas says. Start the nodes that are down, or wait until they have caught up."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#is-all-well
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#cluster-status
 
       - alert: ChronikUnderReplicated
         expr: sum by (instance) (kafka_topic_partition_under_replicated_partition) > 0
@@ -133,7 +133,7 @@ groups:
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.instance }} lack a replica"
           description: "A node is down or still catching up. `chronik-server cluster status` names the partitions."
-          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#is-all-well
+          runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#cluster-status
 
   - name: chronik-groups
     rules:

@@ -1,7 +1,7 @@
 // Package docs checks the documents against the code that they describe.
 //
-// The tables of Kafka APIs, settings, metrics and packages are generated from the code: go test ./tests/docs
+// The tables of Kafka APIs, settings, metrics and routes are generated from the code: go test ./tests/docs
 // -update writes them. cmd/chronik-server does the same for the page of commands. Everything else that can be
 // looked up has to exist: links, files, settings, metrics, HTTP paths and make targets that a document names.
-// Package tests/pages runs whole procedures.
+// Go examples have to compile. Package tests/pages runs whole procedures.
 package docs

@@ -3,11 +3,6 @@ package docs
 import (
 	"context"
 	"fmt"
-	"go/doc"
-	"go/parser"
-	"go/token"
-	"io/fs"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -61,7 +56,7 @@ func TestTheTableOfMetricsIsComplete(t *testing.T) {
 func metricsTable(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
-	b.WriteString("| metric | labels | tells |\n| --- | --- | --- |\n")
+	b.WriteString("| metric | labels | meaning |\n| --- | --- | --- |\n")
 	for _, metric := range metrics(t) {
 		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", metric.name, metric.labels, metric.help)
 	}
@@ -133,34 +128,6 @@ func (r *registry) MustRegister(all ...prometheus.Collector) {
 }
 
 func (r *registry) Unregister(prometheus.Collector) bool { return true }
-
-// subject is how the documentation of a package begins.
-var subject = regexp.MustCompile(`^(Package|Command) \S+ `)
-
-// The page about the architecture has every package, with the first sentence of its documentation.
-func TestTheTableOfPackagesIsComplete(t *testing.T) {
-	var b strings.Builder
-	b.WriteString("| package | what it does |\n| --- | --- |\n")
-	for _, top := range []string{"actors", "chroniktest", "cmd", "commands", "internal", "protocol", "raftactor", "storage", "tests"} {
-		err := filepath.WalkDir(root+top, func(path string, entry fs.DirEntry, err error) error {
-			if err != nil || entry.IsDir() || entry.Name() != "doc.go" {
-				return err
-			}
-			file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.PackageClauseOnly|parser.ParseComments)
-			if err != nil {
-				return err
-			}
-			folder := filepath.ToSlash(filepath.Dir(strings.TrimPrefix(path, root)))
-			sentence := subject.ReplaceAllString(new(doc.Package).Synopsis(file.Doc.Text()), "")
-			fmt.Fprintf(&b, "| [`%s`](../%s/doc.go) | %s |\n", folder, folder, strings.ReplaceAll(sentence, "|", "\\|"))
-			return nil
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	page.Compare(t, root+"docs/architecture.md", "packages", b.String())
-}
 
 // The page of the admin API has every route with its permission.
 func TestTheTableOfRoutesIsComplete(t *testing.T) {

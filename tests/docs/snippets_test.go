@@ -1,0 +1,66 @@
+package docs
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/actors/broker"
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/chroniktest"
+)
+
+// These two examples are compiled but not run, because they write to /var/lib.
+var _, _ = readmeExample, embeddingExample
+
+func readmeExample(ctx context.Context) error {
+	settings := config.Default()
+	settings.DataDir = "/var/lib/orders"
+	node, err := broker.Start(ctx, broker.Options{Config: settings})
+	if err != nil {
+		return err
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(node.Addr()), kgo.AllowAutoTopicCreation())
+	if err == nil {
+		client.Close()
+	}
+	return errors.Join(err, node.Stop(ctx))
+}
+
+func embeddingExample(ctx context.Context, log zerolog.Logger) error {
+	settings, network := config.Default(), memnet.New()
+	settings.DataDir = "/var/lib/orders"
+	settings.Bind.Kafka, settings.Bind.Metrics = "broker-1:9092", config.Off
+
+	node, err := broker.Start(ctx, broker.Options{Config: settings, Log: log, Network: network})
+	if err != nil {
+		return err
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers("broker-1:9092"), kgo.Dialer(network.DialContext), kgo.AllowAutoTopicCreation())
+	if err != nil {
+		return errors.Join(err, node.Stop(ctx))
+	}
+	err = client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte("hello")}).FirstErr()
+	client.Close()
+	return errors.Join(err, node.Stop(ctx))
+}
+
+func TestOrders(t *testing.T) {
+	b := chroniktest.Start(t)
+	client := b.Client(t, kgo.ConsumeTopics("orders"))
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // t.Context() has no deadline
+	defer cancel()
+	client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte("hello")})
+	fetches := client.PollFetches(ctx)
+	if err := fetches.Err(); err != nil {
+		t.Fatal(err)
+	}
+	if got := string(fetches.Records()[0].Value); got != "hello" {
+		t.Errorf("got %q", got)
+	}
+}
