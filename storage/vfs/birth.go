@@ -1,7 +1,8 @@
 package vfs
 
-// BirthOf returns a number that tells a file from its copies: when it was made, which cp, rsync and tar
-// cannot carry over. A snapshot of a whole volume keeps it. It is 0 where the system does not tell.
+// BirthOf returns the creation time (birth time) of f as an opaque number, or 0 if the system does not report
+// it. The number distinguishes a file from its copies, because cp, rsync and tar cannot preserve it. A
+// snapshot of a whole volume does preserve it.
 func BirthOf(f File) int64 {
 	if known, ok := f.(interface{ Birth() int64 }); ok {
 		return known.Birth()
@@ -9,19 +10,19 @@ func BirthOf(f File) int64 {
 	return 0
 }
 
-// Birth tells BirthOf about files in memory. They all have that of their file system, and so have its clones.
+// Birth implements BirthOf. All files of a Mem and of its clones have the same birth time.
 func (f *memFile) Birth() int64 {
 	f.fs.mu.Lock()
 	defer f.fs.mu.Unlock()
 	return 1 + f.fs.copies
 }
 
-// Recopy has all files look as if they had been copied one by one: see [BirthOf].
+// Recopy changes the result of [BirthOf] for all files, as if they had been copied one by one.
 func (m *Mem) Recopy() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.copies++
 }
 
-// Birth tells BirthOf about the file under a faulty one.
+// Birth implements BirthOf by asking the wrapped file.
 func (f *faultyFile) Birth() int64 { return BirthOf(f.File) }

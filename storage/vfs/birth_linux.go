@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Birth tells BirthOf about files of the real file system.
+// Birth implements BirthOf with statx.
 func (f *osFile) Birth() (birth int64) {
 	_ = f.control(func(fd int) { // nothing is known of a closed file
 		var stat unix.Statx_t

@@ -99,12 +99,12 @@ func TestUnsyncedWritesTearBySector(t *testing.T) {
 		got := read(t, fsys.CrashClone(seeded(seed)), "/f")
 		ages := map[byte]bool{}
 		for at := 0; at < size; at += sector {
-			piece := got[at : at+sector]
-			if strings.Trim(piece, piece[:1]) != "" {
+			chunk := got[at : at+sector]
+			if strings.Trim(chunk, chunk[:1]) != "" {
 				t.Fatalf("seed %d: the sector at %d is torn", seed, at)
 			}
-			ages[piece[0]] = true
-			if at%page != 0 && piece[0] != got[at-1] {
+			ages[chunk[0]] = true
+			if at%page != 0 && chunk[0] != got[at-1] {
 				seen["torn page"] = true
 			}
 		}

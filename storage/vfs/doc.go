@@ -1,5 +1,5 @@
 // Package vfs is the interface between Chronik and the file system: all storage packages use files through
-// [FS] and [File].
+// [FS] and [File]. A program that embeds a broker can give it another FS, such as [Mem].
 //
 // It has three implementations. [OS] is the real one: positioned vectored writes, fdatasync, fallocate, flock
 // and statfs. [Mem] keeps files in memory and simulates crashes: [Mem.CrashClone] returns what a machine
@@ -27,5 +27,7 @@
 // The package is no general file library: it has no directory walking, permissions, links, appending writes
 // or file position. Paths use forward slashes.
 //
-// Imported by every storage package and by tests; it imports no package of Chronik.
+// Every storage package imports vfs, and vfs imports no package of Chronik.
+//
+// This package is part of the supported API.
 package vfs

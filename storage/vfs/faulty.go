@@ -9,7 +9,7 @@ import (
 // OpKind names an operation of FS or File.
 type OpKind string
 
-// The operations that NewFaulty asks about.
+// These are the kinds of operation that [NewFaulty] passes to its injector.
 const (
 	OpOpen        OpKind = "open"
 	OpCreate      OpKind = "create"
@@ -29,16 +29,16 @@ const (
 	OpPreallocate OpKind = "preallocate"
 )
 
-// Op describes an operation that is about to happen.
+// Op describes a file system operation that is about to run. Name is the path, or the old path for a rename.
 type Op struct {
 	Kind   OpKind
 	Name   string
-	Offset int64 // reads, writes and write-back; the new size for truncate and preallocate
-	Length int   // bytes of the same
+	Offset int64 // position of a read, write or write-back; the new size for truncate and preallocate
+	Length int   // number of bytes of a read, write or write-back
 }
 
-// ShortWrite, returned by an injector for a write, lets the first Bytes bytes through and then fails with
-// Err.
+// ShortWrite is an error that an injector can return for a write. The write then stores its first Bytes bytes
+// and fails with Err.
 type ShortWrite struct {
 	Bytes int
 	Err   error
@@ -50,16 +50,16 @@ func (s *ShortWrite) Error() string { return "short write: " + s.Err.Error() }
 // Unwrap returns the error the caller of the write will see.
 func (s *ShortWrite) Unwrap() error { return s.Err }
 
-// ErrInjected is the error of the ready-made injectors.
+// ErrInjected is a general error for injectors to return, for example through [FailFrom].
 var ErrInjected = errors.New("injected fault")
 
-// NewFaulty returns a file system that asks inject before every operation and fails with its error when there
-// is one. An operation that fails this way does not happen at all, except for a [ShortWrite] and a write that
-// is [ErrLost]. inject may block, to model a stalling disk, and must be safe for concurrent use.
+// NewFaulty wraps fsys for fault injection. It calls the injector inject before every operation, and fails
+// the operation if inject returns an error. A failed operation has no effect, except for a write that gets a
+// [ShortWrite] or [ErrLost]. inject may block, to model a stalling disk, and must be safe for concurrent use.
 func NewFaulty(fsys FS, inject func(Op) error) FS { return &faultyFS{fsys: fsys, inject: inject} }
 
-// FailFrom returns an injector that fails every operation of one kind, forever, from the n-th on (counted
-// from 0).
+// FailFrom returns an injector for [NewFaulty] that lets the first n operations of the given kind succeed,
+// and fails all later ones with err.
 func FailFrom(kind OpKind, n int64, err error) func(Op) error {
 	var seen atomic.Int64
 	return func(op Op) error {
@@ -70,8 +70,8 @@ func FailFrom(kind OpKind, n int64, err error) func(Op) error {
 	}
 }
 
-// NoSpaceFrom returns an injector that reports a full disk for every creation and preallocation from the
-// n-th on.
+// NoSpaceFrom returns an injector for [NewFaulty] that lets the first n file creations and preallocations
+// succeed, and fails all later ones with ENOSPC.
 func NoSpaceFrom(n int64) func(Op) error {
 	var seen atomic.Int64
 	return func(op Op) error {
@@ -107,7 +107,7 @@ func (f *faultyFS) open(kind OpKind, name string, open func(string) (File, error
 		return nil, err
 	}
 	opened := &faultyFile{File: file, name: name, inject: f.inject, inode: f.inodes.get(name)}
-	opened.heard.Store(opened.inode.lost.Load())
+	opened.reported.Store(opened.inode.lost.Load())
 	return opened, nil
 }
 
@@ -197,10 +197,10 @@ func (f *faultyFS) Free(name string) (Space, error) {
 // faultyFile asks before every operation of a file; Size, Fd and Close never fail.
 type faultyFile struct {
 	File
-	name   string
-	inject func(Op) error
-	inode  *inode
-	heard  atomic.Uint64 // of its losses
+	name     string
+	inject   func(Op) error
+	inode    *inode
+	reported atomic.Uint64 // number of the inode's lost writes that this descriptor need not report
 }
 
 func (f *faultyFile) ReadAt(p []byte, offset int64) (int, error) {
@@ -248,7 +248,7 @@ func (f *faultyFile) Sync() error {
 	if err := f.inject(Op{Kind: OpSync, Name: f.name}); err != nil {
 		return err
 	}
-	if err := f.hear(); err != nil {
+	if err := f.takeError(); err != nil {
 		return err
 	}
 	return f.File.Sync()

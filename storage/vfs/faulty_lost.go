@@ -8,10 +8,9 @@ import (
 	"syscall"
 )
 
-// ErrLost, returned by an injector for a write, lets the write succeed although the disk never gets the
-// bytes: the system tries to write them back later and fails. As in Linux, the next Sync reports that, once,
-// to each descriptor of the file that was open at the time. A file that is opened after that gets no error,
-// and its Sync succeeds.
+// ErrLost is an error that an injector can return for a write, to model a failed write-back: the write
+// succeeds, but its bytes never reach the disk. As on Linux, the next Sync fails once on each descriptor of
+// the file that was open at the time. Sync succeeds on a descriptor that is opened later.
 var ErrLost = errors.New("lost on the way to the disk")
 
 // inodes knows the files behind the names, as far as faulty ones were opened.
@@ -64,10 +63,10 @@ func (f *faultyFile) lose(buffers [][]byte, offset int64) (int, error) {
 	return f.File.WritevAt(buffers, offset)
 }
 
-// hear returns the failure that this descriptor has not heard of yet.
-func (f *faultyFile) hear() error {
+// takeError returns EIO if a write was lost that this descriptor has not reported yet.
+func (f *faultyFile) takeError() error {
 	lost := f.inode.lost.Load()
-	if f.heard.Swap(lost) == lost {
+	if f.reported.Swap(lost) == lost {
 		return nil
 	}
 	return pathError(string(OpSync), f.name, syscall.EIO)

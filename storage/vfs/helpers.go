@@ -9,17 +9,16 @@ import (
 	"syscall"
 )
 
-// MkdirAllSync makes a directory and the missing ones above it, all durable when it returns. It syncs the
-// directories above also when nothing is missing: a process that died before may have made them without
-// getting that far.
+// MkdirAllSync creates dir and its missing parents, and makes them durable. It fsyncs the parents even if
+// nothing was missing, because an earlier process may have crashed between creating and syncing them.
 func MkdirAllSync(fsys FS, dir string) error {
 	if err := fsys.MkdirAll(dir); err != nil {
 		return err
 	}
 	for dir = path.Clean(dir); dir != path.Dir(dir); {
 		dir = path.Dir(dir)
-		// A directory that we may not read, or whose file system syncs no directories, as that of an image that is
-		// never written, is not one that we made something in a moment ago.
+		// An unreadable directory, or one on a file system without directory fsync (such as a read-only
+		// image), cannot be one in which we have just created something.
 		err := fsys.SyncDir(dir)
 		if err != nil && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, syscall.EINVAL) {
 			return err
@@ -28,10 +27,11 @@ func MkdirAllSync(fsys FS, dir string) error {
 	return nil
 }
 
-// ErrTooLarge says that a file is longer than its reader allows.
+// ErrTooLarge is wrapped by [ReadFile] when a file exceeds the limit.
 var ErrTooLarge = errors.New("too large")
 
-// ReadFile returns the whole content of a file that is at most limit bytes long.
+// ReadFile returns the content of the named file. If the file is longer than limit bytes, the error wraps
+// [ErrTooLarge].
 func ReadFile(fsys FS, name string, limit int64) ([]byte, error) {
 	file, err := fsys.Open(name)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// Mem is a file system in memory with a model of crashes. It is for tests; a single mutex guards all of it,
-// which is allowed here because it is no actor.
+// Mem is an in-memory [FS] for tests. It tracks which changes have been synced, so that it can simulate a
+// power failure; see [Mem.CrashClone]. It is safe for concurrent use.
 type Mem struct {
 	mu       sync.Mutex
 	root     *memNode
@@ -35,7 +35,7 @@ type memNode struct {
 	// first.
 	content, durableContent memContent
 	writes                  []contentChange
-	links                   int // 1 while it has a name; its room is free again when it has none
+	links                   int // 1 while it has a name; its space is free again when it has none
 }
 
 // nameChange is one change of names that is not durable yet. A rename between directories is noted in both
@@ -61,8 +61,8 @@ func newMemDir() *memNode {
 
 func (n *memNode) isDir() bool { return n.names != nil }
 
-// SetCapacity limits the sum of all file lengths; what would grow beyond fails with ENOSPC. 0 lifts the
-// limit.
+// SetCapacity limits the total length of all files. A write or preallocation beyond the limit fails with
+// ENOSPC. A capacity of 0 removes the limit.
 func (m *Mem) SetCapacity(bytes int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -264,7 +264,7 @@ func (m *Mem) Lock(name string) (File, error) {
 	return file, nil
 }
 
-// Free implements FS. Without a capacity there is room for a terabyte.
+// Free implements FS. If no capacity is set, it reports a total size of 1 TiB.
 func (m *Mem) Free(string) (Space, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -305,7 +305,7 @@ func (c *nameChange) apply() {
 	}
 }
 
-// unlink gives back the room of a file that loses its name.
+// unlink gives back the space of a file that loses its name.
 func (m *Mem) unlink(node *memNode) {
 	if !node.isDir() {
 		node.links = 0

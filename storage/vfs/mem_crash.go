@@ -11,13 +11,13 @@ const (
 	kernelPageSize = 4096 // unit in which the kernel writes back
 )
 
-// CrashClone returns what a machine would find after losing power now: everything that was synced, and of the
-// rest whatever the seed decides. The receiver is not changed and can still be used. Clones have no locks.
+// CrashClone returns the file system that a machine could find after losing power now: all synced changes,
+// and a part of the unsynced changes that rng selects. m is unchanged and stays usable. No file of the clone
+// is locked.
 //
-// Per directory the changes of names that were not synced have happened up to a random point or, half of
-// the time, each by a coin of its own; journaling file systems do the former, the contract promises
-// neither. Per file the writes that were not synced have all happened, not at all, up to a random point, or
-// sector by sector or page by page at random.
+// In each directory, either a random prefix of the unsynced name changes survives, as on journaling file
+// systems, or a random subset. In each file, the surviving unsynced writes are all, none, a random prefix, or
+// a random subset of their sectors or pages.
 func (m *Mem) CrashClone(rng *rand.Rand) *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -41,7 +41,8 @@ func (m *Mem) DurableClone() *Mem {
 	return clone
 }
 
-// FlipBit changes one bit of a file as a failing disk would, unseen by Sync.
+// FlipBit inverts one bit of the byte at offset in the named file, to simulate silent corruption. No
+// operation reports an error for it.
 func (m *Mem) FlipBit(name string, offset int64, bit uint) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -153,7 +154,7 @@ func (c *crash) content(old *memNode) memContent {
 	return content
 }
 
-// torn applies the pieces of a write that the coin lets through; pieces are aligned to unit.
+// torn applies the chunks of a write that the coin lets through; chunks are aligned to unit.
 func (c *crash) torn(content *memContent, w contentChange, unit int64) {
 	if w.data == nil {
 		if c.rng.IntN(2) == 0 {
@@ -161,7 +162,7 @@ func (c *crash) torn(content *memContent, w contentChange, unit int64) {
 		}
 		return
 	}
-	bias := c.rng.IntN(4) // 0: few pieces survive ... 3: most do
+	bias := c.rng.IntN(4) // 0: few chunks survive ... 3: most do
 	for from := int64(0); from < int64(len(w.data)); {
 		to := min(int64(len(w.data)), from+unit-(w.offset+from)%unit)
 		if c.rng.IntN(4) <= bias {

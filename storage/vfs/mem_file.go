@@ -12,7 +12,7 @@ import (
 // small; pages that were never written take none.
 const memPageSize = 1024
 
-// memPage is a piece of content. Once it is shared it belongs to several clones, which may be used at the
+// memPage is a chunk of content. Once it is shared it belongs to several clones, which may be used at the
 // same time, and never changes again: a write makes a copy.
 type memPage struct {
 	data   [memPageSize]byte
@@ -141,7 +141,7 @@ func (f *memFile) WriteAt(p []byte, offset int64) (int, error) {
 	return f.WritevAt([][]byte{p}, offset)
 }
 
-// WritevAt writes as much as there is room for when the disk is full, as a real file system does.
+// WritevAt writes as much as there is space for when the disk is full, as a real file system does.
 func (f *memFile) WritevAt(buffers [][]byte, offset int64) (int, error) {
 	return f.write(buffers, offset, true)
 }
@@ -160,7 +160,7 @@ func (f *memFile) write(buffers [][]byte, offset int64, arrives bool) (int, erro
 	if total == 0 {
 		return 0, nil
 	}
-	fits := min(int64(total), f.fs.room(f.node)-offset)
+	fits := min(int64(total), f.fs.maxLength(f.node)-offset)
 	if fits <= 0 {
 		return 0, pathError("write", f.name, syscall.ENOSPC)
 	}
@@ -199,7 +199,7 @@ func (f *memFile) Preallocate(size int64) error {
 	if size <= f.node.content.size {
 		return nil
 	}
-	if size > f.fs.room(f.node) {
+	if size > f.fs.maxLength(f.node) {
 		return pathError("fallocate", f.name, syscall.ENOSPC)
 	}
 	f.change(contentChange{offset: size})
@@ -217,8 +217,8 @@ func (f *memFile) change(c contentChange) {
 	}
 }
 
-// room returns the length up to which a file can grow.
-func (m *Mem) room(node *memNode) int64 {
+// maxLength returns the length up to which a file can grow.
+func (m *Mem) maxLength(node *memNode) int64 {
 	if m.capacity == 0 {
 		return 1 << 62
 	}

@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// Mount returns a file system in which another one has its root at dir, as a volume that is mounted there. It
-// is for tests: what lies on two disks fills them, and loses power, one by one.
+// Mount returns a file system that serves the paths below dir from volume, and all other paths from fsys.
+// Tests use it to model two disks that fill up or lose power independently.
 func Mount(fsys FS, dir string, volume FS) FS {
 	return mounted{root: fsys, dir: path.Clean(dir), volume: volume}
 }
@@ -46,7 +46,7 @@ func (m mounted) Remove(name string) error {
 	return fsys.Remove(name)
 }
 
-// Rename fails between the two, as everywhere.
+// Rename fails with EXDEV across the mount point.
 func (m mounted) Rename(from, to string) error {
 	fromFS, fromName := m.at(from)
 	toFS, toName := m.at(to)

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// New files are accessible to their owner only: records are as secret as those who write them want.
+// New files are accessible only to their owner, because records may be confidential.
 const (
 	fileMode = 0o600
 	dirMode  = 0o700

@@ -10,22 +10,23 @@ const (
 	// largeBytes is the size from which a removal is worth a goroutine. Linux takes about a millisecond to free
 	// 4 MiB of cached pages, and a quarter of a second for a segment of 1 GiB.
 	largeBytes = 16 << 20
-	// mostFreeing bounds the descriptors and threads of files that are being freed. Further callers wait for
+	// maxFreeing bounds the descriptors and threads of files that are being freed. Further callers wait for
 	// their own file.
-	mostFreeing = 8
+	maxFreeing = 8
 )
 
-// Remover removes files for somebody whom others wait for. The kernel frees a file in the call that gives up
-// the last reference to it, so a large one is kept open while its name goes, and closed on another goroutine.
-// If the process ends first, the kernel closes it; after a power loss it is freed when the disk is mounted.
-// The zero value is ready for use.
+// Remover deletes files without making the caller wait for the kernel to free their blocks. The kernel frees
+// a file in the call that drops the last reference to it, so Remover keeps a large file open while it unlinks
+// the name, and closes it on another goroutine. If the process ends first, the kernel closes the file; after
+// a power loss it is freed when the disk is mounted. The zero value is ready for use.
 type Remover struct {
 	freeing atomic.Int32
 	busy    sync.RWMutex // read-locked once for each file that is being freed
 	before  func()       // for tests: what happens before a file is freed
 }
 
-// Remove is FS.Remove, but on the real file system the room may come back a moment after it has returned.
+// Remove deletes the named file like [FS.Remove]. On the real file system, the disk space may become free
+// shortly after Remove returns.
 func (r *Remover) Remove(fsys FS, name string) error {
 	if !takesLong(fsys, name) || !r.enter() {
 		return fsys.Remove(name)
@@ -40,7 +41,7 @@ func (r *Remover) Remove(fsys FS, name string) error {
 	return err
 }
 
-// Wait returns when all that was removed has been freed.
+// Wait blocks until the disk space of all removed files has been freed.
 func (r *Remover) Wait() {
 	r.busy.Lock()
 	defer r.busy.Unlock()
@@ -56,7 +57,7 @@ func takesLong(fsys FS, name string) bool {
 
 // enter takes a place among the files that are being freed, unless there is none or somebody waits for them.
 func (r *Remover) enter() bool {
-	if r.freeing.Add(1) <= mostFreeing && r.busy.TryRLock() {
+	if r.freeing.Add(1) <= maxFreeing && r.busy.TryRLock() {
 		return true
 	}
 	r.freeing.Add(-1)

@@ -30,7 +30,7 @@ func TestLargeFilesAreFreedLaterUpToABound(t *testing.T) {
 	for _, c := range []struct {
 		size         int64
 		files, later int32
-	}{{largeBytes - 1, 2, 0}, {largeBytes, mostFreeing + 3, mostFreeing}, {largeBytes, 1, 1}} {
+	}{{largeBytes - 1, 2, 0}, {largeBytes, maxFreeing + 3, maxFreeing}, {largeBytes, 1, 1}} {
 		var later atomic.Int32
 		slowly := make(chan struct{})
 		r.before = func() {

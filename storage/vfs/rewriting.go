@@ -4,16 +4,17 @@ package vfs
 type Rewriting int
 
 const (
-	// InPlace: it does not. Allocated blocks can be written again and again on a full disk.
+	// InPlace means that overwriting needs no new space, so allocated blocks can be rewritten on a full disk.
 	InPlace Rewriting = iota
-	// Copied: each time. Only a new file that is preallocated while it is empty is exempt.
+	// Copied means that the file is copy-on-write, so every overwrite needs new space. A new file on the same
+	// file system is exempt if it is preallocated while it is empty (btrfs).
 	Copied
-	// AlwaysCopied: new room, for every file of the file system.
+	// AlwaysCopied means that every file of the file system is copy-on-write (ZFS, bcachefs).
 	AlwaysCopied
 )
 
-// RewritingOf tells how the file system overwrites a file. A File that has no method Rewriting counts as
-// InPlace.
+// RewritingOf returns how the file system overwrites f. A File without a Rewriting method counts as
+// [InPlace].
 func RewritingOf(f File) Rewriting {
 	if known, ok := f.(interface{ Rewriting() Rewriting }); ok {
 		return known.Rewriting()

@@ -18,7 +18,7 @@ func typeOf(fd int) int64 {
 	return int64(uint32(stat.Type)) // some systems have a signed 32-bit number there
 }
 
-// Rewriting tells RewritingOf about files of the real file system.
+// Rewriting implements RewritingOf for the real file system.
 func (f *osFile) Rewriting() (is Rewriting) {
 	_ = f.control(func(fd int) { // a closed file has no blocks to overwrite
 		switch typeOf(fd) {

@@ -20,7 +20,7 @@ type FS interface {
 	OpenReadWrite(name string) (File, error)
 	// Remove removes a file or an empty directory. Open handles of a removed file stay usable.
 	Remove(name string) error
-	// Rename gives a file or directory a new name and replaces a file of that name, entirely or not at all.
+	// Rename atomically renames a file or directory. It replaces an existing file with the new name.
 	Rename(from, to string) error
 	// MkdirAll makes a directory and the missing ones above it. See [MkdirAllSync] for the durable variant.
 	MkdirAll(dir string) error
@@ -28,15 +28,15 @@ type FS interface {
 	List(dir string) ([]string, error)
 	// Stat describes a file or a directory.
 	Stat(name string) (Info, error)
-	// SyncDir makes the names in a directory durable.
+	// SyncDir fsyncs a directory, which makes the creation, renaming and removal of its entries durable.
 	SyncDir(dir string) error
-	// OpenDir opens a directory for many syncs, each without a descriptor of its own.
+	// OpenDir opens a directory, so that it can be synced repeatedly without opening another file descriptor.
 	OpenDir(dir string) (Dir, error)
-	// Lock opens name like OpenReadWrite, creating it when missing, and takes an exclusive lock that ends
-	// with Close of the returned file or with the process. A lock that is held elsewhere is answered with
-	// [ErrLocked], at once.
+	// Lock opens name like OpenReadWrite, creating it if necessary, and takes an exclusive lock. The lock is
+	// released when the returned file is closed or the process ends. If the lock is held elsewhere, Lock
+	// fails at once with [ErrLocked].
 	Lock(name string) (File, error)
-	// Free tells how much room the file system that holds name has.
+	// Free returns the free and total space of the file system that holds name.
 	Free(name string) (Space, error)
 }
 
@@ -60,21 +60,21 @@ type File interface {
 	WriteBack(offset, length int64) error
 	// Truncate sets the length. Bytes beyond an earlier end read as zero.
 	Truncate(size int64) error
-	// Preallocate reserves room on disk up to size and makes the file at least that long; the new bytes
-	// read as zero. When there is not enough room it fails with an error for which [IsNoSpace] holds.
+	// Preallocate reserves disk space up to size and makes the file at least that long; the new bytes read as
+	// zero. If the disk is too full, it returns an error that satisfies [IsNoSpace].
 	Preallocate(size int64) error
 	// Size returns the length in bytes.
 	Size() (int64, error)
-	// Evict asks the system to forget its cached copy of the synced part, so that the next reads come from
-	// the disk and not from memory that a failed write-back left behind. Best effort: it never fails.
+	// Evict asks the system to drop the file's synced pages from the page cache. Later reads then come from
+	// the disk, and not from pages whose write-back has failed. It is best effort and never fails.
 	Evict()
-	// Fd returns the file descriptor for sendfile and the like; false where there is none.
+	// Fd returns the file descriptor, for calls such as sendfile, and false if the file has none.
 	Fd() (uintptr, bool)
 }
 
 // Dir is an open directory.
 type Dir interface {
-	// Sync does what FS.SyncDir does.
+	// Sync makes the entries of the directory durable, like [FS.SyncDir].
 	Sync() error
 	io.Closer
 }
@@ -84,12 +84,12 @@ type Info struct {
 	Size    int64
 	ModTime time.Time
 	IsDir   bool
-	// Holes is how many bytes of a file take no room on the disk yet, as in a copy that leaves out zeros: to
-	// write there needs room. 0 where the system does not tell.
+	// Holes is the number of bytes of a sparse file that have no disk blocks, so that writing them needs free
+	// space. It is 0 if the system does not report it.
 	Holes int64
 }
 
-// Space is the room of a file system in bytes; Free counts what an ordinary user may still take.
+// Space is the size of a file system in bytes. Free is the space available to an unprivileged user.
 type Space struct {
 	Free, Total int64
 }
@@ -97,19 +97,19 @@ type Space struct {
 // ErrLocked is returned by FS.Lock when another process, or another part of this one, holds the lock.
 var ErrLocked = errors.New("locked by another process")
 
-// IsNoSpace tells whether an operation failed for want of room, which may come back: the disk or the quota on
-// it is full, or the process or the system has no file descriptor left.
+// IsNoSpace reports whether err is caused by a shortage that may pass: the disk is full, a disk quota is
+// exceeded, or the process or the system has no file descriptor left.
 func IsNoSpace(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || IsNoDescriptor(err)
 }
 
-// IsNoDescriptor tells whether a file could not be opened because too many are open.
+// IsNoDescriptor reports whether err means that too many files are open (EMFILE or ENFILE).
 func IsNoDescriptor(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
-// IsNotExist tells whether an operation failed because there is no such file or directory.
+// IsNotExist reports whether err means that a file or directory does not exist.
 func IsNotExist(err error) bool { return errors.Is(err, fs.ErrNotExist) }
 
-// IsExist tells whether an operation failed because there is such a file or directory already.
+// IsExist reports whether err means that a file or directory already exists.
 func IsExist(err error) bool { return errors.Is(err, fs.ErrExist) }

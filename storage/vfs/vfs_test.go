@@ -33,9 +33,9 @@ func onBoth(t *testing.T, test func(t *testing.T, fsys vfs.FS, dir string)) {
 	})
 }
 
-// TestAVolumeHasItsOwnRoomAndNames: what lies below the place where it is mounted is on the volume, and nothing
+// TestAVolumeHasItsOwnSpaceAndNames: what lies below the place where it is mounted is on the volume, and nothing
 // else is.
-func TestAVolumeHasItsOwnRoomAndNames(t *testing.T) {
+func TestAVolumeHasItsOwnSpaceAndNames(t *testing.T) {
 	root, volume := vfs.NewMem(), vfs.NewMem()
 	volume.SetCapacity(1 << 20)
 	fsys := vfs.Mount(root, "/fast", volume)
@@ -49,7 +49,7 @@ func TestAVolumeHasItsOwnRoomAndNames(t *testing.T) {
 		t.Error(err)
 	}
 	if space, err := fsys.Free("/fast/log"); err != nil || space.Total != 1<<20 {
-		t.Errorf("got %+v, %v, want the room of the volume", space, err)
+		t.Errorf("got %+v, %v, want the space of the volume", space, err)
 	}
 	if err := fsys.Rename("/fast/log/a", "/a"); !errors.Is(err, syscall.EXDEV) {
 		t.Errorf("a file was renamed from one disk to the other: %v", err)
@@ -251,9 +251,9 @@ func TestLockEndsWithClose(t *testing.T) {
 
 func TestFreeTellsPlausibleFigures(t *testing.T) {
 	onBoth(t, func(t *testing.T, fsys vfs.FS, dir string) {
-		room, err := fsys.Free(dir)
-		if err != nil || room.Free <= 0 || room.Total < room.Free {
-			t.Errorf("got %+v, %v", room, err)
+		free, err := fsys.Free(dir)
+		if err != nil || free.Free <= 0 || free.Total < free.Free {
+			t.Errorf("got %+v, %v", free, err)
 		}
 	})
 }
@@ -281,15 +281,15 @@ func TestMemCapacity(t *testing.T) {
 	if n, err := other.WriteAt(make([]byte, 2000), 0); n != 1000 || !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("got %d, %v; want 1000 bytes and no space", n, err)
 	}
-	if room, _ := fsys.Free("/"); room.Free != 0 || room.Total != 10000 {
-		t.Errorf("got %+v", room)
+	if free, _ := fsys.Free("/"); free.Free != 0 || free.Total != 10000 {
+		t.Errorf("got %+v", free)
 	}
 	must(t, fsys.Remove("/a"))
-	if room, _ := fsys.Free("/"); room.Free != 9000 {
-		t.Errorf("got %+v after a removal", room)
+	if free, _ := fsys.Free("/"); free.Free != 9000 {
+		t.Errorf("got %+v after a removal", free)
 	}
 	must(t, other.Truncate(10))
-	if room, _ := fsys.Free("/"); room.Free != 9990 {
-		t.Errorf("got %+v after making a file shorter", room)
+	if free, _ := fsys.Free("/"); free.Free != 9990 {
+		t.Errorf("got %+v after making a file shorter", free)
 	}
 }
