@@ -106,9 +106,9 @@ func newRawBench(b *testing.B, size int) func() time.Duration {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { _ = file.Close() })
-	const room = 256 << 20
+	const space = 256 << 20
 	zeros := make([]byte, 1<<20)
-	for at := int64(0); at < room; at += int64(len(zeros)) {
+	for at := int64(0); at < space; at += int64(len(zeros)) {
 		if _, err := file.WriteAt(zeros, at); err != nil {
 			b.Fatal(err)
 		}
@@ -119,7 +119,7 @@ func newRawBench(b *testing.B, size int) func() time.Duration {
 	data := make([]byte, size)
 	at := int64(0)
 	return func() time.Duration {
-		if at+int64(size) > room {
+		if at+int64(size) > space {
 			at = 0
 		}
 		begun := time.Now()

@@ -43,15 +43,15 @@ type crashRun struct {
 	generator generator
 	options   wal.Options
 
-	states   []model // states[i] is the state after the i-th append since the log was last checked
-	synced   int     // states[synced] is durable
-	beside   []besideRun
-	cut      int // file operations until the power fails; negative: never
-	powerOff bool
+	states       []model // states[i] is the state after the i-th append since the log was last checked
+	synced       int     // states[synced] is durable
+	syncPipeline []pipelineRun
+	cut          int // file operations until the power fails; negative: never
+	powerOff     bool
 }
 
-// besideRun is a sync beside the log, which makes states[state] durable.
-type besideRun struct {
+// pipelineRun is a pipelined fsync, which makes states[state] durable.
+type pipelineRun struct {
 	*wal.Syncing
 	state int
 	ran   bool
@@ -81,13 +81,13 @@ func (r *crashRun) reached(mark wal.Mark) error {
 }
 
 func (r *crashRun) do() error {
-	for life := range 5 {
+	for generation := range 5 {
 		r.cut, r.powerOff = r.rng.IntN(120), false
 		if r.rng.IntN(3) == 0 {
 			r.cut = -1
 		}
 		if err := r.live(); err != nil {
-			return fmt.Errorf("life %d: %w", life, err)
+			return fmt.Errorf("generation %d: %w", generation, err)
 		}
 		switch r.rng.IntN(4) {
 		case 0: // only the process died: all writes are seen by the next one
@@ -117,7 +117,7 @@ func (r *crashRun) open() error {
 	if err != nil {
 		return err
 	}
-	r.log, r.beside = log, nil
+	r.log, r.syncPipeline = log, nil
 	why := ""
 	for i := len(r.states) - 1; i >= r.synced; i-- {
 		d := r.states[i].difference(log)
@@ -161,7 +161,7 @@ func (r *crashRun) step() error {
 		r.synced = len(r.states) - 1
 		return r.open()
 	case 3, 4, 5, 6, 7:
-		return r.syncBeside()
+		return r.syncPipelined()
 	}
 	now := r.states[len(r.states)-1]
 	updates := r.generator.updates(now)
@@ -175,16 +175,16 @@ func (r *crashRun) step() error {
 	return nil
 }
 
-// syncBeside begins, runs or ends a sync beside the log, each at a time of its own.
-func (r *crashRun) syncBeside() error {
-	if len(r.beside) == 0 || r.rng.IntN(3) == 0 {
+// syncPipelined begins, runs or ends a pipelined fsync, each at a time of its own.
+func (r *crashRun) syncPipelined() error {
+	if len(r.syncPipeline) == 0 || r.rng.IntN(3) == 0 {
 		if s := r.log.BeginSync(); s != nil {
-			r.beside = append(r.beside, besideRun{Syncing: s, state: len(r.states) - 1})
+			r.syncPipeline = append(r.syncPipeline, pipelineRun{Syncing: s, state: len(r.states) - 1})
 		}
 		return nil
 	}
-	i := r.rng.IntN(len(r.beside))
-	one := &r.beside[i]
+	i := r.rng.IntN(len(r.syncPipeline))
+	one := &r.syncPipeline[i]
 	if !one.ran {
 		one.Run()
 		one.ran = true
@@ -194,7 +194,7 @@ func (r *crashRun) syncBeside() error {
 		return err
 	}
 	r.synced = max(r.synced, one.state)
-	r.beside = slices.Delete(r.beside, i, i+1)
+	r.syncPipeline = slices.Delete(r.syncPipeline, i, i+1)
 	return nil
 }
 

@@ -1,12 +1,12 @@
-// Package wal is the write-ahead log of a data directory, which all Raft groups of a node share. It is their
-// Raft log: entries, hard states, configurations, checkpoints and tombstones, made durable with one write and
-// one fdatasync for everything that waits.
+// Package wal is the write-ahead log (WAL) of a data directory. It is the Raft log of all Raft groups of a
+// node: entries, hard states, configurations, checkpoints and group removals. All waiting updates are made
+// durable with one write and one fdatasync (group commit).
 //
 // It is a pure library with one owner: no goroutines, no locks, no clock, no logger. It does not interpret
 // entries, does not retry after a failed write or sync, and does not delete files that it did not name
 // itself. Imported by the other packages under storage and by raftactor, which shares its types.
 //
-// # Bytes
+// # On-disk format
 //
 // A log is a directory of files <sequence>.wal, and of <sequence>.spare files that wait to be used again.
 // All integers are little endian. A file:
@@ -38,7 +38,7 @@
 //	8 reference   its term    its index   see reference.go                   its data is elsewhere
 //
 // All checksums are CRC-32C. One Append is one frame. The checksum of an entry whose end was summed before is
-// derived from that sum (sum.go) and is the same.
+// derived from that sum (checksum.go) and is the same.
 //
 // The owner is the id of the data directory; it is zero in files of programs that did not write it yet.
 //
@@ -76,18 +76,19 @@
 // file says where each older file ends: a bad record there is always corruption. A file gets its .wal name
 // after its head is durable, so a bad head is corruption too.
 //
-// # Frames beside a sync
+// # Pipelined fsync
 //
-// Frames may be written, and synced, while earlier ones are still being synced (beside.go). A sync covers all
-// that was written to the file before it, so frame n is durable before anybody hears that frame n+1 is. A
-// power failure may leave n+1 whole and n torn. Then the log ends before n: a replay stops at the first frame
-// that is not whole, and n+1 says itself that n was not known to be durable. Nor does n+1 come back later,
+// Frames may be written and fsynced while earlier frames are still being fsynced (sync_pipeline.go). An fsync
+// covers all earlier writes to the file, so frame n is durable before frame n+1 is acknowledged. A power
+// failure may leave n+1 complete and n torn. Then the log ends before n: replay stops at the first incomplete
+// frame, and the header of n+1 shows that n was not known to be durable. Frame n+1 cannot reappear later,
 // since no file is continued.
 //
 // # Logs that have lost their end
 //
-// A log whose newest files are gone looks like one that never got further. So its owner records elsewhere how
-// far the log has come (mark.go), and a log that is shorter is refused before anything is written.
+// A log whose newest files are missing looks like a log that never got further. So its owner records the
+// durable position outside the log (durable_position.go), and Open rejects a shorter log before it writes
+// anything.
 //
 // # Which files are needed
 //
@@ -109,5 +110,7 @@
 //
 // Files may have any size: Options.FileBytes is the size of new ones, and of others when they are reused and
 // there is space for it. Only the blocks that a file really has on the disk count (size.go). All this
-// requires a file system that overwrites in place; copying.go explains what still holds on others.
+// requires a file system that overwrites in place; copy_on_write.go explains what still holds on others.
+//
+// This package is not part of the supported API.
 package wal

@@ -28,7 +28,7 @@ type encoder struct {
 	frame   uint32
 }
 
-// writeFrame writes the updates that were planned last at the end of the current file. There must be room.
+// writeFrame writes the updates that were planned last at the end of the current file. There must be space.
 func (w *WAL) writeFrame(updates []Update) error {
 	f, e := w.current, &w.encoder
 	header := frameHeader{
@@ -100,7 +100,7 @@ func (e *encoder) update(w *WAL, u *Update) {
 
 func (e *encoder) record(h recordHeader, payload []byte) { e.summed(h, payload, Sum{}) }
 
-// summed is record for a payload of which something is known.
+// summed is like record, for a payload whose checksum is partly known.
 func (e *encoder) summed(h recordHeader, payload []byte, known Sum) {
 	if len(payload) <= inlineLimit {
 		e.small(h, payload)

@@ -7,8 +7,8 @@ import (
 
 // ErrNoSpace is returned by Append and Open when a new file is needed and the disk is full, or no file can be
 // opened. Nothing was taken and the log works on. Updates without entries are taken even then, as long as the
-// file system overwrites in place (copying.go).
-var ErrNoSpace = errors.New("no room for a new log file")
+// file system overwrites in place (copy_on_write.go).
+var ErrNoSpace = errors.New("no space for a new log file")
 
 // ErrFailed is wrapped by everything that a log returns after a write or sync failed. The content of the disk
 // is unknown from then on; the only way forward is to open the log again.

@@ -23,7 +23,7 @@ type file struct {
 	owner                 [ownerSize]byte // as it was read
 	capacity              int64           // bytes allocated
 	end                   int64           // of the valid part; in the newest file the next frame goes there
-	live                  int             // live entries in it, and those that a Reading has still to read
+	live                  int             // live entries in it, and those that a Loader has still to read
 	referenced            int64           // bytes outside of the log that its entries refer to
 }
 

@@ -37,9 +37,9 @@ func (w *WAL) gather() error {
 
 // smallFiles returns from which sequence on the live files are small in sum, and how many those are.
 func (w *WAL) smallFiles() (from uint64, few int) {
-	room := w.options.FileBytes / gatherShare
+	space := w.options.FileBytes / gatherShare
 	for _, f := range slices.Backward(w.liveFiles()) {
-		if room -= f.end + f.referenced; room < 0 {
+		if space -= f.end + f.referenced; space < 0 {
 			break
 		}
 		from, few = f.sequence, few+1

@@ -87,7 +87,7 @@ func describe(t *testing.T, w *wal.WAL) string {
 func writeGolden(t *testing.T, golden string) {
 	disk := vfs.NewMem()
 	w, _ := smallLog(t, disk, seededOptions(1))
-	write(t, w, wal.Update{Group: 77, Entries: placed(t, disk, 1, 300, 5, 700)})
+	write(t, w, wal.Update{Group: 77, Entries: referenced(t, disk, 1, 300, 5, 700)})
 	files := map[string]string{"content.txt": describe(t, w)}
 	if err := w.Close(); err != nil {
 		t.Fatal(err)

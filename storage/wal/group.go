@@ -89,7 +89,7 @@ func (g *group) advance(c Checkpoint) []ref {
 	return dropped
 }
 
-// continues tells whether the entries after a checkpoint stay valid with it.
+// continues reports whether the entries after a checkpoint stay valid with it.
 func (g *group) continues(c Checkpoint) bool {
 	if c.Index == g.checkpoint.Index {
 		return c.Term == g.checkpoint.Term
@@ -105,7 +105,7 @@ func (g *group) dropRunsBefore(index uint64) {
 	g.runs = append(g.runs[:0], g.runs[n:]...)
 }
 
-// smallRefs is how much room for refs a group without live entries keeps: enough for a group with little
+// smallRefs is how much space for refs a group without live entries keeps: enough for a group with little
 // traffic, and small against what else an idle group costs.
 const smallRefs = 16
 

@@ -65,7 +65,7 @@ func fileHeaderCRC(b []byte) uint32 {
 	return crc32.Update(crc32.Checksum(b[:12], castagnoli), castagnoli, b[16:fileHeaderSize])
 }
 
-// decodeFileHeader tells whether b starts with a header of any version: the first 16 bytes and the checksum
+// decodeFileHeader reports whether b starts with a header of any version: the first 16 bytes and the checksum
 // are the same in all versions.
 func decodeFileHeader(b []byte) (fileHeader, bool) {
 	if len(b) < fileHeaderSize || string(b[:8]) != fileMagic || little.Uint32(b[12:]) != fileHeaderCRC(b) {

@@ -27,9 +27,9 @@ func (w *WAL) Load(id GroupID) (State, bool, error) {
 	return r.State(), true, nil
 }
 
-// Reading is a Load that is done piece by piece, so that others can use the log in between. It returns the
-// state at its beginning: later appends, checkpoints and removals do not change it. The files that it still
-// has to read stay until it is closed.
+// Loader loads a group incrementally, so that the WAL can be used between two steps. It returns the state as
+// of its creation: later appends, checkpoints and removals do not change the result. The files that it has
+// yet to read are kept until it is closed.
 type Reading struct {
 	wal   *WAL
 	state State
@@ -38,8 +38,8 @@ type Reading struct {
 	next  uint64 // index of the entry of refs[read]
 
 	// Entries whose data lies elsewhere and has still to be read, oldest first.
-	fills     []fill
-	elsewhere elsewhere
+	fills           []fill
+	referenceReader referenceReader
 }
 
 // Read begins to load a group. It returns nil if the log knows no such group.
@@ -55,8 +55,8 @@ func (w *WAL) Read(id GroupID) *Reading {
 func (w *WAL) readFrom(g *group, from uint64) *Reading {
 	r := &Reading{
 		wal: w, refs: slices.Clone(g.live()[from-g.checkpoint.Index-1:]), next: from,
-		state:     State{Group: g.id, Hard: g.hard, ConfState: g.conf, Checkpoint: g.checkpoint},
-		elsewhere: elsewhere{fsys: w.fsys, root: w.options.Root},
+		state:           State{Group: g.id, Hard: g.hard, ConfState: g.conf, Checkpoint: g.checkpoint},
+		referenceReader: referenceReader{fsys: w.fsys, root: w.options.Root},
 	}
 	if len(r.refs) > 0 {
 		r.state.Entries = make([]Entry, 0, len(r.refs))
@@ -66,7 +66,7 @@ func (w *WAL) readFrom(g *group, from uint64) *Reading {
 }
 
 // Next reads at least so many bytes, or the rest, and returns how many it has read. A span is read as a
-// whole. After an error the Reading is over.
+// whole. After an error the Loader is over.
 func (r *Reading) Next(bytes int64) (read int64, err error) {
 	for read < bytes && !r.Done() {
 		if r.wal.failed != nil {
@@ -93,7 +93,7 @@ func (r *Reading) Next(bytes int64) (read int64, err error) {
 	return read, nil
 }
 
-// Done tells whether everything has been read.
+// Done reports whether everything has been read.
 func (r *Reading) Done() bool { return r.read == len(r.refs) && len(r.fills) == 0 }
 
 // State returns the result, which is complete once nothing is left to read.
@@ -103,7 +103,7 @@ func (r *Reading) State() State { return r.state }
 func (r *Reading) Close() {
 	r.wal.unpin(r.refs[r.read:])
 	r.read, r.fills = len(r.refs), nil
-	r.elsewhere.close()
+	r.referenceReader.close()
 }
 
 // spanOf returns how many of the first refs are read in one go: those in one file that are close enough

@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// TestAReadingIsOfTheMomentInWhichItBegan reads groups piece by piece while they are written to, cut off, removed
+// TestAReadingIsOfTheMomentInWhichItBegan reads groups chunk by chunk while they are written to, cut off, removed
 // and made again, and while files are started and given back: all get what the model had when they began.
 func TestAReadingIsOfTheMomentInWhichItBegan(t *testing.T) {
 	seed := rand.Uint64()

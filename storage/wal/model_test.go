@@ -170,7 +170,7 @@ func (g *generator) checkpoint(s wal.State) *wal.Checkpoint {
 	return c
 }
 
-// made tells whether a checkpoint could have been made from the entries of a group.
+// made reports whether a checkpoint could have been made from the entries of a group.
 func made(s wal.State, c wal.Checkpoint) bool {
 	for _, e := range s.Entries {
 		if e.Index == c.Index && e.Term == c.Term {

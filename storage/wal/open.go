@@ -113,7 +113,7 @@ func (w *WAL) openNewest(sequence uint64) (*file, error) {
 	}
 	w.current = f
 	w.files[uint32(sequence)] = f
-	if err := w.checkLife(f); err != nil {
+	if err := w.checkIdentity(f); err != nil {
 		return nil, err
 	}
 	if err := f.handle.Sync(); err != nil {
@@ -204,7 +204,7 @@ func (r *recovery) headRecord(rec record, last map[GroupID]uint64) error {
 // makeSlots takes memory for the entries that should exist, after checking that the older files are there
 // and large enough for that many.
 func (r *recovery) makeSlots(last map[GroupID]uint64) error {
-	room := uint64(0)
+	space := uint64(0)
 	for _, l := range r.older {
 		f, err := r.wal.openFile(l.sequence, l.incarnation)
 		if err != nil {
@@ -219,7 +219,7 @@ func (r *recovery) makeSlots(last map[GroupID]uint64) error {
 		if alignUp(size, alignment) < l.end {
 			return f.corrupt(size, "file ends, newer files show that it had %d bytes", l.end)
 		}
-		room += uint64(l.end) / recordHeaderSize
+		space += uint64(l.end) / recordHeaderSize
 	}
 	r.slots = map[GroupID]*slots{}
 	for id, index := range last {
@@ -228,10 +228,10 @@ func (r *recovery) makeSlots(last map[GroupID]uint64) error {
 		if n == 0 {
 			continue
 		}
-		if n > room {
+		if n > space {
 			return r.newest.corrupt(headPosition, "more entries than all files can hold")
 		}
-		room -= n
+		space -= n
 		r.slots[id] = &slots{group: g, refs: make([]ref, n), terms: make([]uint64, n)}
 	}
 	return nil

@@ -18,25 +18,25 @@ type Options struct {
 	Spares int
 	// KeepSpares is how many files that became free are kept for reuse. 0 means 8.
 	KeepSpares int
-	// Syncs is how many syncs may run beside the log: see WAL.BeginSync. 0 means none.
+	// Syncs is how many pipelined fsyncs may run concurrently; see WAL.BeginSync. 0 means none.
 	Syncs int
-	// Root is the directory that the files lie in to which entries may refer; "" means the one that holds the
-	// log's directory. Their names are kept from there on, so that a data directory may be moved.
+	// Root is the directory that holds the files to which entries may refer. The default is the parent of the
+	// WAL directory. References are stored relative to Root, so that a data directory can be moved.
 	Root string
-	// Least is how far the log has certainly come before; Open refuses one that has not with a *[MissingError],
-	// before it writes anything. The zero value is right for a log that is new.
+	// MinPosition is the last recorded durable position. Open rejects a log that ends before it with a
+	// *[MissingError], before it writes anything. The zero value is right for a new log.
 	Least Mark
 	// Owner is the id of the data directory. A log that names another one is refused with a *[MissingError]: it
 	// was copied here in the place of the right one. Zero, here or there, is not looked at.
 	Owner [16]byte
-	// Reached records, durably and outside of the log's directory, how far the log has come. It is called
-	// when a file was started, before anything is written to it or an older file is reused, and by Close. An
-	// error makes the log fail. May be nil.
+	// Reached records, durably and outside of the log's directory, the durable position. It is called when a
+	// file was started, before anything is written to it or an older file is reused, and by Close. An error
+	// makes the log fail. May be nil.
 	Reached func(Mark) error
 	// Durable is kept up to date with the last frame that is durable, for any goroutine to read; may be nil.
 	Durable *atomic.Uint64
-	// Incarnation returns the random number that tells the lives of a file apart. nil means crypto/rand;
-	// tests pass a seeded one.
+	// Incarnation returns the random number that distinguishes the uses of a recycled file. nil means
+	// crypto/rand; tests pass a seeded one.
 	Incarnation func() uint64
 }
 

@@ -94,7 +94,7 @@ func dataCRC(data []byte, known Sum) uint32 {
 	return crc
 }
 
-// isEntry tells whether a record stands for an entry.
+// isEntry reports whether a record stands for an entry.
 func isEntry(kind uint8) bool { return kind == kindEntry || kind == kindReference }
 
 // referencedBy returns how many bytes outside of the log a record of this file stands for. Whether they are
@@ -110,9 +110,9 @@ func (f *file) referencedBy(rec record) (int64, error) {
 	return int64(reference.length), nil
 }
 
-// elsewhere reads data that lies outside of the log. Neighbouring entries mostly lie in one file, which stays
-// open between them.
-type elsewhere struct {
+// referenceReader reads data that lies outside of the log. Neighbouring entries mostly lie in one file, which
+// stays open between them.
+type referenceReader struct {
 	fsys vfs.FS
 	root string
 	name string
@@ -120,7 +120,7 @@ type elsewhere struct {
 	size int64
 }
 
-// fill is an entry that a Reading has still to read the data of.
+// fill is an entry that a Loader has still to read the data of.
 type fill struct {
 	entry int // its place in the State
 	reference
@@ -136,7 +136,7 @@ func (r *Reading) fillLater(payload []byte) bool {
 // fill reads the data of the oldest entry that has none yet, and returns how many bytes that were.
 func (r *Reading) fill() (int64, error) {
 	f := &r.fills[0]
-	data, at, err := r.elsewhere.read(f.reference)
+	data, at, err := r.referenceReader.read(f.reference)
 	if err != nil {
 		return 0, err
 	}
@@ -146,7 +146,7 @@ func (r *Reading) fill() (int64, error) {
 	return int64(len(data)), nil
 }
 
-func (x *elsewhere) close() {
+func (x *referenceReader) close() {
 	if x.file != nil {
 		_ = x.file.Close() // only read from
 		x.file = nil
@@ -155,7 +155,7 @@ func (x *elsewhere) close() {
 
 // read returns the data of a reference and its place. If the data is missing or has changed, that is a
 // *CorruptError of that file: it was durable before the reference was written.
-func (x *elsewhere) read(r reference) ([]byte, *Location, error) {
+func (x *referenceReader) read(r reference) ([]byte, *Location, error) {
 	name := path.Join(x.root, r.name)
 	if err := x.open(name); err != nil {
 		return nil, nil, err
@@ -176,7 +176,7 @@ func (x *elsewhere) read(r reference) ([]byte, *Location, error) {
 	return data, &Location{File: name, Position: r.position}, nil
 }
 
-func (x *elsewhere) open(name string) error {
+func (x *referenceReader) open(name string) error {
 	if x.file != nil && x.name == name {
 		return nil
 	}
@@ -196,9 +196,9 @@ func (x *elsewhere) open(name string) error {
 	return nil
 }
 
-// Embed takes the data of the entries of a group from an index on into the log, where it lies elsewhere. It
-// is durable when Embed returns, and nothing of these entries is needed elsewhere any more. Errors are those
-// of Load, Append and Sync.
+// InlineEntries copies the referenced data of a group's entries, from index from on, into the WAL. When it
+// returns, the copies are durable and these entries refer to no other file. Errors are those of Load, Append
+// and Sync.
 func (w *WAL) Embed(id GroupID, from uint64) error {
 	g := w.groups[id]
 	if g == nil || from > g.last() {

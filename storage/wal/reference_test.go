@@ -14,8 +14,8 @@ import (
 
 const elsewhere = "/topics/t-0/0.log"
 
-// placed writes data to the file elsewhere, durable, and returns entries of it of so many bytes each.
-func placed(t *testing.T, disk *vfs.Mem, first uint64, sizes ...int) []wal.Entry {
+// referenced writes data to the file elsewhere, durable, and returns entries of it of so many bytes each.
+func referenced(t *testing.T, disk *vfs.Mem, first uint64, sizes ...int) []wal.Entry {
 	t.Helper()
 	if err := vfs.MkdirAllSync(disk, "/topics/t-0"); err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func wantEntries(t *testing.T, w *wal.WAL, want []wal.Entry, elsewhere int) {
 func TestDataElsewhereIsReadBack(t *testing.T) {
 	disk := vfs.NewMem()
 	w := mustOpen(t, disk, seededOptions(1))
-	entries := append(placed(t, disk, 1, 3000, 5000, 10), wal.Entry{Term: 1, Index: 4, Data: []byte("in the log")})
+	entries := append(referenced(t, disk, 1, 3000, 5000, 10), wal.Entry{Term: 1, Index: 4, Data: []byte("in the log")})
 	// What was summed before is not read again.
 	entries[1].Sum = wal.Sum{Bytes: 4500, CRC: crc32.Checksum(entries[1].Data[500:], crc32.MakeTable(crc32.Castagnoli))}
 	before := w.Stats().Written
@@ -92,7 +92,7 @@ func TestDataElsewhereIsReadBack(t *testing.T) {
 func TestReferencesSurviveTheNextFiles(t *testing.T) {
 	disk := vfs.NewMem()
 	w := mustOpen(t, disk, seededOptions(1))
-	entries := placed(t, disk, 1, 20_000, 20_000, 20_000, 20_000)
+	entries := referenced(t, disk, 1, 20_000, 20_000, 20_000, 20_000)
 	begun := w.Sequence()
 	for i := range entries {
 		write(t, w, wal.Update{Group: 1, Entries: entries[i : i+1]})
@@ -126,7 +126,7 @@ func TestDamagedDataElsewhereConcernsOneGroup(t *testing.T) {
 		t.Run(what, func(t *testing.T) {
 			disk := vfs.NewMem()
 			w := mustOpen(t, disk, seededOptions(1))
-			write(t, w, wal.Update{Group: 1, Entries: placed(t, disk, 1, 3000, 5000)},
+			write(t, w, wal.Update{Group: 1, Entries: referenced(t, disk, 1, 3000, 5000)},
 				wal.Update{Group: 2, Entries: []wal.Entry{{Term: 1, Index: 1, Data: []byte("fine")}}})
 			if err := w.Close(); err != nil {
 				t.Fatal(err)
@@ -150,7 +150,7 @@ func TestDamagedDataElsewhereConcernsOneGroup(t *testing.T) {
 func TestStartsLeaveWhatCannotBeRead(t *testing.T) {
 	disk, o := vfs.NewMem(), seededOptions(1)
 	o.FileBytes = 1 << 20
-	write(t, mustOpen(t, disk, o), wal.Update{Group: 1, Entries: placed(t, disk, 1, 3000, 5000)})
+	write(t, mustOpen(t, disk, o), wal.Update{Group: 1, Entries: referenced(t, disk, 1, 3000, 5000)})
 	write(t, mustOpen(t, disk, o), wal.Update{Group: 2, Entries: []wal.Entry{{Term: 1, Index: 1, Data: []byte("fine")}}})
 	intact, err := vfs.ReadFile(disk, elsewhere, 1<<20)
 	if err != nil {
@@ -182,20 +182,20 @@ func TestWhatLiesOutsideIsRefused(t *testing.T) {
 	options := seededOptions(1)
 	options.Root = "/data"
 	w := mustOpen(t, disk, options)
-	err := w.Append([]wal.Update{{Group: 1, Entries: placed(t, disk, 1, 100)}})
+	err := w.Append([]wal.Update{{Group: 1, Entries: referenced(t, disk, 1, 100)}})
 	var refused *wal.UpdateError
 	if !errors.As(err, &refused) || !strings.Contains(refused.Reason, elsewhere) {
 		t.Errorf("got %v, want an update that is refused for %s", err, elsewhere)
 	}
 }
 
-// TestEmbeddedDataIsNeededNowhereElse: from an index on the log holds all itself.
-func TestEmbeddedDataIsNeededNowhereElse(t *testing.T) {
+// TestInlinedDataIsNeededNowhereElse: from an index on the log holds all itself.
+func TestInlinedDataIsNeededNowhereElse(t *testing.T) {
 	for from := uint64(1); from <= 4; from++ {
 		t.Run(fmt.Sprint(from), func(t *testing.T) {
 			disk := vfs.NewMem()
 			w := mustOpen(t, disk, seededOptions(1))
-			entries := placed(t, disk, 1, 3000, 5000, 2000)
+			entries := referenced(t, disk, 1, 3000, 5000, 2000)
 			write(t, w, wal.Update{Group: 1, Entries: entries})
 			if err := w.Embed(1, from); err != nil {
 				t.Fatal(err)

@@ -59,16 +59,16 @@ func (w *walker) header(position int64) (frameHeader, bool, error) {
 	return h, ok && h.incarnation == w.file.incarnation, nil
 }
 
-// record is one decoded record. The payload is valid during the visit only.
+// record is one decoded record. The payload is valid during the callback only.
 type record struct {
 	recordHeader
 	position int64
 	payload  []byte
 }
 
-// frame reads the frame at position, which must be number sequence, and hands its records to visit once all
+// frame reads the frame at position, which must be number sequence, and hands its records to fn once all
 // of them have been checked. ok is false if it is damaged, missing or another one.
-func (w *walker) frame(position int64, sequence uint64, visit func(record) error) (frameHeader, bool, error) {
+func (w *walker) frame(position int64, sequence uint64, fn func(record) error) (frameHeader, bool, error) {
 	h, ok, err := w.header(position)
 	if err != nil || !ok || h.sequence != sequence || h.length > uint64(w.size) || h.end(position) > w.size {
 		return h, false, err
@@ -83,7 +83,7 @@ func (w *walker) frame(position int64, sequence uint64, visit func(record) error
 	at := 0
 	for range h.records {
 		r, payload, _ := parseRecord(b[at:])
-		if err := visit(record{r, position + frameHeaderSize + int64(at), payload}); err != nil {
+		if err := fn(record{r, position + frameHeaderSize + int64(at), payload}); err != nil {
 			return h, false, err
 		}
 		at += recordHeaderSize + len(payload)
@@ -91,7 +91,7 @@ func (w *walker) frame(position int64, sequence uint64, visit func(record) error
 	return h, true, nil
 }
 
-// checkRecords tells whether b is exactly the records that the header promises.
+// checkRecords reports whether b is exactly the records that the header promises.
 func checkRecords(h frameHeader, b []byte, seed uint32) bool {
 	for range h.records {
 		r, payload, ok := decodeRecord(b, seed)

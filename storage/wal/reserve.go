@@ -7,27 +7,27 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// The rule about room. Call files without live entries, other than the current one, dead: they become
-// spares as soon as the next file is started. Starting a file takes one spare. Two promises:
+// The reserve rule. Call files without live entries, other than the current one, dead: they become spares as
+// soon as the next file is started. Starting a file takes one spare. Two promises:
 //
 //  1. The log can always be opened and always takes updates without entries (checkpoints above all, which
 //     are the way out of a full disk).
-//  2. It never finds out in the middle of an Append that there is no room.
+//  2. It never finds out in the middle of an Append that there is no space.
 //
 // For the first it is enough that one spare is there whenever a file must be started, if starting a file,
 // when nothing but small updates came since the start before, gives the old one back: then one spare lasts
-// for ever. Entries are what makes the current file keep its room. So they are taken only if afterwards
+// for ever. Entries are what makes the current file keep its space. So they are taken only if afterwards
 // spares >= 1 and spares + dead >= 2: the next start of a file takes one, gets the dead ones back, and has
 // at least one left, even if the current file stays live. After that the new file holds no entries, and
 // none are taken until the rule holds again.
 //
 // The second is kept by taking the spare, or allocating a file, before the frame is written.
 
-// makeRoom starts a new file if a frame of this many bytes does not fit in the current one, and keeps the
-// rule. What entries refer to counts as if it were in the file: the files measure how much there is to apply
-// again after a crash, and how much of it lies where does not matter for that.
-func (w *WAL) makeRoom(bytes, referenced int64, entries bool) error {
-	fits := w.fits(bytes) && !w.spent(bytes+referenced)
+// ensureSpace starts a new file if a frame of the given size does not fit into the current one, and enforces
+// the reserve rule. Referenced data counts as if it were in the file, because file sizes measure how much
+// must be replayed after a crash.
+func (w *WAL) ensureSpace(bytes, referenced int64, entries bool) error {
+	fits := w.fits(bytes) && !w.exceedsFileBytes(bytes+referenced)
 	if entries {
 		if err := w.admit(fits); err != nil {
 			return err
@@ -43,15 +43,16 @@ func (w *WAL) fits(bytes int64) bool {
 	return alignUp(w.current.end+bytes, pageSize) <= w.current.capacity
 }
 
-// spent tells whether the current file, with what its entries refer to, stands for as much as a file may.
-func (w *WAL) spent(bytes int64) bool {
+// exceedsFileBytes reports whether bytes more would take the current file, counted with the data that it
+// refers to, beyond the file size.
+func (w *WAL) exceedsFileBytes(bytes int64) bool {
 	f := w.current
 	return f.referenced > 0 && f.end+f.referenced+bytes > max(f.capacity, w.options.FileBytes)
 }
 
 // admit checks the rule for entries, and allocates files if necessary.
 func (w *WAL) admit(fits bool) error {
-	if err := w.leavesRoom(); err != nil {
+	if err := w.checkFreeSpace(); err != nil {
 		return err
 	}
 	for {
@@ -128,7 +129,7 @@ func (w *WAL) Maintain() error {
 	if w.failed != nil {
 		return w.failed
 	}
-	for w.ready()+w.dead() < w.options.Spares && w.leavesRoom() == nil {
+	for w.ready()+w.dead() < w.options.Spares && w.checkFreeSpace() == nil {
 		if err := w.allocate(); err != nil {
 			if w.failed != nil {
 				return w.failed

@@ -7,7 +7,7 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// roll makes everything durable and starts the next file, with room for a frame of the given size. The
+// roll makes everything durable and starts the next file, with space for a frame of the given size. The
 // order matters:
 //
 //  1. The current file is synced: the new head will say that it is complete up to its end.
@@ -36,7 +36,7 @@ func (w *WAL) start(bytes int64) error {
 		return err
 	}
 	s := w.spares[0]
-	w.copies = vfs.RewritingOf(s.handle) == vfs.AlwaysCopied
+	w.copyOnWrite = vfs.RewritingOf(s.handle) == vfs.AlwaysCopied
 	f := &file{handle: s.handle, sequence: w.nextSequence(), capacity: s.size}
 	f.incarnation = w.options.Incarnation()
 	f.path, f.seed = w.logPath(f.sequence), seedOf(f.incarnation)
@@ -53,8 +53,8 @@ func (w *WAL) start(bytes int64) error {
 	f.end = alignUp(int64(len(head)), alignment)
 	w.current = f
 	w.files[uint32(f.sequence)] = f
-	w.openBeside()
-	if err := w.reached(); err != nil {
+	w.openPipeline()
+	if err := w.recordPosition(); err != nil {
 		return err
 	}
 	return w.recycle()

@@ -8,16 +8,16 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Files of many sizes lie beside each other: the setting is changed from one start to the next, heads grow
+// The files of a WAL can have different sizes: the setting is changed from one start to the next, heads grow
 // with the groups, and a large append gets a file that is large enough for it. So the reserve counts what
-// each file really has on the disk. The usual size is what files are brought to when there is room for it;
+// each file really has on the disk. The usual size is what files are brought to when there is space for it;
 // where there is none, the log works on with the files that it has.
 
 // measure computes the sizes that depend on the groups, and returns the space that the head takes in a file.
 //
-// A usual file has room for four heads, or the log would spend its time writing heads. One with room for two
-// is still good for the reserve: besides its head it takes new checkpoints of all groups, and heads may grow
-// by as much until the next file is started.
+// A usual file has space for four heads, or the log would spend its time writing heads. One with space for
+// two is still good for the reserve: besides its head it takes new checkpoints of all groups, and heads may
+// grow by as much until the next file is started.
 func (w *WAL) measure() (head int64) {
 	head = alignUp(headPosition+w.planHead(w.liveFiles()).bytes, alignment)
 	w.usual = alignUp(max(w.options.FileBytes, min(4*head, maxFileBytes)), pageSize)
@@ -31,7 +31,7 @@ func (w *WAL) keep(s spare) {
 	slices.SortStableFunc(w.spares, func(a, b spare) int { return cmp.Compare(b.size, a.size) })
 }
 
-// enlarge gives a spare the usual size if there is room for that, and the size that is needed in any case.
+// enlarge gives a spare the usual size if there is space for that, and the size that is needed in any case.
 func (w *WAL) enlarge(s *spare, need int64) error {
 	need = alignUp(need, pageSize)
 	for _, size := range []int64{max(w.usual, need), need} {
@@ -63,8 +63,8 @@ func grow(handle vfs.File, from, to int64) (int64, error) {
 	return from, handle.Truncate(from) // the system may have taken what there was
 }
 
-// secure brings a file without content that matters to the usual size, if there is room, and returns how much
-// of it is allocated.
+// secure brings a file without content that matters to the usual size, if there is space, and returns how
+// much of it is allocated.
 func (w *WAL) secure(handle vfs.File, name string) (int64, error) {
 	size, err := w.filled(handle, name)
 	if err != nil {
@@ -116,5 +116,5 @@ func (w *WAL) secureAll() error {
 			return fmt.Errorf("allocate %s: %w", f.path, err)
 		}
 	}
-	return w.renew()
+	return w.dropCopyOnWriteSpares()
 }

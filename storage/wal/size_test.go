@@ -22,8 +22,8 @@ func occupy(t *testing.T, disk *vfs.Mem, leave int64) {
 	disk.SetCapacity(max(space.Total-space.Free, 1) + leave)
 }
 
-// keepsItsReserve tells whether a log with entries up to last works as it has to on a full disk: through
-// starts and crashes it takes small updates without end, and no more entries than it has room for.
+// keepsItsReserve reports whether a log with entries up to last works as it has to on a full disk: through
+// starts and crashes it takes small updates without end, and no more entries than it has space for.
 func keepsItsReserve(t *testing.T, disk *vfs.Mem, o wal.Options, last uint64) (*vfs.Mem, uint64) {
 	t.Helper()
 	for start := range uint64(4) {
@@ -83,7 +83,7 @@ func TestTheReserveHoldsWhenTheSizeOfFilesIsChanged(t *testing.T) {
 	}
 }
 
-// wantSize checks that all files have a size once there is room.
+// wantSize checks that all files have a size once there is space.
 func wantSize(t *testing.T, disk *vfs.Mem, want int64) {
 	t.Helper()
 	names, err := disk.List(dir)
@@ -188,7 +188,7 @@ func (s sparse) Stat(name string) (vfs.Info, error) {
 	return info, err
 }
 
-// TestAFileWithHolesIsNoReserve: the copy of a data directory may lack the room that the files seem to have.
+// TestAFileWithHolesIsNoReserve: the copy of a data directory may lack the space that the files seem to have.
 func TestAFileWithHolesIsNoReserve(t *testing.T) {
 	disk, o := vfs.NewMem(), seededOptions(1)
 	w := mustOpen(t, disk, o)

@@ -13,7 +13,7 @@ type Stats struct {
 	Dead      int   // files that become spares when the next one is started
 	Spares    int   // files that wait to be used
 	Groups    int
-	FileBytes int64     // room that another file takes
+	FileBytes int64     // space that another file takes
 	Oldest    []GroupID // groups that hold live entries in the oldest file, oldest entry first
 }
 
@@ -54,9 +54,9 @@ func (w *WAL) Pins(keep int64) []GroupID {
 	return w.pinsUpTo(through)
 }
 
-// Groups with fewer live entries than fewEntries, of fewer bytes than fewBytes, take a start less time than
-// their checkpoints take, for each of which several files are synced. Data that lies elsewhere is in its
-// place already.
+// A group with fewer than fewEntries live entries and fewer than fewBytes bytes is faster to replay than to
+// checkpoint, since a checkpoint fsyncs several files. Referenced data does not count: it is already in its
+// segment.
 const (
 	fewEntries = 64
 	fewBytes   = 64 << 10

@@ -14,13 +14,13 @@ type WAL struct {
 	names   vfs.Dir // dir, open for as long as the log: to sync a name must not take another descriptor
 	options Options
 
-	groups  map[GroupID]*group
-	files   map[uint32]*file // live ones and the current one, by sequence
-	current *file            // takes the frames
-	spares  []spare          // largest first
-	usual   int64            // size of a new file, see size.go
-	least   int64            // size below which a file is no part of the reserve
-	copies  bool             // to overwrite a file takes new room, see copying.go
+	groups      map[GroupID]*group
+	files       map[uint32]*file // live ones and the current one, by sequence
+	current     *file            // takes the frames
+	spares      []spare          // largest first
+	usual       int64            // size of a new file, see size.go
+	least       int64            // size below which a file is no part of the reserve
+	copyOnWrite bool             // to overwrite a file takes new space, see copy_on_write.go
 
 	frame    uint64 // sequence of the last frame written
 	durable  uint64 // sequence of the last frame known to be durable
@@ -28,9 +28,9 @@ type WAL struct {
 	written  int64  // bytes of frames since Open
 	failed   error  // set once by the first failed write or sync
 
-	beside  beside
-	plan    plan
-	encoder encoder
+	syncPipeline syncPipeline
+	plan         plan
+	encoder      encoder
 }
 
 // Append writes updates as one frame, with one vectored write, not yet durable. It returns an
@@ -46,7 +46,7 @@ func (w *WAL) Append(updates []Update) error {
 	if err := w.plan.make(w, updates); err != nil {
 		return err
 	}
-	if err := w.makeRoom(w.plan.bytes, w.plan.referenced, w.plan.entries > 0); err != nil {
+	if err := w.ensureSpace(w.plan.bytes, w.plan.referenced, w.plan.entries > 0); err != nil {
 		return err
 	}
 	position := w.current.end
@@ -73,7 +73,7 @@ func (w *WAL) Sync() error {
 		return w.fail(fmt.Errorf("sync %s: %w", w.current.path, err))
 	}
 	w.durable = w.frame
-	w.progress()
+	w.publishDurable()
 	return nil
 }
 
@@ -84,7 +84,7 @@ func (w *WAL) Close() error {
 		err = w.writeSeal()
 	}
 	if err == nil {
-		err = w.reached()
+		err = w.recordPosition()
 	}
 	w.closeFiles()
 	if w.failed == nil {
@@ -95,7 +95,7 @@ func (w *WAL) Close() error {
 
 // closeFiles ignores errors: what matters is synced, or the log has failed anyway.
 func (w *WAL) closeFiles() {
-	w.closeBeside()
+	w.closePipeline()
 	for _, f := range w.files {
 		_ = f.handle.Close()
 	}
@@ -108,7 +108,7 @@ func (w *WAL) closeFiles() {
 }
 
 // writeSeal ends the log with an empty frame: only a frame that says so proves that those before it were
-// durable. There is nearly always room; without room the log is as good as after a crash.
+// durable. There is nearly always space; without space the log is as good as after a crash.
 func (w *WAL) writeSeal() error {
 	if !w.fits(frameHeaderSize) {
 		return nil
@@ -202,8 +202,8 @@ func (w *WAL) remove(id GroupID) {
 	}
 }
 
-// unpin notes in the files that entries are not live any more, pin that somebody reads entries which are: to
-// the rule about room the same as if they stayed live for longer.
+// unpin lowers the counts of live entries in the files of refs. pin raises them while a Loader reads the
+// entries, which for the reserve rule is the same as if they stayed live for longer.
 func (w *WAL) unpin(refs []ref) { w.count(refs, -1) }
 
 func (w *WAL) pin(refs []ref) { w.count(refs, 1) }
@@ -218,7 +218,7 @@ func (w *WAL) count(refs []ref, by int) {
 	}
 }
 
-// sets tells whether the group exists after the update for the update's sake.
+// sets reports whether u stores anything, and so creates its group if necessary.
 func (u *Update) sets() bool {
 	return u.Hard != nil || u.ConfState != nil || u.Checkpoint != nil || len(u.Entries) > 0
 }

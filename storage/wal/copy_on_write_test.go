@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// copying is a disk that takes new room for everything that is written, as zfs does, and gives back the old
+// copying is a disk that takes new space for everything that is written, as zfs does, and gives back the old
 // one after that.
 type copying struct {
 	vfs.FS
@@ -45,7 +45,7 @@ func (c copying) OpenReadWrite(name string) (vfs.File, error) {
 	return copyingFile{file}, err
 }
 
-// TestALogOnAFileSystemThatCopiesOutlivesAFullDisk: it refuses entries, takes what makes room, and starts
+// TestALogOnAFileSystemThatCopiesOutlivesAFullDisk: it refuses entries, takes what makes space, and starts
 // again.
 func TestALogOnAFileSystemThatCopiesOutlivesAFullDisk(t *testing.T) {
 	for leave := int64(0); leave < 4<<10; leave += 700 {
@@ -83,9 +83,9 @@ func TestALogOnAFileSystemThatCopiesOutlivesAFullDisk(t *testing.T) {
 	}
 }
 
-// TestAFrameThatFoundNoRoomIsNeverMixedWithTheNext: both would have the same number, and sectors of either
+// TestAFrameThatFoundNoSpaceIsNeverMixedWithTheNext: both would have the same number, and sectors of either
 // may be on the disk after a crash.
-func TestAFrameThatFoundNoRoomIsNeverMixedWithTheNext(t *testing.T) {
+func TestAFrameThatFoundNoSpaceIsNeverMixedWithTheNext(t *testing.T) {
 	for short := 0; short < 5000; short += 512 {
 		disk, armed := vfs.NewMem(), false
 		w := mustOpen(t, vfs.NewFaulty(disk, func(op vfs.Op) error {

@@ -105,9 +105,9 @@ func TestReplacedEntriesAreGoneBeforeTheLogGoesOn(t *testing.T) {
 	applied := checkpoint(1)
 	applied.Compaction = true
 	for _, c := range []struct {
-		what   string
-		update wal.Update
-		beside bool
+		what      string
+		update    wal.Update
+		pipelined bool
 	}{
 		{"the first entry", entry(1, 10), true},
 		{"another one", entry(2, 10), true},
@@ -121,8 +121,8 @@ func TestReplacedEntriesAreGoneBeforeTheLogGoesOn(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := w.BeginSync()
-		if (s != nil) != c.beside {
-			t.Errorf("%s may be synced beside the log: %v, want %v", c.what, s != nil, c.beside)
+		if (s != nil) != c.pipelined {
+			t.Errorf("%s may be synced in the pipeline: %v, want %v", c.what, s != nil, c.pipelined)
 		}
 		if s == nil {
 			continue

@@ -22,7 +22,7 @@ func checkpoint(index uint64) wal.Update {
 	return wal.Update{Group: 1, Checkpoint: &c}
 }
 
-// fillUp appends entries until there is no more room and returns the index of the last one.
+// fillUp appends entries until there is no more space and returns the index of the last one.
 func fillUp(t *testing.T, w *wal.WAL, index uint64) uint64 {
 	t.Helper()
 	for range 10000 {
@@ -42,10 +42,10 @@ func fillUp(t *testing.T, w *wal.WAL, index uint64) uint64 {
 	return 0
 }
 
-// TestFullDiskLeavesRoomForStartsAndCheckpoints fills the disk, then starts the node again and again, with
-// and without crashes, writes thousands of small updates in between, and finally makes room by a
+// TestFullDiskLeavesSpaceForStartsAndCheckpoints fills the disk, then starts the node again and again, with
+// and without crashes, writes thousands of small updates in between, and finally makes space by a
 // checkpoint.
-func TestFullDiskLeavesRoomForStartsAndCheckpoints(t *testing.T) {
+func TestFullDiskLeavesSpaceForStartsAndCheckpoints(t *testing.T) {
 	disk := vfs.NewMem()
 	disk.SetCapacity(200 << 10)
 	w := mustOpen(t, disk, seededOptions(1))

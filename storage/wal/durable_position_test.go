@@ -168,7 +168,7 @@ func TestALogThatHasForgottenIsRefusedUntouched(t *testing.T) {
 	}
 }
 
-// TestAnEarlierCopyOfTheNewestFileIsRefused: it has the right name and the right life, and lacks its end.
+// TestAnEarlierCopyOfTheNewestFileIsRefused: it has the right name and the right incarnation, and lacks its end.
 func TestAnEarlierCopyOfTheNewestFileIsRefused(t *testing.T) {
 	l := newMarkedLog()
 	log := l.open(t)

@@ -46,17 +46,17 @@ func TestAJoinedSumIsThatOfTheBytes(t *testing.T) {
 	}
 }
 
-// FuzzDerivedSums puts a payload together from a short piece, repeated, and compares the record that the log
+// FuzzDerivedSums puts a payload together from a short chunk, repeated, and compares the record that the log
 // writes with a part of it known beforehand with the one that it writes without.
 func FuzzDerivedSums(f *testing.F) {
 	f.Add([]byte("batch"), uint32(1), uint32(0), uint32(3000))
 	f.Add([]byte{0}, uint32(0), uint32(21), uint32(1<<16))
 	f.Add([]byte{0xff, 0}, uint32(1<<31), uint32(deriveFrom), uint32(deriveFrom))
-	f.Fuzz(func(t *testing.T, piece []byte, seed, after, times uint32) {
-		if len(piece) == 0 {
+	f.Fuzz(func(t *testing.T, chunk []byte, seed, after, times uint32) {
+		if len(chunk) == 0 {
 			return
 		}
-		payload := bytes.Repeat(piece, 1+int(times%(1<<18))/len(piece))
+		payload := bytes.Repeat(chunk, 1+int(times%(1<<18))/len(chunk))
 		rest := payload[int(after)%len(payload):]
 		known := Sum{Bytes: uint32(len(rest)), CRC: crc32.Checksum(rest, castagnoli)}
 		h := recordHeader{length: uint32(len(payload)), kind: kindEntry, frame: after, group: 3, term: 2, index: 1}

@@ -10,8 +10,8 @@ import (
 // record. The zero value means that no checksum is known.
 //
 // A wrong Sum would be found only when the entry is read back after a crash, when it is too late: so
-// checksums from elsewhere must not be passed on unchecked. Under the race detector each one is compared with
-// the bytes.
+// checksums from elsewhere must not be passed on unchecked. In tests (checksum_verify.go) each one is
+// compared with the bytes.
 type Sum struct {
 	Bytes uint32
 	CRC   uint32

@@ -6,16 +6,17 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Mark says how far a log has certainly come. Its owner keeps the newest one outside of the log's directory
-// (Options.Reached) and passes it to the next Open (Options.Least). A log cannot tell by itself that its
-// newest files are missing: the rest looks like a log that never got further.
+// DurablePosition is a position up to which the WAL is known to be durable. The owner stores the newest one
+// outside the WAL directory (Options.RecordPosition) and passes it to the next Open (Options.MinPosition).
+// The WAL cannot detect by itself that its newest files are missing, because the rest looks like a shorter
+// log.
 type Mark struct {
 	File  uint64 // sequence of the newest file; 0: there need not be any
 	Life  uint64 // its incarnation; 0: not known
 	Frame uint64 // a frame that is durable, and all before it
 }
 
-// MissingError says that a log is not there, or not as far as it has certainly been.
+// MissingError reports that the WAL is missing, or ends before its recorded durable position.
 type MissingError struct {
 	Dir, Reason string
 	Foreign     bool // there is the log of another data directory
@@ -45,9 +46,10 @@ func (w *WAL) checkNames() error {
 	return nil
 }
 
-// checkLife refuses the log of another directory, and another file under the name of the newest one. It comes
-// before the file is read. A file without an owner is older than owners are, and older than a new directory.
-func (w *WAL) checkLife(newest *file) error {
+// checkIdentity rejects the WAL of another data directory, and a newest file that has been replaced by
+// another file of the same name. It runs before the file is replayed. A file without an owner was written by
+// an older version, so it cannot belong to a new directory.
+func (w *WAL) checkIdentity(newest *file) error {
 	least, none := w.options.Least, [ownerSize]byte{}
 	if owner := w.options.Owner; owner != none && newest.owner != owner &&
 		(newest.owner != none || least.File == 0) {
@@ -71,21 +73,21 @@ func (w *WAL) missing(format string, values ...any) error {
 	return &MissingError{Dir: w.dir, Reason: fmt.Sprintf(format, values...)}
 }
 
-// reached tells the owner how far the log has come, before anything is built on that.
-func (w *WAL) reached() error {
-	w.progress()
+// recordPosition passes the durable position to the owner, before anything relies on it.
+func (w *WAL) recordPosition() error {
+	w.publishDurable()
 	if w.options.Reached == nil {
 		return nil
 	}
-	mark := Mark{File: w.current.sequence, Life: w.current.incarnation, Frame: w.durable}
-	if err := w.options.Reached(mark); err != nil {
+	position := Mark{File: w.current.sequence, Life: w.current.incarnation, Frame: w.durable}
+	if err := w.options.Reached(position); err != nil {
 		return w.fail(fmt.Errorf("record how far the log is durable: %w", err))
 	}
 	return nil
 }
 
-// progress shows which frame is durable.
-func (w *WAL) progress() {
+// publishDurable stores the number of the last durable frame in Options.Durable.
+func (w *WAL) publishDurable() {
 	if w.options.Durable != nil {
 		w.options.Durable.Store(w.durable)
 	}
