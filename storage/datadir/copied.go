@@ -6,15 +6,16 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// meta.properties says when it was made itself, and a new one is made each time the node goes to work. So a
-// copy is known as a file of another age than it says, also where it was written over a later one.
+// meta.properties records its own creation time, and the file is created anew each time the node goes into
+// service. So a copy is recognized by a creation time that differs from the recorded one, even if it was
+// written over a newer file.
 
-// Copied tells whether the files are copies of those with which the node last went to work. They may be a
-// backup or have moved to another disk. False proves nothing: see [vfs.BirthOf].
-func (d *Dir) Copied() bool { return d.card().copied }
+// Copied reports whether the files are copies of those with which the node last ran. They may be a backup, or
+// may have been moved to another disk. False proves nothing: see [vfs.BirthOf].
+func (d *Dir) Copied() bool { return d.identity().copied }
 
-// Adopt notes, durably, that the node goes to work with these files: they count as copied no more. A full
-// disk is an error only if they did.
+// Adopt durably records that the node goes into service with these files, so that Copied is false from now
+// on. A full disk is an error only if Copied was true.
 func (d *Dir) Adopt() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -46,24 +46,24 @@ func TestCopyOnTheDiskIsKnownAlsoOverALaterFile(t *testing.T) {
 	}
 	root := t.TempDir()
 	data, moved := filepath.Join(root, "data"), filepath.Join(root, "moved")
-	start := func(dir string) (copied bool, card []byte) {
+	start := func(dir string) (copied bool, identity []byte) {
 		d, err := Open(vfs.OS(), dir, 1)
 		must(err)
 		defer d.Close()
 		copied = d.Copied()
 		must(d.Adopt())
-		card, err = os.ReadFile(d.Path(metaName))
+		identity, err = os.ReadFile(d.Path(metaName))
 		must(err)
-		return copied, card
+		return copied, identity
 	}
 	_, backup := start(data)
 	if !bytes.Contains(backup, []byte(keyBirth+"=")) {
 		t.Skip("this file system does not say when a file was made")
 	}
 	must(os.Rename(data, moved))
-	for card := backup; bytes.Equal(card, backup); { // until the coarse clock of the file system has gone on
+	for identity := backup; bytes.Equal(identity, backup); { // until the coarse clock of the file system has gone on
 		var copied bool
-		if copied, card = start(moved); copied {
+		if copied, identity = start(moved); copied {
 			t.Fatal("a renamed directory counts as a copy")
 		}
 	}

@@ -29,15 +29,15 @@ type Dir struct {
 	mu   sync.Mutex // also held while meta is written, so that no change of it gets lost
 	meta meta
 
-	history  history  // guarded by mu too
-	recorder vfs.File // wal.history, nil until it exists
-	begun    bool     // this start is in the history
-	durable  atomic.Pointer[atomic.Uint64]
+	history     history  // guarded by mu too
+	historyFile vfs.File // wal.history, nil until it exists
+	begun       bool     // this start is in the history
+	durable     atomic.Pointer[atomic.Uint64]
 
-	keeping sync.Mutex       // held while peers are written; comes before peersMu
+	flushMu sync.Mutex       // held while peers are written; comes before peersMu
 	peersMu sync.Mutex       // never held while the disk works: the links to all other nodes wait for it
 	peers   map[int32][]peer // the latest first; a slice is never changed
-	unkept  bool             // some of that is not on the disk yet
+	dirty   bool             // some of that is not on the disk yet
 }
 
 // RefusedError says why a data directory must not be used, and what to do.
@@ -77,35 +77,36 @@ func Open(fsys vfs.FS, dir string, nodeID int32) (*Dir, error) {
 func (d *Dir) Path(name string) string { return path.Join(d.path, name) }
 
 // NodeID returns the node that the directory belongs to.
-func (d *Dir) NodeID() int32 { return d.card().nodeID }
+func (d *Dir) NodeID() int32 { return d.identity().nodeID }
 
 // ID returns the id of the directory, in Kafka's form of a UUID: 22 characters of URL-safe base64.
-func (d *Dir) ID() string { return d.card().directoryID }
+func (d *Dir) ID() string { return d.identity().directoryID }
 
 // ClusterID returns the cluster that the directory belongs to; empty if it never was part of one.
-func (d *Dir) ClusterID() string { return d.card().clusterID }
+func (d *Dir) ClusterID() string { return d.identity().clusterID }
 
-// Founders returns the founders of the cluster that this node decided to found, including itself; nil if it
-// never did. They are the nodes that had empty directories then. Such a node may join in founding that
-// cluster, and no other.
-func (d *Dir) Founders() []Founder { return slices.Clone(d.card().founders) }
+// InitialVoters returns the initial voters of the cluster that this node decided to bootstrap, including
+// itself, or nil if it never did. They are the nodes that had empty directories then. Such a node may take
+// part in bootstrapping that cluster, and no other.
+func (d *Dir) Founders() []Founder { return slices.Clone(d.identity().voters) }
 
 // Incarnation returns which incarnation of the node's replica of the metadata this directory holds, 0 if that
 // is not known yet.
-func (d *Dir) Incarnation() uint32 { return d.card().incarnation }
+func (d *Dir) Incarnation() uint32 { return d.identity().incarnation }
 
-// Fresh tells whether the directory has never belonged to a cluster: it has never founded one, was never told
-// which one it belongs to and holds no replica of the metadata.
+// Fresh reports whether the directory has never belonged to a cluster: it has no initial voters, no cluster
+// id and no metadata replica.
 func (d *Dir) Fresh() bool {
-	m := d.card()
-	return m.clusterID == "" && len(m.founders) == 0 && m.incarnation == 0
+	m := d.identity()
+	return m.clusterID == "" && len(m.voters) == 0 && m.incarnation == 0
 }
 
-// Heard returns what Hear has noted.
-func (d *Dir) Heard() []int32 { return slices.Clone(d.card().heard) }
+// Heard returns the cluster members that this node has seen while it was not a member itself.
+func (d *Dir) Heard() []int32 { return slices.Clone(d.identity().heard) }
 
-// Hear records, durably, the nodes that have reported to belong to a cluster while this one does not: its
-// disk may not be mounted, and then it must not found another cluster, even if these nodes are gone later.
+// Hear durably records the nodes that have reported that they belong to a cluster while this node does not.
+// This node's disk may just not be mounted, so it must not bootstrap another cluster, even if those nodes
+// disappear later.
 func (d *Dir) Hear(nodes []int32) error {
 	return d.change(func(m *meta) error {
 		m.heard = slices.Clone(nodes)
@@ -114,10 +115,10 @@ func (d *Dir) Hear(nodes []int32) error {
 }
 
 // LogDir returns the folder in which the write-ahead log was found last; empty if that is in this directory.
-func (d *Dir) LogDir() string { return d.card().logDir }
+func (d *Dir) LogDir() string { return d.identity().logDir }
 
-// SetLogDir notes that. It helps people who have changed a setting and not moved the files, and nothing else
-// relies on it: so a full disk is no error.
+// SetLogDir records the folder of the WAL. The record only improves the error message for an operator who has
+// changed the setting without moving the files, so a full disk is not an error.
 func (d *Dir) SetLogDir(dir string) error {
 	if strings.ContainsAny(dir, "\r\n") || strings.TrimSpace(dir) != dir {
 		return fmt.Errorf("a folder cannot be called %q", dir)
@@ -132,7 +133,7 @@ func (d *Dir) SetLogDir(dir string) error {
 	return err
 }
 
-func (d *Dir) card() meta {
+func (d *Dir) identity() meta {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.meta
@@ -154,26 +155,28 @@ func (d *Dir) JoinCluster(id string) error {
 	})
 }
 
-// Found records, durably, with which nodes this one founds a cluster. That comes before anything else that
-// could create a cluster. A directory that is part of a cluster is refused with a *[RefusedError], and so is
-// a second founding by other nodes: the first one may have succeeded.
-func (d *Dir) Found(founders []Founder) error {
-	if err := checkFounders(founders); err != nil {
-		return fmt.Errorf("found a cluster: %w", err)
+// SetInitialVoters durably records the initial voters with which this node bootstraps a cluster. It must
+// precede any other step that could create a cluster. It returns a *[RefusedError] if the directory belongs
+// to a cluster, or has recorded other initial voters, since that bootstrap may have succeeded.
+func (d *Dir) Found(voters []Founder) error {
+	if err := checkVoters(voters); err != nil {
+		return fmt.Errorf("bootstrap a cluster: %w", err)
 	}
 	return d.change(func(m *meta) error {
 		switch {
-		case slices.Equal(m.founders, founders):
+		case slices.Equal(m.voters, voters):
 			return nil
 		case m.clusterID != "":
-			return d.refuse("belongs to cluster %s and cannot found another one; use an empty directory", m.clusterID)
-		case len(m.founders) > 0:
-			return d.refuse("was to found a cluster with the nodes %s, and cannot found one with %s; bring these "+
-				"nodes back, or use an empty directory", formatFounders(m.founders), formatFounders(founders))
+			return d.refuse("belongs to cluster %s and cannot bootstrap another one; use an empty directory",
+				m.clusterID)
+		case len(m.voters) > 0:
+			return d.refuse("was to bootstrap a cluster with the nodes %s, and cannot bootstrap one with %s; "+
+				"bring these nodes back, or use an empty directory",
+				formatVoters(m.voters), formatVoters(voters))
 		case m.incarnation != 0:
-			return d.refuse("is to join a cluster that exists and cannot found one; use an empty directory")
+			return d.refuse("is to join a cluster that exists and cannot bootstrap one; use an empty directory")
 		}
-		m.founders, m.heard = slices.Clone(founders), nil
+		m.voters, m.heard = slices.Clone(voters), nil
 		return nil
 	})
 }
@@ -195,7 +198,7 @@ func (d *Dir) SetIncarnation(incarnation uint32) error {
 	})
 }
 
-// change replaces the identity card by a changed one, unless there is nothing to change.
+// change applies edit to the identity and rewrites meta.properties if anything has changed.
 func (d *Dir) change(edit func(m *meta) error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -315,7 +318,7 @@ func (d *Dir) create(nodeID int32) error {
 	return nil
 }
 
-// harmless tells whether a file may be in a directory that is used for the first time: files of an
+// harmless reports whether a file may be in a directory that is used for the first time: files of an
 // interrupted first start, files that file systems put into their root, and hidden files.
 func harmless(name string) bool {
 	return name == "lost+found" || name == metaName+".tmp" || strings.HasPrefix(name, ".")

@@ -132,20 +132,20 @@ func TestWhatBelongsToOthersIsRefused(t *testing.T) {
 	}
 }
 
-func TestFoundersAndIncarnationLastOverRestarts(t *testing.T) {
+func TestInitialVotersAndIncarnationLastOverRestarts(t *testing.T) {
 	fs := vfs.NewMem()
 	d := mustOpen(t, fs, 3)
 	if !d.Fresh() || d.Founders() != nil || d.Incarnation() != 0 {
-		t.Fatalf("got founders %v, incarnation %d of a new directory", d.Founders(), d.Incarnation())
+		t.Fatalf("got initial voters %v, incarnation %d of a new directory", d.Founders(), d.Incarnation())
 	}
-	founders := []Founder{{3, d.ID()}, {1, "oFoBAm9dTbCUnMPJOFGHZg"}, {2147483647, "-_"}}
-	must(t, d.Found(founders))
-	must(t, d.Found(founders))
+	voters := []Founder{{3, d.ID()}, {1, "oFoBAm9dTbCUnMPJOFGHZg"}, {2147483647, "-_"}}
+	must(t, d.Found(voters))
+	must(t, d.Found(voters))
 	d = mustOpen(t, fs.DurableClone(), 3)
-	if d.Fresh() || !slices.Equal(d.Founders(), founders) {
-		t.Fatalf("got founders %v, want %v", d.Founders(), founders)
+	if d.Fresh() || !slices.Equal(d.Founders(), voters) {
+		t.Fatalf("got initial voters %v, want %v", d.Founders(), voters)
 	}
-	assertRefused(t, d.Found(founders[:2]), "oFoBAm9dTbCUnMPJOFGHZg", "use an empty directory")
+	assertRefused(t, d.Found(voters[:2]), "oFoBAm9dTbCUnMPJOFGHZg", "use an empty directory")
 	fs = vfs.NewMem()
 	d = mustOpen(t, fs, 3)
 	must(t, d.SetIncarnation(7))
@@ -155,21 +155,21 @@ func TestFoundersAndIncarnationLastOverRestarts(t *testing.T) {
 		t.Fatalf("got incarnation %d, want 7", d.Incarnation())
 	}
 	assertRefused(t, d.SetIncarnation(8), "incarnation 7 of node 3", "incarnation 8")
-	assertRefused(t, d.Found(founders), "join a cluster that exists")
+	assertRefused(t, d.Found(voters), "join a cluster that exists")
 	must(t, d.JoinCluster("blue"))
-	assertRefused(t, d.Found(founders), "cluster blue")
+	assertRefused(t, d.Found(voters), "cluster blue")
 	if d.Fresh() {
 		t.Error("a member is not fresh")
 	}
 }
 
-func TestFoundersThatNobodyCouldReadBackAreRefused(t *testing.T) {
+func TestUnparsableInitialVotersAreRefused(t *testing.T) {
 	d := mustOpen(t, vfs.NewMem(), 3)
-	for _, founders := range [][]Founder{
+	for _, voters := range [][]Founder{
 		nil, {}, {{-1, "a"}}, {{1, ""}}, {{1, "a,2:b"}}, {{1, "a\nnode.id=4"}}, {{1, " a"}}, {{1, "a"}, {1, "b"}},
 	} {
-		if err := d.Found(founders); err == nil {
-			t.Errorf("%v was taken", founders)
+		if err := d.Found(voters); err == nil {
+			t.Errorf("%v was taken", voters)
 		}
 	}
 	if err := d.SetIncarnation(0); err == nil {
@@ -180,7 +180,7 @@ func TestFoundersThatNobodyCouldReadBackAreRefused(t *testing.T) {
 	}
 }
 
-// TestConcurrentChangesAreAllKept has the founders, the cluster and readers at the same time.
+// TestConcurrentChangesAreAllKept has the initial voters, the cluster and readers at the same time.
 func TestConcurrentChangesAreAllKept(t *testing.T) {
 	for range 20 {
 		fs := vfs.NewMem()
@@ -218,10 +218,10 @@ func TestFirstStartMayBeCutShortAnywhere(t *testing.T) {
 			}
 			return nil
 		})
-		id, joined, founded, incarnated := "", false, false, false
+		id, joined, bootstrapped, incarnated := "", false, false, false
 		if d, err := Open(fs, dir, 1); err == nil {
 			id = d.ID()
-			founded = d.Found([]Founder{{1, id}}) == nil
+			bootstrapped = d.Found([]Founder{{1, id}}) == nil
 			incarnated = d.SetIncarnation(1) == nil
 			joined = d.JoinCluster("blue") == nil
 		}
@@ -232,8 +232,8 @@ func TestFirstStartMayBeCutShortAnywhere(t *testing.T) {
 		if id != "" && d.ID() != id || joined && d.ClusterID() != "blue" {
 			t.Fatalf("seed %d: got directory %q in cluster %q, want %q", seed, d.ID(), d.ClusterID(), id)
 		}
-		if founded && len(d.Founders()) != 1 || incarnated && d.Incarnation() != 1 {
-			t.Fatalf("seed %d: got founders %v, incarnation %d", seed, d.Founders(), d.Incarnation())
+		if bootstrapped && len(d.Founders()) != 1 || incarnated && d.Incarnation() != 1 {
+			t.Fatalf("seed %d: got initial voters %v, incarnation %d", seed, d.Founders(), d.Incarnation())
 		}
 	}
 }
@@ -242,7 +242,7 @@ func FuzzMeta(f *testing.F) {
 	f.Add(meta{nodeID: 1, directoryID: "abc", clusterID: "c", others: map[string]string{"x": "y"}}.encode())
 	f.Add([]byte("format=chronik\nversion=1\n node.id = 7 \ndirectory.id==\n"))
 	f.Add([]byte("version=1\nnode.id=1\n"))
-	f.Add(meta{nodeID: 1, directoryID: "a", founders: []Founder{{1, "a"}, {2, "b"}}, incarnation: 4}.encode())
+	f.Add(meta{nodeID: 1, directoryID: "a", voters: []Founder{{1, "a"}, {2, "b"}}, incarnation: 4}.encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m, err := parseMeta(data)
 		if err != nil {
@@ -258,8 +258,8 @@ func FuzzMeta(f *testing.F) {
 	})
 }
 
-// TestHeardMembersAreRemembered until the node belongs to a cluster itself.
-func TestHeardMembersAreRemembered(t *testing.T) {
+// TestHeardMembersAreRecorded until the node belongs to a cluster itself.
+func TestHeardMembersAreRecorded(t *testing.T) {
 	fsys := vfs.NewMem()
 	d := mustOpen(t, fsys, 1)
 	if err := d.Hear([]int32{2, 7}); err != nil || !d.Fresh() {

@@ -11,31 +11,33 @@
 //	node.id=1
 //	directory.id=oFoBAm9dTbCUnMPJOFGHZg      generated on first use, never changes
 //	cluster.id=MkU3OEVBNTcwNTJENDM2Qk        missing until the node has formed or joined a cluster
-//	founders=1:oFoBAm9dTbCUnMPJOFGHZg,2:...  missing unless the node took part in founding a cluster
+//	founders=1:oFoBAm9dTbCUnMPJOFGHZg,2:...  the initial voters, if the node bootstrapped the cluster
 //	incarnation=1                            of the node's metadata replica; missing until it has one
 //	heard=1,2                                members of a cluster that this node has heard of, until it is one
 //	wal.dir=/fast/chronik                    where the write-ahead log was last; missing if it is wal in here
 //	birth=1798300000123456789                when this file was made, by which a copy is known: see copied.go
 //
-//	wal.history       how far the write-ahead log has come, and which starts it has seen: see history.go
+//	wal.history       the durable position of the write-ahead log (WAL), and the recent starts: see history.go
 //
-//	peers.seen        how far the directories of other nodes have come: see peers.go
+//	peers.seen        the durable positions that other nodes have reported: see peers.go
 //
 // Keys that this version does not know are kept. The file is replaced as a whole, by rename, so a crash
 // leaves either the old or the new one.
 //
 // # Directories that have lost data
 //
-// Operators forget to mount a volume, copy half a directory, or restore an old backup. A write-ahead log that
-// has lost its end looks like one that never got further. So the node also records outside of the log how far
-// the log has come: each time a file of the log is started, before anything is written to it, and when the
-// log is closed. Directories of versions that did not do that have no such record and open as before; then it
-// is only known that there must be a log if there is anything else (Used).
+// Operators forget to mount a volume, copy half a directory, or restore an old backup. A WAL that has lost
+// its end looks like one that never got further. So the node records the durable position outside the WAL:
+// whenever a WAL file is started, before anything is written to it, and when the WAL is closed. A directory
+// of an older version has no such record; then it is only known that a WAL must exist if any other data does
+// (Used).
 //
-// An older copy of the whole directory looks complete from inside. So nodes tell each other how far their
-// directories have come, and each one compares what the others remember with what it has, before it sends
-// them anything else.
+// An older copy of the whole directory is consistent in itself. So nodes report their durable positions to
+// each other. Before a node sends a peer anything else, it compares its directory with the position that the
+// peer has recorded for it.
 //
 // The package does not know the other files of the directory, and deletes nothing. Imported by the storage
 // actor, the broker and tools.
+//
+// This package is not part of the supported API.
 package datadir

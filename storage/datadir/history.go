@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Reach says how far the write-ahead log of a directory has come: its newest file, the life of that file, and
-// a frame that is durable. Package wal calls it a mark.
+// WALPosition is the durable position of the directory's WAL: its newest file, the incarnation of that file,
+// and a durable frame. It has the same fields as wal.DurablePosition.
 type Reach struct{ File, Life, Frame uint64 }
 
 // Start is one start of a node on its directory.
@@ -19,17 +19,17 @@ type Start struct {
 
 // history is the content of wal.history.
 type history struct {
-	writes uint64 // how often it was written
-	reach  Reach
-	starts uint64  // how often the directory was started
-	recent []Start // the last of them, oldest first
+	writes   uint64 // how often it was written
+	position Reach
+	starts   uint64  // how often the directory was started
+	recent   []Start // the last of them, oldest first
 }
 
 // The file has two slots, written in turn: a write that is torn leaves the one before. It never grows, so a
 // full disk does not keep the log from going on.
 //
 //	 0  magic   "CHRONHIS"       32  file    u64         64  starts, of which 16 bytes each:
-//	 8  version u32, now 1       40  life    u64              id    u64
+//	 8  version u32, now 1       40  incarnation u64          id    u64
 //	12  crc     u32 of the rest  48  frame   u64              frame u64
 //	16  writes  u64              56  count   u32 of those from 64 on
 //	24  starts  u64              60  zero
@@ -56,9 +56,9 @@ func (h *history) encode() []byte {
 	little.PutUint32(b[8:], historyVersion)
 	little.PutUint64(b[16:], h.writes)
 	little.PutUint64(b[24:], h.starts)
-	little.PutUint64(b[32:], h.reach.File)
-	little.PutUint64(b[40:], h.reach.Life)
-	little.PutUint64(b[48:], h.reach.Frame)
+	little.PutUint64(b[32:], h.position.File)
+	little.PutUint64(b[40:], h.position.Life)
+	little.PutUint64(b[48:], h.position.Frame)
 	little.PutUint32(b[56:], uint32(len(h.recent)))
 	for i, start := range h.recent {
 		little.PutUint64(b[slotFixed+i*startBytes:], start.ID)
@@ -83,7 +83,7 @@ func decodeSlot(b []byte) (h history, version uint32, ok bool) {
 	}
 	h = history{
 		writes: little.Uint64(b[16:]), starts: little.Uint64(b[24:]),
-		reach: Reach{little.Uint64(b[32:]), little.Uint64(b[40:]), little.Uint64(b[48:])},
+		position: Reach{little.Uint64(b[32:]), little.Uint64(b[40:]), little.Uint64(b[48:])},
 	}
 	for i := range count {
 		at := b[slotFixed+i*startBytes:]
@@ -98,22 +98,22 @@ func decodeSlot(b []byte) (h history, version uint32, ok bool) {
 // The file is synced before it is read: the last process may have died between a write and its sync. The next
 // record goes to the other slot, and a power failure in the middle of that would leave none.
 func (d *Dir) loadHistory() error {
-	recorder, err := d.fsys.OpenReadWrite(d.Path(historyName))
+	historyFile, err := d.fsys.OpenReadWrite(d.Path(historyName))
 	if vfs.IsNotExist(err) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	if err = recorder.Sync(); err == nil {
-		recorder.Evict() // or memory might still have data that a failed sync has lost
+	if err = historyFile.Sync(); err == nil {
+		historyFile.Evict() // or memory might still have data that a failed sync has lost
 		err = d.readHistory()
 	}
 	if err != nil {
-		_ = recorder.Close() // the error worth telling is err
+		_ = historyFile.Close() // the error worth telling is err
 		return err
 	}
-	d.recorder = recorder
+	d.historyFile = historyFile
 	return nil
 }
 
@@ -142,27 +142,28 @@ func (d *Dir) readHistory() error {
 	return nil
 }
 
-// Reached returns how far the log in this directory has certainly come. The zero value: unknown.
+// WALPosition returns the last recorded durable position of the WAL, or the zero value if there is none.
 func (d *Dir) Reached() Reach {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.history.reach
+	return d.history.position
 }
 
-// Reach notes, durably, how far the log has come. The first time in a process it notes a start as well.
+// RecordWALPosition durably records the position of the WAL. The first call in a process also records a
+// start.
 //
 // A full disk is no error: the last record is still true, only less recent. It can happen with the very first
 // record, and on file systems that need space to overwrite.
-func (d *Dir) Reach(reach Reach) error {
+func (d *Dir) Reach(position Reach) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	next := d.history
 	next.writes++
-	next.reach = reach
+	next.position = position
 	if !d.begun {
 		next.starts++
 		next.recent = append(next.recent[max(0, len(next.recent)+1-maxStarts):len(next.recent):len(next.recent)],
-			Start{ID: reach.Life, Frame: reach.Frame})
+			Start{ID: position.Life, Frame: position.Frame})
 	}
 	if err := d.record(&next); err != nil {
 		if vfs.IsNoSpace(err) {
@@ -177,11 +178,11 @@ func (d *Dir) Reach(reach Reach) error {
 // record writes the slot whose turn it is; the first time, the file.
 func (d *Dir) record(next *history) error {
 	slot := next.encode()
-	if d.recorder != nil {
-		if _, err := d.recorder.WriteAt(slot, int64(next.writes%2)*slotBytes); err != nil {
+	if d.historyFile != nil {
+		if _, err := d.historyFile.WriteAt(slot, int64(next.writes%2)*slotBytes); err != nil {
 			return err
 		}
-		return d.recorder.Sync()
+		return d.historyFile.Sync()
 	}
 	name := d.Path(historyName)
 	both := make([]byte, 2*slotBytes)
@@ -189,16 +190,16 @@ func (d *Dir) record(next *history) error {
 	if err := vfs.WriteFileSync(d.fsys, name, both); err != nil {
 		return err
 	}
-	recorder, err := d.fsys.OpenReadWrite(name)
+	historyFile, err := d.fsys.OpenReadWrite(name)
 	if err != nil {
 		return err
 	}
-	d.recorder = recorder
+	d.historyFile = historyFile
 	return nil
 }
 
-// Used tells whether a node has got further with this directory than to its identity and the names in except.
-// A node creates all other files only once it has a log.
+// Used reports whether a node has got further with this directory than to its identity and the names in
+// except. A node creates all other files only once it has a log.
 func (d *Dir) Used(except ...string) (bool, error) {
 	if !d.Fresh() {
 		return true, nil
@@ -223,7 +224,7 @@ func (d *Dir) Used(except ...string) (bool, error) {
 
 // closeHistory ignores the error: each write was synced.
 func (d *Dir) closeHistory() {
-	if d.recorder != nil {
-		_ = d.recorder.Close()
+	if d.historyFile != nil {
+		_ = d.historyFile.Close()
 	}
 }

@@ -13,7 +13,7 @@ func TestHowFarTheLogHasComeLastsOverPowerFailures(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		disk := vfs.NewMem()
 		noted := Reach{}
-		for life := range uint64(5) {
+		for generation := range uint64(5) {
 			left := rng.IntN(30)
 			d, err := Open(vfs.NewFaulty(disk, func(vfs.Op) error {
 				if left--; left < 0 {
@@ -23,7 +23,7 @@ func TestHowFarTheLogHasComeLastsOverPowerFailures(t *testing.T) {
 			}), dir, 1)
 			for file := uint64(1); err == nil; file++ {
 				if got := d.Reached(); got != noted && file == 1 {
-					t.Fatalf("seed %d, life %d: got %+v, want %+v", seed, life, got, noted)
+					t.Fatalf("seed %d, generation %d: got %+v, want %+v", seed, generation, got, noted)
 				}
 				next := Reach{File: noted.File + file, Life: rng.Uint64(), Frame: noted.Frame + 10*file}
 				if err = d.Reach(next); err == nil {
@@ -33,10 +33,10 @@ func TestHowFarTheLogHasComeLastsOverPowerFailures(t *testing.T) {
 			disk = disk.CrashClone(rng)
 			d, err = Open(disk, dir, 1)
 			if err != nil {
-				t.Fatalf("seed %d, life %d: %v", seed, life, err)
+				t.Fatalf("seed %d, generation %d: %v", seed, generation, err)
 			}
 			if got := d.Reached(); got.File < noted.File || got.Frame < noted.Frame {
-				t.Fatalf("seed %d, life %d: got %+v, want %+v at least", seed, life, got, noted)
+				t.Fatalf("seed %d, generation %d: got %+v, want %+v at least", seed, generation, got, noted)
 			}
 			noted = d.Reached() // a note that failed may have been written
 			must(t, d.Close())

@@ -24,7 +24,7 @@ func TestWhatAKilledProcessHasLeftLastsOverALaterPowerFailure(t *testing.T) {
 			return nil
 		}), dir, 1)
 		must(t, err)
-		founders, reached, id := len(d.Founders()), d.Reached(), d.ID()
+		voters, reached, id := len(d.Founders()), d.Reached(), d.ID()
 		at = 1 + rng.IntN(4)
 		must(t, d.Reach(Reach{reached.File + 1, 1, 1}))
 		must(t, d.Reach(Reach{reached.File + 2, 1, 1}))
@@ -34,9 +34,9 @@ func TestWhatAKilledProcessHasLeftLastsOverALaterPowerFailure(t *testing.T) {
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		if d.ID() != id || len(d.Founders()) != founders || d.Reached().File < reached.File {
-			t.Fatalf("seed %d: got %s, %d founders, %+v; the process before went by %s, %d founders, %+v",
-				seed, d.ID(), len(d.Founders()), d.Reached(), id, founders, reached)
+		if d.ID() != id || len(d.Founders()) != voters || d.Reached().File < reached.File {
+			t.Fatalf("seed %d: got %s, %d initial voters, %+v; the process before went by %s, %d initial voters, %+v",
+				seed, d.ID(), len(d.Founders()), d.Reached(), id, voters, reached)
 		}
 		must(t, d.Close())
 	}

@@ -17,16 +17,16 @@ const (
 )
 
 const (
-	keyFormat      = "format"
-	keyVersion     = "version"
-	keyNodeID      = "node.id"
-	keyDirectoryID = "directory.id"
-	keyClusterID   = "cluster.id"
-	keyFounders    = "founders"
-	keyIncarnation = "incarnation"
-	keyHeard       = "heard"
-	keyLogDir      = "wal.dir"
-	keyBirth       = "birth"
+	keyFormat        = "format"
+	keyVersion       = "version"
+	keyNodeID        = "node.id"
+	keyDirectoryID   = "directory.id"
+	keyClusterID     = "cluster.id"
+	keyInitialVoters = "founders"
+	keyIncarnation   = "incarnation"
+	keyHeard         = "heard"
+	keyLogDir        = "wal.dir"
+	keyBirth         = "birth"
 )
 
 // meta is the content of meta.properties.
@@ -34,12 +34,12 @@ type meta struct {
 	nodeID      int32
 	directoryID string
 	clusterID   string            // empty until known
-	founders    []Founder         // nil unless this node took part in founding a cluster
+	voters      []Founder         // nil unless this node took part in a cluster bootstrap
 	incarnation uint32            // 0 until known
 	heard       []int32           // ascending; nil once the node belongs to a cluster itself
 	logDir      string            // of the write-ahead log; empty if that lies here
-	birth       string            // of the file, as it said when it was read; empty if unknown
-	copied      bool              // it had another one
+	birth       string            // creation time recorded in the file; empty if unknown
+	copied      bool              // the file's real creation time differs from birth
 	others      map[string]string // keys of later versions with the same version number
 }
 
@@ -66,8 +66,8 @@ func (m meta) encode() []byte {
 	if m.clusterID != "" {
 		line(keyClusterID, m.clusterID)
 	}
-	if len(m.founders) > 0 {
-		line(keyFounders, formatFounders(m.founders))
+	if len(m.voters) > 0 {
+		line(keyInitialVoters, formatVoters(m.voters))
 	}
 	if m.incarnation != 0 {
 		line(keyIncarnation, strconv.FormatUint(uint64(m.incarnation), 10))
@@ -87,7 +87,7 @@ func (m meta) encode() []byte {
 	return []byte(b.String())
 }
 
-// parseMeta reads meta.properties. Format and version are judged before anything else is looked at.
+// parseMeta reads meta.properties. Format and version are checked before anything else is looked at.
 func parseMeta(data []byte) (meta, error) {
 	values, err := parseProperties(string(data))
 	if err != nil {
@@ -119,8 +119,8 @@ func parseMeta(data []byte) (meta, error) {
 	if m.directoryID == "" {
 		return meta{}, fmt.Errorf("%s is missing", keyDirectoryID)
 	}
-	if m.founders, err = parseFounders(take(keyFounders)); err != nil {
-		return meta{}, fmt.Errorf("%s: %w", keyFounders, err)
+	if m.voters, err = parseVoters(take(keyInitialVoters)); err != nil {
+		return meta{}, fmt.Errorf("%s: %w", keyInitialVoters, err)
 	}
 	if incarnation := take(keyIncarnation); incarnation != "" {
 		number, err := strconv.ParseUint(incarnation, 10, 32)

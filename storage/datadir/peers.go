@@ -18,8 +18,8 @@ import (
 const (
 	peersName = "peers.seen"
 	maxPeers  = 1000
-	// maxDirectories are remembered of each node. One would not do: after a start without its disk, an older
-	// copy of that disk would pass.
+	// maxDirectories is how many directories are recorded for each node. One is not enough: after a start
+	// without its disk, an older copy of that disk would pass.
 	maxDirectories = 4
 )
 
@@ -65,18 +65,19 @@ func (d *Dir) remember(node int32, directory string, m Mark) (started bool) {
 	}
 	started = i < 0 || m.ID != all[i].mark.ID
 	if i < 0 && len(all) >= maxDirectories {
-		i = spare(all)
+		i = evictionIndex(all)
 	}
 	if d.peers == nil {
 		d.peers = map[int32][]peer{}
 	}
-	d.peers[node], d.unkept = slices.Concat([]peer{{directory, m}}, all[:max(i, 0)], all[i+1:]), true
+	d.peers[node], d.dirty = slices.Concat([]peer{{directory, m}}, all[:max(i, 0)], all[i+1:]), true
 	return started
 }
 
-// spare returns which of the directories of a node, the latest first, makes room: the one not heard of for
-// longest. The one that has come farthest stays, since any number of empty ones may have followed it.
-func spare(all []peer) int {
+// evictionIndex returns which of a node's directories, listed newest first, to drop: the least recently
+// reported one. The directory with the highest position is kept, since any number of empty ones may have
+// followed it.
+func evictionIndex(all []peer) int {
 	last := len(all) - 1
 	farthest := slices.MaxFunc(all, func(a, b peer) int { return cmp.Compare(a.mark.Frame, b.mark.Frame) })
 	if all[last] == farthest {
@@ -85,18 +86,18 @@ func spare(all []peer) int {
 	return last
 }
 
-// Keep makes durable what Note has remembered. It is called every few seconds: when all nodes lose power at
-// once, and one of them then gets a copy of its directory that is older than that, the others know it.
+// FlushPeers makes the recorded positions of other nodes durable. It is called every few seconds. So if all
+// nodes lose power at once, and one is then restored from an older copy, the others detect it.
 func (d *Dir) Keep() {
-	d.keeping.Lock()
-	defer d.keeping.Unlock()
+	d.flushMu.Lock()
+	defer d.flushMu.Unlock()
 	d.peersMu.Lock()
-	peers, unkept := maps.Clone(d.peers), d.unkept
-	d.unkept = false
+	peers, dirty := maps.Clone(d.peers), d.dirty
+	d.dirty = false
 	d.peersMu.Unlock()
-	if unkept && d.writePeers(peers) != nil {
+	if dirty && d.writePeers(peers) != nil {
 		d.peersMu.Lock()
-		d.unkept = true
+		d.dirty = true
 		d.peersMu.Unlock()
 	}
 }

@@ -7,10 +7,10 @@ import (
 )
 
 // begin opens a directory and notes a start whose log begins with a frame.
-func begin(t *testing.T, disk *vfs.Mem, life, frame uint64) *Dir {
+func begin(t *testing.T, disk *vfs.Mem, incarnation, frame uint64) *Dir {
 	t.Helper()
 	d := mustOpen(t, disk, 1)
-	must(t, d.Reach(Reach{File: life, Life: life, Frame: frame}))
+	must(t, d.Reach(Reach{File: incarnation, Life: incarnation, Frame: frame}))
 	return d
 }
 
@@ -29,16 +29,16 @@ func TestOthersKnowAnOlderCopy(t *testing.T) {
 	must(t, d.Close())
 
 	for name, c := range map[string]struct {
-		disk        *vfs.Mem
-		life, frame uint64
-		refused     bool
+		disk               *vfs.Mem
+		incarnation, frame uint64
+		refused            bool
 	}{
 		"the same directory, started again":   {disk, 5, 40, false},
 		"a copy from before the last start":   {before, 6, 25, true},
 		"a copy that was made while it ran":   {hot, 7, 33, true},
 		"one that was made just at the start": {hot, 8, 36, false},
 	} {
-		d := begin(t, c.disk.DurableClone(), c.life, c.frame)
+		d := begin(t, c.disk.DurableClone(), c.incarnation, c.frame)
 		err := d.Verify(seen, 2)
 		t.Logf("%s: %v", name, err)
 		if c.refused {
@@ -108,10 +108,10 @@ func TestAYoungDiskIsNotDisplacedByThoseBeforeIt(t *testing.T) {
 func TestProgressDoesNotWaitForTheDisk(t *testing.T) {
 	d := mustOpen(t, vfs.NewMem(), 1)
 	d.Note(2, "blue", Mark{Starts: 7, ID: 70, Frame: 100})
-	d.keeping.Lock() // as while the disk does not answer
+	d.flushMu.Lock() // as while the disk does not answer
 	d.Note(2, "blue", Mark{Starts: 7, ID: 70, Frame: 101})
 	if got := d.Seen(2, "blue"); got.Frame != 101 {
 		t.Errorf("got %+v", got)
 	}
-	d.keeping.Unlock()
+	d.flushMu.Unlock()
 }

@@ -5,19 +5,20 @@ import (
 	"sync/atomic"
 )
 
-// Mark says how far a directory has come, for other nodes to remember: an older copy of it looks complete to
-// its own node, and only they know better. The zero value means unknown.
+// Mark is the durable position of a data directory, in the form that other nodes record. An older copy of a
+// directory looks complete to its own node, so only the peers can detect it. The zero value means unknown.
 type Mark struct {
 	Starts uint64 // how often a node was started on the directory
 	ID     uint64 // of the last of these starts
 	Frame  uint64 // of the log that was durable
 }
 
-// Follow has Mark tell the newest durable frame of the log, which is kept up to date there.
+// Follow sets the counter in which the WAL publishes its last durable frame, for the position that is
+// reported to peers.
 func (d *Dir) Follow(durable *atomic.Uint64) { d.durable.Store(durable) }
 
-// Mark returns how far this directory has come; nothing while a full disk keeps this start from being noted,
-// since it would look like the one before.
+// Mark returns the current durable position of this directory. It returns the zero value while a full disk
+// keeps this start from being recorded, since the start would look like the previous one.
 func (d *Dir) Mark() Mark {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -25,16 +26,16 @@ func (d *Dir) Mark() Mark {
 	if !d.begun {
 		return Mark{}
 	}
-	m := Mark{Starts: h.starts, ID: h.recent[len(h.recent)-1].ID, Frame: h.reach.Frame}
+	m := Mark{Starts: h.starts, ID: h.recent[len(h.recent)-1].ID, Frame: h.position.Frame}
 	if durable := d.durable.Load(); durable != nil {
 		m.Frame = max(m.Frame, durable.Load())
 	}
 	return m
 }
 
-// Verify compares the progress of this directory that a node remembers with the directory. If the directory
-// lacks some of it, it is an older copy, and is refused with a *[RefusedError]: it does not know its later
-// promises.
+// Verify compares the directory with the position seen, which the node by has recorded for it. A directory
+// that has not reached that position is an older copy, which has forgotten its later votes and
+// acknowledgements. Verify then returns a *[RefusedError].
 //
 //	the node remembers          here                     it is
 //	start 7                     6 starts                 an older copy
