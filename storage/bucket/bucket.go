@@ -70,7 +70,7 @@ var (
 	ErrShort = errors.New("the object is shorter")
 )
 
-// Options say where a bucket is and how to get in. A folder needs only URL.
+// Options holds the location and the credentials of a bucket. A folder needs only URL.
 type Options struct {
 	URL      string // s3://bucket/prefix, file:///path, or a path
 	Endpoint string // http(s)://host[:port]; empty: Amazon
@@ -80,7 +80,7 @@ type Options struct {
 	AccessKey, SecretKey string
 
 	CA   string // PEM file with authorities that are trusted besides those of the system
-	Role bool   // at last ask for the keys of the machine's or the pod's role (IAM)
+	Role bool   // fall back to the credentials of the machine's or the pod's IAM role
 	FS   vfs.FS // of a folder; nil: the real one
 
 	Addressing string // one of the Addressing constants; empty: AddressingAuto
@@ -116,8 +116,8 @@ const (
 )
 
 const (
-	// maxObjectBytes is what one request is trusted with. Uploads in parts were turned down: what is left of
-	// one that broke off costs money and is in no listing.
+	// maxObjectBytes bounds an object, which is uploaded in one request. Multipart upload was rejected: the
+	// remains of an interrupted one cost money and appear in no listing.
 	maxObjectBytes = 256 << 20
 	// maxListed bounds the memory of a listing to about a gigabyte; a longer one is an error.
 	maxListed = 5_000_000
@@ -157,14 +157,14 @@ type store interface {
 
 var (
 	errName     = errors.New("a part of the name is empty or only dots")
-	errTooMany  = final{fmt.Errorf("there are more than %d entries", maxListed)}
+	errTooMany  = permanentError{fmt.Errorf("there are more than %d entries", maxListed)}
 	errConflict = errors.New("somebody else is storing an object of that name")
 )
 
 func validName(name string) bool { return name != "." && fs.ValidPath(name) }
 
 func errShort(end int64) error {
-	return final{fmt.Errorf("%w than the %d bytes that it should have at least", ErrShort, end)}
+	return permanentError{fmt.Errorf("%w than the %d bytes that it should have at least", ErrShort, end)}
 }
 
 func errLarge(bytes, limit int64) error {

@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// checked is the door of both kinds: it checks arguments, sorts listings and says in errors what failed.
+// checked implements Bucket on top of a store. It validates arguments, sorts listings and adds context to
+// errors.
 type checked struct {
 	store store
 	url   string
@@ -46,13 +47,13 @@ const compareBytes = 8 << 20
 func (c checked) compare(ctx context.Context, name string, body Body) error {
 	sum, buffer := md5.New(), make([]byte, min(body.Bytes, compareBytes))
 	for at := int64(0); at < body.Bytes; at += compareBytes {
-		piece := buffer[:min(compareBytes, body.Bytes-at)]
-		if err := c.store.readAt(ctx, name, piece, at); errors.Is(err, ErrShort) {
+		chunk := buffer[:min(compareBytes, body.Bytes-at)]
+		if err := c.store.readAt(ctx, name, chunk, at); errors.Is(err, ErrShort) {
 			return ErrExists
 		} else if err != nil {
 			return err
 		}
-		sum.Write(piece)
+		sum.Write(chunk)
 	}
 	if [md5.Size]byte(sum.Sum(nil)) != body.MD5 {
 		return ErrExists

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	amazon      = "https://s3.amazonaws.com"
-	usualRegion = "us-east-1" // which services without regions expect
+	amazon        = "https://s3.amazonaws.com"
+	defaultRegion = "us-east-1" // which services without regions expect
 )
 
 func newS3(at location, options Options) (*s3, error) {
@@ -25,11 +25,11 @@ func newS3(at location, options Options) (*s3, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys, err := keysOf(options)
+	keys, err := credentialsOf(options)
 	if err != nil {
 		return nil, err
 	}
-	trust, err := trustOf(options.CA)
+	trust, err := tlsConfigOf(options.CA)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func newS3(at location, options Options) (*s3, error) {
 	}
 	region := cmp.Or(options.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
 	if region == "" && !strings.HasSuffix(endpoint.Hostname(), ".amazonaws.com") {
-		region = usualRegion
+		region = defaultRegion
 	}
 	watched := newTransport(trust, options.Count)
 	client, err := minio.NewCore(endpoint.Host, &minio.Options{
@@ -92,7 +92,7 @@ func encryptionOf(options Options) (encrypt.ServerSide, error) {
 	return nil, fmt.Errorf("the encryption %q is unknown", options.Encryption)
 }
 
-func trustOf(file string) (*tls.Config, error) {
+func tlsConfigOf(file string) (*tls.Config, error) {
 	trust := &tls.Config{MinVersion: tls.VersionTLS12}
 	if file == "" {
 		return trust, nil

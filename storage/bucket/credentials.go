@@ -19,8 +19,8 @@ import (
 // roleTime bounds one request for the keys of a role.
 const roleTime = 10 * time.Second
 
-// keysOf returns the source of the keys that sign requests.
-func keysOf(options Options) (*credentials.Credentials, error) {
+// credentialsOf returns the source of the keys that sign requests.
+func credentialsOf(options Options) (*credentials.Credentials, error) {
 	switch {
 	case (options.AccessKey == "") != (options.SecretKey == ""):
 		return nil, errors.New("an access key and a secret key go together, and only one is given")
@@ -55,7 +55,7 @@ func (p *providerChain) RetrieveWithCredContext(cc *credentials.CredContext) (cr
 		p.current = &p.environment
 		return keys, nil
 	case keys.AccessKeyID != "" || keys.SecretAccessKey != "":
-		return keys, final{errors.New("of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY only one is set")}
+		return keys, permanentError{errors.New("of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY only one is set")}
 	}
 	keys, err := p.file.RetrieveWithCredContext(cc)
 	switch {
@@ -130,7 +130,7 @@ func noProfile(err error) bool {
 var quotedLine = regexp.MustCompile(`(?s)(delimiter not found|empty key name|unclosed section|key quote).*`)
 
 func fileError(cause error) error {
-	return final{fmt.Errorf("read profile %s from the credentials file %s and the AWS config file: %s",
+	return permanentError{fmt.Errorf("read profile %s from the credentials file %s and the AWS config file: %s",
 		cmp.Or(os.Getenv("AWS_PROFILE"), "default"), credentialsFile(),
 		quotedLine.ReplaceAllString(cause.Error(), "$1"))}
 }

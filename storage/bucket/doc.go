@@ -1,5 +1,5 @@
-// Package bucket keeps objects outside the cluster: in a bucket of S3 or of a service that speaks its
-// protocol, or in a folder, such as one on NFS. Both kinds keep the promises of [Bucket]:
+// Package bucket is the client for object storage: a bucket of S3 or of an S3-compatible service, or a
+// folder, such as an NFS mount. Both kinds give the guarantees of [Bucket]:
 //
 //   - An object is there whole or not at all, and durable when Put returns nil.
 //   - An object is never overwritten. S3 is asked for that with If-None-Match; a service that ignores the
@@ -10,17 +10,20 @@
 //   - After any error of Put but ErrExists the object may be there or not.
 //   - An error names the bucket, the operation and the cause in words, and never a secret.
 //
-// A request to S3 ends when nothing has moved for half a minute, or when it is far too slow for its size. An
-// operation on a folder looks at its context between two calls of the system, so a mount that hangs holds its
-// caller. Both kinds retry transient failures with back-off (retry.go). A Put that finds its own content
-// under the name after such a failure has succeeded.
+// An S3 request times out when no byte has moved for half a minute, or when it is far too slow for its size.
+// An operation on a folder checks its context only between system calls, so a hung mount blocks its caller.
+// Both kinds retry transient failures with back-off (retry.go). A retried Put that finds its own content
+// under the name has succeeded.
 //
 // In a folder an object is written under a name that ends in ".part" and then renamed. A crash leaves such
 // files behind. List shows them and Remove takes them, like any object that nothing refers to.
 //
-// S3 is spoken by minio-go, which knows signatures, regions, the sources of keys and the ways in which
-// services differ. The SDK of Amazon does the same with several times the code.
+// The S3 client is minio-go, which handles signatures, regions, credential providers and the differences
+// between services. The AWS SDK does the same with several times the code.
 //
-// The package knows nothing of segments, clusters or what names mean. Its methods wait for the network or the
-// disk: actors call them at their rim. It imports storage/vfs only.
+// The package knows nothing about segments, clusters or the meaning of names. Its methods block on the
+// network or the disk, so actors call them from background tasks. Of the storage packages it imports only
+// vfs.
+//
+// This package is not part of the supported API.
 package bucket

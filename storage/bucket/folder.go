@@ -83,7 +83,7 @@ func (f *folder) put(ctx context.Context, name string, body Body) (attempts int,
 }
 
 func (f *folder) putOnce(ctx context.Context, name string, body Body) error {
-	if err := f.vacant(name); err != nil {
+	if err := f.checkAbsent(name); err != nil {
 		return err
 	}
 	temporary := name + "." + rand.Text()[:12] + partSuffix
@@ -101,8 +101,8 @@ func (f *folder) putOnce(ctx context.Context, name string, body Body) error {
 	return f.syncAbove(name)
 }
 
-// vacant returns nil if there is no object of that name.
-func (f *folder) vacant(name string) error {
+// checkAbsent returns nil if there is no object of that name.
+func (f *folder) checkAbsent(name string) error {
 	_, err := f.fs.Stat(f.at(name))
 	switch {
 	case vfs.IsNotExist(err):
@@ -152,27 +152,27 @@ func copyBody(ctx context.Context, file vfs.File, body Body) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		piece := buffer[:min(copyBytes, body.Bytes-at)]
-		if n, err := body.ReadAt(piece, at); n < len(piece) {
-			return final{fmt.Errorf("read what is to be stored: %w", err)}
+		chunk := buffer[:min(copyBytes, body.Bytes-at)]
+		if n, err := body.ReadAt(chunk, at); n < len(chunk) {
+			return permanentError{fmt.Errorf("read what is to be stored: %w", err)}
 		}
-		sum.Write(piece)
-		if _, err := file.WriteAt(piece, at); err != nil {
+		sum.Write(chunk)
+		if _, err := file.WriteAt(chunk, at); err != nil {
 			return err
 		}
-		if err := file.WriteBack(at, int64(len(piece))); err != nil {
+		if err := file.WriteBack(at, int64(len(chunk))); err != nil {
 			return err
 		}
 	}
 	if [md5.Size]byte(sum.Sum(nil)) != body.MD5 {
-		return final{errors.New(wordsDigest)}
+		return permanentError{errors.New(wordsDigest)}
 	}
 	return nil
 }
 
-// publish renames a file unless the new name is taken. A rename replaces, so the look and the rename happen
-// under a lock. The lock's file is removed only once the object exists: before that, a second writer who has
-// it open and a third who makes it anew would both get a lock.
+// publish renames temporary to name unless name exists. A rename overwrites, so the check and the rename
+// happen under a file lock. The lock file is removed only once the object exists. Before that, a second
+// writer that has it open and a third that creates it anew would both get a lock.
 func (f *folder) publish(temporary, name string) error {
 	lockName := f.at(name + ".lock" + partSuffix)
 	lock, err := f.fs.Lock(lockName)
@@ -184,7 +184,7 @@ func (f *folder) publish(temporary, name string) error {
 	case !errors.Is(err, syscall.ENOLCK) && !errors.Is(err, errors.ErrUnsupported):
 		return err
 	} // on a file system without locks the look has to do
-	if err = f.vacant(name); err == nil {
+	if err = f.checkAbsent(name); err == nil {
 		err = f.fs.Rename(f.at(temporary), f.at(name))
 	}
 	if err == nil || errors.Is(err, ErrExists) {
@@ -198,7 +198,7 @@ func (f *folder) syncAbove(name string) error {
 	for name != "." {
 		name = path.Dir(name)
 		if err := f.fs.SyncDir(f.at(name)); errors.Is(err, syscall.EIO) {
-			return final{err} // A second fsync may succeed although the name is lost.
+			return permanentError{err} // A second fsync may succeed although the name is lost.
 		} else if err != nil {
 			return err
 		}
@@ -239,7 +239,7 @@ func (f *folder) missing(name string, err error) error {
 	return err
 }
 
-// absent tells whether err says that a name is not there; a file may be where its folder would be.
+// absent reports whether err says that a name is not there; a file may be where its folder would be.
 func absent(err error) bool { return vfs.IsNotExist(err) || errors.Is(err, syscall.ENOTDIR) }
 
 func (f *folder) remove(ctx context.Context, name string) error {
@@ -297,8 +297,8 @@ func (f *folder) folders(ctx context.Context, dir string) (names []string, err e
 	return names, err
 }
 
-// walk visits the files below dir until visit returns an error. What is removed meanwhile is left out.
-func (f *folder) walk(ctx context.Context, dir string, visit func(Object) error) error {
+// walk calls fn for the files below dir until fn returns an error. What is removed meanwhile is left out.
+func (f *folder) walk(ctx context.Context, dir string, fn func(Object) error) error {
 	entries, err := f.entries(dir)
 	if err != nil {
 		return err
@@ -313,9 +313,9 @@ func (f *folder) walk(ctx context.Context, dir string, visit func(Object) error)
 			err = f.checkAbsence(dir)
 		case err != nil:
 		case info.IsDir:
-			err = f.walk(ctx, name, visit)
+			err = f.walk(ctx, name, fn)
 		default:
-			err = visit(Object{Name: name, Bytes: info.Size})
+			err = fn(Object{Name: name, Bytes: info.Size})
 		}
 		if err != nil {
 			return err

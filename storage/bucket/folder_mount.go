@@ -9,15 +9,15 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// marker is an object that tells the right volume from a bare mount point, or from another volume.
+// marker is an object that tells the right volume from an empty mount point, or from another volume.
 type marker struct {
 	name    string
 	content []byte
 }
 
 func (m *marker) missing() error {
-	return final{fmt.Errorf("it is not the folder that was claimed, since %s is missing or has changed; "+
-		"is it mounted?", m.name)}
+	return permanentError{fmt.Errorf("it is not the folder that was claimed, since %s is missing or "+
+		"has changed; is it mounted?", m.name)}
 }
 
 func (f *folder) requireMarker(m *marker) { f.marker.Store(m) }
@@ -27,11 +27,11 @@ func (f *folder) checkRoot() error {
 	info, err := f.fs.Stat(f.root)
 	switch {
 	case vfs.IsNotExist(err):
-		return final{errors.New("the folder does not exist; is it mounted?")}
+		return permanentError{errors.New("the folder does not exist; is it mounted?")}
 	case err != nil:
 		return err
 	case !info.IsDir:
-		return final{errors.New("it is a file, not a folder")}
+		return permanentError{errors.New("it is a file, not a folder")}
 	}
 	return nil
 }

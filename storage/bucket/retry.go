@@ -17,10 +17,10 @@ const (
 	maxBackoff   = 2 * time.Second
 )
 
-// final is a cause that is in words already, and that another attempt would meet again.
-type final struct{ error }
+// permanentError is a failure that a retry would meet again, and whose message needs no further explanation.
+type permanentError struct{ error }
 
-func (f final) Unwrap() error { return f.error }
+func (f permanentError) Unwrap() error { return f.error }
 
 // exhausted is a transient failure that has outlasted retryTime. An enclosing retry does not repeat it.
 type exhausted struct{ error }
@@ -58,9 +58,9 @@ func retry(ctx context.Context, transient func(error) bool, attempt func() error
 
 // conclusive reports whether err ends the attempts with every kind of bucket.
 func conclusive(err error) bool {
-	_, isFinal := errors.AsType[final](err)
+	_, isPermanent := errors.AsType[permanentError](err)
 	_, isExhausted := errors.AsType[exhausted](err)
-	return isFinal || isExhausted || errors.Is(err, ErrExists) || errors.Is(err, ErrMissing)
+	return isPermanent || isExhausted || errors.Is(err, ErrExists) || errors.Is(err, ErrMissing)
 }
 
 // withContextError adds the error of ctx, if that has ended, to the cause of a failure.

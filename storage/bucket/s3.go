@@ -32,7 +32,7 @@ type s3 struct {
 func (s *s3) try(ctx context.Context, request func() error) error {
 	err := retry(ctx, transientS3, func() error {
 		err := request()
-		if answerOf(err).Code == "ExpiredToken" { // The provider may have newer keys.
+		if responseOf(err).Code == "ExpiredToken" { // The provider may have newer keys.
 			s.keys.Expire()
 			err = request()
 		}
@@ -68,7 +68,7 @@ func (s *s3) getRange(ctx context.Context, name string, into []byte, offset int6
 	// A service may answer with the whole object, which will do if its beginning was asked for.
 	sent := header.Get("Content-Range")
 	if !strings.HasPrefix(sent, fmt.Sprintf("bytes %d-", offset)) && (sent != "" || offset > 0) {
-		return final{fmt.Errorf("the service sent the range %q, not the one from %d on", sent, offset)}
+		return permanentError{fmt.Errorf("the service sent the range %q, not the one from %d on", sent, offset)}
 	}
 	if info.Size >= 0 && info.Size < int64(len(into)) {
 		return errShort(end)
@@ -85,7 +85,7 @@ func (s *s3) read(ctx context.Context, name string, limit int64) (data []byte, e
 		}
 		defer content.Close()
 		if info.Size > limit {
-			return final{errLarge(info.Size, limit)}
+			return permanentError{errLarge(info.Size, limit)}
 		}
 		if info.Size >= 0 {
 			data = make([]byte, info.Size)
@@ -94,7 +94,7 @@ func (s *s3) read(ctx context.Context, name string, limit int64) (data []byte, e
 		}
 		data, err = io.ReadAll(io.LimitReader(content, min(limit, maxObjectBytes)+1))
 		if most := min(limit, maxObjectBytes); int64(len(data)) > most {
-			return final{fmt.Errorf("the object has more than the limit of %d bytes", most)}
+			return permanentError{fmt.Errorf("the object has more than the limit of %d bytes", most)}
 		}
 		return err
 	})
@@ -141,7 +141,7 @@ func (s *s3) entries(ctx context.Context, folder string, allDepths bool) (entrie
 			case info.Err != nil:
 				return info.Err
 			case !strings.HasPrefix(info.Key, options.Prefix):
-				return final{fmt.Errorf("the service listed %q, which is not in that folder", info.Key)}
+				return permanentError{fmt.Errorf("the service listed %q, which is not in that folder", info.Key)}
 			case len(entries) == maxListed:
 				return errTooMany
 			}

@@ -15,7 +15,7 @@ func (s *s3) put(ctx context.Context, name string, body Body) (attempts int, err
 		attempts++
 		if !s.unconditional.Load() {
 			err := s.upload(ctx, name, body, true)
-			if answerOf(err).StatusCode != http.StatusNotImplemented {
+			if responseOf(err).StatusCode != http.StatusNotImplemented {
 				return err
 			}
 		}
@@ -35,7 +35,7 @@ func (s *s3) putIfAbsent(ctx context.Context, name string, body Body) error {
 	switch err := s.getRange(ctx, name, make([]byte, 1), 0); {
 	case err == nil || errors.Is(err, ErrShort):
 		return ErrExists
-	case answerOf(err).Code != minio.NoSuchKey:
+	case responseOf(err).Code != minio.NoSuchKey:
 		return err
 	}
 	err := s.upload(ctx, name, body, false)

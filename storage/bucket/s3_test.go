@@ -15,7 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/memnet"
 )
 
-func TestRefusalsAreSaidInWords(t *testing.T) {
+func TestErrorResponsesAreExplained(t *testing.T) {
 	for _, c := range []struct {
 		status     int
 		code, want string

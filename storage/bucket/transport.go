@@ -109,7 +109,7 @@ func withoutEOF(err error) error {
 // send sends a request once. The request is counted when the body of its answer is closed.
 func (t *transport) send(req *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(req.Context())
-	e := &exchange{transport: t, operation: operationOf(req), ctx: ctx, cancel: cancel, began: time.Now()}
+	e := &roundTrip{transport: t, operation: operationOf(req), ctx: ctx, cancel: cancel, began: time.Now()}
 	e.watchdog = time.AfterFunc(stallTime, func() {
 		cancel(fmt.Errorf("%w: the service is silent for %s, or far too slow", errTimedOut, stallTime))
 	})
@@ -127,7 +127,7 @@ func (t *transport) send(req *http.Request) (*http.Response, error) {
 		t.skew.Store(int64(time.Since(date)))
 	}
 	e.progress(0)
-	resp.Body = &receivedBody{ReadCloser: resp.Body, exchange: e, err: refusalOf(resp.StatusCode)}
+	resp.Body = &receivedBody{ReadCloser: resp.Body, roundTrip: e, err: refusalOf(resp.StatusCode)}
 	return resp, nil
 }
 
@@ -155,8 +155,8 @@ func refusalOf(status int) error {
 	return fmt.Errorf("HTTP %d", status)
 }
 
-// exchange is one request with its answer.
-type exchange struct {
+// roundTrip is one HTTP request with its response.
+type roundTrip struct {
 	transport *transport
 	operation string
 	began     time.Time
@@ -168,7 +168,7 @@ type exchange struct {
 }
 
 // progress notes that bytes have moved, and puts the deadline off.
-func (e *exchange) progress(bytes int) {
+func (e *roundTrip) progress(bytes int) {
 	earned := time.Duration(e.moved.Add(int64(bytes))/slowestRate) * time.Second
 	if e.ctx.Err() == nil {
 		e.watchdog.Reset(min(stallTime, 2*stallTime+earned-time.Since(e.began)))
@@ -176,15 +176,15 @@ func (e *exchange) progress(bytes int) {
 }
 
 // cause returns why the request was ended from our side, if it was, else err.
-func (e *exchange) cause(err error) error {
+func (e *roundTrip) cause(err error) error {
 	cause := context.Cause(e.ctx)
-	if _, isFinal := errors.AsType[final](cause); isFinal || errors.Is(cause, errTimedOut) {
+	if _, isPermanent := errors.AsType[permanentError](cause); isPermanent || errors.Is(cause, errTimedOut) {
 		return cause
 	}
 	return err
 }
 
-func (e *exchange) end(err error) {
+func (e *roundTrip) end(err error) {
 	e.ended.Do(func() {
 		e.cancel(nil)
 		e.watchdog.Stop()
@@ -198,34 +198,34 @@ func (e *exchange) end(err error) {
 
 type sentBody struct {
 	io.ReadCloser
-	exchange *exchange
-	left     int64 // bytes that are still to be sent
+	roundTrip *roundTrip
+	left      int64 // bytes that are still to be sent
 }
 
 func (b *sentBody) Read(into []byte) (int, error) {
 	n, err := b.ReadCloser.Read(into)
-	b.exchange.progress(n)
+	b.roundTrip.progress(n)
 	if b.left -= int64(n); err == io.EOF && b.left > 0 {
 		err = fmt.Errorf("it ends %d bytes early", b.left)
 	}
 	if err != nil && err != io.EOF {
-		err = final{fmt.Errorf("read what is to be stored: %w", err)}
-		b.exchange.cancel(err) // net/http would report it as a failure of the connection
+		err = permanentError{fmt.Errorf("read what is to be stored: %w", err)}
+		b.roundTrip.cancel(err) // net/http would report it as a failure of the connection
 	}
 	return n, err
 }
 
 type receivedBody struct {
 	io.ReadCloser
-	exchange *exchange
-	err      error // what the request is counted with
+	roundTrip *roundTrip
+	err       error // what the request is counted with
 }
 
 func (b *receivedBody) Read(into []byte) (int, error) {
 	n, err := b.ReadCloser.Read(into)
-	b.exchange.progress(n)
+	b.roundTrip.progress(n)
 	if err != nil && err != io.EOF {
-		err = b.exchange.cause(err)
+		err = b.roundTrip.cause(err)
 		b.err = err
 	}
 	return n, err
@@ -233,6 +233,6 @@ func (b *receivedBody) Read(into []byte) (int, error) {
 
 func (b *receivedBody) Close() error {
 	err := b.ReadCloser.Close()
-	b.exchange.end(b.err)
+	b.roundTrip.end(b.err)
 	return err
 }

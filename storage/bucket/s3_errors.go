@@ -54,31 +54,31 @@ var causes = map[string]string{
 
 var errCut = errors.New("the connection was cut")
 
-// answerOf returns the refusal of the service that err is; its status is 0 if err is something else.
-func answerOf(err error) minio.ErrorResponse {
-	answer, _ := errors.AsType[minio.ErrorResponse](err)
-	return answer
+// responseOf returns the S3 error response in err. Its status is 0 if err is another kind of error.
+func responseOf(err error) minio.ErrorResponse {
+	response, _ := errors.AsType[minio.ErrorResponse](err)
+	return response
 }
 
-func taken(err error) bool { return answerOf(err).StatusCode == http.StatusPreconditionFailed }
+func taken(err error) bool { return responseOf(err).StatusCode == http.StatusPreconditionFailed }
 
 func outOfRange(err error) bool {
-	return answerOf(err).StatusCode == http.StatusRequestedRangeNotSatisfiable
+	return responseOf(err).StatusCode == http.StatusRequestedRangeNotSatisfiable
 }
 
 // transientS3 reports whether a request that failed with err may succeed if it is sent again.
 func transientS3(err error) bool {
-	answer := answerOf(err)
-	if answer.StatusCode == 0 {
+	response := responseOf(err)
+	if response.StatusCode == 0 {
 		_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 		_, noTLS := errors.AsType[tls.RecordHeaderError](err)
-		return !untrusted && !noTLS && !errors.Is(err, http.ErrSchemeMismatch) && answer.Code == ""
+		return !untrusted && !noTLS && !errors.Is(err, http.ErrSchemeMismatch) && response.Code == ""
 	}
-	switch answer.Code {
+	switch response.Code {
 	case "RequestTimeout", "IncompleteBody", "ConditionalRequestConflict", "OperationAborted":
 		return true
 	}
-	return causes[answer.Code] == wordsThrottled || transientStatus(answer.StatusCode)
+	return causes[response.Code] == wordsThrottled || transientStatus(response.StatusCode)
 }
 
 func transientStatus(status int) bool {
@@ -93,30 +93,30 @@ func transientStatus(status int) bool {
 
 // explain returns the cause of a failed request in words.
 func (s *s3) explain(err error) error {
-	answer := answerOf(err)
-	words, known := causes[answer.Code]
+	response := responseOf(err)
+	words, known := causes[response.Code]
 	switch {
-	case answer.StatusCode == 0:
+	case response.StatusCode == 0:
 		return explainNetwork(err)
 	case taken(err):
 		return ErrExists
-	case answer.Code == "NoSuchKey":
+	case response.Code == "NoSuchKey":
 		return ErrMissing
-	case answer.StatusCode == http.StatusForbidden && s.transport.clocksApart():
+	case response.StatusCode == http.StatusForbidden && s.transport.clocksApart():
 		words = causes["RequestTimeTooSkewed"] // which not every service says
-	case answer.Code == "AccessDenied" && s.encryption != nil: // The permission may be one for the KMS key.
-		words += ": " + s.quote(answer.Message)
+	case response.Code == "AccessDenied" && s.encryption != nil: // The permission may be one for the KMS key.
+		words += ": " + s.quote(response.Message)
 	case known:
-	case answer.StatusCode == http.StatusNotImplemented:
-		words = "the service lacks a feature: " + s.quote(answer.Message)
-	case answer.StatusCode == http.StatusTooManyRequests:
+	case response.StatusCode == http.StatusNotImplemented:
+		words = "the service lacks a feature: " + s.quote(response.Message)
+	case response.StatusCode == http.StatusTooManyRequests:
 		words = wordsThrottled
-	case answer.StatusCode >= http.StatusInternalServerError:
-		words = "the service is failing: " + s.quote(answer.Message)
+	case response.StatusCode >= http.StatusInternalServerError:
+		words = "the service is failing: " + s.quote(response.Message)
 	default:
-		words = "the service refuses: " + s.quote(answer.Message)
+		words = "the service refuses: " + s.quote(response.Message)
 	}
-	return fmt.Errorf("%s (HTTP %d, %s)", words, answer.StatusCode, s.quote(answer.Code))
+	return fmt.Errorf("%s (HTTP %d, %s)", words, response.StatusCode, s.quote(response.Code))
 }
 
 // quote returns a text of the service on one line, short, and without secrets that it may repeat.
@@ -128,7 +128,7 @@ func (s *s3) quote(text string) string {
 }
 
 func explainNetwork(err error) error {
-	if cause, isFinal := errors.AsType[final](err); isFinal {
+	if cause, isPermanent := errors.AsType[permanentError](err); isPermanent {
 		return cause.error
 	}
 	if request, ok := errors.AsType[*url.Error](err); ok {
