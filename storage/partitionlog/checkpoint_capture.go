@@ -22,11 +22,11 @@ type capture struct {
 	remote    *remoteTable
 }
 
-// Capture remembers where the log stands, which is cheap, and returns a function that makes all of that
-// durable: it syncs the segments, writes and syncs their indexes and the producer snapshot, and returns the
-// State that is durable now. The function may run on any goroutine while appends go on; flushes of one
-// directory wait for each other, and an older one that comes late does no harm. After an error the log takes
-// no more writes, unless that is a full disk (vfs.IsNoSpace): then the next flush may find room.
+// Capture records the current state of the log, which is cheap, and returns a function that makes this state
+// durable. That function fsyncs the segments, writes and fsyncs their indexes and the producer snapshot, and
+// returns the durable State. It may run on any goroutine while appends continue. Flushes of one directory are
+// serialized, and an older flush that runs late does no harm. After an error the log accepts no more writes,
+// unless the disk was full (vfs.IsNoSpace): then the next flush may succeed.
 func (l *Log) Capture() (flush func() (State, error), err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -111,25 +111,25 @@ func (c *capture) flush() (State, error) {
 		return nil, c.files.failUnlessFull(fmt.Errorf("flush %s: %w", c.files.dir, err))
 	}
 	s := c.state.encode()
-	c.files.handOut(s, c.number)
+	c.files.issue(s, c.number)
 	return s, nil
 }
 
-func (f *files) handOut(s State, number uint64) {
+func (f *files) issue(s State, number uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.handed.add(s, number)
+	f.issued.add(s, number)
 }
 
-// awaits tells whether a State is one of this log whose notice was still to come.
-func (f *files) awaits(s State) bool {
+// acknowledge reports whether this log has issued s and no later State has been acknowledged.
+func (f *files) acknowledge(s State) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.handed.tell(s)
+	return f.issued.acknowledge(s)
 }
 
 func (c *capture) write() error {
-	if err := c.files.clearLeft(); err != nil {
+	if err := c.files.removeObsolete(); err != nil {
 		return err
 	}
 	for i := range c.segments {
@@ -138,8 +138,8 @@ func (c *capture) write() error {
 		}
 	}
 	c.active.describeIndex(&c.state.active)
-	// That took long. A Log that was opened on the directory since writes the rest by itself, and it may be
-	// that of another topic by now.
+	// The fsyncs may have taken long. If another Log has been opened on the directory meanwhile, possibly for
+	// another topic, it writes the remaining files itself.
 	if c.files.superseded() {
 		return ErrClosed
 	}
@@ -166,7 +166,7 @@ func (c *capture) write() error {
 	}
 	if c.manifest != nil {
 		c.files.manifestWritten.Store(c.wanted)
-		if err := c.files.forgetExchange(); err != nil {
+		if err := c.files.forgetSwap(); err != nil {
 			return err
 		}
 	}
@@ -196,7 +196,7 @@ func (c *capture) writeSnapshot() (*snapshotRef, error) {
 	return ref, c.files.replace(name, data, true) // the last State may need the one that has the name
 }
 
-// addSnapshot notes the name of a snapshot and tells whether it is a new one.
+// addSnapshot notes the name of a snapshot and reports whether it is a new one.
 func (f *files) addSnapshot(offset protocol.Offset) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -232,12 +232,12 @@ func (l *Log) Checkpointed(checkpoint State) error {
 		return err
 	}
 	s, err := decodeState(checkpoint)
-	if err != nil || !l.files.awaits(checkpoint) {
+	if err != nil || !l.files.acknowledge(checkpoint) {
 		return err
 	}
 	l.checkpointed = max(l.checkpointed, s.active.base)
-	l.freePlaces(s.end)
-	if err := l.forgetRenewal(&s); err != nil {
+	l.resumeDirectWrites(s.end)
+	if err := l.dropStaleFuture(&s); err != nil {
 		return l.files.fail(err)
 	}
 	for len(l.retired) > 0 && l.retired[0].base < s.first {
@@ -262,7 +262,7 @@ func (l *Log) Checkpointed(checkpoint State) error {
 		l.epochsWritten = s.epochs
 	}
 	if s.end == l.end {
-		l.rest()
+		l.releaseIdle()
 	}
 	return nil
 }
@@ -283,9 +283,9 @@ func (l *Log) removeSnapshots(s *state) error {
 	return nil
 }
 
-// rest gives back what an idle log does not need: the entries of the index if the files have them by now, the
-// positions of recent batches and the descriptors.
-func (l *Log) rest() {
+// releaseIdle frees what an idle log does not need: the index entries that the files have by now, the
+// positions of recent batches and the file descriptors.
+func (l *Log) releaseIdle() {
 	l.forgetSynced()
 	s := l.last()
 	if n := len(l.unsynced); n > 1 || n == 1 && l.unsynced[0] != s {

@@ -43,8 +43,8 @@ type manifestEntry struct {
 
 var errManifest = errors.New("not a segment manifest of a known version")
 
-// sound tells whether the parts of an entry agree with each other.
-func (e *manifestEntry) sound() bool {
+// valid reports whether the parts of an entry agree with each other.
+func (e *manifestEntry) valid() bool {
 	if e.mark.abortedEntries == 0 && e.mark.abortedCRC != 0 {
 		return false
 	}
@@ -109,7 +109,7 @@ func parseManifest(data []byte) ([]manifestEntry, error) {
 			e.mark.abortedEntries, e.mark.abortedCRC = d.count(), d.uint32()
 		}
 		e.known = true
-		if d.failed || e.base < end || !e.sound() {
+		if d.failed || e.base < end || !e.valid() {
 			return nil, errManifest
 		}
 		end = e.end

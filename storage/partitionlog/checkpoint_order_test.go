@@ -23,8 +23,8 @@ func TestLateNoticeLeavesTheSnapshotOfProducersThatAreBehind(t *testing.T) {
 	must(t, leader.Append(batches))
 	fs := newMem(t)
 	l := openLog(t, fs, smallConfig(), nil, Boot)
-	for i, piece := range copyOf(t, leader, l.Have(), 400) {
-		must(t, l.Restore(piece, i == 0))
+	for i, chunk := range copyOf(t, leader, l.Have(), 400) {
+		must(t, l.Restore(chunk, i == 0))
 	}
 	write := func() State {
 		flush, err := l.Capture()
@@ -45,7 +45,7 @@ func TestLateNoticeLeavesTheSnapshotOfProducersThatAreBehind(t *testing.T) {
 	}
 }
 
-// batchOfAProducer is the first of a log. It is large enough to be placed.
+// batchOfAProducer is the first of a log. It is large enough to be written directly.
 func batchOfAProducer() batch.Batch {
 	o := batch.Options{Producer: &batch.Producer{ID: 1}}
 	return batch.Build(o, batch.Record{Timestamp: 1, Value: make([]byte, 200)})
@@ -55,14 +55,14 @@ func createsSnapshot(op vfs.Op) bool {
 	return op.Kind == vfs.OpCreate && strings.HasSuffix(op.Name, suffixSnapshot)
 }
 
-// TestSnapshotIsDurableThoughABatchIsPlacedJustBefore: the Placer syncs the directory while the name of the
+// TestProducerSnapshotIsDurableAfterADirectWrite: the DirectWriter syncs the directory while the name of the
 // snapshot is not there yet. The flush has to sync it again. Then power fails.
-func TestSnapshotIsDurableThoughABatchIsPlacedJustBefore(t *testing.T) {
-	disk, placed := newMem(t), false
+func TestProducerSnapshotIsDurableAfterADirectWrite(t *testing.T) {
+	disk, direct := newMem(t), false
 	var f *following
 	f = follow(t, vfs.NewFaulty(disk, func(op vfs.Op) error {
 		if createsSnapshot(op) {
-			placed = f.enter(2, batchOf(1, 1, 200))
+			direct = f.enter(2, batchOf(1, 1, 200))
 		}
 		return nil
 	}), Config{})
@@ -70,8 +70,8 @@ func TestSnapshotIsDurableThoughABatchIsPlacedJustBefore(t *testing.T) {
 	f.enter(1, first)
 	must(t, f.log.Append([]batch.Batch{first}))
 	state := checkpoint(t, f.log)
-	if !placed {
-		t.Fatal("no batch was placed during the flush")
+	if !direct {
+		t.Fatal("no batch was written directly during the flush")
 	}
 	same(t, openLog(t, disk.DurableClone(), Config{TopicID: testTopic}, state, Boot), f.log)
 }
@@ -107,19 +107,19 @@ func TestLateFlushLeavesTheSnapshotOfASuccessorThatHasClosed(t *testing.T) {
 	}
 }
 
-// TestFlushDoesNotRepeatASyncOfNamesThatFailedForThePlacer, unless the directory could not even be opened.
-func TestFlushDoesNotRepeatASyncOfNamesThatFailedForThePlacer(t *testing.T) {
+// TestFlushDoesNotRepeatADirectorySyncThatFailedForADirectWrite, unless the directory could not even be opened.
+func TestFlushDoesNotRepeatADirectorySyncThatFailedForADirectWrite(t *testing.T) {
 	ends := map[error]error{syscall.EIO: syscall.EIO, syscall.ENOSPC: syscall.ENOSPC, syscall.EMFILE: nil}
 	for fault, want := range ends {
 		var f *following
-		placing := false
+		writingDirectly := false
 		f = follow(t, vfs.NewFaulty(newMem(t), func(op vfs.Op) error {
 			if createsSnapshot(op) {
-				placing = true
+				writingDirectly = true
 				f.enter(2, batchOf(1, 1, 200))
-				placing = false
+				writingDirectly = false
 			}
-			if placing && op.Kind == vfs.OpSyncDir {
+			if writingDirectly && op.Kind == vfs.OpSyncDir {
 				return fault
 			}
 			return nil

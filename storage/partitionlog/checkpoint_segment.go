@@ -43,7 +43,7 @@ func (l *Log) captureSegment(s *Segment) segmentCapture {
 	return one
 }
 
-// synced tells whether all of a closed segment is durable.
+// synced reports whether all of a closed segment is durable.
 func (s *Segment) synced(info *sealedInfo) bool {
 	return s.logDurable.Load() >= info.size && s.indexDurable(info.mark)
 }
@@ -93,7 +93,7 @@ func (c *segmentCapture) flush() error {
 	return nil
 }
 
-// due tells whether the index files have to be written, which hold so much.
+// due reports whether the index files must be written, given that they hold the entries up to durable.
 func (c *segmentCapture) due(durable indexMark) bool {
 	if durable.reaches(c.mark) {
 		return false

@@ -32,14 +32,14 @@ import (
 //	open transactions       varint   number of those at the end, if the producers are behind it; else 0
 //	  producer id, first    varint, varint   in the order of the first offsets, each the difference from the
 //	                                 one before
-//	renewal                 uint8    from version 4 on: 1 or 2, the directory of a copy, see copy_renewal.go;
+//	future                  uint8    from version 4 on: 1 or 2, the futureID of a future log;
 //	                                 in version 5 also 0, none
 //	remote number, start    varint, varint   from version 5 on, see remote_file.go
 //	eviction offset         varint   from version 6 on, see remote_evict.go
 //	CRC-32C                 uint32   of everything before
 //
 // Version 2 is written only while the producer table is behind the log, that is when a Restore was
-// interrupted, version 3 only if there are data of transactions, version 4 only from a new copy of the log
+// interrupted, version 3 only if there are data of transactions, version 4 only from a full re-replication
 // until its next checkpoint, version 5 once the log has had segments in a bucket, and version 6 only while
 // local records wait for the replica to see them there. So an older program can use the log nearly always.
 type State []byte
@@ -49,7 +49,7 @@ const (
 	stateVersion             = 1
 	stateVersionBehind       = 2
 	stateVersionTransactions = 3
-	stateVersionRenewal      = 4
+	stateVersionFuture       = 4
 	stateVersionRemote       = 5
 	stateVersionEviction     = 6
 )
@@ -63,7 +63,7 @@ type state struct {
 	open           openTransactions // only if producersEnd is below end
 	snapshotOffset protocol.Offset
 	epochs         epochs
-	renewal        renewal
+	future         futureID
 	remote         uint64 // number of the table of remote segments; 0: there is none
 	remoteStart    protocol.Offset
 	evictTo        protocol.Offset // counts only if it is above start
@@ -98,8 +98,8 @@ func (s *state) encode() State {
 		data = binary.BigEndian.AppendUint32(data, a.current.abortedCRC)
 		data = s.open.encode(data)
 	}
-	if version >= stateVersionRenewal {
-		data = append(data, byte(s.renewal))
+	if version >= stateVersionFuture {
+		data = append(data, byte(s.future))
 	}
 	if version >= stateVersionRemote {
 		data = binary.AppendUvarint(binary.AppendUvarint(data, s.remote), uint64(s.remoteStart))
@@ -117,8 +117,8 @@ func (s *state) version() byte {
 		return stateVersionEviction
 	case s.remote != 0:
 		return stateVersionRemote
-	case s.renewal != noRenewal:
-		return stateVersionRenewal
+	case s.future != noFuture:
+		return stateVersionFuture
 	case len(s.open) > 0 || s.active.current.abortedEntries > 0:
 		return stateVersionTransactions
 	case s.producersEnd < s.end:
@@ -159,9 +159,9 @@ func decodeState(data State) (state, error) {
 		a.current.abortedEntries, a.current.abortedCRC = d.count(), d.uint32()
 		s.open = d.transactions()
 	}
-	if data[0] >= stateVersionRenewal {
-		s.renewal = d.renewal()
-		d.failed = d.failed || data[0] == stateVersionRenewal && s.renewal == noRenewal
+	if data[0] >= stateVersionFuture {
+		s.future = d.future()
+		d.failed = d.failed || data[0] == stateVersionFuture && s.future == noFuture
 	}
 	if data[0] >= stateVersionRemote {
 		s.remote, s.remoteStart = uint64(d.offset()), d.offset()
@@ -171,16 +171,16 @@ func decodeState(data State) (state, error) {
 		s.evictTo = d.offset()
 		d.failed = d.failed || s.evictTo <= s.start || s.evictTo > s.end
 	}
-	if d.failed || len(d.data) > 0 || !s.sound() {
+	if d.failed || len(d.data) > 0 || !s.valid() {
 		return state{}, errState
 	}
 	return s, nil
 }
 
-// sound tells whether the parts of a state agree with each other.
-func (s *state) sound() bool {
+// valid reports whether the parts of a state agree with each other.
+func (s *state) valid() bool {
 	a := &s.active
-	if a.size > maxSegmentBytes || (a.size == 0) != (a.base == s.end) || !s.epochs.sound() {
+	if a.size > maxSegmentBytes || (a.size == 0) != (a.base == s.end) || !s.epochs.valid() {
 		return false
 	}
 	if n := len(s.epochs); n > 0 && s.epochs[n-1].Start > s.end {
@@ -239,14 +239,14 @@ func (d *decoder) count() int32 {
 	return int32(value)
 }
 
-// renewal reads which of the two directories there may be, if any.
-func (d *decoder) renewal() renewal {
+// future reads a futureID.
+func (d *decoder) future() futureID {
 	value := d.unsigned()
-	if value > uint64(len(renewalNames)) {
+	if value > uint64(len(futureSuffixes)) {
 		d.failed = true
-		return noRenewal
+		return noFuture
 	}
-	return renewal(value)
+	return futureID(value)
 }
 
 func (d *decoder) uint32() uint32 {

@@ -11,14 +11,14 @@ import (
 
 // Compaction removes records of a log that a later record of the same key replaces, as Kafka's log cleaner
 // does. It belongs to one goroutine, which runs it step by step while the owner of the log goes on; only the
-// exchange of segments happens between two calls of the owner.
+// swap of segments happens between two calls of the owner.
 //
 //	                 first dirty            cleanable
 //	|~~~ segments ~~~|~~~~~ dirty ~~~~~|~~~~~~~~~~~~~~~|
 //	1. resolve        ~~~~~~~~~~~~~~~~~  which transactions were aborted; only if there are any
 //	2. keys           ~~~~~~~~~~~~~~~~~  last record of each key; where memory is too small, in a file
 //	3. clean ~~~~~~~~~~~~~~~~~~~~~~~~~~   write what is left of the segments, a group of neighbours into one
-//	4. exchange                           one new segment for each group, when it is written
+//	4. swap                               one new segment for each group, when it is written
 //
 // The memory does not depend on the number of keys, see compaction_keys.go. A pass may end early because of
 // very many records or an open transaction; the next one begins there. An interrupted pass continues where it
@@ -26,9 +26,9 @@ import (
 //
 // Removed records leave no gap: a batch without records (batch.Filler) takes the offsets of everything that
 // was removed between two remaining batches, within one leader epoch. It has 61 bytes, and thus the chain of
-// offsets still proves that nothing is missing, for readers of the files and for replicas that copy them. A
-// batch that keeps any of its records keeps its whole range of offsets. The last batch of a known producer
-// stays, possibly empty, with its sequence numbers.
+// offsets still proves that nothing is missing, for readers of the files and for replicas that receive them
+// in a snapshot transfer. A batch that keeps any of its records keeps its whole range of offsets. The last
+// batch of a known producer stays, possibly empty, with its sequence numbers.
 type Compaction struct {
 	log      *Log
 	now      int64
@@ -55,7 +55,7 @@ type Compaction struct {
 	ongoing   map[int64]struct{} // producers with records of a transaction whose marker has not come yet
 	ended     map[int64]struct{} // producers of which a marker has come
 	group     *cleaning          // nil between two groups
-	unnoted   int64              // bytes of groups behind us of which chronik-compaction does not say so
+	unnoted   int64              // bytes of finished groups that chronik-compaction does not record yet
 
 	keys       *keyMap
 	keyFile    *keyFile    // nil while all keys fit into the map
@@ -63,7 +63,7 @@ type Compaction struct {
 	unput      []hashedKey // those of them that are not in the map yet
 	records    uint64      // that have a number: those of the dirty part, and then those before it
 	before     uint64      // how many are before it, about; only with a keyFile
-	superseded marks
+	superseded bitset
 	// The numbers of the next records to clean, of the dirty part and of what is before it.
 	cleaned, cleanedBefore uint64
 
@@ -112,7 +112,7 @@ func (c *Compaction) Step(bytes int64) (moved int64, done bool, err error) {
 	return c.moved, c.done, err
 }
 
-// Close gives up the current group of segments. Exchanged segments stay.
+// Close gives up the current group of segments. Swapped segments stay.
 func (c *Compaction) Close() {
 	c.done = true
 	c.reader.close()

@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// clean takes one batch to the segment that the group under way becomes, or ends the group.
+// clean filters the next batch into the cleaned segment of the current group, or ends the group.
 func (c *Compaction) clean() error {
 	if c.group == nil {
 		return c.beginGroup()
@@ -39,8 +39,8 @@ func (c *Compaction) clean() error {
 	return c.endGroup()
 }
 
-// beginGroup takes as many of the next segments as can become one, however much of them remains. The map has
-// no keys from c.end on; segments from there on stay unchanged.
+// beginGroup starts a group with as many of the next segments as fit into one segment even if nothing is
+// removed. The key map has no keys from c.end on, so segments from there on stay unchanged.
 func (c *Compaction) beginGroup() error {
 	first := c.at
 	if first >= len(c.spans) || c.spans[first].base >= c.end {
@@ -62,7 +62,7 @@ func (c *Compaction) beginGroup() error {
 	return err
 }
 
-// endGroup exchanges the segments of the group, if the new one is any different.
+// endGroup swaps the segments of the group, if the new one is any different.
 func (c *Compaction) endGroup() error {
 	c.reader.close()
 	group := c.group
@@ -101,7 +101,7 @@ func (c *Compaction) retain(b batch.Batch) (batch.Batch, error) {
 	}
 	kept, tombstones, err := c.choose(b)
 	if err != nil {
-		c.carryAlong(b)
+		c.noteUnreadable(b)
 		return b, nil
 	}
 	c.Removed += int64(b.Count()) - int64(kept)
@@ -117,9 +117,9 @@ func (c *Compaction) retain(b batch.Batch) (batch.Batch, error) {
 	return b, nil
 }
 
-// carryAlong notes a batch whose checksum is right and whose records are not: some client has written it like
-// that. Nothing in it can be judged, and the rest of the log must not wait for it.
-func (c *Compaction) carryAlong(b batch.Batch) {
+// noteUnreadable counts a batch whose checksum is right but whose records cannot be decoded, because a client
+// wrote it like that. The batch is kept whole, so that it does not block the compaction of the rest.
+func (c *Compaction) noteUnreadable(b batch.Batch) {
 	if c.Unreadable == 0 {
 		c.Unread = b.BaseOffset()
 	}
@@ -135,7 +135,7 @@ func (c *Compaction) horizon() int64 {
 	return c.now + c.config.DeleteRetentionMs
 }
 
-// expired tells whether the tombstones or the marker of a batch may go.
+// expired reports whether the tombstones or the marker of a batch may go.
 func (c *Compaction) expired(b batch.Batch) bool {
 	horizon, set := b.DeleteHorizon()
 	return set && c.now >= horizon && c.group.purges
@@ -188,9 +188,9 @@ func (c *Compaction) remainder(b batch.Batch) batch.Batch {
 	return b.Emptied()
 }
 
-// retainMarker decides on a control batch. The marker of a transaction goes when none of its records was left
-// in the log when a compaction came by and its delete horizon, set then, has passed; but not while it is the
-// last thing that a producer wrote that is known. All other control batches stay.
+// retainMarker decides whether a control batch stays. A transaction marker gets a delete horizon once a
+// compaction finds no record of its transaction left, and is removed after that horizon (KIP-534). It stays
+// as long as it is the last batch of a known producer. All other control batches stay.
 //
 // A pass that was interrupted does not know the part that was cleaned before. So the first marker of each
 // producer stays there, as if records of its transaction were left. If the marker were removed while there

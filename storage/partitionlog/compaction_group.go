@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// cleaning writes the segment that replaces some neighbouring ones. compaction_exchange.go explains the
+// cleaning writes the segment that replaces some neighbouring ones. compaction_swap.go explains the
 // replacement.
 type cleaning struct {
 	compaction *Compaction
@@ -25,7 +25,7 @@ type cleaning struct {
 	changed    bool
 	buffer     []byte
 	unsynced   int64
-	recorded   bool // the exchange is on record, so the files must stay
+	recorded   bool // the swap is on record, so the files must stay
 	purges     bool // tombstones and markers may go
 	purged     protocol.Offset
 }
@@ -36,11 +36,11 @@ type gap struct {
 	epoch      protocol.LeaderEpoch
 }
 
-// The new file is written in pieces of writerChunk, and each is on its way to the disk when the next one
+// The new file is written in chunks of writerChunk, and each is on its way to the disk when the next one
 // comes. If all of it were left to one sync, the disk would be busy for long, and with it the write-ahead
 // log. Frequent syncs would not help, since each waits for the journal of the file system and delays other
 // syncs. The few that there are limit the unwritten data on systems where files cannot be written back in
-// pieces.
+// chunks.
 const (
 	writerChunk = 256 << 10
 	writerSync  = 32 << 20
@@ -89,11 +89,11 @@ func (g *cleaning) loadAborted(spans []span) error {
 	return nil
 }
 
-// grow adds the next segment too if the rest of it should fit. Each exchange waits for the disk several
+// grow adds the next segment too if the rest of it should fit. Each swap waits for the disk several
 // times, so one for each segment would cost far more than writing the few remaining records.
 //
-// It reckons with twice the share that was left so far. Where even more is left the new segment becomes
-// larger than segment.bytes, as one is that was written before that was made smaller.
+// The estimate assumes that twice the fraction of records survives as so far. If even more survive, the new
+// segment exceeds segment.bytes, like a segment that was written before that setting was lowered.
 func (g *cleaning) grow() (grown bool, err error) {
 	c := g.compaction
 	if g.next >= len(c.spans) || c.spans[g.next].base >= c.end || g.size >= c.noteEvery() {

@@ -6,14 +6,14 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// keyFile holds the keys of a pass that has more than a keyMap has room for. They are written map by map, and
-// in each the keys of one part lie together, so that all records of a key are found by reading one part of
-// each map, which is few enough keys for one keyMap. Bytes and work grow with the number of keys.
+// keyFile is the spill file of a pass that has more keys than fit into a keyMap. Full maps are written one
+// after the other, each partitioned by hash into parts. So all records of a key are found by reading the same
+// part of each map, and the keys of one part fit into one keyMap. Size and work grow with the number of keys.
 //
 //	map 1 | part 0 | part 1 | ...   map 2 | part 0 | part 1 | ...
 //	                each key: hash 16 bytes, number of its last record there 8 bytes
 //
-// The file has no name, so whatever happens to the process its room is free again.
+// The file is unlinked at once, so its space is freed however the process ends.
 type keyFile struct {
 	file  vfs.File
 	size  int64
@@ -83,16 +83,16 @@ func (k *keyFile) count(part int) (keys int) {
 	return keys
 }
 
-// each reads the keys of one part in the order of the log, from the one with a number on, until visit returns
-// false. It returns how many bytes it has read.
-func (k *keyFile) each(part, from int, visit func(hashedKey) bool) (read int64, err error) {
+// each calls fn for the keys of one part in log order, skipping the first from keys, until fn returns false.
+// It returns the number of bytes read.
+func (k *keyFile) each(part, from int, fn func(hashedKey) bool) (read int64, err error) {
 	for _, maps := range [][]writtenMap{k.older, k.maps} {
 		for i := range maps {
 			at, end := maps[i].part(part)
 			keys := int(end-at) / keySlotBytes
 			skipped := min(from, keys)
 			from -= skipped
-			more, n, err := k.visit(at+int64(skipped)*keySlotBytes, end, visit)
+			more, n, err := k.readRange(at+int64(skipped)*keySlotBytes, end, fn)
 			read += n
 			if err != nil || !more {
 				return read, err
@@ -102,8 +102,8 @@ func (k *keyFile) each(part, from int, visit func(hashedKey) bool) (read int64, 
 	return read, nil
 }
 
-// visit reads the keys between two positions.
-func (k *keyFile) visit(at, end int64, visit func(hashedKey) bool) (more bool, read int64, err error) {
+// readRange reads the keys between two positions.
+func (k *keyFile) readRange(at, end int64, fn func(hashedKey) bool) (more bool, read int64, err error) {
 	size := int(end - at)
 	if size == 0 {
 		return true, 0, nil
@@ -122,7 +122,7 @@ func (k *keyFile) visit(at, end int64, visit func(hashedKey) bool) (more bool, r
 			first: binary.LittleEndian.Uint64(data[8:]), second: binary.LittleEndian.Uint64(data),
 			number: binary.LittleEndian.Uint64(data[16:]),
 		}
-		if !visit(key) {
+		if !fn(key) {
 			return false, int64(size), nil
 		}
 	}

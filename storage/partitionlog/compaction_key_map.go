@@ -7,11 +7,10 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// keyMap holds the last record of each key in a part of a log, by its number in the pass. Its size never
-// changes; who has more keys writes what it holds to a keyFile and goes on with an empty one. It keeps 128
-// bits of a keyed hash in place of the key. They are not shared by two keys of one log in the lifetime of
-// many disks, and as the hash is seeded by chance at the start of the process nobody can choose keys that
-// share them and so make another's records disappear.
+// keyMap maps each key in a range of the log to the number of its last record in the pass. Its size is fixed;
+// a pass with more keys spills the map to a keyFile and continues with an empty map. It stores 128 bits of a
+// keyed hash instead of the key. An accidental collision is too unlikely to matter, and since the seed is
+// random for each process, nobody can craft colliding keys to make other records disappear.
 type keyMap struct {
 	slots []keySlot // a power of two
 	limit int       // keys at which it is full
@@ -27,14 +26,14 @@ type keySlot struct {
 // keySlotBytes is the size of a keySlot.
 const keySlotBytes = 24
 
-// leastKeys is how many keys the smallest map holds.
-const leastKeys = 1 << 10
+// minKeys is how many keys the smallest map holds.
+const minKeys = 1 << 10
 
 var firstSeed, secondSeed = maphash.MakeSeed(), maphash.MakeSeed()
 
 // newKeyMap returns a map for a number of keys, or for fewer if that would take more than maxBytes.
 func newKeyMap(keys, maxBytes int64) *keyMap {
-	slots := int64(2 * leastKeys)
+	slots := int64(2 * minKeys)
 	for slots*3/4 < keys && 2*slots*keySlotBytes <= maxBytes {
 		slots *= 2
 	}
@@ -47,8 +46,8 @@ func (m *keyMap) clear() {
 	m.count = 0
 }
 
-// lend returns an empty map for a number of keys, or for as many as there is room for, in the memory of this
-// one, which is to be cleared before it is used again.
+// lend returns an empty map for up to the given number of keys that reuses the memory of m. m must be cleared
+// before it is used again.
 func (m *keyMap) lend(keys int) *keyMap {
 	size := min(len(m.slots), 1<<bits.Len(uint(keys+keys/2)))
 	lent := &keyMap{slots: m.slots[:size], limit: min(m.limit, size*3/4)}
@@ -70,7 +69,7 @@ func hashOf(key []byte) hashedKey {
 
 // put notes a record of a key, which comes after those noted before, and marks the one that it supersedes. It
 // returns false if the key is new and the map full.
-func (m *keyMap) put(key hashedKey, superseded *marks) bool {
+func (m *keyMap) put(key hashedKey, superseded *bitset) bool {
 	s := m.find(key)
 	switch {
 	case s.next > 0:
@@ -85,7 +84,7 @@ func (m *keyMap) put(key hashedKey, superseded *marks) bool {
 	return true
 }
 
-// has tells whether there is a record of a key.
+// has reports whether there is a record of a key.
 func (m *keyMap) has(key hashedKey) bool { return m.count > 0 && m.find(key).next > 0 }
 
 // find returns the slot of a key, or the free one where it would go.
@@ -103,27 +102,27 @@ func (m *keyMap) find(key hashedKey) *keySlot {
 func (m *keyMap) parts() int { return min(len(m.slots), 64) }
 
 // eachOf goes through the keys of one part. Which part a key is in depends on its hash alone.
-func (m *keyMap) eachOf(part int, visit func(*keySlot)) {
+func (m *keyMap) eachOf(part int, fn func(*keySlot)) {
 	mask, size := len(m.slots)-1, len(m.slots)/m.parts()
 	// A key that found its place taken lies further on, before the next free one.
 	for i := part * size; i < (part+1)*size || m.slots[i&mask].next > 0; i++ {
 		s := &m.slots[i&mask]
 		if s.next > 0 && int(s.first)&mask/size == part {
-			visit(s)
+			fn(s)
 		}
 	}
 }
 
-// marks are numbers of records, a bit for each.
-type marks []uint64
+// bitset is a set of record numbers.
+type bitset []uint64
 
-func (m *marks) add(number uint64) {
+func (m *bitset) add(number uint64) {
 	if missing := int(number/64) + 1 - len(*m); missing > 0 {
 		*m = append(*m, make([]uint64, missing)...)
 	}
 	(*m)[number/64] |= 1 << (number % 64)
 }
 
-func (m marks) has(number uint64) bool {
+func (m bitset) has(number uint64) bool {
 	return number/64 < uint64(len(m)) && m[number/64]&(1<<(number%64)) != 0
 }

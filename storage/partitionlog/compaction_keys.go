@@ -6,22 +6,22 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// Which records of the dirty part a later one supersedes is known when its keys have been read: each record
-// has a number, and those get a mark. A record before the dirty part is superseded if its key is in there at
-// all. That needs all keys in memory, and where there are more than fit, they go to a keyFile, map by map:
+// A pass numbers the records of the dirty part while it reads their keys, and marks each record that a later
+// one supersedes. A record before the dirty part is superseded if its key occurs in the dirty part at all.
+// That needs all keys in memory. If they do not fit, they are spilled to a keyFile, map by map:
 //
 //	1. dirty part       read once, as always: what a map holds is written when it is full
 //	2. what is before   read once more than it would be else, so that its records have numbers and marks too
 //	3. parts            of the keys, one after the other, each with a map of its own
 //
-// So the log is written once, however many keys there are. To end the pass where the map is full, and go over
-// all that is before again and again, would take a hundred times as long for ten times the keys.
+// So the log is rewritten once, however many keys there are. Ending the pass when the map is full, and
+// rewriting all earlier segments in every pass, would take a hundred times as long for ten times the keys.
 
-// leastRecords is how many records a pass takes up however little memory it may take.
-const leastRecords = 1 << 16
+// minRecords is how many records a pass may cover even with the smallest memory limit.
+const minRecords = 1 << 16
 
-// mostRecords returns how many marks there is room for: a quarter of the memory for keys.
-func (c *Compaction) mostRecords() uint64 { return max(leastRecords, uint64(c.maxBytes)/4*8) }
+// maxRecords returns how many records the bitset may cover: it gets a quarter of the memory for keys.
+func (c *Compaction) maxRecords() uint64 { return max(minRecords, uint64(c.maxBytes)/4*8) }
 
 // mapKeys takes one batch of the dirty part into the map.
 func (c *Compaction) mapKeys() error {
@@ -40,7 +40,7 @@ func (c *Compaction) mapKeys() error {
 		} else if err != nil {
 			return err
 		}
-		if c.takenUp(b, c.mapped) || c.records > 0 && c.records+c.before >= c.mostRecords() {
+		if c.reachedLimit(b, c.mapped) || c.records > 0 && c.records+c.before >= c.maxRecords() {
 			c.end = min(c.end, b.BaseOffset())
 		}
 		c.mapped += int64(len(b))
@@ -102,7 +102,7 @@ func (c *Compaction) beginWriting() error {
 			}
 		}
 		c.before = uint64(float64(size) / float64(c.mapped) * float64(c.records)) // about
-		if c.before+c.records > c.mostRecords() {
+		if c.before+c.records > c.maxRecords() {
 			c.end, c.unput = c.unput[0].offset, nil
 			return c.beginCleaning()
 		}
@@ -191,8 +191,8 @@ func (c *Compaction) markParts() func() error {
 	}
 }
 
-// markPart does so for one part. Should it be too many keys for the map, because chance has it, they are
-// taken in turns, and all that come before a turn are compared with it.
+// markPart marks the superseded records of one part. If the part happens to have too many keys for the map,
+// they are loaded in rounds, and all earlier keys are compared with each round.
 func (c *Compaction) markPart(part int) error {
 	read := func(n int64, err error) error {
 		c.moved += n
@@ -230,8 +230,8 @@ func (c *Compaction) markPart(part int) error {
 	return nil
 }
 
-// nextToClean returns where the number of the next record is kept if that is of a batch, nil if the map tells
-// by itself what is superseded in there.
+// nextToClean returns the counter that holds the number of b's first record. It returns nil if the records of
+// b have no numbers, in which case the key map decides whether they are superseded.
 func (c *Compaction) nextToClean(b batch.Batch) *uint64 {
 	switch {
 	case b.LastOffset() >= c.first:
@@ -242,7 +242,7 @@ func (c *Compaction) nextToClean(b batch.Batch) *uint64 {
 	return nil
 }
 
-// isSuperseded tells whether a later record has the key of one that comes so many after the next to clean.
+// isSuperseded reports whether a later record has the same key as record number *next+after.
 func (c *Compaction) isSuperseded(next *uint64, after int, key []byte) bool {
 	if next == nil {
 		return c.keys.has(hashOf(key))
@@ -250,7 +250,7 @@ func (c *Compaction) isSuperseded(next *uint64, after int, key []byte) bool {
 	return c.superseded.has(*next + uint64(after))
 }
 
-// takenUp tells whether a pass that has read so many bytes takes up no more, but ends before a batch.
-func (c *Compaction) takenUp(b batch.Batch, read int64) bool {
+// reachedLimit reports whether a pass that has read the given number of bytes must end before b.
+func (c *Compaction) reachedLimit(b batch.Batch, read int64) bool {
 	return c.pass.limit > 0 && read >= c.pass.limit && b.BaseOffset() > c.first
 }

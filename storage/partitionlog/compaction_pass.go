@@ -22,17 +22,17 @@ import (
 // group; an uninterrupted pass allows the next one twice as many. So a log is compacted however short the
 // time between two kills is, as long as one group can be read and written in it.
 
-// leastPassBytes is the least that a pass takes up, unless segments are smaller.
-const leastPassBytes = 1 << 20
+// minPassBytes is the least that a pass takes up, unless segments are smaller.
+const minPassBytes = 1 << 20
 
 // notedEvery is how many bytes of unchanged segments are between two records of the progress of a pass. Each
-// exchange of segments is recorded as well, and a pass that was interrupted early records its progress more
+// swap of segments is recorded as well, and a pass that was interrupted early records its progress more
 // often.
 const notedEvery = 16 << 20
 
 // begin starts a pass, or continues one that was interrupted.
 func (c *Compaction) begin() error {
-	if err := c.lookAround(); err != nil {
+	if err := c.selectRange(); err != nil {
 		return err
 	}
 	c.outcomes, c.at, c.mapped, c.unnoted = nil, 0, 0, 0
@@ -49,8 +49,8 @@ func (c *Compaction) begin() error {
 	return c.announce()
 }
 
-// lookAround takes the current state of the log and finds out what there is to do.
-func (c *Compaction) lookAround() error {
+// selectRange takes the current state of the log and finds out what there is to do.
+func (c *Compaction) selectRange() error {
 	l := c.log
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -82,8 +82,9 @@ func (t *Producers) firstOpen(none protocol.Offset) protocol.Offset {
 	return min(none, t.open[0].first)
 }
 
-// announce decides how much the pass takes up and puts on record that it begins. No exchange may be on record
-// when files of new segments are written: a crash would take them for those that it names.
+// announce decides how much of the log the pass covers, and records its start in chronik-compaction. That
+// also clears any recorded swap: after a crash, Open would mistake the files of new segments for those of
+// that swap.
 func (c *Compaction) announce() error {
 	f := c.log.files
 	flushing := f.flushing()
@@ -110,13 +111,13 @@ func (c *Compaction) announce() error {
 		if c.pass.limit > 0 {
 			taken = min(taken, c.pass.limit)
 		}
-		c.pass.limit = max(taken/2, min(leastPassBytes, c.config.SegmentBytes))
+		c.pass.limit = max(taken/2, min(minPassBytes, c.config.SegmentBytes))
 	}
 	c.pass.begun = true
 	if err := c.note(progress{compacted: p.compacted, pass: c.pass}); err != nil {
 		return err
 	}
-	f.exchanged = false
+	f.swapped = false
 	return nil
 }
 
@@ -138,14 +139,14 @@ func (c *Compaction) noteSoon(p progress) error {
 	return nil
 }
 
-// here returns what to put on record when segments below an offset are cleaned.
+// here returns the progress to record once the segments below cleaned are done.
 func (c *Compaction) here(cleaned protocol.Offset) progress {
 	p := c.log.files.reached()
 	p.pass = pass{limit: c.pass.limit, end: c.end, cleaned: max(c.pass.cleaned, cleaned)}
 	return p
 }
 
-// skipCleaned sets out where the pass was interrupted.
+// skipCleaned skips the segments that an interrupted pass has already cleaned.
 func (c *Compaction) skipCleaned() {
 	c.at = 0
 	for c.at < len(c.spans) && c.spans[c.at].end <= c.pass.cleaned {

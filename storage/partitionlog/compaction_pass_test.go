@@ -119,7 +119,7 @@ func TestACompactionGoesOnAfterEveryCrash(t *testing.T) {
 	t.Logf("%v second crashes at once, later and not at all", again)
 }
 
-// disturbed compacts on a disk that fails for good at the n-th operation that changes it, and tells whether
+// disturbed compacts on a disk that fails for good at the n-th operation that changes it, and reports whether
 // it came to the end before.
 func (u *untidy) disturbed(t *testing.T, fs *vfs.Mem, n int) (over bool) {
 	t.Helper()
@@ -303,7 +303,7 @@ func TestALongTransactionIsTakenUpWhole(t *testing.T) {
 func sampleProgress() progress {
 	return progress{
 		compacted: 300, pass: pass{limit: 1 << 20, begun: true, end: 900, cleaned: 400},
-		exchange: &exchange{manifestEntry: sampleManifest()[0], bases: []protocol.Offset{3, 5, 8}},
+		swap: &swap{manifestEntry: sampleManifest()[0], bases: []protocol.Offset{3, 5, 8}},
 	}
 }
 
@@ -315,8 +315,8 @@ func TestProgressComesBack(t *testing.T) {
 		data := want.encode()
 		got, err := parseProgress(data)
 		if err != nil || data[0] != version || got.compacted != want.compacted || got.pass != want.pass ||
-			got.exchange.manifestEntry != want.exchange.manifestEntry ||
-			!slices.Equal(got.exchange.bases, want.exchange.bases) {
+			got.swap.manifestEntry != want.swap.manifestEntry ||
+			!slices.Equal(got.swap.bases, want.swap.bases) {
 			t.Errorf("version %d: got %+v, %v, want %+v", data[0], got, err, want)
 		}
 	}
@@ -361,7 +361,7 @@ func TestRetentionTakesFromUnderACompaction(t *testing.T) {
 			must(t, l.Append([]batch.Batch{batch.Build(o, r)}))
 		}
 		closeSegment(t, l)
-		start, due := l.View().Expired(2500, config) // another replica may have said so, with other segments
+		start, due := l.View().Expired(2500, config) // another replica may have decided so, with other segments
 		if !due || start < 100 || start > 150 {
 			t.Fatalf("got a log start of %d, %v; want it where records are from 1500 on", start, due)
 		}

@@ -12,12 +12,12 @@ import (
 )
 
 // The file chronik-compaction records how far a log is compacted, the progress of the current pass and the
-// segments that are being exchanged. It is replaced as a whole. Its content:
+// segments that are being swapped. It is replaced as a whole. Its content:
 //
 //	version              uint8    1, 2 or 3
 //	compacted up to      varint   the keys of all records below it have been looked at
 //	length, segment      varint   the segment that takes the place of others, as a manifest of one entry;
-//	                              length 0: no exchange is under way
+//	                              length 0: no swap is under way
 //	number of segments   varint   that it takes the place of, only with a segment
 //	  base               varint   difference from the base before; the first is that of the new segment
 //	limit                varint   version 2 only, as what follows: how many dirty bytes a pass takes up; 0: all
@@ -43,7 +43,7 @@ const maxProgressBytes = 8 << 20
 type progress struct {
 	compacted protocol.Offset
 	pass      pass
-	exchange  *exchange
+	swap      *swap
 	purged    protocol.Offset
 }
 
@@ -57,9 +57,9 @@ type pass struct {
 	cleaned protocol.Offset // segments below it have been cleaned
 }
 
-// exchange is a segment that takes the place of others. From when it is durable on, a crash ends with the new
+// swap is a segment that takes the place of others. From when it is durable on, a crash ends with the new
 // segment, before that with the old ones.
-type exchange struct {
+type swap struct {
 	manifestEntry
 	bases []protocol.Offset // of the old segments, ascending
 }
@@ -76,15 +76,15 @@ func (p *progress) encode() []byte {
 	}
 	data := append(make([]byte, 0, 96), version)
 	data = binary.AppendUvarint(data, uint64(p.compacted))
-	if p.exchange == nil {
+	if p.swap == nil {
 		data = binary.AppendUvarint(data, 0)
 	} else {
-		entry := encodeManifest([]manifestEntry{p.exchange.manifestEntry})
+		entry := encodeManifest([]manifestEntry{p.swap.manifestEntry})
 		data = binary.AppendUvarint(data, uint64(len(entry)))
 		data = append(data, entry...)
-		data = binary.AppendUvarint(data, uint64(len(p.exchange.bases)))
+		data = binary.AppendUvarint(data, uint64(len(p.swap.bases)))
 		before := protocol.Offset(0)
-		for _, base := range p.exchange.bases {
+		for _, base := range p.swap.bases {
 			data = binary.AppendUvarint(data, uint64(base-before))
 			before = base
 		}
@@ -130,8 +130,8 @@ func parseProgress(data []byte) (progress, error) {
 			return progress{}, errProgress
 		}
 		d.data = d.data[length:]
-		p.exchange = &exchange{manifestEntry: entries[0], bases: d.bases()}
-		if !p.exchange.sound() {
+		p.swap = &swap{manifestEntry: entries[0], bases: d.bases()}
+		if !p.swap.valid() {
 			return progress{}, errProgress
 		}
 	}
@@ -161,10 +161,10 @@ func (d *decoder) bases() (bases []protocol.Offset) {
 	return bases
 }
 
-// sound tells whether the old segments lie where the new one does.
-func (e *exchange) sound() bool {
+// valid reports whether the old segments lie where the new one does.
+func (e *swap) valid() bool {
 	n := len(e.bases)
-	return e.manifestEntry.sound() && n > 0 && e.bases[0] == e.base && e.bases[n-1] < e.end &&
+	return e.manifestEntry.valid() && n > 0 && e.bases[0] == e.base && e.bases[n-1] < e.end &&
 		slices.IsSorted(e.bases)
 }
 
@@ -220,28 +220,28 @@ func (f *files) reached() progress {
 	return progress{}
 }
 
-// noteReached notes what chronik-compaction says, or will say with the next write. An exchange is no part of
+// noteReached notes what chronik-compaction says, or will say with the next write. A swap is no part of
 // it.
 func (f *files) noteReached(p progress) {
-	p.exchange = nil
+	p.swap = nil
 	f.progress.Store(&p)
 }
 
-// forgetExchange writes that no exchange is under way, if the file may say so of one that Open has completed
+// forgetSwap writes that no swap is under way, if the file may say so of one that Open has completed
 // or given up. The caller holds the lock of flushes.
-func (f *files) forgetExchange() error {
-	if !f.exchanged {
+func (f *files) forgetSwap() error {
+	if !f.swapped {
 		return nil
 	}
 	if err := f.writeProgress(f.reached()); err != nil {
 		return err
 	}
-	f.exchanged = false
+	f.swapped = false
 	return nil
 }
 
 // readProgress reads the file. If it is missing or damaged, nothing counts as compacted. If it had recorded a
-// half-finished exchange, the segments would not fit together and be refused. A damaged file does not say
+// half-finished swap, the segments would not fit together and be refused. A damaged file does not say
 // what was purged: it might be everything. One that cannot be read now is not damaged.
 func (o *opening) readProgress() (progress, error) {
 	if !o.named[nameProgress] {
@@ -261,7 +261,7 @@ func (o *opening) readProgress() (progress, error) {
 	return p, nil
 }
 
-// finishExchange ends an exchange that an earlier Log on this directory had begun, and returns the manifest
+// finishSwap ends a swap that an earlier Log on this directory had begun, and returns the manifest
 // entry of the new segment, nil if the old ones stay. The .log file is renamed first and removed never, so it
 // tells how far it had come:
 //
@@ -269,7 +269,7 @@ func (o *opening) readProgress() (progress, error) {
 //	                                                     whose readers use the old files, gives up
 //	else the .log has the size of the new one            all else that there may be left to do is done
 //	else                                                 it was given up before
-func (o *opening) finishExchange() (*manifestEntry, error) {
+func (o *opening) finishSwap() (*manifestEntry, error) {
 	p, err := o.readProgress()
 	if err != nil {
 		return nil, err
@@ -280,18 +280,18 @@ func (o *opening) finishExchange() (*manifestEntry, error) {
 		f.noted = &p
 	}
 	f.purge.raise(p.purged)
-	e := p.exchange
+	e := p.swap
 	if e == nil {
 		return nil, nil
 	}
-	f.exchanged = true
+	f.swapped = true
 	if e.base < o.state.first || e.end > o.state.active.base {
-		return nil, o.giveUpExchange()
+		return nil, o.abortSwap()
 	}
 	fresh, err := f.fs.Stat(f.path(fileName(e.base, suffixLog) + suffixCleaned))
 	switch {
 	case err == nil && (o.how == Rebuild || fresh.Size != e.size):
-		return nil, o.giveUpExchange()
+		return nil, o.abortSwap()
 	case err != nil && !vfs.IsNotExist(err):
 		return nil, err
 	case err != nil:
@@ -300,7 +300,7 @@ func (o *opening) finishExchange() (*manifestEntry, error) {
 			return nil, err
 		}
 		if err != nil || renamed.Size != e.size {
-			return nil, o.giveUpExchange()
+			return nil, o.abortSwap()
 		}
 	}
 	if err := f.renameCleaned(e.base); err != nil {
@@ -323,9 +323,9 @@ func (o *opening) finishExchange() (*manifestEntry, error) {
 	return &e.manifestEntry, nil
 }
 
-// keepExchange writes the manifest of a completed exchange: the one on disk may still name the old segments,
-// and the next compaction takes the exchange off the record.
-func (o *opening) keepExchange(manifest map[protocol.Offset]*manifestEntry, fresh *manifestEntry) error {
+// keepSwap writes the manifest of a completed swap: the one on disk may still name the old segments,
+// and the next compaction takes the swap off the record.
+func (o *opening) keepSwap(manifest map[protocol.Offset]*manifestEntry, fresh *manifestEntry) error {
 	var entries []manifestEntry
 	for _, base := range slices.Sorted(maps.Keys(manifest)) {
 		if e := manifest[base]; base <= fresh.base && e.end <= fresh.end || base >= fresh.end {
@@ -339,14 +339,14 @@ func (o *opening) keepExchange(manifest map[protocol.Offset]*manifestEntry, fres
 	return f.fs.SyncDir(f.dir)
 }
 
-// giveUpExchange puts that on record before a Boot removes the files of the new segment, without which a
+// abortSwap puts that on record before a Boot removes the files of the new segment, without which a
 // later Boot could not tell. A Rebuild leaves them, and the record, to the next compaction.
-func (o *opening) giveUpExchange() error {
+func (o *opening) abortSwap() error {
 	if o.how == Rebuild {
 		return nil
 	}
 	f := o.log.files
-	f.exchanged = false
+	f.swapped = false
 	return f.writeProgress(f.reached())
 }
 

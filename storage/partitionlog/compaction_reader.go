@@ -87,7 +87,7 @@ func (r *batchReader) next() (batch.Batch, error) {
 	return b, nil
 }
 
-// wanted tells whether a batch is the next one.
+// wanted reports whether a batch is the next one.
 func (r *batchReader) wanted(h *batch.Header) bool {
 	if r.want == protocol.NoOffset {
 		return h.LastOffset == r.last

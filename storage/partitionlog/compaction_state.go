@@ -21,7 +21,7 @@ func (l *Log) CompactionState() CompactionState {
 	defer f.noting.Unlock()
 	state := CompactionState{Compacted: f.reached().compacted, Purged: f.purge.purged()}
 	state.Mapped = max(state.Compacted, state.Purged)
-	if f.noted != nil { // it names the end of a pass before the pass exchanges any segment
+	if f.noted != nil { // it names the end of a pass before the pass swaps any segment
 		state.Mapped = max(state.Mapped, f.noted.compacted, f.noted.pass.end)
 	}
 	return state

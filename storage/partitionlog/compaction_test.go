@@ -182,8 +182,8 @@ func TestTheLastBatchOfAProducerStays(t *testing.T) {
 	wantContents(t, l.View(), "3 a=2")
 }
 
-// TestDirtAsksForCompaction goes through the configs that decide when.
-func TestDirtAsksForCompaction(t *testing.T) {
+// TestDirtyRatioMakesCompactionDue goes through the configs that decide when.
+func TestDirtyRatioMakesCompactionDue(t *testing.T) {
 	c := compactConfig()
 	c.MinCleanableRatio = 0.5
 	l := openLog(t, newMem(t), c, nil, Boot)
@@ -221,8 +221,8 @@ func TestDirtAsksForCompaction(t *testing.T) {
 	}
 }
 
-// TestDirtTellsWhatACheckpointHoldsUp: nothing that was closed since the last one may be compacted.
-func TestDirtTellsWhatACheckpointHoldsUp(t *testing.T) {
+// TestDirtyStatsReportAMissingCheckpoint: nothing that was closed since the last one may be compacted.
+func TestDirtyStatsReportAMissingCheckpoint(t *testing.T) {
 	c := compactConfig()
 	c.MinCleanableRatio = 0.5
 	l := openLog(t, newMem(t), c, nil, Boot)
@@ -254,7 +254,7 @@ func TestKeysDoNotCollide(t *testing.T) {
 		one.number = uint64(n)
 		return one
 	}
-	var superseded marks
+	var superseded bitset
 	n := 0
 	for m.put(key(n), &superseded) {
 		n++
@@ -263,7 +263,7 @@ func TestKeysDoNotCollide(t *testing.T) {
 		t.Errorf("got full at %d keys and marks %v, want %d and none", n, superseded, m.limit)
 	}
 	if m.has(key(n)) {
-		t.Errorf("got a key that has no room")
+		t.Errorf("got a key that has no space")
 	}
 	seen := map[uint64]bool{}
 	for part := range m.parts() {

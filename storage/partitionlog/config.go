@@ -32,7 +32,8 @@ type Config struct {
 	// Compact says that only the last record of each key counts (cleanup.policy=compact); the fields after it
 	// matter only then.
 	Compact bool
-	// MinCleanableRatio is the dirty share of the log at which a compaction is due (min.cleanable.dirty.ratio).
+	// MinCleanableRatio is the dirty ratio of the log at which a compaction is due
+	// (min.cleanable.dirty.ratio).
 	MinCleanableRatio float64
 	// MinCompactionLagMs is how old a segment's records must be to be compacted (min.compaction.lag.ms).
 	MinCompactionLagMs int64
@@ -47,16 +48,15 @@ type Config struct {
 	MaxProducers int
 	// TopicID is written to partition.metadata when the partition is created and compared when it is opened.
 	TopicID [16]byte
-	// Topic and Partition name the log to those who recall its remote segments into Cache. Without that,
-	// reading them is an error.
+	// Topic and Partition identify the log in remote fetches, which fill Cache. If Cache is nil, reading a
+	// remote segment is an error.
 	Topic     string
 	Partition int32
 	Cache     *PartCache
 	// Handles bounds the open files and loaded indexes of all logs that share it; nil gives the log one of
 	// its own.
 	Handles *HandleCache
-	// Placer is the Placer that gets the updates of the write-ahead log; nil gives the log one of its own,
-	// which gets none.
+	// DirectWriter receives the partition's WAL updates. If it is nil, no batch is written directly.
 	Placer *Placer
 	// indexLag is how far index files may be behind (checkpoint_segment.go); tests take less.
 	indexLag SegmentPosition
@@ -70,7 +70,8 @@ const (
 	defaultMaxIndexBytes      = 10 << 20
 )
 
-// defaultIndexLag is what the first one who uses the log after a start may have to read.
+// defaultIndexLag bounds the bytes that must be scanned to complete the index when a log is first used after
+// a start.
 const defaultIndexLag = 256 << 10
 
 const (

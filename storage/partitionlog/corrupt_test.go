@@ -155,7 +155,7 @@ func (f *fixture) flip(t *testing.T, name string, at int64) {
 	}
 }
 
-// below tells whether a byte belongs to what is below the log start and never read.
+// below reports whether a byte belongs to what is below the log start and never read.
 func (f *fixture) below(name string, at int64) bool {
 	base, _, _ := parseName(name)
 	for _, b := range f.batches {

@@ -40,10 +40,11 @@ func parseMetadata(text []byte) (topicID [16]byte, err error) {
 // maxMetadataBytes is the largest partition.metadata that is read.
 const maxMetadataBytes = 4096
 
-// claim makes the directory and its partition.metadata, or checks that they belong to the topic. The file is
-// not synced before the first checkpoint: until then one that a crash has torn or lost is written again. From
-// then on it must not get lost, or a later topic of the same name would take the directory for its own.
-func (f *files) claim(topicID [16]byte, checkpointed bool) error {
+// ensureMetadata makes the directory and its partition.metadata, or checks that they belong to the topic. The
+// file is not synced before the first checkpoint: until then one that a crash has torn or lost is written
+// again. From then on it must not get lost, or a later topic of the same name would take the directory for
+// its own.
+func (f *files) ensureMetadata(topicID [16]byte, checkpointed bool) error {
 	f.metadata = formatMetadata(topicID)
 	text, err := vfs.ReadFile(f.fs, f.path(nameMetadata), maxMetadataBytes)
 	if err == nil {
@@ -118,7 +119,7 @@ func (f *files) stage(name string, data []byte, sync bool) (temporary string, er
 func (f *files) writeNew(path string, data []byte, sync bool) error {
 	err := f.fill(f.fs.Create, path, data, sync)
 	if err != nil {
-		// A full disk needs the room; what stays is written over or removed by Open.
+		// A full disk needs the space; what stays is written over or removed by Open.
 		_ = f.unlessSuperseded(func() error { return f.fs.Remove(path) })
 	}
 	return err

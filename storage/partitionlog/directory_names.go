@@ -62,7 +62,7 @@ func parseName(name string) (offset protocol.Offset, suffix string, ok bool) {
 	return 0, "", false
 }
 
-// isTemporary tells whether a name is that of a file that was being written when the process ended.
+// isTemporary reports whether a name is that of a file that was being written when the process ended.
 func isTemporary(name string) bool {
 	if target, ok := strings.CutSuffix(name, suffixCleaned); ok {
 		_, suffix, ok := parseName(target)

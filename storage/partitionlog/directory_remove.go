@@ -30,7 +30,7 @@ func TopicIDOf(fs vfs.FS, dir string) ([16]byte, error) {
 // would have the remaining files without the one that names their topic, and the next topic of that name
 // could not tell them from its own.
 func Remove(fs vfs.FS, dir string, topicID [16]byte) error {
-	if err := removeRenewals(fs, dir); err != nil {
+	if err := removeFutures(fs, dir); err != nil {
 		return err
 	}
 	return removeLog(fs, dir, topicID)
@@ -58,16 +58,16 @@ func removeLog(fs vfs.FS, dir string, topicID [16]byte) error {
 }
 
 func deletedName(dir string, mark uint32) string {
-	return beside(dir, fmt.Sprintf(".%08x%s", mark, suffixDeleted))
+	return siblingDir(dir, fmt.Sprintf(".%08x%s", mark, suffixDeleted))
 }
 
 // maxName is how long the name of a file may be, in bytes, on all file systems that matter. That of a
 // partition's directory may take all of it, so topics have 249 characters at most.
 const maxName = 255
 
-// beside returns the name of a directory beside that of a partition. A name that would get too long is
-// shortened, with a checksum in place of the rest.
-func beside(dir, suffix string) string {
+// siblingDir returns dir with suffix appended. A name that would get too long is shortened, with a checksum
+// in place of the rest.
+func siblingDir(dir, suffix string) string {
 	parent, name := path.Split(dir)
 	if len(name)+len(suffix) <= maxName {
 		return dir + suffix

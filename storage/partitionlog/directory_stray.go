@@ -12,13 +12,13 @@ import (
 // suffixStray ends the name of the directory of an unknown partition, as in Kafka.
 const suffixStray = "-stray"
 
-// SetAside renames the directory of a partition that is not open to <dir>.<id>-stray, and returns that. If a
-// node finds an unknown log, the node itself may have lost its memory, so nothing of the log is removed; a
-// copy that was to replace it is renamed too.
+// SetAside renames the directory of a partition that is not open to <dir>.<id>-stray, and returns the new
+// name. An unknown log may mean that the node has lost its metadata, so nothing is deleted. A future log of
+// the partition is renamed too.
 func SetAside(fs vfs.FS, dir string, topicID [16]byte) (string, error) {
 	mark := crc32.Checksum(append([]byte(path.Base(dir)), topicID[:]...), castagnoli)
-	for _, name := range renewalNames {
-		if _, err := setAside(fs, beside(dir, name), mark); err != nil && !vfs.IsNotExist(err) {
+	for _, name := range futureSuffixes {
+		if _, err := setAside(fs, siblingDir(dir, name), mark); err != nil && !vfs.IsNotExist(err) {
 			return "", err
 		}
 	}
@@ -31,7 +31,7 @@ func SetAside(fs vfs.FS, dir string, topicID [16]byte) (string, error) {
 
 func setAside(fs vfs.FS, dir string, mark uint32) (string, error) {
 	for ; ; mark++ {
-		to := beside(dir, fmt.Sprintf(".%08x%s", mark, suffixStray))
+		to := siblingDir(dir, fmt.Sprintf(".%08x%s", mark, suffixStray))
 		if _, err := fs.Stat(to); err == nil {
 			continue // from an earlier time
 		}
@@ -54,9 +54,9 @@ func Strays(fs vfs.FS, dir string) (int, error) {
 	return count, nil
 }
 
-// Exists tells whether there is a log at dir, or a copy that is about to take its place.
+// Exists reports whether there is a log at dir, or a future log that is about to replace it.
 func Exists(fs vfs.FS, dir string) (bool, error) {
-	for _, name := range []string{dir, beside(dir, renewalNames[0]), beside(dir, renewalNames[1])} {
+	for _, name := range []string{dir, siblingDir(dir, futureSuffixes[0]), siblingDir(dir, futureSuffixes[1])} {
 		if _, err := fs.Stat(name); err == nil {
 			return true, nil
 		} else if !vfs.IsNotExist(err) {

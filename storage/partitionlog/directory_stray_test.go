@@ -14,7 +14,7 @@ func TestWhatIsSetAsideIsKept(t *testing.T) {
 		disk := vfs.NewMem()
 		dir := "/topics/" + name
 		for range 3 {
-			for _, one := range []string{dir, renewal(1).dir(dir)} {
+			for _, one := range []string{dir, futureID(1).dir(dir)} {
 				if err := vfs.MkdirAllSync(disk, one); err != nil {
 					t.Fatal(err)
 				}

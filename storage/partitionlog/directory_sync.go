@@ -28,9 +28,9 @@ func (f *files) syncNames() error {
 	return f.handles.parents.sync(f.fs, path.Dir(f.dir), f.made)
 }
 
-// parentNames remembers how many directories of logs have appeared in the ones that hold them, and of how
-// many the name is durable. A topic may have thousands of partitions: one sync is enough for all that were
-// there when it began.
+// parentNames counts, for each parent directory, the partition directories that were created in it and those
+// whose entry is durable. A topic may have thousands of partitions, and one fsync of the parent covers all
+// that existed when it began.
 type parentNames struct {
 	mu sync.Mutex // held while the names are made durable
 	of map[string]*madeNames

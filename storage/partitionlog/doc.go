@@ -1,9 +1,10 @@
-// Package partitionlog is the log of one partition replica on disk: record batches in Kafka's own files, with
-// their indexes, leader-epoch history and producer table.
+// Package partitionlog is the on-disk log of one partition replica: record batches in Kafka's segment format,
+// with their indexes, leader-epoch history and producer table.
 //
-// Readers see committed batches only: the end of the log is the high watermark, and nothing before it is ever
-// truncated because a leader changed. What is not committed yet is in the write-ahead log, so a crash loses
-// nothing that cannot be applied again. Some of it is here already, beyond the end; see below.
+// Readers see only committed batches. The end of the log is the high watermark, and nothing below it is ever
+// truncated because of a leader change. Uncommitted batches are in the write-ahead log (WAL), so a crash
+// loses nothing that cannot be applied again. Large uncommitted batches may already be in the segment file,
+// beyond the end of the log; see "Direct writes".
 //
 // # Files
 //
@@ -22,8 +23,8 @@
 //	<number>.remote           not Kafka's: which segments are in a bucket (remote_file.go)
 //	<offset>.*.cleaned        a segment that compaction is writing
 //
-// Beside it there may be a directory that ends in .1-future or .2-future, into which the log is being copied
-// from the start (copy_renewal.go).
+// Next to this directory there may be one that ends in .1-future or .2-future. It holds a future log, into
+// which the partition is re-replicated in full (snapshot_future_log.go).
 //
 // <offset> has 20 digits. A new partition is a directory with partition.metadata; the rest comes with the
 // first append and the first flush.
@@ -37,11 +38,12 @@
 // # Owners
 //
 //	Log    one owner (the applier): appends, moves the log start, captures
-//	Placer the write-ahead log's owner: writes large batches ahead, see below
+//	DirectWriter
+//	       the WAL actor: writes large batches before they are committed, see below
 //	View   anybody: an immutable view of the log, published after every change
 //	flush  the janitor: returned by Capture, makes the captured state durable
 //	Compaction
-//	       the cleaner: returned by Compact, writes compacted segments and exchanges them for the old ones
+//	       the cleaner: returned by Compact, writes compacted segments and swaps them for the old ones
 //
 // A checkpoint has these steps, of which only the second may take long:
 //
@@ -50,12 +52,11 @@
 //	janitor                puts the State into the write-ahead log
 //	owner    Checkpointed  removes files that only older states needed, frees memory if idle
 //
-// After a crash Open goes back to the State of the last checkpoint (Boot: the files are truncated to it), and
-// the caller applies again what the write-ahead log has beyond it. After the failure of an actor alone,
-// readers of older views may be using the files; then (Rebuild) only the logical end goes back, and the same
-// bytes are written to the same places, with new segments where the files show that there were some. Where
-// the bytes differ, because another replica has compacted more, the log goes on in new segments
-// (copy_parting.go).
+// After a crash, Open with mode Boot truncates the files to the State of the last checkpoint, and the caller
+// applies the later WAL entries again. After the failure of an actor alone, readers of older views may still
+// use the files. So mode Rebuild moves only the logical end back; the same bytes are then written to the same
+// positions, and segments roll where the files show that they rolled before. If the bytes differ, because
+// another replica has compacted more, the log continues in new segments (snapshot_divergence.go).
 //
 // Removed segments leave the View at once. Checkpointed unlinks their files, without Kafka's renaming to
 // .deleted and its delay: readers that are sending from a file hold it open, and the next Boot finishes a
@@ -64,17 +65,17 @@
 //
 // # Compaction
 //
-// Dirt says whether a log should be compacted, and Compact begins it. compaction.go explains how it works,
-// compaction_exchange.go how segments are exchanged so that no crash loses anything, and compaction_pass.go
+// DirtyStats says whether a log should be compacted, and Compact begins it. compaction.go explains how it
+// works, compaction_swap.go how segments are swapped so that no crash loses anything, and compaction_pass.go
 // how a later process continues an interrupted pass.
 //
-// Compaction changes only closed segments below the last checkpoint. Every replica compacts for itself, so
-// replicas differ in what is still to be cleaned, but not in the last value of a key. Removed records leave
-// no gap in the chain of offsets: batches without records (batch.Filler) take their place. So nothing else in
-// this package has to know of compaction, except copying: a copied batch says nothing about producers, and
-// one filler may replace several batches of another replica.
+// Compaction changes only closed segments below the last checkpoint. Every replica compacts independently, so
+// replicas differ in what is still dirty, but not in the last value of a key. Removed records leave no gap in
+// the offsets: batches without records (batch.Filler) replace them. So only snapshot transfer has to know
+// about compaction: a transferred batch says nothing about producers, and one filler may replace several
+// batches of another replica.
 //
-// The owner's calls and an exchange of segments exclude each other (Log.mu). A view from before an exchange
+// The owner's calls and a swap of segments exclude each other (Log.mu). A view from before a swap
 // stays readable: open files stay open, and for all others it asks the Log for its newest view.
 //
 // # Transactions
@@ -82,75 +83,84 @@
 // The log tracks open transactions (transactions.go). The first record of the oldest one is the last stable
 // offset, where ReadCommitted ends. Aborted records stay in the log until compaction removes them; an index
 // entry for each aborted transaction (index_aborted.go) tells readers to skip them. All of that follows from
-// the batches alone, so every replica has it, including one that copies.
+// the batches alone, so every replica has it, even after a snapshot transfer.
 //
-// # Copying from another replica
+// # Snapshot transfer
 //
-//	owner here    Have       says where this log ends
-//	owner there   Share      remembers what its log holds
-//	anybody       Source     reads the missing batches and the producer table in pieces (copy_pieces.go)
-//	owner here    Restore    checks a piece and appends its batches
-//	owner here    Restored   takes over the producer table, flushes, returns the State
-//	owner here    Renew      when the State is in the write-ahead log: returns the log to use from then on
+// A replica that needs Raft entries which the leader has already discarded catches up from a snapshot (Raft
+// thesis, chapter 5). The snapshot of a partition is its log, so only the batches that the receiver lacks are
+// sent, followed by the producer table. Package raftactor/catchup moves the chunks between the nodes; the
+// files snapshot_*.go produce and install them:
 //
-// That is the same log, unless it ended at a point below which compaction on the other replica has removed
-// tombstones or transaction markers for good (compaction_purge.go). Then everything is copied into a new log
-// beside it, which replaces it.
+//	receiver  Have            describes where its log ends
+//	sender    OpenSnapshot    fixes the range to send and returns a SnapshotSource (snapshot_source.go)
+//	sender    Next            reads the header, the batches and the producers in chunks (snapshot_chunks.go)
+//	receiver  Restore         verifies a chunk and appends its batches (snapshot_restore.go)
+//	receiver  Restored        installs the producer table, flushes, and returns the State
+//	receiver  PromoteFuture   once the State is in the WAL, returns the log to use from then on
 //
-// The log is then ahead of the caller's own entries. The caller passes these to Repeat, which skips what is
-// already there, until they have caught up. copy_restore.go explains how a log starts over that ends before
-// the start of the other one, and why a copy may stop at any moment.
+// PromoteFuture usually returns the same log. But if the receiver's log ends below the offset up to which the
+// sender's compaction has purged tombstones or transaction markers (compaction_purge.go), the receiver may
+// have missed deletions. Then the whole partition is re-replicated into a future log, which replaces the old
+// log.
 //
-// # Batches in place before they are committed
+// After a transfer the log may be ahead of the Raft entries that the caller applies. The caller passes their
+// batches to Repeat, which skips those that are already there. snapshot_restore.go explains how a log starts
+// over if it ends below the sender's log start, and why a transfer may stop at any moment.
 //
-// A large batch is written once. Before the write-ahead log makes it durable, the log has the Placer write it
-// to the active segment, at the position where it will be if everything before it is committed, and then only
-// refers to it there. When the owner appends the batch, the bytes are in place, and only the metadata of the
-// log changes: view, indexes, producers.
+// # Direct writes
+//
+// A large batch is written to disk only once. The WAL actor has the DirectWriter write it to the active
+// segment, at the position that it will have if all batches before it are committed, and the WAL stores only
+// a reference. When the owner later appends the batch, its bytes are already there, and only the view, the
+// indexes and the producer table change.
 //
 //	view     | what readers see, to the high watermark |
-//	segment  | appended .............................. | gap | placed | placed | gap | placed | left over
+//	segment  | appended .............................. | gap | direct | direct | gap | direct | left over
 //
 // Segments would be simpler if they held only committed batches, but then each record would be written twice;
 // tests/bench/README.md has the cost. The benefits of that simple rule are kept: reads need no coordination,
 // nothing that was ever visible is truncated or overwritten, and closed segments contain exactly the
 // committed batches.
 //
-// A gap is for batches that are in the write-ahead log itself; they are written when they are appended. The
+// A gap is reserved for batches that the WAL stores inline; they are written when they are appended. The
 // consequences:
 //
-//	readers           never see placed batches: a view ends at the high watermark
-//	another leader    replaces pending batches. Until the round that does so is durable nothing is written
-//	                  over the old ones, so their replacements go into the log itself (Placer.drop)
-//	a new segment     begins only with a batch that is committed. Nothing is placed behind one that may begin
-//	                  one, and no segment ends before one that is placed (Placer.decide). What is left over
-//	                  beyond the end is cut off when it is closed
+//	readers           never see uncommitted direct writes: a view ends at the high watermark
+//	a new leader      replaces pending batches. The old ones are not overwritten until that WAL frame is
+//	                  durable, so their replacements are stored inline (DirectWriter.drop)
+//	a segment roll    happens only at a committed batch. No direct write follows a batch that may roll, and
+//	                  no segment rolls before a directly written batch (DirectWriter.decide). Leftover
+//	                  bytes are truncated when the segment is closed
 //	a State           covers only appended batches, and so do indexes, producers and epochs
-//	Boot              truncates to the State, but keeps the batches that the write-ahead log refers to, and
-//	                  their segments, which begin where they did before
-//	Rebuild           finds the old batches in place, and writes the rest to the same places
-//	files of the log  are needed until a checkpoint covers their entries; by then the segment is synced
-//	compaction and    change only what is below a checkpoint, to which nothing refers any more
+//	Boot              truncates to the State, but keeps the batches that the WAL refers to, and their
+//	                  segments, which begin where they did before
+//	Rebuild           finds the old batches in the file, and writes the rest to the same positions
+//	WAL files         are needed until a checkpoint covers their entries; by then the segment is fsynced
+//	compaction and    change only data below a checkpoint, to which the WAL no longer refers
 //	retention
-//	copying           from another replica writes over placed batches. The write-ahead log takes them in first
-//	                  (wal.Embed), and nothing is placed until the copy is complete and in a checkpoint. A
-//	                  piece that arrives while something is placed is refused
-//	a failed write    leaves the batch to the log; a failed sync stops the node, as that of the log does
+//	a snapshot        overwrites pending direct writes. The WAL inlines them first (WAL.InlineEntries), and
+//	transfer          direct writes pause until the transfer is complete and checkpointed. A chunk that
+//	                  arrives while a direct write is pending is rejected
+//	a failed write    makes the WAL store the batch inline; a failed fsync stops the node
 //
-// The position of a batch is known only if everything before it is known (Placer.open). Where it is not,
-// after a start, a command or a new segment, batches go into the log until the owner has caught up.
+// The position of a batch is known only if all batches before it are known (DirectWriter.open). After a
+// start, a command or a segment roll they are not, and batches are stored inline until the owner has caught
+// up.
 //
-// # Remote segments
+// # Tiered storage and remote fetch
 //
-// The older part of a log may be in a bucket. Which records those are is a table (remote_table.go) that all
-// replicas change by the same commands (ChangeRemote), and that a copy brings along in the place of the
-// records. This package never talks to the bucket:
+// The older part of a log may be in a bucket (KIP-405). A table lists the remote segments (remote_table.go).
+// All replicas change it by the same commands (ChangeRemote), and a snapshot transfer sends the table instead
+// of the remote records. This package never talks to the bucket; actors/tier uploads and actors/remotefetch
+// downloads:
 //
-//	uploader   Uploadable, Pack   the next run of committed batches, checked, with an index of its parts
-//	owner      ChangeRemote       it is there; later: the local files may go (Evictable)
-//	anybody    ConfirmRemote      this node has seen it there (Unconfirmed); only then do the local files go
-//	reader     Read and others    *NotHere if the part is not in the PartCache, which sends a Recall
-//	anybody    Recall.Store       checks the part and keeps it as a file; the reader is woken and reads again
+//	uploader     Uploadable,         the next run of committed batches, verified, with an index of its parts
+//	             PrepareUpload
+//	owner        ChangeRemote        the segment is uploaded; later: its local files may go (Evictable)
+//	anybody      ConfirmRemote       this node can read the segment (Unconfirmed); only then do the files go
+//	reader       Read and others     *NotCachedError on a miss in the PartCache, which sends a RemoteFetch
+//	downloader   RemoteFetch.Store   verifies and caches the part; the reader is woken and reads again
 //
 // So a View shows one log from Start to End, and only LocalStart tells where the bucket ends. Remote segments
 // need not be cut like local ones: replicas may roll at different offsets, and the beginning of a segment
@@ -173,4 +183,6 @@
 //
 // It imports protocol, protocol/batch, storage/vfs and the types of storage/wal. Imported by the partition's
 // machine and the readers of the request packages.
+//
+// This package is not part of the supported API.
 package partitionlog

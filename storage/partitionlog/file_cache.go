@@ -19,14 +19,14 @@ type HandleCache struct {
 	// flushing keeps flushes of one directory apart, also those of two Logs that a process had there one
 	// after the other. Directories share the locks by the hash of their names.
 	flushing [64]sync.Mutex
-	// owning guards tenures, by directory. A Log that has failed may still be in the hands of a compaction,
-	// or of readers, when the next is opened.
-	owning  sync.Mutex
-	tenures map[string]*tenure
-	opened  uint64 // Logs so far
-	parents parentNames
-	begun   atomic.Int64 // files that Placers keep open from Begin to Write
-	remover vfs.Remover
+	// owning guards dirOwners, which is keyed by directory. A compaction or readers may still use a failed
+	// Log when the next Log is opened.
+	owning    sync.Mutex
+	dirOwners map[string]*dirOwner
+	opened    uint64 // Logs so far
+	parents   parentNames
+	begun     atomic.Int64 // files that DirectWriters keep open from Begin to Write
+	remover   vfs.Remover
 }
 
 // Defaults of NewHandleCache.
@@ -47,16 +47,16 @@ func NewHandleCache(openFiles int, indexBytes int64) *HandleCache {
 	return &HandleCache{files: pool{limit: int64(openFiles)}, indexes: pool{limit: indexBytes}}
 }
 
-// mostOpenFiles is how many files stay open however many descriptors there are: each takes about 2 KB.
-const mostOpenFiles = 1 << 16
+// maxOpenFiles is how many files stay open however many descriptors there are: each takes about 2 KB.
+const maxOpenFiles = 1 << 16
 
-// Borrow lets the cache exceed its limit of open files by half of the descriptors that are reserved for
-// others and that these do not use; spare tells how many those are. Whoever takes such a descriptor calls Fit
-// after that, so there is always one for the next.
+// Borrow lets the cache exceed its limit of open files by half of the unused descriptors that are reserved
+// for others; spare returns their number. A caller that takes such a descriptor calls Fit afterwards, so that
+// one is always free for the next caller.
 func (c *HandleCache) Borrow(spare func() int) {
 	c.files.mu.Lock()
 	defer c.files.mu.Unlock()
-	c.files.more = func() int64 { return max(0, min(int64(spare()/2), mostOpenFiles-c.files.limit)) }
+	c.files.more = func() int64 { return max(0, min(int64(spare()/2), maxOpenFiles-c.files.limit)) }
 }
 
 // Fit closes the files that are too many since others have taken descriptors.
@@ -65,8 +65,8 @@ func (c *HandleCache) Fit() { c.files.fit() }
 // Settle waits until the segments that were removed are freed, and their descriptors closed.
 func (c *HandleCache) Settle() { c.remover.Wait() }
 
-// mayBegin counts a file that a Placer keeps open while it waits for others, unless there are enough of them.
-// The cache cannot close these, so they may come on top of its limit.
+// mayBegin counts a file that a DirectWriter keeps open while it waits for others, unless there are enough of
+// them. The cache cannot close these, so they may come on top of its limit.
 func (c *HandleCache) mayBegin() bool {
 	if c.begun.Add(1) <= c.files.limit/4 {
 		return true
@@ -93,27 +93,26 @@ type slot struct {
 	cost   int64
 	place  int         // in pool.slots, guarded by the pool; -1 while it is not in there
 	recent atomic.Bool // used since it was picked last
-	dear   atomic.Bool // costs more to drop than others do
-	drop   func()      // gives up the pool's claim; called once, without the pool's lock
+	costly atomic.Bool // dropping it costs an fsync
+	drop   func()      // releases the pool's reference; called once, without the pool's lock
 }
 
-// touch notes a use. It reads before it writes, so that hot slots do not bounce between processors.
+// touch notes a use. It reads before it writes, so that hot slots do not bounce between CPUs.
 func (s *slot) touch() {
 	if !s.recent.Load() {
 		s.recent.Store(true)
 	}
 }
 
-// pool is a bounded set of resources. What has to go is the best of a few that are picked at random: the
-// usual orders would always take the one that is needed next, when a few more partitions than there is room
-// for are written to in turn.
+// pool is a bounded set of resources. It evicts the best of a few random candidates. LRU would always evict
+// the resource that is needed next when slightly more partitions than fit are written in turn.
 type pool struct {
-	mu    sync.Mutex
-	limit int64
-	more  func() int64 // how far the limit may be exceeded now; nil: not at all
-	used  int64
-	slots []*slot
-	dice  uint64 // of a sequence that is the same in each process
+	mu     sync.Mutex
+	limit  int64
+	more   func() int64 // how far the limit may be exceeded now; nil: not at all
+	used   int64
+	slots  []*slot
+	random uint64 // state of a deterministic pseudo-random generator
 }
 
 // picks is how many resources are looked at for one that has to go.
@@ -169,19 +168,19 @@ func (p *pool) excess(keep *slot) (victims []*slot) {
 func (p *pool) next(keep *slot) (best *slot) {
 	least := 4
 	for n := 0; n < picks || best == nil; n++ {
-		p.dice = p.dice*6364136223846793005 + 1442695040888963407
-		s, regret := p.slots[p.dice>>33%uint64(len(p.slots))], 0
+		p.random = p.random*6364136223846793005 + 1442695040888963407
+		s, penalty := p.slots[p.random>>33%uint64(len(p.slots))], 0
 		if s == keep || s == best {
 			continue
 		}
 		if s.recent.Swap(false) {
-			regret++
+			penalty++
 		}
-		if s.dear.Load() {
-			regret += 2
+		if s.costly.Load() {
+			penalty += 2
 		}
-		if regret < least {
-			best, least = s, regret
+		if penalty < least {
+			best, least = s, penalty
 		}
 	}
 	return best
@@ -198,7 +197,7 @@ func (p *pool) take(s *slot) {
 	p.used -= s.cost
 }
 
-// remove takes a slot out and tells whether it was in. If so, the caller gives up the pool's claim itself.
+// remove takes s out of the pool and reports whether it was there. If so, the caller must call s.drop.
 func (p *pool) remove(s *slot) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

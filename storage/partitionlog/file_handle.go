@@ -23,7 +23,7 @@ type handle struct {
 
 	mu           sync.Mutex
 	begun, ended uint64 // writes
-	unsynced     bool   // it holds on to itself
+	unsynced     bool   // the handle keeps a reference to itself until the next fsync
 }
 
 // retain adds a user, unless the file is closed or about to be.
@@ -54,7 +54,7 @@ func (s *Segment) write(h *handle, do func() error) error {
 		// Another handle with writes is older than this one, or it would have been returned instead; so this
 		// one also learns of errors of those writes.
 		if before := s.written.Swap(h); before != nil && before != h {
-			before.letGo(anyWrites)
+			before.unpin(anyWrites)
 		}
 	}
 	err := do()
@@ -64,7 +64,7 @@ func (s *Segment) write(h *handle, do func() error) error {
 	return err
 }
 
-// begin notes that a write begins, and tells whether it is the first since a sync.
+// begin notes that a write begins, and reports whether it is the first since a sync.
 func (h *handle) begin() (first bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -74,11 +74,11 @@ func (h *handle) begin() (first bool) {
 	}
 	h.unsynced = true
 	h.refs.Add(1)
-	h.slot.dear.Store(true)
+	h.slot.costly.Store(true)
 	return true
 }
 
-// anyWrites has letGo end a hold whatever was written.
+// anyWrites makes unpin release the handle regardless of unsynced writes.
 const anyWrites = math.MaxUint64
 
 // covered returns how many writes a sync that begins now makes durable; 0 if one is under way.
@@ -91,13 +91,14 @@ func (h *handle) covered() uint64 {
 	return h.ended
 }
 
-// letGo ends the hold of a handle on itself if there were no other writes than so many.
-func (h *handle) letGo(writes uint64) {
+// unpin drops the reference that h keeps to itself for unsynced data, unless more than the given number of
+// writes have begun.
+func (h *handle) unpin(writes uint64) {
 	h.mu.Lock()
 	over := h.unsynced && (h.begun == writes || writes == anyWrites)
 	if over {
 		h.unsynced = false
-		h.slot.dear.Store(false)
+		h.slot.costly.Store(false)
 	}
 	h.mu.Unlock()
 	if over {
@@ -119,9 +120,9 @@ func (s *Segment) writtenTo() *handle {
 	return h
 }
 
-// sync makes the data of the log file durable. Flushes and the Placer both call it, and the kernel reports
-// lost bytes only once, to the first caller. The second one may call while the first is about to report the
-// error, or later, and must not mistake its own result for success.
+// sync makes the data of the log file durable. Flushes and the DirectWriter both call it, and the kernel
+// reports lost bytes only once, to the first caller. The second one may call while the first is about to
+// report the error, or later, and must not mistake its own result for success.
 func (s *Segment) sync(h *handle) error {
 	s.syncing.Lock()
 	defer s.syncing.Unlock()
@@ -135,13 +136,13 @@ func (s *Segment) sync(h *handle) error {
 		}
 	}
 	if written != nil {
-		written.letGo(covered)
+		written.unpin(covered)
 	}
 	return s.syncFailed
 }
 
-// writeBack makes the disk begin with a range that is about to be synced. A failure is one of that sync,
-// which might not hear of it again.
+// writeBack starts the write-back of a range that is about to be fsynced. An error counts as a failure of
+// that fsync, because the kernel might not report it again.
 func (s *Segment) writeBack(h *handle, from, to SegmentPosition) {
 	s.syncing.Lock()
 	defer s.syncing.Unlock()
@@ -154,9 +155,9 @@ func (s *Segment) writeBack(h *handle, from, to SegmentPosition) {
 func (s *Segment) drop(h *handle) {
 	s.handle.CompareAndSwap(h, nil)
 	switch {
-	case !h.slot.dear.Load():
+	case !h.slot.costly.Load():
 	case s.gone.Load():
-		h.letGo(anyWrites)
+		h.unpin(anyWrites)
 	default:
 		if err := s.sync(h); err != nil {
 			_ = s.files.fail(err) // the next use of the log returns it

@@ -43,13 +43,13 @@ func TestStateComesBack(t *testing.T) {
 	open := behind
 	open.open = openTransactions{{7, 1 << 40}, {7, 3}, {88, 0}}
 	copied := level
-	copied.renewal = 2
+	copied.future = 2
 	for _, want := range []state{behind, level, aborted, open, copied, emptyState()} {
 		got, err := decodeState(want.encode())
 		must(t, err)
 		if !bytes.Equal(got.encode(), want.encode()) || got.end != want.end ||
 			got.producersEnd != want.producersEnd || !slices.Equal(got.epochs, want.epochs) ||
-			!slices.Equal(got.open, want.open) || got.renewal != want.renewal ||
+			!slices.Equal(got.open, want.open) || got.future != want.future ||
 			got.active.current != want.active.current ||
 			got.active.maxOffset != want.active.maxOffset {
 			t.Errorf("got %+v, want %+v", got, want)

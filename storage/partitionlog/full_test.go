@@ -8,11 +8,11 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// TestACheckpointIsMadeUpForWhenThereIsRoomAgain has the disk full at each place in turn where a checkpoint
+// TestACheckpointIsMadeUpForWhenThereIsSpaceAgain has the disk full at each place in turn where a checkpoint
 // writes something. Nobody appends in between.
-func TestACheckpointIsMadeUpForWhenThereIsRoomAgain(t *testing.T) {
+func TestACheckpointIsMadeUpForWhenThereIsSpaceAgain(t *testing.T) {
 	for place := 0; ; place++ {
-		mem, left := newMem(t), -1 // writes until the disk is full; negative: it has room
+		mem, left := newMem(t), -1 // writes until the disk is full; negative: it has space
 		l := openLog(t, vfs.NewFaulty(mem, func(op vfs.Op) error {
 			if left < 0 || op.Kind != vfs.OpCreate && op.Kind != vfs.OpWrite {
 				return nil

@@ -42,13 +42,13 @@ func (m indexMark) bytes() (offsets, times, aborted int) {
 		int(m.abortedEntries) * abortedEntrySize
 }
 
-// reaches tells whether m describes at least as many entries as another mark of the segment.
+// reaches reports whether m describes at least as many entries as another mark of the segment.
 func (m indexMark) reaches(other indexMark) bool {
 	return m.offsetEntries >= other.offsetEntries && m.timeEntries >= other.timeEntries &&
 		m.abortedEntries >= other.abortedEntries
 }
 
-// covers tells whether x holds at least what m describes.
+// covers reports whether x holds at least what m describes.
 func (x indexes) covers(m indexMark) bool {
 	offsets, times, aborted := m.bytes()
 	return len(x.offsets) >= offsets && len(x.times) >= times && len(x.aborted) >= aborted
@@ -120,7 +120,7 @@ func (b *indexBuilder) addAborted(e abortedEntry) {
 	b.current.abortedCRC = crc32.Update(b.current.abortedCRC, castagnoli, b.aborted[n:])
 }
 
-// full tells whether one more entry would take an index file over its size. The time index keeps room for
+// full reports whether one more entry would take an index file over its size. The time index keeps space for
 // the entry that closes it. Kafka does not bound the index of aborted transactions; here it is held in memory
 // as a whole while it is used.
 func (b *indexBuilder) full(maxBytes int) bool {
@@ -128,7 +128,7 @@ func (b *indexBuilder) full(maxBytes int) bool {
 		len(b.aborted) > 0 && len(b.aborted)+abortedEntrySize > maxBytes
 }
 
-// fits tells whether an offset can be stored relative to the base.
+// fits reports whether an offset can be stored relative to the base.
 func (b *indexBuilder) fits(last protocol.Offset) bool { return last-b.base <= math.MaxInt32 }
 
 // addHeader is add for a batch that was read from a file.

@@ -90,10 +90,10 @@ func (v *View) aborted(from protocol.Offset, r Region) (found []AbortedTransacti
 	return found, nil
 }
 
-// eachAborted visits the aborted transactions that reach into the local records from one offset to another.
-// That one is asked for only if there are any.
+// eachAborted calls fn for the aborted transactions that reach into the local records from one offset to
+// another. That one is asked for only if there are any.
 func (v *View) eachAborted(
-	from protocol.Offset, end func() (protocol.Offset, error), visit func(abortedEntry),
+	from protocol.Offset, end func() (protocol.Offset, error), fn func(abortedEntry),
 ) (err error) {
 	if from < v.start || from >= v.end {
 		return ErrOffsetOutOfRange
@@ -118,7 +118,7 @@ func (v *View) eachAborted(
 		for n := x.aborted.reaching(from); n < x.aborted.entries(); n++ {
 			e := x.aborted.entry(n)
 			if e.first < to {
-				visit(e)
+				fn(e)
 			}
 			if e.stable >= to {
 				return nil
@@ -128,7 +128,7 @@ func (v *View) eachAborted(
 	return nil
 }
 
-// aborts tells whether the segment holds the end of an aborted transaction.
+// aborts reports whether the segment holds the end of an aborted transaction.
 func (sp *span) aborts() (bool, error) {
 	if sp.active {
 		return sp.view.active.mark.abortedEntries > 0, nil

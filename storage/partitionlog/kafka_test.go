@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// TestKafkasOwnToolReadsTheFiles lets DumpLogSegments of Kafka judge every file: it recomputes what the
+// TestKafkasOwnToolReadsTheFiles lets DumpLogSegments of Kafka check every file: it recomputes what the
 // indexes should say. It runs where CHRONIK_KAFKA_CLASSPATH names the jars of org.apache.kafka:kafka-tools
 // 4.4 and of what it needs.
 func TestKafkasOwnToolReadsTheFiles(t *testing.T) {

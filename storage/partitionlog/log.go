@@ -13,7 +13,7 @@ import (
 // Log is the log of one partition replica. Its methods belong to one owner, the applier, except View, which
 // anybody may call.
 type Log struct {
-	// mu is held by the owner in each of its calls, by ConfirmRemote, and by a compaction while it exchanges
+	// mu is held by the owner in each of its calls, by ConfirmRemote, and by a compaction while it swaps
 	// segments.
 	mu        sync.Mutex
 	files     *files
@@ -31,7 +31,7 @@ type Log struct {
 	eviction  eviction
 	producers *Producers
 	// producersEnd is the end of the batches that producers includes. It is the end of the log, except from
-	// when a Restore appends batches to the moment when its last piece, or the entries that it was ahead of,
+	// when a Restore appends batches to the moment when its last chunk, or the entries that it was ahead of,
 	// have arrived.
 	producersEnd protocol.Offset
 
@@ -47,17 +47,18 @@ type Log struct {
 	checkpointed protocol.Offset
 	// replay says where a rebuilt log has to roll while bytes are written a second time.
 	replay replay
-	// copiedTo is where the log ended when a Restore brought it something last, until a checkpoint has that.
+	// copiedTo is the end of the batches that a snapshot transfer has appended, or 0 once a checkpoint covers
+	// them.
 	copiedTo protocol.Offset
 	// epochsWritten is the history that leader-epoch-checkpoint holds.
 	epochsWritten epochs
 	captures      uint64 // so far
 	closed        bool
 	restoring     *restore        // nil while no Restore is under way
-	renewing      renewing        // if it is a copy of the log that a Restore fills
+	futureLog     futureLog       // the target of a full re-replication
 	buffers       [][]byte        // reused by Append
-	begun         SegmentPosition // of the active segment, up to which the disk has been asked to begin
-	placer        *Placer
+	begun         SegmentPosition // position in the active segment up to which write-back has been started
+	directWriter  *Placer
 }
 
 // View returns the latest published view. It may be called from any goroutine.
@@ -70,10 +71,10 @@ func (l *Log) Producers() *Producers {
 	return l.producers.Clone()
 }
 
-// ExpireProducers forgets the producers without an open transaction whose last record is from before a time
-// (milliseconds since the epoch), and returns how many. at is the offset of the record that comes next where
-// all replicas apply that. A log that a Restore has brought further has it in its table, and what producers
-// did since must not be judged by an older time: then it does nothing.
+// ExpireProducers drops the producers without an open transaction whose last record is older than before
+// (milliseconds since the epoch), and returns their number. at is the log offset at which all replicas apply
+// this expiry. If a snapshot transfer has brought the producer table further, the table already reflects the
+// expiry, and the call does nothing.
 func (l *Log) ExpireProducers(at protocol.Offset, before int64) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -101,9 +102,9 @@ func (l *Log) Reconfigure(c Config) error {
 	l.config = c
 	l.producers.limit = c.MaxProducers
 	l.files.indexInterval.Store(int64(c.IndexIntervalBytes))
-	l.placer.follow(l)
-	if l.renewing.log != nil {
-		return l.renewing.log.Reconfigure(c)
+	l.directWriter.follow(l)
+	if l.futureLog.log != nil {
+		return l.futureLog.log.Reconfigure(c)
 	}
 	return nil
 }
@@ -128,7 +129,7 @@ func (l *Log) publish() {
 		remote: l.remote, eviction: l.eviction, current: &l.view,
 	}
 	l.view.Store(v)
-	l.placer.follow(l)
+	l.directWriter.follow(l)
 }
 
 // last returns the active segment.
@@ -146,7 +147,7 @@ func (l *Log) Append(batches []batch.Batch) error {
 	return l.append(batches, false)
 }
 
-// append writes batches that the owner applies, or copied ones.
+// append writes batches. copied is set for batches from a snapshot transfer.
 func (l *Log) append(batches []batch.Batch, copied bool) error {
 	if err := l.usable(); err != nil {
 		return err
@@ -165,7 +166,7 @@ func (l *Log) append(batches []batch.Batch, copied bool) error {
 				return l.files.fail(err)
 			}
 		}
-		if err := l.maybePart(rest[0]); err != nil {
+		if err := l.maybeDiverge(rest[0]); err != nil {
 			return l.files.fail(err)
 		}
 		n, err := l.appendRun(rest, copied)
@@ -187,7 +188,7 @@ func (l *Log) appendRun(batches []batch.Batch, copied bool) (int, error) {
 	at := l.active.size // of the first buffer
 	n := 0
 	for n < len(batches) && (n == 0 || !l.replay.pending(l) && !l.shouldRoll(batches[n])) {
-		inPlace := l.placer.inPlace(batches[n], l.active.base, l.active.size)
+		inPlace := l.directWriter.inPlace(batches[n], l.active.base, l.active.size)
 		l.take(batches[n], copied)
 		if inPlace {
 			if err := l.write(at); err != nil {
@@ -226,13 +227,13 @@ func (l *Log) write(at SegmentPosition) error {
 	return nil
 }
 
-// writeBackBytes is how much of a segment waits in the page cache before the disk is asked to begin with it.
-// A sync of the write-ahead log is not held up by so little. If all were left to the next flush, or to the
-// sync of a batch that the Placer writes, these would take the disk for a second, from everybody. A node with
-// so many busy partitions that each has less than this between two checkpoints writes as little as it can.
+// writeBackBytes is how much of a segment may be dirty in the page cache before write-back is started. So
+// little does not delay an fsync of the WAL. If everything were left to the next flush, or to the fsync of a
+// direct write, that fsync would occupy the disk for a second. Partitions that write less than this between
+// two checkpoints cause no extra writes.
 const writeBackBytes = 1 << 20
 
-// writeBack makes the disk begin with the written data from time to time. Nothing waits for it.
+// writeBack starts asynchronous write-back once writeBackBytes have accumulated.
 func (l *Log) writeBack(h *handle, from, to SegmentPosition) error {
 	if l.begun > from { // another segment, or the log started over
 		l.begun = from
@@ -245,9 +246,9 @@ func (l *Log) writeBack(h *handle, from, to SegmentPosition) error {
 	return h.file.WriteBack(begun, to-begun)
 }
 
-// take adds a batch to everything that is known of the log beside its bytes. A copied one says nothing of
-// producers: between it and the one before some may have expired, and compaction elsewhere may have taken
-// records.
+// take adds b to the log's metadata: epochs, indexes, transactions and producers. A batch from a snapshot
+// transfer (copied) does not update the producers, because some may have expired since the previous batch,
+// and the sender's compaction may have removed records.
 func (l *Log) take(b batch.Batch, copied bool) {
 	base, last, epoch := b.BaseOffset(), b.LastOffset(), b.LeaderEpoch()
 	if base != l.end || last < base || b.Size() != len(b) {
@@ -284,7 +285,7 @@ func (l *Log) mustSync(s *Segment) {
 	}
 }
 
-// indexIsBehind tells whether the index files may lack entries that are not in memory either.
+// indexIsBehind reports whether the index files may lack entries that are not in memory either.
 func (l *Log) indexIsBehind() bool {
 	return !l.loaded && l.active.sinceEntry > l.config.IndexIntervalBytes
 }
@@ -311,13 +312,13 @@ func (l *Log) load() error {
 	return nil
 }
 
-// shouldRoll tells whether a batch begins a new segment.
+// shouldRoll reports whether a batch begins a new segment.
 func (l *Log) shouldRoll(b batch.Batch) bool {
 	a := &l.active
 	if a.size == 0 {
 		return false
 	}
-	return l.placer.decide(b, func() bool { return l.wantsRoll(b) })
+	return l.directWriter.decide(b, func() bool { return l.wantsRoll(b) })
 }
 
 func (l *Log) wantsRoll(b batch.Batch) bool {
@@ -363,6 +364,6 @@ func (l *Log) seal() error {
 	l.segments = append(l.segments[:len(l.segments):len(l.segments)], newSegment(l.files, l.end))
 	l.active = newIndexBuilder(l.end)
 	l.tail = nil
-	l.placer.follow(l)
-	return l.files.clearPlace(l.end)
+	l.directWriter.follow(l)
+	return l.files.removeObsoleteAt(l.end)
 }

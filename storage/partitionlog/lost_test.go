@@ -115,8 +115,8 @@ func TestNoFileIsSyncedThroughAnother(t *testing.T) {
 					from := openLog(t, newMem(t), compactConfig(), nil, Boot)
 					appendRest(t, from, l)
 					keyed(t, from, o, "p", "2", "q", "3")
-					for i, piece := range copyOf(t, from, l.Have(), 400) {
-						if err := l.Restore(piece, i == 0); err != nil {
+					for i, chunk := range copyOf(t, from, l.Have(), 400) {
+						if err := l.Restore(chunk, i == 0); err != nil {
 							return nil, err
 						}
 					}
@@ -132,7 +132,7 @@ func TestNoFileIsSyncedThroughAnother(t *testing.T) {
 				_, err = readAll(again.View(), again.View().Start(), 1<<20)
 			}
 			if err != nil {
-				t.Errorf("%s lost in step %s, and nobody said so: %v", kind, step, err)
+				t.Errorf("%s lost in step %s, and nobody reported it: %v", kind, step, err)
 			}
 		}
 	}

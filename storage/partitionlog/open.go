@@ -34,7 +34,7 @@ func Open(fs vfs.FS, dir string, c Config, from State, how Mode) (*Log, error) {
 			return nil, fmt.Errorf("open %s: %w", dir, err)
 		}
 	}
-	o.log = &Log{files: &files{fs: fs, dir: dir, handles: c.Handles}, config: c, placer: c.Placer}
+	o.log = &Log{files: &files{fs: fs, dir: dir, handles: c.Handles}, config: c, directWriter: c.Placer}
 	o.log.files.origin, o.log.files.cache = Origin{c.Topic, c.TopicID, c.Partition}, c.Cache
 	o.log.files.indexInterval.Store(int64(c.IndexIntervalBytes))
 	o.log.files.own()
@@ -52,18 +52,18 @@ type opening struct {
 	state state
 	fresh bool // there is no state
 	bases []protocol.Offset
-	// between are segments within the range of those that the manifest knows. A copy had begun them beside
-	// the ones of the state, see copy_parting.go.
+	// between are the segments whose base lies inside a segment of the manifest. They are left over from a
+	// snapshot transfer; see snapshot_divergence.go.
 	between []protocol.Offset
 	named   map[string]bool // everything in the directory
 }
 
 func (o *opening) run() error {
-	if err := o.settleRenewals(); err != nil {
+	if err := o.recoverFutures(); err != nil {
 		return err
 	}
 	f := o.log.files
-	if err := f.claim(o.log.config.TopicID, !o.fresh); err != nil {
+	if err := f.ensureMetadata(o.log.config.TopicID, !o.fresh); err != nil {
 		return err
 	}
 	f.made = f.handles.parents.add(path.Dir(f.dir))
@@ -96,9 +96,9 @@ func (o *opening) run() error {
 	}
 	l.checkpointed = o.state.active.base
 	if !o.fresh {
-		l.files.handOut(o.from, 0)
+		l.files.issue(o.from, 0)
 	}
-	l.placer.attach(l)
+	l.directWriter.attach(l)
 	l.publish()
 	return nil
 }
@@ -172,7 +172,7 @@ func (o *opening) openSealed() error {
 	if err != nil {
 		return err
 	}
-	fresh, err := o.finishExchange()
+	fresh, err := o.finishSwap()
 	if err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func (o *opening) openSealed() error {
 			manifest = map[protocol.Offset]*manifestEntry{}
 		}
 		manifest[fresh.base] = fresh
-		if err := o.keepExchange(manifest, fresh); err != nil {
+		if err := o.keepSwap(manifest, fresh); err != nil {
 			return err
 		}
 	}
@@ -270,7 +270,7 @@ func (o *opening) openActive() error {
 	s := newSegment(l.files, active.base)
 	s.reopened = true
 	l.segments = append(l.segments, s)
-	kept := max(active.size, l.placer.foundTo(active.base))
+	kept := max(active.size, l.directWriter.foundTo(active.base))
 	if kept == 0 {
 		return nil
 	}
@@ -352,7 +352,7 @@ func (o *opening) clearOthers() error {
 	return nil
 }
 
-// isStray tells whether a file is named like ours but not part of the state.
+// isStray reports whether a file is named like ours but not part of the state.
 func (o *opening) isStray(name string) bool {
 	offset, suffix, ok := parseName(name)
 	if !ok {
@@ -368,7 +368,7 @@ func (o *opening) isStray(name string) bool {
 		return true
 	}
 	active := &o.state.active
-	if suffix == suffixLog && o.log.placer.foundTo(offset) > 0 {
+	if suffix == suffixLog && o.log.directWriter.foundTo(offset) > 0 {
 		return offset < o.state.first
 	}
 	return offset < o.state.first || offset > active.base || (offset == active.base && active.size == 0)
@@ -378,7 +378,7 @@ func (o *opening) isStray(name string) bool {
 // removed with the next checkpoint, those above are written again.
 func (o *opening) keepOthers() error {
 	l, active := o.log, &o.state.active
-	l.files.leave(o.between...)
+	l.files.markObsolete(o.between...)
 	for _, base := range o.bases {
 		switch {
 		case base < o.state.first:

@@ -5,10 +5,10 @@ package partitionlog
 func (l *Log) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.placer.detach(l)
+	l.directWriter.detach(l)
 	l.files.disown(false)
 	l.closed = true
-	l.giveUpRenewal()
+	l.abortFuture()
 	for _, s := range l.segments {
 		s.closeFile()
 	}
@@ -22,10 +22,10 @@ func (l *Log) Close() error {
 func (l *Log) Delete() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.placer.detach(l)
+	l.directWriter.detach(l)
 	l.files.disown(true)
 	l.closed = true
-	l.giveUpRenewal()
+	l.abortFuture()
 	for _, s := range append(l.retired, l.segments...) {
 		s.opening.Lock()
 		s.gone.Store(true)

@@ -8,17 +8,17 @@ import (
 
 // replay knows the content of the files beyond the state from which a rebuilt log started. Readers of older
 // views may be using those bytes, so the same batches must go to the same places, whatever the current
-// configuration says; copy_parting.go explains what happens if other batches come. The zero value restricts
-// nothing.
+// configuration says; snapshot_divergence.go explains what happens if other batches come. The zero value
+// restricts nothing.
 type replay struct {
 	bases []protocol.Offset // of the segments above the active one, ascending
 	size  SegmentPosition   // of the file of the active one
 }
 
-// pending tells whether the files hold something beyond the end of the log.
+// pending reports whether the files hold something beyond the end of the log.
 func (r *replay) pending(l *Log) bool { return len(r.bases) > 0 || r.size > l.active.size }
 
-// decide tells whether the files say what to do with a batch, and if so, whether it begins a segment.
+// decide reports whether the files say what to do with a batch, and if so, whether it begins a segment.
 func (r *replay) decide(l *Log, b batch.Batch) (decided, roll bool) {
 	if len(r.bases) > 0 {
 		return true, b.BaseOffset() == r.bases[0]
@@ -29,7 +29,7 @@ func (r *replay) decide(l *Log, b batch.Batch) (decided, roll bool) {
 	return false, false
 }
 
-// over tells whether the log may begin a segment by itself: if earlier segments are being repeated, their
+// over reports whether the log may begin a segment by itself: if earlier segments are being repeated, their
 // boundaries decide. A Restore may raise the log start to an end that had no segment before.
 func (r *replay) over(l *Log) bool {
 	if len(r.bases) > 0 {
@@ -41,7 +41,7 @@ func (r *replay) over(l *Log) bool {
 // skip drops segments that the log has passed: copied data covers the place where they began.
 func (r *replay) skip(l *Log) {
 	for len(r.bases) > 0 && r.bases[0] < l.end {
-		l.files.leave(r.bases[0])
+		l.files.markObsolete(r.bases[0])
 		r.bases = r.bases[1:]
 	}
 }

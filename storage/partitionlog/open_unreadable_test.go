@@ -11,7 +11,7 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// TestProgressThatCannotBeReadIsNotTakenForDamaged: it may tell of an exchange of segments that is half done.
+// TestProgressThatCannotBeReadIsNotTakenForDamaged: it may tell of a swap of segments that is half done.
 func TestProgressThatCannotBeReadIsNotTakenForDamaged(t *testing.T) {
 	fs := newMem(t)
 	l := openLog(t, fs, compactConfig(), nil, Boot)

@@ -41,7 +41,7 @@ type producer struct {
 }
 
 // lastSequence returns the sequence number of the last record, NoSequence if no batch of this epoch is
-// remembered.
+// known.
 func (p *producer) lastSequence() int32 {
 	if p.count == 0 {
 		return batch.NoSequence
@@ -97,7 +97,7 @@ func NewProducers(limit int) *Producers {
 	return &Producers{limit: limit, owner: &ownership{}}
 }
 
-// Clone returns a table that goes its own way from here on.
+// Clone returns an independent copy of the table.
 func (t *Producers) Clone() *Producers {
 	clone := *t
 	clone.buckets = slices.Clone(t.buckets)
@@ -136,8 +136,8 @@ func (t *Producers) find(id int64) *producer {
 //	it is not part of the producer's open transaction      INVALID_TXN_STATE
 //
 // A producer that is not known may begin with any sequence: its records may have been deleted, or its state
-// expired (KIP-360). A batch without a sequence, as coordinators write them, is judged by its epoch alone and
-// is never a duplicate.
+// expired (KIP-360). A batch without a sequence, as coordinators write them, is checked by its epoch alone
+// and is never a duplicate.
 func (t *Producers) Check(b batch.Batch) (duplicateOf *BatchMeta, err error) {
 	if !b.HasProducer() {
 		return nil, nil
@@ -198,7 +198,7 @@ func (t *Producers) CheckSequence(
 	return nil, nil
 }
 
-// follows tells whether next is the sequence number after last; they wrap at the largest int32.
+// follows reports whether next is the sequence number after last; they wrap at the largest int32.
 func follows(last, next int32) bool {
 	return int64(next) == int64(last)+1 || (last == math.MaxInt32 && next == 0)
 }
@@ -314,7 +314,7 @@ func (t *Producers) Silent(before int64, since protocol.Offset) int64 {
 	return before
 }
 
-// evict makes room when the table is over its limit: of those without an open transaction, the sixteenth
+// evict makes space when the table is over its limit: of those without an open transaction, the sixteenth
 // part that was silent longest goes, going by offsets, which all replicas agree on.
 func (t *Producers) evict() {
 	updated := make([]protocol.Offset, 0, t.count)
@@ -331,21 +331,21 @@ func (t *Producers) evict() {
 	t.removeIf(func(p *producer) bool { return p.txnFirstOffset == noOffset && p.updated <= threshold })
 }
 
-func (t *Producers) each(visit func(p *producer)) {
+func (t *Producers) each(fn func(p *producer)) {
 	for _, b := range t.buckets {
 		for i := range b.producers {
-			visit(&b.producers[i])
+			fn(&b.producers[i])
 		}
 	}
 }
 
 // removeIf removes the producers that doomed names.
-func (t *Producers) removeIf(doomed func(p *producer) bool) int {
+func (t *Producers) removeIf(matches func(p *producer) bool) int {
 	removed := 0
 	for i, b := range t.buckets {
 		var kept []producer
 		for j := range b.producers {
-			if !doomed(&b.producers[j]) {
+			if !matches(&b.producers[j]) {
 				kept = append(kept, b.producers[j])
 			}
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Region is a piece of a segment file that can be sent as it is. Read hands it out with one reference: the
+// Region is a chunk of a segment file that can be sent as it is. Read hands it out with one reference: the
 // file stays open, whatever retention does, until Release was called once for Read and once for every
 // Retain. A region of length 0 has no file and needs no Release.
 //
@@ -35,11 +35,11 @@ func (r Region) Release() {
 	}
 }
 
-// Gone tells whether the segment was deleted: its bytes stay on the disk until the last region is released.
+// Gone reports whether the segment was deleted: its bytes stay on the disk until the last region is released.
 // A part that has left the cache is too small to count.
 func (r Region) Gone() bool { return r.Segment != nil && r.Segment.gone.Load() && !r.Remote() }
 
-// Remote tells whether the bytes have come from a bucket.
+// Remote reports whether the bytes have come from a bucket.
 func (r Region) Remote() bool { return r.Segment != nil && r.Segment.files.part != nil }
 
 // ReadAt reads from the region; offset 0 is its first byte. It implements io.ReaderAt.
@@ -74,7 +74,8 @@ func (r Region) Fd() (uintptr, bool) {
 // atLeastOne is not set, or from is the end of the log, the region is empty.
 //
 // Errors: ErrOffsetOutOfRange; a *CorruptError if the batch is damaged; a failed read. A damaged batch
-// further on ends the region before it. For records in a bucket: a *NotHere, or why they could not be had.
+// further on ends the region before it. For records in a bucket: a *NotCachedError, or why they could not be
+// had.
 func (v *View) Read(from protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
 	return v.readBelow(v.end, from, maxBytes, atLeastOne)
 }

@@ -15,7 +15,7 @@ import (
 func (v *View) Next(r Region) (protocol.Offset, error) {
 	if r.Remote() {
 		next, err := r.Segment.files.part.view.next(r)
-		return next, displaced(err)
+		return next, retryIfEvicted(err)
 	}
 	return v.next(r)
 }

@@ -10,63 +10,62 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// PartCache holds what readers need of remote segments, for all logs of a node: parts as files, and indexes
-// in memory. It never waits for a bucket. A reader that finds nothing gets a *NotHere, and somebody else a
-// Recall.
+// PartCache is the node's cache for remote fetch (KIP-405). It keeps parts of remote segments as files, and
+// their indexes in memory. It never waits for the bucket: on a miss the reader gets a *NotCachedError, and
+// the cache passes a RemoteFetch to the downloader.
 //
-//	an entry   event                                      next
-//	coming     Recall.Store                               in use (a part), idle (an index)
-//	coming     Recall.Refuse                              failed: readers get its error
+//	state      event                                      next state
+//	fetching   RemoteFetch.Store                          in use (a part), idle (an index)
+//	fetching   RemoteFetch.Refuse                         failed: readers get its error
 //	in use     read to its end; not read for keepTicks    idle
-//	idle       its room is needed, the oldest first       gone
-//	failed     two ticks                                  gone: the next reader asks again
+//	idle       its space is needed, the oldest first      evicted
+//	failed     two ticks                                  evicted: the next reader fetches again
 //
-// Only idle entries make room. With the usual order of last use, more readers than there is room for would
-// throw out each other's parts before they are read, and each part would be paid for many times. Here the
-// further ones wait.
+// Only idle entries are evicted. With plain LRU, more readers than fit would evict each other's parts before
+// they are read, and each part would be downloaded many times. Here the additional readers wait.
 type PartCache struct {
 	fs      vfs.FS
 	dir     string
 	handles *HandleCache
-	recall  func(*Recall)
+	fetch   func(*Recall)
 	prefix  string // of its files
 
 	mu      sync.Mutex
 	entries map[partKey]*cacheEntry
-	parts   shelf
-	indexes shelf
+	parts   cachePool
+	indexes cachePool
 	made    uint64 // entries so far
 	ticks   uint64
-	cramped waiting // who found no room
+	blocked waiting // readers that wait for free capacity
 }
 
-// shelf is the room for one kind of entries.
-type shelf struct {
+// cachePool accounts for the capacity of one kind of entry: parts or indexes.
+type cachePool struct {
 	limit, used int64
 	busyBytes   int64       // of those that are not idle
 	idle, busy  linked.List // of *cacheEntry, the latest first
 }
 
-// partKey names a part, or with theIndex the index of its segment.
+// partKey names a part, or with indexPart the index of its segment.
 type partKey struct {
 	Origin
 	RemoteID
 	part int
 }
 
-const theIndex = -1
+const indexPart = -1
 
 // cacheEntry is guarded by the lock of the cache.
 type cacheEntry struct {
-	key     partKey
-	shelf   *shelf
-	element *linked.Element
-	cost    int64
-	idle    bool
-	touched uint64 // tick
-	ahead   int    // how many parts are read ahead of a reader of this one
-	recall  *Recall
-	waiting waiting
+	key       partKey
+	cachePool *cachePool
+	element   *linked.Element
+	cost      int64
+	idle      bool
+	touched   uint64 // tick
+	ahead     int    // how many parts are read ahead of a reader of this one
+	fetch     *Recall
+	waiting   waiting
 
 	index *remoteIndex
 	part  *cachedPart
@@ -85,20 +84,20 @@ func (w waiting) wake() {
 const (
 	// keepTicks is for how many calls of Tick a part waits for a reader who has not finished it.
 	keepTicks = 5
-	// indexMemory is the room for indexes. Each counts at least leastIndexCost, each part leastPartCost,
-	// which bounds their numbers.
-	indexMemory    = 32 << 20
-	leastIndexCost = 8 << 10
-	leastPartCost  = 64 << 10
-	// mostAhead bounds how many parts are read ahead of one reader.
-	mostAhead = 8
+	// indexMemory is the capacity for indexes. An index counts as at least minIndexCost and a part as at
+	// least minPartCost, which bounds the number of entries.
+	indexMemory  = 32 << 20
+	minIndexCost = 8 << 10
+	minPartCost  = 64 << 10
+	// maxReadAhead bounds how many parts are read ahead of one reader.
+	maxReadAhead = 8
 )
 
-// OpenPartCache returns an empty cache with at most limit bytes of files in dir, and removes what an earlier
-// one has left there: nothing in it was synced. unique tells its files from those of that one. recall is
-// called for what has to come from the bucket, on the goroutine of a reader, and must not wait.
+// OpenPartCache returns an empty cache that keeps at most limit bytes of files in dir. It deletes the files
+// of an earlier cache, which were never fsynced; unique distinguishes the new file names from theirs. fetch
+// is called for each cache miss, on the reader's goroutine, and must not block.
 func OpenPartCache(fs vfs.FS, dir string, limit int64, unique uint32, handles *HandleCache,
-	recall func(*Recall),
+	fetch func(*Recall),
 ) (*PartCache, error) {
 	if err := fs.MkdirAll(dir); err != nil {
 		return nil, fmt.Errorf("make the cache for remote segments: %w", err)
@@ -113,7 +112,7 @@ func OpenPartCache(fs vfs.FS, dir string, limit int64, unique uint32, handles *H
 		return nil, fmt.Errorf("empty the cache for remote segments: %w", err)
 	}
 	c := &PartCache{
-		fs: fs, dir: dir, handles: handles, recall: recall, prefix: fmt.Sprintf("%s%08x-", cachedPrefix, unique),
+		fs: fs, dir: dir, handles: handles, fetch: fetch, prefix: fmt.Sprintf("%s%08x-", cachedPrefix, unique),
 		entries: map[partKey]*cacheEntry{},
 	}
 	c.parts.limit, c.indexes.limit = limit, indexMemory
@@ -132,18 +131,19 @@ func isCached(name string) bool {
 	return ok && suffix == suffixLog
 }
 
-// Bytes returns how much of its room on the disk is taken.
+// Bytes returns the disk space that cached and requested parts take.
 func (c *PartCache) Bytes() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.parts.used
 }
 
-// Tick lets time pass. Its owner calls it about once a second.
+// Tick expires failed entries and marks unread parts as idle. The owner of the cache calls it about once a
+// second.
 func (c *PartCache) Tick() {
 	c.mu.Lock()
 	c.ticks++
-	for _, s := range []*shelf{&c.parts, &c.indexes} {
+	for _, s := range []*cachePool{&c.parts, &c.indexes} {
 		for at := s.busy.Front(); at != nil; {
 			e := at.Value.(*cacheEntry)
 			at = at.Next()
@@ -151,30 +151,30 @@ func (c *PartCache) Tick() {
 			case e.err != nil && waited >= 2:
 				c.drop(e)
 			case e.part != nil && waited >= keepTicks:
-				c.rest(e)
+				c.markIdle(e)
 			}
 		}
 	}
-	cramped := c.takeCramped()
+	blocked := c.takeBlocked()
 	c.mu.Unlock()
-	cramped.wake()
+	blocked.wake()
 }
 
-func (c *PartCache) takeCramped() waiting {
-	cramped := c.cramped
-	c.cramped = nil
-	return cramped
+func (c *PartCache) takeBlocked() waiting {
+	blocked := c.blocked
+	c.blocked = nil
+	return blocked
 }
 
-// get returns the content of an entry, and begins to recall one that is missing. early is for reading ahead,
-// which leaves half of the room to what readers wait for.
+// get returns a copy of the entry for want, and starts a remote fetch on a miss. prefetch is set for
+// read-ahead, which leaves half of the capacity to the fetches that readers wait for.
 //
-// Errors: *NotHere, and why the last recall has failed.
-func (c *PartCache) get(want *Recall, early bool, ahead int) (cacheEntry, error) {
+// Errors: *NotCachedError, and why the last fetch has failed.
+func (c *PartCache) get(want *Recall, prefetch bool, ahead int) (cacheEntry, error) {
 	c.mu.Lock()
 	e, known := c.entries[want.key]
 	if !known {
-		e = c.admit(*want, early, ahead)
+		e = c.admit(*want, prefetch, ahead)
 	}
 	if e == nil {
 		c.mu.Unlock()
@@ -184,62 +184,62 @@ func (c *PartCache) get(want *Recall, early bool, ahead int) (cacheEntry, error)
 		e.touched = c.ticks
 	}
 	if e.idle {
-		e.shelf.idle.MoveToFront(e.element)
+		e.cachePool.idle.MoveToFront(e.element)
 	}
-	if e.recall != nil && !early {
-		e.recall.awaited = true
+	if e.fetch != nil && !prefetch {
+		e.fetch.awaited = true
 	}
 	found := *e
 	c.mu.Unlock()
 	if !known {
-		c.recall(found.recall)
+		c.fetch(found.fetch)
 	}
-	if found.recall != nil {
+	if found.fetch != nil {
 		return found, &NotHere{cache: c, entry: e}
 	}
 	return found, found.err
 }
 
-// admit makes an entry that is coming, or returns nil if there is no room. One that is larger than all the
-// room gets it when nobody else needs any.
-func (c *PartCache) admit(r Recall, early bool, ahead int) *cacheEntry {
-	s, cost := &c.parts, max(r.Bytes, leastPartCost)
+// admit creates an entry in the state fetching, or returns nil if the cache is full. An entry that is larger
+// than the whole capacity is admitted when all others are idle.
+func (c *PartCache) admit(r Recall, prefetch bool, ahead int) *cacheEntry {
+	s, cost := &c.parts, max(r.Bytes, minPartCost)
 	if r.Index() {
-		s, cost = &c.indexes, leastIndexCost
+		s, cost = &c.indexes, minIndexCost
 	}
-	if early && s.busyBytes+cost > s.limit/2 || s.busyBytes > 0 && s.busyBytes+cost > s.limit {
+	if prefetch && s.busyBytes+cost > s.limit/2 || s.busyBytes > 0 && s.busyBytes+cost > s.limit {
 		return nil
 	}
 	c.made++
-	e := &cacheEntry{key: r.key, shelf: s, cost: cost, ahead: ahead, recall: &r}
+	e := &cacheEntry{key: r.key, cachePool: s, cost: cost, ahead: ahead, fetch: &r}
 	r.cache, r.entry, r.name = c, e, c.prefix+strconv.FormatUint(c.made, 10)+"-"
 	s.used, s.busyBytes, e.element = s.used+cost, s.busyBytes+cost, s.busy.PushFront(e)
 	c.entries[r.key] = e
-	r.displaced = c.fit(s)
+	r.evicted = c.fit(s)
 	return e
 }
 
 // fit drops idle entries while there are too many, and returns the parts whose files have to go.
-func (c *PartCache) fit(s *shelf) (displaced []*cachedPart) {
+func (c *PartCache) fit(s *cachePool) (evicted []*cachedPart) {
 	for s.used > s.limit && s.idle.Len() > 0 {
 		e := s.idle.Back().Value.(*cacheEntry)
 		if c.drop(e); e.part != nil {
-			displaced = append(displaced, e.part)
+			evicted = append(evicted, e.part)
 		}
 	}
-	return displaced
+	return evicted
 }
 
 func (c *PartCache) drop(e *cacheEntry) {
-	c.rest(e)
-	e.shelf.idle.Remove(e.element)
-	e.shelf.used -= e.cost
+	c.markIdle(e)
+	e.cachePool.idle.Remove(e.element)
+	e.cachePool.used -= e.cost
 	delete(c.entries, e.key)
 }
 
-// rest makes an entry idle.
-func (c *PartCache) rest(e *cacheEntry) {
-	if s := e.shelf; !e.idle {
+// markIdle makes an entry idle.
+func (c *PartCache) markIdle(e *cacheEntry) {
+	if s := e.cachePool; !e.idle {
 		s.busy.Remove(e.element)
 		s.busyBytes, e.element, e.idle = s.busyBytes-e.cost, s.idle.PushFront(e), true
 	}
@@ -248,28 +248,28 @@ func (c *PartCache) rest(e *cacheEntry) {
 // finished notes that a reader needs no more of a part.
 func (c *PartCache) finished(p *cachedPart) {
 	c.mu.Lock()
-	var cramped waiting
+	var blocked waiting
 	if e := c.entries[p.key]; e != nil && e.part == p && !e.idle {
-		c.rest(e)
-		cramped = c.takeCramped()
+		c.markIdle(e)
+		blocked = c.takeBlocked()
 	}
 	c.mu.Unlock()
-	cramped.wake()
+	blocked.wake()
 }
 
-// arrive ends a recall, unless that has ended before.
-func (c *PartCache) arrive(e *cacheEntry, index *remoteIndex, part *cachedPart, err error) {
+// complete stores the result of a remote fetch and wakes its readers, unless the fetch has already ended.
+func (c *PartCache) complete(e *cacheEntry, index *remoteIndex, part *cachedPart, err error) {
 	c.mu.Lock()
-	if e.recall == nil {
+	if e.fetch == nil {
 		c.mu.Unlock()
 		return
 	}
-	e.recall, e.index, e.part, e.err, e.touched = nil, index, part, err, c.ticks
+	e.fetch, e.index, e.part, e.err, e.touched = nil, index, part, err, c.ticks
 	if index != nil {
 		more := int64(len(index.aborted))
 		c.indexes.used += more
 		c.fit(&c.indexes) // while this one is busy, so that it stays
-		c.rest(e)
+		c.markIdle(e)
 		e.cost += more
 	}
 	waiting := e.waiting
@@ -278,18 +278,18 @@ func (c *PartCache) arrive(e *cacheEntry, index *remoteIndex, part *cachedPart, 
 	waiting.wake()
 }
 
-// NotHere is the error of a read whose records have to come from the bucket first. They are on their way, or
-// will be asked for again when there is room.
+// NotCachedError is returned by a read whose records must first be fetched from the bucket. Either the remote
+// fetch has started, or the cache is full. In both cases the reader calls Await and then reads again.
 type NotHere struct {
 	cache *PartCache
-	entry *cacheEntry // nil: there was no room
+	entry *cacheEntry // nil if the cache was full
 }
 
 // Error implements error.
 func (*NotHere) Error() string { return "the records have not come from the bucket yet" }
 
-// Await has wake called once, when it is worth reading again, from any goroutine; it must not wait. A second
-// call for the same reader replaces the first.
+// Await arranges for wake to be called once, when the read should be retried. wake may run on any goroutine
+// and must not block. A second call for the same reader replaces the first.
 func (n *NotHere) Await(reader string, wake func()) {
 	if n.cache == nil || !n.cache.await(n.entry, reader, wake) {
 		wake()
@@ -299,16 +299,16 @@ func (n *NotHere) Await(reader string, wake func()) {
 func (c *PartCache) await(e *cacheEntry, reader string, wake func()) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	line := &c.cramped
+	waiters := &c.blocked
 	if e != nil {
-		if e.recall == nil {
+		if e.fetch == nil {
 			return false
 		}
-		line = &e.waiting
+		waiters = &e.waiting
 	}
-	if *line == nil {
-		*line = waiting{}
+	if *waiters == nil {
+		*waiters = waiting{}
 	}
-	(*line)[reader] = wake
+	(*waiters)[reader] = wake
 	return true
 }

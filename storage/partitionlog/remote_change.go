@@ -27,7 +27,8 @@ const (
 )
 
 // RemoteChange is a command that all replicas of a log apply. Except for evictions, which only move an offset
-// up, changes are numbered: one that a copy has brought already does nothing when it comes again.
+// up, changes are numbered: one that a snapshot transfer has brought already does nothing when it comes
+// again.
 type RemoteChange struct {
 	Kind     RemoteKind
 	Number   uint64
@@ -101,8 +102,8 @@ func (l *Log) ChangeRemote(c *RemoteChange) error {
 	return nil
 }
 
-// addRemote adds a segment to a table. Every one that the leader has proposed fits, except in the heir of a
-// lost group, which applies what may never have been committed.
+// addRemote adds s to t if it continues the table. Every segment that the leader has proposed does, except
+// after an unclean recovery, where the new Raft group applies entries that may never have been committed.
 func (l *Log) addRemote(t *remoteTable, s RemoteSegment) {
 	if t.end < l.start { // nothing can close that gap
 		t.start, t.end, t.segments = l.start, l.start, nil
@@ -116,7 +117,7 @@ func (l *Log) addRemote(t *remoteTable, s RemoteSegment) {
 
 // adoptRemote makes a table of the segments of another cluster.
 func (l *Log) adoptRemote(t *remoteTable, c *RemoteChange) {
-	*t = remoteTable{end: l.end, restored: true, inherited: l.end, segments: c.Segments}
+	*t = remoteTable{end: l.end, restored: true, adoptedEnd: l.end, segments: c.Segments}
 	t.segments = t.segments[:t.reaching(l.end)]
 	t.segments = t.segments[t.reaching(c.Offset):]
 	if t.start = l.end; len(t.segments) > 0 {

@@ -6,19 +6,20 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// eviction is what a replica knows about the deletion of local records that are in the bucket. Two things
-// have to come together: the partition has committed a RemoteEvict, and this replica has seen the objects.
-// The leader's word is not enough, since its bucket may be a folder on its own disk.
+// eviction is a replica's state for deleting local records that are in the bucket. Two conditions must hold:
+// the partition has committed a RemoteEvict, and this replica has seen the objects itself. The leader's check
+// is not enough, since its bucket may be a folder on its own disk.
 //
 // Replicas do not simply follow local retention each by itself, because RemoteForget has to give all of them
 // the same log start. Views share the map and the slice, so these are replaced and never changed.
 type eviction struct {
-	// allowed is the offset of the last RemoteEvict. States and copies have it while it is above the local
-	// start.
+	// allowed is the offset of the last RemoteEvict. States and snapshot headers have it while it is above
+	// the local start.
 	allowed protocol.Offset
 	// confirmed are the remote segments that this process has seen in the bucket.
 	confirmed map[RemoteID]bool
-	// offered are the remote segments that a refused copy has in the place of this log's local records.
+	// offered are the remote segments by which a rejected snapshot transfer would replace this log's local
+	// records.
 	offered []RemoteSegment
 }
 
@@ -27,7 +28,8 @@ type eviction struct {
 func (v *View) EvictionOffset() protocol.Offset { return max(v.start, v.eviction.allowed) }
 
 // Unconfirmed returns up to limit remote segments, oldest first, that this replica has to see in the bucket
-// before its local records below an offset can go, or before it accepts a copy that it has refused.
+// before its local records below an offset can go, or before it accepts a snapshot transfer that it has
+// refused.
 func (v *View) Unconfirmed(below protocol.Offset, limit int) (segments []RemoteSegment) {
 	candidates := v.eviction.offered
 	if n := len(candidates); n == 0 || candidates[n-1].End <= v.start {
@@ -91,15 +93,15 @@ func (l *Log) evict(to protocol.Offset) error {
 	return nil
 }
 
-// checkReplaceable refuses a copy that would replace local records by remote segments which this replica has
-// not confirmed. The leader offers its copy again, and Unconfirmed names the segments meanwhile.
+// checkReplaceable rejects a snapshot transfer that would replace local records by remote segments which this
+// replica has not confirmed. The transfer is retried, and Unconfirmed returns the segments meanwhile.
 func (l *Log) checkReplaceable(h *header) error {
 	needed := h.remote.between(max(l.start, h.deletedBelow()), min(l.end, h.start))
 	for _, s := range needed {
 		if !l.eviction.confirmed[s.RemoteID] {
 			l.eviction.offered = needed
 			l.publish()
-			return sourceError("it would replace the local records from offset %d on, which this node has not "+
+			return snapshotError("it would replace the local records from offset %d on, which this node has not "+
 				"seen in the bucket yet", max(s.Base, l.start))
 		}
 	}
@@ -112,5 +114,5 @@ func (h *header) deletedBelow() protocol.Offset {
 	if h.remote == nil || h.remote.end < h.start {
 		return h.start
 	}
-	return min(h.start, max(h.remote.start, h.remote.inherited))
+	return min(h.start, max(h.remote.start, h.remote.adoptedEnd))
 }

@@ -59,12 +59,12 @@ func TestACopyReplacesLocalRecordsOnlyByConfirmedSegments(t *testing.T) {
 		appendTo(t, leader, make([]int64, 100)...)
 		appendTo(t, l, make([]int64, 100-behind)...)
 		s.tier(leader)
-		pieces, local := copyOf(t, leader, l.Have(), 500), leader.View().LocalStart()
-		if err := l.Restore(pieces[0], true); errors.Is(err, ErrSource) != refused || l.View().LocalStart() != 0 {
+		chunks, local := copyOf(t, leader, l.Have(), 500), leader.View().LocalStart()
+		if err := l.Restore(chunks[0], true); errors.Is(err, ErrSource) != refused || l.View().LocalStart() != 0 {
 			t.Fatalf("%d behind: got %v and local records from %d on, want all of them", behind, err, l.View().LocalStart())
 		}
 		must(t, l.ConfirmRemote(l.View().Unconfirmed(l.View().EvictionOffset(), 100)))
-		restoreAll(t, l, pieces)
+		restoreAll(t, l, chunks)
 		wantEviction(t, l, local, local)
 		if all, _ := s.readAll(l.View(), 0, 500); len(all) != 100 {
 			t.Errorf("%d behind: got %d records, want 100", behind, len(all))

@@ -36,7 +36,7 @@ func TestTheFirstFormatsOfRemoteSegmentsAreRead(t *testing.T) {
 	}
 
 	table := &remoteTable{
-		number: 4, version: 55, start: 10, end: 300, firstGroup: 3, restored: true, inherited: 100,
+		number: 4, version: 55, start: 10, end: 300, firstGroup: 3, restored: true, adoptedEnd: 100,
 		segments: segments, epochs: epochs{{0, 10}, {2, 100}}, bytes: 14000,
 	}
 	d := checked(bytesOf(firstTable, withChecksum(table.encode([]byte{remoteVersion}))), remoteVersion)

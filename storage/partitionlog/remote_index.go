@@ -24,8 +24,8 @@ import (
 // segment.
 const (
 	remoteIndexVersion = 1
-	// partBytes is the size of a part, unless one batch is larger: enough for the first byte of an answer not
-	// to take most of its time.
+	// partBytes is the size of a part, unless one batch is larger. It is large enough that the time to the
+	// first byte does not dominate a request.
 	partBytes = 4 << 20
 	// MaxRemoteIndexBytes bounds an index that is read. An upload has at most one entry for each 70 bytes.
 	MaxRemoteIndexBytes = maxUploadBytes

@@ -10,8 +10,9 @@ import (
 // errNoBucket is the error of a read of remote records on a node that has no PartCache.
 var errNoBucket = errors.New("the records are in a bucket, and this node has no remote.url")
 
-// displaced turns the error of a part that has left the cache meanwhile into one that says to read again.
-func displaced(err error) error {
+// retryIfEvicted turns the error of a part that was evicted from the cache meanwhile into a *NotCachedError,
+// so that the reader retries.
+func retryIfEvicted(err error) error {
 	if err == errReplaced {
 		return &NotHere{}
 	}
@@ -32,25 +33,25 @@ func (v *View) remoteReader() remoteReader {
 }
 
 // index returns the index of a segment.
-func (r *remoteReader) index(segment int, early bool) (*remoteIndex, error) {
+func (r *remoteReader) index(segment int, prefetch bool) (*remoteIndex, error) {
 	if r.cache == nil {
 		return nil, errNoBucket
 	}
-	e, err := r.cache.get(&Recall{key: partKey{r.origin, r.cold[segment].RemoteID, theIndex}}, early, 0)
+	e, err := r.cache.get(&Recall{key: partKey{r.origin, r.cold[segment].RemoteID, indexPart}}, prefetch, 0)
 	return e.index, err
 }
 
-// part returns the entry of a part. If it is new, so many will be read ahead of it.
-func (r *remoteReader) part(x *remoteIndex, i int, early bool, ahead int) (cacheEntry, error) {
+// part returns the cache entry of part i. For a new entry, ahead is the number of parts to read ahead of it.
+func (r *remoteReader) part(x *remoteIndex, i int, prefetch bool, ahead int) (cacheEntry, error) {
 	p := x.parts[i]
 	return r.cache.get(&Recall{
 		Position: p.position, Bytes: p.bytes, key: partKey{r.origin, x.segment.RemoteID, i}, part: p,
-		aborted: x.aborted, inherited: p.end <= r.table.inherited,
-	}, early, ahead)
+		aborted: x.aborted, adopted: p.end <= r.table.adoptedEnd,
+	}, prefetch, ahead)
 }
 
-// readAhead asks for so many parts after one. The number doubles with each part that a reader comes to, so
-// one who takes a single look costs little.
+// readAhead prefetches count parts after part i. The count doubles with each part that a reader reaches, so a
+// single read costs little.
 func (r *remoteReader) readAhead(segment int, x *remoteIndex, i, count int) {
 	if count > 1 {
 		r.indexesAhead(segment, 2*count-(len(x.parts)-i-1))
@@ -60,26 +61,27 @@ func (r *remoteReader) readAhead(segment int, x *remoteIndex, i, count int) {
 			if segment++; segment == len(r.cold) {
 				return
 			}
-			if x, _ = r.index(segment, true); x == nil { // the reader hears why when it is there
+			if x, _ = r.index(segment, true); x == nil { // the reader gets the error when it arrives there
 				return
 			}
 			i = 0
 		}
-		_, _ = r.part(x, i, true, min(2*count, mostAhead)) // the same
+		_, _ = r.part(x, i, true, min(2*count, maxReadAhead)) // errors are left to the reader, as above
 	}
 }
 
-// indexesAhead asks for the indexes of the segments after one, as far as so many parts reach. One at a time
-// would cost a reader of small segments a round trip for each.
+// indexesAhead prefetches the indexes of the following segments, enough to cover the given number of parts.
+// Fetching them one at a time would cost a reader of small segments a round trip for each.
 func (r *remoteReader) indexesAhead(segment, parts int) {
 	for segment++; segment < len(r.cold) && parts > 0; segment++ {
-		_, _ = r.index(segment, true) // the reader hears why when it is there
+		_, _ = r.index(segment, true) // the reader gets the error when it arrives there
 		parts -= 1 + int(r.cold[segment].Bytes/partBytes)
 	}
 }
 
-// readCold is Read of an offset that is in the bucket alone. Where a restore has found a segment missing it
-// goes on with the next one.
+// readCold implements Read for an offset that is only in the bucket. It gets the segment's index and then the
+// part from the PartCache; a miss starts a remote fetch and returns a *NotCachedError. If a restore has left
+// a gap at the offset, it continues with the next segment.
 func (v *View) readCold(to, from protocol.Offset, maxBytes int, atLeastOne bool) (Region, error) {
 	r := v.remoteReader()
 	segment := r.table.reaching(from)
@@ -103,11 +105,11 @@ func (v *View) readCold(to, from protocol.Offset, maxBytes int, atLeastOne bool)
 	if region.Position+region.Length == view.sealed {
 		r.cache.finished(e.part)
 	}
-	return region, displaced(err)
+	return region, retryIfEvicted(err)
 }
 
-// searchCold goes through the parts that are in the bucket alone, oldest first, as far as their largest
-// timestamp is worth it, until search is done.
+// searchCold calls search, until it is done, for the remote-only parts whose largest timestamp satisfies
+// worth, oldest first.
 func (v *View) searchCold(worth func(maxTimestamp int64) bool, search func(*View) (done bool, err error),
 ) error {
 	r := v.remoteReader()
@@ -130,7 +132,7 @@ func (v *View) searchCold(worth func(maxTimestamp int64) bool, search func(*View
 			done, err := search(e.part.from(r.table.start))
 			r.cache.finished(e.part)
 			if done || err != nil {
-				return displaced(err)
+				return retryIfEvicted(err)
 			}
 		}
 	}

@@ -13,12 +13,12 @@ type RemoteScan struct {
 	ReadAt func(into []byte, position int64) error // reads the .log object
 }
 
-// Parts visits the parts of the segment that have offsets from a given one on, each checked against its
+// Parts calls fn for the parts of the segment that have offsets from a given one on, each checked against its
 // checksum. A part is a run of whole batches; it comes with the aborted transactions that may have records in
-// it, and belongs to the visitor.
+// it, and belongs to the callback.
 //
-// Errors: ErrChanged, and those of ReadAt and visit.
-func (s RemoteScan) Parts(from protocol.Offset, visit func([]byte, []AbortedTransaction) error) error {
+// Errors: ErrChanged, and those of ReadAt and fn.
+func (s RemoteScan) Parts(from protocol.Offset, fn func([]byte, []AbortedTransaction) error) error {
 	index, err := decodeRemoteIndex(s.Index, s.ID)
 	if err != nil {
 		return err
@@ -31,7 +31,7 @@ func (s RemoteScan) Parts(from protocol.Offset, visit func([]byte, []AbortedTran
 		if crc32.Checksum(data, castagnoli) != part.crc {
 			return ErrChanged
 		}
-		if err := visit(data, index.aborted.between(part.base, part.end)); err != nil {
+		if err := fn(data, index.aborted.between(part.base, part.end)); err != nil {
 			return err
 		}
 	}

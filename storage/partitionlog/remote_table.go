@@ -8,18 +8,18 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Origin names a partition, for those who keep its segments elsewhere.
+// Origin identifies the partition that a remote segment belongs to.
 type Origin struct {
 	Topic     string
 	TopicID   [16]byte
 	Partition int32
 }
 
-// RemoteID tells a remote segment from all others of its partition.
+// RemoteID identifies a remote segment within its partition.
 type RemoteID struct {
 	Base, End protocol.Offset // of its first batch, and after its last
 	Owner     uint32          // of the bucket, when it was written: see storage/archive
-	Group     uint32          // the Raft group that wrote it; the heir of a lost one has a higher id
+	Group     uint32          // the Raft group that wrote it; an unclean recovery raises the id
 	Unique    uint32          // drawn for each upload
 }
 
@@ -46,13 +46,13 @@ type remoteTable struct {
 	version    uint64 // of the cluster's metadata that the last upload went by
 	start, end protocol.Offset
 	firstGroup uint32 // that has added a segment
-	// restored says that the log began with segments of another cluster, which end at inherited. The leader
+	// restored says that the log began with segments of another cluster, which end at adoptedEnd. The leader
 	// epochs in them mean nothing here, and readers get 0 in their place.
-	restored  bool
-	inherited protocol.Offset
-	segments  []RemoteSegment // their ends ascend and lie above start
-	epochs    epochs          // of the whole log at the last change
-	bytes     int64
+	restored   bool
+	adoptedEnd protocol.Offset
+	segments   []RemoteSegment // their ends ascend and lie above start
+	epochs     epochs          // of the whole log at the last change
+	bytes      int64
 }
 
 // count returns the number of the last change.
@@ -124,11 +124,11 @@ func bytesOf(segments []RemoteSegment) (bytes int64) {
 	return bytes
 }
 
-// encode appends the table as the file <number>.remote and the header of a copy have it:
+// encode appends the table as the file <number>.remote and the header of a snapshot transfer have it:
 //
 //	number, version, start, end   varint each
 //	restored                      uint8
-//	inherited, first group        varint each
+//	adopted end, first group      varint each
 //	epochs                        as in a State
 //	number of segments            varint
 //	  base                        zigzag varint   less the end of the one before
@@ -140,7 +140,7 @@ func (t *remoteTable) encode(data []byte) []byte {
 	for _, value := range []uint64{t.number, t.version, uint64(t.start), uint64(t.end)} {
 		data = binary.AppendUvarint(data, value)
 	}
-	data = binary.AppendUvarint(append(data, flag(t.restored)), uint64(t.inherited))
+	data = binary.AppendUvarint(append(data, flag(t.restored)), uint64(t.adoptedEnd))
 	data = binary.AppendUvarint(data, uint64(t.firstGroup))
 	return encodeSegments(t.epochs.encode(data), t.segments)
 }
@@ -149,13 +149,13 @@ func (t *remoteTable) encode(data []byte) []byte {
 func (d *decoder) table() *remoteTable {
 	t := &remoteTable{number: d.unsigned(), version: d.unsigned(), start: d.offset(), end: d.offset()}
 	restored := d.unsigned()
-	t.restored, t.inherited, t.firstGroup = restored == 1, d.offset(), uint32(d.unsigned())
+	t.restored, t.adoptedEnd, t.firstGroup = restored == 1, d.offset(), uint32(d.unsigned())
 	t.epochs, t.segments = d.epochs(), d.segments()
 	t.bytes = bytesOf(t.segments)
 	inside := !slices.ContainsFunc(t.segments, func(s RemoteSegment) bool {
 		return s.End <= t.start || s.End > t.end
 	})
-	if t.number == 0 || restored > 1 || t.start > t.end || !inside || !t.epochs.sound() {
+	if t.number == 0 || restored > 1 || t.start > t.end || !inside || !t.epochs.valid() {
 		d.failed = true
 	}
 	return t
@@ -178,13 +178,13 @@ func encodeSegments(data []byte, segments []RemoteSegment) []byte {
 	return data
 }
 
-// leastSegmentBytes is what an encoded segment takes at least. It limits how many a short input can claim.
-const leastSegmentBytes = 11
+// minEncodedSegment is what an encoded segment takes at least. It limits how many a short input can claim.
+const minEncodedSegment = 11
 
 // segments reads what encodeSegments writes.
 func (d *decoder) segments() []RemoteSegment {
 	n := d.unsigned()
-	if n > uint64(len(d.data)/leastSegmentBytes) {
+	if n > uint64(len(d.data)/minEncodedSegment) {
 		d.failed = true
 		return nil
 	}

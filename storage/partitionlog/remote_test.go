@@ -15,7 +15,7 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// store is a bucket in memory with the cache of a node. Recalls wait until serve is called.
+// store is a bucket in memory with the cache of a node. Fetches wait until serve is called.
 type store struct {
 	t       testing.TB
 	fs      *vfs.Mem
@@ -26,10 +26,10 @@ type store struct {
 	served  int // parts
 }
 
-func newStore(t testing.TB, room int64) *store {
+func newStore(t testing.TB, space int64) *store {
 	s := &store{t: t, fs: vfs.NewMem(), logs: map[RemoteID][]byte{}, indexes: map[RemoteID][]byte{}}
 	var err error
-	s.cache, err = OpenPartCache(s.fs, "/cache", room, 1, NewHandleCache(0, 0),
+	s.cache, err = OpenPartCache(s.fs, "/cache", space, 1, NewHandleCache(0, 0),
 		func(r *Recall) { s.waiting = append(s.waiting, r) })
 	must(t, err)
 	return s
@@ -225,7 +225,7 @@ func TestATieredLogReadsLikeALocalOne(t *testing.T) {
 }
 
 func playTiered(t *testing.T, rng *rand.Rand) {
-	s := newStore(t, int64(1+rng.IntN(8))*leastPartCost)
+	s := newStore(t, int64(1+rng.IntN(8))*minPartCost)
 	config := s.config(smallConfig())
 	plain := openLog(t, newMem(t), smallConfig(), nil, Boot)
 	r := &tieredReplica{fs: newMem(t)}
@@ -443,9 +443,9 @@ func largeLog(t testing.TB, s *store, partition int32, parts int) *Log {
 	return l
 }
 
-func TestMoreReadersThanRoomPayForEachPartOnce(t *testing.T) {
-	const readers, parts, room = 4, 2, 2 * partBytes
-	s := newStore(t, room)
+func TestMoreReadersThanSpacePayForEachPartOnce(t *testing.T) {
+	const readers, parts, space = 4, 2, 2 * partBytes
+	s := newStore(t, space)
 	views, at := make([]*View, readers), make([]protocol.Offset, readers)
 	for i := range views {
 		views[i] = largeLog(t, s, int32(i), parts).View()
@@ -459,7 +459,7 @@ func TestMoreReadersThanRoomPayForEachPartOnce(t *testing.T) {
 			r.Release()
 		}
 		s.serve()
-		if names, _ := s.fs.List("/cache"); len(names) > 2 || s.cache.Bytes() > room || round > 100 {
+		if names, _ := s.fs.List("/cache"); len(names) > 2 || s.cache.Bytes() > space || round > 100 {
 			t.Fatalf("round %d: %v take %d bytes, readers are at %v", round, names, s.cache.Bytes(), at)
 		}
 	}

@@ -31,9 +31,9 @@ func (u *Upload) Index() []byte {
 	return (&remoteIndex{segment: u.Segment, parts: u.parts, aborted: u.aborted}).encode()
 }
 
-// Pack prepares the upload of the records from the end of the remote ones on, at most up to an offset that
-// Uploadable has returned. It reads them all and checks each batch, since the local file may be removed
-// afterwards. Their bytes are also written to seen, in order, whose error ends it.
+// PrepareUpload prepares the upload of the records from the end of the remote segments up to at most to, an
+// offset that Uploadable has returned. It reads and verifies every batch, since the local file may be deleted
+// afterwards. The bytes are also written to seen, in order; an error of seen aborts the call.
 //
 // Errors: those of Read.
 func (v *View) Pack(to protocol.Offset, seen io.Writer) (*Upload, error) {
@@ -57,7 +57,7 @@ func (v *View) Pack(to protocol.Offset, seen io.Writer) (*Upload, error) {
 	return u, nil
 }
 
-// packBytes is how much Pack reads at once: it stays in the processor's cache for all three checksums.
+// packBytes is how much PrepareUpload reads at once: it stays in the CPU's cache for all three checksums.
 const packBytes = 256 << 10
 
 // divide goes through the region, whose first batch holds from, and cuts it behind its last whole batch.

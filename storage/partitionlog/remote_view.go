@@ -9,9 +9,10 @@ type Remote struct {
 	Number   uint64 // of the last RemoteChange; 0: there was none
 	Version  uint64 // of the cluster's metadata that it went by
 	Restored bool   // the log began with the segments of another cluster
-	// Inherited is the offset at which those segments end.
+	// AdoptedEnd is the offset at which those segments end.
 	Inherited protocol.Offset
-	// FirstGroup has added the log's first segment; 0: none has. What earlier groups wrote, it has never known.
+	// FirstGroup is the Raft group that added the log's first remote segment, or 0. The log has never known
+	// the segments of earlier groups.
 	FirstGroup uint32
 	// End is the offset before which everything is uploaded or deleted.
 	End      protocol.Offset
@@ -27,19 +28,19 @@ func (v *View) Remote() Remote {
 	}
 	return Remote{
 		Number: t.number, Version: t.version, Restored: t.restored, End: max(t.end, v.start),
-		Inherited: t.inherited, FirstGroup: t.firstGroup, Segments: t.segments, Bytes: t.bytes,
+		Inherited: t.adoptedEnd, FirstGroup: t.firstGroup, Segments: t.segments, Bytes: t.bytes,
 	}
 }
 
 // LocalStart returns the first offset that is on the local disk.
 func (v *View) LocalStart() protocol.Offset { return v.start }
 
-// tiered tells whether the log begins in a bucket.
+// tiered reports whether the log begins in a bucket.
 func (v *View) tiered() bool {
 	return v.remote != nil && v.remote.start < v.start && v.remote.end >= v.start
 }
 
-// cold tells whether the record at an offset is in the bucket alone.
+// cold reports whether the record at offset is only in the bucket, so that reading it needs a remote fetch.
 func (v *View) cold(offset protocol.Offset) bool {
 	return offset < v.start && v.tiered() && offset >= v.remote.start
 }
@@ -76,7 +77,7 @@ func (v *View) history() epochs {
 	return all
 }
 
-// Unsent returns about how many bytes are not uploaded, and how many closed segments they are in.
+// UploadLag returns about how many bytes are not uploaded, and how many closed segments they are in.
 func (v *View) Unsent() (bytes int64, segments int) {
 	from := v.Remote().End
 	if from >= v.end {
@@ -85,9 +86,9 @@ func (v *View) Unsent() (bytes int64, segments int) {
 	return int64(v.Available(from)), len(v.segments) - 1 - v.find(from)
 }
 
-// Uploadable returns the offset up to which the next upload goes, and false if there is nothing for one. That
-// is the end of the first closed segment that is not uploaded, once no transaction is open in it. With all it
-// is as far as readers of committed records come, also in the active segment.
+// Uploadable returns the end offset of the next upload, and false if there is nothing to upload. That is the
+// end of the first closed segment that is not uploaded, once no transaction is open in it. If all is set, the
+// upload may also end at the last stable offset, even in the active segment.
 func (v *View) Uploadable(all bool) (to protocol.Offset, ok bool) {
 	from := v.Remote().End
 	if from >= v.stable {

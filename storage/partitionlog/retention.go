@@ -32,8 +32,8 @@ func (l *Log) advanceStart(start protocol.Offset) error {
 	if start <= l.start {
 		return nil
 	}
-	if start == l.end && l.active.size > 0 && l.replay.over(l) && l.placer.suspend() {
-		defer l.placer.resume()
+	if start == l.end && l.active.size > 0 && l.replay.over(l) && l.directWriter.suspend() {
+		defer l.directWriter.resume()
 		if err := l.load(); err != nil {
 			return l.files.fail(err)
 		}
@@ -92,8 +92,8 @@ func (v *View) Expired(now int64, c Config) (newStart protocol.Offset, ok bool) 
 	return newStart, newStart > v.Start()
 }
 
-// localExpired returns where the local part starts without the segments that are older than some
-// milliseconds, or that a log of some size has beyond some bytes.
+// localExpired returns the local log start after dropping the segments that are older than retentionMs, or by
+// which a log of size bytes exceeds retentionBytes.
 func (v *View) localExpired(now, retentionMs, retentionBytes, size int64) (newStart protocol.Offset) {
 	newStart = v.start
 	excess := size - retentionBytes
@@ -112,7 +112,7 @@ func (v *View) localExpired(now, retentionMs, retentionBytes, size int64) (newSt
 	return newStart
 }
 
-// olderThan tells whether all records are from more than retention milliseconds before now. Unreadable
+// olderThan reports whether all records are from more than retention milliseconds before now. Unreadable
 // segments are kept.
 func (sp *span) olderThan(now, retention int64) bool {
 	if retention < 0 {

@@ -14,14 +14,14 @@ import (
 
 // scanBufferSize is how much a scanner reads at once at most: a chunk, the data between it and the index
 // entry before, and the end of its last batch, if batches are small.
-const scanBufferSize = chunkSize + 16<<10
+const scanBufferSize = verifyChunkBytes + 16<<10
 
 // probeSize is how much a scanner that looks for one batch reads at once: an index interval and a header.
 const probeSize = 4096 + 512
 
 var scanBuffers = sync.Pool{New: func() any { return new([scanBufferSize]byte) }}
 
-// scanner reads a segment file piece by piece.
+// scanner reads a segment file chunk by chunk.
 type scanner struct {
 	file   vfs.File
 	limit  SegmentPosition // nothing is read beyond
@@ -68,11 +68,11 @@ func (r *scanner) crc(position SegmentPosition, size int) (uint32, error) {
 	sum := uint32(0)
 	for done := crcStart; done < size; {
 		n := min(size-done, scanBufferSize)
-		piece, err := r.bytes(position+int64(done), n)
+		chunk, err := r.bytes(position+int64(done), n)
 		if err != nil {
 			return 0, err
 		}
-		sum = crc32.Update(sum, castagnoli, piece)
+		sum = crc32.Update(sum, castagnoli, chunk)
 		done += n
 	}
 	return sum, nil
@@ -135,12 +135,12 @@ func (sp *span) entry(r *scanner, x offsetIndex, i int) (batch.Header, SegmentPo
 	return h, position, err
 }
 
-// visitor is shown the header of a batch and where the batch starts, and says whether to go on.
-type visitor func(h *batch.Header, at SegmentPosition) (more bool, err error)
+// headerFunc is called with the header and the position of a batch, and returns whether to continue.
+type headerFunc func(h *batch.Header, at SegmentPosition) (more bool, err error)
 
-// walk visits the headers of the batches from offset entry i on, after making sure that each was written by
-// this process or verified. It ends at the end of the segment or when visit returns false.
-func (sp *span) walk(r *scanner, x offsetIndex, i int, visit visitor) error {
+// walk calls fn for the headers of the batches from offset entry i on, after making sure that each was
+// written by this process or verified. It ends at the end of the segment or when fn returns false.
+func (sp *span) walk(r *scanner, x offsetIndex, i int, fn headerFunc) error {
 	if sp.size == 0 {
 		return nil
 	}
@@ -153,9 +153,9 @@ func (sp *span) walk(r *scanner, x offsetIndex, i int, visit visitor) error {
 	}
 	h, at, err := sp.entry(r, x, i)
 	for err == nil {
-		more, visitErr := visit(&h, at)
-		if visitErr != nil || !more {
-			return visitErr
+		more, fnErr := fn(&h, at)
+		if fnErr != nil || !more {
+			return fnErr
 		}
 		at += SegmentPosition(h.Size)
 		if at == sp.size {

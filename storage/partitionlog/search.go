@@ -99,16 +99,16 @@ func (sp *span) byTimestamp(ms int64) (result recordAt, found bool, err error) {
 	return result, found, err
 }
 
-// records visits the records of a batch from the log start on.
+// records calls fn for the records of a batch from the log start on.
 func (sp *span) records(
-	r *scanner, h *batch.Header, at SegmentPosition, visit func(batch.Record) bool,
+	r *scanner, h *batch.Header, at SegmentPosition, fn func(batch.Record) bool,
 ) error {
 	data := make([]byte, h.Size)
 	if n, err := r.file.ReadAt(data, at); n < h.Size {
 		return fmt.Errorf("read %s at %d: %w", sp.Name(), at, err)
 	}
 	err := batch.Batch(data).Records(func(one batch.Record) bool {
-		return one.Offset < sp.view.start || visit(one)
+		return one.Offset < sp.view.start || fn(one)
 	})
 	if err != nil {
 		return fmt.Errorf("records of %s at %d: %w", sp.Name(), at, err)

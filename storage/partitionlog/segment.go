@@ -27,7 +27,7 @@ type files struct {
 	// files is unknown, and only going back to the last checkpoint makes it known again.
 	broken atomic.Pointer[error]
 	// named counts changes of names in the directory; namesSynced is the count up to which they are durable.
-	// A change is counted after it is made: the Placer may sync the directory at any moment.
+	// A change is counted after it is made: the DirectWriter may sync the directory at any moment.
 	named, namesSynced atomic.Uint64
 	// made is the number of the directory among those that its parent has got, see parentNames.
 	made uint64
@@ -40,21 +40,21 @@ type files struct {
 	namingFailed error
 	// manifestWanted counts reasons to write the manifest; manifestWritten is the count it was written at.
 	manifestWanted, manifestWritten atomic.Uint64
-	// exchanges is how many exchanges of segments there have been on the directory, up to the last of this
+	// swaps is how many swaps of segments there have been on the directory, up to the last of this
 	// Log. Guarded by HandleCache.owning.
-	exchanges uint64
+	swaps uint64
 	// opened is the number of this Log among all that the node has opened. Guarded in the same way.
 	opened uint64
-	// progress is how far compaction has come, as chronik-compaction says without an exchange; nil: nowhere.
+	// progress is how far compaction has come, as chronik-compaction says without a swap; nil: nowhere.
 	progress atomic.Pointer[progress]
 	// purge is what compaction has taken that a replica which was away may lack (compaction_purge.go).
 	purge purge
 	// noting is held while chronik-compaction is written, noted is its content.
 	noting sync.Mutex
 	noted  *progress // nil: nothing
-	// exchanged says that chronik-compaction names an exchange of segments that is over. Guarded by the lock
+	// swapped says that chronik-compaction names a swap of segments that is over. Guarded by the lock
 	// of flushes.
-	exchanged bool
+	swapped bool
 	// snapshot is the producer snapshot that is on disk and durable, nil if there is none.
 	snapshot atomic.Pointer[snapshotRef]
 	// remoteDurable is the number of the table of remote segments that the last flush has made durable.
@@ -63,8 +63,8 @@ type files struct {
 	mu        sync.Mutex
 	snapshots []protocol.Offset // of the .snapshot files that exist, ascending
 	remotes   []uint64          // the same of the .remote files
-	handed    handedOut
-	left      []protocol.Offset // segments that are of no use, see copy_parting.go
+	issued    issuedStates
+	obsolete  []protocol.Offset // segments that are of no use, see snapshot_divergence.go
 }
 
 // snapshotRef names a producer snapshot and says which version of the table it holds.
@@ -108,7 +108,7 @@ type Segment struct {
 	// reopened says that Open took it up as the active one. It may have cut the file, or an Open before it,
 	// and that need not be durable yet.
 	reopened bool
-	// longer says that the file continues beyond the segment, which is closed (copy_parting.go).
+	// longer says that the file continues beyond the segment, which is closed (snapshot_divergence.go).
 	longer atomic.Bool
 
 	handle  atomic.Pointer[handle]
@@ -222,7 +222,7 @@ func (s *Segment) lost() error {
 	return ErrOffsetOutOfRange
 }
 
-// lostForGood is lost for callers that have not locked opening. It waits for a running exchange: a caller
+// lostForGood is lost for callers that have not locked opening. It waits for a running swap: a caller
 // that learns that the segment was replaced finds a view with the new one.
 func (s *Segment) lostForGood() error {
 	s.opening.Lock()
@@ -245,9 +245,9 @@ func (s *Segment) openFile(create bool) (vfs.File, error) {
 	return file, err
 }
 
-// cutTo truncates a segment that is about to be closed to its end: beyond it are batches that were placed
-// there and withdrawn, or the rest of a failed write, which no reader has ever seen. It is durable at once:
-// if the manifest is lost, the size of the file counts.
+// cutTo truncates a segment that is about to be closed to its end: beyond it are batches that were written
+// directly and never committed, or the rest of a failed write, which no reader has ever seen. It is durable
+// at once: if the manifest is lost, the size of the file counts.
 func (s *Segment) cutTo(end SegmentPosition) error {
 	h, err := s.acquireForAppend()
 	if err != nil {
@@ -273,7 +273,7 @@ func (s *Segment) closeFile() {
 		h.slot.drop()
 	}
 	if h := s.written.Load(); h != nil && s.gone.Load() {
-		h.letGo(anyWrites)
+		h.unpin(anyWrites)
 	}
 }
 
@@ -307,7 +307,7 @@ func (s *Segment) keepIndex(x *loadedIndex) {
 	}
 }
 
-// pinned tells whether the index has to stay in memory because the files do not have it yet.
+// pinned reports whether the index has to stay in memory because the files do not have it yet.
 func (x *loadedIndex) pinned() bool { return x.slot.drop == nil }
 
 // setIndexDurable notes what the index files durably hold.
@@ -321,7 +321,7 @@ func (s *Segment) durableIndex() indexMark {
 	return indexMark{}
 }
 
-// indexDurable tells whether so much of the index files is durable.
+// indexDurable reports whether so much of the index files is durable.
 func (s *Segment) indexDurable(m indexMark) bool { return s.durableIndex().reaches(m) }
 
 // pinIndex publishes an index that the files do not have yet.
@@ -343,7 +343,7 @@ func (s *Segment) unpinIndex() {
 }
 
 // remove removes the files of the segment. Readers that have the log open keep it; others are told that the
-// offset is gone. The room may come back a moment later.
+// offset is gone. The space may come back a moment later.
 func (s *Segment) remove() error {
 	s.opening.Lock()
 	s.gone.Store(true)
@@ -356,7 +356,7 @@ func (s *Segment) remove() error {
 }
 
 // removeSegmentFiles removes the files of the segment that starts at base, as far as they exist. Their
-// room is there for the next write.
+// space is there for the next write.
 func removeSegmentFiles(f *files, base protocol.Offset) error {
 	return removeEach(f, base, f.fs.Remove)
 }

@@ -57,7 +57,7 @@ func TestAFlushLeavesTheNextTopicOfTheNameAlone(t *testing.T) {
 	}
 }
 
-// isSmall tells whether a name is that of a file that a flush writes whole.
+// isSmall reports whether a name is that of a file that a flush writes whole.
 func isSmall(name string) bool {
 	return strings.HasSuffix(name, suffixTemp) || strings.HasSuffix(name, suffixSnapshot) ||
 		strings.HasSuffix(name, nameMetadata)

@@ -86,8 +86,8 @@ type TransactionMarker struct {
 	Version int8
 }
 
-// CheckMarker tells whether a marker may be appended, by the rules of Kafka's ProducerAppendInfo. A producer
-// that is not known may be given one.
+// CheckMarker reports whether a marker may be appended, by the rules of Kafka's ProducerAppendInfo. A
+// producer that is not known may be given one.
 //
 //	its epoch is below the one we know                          INVALID_PRODUCER_EPOCH
 //	version 2, and its epoch is that of the open transaction    INVALID_PRODUCER_EPOCH (KIP-890)
@@ -117,25 +117,25 @@ func (t *Producers) CheckMarker(m TransactionMarker) error {
 	return nil
 }
 
-// InTransaction tells whether a producer has an open transaction of this epoch.
+// InTransaction reports whether a producer has an open transaction of this epoch.
 func (t *Producers) InTransaction(id int64, epoch int16) bool {
 	p := t.find(id)
 	return p != nil && p.txnFirstOffset != noOffset && p.epoch == epoch
 }
 
-// Full tells whether so many transactions are open that no other one may begin: open ones are never
+// Full reports whether so many transactions are open that no other one may begin: open ones are never
 // forgotten, and would exceed the limit of the table.
 func (t *Producers) Full() bool { return len(t.open) >= t.limit }
 
-// Wrote tells whether batches of a producer's present epoch are remembered.
+// Wrote reports whether batches of a producer's present epoch are known.
 func (t *Producers) Wrote(id int64) bool {
 	p := t.find(id)
 	return p != nil && p.count > 0
 }
 
-// EachOpen visits the producers that have an open transaction, with their epochs.
-func (t *Producers) EachOpen(visit func(id int64, epoch int16)) {
+// EachOpen calls fn for the producers that have an open transaction, with their epochs.
+func (t *Producers) EachOpen(fn func(id int64, epoch int16)) {
 	for _, one := range t.open {
-		visit(one.producer, t.find(one.producer).epoch)
+		fn(one.producer, t.find(one.producer).epoch)
 	}
 }

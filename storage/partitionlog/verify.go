@@ -8,14 +8,14 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// chunkSize is the unit of verification: a cold read verifies its range plus at most two chunks.
-const chunkSize = 64 << 10
+// verifyChunkBytes is the unit of verification: a cold read verifies its range plus at most two chunks.
+const verifyChunkBytes = 64 << 10
 
 // verifier remembers which bytes of a segment have been compared with their checksums. Only bytes below
 // limit need it: the rest was written by this process from memory that had been checked.
 //
-// Chunk k stands for the batches that start in [k, k+1) * chunkSize; they are verified whole, even where
-// the last one reaches into the next chunk.
+// Chunk k stands for the batches that start in [k, k+1) * verifyChunkBytes; they are verified whole, even
+// where the last one reaches into the next chunk.
 type verifier struct {
 	limit  SegmentPosition // set before the segment is shared
 	marks  atomic.Pointer[[]atomic.Uint32]
@@ -38,7 +38,7 @@ func (c *verifier) done(chunk int64) bool {
 func (c *verifier) mark(chunk int64) {
 	marks := c.marks.Load()
 	if marks == nil {
-		chunks := (c.limit + chunkSize - 1) / chunkSize
+		chunks := (c.limit + verifyChunkBytes - 1) / verifyChunkBytes
 		fresh := make([]atomic.Uint32, (chunks+31)/32)
 		c.marks.CompareAndSwap(nil, &fresh)
 		marks = c.marks.Load()
@@ -48,8 +48,8 @@ func (c *verifier) mark(chunk int64) {
 
 // markAll notes that everything was verified.
 func (c *verifier) markAll() {
-	for at := SegmentPosition(0); at < c.limit; at += chunkSize {
-		c.mark(at / chunkSize)
+	for at := SegmentPosition(0); at < c.limit; at += verifyChunkBytes {
+		c.mark(at / verifyChunkBytes)
 	}
 }
 
@@ -65,7 +65,7 @@ func (c *verifier) found(chunk int64) *CorruptError {
 	return nil
 }
 
-func (c *verifier) condemn(chunk int64, err *CorruptError) {
+func (c *verifier) markDamaged(chunk int64, err *CorruptError) {
 	for {
 		old := c.damage.Load()
 		var list []damage
@@ -95,7 +95,7 @@ func (sp *span) trust(file vfs.File, at SegmentPosition) error {
 // position up to which everything is valid, which is to when err is nil; err says what is wrong there.
 func (sp *span) ensure(file vfs.File, from, to SegmentPosition) (SegmentPosition, error) {
 	c := &sp.checked
-	for chunk := from / chunkSize; chunk*chunkSize < min(to, c.limit); chunk++ {
+	for chunk := from / verifyChunkBytes; chunk*verifyChunkBytes < min(to, c.limit); chunk++ {
 		if c.done(chunk) {
 			continue
 		}
@@ -105,11 +105,11 @@ func (sp *span) ensure(file vfs.File, from, to SegmentPosition) (SegmentPosition
 		err := sp.verifyChunk(file, chunk)
 		var broken *CorruptError
 		if errors.As(err, &broken) {
-			c.condemn(chunk, broken)
+			c.markDamaged(chunk, broken)
 			return broken.Position, broken
 		}
 		if err != nil {
-			return chunk * chunkSize, err
+			return chunk * verifyChunkBytes, err
 		}
 	}
 	return to, nil
@@ -124,7 +124,7 @@ func (sp *span) verifyChunk(file vfs.File, chunk int64) error {
 	}
 	r := sp.scan(file, scanBufferSize)
 	defer r.close()
-	from, to := chunk*chunkSize, min((chunk+1)*chunkSize, sp.checked.limit)
+	from, to := chunk*verifyChunkBytes, min((chunk+1)*verifyChunkBytes, sp.checked.limit)
 	r.ahead = min(to+probeSize, sp.size)
 	h, at, err := sp.entry(&r, x.offsets, x.offsets.floorPosition(from))
 	for err == nil {

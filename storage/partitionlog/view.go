@@ -33,11 +33,11 @@ type activeView struct {
 	tail         tail
 }
 
-// whole tells whether the view has the index in memory.
+// whole reports whether the view has the index in memory.
 func (a *activeView) whole() bool { return !a.behind && a.index.covers(a.mark) }
 
-// newer returns the view to go on with after a segment was found replaced, nil if there is none. The exchange
-// of segments is published before it is to be seen, so a view that has come meanwhile has the new one.
+// newer returns the view with which to retry after errReplaced, or nil if there is none. A segment swap
+// publishes its view before readers can see errReplaced, so the current view has the new segment.
 func (v *View) newer(err error) *View {
 	if err != errReplaced {
 		return nil
@@ -117,7 +117,7 @@ func (v *View) find(offset protocol.Offset) int {
 	return sort.Search(len(v.segments), func(i int) bool { return v.segments[i].base > offset }) - 1
 }
 
-// Behind tells whether offset lies in an older segment than to does; both lie between start and end.
+// Behind reports whether offset lies in an older segment than to does; both lie between start and end.
 func (v *View) Behind(offset, to protocol.Offset) bool {
 	return v.cold(offset) || v.find(offset) < v.find(to)
 }

@@ -15,7 +15,7 @@ type assignment struct {
 
 func (a *assignment) end() SegmentPosition { return a.position + SegmentPosition(len(a.entry.Data)) }
 
-// Begin implements walactor.Beginner. Where descriptors are scarce it leaves everything to Write.
+// Begin implements walactor.WriteStarter. Where descriptors are scarce it leaves everything to Write.
 func (p *Placer) Begin() {
 	if len(p.assigned) == 0 || !p.target.files.handles.mayBegin() {
 		return
@@ -26,8 +26,8 @@ func (p *Placer) Begin() {
 	}
 }
 
-// Write implements walactor.Placer. If a write fails its batches go into the log; the partly written data is
-// in a part of the segment that nobody reads.
+// Write implements walactor.DirectWriter. If a write fails, the WAL stores its batches inline. The partly
+// written data is beyond the end of the log, where nobody reads.
 func (p *Placer) Write() (err error) {
 	if p.put(); p.file != nil {
 		err = p.target.sync(p.file)
@@ -36,13 +36,13 @@ func (p *Placer) Write() (err error) {
 	return err
 }
 
-// Abandon implements walactor.Placer.
+// Abandon implements walactor.DirectWriter.
 func (p *Placer) Abandon() {
 	for _, one := range p.assigned {
 		one.entry.At = nil
 	}
 	p.mu.Lock()
-	p.leave(p.assigned)
+	p.markInline(p.assigned)
 	p.mu.Unlock()
 	p.finish()
 }
@@ -57,8 +57,8 @@ func (p *Placer) finish() {
 	p.assigned, p.target, p.file, p.begun = nil, nil, nil, false
 }
 
-// put writes the batches that have got a place, unless it has done so. The file stays open if there is
-// something to sync.
+// put writes the batches that have been assigned a position, unless it has done so. The file stays open if
+// there is something to fsync.
 func (p *Placer) put() {
 	if len(p.assigned) == 0 || p.file != nil {
 		return
@@ -76,16 +76,16 @@ func (p *Placer) put() {
 }
 
 // write writes batches to their places, neighbours at once, and returns how many it has written.
-func (p *Placer) write(h *handle, segment *Segment, placed []assignment) int {
+func (p *Placer) write(h *handle, segment *Segment, assigned []assignment) int {
 	name := segment.Name()
-	for done := 0; done < len(placed); {
+	for done := 0; done < len(assigned); {
 		next := done + 1
-		for next < len(placed) && placed[next].position == placed[next-1].end() {
+		for next < len(assigned) && assigned[next].position == assigned[next-1].end() {
 			next++
 		}
-		run := placed[done:next]
+		run := assigned[done:next]
 		if err := segment.write(h, func() error { return writeRun(h, run) }); err != nil {
-			p.giveUp(segment, placed[done:], err)
+			p.giveUp(segment, assigned[done:], err)
 			return done
 		}
 		for _, one := range run {
@@ -93,7 +93,7 @@ func (p *Placer) write(h *handle, segment *Segment, placed []assignment) int {
 		}
 		done = next
 	}
-	return len(placed)
+	return len(assigned)
 }
 
 // writeRun writes neighbours.
@@ -106,8 +106,8 @@ func writeRun(h *handle, run []assignment) error {
 	return err
 }
 
-// giveUp leaves batches to the log that could not be written. The disk may be full, which the owner will find
-// out as well; after any other error the log takes no more writes.
+// giveUp makes the WAL store inline the batches that could not be written. A full disk is left for the owner
+// to find; after any other error the log accepts no more writes.
 func (p *Placer) giveUp(s *Segment, run []assignment, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -115,11 +115,11 @@ func (p *Placer) giveUp(s *Segment, run []assignment, err error) {
 		err = fmt.Errorf("append to %s at %d: %w", s.Name(), run[0].position, err)
 		_ = s.files.fail(err) // the owner tells it
 	}
-	p.leave(run)
+	p.markInline(run)
 }
 
-// leave notes that batches are left to the log.
-func (p *Placer) leave(run []assignment) {
+// markInline records that the WAL stores the batches of run inline.
+func (p *Placer) markInline(run []assignment) {
 	for _, one := range run {
 		if i := p.find(one.entry.Index); i >= 0 {
 			p.pending[i].segment = noOffset

@@ -9,13 +9,14 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// Have describes this log for Share of another replica's log: it names its end, since everything before that
-// is the same everywhere. While the log is being copied again, it names the end of the copy.
+// Have returns the request for a snapshot transfer, which another replica passes to OpenSnapshot. It holds
+// the end of this log, since the records below it are the same on all replicas. During a full re-replication
+// it holds the end of the future log.
 func (l *Log) Have() []byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.renewing.log != nil {
-		return l.renewing.log.Have()
+	if l.futureLog.log != nil {
+		return l.futureLog.log.Have()
 	}
 	h := have{topicID: l.config.TopicID, end: l.end, epoch: protocol.NoLeaderEpoch}
 	if l.end > l.start {
@@ -24,17 +25,20 @@ func (l *Log) Have() []byte {
 	return h.encode()
 }
 
-// Share remembers the current end of the log and returns a Source of the part that a replica with have lacks;
-// nil have lacks everything. It touches no file. The Source may be read while everything else goes on;
-// retention may remove data that it has yet to read, and then it fails. Until it is closed compaction keeps
-// tombstones and markers (compaction_purge.go).
+// OpenSnapshot starts the sending side of a snapshot transfer. It returns a SnapshotSource for the batches
+// that the receiver lacks, up to the current end of the log. have is the result of the receiver's Have; nil
+// requests the whole log.
+//
+// OpenSnapshot touches no file, and the source may be read concurrently with appends. The source fails if
+// retention deletes data that it has yet to read. Until it is closed, compaction keeps tombstones and markers
+// (compaction_purge.go).
 func (l *Log) Share(have []byte) (*Source, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.usable(); err != nil {
 		return nil, err
 	}
-	s := &Source{view: l.View(), producers: l.producers.Clone(), limit: maxPieceBytes}
+	s := &Source{view: l.View(), producers: l.producers.Clone(), limit: maxChunkBytes}
 	s.header = header{
 		topicID: l.config.TopicID, start: l.start, end: l.end, producersEnd: l.producersEnd, epochs: l.epochs,
 		purged: l.files.purge.purged(), remote: l.remote, evictTo: l.eviction.allowed,
@@ -47,24 +51,25 @@ func (l *Log) Share(have []byte) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.admit(h); err != nil {
+	if err := s.checkReceiver(h); err != nil {
 		return nil, fmt.Errorf("share %s: %w", l.files.dir, err)
 	}
 	if planted.ShortRange && s.header.end > h.end+1 {
 		s.header.end--
 	}
-	if s.header.anew = h.end > l.start && h.end < s.header.purged; !s.header.anew {
+	if s.header.full = h.end > l.start && h.end < s.header.purged; !s.header.full {
 		s.next = min(max(h.end, l.start), l.end)
 	}
 	return s.hold(&l.files.purge), nil
 }
 
-// Source reads what one replica lacks of a log, piece by piece. It has one reader.
+// SnapshotSource produces the chunks of a snapshot transfer: a header, the batches, and the producer table.
+// It is not safe for concurrent use.
 type Source struct {
 	view      *View // nil once it is closed
 	header    header
 	producers *Producers
-	limit     int             // of a piece in bytes, unless a single batch is larger
+	limit     int             // of a chunk in bytes, unless a single batch is larger
 	next      protocol.Offset // of the next record
 	want      protocol.Offset // of the next batch: below next only if the log start cuts the first one
 	begun     bool
@@ -74,21 +79,22 @@ type Source struct {
 	purges    uint64 // how often the log had been purged
 }
 
-// hold keeps compaction from purging until the Source is closed.
+// hold keeps compaction from purging until the SnapshotSource is closed.
 func (s *Source) hold(p *purge) *Source {
 	p.sources.Add(1)
 	s.purge, s.purges = p, p.times.Load()
 	return s
 }
 
-// missed tells whether something was purged behind an offset after all.
+// missed reports whether compaction has purged anything at or after from since the source was opened.
 func (s *Source) missed(from protocol.Offset) bool {
 	return s.purge.times.Load() != s.purges && s.purge.purged() > from
 }
 
-// admit refuses a replica whose log is no part of the same one. Both have only committed records, so a
-// difference means that a promise was broken, and copying would hide that.
-func (s *Source) admit(h have) error {
+// checkReceiver rejects a receiver that has another topic or whose log diverges from this one. Both logs hold
+// only committed records, so a divergence means that a safety guarantee was broken, and a transfer would hide
+// that.
+func (s *Source) checkReceiver(h have) error {
 	if h.topicID != s.header.topicID {
 		return fmt.Errorf("the replica holds topic %s, not %s",
 			topicIDEncoding.EncodeToString(h.topicID[:]), topicIDEncoding.EncodeToString(s.header.topicID[:]))
@@ -102,7 +108,7 @@ func (s *Source) admit(h have) error {
 	return nil
 }
 
-// Next returns the next piece, which belongs to the caller, and io.EOF after the last one. Errors:
+// Next returns the next chunk, which belongs to the caller, and io.EOF after the last one. Errors:
 // ErrOffsetOutOfRange if retention was faster, errPurged if compaction was, errReplaced if the log was opened
 // again and has other segments, a *CorruptError if a batch is damaged, a failed read.
 func (s *Source) Next() ([]byte, error) {
@@ -116,9 +122,9 @@ func (s *Source) Next() ([]byte, error) {
 	case !s.encoded:
 		s.table, s.encoded = encodeSnapshot(s.producers), true
 		s.producers = nil
-		return s.someProducers(), nil
+		return s.producersChunk(), nil
 	case len(s.table) > 0:
-		return s.someProducers(), nil
+		return s.producersChunk(), nil
 	}
 	return nil, io.EOF
 }
@@ -131,9 +137,10 @@ func (s *Source) Close() {
 	s.view, s.producers, s.table, s.purge = nil, nil, nil, nil
 }
 
-// first returns the header. The log start may lie inside the first batch, which then begins before it. So
-// does a filler: where it is cut may be the middle of a batch that another replica still has. The end of this
-// one's log never is, and there it may be cut.
+// first returns the header chunk. If the log start lies inside the first batch, the transfer begins at the
+// base offset of that batch. That holds for a filler too, because the log start may be in the middle of a
+// batch that another replica still has. A filler is cut only at the end of the receiver's log, which is
+// always a batch boundary.
 func (s *Source) first() ([]byte, error) {
 	s.header.from = s.next
 	if s.next < s.header.end {
@@ -156,13 +163,13 @@ func (s *Source) first() ([]byte, error) {
 
 // batches returns as many whole batches as fit, one at least.
 func (s *Source) batches() ([]byte, error) {
-	r, err := s.view.Read(s.next, s.limit-pieceFrame, true)
+	r, err := s.view.Read(s.next, s.limit-chunkOverhead, true)
 	if err != nil {
 		return nil, err
 	}
 	defer r.Release()
-	piece := newPiece(pieceBatches, int(r.Length))
-	body := piece[len(piece) : len(piece)+int(r.Length)]
+	chunk := newChunk(chunkBatches, int(r.Length))
+	body := chunk[len(chunk) : len(chunk)+int(r.Length)]
 	if _, err := r.ReadAt(body, 0); err != nil {
 		return nil, fmt.Errorf("read %s at %d: %w", r.Segment.Name(), r.Position, err)
 	}
@@ -183,12 +190,11 @@ func (s *Source) batches() ([]byte, error) {
 	if whole == 0 {
 		return nil, r.Segment.corrupt(r.Position, "no batch header")
 	}
-	return closePiece(piece[:len(piece)+whole]), nil
+	return closeChunk(chunk[:len(chunk)+whole]), nil
 }
 
-// fillFrom adjusts the start of a filler that data may begin with. A single filler of one replica may
-// correspond to several batches in another one, whose log, or whose already copied part, ends between two of
-// them.
+// fillFrom shortens a filler at the beginning of data so that it starts at from. One filler of the sender may
+// cover several batches of the receiver, whose log may end between two of them.
 func fillFrom(data []byte, from protocol.Offset) {
 	h, ok := batch.PeekHeader(data)
 	if ok && h.IsFiller() && h.BaseOffset < from && h.LastOffset >= from {
@@ -196,15 +202,15 @@ func fillFrom(data []byte, from protocol.Offset) {
 	}
 }
 
-// someProducers returns the next part of the producer table.
-func (s *Source) someProducers() []byte {
-	n := min(len(s.table), s.limit-pieceFrame-1)
+// producersChunk returns the next part of the producer table.
+func (s *Source) producersChunk() []byte {
+	n := min(len(s.table), s.limit-chunkOverhead-1)
 	last := byte(0)
 	if n == len(s.table) {
 		last = 1
 	}
-	piece := append(newPiece(pieceProducers, 1+n), last)
-	piece = append(piece, s.table[:n]...)
+	chunk := append(newChunk(chunkProducers, 1+n), last)
+	chunk = append(chunk, s.table[:n]...)
 	s.table = s.table[n:]
-	return closePiece(piece)
+	return closeChunk(chunk)
 }

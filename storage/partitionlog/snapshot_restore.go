@@ -9,42 +9,43 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// A Restore brings the log of a replica that was away to where another one is:
+// This file is the receiving side of a snapshot transfer. What Restore does depends on where the receiver's
+// log ends:
 //
 //	                       log start        end
-//	the other log              |~~~~~~~~~~~~~|
+//	the sender's log           |~~~~~~~~~~~~~|
 //	ends in between        ~~~~~~~~|             the missing batches are appended
 //	ends before       ~~~|     (|)               it begins anew at the log start, as an empty log does
-//	ends behind            ~~~~~~~~~~~~~~~~~~~|  nothing is missing
+//	ends after             ~~~~~~~~~~~~~~~~~~~|  nothing is missing
 //
-// One that ends in between, but below the purged part of the other log, is copied again into a new log beside
-// it (copy_renewal.go).
+// A log that ends in between, but below the sender's purged offset, is re-replicated in full
+// (snapshot_future_log.go).
 //
-// Everything in a log is committed, so every part of it that arrives is valid at once: readers see it, it may
-// get into a checkpoint, and it stays if the rest never comes. Only the producer table cannot be built from a
-// part; Log.producersEnd says how far it is.
+// All batches in the sender's log are committed, so each chunk is valid as soon as it arrives: readers see
+// its batches, a checkpoint may include them, and they stay if the transfer is interrupted. Only the producer
+// table must arrive whole; Log.producersEnd says up to which offset it is current.
 //
 // A log that starts over keeps its old files, retired, until a checkpoint after that is in the write-ahead
 // log. Its new segments have higher offsets than all old ones, so a Boot from the checkpoint before removes
 // them.
 
-// restore is the state of the current Restore.
+// restore is the receiver's state of a snapshot transfer in progress.
 type restore struct {
-	header    header
-	next      protocol.Offset // of the next batch of the source
-	table     []byte          // the received part of the producer snapshot
-	producers *Producers      // the whole table; nil until it has come
-	unsettled int             // bytes appended since the segments were synced
+	header        header
+	next          protocol.Offset // of the next batch of the source
+	table         []byte          // the received part of the producer snapshot
+	producers     *Producers      // the whole table; nil until it has come
+	unsyncedBytes int             // bytes appended since the segments were synced
 }
 
-// settleBytes is how much is restored before it is synced. One sync at the end would keep the disk, and with
-// it the write-ahead log, busy for as long as it takes to write gigabytes.
-const settleBytes = 64 << 20
+// restoreSyncBytes is how many bytes are received between two fsyncs. A single fsync at the end would keep
+// the disk, and so the WAL, busy for as long as it takes to write gigabytes.
+const restoreSyncBytes = 64 << 20
 
-// Restore takes the next piece of a Source of another replica's log; first is set for the first one, and
-// makes an earlier Restore void. An ErrSource says that the pieces cannot be used: the log is unchanged, and
-// a Restore has to start from the beginning. After any other error the log accepts no more writes.
-func (l *Log) Restore(piece []byte, first bool) error {
+// Restore applies the next chunk of a snapshot transfer. first is set for the first chunk, and cancels any
+// earlier transfer. ErrBadSnapshot means that the chunk was rejected without changing the log, and that the
+// transfer must start again. After any other error the log accepts no more writes.
+func (l *Log) Restore(chunk []byte, first bool) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.usable(); err != nil {
@@ -53,16 +54,16 @@ func (l *Log) Restore(piece []byte, first bool) error {
 	var err error
 	if first {
 		l.restoring = nil
-		err = l.maybeRenew(piece)
+		err = l.maybeStartFuture(chunk)
 	}
-	if err == nil && l.renewing.log != nil {
-		if err = l.renewing.log.Restore(piece, first); err != nil && !errors.Is(err, ErrSource) {
+	if err == nil && l.futureLog.log != nil {
+		if err = l.futureLog.log.Restore(chunk, first); err != nil && !errors.Is(err, ErrSource) {
 			err = l.files.fail(err)
 		}
 		return err
 	}
 	if err == nil {
-		err = l.restoreHere(piece, first)
+		err = l.restoreHere(chunk, first)
 	}
 	if err != nil {
 		l.restoring = nil
@@ -71,23 +72,24 @@ func (l *Log) Restore(piece []byte, first bool) error {
 	return nil
 }
 
-// restoreHere takes a piece for this log itself.
-func (l *Log) restoreHere(piece []byte, first bool) error {
-	if !l.placer.suspend() {
-		// The piece was requested before the log took in all data that it refers to, but arrives after that.
-		return sourceError("entries that are not applied yet are in its place")
+// restoreHere applies a chunk to this log, as opposed to its future log.
+func (l *Log) restoreHere(chunk []byte, first bool) error {
+	if !l.directWriter.suspend() {
+		// A late chunk must not overwrite directly written batches that the WAL refers to.
+		return snapshotError("entries that are not applied yet are in its place")
 	}
-	defer l.placer.resume()
+	defer l.directWriter.resume()
 	if err := l.clearBegun(); err != nil {
 		return l.files.fail(err)
 	}
-	return l.restore(piece, first)
+	return l.restore(chunk, first)
 }
 
-// clearBegun removes the segments that a Boot kept because the write-ahead log referred to them. It no longer
-// does, and the copied data may begin other segments. After a Rebuild they belong to the replay.
+// clearBegun deletes the segments that a Boot kept because the WAL referred to them. The WAL no longer does,
+// and the transferred batches may roll at other offsets. After a Rebuild these segments belong to the replay
+// and stay.
 func (l *Log) clearBegun() error {
-	for _, base := range l.placer.takeBegins() {
+	for _, base := range l.directWriter.takeBegins() {
 		if base <= l.active.base || slices.Contains(l.replay.bases, base) {
 			continue
 		}
@@ -98,8 +100,8 @@ func (l *Log) clearBegun() error {
 	return nil
 }
 
-func (l *Log) restore(piece []byte, first bool) error {
-	kind, body, err := openPiece(piece)
+func (l *Log) restore(chunk []byte, first bool) error {
+	kind, body, err := openChunk(chunk)
 	if err != nil {
 		return err
 	}
@@ -107,32 +109,33 @@ func (l *Log) restore(piece []byte, first bool) error {
 	case isHeader(kind) && first:
 		return l.beginRestore(kind, body)
 	case first:
-		return sourceError("it begins with a piece of kind %d", kind)
+		return snapshotError("it begins with a chunk of kind %d", kind)
 	case r == nil:
-		return sourceError("a piece of kind %d comes without a header", kind)
-	case kind == pieceBatches && r.table == nil:
+		return snapshotError("a chunk of kind %d comes without a header", kind)
+	case kind == chunkBatches && r.table == nil:
 		return l.restoreBatches(body)
-	case kind == pieceProducers && r.producers == nil:
+	case kind == chunkProducers && r.producers == nil:
 		return l.restoreProducers(body)
 	default:
-		return sourceError("a piece of kind %d comes in the wrong place", kind)
+		return snapshotError("a chunk of kind %d comes in the wrong place", kind)
 	}
 }
 
-// beginRestore takes the header.
+// beginRestore checks the header chunk against this log, and resets the log if it ends below the sender's log
+// start.
 func (l *Log) beginRestore(kind byte, body []byte) error {
 	h, err := decodeHeader(kind, body)
 	if err != nil {
 		return err
 	}
 	if h.topicID != l.config.TopicID {
-		return sourceError("it is of topic %s", topicIDEncoding.EncodeToString(h.topicID[:]))
+		return snapshotError("it is of topic %s", topicIDEncoding.EncodeToString(h.topicID[:]))
 	}
 	if !l.epochs.agrees(h.epochs, max(l.start, h.start), min(l.end, h.end)) {
-		return sourceError("its leader-epoch history %v is not that of this log, %v", h.epochs, l.epochs)
+		return snapshotError("its leader-epoch history %v is not that of this log, %v", h.epochs, l.epochs)
 	}
 	if h.from > l.end && h.start <= l.end {
-		return sourceError("it begins at %d and leaves a gap after %d", h.from, l.end)
+		return snapshotError("it begins at %d and leaves a gap after %d", h.from, l.end)
 	}
 	if h.from > l.end {
 		if err := l.checkReplaceable(&h); err != nil {
@@ -140,8 +143,9 @@ func (l *Log) beginRestore(kind byte, body []byte) error {
 		}
 	}
 	l.eviction.offered = nil
-	// The table comes first, since the local start is about to rely on it. But it must not name records that
-	// the log lacks: if the copy ends here and all other replicas are lost, others get their offsets.
+	// The table of remote segments is installed first, since the local log start is about to rely on it. But
+	// it must not list records that the log lacks: if the transfer stops here and all other replicas are
+	// lost, new records get those offsets.
 	l.remote = l.remote.newer(h.remote.upTo(max(l.end, h.start)))
 	if h.from > l.end {
 		if err := l.reset(h.from, h.epochAt(h.from)); err != nil {
@@ -163,7 +167,7 @@ func (l *Log) reset(base protocol.Offset, epoch protocol.LeaderEpoch) error {
 	if err := l.leaveReplay(); err != nil {
 		return err
 	}
-	if err := l.files.clearPlace(base); err != nil {
+	if err := l.files.removeObsoleteAt(base); err != nil {
 		return err
 	}
 	l.retired = append(l.retired, l.segments...)
@@ -179,21 +183,22 @@ func (l *Log) reset(base protocol.Offset, epoch protocol.LeaderEpoch) error {
 	return nil
 }
 
-// beginsInside tells whether the log, still empty, begins in the middle of a batch. Copies begin with whole
-// ones, but those of earlier versions could begin inside of a filler, whose offsets others still have in
-// batches.
+// beginsInside reports whether the log is empty and starts in the middle of b. Transfers begin with a whole
+// batch, but a sender of an older version may begin inside a filler, whose offsets other replicas still have
+// as batches.
 func (l *Log) beginsInside(b batch.Batch) bool {
 	return l.active.size == 0 && l.start == l.end && len(l.segments) == 1 &&
 		b.BaseOffset() < l.end && b.NextOffset() > l.end
 }
 
-// beginWith has such a log begin with the batch. Until that is appended its start is that of the batch.
+// beginWith moves the start of an empty log back to the base offset of b, until b is appended. See
+// beginsInside.
 func (l *Log) beginWith(b batch.Batch) {
 	base := b.BaseOffset()
 	l.segments = []*Segment{newSegment(l.files, base)}
 	l.active, l.loaded = newIndexBuilder(base), true
 	l.start, l.end, l.epochs = base, base, nil
-	l.placer.follow(l)
+	l.directWriter.follow(l)
 }
 
 // followStart raises the log start to that of the source as soon as the log reaches that far.
@@ -222,37 +227,36 @@ func (l *Log) restoreBatches(body []byte) error {
 	if err := l.append(missing, true); err != nil {
 		return err
 	}
-	l.holdPlaces()
+	l.pauseDirectWrites()
 	for _, b := range missing {
-		r.unsettled += len(b)
+		r.unsyncedBytes += len(b)
 	}
-	if err := l.followStart(); err != nil || r.unsettled < settleBytes {
+	if err := l.followStart(); err != nil || r.unsyncedBytes < restoreSyncBytes {
 		return err
 	}
-	r.unsettled = 0
-	return l.settle()
+	r.unsyncedBytes = 0
+	return l.syncRestored()
 }
 
-// holdPlaces prevents batches from being placed after the copied data until a checkpoint has that. After a
-// crash before it, the original entries would come instead of the compacted ones of the other replica, and
-// the batches placed after them would be in the wrong place.
-func (l *Log) holdPlaces() {
+// pauseDirectWrites suspends direct writes until a checkpoint covers the transferred batches. After a crash
+// before that checkpoint, the original entries would be applied instead of the sender's compacted batches,
+// and batches written directly after them would be at the wrong position.
+func (l *Log) pauseDirectWrites() {
 	if l.copiedTo == 0 {
-		l.placer.suspend()
+		l.directWriter.suspend()
 	}
 	l.copiedTo = l.end
 }
 
-// freePlaces ends that at a checkpoint of a log that ended there.
-func (l *Log) freePlaces(end protocol.Offset) {
+// resumeDirectWrites undoes pauseDirectWrites if a checkpoint up to end covers all transferred batches.
+func (l *Log) resumeDirectWrites(end protocol.Offset) {
 	if l.copiedTo > 0 && end >= l.copiedTo {
 		l.copiedTo = 0
-		l.placer.resume()
+		l.directWriter.resume()
 	}
 }
 
-// missing checks the batches of a piece and returns those that the log does not have yet. All are judged
-// before one is appended.
+// missing validates all batches of a chunk, before any is appended, and returns those that the log lacks.
 func (l *Log) missing(body []byte) ([]batch.Batch, error) {
 	r := l.restoring
 	var missing []batch.Batch
@@ -260,19 +264,19 @@ func (l *Log) missing(body []byte) ([]batch.Batch, error) {
 	for len(body) > 0 {
 		h, ok := batch.PeekHeader(body)
 		if !ok || h.Size > len(body) {
-			return nil, sourceError("no whole batch at %d", next)
+			return nil, snapshotError("no whole batch at %d", next)
 		}
 		b := batch.Batch(body[:h.Size:h.Size])
 		body = body[h.Size:]
 		switch epoch := r.header.epochAt(h.BaseOffset); {
 		case h.BaseOffset != next:
-			return nil, sourceError("got base offset %d, want %d", h.BaseOffset, next)
+			return nil, snapshotError("got base offset %d, want %d", h.BaseOffset, next)
 		case h.NextOffset() > r.header.end:
-			return nil, sourceError("got last offset %d in a log that ends at %d", h.LastOffset, r.header.end)
+			return nil, snapshotError("got last offset %d in a log that ends at %d", h.LastOffset, r.header.end)
 		case h.LeaderEpoch != epoch:
-			return nil, sourceError("got leader epoch %d at %d, want %d", h.LeaderEpoch, h.BaseOffset, epoch)
+			return nil, snapshotError("got leader epoch %d at %d, want %d", h.LeaderEpoch, h.BaseOffset, epoch)
 		case !b.VerifyCRC():
-			return nil, sourceError("the batch at %d fails its checksum", h.BaseOffset)
+			return nil, snapshotError("the batch at %d fails its checksum", h.BaseOffset)
 		}
 		next = h.NextOffset()
 		if next <= l.end {
@@ -283,7 +287,7 @@ func (l *Log) missing(body []byte) ([]batch.Batch, error) {
 			h.BaseOffset = l.end
 		}
 		if h.BaseOffset < l.end && !l.beginsInside(b) || h.LeaderEpoch < l.epochs.latest() {
-			return nil, sourceError("offsets %d to %d of epoch %d do not continue a log that ends at %d in epoch %d",
+			return nil, snapshotError("offsets %d to %d of epoch %d do not continue a log that ends at %d in epoch %d",
 				h.BaseOffset, h.LastOffset, h.LeaderEpoch, l.end, l.epochs.latest())
 		}
 		missing = append(missing, b)
@@ -292,8 +296,8 @@ func (l *Log) missing(body []byte) ([]batch.Batch, error) {
 	return missing, nil
 }
 
-// settle syncs the appended data, which a flush would have to do anyway.
-func (l *Log) settle() error {
+// syncRestored syncs the appended data, which a flush would have to do anyway.
+func (l *Log) syncRestored() error {
 	flushing := l.files.flushing()
 	flushing.Lock()
 	defer flushing.Unlock()
@@ -311,11 +315,11 @@ func (l *Log) restoreProducers(body []byte) error {
 	r := l.restoring
 	switch {
 	case r.next < r.header.end:
-		return sourceError("it ends at %d instead of %d", r.next, r.header.end)
+		return snapshotError("it ends at %d instead of %d", r.next, r.header.end)
 	case len(body) == 0 || body[0] > 1:
-		return sourceError("a part of a producer table that is none")
+		return snapshotError("a part of a producer table that is none")
 	case len(r.table)+len(body) > maxSnapshotBytes:
-		return sourceError("a producer table of more than %d bytes", maxSnapshotBytes)
+		return snapshotError("a producer table of more than %d bytes", maxSnapshotBytes)
 	}
 	r.table = append(r.table, body[1:]...)
 	if body[0] == 0 {
@@ -323,17 +327,18 @@ func (l *Log) restoreProducers(body []byte) error {
 	}
 	table, err := parseSnapshot(r.table, l.config.MaxProducers)
 	if err != nil {
-		return sourceError("%v", err)
+		return snapshotError("%v", err)
 	}
 	r.producers, r.table = table, r.table[:0:0]
 	return nil
 }
 
-// Restored comes after the last piece: it takes over the producer table, makes everything durable and returns
-// the State, as the function that Capture returns does. If pieces are missing it fails with ErrSource.
+// Restored completes a snapshot transfer after its last chunk. It installs the producer table, makes the log
+// durable and returns its State, as the flush function of Capture does. If chunks are missing it returns
+// ErrBadSnapshot.
 func (l *Log) Restored() (State, error) {
-	if l.renewing.log != nil {
-		return l.restoredRenewal()
+	if l.futureLog.log != nil {
+		return l.restoredFuture()
 	}
 	flush, err := l.restored()
 	if err != nil {
@@ -342,7 +347,7 @@ func (l *Log) Restored() (State, error) {
 	return flush()
 }
 
-// restored is Restored without making durable.
+// restored does the part of Restored that needs the lock, and returns the flush function.
 func (l *Log) restored() (flush func() (State, error), err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -351,7 +356,7 @@ func (l *Log) restored() (flush func() (State, error), err error) {
 	}
 	r := l.restoring
 	if r == nil || r.producers == nil {
-		return nil, fmt.Errorf("restore %s: %w", l.files.dir, sourceError("its last pieces are missing"))
+		return nil, fmt.Errorf("restore %s: %w", l.files.dir, snapshotError("its last chunks are missing"))
 	}
 	l.restoring = nil
 	if l.producersEnd <= r.header.producersEnd {
@@ -368,9 +373,9 @@ func (l *Log) restored() (flush func() (State, error), err error) {
 	return l.capture()
 }
 
-// Repeat takes note of committed batches that a Restore has brought before the caller came to apply them, and
-// returns the rest, which Append takes. Those that it leaves out must be those of the log; anything else is
-// a bug of the caller and panics.
+// Repeat skips the committed batches that a snapshot transfer has already appended, and returns the rest for
+// Append. The skipped batches update the producer table if it is behind. They must match the log; anything
+// else is a bug of the caller and panics.
 func (l *Log) Repeat(batches []batch.Batch) (rest []batch.Batch) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -409,6 +414,6 @@ func (l *Log) settleOpen() {
 	l.publish()
 }
 
-// Behind tells whether the producer table is not yet that of the end of the log, see Repeat. A leader needs
-// one that is.
+// Behind reports whether the producer table lags behind the end of the log; see Repeat. A leader needs a
+// current table.
 func (l *Log) Behind() bool { return l.producersEnd < l.end }

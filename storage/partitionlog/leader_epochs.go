@@ -29,7 +29,7 @@ func (e epochs) latest() protocol.LeaderEpoch {
 }
 
 // with returns the history in which epoch, which is above all others, starts at start. An epoch without
-// records, which is left when the log start has been moved to the end, makes room.
+// records, which is left when the log start has been moved to the end, makes space.
 func (e epochs) with(epoch protocol.LeaderEpoch, start protocol.Offset) epochs {
 	n := len(e)
 	for n > 0 && e[n-1].Start >= start {
@@ -86,7 +86,7 @@ func (e epochs) end(
 	return e[above-1].Epoch, e[above].Start
 }
 
-// agrees tells whether two histories say the same of the offsets in [from, to).
+// agrees reports whether two histories say the same of the offsets in [from, to).
 func (e epochs) agrees(other epochs, from, to protocol.Offset) bool {
 	if from >= to {
 		return true
@@ -104,8 +104,8 @@ func (e epochs) agrees(other epochs, from, to protocol.Offset) bool {
 	return true
 }
 
-// sound tells whether e is a history that some log could have.
-func (e epochs) sound() bool {
+// valid reports whether e is a history that some log could have.
+func (e epochs) valid() bool {
 	for i, entry := range e {
 		if entry.Epoch < 0 || entry.Start < 0 {
 			return false
@@ -151,7 +151,7 @@ func parseEpochs(text []byte) (epochs, error) {
 		}
 		history = append(history, entry)
 	}
-	if !history.sound() {
+	if !history.valid() {
 		return nil, errEpochsFile
 	}
 	return history, nil

@@ -29,19 +29,19 @@ func copyFrom(t testing.TB, l, leader *Log) (*Log, State, bool) {
 	must(t, err)
 	defer source.Close()
 	for first := true; ; first = false {
-		piece, err := source.Next()
+		chunk, err := source.Next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		must(t, err)
-		must(t, l.Restore(piece, first))
+		must(t, l.Restore(chunk, first))
 	}
 	s, err := l.Restored()
 	must(t, err)
-	renewed, err := l.Renew(s)
+	promoted, err := l.Renew(s)
 	must(t, err)
-	must(t, renewed.Checkpointed(s))
-	return renewed, s, renewed != l
+	must(t, promoted.Checkpointed(s))
+	return promoted, s, promoted != l
 }
 
 // age has compactions come by until everything has passed its delete horizon.
@@ -94,8 +94,8 @@ func TestAReplicaThatMissedWhatWasPurgedCopiesAnew(t *testing.T) {
 			c.after(leader)
 			age(t, leader)
 			before := away.View()
-			away, s, anew := copyFrom(t, away, leader)
-			if !anew {
+			away, s, full := copyFrom(t, away, leader)
+			if !full {
 				t.Error("the log goes on, though it misses what was purged")
 			}
 			wantSame(t, away, leader)
@@ -129,8 +129,8 @@ func TestAReplicaThatMissedNothingGoesOn(t *testing.T) {
 	keyed(t, leader, batch.Options{}, "a", "")
 	appendRest(t, away, leader)
 	age(t, leader)
-	away, _, anew := copyFrom(t, away, leader)
-	if anew {
+	away, _, full := copyFrom(t, away, leader)
+	if full {
 		t.Error("the log is copied anew, though it has all that was purged")
 	}
 	keyed(t, away, batch.Options{}, "a", "2")
@@ -139,8 +139,8 @@ func TestAReplicaThatMissedNothingGoesOn(t *testing.T) {
 	wantContents(t, away.View(), "1 b=1", "6 clock=3", "7 a=2")
 }
 
-// TestARenewalGoesOnWhereItWasInterrupted keeps what has come, unless more was purged meanwhile.
-func TestARenewalGoesOnWhereItWasInterrupted(t *testing.T) {
+// TestAnInterruptedReReplicationResumes keeps what has come, unless more was purged meanwhile.
+func TestAnInterruptedReReplicationResumes(t *testing.T) {
 	leader := openLog(t, newMem(t), compactConfig(), nil, Boot)
 	away := openLog(t, newMem(t), compactConfig(), nil, Boot)
 	keyed(t, leader, batch.Options{}, "a", "1", "b", "1")
@@ -150,15 +150,15 @@ func TestARenewalGoesOnWhereItWasInterrupted(t *testing.T) {
 	for i := range 20 {
 		keyed(t, leader, batch.Options{}, fmt.Sprint("k", i), "1")
 	}
-	part := func(pieces int) {
+	part := func(chunks int) {
 		source, err := leader.Share(away.Have())
 		must(t, err)
 		defer source.Close()
 		source.limit = 200
-		for i := range pieces {
-			piece, err := source.Next()
+		for i := range chunks {
+			chunk, err := source.Next()
 			must(t, err)
-			must(t, away.Restore(piece, i == 0))
+			must(t, away.Restore(chunk, i == 0))
 		}
 	}
 	part(6)
@@ -176,8 +176,8 @@ func TestARenewalGoesOnWhereItWasInterrupted(t *testing.T) {
 	wantSame(t, away, leader)
 }
 
-// TestNothingIsPurgedBesideACopy: who copies from the start has not seen the tombstone yet.
-func TestNothingIsPurgedBesideACopy(t *testing.T) {
+// TestNothingIsPurgedDuringASnapshotTransfer: who copies from the start has not seen the tombstone yet.
+func TestNothingIsPurgedDuringASnapshotTransfer(t *testing.T) {
 	leader := openLog(t, newMem(t), compactConfig(), nil, Boot)
 	keyed(t, leader, batch.Options{}, "a", "1")
 	keyed(t, leader, batch.Options{}, "a", "")
@@ -243,8 +243,8 @@ func TestWhatWasPurgedIsKnownAfterACrash(t *testing.T) {
 	}
 }
 
-// TestRemoveTakesWhatIsBesideALog: a topic may be deleted while a log is copied anew.
-func TestRemoveTakesWhatIsBesideALog(t *testing.T) {
+// TestRemoveDeletesFutureLogs: a topic may be deleted while a log is copied anew.
+func TestRemoveDeletesFutureLogs(t *testing.T) {
 	fs := newMem(t)
 	leader := openLog(t, newMem(t), compactConfig(), nil, Boot)
 	away := openLog(t, fs, compactConfig(), nil, Boot)
@@ -255,10 +255,10 @@ func TestRemoveTakesWhatIsBesideALog(t *testing.T) {
 	source, err := leader.Share(away.Have())
 	must(t, err)
 	defer source.Close()
-	piece, err := source.Next()
+	chunk, err := source.Next()
 	must(t, err)
-	must(t, away.Restore(piece, true))
-	if _, err := fs.Stat(renewal(1).dir(testDir)); err != nil {
+	must(t, away.Restore(chunk, true))
+	if _, err := fs.Stat(futureID(1).dir(testDir)); err != nil {
 		t.Errorf("there is no copy: %v", err)
 	}
 	must(t, away.Delete())
@@ -268,9 +268,9 @@ func TestRemoveTakesWhatIsBesideALog(t *testing.T) {
 	must(t, Remove(vfs.NewMem(), "/nowhere/topic-0", testTopic))
 }
 
-// TestTheLongestNamesHaveRoom: the directory of a partition may have a name of 255 bytes, and what lies
+// TestTheLongestNamesHaveSpace: the directory of a partition may have a name of 255 bytes, and what lies
 // beside it has a longer one.
-func TestTheLongestNamesHaveRoom(t *testing.T) {
+func TestTheLongestNamesHaveSpace(t *testing.T) {
 	fs := newMem(t)
 	for _, length := range []int{237, 245, 249} {
 		first := "/topics/" + strings.Repeat("x", length) + "-12345"
@@ -284,7 +284,7 @@ func TestTheLongestNamesHaveRoom(t *testing.T) {
 				must(t, Remove(fs, first, testTopic))
 			}
 		}
-		if a, b := renewal(1).dir(first), renewal(1).dir(second); a == b {
+		if a, b := futureID(1).dir(first), futureID(1).dir(second); a == b {
 			t.Errorf("got %s for two partitions", a)
 		}
 		must(t, Remove(fs, first, testTopic))

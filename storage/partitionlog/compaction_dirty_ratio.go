@@ -7,38 +7,38 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// Dirt is how much a log has to gain from a compaction.
+// DirtyStats describes how much of a log is not compacted yet.
 type Dirt struct {
-	// Ratio is the share of bytes that were never compacted in all that could be.
+	// Ratio is the dirty ratio: the bytes that were never compacted, divided by all cleanable bytes.
 	Ratio float64
-	// Bytes is how many were never looked at.
+	// Bytes is the number of cleanable bytes that were never compacted.
 	Bytes int64
-	// Due tells whether the log's configuration asks for a compaction: the ratio is exceeded, a record would
+	// Due reports whether the log's configuration asks for a compaction: the ratio is exceeded, a record would
 	// get older than max.compaction.lag.ms, or a pass was interrupted, whose cleaned part lowers the ratio
 	// although its end was not reached.
 	Due bool
-	// Held tells that the log would be Due if there were a checkpoint of the segments that were closed since
-	// the last one, which cannot be compacted before.
+	// NeedsCheckpoint reports that the log would be Due after a checkpoint. Segments that were closed since
+	// the last checkpoint cannot be compacted.
 	Held bool
 }
 
-// Dirt tells how much there is to compact at a time (milliseconds since the epoch). It may be called from any
-// goroutine.
+// DirtyStats returns how much there is to compact at the time now (milliseconds since the epoch). It may be
+// called from any goroutine.
 func (l *Log) Dirt(now int64) Dirt {
 	l.mu.Lock()
-	w := sweepable{
+	w := dirtyScan{
 		config: l.config, view: l.View(), from: l.firstDirty(), now: now,
 		interrupted: l.files.reached().pass.end > l.firstDirty(),
 	}
 	to, closed := l.cleanable(now, l.checkpointed), l.cleanable(now, l.last().base)
 	l.mu.Unlock()
-	d := w.dirt(to)
-	d.Held = !d.Due && closed > to && w.dirt(closed).Due
+	d := w.dirtyStats(to)
+	d.Held = !d.Due && closed > to && w.dirtyStats(closed).Due
 	return d
 }
 
-// sweepable is a log whose dirt is measured.
-type sweepable struct {
+// dirtyScan holds the inputs for computing the DirtyStats of a log.
+type dirtyScan struct {
 	config      Config
 	view        *View
 	from        protocol.Offset // first dirty
@@ -46,8 +46,8 @@ type sweepable struct {
 	interrupted bool
 }
 
-// dirt measures the segments below an offset.
-func (w *sweepable) dirt(to protocol.Offset) (d Dirt) {
+// dirtyStats measures the segments below an offset.
+func (w *dirtyScan) dirtyStats(to protocol.Offset) (d Dirt) {
 	c, v := &w.config, w.view
 	clean, first := int64(0), -1
 	for i := range v.segments {
@@ -82,8 +82,9 @@ func (l *Log) firstDirty() protocol.Offset {
 	return max(l.files.reached().compacted, l.segments[0].base)
 }
 
-// cleanable returns the base of the first segment that must stay as it is: a given one, which is that which
-// was active at the last checkpoint, or the first with a record that is younger than min.compaction.lag.ms.
+// cleanable returns the base offset of the first segment that must not be compacted. That is the segment at
+// most, usually the one that was active at the last checkpoint, or an earlier segment with a record younger
+// than min.compaction.lag.ms.
 func (l *Log) cleanable(now int64, most protocol.Offset) protocol.Offset {
 	for _, s := range l.segments {
 		info := s.info.Load()

@@ -17,7 +17,7 @@ import (
 )
 
 // TestRestoresAgreeWithAModel has three replicas of one log that apply the same commands, fall behind, bring
-// each other up to date piece by piece, are interrupted, crash, are rebuilt and have failing disks. Whatever
+// each other up to date chunk by chunk, are interrupted, crash, are rebuilt and have failing disks. Whatever
 // a replica holds must be what was committed, its producer table that of the batches it stands for, and in
 // the end all must be the same.
 func TestRestoresAgreeWithAModel(t *testing.T) {
@@ -38,7 +38,7 @@ func TestRestoresAgreeWithAModel(t *testing.T) {
 	t.Logf("seen: %v", total)
 	for _, what := range []string{
 		"anew", "appended", "interrupted", "restored", "crash while behind", "crash after restored",
-		"repeated", "damaged piece", "old view",
+		"repeated", "damaged chunk", "old view",
 	} {
 		if total[what] == 0 {
 			t.Errorf("the histories never came to: %s", what)
@@ -77,7 +77,7 @@ type replica struct {
 	from     *replica
 	sourceAt int // the commands it stands for
 	first    bool
-	whole    bool // the last piece has come
+	whole    bool // the last chunk has come
 	old      []*View
 }
 
@@ -269,7 +269,7 @@ func (r *replica) interrupt() {
 	r.source = nil
 }
 
-// restore moves pieces, and takes over what the last one completes.
+// restore moves chunks, and takes over what the last one completes.
 func (r *replica) restore() error {
 	for range 1 + r.rng.IntN(4) {
 		if r.source == nil || r.sourceAt <= r.applied {
@@ -279,15 +279,15 @@ func (r *replica) restore() error {
 		if r.whole {
 			return r.restored()
 		}
-		if err := r.piece(); err != nil {
+		if err := r.chunk(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r *replica) piece() error {
-	piece, err := r.source.Next()
+func (r *replica) chunk() error {
+	chunk, err := r.source.Next()
 	switch {
 	case errors.Is(err, io.EOF):
 		r.whole = true
@@ -297,19 +297,19 @@ func (r *replica) piece() error {
 		r.interrupt() // retention or a crash over there
 		return nil
 	case err != nil:
-		return fmt.Errorf("next piece: %w", err)
+		return fmt.Errorf("next chunk: %w", err)
 	}
 	if r.rng.IntN(40) == 0 {
-		piece[r.rng.IntN(len(piece))] ^= 1 << r.rng.IntN(8)
-		r.seen["damaged piece"]++
-		if err := r.log.Restore(piece, r.first); !errors.Is(err, ErrSource) && r.log.usable() == nil {
-			return fmt.Errorf("a damaged piece: got %w", err)
+		chunk[r.rng.IntN(len(chunk))] ^= 1 << r.rng.IntN(8)
+		r.seen["damaged chunk"]++
+		if err := r.log.Restore(chunk, r.first); !errors.Is(err, ErrSource) && r.log.usable() == nil {
+			return fmt.Errorf("a damaged chunk: got %w", err)
 		}
 		r.interrupt()
 		return nil
 	}
 	before := r.log.View()
-	if err := r.log.Restore(piece, r.first); err != nil {
+	if err := r.log.Restore(chunk, r.first); err != nil {
 		return err
 	}
 	r.first = false
@@ -411,7 +411,7 @@ func (r *replica) open(how Mode) error {
 	return nil
 }
 
-// isTable tells whether a table is that of the batches below an offset. Whether those have expired that do so
+// isTable reports whether a table is that of the batches below an offset. Whether those have expired that do so
 // right before the next record is open.
 func (c *cluster) isTable(got *Producers, end protocol.Offset) bool {
 	t := NewProducers(c.limit)

@@ -15,43 +15,43 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// TestPlacedBatchesAgreeWithAModel runs random histories of a write-ahead log and a partition log that places
+// TestDirectWritesAgreeWithAModel runs random histories of a write-ahead log and a partition log that places
 // batches: leaders change and replace what is not committed, segments begin, checkpoints are made, another
 // replica's log is copied, the power goes at any moment and the log is rebuilt. The write-ahead log must give
 // back all that was durable in it, whatever came to stand in the segments, and the log what was applied.
-func TestPlacedBatchesAgreeWithAModel(t *testing.T) {
+func TestDirectWritesAgreeWithAModel(t *testing.T) {
 	seeds := uint64(2000)
 	if testing.Short() {
 		seeds = 100
 	}
-	var placed, replaced, found, copied int
+	var direct, replaced, found, copied int
 	for seed := range seeds {
-		w := &placerWorld{t: t, rng: rand.New(rand.NewPCG(seed, 3)), fs: newMem(t), term: 1, now: 1000}
+		w := &directWriteWorld{t: t, rng: rand.New(rand.NewPCG(seed, 3)), fs: newMem(t), term: 1, now: 1000}
 		if err := w.run(); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		placed, replaced, found, copied = placed+w.placed, replaced+w.replaced, found+w.found, copied+w.copied
+		direct, replaced, found, copied = direct+w.direct, replaced+w.replaced, found+w.found, copied+w.copied
 	}
-	t.Logf("%d batches placed, %d of them replaced, %d found in place after a start, %d copies",
-		placed, replaced, found, copied)
-	if placed == 0 || replaced == 0 || found == 0 || copied == 0 {
+	t.Logf("%d batches written directly, %d of them replaced, %d found in place after a start, %d copies",
+		direct, replaced, found, copied)
+	if direct == 0 || replaced == 0 || found == 0 || copied == 0 {
 		t.Error("the histories did not try what they are for")
 	}
 }
 
-// placerWorld is one replica; group 1 is the only one in its write-ahead log.
-type placerWorld struct {
-	t      *testing.T
-	rng    *rand.Rand
-	fs     *vfs.Mem
-	wal    *wal.WAL
-	log    *Log
-	placer *Placer
-	config Config
-	leader *Log // another replica that has all that is committed
-	round  uint64
-	term   uint64
-	now    int64
+// directWriteWorld is one replica; group 1 is the only one in its write-ahead log.
+type directWriteWorld struct {
+	t            *testing.T
+	rng          *rand.Rand
+	fs           *vfs.Mem
+	wal          *wal.WAL
+	log          *Log
+	directWriter *Placer
+	config       Config
+	leader       *Log // another replica that has all that is committed
+	round        uint64
+	term         uint64
+	now          int64
 
 	// The model. entries[i] has index i+1; all are durable but those of the round under way.
 	entries   []wal.Entry
@@ -61,12 +61,12 @@ type placerWorld struct {
 	stateAt   int
 
 	reopened                        bool
-	placed, replaced, found, copied int
+	direct, replaced, found, copied int
 }
 
 var errPowerCut = errors.New("power cut")
 
-func (w *placerWorld) run() error {
+func (w *directWriteWorld) run() error {
 	w.config = Config{
 		SegmentBytes: int64(1000 + w.rng.IntN(6000)), IndexIntervalBytes: 1 + w.rng.IntN(400), SegmentMs: 400,
 		MaxIndexBytes: 60 + w.rng.IntN(400), RetentionBytes: -1, RetentionMs: -1, TopicID: testTopic,
@@ -93,7 +93,7 @@ func (w *placerWorld) run() error {
 	return w.powerCut()
 }
 
-func (w *placerWorld) step() (string, error) {
+func (w *directWriteWorld) step() (string, error) {
 	switch n := w.rng.IntN(100); {
 	case n < 45:
 		return "append", w.append()
@@ -117,7 +117,7 @@ func (w *placerWorld) step() (string, error) {
 }
 
 // start opens everything on a disk, as after a crash.
-func (w *placerWorld) start(disk *vfs.Mem) (err error) {
+func (w *directWriteWorld) start(disk *vfs.Mem) (err error) {
 	w.fs = disk
 	options := wal.Options{FileBytes: 16 << 10, Incarnation: w.rng.Uint64}
 	if w.wal, err = wal.Open(w.fs, "/data/wal", options); err != nil {
@@ -127,14 +127,14 @@ func (w *placerWorld) start(disk *vfs.Mem) (err error) {
 }
 
 // open loads the group and opens the log.
-func (w *placerWorld) open(how Mode) error {
+func (w *directWriteWorld) open(how Mode) error {
 	loaded, _, err := w.wal.Load(1)
 	if err != nil {
 		return err
 	}
-	w.placer = NewPlacer(loaded.Entries, nil)
+	w.directWriter = NewPlacer(loaded.Entries, nil)
 	c := w.config
-	c.Placer = w.placer
+	c.Placer = w.directWriter
 	if w.log, err = Open(w.fs, "/data/topic-0", c, State(loaded.Checkpoint.Machine), how); err != nil {
 		return err
 	}
@@ -148,7 +148,7 @@ func (w *placerWorld) open(how Mode) error {
 }
 
 // end returns the offset after the first n entries.
-func (w *placerWorld) end(n int) protocol.Offset {
+func (w *directWriteWorld) end(n int) protocol.Offset {
 	for ; n > 0; n-- {
 		if b := w.entries[n-1].Data; !isStart(b) {
 			return batch.Batch(b).NextOffset()
@@ -165,7 +165,7 @@ func startEntry(start protocol.Offset) []byte {
 func isStart(data []byte) bool { return data[0] == 0xff }
 
 // draw makes entries after the first n.
-func (w *placerWorld) draw(n int) []wal.Entry {
+func (w *directWriteWorld) draw(n int) []wal.Entry {
 	next := w.end(n)
 	entries := make([]wal.Entry, 1+w.rng.IntN(4))
 	for i := range entries {
@@ -184,10 +184,10 @@ func (w *placerWorld) draw(n int) []wal.Entry {
 	return entries
 }
 
-func (w *placerWorld) append() error { return w.write(w.draw(len(w.entries))) }
+func (w *directWriteWorld) append() error { return w.write(w.draw(len(w.entries))) }
 
 // replace is what a new leader does: it goes on after something that is committed.
-func (w *placerWorld) replace() error {
+func (w *directWriteWorld) replace() error {
 	w.term++
 	keep := w.committed + w.rng.IntN(len(w.entries)-w.committed+1)
 	first := w.draw(keep)
@@ -196,7 +196,7 @@ func (w *placerWorld) replace() error {
 }
 
 // draw2 makes entries after others that are drawn but not there yet.
-func (w *placerWorld) draw2(keep int, first []wal.Entry) []wal.Entry {
+func (w *directWriteWorld) draw2(keep int, first []wal.Entry) []wal.Entry {
 	before := w.entries
 	w.entries = append(append([]wal.Entry(nil), before[:keep]...), first...)
 	second := w.draw(len(w.entries))
@@ -205,24 +205,24 @@ func (w *placerWorld) draw2(keep int, first []wal.Entry) []wal.Entry {
 }
 
 // write is a round of the log: one frame of some updates. The power may go at any moment in it.
-func (w *placerWorld) write(updates ...[]wal.Entry) error {
+func (w *directWriteWorld) write(updates ...[]wal.Entry) error {
 	w.round++
 	cut := w.rng.IntN(60)
 	var frame []wal.Update
 	wrote := false
 	for _, entries := range updates {
 		u := wal.Update{Group: 1, Entries: append([]wal.Entry(nil), entries...)}
-		wrote = w.placer.Follow(&u, w.round, []int{0, 1, 200}[w.rng.IntN(3)]) || wrote
+		wrote = w.directWriter.Follow(&u, w.round, []int{0, 1, 200}[w.rng.IntN(3)]) || wrote
 		frame = append(frame, u)
 	}
 	if wrote && w.round%2 == 0 {
-		w.placer.Begin()
+		w.directWriter.Begin()
 	}
 	if cut == 0 {
 		return errPowerCut
 	}
 	if wrote {
-		if err := w.placer.Write(); err != nil {
+		if err := w.directWriter.Write(); err != nil {
 			return err
 		}
 	}
@@ -243,7 +243,7 @@ func (w *placerWorld) write(updates ...[]wal.Entry) error {
 }
 
 // note takes a frame into the model.
-func (w *placerWorld) note(frame []wal.Update) {
+func (w *directWriteWorld) note(frame []wal.Update) {
 	for _, u := range frame {
 		first := int(u.Entries[0].Index) - 1
 		for _, e := range w.entries[min(first, len(w.entries)):] {
@@ -254,14 +254,14 @@ func (w *placerWorld) note(frame []wal.Update) {
 		w.entries = append(w.entries[:first:first], u.Entries...)
 		for _, e := range u.Entries {
 			if e.At != nil {
-				w.placed++
+				w.direct++
 			}
 		}
 	}
 }
 
 // mayHave cuts the power when a frame is written and not synced: it is there or it is not.
-func (w *placerWorld) mayHave(frame []wal.Update) error {
+func (w *directWriteWorld) mayHave(frame []wal.Update) error {
 	if err := w.crash(); err != nil {
 		return err
 	}
@@ -280,17 +280,17 @@ func sameEntry(a, b wal.Entry) bool {
 	return a.Index == b.Index && a.Term == b.Term && bytes.Equal(a.Data, b.Data)
 }
 
-func (w *placerWorld) powerCut() error {
+func (w *directWriteWorld) powerCut() error {
 	if err := w.crash(); err != nil {
 		return err
 	}
 	return w.loadedAsWritten()
 }
 
-func (w *placerWorld) crash() error { return w.start(died(w.fs, w.rng)) }
+func (w *directWriteWorld) crash() error { return w.start(died(w.fs, w.rng)) }
 
 // loadedAsWritten compares what the write-ahead log gives back with the model.
-func (w *placerWorld) loadedAsWritten() error {
+func (w *directWriteWorld) loadedAsWritten() error {
 	loaded, _, err := w.wal.Load(1)
 	if err != nil {
 		return err
@@ -309,19 +309,19 @@ func (w *placerWorld) loadedAsWritten() error {
 }
 
 // apply commits some entries and applies some of what is committed.
-func (w *placerWorld) apply() error {
+func (w *directWriteWorld) apply() error {
 	w.commit(w.committed + w.rng.IntN(len(w.entries)-w.committed+1))
 	return w.applyTo(w.applied + w.rng.IntN(max(w.committed-w.applied, 0)+1))
 }
 
-func (w *placerWorld) commit(to int) {
+func (w *directWriteWorld) commit(to int) {
 	for _, e := range w.entries[w.committed:to] {
 		must(w.t, applyEntries(w.leader, []wal.Entry{e}))
 	}
 	w.committed = to
 }
 
-func (w *placerWorld) applyTo(to int) error {
+func (w *directWriteWorld) applyTo(to int) error {
 	if to <= w.applied {
 		return nil
 	}
@@ -357,7 +357,7 @@ func applyEntries(l *Log, entries []wal.Entry) error {
 }
 
 // checkpoint goes as far as the power lets it.
-func (w *placerWorld) checkpoint() error {
+func (w *directWriteWorld) checkpoint() error {
 	if w.applied == 0 || w.applied == w.stateAt {
 		return nil
 	}
@@ -389,7 +389,7 @@ func (w *placerWorld) checkpoint() error {
 }
 
 // rebuild is what happens to a log whose actor has died, while readers go on.
-func (w *placerWorld) rebuild() error {
+func (w *directWriteWorld) rebuild() error {
 	if err := w.log.Close(); err != nil {
 		return err
 	}
@@ -398,7 +398,7 @@ func (w *placerWorld) rebuild() error {
 
 // copy brings some or all of what is committed from the leader's log. First the write-ahead log takes in what
 // is not applied; without that the copy is refused.
-func (w *placerWorld) copy() error {
+func (w *directWriteWorld) copy() error {
 	source, err := w.leader.Share(w.log.Have())
 	if err != nil {
 		return err
@@ -408,11 +408,11 @@ func (w *placerWorld) copy() error {
 		if err := w.wal.Embed(1, uint64(w.applied+1)); err != nil {
 			return err
 		}
-		w.placer.Forget()
+		w.directWriter.Forget()
 	}
 	source.limit = 200 + w.rng.IntN(2000)
 	for first := true; w.rng.IntN(6) > 0; first = false {
-		piece, err := source.Next()
+		chunk, err := source.Next()
 		if errors.Is(err, io.EOF) {
 			w.copied++
 			_, err = w.log.Restored()
@@ -421,8 +421,8 @@ func (w *placerWorld) copy() error {
 		if err != nil {
 			return err
 		}
-		if err := w.log.Restore(piece, first); err != nil {
-			if w.placer.placed() && errors.Is(err, ErrSource) {
+		if err := w.log.Restore(chunk, first); err != nil {
+			if w.directWriter.hasDirectWrites() && errors.Is(err, ErrSource) {
 				return nil
 			}
 			return err
@@ -433,7 +433,7 @@ func (w *placerWorld) copy() error {
 
 // compare reads everything that is applied, or copied beyond that. Closed segments of a log that was never
 // opened anew end where they should.
-func (w *placerWorld) compare() error {
+func (w *directWriteWorld) compare() error {
 	view := w.log.View()
 	for _, s := range view.segments[:len(view.segments)-1] {
 		if w.reopened {

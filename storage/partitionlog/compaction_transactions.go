@@ -21,7 +21,7 @@ type outcomes struct {
 // abortedRange is where an aborted transaction lies, its marker included.
 type abortedRange struct{ first, last protocol.Offset }
 
-// aborted tells whether a batch belongs to an aborted transaction.
+// aborted reports whether a batch belongs to an aborted transaction.
 func (o *outcomes) aborted(b batch.Batch) bool {
 	if !b.IsTransactional() || b.IsControl() {
 		return false
@@ -34,7 +34,7 @@ func (o *outcomes) aborted(b batch.Batch) bool {
 	return false
 }
 
-// full tells whether no transaction more can be taken up.
+// full reports whether no transaction more can be taken up.
 func (o *outcomes) full() bool { return o.count+len(o.open) >= maxOutcomes }
 
 // firstOpen returns the first offset of a transaction whose marker has not come, or the given one.
@@ -97,7 +97,7 @@ func (c *Compaction) beginResolving() error {
 	c.run = func() error {
 		b, err := c.nextBatch(&reader, &at, c.held.BaseOffset())
 		if err == nil && !c.outcomes.full() {
-			if c.takenUp(b, read) {
+			if c.reachedLimit(b, read) {
 				c.end = min(c.end, b.BaseOffset())
 			}
 			wanted := b.BaseOffset() < c.end

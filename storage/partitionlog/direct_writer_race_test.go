@@ -10,9 +10,9 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// TestConcurrentPlacingAndAppending has one goroutine place batches as the write-ahead log's turn does,
+// TestConcurrentDirectWritesAndAppends has one goroutine place batches as the write-ahead log's turn does,
 // another one append them as the owner does, with checkpoints and new segments, and a third one read.
-func TestConcurrentPlacingAndAppending(t *testing.T) {
+func TestConcurrentDirectWritesAndAppends(t *testing.T) {
 	const rounds = 1500
 	c := Config{SegmentBytes: 40_000, RetentionBytes: -1, RetentionMs: -1, TopicID: testTopic}
 	c.Placer = NewPlacer(nil, nil)
@@ -21,7 +21,7 @@ func TestConcurrentPlacingAndAppending(t *testing.T) {
 	done := make(chan struct{})
 	var group sync.WaitGroup
 	var written []batch.Batch
-	placed := 0
+	direct := 0
 	group.Go(func() {
 		defer close(durable)
 		rng := rand.New(rand.NewPCG(7, 7))
@@ -41,7 +41,7 @@ func TestConcurrentPlacingAndAppending(t *testing.T) {
 			}
 			for _, e := range u.Entries {
 				if e.At != nil {
-					placed++
+					direct++
 				}
 			}
 			durable <- u.Entries
@@ -79,7 +79,7 @@ func TestConcurrentPlacingAndAppending(t *testing.T) {
 	got, err := readAll(l.View(), 0, 1<<20)
 	must(t, err)
 	must(t, sameBatches(got, written))
-	if placed == 0 || l.View().Segments() < 3 {
-		t.Errorf("%d batches placed, %d segments: it did not try what it is for", placed, l.View().Segments())
+	if direct == 0 || l.View().Segments() < 3 {
+		t.Errorf("%d batches written directly, %d segments: it did not try what it is for", direct, l.View().Segments())
 	}
 }

@@ -9,14 +9,15 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// What passes from a Source to Restore goes to another node, which may run another version. A piece:
+// The wire format of a snapshot transfer. Chunks go from a SnapshotSource to Restore on another node, which
+// may run another version. A chunk is:
 //
 //	version   uint8    1
 //	kind      uint8
 //	body
 //	CRC-32C   uint32   of everything before: that of a batch covers neither its offset nor its epoch
 //
-//	kind 1, header, the first piece
+//	kind 1, header, the first chunk
 //	  topic id               16 bytes
 //	  log start              varint
 //	  from                   varint   base offset of the first batch that follows; the end if none does
@@ -26,7 +27,7 @@ import (
 //	    epoch, start         varint, varint
 //	kind 4, header of a log that has been purged (compaction_purge.go), in place of kind 1
 //	  purged                 varint
-//	  anew                   uint8    1: what the replica has is of no use, see copy_renewal.go
+//	  full                   uint8    1: full re-replication, see snapshot_future_log.go
 //	  the rest               as in kind 1
 //	kind 5, header of a log that has had segments in a bucket, in place of kind 1; its start is the local one
 //	  table                  remoteTable.encode
@@ -34,9 +35,9 @@ import (
 //	kind 6, header of a log whose local records wait for their eviction (remote_evict.go), in place of kind 5
 //	  eviction offset        varint
 //	  the rest               as in kind 5
-//	kind 2, batches          whole record batches as they are in the segments, contiguous from piece to piece
+//	kind 2, batches          whole record batches as they are in the segments, contiguous from chunk to chunk
 //	kind 3, producers, after all batches
-//	  last                   uint8    1 in the last piece, else 0
+//	  last                   uint8    1 in the last chunk, else 0
 //	  part of the content of a producer snapshot file (checkpoint_producers.go)
 //
 // What Have returns:
@@ -47,53 +48,53 @@ import (
 //	epoch+1   varint   of the last record; 0 if there is none or it is deleted
 //	CRC-32C   uint32   of everything before
 const (
-	pieceVersion = 1
+	chunkVersion = 1
 	haveVersion  = 1
 
-	pieceHeader    = 1
-	pieceBatches   = 2
-	pieceProducers = 3
-	piecePurged    = 4
-	pieceRemote    = 5
-	pieceEviction  = 6
+	chunkHeader    = 1
+	chunkBatches   = 2
+	chunkProducers = 3
+	chunkPurged    = 4
+	chunkRemote    = 5
+	chunkEviction  = 6
 
-	// pieceFrame is what version, kind and checksum take.
-	pieceFrame = 2 + 4
-	// maxPieceBytes bounds a piece, unless a single batch, or a table of remote segments, is larger.
-	maxPieceBytes = 1 << 20
+	// chunkOverhead is the size of the version, the kind and the checksum.
+	chunkOverhead = 2 + 4
+	// maxChunkBytes bounds a chunk, unless a single batch, or a table of remote segments, is larger.
+	maxChunkBytes = 1 << 20
 )
 
-// ErrSource says that pieces do not come from a source of a log of the same partition. Nothing of the piece
-// was used. Another source, or the same one from the start, may work.
-var ErrSource = errors.New("unusable copy of a partition log")
+// ErrBadSnapshot means that a chunk of a snapshot transfer is damaged, is out of order, or cannot be applied
+// to this log. Nothing of the chunk was used. A new transfer, from the same or another replica, may succeed.
+var ErrSource = errors.New("unusable snapshot of a partition log")
 
-func sourceError(format string, args ...any) error {
+func snapshotError(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrSource, fmt.Sprintf(format, args...))
 }
 
-// newPiece begins a piece with room for a body of that many bytes.
-func newPiece(kind byte, body int) []byte {
-	return append(make([]byte, 0, body+pieceFrame), pieceVersion, kind)
+// newChunk begins a chunk with space for a body of that many bytes.
+func newChunk(kind byte, body int) []byte {
+	return append(make([]byte, 0, body+chunkOverhead), chunkVersion, kind)
 }
 
-// closePiece adds the checksum.
-func closePiece(data []byte) []byte {
+// closeChunk adds the checksum.
+func closeChunk(data []byte) []byte {
 	return binary.BigEndian.AppendUint32(data, crc32.Checksum(data, castagnoli))
 }
 
-// openPiece takes the frame off.
-func openPiece(piece []byte) (kind byte, body []byte, err error) {
-	n := len(piece) - 4
-	if n < 2 || crc32.Checksum(piece[:n], castagnoli) != binary.BigEndian.Uint32(piece[n:]) {
-		return 0, nil, sourceError("a piece of %d bytes fails its checksum", len(piece))
+// openChunk verifies the checksum and the version of a chunk, and returns its kind and body.
+func openChunk(chunk []byte) (kind byte, body []byte, err error) {
+	n := len(chunk) - 4
+	if n < 2 || crc32.Checksum(chunk[:n], castagnoli) != binary.BigEndian.Uint32(chunk[n:]) {
+		return 0, nil, snapshotError("a chunk of %d bytes fails its checksum", len(chunk))
 	}
-	if piece[0] != pieceVersion {
-		return 0, nil, sourceError("a piece of version %d, written by a newer one", piece[0])
+	if chunk[0] != chunkVersion {
+		return 0, nil, snapshotError("a chunk of version %d, written by a newer one", chunk[0])
 	}
-	return piece[1], piece[2:n:n], nil
+	return chunk[1], chunk[2:n:n], nil
 }
 
-// header is the first piece.
+// header is the first chunk of a snapshot transfer. It describes the sender's log.
 type header struct {
 	topicID      [16]byte
 	start        protocol.Offset
@@ -102,39 +103,39 @@ type header struct {
 	producersEnd protocol.Offset
 	epochs       epochs
 	purged       protocol.Offset
-	anew         bool
+	full         bool
 	remote       *remoteTable
 	evictTo      protocol.Offset // counts only if it is above start
 }
 
 func (h *header) encode() []byte {
-	kind := byte(pieceHeader)
+	kind := byte(chunkHeader)
 	switch {
 	case h.evictTo > h.start:
-		kind = pieceEviction
+		kind = chunkEviction
 	case h.remote != nil:
-		kind = pieceRemote
+		kind = chunkRemote
 	case h.purged > 0:
-		kind = piecePurged
+		kind = chunkPurged
 	}
-	data := newPiece(kind, 80+8*len(h.epochs))
-	if kind == pieceEviction {
+	data := newChunk(kind, 80+8*len(h.epochs))
+	if kind == chunkEviction {
 		data = binary.AppendUvarint(data, uint64(h.evictTo))
 	}
 	if h.remote != nil {
 		data = h.remote.encode(data)
 	}
-	if kind != pieceHeader {
-		data = append(binary.AppendUvarint(data, uint64(h.purged)), flag(h.anew))
+	if kind != chunkHeader {
+		data = append(binary.AppendUvarint(data, uint64(h.purged)), flag(h.full))
 	}
 	data = append(data, h.topicID[:]...)
 	for _, offset := range []protocol.Offset{h.start, h.from, h.end, h.producersEnd} {
 		data = binary.AppendUvarint(data, uint64(offset))
 	}
-	return closePiece(h.epochs.encode(data))
+	return closeChunk(h.epochs.encode(data))
 }
 
-// flag returns how a condition is written.
+// flag encodes a bool as a byte.
 func flag(is bool) byte {
 	if is {
 		return 1
@@ -142,40 +143,40 @@ func flag(is bool) byte {
 	return 0
 }
 
-// isHeader tells whether pieces of a kind come first.
+// isHeader reports whether chunks of a kind come first.
 func isHeader(kind byte) bool {
-	return kind == pieceHeader || kind == piecePurged || kind == pieceRemote || kind == pieceEviction
+	return kind == chunkHeader || kind == chunkPurged || kind == chunkRemote || kind == chunkEviction
 }
 
 func decodeHeader(kind byte, body []byte) (header, error) {
 	var h header
 	d := decoder{data: body}
-	if kind == pieceEviction {
+	if kind == chunkEviction {
 		h.evictTo = d.offset()
 	}
-	if kind == pieceRemote || kind == pieceEviction {
+	if kind == chunkRemote || kind == chunkEviction {
 		h.remote = d.table()
 	}
-	if kind != pieceHeader {
+	if kind != chunkHeader {
 		h.purged = d.offset()
-		anew := d.unsigned()
-		d.failed = d.failed || anew > 1 || h.purged == 0 && (kind == piecePurged || anew == 1)
-		h.anew = anew == 1
+		full := d.unsigned()
+		d.failed = d.failed || full > 1 || h.purged == 0 && (kind == chunkPurged || full == 1)
+		h.full = full == 1
 	}
 	if d.failed || len(d.data) < len(h.topicID) {
-		return h, sourceError("a header of %d bytes", len(body))
+		return h, snapshotError("a header of %d bytes", len(body))
 	}
 	d.data = d.data[copy(h.topicID[:], d.data):]
 	h.start, h.from, h.end, h.producersEnd = d.offset(), d.offset(), d.offset(), d.offset()
 	h.epochs = d.epochs()
-	if d.failed || len(d.data) > 0 || !h.sound() {
-		return h, sourceError("the parts of the header do not fit together")
+	if d.failed || len(d.data) > 0 || !h.valid() {
+		return h, snapshotError("the parts of the header do not fit together")
 	}
 	return h, nil
 }
 
-func (h *header) sound() bool {
-	if h.start > h.end || h.from > h.end || h.producersEnd > h.end || !h.epochs.sound() {
+func (h *header) valid() bool {
+	if h.start > h.end || h.from > h.end || h.producersEnd > h.end || !h.epochs.valid() {
 		return false
 	}
 	if h.remote != nil && (h.remote.end > h.end || h.remote.start > h.start || h.evictTo > h.end) {
@@ -189,7 +190,7 @@ func (h *header) epochAt(base protocol.Offset) protocol.LeaderEpoch {
 	return h.epochs.at(max(base, h.start))
 }
 
-// have describes the log of a replica that asks for a copy.
+// have describes the log of the replica that requests a snapshot transfer.
 type have struct {
 	topicID [16]byte
 	end     protocol.Offset
@@ -200,7 +201,7 @@ func (h *have) encode() []byte {
 	data := append([]byte{haveVersion}, h.topicID[:]...)
 	data = binary.AppendUvarint(data, uint64(h.end))
 	data = binary.AppendUvarint(data, uint64(h.epoch+1))
-	return closePiece(data)
+	return closeChunk(data)
 }
 
 func decodeHave(data []byte) (have, error) {

@@ -13,16 +13,16 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// copyPieces restores so many small pieces of a leader's log, and all of it if they are negative: then the
+// copyChunks restores so many small chunks of a leader's log, and all of it if they are negative: then the
 // State is returned.
-func copyPieces(t *testing.T, l, leader *Log, pieces int) State {
+func copyChunks(t *testing.T, l, leader *Log, chunks int) State {
 	t.Helper()
 	source, err := leader.Share(l.Have())
 	must(t, err)
 	defer source.Close()
 	source.limit = 600
-	for n := 0; n != pieces; n++ {
-		piece, err := source.Next()
+	for n := 0; n != chunks; n++ {
+		chunk, err := source.Next()
 		if errors.Is(err, io.EOF) {
 			s, err := l.Restored()
 			must(t, err)
@@ -30,7 +30,7 @@ func copyPieces(t *testing.T, l, leader *Log, pieces int) State {
 			return s
 		}
 		must(t, err)
-		must(t, l.Restore(piece, n == 0))
+		must(t, l.Restore(chunk, n == 0))
 	}
 	return nil
 }
@@ -70,7 +70,7 @@ func interrupt(t *testing.T, has int) *interrupted {
 		must(t, l.Append(w.originals[:has]))
 		w.before = checkpoint(t, l)
 	}
-	copyPieces(t, l, w.leader, 7)
+	copyChunks(t, l, w.leader, 7)
 	flush, err := l.Capture()
 	must(t, err)
 	w.late, err = flush()
@@ -125,18 +125,18 @@ func (w *interrupted) check(t *testing.T, state State) {
 func TestWhatIsCopiedAgainChangesNothingUnderReaders(t *testing.T) {
 	for _, has := range []int{0, 3, 10, 12, 20} {
 		for name, goOn := range map[string]func(w *interrupted) State{
-			"copy": func(w *interrupted) State { return copyPieces(t, w.log, w.leader, -1) },
+			"copy": func(w *interrupted) State { return copyChunks(t, w.log, w.leader, -1) },
 			"copy in parts": func(w *interrupted) State {
-				copyPieces(t, w.log, w.leader, 2)
+				copyChunks(t, w.log, w.leader, 2)
 				w.log = openLog(t, w.fs, w.config, w.before, Rebuild)
-				return copyPieces(t, w.log, w.leader, -1)
+				return copyChunks(t, w.log, w.leader, -1)
 			},
 			"entries": func(w *interrupted) State {
 				must(t, w.log.Append(w.originals[has:]))
 				return checkpoint(t, w.log)
 			},
 			"copy, then entries": func(w *interrupted) State {
-				copyPieces(t, w.log, w.leader, 2)
+				copyChunks(t, w.log, w.leader, 2)
 				w.log = openLog(t, w.fs, w.config, w.before, Rebuild)
 				for _, b := range w.originals[has:] {
 					must(t, w.log.Append([]batch.Batch{b}))
@@ -168,7 +168,7 @@ func TestWhatIsCopiedAgainChangesNothingUnderReaders(t *testing.T) {
 func TestEitherCheckpointOpensALogThatIsCopiedAgain(t *testing.T) {
 	for _, has := range []int{3, 12} {
 		w := interrupt(t, has)
-		copyPieces(t, w.log, w.leader, 3)
+		copyChunks(t, w.log, w.leader, 3)
 		for seed := range uint64(20) {
 			for name, s := range map[string]State{"before": w.before, "late": w.late} {
 				disk := w.fs.CrashClone(rand.New(rand.NewPCG(seed, 1)))
@@ -184,10 +184,10 @@ func TestEitherCheckpointOpensALogThatIsCopiedAgain(t *testing.T) {
 	}
 }
 
-// TestAFullDiskDoesNotKeepALongFile: where a shorter copy finds no room, the file itself is cut.
+// TestAFullDiskDoesNotKeepALongFile: where a shorter copy finds no space, the file itself is cut.
 func TestAFullDiskDoesNotKeepALongFile(t *testing.T) {
 	w := interrupt(t, 3)
-	copyPieces(t, w.log, w.leader, 3)
+	copyChunks(t, w.log, w.leader, 3)
 	space, err := w.fs.Free("/")
 	must(t, err)
 	s := w.log.segments[0]
@@ -201,22 +201,22 @@ func TestAFullDiskDoesNotKeepALongFile(t *testing.T) {
 	}
 }
 
-// TestNothingIsPlacedBehindACopyWithoutACheckpoint: after a crash what was copied comes as entries, in
-// another form, and what was placed behind it would not lie where it belongs.
-func TestNothingIsPlacedBehindACopyWithoutACheckpoint(t *testing.T) {
+// TestNoDirectWriteFollowsATransferWithoutACheckpoint: after a crash what was copied comes as entries, in
+// another form, and what was written directly behind it would not lie where it belongs.
+func TestNoDirectWriteFollowsATransferWithoutACheckpoint(t *testing.T) {
 	w := interrupt(t, 0)
 	f := follow(t, newMem(t), Config{SegmentBytes: 1 << 20})
-	copyPieces(t, f.log, w.leader, 2) // the header, and a filler for most of the log
+	copyChunks(t, f.log, w.leader, 2) // the header, and a filler for most of the log
 	end := f.log.View().End()
 	if end == 0 {
 		t.Fatal("nothing was copied")
 	}
 	if f.enter(100, batchOf(end, 10, 100)) {
-		t.Error("a batch was placed behind what no checkpoint has")
+		t.Error("a batch was written directly behind what no checkpoint has")
 	}
-	f.placer.Follow(&wal.Update{Group: 1, Remove: true}, 100, 0)
+	f.directWriter.Follow(&wal.Update{Group: 1, Remove: true}, 100, 0)
 	checkpoint(t, f.log)
 	if !f.enter(100, batchOf(end, 10, 100)) {
-		t.Error("nothing is placed after the checkpoint")
+		t.Error("nothing is written directly after the checkpoint")
 	}
 }

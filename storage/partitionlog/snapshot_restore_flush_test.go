@@ -72,8 +72,8 @@ func TestConcurrentFlushesTakeTurns(t *testing.T) {
 			}
 			done <- failed
 		}()
-		for i, piece := range all {
-			must(t, l.Restore(piece, i == 0))
+		for i, chunk := range all {
+			must(t, l.Restore(chunk, i == 0))
 			flush, err := l.Capture()
 			must(t, err)
 			janitor <- flush
@@ -111,15 +111,15 @@ func TestRestoreSyncsAsItGoes(t *testing.T) {
 	source, err := leader.Share(l.Have())
 	must(t, err)
 	for first := true; ; first = false {
-		piece, err := source.Next()
+		chunk, err := source.Next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		must(t, err)
-		must(t, l.Restore(piece, first))
+		must(t, l.Restore(chunk, first))
 	}
-	if most.Load() > settleBytes+4*maxPieceBytes || most.Load() < settleBytes/2 {
-		t.Errorf("got up to %d bytes that wait for a sync, want about %d", most.Load(), settleBytes)
+	if most.Load() > restoreSyncBytes+4*maxChunkBytes || most.Load() < restoreSyncBytes/2 {
+		t.Errorf("got up to %d bytes that wait for a sync, want about %d", most.Load(), restoreSyncBytes)
 	}
 	_, err = l.Restored()
 	must(t, err)

@@ -13,7 +13,7 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// begun returns a log with one batch whose placer has begun with a second. hear is told of what the disk is
+// begun returns a log with one batch whose DirectWriter has begun with a second. hear is told of what the disk is
 // asked for from the start of that.
 func begun(t *testing.T, hear func(vfs.Op) error) (f *following, all []batch.Batch, second *wal.Entry) {
 	listens := false
@@ -28,11 +28,11 @@ func begun(t *testing.T, hear func(vfs.Op) error) (f *following, all []batch.Bat
 	must(t, f.log.Append(all[:1]))
 	must(t, f.log.files.syncNames())
 	u := wal.Update{Group: 1, Entries: []wal.Entry{{Term: 1, Index: 2, Data: all[1]}}}
-	if f.round++; !f.placer.Follow(&u, f.round, 100) {
+	if f.round++; !f.directWriter.Follow(&u, f.round, 100) {
 		t.Fatal("a large batch got no place")
 	}
 	listens = true
-	f.placer.Begin()
+	f.directWriter.Begin()
 	return f, all, &u.Entries[0]
 }
 
@@ -46,7 +46,7 @@ func TestWhatWasBegunIsWrittenOnceAndThenSynced(t *testing.T) {
 		t.Errorf("Begin asked for %v, want %v", asked, want)
 	}
 	asked = nil
-	must(t, f.placer.Write())
+	must(t, f.directWriter.Write())
 	if !slices.Equal(asked, []vfs.OpKind{vfs.OpSync}) || second.At == nil {
 		t.Errorf("Write asked for %v and the batch is at %v, want a sync and a place", asked, second.At)
 	}
@@ -62,7 +62,7 @@ func TestAFailureAtTheBeginningIsOneOfTheSync(t *testing.T) {
 			}
 			return nil
 		})
-		if err := f.placer.Write(); !errors.Is(err, failure) {
+		if err := f.directWriter.Write(); !errors.Is(err, failure) {
 			t.Errorf("got %v, want %v", err, failure)
 		}
 	}
@@ -70,14 +70,14 @@ func TestAFailureAtTheBeginningIsOneOfTheSync(t *testing.T) {
 
 func TestWhatWasBegunAndAbandonedIsLeftToTheLog(t *testing.T) {
 	f, all, second := begun(t, func(vfs.Op) error { return nil })
-	file := f.placer.file
+	file := f.directWriter.file
 	users := file.refs.Load()
-	f.placer.Abandon()
+	f.directWriter.Abandon()
 	if second.At != nil {
 		t.Error("the log would refer to bytes that were never synced")
 	}
 	if left := file.refs.Load(); left != users-1 {
-		t.Errorf("the file has %d of %d users left, want the placer gone", left, users)
+		t.Errorf("the file has %d of %d users left, want the direct writer gone", left, users)
 	}
 	must(t, f.log.Append(all[1:]))
 	got, err := readAll(f.log.View(), 0, 1<<20)
@@ -92,8 +92,8 @@ func TestFilesThatAreBegunTakeFewDescriptorsBeyondTheLimit(t *testing.T) {
 	fs, handles := newMem(t), NewHandleCache(limit, 0)
 	var all []*following
 	for i := range partitions {
-		f := &following{t: t, placer: NewPlacer(nil, nil)}
-		c := Config{TopicID: testTopic, Handles: handles, Placer: f.placer}
+		f := &following{t: t, directWriter: NewPlacer(nil, nil)}
+		c := Config{TopicID: testTopic, Handles: handles, Placer: f.directWriter}
 		var err error
 		f.log, err = Open(fs, fmt.Sprint("/data/begun-", i), c, nil, Boot)
 		must(t, err)
@@ -107,21 +107,21 @@ func TestFilesThatAreBegunTakeFewDescriptorsBeyondTheLimit(t *testing.T) {
 		for i, f := range all {
 			entries[i] = wal.Entry{Term: 1, Index: uint64(2 + round), Data: b}
 			f.round++
-			f.placer.Follow(&wal.Update{Group: 1, Entries: entries[i : i+1]}, f.round, 100)
-			if f.placer.Begin(); f.placer.file != nil {
+			f.directWriter.Follow(&wal.Update{Group: 1, Entries: entries[i : i+1]}, f.round, 100)
+			if f.directWriter.Begin(); f.directWriter.file != nil {
 				held++
 			}
 		}
 		if held != limit/4 {
-			t.Errorf("round %d: placers hold %d files open, want a quarter of %d", round, held, limit)
+			t.Errorf("round %d: direct writers hold %d files open, want a quarter of %d", round, held, limit)
 		}
 		for i, f := range all {
 			if abandoned {
-				f.placer.Abandon()
+				f.directWriter.Abandon()
 			}
-			must(t, f.placer.Write())
-			if placed := entries[i].At != nil; placed == abandoned {
-				t.Fatalf("round %d: partition %d has placed its batch: %v", round, i, placed)
+			must(t, f.directWriter.Write())
+			if direct := entries[i].At != nil; direct == abandoned {
+				t.Fatalf("round %d: partition %d has written its batch directly: %v", round, i, direct)
 			}
 			must(t, f.log.Append([]batch.Batch{b}))
 		}

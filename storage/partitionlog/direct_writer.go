@@ -12,42 +12,42 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Placer writes large batches to their segment before they are committed, directly to their final place. So
-// they are written once: the write-ahead log only refers to them, and when the owner of the log appends such
-// a batch it is already in place. The package comment has the consequences.
+// DirectWriter writes large batches directly to their final position in the segment, before they are
+// committed, bypassing the WAL. So they are written once: the WAL only refers to them, and Log.Append finds
+// their bytes already there. The package comment lists the consequences.
 //
 // It gets every batch that enters the write-ahead log, in order (Follow), so it knows which batches will be
 // appended between the end of the log and the current batch:
 //
-//	segment   | appended ............ | pending, in the log itself | pending, placed | next
+//	segment   | appended ............ | pending, inline in the WAL | pending, direct | next
 //	          0                       size                                           size + bytes
 //
-// That adds up only if none of the pending batches begins a segment. So nothing is placed behind one that
-// might (blocked), and once a batch is placed nothing before it may (held). A segment is only ever begun by
-// the owner, with a batch that is committed, so no file comes from a batch that may still be taken back.
+// The position is right only if no pending batch rolls the segment. So no direct write follows a batch that
+// might roll (blocked), and no batch before a direct write may roll (held). Only the owner of the log rolls a
+// segment, and only at a committed batch, so no file is created for a batch that may still be truncated.
 //
-// The place of a batch is not overwritten while the write-ahead log refers to it. When another leader
-// replaces pending batches, their replacements in the same round go into the log itself: until that round is
-// durable, a crash finds the old ones. Later rounds overwrite them.
+// A batch is not overwritten while the WAL refers to it. When a new leader replaces pending batches, their
+// replacements in the same round (one WAL frame) are stored inline, because a crash before that round is
+// durable recovers the old batches. Later rounds overwrite them.
 //
 // The write-ahead log calls Follow, Begin, Write, Abandon and Forget, one after the other; the owner of the
 // log calls everything else.
 type Placer struct {
-	foreign  func(data []byte) bool // tells the entries in which the log has no part; nil: there are none
-	mu       sync.Mutex
-	files    *files   // nil: no log is open
-	segment  *Segment // the active one
-	place    layout
-	pending  []pendingBatch  // ascending; those below place.end are gone
-	bytes    int64           // of pending
-	held     protocol.Offset // no batch before it begins a segment; lowered only when that is durable
-	dropped  uint64          // index from which on held may be of batches that were replaced; 0: it is not
-	blocked  protocol.Offset // nothing is placed before the log has come so far
-	other    bool            // something that is no batch was seen last: the next batch blocks
-	inline   uint64          // the round in which nothing is placed
-	suspense int             // nothing is placed while it is not 0
+	foreign   func(data []byte) bool // reports entries that are not applied to the log; may be nil
+	mu        sync.Mutex
+	files     *files   // nil: no log is open
+	segment   *Segment // the active one
+	place     layout
+	pending   []pendingBatch  // ascending; those below place.end are gone
+	bytes     int64           // of pending
+	held      protocol.Offset // no batch before it begins a segment; lowered only when that is durable
+	dropped   uint64          // index from which on held may be of batches that were replaced; 0: it is not
+	blocked   protocol.Offset // no direct writes until the log ends at or after this offset
+	other     bool            // something that is no batch was seen last: the next batch blocks
+	inline    uint64          // the round whose batches must all be stored inline
+	suspended int             // direct writes are suspended while this is not 0
 
-	found *found // nil: when the log was loaded it referred to nothing
+	found *found // nil if the loaded WAL entries had no references
 
 	// The work of Write, and its file: only one, since no segment ends while it has places that are not
 	// durable. Belongs to the caller of Follow and Write, without mu.
@@ -57,21 +57,21 @@ type Placer struct {
 	begun    bool    // it counts in HandleCache.begun
 }
 
-// found has the references of the log when it was loaded.
+// found describes the references of the WAL entries that were loaded at the start.
 type found struct {
-	begins []protocol.Offset // the segments in which it lies: they begin where they did before
-	// places is up to where it goes in each.
+	begins []protocol.Offset // bases of the referenced segments, which must roll at the same offsets again
+	// places maps each of these segments to the end of its referenced data.
 	places map[protocol.Offset]SegmentPosition
 }
 
 // layout has the current end of the log, as its owner knows it, and of the active segment.
 type layout struct {
-	end       protocol.Offset
-	base      protocol.Offset
-	size      SegmentPosition
-	limit     SegmentPosition // of the segment
-	youngest  int64           // timestamp from which on a batch begins a segment
-	indexRoom int             // batches that the indexes have room for
+	end           protocol.Offset
+	base          protocol.Offset
+	size          SegmentPosition
+	limit         SegmentPosition // of the segment
+	youngest      int64           // timestamp from which on a batch begins a segment
+	indexCapacity int             // batches that the indexes have space for
 }
 
 // pendingBatch is a batch in the write-ahead log that the owner has not appended yet.
@@ -81,13 +81,13 @@ type pendingBatch struct {
 	size       int
 	epoch      protocol.LeaderEpoch
 	crc        uint32
-	segment    protocol.Offset // base of the segment that it was placed in, noOffset if it was not
+	segment    protocol.Offset // base of the segment that it was written to directly, or noOffset
 	position   SegmentPosition
 }
 
-// NewPlacer returns the Placer of a log that is about to be opened, with the entries that the write-ahead log
-// holds beyond its checkpoint. Nothing is placed before they are applied. foreign tells the entries that the
-// owner does not apply to the log; nil: there are none.
+// NewDirectWriter returns the DirectWriter of a log that is about to be opened. loaded holds the WAL entries
+// after the checkpoint; no direct write happens before they are applied. foreign, which may be nil, reports
+// the entries that the owner does not apply to the log.
 func NewPlacer(loaded []wal.Entry, foreign func(data []byte) bool) *Placer {
 	p := &Placer{foreign: foreign}
 	for i := range loaded {
@@ -103,8 +103,8 @@ func NewPlacer(loaded []wal.Entry, foreign func(data []byte) bool) *Placer {
 	return p
 }
 
-// load takes note of a batch that the log referred to when it was loaded. Those that the log held itself need
-// no note: nothing is placed before all of them are appended.
+// load records a batch that a loaded WAL entry refers to. Inline batches need no record, because no direct
+// write happens before all of them are appended.
 func (p *Placer) load(one pendingBatch) {
 	p.pending = append(p.pending, one)
 	p.bytes += int64(one.size)
@@ -118,7 +118,7 @@ func (p *Placer) load(one pendingBatch) {
 	f.places[one.segment] = max(f.places[one.segment], one.end())
 }
 
-// locate records the place of a batch, and tells whether that is in a segment.
+// locate records the place of a batch, and reports whether that is in a segment.
 func (b *pendingBatch) locate(at *wal.Location) bool {
 	base, suffix, ok := parseName(path.Base(at.File))
 	if !ok || suffix != suffixLog {
@@ -158,7 +158,8 @@ func (p *Placer) push(one pendingBatch) {
 	p.bytes += int64(one.size)
 }
 
-// Follow implements walactor.Placer: it takes note of an update and gives places to its large batches.
+// Follow implements walactor.DirectWriter. It records an update and assigns segment positions to its large
+// batches.
 func (p *Placer) Follow(u *wal.Update, round uint64, atLeast int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -195,9 +196,10 @@ func (p *Placer) Follow(u *wal.Update, round uint64, atLeast int) bool {
 
 func timestampOf(e *wal.Entry) int64 { return batch.Batch(e.Data).MaxTimestamp() }
 
-// open tells whether it is known where a batch with this base offset will stand.
+// open reports whether direct writes are allowed in this round and the position of a batch with this base
+// offset is known.
 func (p *Placer) open(round uint64, base protocol.Offset) bool {
-	if p.files == nil || p.suspense > 0 || p.inline == round || p.place.end < p.blocked || p.place.size == 0 {
+	if p.files == nil || p.suspended > 0 || p.inline == round || p.place.end < p.blocked || p.place.size == 0 {
 		return false
 	}
 	if len(p.pending) > 0 && (p.pending[0].base != p.place.end || p.pending[len(p.pending)-1].next != base) ||
@@ -207,10 +209,10 @@ func (p *Placer) open(round uint64, base protocol.Offset) bool {
 	return p.files.failure() == nil
 }
 
-// ends tells whether the active segment may end before a batch.
+// ends reports whether the active segment may end before a batch.
 func (y *layout) ends(at SegmentPosition, b *pendingBatch, timestamp int64, pending int) bool {
 	return at+SegmentPosition(b.size) > y.limit || b.next-1-y.base > math.MaxInt32 ||
-		timestamp >= y.youngest || pending >= y.indexRoom
+		timestamp >= y.youngest || pending >= y.indexCapacity
 }
 
 // drop forgets the pending batches from an index on, which the current update replaces.
@@ -256,7 +258,7 @@ func (p *Placer) find(index uint64) int {
 	return -1
 }
 
-// Forget implements walactor.Placer.
+// Forget implements walactor.DirectWriter.
 func (p *Placer) Forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

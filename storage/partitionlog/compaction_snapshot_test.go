@@ -89,7 +89,7 @@ func (w *shop) capture(batches int) error {
 	return w.log.Checkpointed(s)
 }
 
-// bring copies once, and tells whether it came to the end.
+// bring copies once, and reports whether it came to the end.
 func (w *shop) bring(to *shop) (done bool, err error) {
 	source, err := w.log.Share(to.log.Have())
 	if err != nil {
@@ -98,17 +98,17 @@ func (w *shop) bring(to *shop) (done bool, err error) {
 	defer source.Close()
 	source.limit = 100 + w.rng.IntN(3000)
 	for first := true; ; first = false {
-		piece, err := source.Next()
+		chunk, err := source.Next()
 		switch {
 		case errors.Is(err, io.EOF):
-			return w.brought(to, source.header.anew)
+			return w.brought(to, source.header.full)
 		case errors.Is(err, errPurged):
 			w.seen["purged while copied"]++
 			return false, nil
 		case err != nil:
 			return false, err
 		}
-		if err := to.log.Restore(piece, first); err != nil {
+		if err := to.log.Restore(chunk, first); err != nil {
 			return false, fmt.Errorf("at %d: %w", to.log.View().End(), err)
 		}
 		if w.rng.IntN(8) == 0 {
@@ -173,12 +173,12 @@ func (w *shop) look() error {
 }
 
 // brought ends a copy: its state gets into the write-ahead log, and a crash may come before or after that.
-func (w *shop) brought(to *shop, anew bool) (done bool, err error) {
+func (w *shop) brought(to *shop, full bool) (done bool, err error) {
 	s, err := to.log.Restored()
 	if err != nil {
 		return false, err
 	}
-	if anew {
+	if full {
 		w.seen["copied anew"]++
 	}
 	end := w.rng.IntN(6)

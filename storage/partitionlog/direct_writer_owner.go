@@ -12,8 +12,8 @@ import (
 
 // The functions of this file are for the owner of the log.
 
-// takeBegins returns the bases at which segments were to begin again, which they need not any more: the log
-// refers to nothing there.
+// takeBegins returns and forgets the bases of the segments that the loaded WAL entries referred to. The WAL
+// must no longer refer to them.
 func (p *Placer) takeBegins() []protocol.Offset {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -25,7 +25,7 @@ func (p *Placer) takeBegins() []protocol.Offset {
 	return begins
 }
 
-// foundTo returns up to where the log referred to a segment when it was loaded, 0 if it did not.
+// foundTo returns the end of the data in a segment that the loaded WAL entries refer to, or 0.
 func (p *Placer) foundTo(segment protocol.Offset) SegmentPosition {
 	if p.found == nil {
 		return 0
@@ -40,7 +40,8 @@ func (p *Placer) forgetLoaded() {
 	p.found = nil
 }
 
-// attach begins to follow a log. Its files come last: nothing is placed before its segment is known.
+// attach starts to follow l. It sets p.files last, so that no direct write happens before the segment is
+// known.
 func (p *Placer) attach(l *Log) {
 	p.mu.Lock()
 	p.files, p.segment = nil, nil
@@ -51,7 +52,7 @@ func (p *Placer) attach(l *Log) {
 	p.files = l.files
 }
 
-// detach ends that: nothing is placed any more.
+// detach stops direct writes to l.
 func (p *Placer) detach(l *Log) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -66,7 +67,7 @@ func (p *Placer) follow(l *Log) {
 	next := layout{
 		end: l.end, base: a.base, size: a.size, limit: min(c.SegmentBytes, maxSegmentBytes),
 		youngest: math.MaxInt64,
-		indexRoom: min(c.MaxIndexBytes/offsetEntrySize-int(a.current.offsetEntries),
+		indexCapacity: min(c.MaxIndexBytes/offsetEntrySize-int(a.current.offsetEntries),
 			c.MaxIndexBytes/timeEntrySize-1-int(a.current.timeEntries)),
 	}
 	if after := c.rollAfterMs(a.base); a.firstTimestamp >= 0 && after < math.MaxInt64-a.firstTimestamp {
@@ -104,24 +105,24 @@ func (p *Placer) trim() {
 		}
 		return
 	}
-	p.pending = p.pending[n:] // push makes room at the front when it runs out of it at the end
+	p.pending = p.pending[n:] // push makes space at the front when it runs out of it at the end
 }
 
-// smallPending is how many pending batches' room an idle log keeps.
+// smallPending is the capacity of pending that an idle log keeps.
 const smallPending = 4
 
-// Loaded tells whether the log referred to something when it was loaded.
+// Loaded reports whether any loaded WAL entry referred to a segment.
 func (p *Placer) Loaded() bool { return p.found != nil }
 
-// placed tells whether the log refers to something that is not appended yet, or did until a round that may
-// not be durable.
-func (p *Placer) placed() bool {
+// hasDirectWrites reports whether the WAL refers to a batch that is not appended yet, or did so until a round
+// that may not be durable.
+func (p *Placer) hasDirectWrites() bool {
 	return p.held > p.place.end ||
 		slices.ContainsFunc(p.pending, func(b pendingBatch) bool { return b.segment != noOffset })
 }
 
-// decide tells whether a batch begins a segment; wants is what the log would do by itself. If it does,
-// nothing is placed until it has.
+// decide reports whether b rolls the segment; wants reports what the log would do without direct writes. If b
+// rolls, direct writes are blocked until it is appended.
 func (p *Placer) decide(b batch.Batch, wants func() bool) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -156,8 +157,8 @@ func (p *Placer) at(base protocol.Offset) int {
 	return sort.Search(len(p.pending), func(i int) bool { return p.pending[i].base >= base })
 }
 
-// inPlace tells whether a batch that is appended at a position of a segment is there already. One that is not
-// must not be written over one that is.
+// inPlace reports whether a batch that is appended at a position of a segment is there already. One that is
+// not must not be written over one that is.
 func (p *Placer) inPlace(b batch.Batch, segment protocol.Offset, at SegmentPosition) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -184,19 +185,20 @@ func (p *Placer) inPlace(b batch.Batch, segment protocol.Offset, at SegmentPosit
 	return false
 }
 
-// suspend keeps everything from being placed until resume, unless something is: then it tells false.
+// suspend stops direct writes until resume is called. It does nothing and returns false if a direct write is
+// pending.
 func (p *Placer) suspend() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.placed() {
+	if p.hasDirectWrites() {
 		return false
 	}
-	p.suspense++
+	p.suspended++
 	return true
 }
 
 func (p *Placer) resume() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.suspense--
+	p.suspended--
 }

@@ -8,45 +8,46 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// Recall asks for something from the bucket: the index of a remote segment, or a range of its batches. It is
-// answered by a Store that succeeds, or by Refuse; readers wait until then. One goroutine at a time uses it.
+// RemoteFetch is a request to download the index or one part of a remote segment (remote fetch, KIP-405). The
+// PartCache creates it on a miss, and actors/remotefetch serves it. It ends with a successful Store or with
+// Refuse; readers wait until then. Only one goroutine at a time may use it.
 type Recall struct {
-	Position, Bytes int64 // in the segment; nothing for an index
+	Position, Bytes int64 // byte range in the segment; zero for an index
 
-	key       partKey
-	part      partEntry
-	aborted   abortedIndex
-	inherited bool
-	cache     *PartCache
-	entry     *cacheEntry
-	name      string        // what the name of its file begins with
-	awaited   bool          // guarded by the lock of the cache
-	displaced []*cachedPart // whose room it has
+	key     partKey
+	part    partEntry
+	aborted abortedIndex
+	adopted bool
+	cache   *PartCache
+	entry   *cacheEntry
+	name    string        // prefix of the name of the cache file
+	awaited bool          // guarded by the lock of the cache
+	evicted []*cachedPart // parts that were evicted for this one, whose files must be deleted
 }
 
-// Segment returns what the recall is about.
+// Segment returns the partition and the remote segment to read from.
 func (r *Recall) Segment() (Origin, RemoteID) { return r.key.Origin, r.key.RemoteID }
 
-// Index tells whether it wants the index.
-func (r *Recall) Index() bool { return r.key.part == theIndex }
+// Index reports whether r requests the index of the segment rather than a part.
+func (r *Recall) Index() bool { return r.key.part == indexPart }
 
-// Awaited tells whether a reader has come to it. Until then it is read ahead.
+// Awaited reports whether a reader waits for r. Otherwise r is a read-ahead.
 func (r *Recall) Awaited() bool {
 	r.cache.mu.Lock()
 	defer r.cache.mu.Unlock()
 	return r.awaited
 }
 
-// SameAs tells whether another recall asks for the same bytes.
+// SameAs reports whether another fetch asks for the same bytes.
 func (r *Recall) SameAs(other *Recall) bool { return r.key == other.key }
 
-// NeededBy tells whether a view of the partition still has the records that the recall is about.
+// NeededBy reports whether a view of the partition still has the records that the fetch is about.
 func (r *Recall) NeededBy(v *View) bool {
 	segments := v.remote.between(r.key.End-1, r.key.End)
 	return len(segments) > 0 && segments[0].RemoteID == r.key.RemoteID && (r.Index() || r.part.end > v.Start())
 }
 
-// Check returns ErrChanged unless the bucket has sent what was uploaded. It also works after the recall has
+// Check returns ErrChanged unless the bucket has sent what was uploaded. It also works after the fetch has
 // ended.
 func (r *Recall) Check(data []byte) error {
 	if r.Index() {
@@ -59,20 +60,20 @@ func (r *Recall) Check(data []byte) error {
 	return nil
 }
 
-// Store checks what the bucket has sent and hands it to the readers. It may change data, and does not keep
-// those of a part. After an error, such as ErrChanged or one of the disk, the recall is still open.
+// Store verifies the downloaded data, caches it and wakes the readers. It may modify data, and retains data
+// only for an index. After an error, such as ErrChanged or a disk error, the fetch is still pending.
 func (r *Recall) Store(data []byte) error {
 	if r.Index() {
 		index, err := decodeRemoteIndex(data, r.key.RemoteID)
 		if err == nil {
-			r.cache.arrive(r.entry, index, nil, nil)
+			r.cache.complete(r.entry, index, nil, nil)
 		}
 		return err
 	}
 	if err := r.Check(data); err != nil {
 		return err
 	}
-	r.makeRoom()
+	r.removeEvicted()
 	part, err := r.describe(data)
 	if err != nil {
 		return err
@@ -80,22 +81,22 @@ func (r *Recall) Store(data []byte) error {
 	if err := part.write(data); err != nil {
 		return fmt.Errorf("keep it in the cache: %w", err)
 	}
-	r.cache.arrive(r.entry, nil, part, nil)
+	r.cache.complete(r.entry, nil, part, nil)
 	return nil
 }
 
-// Refuse ends the recall: for a moment readers get the error.
+// Refuse fails the fetch. Readers get err until the cache entry expires, two ticks later.
 func (r *Recall) Refuse(err error) {
-	r.makeRoom()
-	r.cache.arrive(r.entry, nil, nil, err)
+	r.removeEvicted()
+	r.cache.complete(r.entry, nil, nil, err)
 }
 
-// makeRoom removes the files that this one takes the place of.
-func (r *Recall) makeRoom() {
-	for _, part := range r.displaced {
+// removeEvicted deletes the files of the parts that were evicted for r.
+func (r *Recall) removeEvicted() {
+	for _, part := range r.evicted {
 		part.remove()
 	}
-	r.displaced = nil
+	r.evicted = nil
 }
 
 // cachedPart is a part of a remote segment in a file. It is a log of one closed segment, so it is searched
@@ -115,7 +116,7 @@ func (r *Recall) describe(data []byte) (*cachedPart, error) {
 		if !ok || h.Size > len(data) || h.BaseOffset != next || !b.fits(h.LastOffset) {
 			return nil, ErrChanged
 		}
-		if r.inherited {
+		if r.adopted {
 			h.LeaderEpoch = 0
 			batch.Batch(data).Stamp(h.BaseOffset, 0)
 		}

@@ -12,18 +12,18 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// following is a log with a placer that is told of what the log gets.
+// following is a log with a DirectWriter that is told of what the log gets.
 type following struct {
-	t      *testing.T
-	log    *Log
-	placer *Placer
-	round  uint64
-	failed error // of the last Write
+	t            *testing.T
+	log          *Log
+	directWriter *Placer
+	round        uint64
+	failed       error // of the last Write
 }
 
 func follow(t *testing.T, fs vfs.FS, c Config) *following {
-	f := &following{t: t, placer: NewPlacer(nil, nil)}
-	c.RetentionBytes, c.RetentionMs, c.TopicID, c.Placer = -1, -1, testTopic, f.placer
+	f := &following{t: t, directWriter: NewPlacer(nil, nil)}
+	c.RetentionBytes, c.RetentionMs, c.TopicID, c.Placer = -1, -1, testTopic, f.directWriter
 	f.log = openLog(t, fs, c, nil, Boot)
 	return f
 }
@@ -37,29 +37,29 @@ func batchOf(base protocol.Offset, records, bytes int) batch.Batch {
 	return batch.Build(batch.Options{BaseOffset: base}, values...)
 }
 
-// enter is a round with one batch; it reports whether that was placed, which may be in the file by then.
+// enter is a round with one batch; it reports whether that was written directly, which may be in the file by then.
 func (f *following) enter(index uint64, b batch.Batch) bool {
 	f.round++
 	u := wal.Update{Group: 1, Entries: []wal.Entry{{Term: 1, Index: index, Data: b}}}
-	f.placer.Follow(&u, f.round, 100)
-	f.failed = f.placer.Write()
+	f.directWriter.Follow(&u, f.round, 100)
+	f.failed = f.directWriter.Write()
 	return u.Entries[0].At != nil
 }
 
 // TestForeignEntriesKeepNoBatchFromItsPlace: what is not applied to the log changes nothing in it, so the next
 // large batch is written once all the same. Behind another entry it is not known where it will stand.
 func TestForeignEntriesKeepNoBatchFromItsPlace(t *testing.T) {
-	for mark, placed := range map[byte]bool{'f': true, 'x': false} {
+	for mark, direct := range map[byte]bool{'f': true, 'x': false} {
 		f := follow(t, newMem(t), Config{})
-		f.placer.foreign = func(data []byte) bool { return data[0] == 'f' }
+		f.directWriter.foreign = func(data []byte) bool { return data[0] == 'f' }
 		first := batchOf(0, 1, 200)
 		f.enter(1, first)
 		must(t, f.log.Append([]batch.Batch{first}))
 		if f.enter(2, []byte{mark, 1, 2}) {
-			t.Errorf("an entry that is no batch was placed")
+			t.Errorf("an entry that is no batch was written directly")
 		}
-		if got := f.enter(3, batchOf(1, 1, 200)); got != placed {
-			t.Errorf("got %v behind entry %q, want placed: %v", got, mark, placed)
+		if got := f.enter(3, batchOf(1, 1, 200)); got != direct {
+			t.Errorf("got %v behind entry %q, want written directly: %v", got, mark, direct)
 		}
 	}
 }
@@ -72,7 +72,7 @@ func TestReplacedBatchesHoldNoSegmentForEver(t *testing.T) {
 	f.enter(1, first)
 	must(t, f.log.Append([]batch.Batch{first}))
 	if !f.enter(2, batchOf(1, 100, 10)) {
-		t.Fatal("a large batch was not placed")
+		t.Fatal("a large batch was not written directly")
 	}
 	next := protocol.Offset(1)
 	for i := range 6 { // of the 100 records that another leader replaces
@@ -91,7 +91,7 @@ func TestReplacedBatchesHoldNoSegmentForEver(t *testing.T) {
 	}
 }
 
-// TestWhatAStartCutsOffStaysAway: a start cuts off what was placed and taken back. When the segment is closed
+// TestWhatAStartCutsOffStaysAway: a start cuts off what was written directly and taken back. When the segment is closed
 // before anything else is written to it, that must be durable, or the next start finds the segment longer.
 func TestWhatAStartCutsOffStaysAway(t *testing.T) {
 	fs := newMem(t)
@@ -101,7 +101,7 @@ func TestWhatAStartCutsOffStaysAway(t *testing.T) {
 	must(t, f.log.Append([]batch.Batch{first}))
 	s := checkpoint(t, f.log)
 	if !f.enter(2, batchOf(1, 1, 200)) {
-		t.Fatal("a large batch was not placed")
+		t.Fatal("a large batch was not written directly")
 	}
 
 	fs = fs.DurableClone()
@@ -122,13 +122,13 @@ func TestWhatAStartCutsOffStaysAway(t *testing.T) {
 	}
 }
 
-// TestAFailureThatAFlushHeardOfReachesThePlacer: a kernel tells of bytes that it could not write once for each
-// open file, here to a flush. Who placed some of them must not believe the sync that comes after that.
-func TestAFailureThatAFlushHeardOfReachesThePlacer(t *testing.T) {
+// TestASyncFailureSeenByAFlushReachesTheDirectWriter: a kernel tells of bytes that it could not write once for each
+// open file, here to a flush. Who written directly some of them must not believe the sync that comes after that.
+func TestASyncFailureSeenByAFlushReachesTheDirectWriter(t *testing.T) {
 	failures := 0
 	var flush func() (State, error)
 	fs := vfs.NewFaulty(newMem(t), func(op vfs.Op) error {
-		if op.Kind == vfs.OpWrite && flush != nil { // while the placer writes, before it syncs
+		if op.Kind == vfs.OpWrite && flush != nil { // while the DirectWriter writes, before it syncs
 			now := flush
 			flush, failures = nil, 1
 			if _, err := now(); !errors.Is(err, vfs.ErrInjected) {
@@ -149,7 +149,7 @@ func TestAFailureThatAFlushHeardOfReachesThePlacer(t *testing.T) {
 	flush, err = f.log.Capture()
 	must(t, err)
 	if f.enter(2, batchOf(1, 1, 200)); !errors.Is(f.failed, vfs.ErrInjected) {
-		t.Errorf("got %v from the placer, want the failure that the flush heard of", f.failed)
+		t.Errorf("got %v from the direct writer, want the failure that the flush heard of", f.failed)
 	}
 }
 
@@ -186,12 +186,12 @@ func TestWhatWasAbandonedIsWrittenWhenItIsAppended(t *testing.T) {
 	f.enter(1, all[0])
 	must(t, f.log.Append(all[:1]))
 	u := wal.Update{Group: 1, Entries: []wal.Entry{{Term: 1, Index: 2, Data: all[1]}}}
-	if f.round++; !f.placer.Follow(&u, f.round, 100) {
+	if f.round++; !f.directWriter.Follow(&u, f.round, 100) {
 		t.Fatal("a large batch got no place")
 	}
-	f.placer.Abandon()
+	f.directWriter.Abandon()
 	if !f.enter(3, all[2]) {
-		t.Error("the next batch was not placed")
+		t.Error("the next batch was not written directly")
 	}
 	must(t, f.log.Append(all[1:]))
 	got, err := readAll(f.log.View(), 0, 1<<20)
@@ -199,18 +199,18 @@ func TestWhatWasAbandonedIsWrittenWhenItIsAppended(t *testing.T) {
 	must(t, sameBatches(got, all))
 }
 
-// TestNothingIsPlacedInALogThatIsBeingReplaced: while a copy that takes the place of the log is under way nothing
-// is placed, and afterwards it is placed in that one.
-func TestNothingIsPlacedInALogThatIsBeingReplaced(t *testing.T) {
+// TestNoDirectWriteGoesToALogThatIsBeingReplaced: while a copy that takes the place of the log is under way nothing
+// is written directly, and afterwards it is written directly in that one.
+func TestNoDirectWriteGoesToALogThatIsBeingReplaced(t *testing.T) {
 	leader := openLog(t, newMem(t), compactConfig(), nil, Boot)
 	f := follow(t, newMem(t), compactConfig())
 	index := uint64(0)
-	enter := func(wantPlaced bool) {
+	enter := func(wantDirect bool) {
 		t.Helper()
 		index++
 		b := batchOf(f.log.View().End(), 1, 200)
-		if placed := f.enter(index, b); placed != wantPlaced {
-			t.Errorf("got batch %d placed %v, want %v", index, placed, wantPlaced)
+		if direct := f.enter(index, b); direct != wantDirect {
+			t.Errorf("got batch %d written directly %v, want %v", index, direct, wantDirect)
 		}
 		must(t, f.log.Append([]batch.Batch{b}))
 	}
@@ -226,25 +226,25 @@ func TestNothingIsPlacedInALogThatIsBeingReplaced(t *testing.T) {
 	must(t, err)
 	defer source.Close()
 	for first := true; ; first = false {
-		piece, err := source.Next()
+		chunk, err := source.Next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		must(t, err)
-		must(t, f.log.Restore(piece, first))
+		must(t, f.log.Restore(chunk, first))
 		enter(false)
 	}
 	s, err := f.log.Restored()
 	must(t, err)
 	enter(false)
 	u := wal.Update{Group: 1, Checkpoint: &wal.Checkpoint{Index: 100}}
-	f.placer.Follow(&u, f.round+1, 100)
-	renewed, err := f.log.Renew(s)
+	f.directWriter.Follow(&u, f.round+1, 100)
+	promoted, err := f.log.Renew(s)
 	must(t, err)
-	if renewed == f.log {
+	if promoted == f.log {
 		t.Fatal("the log goes on, though it misses what was purged")
 	}
-	f.log, index = renewed, 100
+	f.log, index = promoted, 100
 	wantSame(t, f.log, leader)
 	enter(f.log.active.size > 0)
 	enter(true)

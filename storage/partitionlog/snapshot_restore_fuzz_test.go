@@ -7,18 +7,18 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-func FuzzPieces(f *testing.F) {
+func FuzzSnapshotChunks(f *testing.F) {
 	h := header{topicID: testTopic, start: 5, from: 3, end: 90, producersEnd: 80}
 	h.epochs = epochs{{1, 5}, {4, 60}}
 	data := h.encode()
 	f.Add(data[:len(data)-4])
-	h.purged, h.anew = 60, true
+	h.purged, h.full = 60, true
 	data = h.encode()
 	f.Add(data[:len(data)-4])
-	f.Add(append(newPiece(pieceBatches, 100), batch.Build(batch.Options{LeaderEpoch: 1}, batch.Record{})...))
-	f.Add(append(newPiece(pieceProducers, 100), 1))
+	f.Add(append(newChunk(chunkBatches, 100), batch.Build(batch.Options{LeaderEpoch: 1}, batch.Record{})...))
+	f.Add(append(newChunk(chunkProducers, 100), 1))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		kind, body, err := openPiece(sealed(data))
+		kind, body, err := openChunk(sealed(data))
 		if err != nil || !isHeader(kind) {
 			return
 		}
@@ -26,7 +26,7 @@ func FuzzPieces(f *testing.F) {
 		if err != nil {
 			return
 		}
-		kind, body, err = openPiece(got.encode())
+		kind, body, err = openChunk(got.encode())
 		must(t, err)
 		again, err := decodeHeader(kind, body)
 		if err != nil || !bytes.Equal(again.encode(), got.encode()) {

@@ -23,8 +23,8 @@ func TestALateNoticeIsNotBelieved(t *testing.T) {
 	late, err := flush()
 	must(t, err)
 
-	l, state, anew := copyFrom(t, l, leader)
-	if !anew {
+	l, state, full := copyFrom(t, l, leader)
+	if !full {
 		t.Fatal("the log was not copied anew")
 	}
 	active, want := l.checkpointed, contents(t, l.View())
@@ -45,7 +45,7 @@ func TestALateNoticeIsNotBelieved(t *testing.T) {
 func TestNoticesCountInTheOrderOfTheirCaptures(t *testing.T) {
 	l := openLog(t, newMem(t), smallConfig(), nil, Boot)
 	var states []State
-	for range 2 * maxHanded {
+	for range 2 * maxIssued {
 		appendTo(t, l, 1, 1, 1, 1, 1)
 		flush, err := l.Capture()
 		must(t, err)
@@ -62,7 +62,7 @@ func TestNoticesCountInTheOrderOfTheirCaptures(t *testing.T) {
 			t.Errorf("after notice %d: got checkpointed up to %d, want %d at least", i, l.checkpointed, s.active.base)
 		}
 	}
-	if got := l.View().Segments(); l.checkpointed != l.last().base || len(l.files.handed.states) > maxHanded {
+	if got := l.View().Segments(); l.checkpointed != l.last().base || len(l.files.issued.states) > maxIssued {
 		t.Errorf("got checkpointed up to %d with %d segments", l.checkpointed, got)
 	}
 }

@@ -9,21 +9,20 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// A cleaned segment takes the place of some neighbours so that a crash at any moment finds the old ones or
-// the new one:
+// A segment swap replaces adjacent segments by one cleaned segment, so that a crash at any moment leaves
+// either the old segments or the new one:
 //
 //  1. the new files are written under names that end in .cleaned, synced, and their names too
-//  2. chronik-compaction names the exchange, durable          from here on a crash ends with the new segment
+//  2. chronik-compaction names the swap, durable              from here on a crash ends with the new segment
 //  3. the owner is held up: files are renamed, the view shows the new segment
 //  4. the other old files are removed, the manifest is written, the names are synced
-//  5. chronik-compaction names no exchange any more, but that the pass has come so far
+//  5. chronik-compaction names no swap any more, but that the pass has come so far
 //
-// The last step is not waited for: until the next one waits for the disk, a crash ends the exchange once
-// more, and finds all of it done.
+// Step 5 is not fsynced. After a crash before the next fsync, Open repeats the swap and finds all of it done.
 //
 // Readers that have an old file open keep it; others are sent to the newest view.
 
-// finish completes the new segment and exchanges it for the old ones, if it is any different.
+// finish completes the new segment and swaps it for the old ones, if it is any different.
 func (g *cleaning) finish() (changed bool, err error) {
 	if err := g.closeGap(); err != nil {
 		return false, err
@@ -35,7 +34,7 @@ func (g *cleaning) finish() (changed bool, err error) {
 	if err := g.complete(); err != nil {
 		return false, err
 	}
-	return true, g.exchange()
+	return true, g.swap()
 }
 
 // complete makes the new files durable under their temporary names.
@@ -76,26 +75,26 @@ func (g *cleaning) complete() error {
 	return f.fs.SyncDir(f.dir)
 }
 
-// exchange takes steps 2 to 5.
-func (g *cleaning) exchange() error {
+// swap takes steps 2 to 5.
+func (g *cleaning) swap() error {
 	c, x := g.compaction, &g.index
 	info := sealedInfo{
 		size: x.size, maxTimestamp: x.maxTimestamp, maxOffset: x.maxOffset, mark: x.current, known: true,
 	}
-	e := &exchange{manifestEntry: manifestEntry{base: x.base, end: g.end, sealedInfo: info}}
+	e := &swap{manifestEntry: manifestEntry{base: x.base, end: g.end, sealedInfo: info}}
 	for _, s := range g.old {
 		e.bases = append(e.bases, s.base)
 	}
 	before := c.here(g.old[0].base)
-	before.exchange = e
+	before.swap = e
 	g.recorded = true
 	c.log.files.purge.raise(g.purged)
 	if err := c.record(before); err != nil {
 		return err
 	}
-	manifest, wanted, err := c.log.exchange(g.old, newCompacted(c.log.files, x.base, info), g.purged > 0)
+	manifest, wanted, err := c.log.swap(g.old, newCompacted(c.log.files, x.base, info), g.purged > 0)
 	if errors.Is(err, ErrOffsetOutOfRange) { // retention was faster
-		before.exchange = nil
+		before.swap = nil
 		g.recorded = c.record(before) != nil
 	}
 	if err != nil {
@@ -122,10 +121,10 @@ func (c *Compaction) record(p progress) error { return c.log.files.writeProgress
 // leave the earlier record.
 func (c *Compaction) recordSoon(p progress) error { return c.log.files.writeProgressSoon(p) }
 
-// exchange replaces old segments by a new one, in the files and in the view, and returns the new manifest.
+// swap replaces old segments by a new one, in the files and in the view, and returns the new manifest.
 // ErrOffsetOutOfRange means that the old ones are no longer there, ErrClosed that this is no longer the log
 // of the directory. purges says that tombstones or markers are gone for good.
-func (l *Log) exchange(
+func (l *Log) swap(
 	old []*Segment, fresh *Segment, purges bool,
 ) (manifest []manifestEntry, wanted uint64, err error) {
 	l.mu.Lock()
@@ -144,7 +143,7 @@ func (l *Log) exchange(
 		defer s.opening.Unlock()
 	}
 	err = l.files.whileOwner(func() error {
-		l.files.noteExchange()
+		l.files.noteSwap()
 		if purges { // before anybody can read the new segment
 			l.files.purge.times.Add(1)
 		}
@@ -177,7 +176,7 @@ func (l *Log) exchange(
 	return l.manifest(), l.files.manifestWanted.Add(1), nil
 }
 
-// settle removes the old segments, ends the exchange and records the end of the new one. After an error the
+// settle removes the old segments, ends the swap and records the end of the new one. After an error the
 // log accepts no more writes, as after that of any other flush.
 func (c *Compaction) settle(
 	old []*Segment, manifest []manifestEntry, wanted uint64, end protocol.Offset,

@@ -51,12 +51,12 @@ func benchmarkCopy(b *testing.B, leader *Log) {
 	source, err := leader.Share(l.Have())
 	must(b, err)
 	for first := true; ; first = false {
-		piece, err := source.Next()
+		chunk, err := source.Next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		must(b, err)
-		must(b, l.Restore(piece, first))
+		must(b, l.Restore(chunk, first))
 	}
 	_, err = l.Restored()
 	must(b, err)

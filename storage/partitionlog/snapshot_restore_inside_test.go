@@ -40,7 +40,7 @@ func TestALogThatBeginsInsideOfABatchGoesOn(t *testing.T) {
 		fs := newMem(t)
 		l := openLog(t, fs, compactConfig(), nil, Boot)
 		must(t, l.Append(originals[:6]))
-		kind, body, err := openPiece(copyOf(t, leader, l.Have(), 600)[0])
+		kind, body, err := openChunk(copyOf(t, leader, l.Have(), 600)[0])
 		must(t, err)
 		h, err := decodeHeader(kind, body)
 		must(t, err)

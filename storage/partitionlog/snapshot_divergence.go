@@ -10,35 +10,37 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// A rebuilt log writes the batches again that the files have beyond its end, and finds the same bytes there.
-// But data that was copied from another replica may come again in another form: that replica has compacted
-// more, or another one sends the original entries. Then the log leaves the files as soon as a batch differs:
+// Log divergence after a Rebuild. A rebuilt log appends the batches again that its files already have beyond
+// its end, and normally finds the same bytes there. But batches from a snapshot transfer may arrive again in
+// another form: the sender has compacted more, or another replica sends the original entries. At the first
+// batch that differs, the log stops following the old files and starts a new segment:
 //
 //	state                      | 0.log ~~~~|
-//	files                      | 0.log ~~~~ xxxxxxxxxxxxxx|xx 57.log xxx|xx 91.log x|   of an earlier life
+//	files                      | 0.log ~~~~ xxxxxxxxxxxxxx|xx 57.log xxx|xx 91.log x|   of the previous Log
 //	the log goes on with                   | 31.log ~~~~~~~~~~~~~~~~~~~~~~~ ...
 //
 // Nothing is overwritten, truncated or changed under its old name while there may be readers. The next flush
 // cleans up: left-over files are removed, and 0.log gets the length of its segment. Readers that have a file
 // open keep it; those that open one get a newer view (files.outdated).
 
-// maybePart parts from the files if they hold something else than a batch that is about to be appended.
-func (l *Log) maybePart(b batch.Batch) error {
+// maybeDiverge calls diverge if the files hold a different batch where b is about to be appended.
+func (l *Log) maybeDiverge(b batch.Batch) error {
 	if !l.replay.pending(l) {
 		return nil
 	}
-	same, err := l.repeats(b)
-	if same || err != nil || !l.placer.suspend() {
+	same, err := l.matchesFile(b)
+	if same || err != nil || !l.directWriter.suspend() {
 		return err
 	}
-	defer l.placer.resume()
-	return l.part()
+	defer l.directWriter.resume()
+	return l.diverge()
 }
 
-// repeats tells whether a batch may have been written before at the place where it is to be written now. A
-// leader epoch has only one batch with a base offset, so another one there is a compacted form of it. If the
-// epoch differs, the old batch was placed but never committed, nor visible: it is overwritten.
-func (l *Log) repeats(b batch.Batch) (bool, error) {
+// matchesFile reports whether b is compatible with what the file already holds at the end of the log. A
+// leader epoch has only one batch with a given base offset, so a different batch of the same epoch is a
+// compacted form. A batch of another epoch was written directly but never committed or visible, and may be
+// overwritten.
+func (l *Log) matchesFile(b batch.Batch) (bool, error) {
 	h, err := l.last().acquire()
 	if vfs.IsNotExist(err) {
 		return true, nil
@@ -52,8 +54,8 @@ func (l *Log) repeats(b batch.Batch) (bool, error) {
 		if err != nil && err != io.EOF {
 			return false, fmt.Errorf("read %s at %d: %w", l.last().Name(), l.active.size, err)
 		}
-		// The file ends here. If the next one begins at another offset, it belongs to a copy that started
-		// over.
+		// The file ends here. If the next one begins at another offset, it belongs to a snapshot transfer
+		// that started over.
 		return len(l.replay.bases) == 0 || l.replay.bases[0] == b.NextOffset(), nil
 	}
 	was, ok := batch.PeekHeader(head[:])
@@ -63,8 +65,9 @@ func (l *Log) repeats(b batch.Batch) (bool, error) {
 	return was.Size == len(b) && was.CRC == b.CRC(), nil
 }
 
-// part closes the active segment at the end of the log if its file continues there, and begins another one.
-func (l *Log) part() error {
+// diverge stops the replay of the old files. If the active segment's file continues beyond the end of the
+// log, it closes that segment and starts a new one.
+func (l *Log) diverge() error {
 	s, longer := l.last(), l.replay.size > l.active.size
 	if err := l.leaveReplay(); err != nil {
 		return err
@@ -72,7 +75,7 @@ func (l *Log) part() error {
 	if l.active.size == 0 {
 		s.closeFile()
 		l.segments = append(slices.Clone(l.segments[:len(l.segments)-1]), newSegment(l.files, l.end))
-		l.placer.follow(l)
+		l.directWriter.follow(l)
 		return removeSegmentFiles(l.files, l.end)
 	}
 	if !longer {
@@ -82,7 +85,8 @@ func (l *Log) part() error {
 	return l.seal()
 }
 
-// keepLonger leaves a file as it is whose segment is about to be closed, until the next flush.
+// keepLonger postpones the shortening of the active segment's file, which is about to be closed, until the
+// next flush.
 func (l *Log) keepLonger() {
 	s := l.last()
 	s.longer.Store(true)
@@ -94,50 +98,51 @@ func (l *Log) leaveReplay() error {
 	if !l.replay.pending(l) {
 		return nil
 	}
-	l.files.leave(l.replay.bases...)
+	l.files.markObsolete(l.replay.bases...)
 	l.replay = replay{}
 	return l.files.whileOwner(func() error {
-		l.files.noteExchange()
+		l.files.noteSwap()
 		return nil
 	})
 }
 
-// leave notes segments that belong to no log any more.
-func (f *files) leave(bases ...protocol.Offset) {
+// markObsolete records segments that no longer belong to the log.
+func (f *files) markObsolete(bases ...protocol.Offset) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.left = append(f.left, bases...)
+	f.obsolete = append(f.obsolete, bases...)
 }
 
-// clearLeft removes their files.
-func (f *files) clearLeft() error {
+// removeObsolete deletes the files of all obsolete segments.
+func (f *files) removeObsolete() error {
 	return f.clear(func(protocol.Offset) bool { return true })
 }
 
-// clearPlace removes those that are in the way of a segment that begins.
-func (f *files) clearPlace(base protocol.Offset) error {
-	return f.clear(func(left protocol.Offset) bool { return left == base })
+// removeObsoleteAt deletes the obsolete segment at base, if there is one, so that a new segment can begin
+// there.
+func (f *files) removeObsoleteAt(base protocol.Offset) error {
+	return f.clear(func(obsolete protocol.Offset) bool { return obsolete == base })
 }
 
 func (f *files) clear(which func(protocol.Offset) bool) error {
 	f.mu.Lock() // a flush must not remove a segment that the owner has begun meanwhile
 	defer f.mu.Unlock()
-	for i := 0; i < len(f.left); {
-		if !which(f.left[i]) {
+	for i := 0; i < len(f.obsolete); {
+		if !which(f.obsolete[i]) {
 			i++
 			continue
 		}
-		err := f.whileOwner(func() error { return removeSegmentFiles(f, f.left[i]) })
+		err := f.whileOwner(func() error { return removeSegmentFiles(f, f.obsolete[i]) })
 		if err != nil {
 			return err // a later Log has begun segments there, perhaps
 		}
-		f.left = slices.Delete(f.left, i, i+1)
+		f.obsolete = slices.Delete(f.obsolete, i, i+1)
 	}
 	return nil
 }
 
-// shortenPiece is how much of a segment is copied at once.
-const shortenPiece = 1 << 20
+// shortenBufferBytes is how much of a segment is copied at once.
+const shortenBufferBytes = 1 << 20
 
 // shorten gives the segment a file of the right length. Truncating the existing one would take data from its
 // readers; that is done only if there is no space for another one.
@@ -160,7 +165,7 @@ func (s *Segment) shorten(size SegmentPosition) error {
 	return nil
 }
 
-// copyTo puts a copy of so much of the file in its place.
+// copyTo replaces the segment's file by a copy of its first size bytes.
 func (s *Segment) copyTo(from vfs.File, size SegmentPosition) error {
 	temporary := s.Name() + suffixTemp
 	to, err := s.files.fs.Create(temporary)
@@ -175,7 +180,7 @@ func (s *Segment) copyTo(from vfs.File, size SegmentPosition) error {
 		err = closeErr
 	}
 	if err != nil {
-		_ = s.files.fs.Remove(temporary) // a full disk needs the room
+		_ = s.files.fs.Remove(temporary) // a full disk needs the space
 		return err
 	}
 	s.opening.Lock()
@@ -194,7 +199,7 @@ func (s *Segment) copyTo(from vfs.File, size SegmentPosition) error {
 }
 
 func copyFile(to, from vfs.File, size int64) error {
-	buffer := make([]byte, min(size, shortenPiece))
+	buffer := make([]byte, min(size, shortenBufferBytes))
 	for at := int64(0); at < size; at += int64(len(buffer)) {
 		buffer = buffer[:min(int64(len(buffer)), size-at)]
 		if n, err := from.ReadAt(buffer, at); n < len(buffer) {

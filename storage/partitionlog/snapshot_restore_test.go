@@ -14,35 +14,35 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// pieces returns everything that a source hands out.
-func pieces(t testing.TB, s *Source) [][]byte {
+// chunks returns everything that a source hands out.
+func chunks(t testing.TB, s *Source) [][]byte {
 	t.Helper()
 	defer s.Close()
 	var all [][]byte
 	for {
-		piece, err := s.Next()
+		chunk, err := s.Next()
 		if errors.Is(err, io.EOF) {
 			return all
 		}
 		must(t, err)
-		all = append(all, piece)
+		all = append(all, chunk)
 	}
 }
 
-// copyOf returns the pieces that bring a log with have to the state of from.
+// copyOf returns the chunks that bring a log with have to the state of from.
 func copyOf(t testing.TB, from *Log, have []byte, limit int) [][]byte {
 	t.Helper()
 	s, err := from.Share(have)
 	must(t, err)
 	s.limit = limit
-	return pieces(t, s)
+	return chunks(t, s)
 }
 
-// restoreAll restores all pieces and checkpoints.
+// restoreAll restores all chunks and checkpoints.
 func restoreAll(t testing.TB, l *Log, all [][]byte) State {
 	t.Helper()
-	for i, piece := range all {
-		must(t, l.Restore(piece, i == 0))
+	for i, chunk := range all {
+		must(t, l.Restore(chunk, i == 0))
 	}
 	s, err := l.Restored()
 	must(t, err)
@@ -90,7 +90,7 @@ func leaderLog(t testing.TB) *Log {
 	return l
 }
 
-// TestRestoreFollowsTheTable goes through the cases that copy_restore.go draws.
+// TestRestoreFollowsTheTable goes through the cases that snapshot_restore.go draws.
 func TestRestoreFollowsTheTable(t *testing.T) {
 	leader := leaderLog(t)
 	whole, err := readAll(leader.View(), leader.View().Start(), 1000)
@@ -122,9 +122,9 @@ func TestRestoreFollowsTheTable(t *testing.T) {
 			same(t, l, leader)
 			same(t, openLog(t, fs.DurableClone(), smallConfig(), state, Boot), leader)
 			sent := 0
-			for _, piece := range all {
-				if piece[1] == pieceBatches {
-					sent += len(piece) - pieceFrame
+			for _, chunk := range all {
+				if chunk[1] == chunkBatches {
+					sent += len(chunk) - chunkOverhead
 				}
 			}
 			missing := 0
@@ -136,7 +136,7 @@ func TestRestoreFollowsTheTable(t *testing.T) {
 			if sent != missing {
 				t.Errorf("got %d bytes of batches, want the %d that are missing", sent, missing)
 			}
-			if anew := ends < 39; anew && ends > 0 {
+			if full := ends < 39; full && ends > 0 {
 				if _, err := l.View().Read(ends-1, 1, true); !errors.Is(err, ErrOffsetOutOfRange) {
 					t.Errorf("read of what is deleted: got %v", err)
 				}
@@ -148,7 +148,7 @@ func TestRestoreFollowsTheTable(t *testing.T) {
 	}
 }
 
-// TestInterruptedRestoreIsCarriedOn stops after every piece, lets the janitor make a checkpoint, cuts the
+// TestInterruptedRestoreIsCarriedOn stops after every chunk, lets the janitor make a checkpoint, cuts the
 // power and goes on from there with another source.
 func TestInterruptedRestoreIsCarriedOn(t *testing.T) {
 	leader := leaderLog(t)
@@ -156,17 +156,17 @@ func TestInterruptedRestoreIsCarriedOn(t *testing.T) {
 	for stop := 1; stop < len(first); stop++ {
 		fs := newMem(t)
 		l := openLog(t, fs, smallConfig(), nil, Boot)
-		for i, piece := range first[:stop] {
-			must(t, l.Restore(piece, i == 0))
+		for i, chunk := range first[:stop] {
+			must(t, l.Restore(chunk, i == 0))
 		}
 		if _, err := l.Restored(); !errors.Is(err, ErrSource) {
-			t.Fatalf("after %d of %d pieces: got %v, want a refusal", stop, len(first), err)
+			t.Fatalf("after %d of %d chunks: got %v, want a refusal", stop, len(first), err)
 		}
 		state := checkpoint(t, l) // the janitor comes in between
 		l = openLog(t, fs.DurableClone(), smallConfig(), state, Boot)
 		rest := copyOf(t, leader, l.Have(), 400)
 		if len(rest) > len(first)-stop+2 {
-			t.Errorf("after %d of %d pieces: got %d, want what is left", stop, len(first), len(rest))
+			t.Errorf("after %d of %d chunks: got %d, want what is left", stop, len(first), len(rest))
 		}
 		restoreAll(t, l, rest)
 		same(t, l, leader)
@@ -201,8 +201,8 @@ func TestSnapshotOfATableThatIsBehindStays(t *testing.T) {
 	}
 	must(t, l.Append(entries[:1]))
 	must(t, leader.AdvanceStart(8))
-	for i, piece := range copyOf(t, leader, l.Have(), 400)[:2] {
-		must(t, l.Restore(piece, i == 0))
+	for i, chunk := range copyOf(t, leader, l.Have(), 400)[:2] {
+		must(t, l.Restore(chunk, i == 0))
 	}
 	state := checkpoint(t, l)
 	l.Repeat(entries[1:3])
@@ -228,8 +228,8 @@ func TestRebuiltLogThatBeginsAnewLeavesNothingBehind(t *testing.T) {
 	leader, fs := leaderLog(t), newMem(t)
 	l := openLog(t, fs, smallConfig(), nil, Boot)
 	first := copyOf(t, leader, l.Have(), 400)
-	for i, piece := range first[:len(first)-1] {
-		must(t, l.Restore(piece, i == 0))
+	for i, chunk := range first[:len(first)-1] {
+		must(t, l.Restore(chunk, i == 0))
 	}
 	l = openLog(t, fs, smallConfig(), nil, Rebuild)
 	must(t, leader.AdvanceStart(70))
@@ -259,8 +259,8 @@ func TestNothingIsTakenFromALogThatEndsBefore(t *testing.T) {
 	appendTo(t, leader, 100, 101)
 	restoreAll(t, ahead, copyOf(t, leader, nil, 400))
 	all := copyOf(t, old, ahead.Have(), 400)
-	for _, piece := range all {
-		if piece[1] == pieceBatches {
+	for _, chunk := range all {
+		if chunk[1] == chunkBatches {
 			t.Errorf("got batches from a log that ends at %d for one that ends at %d", old.end, ahead.end)
 		}
 	}
@@ -268,7 +268,7 @@ func TestNothingIsTakenFromALogThatEndsBefore(t *testing.T) {
 	same(t, ahead, leader)
 }
 
-// TestUnusableSourcesChangeNothing spoils pieces in every way that copy_restore.go names.
+// TestUnusableSourcesChangeNothing spoils chunks in every way that snapshot_restore.go names.
 func TestUnusableSourcesChangeNothing(t *testing.T) {
 	leader := leaderLog(t)
 	all := copyOf(t, leader, nil, 400)
@@ -282,7 +282,7 @@ func TestUnusableSourcesChangeNothing(t *testing.T) {
 		"first batch beyond the end": func(h *header) { h.from = h.end + 1 },
 	}
 	for name, spoil := range headers {
-		kind, body, err := openPiece(all[0])
+		kind, body, err := openChunk(all[0])
 		must(t, err)
 		h, err := decodeHeader(kind, body)
 		must(t, err)
@@ -295,9 +295,9 @@ func TestUnusableSourcesChangeNothing(t *testing.T) {
 		spoil(&h)
 		unusable(t, name, l, h.encode(), true)
 	}
-	of := func(b batch.Batch) []byte { return closePiece(append(newPiece(pieceBatches, len(b)), b...)) }
+	of := func(b batch.Batch) []byte { return closeChunk(append(newChunk(chunkBatches, len(b)), b...)) }
 	first := func() batch.Batch {
-		_, body, err := openPiece(all[1])
+		_, body, err := openChunk(all[1])
 		must(t, err)
 		return batch.Batch(slices.Clone(wholeBatches(body)[0]))
 	}
@@ -308,26 +308,26 @@ func TestUnusableSourcesChangeNothing(t *testing.T) {
 		"with half a batch":      of(first()[:70]),
 		"producers too early":    all[len(all)-1],
 		"a header in the middle": all[0],
-		"of an unknown kind":     closePiece(newPiece(9, 0)),
-		"of a newer version":     closePiece([]byte{2, pieceBatches}),
+		"of an unknown kind":     closeChunk(newChunk(9, 0)),
+		"of a newer version":     closeChunk([]byte{2, chunkBatches}),
 		"cut off":                all[1][:5],
 	}
-	for name, piece := range bodies {
+	for name, chunk := range bodies {
 		l := openLog(t, newMem(t), smallConfig(), nil, Boot)
 		must(t, l.Restore(all[0], true))
-		unusable(t, name, l, piece, false)
+		unusable(t, name, l, chunk, false)
 		if err := l.Restore(all[1], false); !errors.Is(err, ErrSource) {
-			t.Errorf("%s: the piece after it: got %v, want a refusal", name, err)
+			t.Errorf("%s: the chunk after it: got %v, want a refusal", name, err)
 		}
 		restoreAll(t, l, all) // another source is right
 		same(t, l, leader)
 	}
 }
 
-func unusable(t *testing.T, name string, l *Log, piece []byte, first bool) {
+func unusable(t *testing.T, name string, l *Log, chunk []byte, first bool) {
 	t.Helper()
 	before := l.View()
-	if err := l.Restore(piece, first); !errors.Is(err, ErrSource) {
+	if err := l.Restore(chunk, first); !errors.Is(err, ErrSource) {
 		t.Errorf("%s: got %v, want a refusal", name, err)
 	}
 	if v := l.View(); v.Start() != before.Start() || v.End() != before.End() {
@@ -335,7 +335,7 @@ func unusable(t *testing.T, name string, l *Log, piece []byte, first bool) {
 	}
 }
 
-func TestShareRefusesALogThatParts(t *testing.T) {
+func TestOpenSnapshotRefusesADivergentLog(t *testing.T) {
 	leader := leaderLog(t)
 	h := have{topicID: testTopic, end: 60, epoch: 9}
 	if _, err := leader.Share(h.encode()); err == nil || !strings.Contains(err.Error(), "diverge") {
@@ -350,7 +350,7 @@ func TestShareRefusesALogThatParts(t *testing.T) {
 	}
 }
 
-// TestLargeProducerTablesTravelInParts has a table of many pieces.
+// TestLargeProducerTablesTravelInParts has a table of many chunks.
 func TestLargeProducerTablesTravelInParts(t *testing.T) {
 	leader := openLog(t, newMem(t), Config{TopicID: testTopic}, nil, Boot)
 	for id := range int64(500) {
@@ -358,11 +358,11 @@ func TestLargeProducerTablesTravelInParts(t *testing.T) {
 	}
 	all := copyOf(t, leader, nil, 1000)
 	if len(all) < 50 {
-		t.Fatalf("got %d pieces, want many", len(all))
+		t.Fatalf("got %d chunks, want many", len(all))
 	}
-	for _, piece := range all {
-		if len(piece) > 1000 {
-			t.Errorf("got a piece of %d bytes, want at most 1000", len(piece))
+	for _, chunk := range all {
+		if len(chunk) > 1000 {
+			t.Errorf("got a chunk of %d bytes, want at most 1000", len(chunk))
 		}
 	}
 	l := openLog(t, newMem(t), Config{TopicID: testTopic}, nil, Boot)
@@ -384,9 +384,9 @@ func TestRepeatPanicsOnWhatOnlyABugCanCause(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := openLog(t, newMem(t), smallConfig(), nil, Boot)
-			for i, piece := range copyOf(t, leader, nil, 400) {
-				if piece[1] != pieceProducers {
-					must(t, l.Restore(piece, i == 0))
+			for i, chunk := range copyOf(t, leader, nil, 400) {
+				if chunk[1] != chunkProducers {
+					must(t, l.Restore(chunk, i == 0))
 				}
 			}
 			defer func() {

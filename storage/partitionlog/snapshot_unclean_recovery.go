@@ -7,18 +7,18 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// When all replicas with more data are lost, one may have to continue that was in the middle of a Restore.
-// The copied data is committed and stays. Two things are incomplete that the rest of the Restore, or later
-// entries, would have completed:
+// Unclean recovery during a snapshot transfer. When all replicas with more data are lost, a replica may have
+// to continue with a partial transfer. The transferred batches are committed and stay. But its WAL and its
+// producer table may disagree with them, which the rest of the transfer or later entries would have repaired:
 //
 //	its write-ahead log has          and the log has                  so
 //	batches that were committed      the same ones                    they are repeated
 //	batches that never were, of a    what was committed in their      they are left out (Contradicts)
-//	leader that lost its office      place
+//	deposed leader                   place
 //	nothing of what was copied       records of producers that the    the table is made from the records
 //	                                 table does not know              (FollowProducers)
 
-// Contradicts tells whether a batch can neither follow this log nor be in it.
+// Contradicts reports whether a batch can neither follow this log nor be in it.
 func (l *Log) Contradicts(b batch.Batch) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -35,8 +35,8 @@ func (l *Log) Contradicts(b batch.Batch) bool {
 // followBytes is how much FollowProducers reads at once, except for a larger batch.
 const followBytes = 1 << 20
 
-// FollowProducers brings a producer table that is Behind to the end of the log, out of the records there.
-// What producers did before the log start is not known then. Nobody may append meanwhile.
+// FollowProducers rebuilds a producer table that is Behind from the records up to the end of the log. What
+// producers wrote before the log start remains unknown. No append may run concurrently.
 func (l *Log) FollowProducers() error {
 	l.mu.Lock()
 	from := max(l.producersEnd, l.start)

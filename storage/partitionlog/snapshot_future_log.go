@@ -1,0 +1,252 @@
+package partitionlog
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/vfs"
+)
+
+// futureID identifies the directory of a future log, which is the target of a full re-replication.
+//
+// A replica whose log ends below the sender's purged offset (compaction_purge.go) cannot continue from its
+// end: some of its records may have been deleted or aborted, and the tombstones and markers that say so are
+// gone. So it receives the whole log again, in a second directory:
+//
+//	orders-3             the current log: it still serves reads and takes the entries that are applied
+//	orders-3.1-future    the future log; or .2-future
+//
+// The future log is restored like the log of a new replica. Then its State, which names the directory, is
+// written to the WAL. After that PromoteFuture deletes the old directory and renames the future one. If a
+// crash comes between these two steps, Open does so.
+//
+// After an earlier crash the State does not name the directory, and Open deletes it. There are two names
+// because the State of one future log may still be the last in the WAL when the next re-replication begins.
+// Kafka uses the suffix -future for the same purpose.
+type futureID byte
+
+// noFuture is the futureID of a State that does not belong to a future log.
+const noFuture futureID = 0
+
+// futureSuffixes are the directory suffixes for the futureIDs 1 and 2.
+var futureSuffixes = [...]string{".1-future", ".2-future"}
+
+func (r futureID) dir(dir string) string { return siblingDir(dir, futureSuffixes[r-1]) }
+
+// bit returns the bit of r in futureLog.whole, or 0 for noFuture.
+func (r futureID) bit() uint8 { return 1 << r &^ 1 }
+
+// other returns the futureID that is safe to use while a State that names r may be the last in the WAL.
+func (r futureID) other() futureID {
+	if r == 1 {
+		return 2
+	}
+	return 1
+}
+
+// futureLog is the state of a full re-replication.
+type futureLog struct {
+	log    *Log            // nil if there is none
+	end    protocol.Offset // end of the sender's log
+	number futureID
+	last   futureID // the last id for which a State may exist
+	whole  uint8    // a bit for each id that may be complete but is not promoted yet
+}
+
+// maybeStartFuture opens a future log if the first chunk of a transfer announces a full re-replication.
+func (l *Log) maybeStartFuture(chunk []byte) error {
+	kind, body, err := openChunk(chunk)
+	if err != nil || !isHeader(kind) {
+		return err // what else may come first is refused later
+	}
+	h, err := decodeHeader(kind, body)
+	if err != nil || !h.full || l.end == 0 || h.topicID != l.config.TopicID {
+		return err
+	}
+	if err := l.checkReplaceable(&h); err != nil {
+		return err
+	}
+	r := &l.futureLog
+	l.abortFuture()
+	r.number, r.end = r.last.other(), h.end
+	dir := r.number.dir(l.files.dir)
+	if err := removeFuture(l.files.fs, dir); err != nil {
+		return l.files.fail(err)
+	}
+	if !l.directWriter.suspend() {
+		return snapshotError("entries that are not applied yet refer to the log that is to be replaced")
+	}
+	config := l.config
+	config.Placer = nil // the existing one follows this log until the future log is promoted
+	r.log, err = Open(l.files.fs, dir, config, nil, Boot)
+	if err != nil {
+		l.directWriter.resume()
+		return l.files.fail(err)
+	}
+	return nil
+}
+
+// abortFuture closes the future log, if there is one. The next re-replication, or Open, deletes its
+// directory.
+func (l *Log) abortFuture() {
+	if l.futureLog.log == nil {
+		return
+	}
+	l.futureLog.log.abandon()
+	l.futureLog.log = nil
+	l.directWriter.resume()
+}
+
+// dropStaleFuture deletes the future log if the checkpoint s shows that the current log has overtaken it. No
+// State of the future log can follow such a checkpoint.
+func (l *Log) dropStaleFuture(s *state) error {
+	r := &l.futureLog
+	if r.log == nil || s.end <= r.end {
+		return nil
+	}
+	l.abortFuture()
+	r.whole = 0
+	return removeFutures(l.files.fs, l.files.dir)
+}
+
+// abandon closes a log whose directory is about to get another name, or to go.
+func (l *Log) abandon() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.files.disown(true)
+	l.closed = true
+	for _, s := range slices.Concat(l.retired, l.segments) {
+		s.closeFile()
+		s.dropIndex()
+	}
+}
+
+// restoredFuture calls Restored on the future log, and returns a State that names its directory.
+func (l *Log) restoredFuture() (State, error) {
+	r := &l.futureLog
+	copied, err := r.log.Restored()
+	if err != nil {
+		if !errors.Is(err, ErrSource) {
+			err = l.files.fail(err)
+		}
+		return nil, err
+	}
+	s, err := decodeState(copied)
+	if err != nil {
+		return nil, err
+	}
+	s.future, r.last = r.number, r.number
+	r.whole |= r.number.bit()
+	return s.encode(), nil
+}
+
+// PromoteFuture returns the log to use once checkpoint is durable in the WAL. That is l itself, unless
+// checkpoint belongs to a future log. In that case the future log replaces l, l is closed, and readers of its
+// views are redirected to the new log.
+func (l *Log) Renew(checkpoint State) (*Log, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	s, err := decodeState(checkpoint)
+	if err != nil || l.futureLog.whole&s.future.bit() == 0 {
+		return l, err
+	}
+	if err := l.usable(); err != nil {
+		return l, err
+	}
+	if !l.directWriter.suspend() {
+		panic(fmt.Sprintf("BUG: got a direct write in %s, which is about to be replaced", l.files.dir))
+	}
+	defer l.directWriter.resume()
+	l.resumeDirectWrites(l.end)
+	l.abortFuture()
+	flushing := l.files.flushing()
+	flushing.Lock()
+	defer flushing.Unlock()
+	_ = l.files.fail(ErrClosed) // a flush that was captured before must not write into the other directory
+	all := slices.Concat(l.retired, l.segments)
+	for _, s := range all {
+		// Readers that open one of them wait until there is a view without them.
+		s.opening.Lock()
+		defer s.opening.Unlock()
+		s.replaced.Store(true)
+		s.gone.Store(true)
+	}
+	l.directWriter.forgetLoaded() // it lay in the directory that goes
+	fresh, err := Open(l.files.fs, l.files.dir, l.config, checkpoint, Boot)
+	if err != nil {
+		return l, err
+	}
+	l.closed = true
+	l.view.Store(fresh.View())
+	for _, s := range all {
+		s.closeFile()
+		s.dropIndex()
+		s.index.Store(nil)
+	}
+	return fresh, nil
+}
+
+// recoverFutures promotes the future log that the State names, if its directory still exists, and deletes any
+// other.
+func (o *opening) recoverFutures() error {
+	f := o.log.files
+	for i := range futureSuffixes {
+		number := futureID(i + 1)
+		dir := number.dir(f.dir)
+		switch _, err := f.fs.Stat(dir); {
+		case vfs.IsNotExist(err):
+		case err != nil:
+			return err
+		case number == o.state.future:
+			if err := o.takeOver(dir); err != nil {
+				return fmt.Errorf("take over %s: %w", dir, err)
+			}
+		default:
+			if err := removeDirectory(f.fs, dir); err != nil {
+				return err
+			}
+		}
+	}
+	o.log.futureLog.last = o.state.future
+	return nil
+}
+
+// takeOver replaces the log's own directory by another one. After a crash in between one of the two has the
+// wrong name, and Open finishes the swap.
+func (o *opening) takeOver(dir string) error {
+	f := o.log.files
+	err := f.whileOwner(func() error {
+		f.noteSwap() // readers of an earlier Log know the old files
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if err := removeLog(f.fs, f.dir, o.log.config.TopicID); err != nil {
+		return err
+	}
+	if err := f.fs.Rename(dir, f.dir); err != nil {
+		return err
+	}
+	return f.fs.SyncDir(path.Dir(f.dir))
+}
+
+// removeFutures deletes the future logs of the partition in dir.
+func removeFutures(fs vfs.FS, dir string) error {
+	for i := range futureSuffixes {
+		if err := removeFuture(fs, futureID(i+1).dir(dir)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func removeFuture(fs vfs.FS, dir string) error {
+	if err := removeDirectory(fs, dir); !vfs.IsNotExist(err) {
+		return err
+	}
+	return nil
+}
