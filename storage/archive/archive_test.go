@@ -26,13 +26,13 @@ func newBucket(t testing.TB) bucket.Bucket {
 	return b
 }
 
-func placeOf(b bucket.Bucket, cluster string) *Place {
+func prefixOf(b bucket.Bucket, cluster string) *Place {
 	return NewPlace(b, func() string { return cluster }, nil)
 }
 
 func TestAPrefixHasOneOwnerAtATime(t *testing.T) {
 	ctx, b := t.Context(), newBucket(t)
-	first, second := placeOf(b, "first"), placeOf(b, "second")
+	first, second := prefixOf(b, "first"), prefixOf(b, "second")
 	want := func(what string, wanted Claim, wantedErr error) func(Claim, error) {
 		return func(got Claim, err error) {
 			t.Helper()
@@ -53,12 +53,12 @@ func TestAPrefixHasOneOwnerAtATime(t *testing.T) {
 		must(t, second.Settle(ctx, restoring))
 	}
 	want("after the restore", Claim{"first", 2, "second", true}, nil)(second.Claim(ctx))
-	want("one that was too slow", Claim{}, ErrForeign)(placeOf(b, "third").succeed(ctx, Claim{Root: "first", Owner: 1}))
+	want("one that was too slow", Claim{}, ErrForeign)(prefixOf(b, "third").writeNextOwner(ctx, Claim{Root: "first", Owner: 1}))
 }
 
-func TestAnEmptyPrefixIsNotClaimedWhileSegmentsShouldBeThere(t *testing.T) {
-	place := NewPlace(newBucket(t), func() string { return "one" }, func() bool { return true })
-	if _, err := place.Claim(t.Context()); !errors.Is(err, ErrEmpty) || !strings.Contains(err.Error(), "remote.url") {
+func TestAnEmptyPrefixIsNotAcquiredWhileSegmentsShouldBeThere(t *testing.T) {
+	prefix := NewPlace(newBucket(t), func() string { return "one" }, func() bool { return true })
+	if _, err := prefix.Claim(t.Context()); !errors.Is(err, ErrEmpty) || !strings.Contains(err.Error(), "remote.url") {
 		t.Errorf("got %v, want ErrEmpty with what to do", err)
 	}
 }
@@ -88,8 +88,8 @@ func FuzzNamesAndOwners(f *testing.F) {
 	f.Add(formatOwner(Claim{Root: "a", Cluster: "b"}))
 	f.Add(stem(partitionlog.RemoteID{Base: 1, End: 2}) + SuffixLog)
 	f.Fuzz(func(t *testing.T, text string) {
-		if claim, ok := parseOwner(text); ok && formatOwner(claim) != text {
-			t.Errorf("%q is taken for %+v", text, claim)
+		if ownership, ok := parseOwner(text); ok && formatOwner(ownership) != text {
+			t.Errorf("%q is taken for %+v", text, ownership)
 		}
 		if id, suffix, ok := Parse(text); ok && stem(id)+suffix != path.Base(text) {
 			t.Errorf("%q is taken for %+v", text, id)

@@ -1,6 +1,7 @@
-// Package archive is what a cluster keeps in a bucket: the names of its objects, and who may write there.
+// Package archive defines the layout of a cluster's data in a bucket, for tiered storage and backups: the
+// names of the objects, and which cluster owns the prefix.
 //
-//	owners/0000000001                     who claimed the prefix, and each who took it over
+//	owners/0000000001                     the first owner of the prefix; each takeover adds an object
 //	owners/0000000002.settled             the restore by that owner is complete
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.log      record batches
 //	<cluster>/topics/<topic>-<topic id>/<partition>/<base>-<end>-<owner>-<unique>.index    their index
@@ -16,8 +17,8 @@
 //
 // # Owners
 //
-// A prefix belongs to the owner with the highest number. Only that one writes and removes. An owner's object
-// is made only if there is none of its name, so of two clusters that come at once one wins. It is text:
+// A prefix belongs to the owner with the highest number, and only that cluster writes and deletes objects. An
+// owner object is created by a conditional write, so only one of two competing clusters wins. It is text:
 //
 //	chronik-owner 1
 //	cluster <id>
@@ -39,4 +40,6 @@
 // It does not know which segments a partition has: that is the replicated state of the partition. Only a
 // restore, which has no such state, goes by the objects (Inspect). Its functions wait for the bucket, so no
 // actor calls them in a turn. Imported by actors/tier, actors/remotefetch, actors/backup and actors/broker.
+//
+// This package is not part of the supported API.
 package archive

@@ -13,9 +13,9 @@ import (
 // newestHistory returns the segments whose offsets were not given to other records later, sorted by offset
 // and the longest first.
 //
-// Segments of one Raft group have the same records where they overlap, since only committed ones are
-// uploaded. But a later owner, or a group that took the place of a lost one, gave other records the offsets
-// behind those that it found, so what an earlier one has there does not count. An owner that has uploaded
+// Segments of one Raft group have the same records where they overlap, since only committed records are
+// uploaded. But a later owner, or a group created by an unclean recovery, has reused the offsets after the
+// records that it found, so earlier segments at those offsets do not count. An owner that has uploaded
 // nothing hides nothing: a restore that came too early can be repeated in a new cluster.
 func newestHistory(ids []partitionlog.RemoteID, lists []SegmentList) []partitionlog.RemoteID {
 	ids = withoutAbandoned(ids, lists)
@@ -74,7 +74,7 @@ func withoutAbandoned(ids []partitionlog.RemoteID, lists []SegmentList) []partit
 	return ids
 }
 
-// covers tells whether segments with ascending ends have all offsets of another one.
+// covers reports whether segments with ascending ends have all offsets of another one.
 func covers(segments []partitionlog.RemoteSegment, id partitionlog.RemoteID) bool {
 	next := id.Base
 	i := sort.Search(len(segments), func(i int) bool { return segments[i].End > next })

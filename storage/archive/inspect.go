@@ -42,13 +42,14 @@ const (
 // records. The partition may upload and remove segments meanwhile.
 //
 // Errors: a damaged list of abandoned segments, and those of the bucket.
-func Inspect(ctx context.Context, b bucket.Bucket, claim Claim, of partitionlog.Origin, backup Baseline,
+func Inspect(ctx context.Context, b bucket.Bucket, ownership Claim,
+	of partitionlog.Origin, backup Baseline,
 ) (Inspection, error) {
-	in := inspector{bucket: b, root: claim.Root, origin: of, sizes: map[string][]int64{}}
+	in := inspector{bucket: b, root: ownership.Root, origin: of, sizes: map[string][]int64{}}
 	ids := map[partitionlog.RemoteID]bool{}
 	var lists []SegmentList
 	for range 2 { // A listing has no checksum and is no snapshot, so what either of two has counts.
-		inventory, err := ReadInventory(ctx, b, claim, of)
+		inventory, err := ReadInventory(ctx, b, ownership, of)
 		if err != nil {
 			return Inspection{}, err
 		}

@@ -138,14 +138,14 @@ func TestOrphansAreNeverInUse(t *testing.T) {
 		"abandoned":            {"0-10-2-5 10-20-2-5 abandoned/2/0/10-20-2-5", "10-20-2-5", "10-20-2-5"},
 		"a later owner":        {"0-10-3-5", "", ""},
 	} {
-		b, claim := bucketWith(t, one.objects), Claim{Root: "c", Owner: 2}
+		b, ownership := bucketWith(t, one.objects), Claim{Root: "c", Owner: 2}
 		must(t, b.Put(t.Context(), Folder("c", origin)+"/notes.txt", bucket.BodyOf([]byte("not ours"))))
-		if _, err := Orphans(t.Context(), b, claim, nil); !errors.Is(err, ErrUnsettled) {
+		if _, err := Orphans(t.Context(), b, ownership, nil); !errors.Is(err, ErrUnsettled) {
 			t.Errorf("%s: got %v during a restore", name, err)
 		}
-		claim.Settled = true
+		ownership.Settled = true
 		for exists, want := range map[bool]string{true: one.ofTopic, false: one.ofNoTopic} {
-			orphans, err := Orphans(t.Context(), b, claim, func([16]byte) bool { return exists })
+			orphans, err := Orphans(t.Context(), b, ownership, func([16]byte) bool { return exists })
 			must(t, err)
 			var got []string
 			for _, orphan := range orphans {
@@ -169,12 +169,12 @@ func TestTheFirstListOfAnAdoptionBindsLaterAttempts(t *testing.T) {
 }
 
 func TestADamagedListAllowsNoRemoval(t *testing.T) {
-	b, claim := bucketWith(t, "0-10-2-5"), Claim{Root: "c", Owner: 2, Settled: true}
+	b, ownership := bucketWith(t, "0-10-2-5"), Claim{Root: "c", Owner: 2, Settled: true}
 	list := SegmentList{Kind: Abandoned, Owner: 2}
 	must(t, b.Put(t.Context(), list.Name(Folder("c", origin)), bucket.BodyOf(list.encode()[:30])))
-	inventory, err := ReadInventory(t.Context(), b, claim, origin)
+	inventory, err := ReadInventory(t.Context(), b, ownership, origin)
 	must(t, err)
-	_, err = Orphans(t.Context(), b, claim, func([16]byte) bool { return false })
+	_, err = Orphans(t.Context(), b, ownership, func([16]byte) bool { return false })
 	if owns := inventory.Owns(idOf(t, "0-10-2-5")); owns || !errors.Is(err, errDamagedList) {
 		t.Errorf("the segment may be removed: %t; the search for orphans says %v", owns, err)
 	}

@@ -35,20 +35,20 @@ type Inventory struct {
 }
 
 // ReadInventory lists the folder of a partition and reads its segment lists.
-func ReadInventory(ctx context.Context, b bucket.Bucket, claim Claim, of partitionlog.Origin,
+func ReadInventory(ctx context.Context, b bucket.Bucket, ownership Claim, of partitionlog.Origin,
 ) (*Inventory, error) {
-	folder := Folder(claim.Root, of)
+	folder := Folder(ownership.Root, of)
 	objects, err := b.List(ctx, folder)
 	if err != nil {
 		return nil, err
 	}
-	return inventoryOf(ctx, b, claim, folder, objects)
+	return inventoryOf(ctx, b, ownership, folder, objects)
 }
 
 // ReadInventories is ReadInventory for all partitions of a topic that have a folder, with one listing.
-func ReadInventories(ctx context.Context, b bucket.Bucket, claim Claim, topic TopicFolder,
+func ReadInventories(ctx context.Context, b bucket.Bucket, ownership Claim, topic TopicFolder,
 ) ([]*Inventory, error) {
-	top := FolderOfTopic(claim.Root, topic.Name, topic.ID)
+	top := FolderOfTopic(ownership.Root, topic.Name, topic.ID)
 	objects, err := b.List(ctx, top)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func ReadInventories(ctx context.Context, b bucket.Bucket, claim Claim, topic To
 	}
 	var all []*Inventory
 	for _, folder := range slices.Sorted(maps.Keys(folders)) {
-		one, err := inventoryOf(ctx, b, claim, folder, folders[folder])
+		one, err := inventoryOf(ctx, b, ownership, folder, folders[folder])
 		if err != nil {
 			return nil, err
 		}
@@ -70,9 +70,10 @@ func ReadInventories(ctx context.Context, b bucket.Bucket, claim Claim, topic To
 	return all, nil
 }
 
-func inventoryOf(ctx context.Context, b bucket.Bucket, claim Claim, folder string, objects []bucket.Object,
+func inventoryOf(ctx context.Context, b bucket.Bucket, ownership Claim,
+	folder string, objects []bucket.Object,
 ) (*Inventory, error) {
-	v := &Inventory{Folder: folder, owner: claim.Owner, abandoned: map[partitionlog.RemoteID]bool{}}
+	v := &Inventory{Folder: folder, owner: ownership.Owner, abandoned: map[partitionlog.RemoteID]bool{}}
 	for _, object := range objects {
 		if path.Dir(object.Name) != folder {
 			continue
@@ -125,7 +126,7 @@ func (v *Inventory) Add(list SegmentList) {
 	}
 }
 
-// HasAdoption tells whether the owner has recorded which segments it has adopted.
+// HasAdoption reports whether the owner has recorded which segments it has adopted.
 func (v *Inventory) HasAdoption() bool { return v.adopted != nil }
 
 // Adoptions returns the lists of the segments that the owner has adopted.
@@ -135,17 +136,17 @@ func (v *Inventory) Adoptions() []SegmentList {
 	})
 }
 
-// IsAdopted tells whether the owner has adopted a segment.
+// IsAdopted reports whether the owner has adopted a segment.
 func (v *Inventory) IsAdopted(id partitionlog.RemoteID) bool { return v.adopted[id] }
 
-// Owns tells whether the owner may remove a segment once no partition refers to it: the owner has adopted it,
-// or has written and not abandoned it.
+// Owns reports whether the owner may remove a segment once no partition refers to it: the owner has adopted
+// it, or has written and not abandoned it.
 func (v *Inventory) Owns(id partitionlog.RemoteID) bool {
 	return v.Damaged == nil && (v.adopted[id] || id.Owner == v.owner && !v.abandoned[id])
 }
 
-// HasOwnList tells whether the owner has written a list. If so, it removes all lists of the folder after the
-// last segment of a deleted topic.
+// HasOwnList reports whether the owner has written a list. If so, it removes all lists of the folder after
+// the last segment of a deleted topic.
 func (v *Inventory) HasOwnList() bool {
 	return slices.ContainsFunc(v.Lists, func(list SegmentList) bool { return list.Owner == v.owner })
 }

@@ -87,7 +87,7 @@ func Parse(name string) (id partitionlog.RemoteID, suffix string, ok bool) {
 	return id, suffix, ours && stem(id) == name && base >= 0 && end > base
 }
 
-// isPartitionFolder tells whether the last part of a folder's name is the number of a partition.
+// isPartitionFolder reports whether the last part of a folder's name is the number of a partition.
 func isPartitionFolder(folder string) bool {
 	number, err := strconv.ParseUint(path.Base(folder), 10, 31)
 	return err == nil && strconv.FormatUint(number, 10) == path.Base(folder)

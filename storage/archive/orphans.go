@@ -22,24 +22,24 @@ const (
 	reasonAbandoned   = "it was uploaded before this cluster went back to an older state"
 )
 
-// Orphans returns the orphans of all topics, in the order in which to remove them. claim must be that of the
-// calling cluster. exists tells whether that cluster has a topic, or needs its objects for another reason; it
-// must know all topics of the restore. Objects with names that no cluster gives are no orphans, since
-// somebody else may use them.
+// Orphans returns the orphans of all topics, in the order in which to remove them. ownership must be that of
+// the calling cluster. exists reports whether that cluster has a topic, or needs its objects for another
+// reason; it must know all topics of the restore. Objects with names that no cluster gives are no orphans,
+// since somebody else may use them.
 //
 // Errors: ErrUnsettled, a damaged segment list, and those of the bucket.
-func Orphans(ctx context.Context, b bucket.Bucket, claim Claim, exists func(topicID [16]byte) bool,
+func Orphans(ctx context.Context, b bucket.Bucket, ownership Claim, exists func(topicID [16]byte) bool,
 ) ([]Orphan, error) {
-	if !claim.Settled {
+	if !ownership.Settled {
 		return nil, ErrUnsettled
 	}
-	topics, err := TopicNames(ctx, b, claim)
+	topics, err := TopicNames(ctx, b, ownership)
 	if err != nil {
 		return nil, err
 	}
 	var orphans []Orphan
 	for _, topic := range topics {
-		partitions, err := ReadInventories(ctx, b, claim, topic)
+		partitions, err := ReadInventories(ctx, b, ownership, topic)
 		if err != nil {
 			return nil, err
 		}

@@ -19,25 +19,25 @@ var (
 	ErrEmpty = errors.New("holds nothing of a cluster")
 )
 
-// Claim says who owns a prefix.
+// Ownership describes which cluster owns a prefix.
 type Claim struct {
 	Root    string // folder of everything but the owners
 	Owner   uint32 // counts the owners, from 1
-	Cluster string // id of the newest one
-	Settled bool   // it has all that the ones before it left; false while it restores
+	Cluster string // id of the owning cluster
+	Settled bool   // false until the owner has finished restoring the data of earlier owners
 }
 
-// Place is the prefix of one cluster. Any goroutine may use it.
+// Prefix is the part of a bucket that one cluster uses. It is safe for concurrent use.
 type Place struct {
 	bucket  bucket.Bucket
 	cluster func() string
 	inUse   func() bool
 	root    atomic.Pointer[string]
-	record  claimRecord
+	record  ownershipRecord
 }
 
-// NewPlace returns the place of a cluster in a bucket. cluster returns its id, "" while that is not known.
-// inUse tells whether partitions have segments there; nil: none has.
+// NewPrefix returns the Prefix of a cluster in b. cluster returns the cluster id, or "" while that is
+// unknown. inUse, which may be nil, reports whether any partition has segments in the bucket.
 func NewPlace(b bucket.Bucket, cluster func() string, inUse func() bool) *Place {
 	if inUse == nil {
 		inUse = func() bool { return false }
@@ -48,50 +48,52 @@ func NewPlace(b bucket.Bucket, cluster func() string, inUse func() bool) *Place 
 // Bucket returns where the objects are.
 func (p *Place) Bucket() bucket.Bucket { return p.bucket }
 
-// Claim makes sure that this cluster owns the prefix now, and claims one that is empty. Errors: ErrForeign;
-// ErrEmpty if partitions have segments that should be there, since a folder that is not mounted and a URL
-// with a slip look the same, or if this node has seen a claim in the folder before; those of the bucket.
+// Acquire verifies that this cluster owns the prefix, and takes ownership of an empty prefix. It returns
+// ErrForeign if another cluster is the owner. It returns ErrEmpty if the prefix is empty although partitions
+// have segments there or this node has seen an owner in the folder, because an unmounted folder and a
+// mistyped URL look empty too. Other errors come from the bucket.
 func (p *Place) Claim(ctx context.Context) (Claim, error) {
-	claim, err := p.Look(ctx)
+	ownership, err := p.Look(ctx)
 	switch {
 	case errors.Is(err, ErrEmpty) && p.inUse():
 		return Claim{}, fmt.Errorf("%w, though partitions have segments there: check remote.url, or give "+
 			"them up with remote.storage.enable=false and remote.log.delete.on.disable=true", err)
 	case errors.Is(err, ErrEmpty):
-		return p.claimEmpty(ctx)
+		return p.acquireEmpty(ctx)
 	case err != nil:
 		return Claim{}, err
 	}
-	return p.own(claim)
+	return p.own(ownership)
 }
 
-// Confirm is Claim that leaves an empty prefix as it is, with ErrEmpty.
+// Confirm is like Acquire, but returns ErrEmpty for an empty prefix instead of taking ownership.
 func (p *Place) Confirm(ctx context.Context) (Claim, error) {
-	claim, err := p.Look(ctx)
+	ownership, err := p.Look(ctx)
 	if err != nil {
 		return Claim{}, err
 	}
-	return p.own(claim)
+	return p.own(ownership)
 }
 
 // TakeOver makes this cluster the owner in the place of the one before, unless it is that already. Errors:
 // ErrEmpty, ErrForeign if a third cluster was faster, and those of the bucket.
 func (p *Place) TakeOver(ctx context.Context) (Claim, error) {
-	claim, err := p.Look(ctx)
-	if err != nil || claim.Cluster == p.cluster() {
-		return claim, err
+	ownership, err := p.Look(ctx)
+	if err != nil || ownership.Cluster == p.cluster() {
+		return ownership, err
 	}
-	p.requireClaim(claim)
-	return p.succeed(ctx, claim)
+	p.requireOwner(ownership)
+	return p.writeNextOwner(ctx, ownership)
 }
 
 // Settle notes that this cluster has all topics of the owners before it. From then on it may remove what it
 // does not refer to.
-func (p *Place) Settle(ctx context.Context, claim Claim) error {
-	if claim.Settled {
+func (p *Place) Settle(ctx context.Context, ownership Claim) error {
+	if ownership.Settled {
 		return nil
 	}
-	err := p.bucket.Put(ctx, ownerName(claim.Owner)+suffixSettled, bucket.BodyOf([]byte(claim.Cluster+"\n")))
+	err := p.bucket.Put(ctx, ownerName(ownership.Owner)+suffixSettled,
+		bucket.BodyOf([]byte(ownership.Cluster+"\n")))
 	if errors.Is(err, bucket.ErrExists) {
 		return nil
 	}
@@ -103,8 +105,8 @@ func (p *Place) Root(ctx context.Context) (string, error) {
 	if root := p.root.Load(); root != nil {
 		return *root, nil
 	}
-	claim, err := p.Look(ctx)
-	return claim.Root, err
+	ownership, err := p.Look(ctx)
+	return ownership.Root, err
 }
 
 // Look returns who owns the prefix. Errors: ErrEmpty, and those of the bucket.
@@ -121,18 +123,18 @@ func (p *Place) Look(ctx context.Context) (Claim, error) {
 	if err != nil {
 		return Claim{}, err
 	}
-	claim, ok := parseOwner(string(text))
+	ownership, ok := parseOwner(string(text))
 	if !ok {
 		return Claim{}, fmt.Errorf("%s in %s is damaged, or of a newer version", ownerName(newest), p.bucket)
 	}
-	claim.Owner, claim.Settled = newest, settled
-	p.root.Store(&claim.Root)
-	p.noteClaim(claim)
-	return claim, nil
+	ownership.Owner, ownership.Settled = newest, settled
+	p.root.Store(&ownership.Root)
+	p.noteOwner(ownership)
+	return ownership, nil
 }
 
-// succeed writes the owner after one, and looks who has won.
-func (p *Place) succeed(ctx context.Context, before Claim) (Claim, error) {
+// writeNextOwner tries to create the owner object that follows before, and then checks which cluster has won.
+func (p *Place) writeNextOwner(ctx context.Context, before Claim) (Claim, error) {
 	next := Claim{Root: before.Root, Owner: before.Owner + 1, Cluster: p.cluster()}
 	if next.Cluster == "" {
 		return Claim{}, fmt.Errorf("cannot claim %s before the cluster is formed", p.bucket)
@@ -144,13 +146,13 @@ func (p *Place) succeed(ctx context.Context, before Claim) (Claim, error) {
 	return p.Confirm(ctx)
 }
 
-// own refuses the claim of another cluster.
-func (p *Place) own(claim Claim) (Claim, error) {
-	if claim.Cluster == p.cluster() {
-		return claim, nil
+// own returns ErrForeign if the owner is another cluster.
+func (p *Place) own(ownership Claim) (Claim, error) {
+	if ownership.Cluster == p.cluster() {
+		return ownership, nil
 	}
 	return Claim{}, fmt.Errorf("%s %w, %s: give this one a prefix of its own in remote.url, or let it take "+
-		"the other one's place with chronik-server restore", p.bucket, ErrForeign, claim.Cluster)
+		"the other one's place with chronik-server restore", p.bucket, ErrForeign, ownership.Cluster)
 }
 
 const (

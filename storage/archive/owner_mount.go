@@ -17,18 +17,18 @@ const reclaimName = folderOwners + "/reclaim"
 // maxRecordBytes bounds the file of RecordClaimIn, which has a cluster id and an escaped path.
 const maxRecordBytes = 16 << 10
 
-// claimRecord is what a node knows of earlier claims of its folder. Without it, a mount point whose volume is
-// away looks like a new folder.
-type claimRecord struct {
+// ownershipRecord records that this node has seen an owner in its folder. Without it, the mount point of an
+// unmounted volume looks like a new folder.
+type ownershipRecord struct {
 	fs    vfs.FS // nil if nothing is kept across restarts
 	file  string
-	seen  atomic.Bool // this process has seen a claim, of whichever cluster
+	seen  atomic.Bool // this process has seen an owner, of any cluster
 	saved atomic.Bool // the file is up to date, or is being written
 }
 
-// RecordClaimIn names a local file in which the node records that its cluster has claimed the folder, so that
-// it does not claim a bare mount point after a restart. It must be called before the place is used. The file
-// has the lines "chronik-claim 1", "cluster ID" and "url URL"; it has no effect with another id or URL.
+// RecordOwnershipIn names a local file in which the node records that its cluster owns the folder, so that it
+// does not acquire an empty mount point after a restart. It must be called before p is used. The file has the
+// lines "chronik-claim 1", "cluster ID" and "url URL"; it has no effect with another id or URL.
 func (p *Place) RecordClaimIn(fs vfs.FS, file string) { p.record.fs, p.record.file = fs, file }
 
 func (p *Place) isFolder() bool { return !strings.HasPrefix(p.bucket.String(), "s3://") }
@@ -37,29 +37,29 @@ func (p *Place) recordText() string {
 	return fmt.Sprintf("chronik-claim 1\ncluster %s\nurl %s\n", p.cluster(), p.bucket)
 }
 
-// requireClaim confines writes and removals to the folder that holds claim.
-func (p *Place) requireClaim(claim Claim) {
-	p.bucket.RequireMarker(ownerName(claim.Owner), []byte(formatOwner(claim)))
+// requireOwner confines writes and removals to the folder that holds the given owner object.
+func (p *Place) requireOwner(ownership Claim) {
+	p.bucket.RequireMarker(ownerName(ownership.Owner), []byte(formatOwner(ownership)))
 }
 
-// noteClaim is called with each claim that is read. The claim of another cluster never replaces an earlier
-// one as the marker, because it may be that of a wrong volume.
-func (p *Place) noteClaim(claim Claim) {
+// noteOwner is called with each owner object that is read. That of another cluster never replaces an earlier
+// one as the marker, because it may come from a wrong volume.
+func (p *Place) noteOwner(ownership Claim) {
 	if !p.isFolder() {
 		return
 	}
-	own := claim.Cluster == p.cluster()
+	own := ownership.Cluster == p.cluster()
 	if first := !p.record.seen.Swap(true); first || own {
-		p.requireClaim(claim)
+		p.requireOwner(ownership)
 	}
 	if own && p.record.fs != nil && !p.record.saved.Swap(true) {
-		// A failure must not stop uploads, which relieve a full disk. The next Look tries again.
+		// A failure must not stop uploads, which relieve a full disk. The next ReadOwnership tries again.
 		p.record.saved.Store(vfs.WriteFileSync(p.record.fs, p.record.file, []byte(p.recordText())) == nil)
 	}
 }
 
-// wasClaimed reports whether this node knows that the folder has had a claim.
-func (p *Place) wasClaimed() (bool, error) {
+// wasOwned reports whether this node knows that the folder has had an owner.
+func (p *Place) wasOwned() (bool, error) {
 	if seen := p.record.seen.Load(); seen || p.record.fs == nil {
 		return seen, nil
 	}
@@ -70,32 +70,33 @@ func (p *Place) wasClaimed() (bool, error) {
 	return string(text) == p.recordText(), nil
 }
 
-// claimEmpty claims a prefix that has no owner. A folder that has had one needs the consent of the operator.
-func (p *Place) claimEmpty(ctx context.Context) (Claim, error) {
-	claimed, err := p.wasClaimed()
+// acquireEmpty takes ownership of a prefix without an owner. A folder that has had an owner needs the consent
+// of the operator.
+func (p *Place) acquireEmpty(ctx context.Context) (Claim, error) {
+	owned, err := p.wasOwned()
 	if err != nil {
 		return Claim{}, err
 	}
-	if !claimed {
-		return p.succeed(ctx, Claim{Root: p.cluster()})
+	if !owned {
+		return p.writeNextOwner(ctx, Claim{Root: p.cluster()})
 	}
 	consent, err := p.bucket.Read(ctx, reclaimName, maxOwnerBytes)
 	if errors.Is(err, bucket.ErrMissing) {
-		// Another goroutine may have made the first claim since the caller found none.
-		claim, err := p.Confirm(ctx)
+		// Another goroutine may have acquired the prefix since the caller found it empty.
+		ownership, err := p.Confirm(ctx)
 		if errors.Is(err, ErrEmpty) {
 			err = fmt.Errorf("%w, though it was claimed before; is it mounted? If its content is lost for "+
 				"good, create the file %s in it", err, reclaimName)
 		}
-		return claim, err
+		return ownership, err
 	}
 	if err != nil {
 		return Claim{}, err
 	}
 	p.bucket.RequireMarker(reclaimName, consent)
-	claim, err := p.succeed(ctx, Claim{Root: p.cluster()})
+	ownership, err := p.writeNextOwner(ctx, Claim{Root: p.cluster()})
 	if err != nil {
 		return Claim{}, err
 	}
-	return claim, p.bucket.Remove(ctx, reclaimName)
+	return ownership, p.bucket.Remove(ctx, reclaimName)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-func TestABareMountPointIsNotClaimed(t *testing.T) {
+func TestAnEmptyMountPointIsNotAcquired(t *testing.T) {
 	disk, ctx := vfs.NewMem(), t.Context()
 	check := func(errs ...error) {
 		t.Helper()
@@ -20,18 +20,18 @@ func TestABareMountPointIsNotClaimed(t *testing.T) {
 	start := func(url, record string) *Place {
 		b, err := bucket.Open(bucket.Options{URL: url, FS: disk})
 		check(err, disk.MkdirAll(url))
-		place := NewPlace(b, func() string { return "one" }, nil)
-		place.RecordClaimIn(disk, record)
-		return place
+		prefix := NewPlace(b, func() string { return "one" }, nil)
+		prefix.RecordClaimIn(disk, record)
+		return prefix
 	}
-	claim := func(p *Place) error { _, err := p.Claim(ctx); return err }
+	acquire := func(p *Place) error { _, err := p.Claim(ctx); return err }
 	leader, follower := start("/bucket", "/leader"), start("/bucket", "/follower")
-	check(claim(leader))
+	check(acquire(leader))
 	_, err := follower.Look(ctx)
 	check(err, disk.Rename("/bucket", "/volume"), disk.MkdirAll("/bucket"))
 
-	for i, place := range []*Place{leader, follower, start("/bucket", "/leader"), start("/bucket", "/follower")} {
-		if err := claim(place); !errors.Is(err, ErrEmpty) {
+	for i, prefix := range []*Place{leader, follower, start("/bucket", "/leader"), start("/bucket", "/follower")} {
+		if err := acquire(prefix); !errors.Is(err, ErrEmpty) {
 			t.Errorf("place %d: got %v, want ErrEmpty", i, err)
 		}
 	}
@@ -41,10 +41,10 @@ func TestABareMountPointIsNotClaimed(t *testing.T) {
 	if names, err := disk.List("/bucket"); err != nil || len(names) > 0 {
 		t.Fatalf("beneath the mount point: %v, %v", names, err)
 	}
-	check(claim(start("/another-url", "/leader")))
+	check(acquire(start("/another-url", "/leader")))
 
 	check(disk.MkdirAll("/bucket/owners"), vfs.WriteFileSync(disk, "/bucket/owners/reclaim", nil))
-	check(claim(leader), follower.Bucket().Put(ctx, "one/a", bucket.BodyOf(nil)))
+	check(acquire(leader), follower.Bucket().Put(ctx, "one/a", bucket.BodyOf(nil)))
 	if names, err := disk.List("/bucket/owners"); !slices.Equal(names, []string{"0000000001"}) {
 		t.Errorf("the owners after the operator's consent: %v, %v", names, err)
 	}

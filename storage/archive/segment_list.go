@@ -84,7 +84,7 @@ func (l SegmentList) encode() []byte {
 	return fmt.Appendf(data, "crc32c %08x\n", crc32.Checksum(data, castagnoli))
 }
 
-// decode sets End and Segments, and tells whether the text is exactly what encode writes for them.
+// decode sets End and Segments, and reports whether the text is exactly what encode writes for them.
 func (l *SegmentList) decode(text string) bool {
 	if _, err := fmt.Sscanf(text, listHeader, &l.End); err != nil {
 		return false

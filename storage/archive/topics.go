@@ -14,8 +14,8 @@ type TopicFolder struct {
 }
 
 // TopicNames returns the topics that have a folder, without their Partitions, for one request to the bucket.
-func TopicNames(ctx context.Context, b bucket.Bucket, claim Claim) ([]TopicFolder, error) {
-	names, err := b.Folders(ctx, topicsIn(claim.Root))
+func TopicNames(ctx context.Context, b bucket.Bucket, ownership Claim) ([]TopicFolder, error) {
+	names, err := b.Folders(ctx, topicsIn(ownership.Root))
 	if err != nil {
 		return nil, err
 	}
