@@ -29,14 +29,14 @@ type Config struct {
 	WAL     *wal.WAL
 	Metrics prometheus.Registerer // nil: not registered
 
-	// PlaceBytes is how much of large entries a group must have in a turn for its Placer to write them
-	// elsewhere than to the log, which costs a sync of another file; 0 means 256 KiB, and 32 KiB while many
-	// groups share the disk; negative never.
+	// DirectWriteBytes is how many bytes of large entries a group needs in one turn for a direct segment
+	// write, which costs the fsync of another file. The default is 256 KiB, and as little as 32 KiB while
+	// many groups share the disk. A negative value disables direct writes.
 	PlaceBytes int64
-	// Detours is how many children may do that at once; 0 means eight.
+	// MaxDirectWrites is how many children may do direct writes concurrently. The default is eight.
 	Detours int
-	// SlowSync is how long syncs must take for the log to write the next frame meanwhile; 0 means 500 µs,
-	// negative always.
+	// SlowSync is the fsync latency above which the WAL writes the next frame while the last one syncs. The
+	// default is 500 µs. A negative value always overlaps them.
 	SlowSync time.Duration
 }
 
@@ -57,26 +57,26 @@ type walActor struct {
 	failed  error // set once; nothing is written after it
 	busy    bool  // in a turn; still set in Stopped if the turn panicked
 
-	batch    batch // the content of the next frame
-	flights  flights
-	detours  detours
-	loads    loads
-	refused  map[wal.GroupID]error // groups that must Load before they append again
-	lives    lives
-	listener []kit.Address
-	sequence uint64 // of the current file when the listeners were told last
-	full     bool   // the listeners know that there is no room
+	batch        batch // the content of the next frame
+	inflight     inflightFrames
+	directWrites directWrites
+	loads        loads
+	refused      map[wal.GroupID]error // groups that must Load before they append again
+	generations  generations
+	subscribers  []kit.Address
+	sequence     uint64 // of the current file when the listeners were told last
+	full         bool   // the listeners know that there is no space
 }
 
 func newActor(c Config) *walActor {
 	return &walActor{
-		wal:     c.WAL,
-		metrics: newMetrics(c.Metrics),
-		stall:   newStallWatch(c.Log, slowDisk),
-		flights: newFlights(c.SlowSync),
-		refused: map[wal.GroupID]error{},
-		lives:   lives{of: map[wal.GroupID]uint64{}},
-		detours: newDetours(c.PlaceBytes, c.Detours),
+		wal:          c.WAL,
+		metrics:      newMetrics(c.Metrics),
+		stall:        newStallWatch(c.Log, slowDisk),
+		inflight:     newInflightFrames(c.SlowSync),
+		refused:      map[wal.GroupID]error{},
+		generations:  generations{of: map[wal.GroupID]uint64{}},
+		directWrites: newDirectWrites(c.PlaceBytes, c.Detours),
 	}
 }
 
@@ -90,13 +90,13 @@ func (a *walActor) Receive(c *kit.Context) {
 	case kit.ChildFailed:
 		a.turn(c, func() {
 			if !a.onSyncFailed(c, m) {
-				a.onPlaceFailed(c, m)
+				a.onWriteFailed(c, m)
 			}
 		})
 	case kit.Stopping:
 		a.loads.refuse(c.Failed())
 		a.onStopping(c.Failed())
-		a.detours.end(kit.ErrStopped)
+		a.directWrites.end(kit.ErrStopped)
 	case kit.Stopped:
 		a.onStopped(c)
 	}
@@ -123,19 +123,20 @@ func (a *walActor) onBatch(c *kit.Context, b kit.Batch) {
 	for _, message := range b.Messages {
 		a.handle(c, message)
 	}
-	if !a.crowded() {
+	if !a.pipelineFull() {
 		a.commit(c)
 	}
 }
 
-// handle takes one message. Load and Embed want to find everything durable that their group has sent before.
+// handle takes one message. Load and InlineEntries want to find everything durable that their group has sent
+// before.
 func (a *walActor) handle(c *kit.Context, message any) {
 	switch m := message.(type) {
 	case Append:
 		a.gather(c, m)
 		return
-	case placed:
-		a.onPlaced(c, m)
+	case written:
+		a.onWritten(c, m)
 		return
 	case synced:
 		a.onSynced(c, m)
@@ -144,12 +145,12 @@ func (a *walActor) handle(c *kit.Context, message any) {
 	a.settle(c)
 	switch m := message.(type) {
 	case Load:
-		if !a.detours.postpone(m.Group, m) {
+		if !a.directWrites.stash(m.Group, m) {
 			a.onLoad(m)
 		}
 	case Embed:
-		if !a.detours.postpone(m.Group, m) {
-			a.onEmbed(c, m)
+		if !a.directWrites.stash(m.Group, m) {
+			a.onInlineEntries(c, m)
 		}
 	case readOn:
 		a.loads.readOn()
@@ -168,11 +169,11 @@ func (a *walActor) gather(c *kit.Context, m Append) {
 	}
 	refusal := a.refusal(&m.Update)
 	if refusal == nil {
-		refusal = a.lives.refusal(&m)
+		refusal = a.generations.refusal(&m)
 	}
 	if m.Update.Remove {
 		delete(a.refused, m.Update.Group)
-		a.lives.end(m.Update.Group)
+		a.generations.end(m.Update.Group)
 	}
 	a.batch.add(m, refusal)
 }
@@ -188,25 +189,26 @@ func (a *walActor) refusal(u *wal.Update) error {
 	return nil
 }
 
-// dependent tells whether an update builds on earlier ones of its group.
+// dependent reports whether an update builds on earlier ones of its group.
 func dependent(u *wal.Update) bool {
 	return !u.Remove && (u.Hard != nil || u.ConfState != nil || len(u.Entries) > 0)
 }
 
-// commit writes the collected updates, except those on a detour, and answers what is durable in order.
+// commit writes the collected updates, except those that wait for a direct write, and acknowledges the
+// durable ones in order.
 func (a *walActor) commit(c *kit.Context) {
 	for len(a.batch.appends) > 0 {
-		if a.depart(c); len(a.batch.appends) == 0 {
+		if a.startDirectWrites(c); len(a.batch.appends) == 0 {
 			return
 		}
 		if a.batch.open > 0 {
 			a.write(c)
 		}
-		a.batch = a.flights.add(a.batch, a.wal.Frame())
-		if a.failed == nil && a.wal.Durable() < a.wal.Frame() && !a.launch(c) {
+		a.batch = a.inflight.add(a.batch, a.wal.Frame())
+		if a.failed == nil && a.wal.Durable() < a.wal.Frame() && !a.startSync(c) {
 			a.sync(c)
 		}
-		a.land(c)
+		a.ackDurable(c)
 		if a.failed == nil {
 			a.resume(c)
 		}
@@ -219,16 +221,16 @@ func (a *walActor) settle(c *kit.Context) {
 	if a.failed == nil && a.wal.Durable() < a.wal.Frame() {
 		a.sync(c)
 	}
-	a.land(c)
+	a.ackDurable(c)
 }
 
-// land answers the frames that are durable, or all of them if the log has failed.
-func (a *walActor) land(c *kit.Context) {
+// ackDurable replies to the appends of all durable frames, or fails all appends if the WAL has failed.
+func (a *walActor) ackDurable(c *kit.Context) {
 	if a.failed != nil {
-		a.flights.refuse(a.failed)
+		a.inflight.refuse(a.failed)
 		return
 	}
-	if a.flights.land(a.wal.Durable()) {
+	if a.inflight.ackDurable(a.wal.Durable()) {
 		a.afterCommit(c)
 	}
 }
@@ -237,17 +239,17 @@ func (a *walActor) land(c *kit.Context) {
 func (a *walActor) write(c *kit.Context) {
 	a.stall.begin()
 	defer a.stall.end()
-	a.detours.round++
+	a.directWrites.round++
 	for i := range a.batch.appends {
 		if a.batch.errs[i] == nil {
-			a.detours.follow(&a.batch.appends[i], 0)
+			a.directWrites.follow(&a.batch.appends[i], 0)
 		}
 	}
 	for a.batch.open > 0 {
 		err := a.wal.Append(a.batch.updates())
 		if err == nil {
-			a.metrics.written(a.batch.open, a.batch.bytes, a.batch.placedBytes())
-			a.noteRoom()
+			a.metrics.written(a.batch.open, a.batch.bytes, a.batch.directBytes())
+			a.noteSpace()
 			return
 		}
 		if update, ok := errors.AsType[*wal.UpdateError](err); ok {
@@ -258,7 +260,7 @@ func (a *walActor) write(c *kit.Context) {
 			a.fail(c, err)
 			return
 		}
-		a.refuseForRoom(c, err)
+		a.refuseForSpace(c, err)
 	}
 }
 
@@ -269,16 +271,16 @@ func (a *walActor) sync(c *kit.Context) {
 	err := a.wal.Sync()
 	took := c.Now().Sub(begun)
 	a.metrics.syncSeconds.Observe(took.Seconds())
-	if a.flights.small() {
-		a.flights.note(took)
+	if a.inflight.small() {
+		a.inflight.note(took)
 	}
 	if err != nil {
 		a.fail(c, err)
 	}
 }
 
-// noteRoom tells that the log takes entries again, once it has taken some.
-func (a *walActor) noteRoom() {
+// noteSpace tells the subscribers that the WAL is no longer full, once it has accepted entries again.
+func (a *walActor) noteSpace() {
 	if a.full && a.failed == nil && slices.ContainsFunc(a.batch.updates(), func(u wal.Update) bool {
 		return len(u.Entries) > 0
 	}) {
@@ -307,10 +309,10 @@ func (a *walActor) refuse(c *kit.Context, position int, err error) {
 	}
 }
 
-// refuseForRoom gives up all groups that have entries in the batch. Without any even small updates found no
-// room, which the reserve of the log rules out unless the disk was full from the very first start; then all
-// are given up.
-func (a *walActor) refuseForRoom(c *kit.Context, err error) {
+// refuseForSpace rejects the updates of all groups that have entries in the batch. If no group has entries,
+// even small updates found no space, and all are rejected. The WAL's reserve rules that out unless the disk
+// was full at the very first start.
+func (a *walActor) refuseForSpace(c *kit.Context, err error) {
 	before := a.batch.open
 	for i := range a.batch.appends {
 		if a.batch.errs[i] == nil && len(a.batch.appends[i].Update.Entries) > 0 {
@@ -340,9 +342,9 @@ func (a *walActor) fail(c *kit.Context, err error) {
 		err = fmt.Errorf("%w: %w", ErrFailed, err)
 	}
 	a.failed = err
-	a.flights.refuse(err)
+	a.inflight.refuse(err)
 	a.batch.refuseAll(err)
-	a.detours.end(err)
+	a.directWrites.end(err)
 	c.Log().Error().Err(err).Msg("write-ahead log has failed; stopping the node")
 	c.Parent().Tell(Failed{Err: err})
 }
@@ -367,7 +369,7 @@ func (a *walActor) onLoad(m Load) {
 		return
 	}
 	delete(a.refused, m.Group)
-	a.loads.add(m, a.wal.Read(m.Group), a.lives.begin(m.Group))
+	a.loads.add(m, a.wal.Read(m.Group), a.generations.begin(m.Group))
 }
 
 func (a *walActor) onPins(m Pins) {
@@ -400,23 +402,23 @@ func (a *walActor) onRelease(c *kit.Context, m Release) {
 }
 
 func (a *walActor) onSubscribe(m Subscribe) {
-	for i := range a.listener {
-		if a.listener[i].Equal(m.Who) {
-			a.listener = append(a.listener[:i], a.listener[i+1:]...)
+	for i := range a.subscribers {
+		if a.subscribers[i].Equal(m.Who) {
+			a.subscribers = append(a.subscribers[:i], a.subscribers[i+1:]...)
 			break
 		}
 	}
-	if len(a.listener) == maxSubscribers {
-		a.listener = a.listener[1:]
+	if len(a.subscribers) == maxSubscribers {
+		a.subscribers = a.subscribers[1:]
 	}
-	a.listener = append(a.listener, m.Who)
+	a.subscribers = append(a.subscribers, m.Who)
 	m.Who.Tell(Grown{Stats: a.wal.Stats(), Full: a.full})
 }
 
 func (a *walActor) tellGrown() {
 	stats := a.wal.Stats()
 	a.metrics.show(stats)
-	for _, who := range a.listener {
+	for _, who := range a.subscribers {
 		who.Tell(Grown{Stats: stats, Full: a.full})
 	}
 }

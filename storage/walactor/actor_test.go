@@ -30,21 +30,21 @@ type bench struct {
 	disk   *vfs.Mem
 	inject func(vfs.Op) error
 	syncs  int
-	places int   // files of placers
-	enough int64 // Config.PlaceBytes
+	places int   // files of DirectWriters
+	enough int64 // Config.DirectWriteBytes
 	log    kit.Address
 	parent *kittest.Probe
-	asker  *kittest.Probe
+	caller *kittest.Probe
 }
 
 func newBench(t *testing.T, seed uint64) *bench {
 	return newBenchWith(t, seed, 64<<10)
 }
 
-func newBenchWith(t *testing.T, seed uint64, placeBytes int64) *bench {
-	b := &bench{Seeded: kittest.NewSeeded(t, seed), t: t, disk: vfs.NewMem(), enough: placeBytes}
+func newBenchWith(t *testing.T, seed uint64, minBytes int64) *bench {
+	b := &bench{Seeded: kittest.NewSeeded(t, seed), t: t, disk: vfs.NewMem(), enough: minBytes}
 	b.parent = kittest.NewProbe(b.System, "storage")
-	b.asker = kittest.NewProbe(b.System, "asker")
+	b.caller = kittest.NewProbe(b.System, "caller")
 	b.start()
 	return b
 }
@@ -74,17 +74,17 @@ func (b *bench) ask(op vfs.Op) error {
 }
 
 func (b *bench) append(u wal.Update, token uint64) {
-	b.log.Tell(walactor.Append{Update: u, ReplyTo: b.asker.Address, Token: token})
+	b.log.Tell(walactor.Append{Update: u, ReplyTo: b.caller.Address, Token: token})
 }
 
 func (b *bench) load(group wal.GroupID, token uint64) {
-	b.log.Tell(walactor.Load{Group: group, ReplyTo: b.asker.Address, Token: token})
+	b.log.Tell(walactor.Load{Group: group, ReplyTo: b.caller.Address, Token: token})
 }
 
 // appended runs what is waiting and returns the next answer, which must be about a token.
 func (b *bench) appended(token uint64) error {
 	b.t.Helper()
-	m := kittest.Expect[walactor.Appended](b.t, b.asker, kittest.Deadline)
+	m := kittest.Expect[walactor.Appended](b.t, b.caller, kittest.Deadline)
 	if m.Token != token {
 		b.t.Fatalf("got the answer to %d, want that to %d", m.Token, token)
 	}
@@ -93,7 +93,7 @@ func (b *bench) appended(token uint64) error {
 
 func (b *bench) loaded(token uint64) wal.State {
 	b.t.Helper()
-	m := kittest.Expect[walactor.Loaded](b.t, b.asker, kittest.Deadline)
+	m := kittest.Expect[walactor.Loaded](b.t, b.caller, kittest.Deadline)
 	if m.Token != token || m.Err != nil {
 		b.t.Fatalf("got %+v, want the state for %d", m, token)
 	}
@@ -159,7 +159,7 @@ func TestLoadSeesWhatWasSentBeforeAndNothingElse(t *testing.T) {
 	if n := len(b.loaded(4).Entries); n != 3 {
 		t.Errorf("second load: got %d entries, want 3", n)
 	}
-	if m := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline); m.Found {
+	if m := kittest.Expect[walactor.Loaded](t, b.caller, kittest.Deadline); m.Found {
 		t.Errorf("got %+v for a group that does not exist", m)
 	}
 }
@@ -188,20 +188,20 @@ func TestFailedSyncEndsTheLogForEverybody(t *testing.T) {
 		b.append(entries(1, 1, 10), 3)
 		b.append(wal.Update{Group: 9, Remove: true}, 4)
 		b.load(1, 5)
-		b.log.Tell(walactor.Pins{ReplyTo: b.asker.Address})
-		b.log.Tell(walactor.Release{ReplyTo: b.asker.Address})
+		b.log.Tell(walactor.Pins{ReplyTo: b.caller.Address})
+		b.log.Tell(walactor.Release{ReplyTo: b.caller.Address})
 		for token := uint64(3); token <= 4; token++ {
 			if err := b.appended(token); !errors.Is(err, walactor.ErrFailed) {
 				t.Errorf("%s: later append: got %v, want ErrFailed", kind, err)
 			}
 		}
-		if m := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline); !errors.Is(m.Err, walactor.ErrFailed) {
+		if m := kittest.Expect[walactor.Loaded](t, b.caller, kittest.Deadline); !errors.Is(m.Err, walactor.ErrFailed) {
 			t.Errorf("%s: later load: got %v, want ErrFailed", kind, m.Err)
 		}
-		if m := kittest.Expect[walactor.Pinned](t, b.asker, kittest.Deadline); !errors.Is(m.Err, walactor.ErrFailed) {
+		if m := kittest.Expect[walactor.Pinned](t, b.caller, kittest.Deadline); !errors.Is(m.Err, walactor.ErrFailed) {
 			t.Errorf("%s: later pins: got %v, want ErrFailed", kind, m.Err)
 		}
-		if m := kittest.Expect[walactor.Released](t, b.asker, kittest.Deadline); !errors.Is(m.Err, walactor.ErrFailed) {
+		if m := kittest.Expect[walactor.Released](t, b.caller, kittest.Deadline); !errors.Is(m.Err, walactor.ErrFailed) {
 			t.Errorf("%s: later release: got %v, want ErrFailed", kind, m.Err)
 		}
 		if b.syncs != 0 {

@@ -65,8 +65,8 @@ func (b *batch) refuse(position int, err error) {
 	}
 }
 
-// placedBytes returns how much data of those that are open lies elsewhere.
-func (b *batch) placedBytes() int64 {
+// directBytes returns how many bytes of the accepted appends were written directly to segments.
+func (b *batch) directBytes() int64 {
 	size := int64(0)
 	for i, err := range b.errs {
 		for j := range b.appends[i].Update.Entries {

@@ -81,9 +81,9 @@ func (g *benchClient) Receive(c *kit.Context) {
 	g.log.Tell(walactor.Append{Update: u, ReplyTo: c.Self()})
 }
 
-// BenchmarkAppendBesideALoad appends a record at a time while a group with 64 MB of entries is read back, again
+// BenchmarkAppendDuringALoad appends a record at a time while a group with 64 MB of entries is read back, again
 // and again. One operation is one durable append; the longest one is told as well.
-func BenchmarkAppendBesideALoad(b *testing.B) {
+func BenchmarkAppendDuringALoad(b *testing.B) {
 	w, err := wal.Open(vfs.NewMem(), dir, wal.Options{})
 	if err != nil {
 		b.Fatal(err)
@@ -92,9 +92,9 @@ func BenchmarkAppendBesideALoad(b *testing.B) {
 	defer system.Shutdown()
 	log := system.Spawn("wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop()}))
 	answers := make(chan any, 1)
-	asker := kit.AddressFor("asker", func(m any) { answers <- m })
+	caller := kit.AddressFor("caller", func(m any) { answers <- m })
 	write := func(u wal.Update) {
-		log.Tell(walactor.Append{Update: u, ReplyTo: asker})
+		log.Tell(walactor.Append{Update: u, ReplyTo: caller})
 		if m := (<-answers).(walactor.Appended); m.Err != nil {
 			b.Fatal(m.Err)
 		}

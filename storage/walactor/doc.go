@@ -1,43 +1,50 @@
-// Package walactor is the actor that owns the write-ahead log: it commits the appends of all Raft groups of a
-// node together.
+// Package walactor is the actor that owns the write-ahead log (WAL). It does group commit: the appends of all
+// Raft groups of a node share one write and one fsync.
 //
 //	Card
 //	Name      wal
 //	Parent    storage
-//	Children  place-<n>, eight at most, which write the data of groups elsewhere; sync-<n>, four at most, which
-//	          sync the log while it goes on
+//	Children  place-<n>, eight at most, which do direct segment writes; sync-<n>, four at most, which
+//	          run pipelined fsyncs
 //	Owns      the wal.WAL, its files included
 //	On panic  the node stops, since it is unknown what reached the disk. On panic of a child its data goes
 //	          into the log, or the log syncs itself
 //	Loses     nothing that was answered; what was not is refused with kit.ErrStopped
 //	Mailbox   batched: one turn takes all waiting messages
 //	Blocks    on disk
-//	Receives  Append, Load, Embed (groups), Pins, Release, Subscribe (janitor), placed, synced (children),
-//	          readOn (itself)
-//	Sends     Appended, Loaded, Embedded, Pinned, Released (askers), Grown (subscribers), Failed (parent)
+//	Receives  Append, Load, InlineEntries (groups), Pins, Release, Subscribe (janitor),
+//	          written, synced (children), readOn (itself)
+//	Sends     Appended, Loaded, EntriesInlined, Pinned, Released (callers), Grown (subscribers),
+//	          Failed (parent)
 //
-// A turn encodes all appends of the mailbox into one frame, writes it with one system call, syncs once, and
-// then answers all in the order of their arrival. Very large turns are split, so that a frame stays smaller
-// than a file. Where syncs take long, the next frame is written and synced meanwhile (flights.go).
+// A turn encodes all appends in the mailbox into one frame, writes it with one system call, fsyncs once, and
+// then replies in the order of arrival. Very large turns are split, so that a frame stays smaller than a
+// file. If fsyncs are slow they are pipelined: the next frame is written while the last one syncs
+// (sync_pipeline.go).
 //
-// # Data that is written once
+// # Direct segment writes
 //
-// Large entries bypass the log if their group has a Placer and there are enough of them in the turn to be
-// worth the sync of another file (place.go). The Placer writes their data to where the group's machine will
-// need it, that file is synced, and only then the frame is written, which refers to the data. Children do
-// that, each for some of the groups, while the log goes on for all others (detour.go); a child writes several
-// files before it syncs the first (place_child.go). So partitions that are flooded wait for their files, and
-// those that are not do not. Whatever such a group sends meanwhile comes next.
+// Large entries bypass the WAL if their group has a DirectWriter and the turn has enough of them to justify
+// the fsync of another file (direct_writer.go). The DirectWriter writes their data to its final position in
+// the segment and fsyncs it. Only then is the frame written, which refers to the data. Child actors do these
+// writes, each for some of the groups, while the WAL continues for all other groups (direct_writes.go); a
+// child writes several files before it fsyncs the first (direct_write_child.go). So only partitions under
+// heavy load wait for their segment files. Later messages of such a group are queued until its frame is
+// written.
 //
-// Embed copies such data into the log when its place is needed for something else.
+// InlineEntries copies referenced data into the WAL, so that a snapshot transfer can overwrite it in the
+// segment.
 //
-// Load keeps its place in the order of the mailbox: it sees everything that was appended before it, durable,
-// and nothing that comes later. So it waits while data of its group is being placed. That makes it the
-// barrier at which a rebuilt group picks up its state. Its answer may take several turns: each reads only a
-// few MiB, since no appends are committed meanwhile.
+// # Loading a group
 //
-// A checkpoint that a group captured before a Load, but that the janitor brings after it, is refused with
-// ErrOutlived: the log must not change without the incarnation that has loaded it knowing (lives.go).
+// Load keeps its position in the mailbox order: it returns all earlier appends, durable, and no later ones.
+// So it waits for a direct write of its group. That makes Load the barrier at which a rebuilt group picks up
+// its state. It may take several turns, each of which reads only a few MiB, since no appends are committed
+// during a read.
+//
+// Each Load starts a new generation of its group. A checkpoint that was captured before a Load but arrives
+// after it is rejected with ErrStaleGeneration, because the WAL must not change unknown to the generation
+// that has loaded it (generations.go).
 //
 // # Errors
 //
@@ -50,4 +57,6 @@
 // entries. Load ends this. Checkpoints and removals are always accepted, since they free space.
 //
 // A timer outside of the actor logs a sync that takes longer than a second while it is still going on.
+//
+// This package is not part of the supported API.
 package walactor

@@ -10,7 +10,7 @@ import (
 // loadBytes is how much a turn reads back: about a millisecond out of the page cache.
 const loadBytes = 2 << 20
 
-// loads are the Loads under way, read one after the other, piece by piece.
+// loads are the Loads under way, read one after the other, chunk by chunk.
 type loads struct {
 	open []loading
 	left int64 // of what this turn may read
@@ -20,8 +20,8 @@ type loads struct {
 // loading is one of them. Its reading is nil for a group that the log does not know.
 type loading struct {
 	Load
-	reading *wal.Reading
-	life    uint64
+	reading    *wal.Reading
+	generation uint64
 }
 
 // readOn has the next turn read on.
@@ -31,8 +31,8 @@ type readOn struct{}
 func (l *loads) begin() { l.left = loadBytes }
 
 // add reads a group, now or when those before it have been read.
-func (l *loads) add(m Load, reading *wal.Reading, life uint64) {
-	l.open = append(l.open, loading{m, reading, life})
+func (l *loads) add(m Load, reading *wal.Reading, generation uint64) {
+	l.open = append(l.open, loading{m, reading, generation})
 	l.read()
 }
 
@@ -46,7 +46,7 @@ func (l *loads) read() {
 	for len(l.open) > 0 && l.left > 0 {
 		one := &l.open[0]
 		if one.reading == nil {
-			one.ReplyTo.Tell(Loaded{Group: one.Group, Token: one.Token, Life: one.life})
+			one.ReplyTo.Tell(Loaded{Group: one.Group, Token: one.Token, Life: one.generation})
 			l.drop()
 			continue
 		}
@@ -62,7 +62,7 @@ func (l *loads) read() {
 		default:
 			state := one.reading.State()
 			one.ReplyTo.Tell(Loaded{
-				Group: one.Group, State: state, Found: true, Token: one.Token, Life: one.life,
+				Group: one.Group, State: state, Found: true, Token: one.Token, Life: one.generation,
 			})
 		}
 		one.reading.Close()

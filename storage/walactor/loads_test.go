@@ -10,11 +10,11 @@ import (
 )
 
 // long is a group with more than a turn reads.
-const long, pieces = 1, 8
+const long, chunks = 1, 8
 
 func newLongBench(t *testing.T) *bench {
 	b := newBench(t, 1)
-	for i := range uint64(pieces) {
+	for i := range uint64(chunks) {
 		b.append(entries(long, i+1, 1<<20), i)
 		if err := b.appended(i); err != nil {
 			t.Fatal(err)
@@ -35,16 +35,16 @@ func TestALongLoadLetsOthersCommit(t *testing.T) {
 		Update: entries(2, 1, 10), Token: 102, ReplyTo: kit.AddressFor("other", func(m any) {
 			step(m)
 			b.log.Tell(walactor.Append{
-				Update: entries(long, pieces+1, 10), Token: 103, ReplyTo: kit.AddressFor("later", step),
+				Update: entries(long, chunks+1, 10), Token: 103, ReplyTo: kit.AddressFor("later", step),
 			})
 		}),
 	})
 	b.log.Tell(walactor.Load{Group: long, Token: 104, ReplyTo: kit.AddressFor("first", step)})
 	state := b.loaded(100)
-	if got := len(state.Entries); got != pieces {
-		t.Errorf("got %d entries, want the %d that were there before", got, pieces)
+	if got := len(state.Entries); got != chunks {
+		t.Errorf("got %d entries, want the %d that were there before", got, chunks)
 	}
-	if unknown := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline); unknown.Token != 101 || unknown.Found {
+	if unknown := kittest.Expect[walactor.Loaded](t, b.caller, kittest.Deadline); unknown.Token != 101 || unknown.Found {
 		t.Errorf("got %+v, want that there was no such group then", unknown)
 	}
 	b.Run()
@@ -56,8 +56,8 @@ func TestALongLoadLetsOthersCommit(t *testing.T) {
 			t.Errorf("got %+v, want append %d before the second load has been read", order[i], token)
 		}
 	}
-	if got, is := order[2].(walactor.Loaded); !is || len(got.State.Entries) != pieces {
-		t.Errorf("got %T of %d entries, want %d", order[2], len(got.State.Entries), pieces)
+	if got, is := order[2].(walactor.Loaded); !is || len(got.State.Entries) != chunks {
+		t.Errorf("got %T of %d entries, want %d", order[2], len(got.State.Entries), chunks)
 	}
 }
 
@@ -67,23 +67,23 @@ func TestALoadUnderWayIsRefusedAtTheEnd(t *testing.T) {
 	b.load(long, 100)
 	b.Step()
 	b.System.Stop(b.log)
-	m := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline)
+	m := kittest.Expect[walactor.Loaded](t, b.caller, kittest.Deadline)
 	if m.Token != 100 || !errors.Is(m.Err, kit.ErrStopped) {
 		t.Errorf("got %+v, want ErrStopped", m)
 	}
-	b.asker.ExpectNone(t)
+	b.caller.ExpectNone(t)
 }
 
 // A load that has waited for data which a child was writing elsewhere is read to its end if the child fails, even
 // if nobody sends the log anything else.
 func TestALoadBehindAChildThatFailsIsReadToItsEnd(t *testing.T) {
 	b := newLongBench(t)
-	p := newPlacer(b)
+	p := newWriter(b)
 	p.panics = true
-	b.place(p, entries(long, pieces+1, 70<<10), false, 100)
+	b.place(p, entries(long, chunks+1, 70<<10), false, 100)
 	b.load(long, 101)
 	b.wantAppended(100)
-	if got := len(b.loaded(101).Entries); got != pieces+1 {
-		t.Errorf("got %d entries, want %d", got, pieces+1)
+	if got := len(b.loaded(101).Entries); got != chunks+1 {
+		t.Errorf("got %d entries, want %d", got, chunks+1)
 	}
 }

@@ -10,8 +10,8 @@ import (
 // ErrFailed is wrapped by all answers after a write or sync failed. The node is about to stop.
 var ErrFailed = wal.ErrFailed
 
-// ErrOutlived answers the Append of a checkpoint that was captured in a life of the group which is over. The
-// present one does not know of it, and may have written something else since.
+// ErrStaleGeneration rejects the Append of a checkpoint that an earlier generation of the group has captured.
+// The current generation does not know that checkpoint, and may have written other data since.
 var ErrOutlived = errors.New("the group was loaded again after it had captured this checkpoint")
 
 // Append asks to make an update durable. It is answered with Appended. The slices of the update must not be
@@ -20,13 +20,14 @@ type Append struct {
 	Update  wal.Update
 	ReplyTo kit.Address
 	Token   uint64 // comes back in the answer
-	// Placer is that of the group, nil if it has none; Inline says that it may write nothing now.
+	// DirectWriter is the group's DirectWriter, or nil. Inline forbids a direct write for this update.
 	Placer Placer
 	Inline bool
-	// Life is that of the group in which a checkpoint was captured, for one that is a Compaction: see Loaded.
+	// Generation is the generation of the group that captured the checkpoint; see Loaded. It matters only if
+	// Update.Compaction is set.
 	Life uint64
 
-	followed bool // the Placer has been told
+	followed bool // the DirectWriter has been told
 }
 
 // Refuse implements kit.Refusable.
@@ -35,8 +36,8 @@ func (m Append) Refuse(err error) {
 }
 
 // Appended answers Append: the update is durable if Err is nil. Otherwise it is wal.ErrNoSpace or a
-// *wal.UpdateError (nothing of it was written; the group must Load before it appends again), ErrOutlived
-// (nothing was written), ErrFailed, or kit.ErrStopped (unknown).
+// *wal.UpdateError (nothing of it was written; the group must Load before it appends again),
+// ErrStaleGeneration (nothing was written), ErrFailed, or kit.ErrStopped (unknown).
 type Appended struct {
 	Group wal.GroupID
 	Token uint64
@@ -60,8 +61,8 @@ func (m Load) Refuse(err error) { m.ReplyTo.Tell(Loaded{Group: m.Group, Token: m
 // Loaded answers Load. Found is false for a group that the log does not know. Err is a *wal.CorruptError if
 // entries of this group cannot be read any more; State is without any then.
 //
-// Each Load begins a new life of its group, with the number Life; a group that was never loaded is in life 0.
-// Checkpoints of an earlier life are refused from then on.
+// Each Load starts a new Generation of its group; a group that was never loaded is in generation 0.
+// Checkpoints of earlier generations are rejected from then on.
 type Loaded struct {
 	Group wal.GroupID
 	State wal.State
@@ -120,7 +121,7 @@ func (Released) IsReply() {}
 // Subscribe asks to be told with Grown, at once and then whenever the log starts a file or gets full.
 type Subscribe struct{ Who kit.Address }
 
-// Grown says how large the log is. Full is set when entries are refused for want of room.
+// Grown says how large the log is. Full is set when entries are refused for want of space.
 type Grown struct {
 	Stats wal.Stats
 	Full  bool

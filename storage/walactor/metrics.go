@@ -11,7 +11,7 @@ type metrics struct {
 	syncSeconds prometheus.Histogram
 	commitSize  prometheus.Histogram
 	bytes       prometheus.Counter
-	placed      prometheus.Counter
+	direct      prometheus.Counter
 	live        prometheus.Gauge
 	files       prometheus.Gauge
 	spares      prometheus.Gauge
@@ -30,7 +30,7 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 			Buckets: prometheus.ExponentialBuckets(1, 2, 14)}),
 		bytes: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "chronik_wal_bytes_total", Help: "Bytes appended to the write-ahead log."}),
-		placed: prometheus.NewCounter(prometheus.CounterOpts{
+		direct: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "chronik_wal_placed_bytes_total",
 			Help: "Bytes written directly to their segment, to which the write-ahead log only refers."}),
 		live:   gauge("chronik_wal_live_bytes", "Bytes of the log that a start would have to read."),
@@ -38,15 +38,15 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 		spares: gauge("chronik_wal_spare_files", "Preallocated files that wait to be used."),
 	}
 	if registerer != nil {
-		registerer.MustRegister(m.syncSeconds, m.commitSize, m.bytes, m.placed, m.live, m.files, m.spares)
+		registerer.MustRegister(m.syncSeconds, m.commitSize, m.bytes, m.direct, m.live, m.files, m.spares)
 	}
 	return m
 }
 
-func (m *metrics) written(updates int, bytes, placed int64) {
+func (m *metrics) written(updates int, bytes, direct int64) {
 	m.commitSize.Observe(float64(updates))
 	m.bytes.Add(float64(bytes))
-	m.placed.Add(float64(placed))
+	m.direct.Add(float64(direct))
 }
 
 func (m *metrics) show(s wal.Stats) {

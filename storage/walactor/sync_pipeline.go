@@ -17,16 +17,16 @@ import (
 // sync at a time, and 64 clients 1.2 times.
 const Syncs = 4
 
-// slowSync is from when on a sync takes so long that the next frame does not wait for it. On a faster disk a
-// child costs more than it saves, and fewer and larger frames cost less.
+// slowSync is the default of Config.SlowSync. On a faster disk a child costs more than it saves, and fewer,
+// larger frames are cheaper.
 const slowSync = 500 * time.Microsecond
 
-// smallFrame is up to which size a frame takes its time for the sync and not for its bytes. Syncs of larger
-// ones would only share what the disk can write.
+// smallFrame is the frame size up to which an fsync is bound by latency and not by bandwidth. Pipelined
+// fsyncs of larger frames would only share the disk's bandwidth.
 const smallFrame = 64 << 10
 
-// flights are the frames that were written and not answered yet, oldest first. Where syncs are slow, children
-// run them, and the log writes the next frame meanwhile:
+// inflightFrames holds the WAL frames that are written but not yet fsynced and acknowledged, oldest first. If
+// fsyncs are slow, children run them while the actor writes the next frame:
 //
 //	wal      write 1, write 2 ............ write 3, answer 1 .... answer 2 ...
 //	sync-1           sync 1 ..............          sync 3 ................
@@ -34,8 +34,8 @@ const smallFrame = 64 << 10
 //
 // A sync covers all frames before it too, so they are always answered in order. If all children are busy, the
 // next frame grows until one of them is back.
-type flights struct {
-	all     []flight
+type inflightFrames struct {
+	all     []inflightFrame
 	spares  []batch // of frames that were answered
 	slow    time.Duration
 	usual   time.Duration // of a sync: a moving average
@@ -49,16 +49,18 @@ type syncer struct {
 	sync *wal.Syncing // nil while it has none
 }
 
-type flight struct {
+type inflightFrame struct {
 	batch batch
 	frame uint64 // the last one that has to be durable before the batch is answered
 }
 
-func newFlights(slow time.Duration) flights { return flights{slow: cmp.Or(slow, slowSync)} }
+func newInflightFrames(slow time.Duration) inflightFrames {
+	return inflightFrames{slow: cmp.Or(slow, slowSync)}
+}
 
 // add takes over what was written, and returns an empty batch.
-func (f *flights) add(b batch, frame uint64) batch {
-	f.all = append(f.all, flight{b, frame})
+func (f *inflightFrames) add(b batch, frame uint64) batch {
+	f.all = append(f.all, inflightFrame{b, frame})
 	last := len(f.spares) - 1
 	if last < 0 {
 		return batch{}
@@ -67,23 +69,23 @@ func (f *flights) add(b batch, frame uint64) batch {
 	return b
 }
 
-// land answers the frames up to one, and tells whether there were any.
-func (f *flights) land(durable uint64) bool {
-	landed := 0
-	for ; landed < len(f.all) && f.all[landed].frame <= durable; landed++ {
-		b := &f.all[landed].batch
+// ackDurable replies to the appends of the frames up to durable, and reports whether there were any.
+func (f *inflightFrames) ackDurable(durable uint64) bool {
+	acked := 0
+	for ; acked < len(f.all) && f.all[acked].frame <= durable; acked++ {
+		b := &f.all[acked].batch
 		b.answer()
 		b.reset()
 		f.spares = append(f.spares, *b)
 	}
-	rest := copy(f.all, f.all[landed:])
+	rest := copy(f.all, f.all[acked:])
 	clear(f.all[rest:])
 	f.all = f.all[:rest]
-	return landed > 0
+	return acked > 0
 }
 
 // refuse answers everything with an error.
-func (f *flights) refuse(err error) {
+func (f *inflightFrames) refuse(err error) {
 	for i := range f.all {
 		f.all[i].batch.refuseAll(err)
 		f.all[i].batch.answer()
@@ -91,28 +93,30 @@ func (f *flights) refuse(err error) {
 	f.all = nil
 }
 
-// small tells whether the frame that was written last is one.
-func (f *flights) small() bool {
+// small reports whether the last written frame has at most smallFrame bytes.
+func (f *inflightFrames) small() bool {
 	return len(f.all) > 0 && f.all[len(f.all)-1].batch.bytes <= smallFrame
 }
 
 // note remembers how long a sync of a small frame took.
-func (f *flights) note(took time.Duration) { f.usual += (took - f.usual) / 8 }
+func (f *inflightFrames) note(took time.Duration) { f.usual += (took - f.usual) / 8 }
 
-// with returns the child that has a sync; with nil one that has none. -1: there is none.
-func (f *flights) with(sync *wal.Syncing) int {
+// with returns the index of the child that runs sync, or of an idle child if sync is nil. It returns -1 if
+// there is none.
+func (f *inflightFrames) with(sync *wal.Syncing) int {
 	return slices.IndexFunc(f.syncers, func(s syncer) bool { return s.sync == sync })
 }
 
-// crowded tells whether the next frame had better grow until a sync has ended.
-func (a *walActor) crowded() bool {
-	return a.failed == nil && len(a.flights.syncers) == Syncs && a.flights.with(nil) < 0 &&
+// pipelineFull reports whether all sync children are busy, so that the next frame should grow until an fsync
+// ends.
+func (a *walActor) pipelineFull() bool {
+	return a.failed == nil && len(a.inflight.syncers) == Syncs && a.inflight.with(nil) < 0 &&
 		a.batch.bytes < maxFrameBytes/4 && len(a.batch.appends) < maxMessages
 }
 
-// launch has a child sync what was just written, if that is worth it.
-func (a *walActor) launch(c *kit.Context) bool {
-	f := &a.flights
+// startSync hands the fsync of the last frame to a child if pipelining pays, and reports whether it did.
+func (a *walActor) startSync(c *kit.Context) bool {
+	f := &a.inflight
 	i := f.with(nil)
 	if f.usual < f.slow || !f.small() || i < 0 && len(f.syncers) == Syncs { // all sync the file before this one
 		return false
@@ -134,24 +138,24 @@ func (a *walActor) launch(c *kit.Context) bool {
 }
 
 func (a *walActor) onSynced(c *kit.Context, m synced) {
-	i := a.flights.with(m.sync)
+	i := a.inflight.with(m.sync)
 	if i < 0 {
 		return // its child has failed since
 	}
-	a.flights.syncers[i].sync = nil
+	a.inflight.syncers[i].sync = nil
 	a.metrics.syncSeconds.Observe(m.took.Seconds())
-	a.flights.note(m.took)
+	a.inflight.note(m.took)
 	if err := a.wal.EndSync(m.sync); err != nil {
 		a.fail(c, err)
 		return
 	}
-	a.land(c)
+	a.ackDurable(c)
 }
 
-// onSyncFailed tells whether the child that has failed was one that syncs. What it was to make durable is
+// onSyncFailed reports whether the child that has failed was one that syncs. What it was to make durable is
 // synced here then.
 func (a *walActor) onSyncFailed(c *kit.Context, m kit.ChildFailed) bool {
-	f := &a.flights
+	f := &a.inflight
 	i := slices.IndexFunc(f.syncers, func(s syncer) bool { return s.who.Equal(m.Who) })
 	if i < 0 {
 		return false
@@ -168,34 +172,34 @@ func (a *walActor) onSyncFailed(c *kit.Context, m kit.ChildFailed) bool {
 	return true
 }
 
-// question tells one Append from all others that wait.
-type question struct {
+// appendKey identifies a pending Append.
+type appendKey struct {
 	group   wal.GroupID
 	token   uint64
 	replyTo kit.Address
 }
 
-func (m *Append) question() question { return question{m.Update.Group, m.Token, m.ReplyTo} }
+func (m *Append) appendKey() appendKey { return appendKey{m.Update.Group, m.Token, m.ReplyTo} }
 
 // onStopping answers everything that was written or was to be. If the actor has failed, the messages of that
 // turn have been refused.
 func (a *walActor) onStopping(failed any) {
 	if failed == nil && a.failed == nil && a.wal.Sync() == nil {
-		a.flights.land(a.wal.Durable())
+		a.inflight.ackDurable(a.wal.Durable())
 	}
-	refused := map[question]bool{}
+	refused := map[appendKey]bool{}
 	if b, batched := failed.(kit.Batch); batched {
 		for _, message := range b.Messages {
 			if m, is := message.(Append); is {
-				refused[m.question()] = true
+				refused[m.appendKey()] = true
 			}
 		}
 	}
-	a.batch = a.flights.add(a.batch, a.wal.Frame())
-	for i := range a.flights.all {
-		a.flights.all[i].batch.take(func(m *Append, _ error) bool { return refused[m.question()] })
+	a.batch = a.inflight.add(a.batch, a.wal.Frame())
+	for i := range a.inflight.all {
+		a.inflight.all[i].batch.take(func(m *Append, _ error) bool { return refused[m.appendKey()] })
 	}
-	a.flights.refuse(kit.ErrStopped)
+	a.inflight.refuse(kit.ErrStopped)
 }
 
 const nameSync = "sync"

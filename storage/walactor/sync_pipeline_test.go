@@ -21,7 +21,7 @@ import (
 func newSlowBench(t *testing.T, seed uint64) *bench {
 	b := &bench{Seeded: kittest.NewSeeded(t, seed), t: t, disk: vfs.NewMem()}
 	b.parent = kittest.NewProbe(b.System, "storage")
-	b.asker = kittest.NewProbe(b.System, "asker")
+	b.caller = kittest.NewProbe(b.System, "caller")
 	w, err := wal.Open(vfs.NewFaulty(b.disk, b.ask), dir,
 		wal.Options{FileBytes: 16 << 10, Incarnation: b.Random().Uint64, Syncs: walactor.Syncs})
 	if err != nil {
@@ -77,7 +77,7 @@ func (b *bench) writers(count int, limit uint64) []*writer {
 	all, addresses := make([]*writer, count), make([]kit.Address, count)
 	for i := range all {
 		all[i] = &writer{b: b, group: wal.GroupID(i + 1), limit: limit}
-		addresses[i] = b.asker.Spawn(b.t, fmt.Sprintf("writer-%d", i), kit.Spec{New: func() kit.Actor { return all[i] }})
+		addresses[i] = b.caller.Spawn(b.t, fmt.Sprintf("writer-%d", i), kit.Spec{New: func() kit.Actor { return all[i] }})
 	}
 	for _, one := range addresses {
 		one.Tell(begin{})

@@ -9,18 +9,18 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
-// TestOnlyTheLifeThatALoadBeganWritesCheckpoints, and nobody else's number passes for it: not that of the life
+// TestOnlyTheCurrentGenerationWritesCheckpoints, and nobody else's number passes for it: not that of the generation
 // before, nor that of another group, nor that from before a group was removed.
-func TestOnlyTheLifeThatALoadBeganWritesCheckpoints(t *testing.T) {
+func TestOnlyTheCurrentGenerationWritesCheckpoints(t *testing.T) {
 	b := newBench(t, 1)
 	load := func(group wal.GroupID) walactor.Loaded {
 		b.load(group, 0)
-		return kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline)
+		return kittest.Expect[walactor.Loaded](t, b.caller, kittest.Deadline)
 	}
-	checkpoint := func(group wal.GroupID, index, life uint64) error {
+	checkpoint := func(group wal.GroupID, index, generation uint64) error {
 		c := &wal.Checkpoint{Index: index, Term: 1, ConfState: []byte("conf")}
 		b.log.Tell(walactor.Append{
-			Update: wal.Update{Group: group, Checkpoint: c, Compaction: true}, ReplyTo: b.asker.Address, Life: life,
+			Update: wal.Update{Group: group, Checkpoint: c, Compaction: true}, ReplyTo: b.caller.Address, Life: generation,
 		})
 		return b.appended(0)
 	}
@@ -39,13 +39,13 @@ func TestOnlyTheLifeThatALoadBeganWritesCheckpoints(t *testing.T) {
 	first := load(1)
 	second := load(1)
 	other := load(2)
-	for name, life := range map[string]uint64{"none": 0, "before": first.Life, "other": other.Life} {
-		if err := checkpoint(1, 2, life); !errors.Is(err, walactor.ErrOutlived) {
+	for name, generation := range map[string]uint64{"none": 0, "before": first.Life, "other": other.Life} {
+		if err := checkpoint(1, 2, generation); !errors.Is(err, walactor.ErrOutlived) {
 			t.Errorf("%s: got %v, want ErrOutlived", name, err)
 		}
 	}
 	if err := checkpoint(1, 2, second.Life); err != nil {
-		t.Errorf("the life that the log knows: %v", err)
+		t.Errorf("the generation that the log knows: %v", err)
 	}
 	append(wal.Update{Group: 1, Remove: true})
 	append(entries(1, 1, 10, 10, 10))

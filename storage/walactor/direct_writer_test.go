@@ -18,8 +18,8 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
-// placer writes down what it is asked, and writes entries one after the other into a file.
-type placer struct {
+// directWriter writes down what it is asked, and writes entries one after the other into a file.
+type directWriter struct {
 	b      *bench
 	file   string
 	calls  []string
@@ -29,7 +29,7 @@ type placer struct {
 	end    int64
 }
 
-func newPlacer(b *bench) *placer {
+func newWriter(b *bench) *directWriter {
 	if err := vfs.MkdirAllSync(b.disk, "/topics"); err != nil {
 		b.t.Fatal(err)
 	}
@@ -41,10 +41,10 @@ func newPlacer(b *bench) *placer {
 	if err := b.disk.SyncDir("/topics"); err != nil {
 		b.t.Fatal(err)
 	}
-	return &placer{b: b, file: file}
+	return &directWriter{b: b, file: file}
 }
 
-func (p *placer) Follow(u *wal.Update, round uint64, atLeast int) bool {
+func (p *directWriter) Follow(u *wal.Update, round uint64, atLeast int) bool {
 	p.calls = append(p.calls, fmt.Sprintf("round %d: %d entries, from %d bytes", round, len(u.Entries), atLeast))
 	for i := range u.Entries {
 		if e := &u.Entries[i]; atLeast > 0 && len(e.Data) >= atLeast {
@@ -54,7 +54,7 @@ func (p *placer) Follow(u *wal.Update, round uint64, atLeast int) bool {
 	return len(p.large) > 0
 }
 
-func (p *placer) Write() error {
+func (p *directWriter) Write() error {
 	p.calls = append(p.calls, "write")
 	if p.panics {
 		panic("cannot write")
@@ -78,7 +78,7 @@ func (p *placer) Write() error {
 	return file.Sync()
 }
 
-func (p *placer) Abandon() {
+func (p *directWriter) Abandon() {
 	p.calls = append(p.calls, "abandon")
 	for _, e := range p.large {
 		e.At = nil
@@ -86,9 +86,9 @@ func (p *placer) Abandon() {
 	p.large = nil
 }
 
-func (p *placer) Forget() { p.calls = append(p.calls, "forget") }
+func (p *directWriter) Forget() { p.calls = append(p.calls, "forget") }
 
-func (p *placer) want(calls ...string) {
+func (p *directWriter) want(calls ...string) {
 	p.b.t.Helper()
 	if !slices.Equal(p.calls, calls) {
 		p.b.t.Errorf("got calls %q, want %q", p.calls, calls)
@@ -96,9 +96,9 @@ func (p *placer) want(calls ...string) {
 	p.calls = nil
 }
 
-func (b *bench) place(p *placer, u wal.Update, inline bool, token uint64) {
+func (b *bench) place(p *directWriter, u wal.Update, inline bool, token uint64) {
 	b.log.Tell(walactor.Append{
-		Update: u, ReplyTo: b.asker.Address, Token: token, Placer: p, Inline: inline,
+		Update: u, ReplyTo: b.caller.Address, Token: token, Placer: p, Inline: inline,
 	})
 }
 
@@ -107,7 +107,7 @@ func (b *bench) wantAppended(tokens ...uint64) {
 	b.t.Helper()
 	left := slices.Clone(tokens)
 	for len(left) > 0 {
-		m := kittest.Expect[walactor.Appended](b.t, b.asker, kittest.Deadline)
+		m := kittest.Expect[walactor.Appended](b.t, b.caller, kittest.Deadline)
 		i := slices.Index(left, m.Token)
 		if i < 0 || m.Err != nil {
 			b.t.Fatalf("got %+v, want one of %d without an error", m, left)
@@ -119,7 +119,7 @@ func (b *bench) wantAppended(tokens ...uint64) {
 // TestAGroupNeedsEnoughAtATime: what one group has of large entries decides, in all its updates of a turn.
 func TestAGroupNeedsEnoughAtATime(t *testing.T) {
 	b := newBench(t, 1)
-	p, q := newPlacer(b), newPlacer(b)
+	p, q := newWriter(b), newWriter(b)
 	b.place(p, entries(1, 1, 20<<10, 20<<10, 20<<10), false, 1)
 	b.place(q, entries(2, 1, 20<<10, 100, 20<<10), false, 2)
 	b.place(q, entries(2, 4, 20<<10, 20<<10), false, 3)
@@ -148,7 +148,7 @@ func TestOneChildWritesTheFilesOfManyGroups(t *testing.T) {
 	b.Record()
 	var tokens []uint64
 	for i := range 40 {
-		p := newPlacer(b)
+		p := newWriter(b)
 		size := 70 << 10
 		if i == 20 {
 			size = 7 * 70 << 10 // more than another child has in all
@@ -179,7 +179,7 @@ func TestLessIsEnoughInAFloodOfManyGroups(t *testing.T) {
 		name         string
 		enough       int64
 		groups, size int
-		placed       bool
+		direct       bool
 	}{
 		{"one group with a little", 0, 1, 200 << 10, false},
 		{"one group with much", 0, 1, 300 << 10, true},
@@ -190,17 +190,17 @@ func TestLessIsEnoughInAFloodOfManyGroups(t *testing.T) {
 		{"never", -1, 20, 300 << 10, false},
 	} {
 		b := newBenchWith(t, 1, one.enough)
-		placers := make([]*placer, one.groups)
+		writers := make([]*directWriter, one.groups)
 		var tokens []uint64
-		for i := range placers {
-			placers[i] = newPlacer(b)
-			b.place(placers[i], entries(wal.GroupID(i+1), 1, one.size), false, uint64(i))
+		for i := range writers {
+			writers[i] = newWriter(b)
+			b.place(writers[i], entries(wal.GroupID(i+1), 1, one.size), false, uint64(i))
 			tokens = append(tokens, uint64(i))
 		}
 		b.wantAppended(tokens...)
-		for i, p := range placers {
-			if placed := p.end > 0; placed != one.placed {
-				t.Errorf("%s: group %d wrote elsewhere: %v, want %v", one.name, i+1, placed, one.placed)
+		for i, p := range writers {
+			if direct := p.end > 0; direct != one.direct {
+				t.Errorf("%s: group %d wrote elsewhere: %v, want %v", one.name, i+1, direct, one.direct)
 			}
 		}
 	}
@@ -209,7 +209,7 @@ func TestLessIsEnoughInAFloodOfManyGroups(t *testing.T) {
 // TestDataIsSyncedBeforeTheFrameIsWritten: a frame never refers to what is not durable.
 func TestDataIsSyncedBeforeTheFrameIsWritten(t *testing.T) {
 	b := newBench(t, 1)
-	p := newPlacer(b)
+	p := newWriter(b)
 	b.inject = func(op vfs.Op) error {
 		if op.Kind == vfs.OpWrite {
 			p.calls = append(p.calls, "frame")
@@ -224,7 +224,7 @@ func TestDataIsSyncedBeforeTheFrameIsWritten(t *testing.T) {
 // TestAFailedSyncElsewhereFailsTheLog: nothing is written that would refer to it, and nothing acknowledged.
 func TestAFailedSyncElsewhereFailsTheLog(t *testing.T) {
 	b := newBench(t, 1)
-	p := newPlacer(b)
+	p := newWriter(b)
 	p.err = vfs.ErrInjected
 	written := 0
 	b.inject = func(op vfs.Op) error {
@@ -249,15 +249,15 @@ func TestAFailedSyncElsewhereFailsTheLog(t *testing.T) {
 	kittest.Expect[walactor.Failed](t, b.parent, kittest.Deadline)
 }
 
-// TestEmbedTellsThePlacerWhenItIsDurable: and a group whose updates are refused has to Load first.
-func TestEmbedTellsThePlacerWhenItIsDurable(t *testing.T) {
+// TestInlineEntriesTellsTheWriterWhenItIsDurable: and a group whose updates are refused has to Load first.
+func TestInlineEntriesTellsTheWriterWhenItIsDurable(t *testing.T) {
 	b := newBench(t, 1)
-	p := newPlacer(b)
+	p := newWriter(b)
 	b.place(p, entries(1, 1, 70<<10, 80<<10), false, 1)
 	b.wantAppended(1)
 	p.calls = nil
-	b.log.Tell(walactor.Embed{Group: 1, From: 2, Placer: p, ReplyTo: b.asker.Address, Token: 3})
-	if m := kittest.Expect[walactor.Embedded](t, b.asker, kittest.Deadline); m.Err != nil || m.Token != 3 || m.Group != 1 {
+	b.log.Tell(walactor.Embed{Group: 1, From: 2, Placer: p, ReplyTo: b.caller.Address, Token: 3})
+	if m := kittest.Expect[walactor.Embedded](t, b.caller, kittest.Deadline); m.Err != nil || m.Token != 3 || m.Group != 1 {
 		t.Fatalf("got %+v", m)
 	}
 	p.want("forget")
@@ -270,8 +270,8 @@ func TestEmbedTellsThePlacerWhenItIsDurable(t *testing.T) {
 		t.Fatal("a gap was taken")
 	}
 	p.calls = nil
-	b.log.Tell(walactor.Embed{Group: 1, From: 1, Placer: p, ReplyTo: b.asker.Address, Token: 6})
-	if m := kittest.Expect[walactor.Embedded](t, b.asker, kittest.Deadline); m.Err == nil {
+	b.log.Tell(walactor.Embed{Group: 1, From: 1, Placer: p, ReplyTo: b.caller.Address, Token: 6})
+	if m := kittest.Expect[walactor.Embedded](t, b.caller, kittest.Deadline); m.Err == nil {
 		t.Error("a group that has to Load was served")
 	}
 	p.want()
@@ -288,7 +288,7 @@ func TestWhatIsWrittenElsewhereDelaysNobody(t *testing.T) {
 		system := kit.NewSystem(kit.SystemConfig{})
 		probe := kittest.NewProbe(system, "probe")
 		log := system.Spawn("wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop(), PlaceBytes: 64 << 10}))
-		p := &slowPlacer{release: make(chan struct{})}
+		p := &slowWriter{release: make(chan struct{})}
 		send := func(group wal.GroupID, index uint64, size int, token uint64) {
 			m := walactor.Append{Update: entries(group, index, size), ReplyTo: probe.Address, Token: token}
 			if group == 1 {
@@ -334,25 +334,25 @@ func TestWhatIsWrittenElsewhereDelaysNobody(t *testing.T) {
 	})
 }
 
-// slowPlacer finds places, takes its time, and then leaves all to the log.
-type slowPlacer struct{ release chan struct{} }
+// slowWriter finds places, takes its time, and then leaves all to the log.
+type slowWriter struct{ release chan struct{} }
 
-func (*slowPlacer) Follow(u *wal.Update, _ uint64, atLeast int) bool {
+func (*slowWriter) Follow(u *wal.Update, _ uint64, atLeast int) bool {
 	return atLeast > 0 && len(u.Entries[0].Data) >= atLeast
 }
 
-func (p *slowPlacer) Write() error {
+func (p *slowWriter) Write() error {
 	<-p.release
 	return nil
 }
 
-func (*slowPlacer) Abandon() {}
-func (*slowPlacer) Forget()  {}
+func (*slowWriter) Abandon() {}
+func (*slowWriter) Forget()  {}
 
 // TestTheLogTakesWhatAChildCannotWrite: one that panics costs nothing but a second way, and the next is tried.
 func TestTheLogTakesWhatAChildCannotWrite(t *testing.T) {
 	b := newBench(t, 1)
-	p := newPlacer(b)
+	p := newWriter(b)
 	p.panics = true
 	b.place(p, entries(1, 1, 70<<10), false, 1)
 	b.wantAppended(1)
@@ -372,7 +372,7 @@ func TestAChildThatFailsLeavesAllItsGroupsToTheLog(t *testing.T) {
 	const groups = 32
 	var tokens []uint64
 	for i := range groups {
-		p := newPlacer(b)
+		p := newWriter(b)
 		p.panics = i < 8 // the first of each child
 		b.place(p, entries(wal.GroupID(i+1), 1, 80<<10), false, uint64(i))
 		b.place(p, entries(wal.GroupID(i+1), 2, 10), false, uint64(i+groups))
@@ -398,9 +398,9 @@ func TestQuietGroupsAreServedWhileAllChildrenAreBusy(t *testing.T) {
 		system := kit.NewSystem(kit.SystemConfig{})
 		probe := kittest.NewProbe(system, "probe")
 		log := system.Spawn("wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop(), PlaceBytes: 64 << 10}))
-		p := &slowPlacer{release: make(chan struct{})}
-		const flooded, quiet = 100, 1000
-		for group := range wal.GroupID(flooded) {
+		p := &slowWriter{release: make(chan struct{})}
+		const heavyLoadBytes, quiet = 100, 1000
+		for group := range wal.GroupID(heavyLoadBytes) {
 			log.Tell(walactor.Append{
 				Update: entries(group+1, 1, 70<<10), ReplyTo: probe.Address, Token: uint64(group), Placer: p,
 			})
@@ -416,8 +416,8 @@ func TestQuietGroupsAreServedWhileAllChildrenAreBusy(t *testing.T) {
 		probe.ExpectNone(t)
 		close(p.release)
 		synctest.Wait()
-		if n := len(probe.All()); n != flooded {
-			t.Errorf("got %d answers when the disk was free again, want %d", n, flooded)
+		if n := len(probe.All()); n != heavyLoadBytes {
+			t.Errorf("got %d answers when the disk was free again, want %d", n, heavyLoadBytes)
 		}
 		if err := system.StopAndWait(t.Context(), log); err != nil {
 			t.Error(err)
@@ -434,13 +434,13 @@ func TestWhatWasAnsweredIsThereAfterAPowerLoss(t *testing.T) {
 		b := newBench(t, seed+1)
 		rng := b.Random()
 		const groups = 4
-		placers := [groups]*placer{}
-		for i := range placers {
-			placers[i] = newPlacer(b)
+		writers := [groups]*directWriter{}
+		for i := range writers {
+			writers[i] = newWriter(b)
 		}
 		var sent, answered [groups]uint64
 		take := func() {
-			for _, message := range b.asker.All() {
+			for _, message := range b.caller.All() {
 				m, is := message.(walactor.Appended)
 				if !is || m.Err != nil || m.Token != answered[m.Group-1]+1 {
 					t.Fatalf("seed %d: got %+v after %d", seed+1, message, answered)
@@ -452,7 +452,7 @@ func TestWhatWasAnsweredIsThereAfterAPowerLoss(t *testing.T) {
 			group := rng.IntN(groups)
 			sent[group]++
 			size := []int{10, 20 << 10, 70 << 10}[rng.IntN(3)]
-			b.place(placers[group], entries(wal.GroupID(group+1), sent[group], size), rng.IntN(8) == 0, sent[group])
+			b.place(writers[group], entries(wal.GroupID(group+1), sent[group], size), rng.IntN(8) == 0, sent[group])
 			for range rng.IntN(12) {
 				b.Step()
 			}
@@ -464,7 +464,7 @@ func TestWhatWasAnsweredIsThereAfterAPowerLoss(t *testing.T) {
 		}
 		b.disk = after
 		b.parent.All()
-		b.asker.All()
+		b.caller.All()
 		b.start()
 		for group := range groups {
 			b.load(wal.GroupID(group+1), 1000)
@@ -481,7 +481,7 @@ func TestAFailureAnswersEverybody(t *testing.T) {
 	for seed := range uint64(200) {
 		b := newBench(t, seed+1)
 		rng := b.Random()
-		placers := [3]*placer{newPlacer(b), newPlacer(b), newPlacer(b)}
+		writers := [3]*directWriter{newWriter(b), newWriter(b), newWriter(b)}
 		var next [3]uint64
 		fails := rng.IntN(20)
 		b.inject = func(op vfs.Op) error {
@@ -494,20 +494,20 @@ func TestAFailureAnswersEverybody(t *testing.T) {
 		}
 		const requests = 60
 		for token := range uint64(requests) {
-			group := rng.IntN(len(placers))
+			group := rng.IntN(len(writers))
 			if rng.IntN(3) == 0 {
 				b.load(wal.GroupID(group+1), token)
 			} else {
 				next[group]++
 				size := []int{10, 70 << 10}[rng.IntN(2)]
-				b.place(placers[group], entries(wal.GroupID(group+1), next[group], size), false, token)
+				b.place(writers[group], entries(wal.GroupID(group+1), next[group], size), false, token)
 			}
 			for range rng.IntN(3) {
 				b.Step()
 			}
 		}
 		b.Run()
-		if n := len(b.asker.All()); n != requests {
+		if n := len(b.caller.All()); n != requests {
 			t.Errorf("seed %d: got %d answers, want %d", seed+1, n, requests)
 		}
 		for _, message := range b.parent.All() {

@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Embed asks to take the data of a group's entries from an index on into the log, where that lies
-// elsewhere: its place is needed for other data. It is answered with Embedded.
+// InlineEntries asks to copy the directly written data of a group's entries, from index From on, into the
+// WAL, so that it can be overwritten in the segment. The reply is EntriesInlined.
 type Embed struct {
 	Group   wal.GroupID
 	From    uint64
@@ -18,9 +18,11 @@ type Embed struct {
 }
 
 // Refuse implements kit.Refusable.
-func (m Embed) Refuse(err error) { m.ReplyTo.Tell(Embedded{Group: m.Group, Token: m.Token, Err: err}) }
+func (m Embed) Refuse(err error) {
+	m.ReplyTo.Tell(Embedded{Group: m.Group, Token: m.Token, Err: err})
+}
 
-// Embedded answers Embed. Err is what Appended and Loaded may have.
+// EntriesInlined answers InlineEntries. Err is what Appended and Loaded may have.
 type Embedded struct {
 	Group wal.GroupID
 	Token uint64
@@ -30,7 +32,7 @@ type Embedded struct {
 // IsReply implements kit.Reply.
 func (Embedded) IsReply() {}
 
-func (a *walActor) onEmbed(c *kit.Context, m Embed) {
+func (a *walActor) onInlineEntries(c *kit.Context, m Embed) {
 	if err := a.refusal(&wal.Update{Group: m.Group, Hard: &wal.HardState{}}); err != nil {
 		m.Refuse(err)
 		return

@@ -8,7 +8,7 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// noting is a Beginner that writes down what it is asked.
+// noting is a WriteStarter that writes down what it is asked.
 type noting struct {
 	Placer
 	name  string
@@ -32,15 +32,15 @@ func TestAChildBeginsAllFilesBeforeItWaitsForOne(t *testing.T) {
 		{"a b c", "b", "begin a, begin b, begin c, write a, write b, abandon c"},
 	} {
 		var calls []string
-		var placers []Placer
+		var writers []Placer
 		for _, name := range strings.Fields(one.names) {
 			p := noting{name: name, calls: &calls}
 			if name == one.fails {
 				p.err = failure
 			}
-			placers = append(placers, p)
+			writers = append(writers, p)
 		}
-		err := writeAll(placers, newStallWatch(zerolog.Nop(), ""))
+		err := writeAll(writers, newStallWatch(zerolog.Nop(), ""))
 		if got := strings.Join(calls, ", "); got != one.want || (err != nil) != (one.fails != "") {
 			t.Errorf("got %q and %v, want %q", got, err, one.want)
 		}
