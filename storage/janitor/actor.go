@@ -23,12 +23,12 @@ type Config struct {
 	WAL     kit.Address
 	Space   *Space
 
-	CheckpointBytes int64         // of log, or copied by a group, that start a round; 256 MiB
+	CheckpointBytes int64         // WAL size, or bytes of a snapshot transfer, that start a round; 256 MiB
 	Window          int           // groups under way at the same time; 8
 	Deadline        time.Duration // for the answer to Capture; 10 s
 	Retry           time.Duration // until the next round when groups were missed; 15 s
-	Rest            time.Duration // without a round, after which one begins all the same; 15 min
-	Look            time.Duration // between two looks at the free space; 2 s
+	Rest            time.Duration // longest time between two rounds; 15 min
+	Look            time.Duration // interval of the free space check; 2 s
 	Limits          Limits
 }
 
@@ -57,11 +57,11 @@ func Spec(c Config) kit.Spec {
 }
 
 type (
-	flush struct{} // run the next flush
-	sweep struct{} // look for groups that have not answered
-	again struct{} // start a round if the log is still too large
-	look  struct{} // look at the free space
-	late  struct{} // the time of a round is over
+	flush  struct{} // run the next flush
+	expire struct{} // look for groups that have not answered
+	again  struct{} // start a round if the log is still too large
+	look   struct{} // look at the free space
+	late   struct{} // the time of a round is over
 )
 
 // janitor is the actor.
@@ -74,13 +74,13 @@ type janitor struct {
 
 	live     int64 // bytes of the log as far as known
 	full     bool  // the log refuses entries
-	lacks    int64 // room that it lacks for another file; 0 while it takes them
+	lacks    int64 // space that it lacks for another file; 0 while it takes them
 	round    *round
 	begun    time.Time       // when the last round began
 	waiting  []CheckpointNow // for the round after this one
 	token    uint64
 	flushing bool // a flush message is under way
-	sweeping bool // a sweep message is under way
+	expiring bool // an expire message is under way
 }
 
 func newJanitor(c Config, m *metrics) *janitor {
@@ -117,8 +117,8 @@ func (j *janitor) Receive(c *kit.Context) {
 		j.onReleased(c, m)
 	case flush:
 		j.onFlush(c)
-	case sweep:
-		j.onSweep(c)
+	case expire:
+		j.onExpire(c)
 	case again:
 		j.maybeBegin(c)
 	case look:
@@ -161,10 +161,10 @@ func (j *janitor) onCopied(c *kit.Context, m Copied) {
 	}
 }
 
-// fewCopied is how little may be copied once more after a stop.
+// fewCopied is the size below which received snapshot data is not worth a checkpoint at shutdown.
 const fewCopied = 1 << 20
 
-// hasCopied tells whether a group has copied so much that it is worth a checkpoint.
+// hasCopied reports whether a group has copied so much that it is worth a checkpoint.
 func (j *janitor) hasCopied(group wal.GroupID) bool {
 	return j.copied[group] >= j.config.CheckpointBytes
 }
@@ -213,8 +213,8 @@ func (j *janitor) within() (longest time.Duration) {
 	return longest
 }
 
-// begin starts a round, for all askers that wait for one, after which at most keep bytes of the log should be
-// needed.
+// begin starts a round, for all callers that wait for one, after which at most keep bytes of the log should
+// be needed.
 func (j *janitor) begin(c *kit.Context, keep int64) {
 	if j.full {
 		keep = 0
@@ -287,14 +287,14 @@ func (j *janitor) ask(c *kit.Context, group wal.GroupID) {
 	}
 	j.round.asked.Add(group, group, c.Now().Add(j.config.Deadline))
 	one.Who.Tell(Capture{Group: group, ReplyTo: c.Self()})
-	if !j.sweeping {
-		j.sweeping = true
-		c.After(j.config.Deadline, sweep{})
+	if !j.expiring {
+		j.expiring = true
+		c.After(j.config.Deadline, expire{})
 	}
 }
 
-func (j *janitor) onSweep(c *kit.Context) {
-	j.sweeping = false
+func (j *janitor) onExpire(c *kit.Context) {
+	j.expiring = false
 	if j.round == nil {
 		return
 	}
@@ -303,9 +303,9 @@ func (j *janitor) onSweep(c *kit.Context) {
 			Msg("groups did not answer a request for a checkpoint in time")
 		j.advance(c)
 	}
-	if j.round != nil && j.round.asked.Len() > 0 && !j.sweeping {
-		j.sweeping = true
-		c.After(j.round.asked.Next().Sub(c.Now()), sweep{})
+	if j.round != nil && j.round.asked.Len() > 0 && !j.expiring {
+		j.expiring = true
+		c.After(j.round.asked.Next().Sub(c.Now()), expire{})
 	}
 }
 
@@ -380,7 +380,7 @@ func (j *janitor) log(c *kit.Context, m Captured, machine []byte) {
 		Update:  wal.Update{Group: m.Group, Checkpoint: checkpoint, Compaction: true},
 		ReplyTo: c.Self(),
 		Token:   j.token,
-		Life:    j.groups[m.Group].Life, // as it was when this turn began; the log knows whether it still is
+		Life:    j.groups[m.Group].Life, // the WAL actor rejects it if it is stale by now
 	})
 }
 
@@ -394,8 +394,8 @@ func (j *janitor) onAppended(c *kit.Context, m walactor.Appended) {
 	j.advance(c)
 }
 
-// end closes the round and starts the next one if there are askers for it. The round stays set until its
-// askers are answered: if this fails, onStopped answers them.
+// end closes the round and starts the next one if there are callers for it. The round stays set until its
+// callers are answered: if this fails, onStopped answers them.
 func (j *janitor) end(c *kit.Context) {
 	r := j.round
 	j.metrics.made.Add(float64(r.made))
@@ -429,8 +429,7 @@ func (j *janitor) onReleased(c *kit.Context, m walactor.Released) {
 	j.live = m.Stats.LiveBytes
 }
 
-// onLook looks at the free space. A disk that cannot even tell that is reported once per look and changes
-// nothing.
+// onLook updates the free disk space. If it cannot be read, the error is logged and nothing changes.
 func (j *janitor) onLook(c *kit.Context) {
 	space := j.config.Space
 	changed, err := space.look(j.config.Limits, j.lacks)
@@ -454,7 +453,7 @@ func (j *janitor) onLook(c *kit.Context) {
 	}
 }
 
-// onStopped answers the askers of a round that will not come.
+// onStopped answers the callers of a round that will not come.
 func (j *janitor) onStopped() {
 	waiters := j.waiting
 	if j.round != nil {

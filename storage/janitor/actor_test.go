@@ -25,7 +25,7 @@ type bench struct {
 	space   *janitor.Space
 	log     kit.Address
 	janitor kit.Address
-	asker   *kittest.Probe
+	caller  *kittest.Probe
 	groups  map[wal.GroupID]*groupActor
 	flushes int // under way; must never be more than one
 	onFlush func(wal.GroupID)
@@ -78,14 +78,14 @@ func newBench(t *testing.T, seed uint64, adjust func(*janitor.Config)) *bench {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.asker = kittest.NewProbe(b.System, "asker")
-	b.log = b.asker.Spawn(t, "wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop()}))
+	b.caller = kittest.NewProbe(b.System, "caller")
+	b.log = b.caller.Spawn(t, "wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop()}))
 	b.space = janitor.NewSpace(b.disk, "/data")
 	c := janitor.Config{Log: zerolog.Nop(), WAL: b.log, Space: b.space, CheckpointBytes: 100 << 10, Window: 3}
 	if adjust != nil {
 		adjust(&c)
 	}
-	b.janitor = b.asker.Spawn(t, "janitor", janitor.Spec(c))
+	b.janitor = b.caller.Spawn(t, "janitor", janitor.Spec(c))
 	b.Run()
 	return b
 }
@@ -98,7 +98,7 @@ func (b *bench) group(id wal.GroupID) *groupActor {
 }
 
 func (b *bench) register(g *groupActor, name string) kit.Address {
-	who := b.asker.Spawn(b.t, name, kit.Spec{New: func() kit.Actor { return g }})
+	who := b.caller.Spawn(b.t, name, kit.Spec{New: func() kit.Actor { return g }})
 	b.janitor.Tell(janitor.Register{Group: g.id, Who: who})
 	b.Run()
 	return who
@@ -109,8 +109,8 @@ func (b *bench) write(g *groupActor, n int) {
 	for range n {
 		g.last++
 		u := wal.Update{Group: g.id, Entries: []wal.Entry{{Term: 1, Index: g.last, Data: make([]byte, 1000)}}}
-		b.log.Tell(walactor.Append{Update: u, ReplyTo: b.asker.Address})
-		if m := kittest.Expect[walactor.Appended](b.t, b.asker, kittest.Deadline); m.Err != nil {
+		b.log.Tell(walactor.Append{Update: u, ReplyTo: b.caller.Address})
+		if m := kittest.Expect[walactor.Appended](b.t, b.caller, kittest.Deadline); m.Err != nil {
 			b.t.Fatal(m.Err)
 		}
 	}
@@ -118,14 +118,14 @@ func (b *bench) write(g *groupActor, n int) {
 
 // stats asks the log.
 func (b *bench) stats() wal.Stats {
-	b.log.Tell(walactor.Pins{ReplyTo: b.asker.Address})
-	return kittest.Expect[walactor.Pinned](b.t, b.asker, kittest.Deadline).Stats
+	b.log.Tell(walactor.Pins{ReplyTo: b.caller.Address})
+	return kittest.Expect[walactor.Pinned](b.t, b.caller, kittest.Deadline).Stats
 }
 
 func (b *bench) checkpointNow() janitor.CheckpointsMade {
 	b.t.Helper()
-	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address, Token: 77})
-	m := kittest.Expect[janitor.CheckpointsMade](b.t, b.asker, kittest.Deadline)
+	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.caller.Address, Token: 77})
+	m := kittest.Expect[janitor.CheckpointsMade](b.t, b.caller, kittest.Deadline)
 	if m.Token != 77 {
 		b.t.Fatalf("got token %d, want 77", m.Token)
 	}
@@ -150,8 +150,8 @@ func TestGrowingLogMakesTheOldestGroupsWriteCheckpoints(t *testing.T) {
 	if s := b.stats(); s.LiveBytes > 150<<10 {
 		t.Errorf("the log has %d live bytes, want about 100 KiB at most", s.LiveBytes)
 	}
-	b.log.Tell(walactor.Load{Group: 1, ReplyTo: b.asker.Address})
-	m := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline)
+	b.log.Tell(walactor.Load{Group: 1, ReplyTo: b.caller.Address})
+	m := kittest.Expect[walactor.Loaded](t, b.caller, kittest.Deadline)
 	if c := m.State.Checkpoint; c.Index != 1 || c.Term != 1 || string(c.Machine) != "machine" ||
 		string(c.ConfState) != "conf" {
 		t.Errorf("the log has checkpoint %+v", c)
@@ -218,9 +218,9 @@ func TestARoundWaitsForTheLogToSayWhoIsInIt(t *testing.T) {
 		b.register(stays, "stays")
 		b.register(leaves, "leaves")
 		b.write(stays, 1)
-		b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address})
+		b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.caller.Address})
 		b.janitor.Tell(janitor.Unregister{Group: 2})
-		if m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline); m.Made != 1 {
+		if m := kittest.Expect[janitor.CheckpointsMade](t, b.caller, kittest.Deadline); m.Made != 1 {
 			t.Fatalf("seed %d: got %+v, want one checkpoint", seed, m)
 		}
 	}
@@ -263,20 +263,20 @@ func TestSilentAndFailingGroupsAreMissedAndTheRestGoesOn(t *testing.T) {
 	b.groups[1].silent = true
 	b.groups[2].silent = true
 	b.groups[3].fails = errors.New("disk is on fire")
-	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address})
-	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address, Token: 2})
+	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.caller.Address})
+	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.caller.Address, Token: 2})
 	b.Advance(9 * time.Second)
-	b.asker.ExpectNone(t)
+	b.caller.ExpectNone(t)
 	b.Advance(2 * time.Second)
-	m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline)
+	m := kittest.Expect[janitor.CheckpointsMade](t, b.caller, kittest.Deadline)
 	if m.Made != 4 || m.Missed != 4 {
 		t.Errorf("got %+v, want 4 made and 4 missed", m)
 	}
 	b.groups[1].silent, b.groups[2].silent = false, false
 	b.Advance(11 * time.Second)
-	m = kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline)
+	m = kittest.Expect[janitor.CheckpointsMade](t, b.caller, kittest.Deadline)
 	if m.Token != 2 || m.Made > 2 {
-		t.Errorf("the second asker got %+v, want a round of its own", m)
+		t.Errorf("the second caller got %+v, want a round of its own", m)
 	}
 }
 
@@ -286,7 +286,7 @@ func TestGroupThatWasRebuiltIsAskedAgain(t *testing.T) {
 	g.silent = true
 	first := b.register(g, "first")
 	b.write(g, 1)
-	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address})
+	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.caller.Address})
 	b.Run()
 	if g.asked != 1 {
 		t.Fatalf("the group was asked %d times, want once", g.asked)
@@ -297,7 +297,7 @@ func TestGroupThatWasRebuiltIsAskedAgain(t *testing.T) {
 	g.silent = false
 	b.register(g, "second")
 	for {
-		if m, ok := b.asker.Next(t, kittest.Deadline).(janitor.CheckpointsMade); ok {
+		if m, ok := b.caller.Next(t, kittest.Deadline).(janitor.CheckpointsMade); ok {
 			if m.Made != 1 || m.Missed != 0 {
 				t.Errorf("got %+v, want the checkpoint of the rebuilt group", m)
 			}
@@ -314,10 +314,10 @@ func TestGroupThatWasDownWhenAskedIsAskedWhenItIsBack(t *testing.T) {
 	if err := b.System.StopAndWait(t.Context(), first); err != nil {
 		t.Fatal(err)
 	}
-	b.asker.All()
-	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address})
+	b.caller.All()
+	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.caller.Address})
 	b.register(g, "second")
-	if m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline); m.Made != 1 {
+	if m := kittest.Expect[janitor.CheckpointsMade](t, b.caller, kittest.Deadline); m.Made != 1 {
 		t.Errorf("got %+v, want 1 checkpoint", m)
 	}
 }
@@ -328,10 +328,10 @@ func TestUnregisteredGroupIsNotWaitedFor(t *testing.T) {
 	g.silent = true
 	b.register(g, "g")
 	b.write(g, 1)
-	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address})
+	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.caller.Address})
 	b.Run()
 	b.janitor.Tell(janitor.Unregister{Group: 1})
-	if m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline); m.Made != 0 || m.Missed != 1 {
+	if m := kittest.Expect[janitor.CheckpointsMade](t, b.caller, kittest.Deadline); m.Made != 0 || m.Missed != 1 {
 		t.Errorf("got %+v, want 1 missed", m)
 	}
 }
@@ -369,8 +369,8 @@ func TestCheckpointOfARemovedGroupDoesNotBringItBack(t *testing.T) {
 	if m := b.checkpointNow(); m.Made != 0 || m.Missed != 1 || g.checkpointed != 0 {
 		t.Errorf("got %+v, want a missed checkpoint", m)
 	}
-	b.log.Tell(walactor.Load{Group: 1, ReplyTo: b.asker.Address})
-	if m := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline); m.Found {
+	b.log.Tell(walactor.Load{Group: 1, ReplyTo: b.caller.Address})
+	if m := kittest.Expect[walactor.Loaded](t, b.caller, kittest.Deadline); m.Found {
 		t.Errorf("the group is back: %+v", m.State)
 	}
 }
@@ -385,11 +385,11 @@ func TestACheckpointDoesNotOutliveItsGroup(t *testing.T) {
 	b.onFlush = func(wal.GroupID) {
 		b.onFlush = nil
 		b.janitor.Tell(janitor.Unregister{Group: 1})
-		b.log.Tell(walactor.Load{Group: 1, ReplyTo: b.asker.Address})
+		b.log.Tell(walactor.Load{Group: 1, ReplyTo: b.caller.Address})
 	}
-	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address})
-	loaded := kittest.Expect[walactor.Loaded](t, b.asker, kittest.Deadline)
-	if m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline); m.Made != 0 || m.Missed != 1 {
+	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.caller.Address})
+	loaded := kittest.Expect[walactor.Loaded](t, b.caller, kittest.Deadline)
+	if m := kittest.Expect[janitor.CheckpointsMade](t, b.caller, kittest.Deadline); m.Made != 0 || m.Missed != 1 {
 		t.Errorf("got %+v, want a missed checkpoint", m)
 	}
 	if s := b.stats(); loaded.State.Checkpoint.Index != 0 || s.Oldest == nil || g.checkpointed != 0 {
@@ -401,9 +401,9 @@ func TestACheckpointDoesNotOutliveItsGroup(t *testing.T) {
 	}
 }
 
-// TestWhatAGroupSaidBeforeItWasRebuiltIsForgotten: two groups have answered, and one is built again while
+// TestCaptureFromBeforeARebuildIsDropped: two groups have answered, and one is built again while
 // the other is flushed. It is asked anew.
-func TestWhatAGroupSaidBeforeItWasRebuiltIsForgotten(t *testing.T) {
+func TestCaptureFromBeforeARebuildIsDropped(t *testing.T) {
 	b := newBench(t, 1, nil)
 	again := map[wal.GroupID]janitor.Register{}
 	for id := range wal.GroupID(2) {
@@ -422,7 +422,7 @@ func TestWhatAGroupSaidBeforeItWasRebuiltIsForgotten(t *testing.T) {
 
 func TestPanicInAFlushIsAMissedCheckpoint(t *testing.T) {
 	b := newBench(t, 1, nil)
-	who := b.asker.Spawn(t, "bad", kit.Spec{New: func() kit.Actor { return panicking{} }})
+	who := b.caller.Spawn(t, "bad", kit.Spec{New: func() kit.Actor { return panicking{} }})
 	b.janitor.Tell(janitor.Register{Group: 1, Who: who})
 	g := b.group(2)
 	b.register(g, "good")
@@ -450,14 +450,14 @@ func TestStopRefusesThoseWhoWait(t *testing.T) {
 	b.register(g, "g")
 	b.write(g, 1)
 	for token := range uint64(3) {
-		b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address, Token: token})
+		b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.caller.Address, Token: token})
 	}
 	b.Run()
 	if err := b.System.StopAndWait(t.Context(), b.janitor); err != nil {
 		t.Fatal(err)
 	}
 	answers := map[uint64]int{}
-	for _, m := range b.asker.All() {
+	for _, m := range b.caller.All() {
 		if m, ok := m.(janitor.CheckpointsMade); ok {
 			answers[m.Token]++
 			if !errors.Is(m.Err, kit.ErrStopped) {
@@ -483,11 +483,11 @@ func TestSpaceHasHysteresis(t *testing.T) {
 			t.Fatal(err)
 		}
 		b.disk.SetCapacity(100 << 20)
-		room, err := b.disk.Free("/")
+		disk, err := b.disk.Free("/")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := filler.Truncate(room.Free - bytes); err != nil {
+		if err := filler.Truncate(disk.Free - bytes); err != nil {
 			t.Fatal(err)
 		}
 		b.Advance(3 * time.Second)
@@ -508,8 +508,8 @@ func TestSpaceHasHysteresis(t *testing.T) {
 			t.Errorf("step %d: low is %v with %d bytes free, want %v", i, low, s.free, s.low)
 		}
 	}
-	if path, room, err := b.space.Describe(); path != "/data" || room.Total != 100<<20 || err != nil {
-		t.Errorf("got %s, %+v, %v", path, room, err)
+	if path, disk, err := b.space.Describe(); path != "/data" || disk.Total != 100<<20 || err != nil {
+		t.Errorf("got %s, %+v, %v", path, disk, err)
 	}
 }
 
@@ -524,7 +524,7 @@ func TestGrowingLogLooksAtTheSpaceAtOnce(t *testing.T) {
 	b.write(g, 40) // more than one file of the log
 	b.Run()
 	if !b.space.Low() {
-		t.Error("the log went on to another file and nobody looked at the room that is left")
+		t.Error("the log went on to another file and nobody looked at the space that is left")
 	}
 }
 

@@ -11,18 +11,18 @@
 //	Mailbox   one by one
 //	Blocks    on disk: it runs the flushes of the groups, one per turn
 //	Receives  Register, Unregister, Captured (groups), Copied (catchup), Wanted (cleaner, tier),
-//	          CheckpointNow (broker), walactor.Grown, Pinned, Appended, Released (wal), flush, sweep, again,
+//	          CheckpointNow (broker), walactor.Grown, Pinned, Appended, Released (wal), flush, expire, again,
 //	          look, late (private)
-//	Sends     Capture, Checkpointed (groups), CheckpointsMade (asker), walactor.Subscribe, Pins, Append,
+//	Sends     Capture, Checkpointed (groups), CheckpointsMade (caller), walactor.Subscribe, Pins, Append,
 //	          Release (wal)
 //
-// A round begins when the log has grown beyond its limit, a group has copied as much from another replica,
-// the disk is nearly full, somebody asks, or there was no round for a quarter of an hour. The janitor asks
-// the log which groups hold the oldest entries. It then asks these groups, those that copy, and those that
-// somebody wants checkpointed, a few at a time, for their state (Capture). Each group answers at once with
-// Captured. That message contains a function that makes the group's files durable, which is the slow part,
-// and the janitor runs it. Then the checkpoint goes into the log, and once it is durable there the group is
-// told (Checkpointed).
+// A round of checkpoints begins when the write-ahead log (WAL) has grown beyond its limit, a group has
+// received as many bytes by snapshot transfer, the disk is nearly full, another actor requests it, or there
+// was no round for a quarter of an hour. The janitor asks the WAL which groups hold the oldest entries. It
+// sends Capture, a few at a time, to these groups, to those that receive a snapshot, and to those named by
+// Wanted. Each group replies at once with Captured, which contains a function that fsyncs the group's files.
+// That is the slow part, and the janitor runs it. Then the janitor appends the checkpoint to the WAL, and
+// sends the group Checkpointed once it is durable.
 //
 // Flushes never run in parallel, and other messages are handled between two of them, so a round over
 // thousands of groups neither floods the disk nor delays others. A group that does not answer before the
@@ -33,5 +33,7 @@
 // groups that have much to replay, and has a time limit (CheckpointNow.Within).
 //
 // A group may fail and be rebuilt while its files are flushed. Its checkpoint then belongs to an earlier
-// incarnation, and the log refuses it (walactor.ErrOutlived); the next round asks the new one.
+// generation, and the log refuses it (walactor.ErrStaleGeneration); the next round asks the new one.
+//
+// This package is not part of the supported API.
 package janitor

@@ -48,14 +48,14 @@ type Checkpointed struct {
 	Machine []byte
 }
 
-// Copied says that the machine of a group has taken so many bytes more from another replica. No entry in the
-// log stands for them, so without a checkpoint in between a restart would have them copied again.
+// Copied reports that a group's state machine has received Bytes more bytes by snapshot transfer. No WAL
+// entry covers them, so without a checkpoint a restart would transfer them again.
 type Copied struct {
 	Group wal.GroupID
 	Bytes int64
 }
 
-// Wanted asks for a checkpoint of one group. It has no answer: the asker checks again later.
+// Wanted asks for a checkpoint of one group. It has no answer: the caller checks again later.
 type Wanted struct{ Group wal.GroupID }
 
 // CheckpointNow asks for checkpoints of all groups that have entries in the log. It is answered with

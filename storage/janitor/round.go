@@ -12,14 +12,14 @@ import (
 // captured, and from there to logging; then it counts as made. It may leave at any point and then counts as
 // missed. The round is over when no group is left.
 type round struct {
-	pinned   bool // the log has said which groups: there is a queue
+	pinned   bool // the WAL has named the groups, so queue is set
 	queue    []wal.GroupID
 	asked    kit.Pending[wal.GroupID, wal.GroupID]
 	captured []Captured
 	logging  map[uint64]Checkpointed // by token of the append
 
 	made, missed int
-	full         bool // a flush found no room, which is logged once
+	full         bool // a flush found no space, which is logged once
 	waiters      []CheckpointNow
 	begun        time.Time
 	until        time.Time // no flush begins later; zero: there is no such time
@@ -40,8 +40,8 @@ func (r *round) next(window int) (wal.GroupID, bool) {
 	return group, true
 }
 
-// onCaptured records an answer and tells whether there is something to flush. Unexpected and late answers are
-// ignored. A group that has just stopped can still answer after it was rebuilt.
+// onCaptured records an answer and reports whether there is something to flush. Unexpected and late answers
+// are ignored. A group that has just stopped can still answer after it was rebuilt.
 func (r *round) onCaptured(m Captured, stopped bool) bool {
 	if stopped {
 		return false
@@ -97,7 +97,7 @@ func (r *round) drop(group wal.GroupID) {
 	}
 }
 
-// forget drops the question to a group and its answer, and tells whether it was asked.
+// forget drops the question to a group and its answer, and reports whether it was asked.
 func (r *round) forget(group wal.GroupID) bool {
 	_, asked := r.asked.Take(group)
 	before := len(r.captured)

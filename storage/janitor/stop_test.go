@@ -23,7 +23,7 @@ func many(t *testing.T, idle int) *bench {
 }
 
 func (b *bench) stopWithin(within time.Duration) {
-	b.janitor.Tell(janitor.CheckpointNow{Within: within, ReplyTo: b.asker.Address})
+	b.janitor.Tell(janitor.CheckpointNow{Within: within, ReplyTo: b.caller.Address})
 }
 
 // TestAStopFlushesOnlyWhatAStartWouldReplayForLong: with thousands of partitions that took next to nothing, their
@@ -31,7 +31,7 @@ func (b *bench) stopWithin(within time.Duration) {
 func TestAStopFlushesOnlyWhatAStartWouldReplayForLong(t *testing.T) {
 	b := many(t, 50)
 	b.stopWithin(time.Second)
-	m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline)
+	m := kittest.Expect[janitor.CheckpointsMade](t, b.caller, kittest.Deadline)
 	slices.Sort(b.order)
 	if want := []wal.GroupID{51, 52, 53}; m.Made != 3 || m.Missed != 0 || !slices.Equal(b.order, want) {
 		t.Errorf("got %+v with flushes of %v, want %v", m, b.order, want)
@@ -48,9 +48,9 @@ func TestAStopDoesNotWaitForARoundUnderWay(t *testing.T) {
 		b.onFlush = nil
 		b.stopWithin(time.Second)
 	}
-	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.asker.Address, Token: 1})
-	first := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline)
-	second := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline)
+	b.janitor.Tell(janitor.CheckpointNow{ReplyTo: b.caller.Address, Token: 1})
+	first := kittest.Expect[janitor.CheckpointsMade](t, b.caller, kittest.Deadline)
+	second := kittest.Expect[janitor.CheckpointsMade](t, b.caller, kittest.Deadline)
 	if first.Token != 1 || first.Made+first.Missed != 53 || second.Made != 3 || len(b.order) > 10 {
 		t.Errorf("got %+v and %+v with flushes of %v, want the first cut short", first, second, b.order)
 	}
@@ -62,9 +62,9 @@ func TestAStopEndsInTime(t *testing.T) {
 	b.groups[7].silent = true
 	b.stopWithin(time.Second)
 	b.Advance(999 * time.Millisecond)
-	b.asker.ExpectNone(t)
+	b.caller.ExpectNone(t)
 	b.Advance(time.Millisecond)
-	if m := kittest.Expect[janitor.CheckpointsMade](t, b.asker, kittest.Deadline); m.Made != 2 || m.Missed != 1 {
+	if m := kittest.Expect[janitor.CheckpointsMade](t, b.caller, kittest.Deadline); m.Made != 2 || m.Missed != 1 {
 		t.Errorf("got %+v, want two checkpoints without the group that does not answer", m)
 	}
 }
