@@ -37,20 +37,20 @@ type Config struct {
 	WALFileBytes    int64
 	CheckpointBytes int64
 	PlaceBytes      int64         // see walactor.Config
-	ReserveBytes    int64         // free room below which janitor.Space is Low; 0: when hardly any is left
+	ReserveBytes    int64         // free space below which janitor.Space is Low; 0: almost none
 	Incarnation     func() uint64 // see wal.Options; for tests
 	SlowSync        time.Duration // see walactor.Config; for tests
-	Detours         int           // the same
+	Detours         int           // see walactor.Config; for tests
 }
 
 // Spec says how to make the actor.
 func Spec(config Config) kit.Spec {
-	config = config.whole()
+	config = config.withDefaults()
 	return kit.Spec{New: func() kit.Actor { return newStorage(config) }, Log: &config.Log}
 }
 
-// whole fills in the defaults.
-func (c Config) whole() Config {
+// withDefaults fills in the defaults.
+func (c Config) withDefaults() Config {
 	if c.FS == nil {
 		c.FS = vfs.OS()
 	}
@@ -65,11 +65,11 @@ func (c Config) whole() Config {
 	return c
 }
 
-// keep is the time to make durable how far other nodes have come.
-type keep struct{}
+// flushPeers is the timer message for saving the WAL positions that other nodes have reported.
+type flushPeers struct{}
 
-// keepEvery is how much of that a power failure of all nodes may take.
-const keepEvery = 2 * time.Second
+// flushPeersInterval bounds how stale the saved positions are after a power failure of all nodes.
+const flushPeersInterval = 2 * time.Second
 
 // rebuild says that the wait before a new janitor is over.
 type rebuild struct{}
@@ -115,7 +115,7 @@ func (s *storage) Receive(c *kit.Context) {
 		s.onTerminated(c, m)
 	case rebuild:
 		s.spawnJanitor(c)
-	case keep:
+	case flushPeers:
 		s.dir.Keep()
 	case kit.Stopped:
 		s.onStopped(c)
@@ -129,13 +129,14 @@ func (s *storage) onStarted(c *kit.Context) {
 		s.fail(c, err)
 		return
 	}
-	tellOfCopies(c.Log(), log.Rewriting())
+	warnIfCopyOnWrite(c.Log(), log.Rewriting())
 	groups := log.Groups()
 	c.Log().Info().Str("directory", s.config.Dir).Int("groups", len(groups)).
 		Int64("log", log.Stats().LiveBytes).Dur("took", c.Now().Sub(begun)).Msg("data directory is open")
 	s.wal = c.Spawn(nameWAL, walactor.Spec(walactor.Config{
 		Log: s.childLog(c, nameWAL), WAL: log, Metrics: s.config.Metrics,
-		PlaceBytes: s.config.PlaceBytes, Detours: s.config.Detours, SlowSync: s.config.SlowSync,
+		PlaceBytes: s.config.PlaceBytes, Detours: s.config.Detours,
+		SlowSync: s.config.SlowSync,
 	}))
 	s.janitor = janitor.Spec(janitor.Config{
 		Log:             s.childLog(c, nameJanitor),
@@ -146,7 +147,7 @@ func (s *storage) onStarted(c *kit.Context) {
 		Limits:          janitor.LimitsFor(s.config.ReserveBytes),
 	})
 	s.spawnJanitor(c)
-	c.Every(keepEvery, keep{})
+	c.Every(flushPeersInterval, flushPeers{})
 	c.Parent().Tell(Opened{Dir: s.dir, WAL: s.wal, Janitor: c.Self(), Space: s.space, Groups: groups})
 }
 

@@ -28,7 +28,7 @@ type node struct {
 	config storage.Config
 	inject func(vfs.Op) error
 	parent *kittest.Probe
-	asker  *kittest.Probe
+	caller *kittest.Probe
 	self   kit.Address
 }
 
@@ -39,7 +39,7 @@ func newNode(t *testing.T, seed uint64, disk *vfs.Mem) *node {
 		Incarnation: n.Random().Uint64,
 	}
 	n.parent = kittest.NewProbe(n.System, "broker")
-	n.asker = kittest.NewProbe(n.System, "asker")
+	n.caller = kittest.NewProbe(n.System, "caller")
 	return n
 }
 
@@ -75,8 +75,8 @@ func entry(group wal.GroupID, index uint64) wal.Update {
 
 func (n *node) append(o storage.Opened, u wal.Update) error {
 	n.t.Helper()
-	o.WAL.Tell(walactor.Append{Update: u, ReplyTo: n.asker.Address})
-	return kittest.Expect[walactor.Appended](n.t, n.asker, kittest.Deadline).Err
+	o.WAL.Tell(walactor.Append{Update: u, ReplyTo: n.caller.Address})
+	return kittest.Expect[walactor.Appended](n.t, n.caller, kittest.Deadline).Err
 }
 
 func TestNodeFindsItsDataAgain(t *testing.T) {
@@ -217,8 +217,8 @@ func TestJanitorThatPanicsIsMadeAnewAndKnowsTheGroups(t *testing.T) {
 	o.Janitor.Tell(janitor.Unregister{Group: 3})
 	n.panicOnLook(2)
 	n.Advance(20 * time.Second)
-	o.Janitor.Tell(janitor.CheckpointNow{ReplyTo: n.asker.Address, Token: 5})
-	if m := kittest.Expect[janitor.CheckpointsMade](t, n.asker, kittest.Deadline); m.Made != 2 || m.Missed != 1 ||
+	o.Janitor.Tell(janitor.CheckpointNow{ReplyTo: n.caller.Address, Token: 5})
+	if m := kittest.Expect[janitor.CheckpointsMade](t, n.caller, kittest.Deadline); m.Made != 2 || m.Missed != 1 ||
 		m.Token != 5 {
 		t.Errorf("got %+v, want checkpoints of the two groups that are registered", m)
 	}
@@ -235,8 +235,8 @@ func TestJanitorThatKeepsPanickingEndsTheNode(t *testing.T) {
 		t.Errorf("got %v", m.Err)
 	}
 	n.parent.ExpectNone(t)
-	o.Janitor.Tell(janitor.CheckpointNow{ReplyTo: n.asker.Address})
-	if m := kittest.Expect[janitor.CheckpointsMade](t, n.asker, kittest.Deadline); !errors.Is(m.Err, kit.ErrStopped) {
+	o.Janitor.Tell(janitor.CheckpointNow{ReplyTo: n.caller.Address})
+	if m := kittest.Expect[janitor.CheckpointsMade](t, n.caller, kittest.Deadline); !errors.Is(m.Err, kit.ErrStopped) {
 		t.Errorf("got %+v, want ErrStopped", m)
 	}
 }

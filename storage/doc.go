@@ -12,19 +12,21 @@
 //	Blocks    on disk, while it opens the data directory and replays the write-ahead log; every two seconds
 //	          for one small file, if other nodes have written
 //	Receives  janitor.Register, Unregister, Copied, Wanted, CheckpointNow (for the janitor),
-//	          walactor.Failed (wal), rebuild, keep (private)
+//	          walactor.Failed (wal), rebuild, flushPeers (private)
 //	Sends     Opened or Failed (parent), and messages for the janitor, passed on
 //
-// When it starts it locks the data directory, checks whom it belongs to, replays the log, spawns its children
-// and sends Opened to its parent, or Failed with an explanation for the operator. Later it sends Failed,
-// once, when the log can no longer be written: the node must stop then, because what it would acknowledge
-// might not be durable.
+// At its start the actor locks the data directory, checks its identity, replays the write-ahead log (WAL),
+// spawns its children and sends Opened to its parent. If a step fails, it sends Failed with an explanation
+// for the operator. It also sends Failed, once, when the WAL can no longer be written. The node must stop
+// then, because the writes that it would acknowledge might not be durable.
 //
-// A janitor that panics is rebuilt. Groups do not notice: they register with storage, which remembers them
-// and tells the new janitor. If it keeps failing the node stops as well, since the log would grow without
-// bound.
+// A janitor that panics is rebuilt. Raft groups do not notice: they register with storage, which repeats the
+// registrations to the new janitor. If the janitor keeps failing the node stops, since the WAL would grow
+// without bound.
 //
-// Below this package, and usable without actors, are vfs (access to the file system), wal (the write-ahead
-// log), partitionlog (the segments of a partition) and datadir (lock and identity). walactor and janitor are
-// the two children.
+// The packages below this one that need no actors are vfs (the file system), wal (the WAL), partitionlog (the
+// segments of a partition), datadir (lock and identity), bucket (object storage) and archive (the layout of
+// the bucket). walactor and janitor are the two child actors.
+//
+// This package is not part of the supported API.
 package storage

@@ -12,7 +12,7 @@ type Opened struct {
 	Dir     *datadir.Dir   // belongs to the parent now; storage only closes it, when it stops
 	WAL     kit.Address    // takes the messages of walactor
 	Janitor kit.Address    // takes janitor.Register, Unregister and CheckpointNow
-	Space   *janitor.Space // whether there is room, for anybody to read
+	Space   *janitor.Space // whether there is space, for anybody to read
 	Groups  []wal.GroupID  // groups that the log knows, ascending
 }
 

@@ -38,9 +38,9 @@ func TestNothingAcknowledgedIsLost(t *testing.T) {
 func simulate(t *testing.T, seed uint64) {
 	disk := vfs.NewMem()
 	acknowledged := make([]uint64, 6)
-	for life := range uint64(4) {
-		n := newNode(t, seed<<8|life, disk)
-		n.config.SlowSync = -time.Duration(seed % 2) // every other one syncs beside the log
+	for generation := range uint64(4) {
+		n := newNode(t, seed<<8|generation, disk)
+		n.config.SlowSync = -time.Duration(seed % 2) // every other one pipelines its fsyncs
 		cut, off := n.Random().IntN(400), false
 		n.inject = func(vfs.Op) error {
 			if cut--; cut < 0 {
@@ -49,12 +49,12 @@ func simulate(t *testing.T, seed uint64) {
 			}
 			return nil
 		}
-		if life == 3 {
+		if generation == 3 {
 			n.inject = nil
 		}
 		groups := n.live(acknowledged)
-		if !off && life < 3 && len(n.failures()) > 0 {
-			t.Fatalf("life %d: failed without a reason", life)
+		if !off && generation < 3 && len(n.failures()) > 0 {
+			t.Fatalf("generation %d: failed without a reason", generation)
 		}
 		for i, g := range groups {
 			acknowledged[i] = g.acknowledged
@@ -75,7 +75,7 @@ func (n *node) live(acknowledged []uint64) []*client {
 	if o, ok := messages[0].(storage.Opened); ok {
 		for i, g := range groups {
 			g.storage = o
-			n.asker.Spawn(n.t, fmt.Sprintf("client-%d", i), kit.Spec{New: func() kit.Actor { return g }})
+			n.caller.Spawn(n.t, fmt.Sprintf("client-%d", i), kit.Spec{New: func() kit.Actor { return g }})
 		}
 		n.Advance(10 * time.Second)
 	} else if n.inject == nil {

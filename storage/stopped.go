@@ -17,10 +17,10 @@ type Stopped struct {
 	unlock func() error
 }
 
-// OpenStopped locks and checks a data directory and replays its log, as a start does, and refuses it for the
-// same reasons; one that a node uses above all. The caller closes it.
+// OpenStopped locks and checks a data directory and replays its WAL, as a start does. It refuses the
+// directory for the same reasons, above all when a running node uses it. The caller must close the result.
 func OpenStopped(config Config) (*Stopped, error) {
-	s := newStorage(config.whole())
+	s := newStorage(config.withDefaults())
 	silent := zerolog.Nop()
 	log, err := s.open(&silent)
 	if err != nil {

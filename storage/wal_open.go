@@ -12,14 +12,14 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
-// openLog replays the log, which must reach as far as the directory remembers. A node whose log has lost
-// anything would vote and acknowledge as if it had never made the promises that it has forgotten.
+// openLog replays the WAL, which must reach the durable position that the data directory has recorded. A node
+// whose WAL has lost its end would forget its votes and acknowledgements, and could contradict them.
 func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, error) {
-	least, err := leastOf(dir)
+	minimum, err := minPositionOf(dir)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.lockLog(dir, least); err != nil {
+	if err := s.lockLog(dir, minimum); err != nil {
 		return nil, s.refusal(dir, err)
 	}
 	s.config = s.config.fitted(logger)
@@ -30,7 +30,7 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 		Incarnation: s.config.Incarnation,
 		Root:        dir.Path(""),
 		Syncs:       walactor.Syncs,
-		Least:       least,
+		Least:       minimum,
 		Durable:     durable,
 		Owner:       ownerOf(dir),
 		Reached:     func(m wal.Mark) error { return dir.Reach(datadir.Reach(m)) },
@@ -52,16 +52,16 @@ func ownerOf(dir *datadir.Dir) (owner [16]byte) {
 	return owner
 }
 
-// leastOf returns how far the log must be. A directory that knows nothing of that, but has been used, has at
-// least one file of the log.
-func leastOf(dir *datadir.Dir) (wal.Mark, error) {
-	least := wal.Mark(dir.Reached())
-	if least.File > 0 {
-		return least, nil
+// minPositionOf returns the position that the WAL must reach. A directory that has recorded none, but has
+// been used, must have at least one WAL file.
+func minPositionOf(dir *datadir.Dir) (wal.Mark, error) {
+	minimum := wal.Mark(dir.Reached())
+	if minimum.File > 0 {
+		return minimum, nil
 	}
 	used, err := dir.Used(walName)
 	if used {
-		least.File = 1
+		minimum.File = 1
 	}
-	return least, err
+	return minimum, err
 }

@@ -22,10 +22,10 @@ const (
 // logDir returns the folder of the log.
 func (s *storage) logDir(dir *datadir.Dir) string { return cmp.Or(s.config.WALDir, dir.Path(walName)) }
 
-// lockLog locks a folder outside of the data directory, which the lock of that does not protect: two new
-// nodes with the same setting would both write there. The folder is made for a new log only, since another
-// one may be on a volume that is not mounted.
-func (s *storage) lockLog(dir *datadir.Dir, least wal.Mark) error {
+// lockLog locks a WAL folder outside the data directory, which the directory's lock does not protect: two new
+// nodes with the same setting would both write there. The folder is created only for a new WAL, since an
+// existing WAL may be on a volume that is not mounted.
+func (s *storage) lockLog(dir *datadir.Dir, minimum wal.Mark) error {
 	folder := s.config.WALDir
 	if folder == "" {
 		return nil
@@ -34,7 +34,7 @@ func (s *storage) lockLog(dir *datadir.Dir, least wal.Mark) error {
 		return &datadir.RefusedError{Dir: dir.Path(""), Reason: fmt.Sprintf("cannot have its write-ahead log in "+
 			"%s, among its other files; name a folder outside of it in storage.wal_dir", folder)}
 	}
-	if least.File == 0 {
+	if minimum.File == 0 {
 		if err := vfs.MkdirAllSync(s.config.FS, folder); err != nil {
 			return fmt.Errorf("make the folder of the write-ahead log: %w", err)
 		}

@@ -76,8 +76,8 @@ func move(t *testing.T, from vfs.FS, fromDir string, to vfs.FS, toDir string) {
 func TestTheLogMayLieOnAnotherDisk(t *testing.T) {
 	n := newNode(t, 1, vfs.NewMem())
 	n.config.WALDir = fastLog
-	for life := range uint64(3) {
-		n.holds(7, life)
+	for generation := range uint64(3) {
+		n.holds(7, generation)
 		n.disk, n.fast = n.disk.CrashClone(n.Random()), n.fast.CrashClone(n.Random())
 	}
 	if _, err := n.disk.Stat("/data/wal"); !vfs.IsNotExist(err) {
@@ -142,14 +142,14 @@ func TestTheLogHasNoFolderAmongTheData(t *testing.T) {
 	}
 }
 
-// TestAFullDiskOfTheLogIsItsOwn fills the disk of the log, whose data directory has room: new data is refused
-// with the name of that disk, until checkpoints have made room.
+// TestAFullDiskOfTheLogIsItsOwn fills the disk of the log, whose data directory has space: new data is refused
+// with the name of that disk, until checkpoints have made space.
 func TestAFullDiskOfTheLogIsItsOwn(t *testing.T) {
 	n := newNode(t, 1, vfs.NewMem())
 	n.config.WALDir = fastLog
 	o := n.opened()
-	room, _ := n.fast.Free("/") // one in memory always tells
-	n.fast.SetCapacity(room.Total - room.Free + 40<<10)
+	space, _ := n.fast.Free("/") // one in memory always tells
+	n.fast.SetCapacity(space.Total - space.Free + 40<<10)
 	last, err := uint64(0), error(nil)
 	for ; err == nil; last++ {
 		update := entry(7, last+1)
@@ -157,11 +157,11 @@ func TestAFullDiskOfTheLogIsItsOwn(t *testing.T) {
 		err = n.append(o, update)
 	}
 	if !errors.Is(err, wal.ErrNoSpace) {
-		t.Fatalf("got %v after %d entries, want no room", err, last)
+		t.Fatalf("got %v after %d entries, want no space", err, last)
 	}
 	short, is := errors.AsType[*janitor.ShortageError](o.Space.Shortage())
 	if !is || short.Dir != fastLog || short.Total >= 1<<30 {
-		t.Errorf("got %+v, want that %s lacks room", short, fastLog)
+		t.Errorf("got %+v, want that %s lacks space", short, fastLog)
 	}
 	who := n.parent.Spawn(t, "group", kit.Spec{New: func() kit.Actor { return echo{last - 1} }})
 	o.Janitor.Tell(janitor.Register{Group: 7, Who: who})
@@ -172,6 +172,6 @@ func TestAFullDiskOfTheLogIsItsOwn(t *testing.T) {
 	n.disk.SetCapacity(1 << 10)
 	n.Advance(time.Minute)
 	if short, _ := errors.AsType[*janitor.ShortageError](o.Space.Shortage()); short == nil || short.Dir != "/data" {
-		t.Errorf("got %+v, want that the disk of /data lacks room", short)
+		t.Errorf("got %+v, want that the disk of /data lacks space", short)
 	}
 }

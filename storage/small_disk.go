@@ -18,8 +18,8 @@ const (
 	smallestWALFile = 1 << 20
 )
 
-// fit makes the free room and the log smaller on disks of these sizes if they would fill them by themselves.
-// On one of 2 GiB or more that concerns no default. A size of 0 is not known.
+// fit lowers the disk reserve and the WAL sizes if they would fill the disks by themselves. data and log are
+// the sizes of the two disks, or 0 if unknown. The defaults fit a disk of 2 GiB or more.
 func (c Config) fit(data, log int64) Config {
 	if data > 0 {
 		c.ReserveBytes = min(c.ReserveBytes, data/reserveShare)
@@ -31,8 +31,8 @@ func (c Config) fit(data, log int64) Config {
 	return c
 }
 
-// fitted returns the config for the disks that hold the data directory and the log, and says so if it is
-// another one. If they cannot be asked, the janitor reports that.
+// fitted applies fit to the disks of the data directory and the WAL, and logs a warning if that lowers a
+// limit. If the disk sizes cannot be read, the janitor reports the error.
 func (c Config) fitted(log *zerolog.Logger) Config {
 	data, _ := c.FS.Free(c.Dir)
 	logs, _ := c.FS.Free(cmp.Or(c.WALDir, c.Dir))
@@ -46,8 +46,8 @@ func (c Config) fitted(log *zerolog.Logger) Config {
 	return small
 }
 
-// tellOfCopies warns that a full disk is more dangerous on a file system that copies on write.
-func tellOfCopies(log *zerolog.Logger, rewriting vfs.Rewriting) {
+// warnIfCopyOnWrite warns that a full disk is more dangerous on a file system that copies on write.
+func warnIfCopyOnWrite(log *zerolog.Logger, rewriting vfs.Rewriting) {
 	if rewriting != vfs.InPlace {
 		log.Warn().Msg("this file system copies on write, so the space that the write-ahead log " +
 			"sets aside may be missing when the disk is full; keep more of the disk free " +
