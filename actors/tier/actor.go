@@ -18,59 +18,60 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// Options are what the actor works with.
+// Options configures the actor.
 type Options struct {
 	Place    *archive.Place
 	Table    *partition.Table
 	Janitor  kit.Address // takes janitor.Wanted
 	Image    func() *image.Image
-	Controls func() bool   // tells whether this node leads the metadata
-	Lag      time.Duration // that records of an open segment wait at most; below 0: until it is closed
-	Grace    time.Duration // that an object stays to which nothing refers; below 0: for ever
-	// Baseline returns what a backup says about a partition; nil: nothing.
+	Controls func() bool   // reports whether this node leads the metadata quorum
+	Lag      time.Duration // longest wait before an open segment is uploaded; negative: until it is closed
+	Grace    time.Duration // how long an unreferenced object is kept; negative: for ever
+	// Baseline returns what a backup has recorded about a partition. It is optional.
 	Baseline func(ctx context.Context, backup string, of partitionlog.Origin) (archive.Baseline, error)
-	// Keeps tells whether the objects of a deleted topic have to stay for now; nil: none have to.
+	// Keeps reports whether the objects of a deleted topic must be kept for now. If it is nil, none are kept.
 	Keeps func(ctx context.Context, topicID [16]byte) (bool, error)
-	// Problem is where the actor says why uploads do not get on, or why a replica here cannot see its objects,
-	// with nil when all is well; nil: nowhere.
+	// Problem receives the reason why uploads fail or why a local replica cannot read its objects, or nil
+	// when all is well. It is optional.
 	Problem *atomic.Pointer[error]
 	Metrics prometheus.Registerer
 	Log     zerolog.Logger
 }
 
 const (
-	// lookEvery is how often all partitions are looked at. One whose errand has ended is at once.
-	lookEvery = time.Second
-	// mostErrands bounds the partitions that talk to the bucket at once.
-	mostErrands = 4
-	// Pauses after failures in a row double between these.
-	leastPause = 250 * time.Millisecond
-	mostPause  = 15 * time.Second
+	// tickInterval is how often all partitions are examined. A partition whose task has ended is examined at
+	// once.
+	tickInterval = time.Second
+	// maxTasks bounds the partitions that use the bucket concurrently.
+	maxTasks = 4
+	// The back-off after consecutive failures doubles from minBackoff to maxBackoff.
+	minBackoff = 250 * time.Millisecond
+	maxBackoff = 15 * time.Second
 )
 
-// look makes the actor look at all partitions.
-type look struct{}
+// tick makes the actor examine all partitions.
+type tick struct{}
 
 // actor keeps the bucket up to date. See the package comment for its card.
 type actor struct {
 	options Options
 	metrics *metrics
 	log     zerolog.Logger // sampled
-	duties  map[*partition.Replica]*duty
-	line    []*duty      // that need an errand, who has waited longest first
-	waiting atomic.Int32 // how many those are, for errands
+	states  map[*partition.Replica]*uploadState
+	queue   []*uploadState // partitions that need a task, oldest first
+	waiting atomic.Int32   // length of queue, for background tasks to read
 	running int
-	errands kit.Errands
+	tasks   kit.Errands
 
-	claim    archive.Claim
-	until    time.Time // that it holds
-	claiming bool
-	asking   retry  // for it
-	searched uint64 // version of the image that was last searched for a tiered topic
+	ownership     archive.Claim
+	until         time.Time // when ownership must be checked again
+	checkingOwner bool
+	ownerRetry    retry  // back-off of the ownership check
+	searched      uint64 // version of the metadata image that was last searched for a tiered topic
 
-	checks   objectChecks
-	clearing clearing
-	shedding shedding
+	checks        objectChecks
+	deletedTopics deletedTopics
+	localDeletion localDeletion
 }
 
 // Spec returns how to spawn the actor.
@@ -82,7 +83,7 @@ func Spec(o Options) kit.Spec {
 	log := o.Log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute})
 	return kit.Spec{
 		New: func() kit.Actor {
-			return &actor{options: o, metrics: metrics, log: log, shedding: shedding{janitor: o.Janitor}}
+			return &actor{options: o, metrics: metrics, log: log, localDeletion: localDeletion{janitor: o.Janitor}}
 		},
 		Log: &o.Log,
 	}
@@ -92,34 +93,34 @@ func Spec(o Options) kit.Spec {
 func (a *actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		c.Every(lookEvery, look{})
-	case look:
-		a.onLook(c)
-	case claimed:
-		a.onClaimed(c, m)
+		c.Every(tickInterval, tick{})
+	case tick:
+		a.onTick(c)
+	case ownershipChecked:
+		a.onOwnershipChecked(c, m)
 	case ended:
 		a.onEnded(c, m)
 	case checked:
 		a.onChecked(c, m)
-	case cleared:
-		a.onCleared(c, m)
+	case topicsCleaned:
+		a.onTopicsCleaned(c, m)
 	case kit.Stopped:
-		a.errands.End()
+		a.tasks.End()
 	}
 }
 
-// onLook finds the partitions that are led here, and what each of them needs. The answers to what it proposes
-// itself are not waited for: what was refused is due again at the next look.
-func (a *actor) onLook(c *kit.Context) {
-	led := make(map[*partition.Replica]*duty, len(a.duties))
-	problem := a.claimProblem()
+// onTick finds the partitions that this node leads and schedules their work. It does not wait for the results
+// of its own proposals: a rejected change is proposed again at the next tick.
+func (a *actor) onTick(c *kit.Context) {
+	led := make(map[*partition.Replica]*uploadState, len(a.states))
+	problem := a.ownershipProblem()
 	a.options.Table.Each(func(topic *partition.Topic) bool {
 		var sum topicSum
 		for _, replica := range topic.Replicas {
-			a.shedding.note(replica)
-			if d := a.dutyOf(replica); d != nil {
+			a.localDeletion.note(replica)
+			if d := a.stateOf(replica); d != nil {
 				led[replica] = d
-				a.tend(c, d)
+				a.schedule(c, d)
 				sum.add(replica)
 				if problem == nil {
 					problem = d.retry.err
@@ -129,22 +130,22 @@ func (a *actor) onLook(c *kit.Context) {
 		a.metrics.note(topic.Name, sum)
 		return true
 	})
-	a.duties = led
-	a.shedding.end()
+	a.states = led
+	a.localDeletion.end()
 	a.metrics.forgetOthers()
 	a.report(problem, a.checkReplicas(c))
-	a.maybeFound(c)
-	a.maybeClear(c)
-	a.begin(c)
+	a.maybeAcquirePrefix(c)
+	a.maybeCleanTopics(c)
+	a.startTasks(c)
 }
 
-// dutyOf returns what is known of a replica that leads and has to do with the bucket, nil for others. A new
-// term begins with nothing known, once the errand of the one before has ended.
-func (a *actor) dutyOf(replica *partition.Replica) *duty {
+// stateOf returns the upload state of a leader replica that is or was tiered, and nil for other replicas. A
+// new leader epoch starts with an empty state, once the task of the previous epoch has ended.
+func (a *actor) stateOf(replica *partition.Replica) *uploadState {
 	if replica == nil {
 		return nil
 	}
-	d := a.duties[replica]
+	d := a.states[replica]
 	if d != nil && d.busy {
 		return d
 	}
@@ -154,12 +155,12 @@ func (a *actor) dutyOf(replica *partition.Replica) *duty {
 		return nil
 	}
 	if d == nil || d.epoch != leadership.Epoch {
-		d = &duty{replica: replica, epoch: leadership.Epoch, untidy: true}
+		d = &uploadState{replica: replica, epoch: leadership.Epoch, needsCleanup: true}
 	}
 	return d
 }
 
-// report publishes what keeps uploads from getting on, or else why this node cannot see uploaded objects.
+// report publishes why uploads fail, or else why this node cannot read uploaded objects.
 func (a *actor) report(uploads, checks error) {
 	if uploads == nil {
 		a.metrics.up.Set(1)
@@ -173,21 +174,21 @@ func (a *actor) report(uploads, checks error) {
 	}
 }
 
-// begin starts errands while there may be more, once the bucket is known to be ours.
-func (a *actor) begin(c *kit.Context) {
-	defer func() { a.waiting.Store(int32(len(a.line))) }()
-	a.line = slices.DeleteFunc(a.line, func(d *duty) bool { return a.duties[d.replica] != d })
-	if len(a.line) == 0 && a.asking.err == nil || !a.holdsClaim(c) {
+// startTasks starts tasks for queued partitions up to maxTasks, once this cluster is known to own the prefix.
+func (a *actor) startTasks(c *kit.Context) {
+	defer func() { a.waiting.Store(int32(len(a.queue))) }()
+	a.queue = slices.DeleteFunc(a.queue, func(d *uploadState) bool { return a.states[d.replica] != d })
+	if len(a.queue) == 0 && a.ownerRetry.err == nil || !a.ensureOwnership(c) {
 		return
 	}
-	for a.running < mostErrands && len(a.line) > 0 {
-		d := a.line[0]
-		a.line, d.queued = a.line[1:], false
-		a.send(c, d)
+	for a.running < maxTasks && len(a.queue) > 0 {
+		d := a.queue[0]
+		a.queue, d.queued = a.queue[1:], false
+		a.startTask(c, d)
 	}
 }
 
-// retry paces something that may fail.
+// retry is the exponential back-off of an operation that may fail.
 type retry struct {
 	err   error // of the last attempt
 	pause time.Duration
@@ -202,9 +203,9 @@ func (r *retry) after(now time.Time, err error) {
 		*r = retry{}
 		return
 	}
-	r.pause = min(max(2*r.pause, leastPause), mostPause)
+	r.pause = min(max(2*r.pause, minBackoff), maxBackoff)
 	r.err, r.next = err, now.Add(r.pause)
 }
 
-// errMoved wraps the errors of errands that are no fault: the partition has another leader, or has changed.
+// errMoved wraps task errors that are not faults: the partition has another leader, or its log has changed.
 var errMoved = errors.New("the partition has moved on")

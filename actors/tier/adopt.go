@@ -11,10 +11,10 @@ import (
 
 // adopt makes the segments that an earlier owner has left the beginning of a restored partition.
 //
-// The list of them goes into the bucket first, and the first leader's list binds all later ones. Otherwise a
-// segment that arrives between two attempts could be listed as adopted, be unknown to the partition, and be
-// removed for that.
-func (e *errand) adopt(ctx context.Context) (err error) {
+// The list of adopted segments is stored in the bucket first, and the first leader's list binds all later
+// leaders. Otherwise a segment that arrives between two attempts could be listed as adopted but be unknown to
+// the partition, and so be deleted.
+func (e *partitionTask) adopt(ctx context.Context) (err error) {
 	r, b := e.replica, e.options.Place.Bucket()
 	var backup archive.Baseline
 	if e.options.Baseline != nil {
@@ -22,19 +22,21 @@ func (e *errand) adopt(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	found, err := archive.Inspect(ctx, b, e.claim, r.Origin(), backup)
+	found, err := archive.Inspect(ctx, b, e.ownership, r.Origin(), backup)
 	if err != nil {
 		return err
 	}
 	start := backup.Start
 	// A partition whose records have all expired must not give their offsets out again.
-	list := archive.SegmentList{Kind: archive.Adopted, Owner: e.claim.Owner, Group: uint32(r.Group), End: start}
+	list := archive.SegmentList{
+		Kind: archive.Adopted, Owner: e.ownership.Owner, Group: uint32(r.Group), End: start,
+	}
 	for _, s := range found.Segments {
 		if s.End > start {
 			list.Segments, list.End = append(list.Segments, s.RemoteID), s.End
 		}
 	}
-	if list, err = list.Put(ctx, b, archive.Folder(e.claim.Root, r.Origin())); err != nil {
+	if list, err = list.Put(ctx, b, archive.Folder(e.ownership.Root, r.Origin())); err != nil {
 		return err
 	}
 	segments, err := e.describe(ctx, list.Segments, found.Segments)
@@ -53,19 +55,19 @@ func (e *errand) adopt(ctx context.Context) (err error) {
 
 // describe returns the segments of an adoption. It asks the bucket only for those that are not among the
 // inspected ones, which an earlier attempt has chosen.
-func (e *errand) describe(ctx context.Context, ids []partitionlog.RemoteID,
+func (e *partitionTask) describe(ctx context.Context, ids []partitionlog.RemoteID,
 	inspected []partitionlog.RemoteSegment,
 ) (segments []partitionlog.RemoteSegment, err error) {
 	known := make(map[partitionlog.RemoteID]partitionlog.RemoteSegment, len(inspected))
 	for _, s := range inspected {
 		known[s.RemoteID] = s
 	}
-	place, origin := e.options.Place, e.replica.Origin()
+	prefix, origin := e.options.Place, e.replica.Origin()
 	for _, id := range ids {
 		s, ok := known[id]
 		if !ok {
-			if s, err = archive.Describe(ctx, place.Bucket(), e.claim.Root, origin, id); err == nil {
-				err = place.CheckSegment(ctx, origin, s)
+			if s, err = archive.Describe(ctx, prefix.Bucket(), e.ownership.Root, origin, id); err == nil {
+				err = prefix.CheckSegment(ctx, origin, s)
 			}
 			if err != nil {
 				return nil, fmt.Errorf("cannot read a segment that was whole when the restore began: %w", err)

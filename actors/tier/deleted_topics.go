@@ -12,28 +12,29 @@ import (
 	"github.com/chronik-go/chronik/storage/archive"
 )
 
-// clearing is the sweep of the folders of topics that the cluster does not have.
-type clearing struct {
+// deletedTopics is the state of the cleanup of topic folders whose topic the cluster does not have.
+type deletedTopics struct {
 	busy   bool
 	last   time.Time
-	absent map[[16]byte]absentTopic // at the last sweep
+	absent map[[16]byte]absentTopic // at the last cleanup
 }
 
-// absentTopic is what a sweep has found out about such a topic.
+// absentTopic is what a cleanup has found out about a topic that has a folder but is not in the metadata.
 type absentTopic struct {
 	forgotten bool // nobody has deleted it: the metadata went back to a state before its creation
 	orphans   int
 }
 
-// cleared says that such a sweep is over. With an error, absent is nil or has what was found nevertheless.
-type cleared struct {
+// topicsCleaned reports the end of a topicCleanup. After an error, absent is nil or holds the partial result.
+type topicsCleaned struct {
 	absent map[[16]byte]absentTopic
 	err    error
 }
 
-// maybeClear begins one if this node leads the metadata and the last was long enough ago.
-func (a *actor) maybeClear(c *kit.Context) {
-	k := &a.clearing
+// maybeCleanTopics starts a topicCleanup if this node is the controller and the last one ended at least
+// Options.Grace ago.
+func (a *actor) maybeCleanTopics(c *kit.Context) {
+	k := &a.deletedTopics
 	if k.busy || a.options.Grace < 0 || c.Now().Sub(k.last) < a.options.Grace {
 		return
 	}
@@ -42,12 +43,12 @@ func (a *actor) maybeClear(c *kit.Context) {
 		return
 	}
 	k.busy = true
-	s := &topicSweep{options: &a.options, metrics: a.metrics, before: k.absent}
-	a.errands.Go(c, s.run, func(err error) any { return cleared{s.absent, err} })
+	s := &topicCleanup{options: &a.options, metrics: a.metrics, before: k.absent}
+	a.tasks.Go(c, s.run, func(err error) any { return topicsCleaned{s.absent, err} })
 }
 
-func (a *actor) onCleared(c *kit.Context, m cleared) {
-	k := &a.clearing
+func (a *actor) onTopicsCleaned(c *kit.Context, m topicsCleaned) {
+	k := &a.deletedTopics
 	k.busy, k.last = false, c.Now()
 	if m.err != nil {
 		a.log.Warn().Err(m.err).Msg("cannot remove deleted topics from the bucket")
@@ -64,39 +65,41 @@ func (a *actor) onCleared(c *kit.Context, m cleared) {
 	}
 }
 
-// topicSweep is one such sweep, on a goroutine of its own.
-type topicSweep struct {
+// topicCleanup is the background task that deletes the objects of deleted topics.
+type topicCleanup struct {
 	options        *Options
 	metrics        *metrics
-	claim          archive.Claim
+	ownership      archive.Claim
 	before, absent map[[16]byte]absentTopic
 }
 
-// run sweeps the folders of all topics that the image lacks; one that fails does not stop the others. A
-// cluster that is yet to be restored lacks all topics, and touches none.
-func (s *topicSweep) run(ctx context.Context) (err error) {
+// run cleans up the folders of all topics that the metadata image lacks. A failure for one topic does not
+// stop the others. A cluster that is yet to be restored lacks all topics, so it touches none.
+func (s *topicCleanup) run(ctx context.Context) (err error) {
 	o := s.options
-	if s.claim, err = o.Place.Look(ctx); errors.Is(err, archive.ErrEmpty) {
+	if s.ownership, err = o.Place.Look(ctx); errors.Is(err, archive.ErrEmpty) {
 		return nil
 	}
-	if err != nil || !s.claim.Settled || s.claim.Cluster != o.Image().ClusterID() {
+	if err != nil || !s.ownership.Settled || s.ownership.Cluster != o.Image().ClusterID() {
 		return err
 	}
-	topics, err := archive.TopicNames(ctx, o.Place.Bucket(), s.claim)
+	topics, err := archive.TopicNames(ctx, o.Place.Bucket(), s.ownership)
 	if err != nil {
 		return err
 	}
 	s.absent = map[[16]byte]absentTopic{}
 	for _, topic := range topics {
 		if current := o.Image(); current.TopicByID(topic.ID) == nil && o.Controls() {
-			err = cmp.Or(err, s.sweepTopic(ctx, current, topic))
+			err = cmp.Or(err, s.cleanTopic(ctx, current, topic))
 		}
 	}
 	return err
 }
 
-// sweepTopic changes nothing unless the sweep before has found the topic absent too.
-func (s *topicSweep) sweepTopic(ctx context.Context, current *image.Image, topic archive.TopicFolder) error {
+// cleanTopic deletes the objects of a topic, but only if the previous cleanup found the topic absent too.
+func (s *topicCleanup) cleanTopic(ctx context.Context, current *image.Image,
+	topic archive.TopicFolder,
+) error {
 	state, again := s.before[topic.ID]
 	if again {
 		s.absent[topic.ID] = state
@@ -106,12 +109,12 @@ func (s *topicSweep) sweepTopic(ctx context.Context, current *image.Image, topic
 			return err
 		}
 	}
-	partitions, err := archive.ReadInventories(ctx, s.options.Place.Bucket(), s.claim, topic)
+	partitions, err := archive.ReadInventories(ctx, s.options.Place.Bucket(), s.ownership, topic)
 	if err != nil {
 		return err
 	}
 	if !again {
-		s.absent[topic.ID] = absentTopic{forgotten: isForgotten(current, s.claim, partitions)}
+		s.absent[topic.ID] = absentTopic{forgotten: isForgotten(current, s.ownership, partitions)}
 		return nil
 	}
 	var garbage []string
@@ -137,14 +140,14 @@ func (s *topicSweep) sweepTopic(ctx context.Context, current *image.Image, topic
 	return cmp.Or(remove(ctx, s.options.Place, s.metrics, garbage), damaged)
 }
 
-// isForgotten tells whether the metadata never had a topic whose objects this cluster wrote or adopted. The
+// isForgotten reports whether the metadata never had a topic whose objects this cluster wrote or adopted. The
 // ids of Raft groups are given out in order and only once, so the groups of a deleted topic are below the
 // next id, and no other topic has them.
-func isForgotten(current *image.Image, claim archive.Claim, partitions []*archive.Inventory) bool {
+func isForgotten(current *image.Image, ownership archive.Claim, partitions []*archive.Inventory) bool {
 	groups := map[uint32]bool{}
 	for _, inventory := range partitions {
 		for _, object := range inventory.Objects {
-			if object.ID.Owner == claim.Owner {
+			if object.ID.Owner == ownership.Owner {
 				groups[object.ID.Group] = true
 			}
 		}
@@ -167,10 +170,10 @@ func isForgotten(current *image.Image, claim archive.Claim, partitions []*archiv
 
 // abandon lists the segments of a forgotten topic as abandoned. The evidence of isForgotten does not last,
 // since new topics take the ids of its groups and may be deleted.
-func (s *topicSweep) abandon(ctx context.Context, inventory *archive.Inventory) error {
-	list := archive.SegmentList{Kind: archive.Abandoned, Owner: s.claim.Owner}
+func (s *topicCleanup) abandon(ctx context.Context, inventory *archive.Inventory) error {
+	list := archive.SegmentList{Kind: archive.Abandoned, Owner: s.ownership.Owner}
 	for _, object := range inventory.Objects {
-		if object.ID.Owner == s.claim.Owner && inventory.Owns(object.ID) {
+		if object.ID.Owner == s.ownership.Owner && inventory.Owns(object.ID) {
 			list.Segments = append(list.Segments, object.ID)
 		}
 	}

@@ -1,53 +1,56 @@
-// Package tier moves the records of tiered topics that are led here into the bucket, off the local disks, and
-// out of the bucket again when nothing refers to them.
+// Package tier implements the write side of tiered storage (KIP-405). For the partitions that this node
+// leads, it uploads segments to the bucket, proposes the deletion of their local files, and deletes objects
+// that no partition refers to any more.
 //
 //	actor     tier
 //	parent    broker
 //	children  none
-//	owns      the errands under way; since when records wait; which objects nothing referred to when it looked
+//	owns      the background tasks; the upload state of each partition; the unreferenced objects found
 //	on panic  stopped; the broker builds a new one
 //	loses     uploads under way, which begin again under another name; the waits for remote.lag and
 //	          remote.grace, which begin again too
 //	mailbox   one by one
-//	blocks    on disk when retention looks at a segment without a summary; its errands wait for the bucket.
+//	blocks    on disk when retention looks at a segment without a summary; its tasks wait for the bucket.
 //	          When it stops it waits for their end
-//	receives  look, claimed, ended, checked, cleared (errands)
+//	receives  tick, ownershipChecked, ended, checked, topicsCleaned (background tasks)
 //	sends     group.Propose with partition.ChangeRemote, partition.SkipTo or group.Confirm; janitor.Wanted
 //
-// # The life of a record
+// # The lifecycle of a record
 //
 //	step                                  if the node dies right after it
 //	1  its segment is closed, or it has   the next leader does the same
 //	   waited remote.lag
-//	2  .log and .index are uploaded       nothing refers to them: the next leader uploads again, and sweeps
+//	2  .log and .index are uploaded       the next leader uploads again, and deletes the unreferenced objects
 //	3  RemoteAdd is committed             every replica knows the segment
 //	4  RemoteEvict is committed, by       each replica looks for the objects again, and its files go with
 //	   local.retention.*, and each        its next checkpoint
 //	   replica has seen the objects
-//	5  the log start passes it            nothing refers to the objects: the next leader sweeps
-//	6  a sweep finds its objects, and     the next leader finds what is left
+//	5  the log start passes it            nothing refers to the objects: the next leader deletes them
+//	6  a cleanup finds its objects, and   the next leader finds what is left
 //	   one remote.grace later removes them
 //
-// What is remote is a part of the partition's replicated state, so there is no second system of metadata, and
-// a former leader's change is refused like its records are. A partition has one errand at a time.
+// The list of remote segments is part of the partition's replicated state. So there is no separate remote log
+// metadata store, and a change proposed by a former leader is rejected just as its records are. A partition
+// runs one background task at a time.
 //
-// Every replica, led or not, looks for the objects in its own view of the bucket before its local records go
-// (object_check.go). The leader does so before it proposes the eviction.
+// Every replica, leader or follower, checks that its own node can read the objects before it deletes its
+// local records (object_check.go). The leader does so before it proposes the eviction.
 //
-// # Sweeps
+// # Cleanup of unreferenced objects
 //
-// An object is removed only if all of this holds: this cluster owns the prefix at that moment and has
-// finished its restore; this cluster has written or adopted it; two sweeps at least remote.grace apart
-// have found that nothing refers to it; and after the second listing a majority has confirmed that this
-// replica still leads. The times are the node's own, so the clock of the bucket does not matter.
+// An object is deleted only if all of this holds: this cluster owns the prefix at that moment and has
+// finished its restore; this cluster has written or adopted the object; two cleanups at least remote.grace
+// apart have found it unreferenced; and after the second listing a quorum has confirmed that this replica is
+// still the leader. The times come from the node's clock, so the clock of the bucket does not matter.
 //
 // Lists in the bucket say which segments were adopted, and which were abandoned when a data directory went
 // back to an older copy (segment_lists.go). So the rule holds for every later leader, and after the deletion
-// of the topic. All other unused segments are orphans: a sweep warns of them, and the operator removes them.
+// of the topic. All other unused segments are orphans: a cleanup warns of them, and the operator removes
+// them.
 //
-// Listings cost money, so a partition is swept only when there may be something: twice with a new leader,
-// after a failed upload, when segments have expired, and while objects are under suspicion. The folders of
-// deleted topics are swept by the node that leads the metadata.
+// Listings cost money, so a partition is cleaned up only when there may be garbage: twice after a leader
+// change, after a failed upload, when segments have expired, and while unreferenced objects wait for their
+// second cleanup. The controller's node cleans up the folders of deleted topics.
 //
 // # Restored topics
 //
@@ -55,11 +58,13 @@
 // leader has inspected their folder, moved the end of the log behind the segments there, and committed them
 // as its beginning (adopt.go). Each step can be repeated by the next leader.
 //
-// # When the bucket is away
+// # When the bucket is unavailable
 //
-// Nothing is uploaded, so nothing more leaves the local disks, and retention keeps what is not uploaded. One
-// errand asks the bucket who owns it, with growing pauses, and all others wait for that. Appends and reads of
-// local records never pass through this actor.
+// Nothing is uploaded, so no further local segments are deleted, and retention keeps the records that are not
+// uploaded. One background task retries the ownership check with back-off, and all other work waits for it.
+// Appends and reads of local records never pass through this actor.
 //
-// Reading is package recall's. Imported by actors/broker.
+// Package remotefetch reads from the bucket. This package is imported by actors/broker.
+//
+// This package is not part of the supported API.
 package tier

@@ -16,7 +16,7 @@ type metrics struct {
 	deletes, deleteErrors      prometheus.Counter
 	up                         prometheus.Gauge
 	byTopic                    [len(topicSum{}.values)]*prometheus.GaugeVec
-	shown, noted               map[string]bool // topics, before this look and in it
+	shown, noted               map[string]bool // topics exported before this tick, and during it
 }
 
 func newMetrics(registerer prometheus.Registerer) *metrics {
@@ -78,7 +78,7 @@ func (m *metrics) note(topic string, sum topicSum) {
 	}
 }
 
-// forgetOthers ends a look: topics that were not noted in it are not shown any more.
+// forgetOthers ends a tick. It removes the series of the topics that note has not seen during the tick.
 func (m *metrics) forgetOthers() {
 	for topic := range m.shown {
 		for _, vector := range m.byTopic {
@@ -90,7 +90,7 @@ func (m *metrics) forgetOthers() {
 	m.shown, m.noted = m.noted, map[string]bool{}
 }
 
-// Counter returns a bucket.Options.Count that shows what a bucket charges for.
+// Counter returns a bucket.Options.Count function that exports requests, errors and bytes as metrics.
 func Counter(registerer prometheus.Registerer) func(operation string, bytes int64, err error) {
 	vector := func(name, help string) *prometheus.CounterVec {
 		options := prometheus.CounterOpts{Name: name, Help: help + ", by operation: get, put, list, delete."}

@@ -23,7 +23,8 @@ const (
 	checkPatience = time.Second
 )
 
-// objectChecks make sure that this node sees the remote segments of its replicas, led or not.
+// objectChecks verifies that this node can read the remote segments of its replicas, leaders and followers
+// alike.
 type objectChecks struct {
 	replicas map[*partition.Replica]*replicaCheck
 	queue    []*replicaCheck
@@ -82,8 +83,9 @@ func (o *objectChecks) maybeQueue(now time.Time, check *replicaCheck) {
 	}
 }
 
-// due returns the segments to look for, and whether local records wait for that. If none do, it is the newest
-// segment now and then, so that a node which cannot read the bucket says so before it has to lead.
+// due returns the segments to check, and whether the deletion of local records waits for the check. If no
+// deletion waits, it returns the newest segment every probeInterval, so that a node which cannot read the
+// bucket reports that before it has to lead.
 func (k *replicaCheck) due(now time.Time) (segments []partitionlog.RemoteSegment, evicts bool) {
 	view, config := k.replica.View(), k.replica.Config().Log
 	below := view.EvictionOffset()
@@ -119,9 +121,9 @@ func (a *actor) startChecks(c *kit.Context) {
 			continue
 		}
 		o.running++
-		place, replica := a.options.Place, check.replica
-		a.errands.Go(c, func(ctx context.Context) error {
-			seen, err := findSegments(ctx, place, replica.Origin(), segments)
+		prefix, replica := a.options.Place, check.replica
+		a.tasks.Go(c, func(ctx context.Context) error {
+			seen, err := findSegments(ctx, prefix, replica.Origin(), segments)
 			if evicts && len(seen) > 0 && replica.Log().ConfirmRemote(seen) != nil {
 				return errMoved // The log is closed or has failed, which its replica deals with.
 			}
@@ -131,11 +133,11 @@ func (a *actor) startChecks(c *kit.Context) {
 }
 
 // findSegments returns the segments before the first one that this node does not see in the bucket.
-func findSegments(ctx context.Context, place *archive.Place, of partitionlog.Origin,
+func findSegments(ctx context.Context, prefix *archive.Place, of partitionlog.Origin,
 	segments []partitionlog.RemoteSegment,
 ) ([]partitionlog.RemoteSegment, error) {
 	for i, segment := range segments {
-		if err := place.CheckSegment(ctx, of, segment); err != nil {
+		if err := prefix.CheckSegment(ctx, of, segment); err != nil {
 			return segments[:i], err
 		}
 	}
@@ -155,9 +157,9 @@ func (a *actor) onChecked(c *kit.Context, m checked) {
 	} else if problem := check.problem(); problem != nil {
 		a.log.Warn().Err(problem).Msg("cannot find uploaded records in the bucket")
 	}
-	if d := a.duties[check.replica]; d != nil && a.dutyOf(check.replica) == d {
-		a.tend(c, d)
-		a.begin(c)
+	if d := a.states[check.replica]; d != nil && a.stateOf(check.replica) == d {
+		a.schedule(c, d)
+		a.startTasks(c)
 	}
 	a.startChecks(c)
 }

@@ -45,9 +45,9 @@ func (w *world) segmentObjects() []string {
 
 func (w *world) wantOrphans(want []string) {
 	w.t.Helper()
-	claim, err := archive.NewPlace(w.bucket(), func() string { return "" }, nil).Look(w.t.Context())
+	ownership, err := archive.NewPlace(w.bucket(), func() string { return "" }, nil).Look(w.t.Context())
 	must(w.t, err)
-	orphans, err := archive.Orphans(w.t.Context(), w.bucket(), claim, func([16]byte) bool { return true })
+	orphans, err := archive.Orphans(w.t.Context(), w.bucket(), ownership, func([16]byte) bool { return true })
 	must(w.t, err)
 	var got []string
 	for _, orphan := range orphans {
@@ -68,7 +68,7 @@ func TestANodeOnAnOlderCopyKeepsWhatWasUploadedSince(t *testing.T) {
 		pass(lag + 3*time.Second)
 		forgotten := without(w.objects(), known)
 
-		// Before the first sweep other records take the offsets, and another topic takes the id of the Raft group.
+		// Before the first cleanup other records take the offsets, and another topic takes the id of the Raft group.
 		w.restartOn(older)
 		w.written, w.began = 100, w.began.Add(time.Hour)
 		w.write(60)
@@ -110,24 +110,24 @@ func TestANodeOnACopyFromBeforeItsRestoreKeepsTheAdoptedSegments(t *testing.T) {
 		ctx, b, known := w.t.Context(), w.bucket(), w.objects()
 		first, err := archive.NewPlace(b, func() string { return "" }, nil).Look(ctx)
 		must(w.t, err)
-		var claim archive.Claim
+		var ownership archive.Claim
 		for _, cluster := range []string{"lost", first.Cluster} {
-			place := archive.NewPlace(b, func() string { return cluster }, nil)
-			claim, err = place.TakeOver(ctx)
+			prefix := archive.NewPlace(b, func() string { return cluster }, nil)
+			ownership, err = prefix.TakeOver(ctx)
 			must(w.t, err)
-			must(w.t, place.Settle(ctx, claim))
+			must(w.t, prefix.Settle(ctx, ownership))
 		}
 
 		// The bucket says that a Raft group which the metadata has yet to create has adopted a segment.
 		origin := partitionlog.Origin{Topic: "restored", TopicID: [16]byte{1}}
-		id := partitionlog.RemoteID{End: 10, Owner: claim.Owner - 1, Group: 5}
+		id := partitionlog.RemoteID{End: 10, Owner: ownership.Owner - 1, Group: 5}
 		for _, suffix := range []string{archive.SuffixLog, archive.SuffixIndex} {
-			must(w.t, b.Put(ctx, archive.Name(claim.Root, origin, id)+suffix, bucket.BodyOf([]byte("data"))))
+			must(w.t, b.Put(ctx, archive.Name(ownership.Root, origin, id)+suffix, bucket.BodyOf([]byte("data"))))
 		}
 		adopted := without(w.objects(), known)
 		_, err = archive.SegmentList{
-			Kind: archive.Adopted, Owner: claim.Owner, Group: 20, End: id.End, Segments: []partitionlog.RemoteID{id},
-		}.Put(ctx, b, archive.Folder(claim.Root, origin))
+			Kind: archive.Adopted, Owner: ownership.Owner, Group: 20, End: id.End, Segments: []partitionlog.RemoteID{id},
+		}.Put(ctx, b, archive.Folder(ownership.Root, origin))
 		must(w.t, err)
 		pass(3 * grace)
 

@@ -26,11 +26,11 @@ func addList(ctx context.Context, b bucket.Bucket, inventory *archive.Inventory,
 
 // recordAdoption lists the adopted segments of a partition if the bucket does not: a version that wrote no
 // lists has restored the partition, or somebody has removed the list.
-func (s *partitionSweep) recordAdoption(ctx context.Context) error {
+func (s *partitionCleanup) recordAdoption(ctx context.Context) error {
 	remote := s.view.Remote()
 	list := s.newList(archive.Adopted)
 	list.End = remote.Inherited
-	earlier := func(object archive.SegmentObject) bool { return object.ID.Owner < s.claim.Owner }
+	earlier := func(object archive.SegmentObject) bool { return object.ID.Owner < s.ownership.Owner }
 	missing := !s.inventory.HasAdoption() && slices.ContainsFunc(s.inventory.Objects, earlier)
 	for _, segment := range remote.Segments {
 		if segment.End <= remote.Inherited {
@@ -44,18 +44,18 @@ func (s *partitionSweep) recordAdoption(ctx context.Context) error {
 	return addList(ctx, s.options.Place.Bucket(), s.inventory, list)
 }
 
-func (s *partitionSweep) newList(kind archive.ListKind) archive.SegmentList {
-	return archive.SegmentList{Kind: kind, Owner: s.claim.Owner, Group: uint32(s.replica.Group)}
+func (s *partitionCleanup) newList(kind archive.ListKind) archive.SegmentList {
+	return archive.SegmentList{Kind: kind, Owner: s.ownership.Owner, Group: uint32(s.replica.Group)}
 }
 
 // reclaimAbandoned takes the segments that the partition uses off the lists of abandoned ones. That happens
 // when a node gets its newer data directory back after it has run on an older copy. What it has
 // uploaded in between is abandoned in their place.
-func (s *partitionSweep) reclaimAbandoned(ctx context.Context) error {
+func (s *partitionCleanup) reclaimAbandoned(ctx context.Context) error {
 	b, changed := s.options.Place.Bucket(), false
 	used := func(id partitionlog.RemoteID) bool { return s.referred[id] }
 	for _, list := range s.inventory.Lists {
-		ours := list.Kind == archive.Abandoned && list.Owner == s.claim.Owner
+		ours := list.Kind == archive.Abandoned && list.Owner == s.ownership.Owner
 		if !ours || !slices.ContainsFunc(list.Segments, used) {
 			continue
 		}
@@ -77,7 +77,7 @@ func (s *partitionSweep) reclaimAbandoned(ctx context.Context) error {
 		changed = true
 	}
 	if changed {
-		return errMoved // The inventory is out of date, so the sweep begins again.
+		return errMoved // The inventory is out of date, so the cleanup begins again.
 	}
 	return nil
 }
@@ -85,8 +85,8 @@ func (s *partitionSweep) reclaimAbandoned(ctx context.Context) error {
 // recordAbandoned lists the uploads that the partition has forgotten, so that they are never removed. What an
 // interrupted upload leaves has the same records as the log. If an object has others, the log has gone back
 // to an older state, and the bucket may have the only copy of them. The comparison needs the local records,
-// which is why a new leader uploads nothing before its first sweep.
-func (s *partitionSweep) recordAbandoned(ctx context.Context, compared map[string]bool) (err error) {
+// which is why a new leader uploads nothing before its first cleanup.
+func (s *partitionCleanup) recordAbandoned(ctx context.Context, compared map[string]bool) (err error) {
 	list, diverged := s.newList(archive.Abandoned), false
 	for _, object := range s.inventory.Objects {
 		if !s.isUnused(object.ID) || object.ID.End <= s.view.LocalStart() {
@@ -109,9 +109,9 @@ func (s *partitionSweep) recordAbandoned(ctx context.Context, compared map[strin
 // compareAttempts is how often bytes from the bucket have to differ, since they may change on the way.
 const compareAttempts = 3
 
-// diverges tells whether an object ends with a batch that the log does not have. It compares the headers,
+// diverges reports whether an object ends with a batch that the log does not have. It compares the headers,
 // which have the offsets, the leader epoch and the checksum of the records.
-func (s *partitionSweep) diverges(ctx context.Context, object archive.SegmentObject) (bool, error) {
+func (s *partitionCleanup) diverges(ctx context.Context, object archive.SegmentObject) (bool, error) {
 	if object.ID.End > s.view.End() {
 		return true, nil
 	}

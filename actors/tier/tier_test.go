@@ -185,8 +185,8 @@ func TestABucketThatHangsDelaysOnlyReadersOfOldRecords(t *testing.T) {
 func TestCrashesOfBothActorsCostNothing(t *testing.T) {
 	tiered(t, func(w *world) {
 		crashes := []kit.Fault{
-			{Path: "broker/tier", Message: "tier.ended"}, {Path: "broker/tier", Message: "tier.claimed"},
-			{Path: "broker/tier", Message: "tier.look"}, {Path: "broker/recall", Message: "recall.ended"},
+			{Path: "broker/tier", Message: "tier.ended"}, {Path: "broker/tier", Message: "tier.ownershipChecked"},
+			{Path: "broker/tier", Message: "tier.tick"}, {Path: "broker/recall", Message: "recall.ended"},
 			{Path: "broker/recall", Message: "*Recall"},
 		}
 		for _, point := range []kit.Point{kit.Before, kit.Middle, kit.After} {
@@ -217,22 +217,22 @@ func TestCrashesOfBothActorsCostNothing(t *testing.T) {
 	})
 }
 
-func TestWorkersOfAShareGroupGetOldRecords(t *testing.T) {
+func TestShareConsumersGetOldRecords(t *testing.T) {
 	tiered(t, func(w *world) {
 		req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 		since := "by_duration:PT23H59M32.5S" // record 30 is that old
 		req.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
-			ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: "workers",
+			ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: "queue",
 			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "share.auto.offset.reset", Value: &since}},
 		}}
 		answer, err := req.RequestWith(w.t.Context(), w.client)
 		must(w.t, errors.Join(err, kerr.ErrorForCode(answer.Resources[0].ErrorCode)))
-		worker := w.newClient(kgo.ShareGroup("workers"), kgo.ConsumeTopics(topic))
+		shareConsumer := w.newClient(kgo.ShareGroup("queue"), kgo.ConsumeTopics(topic))
 		ctx, cancel := context.WithTimeout(w.t.Context(), time.Minute)
 		defer cancel()
 		var got []int64
 		for len(got) == 0 || got[len(got)-1] < 99 {
-			fetches := worker.PollFetches(ctx)
+			fetches := shareConsumer.PollFetches(ctx)
 			must(w.t, fetches.Err())
 			for record := range fetches.RecordsAll() {
 				if got = append(got, record.Offset); !bytes.Equal(record.Value, valueAt(record.Offset)) {
@@ -289,7 +289,7 @@ func TestABucketThatAllowsNoRemovalStillTakesUploads(t *testing.T) {
 		pass(3 * grace)
 		w.write(50)
 		pass(3 * time.Second)
-		if got := w.offset(latestTiered); got < w.written-10 || len(w.objects()) < 2*claimedAtOnce {
+		if got := w.offset(latestTiered); got < w.written-10 || len(w.objects()) < 2*acquiredAtOnce {
 			w.t.Errorf("uploaded up to %d of %d, %d objects", got, w.written, len(w.objects()))
 		}
 		w.trouble.Store(nil)
@@ -300,8 +300,8 @@ func TestABucketThatAllowsNoRemovalStillTakesUploads(t *testing.T) {
 	})
 }
 
-// claimedAtOnce is how many objects one errand removes.
-const claimedAtOnce = 100
+// acquiredAtOnce is how many objects one task removes.
+const acquiredAtOnce = 100
 
 func TestEvictedFilesGoAtOnceOnAQuietNode(t *testing.T) {
 	tiered(t, func(w *world) {

@@ -17,24 +17,24 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// errand is one piece of work for a partition, on a goroutine of its own. Nothing in it changes.
-type errand struct {
-	options *Options
-	metrics *metrics
-	system  *kit.System
-	claim   archive.Claim
-	replica *partition.Replica
-	epoch   protocol.LeaderEpoch
-	version uint64        // of the image that has asked for it
-	waiting *atomic.Int32 // partitions in the actor's line
+// partitionTask holds the immutable inputs of one background task for a partition.
+type partitionTask struct {
+	options   *Options
+	metrics   *metrics
+	system    *kit.System
+	ownership archive.Claim
+	replica   *partition.Replica
+	epoch     protocol.LeaderEpoch
+	version   uint64        // of the metadata image on which the task is based
+	waiting   *atomic.Int32 // number of partitions in the actor's queue
 }
 
-// proposeTime bounds the wait for the partition's group.
-const proposeTime = 30 * time.Second
+// proposeTimeout bounds the wait for the partition's group.
+const proposeTimeout = 30 * time.Second
 
-// propose asks the partition's group. Its errors are errMoved.
-func (e *errand) propose(ctx context.Context, request any) error {
-	ctx, cancel := context.WithTimeout(ctx, proposeTime)
+// propose proposes request to the partition's Raft group and waits for the result. All errors wrap errMoved.
+func (e *partitionTask) propose(ctx context.Context, request any) error {
+	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
 	defer cancel()
 	answer, err := kit.Ask[group.Proposed](ctx, e.system, e.replica.Core, func(replyTo kit.Address) any {
 		return group.Propose{Request: request, ReplyTo: replyTo, Group: e.replica.Group}
@@ -46,15 +46,15 @@ func (e *errand) propose(ctx context.Context, request any) error {
 }
 
 // change proposes a change of the remote segments.
-func (e *errand) change(ctx context.Context, c partitionlog.RemoteChange) error {
+func (e *partitionTask) change(ctx context.Context, c partitionlog.RemoteChange) error {
 	c.Version = e.version
 	return e.propose(ctx, partition.ChangeRemote{Change: c, Epoch: e.epoch})
 }
 
-// upload puts the next records of a view into the bucket, up to an offset, and tells the replicas.
-func (e *errand) upload(ctx context.Context, view *partitionlog.View, to protocol.Offset) error {
-	sum, pace := md5.New(), newPace(ctx, e.replica, e.waiting)
-	u, err := view.Pack(to, pacedWriter{sum, pace})
+// upload uploads the next records of view, up to the offset to, and commits a RemoteAdd for the new segment.
+func (e *partitionTask) upload(ctx context.Context, view *partitionlog.View, to protocol.Offset) error {
+	sum, throttle := md5.New(), newThrottle(ctx, e.replica, e.waiting)
+	u, err := view.Pack(to, throttledWriter{sum, throttle})
 	if errors.Is(err, partitionlog.ErrOffsetOutOfRange) {
 		return errMoved
 	}
@@ -62,11 +62,12 @@ func (e *errand) upload(ctx context.Context, view *partitionlog.View, to protoco
 		return err
 	}
 	defer u.Region.Release()
-	u.Segment.Owner, u.Segment.Group = e.claim.Owner, uint32(e.replica.Group)
+	u.Segment.Owner, u.Segment.Group = e.ownership.Owner, uint32(e.replica.Group)
 	u.Segment.Unique, u.Segment.Uploaded = kit.Random.Uint32(), e.system.Now().UnixMilli()
-	name, into := archive.Name(e.claim.Root, e.replica.Origin(), u.Segment.RemoteID), e.options.Place.Bucket()
+	name := archive.Name(e.ownership.Root, e.replica.Origin(), u.Segment.RemoteID)
+	into := e.options.Place.Bucket()
 	e.metrics.copies.Inc()
-	body := bucket.Body{ReaderAt: pacedReader{u.Region, pace}, Bytes: u.Region.Length}
+	body := bucket.Body{ReaderAt: throttledReader{u.Region, throttle}, Bytes: u.Region.Length}
 	sum.Sum(body.MD5[:0])
 	if err = into.Put(ctx, name+archive.SuffixLog, body); err == nil {
 		err = into.Put(ctx, name+archive.SuffixIndex, bucket.BodyOf(u.Index()))

@@ -13,56 +13,57 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// duty is what the actor knows of one partition in one term.
-type duty struct {
+// uploadState is the upload and cleanup state of one partition in one leader epoch.
+type uploadState struct {
 	replica *partition.Replica
 	epoch   protocol.LeaderEpoch
-	queued  bool // it is in the line
-	busy    bool // its errand is under way
+	queued  bool // the partition is in actor.queue
+	busy    bool // a background task is running for the partition
 	retry   retry
 
-	// The records below waits were not uploaded at since.
-	waits protocol.Offset
-	since time.Time
-	// The log has ended at stable, for readers of committed records, since still.
-	stable protocol.Offset
-	still  time.Time
+	// The records below pendingEnd have been waiting for their upload since pendingSince.
+	pendingEnd   protocol.Offset
+	pendingSince time.Time
+	// stable is the last stable offset, which has not changed since stableSince.
+	stable      protocol.Offset
+	stableSince time.Time
 
-	compared bool            // a sweep has compared the bucket with the log, which uploads wait for
-	untidy   bool            // there may be objects that nothing refers to
-	first    protocol.Offset // end of the first remote segment at the last look; 0: there was none
-	swept    time.Time
-	findings      // of that sweep; garbage is what is left to remove
-	last     task // of the last errand
+	compared     bool            // a cleanup has compared the bucket with the log, which uploads wait for
+	needsCleanup bool            // there may be objects that nothing refers to
+	first        protocol.Offset // end of the first remote segment at the last tick; 0: there was none
+	cleanedAt    time.Time
+	findings          // of the last cleanup; garbage is what is left to delete
+	last         task // kind of the last task
 }
 
-// task is what an errand does.
+// task says what a background task does for a partition.
 type task int
 
 const (
 	nothing task = iota
 	adopt
-	sweep
+	cleanup
 	discard
 	upload
 )
 
-// ended says that the errand of a partition is over.
+// ended says that the task of a partition is over.
 type ended struct {
-	duty     *duty
+	state    *uploadState
 	task     task
-	findings findings // of a sweep
+	findings findings // of a cleanup
 	err      error
 }
 
-// tend proposes what needs no bucket, and lets the partition wait in line if there is more to do.
-func (a *actor) tend(c *kit.Context, d *duty) {
+// schedule proposes the changes that need no access to the bucket, and queues the partition if it needs a
+// background task.
+func (a *actor) schedule(c *kit.Context, d *uploadState) {
 	view := d.replica.View()
 	if change := a.changeOf(c, d, view); change != nil {
 		request := partition.ChangeRemote{Change: *change, Epoch: d.epoch}
 		d.replica.Core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Group: d.replica.Group})
 	}
-	d.notice(c.Now(), view)
+	d.observe(c.Now(), view)
 	if d.busy || d.queued {
 		return
 	}
@@ -71,12 +72,12 @@ func (a *actor) tend(c *kit.Context, d *duty) {
 			d.retry = retry{} // what has failed is not needed any more
 		}
 	} else if d.retry.due(c.Now()) {
-		a.line, d.queued = append(a.line, d), true
+		a.queue, d.queued = append(a.queue, d), true
 	}
 }
 
 // changeOf returns the change that the topic's configs ask for, nil if there is none.
-func (a *actor) changeOf(c *kit.Context, d *duty, view *partitionlog.View) *partitionlog.RemoteChange {
+func (a *actor) changeOf(c *kit.Context, d *uploadState, view *partitionlog.View) *partitionlog.RemoteChange {
 	current := a.options.Image()
 	topic := current.TopicByID(d.replica.TopicID)
 	if topic == nil || len(view.Remote().Segments) == 0 {
@@ -93,35 +94,36 @@ func (a *actor) changeOf(c *kit.Context, d *duty, view *partitionlog.View) *part
 	return nil
 }
 
-// notice follows the log: since when records wait, and whether segments have left it.
-func (d *duty) notice(now time.Time, view *partitionlog.View) {
+// observe updates d from the log: since when records wait for upload, and whether remote segments have
+// expired.
+func (d *uploadState) observe(now time.Time, view *partitionlog.View) {
 	remote := view.Remote()
-	if remote.End >= d.waits {
-		d.waits, d.since = view.LastStable(), now
+	if remote.End >= d.pendingEnd {
+		d.pendingEnd, d.pendingSince = view.LastStable(), now
 	}
-	if stable := view.LastStable(); stable != d.stable || d.still.IsZero() {
-		d.stable, d.still = stable, now
+	if stable := view.LastStable(); stable != d.stable || d.stableSince.IsZero() {
+		d.stable, d.stableSince = stable, now
 	}
 	first := protocol.Offset(0)
 	if len(remote.Segments) > 0 {
 		first = remote.Segments[0].End
 	}
-	d.untidy = d.untidy || d.first != 0 && d.first != first
+	d.needsCleanup = d.needsCleanup || d.first != 0 && d.first != first
 	d.first = first
 }
 
 // taskOf returns what the partition needs next, and for an upload the offset that it goes up to. Removals and
 // uploads take turns, since neither may starve the other.
-func (a *actor) taskOf(now time.Time, d *duty, view *partitionlog.View) (task, protocol.Offset) {
+func (a *actor) taskOf(now time.Time, d *uploadState, view *partitionlog.View) (task, protocol.Offset) {
 	if d.replica.Adopting(view) {
 		return adopt, 0
 	}
 	if !d.compared {
-		return sweep, 0
+		return cleanup, 0
 	}
 	grace := a.options.Grace
-	if d.untidy && len(d.garbage) == 0 && grace >= 0 && now.Sub(d.swept) >= max(grace, lookEvery) {
-		return sweep, 0
+	if d.needsCleanup && len(d.garbage) == 0 && grace >= 0 && now.Sub(d.cleanedAt) >= max(grace, tickInterval) {
+		return cleanup, 0
 	}
 	to, due := a.uploadable(now, d, view)
 	switch {
@@ -133,10 +135,11 @@ func (a *actor) taskOf(now time.Time, d *duty, view *partitionlog.View) (task, p
 	return nothing, 0
 }
 
-// uploadable returns how far the next upload goes, and false if none is due. An open segment is uploaded when
-// its records have waited long enough, or when local retention wants it gone. That waits for a pause: records
-// with old timestamps are too old as they come, and each would become an object.
-func (a *actor) uploadable(now time.Time, d *duty, view *partitionlog.View) (protocol.Offset, bool) {
+// uploadable returns the end offset of the next upload, and false if no upload is due. An open segment is
+// uploaded when its records have waited for Options.Lag, or when local retention wants to delete it. The
+// second case waits for a pause in the writes: records with old timestamps expire as they arrive, and each
+// would become an object.
+func (a *actor) uploadable(now time.Time, d *uploadState, view *partitionlog.View) (protocol.Offset, bool) {
 	config := d.replica.Config().Log
 	if !config.Uploads {
 		return 0, false
@@ -145,13 +148,13 @@ func (a *actor) uploadable(now time.Time, d *duty, view *partitionlog.View) (pro
 		return to, true
 	}
 	_, _, evicts := view.Evictable(now.UnixMilli(), config)
-	pauses := view.LastStable() == d.stable && now.Sub(d.still) >= lookEvery
-	late := a.options.Lag >= 0 && view.Remote().End < d.waits && now.Sub(d.since) >= a.options.Lag
+	pauses := view.LastStable() == d.stable && now.Sub(d.stableSince) >= tickInterval
+	late := a.options.Lag >= 0 && view.Remote().End < d.pendingEnd && now.Sub(d.pendingSince) >= a.options.Lag
 	return view.Uploadable(evicts && pauses || late)
 }
 
-// send starts the errand that a partition needs now, if it still needs one.
-func (a *actor) send(c *kit.Context, d *duty) {
+// startTask starts the background task that a partition needs now, if it still needs one.
+func (a *actor) startTask(c *kit.Context, d *uploadState) {
 	current, view := a.options.Image(), d.replica.View()
 	next, to := a.taskOf(c.Now(), d, view)
 	topic := current.TopicByID(d.replica.TopicID)
@@ -159,67 +162,67 @@ func (a *actor) send(c *kit.Context, d *duty) {
 	if next == nothing || topic == nil || adds && !kafkaconfig.IsTiered(topic.Configs) {
 		return
 	}
-	e := &errand{
-		options: &a.options, metrics: a.metrics, system: c.System(), claim: a.claim,
+	e := &partitionTask{
+		options: &a.options, metrics: a.metrics, system: c.System(), ownership: a.ownership,
 		replica: d.replica, epoch: d.epoch, version: current.Version(), waiting: &a.waiting,
 	}
-	result := ended{duty: d, task: next}
+	result := ended{state: d, task: next}
 	work := e.adopt
 	switch next {
-	case sweep:
+	case cleanup:
 		before := d.suspects
-		d.untidy = false
+		d.needsCleanup = false
 		work = func(ctx context.Context) (err error) {
-			result.findings, err = e.sweep(ctx, before)
+			result.findings, err = e.cleanup(ctx, before)
 			return err
 		}
 	case discard:
-		some := d.garbage[:min(len(d.garbage), claimEvery)]
+		some := d.garbage[:min(len(d.garbage), deletesPerCheck)]
 		work = func(ctx context.Context) error { return remove(ctx, e.options.Place, e.metrics, some) }
 	case upload:
 		work = func(ctx context.Context) error { return e.upload(ctx, view, to) }
 	}
 	d.busy = true
 	a.running++
-	a.errands.Go(c, work, func(err error) any {
+	a.tasks.Go(c, work, func(err error) any {
 		result.err = err
 		return result
 	})
 }
 
-// onEnded notes how an errand has ended, and goes on with its partition at once.
+// onEnded records the result of a task and schedules the partition's next work at once.
 func (a *actor) onEnded(c *kit.Context, m ended) {
-	d := m.duty
+	d := m.state
 	blocksUploads := m.task == upload || m.task == adopt || !d.compared
 	d.busy, d.last = false, m.task
 	a.running--
 	switch {
-	case m.task == sweep:
-		if d.swept = c.Now(); m.err == nil {
+	case m.task == cleanup:
+		if d.cleanedAt = c.Now(); m.err == nil {
 			a.noteFindings(c, d, m.findings)
 		}
 	case m.task == discard && m.err == nil:
-		d.garbage = d.garbage[min(len(d.garbage), claimEvery):]
-	case m.task == discard: // the next sweep finds it again
+		d.garbage = d.garbage[min(len(d.garbage), deletesPerCheck):]
+	case m.task == discard: // the next cleanup finds it again
 		for _, name := range d.garbage {
 			d.suspects[name] = true
 		}
 		d.garbage = nil
 	}
-	d.untidy = d.untidy || m.err != nil || len(d.suspects) > 0 || m.task == adopt
-	a.judge(c, m, blocksUploads)
-	if a.dutyOf(d.replica) == d {
-		a.tend(c, d)
+	d.needsCleanup = d.needsCleanup || m.err != nil || len(d.suspects) > 0 || m.task == adopt
+	a.noteResult(c, m, blocksUploads)
+	if a.stateOf(d.replica) == d {
+		a.schedule(c, d)
 		a.checks.maybeQueue(c.Now(), a.checks.replicas[d.replica])
 		a.startChecks(c)
 	}
-	a.begin(c)
+	a.startTasks(c)
 }
 
-// judge paces and reports a partition whose errand has failed. Sweeps after the first have their own pace,
-// and must not hold up uploads: a bucket may well allow no removal at all.
-func (a *actor) judge(c *kit.Context, m ended, blocksUploads bool) {
-	d := m.duty
+// noteResult updates the back-off of a partition and logs a failed task. Cleanups after the first have their
+// own schedule and must not delay uploads, because a bucket may forbid deletion altogether.
+func (a *actor) noteResult(c *kit.Context, m ended, blocksUploads bool) {
+	d := m.state
 	moved := errors.Is(m.err, errMoved)
 	if blocksUploads {
 		if d.retry.after(c.Now(), m.err); moved {
@@ -229,7 +232,7 @@ func (a *actor) judge(c *kit.Context, m ended, blocksUploads bool) {
 	if m.err == nil || moved {
 		return
 	}
-	a.until = time.Time{} // reading a segment for nothing costs more than asking
+	a.until = time.Time{} // check ownership first: that is cheaper than reading a segment in vain
 	event := a.log.Warn().Err(m.err).Str("topic", d.replica.Topic).Int32("partition", d.replica.Partition)
 	switch {
 	case m.task == adopt:

@@ -14,34 +14,35 @@ import (
 
 // findings are the objects of a partition that nothing refers to.
 type findings struct {
-	suspects map[string]bool // for the first time
-	garbage  []string        // for the second time: nothing ever will
-	orphans  int             // how many of them only the operator may remove
+	suspects map[string]bool // found unreferenced for the first time
+	garbage  []string        // found unreferenced twice, and so safe to delete
+	orphans  int             // number of objects that only the operator may delete
 	damaged  error           // why none may be removed
 }
 
-// partitionSweep compares the folder of a partition with a view of its log that is newer than the listing.
-type partitionSweep struct {
-	*errand
+// partitionCleanup compares the folder of a partition with a view of its log that is newer than the listing.
+type partitionCleanup struct {
+	*partitionTask
 	inventory *archive.Inventory
 	view      *partitionlog.View
 	referred  map[partitionlog.RemoteID]bool
 }
 
-// sweep looks for such objects; before are the suspects of the last sweep.
-func (e *errand) sweep(ctx context.Context, before map[string]bool) (findings, error) {
-	inventory, err := archive.ReadInventory(ctx, e.options.Place.Bucket(), e.claim, e.replica.Origin())
+// cleanup lists the partition's folder and returns its unreferenced objects. before holds the suspects of the
+// previous cleanup.
+func (e *partitionTask) cleanup(ctx context.Context, before map[string]bool) (findings, error) {
+	inventory, err := archive.ReadInventory(ctx, e.options.Place.Bucket(), e.ownership, e.replica.Origin())
 	if err != nil {
 		return findings{}, err
 	}
 	if len(inventory.Objects) == 0 || inventory.Damaged != nil {
 		return findings{damaged: inventory.Damaged}, nil
 	}
-	// What a later leader has uploaded may be in the listing; then this one is not confirmed.
+	// The listing may include uploads of a later leader. In that case this leadership check fails.
 	if err := e.propose(ctx, group.Confirm{Term: uint64(e.epoch)}); err != nil {
 		return findings{}, err
 	}
-	s := partitionSweep{e, inventory, e.replica.View(), map[partitionlog.RemoteID]bool{}}
+	s := partitionCleanup{e, inventory, e.replica.View(), map[partitionlog.RemoteID]bool{}}
 	if leadership := e.replica.Leadership(); !leadership.Ready || leadership.Epoch != e.epoch {
 		return findings{}, errMoved // the view may be that of a log which is being rebuilt
 	}
@@ -51,7 +52,7 @@ func (e *errand) sweep(ctx context.Context, before map[string]bool) (findings, e
 	return s.run(ctx, before)
 }
 
-func (s *partitionSweep) run(ctx context.Context, before map[string]bool) (findings, error) {
+func (s *partitionCleanup) run(ctx context.Context, before map[string]bool) (findings, error) {
 	if err := s.recordAdoption(ctx); err != nil {
 		return findings{}, err
 	}
@@ -74,10 +75,10 @@ func (s *partitionSweep) run(ctx context.Context, before map[string]bool) (findi
 	return found, nil
 }
 
-// isUnused tells whether this log has written or adopted a segment, and does not refer to it. A partition
+// isUnused reports whether this log has written or adopted a segment, and does not refer to it. A partition
 // that has lost all its replicas and began empty knows nothing of what was uploaded before, and that may be
 // the only copy.
-func (s *partitionSweep) isUnused(id partitionlog.RemoteID) bool {
+func (s *partitionCleanup) isUnused(id partitionlog.RemoteID) bool {
 	if s.referred[id] || !s.inventory.Owns(id) {
 		return false
 	}
@@ -88,8 +89,8 @@ func (s *partitionSweep) isUnused(id partitionlog.RemoteID) bool {
 	return id.Group >= cmp.Or(remote.FirstGroup, uint32(s.replica.Group))
 }
 
-// noteFindings keeps the result of a sweep, and logs what the operator has to look at.
-func (a *actor) noteFindings(c *kit.Context, d *duty, found findings) {
+// noteFindings keeps the result of a cleanup, and logs what the operator has to look at.
+func (a *actor) noteFindings(c *kit.Context, d *uploadState, found findings) {
 	if found.orphans > d.orphans {
 		event := c.Log().Warn().Str("topic", d.replica.Topic).Int32("partition", d.replica.Partition)
 		a.warnOfOrphans(event, found.orphans)
@@ -97,8 +98,8 @@ func (a *actor) noteFindings(c *kit.Context, d *duty, found findings) {
 	if found.damaged != nil {
 		a.log.Error().Err(found.damaged).Msg("cannot remove what has expired from the bucket")
 	}
-	// The leader before may be in the middle of an upload, which the first sweep of a term does not see.
-	d.untidy = d.untidy || !d.compared || found.damaged != nil
+	// The leader before may be in the middle of an upload, which the first cleanup of a term does not see.
+	d.needsCleanup = d.needsCleanup || !d.compared || found.damaged != nil
 	d.findings, d.compared = found, true
 }
 
@@ -107,24 +108,24 @@ func (a *actor) warnOfOrphans(event *zerolog.Event, objects int) {
 		Msg("the bucket has objects that no partition uses; they stay, see chronik-server backup orphans")
 }
 
-// claimEvery is how many objects are removed on the strength of one look at the owner.
-const claimEvery = 100
+// deletesPerCheck is how many objects are deleted after one ownership check.
+const deletesPerCheck = 100
 
 // remove removes objects as long as the bucket belongs to this cluster. In the order of a listing an index
 // goes before its log, so no restore takes half a segment for a whole one.
-func remove(ctx context.Context, place *archive.Place, m *metrics, names []string) error {
+func remove(ctx context.Context, prefix *archive.Place, m *metrics, names []string) error {
 	for i, name := range names {
-		if i%claimEvery == 0 {
-			claim, err := place.Confirm(ctx)
+		if i%deletesPerCheck == 0 {
+			ownership, err := prefix.Confirm(ctx)
 			if err != nil {
 				return err
 			}
-			if !claim.Settled {
+			if !ownership.Settled {
 				return archive.ErrUnsettled
 			}
 		}
 		m.deletes.Inc()
-		if err := place.Bucket().Remove(ctx, name); err != nil {
+		if err := prefix.Bucket().Remove(ctx, name); err != nil {
 			m.deleteErrors.Inc()
 			return err
 		}

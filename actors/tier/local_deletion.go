@@ -7,15 +7,15 @@ import (
 	"github.com/chronik-go/chronik/storage/janitor"
 )
 
-// shedding asks for a checkpoint of each replica here, led or not, whose local start has moved. Only that
-// removes its files, and after a burst a node may make none for a quarter of an hour.
-type shedding struct {
+// localDeletion requests a checkpoint of each local replica whose local log start has moved. Only a
+// checkpoint deletes the segment files, and after a burst a node may make none for a quarter of an hour.
+type localDeletion struct {
 	janitor     kit.Address
-	before, now map[*partition.Replica]protocol.Offset // local starts at the last look, and in this one
+	before, now map[*partition.Replica]protocol.Offset // local log starts at the last tick, and at this one
 }
 
-// note looks at a replica.
-func (s *shedding) note(replica *partition.Replica) {
+// note requests a checkpoint if the local log start of replica has moved since the last tick.
+func (s *localDeletion) note(replica *partition.Replica) {
 	if replica == nil || !replica.Config().Tiered || replica.View() == nil {
 		return
 	}
@@ -29,5 +29,5 @@ func (s *shedding) note(replica *partition.Replica) {
 	s.now[replica] = start
 }
 
-// end ends a look.
-func (s *shedding) end() { s.before, s.now = s.now, nil }
+// end ends a tick.
+func (s *localDeletion) end() { s.before, s.now = s.now, nil }
