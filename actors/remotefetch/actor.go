@@ -18,37 +18,37 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// Options are what the actor works with.
+// Options configures the actor.
 type Options struct {
 	Place *archive.Place
 	Cache *partitionlog.PartCache
-	Table *partition.Table // tells which segments have expired
-	// Problem is where the actor says why reads from the bucket fail, with nil when none does; nil: nowhere.
+	Table *partition.Table // used to find out which segments have expired
+	// Problem receives the reason why reads from the bucket fail, or nil when none fails. It is optional.
 	Problem *atomic.Pointer[error]
 	Metrics prometheus.Registerer
 	Log     zerolog.Logger
 }
 
 const (
-	// mostDownloads bounds the requests at once; each has a part in memory.
-	mostDownloads = 16
+	// maxDownloads bounds the concurrent downloads. Each holds one part in memory.
+	maxDownloads = 16
 	// attempts is how often bytes that fail their checksum are fetched before their readers get the error.
 	attempts = 3
 )
 
-// tick lets the time of the cache pass.
+// tick advances the clock of the cache, once a second.
 type tick struct{}
 
-// ended says that a download is over. With an error its recall is still open.
+// ended reports that a download is over. If err is set, the actor still has to fail the request.
 type ended struct {
-	recall *partitionlog.Recall
-	err    error
+	request *partitionlog.Recall
+	err     error
 }
 
-// Refuse ends the recall of an actor that has gone.
+// Refuse fails the request of a failed download if the actor has stopped before it got this message.
 func (m ended) Refuse(err error) {
 	if m.err != nil {
-		m.recall.Refuse(err)
+		m.request.Refuse(err)
 	}
 }
 
@@ -59,7 +59,7 @@ type actor struct {
 	log      zerolog.Logger // sampled
 	waiting  []*partitionlog.Recall
 	running  int
-	errands  kit.Errands
+	tasks    kit.Errands
 	failures failures
 }
 
@@ -79,7 +79,7 @@ func (a *actor) Receive(c *kit.Context) {
 	case kit.Started:
 		c.Every(time.Second, tick{})
 	case *partitionlog.Recall:
-		a.onRecall(c, m)
+		a.onFetch(c, m)
 	case ended:
 		a.onEnded(c, m)
 	case rechecked:
@@ -91,32 +91,32 @@ func (a *actor) Receive(c *kit.Context) {
 	}
 }
 
-func (a *actor) onRecall(c *kit.Context, r *partitionlog.Recall) {
+func (a *actor) onFetch(c *kit.Context, r *partitionlog.Recall) {
 	a.waiting = append(a.waiting, r)
-	a.begin(c)
+	a.startDownloads(c)
 }
 
-// begin starts downloads while there may be more.
-func (a *actor) begin(c *kit.Context) {
-	for a.running < mostDownloads && len(a.waiting) > 0 {
+// startDownloads starts queued fetches up to maxDownloads, first those that a reader waits for.
+func (a *actor) startDownloads(c *kit.Context) {
+	for a.running < maxDownloads && len(a.waiting) > 0 {
 		next := max(0, slices.IndexFunc(a.waiting, (*partitionlog.Recall).Awaited))
 		r := a.waiting[next]
 		a.waiting = slices.Delete(a.waiting, next, next+1)
 		a.running++
 		d := download{a.options.Place, a.metrics, r}
-		a.errands.Go(c, d.run, func(err error) any { return ended{r, err} })
+		a.tasks.Go(c, d.run, func(err error) any { return ended{r, err} })
 	}
 }
 
 func (a *actor) onEnded(c *kit.Context, m ended) {
 	a.running--
-	a.failures.note(m.recall, m.err)
+	a.failures.note(m.request, m.err)
 	if m.err != nil {
 		a.log.Warn().Err(m.err).Msg("cannot fetch records from the bucket")
 		a.reviewFailures(c)
-		m.recall.Refuse(m.err)
+		m.request.Refuse(m.err)
 	}
-	a.begin(c)
+	a.startDownloads(c)
 }
 
 func (a *actor) onTick(c *kit.Context) {
@@ -126,17 +126,17 @@ func (a *actor) onTick(c *kit.Context) {
 }
 
 func (a *actor) onStopped() {
-	a.errands.End()
+	a.tasks.End()
 	for _, r := range a.waiting {
 		r.Refuse(kit.ErrStopped)
 	}
 }
 
-// download is the errand for one recall.
+// download is the background task that serves one remote fetch.
 type download struct {
-	place   *archive.Place
+	prefix  *archive.Place
 	metrics *metrics
-	recall  *partitionlog.Recall
+	request *partitionlog.Recall
 }
 
 func (d download) run(ctx context.Context) (err error) {
@@ -156,37 +156,37 @@ func (d download) run(ctx context.Context) (err error) {
 // buffers hold parts between the bucket and the cache.
 var buffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// fetch reads the bytes of the recall from the bucket and passes them to use.
+// fetch reads the requested bytes from the bucket and passes them to use.
 func (d download) fetch(ctx context.Context, use func([]byte) error) error {
-	root, err := d.place.Root(ctx)
+	root, err := d.prefix.Root(ctx)
 	if err != nil {
 		return err
 	}
-	origin, id := d.recall.Segment()
-	name, from := archive.Name(root, origin, id), d.place.Bucket()
+	origin, id := d.request.Segment()
+	name, from := archive.Name(root, origin, id), d.prefix.Bucket()
 	var data []byte
-	if d.recall.Index() {
+	if d.request.Index() {
 		name += archive.SuffixIndex
 		data, err = from.Read(ctx, name, partitionlog.MaxRemoteIndexBytes)
 	} else {
 		name += archive.SuffixLog
 		buffer := buffers.Get().(*[]byte)
 		defer buffers.Put(buffer)
-		*buffer = slices.Grow((*buffer)[:0], int(d.recall.Bytes))
-		data = (*buffer)[:d.recall.Bytes]
-		err = from.ReadAt(ctx, name, data, d.recall.Position)
+		*buffer = slices.Grow((*buffer)[:0], int(d.request.Bytes))
+		data = (*buffer)[:d.request.Bytes]
+		err = from.ReadAt(ctx, name, data, d.request.Position)
 	}
 	if err != nil {
 		return err
 	}
 	if err := use(data); err != nil {
-		return fmt.Errorf("%s of bucket %s at %d: %w", name, from, d.recall.Position, err)
+		return fmt.Errorf("%s of bucket %s at %d: %w", name, from, d.request.Position, err)
 	}
 	return nil
 }
 
 func (d download) store(data []byte) error {
-	if err := d.recall.Store(data); err != nil {
+	if err := d.request.Store(data); err != nil {
 		return err
 	}
 	d.metrics.bytes.Add(float64(len(data)))

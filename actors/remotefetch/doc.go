@@ -1,24 +1,33 @@
-// Package remotefetch fetches the parts of remote segments that readers ask for, from the bucket into the cache.
+// Package remotefetch implements remote fetch for tiered storage (KIP-405): it downloads the parts of remote
+// segments that readers need from the bucket into the node's local cache.
 //
 //	actor     recall
 //	parent    broker
 //	children  none
-//	owns      the recalls that wait, the downloads under way, those that have failed, the time of the cache
+//	owns      the queued fetches, the running and the failed downloads, the clock of the cache
 //	on panic  stopped; the broker builds a new one
-//	loses     the recalls that wait or are under way: their readers get an error and ask again; which
+//	loses     the queued and running fetches: their readers get an error and retry; which
 //	          downloads have failed, until a reader asks for them again
 //	mailbox   one by one
-//	blocks    never; its errands do, on the bucket and the disk. When it stops it waits for their end
-//	receives  *partitionlog.Recall (the cache), tick, ended, rechecked (errands)
+//	blocks    never; its background tasks block on the bucket and the disk. It waits for them when it stops
+//	receives  *partitionlog.RemoteFetch (the cache), tick, ended, rechecked (background tasks)
 //	sends     nothing: the cache wakes the readers
 //
-// It shares nothing with package tier but the connections to the bucket, so uploads delay no reader. What a
-// reader waits for goes before what is read ahead. How many recalls there are is bounded by the room in the
-// cache (partitionlog.PartCache), which also checks every byte before a reader sees it.
+// A read below the local log start looks in partitionlog.PartCache, first for the index of the remote segment
+// and then for a part (about 4 MiB of whole batches). On a miss the reader gets a
+// *partitionlog.NotCachedError and waits, and the cache sends this actor a *partitionlog.RemoteFetch. The
+// actor downloads the bytes in a background task. The cache verifies their checksum, stores them and wakes
+// the reader, which repeats its read.
 //
-// A download that fails its checksum is tried again at once, twice. After that the readers
-// get the error, which names bucket and object; clients hear KAFKA_STORAGE_ERROR and ask again. The
-// failure is the node's Problem until the same bytes can be read, or no replica here needs them.
+// Fetches that a reader waits for run before read-ahead fetches. The capacity of the cache bounds the number
+// of fetches. The package shares only the connections to the bucket with package tier, so uploads delay no
+// reader.
 //
-// It does not know who reads, or why. Imported by actors/broker.
+// A download that fails its checksum is retried at once, twice. After that the readers get the error, which
+// names the bucket and the object; clients get KAFKA_STORAGE_ERROR and retry. The failure is published in
+// Options.Problem until the same bytes can be read, or until no replica on this node needs them.
+//
+// The actor does not know who reads, or why. The package is imported by actors/broker.
+//
+// This package is not part of the supported API.
 package remotefetch

@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// maxFailures bounds the failed downloads that are remembered. A further one is noticed when it fails
-	// again after one of these is over.
+	// maxFailures bounds the failed downloads that are tracked. A further failure is tracked when it recurs
+	// after one of these is resolved.
 	maxFailures = 256
-	// The pause after a recheck that fails doubles between these.
+	// The back-off after a failed recheck doubles from minRecheckPause to maxRecheckPause.
 	minRecheckPause = time.Second
 	maxRecheckPause = 15 * time.Second
 )
@@ -29,8 +29,8 @@ type failures struct {
 }
 
 type failure struct {
-	recall *partitionlog.Recall
-	err    error
+	request *partitionlog.Recall
+	err     error
 }
 
 // rechecked says how the repetition of a failed download has ended.
@@ -38,7 +38,7 @@ type rechecked failure
 
 // note records the result of a download.
 func (f *failures) note(r *partitionlog.Recall, err error) {
-	f.open = slices.DeleteFunc(f.open, func(one failure) bool { return one.recall.SameAs(r) })
+	f.open = slices.DeleteFunc(f.open, func(one failure) bool { return one.request.SameAs(r) })
 	if err != nil && len(f.open) < maxFailures {
 		f.open = append(f.open, failure{r, err})
 	}
@@ -48,23 +48,23 @@ func (f *failures) note(r *partitionlog.Recall, err error) {
 // and starts the next recheck if one is due.
 func (a *actor) reviewFailures(c *kit.Context) {
 	f := &a.failures
-	f.open = slices.DeleteFunc(f.open, func(one failure) bool { return !a.isNeeded(one.recall) })
+	f.open = slices.DeleteFunc(f.open, func(one failure) bool { return !a.isNeeded(one.request) })
 	if len(f.open) == 0 {
 		f.pause = 0
 		a.options.Problem.Store(nil)
 		return
 	}
 	newest := f.open[len(f.open)-1]
-	origin, _ := newest.recall.Segment()
+	origin, _ := newest.request.Segment()
 	problem := fmt.Errorf("cannot read records of %s-%d: %w", origin.Topic, origin.Partition, newest.err)
 	a.options.Problem.Store(&problem)
 	if f.rechecking || c.Now().Before(f.next) {
 		return
 	}
 	f.rechecking = true
-	r := f.open[0].recall
+	r := f.open[0].request
 	d := download{a.options.Place, a.metrics, r}
-	a.errands.Go(c, func(ctx context.Context) error { return d.fetch(ctx, r.Check) },
+	a.tasks.Go(c, func(ctx context.Context) error { return d.fetch(ctx, r.Check) },
 		func(err error) any { return rechecked{r, err} })
 }
 
@@ -77,7 +77,7 @@ func (a *actor) isNeeded(r *partitionlog.Recall) bool {
 func (a *actor) onRechecked(c *kit.Context, m rechecked) {
 	f := &a.failures
 	f.rechecking = false
-	if f.note(m.recall, m.err); m.err != nil {
+	if f.note(m.request, m.err); m.err != nil {
 		f.pause = min(max(2*f.pause, minRecheckPause), maxRecheckPause)
 		f.next = c.Now().Add(f.pause)
 	}
