@@ -17,16 +17,16 @@ import (
 // Options says what to compact and how fast.
 type Options struct {
 	Table   *partition.Table
-	Pace    func() Pace // as of now, since it may be altered while the broker runs; nil: DefaultPace
-	Scarce  func() bool // tells whether the disk has no room for a compaction; nil: it has
+	Pace    func() Pace // returns the current limits, which are dynamic; nil: DefaultPace
+	Scarce  func() bool // reports whether the disk is too full for a compaction; may be nil
 	Janitor kit.Address // takes janitor.Wanted; zero: logs wait for the checkpoints that come anyway
 	Metrics prometheus.Registerer
 	Log     zerolog.Logger
 }
 
-// Pace is how much compaction may take.
+// Pace limits the resources that compaction uses.
 type Pace struct {
-	Interval time.Duration // between two looks; at least leastInterval
+	Interval time.Duration // between two searches for a dirty log; at least minInterval
 	Rate     int64         // bytes per second, read and written together
 	KeyBytes int64         // memory for keys
 }
@@ -34,8 +34,8 @@ type Pace struct {
 // DefaultPace leaves most of a disk, and of a core, to the load.
 var DefaultPace = Pace{Interval: 15 * time.Second, Rate: 32 << 20, KeyBytes: 64 << 20}
 
-// leastInterval keeps an interval of 0 from spinning.
-const leastInterval = 10 * time.Millisecond
+// minInterval keeps an interval of 0 from spinning.
+const minInterval = 10 * time.Millisecond
 
 // stepBytes is how much one turn reads and writes, about: a few milliseconds.
 const stepBytes = 256 << 10
@@ -43,20 +43,20 @@ const stepBytes = 256 << 10
 // retryAfter is how long a log that could not be compacted is left alone.
 const retryAfter = 10 * time.Minute
 
-// maxWanted is how many checkpoints are asked for in one look, soon how much later there is another one.
+// maxWanted bounds the checkpoints that one search requests. The search is repeated after checkpointWait.
 const (
-	maxWanted = 100
-	soon      = time.Second
+	maxWanted      = 100
+	checkpointWait = time.Second
 )
 
 // errScarce ends a compaction that would fill the disk. The files that it has written are removed.
 var errScarce = errors.New("disk is nearly full")
 
-// Look makes the cleaner look for something to do now instead of at its next turn.
+// Look makes the cleaner search for a dirty log now instead of at its next tick.
 type Look struct{}
 
-// turn is the look that comes by itself.
-type turn struct{}
+// tick starts the periodic search for a dirty log.
+type tick struct{}
 
 // step continues the running compaction.
 type step struct{}
@@ -75,7 +75,7 @@ func Spec(o Options) kit.Spec {
 	metrics := newMetrics(o.Metrics) // once, even if the actor is made again
 	return kit.Spec{
 		New: func() kit.Actor {
-			return &cleaner{options: o, metrics: metrics, resting: map[*partition.Replica]time.Time{}}
+			return &cleaner{options: o, metrics: metrics, skipUntil: map[*partition.Replica]time.Time{}}
 		},
 		Log: &o.Log,
 	}
@@ -83,22 +83,22 @@ func Spec(o Options) kit.Spec {
 
 // cleaner is the actor.
 type cleaner struct {
-	options Options
-	metrics *metrics
-	job     *partitionlog.Compaction // nil while there is nothing to do
-	replica *partition.Replica       // of the job
-	begun   time.Time
-	resting map[*partition.Replica]time.Time // logs that are left alone, and until when
+	options   Options
+	metrics   *metrics
+	job       *partitionlog.Compaction // nil while there is nothing to do
+	replica   *partition.Replica       // of the job
+	begun     time.Time
+	skipUntil map[*partition.Replica]time.Time // logs that are left alone, and until when
 }
 
 // Receive implements kit.Actor.
 func (a *cleaner) Receive(c *kit.Context) {
 	switch c.Message().(type) {
 	case kit.Started:
-		c.After(max(leastInterval, a.options.Pace().Interval), turn{})
-	case turn:
+		c.After(max(minInterval, a.options.Pace().Interval), tick{})
+	case tick:
 		a.onLook(c)
-		c.After(max(leastInterval, a.options.Pace().Interval), turn{})
+		c.After(max(minInterval, a.options.Pace().Interval), tick{})
 	case Look:
 		a.onLook(c)
 	case again:
@@ -120,7 +120,7 @@ func (a *cleaner) onLook(c *kit.Context) {
 	for _, group := range held {
 		a.options.Janitor.Tell(janitor.Wanted{Group: group})
 	}
-	c.After(soon, again{})
+	c.After(checkpointWait, again{})
 }
 
 // begin begins the most useful compaction, if none is running, and returns the replicas that wait for a
@@ -131,9 +131,9 @@ func (a *cleaner) begin(c *kit.Context) (held []wal.GroupID) {
 		return nil
 	}
 	now := c.Now()
-	for replica, until := range a.resting {
+	for replica, until := range a.skipUntil {
 		if now.After(until) {
-			delete(a.resting, replica)
+			delete(a.skipUntil, replica)
 		}
 	}
 	replica, held := a.dirtiest(now.UnixMilli())
@@ -150,8 +150,8 @@ func (a *cleaner) begin(c *kit.Context) (held []wal.GroupID) {
 	return nil
 }
 
-// dirtiest returns the replica with the largest uncompacted share of its log, among those that are due; nil
-// if there is none. It also returns some that would be due after another checkpoint.
+// dirtiest returns the replica with the highest dirty ratio among those that are due, or nil. It also returns
+// up to maxWanted groups that would be due after another checkpoint.
 func (a *cleaner) dirtiest(now int64) (best *partition.Replica, held []wal.GroupID) {
 	most, due := -1.0, 0
 	a.options.Table.Each(func(topic *partition.Topic) bool {
@@ -159,7 +159,7 @@ func (a *cleaner) dirtiest(now int64) (best *partition.Replica, held []wal.Group
 			if replica == nil || !replica.Config().Compact || replica.Log() == nil {
 				continue
 			}
-			if _, rests := a.resting[replica]; rests {
+			if _, skipped := a.skipUntil[replica]; skipped {
 				continue
 			}
 			// A log learns the configuration of its topic with its next append; a log without writes learns
@@ -167,16 +167,16 @@ func (a *cleaner) dirtiest(now int64) (best *partition.Replica, held []wal.Group
 			if replica.Log().Reconfigure(replica.Config().Log) != nil {
 				continue // it is closed or has failed, which its owner reports
 			}
-			dirt := replica.Log().Dirt(now)
-			if dirt.Held && len(held) < maxWanted {
+			stats := replica.Log().Dirt(now)
+			if stats.Held && len(held) < maxWanted {
 				held = append(held, replica.Group)
 			}
-			if !dirt.Due {
+			if !stats.Due {
 				continue
 			}
 			due++
-			if dirt.Ratio > most {
-				best, most = replica, dirt.Ratio
+			if stats.Ratio > most {
+				best, most = replica, stats.Ratio
 			}
 		}
 		return true
@@ -185,7 +185,7 @@ func (a *cleaner) dirtiest(now int64) (best *partition.Replica, held []wal.Group
 	return best, held
 }
 
-// onStep does a piece of work and schedules the next one for as soon as the rate allows.
+// onStep runs one step of the compaction, and schedules the next step as early as the rate limit allows.
 func (a *cleaner) onStep(c *kit.Context) {
 	if a.job == nil {
 		return
@@ -230,18 +230,19 @@ func (a *cleaner) finish(c *kit.Context) {
 	a.job, a.replica = nil, nil
 }
 
-// fail leaves a log alone for a while, and logs the reason unless the log was just deleted. If the log only
-// seems worth compacting because of an open transaction, the others must not wait for the end of that.
+// fail skips a log for a while, and logs the reason unless the log was just deleted. A log whose compaction
+// is blocked by an open transaction is skipped for one interval, so that other logs do not wait for the
+// transaction.
 func (a *cleaner) fail(c *kit.Context, replica *partition.Replica, err error) {
 	switch {
 	case errors.Is(err, partitionlog.ErrClosed), errors.Is(err, partitionlog.ErrOffsetOutOfRange):
 		return
 	case errors.Is(err, partitionlog.ErrNothingToCompact):
-		a.resting[replica] = c.Now().Add(a.options.Pace().Interval)
+		a.skipUntil[replica] = c.Now().Add(a.options.Pace().Interval)
 		c.Self().Tell(again{})
 		return
 	}
-	a.resting[replica] = c.Now().Add(retryAfter)
+	a.skipUntil[replica] = c.Now().Add(retryAfter)
 	a.metrics.failed.Inc()
 	c.Log().Warn().Err(err).Str("topic", replica.Topic).Int32("partition", replica.Partition).
 		Dur("retry_after", retryAfter).Msg("cannot compact log")

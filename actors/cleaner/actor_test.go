@@ -146,15 +146,15 @@ func TestACheckpointIsAskedForWhereOnlyThatIsMissing(t *testing.T) {
 // TestARestingLogFollowsItsTopic compacts a log that nobody writes to any more once its topic wants that.
 func TestARestingLogFollowsItsTopic(t *testing.T) {
 	w := newWorld(t)
-	resting := w.host("resting", 1, false, 1000)
-	size, config := resting.View().Size(), *resting.Config()
+	skipUntil := w.host("resting", 1, false, 1000)
+	size, config := skipUntil.View().Size(), *skipUntil.Config()
 	config.Compact, config.Log.Compact = true, true
-	resting.Reconfigure(&config)
+	skipUntil.Reconfigure(&config)
 	w.cleaner.Tell(Look{})
 	for range 100 {
 		w.clock.Advance(100 * time.Millisecond)
 	}
-	if got := resting.View().Size(); got > size/10 {
+	if got := skipUntil.View().Size(); got > size/10 {
 		t.Errorf("got %d bytes of %d, want a tenth at most", got, size)
 	}
 }
@@ -196,8 +196,8 @@ func TestAnOpenTransactionHoldsUpItsOwnLogOnly(t *testing.T) {
 	}
 }
 
-// TestACompactionLeavesRoomOnTheDisk gives one up that has begun to write, and comes back to it later.
-func TestACompactionLeavesRoomOnTheDisk(t *testing.T) {
+// TestACompactionLeavesSpaceOnTheDisk gives one up that has begun to write, and comes back to it later.
+func TestACompactionLeavesSpaceOnTheDisk(t *testing.T) {
 	w := newWorld(t)
 	replica := w.host("large", 1, true, 1000)
 	size, begun := replica.View().Size(), false
@@ -218,7 +218,7 @@ func TestACompactionLeavesRoomOnTheDisk(t *testing.T) {
 	w.scarce = nil
 	w.clock.Advance(retryAfter + 2*time.Minute)
 	if replica.View().Size() == size {
-		t.Error("it is not compacted when there is room")
+		t.Error("it is not compacted when there is space")
 	}
 }
 
