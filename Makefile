@@ -32,7 +32,8 @@ CONCURRENT := ./actors/broker ./actors/console/pages ./cmd/commands/backup ./cmd
               ./actors/memnet ./actors/metadata ./actors/replicamanager ./actors/request/fetch \
               ./actors/request/produce ./actors/telemetry ./actors/tier ./actors/transactions/coordinator \
               ./cmd/chronik-server ./cmd/commands/records ./raftactor/catchup ./raftactor/throttle ./storage/bucket \
-              ./storage/vfs ./storage/walactor ./tests/monitoring ./tests/quota ./tests/rights ./tests/revocation
+              ./storage/vfs ./storage/walactor ./tests/monitoring ./tests/quota ./tests/rights ./tests/revocation \
+              ./actors/admin/client/records
 # In these packages only the tests named TestConcurrent... do.
 MIXED      := ./storage/partitionlog ./storage/wal ./storage/datadir ./actors/partition ./actors/quota
 # These tests of actors/conn move hundreds of megabytes, or count allocations.

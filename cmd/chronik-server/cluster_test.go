@@ -15,10 +15,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/kit/kittest"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 	"github.com/chronik-go/chronik/storage/janitor"
 	testnode "github.com/chronik-go/chronik/tests/node"
 )
@@ -82,18 +81,6 @@ func ailingCluster() admin.ClusterStatus {
 		{Topic: "orders", Partition: 2, Leader: 2, Replicas: []int32{2, 3, 4}, InSync: []int32{2, 3}, Adding: []int32{4}, Removing: []int32{3}},
 	}
 	return c
-}
-
-func TestWitnessesAreShownWhereThereAreSome(t *testing.T) {
-	for _, count := range []int{0, 7} {
-		s := admin.Status{ClusterStatus: healthyCluster()}
-		s.Nodes[1].Witnesses = count
-		var out strings.Builder
-		printNodes(show.NewPrinter(&out, false, false), &s)
-		if strings.Contains(out.String(), "WITNESSES") != (count > 0) {
-			t.Errorf("%d witnesses:\n%s", count, out.String())
-		}
-	}
 }
 
 // asFields takes the padding out of a table.

@@ -16,11 +16,13 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/cmd/commands/access"
 	"github.com/chronik-go/chronik/cmd/commands/backup"
 	"github.com/chronik-go/chronik/cmd/commands/bundle"
 	"github.com/chronik-go/chronik/cmd/commands/clients"
+	"github.com/chronik-go/chronik/cmd/commands/cluster"
 	"github.com/chronik-go/chronik/cmd/commands/completion"
 	"github.com/chronik-go/chronik/cmd/commands/groups"
 	"github.com/chronik-go/chronik/cmd/commands/imports"
@@ -28,7 +30,6 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/records"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/cmd/commands/settings"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 	"github.com/chronik-go/chronik/cmd/commands/topics"
 	"github.com/chronik-go/chronik/internal/redact"
 )
@@ -61,12 +62,12 @@ type commandLine struct {
 	Ping   measure.Ping     `cmd:"" help:"Write a record and read it back, and print how long that takes."`
 	Bench  measure.Bench    `cmd:"" help:"Measure how much can be written and read, and how fast it is answered."`
 
-	Cluster    clusterCommand     `cmd:"" help:"Show a cluster or change its nodes."`
+	Cluster    cluster.Command    `cmd:"" help:"Show a cluster or change its nodes."`
 	Backup     backup.Backup      `cmd:"" help:"Write a backup to the bucket now, list or verify the backups, or find orphaned objects."`
 	Restore    backup.Restore     `cmd:"" help:"Rebuild a lost cluster from its bucket, or bring single topics back."`
-	Recover    recoverCommand     `cmd:"" help:"Make a stopped node the only voter when most nodes are lost for good."`
-	Tree       treeCommand        `cmd:"" help:"Show the live tree of actors of a node."`
-	Fault      faultCommand       `cmd:"" help:"Make actors of a test node fail, or change its clock."`
+	Recover    cluster.Recover    `cmd:"" help:"Make a stopped node the only voter when most nodes are lost for good."`
+	Tree       cluster.Tree       `cmd:"" help:"Show the live tree of actors of a node."`
+	Fault      cluster.Fault      `cmd:"" help:"Make actors of a test node fail, or change its clock."`
 	Completion completion.Command `cmd:"" help:"Print what makes a shell complete commands and names."`
 	Version    versionCommand     `cmd:"" help:"Print the version and build of this program."`
 }
@@ -134,8 +135,8 @@ func run(p process) int {
 	if parsed.Command() == "recover" {
 		return recoverNode(p, &line)
 	}
-	if command := parsed.Command(); line.asking(command) != nil {
-		return ask(p, &line, command)
+	if command, ok := parsed.Selected().Target.Addr().Interface().(adminCommand); ok {
+		return ask(p, &line, parsed.Command(), command)
 	}
 	return start(p, &line)
 }

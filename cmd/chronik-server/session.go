@@ -6,6 +6,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -40,8 +41,8 @@ func inSession(p process, parsed *kong.Context, flags *session.Flags) int {
 		case ctx.Err() != nil && errors.Is(err, context.Canceled):
 			return exitFailed // who ended it knows why
 		}
-		complain(p, session.Explain(err))
-		if session.IsMisuse(err) {
+		complain(p, ops.Explain(err))
+		if ops.IsMisuse(err) {
 			return exitUsage
 		}
 		return exitFailed

@@ -1,15 +1,14 @@
-// Package commands holds no code: the folders below it are what chronik-server can do besides running a node,
-// one package for each subject.
+// Package commands holds no code. The packages below it are the subcommands of chronik-server other than
+// start, one package for each subject. Package session finds the cluster and the credentials for them.
 //
-//	topics, records, groups, access, clients, settings, measure, bundle, imports, backup, completion
-//	          the commands; cmd/chronik-server lists them by name
-//	session   where the cluster is and who asks: flags, profiles, connections
-//	show      how answers look: tables, JSON, text that is safe for a terminal, progress
-//	nodeapi   the HTTP listener of one node, for what Kafka's protocol does not have
+// A command is a struct whose fields are its flags and arguments, with tags for kong, and whose Run method
+// does the work. cmd/chronik-server lists the commands and turns their errors into exit statuses. If the
+// console offers the same task, the work is done in actors/admin/client, and the command only converts its
+// struct to that of the operation.
 //
-// A command is a struct whose fields are its flags and arguments, for kong, and whose method
-// Run(*session.Session) error does the work. cmd/chronik-server turns errors into exit statuses.
+// Most commands use the Kafka protocol through franz-go, like any other client: they work on any Kafka
+// cluster and have only the permissions of the authenticated user. The others call the HTTP admin API of a
+// node.
 //
-// Commands speak Kafka's protocol through franz-go, like every other client: they work on any Kafka cluster
-// and have no rights but those of the user they log in as.
+// This package is not part of the supported API.
 package commands

@@ -8,10 +8,14 @@ const module = "github.com/chronik-go/chronik"
 // stands on one rung knows nothing of each other. A pattern that ends in /* stands for any one further part.
 var ladder = [][]string{
 	{"cmd/chronik-server"},
-	{"actors/console/pages"},
 	{"cmd/commands/*"},
 	{"cmd/commands/session"},
-	{"cmd/commands/show", "cmd/commands/nodeapi"},
+	{"cmd/commands"}, // only a package comment
+	{"actors/console/pages"},
+	{"actors/admin/client/*"},
+	{"actors/admin/client/ops"},
+	{"actors/admin/client/show", "actors/admin/client/nodeapi"},
+	{"actors/admin/client"}, // only a package comment
 	{"actors/broker"},
 	{"actors/console", "actors/backup", "internal/tlsfiles"},
 	{"actors/backup/jobs"},
@@ -66,7 +70,7 @@ var ladder = [][]string{
 	{"actors/memnet", "internal/pemfile", "internal/redact"},
 	{"protocol/batch"},
 	{"protocol"},
-	{"actors", "cmd/commands"}, // the drawing, and the list of rooms
+	{"actors"}, // only the embedded package comments
 }
 
 // helpers are packages for tests: only tests and other helpers import them, and they may import anything.
@@ -76,6 +80,9 @@ var helpers = []string{"chroniktest", "actors/groups/grouptest", "actors/kit/kit
 var reserved = map[string]reservation{
 	"github.com/asynkron/protoactor-go": {
 		"actors/kit", "so that its hazards are dealt with once and a fork touches one package",
+	},
+	"github.com/alecthomas/kong": {
+		"cmd", "so that a program that embeds the broker or its console links no command line",
 	},
 	"go.etcd.io/raft/v3": {
 		"raftactor", "so that nothing else depends on how consensus is done",

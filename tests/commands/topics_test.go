@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/cmd/commands/show"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
 // produced writes records to a topic, without the help of what is tested.

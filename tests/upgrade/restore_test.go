@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
 	"github.com/chronik-go/chronik/actors/backup/jobs"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
 )
 
 // restoredSuffix ends the name of a file that has what the older version reported when it restored its own backup.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/admin/client/access"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/cmd/commands/access"
 )
 
 func init() {

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/admin/client/access"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/request"
-	"github.com/chronik-go/chronik/cmd/commands/access"
 )
 
 // keys tell who can change access: those who log in and may alter the cluster.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chronik-go/chronik/cmd/commands/access"
+	"github.com/chronik-go/chronik/actors/admin/client/access"
 )
 
 func init() {

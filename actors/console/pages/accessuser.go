@@ -6,9 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/admin/client/access"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
-	"github.com/chronik-go/chronik/cmd/commands/access"
 )
 
 func init() {
@@ -209,7 +210,7 @@ func addRule(v *visit) (said, to string, err error) {
 	if err != nil {
 		return "", "", typedRule(err)
 	}
-	var change command = &access.Allow{Purpose: one}
+	var change ops.Operation = &access.Allow{Purpose: one}
 	if deny {
 		change = &access.Deny{Purpose: one}
 	}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/cmd/commands/show"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
 // functions are those of templates. Numbers may be pointers; what is unknown is shown as a dash.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/cmd/commands/groups"
+	"github.com/chronik-go/chronik/actors/admin/client/groups"
 )
 
 func init() {

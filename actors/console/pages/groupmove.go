@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/cmd/commands/groups"
-	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
+	"github.com/chronik-go/chronik/actors/admin/client/groups"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
 // moveRow is what group seek prints about a partition before it moves the group.
@@ -31,7 +31,7 @@ const mostMoves = 200
 var errShown = errors.New("this was only to be shown")
 
 // preview has a command print what it would do, and nothing done.
-func (v *visit) preview(one command, into any) error {
+func (v *visit) preview(one ops.Operation, into any) error {
 	err := v.decide(one, into, func(string) error { return errShown })
 	if errors.Is(err, errShown) {
 		return nil
@@ -45,26 +45,26 @@ func (v *visit) seek() (*groups.Seek, error) {
 	one := &groups.Seek{Group: v.value("group"), Topic: strings.Fields(v.form.Get("topics"))}
 	switch to := v.form.Get("to"); to {
 	case "start", "end":
-		one.To = groups.Place(to)
+		one.To = to
 	case "time":
 		at, err := typedTime(typed("time"), typed("zone"))
 		if err != nil {
 			return nil, err
 		}
-		one.To = groups.Place(at.Format(time.RFC3339))
+		one.To = at.Format(time.RFC3339)
 	case "offset":
 		offset, err := strconv.ParseUint(typed("offset"), 10, 63)
 		if err != nil {
 			return nil, misuse("%q is no offset: write a number from 0 on", typed("offset"))
 		}
-		one.To = groups.Place(strconv.FormatUint(offset, 10))
+		one.To = strconv.FormatUint(offset, 10)
 	case "records":
 		by, err := strconv.ParseInt(typed("records"), 10, 64)
 		if err != nil {
 			return nil, misuse("%q is no number of records: write 100 to skip so many, -100 to read them again",
 				typed("records"))
 		}
-		one.To = groups.Place(fmt.Sprintf("%+d", by))
+		one.To = fmt.Sprintf("%+d", by)
 	case "like":
 		if one.Like = v.form.Get("like"); one.Like == "" {
 			return nil, misuse("Name the group whose positions this one gets.")
@@ -142,7 +142,7 @@ func withoutFlags(err error) error {
 	if text == err.Error() {
 		return err
 	}
-	return session.Misuse("%s", text)
+	return ops.Misuse("%s", text)
 }
 
 func moveGroup(v *visit) (said, to string, err error) {
@@ -195,7 +195,7 @@ func deleteGroup(v *visit) (said, to string, err error) {
 	name := v.value("group")
 	answer, err := admin.DeleteGroup(v.ctx, name)
 	if err := cmp.Or(err, answer.Err); err != nil {
-		return "", "", fmt.Errorf("group %s: %w", name, session.Explain(err))
+		return "", "", fmt.Errorf("group %s: %w", name, ops.Explain(err))
 	}
 	return "Group " + name + " was deleted.", "/groups", nil
 }

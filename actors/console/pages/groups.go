@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/chronik-go/chronik/cmd/commands/groups"
+	"github.com/chronik-go/chronik/actors/admin/client/groups"
 )
 
 func init() {

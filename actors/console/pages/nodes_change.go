@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
 )
 
 // change has the cluster make a change of its nodes, which takes the right to alter it.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
 )
 
 // removals are the nodes that are leaving. A removal goes on for as long as somebody asks for it again; the

@@ -12,8 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/console/search"
-	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
 func init() {
@@ -60,7 +60,7 @@ func showRecords(v *visit) (any, error) {
 		From: v.query.Get("from"), Partition: v.query.Get("partition"), Key: v.query.Get("key"),
 		Value: v.query.Get("value"), Header: v.query.Get("header"),
 	}}
-	if err := shown.find(v, topic); session.IsMisuse(err) {
+	if err := shown.find(v, topic); ops.IsMisuse(err) {
 		v.note(sentence(err)) // beside the form with what was typed
 	} else if err != nil {
 		return nil, err
@@ -189,10 +189,10 @@ func placeOf(text string, now time.Time) (recordsPlace, error) {
 	if offset, err := strconv.ParseInt(text, 10, 64); err == nil && offset >= 0 {
 		return recordsPlace{kind: atOffset, offset: offset}, nil
 	}
-	when, err := session.Moment(text, now)
+	when, err := ops.Moment(text, now)
 	if err != nil {
 		return recordsPlace{}, misuse("%q is no place to begin: write newest, oldest, live, an offset, "+
-			"or a time: %s", text, session.MomentHelp)
+			"or a time: %s", text, ops.MomentHelp)
 	}
 	return recordsPlace{kind: atTime, time: when}, nil
 }

@@ -10,8 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/admin/client/records"
 	"github.com/chronik-go/chronik/actors/console/search"
-	"github.com/chronik-go/chronik/cmd/commands/records"
 )
 
 func init() {

@@ -5,8 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chronik-go/chronik/cmd/commands/records"
-	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/actors/admin/client/records"
 )
 
 // recordWritten is a record for write --json. What is nil there is null.
@@ -73,18 +72,6 @@ func writeLines(v *visit) (said, to string, err error) {
 // typed returns a text as somebody typed it: browsers end lines as HTTP does.
 func typed(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }
 
-// writing is the command write with its input.
-type writing struct {
-	records.Write
-	input string
-}
-
-// Run implements command.
-func (w *writing) Run(s *session.Session) error {
-	s.Stdin = strings.NewReader(w.input)
-	return w.Write.Run(s)
-}
-
 // write has the command write take lines of JSON.
 func (v *visit) write(lines string) (said, to string, err error) {
 	topic, err := v.topicDetail(v.query.Get("topic")) // the command would make one that is missing
@@ -98,8 +85,9 @@ func (v *visit) write(lines string) (said, to string, err error) {
 			Last      int64 `json:"last_offset"`
 		} `json:"partitions"`
 	}
-	command := &writing{input: lines}
-	command.JSON, command.Topic, command.Compression = true, topic.Topic, "none"
+	command := &records.Write{
+		Topic: topic.Topic, Input: strings.NewReader(lines), JSON: true, Compression: "none",
+	}
 	if err := v.run(command, &answer); err != nil {
 		return "", "", err
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/cmd/commands/groups"
-	"github.com/chronik-go/chronik/cmd/commands/topics"
+	"github.com/chronik-go/chronik/actors/admin/client/groups"
+	"github.com/chronik-go/chronik/actors/admin/client/topics"
 )
 
 func init() {

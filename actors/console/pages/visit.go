@@ -15,10 +15,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/console"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
-	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
 // visit is one look at a page, or one action. Its methods act as the person who looks.
@@ -41,23 +42,27 @@ func (s *site) visit(ctx context.Context, r *http.Request) *visit {
 	}
 }
 
-// command is a command of chronik-server.
-type command interface {
-	Run(*session.Session) error
-}
-
 // run has a command answer. Into gets what it prints with --json, as far as there is something; nil: nobody
 // wants to know. The error is a sentence for people.
-func (v *visit) run(one command, into any) error { return v.decide(one, into, nil) }
+func (v *visit) run(one ops.Operation, into any) error { return v.decide(one, into, nil) }
 
 // decide is like run, for a command that asks before it does something: sure is called with the question, and
 // an error of it ends the command. What that has printed before is in into all the same.
-func (v *visit) decide(one command, into any, sure func(question string) error) error {
+func (v *visit) decide(one ops.Operation, into any, sure func(question string) error) error {
 	var out, notes bytes.Buffer
 	var extra []*kgo.Client
-	world := session.World{
-		Context: v.ctx, Stdin: strings.NewReader(""), Stdout: &out, Stderr: &notes, Decide: sure,
-		Connect: func(more ...kgo.Opt) (*kgo.Client, error) {
+	s := &ops.Session{
+		Context: v.ctx, Printer: show.NewPrinter(&out, true, false), Notes: &notes,
+		Confirm: func(yes bool, question string) error {
+			switch {
+			case yes:
+				return nil
+			case sure == nil:
+				return misuse("nothing was changed: this needs a confirmation")
+			}
+			return sure(question)
+		},
+		Client: func(more ...kgo.Opt) (*kgo.Client, error) {
 			if len(more) == 0 {
 				return v.client()
 			}
@@ -67,12 +72,10 @@ func (v *visit) decide(one command, into any, sure func(question string) error) 
 			}
 			return client, err
 		},
-		Ask: func() (*nodeapi.Client, error) { return v.node(v.host.NodeID), nil },
-		May: func(operation acl.Operation, on acl.Resource) bool { return v.host.May(v.who, operation, on) },
+		LoginOf: func(string) string { return "" }, // The console's connections do not use SASL.
+		May:     func(operation acl.Operation, on acl.Resource) bool { return v.host.May(v.who, operation, on) },
 	}
-	s := session.New(world, &session.Flags{JSON: true})
 	err := one.Run(s)
-	s.Close()
 	for _, client := range extra {
 		client.Close()
 	}
@@ -82,7 +85,7 @@ func (v *visit) decide(one command, into any, sure func(question string) error) 
 	if into != nil && out.Len() > 0 { // also when the command was stopped at its question
 		err = cmp.Or(err, json.Unmarshal(out.Bytes(), into))
 	}
-	return session.Explain(err)
+	return ops.Explain(err)
 }
 
 // note says something above the page, once.
@@ -126,7 +129,7 @@ func (v *visit) mayRule() error {
 }
 
 // misuse is the error for what was typed in a form.
-func misuse(format string, values ...any) error { return session.Misuse(format, values...) }
+func misuse(format string, values ...any) error { return ops.Misuse(format, values...) }
 
 // missingError says that there is no such thing.
 type missingError struct{ text string }
@@ -146,7 +149,7 @@ func statusOf(err error) int {
 		return http.StatusNotFound
 	case isForbidden(err):
 		return http.StatusForbidden
-	case session.IsMisuse(err):
+	case ops.IsMisuse(err):
 		return http.StatusBadRequest
 	}
 	return http.StatusServiceUnavailable

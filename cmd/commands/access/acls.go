@@ -1,16 +1,8 @@
 package access
 
 import (
-	"errors"
-	"fmt"
-	"strings"
-
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
+	"github.com/chronik-go/chronik/actors/admin/client/access"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // ACLs is chronik-server acl.
@@ -24,160 +16,63 @@ type ACLs struct {
 	Explain Explain    `cmd:"" help:"Say whether a user may do something, and which rule decides: acl explain ann read orders."`
 }
 
-// find returns the rules that a filter of Kafka picks, in order.
-func find(s *session.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest) ([]rule, error) {
-	answer, err := filter.RequestWith(s.Context, client)
-	if err != nil {
-		return nil, err
-	}
-	if err := refused(answer.ErrorCode, answer.ErrorMessage); err != nil {
-		return nil, err
-	}
-	return rulesOf(answer), nil
-}
-
-// findOf returns the rules of one principal that a filter picks. Stored rules may have any type of principal,
-// so a name with a colon is tried as a principal before it is taken for the name of a user.
-func findOf(s *session.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest, name string,
-) ([]rule, error) {
-	if name != principalOf(name) && strings.Contains(name, ":") {
-		filter.Principal = &name
-		if rules, err := find(s, client, filter); err != nil || len(rules) > 0 {
-			return rules, err
-		}
-	}
-	filter.Principal = new(principalOf(name))
-	return find(s, client, filter)
-}
-
-func rulesOf(answer *kmsg.DescribeACLsResponse) []rule {
-	rules := []rule{}
-	for _, on := range answer.Resources {
-		for _, one := range on.ACLs {
-			rules = append(rules, rule{
-				Principal: one.Principal, Host: one.Host, Permission: one.PermissionType, Operation: one.Operation,
-				Type: on.ResourceType, Name: on.ResourceName, Pattern: on.ResourcePatternType,
-			})
-		}
-	}
-	return sorted(rules)
-}
-
-func refused(code int16, sentence *string) error {
-	if sentence == nil {
-		sentence = new(string)
-	}
-	return session.Refused(kerr.ErrorForCode(code), *sentence)
-}
-
-// anyRule is the filter that picks all rules.
-func anyRule() *kmsg.DescribeACLsRequest {
-	filter := kmsg.NewPtrDescribeACLsRequest()
-	filter.ResourceType, filter.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
-	filter.Operation, filter.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
-	return filter
-}
-
-// ListACLs prints rules.
+// ListACLs is chronik-server acl list.
 type ListACLs struct {
 	Who string `arg:"" optional:"" name:"who" help:"Only what is said of this user or Group:NAME; '*' is everybody (default all)."`
 	On  string `name:"on" placeholder:"NAME" help:"Only what counts for this topic, group:NAME, transaction:NAME, token:NAME, user:NAME or cluster."`
 }
 
-// Run lists the rules.
-func (l *ListACLs) Run(s *session.Session) error {
-	filter := anyRule()
-	if l.On != "" {
-		on, err := resourceOf(l.On)
-		if err != nil {
-			return err
-		}
-		filter.ResourceType, filter.ResourceName = on.Type, &on.Name
-		if filter.ResourcePatternType = on.Pattern; on.Pattern == kmsg.ACLResourcePatternTypeLiteral {
-			filter.ResourcePatternType = kmsg.ACLResourcePatternTypeMatch
-		}
-	}
-	if err := checkLength(l.Who); err != nil {
-		return err
-	}
-	client, err := s.Client()
-	if err != nil {
-		return err
-	}
-	var rules []rule
-	if l.Who == "" {
-		rules, err = find(s, client, filter)
-	} else {
-		rules, err = findOf(s, client, filter, l.Who)
-	}
-	switch {
-	case err != nil:
-		return err
-	case s.JSON:
-		return s.Value(rules)
-	}
-	return printRules(s, rules)
+// Run runs the command.
+func (c *ListACLs) Run(s *session.Session) error { return (*access.ListACLs)(c).Run(s.Ops()) }
+
+// Purpose holds the arguments that acl allow and acl deny share.
+type Purpose struct {
+	Who          string   `arg:"" name:"who" help:"Name of a user, Group:NAME for a role, '*' for everybody."`
+	What         string   `arg:"" name:"what" help:"read, write, group, admin, or one of Kafka's operations, such as describe-configs."`
+	Names        []string `arg:"" optional:"" name:"on" help:"Names of topics, after group names of groups; 'orders-*' stands for all that begin so. Kafka's operations also take group:NAME, transaction:NAME, token:NAME, user:NAME and cluster."`
+	Groups       []string `name:"group" sep:"none" placeholder:"NAME" help:"With read: the consumer group to read with."`
+	Transactions []string `name:"transaction" sep:"none" placeholder:"ID" help:"With write: the transactional id to write with."`
+	Hosts        []string `name:"host" placeholder:"IP" help:"Only for clients from this address or CIDR range (default anywhere)."`
 }
 
-// Allow adds rules that allow something.
+// Allow is chronik-server acl allow.
 type Allow struct{ Purpose }
 
-// Run adds them.
-func (a *Allow) Run(s *session.Session) error { return a.add(s, kmsg.ACLPermissionTypeAllow) }
+// Run runs the command.
+func (c *Allow) Run(s *session.Session) error {
+	return (&access.Allow{Purpose: access.Purpose(c.Purpose)}).Run(s.Ops())
+}
 
-// Deny adds rules that deny something.
+// Deny is chronik-server acl deny.
 type Deny struct{ Purpose }
 
-// Run adds them.
-func (d *Deny) Run(s *session.Session) error { return d.add(s, kmsg.ACLPermissionTypeDeny) }
-
-func (p *Purpose) add(s *session.Session, permission kmsg.ACLPermissionType) error {
-	rules, err := p.rules(permission)
-	if err != nil {
-		return err
-	}
-	client, err := s.Client()
-	if err != nil {
-		return err
-	}
-	if err := checkNotRole(s, client, p.Who); err != nil {
-		return err
-	}
-	request := kmsg.NewPtrCreateACLsRequest()
-	for _, one := range rules {
-		creation := kmsg.NewCreateACLsRequestCreation()
-		creation.Principal, creation.Host = one.Principal, one.Host
-		creation.PermissionType, creation.Operation = one.Permission, one.Operation
-		creation.ResourceType, creation.ResourceName, creation.ResourcePatternType = one.Type, one.Name, one.Pattern
-		request.Creations = append(request.Creations, creation)
-	}
-	answer, err := request.RequestWith(s.Context, client)
-	if err != nil {
-		return err
-	}
-	if err := each(rules, len(answer.Results), func(i int) error {
-		return refused(answer.Results[i].ErrorCode, answer.Results[i].ErrorMessage)
-	}); err != nil {
-		return err
-	}
-	if s.JSON {
-		return s.Value(rules)
-	}
-	return s.Line("%s", p.sentence(permission))
+// Run runs the command.
+func (c *Deny) Run(s *session.Session) error {
+	return (&access.Deny{Purpose: access.Purpose(c.Purpose)}).Run(s.Ops())
 }
 
-// each returns the errors of the answers to rules. Those that are the same for all are said once.
-func each(rules []rule, answers int, problem func(int) error) error {
-	if answers != len(rules) {
-		return fmt.Errorf("the cluster gave %d answers to %d questions", answers, len(rules))
-	}
-	var problems []error
-	said := map[string]bool{}
-	for i, one := range rules {
-		if err := problem(i); err != nil && !said[err.Error()] {
-			said[err.Error()] = true
-			problems = append(problems, fmt.Errorf("%s: %w", show.Text(one.resource().String()), err))
-		}
-	}
-	return errors.Join(problems...)
+// RemoveACLs is chronik-server acl remove.
+type RemoveACLs struct {
+	Who          string   `arg:"" name:"who" help:"Name of a user, Group:NAME for a role, '*' for what is said of everybody."`
+	What         string   `arg:"" optional:"" name:"what" help:"As it was allowed or denied (default all)."`
+	Names        []string `arg:"" optional:"" name:"on" help:"As they were named."`
+	Groups       []string `name:"group" sep:"none" placeholder:"NAME" help:"With read: the consumer group."`
+	Transactions []string `name:"transaction" sep:"none" placeholder:"ID" help:"With write: the transactional id."`
+	Hosts        []string `name:"host" placeholder:"IP" help:"Only what is said of clients from there (default any)."`
+	Yes          bool     `name:"yes" short:"y" help:"Do not ask."`
 }
+
+// Run runs the command.
+func (c *RemoveACLs) Run(s *session.Session) error { return (*access.RemoveACLs)(c).Run(s.Ops()) }
+
+// Explain is chronik-server acl explain.
+type Explain struct {
+	Who     string   `arg:"" name:"user" help:"Name of a user."`
+	What    string   `arg:"" name:"operation" help:"One of Kafka's operations, such as read, write or describe-configs."`
+	On      string   `arg:"" name:"resource" help:"A topic, group:NAME, transaction:NAME, token:NAME, user:NAME or cluster."`
+	Host    string   `name:"host" placeholder:"IP" help:"Address of the client (default one that no ACL names)."`
+	Claimed []string `name:"role" sep:"none" placeholder:"NAME" help:"A group that the user's OAuth token claims. Stored memberships always count."`
+}
+
+// Run runs the command.
+func (c *Explain) Run(s *session.Session) error { return (*access.Explain)(c).Run(s.Ops()) }

@@ -107,7 +107,7 @@ func TestExplainNamesWhatDecides(t *testing.T) {
 		// Old versions of the requests have no tags, so the node answers as one that ignores them.
 		says = terminal{t, b.Client(t, kgo.MaxVersions(kversion.V2_3_0()))}.says
 		for _, line := range []string{"role list", "role add pay eve", "role remove pay bob -y", "acl explain ann read a"} {
-			says(line, errNoRoles.Error())
+			says(line, "the broker knows neither roles nor acl explain")
 		}
 	})
 }

@@ -7,10 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/backup/jobs"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // Backup is chronik-server backup.
@@ -42,11 +43,11 @@ It takes the configuration of a node, with -c.`
 func (b *Backup) Run(s *session.Session) error {
 	switch {
 	case b.Backup != "" && b.Action != "verify":
-		return session.Misuse("--backup goes with backup verify")
+		return ops.Misuse("--backup goes with backup verify")
 	case b.Remove && b.Action != "orphans":
-		return session.Misuse("--remove goes with backup orphans")
+		return ops.Misuse("--remove goes with backup orphans")
 	case b.List && (b.Action == "verify" || b.Action == "orphans"):
-		return session.Misuse("--list does not go with backup %s", b.Action)
+		return ops.Misuse("--list does not go with backup %s", b.Action)
 	}
 	node, err := s.Node()
 	switch {

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
 	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
 )
 
 func (c *cluster) statusAt(node int32) admin.Status {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // mostRanges bounds the missing ranges in one row of the table; JSON has all.

@@ -10,9 +10,10 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/backup/jobs"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // Restore is chronik-server restore.
@@ -59,15 +60,15 @@ func (r *Restore) request() (request admin.Restore, err error) {
 	}
 	switch {
 	case slices.Contains(r.Topics, ""):
-		err = session.Misuse("--topic needs the name of a topic")
+		err = ops.Misuse("--topic needs the name of a topic")
 	case len(r.Topics) == 0 && (r.As != "" || r.Until != ""):
-		err = session.Misuse("--as and --until go with --topic")
+		err = ops.Misuse("--as and --until go with --topic")
 	case len(r.Topics) == 0 && r.From == "":
-		err = session.Misuse("give --from URL to rebuild a lost cluster, or --topic NAME to bring a topic back")
+		err = ops.Misuse("give --from URL to rebuild a lost cluster, or --topic NAME to bring a topic back")
 	case len(r.Topics) > 1 && r.As != "":
-		err = session.Misuse("--as names one topic, so it takes one --topic")
+		err = ops.Misuse("--as names one topic, so it takes one --topic")
 	case r.Until != "":
-		request.Until, err = session.Moment(r.Until, time.Now())
+		request.Until, err = ops.Moment(r.Until, time.Now())
 	}
 	return request, err
 }

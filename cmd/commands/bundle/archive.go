@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/chronik-go/chronik/cmd/commands/show"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
 // part is something to collect.

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
 )
 
 // No secret of a configuration is in the text of its settings, or is left in another text.

@@ -11,10 +11,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // Command is chronik-server debug.
@@ -40,7 +41,7 @@ const (
 // Run collects and writes.
 func (b *Bundle) Run(s *session.Session) error {
 	if b.CPU < 0 || b.CPU > longestCPU {
-		return session.Misuse("--cpu: %s is not between 0s and %s", b.CPU, longestCPU)
+		return ops.Misuse("--cpu: %s is not between 0s and %s", b.CPU, longestCPU)
 	}
 	now := time.Now()
 	name := "chronik-bundle-" + now.Format("20060102-150405")
@@ -48,7 +49,7 @@ func (b *Bundle) Run(s *session.Session) error {
 		b.Output = name + ".tar.gz"
 	}
 	if b.Output == "-" && s.Terminal() {
-		return session.Misuse("--output: an archive is nothing for a terminal; name a file")
+		return ops.Misuse("--output: an archive is nothing for a terminal; name a file")
 	}
 	nodes, hidden, err := b.nodes(s)
 	if err != nil {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 

@@ -13,9 +13,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // Command is chronik-server client.
@@ -50,7 +51,7 @@ type client struct {
 func (l *List) Run(s *session.Session) error {
 	if l.User != "" {
 		if _, err := (&Kill{User: &l.User}).selection(); err != nil {
-			return session.Misuse("%v", err)
+			return ops.Misuse("%v", err)
 		}
 	}
 	nodes, down, err := selectNodes(s, l.Node)
@@ -114,7 +115,7 @@ func selectNodes(s *session.Session, only *int32) (nodes []*nodeapi.Client, down
 	case slices.Contains(down, *only):
 		return nil, nil, fmt.Errorf("node %d is down, or cannot be reached by the others", *only)
 	case len(nodes) == 0:
-		return nil, nil, session.Misuse("--node: the cluster has no node %d", *only)
+		return nil, nil, ops.Misuse("--node: the cluster has no node %d", *only)
 	}
 	return nodes, nil, nil
 }

@@ -7,7 +7,8 @@ import (
 	"fmt"
 
 	"github.com/chronik-go/chronik/actors/admin"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -31,7 +32,7 @@ type killed struct {
 func (k *Kill) Run(s *session.Session) error {
 	selection, err := k.selection()
 	if err != nil {
-		return session.Misuse("%v", err)
+		return ops.Misuse("%v", err)
 	}
 	nodes, down, err := selectNodes(s, k.Node)
 	if err != nil {
@@ -78,7 +79,7 @@ func (k *Kill) selection() (selection admin.KillClients, err error) {
 	case selection == admin.KillClients{}:
 		return selection, errors.New("select the connections with --of, --client-id or --address")
 	}
-	return selection, cmp.Or(session.CheckLineEnds(selection.User, selection.ClientID), selection.Check())
+	return selection, cmp.Or(ops.CheckLineEnds(selection.User, selection.ClientID), selection.Check())
 }
 
 func printKilled(s *session.Session, closed []killed) error {

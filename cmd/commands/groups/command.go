@@ -1,19 +1,13 @@
 package groups
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"slices"
-	"strings"
+	"strconv"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/alecthomas/kong"
 
+	"github.com/chronik-go/chronik/actors/admin/client/groups"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // Command is chronik-server group.
@@ -26,99 +20,65 @@ type Command struct {
 	Delete Delete `cmd:"" help:"Delete groups with their positions: shown first, done with --yes."`
 }
 
-// cluster asks about groups.
-type cluster struct {
-	session *session.Session
-	ctx     context.Context
-	client  *kgo.Client
-	admin   *kadm.Client
+// List is chronik-server group list.
+type List struct {
+	Group []string `arg:"" optional:"" help:"Only these; * and ? stand for any text."`
 }
 
-func connect(s *session.Session) (*cluster, error) {
-	client, err := s.Client()
-	if err != nil {
-		return nil, err
-	}
-	return &cluster{session: s, ctx: s.Context, client: client, admin: kadm.NewClient(client)}, nil
+// Run runs the command.
+func (c *List) Run(s *session.Session) error {
+	return (&groups.List{Group: c.Group}).Run(s.Ops())
 }
 
-// list returns all groups that the user may see, by name, with no more than a coordinator lists. It notes the
-// nodes that do not answer.
-func (c *cluster) list() ([]*group, error) {
-	return c.listed(c.client.RequestSharded(c.ctx, kmsg.NewPtrListGroupsRequest()))
+// Show is chronik-server group show.
+type Show struct {
+	Group []string `arg:"" help:"Groups to show; * and ? stand for any text."`
 }
 
-// listed puts the answers of all nodes together. A group whose coordinator moves meanwhile is in the answers
-// of the old and the new one, and here once.
-func (c *cluster) listed(shards []kgo.ResponseShard) ([]*group, error) {
-	var found []*group
-	var failed error
-	answered := false
-	for _, shard := range shards {
-		err := shard.Err
-		if err == nil {
-			answer := shard.Resp.(*kmsg.ListGroupsResponse)
-			for _, one := range answer.Groups {
-				found = append(found, &group{
-					Name: one.Group, Type: strings.ToLower(one.GroupType), State: one.GroupState,
-					Coordinator: shard.Meta.NodeID,
-				})
-			}
-			err = kerr.ErrorForCode(answer.ErrorCode)
-		}
-		if err != nil {
-			failed = fmt.Errorf("node %d does not list its groups: %w", shard.Meta.NodeID, err)
-			c.session.Note("%v", failed)
-			continue
-		}
-		answered = true
-	}
-	if !answered && failed != nil {
-		return nil, failed
-	}
-	sortByName(found)
-	return slices.CompactFunc(found, func(a, b *group) bool { return a.Name == b.Name }), nil
+// Run runs the command.
+func (c *Show) Run(s *session.Session) error {
+	return (&groups.Show{Group: c.Group}).Run(s.Ops())
 }
 
-// pick returns the groups that patterns fit; all without a pattern.
-func (c *cluster) pick(patterns []string) ([]*group, error) {
-	all, err := c.list()
-	if err != nil || len(patterns) == 0 {
-		return all, err
-	}
-	byName, names := make(map[string]*group), make([]string, len(all))
-	for i, one := range all {
-		byName[one.Name], names[i] = one, one.Name
-	}
-	picked, strange := session.Pick(names, patterns)
-	for _, pattern := range strange {
-		if err := c.missing(pattern); err != nil {
-			return nil, err
-		}
-	}
-	chosen := make([]*group, len(picked))
-	for i, name := range picked {
-		chosen[i] = byName[name]
-	}
-	return chosen, nil
+// Seek is chronik-server group seek.
+type Seek struct {
+	Group string   `arg:"" help:"Group to move. With --topic it may be a new one."`
+	To    Place    `name:"to" xor:"place" required:"" placeholder:"PLACE" help:"start, end, an offset, +100 or -100 records from where it is, or a time: 2h (ago), 2026-12-24 or 2026-12-24T10:30."`
+	Like  string   `name:"like" xor:"place" required:"" placeholder:"GROUP" help:"To where this group is."`
+	Topic []string `name:"topic" short:"t" sep:"none" placeholder:"TOPIC[:PARTITIONS]" help:"Only in this topic, such as orders or orders:0-3,7; may be repeated (default all topics of the group)."`
+	Yes   bool     `name:"yes" short:"y" help:"Move it without a question."`
 }
 
-// missing says why a group is not in the list: it may be there for others.
-func (c *cluster) missing(name string) error {
-	if _, err := c.admin.DescribeGroups(c.ctx, name); errors.Is(err, kerr.GroupAuthorizationFailed) {
-		return fmt.Errorf("group %s: %w", show.Text(name), err)
-	}
-	return fmt.Errorf("there is no group %s", show.Text(name))
+// Run runs the command.
+func (c *Seek) Run(s *session.Session) error {
+	seek := groups.Seek{Group: c.Group, To: string(c.To), Like: c.Like, Topic: c.Topic, Yes: c.Yes}
+	return seek.Run(s.Ops())
 }
 
-// described picks groups and asks for their members and positions.
-func (c *cluster) described(patterns []string) ([]*group, error) {
-	groups, err := c.pick(patterns)
-	if err != nil {
-		return nil, err
+// Delete is chronik-server group delete.
+type Delete struct {
+	Group []string `arg:"" help:"Groups to delete; * and ? stand for any text."`
+	Yes   bool     `name:"yes" short:"y" help:"Delete them without a question."`
+}
+
+// Run runs the command.
+func (c *Delete) Run(s *session.Session) error { return (*groups.Delete)(c).Run(s.Ops()) }
+
+// Place is the value of --to. It may begin with a minus, which other flags cannot.
+type Place string
+
+// Decode implements kong.MapperValue.
+func (p *Place) Decode(c *kong.DecodeContext) error {
+	token := c.Scan.Pop()
+	text := fmt.Sprint(token.Value)
+	if token.IsEOL() || !token.IsValue() && !isNumber(text) {
+		return fmt.Errorf("expected a place, such as start or -100")
 	}
-	if err := c.describe(groups); err != nil {
-		return nil, err
-	}
-	return groups, c.locate(groups)
+	*p = Place(text)
+	return nil
+}
+
+func isNumber(text string) bool {
+	_, err := strconv.ParseInt(text, 10, 64)
+	return err == nil
 }

@@ -1,2 +1,5 @@
-// Package groups lists, shows, moves and deletes consumer groups, on any Kafka cluster. Imported by cmd.
+// Package groups declares the flags and help texts of chronik-server group. The operations are in
+// actors/admin/client/groups.
+//
+// This package is not part of the supported API.
 package groups

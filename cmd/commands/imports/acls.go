@@ -11,8 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
 // aclsPerRequest bounds the ACLs that one request creates or deletes.
@@ -167,7 +167,7 @@ func (c *cluster) aclError(one permission, code int16, message *string) error {
 		return nil
 	}
 	if message != nil {
-		err = session.Refused(err, *message)
+		err = ops.Refused(err, *message)
 	}
 	return fmt.Errorf("%s, ACL %q: %w", c.role, one, err)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
@@ -270,7 +271,7 @@ func (c *cluster) write(ctx context.Context, at place, batches []batch.Batch) er
 			case errors.Is(err, kerr.OffsetOutOfRange):
 				return errMisplaced
 			case err != nil && one.ErrorMessage != nil:
-				return session.Refused(err, *one.ErrorMessage)
+				return ops.Refused(err, *one.ErrorMessage)
 			case err != nil:
 				return err
 			case one.BaseOffset != int64(place):

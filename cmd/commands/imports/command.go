@@ -11,8 +11,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // Command is chronik-server import.
@@ -55,7 +56,7 @@ func (r *run) wants(part string) bool { return !slices.Contains(r.command.Withou
 // Run shows what there is to copy, asks, and copies it.
 func (c *Command) Run(s *session.Session) error {
 	if c.AtOnce < 1 || c.Copies < 0 {
-		return session.Misuse("--at-once and --copies take numbers from 1 on")
+		return ops.Misuse("--at-once and --copies take numbers from 1 on")
 	}
 	there, err := c.From.session(s)
 	if err != nil {
@@ -114,7 +115,7 @@ func (c *Command) begin(s, there *session.Session) (*run, error) {
 		return nil, err
 	}
 	if source.Cluster != "" && source.Cluster == target.Cluster {
-		return nil, session.Misuse("--from names the cluster that the copy would go to: give that with --server")
+		return nil, ops.Misuse("--from names the cluster that the copy would go to: give that with --server")
 	}
 	r.nodes, r.sourceID = len(target.Brokers), source.Cluster
 	return r, nil

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 )
 
 const (
@@ -68,7 +68,7 @@ func (c *cluster) configs(ctx context.Context, names []string) map[string]topicC
 		found[name] = topicConfigs{err: cmp.Or(err, errors.New("the answer lacks the topic"))}
 	}
 	for _, one := range answers {
-		all := topicConfigs{merged(), merged(), merged(), session.Refused(one.Err, one.ErrMessage)}
+		all := topicConfigs{merged(), merged(), merged(), ops.Refused(one.Err, one.ErrMessage)}
 		for _, config := range one.Configs {
 			all.add(&config)
 		}
@@ -101,7 +101,7 @@ func (c *cluster) defaults(ctx context.Context) (map[string]string, error) {
 	name := trialName()
 	answers, err := c.admin.ValidateCreateTopics(ctx, 1, 1, nil, name)
 	answer := answers[name]
-	err = cmp.Or(err, session.Refused(answer.Err, answer.ErrMessage))
+	err = cmp.Or(err, ops.Refused(answer.Err, answer.ErrMessage))
 	if err == nil && len(answer.Configs) == 0 {
 		err = errors.New("it does not tell them, which takes DescribeConfigs on all topics")
 	}
@@ -228,7 +228,7 @@ func within(configs map[string]string, copies int) {
 func (c *cluster) alter(ctx context.Context, topic string, changes []kadm.AlterConfig) error {
 	answers, err := c.admin.AlterTopicConfigs(ctx, changes, topic)
 	for _, one := range answers {
-		err = errors.Join(err, session.Refused(one.Err, one.ErrMessage))
+		err = errors.Join(err, ops.Refused(one.Err, one.ErrMessage))
 	}
 	if err != nil {
 		return fmt.Errorf("%s, configs of %s: %w", c.role, topic, err)

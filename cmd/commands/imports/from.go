@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -33,7 +34,7 @@ const password = "CHRONIK_FROM_PASSWORD="
 // session returns a session with the other cluster. What the environment says about this one is not for that.
 func (f *From) session(here *session.Session) (*session.Session, error) {
 	if len(f.Server) == 0 && f.Profile == nil && f.Connect == nil {
-		return nil, session.Misuse("--from says which cluster to copy from: --from HOST:PORT")
+		return nil, ops.Misuse("--from says which cluster to copy from: --from HOST:PORT")
 	}
 	world := here.World
 	world.Environ, world.Stdout, world.Connect = nil, io.Discard, f.Connect

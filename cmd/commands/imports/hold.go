@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 )
 
 // held are the configs that a topic has while records are copied: nothing may be deleted or compacted before
@@ -80,7 +80,7 @@ func (r *run) create(ctx context.Context, one *work) error {
 	}
 	answer, err := r.to.admin.CreateTopic(ctx, int32(one.Partitions), int16(one.Copies), configs, one.Name)
 	if err != nil {
-		return fmt.Errorf("%s, topic %s: %w", r.to.role, one.Name, session.Refused(err, answer.ErrMessage))
+		return fmt.Errorf("%s, topic %s: %w", r.to.role, one.Name, ops.Refused(err, answer.ErrMessage))
 	}
 	one.copyID, one.own = idText(answer.ID), one.Configs
 	return nil

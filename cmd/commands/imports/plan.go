@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 	"github.com/chronik-go/chronik/protocol"
 )
 

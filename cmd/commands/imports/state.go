@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -119,7 +119,7 @@ func (r *run) createStateTopic(ctx context.Context) error {
 	answer, err := r.to.admin.CreateTopic(ctx, 1, int16(min(r.nodes, stateReplicas)), configs, StateTopic)
 	created := err == nil
 	if !created && !errors.Is(err, kerr.TopicAlreadyExists) {
-		return fmt.Errorf("%s, topic %s: %w", r.to.role, StateTopic, session.Refused(err, answer.ErrMessage))
+		return fmt.Errorf("%s, topic %s: %w", r.to.role, StateTopic, ops.Refused(err, answer.ErrMessage))
 	}
 	if err = r.to.probe(ctx, StateTopic); err != nil && created {
 		_, _ = r.to.admin.DeleteTopics(ctx, StateTopic) // It is empty, and the first error says what matters.

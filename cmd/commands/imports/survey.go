@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -44,7 +44,7 @@ func (l *log) check(partitions int) error {
 
 // matches reports whether a topic has one of the given names or patterns.
 func matches(topic string, patterns ...string) bool {
-	picked, _ := session.Pick([]string{topic}, patterns)
+	picked, _ := ops.Pick([]string{topic}, patterns)
 	return len(picked) > 0
 }
 
@@ -65,7 +65,7 @@ func (r *run) choose(ctx context.Context) ([]string, error) {
 		if !one.IsInternal && one.Topic != StateTopic {
 			names = append(names, one.Topic)
 		} else if slices.Contains(r.command.Topics, one.Topic) {
-			return nil, session.Misuse("%s is a topic of the cluster itself, and not copied as such", one.Topic)
+			return nil, ops.Misuse("%s is a topic of the cluster itself, and not copied as such", one.Topic)
 		}
 	}
 	for key := range r.state {
@@ -74,7 +74,7 @@ func (r *run) choose(ctx context.Context) ([]string, error) {
 		}
 	}
 	slices.Sort(names)
-	if _, strange := session.Pick(names, slices.Concat(r.command.Topics, r.command.Except)); len(strange) > 0 {
+	if _, strange := ops.Pick(names, slices.Concat(r.command.Topics, r.command.Except)); len(strange) > 0 {
 		return nil, fmt.Errorf("%s has no topic %q", r.from.role, show.Cut(show.Text(strange[0]), longestName))
 	}
 	return filter(names, r.command.selects), nil

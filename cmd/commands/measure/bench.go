@@ -8,9 +8,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // Bench is chronik-server bench.
@@ -108,14 +109,14 @@ func (b *Bench) check() (size, most int64, err error) {
 			err = errors.New("a size is needed")
 		}
 		if err != nil {
-			return 0, 0, session.Misuse("%s: %v", one.flag, err)
+			return 0, 0, ops.Misuse("%s: %v", one.flag, err)
 		}
 	}
 	switch {
 	case b.For <= 0 || b.WarmUp < 0 || b.Rate < 0 || b.Partitions < 1:
-		return 0, 0, session.Misuse("--for, --warm-up, --rate and --partitions want positive values")
+		return 0, 0, ops.Misuse("--for, --warm-up, --rate and --partitions want positive values")
 	case sizes[0] > largestRecord:
-		return 0, 0, session.Misuse("--size: a record has at most %s here", show.Bytes(largestRecord))
+		return 0, 0, ops.Misuse("--size: a record has at most %s here", show.Bytes(largestRecord))
 	}
 	return int64(sizes[0]), int64(sizes[1]), nil
 }

@@ -12,8 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // Ping is chronik-server ping.
@@ -42,7 +43,7 @@ type pinged struct {
 // Run pings.
 func (p *Ping) Run(s *session.Session) (err error) {
 	if p.Count < 0 || p.Every <= 0 {
-		return session.Misuse("--count is a number of times and --every the time between them")
+		return ops.Misuse("--count is a number of times and --every the time between them")
 	}
 	began := time.Now()
 	client, err := s.Client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
@@ -54,7 +55,7 @@ func open(s *session.Session, given string, partitions int32, copies int16) (*wo
 		if errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.ClusterAuthorizationFailed) {
 			return nil, fmt.Errorf("make a topic to measure with: %w (--topic takes one that exists)", err)
 		}
-		return nil, fmt.Errorf("make a topic to measure with: %w", session.Refused(err, made.ErrMessage))
+		return nil, fmt.Errorf("make a topic to measure with: %w", ops.Refused(err, made.ErrMessage))
 	}
 	if made.NumPartitions < 1 { // the cluster says it only to those who may see configs
 		made.NumPartitions = partitions

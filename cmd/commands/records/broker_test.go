@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/admin/client/records"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/chroniktest"
 	"github.com/chronik-go/chronik/cmd/commands/session"
@@ -137,7 +138,7 @@ func TestAMemberComesBack(t *testing.T) {
 			session:  session.New(session.World{Context: ctx, Stdout: io.Discard, Stderr: io.Discard}, new(session.Flags)),
 			position: make(map[slot]int64),
 		}
-		out := &output{out: bufio.NewWriter(io.Discard), shape: printed{append: AppendLine}}
+		out := &output{out: bufio.NewWriter(io.Discard), shape: printed{append: records.AppendLine}}
 		read := func() {
 			for records := []*kgo.Record(nil); len(records) == 0; {
 				var err error
@@ -159,40 +160,5 @@ func TestAMemberComesBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		read()
-	})
-}
-
-// A user whose quota lets a batch through in minutes only is waited for.
-func TestAWriteWaitsForItsQuota(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx := bounded(t)
-		b := chroniktest.Start(t, chroniktest.Topics(1, "orders"))
-		limit := kadm.AlterClientQuotaEntry{
-			Entity: kadm.ClientQuotaEntity{{Type: "client-id"}},
-			Ops:    []kadm.AlterClientQuotaOp{{Key: "producer_byte_rate", Value: 5000}},
-		}
-		answers, err := kadm.NewClient(b.Client(t)).AlterClientQuotas(ctx, []kadm.AlterClientQuotaEntry{limit})
-		if err != nil || len(answers) != 1 || answers[0].Err != nil {
-			t.Fatal(answers, err)
-		}
-		held := new(held)
-		alive, giveUp := context.WithCancel(ctx)
-		p := &producer{
-			client: b.Client(t, kgo.DefaultProduceTopic("orders"), kgo.WithHooks(held), kgo.RecordDeliveryTimeout(0),
-				kgo.ProducerBatchCompression(kgo.NoCompression())),
-			alive: alive, giveUp: giveUp, held: held, topic: "orders", failed: make(chan struct{}), written: map[int32]*span{},
-		}
-		left := 3
-		err = p.writeAll(ctx, func() (*kgo.Record, error) {
-			if left == 0 {
-				return nil, io.EOF
-			}
-			left--
-			return &kgo.Record{Value: make([]byte, 900_000)}, nil
-		})
-		if err != nil || p.count != 3 {
-			t.Errorf("got %v after %d records, want all 3", err, p.count)
-		}
-		time.Sleep(time.Until(held.until())) // the broker looks at the connection again, and sees it closed
 	})
 }

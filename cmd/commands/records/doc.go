@@ -1,21 +1,13 @@
-// Package records reads and writes the records of topics.
+// Package records implements chronik-server read and write. The work of write is done in
+// actors/admin/client/records.
 //
-// # Reading
+// A read covers an offset range of each partition, fixed when the command starts. It sends its own Fetch
+// requests (partition.go, stream.go) and does not use franz-go's consumer, because only the raw responses
+// reveal the position after transaction markers and compacted records, and thus when a range has ended. One
+// goroutine for each partition reads a few chunks ahead, which bounds the memory. merge.go orders the records
+// by timestamp without changing the order within a partition.
 //
-// A read has a range in each partition that is fixed when it starts: from where the person said to the end
-// that holds then. It fetches the ranges itself (partition.go, stream.go) instead of using franz-go's
-// consumer, because only who sees every answer knows the position behind transaction markers and compacted
-// records, and with it the end. One goroutine for each partition is a few chunks ahead; merge.go brings the
-// records in order of time, without changing the order within a partition. Memory is bounded by the size of
-// the chunks.
+// With --follow (follow.go) and --group (member.go), the command does use franz-go's consumer.
 //
-// What comes later (--follow) and what a group shares out (--group) is the consumer's work: follow.go and
-// member.go.
-//
-// # Writing
-//
-// input.go cuts the input into records, producer.go sends them and counts what the cluster has acknowledged.
-// json.go holds the format that connects both: what read --json prints, write --json takes.
-//
-// Imported by cmd.
+// This package is not part of the supported API.
 package records

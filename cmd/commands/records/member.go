@@ -10,8 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 const (
@@ -53,7 +54,7 @@ func (r *Read) asMember(
 	case atTime:
 		begin = kgo.NewOffset().AfterMilli(from.time.UnixMilli())
 	case atOffset:
-		return session.Misuse("--from: an offset does not fit all partitions of a group; " +
+		return ops.Misuse("--from: an offset does not fit all partitions of a group; " +
 			"write start, end or a time, or move the group with group seek")
 	}
 	m := &member{

@@ -6,13 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 )
 
 // source is a cluster as the place of records.
@@ -51,7 +50,7 @@ func (s *source) find(ctx context.Context, topics []string, wanted []int32) ([]*
 		}
 		for _, number := range wanted {
 			if _, there := topic.Partitions[number]; !there {
-				return nil, session.Misuse("topic %q has no partition %d, only 0 to %d",
+				return nil, ops.Misuse("topic %q has no partition %d, only 0 to %d",
 					name, number, len(topic.Partitions)-1)
 			}
 		}
@@ -152,16 +151,4 @@ func total(parts []*partition) int64 {
 		sum += part.until - part.next
 	}
 	return sum
-}
-
-// pause waits between two attempts.
-func pause(ctx context.Context, length time.Duration) error {
-	timer := time.NewTimer(length)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

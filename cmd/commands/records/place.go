@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chronik-go/chronik/cmd/commands/session"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 )
 
 // place says where in each partition something begins or ends.
@@ -38,10 +38,10 @@ func placeOf(flag, text string, now time.Time) (place, error) {
 	if offset, err := strconv.ParseInt(text, 10, 64); err == nil && offset >= 0 {
 		return place{kind: atOffset, offset: offset}, nil
 	}
-	when, err := session.Moment(text, now)
+	when, err := ops.Moment(text, now)
 	if err != nil {
-		return place{}, session.Misuse("%s: %q is no place: write start, end, an offset, or a time: %s",
-			flag, text, session.MomentHelp)
+		return place{}, ops.Misuse("%s: %q is no place: write start, end, an offset, or a time: %s",
+			flag, text, ops.MomentHelp)
 	}
 	return place{kind: atTime, time: when}, nil
 }

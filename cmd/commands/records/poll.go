@@ -8,6 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 )
 
 // poller polls a consumer, and gives up on a partition that stays unreadable. By itself the consumer would
@@ -47,7 +49,7 @@ func (p *poller) poll(ctx context.Context, most time.Duration) ([]*kgo.Record, e
 		}
 	}
 	if retried && fetched.NumRecords() == 0 { // The consumer does not back off after errors that it passes on.
-		return nil, pause(ctx, retryEvery)
+		return nil, ops.Sleep(ctx, retryEvery)
 	}
 	return fetched.Records(), ctx.Err()
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // Read is chronik-server read.
@@ -74,11 +75,11 @@ func (r *Read) Run(s *session.Session) error {
 func (r *Read) places(now time.Time) (from, to place, err error) {
 	switch {
 	case r.Last != nil && *r.Last < 0 || r.Count < 0:
-		return from, to, session.Misuse("--last and --count want a number of records")
+		return from, to, ops.Misuse("--last and --count want a number of records")
 	case r.Follow && r.To != "":
-		return from, to, session.Misuse("--to says where to end and --follow not to end: give one of them")
+		return from, to, ops.Misuse("--to says where to end and --follow not to end: give one of them")
 	case r.Group != "" && (r.To != "" || r.Last != nil || len(r.Partitions) > 0):
-		return from, to, session.Misuse("a group decides what is read: leave out --to, --last and --partition; " +
+		return from, to, ops.Misuse("a group decides what is read: leave out --to, --last and --partition; " +
 			"group seek moves its positions")
 	}
 	if from, err = placeOf("--from", r.From, now); err != nil {

@@ -8,8 +8,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/records"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
 // Shape says how records are printed.
@@ -29,16 +30,16 @@ func (s *Shape) printed(asJSON bool) (printed, error) {
 	given := s.Hex || s.Format != nil || s.KeySeparator != nil
 	switch {
 	case asJSON && given:
-		return printed{}, session.Misuse("--json is a format already: " +
+		return printed{}, ops.Misuse("--json is a format already: " +
 			"leave out --hex, --format and --key-separator")
 	case asJSON:
-		return printed{AppendLine, true}, nil
+		return printed{records.AppendLine, true}, nil
 	case s.Hex:
 		return printed{appendHex, true}, nil
 	case s.Format != nil:
 		formatter, err := kgo.NewRecordFormatter(likeKcat(*s.Format))
 		if err != nil {
-			return printed{}, session.Misuse("--format: %v; read --help lists what it can have", err)
+			return printed{}, ops.Misuse("--format: %v; read --help lists what it can have", err)
 		}
 		return printed{append: formatter.AppendRecord}, nil
 	case s.KeySeparator != nil:

@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 )
 
 // Bounds of what is read ahead: all partitions share readAhead, but each gets a useful piece.
@@ -145,7 +147,7 @@ func (s *stream) advance(ctx context.Context) (records []*kgo.Record, err error)
 		if records, err = s.fetch(ctx); err != nil || s.part.next > before {
 			return records, err
 		}
-		if err := pause(ctx, retryEvery); err != nil {
+		if err := ops.Sleep(ctx, retryEvery); err != nil {
 			return nil, err
 		}
 	}
@@ -164,7 +166,7 @@ func (s *stream) fetch(ctx context.Context) ([]*kgo.Record, error) {
 		if !passing(err) || time.Since(began) > patience {
 			return nil, fmt.Errorf("read %s from offset %d: %w", &s.part, s.part.next, withHint(err))
 		}
-		if err := pause(ctx, retryEvery); err != nil {
+		if err := ops.Sleep(ctx, retryEvery); err != nil {
 			return nil, err
 		}
 		s.findLeader(ctx)
@@ -206,7 +208,7 @@ func (s *stream) ask(ctx context.Context) ([]*kgo.Record, error) {
 		s.moved = time.Now()
 	}
 	if len(answer.Topics) == 0 || len(answer.Topics[0].Partitions) == 0 { // so Kafka answers who is over a quota
-		return nil, pause(ctx, time.Duration(answer.ThrottleMillis)*time.Millisecond)
+		return nil, ops.Sleep(ctx, time.Duration(answer.ThrottleMillis)*time.Millisecond)
 	}
 	return s.open(ctx, &answer.Topics[0].Partitions[0])
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/mattn/go-isatty"
 	"golang.org/x/term"
+
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 )
 
 // person returns the terminal where somebody can be asked.
@@ -28,7 +30,7 @@ func (s *Session) CanAsk() bool {
 func (s *Session) AskSecret(question string) (string, error) {
 	file, can := s.person()
 	if !can {
-		return "", Misuse("no password is given, and there is no terminal to ask at: " +
+		return "", ops.Misuse("no password is given, and there is no terminal to ask at: " +
 			"set CHRONIK_PASSWORD or give --password-file")
 	}
 	before, err := term.MakeRaw(int(file.Fd())) // before the question: what is typed must never be seen
@@ -43,7 +45,7 @@ func (s *Session) AskSecret(question string) (string, error) {
 		fmt.Fprint(s.Stderr, "\r\n")
 		return "", errors.New("no password was given")
 	case err == nil && typed == "":
-		return "", Misuse("the password is empty")
+		return "", ops.Misuse("the password is empty")
 	}
 	return typed, err
 }
@@ -66,9 +68,9 @@ func (s *Session) Confirm(yes bool, question string) error {
 	case s.Decide != nil:
 		return s.Decide(question)
 	case s.JSON: // most commands print then only what they have done, so there is nothing to judge by
-		return Misuse("nothing was changed: with --json nobody is asked, so this needs --yes")
+		return ops.Misuse("nothing was changed: with --json nobody is asked, so this needs --yes")
 	case !s.CanAsk():
-		return Misuse("nothing was changed: there is no terminal to ask at, so this needs --yes")
+		return ops.Misuse("nothing was changed: there is no terminal to ask at, so this needs --yes")
 	}
 	fmt.Fprintf(s.Stderr, "%s [y/N] ", question)
 	answer, err := s.UnlessEnded(func() (string, error) { return bufio.NewReader(s.Stdin).ReadString('\n') })

@@ -8,13 +8,12 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/url"
 	"strings"
 	"syscall"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/certs"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/internal/pemfile"
@@ -43,7 +42,7 @@ func (t *target) dialer() (dialFunc, error) {
 // node's own configuration is trusted by its files; all others as usual.
 func (t *target) encryption() (func(host string) *tls.Config, error) {
 	if t.Key != "" && t.Cert == "" {
-		return nil, Misuse("--cert-key is the key of a certificate: name that with --cert")
+		return nil, ops.Misuse("--cert-key is the key of a certificate: name that with --cert")
 	}
 	if !t.TLS && (t.door == nil || !t.door.Encrypted()) {
 		return nil, nil
@@ -52,14 +51,14 @@ func (t *target) encryption() (func(host string) *tls.Config, error) {
 	if t.CA != "" {
 		roots, err := pemfile.Pool(t.CA)
 		if err != nil {
-			return nil, Misuse("--ca: %v", err)
+			return nil, ops.Misuse("--ca: %v", err)
 		}
 		settings.RootCAs = roots
 	}
 	if t.Cert != "" {
 		pair, err := pemfile.LoadKeyPair(t.Cert, t.Key)
 		if err != nil {
-			return nil, Misuse("--cert: %v", err)
+			return nil, ops.Misuse("--cert: %v", err)
 		}
 		settings.Certificates = []tls.Certificate{pair}
 	}
@@ -131,28 +130,6 @@ func (t *target) unreached(err error) error {
 func inQuotes(password string) bool {
 	last := len(password) - 1
 	return last > 0 && password[0] == password[last] && strings.ContainsRune(`"'`, rune(password[0]))
-}
-
-// Explain adds to an error of the cluster what to do about it. The program calls it for each error that it
-// prints.
-func Explain(err error) error {
-	var connecting *net.OpError
-	var call *url.Error // of the HTTP listener, whose address is not from the cluster
-	switch {
-	case errors.Is(err, kerr.TopicAuthorizationFailed), errors.Is(err, kerr.GroupAuthorizationFailed),
-		errors.Is(err, kerr.ClusterAuthorizationFailed), errors.Is(err, kerr.TransactionalIDAuthorizationFailed):
-		return fmt.Errorf("%w; an administrator can allow it: see chronik-server acl --help", err)
-	case errors.As(err, &call):
-		return err
-	case errors.As(err, new(x509.UnknownAuthorityError)) && !strings.Contains(err.Error(), "-ca "):
-		return fmt.Errorf("%w; --ca names the authority that signed the certificates of all nodes", err)
-	case errors.As(err, &connecting) && connecting.Op == "dial" && !errors.Is(err, context.Canceled):
-		return fmt.Errorf("%w; that is the address the cluster gives to clients: "+
-			"advertise in its configuration sets it", err)
-	case errors.Is(err, kgo.ErrRecordTimeout), errors.Is(err, context.DeadlineExceeded):
-		return fmt.Errorf("%w; chronik-server cluster status tells whether the cluster is well", err)
-	}
-	return err
 }
 
 var mechanisms = []string{config.ScramSHA512, config.ScramSHA256, config.Plain, config.OAuthBearer}

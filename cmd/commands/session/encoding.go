@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"io"
-	"strings"
 
 	"golang.org/x/text/encoding/unicode"
 )
@@ -34,15 +33,4 @@ func readText(path string) ([]byte, error) {
 		return nil, err
 	}
 	return io.ReadAll(InUTF8(bytes.NewReader(text)))
-}
-
-// CheckLineEnds refuses names that end with a carriage return. A shell leaves it on the last word of each
-// line of a CRLF script, and such a name matches nothing.
-func CheckLineEnds(names ...string) error {
-	for _, name := range names {
-		if strings.HasSuffix(name, "\r") {
-			return Misuse("%.100q ends with a carriage return; save the script or list with LF line ends", name)
-		}
-	}
-	return nil
 }

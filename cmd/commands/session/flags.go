@@ -1,10 +1,5 @@
 package session
 
-import (
-	"errors"
-	"fmt"
-)
-
 // Flags say where the cluster is and who asks. Each group of commands embeds them.
 type Flags struct {
 	Config       *string  `short:"c" name:"config" group:"where" placeholder:"FILE" help:"Ask the node that has this configuration ($CHRONIK_CONFIG)."`
@@ -26,20 +21,6 @@ const Group = "where"
 
 // Where makes the flags of a command findable by the program.
 func (f *Flags) Where() *Flags { return f }
-
-// MisuseError is the error for a wrong command line, which ends the program with status 2.
-type MisuseError struct{ text string }
-
-func (m *MisuseError) Error() string { return m.text }
-
-// Misuse returns an error that says what is wrong with the command line.
-func Misuse(format string, values ...any) error { return &MisuseError{fmt.Sprintf(format, values...)} }
-
-// IsMisuse tells whether an error is about the command line.
-func IsMisuse(err error) bool {
-	_, is := errors.AsType[*MisuseError](err)
-	return is
-}
 
 // places returns how often the command line says where the cluster is.
 func (f *Flags) places() int {

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/config"
 )
 
@@ -20,11 +21,11 @@ func (s *Session) mechanism() (wanted string, logsIn bool, err error) {
 	logsIn = t.User != "" || wanted == config.OAuthBearer
 	switch {
 	case !logsIn && t.Mechanism != "":
-		return "", false, Misuse("--mechanism is a way to log in, and nobody does: name the --user")
+		return "", false, ops.Misuse("--mechanism is a way to log in, and nobody does: name the --user")
 	case !logsIn && s.flags.PasswordFile != nil:
-		return "", false, Misuse("--password-file is for a login, and nobody logs in: name the --user")
+		return "", false, ops.Misuse("--password-file is for a login, and nobody logs in: name the --user")
 	case wanted != "" && !slices.Contains(mechanisms, wanted):
-		return "", false, Misuse("--mechanism: %q is none of %s", t.Mechanism, strings.Join(mechanisms, ", "))
+		return "", false, ops.Misuse("--mechanism: %q is none of %s", t.Mechanism, strings.Join(mechanisms, ", "))
 	}
 	return wanted, logsIn, nil
 }
@@ -75,10 +76,10 @@ func (s *Session) findPassword() error {
 	if t.PasswordFile != "" {
 		text, err := readText(t.PasswordFile)
 		if err != nil {
-			return Misuse("password: %v", err)
+			return ops.Misuse("password: %v", err)
 		}
 		if t.Password = FirstLine(text); t.Password == "" {
-			return Misuse("password: the first line of %s is empty", t.PasswordFile)
+			return ops.Misuse("password: the first line of %s is empty", t.PasswordFile)
 		}
 		return nil
 	}

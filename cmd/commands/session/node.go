@@ -6,8 +6,9 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
 )
 
 // NodeFlags are those of Flags that apply to a command which uses only the HTTP listener.
@@ -32,7 +33,7 @@ func (f *NodeFlags) Connect(
 		Mechanism: f.Mechanism, CA: f.CA, Cert: f.Cert, Key: f.Key,
 	})
 	if s.flags.places() > 1 {
-		return nil, Misuse("--profile and --config each say where the cluster is: give one of them")
+		return nil, ops.Misuse("--profile and --config each say where the cluster is: give one of them")
 	}
 	s.target = new(target)
 	if file == nil {
@@ -66,11 +67,11 @@ func (s *Session) Node() (*nodeapi.Client, error) {
 	case err != nil:
 		return nil, err
 	case t.AdminURL != "" && s.flags.Config != nil:
-		return nil, Misuse("--admin-url and --config each say which node to ask: give one of them")
+		return nil, ops.Misuse("--admin-url and --config each say which node to ask: give one of them")
 	case t.AdminURL != "":
 		return s.nodeAt(t.AdminURL)
 	case t.settings == nil:
-		return nil, Misuse("this asks the HTTP listener of a node: give the configuration of the node with " +
+		return nil, ops.Misuse("this asks the HTTP listener of a node: give the configuration of the node with " +
 			"-c FILE, or its address with --admin-url or as admin_url of the profile")
 	}
 	return s.configuredNode(t.settings, s.flags.User != nil || s.flags.Mechanism != nil)
@@ -114,7 +115,7 @@ func (s *Session) nodeAt(address string) (*nodeapi.Client, error) {
 	if err != nil || at.Scheme != "http" && at.Scheme != "https" || at.Hostname() == "" ||
 		at.User != nil || at.RawQuery != "" || at.Fragment != "" {
 		// The address is not repeated, since it may contain a password.
-		return nil, Misuse("the admin URL has to be like https://HOST:PORT, without a user or parameters")
+		return nil, ops.Misuse("the admin URL has to be like https://HOST:PORT, without a user or parameters")
 	}
 	encryption, err := s.target.httpsConfig(at.Hostname())
 	if err != nil {
@@ -144,7 +145,7 @@ func (s *Session) logInTo(node *nodeapi.Client, preemptive bool) error {
 	node.LogIn(func() (string, error) {
 		t := s.target
 		if mechanism != config.OAuthBearer && strings.Contains(t.User, ":") {
-			return "", Misuse("user %q cannot log in over HTTP, which allows no colon in a name", t.User)
+			return "", ops.Misuse("user %q cannot log in over HTTP, which allows no colon in a name", t.User)
 		}
 		s.prompting.Lock()
 		defer s.prompting.Unlock()

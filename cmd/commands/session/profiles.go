@@ -14,8 +14,9 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 )
 
 // Profile is how one cluster is reached.
@@ -66,11 +67,11 @@ func readProfiles(environ []string) (found profiles, path string, err error) {
 	case errors.Is(err, fs.ErrNotExist) && !asked:
 		return profiles{}, path, nil
 	case err != nil:
-		return profiles{}, path, Misuse("profiles: %v", err)
+		return profiles{}, path, ops.Misuse("profiles: %v", err)
 	}
 	decoder := toml.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff"))))
 	if err := decoder.DisallowUnknownFields().Decode(&found); err != nil {
-		return profiles{}, path, Misuse("%s", tomlProblem(path, err))
+		return profiles{}, path, ops.Misuse("%s", tomlProblem(path, err))
 	}
 	for name, one := range found.Profile {
 		one.lookBeside(filepath.Dir(path), environ)
@@ -114,9 +115,9 @@ func (p *profiles) named(name, path string) (Profile, error) {
 	}
 	names := slices.Sorted(maps.Keys(p.Profile))
 	if len(names) == 0 {
-		return Profile{}, Misuse("there is no profile %q: %s has none", name, path)
+		return Profile{}, ops.Misuse("there is no profile %q: %s has none", name, path)
 	}
-	return Profile{}, Misuse("there is no profile %q in %s; it has %s", name, path, strings.Join(names, ", "))
+	return Profile{}, ops.Misuse("there is no profile %q in %s; it has %s", name, path, strings.Join(names, ", "))
 }
 
 // ReadSmall reads a file that people write: a configuration, profiles, a password. One that is too large for

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"sync"
@@ -15,11 +14,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/actors/metadata/image/acl"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
-	"github.com/chronik-go/chronik/cmd/commands/show"
-	"github.com/chronik-go/chronik/internal/redact"
 )
 
 // Bounds of what a command waits for, so that none waits for ever.
@@ -43,16 +41,8 @@ type World struct {
 	Connect func(more ...kgo.Opt) (*kgo.Client, error)
 	Ask     func() (*nodeapi.Client, error)
 	Decide  func(question string) error
-	// May checks a permission of the user without a request. It is nil where the ACLs are not known.
-	May func(acl.Operation, acl.Resource) bool
 
 	abort context.CancelCauseFunc // It ends Context, and is nil outside of Run.
-}
-
-// Lacks reports whether the user is known to lack a permission. Commands ask this before they request a
-// detail that they can do without, because each refused request is a warning in the audit log.
-func (w *World) Lacks(operation acl.Operation, on acl.Resource) bool {
-	return w.May != nil && !w.May(operation, on)
 }
 
 // Session is what a command works with. The world is its process.
@@ -71,9 +61,14 @@ type Session struct {
 
 // New prepares a session; it connects when a client is asked for.
 func New(world World, flags *Flags) *Session {
-	colours := config.Variable(world.Environ, "NO_COLOR") == ""
-	return &Session{
-		World: world, Printer: show.NewPrinter(world.Stdout, flags.JSON, colours), flags: flags,
+	return &Session{World: world, Printer: world.NewPrinter(flags.JSON), flags: flags}
+}
+
+// Ops returns the session in which the operations of the admin client run on behalf of this command.
+func (s *Session) Ops() *ops.Session {
+	return &ops.Session{
+		Context: s.Context, Printer: s.Printer, Notes: markTerminal(s.Stderr),
+		Client: s.Client, Confirm: s.Confirm, LoginOf: s.LoginOf,
 	}
 }
 
@@ -168,12 +163,12 @@ func (s *Session) Settings() (*config.Config, *config.Source, error) {
 
 // Progress begins to show how far a long task is.
 func (s *Session) Progress(what string, total int64, unit func(int64) string) *show.Progress {
-	return show.NewProgress(s.Stderr, what, total, unit)
+	return s.Ops().Progress(what, total, unit)
 }
 
 // Note tells a person something beside the answer. Errors in it may have text of the cluster.
 func (s *Session) Note(format string, values ...any) {
-	fmt.Fprintln(s.Stderr, show.Lines(redact.Text(fmt.Sprintf(format, values...))))
+	s.Ops().Note(format, values...)
 }
 
 func (s *Session) where() (*target, error) {

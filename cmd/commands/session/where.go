@@ -5,8 +5,9 @@ import (
 	"net"
 	"strings"
 
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/config"
-	"github.com/chronik-go/chronik/cmd/commands/nodeapi"
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
@@ -26,7 +27,7 @@ type target struct {
 // findTarget decides by flags, environment and profiles.
 func findTarget(flags *Flags, environ []string) (*target, error) {
 	if flags.places() > 1 {
-		return nil, Misuse("--server, --profile and --config each say where the cluster is: give one of them")
+		return nil, ops.Misuse("--server, --profile and --config each say where the cluster is: give one of them")
 	}
 	found, err := findPlace(flags, environ)
 	if err != nil {
@@ -80,7 +81,7 @@ func ofProfile(name string, environ []string) (*target, error) {
 	}
 	one, err := all.named(name, path)
 	if err == nil && len(one.Server) == 0 {
-		err = Misuse("%s: profile %s has no server", path, name)
+		err = ops.Misuse("%s: profile %s has no server", path, name)
 	}
 	return &target{Profile: one}, err
 }
@@ -98,12 +99,12 @@ func ofNode(path string, environ []string) (*target, error) {
 func ReadSettings(path string, environ []string) (*config.Config, *config.Source, error) {
 	text, err := ReadSmall(path)
 	if err != nil {
-		return nil, nil, Misuse("configuration file: %v", err)
+		return nil, nil, ops.Misuse("configuration file: %v", err)
 	}
 	source := config.Source{Path: path, Text: text, Environ: environ, Asking: true}
 	settings, _, err := config.Load(source)
 	if err != nil {
-		return nil, nil, Misuse("the configuration cannot be used: %v", err)
+		return nil, nil, ops.Misuse("the configuration cannot be used: %v", err)
 	}
 	return &settings, &source, nil
 }
@@ -164,7 +165,7 @@ func (t *target) chooseDoor() error {
 func hostPort(text string) (string, error) {
 	text = strings.TrimSpace(text)
 	if shown := redact.URL(text); shown != text {
-		return "", Misuse("%q is not HOST:PORT; credentials have flags of their own", shown)
+		return "", ops.Misuse("%q is not HOST:PORT; credentials have flags of their own", shown)
 	}
 	if _, rest, found := strings.Cut(text, "://"); found { // as some clients want it: PLAINTEXT://host:9092
 		text = rest
@@ -174,7 +175,7 @@ func hostPort(text string) (string, error) {
 	}
 	bare := strings.TrimSuffix(strings.TrimPrefix(text, "["), "]")
 	if bare == "" || strings.ContainsAny(bare, "/ ") || strings.Contains(bare, ":") && net.ParseIP(bare) == nil {
-		return "", Misuse("%q is not HOST:PORT", text)
+		return "", ops.Misuse("%q is not HOST:PORT", text)
 	}
 	return net.JoinHostPort(bare, defaultPort), nil
 }

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 )
 
 // profile writes a file of profiles and returns an environment that names it.
@@ -63,11 +65,11 @@ func TestAProfileNamesServersWithAndWithoutBrackets(t *testing.T) {
 func TestFilesWithoutUseAreRefused(t *testing.T) {
 	file := "x"
 	s := New(World{}, &Flags{Server: []string{"127.0.0.1:1"}, PasswordFile: &file})
-	if _, err := s.Client(); !IsMisuse(err) || !strings.Contains(err.Error(), "--user") {
+	if _, err := s.Client(); !ops.IsMisuse(err) || !strings.Contains(err.Error(), "--user") {
 		t.Errorf("a password without a user: got %v", err)
 	}
 	s = New(World{}, &Flags{Server: []string{"127.0.0.1:1"}, Key: &file})
-	if _, err := s.Client(); !IsMisuse(err) || !strings.Contains(err.Error(), "--cert") {
+	if _, err := s.Client(); !ops.IsMisuse(err) || !strings.Contains(err.Error(), "--cert") {
 		t.Errorf("a key without a certificate: got %v", err)
 	}
 }
@@ -78,16 +80,16 @@ func TestWhoseAddressCannotBeReached(t *testing.T) {
 	const hint = "the address the cluster gives"
 	lookup := &net.DNSError{Err: "no such host", Name: "kafka.exampel", IsNotFound: true}
 	dial := fmt.Errorf("unable to dial: %w", &net.OpError{Op: "dial", Net: "tcp", Err: lookup})
-	if got := Explain(dial).Error(); !strings.Contains(got, hint) {
+	if got := ops.Explain(dial).Error(); !strings.Contains(got, hint) {
 		t.Errorf("an address from the cluster: got %s", got)
 	}
 	typed := target{Profile: Profile{Server: servers{"kafka.exampel:9092"}}}
-	got := Explain(typed.unreached(dial)).Error()
+	got := ops.Explain(typed.unreached(dial)).Error()
 	if strings.Contains(got, hint) || !strings.Contains(got, "no such host") || !strings.Contains(got, "--server") {
 		t.Errorf("an address that was typed: got %s", got)
 	}
 	call := fmt.Errorf("node 1 does not answer: %w", &url.Error{Op: "Get", URL: "http://127.0.0.1:10001", Err: dial})
-	if got := Explain(call); !errors.Is(got, call) || strings.Contains(got.Error(), hint) {
+	if got := ops.Explain(call); !errors.Is(got, call) || strings.Contains(got.Error(), hint) {
 		t.Errorf("an HTTP listener: got %v", got)
 	}
 }
@@ -95,7 +97,7 @@ func TestWhoseAddressCannotBeReached(t *testing.T) {
 // With --json nobody has seen what a question is about, so there is none.
 func TestProgramsAreNotAsked(t *testing.T) {
 	s := New(World{Stdin: strings.NewReader("y\n")}, &Flags{JSON: true})
-	if err := s.Confirm(false, "Delete?"); !IsMisuse(err) || !strings.Contains(err.Error(), "--json") {
+	if err := s.Confirm(false, "Delete?"); !ops.IsMisuse(err) || !strings.Contains(err.Error(), "--json") {
 		t.Errorf("got %v", err)
 	}
 	if err := s.Confirm(true, "Delete?"); err != nil {
@@ -112,7 +114,7 @@ func TestALargeFileIsNotRead(t *testing.T) {
 	if err := os.Truncate(path, 1<<30); err != nil { // it takes no room on the disk
 		t.Fatal(err)
 	}
-	if _, _, err := ReadSettings(path, nil); !IsMisuse(err) || !strings.Contains(err.Error(), "cannot be the right file") {
+	if _, _, err := ReadSettings(path, nil); !ops.IsMisuse(err) || !strings.Contains(err.Error(), "cannot be the right file") {
 		t.Errorf("got %v", err)
 	}
 }

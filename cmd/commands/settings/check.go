@@ -7,9 +7,10 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
@@ -47,11 +48,11 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 		path = config.FilePath(c.File, s.Environ)
 	}
 	if path == "" {
-		return session.Misuse("no file is named")
+		return ops.Misuse("no file is named")
 	}
 	source, err := sourceOf(path, s.Environ, line)
 	if err != nil {
-		return session.Misuse("%v", err)
+		return ops.Misuse("%v", err)
 	}
 	settings, notes, wrong := startable(source)
 	var later []config.Problem
@@ -115,7 +116,7 @@ func result(path string, problems []config.Problem, notes []string) checked {
 
 // unusable is the error for a wrong configuration, in the words of a start.
 func unusable(problems []config.Problem) error {
-	return session.Misuse("%s", withProblems("the configuration cannot be used:", problems))
+	return ops.Misuse("%s", withProblems("the configuration cannot be used:", problems))
 }
 
 // withProblems writes one problem a line, so that a file can be corrected in one go.

@@ -8,9 +8,10 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/cmd/commands/session"
-	"github.com/chronik-go/chronik/cmd/commands/show"
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
@@ -60,7 +61,7 @@ func (c *Show) Run(s *session.Session, line *kong.Context) error {
 
 func (c *Show) ofStart(s *session.Session, line *kong.Context) ([]setting, error) {
 	if len(c.Server) > 0 || c.Profile != nil {
-		return nil, session.Misuse("to ask a running node say which: --node ID")
+		return nil, ops.Misuse("to ask a running node say which: --node ID")
 	}
 	path := config.Path(s.Environ)
 	if c.Config != nil {
@@ -68,7 +69,7 @@ func (c *Show) ofStart(s *session.Session, line *kong.Context) ([]setting, error
 	}
 	source, err := sourceOf(path, s.Environ, line)
 	if err != nil {
-		return nil, session.Misuse("%v", err)
+		return nil, ops.Misuse("%v", err)
 	}
 	values, notes, err := config.InForce(source)
 	if err != nil {
@@ -101,7 +102,7 @@ func ofNode(s *session.Session, node int32) ([]setting, error) {
 	}
 	settings := []setting{}
 	for _, answer := range answers {
-		if err := session.Refused(answer.Err, answer.ErrMessage); err != nil {
+		if err := ops.Refused(answer.Err, answer.ErrMessage); err != nil {
 			return nil, fmt.Errorf("node %d: %w", node, err)
 		}
 		for _, one := range answer.Configs {

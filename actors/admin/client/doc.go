@@ -1,0 +1,15 @@
+// Package client holds no code. The packages below it are the admin client that the command line
+// (cmd/commands) and the web console (actors/console/pages) share, so that both validate, perform and explain
+// a task in the same way.
+//
+//	topics, groups, access, records   the operations, which use the Kafka protocol through franz-go
+//	ops                               the session in which an operation runs, and common errors and parsers
+//	show                              formatting of results as tables or JSON
+//	nodeapi                           a client for a node's HTTP admin API
+//
+// These packages parse no command line, open no terminal and find no cluster: their caller provides
+// connections, output and confirmation through an ops.Session. An operation has only the permissions of the
+// principal of those connections. The console runs operations with JSON output and decodes it.
+//
+// This package is not part of the supported API.
+package client

@@ -1,0 +1,98 @@
+package groups
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
+)
+
+// Delete forgets groups.
+type Delete struct {
+	Group []string // Names, or patterns with * and ?.
+	Yes   bool     // Skip the confirmation.
+}
+
+// loss is what is forgotten with a group in one topic.
+type loss struct {
+	Group     string `json:"group"`
+	Topic     string `json:"topic"`
+	Positions int    `json:"positions"`
+	Lag       *int64 `json:"lag"`
+}
+
+// Run shows what is lost and deletes the groups.
+func (d *Delete) Run(s *ops.Session) error {
+	c, err := connect(s)
+	if err != nil {
+		return err
+	}
+	groups, err := c.described(d.Group)
+	if err != nil {
+		return err
+	}
+	var used []error
+	for _, one := range groups {
+		used = append(used, one.inUse("deleted"))
+	}
+	if err := errors.Join(used...); err != nil {
+		return err
+	}
+	if err := printLosses(s, groups); err != nil {
+		return err
+	}
+	question := fmt.Sprintf("Delete %s and forget these positions?", plural(len(groups), "group"))
+	if err := s.Confirm(d.Yes, question); err != nil {
+		return err
+	}
+	names := make([]string, len(groups))
+	for i, one := range groups {
+		names[i] = one.Name
+	}
+	answers, err := c.admin.DeleteGroups(c.ctx, names...)
+	if err != nil {
+		return err
+	}
+	var failed []error
+	for _, one := range answers.Sorted() {
+		if one.Err != nil {
+			failed = append(failed, fmt.Errorf("group %s: %w", show.Text(one.Group), one.Err))
+		}
+	}
+	s.Note("deleted %s", plural(len(names)-len(failed), "group"))
+	return errors.Join(failed...)
+}
+
+func printLosses(s *ops.Session, groups []*group) error {
+	losses := []loss{}
+	for _, one := range groups {
+		if len(one.Positions) == 0 {
+			losses = append(losses, loss{Group: one.Name})
+		}
+		for _, topic := range one.topics() {
+			lost := loss{Group: one.Name, Topic: topic}
+			for _, position := range one.Positions {
+				if position.Topic == topic && position.Offset != nil {
+					lost.Positions++
+					if position.Lag != nil {
+						lost.Lag = new(valueOr(lost.Lag, 0) + *position.Lag)
+					}
+				}
+			}
+			losses = append(losses, lost)
+		}
+	}
+	if s.JSON {
+		return s.Value(losses)
+	}
+	table := s.Table("GROUP", "TOPIC", "POSITIONS", "LAG")
+	for _, one := range losses {
+		topic, lag := one.Topic, count(one.Lag)
+		if topic == "" {
+			topic, lag = none, show.Right(none)
+		}
+		table.Row(one.Group, topic, one.Positions, lag)
+	}
+	return table.End()
+}

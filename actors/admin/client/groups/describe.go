@@ -1,0 +1,130 @@
+package groups
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/chronik-go/chronik/actors/admin/client/show"
+)
+
+// describe asks for the members. Each type of group has a request of its own; groups of other types keep what
+// the list has.
+func (c *cluster) describe(groups []*group) error {
+	names := make(map[string][]string)
+	byName := make(map[string]*group)
+	for _, one := range groups {
+		byName[one.Name] = one
+		names[one.Type] = append(names[one.Type], one.Name)
+	}
+	classic := append(names[classicType], names[""]...)
+	if len(classic) > 0 {
+		found, err := c.admin.DescribeGroups(c.ctx, classic...)
+		if err := c.partly(err); err != nil {
+			return err
+		}
+		for _, one := range found {
+			byName[one.Group].become(one.State, one.Protocol, one.Coordinator, classicMembers(one.Members), one.Err, c)
+		}
+	}
+	if len(names[consumerType]) > 0 {
+		found, err := c.admin.DescribeConsumerGroups(c.ctx, names[consumerType]...)
+		if err := c.partly(err); err != nil {
+			return err
+		}
+		for _, one := range found {
+			members := consumerMembers(one.Members)
+			byName[one.Group].become(one.State, one.AssignorName, one.Coordinator, members, one.Err, c)
+		}
+	}
+	if len(names[shareType]) > 0 {
+		found, err := c.admin.DescribeShareGroups(c.ctx, names[shareType]...)
+		if err := c.partly(err); err != nil {
+			return err
+		}
+		for _, one := range found {
+			members := shareMembers(one.Members)
+			byName[one.GroupID].become(one.GroupState, one.Assignor, one.Coordinator, members, one.Err, c)
+		}
+	}
+	return nil
+}
+
+// partly tells the person about nodes that did not answer, and returns the error if none did.
+func (c *cluster) partly(err error) error {
+	shards, some := errors.AsType[*kadm.ShardErrors](err)
+	if err == nil || !some || shards.AllFailed {
+		return err
+	}
+	c.session.Note("not all is known: %v", err)
+	return nil
+}
+
+// become takes what the coordinator says. A group that was deleted since the list was made keeps what that
+// has.
+func (g *group) become(
+	state, assignor string, coordinator kadm.BrokerDetail, members []member, err error, c *cluster,
+) {
+	if err != nil {
+		c.session.Note("group %s: %v", show.Text(g.Name), err)
+		return
+	}
+	slices.SortFunc(members, func(a, b member) int { return cmp.Compare(a.name(), b.name()) })
+	g.State, g.Assignor, g.Coordinator, g.Members = state, assignor, coordinator.NodeID, members
+}
+
+func classicMembers(found []kadm.DescribedGroupMember) []member {
+	members := make([]member, len(found))
+	for i, one := range found {
+		members[i] = member{
+			ID: one.MemberID, Instance: valueOr(one.InstanceID, ""), Client: one.ClientID, Host: host(one.ClientHost),
+			Partitions: make(map[string][]int32),
+		}
+		if assigned, is := one.Assigned.AsConsumer(); is {
+			for _, topic := range assigned.Topics {
+				members[i].Partitions[topic.Topic] = slices.Sorted(slices.Values(topic.Partitions))
+			}
+		}
+	}
+	return members
+}
+
+func consumerMembers(found []kadm.ConsumerGroupMember) []member {
+	members := make([]member, len(found))
+	for i, one := range found {
+		members[i] = member{
+			ID: one.MemberID, Instance: valueOr(one.InstanceID, ""), Client: one.ClientID, Host: host(one.ClientHost),
+			Partitions: own(one.Assignment),
+		}
+	}
+	return members
+}
+
+func shareMembers(found []kadm.ShareGroupMember) []member {
+	members := make([]member, len(found))
+	for i, one := range found {
+		members[i] = member{
+			ID: one.MemberID, Client: one.ClientID, Host: host(one.ClientHost), Partitions: own(one.Assignment),
+		}
+	}
+	return members
+}
+
+// host leaves out the slash that Java puts before addresses.
+func host(text string) string {
+	if len(text) > 1 && text[0] == '/' {
+		return text[1:]
+	}
+	return text
+}
+
+// plural writes a number with its word: "1 member", "3 members".
+func plural(number int, word string) string {
+	if number == 1 {
+		return "1 " + word
+	}
+	return fmt.Sprintf("%s %ss", show.Count(int64(number)), word)
+}

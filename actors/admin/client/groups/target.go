@@ -1,0 +1,88 @@
+package groups
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+)
+
+// target says where positions go. Its zero value is no place.
+type target struct {
+	kind   targetKind
+	number int64     // an offset, or how far to move
+	moment time.Time // of the first record to read
+	group  string
+}
+
+type targetKind uint8
+
+const (
+	nowhere targetKind = iota
+	toStart
+	toEnd
+	toOffset
+	toMoment
+	byRecords
+	likeGroup
+)
+
+// parseTarget reads what people type after --to.
+func parseTarget(text string, now time.Time) (target, error) {
+	text = strings.TrimSpace(text)
+	switch strings.ToLower(text) {
+	case "start", "earliest":
+		return target{kind: toStart}, nil
+	case "end", "latest":
+		return target{kind: toEnd}, nil
+	}
+	if number, err := strconv.ParseInt(text, 10, 64); err == nil {
+		if strings.HasPrefix(text, "+") || strings.HasPrefix(text, "-") {
+			return target{kind: byRecords, number: number}, nil
+		}
+		return target{kind: toOffset, number: number}, nil
+	}
+	moment, err := ops.Moment(text, now)
+	if err != nil {
+		return target{}, ops.Misuse("--to: %q is no place; write start, end, an offset, +100 or -100 records "+
+			"from where the group is, or a time: %s", text, ops.MomentHelp)
+	}
+	return target{kind: toMoment, moment: moment}, nil
+}
+
+// choice is what people type after --topic.
+type choice struct {
+	topic      string
+	partitions map[int32]bool // nil: all
+}
+
+// mostPartitions bounds what a range can ask for.
+const mostPartitions = 1 << 20
+
+// parseChoice reads "orders", "orders:3" and "orders:0-3,7". Names of topics have no colon.
+func parseChoice(text string) (choice, error) {
+	topic, list, some := strings.Cut(strings.TrimSpace(text), ":")
+	if topic == "" {
+		return choice{}, ops.Misuse("--topic: %q names no topic", text)
+	}
+	if !some {
+		return choice{topic: topic}, nil
+	}
+	chosen := choice{topic, make(map[int32]bool)}
+	for part := range strings.SplitSeq(list, ",") {
+		from, to, isRange := strings.Cut(strings.TrimSpace(part), "-")
+		first, err := strconv.ParseInt(from, 10, 32)
+		last := first
+		if err == nil && isRange {
+			last, err = strconv.ParseInt(to, 10, 32)
+		}
+		if err != nil || first < 0 || last < first || last-first >= mostPartitions {
+			return choice{}, ops.Misuse("--topic: %q is no partition of %s; write %s:0-3,7", part, topic, topic)
+		}
+		for ; first <= last; first++ {
+			chosen.partitions[int32(first)] = true
+		}
+	}
+	return chosen, nil
+}

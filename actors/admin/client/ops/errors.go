@@ -1,0 +1,61 @@
+package ops
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// MisuseError is the error for a wrong command line, which ends the program with status 2.
+type MisuseError struct{ text string }
+
+func (m *MisuseError) Error() string { return m.text }
+
+// Misuse returns an error that says what is wrong with the command line.
+func Misuse(format string, values ...any) error { return &MisuseError{fmt.Sprintf(format, values...)} }
+
+// IsMisuse tells whether an error is about the command line.
+func IsMisuse(err error) bool {
+	_, is := errors.AsType[*MisuseError](err)
+	return is
+}
+
+// CheckLineEnds refuses names that end with a carriage return. A shell leaves it on the last word of each
+// line of a CRLF script, and such a name matches nothing.
+func CheckLineEnds(names ...string) error {
+	for _, name := range names {
+		if strings.HasSuffix(name, "\r") {
+			return Misuse("%.100q ends with a carriage return; save the script or list with LF line ends", name)
+		}
+	}
+	return nil
+}
+
+// Explain adds to an error of the cluster what to do about it. The program calls it for each error that it
+// prints.
+func Explain(err error) error {
+	var connecting *net.OpError
+	var call *url.Error // of the HTTP listener, whose address is not from the cluster
+	switch {
+	case errors.Is(err, kerr.TopicAuthorizationFailed), errors.Is(err, kerr.GroupAuthorizationFailed),
+		errors.Is(err, kerr.ClusterAuthorizationFailed), errors.Is(err, kerr.TransactionalIDAuthorizationFailed):
+		return fmt.Errorf("%w; an administrator can allow it: see chronik-server acl --help", err)
+	case errors.As(err, &call):
+		return err
+	case errors.As(err, new(x509.UnknownAuthorityError)) && !strings.Contains(err.Error(), "-ca "):
+		return fmt.Errorf("%w; --ca names the authority that signed the certificates of all nodes", err)
+	case errors.As(err, &connecting) && connecting.Op == "dial" && !errors.Is(err, context.Canceled):
+		return fmt.Errorf("%w; that is the address the cluster gives to clients: "+
+			"advertise in its configuration sets it", err)
+	case errors.Is(err, kgo.ErrRecordTimeout), errors.Is(err, context.DeadlineExceeded):
+		return fmt.Errorf("%w; chronik-server cluster status tells whether the cluster is well", err)
+	}
+	return err
+}

@@ -1,0 +1,267 @@
+package records
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
+)
+
+// bufferedBytes bounds the records that wait for their acknowledgement.
+const bufferedBytes = 64 << 20
+
+const (
+	patience   = 30 * time.Second       // A write fails after this long without progress.
+	retryEvery = 200 * time.Millisecond // The pause between metadata requests for a new topic.
+	goodbyeFor = 5 * time.Second        // The wait for records in flight after a failure or an interrupt.
+)
+
+// producer sends records and counts what was acknowledged.
+type producer struct {
+	client   *kgo.Client
+	alive    context.Context // ends when no answer is waited for any more
+	giveUp   context.CancelFunc
+	topic    string
+	progress *show.Progress // nil if a person types
+	failed   chan struct{}  // closed at the first failure
+	held     *held
+
+	sending sync.Mutex
+	stopped bool // guarded by sending
+
+	mu      sync.Mutex
+	written map[int32]*span
+	count   int64
+	err     error // the first failure
+}
+
+// span is what was written to one partition. Others write too, so that there may be gaps.
+type span struct {
+	Partition int32 `json:"partition"`
+	Records   int64 `json:"records"`
+	First     int64 `json:"first_offset"`
+	Last      int64 `json:"last_offset"`
+}
+
+func newProducer(s *ops.Session, to *target, codec kgo.CompressionCodec) (*producer, error) {
+	held := new(held)
+	client, err := s.Client(
+		kgo.WithHooks(held),
+		kgo.DefaultProduceTopic(to.topic),
+		kgo.RecordDeliveryTimeout(0), // it counts from the time of the record, which can be years ago
+		kgo.RecordPartitioner(byChoice{kgo.StickyKeyPartitioner(nil)}),
+		kgo.ProducerBatchCompression(codec), kgo.ProducerBatchMaxBytesFn(to.batchBytes),
+		kgo.MaxBufferedBytes(max(bufferedBytes, 2*to.largest)),
+	)
+	alive, giveUp := context.WithCancel(context.WithoutCancel(s.Context))
+	return &producer{
+		client: client, alive: alive, giveUp: giveUp, held: held,
+		topic: to.topic, failed: make(chan struct{}), written: map[int32]*span{},
+	}, err
+}
+
+// writeAll sends records until there are no more, one is broken or refused, or the command is ended. When it
+// returns, all that was sent has been answered.
+func (p *producer) writeAll(ctx context.Context, next func() (*kgo.Record, error)) error {
+	defer p.giveUp()
+	read := make(chan error, 1)
+	go func() { // reading a terminal cannot be cut short
+		err := p.sendAll(next)
+		if unsent := p.client.Flush(p.alive); err == nil {
+			err = unsent
+		}
+		read <- err
+	}()
+	err := p.wait(ctx, read)
+	p.sending.Lock()
+	p.stopped = true
+	p.sending.Unlock()
+	_ = p.client.Flush(p.alive) // it fails only when nothing more is waited for
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.progress != nil {
+		p.progress.End()
+		p.progress = nil
+	}
+	if p.err != nil && !errors.Is(p.err, context.Canceled) {
+		err = p.err
+	}
+	if err != nil && !errors.Is(err, context.Canceled) {
+		return fmt.Errorf("%w (%s written before)", err, records(p.count))
+	}
+	return err
+}
+
+// wait returns when all is written or nothing more should be. What is under way then has a little time left.
+func (p *producer) wait(ctx context.Context, read <-chan error) error {
+	look := time.NewTicker(patience)
+	defer look.Stop()
+	moved := time.Now() // when something was acknowledged, or the cluster stopped to hold us back
+	for before := int64(-1); ; {
+		select {
+		case err := <-read:
+			return err
+		case <-p.failed:
+			time.AfterFunc(goodbyeFor, p.giveUp)
+			return nil
+		case <-ctx.Done():
+			time.AfterFunc(goodbyeFor, p.giveUp)
+			return ctx.Err()
+		case <-look.C:
+			if count := p.acknowledged(); count != before {
+				before, moved = count, time.Now()
+			}
+			if until := p.held.until(); until.After(moved) {
+				moved = until
+			}
+			if time.Since(moved) >= patience && p.client.BufferedProduceRecords() > 0 {
+				p.giveUp()
+				return kgo.ErrRecordTimeout
+			}
+		}
+	}
+}
+
+// held notes how long the cluster makes a client wait that writes more than its quota lets it. That can be
+// minutes for one batch.
+type held struct{ end atomic.Int64 }
+
+// OnBrokerThrottle implements kgo.HookBrokerThrottle.
+func (h *held) OnBrokerThrottle(_ kgo.BrokerMetadata, length time.Duration, _ bool) {
+	h.end.Store(max(h.end.Load(), time.Now().Add(length).UnixNano()))
+}
+
+func (h *held) until() time.Time { return time.Unix(0, h.end.Load()) }
+
+func (p *producer) acknowledged() int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.count
+}
+
+func (p *producer) sendAll(next func() (*kgo.Record, error)) error {
+	for {
+		record, err := next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil || !p.send(record) {
+			return err
+		}
+	}
+}
+
+// send returns false if no more records are wanted. It waits while too many are under way.
+func (p *producer) send(record *kgo.Record) bool {
+	p.sending.Lock()
+	defer p.sending.Unlock()
+	if !p.stopped {
+		p.client.Produce(p.alive, record, p.answered)
+	}
+	return !p.stopped
+}
+
+func (p *producer) answered(record *kgo.Record, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err != nil {
+		if p.err == nil {
+			p.err = err
+			close(p.failed)
+		}
+		return
+	}
+	p.count++
+	if p.progress != nil {
+		p.progress.Add(int64(len(record.Key) + len(record.Value) + 1))
+	}
+	one := p.written[record.Partition]
+	if one == nil {
+		one = &span{Partition: record.Partition, First: record.Offset}
+		p.written[record.Partition] = one
+	}
+	one.Records++
+	one.Last = record.Offset
+}
+
+// report says what was written.
+func (p *producer) report(s *ops.Session) error {
+	p.mu.Lock() // an answer may still come to what was given up
+	defer p.mu.Unlock()
+	spans := []*span{}
+	for _, number := range slices.Sorted(maps.Keys(p.written)) {
+		spans = append(spans, p.written[number])
+	}
+	if s.JSON {
+		return s.Value(struct {
+			Topic      string  `json:"topic"`
+			Records    int64   `json:"records"`
+			Partitions []*span `json:"partitions"`
+		}{p.topic, p.count, spans})
+	}
+	if len(spans) != 1 {
+		if err := s.Line("%s written to %s", records(p.count), show.Text(p.topic)); err != nil || len(spans) == 0 {
+			return err
+		}
+		table := s.Table("PARTITION", "RECORDS", "FIRST OFFSET", "LAST OFFSET")
+		for _, one := range spans {
+			table.Row(one.Partition, one.Records, one.First, one.Last)
+		}
+		return table.End()
+	}
+	one, place := spans[0], "offset"
+	if one.Records > 1 {
+		place = fmt.Sprintf("offsets %d to", one.First)
+	}
+	return s.Line("%s written to %s, partition %d, %s %d", records(p.count), show.Text(p.topic), one.Partition,
+		place, one.Last)
+}
+
+// records counts in words.
+func records(count int64) string {
+	if count == 1 {
+		return "1 record"
+	}
+	return show.Count(count) + " records"
+}
+
+// anyPartition is the partition of a record that goes by its key.
+const anyPartition = -1
+
+// byChoice sends records to the partition that they name, and the others by their keys.
+type byChoice struct{ kgo.Partitioner }
+
+func (b byChoice) ForTopic(topic string) kgo.TopicPartitioner {
+	return choice{b.Partitioner.ForTopic(topic)}
+}
+
+type choice struct{ kgo.TopicPartitioner }
+
+func (c choice) RequiresConsistency(record *kgo.Record) bool {
+	return record.Partition != anyPartition || c.TopicPartitioner.RequiresConsistency(record)
+}
+
+func (c choice) Partition(record *kgo.Record, count int) int {
+	if record.Partition != anyPartition {
+		return int(record.Partition)
+	}
+	return c.TopicPartitioner.Partition(record, count)
+}
+
+// OnNewBatch lets records without a key go to another partition with each batch.
+func (c choice) OnNewBatch() {
+	if sticky, is := c.TopicPartitioner.(kgo.TopicPartitionerOnNewBatch); is {
+		sticky.OnNewBatch()
+	}
+}

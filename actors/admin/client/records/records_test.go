@@ -1,0 +1,188 @@
+package records
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// FuzzJSON: whatever bytes a record has, its line of JSON means the same record.
+func FuzzJSON(f *testing.F) {
+	f.Add([]byte("key"), []byte("value\n\x00"), "name", []byte("\xff"), int64(1796119260123), true)
+	f.Add([]byte(nil), []byte("\u202e\U000e0001"), "\xfe", []byte(nil), int64(-1), false)
+	f.Fuzz(func(t *testing.T, key, value []byte, name string, header []byte, milliseconds int64, null bool) {
+		milliseconds %= 1 << 48
+		want := &kgo.Record{
+			Partition: 3, Key: append([]byte{}, key...), Value: append([]byte{}, value...),
+			Timestamp: time.UnixMilli(milliseconds), Headers: []kgo.RecordHeader{{Key: name, Value: append([]byte{}, header...)}},
+		}
+		if null {
+			want.Key, want.Value, want.Headers[0].Value = nil, nil, nil
+		}
+		text := AppendLine(nil, want)
+		got, err := newLines().parse(bytes.TrimSuffix(text, []byte("\n")))
+		if err != nil {
+			t.Fatalf("%s: %v", text, err)
+		}
+		if !got.Timestamp.Equal(want.Timestamp) {
+			t.Errorf("%s: got time %v, want %v", text, got.Timestamp, want.Timestamp)
+		}
+		got.Timestamp = want.Timestamp
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %+v, want %+v", text, got, want)
+		}
+	})
+}
+
+// One decoder reads line after line, and a broken one is noticed where it is.
+func TestLinesAreReadOneByOne(t *testing.T) {
+	lines := newLines()
+	for _, text := range []string{`{"value":"a"}`, ` {"value":"\u0062"} `, `{"key":null,"value":"c","time":1}`} {
+		if record, err := lines.parse([]byte(text)); err != nil || len(record.Value) != 1 {
+			t.Errorf("%s: got %+v and error %v", text, record, err)
+		}
+	}
+	for _, text := range []string{`{"value":"a"} x`, `{"value":"a"}{"value":"b"}`, `{"value":`, `{"value":1}`, `"a"`} {
+		lines := newLines()
+		if _, err := lines.parse([]byte(`{"value":"a"}`)); err != nil {
+			t.Fatal(err)
+		}
+		if record, err := lines.parse([]byte(text)); err == nil {
+			t.Errorf("%s: got %+v, want an error", text, record)
+		}
+	}
+}
+
+// BenchmarkParse measures what a line costs that read --json has printed.
+func BenchmarkParse(b *testing.B) {
+	text := AppendLine(nil, &kgo.Record{
+		Topic: "orders", Offset: 123456, Timestamp: time.UnixMilli(1796119260123), Key: []byte("key7"),
+		Value: []byte(strings.Repeat("some text of a log ", 5)),
+	})
+	lines := newLines()
+	b.SetBytes(int64(len(text)))
+	b.ReportAllocs()
+	for b.Loop() {
+		if _, err := lines.parse(text); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
+
+// FuzzParseLine: what anybody may write as JSON gives a record or an error.
+func FuzzParseLine(f *testing.F) {
+	for _, text := range []string{
+		`{"value":"a"}`, `{"value":null,"key":"k","time":"2026-12-24T10:00:00Z"}`, `{"value":{}}`, `{}`, `null`, `[]`, `{"value":`,
+		`{"value_base64":"!"}`, `{"value":"a","headers":[null]}`, `{"value":"a"}{"value":"b"}`, `{"value":"a","time":null}`,
+	} {
+		f.Add([]byte(text))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		if record, err := newLines().parse(text); (record == nil) == (err == nil) {
+			t.Errorf("%q: got %v and %v, want one of them", text, record, err)
+		}
+	})
+}
+
+// FuzzQuick: what is read quickly means what the decoder finds in it.
+func FuzzQuick(f *testing.F) {
+	for _, text := range []string{
+		`{"topic":"a","partition":1,"offset":7,"time":"2026-12-24T10:00:00.001Z","key":"k","value":"v","headers":[]}`,
+		`{"value":"{\"a\":\"b\\n\"}", "headers": [{"key":"a","value":null},{"key_base64":"/w==","value_base64":""}]}`,
+		`{"value":"a","value":null}`, `{"partition":007,"value":""}`, `{"offset":-0,"value":"\/\u0041"}`, `{"value":"a",}`, `{,"value":"a"}`,
+		`{"value":null,"key":"a","headers":[,]}`, `{"partition":4294967296,"value":"a"}`, `{"Value":"a"}`, `{"value":"a" } `,
+	} {
+		f.Add([]byte(text))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		text = bytes.TrimSpace(text)
+		var fast, slow line
+		if !utf8.Valid(text) || !new(quick).parse(bytes.Clone(text), &fast) {
+			return
+		}
+		if err := newLines().decode(text, &slow); err != nil {
+			t.Fatalf("%s: it is refused, and was read: %v", text, err)
+		}
+		got, err := fast.record()
+		want, wantErr := slow.record()
+		if !reflect.DeepEqual(got, want) || fmt.Sprint(err) != fmt.Sprint(wantErr) {
+			t.Errorf("%s: got %+v, %v, want %+v, %v", text, got, err, want, wantErr)
+		}
+	})
+}
+
+// A file means the same records however an editor or a shell has saved it; bytes that are no text stay as they are.
+func TestFilesMeanTheSameHoweverTheyAreSaved(t *testing.T) {
+	for text, want := range map[string]string{
+		"größe\nb": "größe|b", "\ufeffgröße\r\nb\r\n": "größe|b", "\xff\xfea\x00\r\x00\n\x00\xf6\x00": "a|ö",
+		"\xfe\xff\x00a\x00\n\x00\xf6": "a|ö", "\xff\x00\n\xfe": "\xff\x00|\xfe", "\xff": "\xff", "\n": "", "": "",
+	} {
+		in := newInput(strings.NewReader(text), 100, func(line []byte) (*kgo.Record, error) { return &kgo.Record{Value: line}, nil })
+		var got []string
+		for {
+			record, err := in.next()
+			if errors.Is(err, io.EOF) {
+				break
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			got = append(got, string(record.Value))
+		}
+		if strings.Join(got, "|") != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+// FuzzInput: lines are cut alike however large the buffer is that they meet, and none is lost.
+func FuzzInput(f *testing.F) {
+	f.Add("\ufeffa\r\nb\n\nc", 100)
+	f.Add("a\n"+strings.Repeat("b", 70), 64)
+	f.Fuzz(func(t *testing.T, text string, most int) {
+		if strings.HasPrefix(text, "\xff\xfe") || strings.HasPrefix(text, "\xfe\xff") {
+			return // it is another text
+		}
+		most = max(1, most%1000)
+		in := newInput(strings.NewReader(text), most, func(line []byte) (*kgo.Record, error) {
+			return &kgo.Record{Value: line}, nil
+		})
+		want := strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n")
+		if want[len(want)-1] == "" {
+			want = want[:len(want)-1]
+		}
+		for i := 0; ; i++ {
+			record, err := in.next()
+			switch {
+			case errors.Is(err, io.EOF) && i == len(want):
+				return
+			case err != nil && i < len(want) && len(want[i]) > most:
+				return
+			case err != nil:
+				t.Fatalf("line %d: got %v", i+1, err)
+			case string(record.Value) != strings.TrimSuffix(want[i], "\r") && string(record.Value) != want[i]:
+				t.Fatalf("line %d: got %q, want %q", i+1, record.Value, want[i])
+			}
+		}
+	})
+}
+
+// What a topic does not take is told in numbers that differ, however close they are.
+func TestTooLargeByAByte(t *testing.T) {
+	to := &target{topic: "orders", largest: 1 << 20}
+	record := &kgo.Record{Value: make([]byte, 1<<20-100)}
+	for to.check(record) == nil {
+		record.Value = append(record.Value, 0)
+	}
+	if text := to.check(record).Error(); !strings.Contains(text, "1 048 577") || !strings.Contains(text, "1 048 576") {
+		t.Errorf("got %q", text)
+	}
+}

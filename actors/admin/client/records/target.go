@@ -1,0 +1,122 @@
+package records
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kbin"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
+)
+
+// target is the topic that is written to.
+type target struct {
+	topic      string
+	partitions int
+	largest    int // bytes of a batch with one record
+}
+
+const (
+	usualLargest = 1<<20 + 12 // max.message.bytes unless somebody has changed it
+	mostLargest  = 64 << 20   // memory that one record may take here
+
+	createdWithin = 3 * time.Second // a topic that the cluster creates when it is asked for
+)
+
+// openTarget finds a topic. One that does not exist is created if the cluster does that for its clients.
+func openTarget(s *ops.Session, topic string) (*target, error) {
+	client, err := s.Client()
+	if err != nil {
+		return nil, err
+	}
+	admin, created := kadm.NewClient(client), false
+	for began := time.Now(); ; {
+		found, err := admin.ListTopics(s.Context, topic)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", topic, err)
+		}
+		problem := found[topic].Err
+		if problem == nil && len(found[topic].Partitions) > 0 {
+			if created {
+				s.Note("topic %s is new; the cluster has made it", show.Text(topic))
+			}
+			return &target{topic, len(found[topic].Partitions), largest(s, admin, topic)}, nil
+		}
+		missing := problem == nil || errors.Is(problem, kerr.UnknownTopicOrPartition)
+		if !missing && !errors.Is(problem, kerr.LeaderNotAvailable) {
+			return nil, fmt.Errorf("topic %q: %w", topic, problem)
+		}
+		if missing && time.Since(began) > createdWithin {
+			return nil, fmt.Errorf("there is no topic %q: chronik-server topic create makes one", topic)
+		}
+		if time.Since(began) > patience {
+			return nil, fmt.Errorf("topic %q: %w", topic, problem)
+		}
+		if created {
+			if err := ops.Sleep(s.Context, retryEvery); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		created = true
+		req := kmsg.NewPtrMetadataRequest()
+		req.AllowAutoTopicCreation = true
+		wanted := kmsg.NewMetadataRequestTopic()
+		wanted.Topic = &topic
+		req.Topics = append(req.Topics, wanted)
+		if _, err := req.RequestWith(s.Context, client); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// largest returns how large a batch may be. Who may not ask gets the usual answer.
+func largest(s *ops.Session, admin *kadm.Client, topic string) int {
+	found, err := admin.DescribeTopicConfigs(s.Context, topic)
+	if err != nil {
+		return usualLargest
+	}
+	settings, err := found.On(topic, nil)
+	if err != nil || settings.Err != nil {
+		return usualLargest
+	}
+	for _, one := range settings.Configs {
+		if one.Key == "max.message.bytes" && one.Value != nil {
+			if bytes, err := strconv.Atoi(*one.Value); err == nil && bytes > 0 {
+				return min(bytes, mostLargest)
+			}
+		}
+	}
+	return usualLargest
+}
+
+// batchBytes bounds the batches of a topic. The client asks for the usual ones too, under no name, and takes
+// no small number for that.
+func (t *target) batchBytes(topic string) int32 {
+	if topic == t.topic {
+		return int32(t.largest)
+	}
+	return usualLargest
+}
+
+// check refuses a record that the topic does not take.
+func (t *target) check(record *kgo.Record) error {
+	const batchHeader = 61
+	length := func(bytes int) int { return kbin.VarintLen(int32(bytes)) + bytes }
+	body := 3 + length(len(record.Key)) + length(len(record.Value)) + kbin.VarintLen(int32(len(record.Headers)))
+	for _, header := range record.Headers {
+		body += length(len(header.Key)) + length(len(header.Value))
+	}
+	if size := batchHeader + length(body); size > t.largest {
+		return fmt.Errorf("the record has %s bytes, and topic %q takes at most %s (max.message.bytes)",
+			show.Count(int64(size)), t.topic, show.Count(int64(t.largest)))
+	}
+	return nil
+}

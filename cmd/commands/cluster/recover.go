@@ -1,0 +1,104 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/storage"
+	"github.com/chronik-go/chronik/storage/datadir"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// Recover makes a node the only voter of the metadata, when most voters are lost for good. No running
+// node can do that, since every change needs a majority.
+type Recover struct {
+	Config  *string `short:"c" name:"config" placeholder:"FILE" help:"Configuration of this node ($CHRONIK_CONFIG)."`
+	Without []int32 `name:"without" required:"" placeholder:"ID,..." help:"All other nodes that vote on the cluster's metadata. Those that are not lost rejoin by themselves."`
+}
+
+// Run rewrites the metadata quorum in the WAL of the stopped node. The caller must have checked that the data
+// directory belongs to a node, because opening it would create one.
+func (r *Recover) Run(settings *config.Config, out io.Writer) (err error) {
+	stopped, err := storage.OpenStopped(storage.Config{
+		Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
+		WALFileBytes: int64(settings.Storage.WALFileBytes),
+	})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, stopped.Close()) }()
+	state, found, err := stopped.WAL.Load(image.MetadataGroup)
+	if err != nil {
+		return err
+	}
+	if !found {
+		return errors.New("this node does not belong to a cluster yet")
+	}
+	replica := image.NewReplicaID(settings.NodeID, max(stopped.Dir.Incarnation(), 1))
+	survivor, err := group.NewSurvivor(state, uint64(replica))
+	if err != nil {
+		return err
+	}
+	others := make([]int32, len(survivor.Others))
+	for i, id := range survivor.Others {
+		others[i] = image.ReplicaID(id).Broker()
+	}
+	copied := stopped.Dir.Copied()
+	if copied && len(others) == 0 && len(r.Without) > 0 {
+		return adopt(stopped.Dir, out)
+	}
+	if err := r.check(others); err != nil {
+		return err
+	}
+	if copied { // it would wait for the nodes that are lost
+		if err := stopped.Dir.Adopt(); err != nil {
+			return err
+		}
+	}
+	if err := stopped.WAL.Append([]wal.Update{survivor.Update}); err != nil {
+		return err
+	}
+	if err := stopped.WAL.Sync(); err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "node %d is now the only voter: start it, and remove the lost nodes\n", settings.NodeID)
+	if len(others) > 1 {
+		fmt.Fprintf(out, "nodes %s must not come back with their data: empty their directories first\n",
+			joined(others))
+	}
+	return nil
+}
+
+// adopt lets a copy in which the node votes alone go on, though its peers might know of a later time.
+func adopt(dir *datadir.Dir, out io.Writer) error {
+	if err := dir.Adopt(); err != nil {
+		return err
+	}
+	fmt.Fprintf(out, "node %d now goes on with this copy of its directory: empty the directories of the "+
+		"other nodes, and start it\n", dir.NodeID())
+	return nil
+}
+
+// check compares the nodes in the command with the voters: a voter that was forgotten may be available and
+// have more data.
+func (r *Recover) check(others []int32) error {
+	missed := slices.ContainsFunc(others, func(id int32) bool { return !slices.Contains(r.Without, id) })
+	switch {
+	case len(others) == 0:
+		return errors.New("this node is the only voter already: start it")
+	case missed:
+		return fmt.Errorf("other nodes vote on the metadata too (%s): start those that are not lost, since a "+
+			"majority is enough; if there is none, name all others with --without", joined(others))
+	}
+	return nil
+}
+
+func joined(nodes []int32) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(nodes), "[]"), " ", ", ")
+}

@@ -1,0 +1,168 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/admin"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
+)
+
+// printStatus prints the state of a cluster in readable form.
+func printStatus(out *show.Printer, s *admin.Status) {
+	cluster := s.ClusterID
+	if cluster == "" {
+		cluster = "not formed yet"
+	}
+	up := time.Duration(s.UptimeSeconds * float64(time.Second)).Round(time.Second)
+	say(out, "cluster %s, controller %s, as node %d sees it (up %s)\n",
+		cluster, nodeName(s.Controller), s.NodeID, up)
+	printNodes(out, s)
+	printLinks(out, s)
+	say(out, "%d topics, %d partitions: %d without a leader, %d under-replicated, %d being moved\n",
+		s.Topics, s.Partitions, s.OfflineCount, s.UnderReplicated, s.Reassigning)
+	printPartitions(out, s.Unsettled)
+	if s.Strays > 0 {
+		say(out, "%d directories of partitions that node %d does not know are kept in its topics "+
+			"directory, as *-stray\n", s.Strays, s.NodeID)
+	}
+	printFewCopies(out, s)
+	printBackup(out, s.Backup)
+	for _, warning := range s.Warnings {
+		say(out, "warning: %s", show.Text(warning))
+	}
+	if s.Healthy() {
+		say(out, "healthy")
+		return
+	}
+	for _, problem := range s.Problems {
+		_ = out.Line("%s", out.Bad("! "+show.Text(problem))) // a reader that has gone wants nothing more
+	}
+}
+
+// printFewCopies reports partitions with few copies, which is no error: a topic can be created with fewer
+// copies than others.
+func printFewCopies(out *show.Printer, s *admin.Status) {
+	if s.FewCopies > 0 {
+		say(out, "%d partitions have fewer copies than replication_factor says; "+
+			"chronik-server cluster raise-copies adds what is missing", s.FewCopies)
+	}
+}
+
+// printBackup says what a restore would bring back. A topic that is not covered is no error.
+func printBackup(out *show.Printer, b *admin.BackupStatus) {
+	switch {
+	case b == nil:
+		return
+	case b.Name == "":
+		say(out, "no backup is known yet")
+	default:
+		say(out, "the last backup is %s, of %s", show.Text(b.Name), show.Ago(b.Time))
+	}
+	for _, line := range show.Coverage(b.NewestRecord, b.Uncovered, b.UncoveredCount) {
+		say(out, "%s", line)
+	}
+}
+
+func printNodes(out *show.Printer, s *admin.Status) {
+	if len(s.Nodes) == 0 {
+		return
+	}
+	columns := []string{"NODE", "STATE", "KAFKA", "RAFT", "RACK", "LEADERS", "REPLICAS"}
+	witnesses := slices.ContainsFunc(s.Nodes, func(node admin.NodeStatus) bool { return node.Witnesses > 0 })
+	if witnesses {
+		columns = append(columns, "WITNESSES")
+	}
+	table := out.Table(columns...)
+	for _, node := range s.Nodes {
+		state, mark := "alive", func(text string) string { return text }
+		switch {
+		case !node.Registered:
+			state, mark = "expected", out.Odd
+		case !node.Alive:
+			state, mark = "down", out.Bad
+		}
+		if node.ID == s.Controller {
+			state += ", controller"
+		}
+		row := []any{
+			fmt.Sprint(node.ID), show.Marked(state, mark), orDash(node.Kafka), orDash(node.Raft), orDash(node.Rack),
+			node.Leaders, node.Replicas,
+		}
+		if witnesses {
+			row = append(row, node.Witnesses)
+		}
+		table.Row(row...)
+	}
+	end(out, table)
+}
+
+func printLinks(out *show.Printer, s *admin.Status) {
+	if len(s.Links) == 0 {
+		return
+	}
+	table := out.Table("LINK TO", "STATE", "ADDRESS", "ROUND TRIP", "QUEUED", "DROPPED", "RECONNECTS")
+	for _, link := range s.Links {
+		trip, state := "-", show.Marked(link.State, out.Bad)
+		if link.State == admin.LinkUp {
+			trip, state = fmt.Sprintf("%.2f ms", link.RTTMillis), show.Marked(link.State, nil)
+		}
+		table.Row(fmt.Sprint(link.Node), state, orDash(link.Address), show.Right(trip),
+			show.Right(show.Bytes(link.QueueBytes)), link.Drops, link.Reconnects)
+	}
+	end(out, table)
+}
+
+func printPartitions(out *show.Printer, unsettled []admin.PartitionStatus) {
+	if len(unsettled) == 0 {
+		return
+	}
+	table := out.Table("PARTITION", "STATE", "LEADER", "REPLICAS", "IN SYNC", "ADDING", "REMOVING")
+	for _, p := range unsettled {
+		table.Row(fmt.Sprintf("%s-%d", p.Topic, p.Partition), partitionState(p), nodeName(p.Leader),
+			list(p.Replicas), list(p.InSync), list(p.Adding), list(p.Removing))
+	}
+	end(out, table)
+	if len(unsettled) >= admin.MostUnsettled {
+		say(out, "only the first %d are shown\n", admin.MostUnsettled)
+	}
+}
+
+func partitionState(p admin.PartitionStatus) string {
+	switch {
+	case p.Leader < 0:
+		return "no leader"
+	case slices.ContainsFunc(p.Replicas, func(id int32) bool {
+		return !slices.Contains(p.InSync, id) && !slices.Contains(p.Adding, id)
+	}):
+		return "under-replicated"
+	}
+	return "being moved"
+}
+
+func nodeName(id int32) string {
+	if id < 0 {
+		return "none"
+	}
+	return fmt.Sprint(id)
+}
+
+func list(ids []int32) string {
+	texts := make([]string, len(ids))
+	for i, id := range ids {
+		texts[i] = fmt.Sprint(id)
+	}
+	return orDash(strings.Join(texts, ","))
+}
+
+// end writes a table with an empty line behind it.
+func end(out *show.Printer, table *show.Table) {
+	_ = table.End() // see say
+	say(out, "")
+}
+
+// orDash shows that there is nothing in a column, for people and for programs that count words.
+func orDash(text string) string { return cmp.Or(text, "-") }
