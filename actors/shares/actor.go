@@ -16,42 +16,43 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Options are what the manager works with.
+// Options configure the share-partition manager.
 type Options struct {
 	Table   *partition.Table
-	Image   func() *image.Image // the newest
+	Image   func() *image.Image // returns the current metadata image
 	Configs func(group string) kafkaconfig.Share
-	Letters deadletter.Options // of the child for dead letters
+	Letters deadletter.Options // options of the dead-letter queue writer
 	Metrics *sharepartition.Metrics
 	Log     zerolog.Logger
 }
 
-// Actor is the manager. See the package comment for its card.
+// Actor is the share-partition manager. See the package comment for its card.
 type Actor struct {
-	options Options
-	all     map[sharepartition.Key]kit.Address
-	keys    map[string]sharepartition.Key // by the names of the children
-	spawned uint64
-	repairs kit.Restarts  // of the child for dead letters
-	pause   time.Duration // before it is built again
+	options    Options
+	partitions map[sharepartition.Key]kit.Address
+	keys       map[string]sharepartition.Key // by child actor name
+	spawned    uint64
+	restarts   kit.Restarts  // restart backoff of the DLQ writer
+	backoff    time.Duration // delay before the DLQ writer is respawned
 }
 
-// Letters is the name of the child for dead letters; no share-partition can have it.
+// DLQWriterName is the actor name of the dead-letter queue writer. It cannot collide with the name of a
+// share-partition actor.
 const Letters = "letters"
 
-// longestName is how much of a group's id its actors bear in their names.
-const longestName = 60
+// maxNameBytes is the maximum number of bytes of a group id that appear in an actor name.
+const maxNameBytes = 60
 
-// deliver is the end of the pause before that child is built again.
-type deliver struct{}
+// respawnDLQWriter ends the backoff after a failure of the dead-letter queue writer.
+type respawnDLQWriter struct{}
 
 // Spec returns how to spawn the manager.
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
 			return &Actor{
-				options: options, all: map[sharepartition.Key]kit.Address{}, keys: map[string]sharepartition.Key{},
-				repairs: kit.Restarts{
+				options: options, partitions: map[sharepartition.Key]kit.Address{}, keys: map[string]sharepartition.Key{},
+				restarts: kit.Restarts{
 					Limit: kit.NoLimit, Within: time.Minute, Min: 10 * time.Millisecond, Max: 10 * time.Second,
 				},
 			}
@@ -63,18 +64,18 @@ func Spec(options Options) kit.Spec {
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
-	case kit.Started, deliver:
+	case kit.Started, respawnDLQWriter:
 		c.Spawn(Letters, deadletter.Spec(a.options.Letters))
 	case sharepartition.Acquire:
 		a.onAcquire(c, m)
 	case sharepartition.Acknowledge:
 		a.onAcknowledge(c, m)
 	case sharepartition.Pass:
-		a.all[m.Key].Tell(m)
+		a.partitions[m.Key].Tell(m)
 	case sharepartition.Leave:
-		a.all[m.Key].Tell(m)
+		a.partitions[m.Key].Tell(m)
 	case sharepartition.Reload:
-		a.all[m.Key].Tell(m)
+		a.partitions[m.Key].Tell(m)
 	case kit.ChildFailed:
 		a.onChildFailed(c, m)
 	case kit.Terminated:
@@ -83,7 +84,7 @@ func (a *Actor) Receive(c *kit.Context) {
 }
 
 func (a *Actor) onAcquire(c *kit.Context, m sharepartition.Acquire) {
-	if to := a.find(c, m.Key); !to.IsZero() {
+	if to := a.findOrSpawn(c, m.Key); !to.IsZero() {
 		to.Tell(m)
 		return
 	}
@@ -91,53 +92,53 @@ func (a *Actor) onAcquire(c *kit.Context, m sharepartition.Acquire) {
 }
 
 func (a *Actor) onAcknowledge(c *kit.Context, m sharepartition.Acknowledge) {
-	if to := a.find(c, m.Key); !to.IsZero() {
+	if to := a.findOrSpawn(c, m.Key); !to.IsZero() {
 		to.Tell(m)
 		return
 	}
 	m.ReplyTo.Tell(sharepartition.Acknowledged{Token: m.Token, Code: protocol.NotLeaderOrFollower})
 }
 
-// find returns the actor of a share-partition, and makes it if need be. The zero Address says that the
-// partition is not led here.
-func (a *Actor) find(c *kit.Context, key sharepartition.Key) kit.Address {
-	if known := a.all[key]; !known.IsZero() {
+// findOrSpawn returns the actor of a share-partition, spawning it on first use. It returns the zero Address
+// if there is no such actor and this node does not lead the partition.
+func (a *Actor) findOrSpawn(c *kit.Context, key sharepartition.Key) kit.Address {
+	if known := a.partitions[key]; !known.IsZero() {
 		return known
 	}
 	replica := a.options.Table.LookupID(key.Topic, key.Partition)
 	if replica == nil || !replica.Leadership().Ready {
 		return kit.Address{}
 	}
-	a.spawned++ // names count up, so that one can be made while its predecessor is still leaving
-	shown := url.PathEscape(key.Group[:min(len(key.Group), longestName)])
+	a.spawned++ // A unique name lets the actor start while its predecessor is still stopping.
+	shown := url.PathEscape(key.Group[:min(len(key.Group), maxNameBytes)])
 	name := "share-" + shown + "-" + replica.Name() + "." + strconv.FormatUint(a.spawned, 10)
-	a.all[key] = c.Spawn(name, sharepartition.Spec(sharepartition.Options{
-		Key: key, Replica: replica, Letters: c.Self().Child(Letters), Metrics: a.options.Metrics,
+	a.partitions[key] = c.Spawn(name, sharepartition.Spec(sharepartition.Options{
+		Key: key, Replica: replica, DLQWriter: c.Self().Child(Letters), Metrics: a.options.Metrics,
 		Image:    a.options.Image,
 		Settings: func() sharepartition.Settings { return settingsOf(a.options.Configs(key.Group)) }, Log: c.Log(),
 	}))
 	a.keys[name] = key
-	return a.all[key]
+	return a.partitions[key]
 }
 
-// onChildFailed makes a pause before the child for dead letters is built again. A share-partition is built
-// when somebody asks for it.
+// onChildFailed computes the backoff before a failed DLQ writer is respawned. A failed share-partition is
+// respawned by the next request for it.
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 	if m.Who.Name() == Letters {
-		a.pause, _ = a.repairs.Failed(c.Now()) // without a limit there is always a wait
+		a.backoff, _ = a.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
 	}
 }
 
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	name := m.Who.Name()
 	if name == Letters {
-		c.After(a.pause, deliver{})
+		c.After(a.backoff, respawnDLQWriter{})
 		return
 	}
 	if key, known := a.keys[name]; known {
 		delete(a.keys, name)
-		if a.all[key].Equal(m.Who) {
-			delete(a.all, key)
+		if a.partitions[key].Equal(m.Who) {
+			delete(a.partitions, key)
 		}
 	}
 }

@@ -1,23 +1,34 @@
-// Package shares hands out records of the partitions that are led here to the workers of share groups. It
-// finds the actor of a share-partition, and makes it when somebody needs it.
+// Package shares implements the share-partition manager (KIP-932). A share-partition is the delivery state of
+// one partition for one share group, and lives on the partition's leader. The manager routes requests to the
+// actor of each share-partition, spawns that actor on first use, and supervises the node's dead-letter queue
+// (DLQ) writer.
 //
 //	actor     shares
 //	parent    broker
-//	children  share-<group>-<partition>, one for each share-partition that is in use and led here; letters
-//	owns      which share-partitions there are
+//	children  share-<group>-<partition>, one for each share-partition that is in use and led here;
+//	          letters, the DLQ writer
+//	owns      the table of share-partition actors
 //	on panic  stopped with its children; the broker builds a new one
-//	loses     what its children lose: who has which records in hand
+//	loses     the state of its children: acquisition locks and pending DLQ writes
 //	mailbox   one by one
 //	blocks    never
-//	receives  handout.Acquire, Acknowledge, Pass, Leave, Reload; deliver
+//	receives  sharepartition.Acquire, Acknowledge, Pass, Leave, Reload; respawnDLQWriter
 //	sends     the same to its children
 //
-// A share session asks here only for the first time. The answer has the address of the share-partition, and
-// when that is gone the session asks again.
+// A share session sends only its first request through the manager. The reply carries the address of the
+// share-partition actor, which the session uses until that actor stops.
 //
-//	package handout   the actor of one share-partition
-//	package window    what it remembers
-//	package letters   dead-letter topics
+// Share groups are spread over these packages:
 //
-// It knows no group members: any session may ask, as in Kafka. Imported by actors/broker.
+//	actors/shares/sharepartition  the actor of one share-partition
+//	actors/shares/window          its in-flight records, as a pure state machine
+//	actors/shares/deadletter      the dead-letter queue writer (KIP-1191)
+//	actors/partition/shares       the durable share state, replicated with the partition
+//	actors/groups/share           group membership and partition assignment
+//	actors/request/share          share sessions
+//
+// The manager does not check group membership: as in Kafka, any share session may acquire records. Imported
+// by actors/broker.
+//
+// This package is not part of the supported API.
 package shares

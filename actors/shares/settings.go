@@ -9,18 +9,18 @@ import (
 	"github.com/chronik-go/chronik/actors/shares/window"
 )
 
-// settingsOf returns what the configs of a share group say about handing out records.
+// settingsOf extracts the share-partition settings from the configs of a share group.
 func settingsOf(c kafkaconfig.Share) sharepartition.Settings {
 	return sharepartition.Settings{
-		Limits:    window.Limits{Records: c.Locks, Deliveries: c.Deliveries, Letters: c.DeadLetters != ""},
+		Limits:    window.Limits{Records: c.Locks, Deliveries: c.Deliveries, HasDLQ: c.DeadLetters != ""},
 		Lock:      c.Lock,
 		Committed: c.Committed,
-		Fixed:     !c.Renewals,
+		NoRenewal: !c.Renewals,
 		Start:     c.Start,
 	}
 }
 
-// LettersOf returns what they say about dead letters, and what the broker does.
+// DLQSettingsOf extracts the dead-letter queue settings from the configs of a share group and of the broker.
 func LettersOf(c kafkaconfig.Share, broker kafkaconfig.Layers) deadletter.Settings {
 	return deadletter.Settings{
 		Topic:  c.DeadLetters,

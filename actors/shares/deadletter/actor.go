@@ -21,34 +21,36 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// Actor writes letters. See the package comment for its card.
+// Actor is the dead-letter queue writer of a node. See the package comment for its card.
 type Actor struct {
-	options Options
-	log     zerolog.Logger           // sampled
-	open    map[uint64]*letter       // being written, by token
-	queue   []*letter                // that wait for one of them
-	served  map[uint64]link.Incoming // writes for other nodes, by token
-	last    uint64                   // token
+	options   Options
+	log       zerolog.Logger           // sampled
+	active    map[uint64]*job          // jobs that are being written, by token
+	queue     []*job                   // jobs that wait because maxInflight are active
+	forwarded map[uint64]link.Incoming // appends that other nodes have forwarded, by token
+	last      uint64                   // last token issued
 }
 
-// letter is the records of one Send.
-type letter struct {
+// job tracks the progress of one Send. Its offset range may take several batches to write.
+type job struct {
 	Send
-	next   protocol.Offset // that is not written yet
-	end    protocol.Offset // after those of the write under way
-	failed int             // attempts in a row
-	unread int             // attempts in a row to read the records that are to be copied
+	next         protocol.Offset // first source offset that is not in the DLQ yet
+	end          protocol.Offset // source offset after the batch that is in flight
+	failedWrites int             // consecutive failed writes
+	failedReads  int             // consecutive failed reads of the source records
 }
 
 const (
-	// maxOpen bounds the letters that are written at the same time, and those for other nodes.
-	maxOpen = 64
-	// attempts, with pauses from firstPause to longestPause, are made before a letter is given up.
-	attempts     = 5
-	firstPause   = time.Second
-	longestPause = 30 * time.Second
-	// patience is how long one attempt may take.
-	patience = 30 * time.Second
+	// maxInflight bounds the active jobs and, separately, the appends that other nodes have forwarded. Further
+	// jobs are queued, and further forwarded appends fail with link.ErrBusy.
+	maxInflight = 64
+	// attempts, is the number of consecutive failures after which a job is abandoned. The backoff between
+	// attempts doubles from minBackoff up to maxBackoff.
+	maxAttempts = 5
+	minBackoff  = time.Second
+	maxBackoff  = 30 * time.Second
+	// requestTimeout bounds a request that creates the topic or forwards a batch to another node.
+	requestTimeout = 30 * time.Second
 )
 
 // Spec returns how to spawn the actor.
@@ -56,7 +58,7 @@ func Spec(options Options) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
 			return &Actor{
-				options: options, open: map[uint64]*letter{}, served: map[uint64]link.Incoming{},
+				options: options, active: map[uint64]*job{}, forwarded: map[uint64]link.Incoming{},
 				log: options.Log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),
 			}
 		},
@@ -68,58 +70,59 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case Send:
-		a.queue = append(a.queue, &letter{Send: m, next: m.First})
-		a.proceed(c)
+		a.queue = append(a.queue, &job{Send: m, next: m.First})
+		a.startQueued(c)
 	case again:
 		a.write(c, m.token)
 	case group.Proposed:
 		a.onProposed(c, m)
 	case link.Returned:
-		a.ended(c, m.Token, m.Err)
+		a.onAttemptDone(c, m.Token, m.Err)
 	case metadata.Submitted:
 		a.onSubmitted(c, m)
 	case link.Incoming:
 		a.onIncoming(c, m)
 	case kit.Stopping:
-		for _, one := range kit.InOrder(a.served) {
+		for _, one := range kit.InOrder(a.forwarded) {
 			one.Refuse(kit.ErrStopped)
 		}
 	}
 }
 
-// proceed begins as many letters as may be under way.
-func (a *Actor) proceed(c *kit.Context) {
-	for len(a.queue) > 0 && len(a.open) < maxOpen {
+// startQueued starts queued jobs until maxInflight are active.
+func (a *Actor) startQueued(c *kit.Context) {
+	for len(a.queue) > 0 && len(a.active) < maxInflight {
 		a.last++
-		a.open[a.last] = a.queue[0]
+		a.active[a.last] = a.queue[0]
 		a.queue = a.queue[1:]
 		a.write(c, a.last)
 	}
 }
 
 var (
-	errNoTopic  = errors.New("the topic does not exist, and none may be made")
-	errNotAllow = errors.New("the topic does not allow dead letters: " + EnabledTopic + " is false")
-	errInternal = errors.New("its name begins with __")
-	errNoLeader = errors.New("the topic has no leader here")
-	errDiskLow  = errors.New("the disk is nearly full")
+	errNoTopic    = errors.New("the topic does not exist, and none may be made")
+	errNotEnabled = errors.New("the topic does not allow dead letters: " + EnabledTopic + " is false")
+	errInternal   = errors.New("its name begins with __")
+	errNoLeader   = errors.New("the topic has no leader here")
+	errDiskLow    = errors.New("the disk is nearly full")
 )
 
-// write writes the next records of a letter, as many as one batch takes.
+// write writes the next batch of a job. If the dead-letter topic is missing and may be auto-created, write
+// asks the controller to create it instead.
 func (a *Actor) write(c *kit.Context, token uint64) {
-	one := a.open[token]
+	one := a.active[token]
 	if one == nil {
 		return
 	}
 	settings := a.options.Settings(one.Group)
-	if settings.Topic == "" { // switched off meanwhile
-		a.close(c, token)
+	if settings.Topic == "" { // The group's DLQ has been disabled in the meantime.
+		a.finish(c, token)
 		return
 	}
 	topic := a.options.Image().Topic(settings.Topic)
-	switch err := a.check(settings, topic); {
+	switch err := a.checkTopic(settings, topic); {
 	case err != nil:
-		a.giveUp(c, token, err)
+		a.abandon(c, token, err)
 	case topic == nil:
 		enabled := "true"
 		a.options.Metadata.Tell(metadata.Submit{
@@ -127,15 +130,16 @@ func (a *Actor) write(c *kit.Context, token uint64) {
 				Name: settings.Topic, Partitions: controller.FromDefault, ReplicationFactor: controller.FromDefault,
 				Configs: map[string]*string{EnabledTopic: &enabled},
 			},
-			Timeout: patience, ReplyTo: c.Self(), Token: token,
+			Timeout: requestTimeout, ReplyTo: c.Self(), Token: token,
 		})
 	default:
 		a.append(c, token, topic, settings)
 	}
 }
 
-// check tells what speaks against a topic for good.
-func (a *Actor) check(s Settings, topic *image.Topic) error {
+// checkTopic returns a non-retriable error if the configured topic cannot serve as a dead-letter topic. topic
+// is nil if it does not exist.
+func (a *Actor) checkTopic(s Settings, topic *image.Topic) error {
 	switch {
 	case strings.HasPrefix(s.Topic, "__"):
 		return errInternal
@@ -144,47 +148,50 @@ func (a *Actor) check(s Settings, topic *image.Topic) error {
 	case topic == nil && !s.Create:
 		return errNoTopic
 	case topic != nil && !strings.EqualFold(a.options.Layers(topic).TopicValue(EnabledTopic), "true"):
-		return errNotAllow
+		return errNotEnabled
 	}
 	return nil
 }
 
-// append sends a batch to the leader of its partition, on whatever node that is.
+// append builds the next batch of a job and sends it to the leader of the DLQ partition, which may be this
+// node or another.
 func (a *Actor) append(c *kit.Context, token uint64, topic *image.Topic, settings Settings) {
-	one := a.open[token]
+	one := a.active[token]
 	index := one.Source.Partition % int32(len(topic.Partitions))
 	kept, _ := topic.Partition(index)
 	replica := a.options.Replicas.LookupID(topic.ID, index)
 	leader := a.options.Leaders.Newest(kept.Group, replica, a.options.Node)
-	most := partition.ConfigOf(a.options.Layers(topic)).MaxMessageBytes
-	records, err := one.compose(c.Now(), settings.Copy, most)
+	maxBytes := partition.ConfigOf(a.options.Layers(topic)).MaxMessageBytes
+	records, err := one.nextBatch(c.Now(), settings.Copy, maxBytes)
 	if err == nil {
-		one.unread = 0
-	} else if one.unread++; one.unread >= attempts { // The headers alone still say where the records are.
+		one.failedReads = 0
+	} else if one.failedReads++; one.failedReads >= maxAttempts {
+		// The headers alone still say where the records are.
 		a.log.Error().Err(err).Str("group", one.Group).Str("topic", one.Source.Topic).
 			Int32("partition", one.Source.Partition).Int64("offset", int64(one.next)).
 			Msg("cannot read records; their dead letters go without content")
-		records, err = one.compose(c.Now(), false, most)
+		records, err = one.nextBatch(c.Now(), false, maxBytes)
 	}
 	switch {
 	case err != nil:
-		a.retry(c, token, one.unread)
+		a.retry(c, token, one.failedReads)
 	case leader.Node == partition.NoLeader:
-		a.ended(c, token, errNoLeader)
+		a.onAttemptDone(c, token, errNoLeader)
 	case leader.Node == a.options.Node:
 		if err := a.propose(c, replica, records, token); err != nil {
-			a.ended(c, token, err)
+			a.onAttemptDone(c, token, err)
 		}
 	default:
 		body := binary.BigEndian.AppendUint32(append([]byte(nil), topic.ID[:]...), uint32(index))
 		a.options.Links.Link(leader.Node).Tell(link.Call{
-			Node: leader.Node, Service: link.ServiceLetters, Body: append(body, records...), Timeout: patience,
+			Node: leader.Node, Service: link.ServiceLetters, Body: append(body, records...), Timeout: requestTimeout,
 			ReplyTo: c.Self(), Token: token,
 		})
 	}
 }
 
-// propose appends a batch to a partition, which is led here.
+// propose appends a batch to a DLQ partition. It fails if this node does not lead the partition or its disk
+// is nearly full.
 func (a *Actor) propose(c *kit.Context, replica *partition.Replica, records batch.Batch, token uint64) error {
 	switch {
 	case replica == nil || !replica.Leadership().Ready:
@@ -198,73 +205,77 @@ func (a *Actor) propose(c *kit.Context, replica *partition.Replica, records batc
 	return nil
 }
 
-// onProposed hears of a write on this node, which may be for another one.
+// onProposed handles the result of a local append, made for a job of this node or on behalf of another node.
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
-	if one, waits := a.served[m.Token]; waits {
-		delete(a.served, m.Token)
+	if one, waits := a.forwarded[m.Token]; waits {
+		delete(a.forwarded, m.Token)
 		one.ReplyTo.Tell(link.Answer{Token: one.Token, Err: m.Err})
 		return
 	}
-	a.ended(c, m.Token, m.Err)
+	a.onAttemptDone(c, m.Token, m.Err)
 }
 
-// onSubmitted hears that the topic was made, perhaps by another node. Soon it will have a leader.
+// onSubmitted handles the result of creating the dead-letter topic, which another node may have created
+// first. Success counts as a failed attempt with errNoLeader, so the write is retried after a backoff in
+// which the topic can elect its leaders.
 func (a *Actor) onSubmitted(c *kit.Context, m metadata.Submitted) {
 	if m.Err == nil || protocol.CodeOf(m.Err) == protocol.TopicAlreadyExists {
 		m.Err = errNoLeader
 	}
-	a.ended(c, m.Token, m.Err)
+	a.onAttemptDone(c, m.Token, m.Err)
 }
 
-// ended goes on behind what was written, or tries it again after a pause.
-func (a *Actor) ended(c *kit.Context, token uint64, err error) {
-	one := a.open[token]
+// onAttemptDone handles the result of one attempt. After a success the job continues with its next batch.
+// After an error it is retried, or abandoned at maxAttempts.
+func (a *Actor) onAttemptDone(c *kit.Context, token uint64, err error) {
+	one := a.active[token]
 	switch {
 	case one == nil:
 	case err != nil:
-		if one.failed++; one.failed >= attempts {
-			a.giveUp(c, token, err)
+		if one.failedWrites++; one.failedWrites >= maxAttempts {
+			a.abandon(c, token, err)
 			return
 		}
-		a.retry(c, token, one.failed)
+		a.retry(c, token, one.failedWrites)
 	default:
 		a.options.Metrics.wrote(int(one.end - one.next))
-		if one.next, one.failed = one.end, 0; one.next > one.Last {
-			a.close(c, token)
+		if one.next, one.failedWrites = one.end, 0; one.next > one.Last {
+			a.finish(c, token)
 			return
 		}
 		a.write(c, token)
 	}
 }
 
-// retry schedules the next attempt after so many failures.
+// retry schedules the next attempt of a job, with a backoff that doubles with each failure.
 func (a *Actor) retry(c *kit.Context, token uint64, failures int) {
-	c.After(min(cmp.Or(a.options.Pause, firstPause)<<(failures-1), longestPause), again{token})
+	c.After(min(cmp.Or(a.options.Pause, minBackoff)<<(failures-1), maxBackoff), again{token})
 }
 
-func (a *Actor) giveUp(c *kit.Context, token uint64, err error) {
-	one := a.open[token]
-	a.options.Metrics.gaveUp(int(one.Last-one.next) + 1)
+func (a *Actor) abandon(c *kit.Context, token uint64, err error) {
+	one := a.active[token]
+	a.options.Metrics.abandoned(int(one.Last-one.next) + 1)
 	a.log.Error().Err(err).Str("group", one.Group).Str("letters", a.options.Settings(one.Group).Topic).
 		Str("topic", one.Source.Topic).Int32("partition", one.Source.Partition).
 		Int64("first", int64(one.next)).Int64("last", int64(one.Last)).
 		Msg("cannot write to a dead-letter topic; the records are given up without")
-	a.close(c, token)
+	a.finish(c, token)
 }
 
-// close tells the share-partition that it need not wait for a letter.
-func (a *Actor) close(c *kit.Context, token uint64) {
-	one := a.open[token]
-	delete(a.open, token)
+// finish removes a job that was written or abandoned, and tells the share-partition to archive the records.
+func (a *Actor) finish(c *kit.Context, token uint64) {
+	one := a.active[token]
+	delete(a.active, token)
 	one.ReplyTo.Tell(Delivered{First: one.First, Last: one.Last})
-	a.proceed(c)
+	a.startQueued(c)
 }
 
-// onIncoming writes the letters of another node.
+// onIncoming appends a batch that the DLQ writer of another node has forwarded. The body holds the topic id
+// (16 bytes), the partition index (4 bytes) and the record batch.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	const head = 16 + 4
 	err := error(link.ErrBusy)
-	if len(a.served) < maxOpen {
+	if len(a.forwarded) < maxInflight {
 		err = errNoLeader
 		if len(m.Body) > head {
 			var records batch.Batch
@@ -279,5 +290,5 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 		m.Refuse(err)
 		return
 	}
-	a.served[a.last] = m
+	a.forwarded[a.last] = m
 }

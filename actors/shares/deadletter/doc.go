@@ -1,32 +1,50 @@
-// Package deadletter writes records that workers of share groups could not process to the dead-letter topics of
-// their groups (KIP-1191).
+// Package deadletter implements the dead-letter queue (DLQ) of share groups (KIP-1191). When a share consumer
+// rejects a record, or the record reaches the delivery count limit, the DLQ writer reports it in the topic
+// named by the group config errors.deadletterqueue.topic.name. Each node runs one writer.
 //
 //	actor     letters
 //	parent    shares
 //	children  none
-//	owns      the letters that are on their way
-//	on panic  stopped; the manager builds a new one after a pause
-//	loses     letters on their way: their records stay Archiving until their partition has a new leader, or its
-//	          actor is built again, and are sent once more then
+//	owns      the queued and in-flight DLQ writes
+//	on panic  stopped; the share-partition manager respawns it after a backoff
+//	loses     pending DLQ writes: their records stay Archiving, and are sent again when their share-partition
+//	          is next loaded (after a leader change or a restart of its actor)
 //	mailbox   one by one
-//	blocks    on disk, when it copies old records
+//	blocks    on disk, when it reads source records to copy them
 //	receives  Send, group.Proposed, link.Incoming, link.Returned, metadata.Submitted, again
-//	sends     Delivered, once per Send; group.Propose (partitions that are led here), link.Call (other nodes),
-//	          metadata.Submit (a topic that is to be made)
+//	sends     Delivered, once per Send; group.Propose (partitions that this node leads), link.Call (other
+//	          nodes), metadata.Submit (to create a dead-letter topic)
 //
-// A letter goes to the partition of the topic that the partition of the record has by its number. It has six
-// headers: where the record was, which group gave it up after how many deliveries, and why; with
-// errors.deadletterqueue.copy.record.enable also key, value and headers of the record.
+// # Write path
 //
-//	what is wrong                               what happens
-//	no topic, and none may be made; the topic   the letter is given up at once
-//	does not allow letters, or has a wrong name
-//	no leader, a full disk, a lost link         it is tried attempts times, with growing pauses, and given up
-//	a record too large for the topic            it goes without its content
-//	a record that cannot be read                the same after attempts reads, and the log has the cause
+//  1. The share-partition (package sharepartition) moves the record to the state Archiving. Once that state
+//     is committed, it sends the offset range to the writer in a Send.
+//  2. The writer appends one DLQ record for each offset. The DLQ partition is the index of the source
+//     partition modulo the partition count of the dead-letter topic. If another node leads that partition,
+//     the batch is forwarded to that node's writer.
+//  3. The writer replies with Delivered, and the share-partition moves the record to Archived.
 //
-// A record whose letter is given up is archived all the same, as in Kafka: it must not hold up its group. The
-// log says so, and chronik_share_dead_letters_total counts it.
+// A new leader repeats these steps for every record that is still Archiving, so the DLQ may contain
+// duplicates.
+//
+// A DLQ record has six headers: the source topic, partition and offset, the group, the delivery count, and
+// the reason. With errors.deadletterqueue.copy.record.enable it also has the key, value and headers of the
+// source record.
+//
+// # Failures
+//
+//	failure                                        handling
+//	the topic is missing and auto-creation is off  the write is abandoned at once
+//	the topic is not enabled as a DLQ, or its      the write is abandoned at once
+//	name is not allowed
+//	no leader, a full disk, a lost connection      retried with backoff, abandoned after maxAttempts
+//	the source record is too large to copy         the DLQ record has only the six headers
+//	the source record cannot be read               the same, after maxAttempts reads; the error is logged
+//
+// A record whose DLQ write is abandoned is still archived, as in Kafka, so that it does not block its share
+// group. The writer logs an error and counts the record as "failed" in chronik_share_dead_letters_total.
 //
 // Imported by actors/shares/sharepartition and actors/shares.
+//
+// This package is not part of the supported API.
 package deadletter

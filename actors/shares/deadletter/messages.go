@@ -6,17 +6,19 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Send has records of one group written to its dead-letter topic. It is answered with Delivered, once.
+// Send asks the writer to report the offsets First through Last of the Source partition in the group's
+// dead-letter topic. The writer replies with one Delivered.
 type Send struct {
 	Group       string
 	Source      *partition.Replica
 	First, Last protocol.Offset
 	Deliveries  int16
-	Rejected    bool // by a worker; else the records have had their last attempt
+	Rejected    bool // true: a consumer rejected the records; false: they reached the delivery limit
 	ReplyTo     kit.Address
 }
 
-// Delivered answers Send: the records are in the topic, or cannot get there.
+// Delivered is the reply to Send. The records were written to the dead-letter topic or the write was
+// abandoned. In both cases the share-partition archives them.
 type Delivered struct {
 	First, Last protocol.Offset
 }
@@ -24,7 +26,7 @@ type Delivered struct {
 // IsReply implements kit.Reply.
 func (Delivered) IsReply() {}
 
-// again is the time to try a letter once more.
+// again ends the backoff before a job is retried.
 type again struct {
 	token uint64
 }

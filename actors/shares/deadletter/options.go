@@ -12,34 +12,34 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 )
 
-// Options are what the actor works with.
+// Options configure the dead-letter queue writer.
 type Options struct {
 	Node     int32
 	Image    func() *image.Image
-	Layers   func(topic *image.Topic) kafkaconfig.Layers // where the configs of a topic come from
+	Layers   func(topic *image.Topic) kafkaconfig.Layers // returns the config layers of a topic
 	Settings func(group string) Settings
 	Replicas *partition.Table
 	Leaders  *partition.Leaders // nil: there are no other nodes
 	Links    interface{ Link(node int32) kit.Address }
 	Metadata kit.Address
-	Low      func() bool   // the disk is nearly full: clients cannot write either
-	Pause    time.Duration // before the second attempt; 0: a second
+	Low      func() bool   // reports whether the disk is too full to accept writes
+	Pause    time.Duration // backoff before the first retry; 0 means one second
 	Metrics  *Metrics
 	Log      zerolog.Logger
 }
 
-// Settings are what a group, and the cluster, say about dead letters.
+// Settings are the group and broker configs of a dead-letter queue.
 type Settings struct {
-	Topic  string // errors.deadletterqueue.topic.name; "": none
+	Topic  string // errors.deadletterqueue.topic.name; empty disables the DLQ
 	Copy   bool   // errors.deadletterqueue.copy.record.enable
-	Prefix string // errors.deadletterqueue.topic.name.prefix, that topics for letters have
+	Prefix string // errors.deadletterqueue.topic.name.prefix, with which Topic must begin
 	Create bool   // errors.deadletterqueue.auto.create.topics.enable
 }
 
-// EnabledTopic is the config of a topic that allows letters.
+// EnabledTopic is the topic config that must be true for a topic to serve as a dead-letter queue.
 const EnabledTopic = "errors.deadletterqueue.group.enable"
 
-// Metrics count letters. Nil keeps none.
+// Metrics counts the records whose DLQ write succeeded or was abandoned. A nil *Metrics records nothing.
 type Metrics struct{ written, failed prometheus.Counter }
 
 // NewMetrics returns the metrics of a node.
@@ -57,7 +57,7 @@ func (m *Metrics) wrote(records int) {
 	}
 }
 
-func (m *Metrics) gaveUp(records int) {
+func (m *Metrics) abandoned(records int) {
 	if m != nil {
 		m.failed.Add(float64(records))
 	}

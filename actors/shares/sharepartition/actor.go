@@ -17,73 +17,75 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// Options are what the actor works with.
+// Options configure the actor of a share-partition.
 type Options struct {
 	Key
-	Replica  *partition.Replica
-	Image    func() *image.Image // the newest
-	Settings func() Settings     // that it says
-	Letters  kit.Address         // takes what goes to dead-letter topics
-	Metrics  *Metrics
-	Log      *zerolog.Logger
+	Replica   *partition.Replica
+	Image     func() *image.Image // returns the current metadata image
+	Settings  func() Settings     // returns the group's configs in that image
+	DLQWriter kit.Address         // the node's dead-letter queue writer
+	Metrics   *Metrics
+	Log       *zerolog.Logger
 }
 
-// Actor hands out the records of one share-partition. See the package comment for its card.
+// Actor is one share-partition. See the package comment for its card.
 type Actor struct {
-	options Options
-	replica *partition.Replica
-	epoch   protocol.LeaderEpoch // in which the window is right
-	state   int32                // state epoch
-	known   *partition.Leadership
-	window  *window.Window // nil while the state is being read
-	early   *kit.Postponed // what has come before that
-	writes  []writing      // under way, oldest first
-	askers  []asker        // whose acknowledgements the next write has
-	waiting []waiter       // first come, first served
-	called  window.Holder  // the session that was told that there are records, and has not answered
-	watch   uint64         // token of the newest partition.Wait
-	watched bool           // it has not fired
-	lock    kit.Timer      // nil while nobody holds anything
-	time    stopwatch      // of the locks
-	counted int            // records in flight, as the metrics have them
-	busy    bool           // somebody has asked since the last look
-	image   *image.Image   // that settings are from
-	current Settings
-	over    bool            // another leader has taken over, or the state is not ours any more
-	begin   protocol.Offset // where a new group begins, while that is being written
+	options     Options
+	replica     *partition.Replica
+	epoch       protocol.LeaderEpoch // leader epoch in which the window was loaded
+	state       int32                // state epoch of the durable share state
+	leadership  *partition.Leadership
+	window      *window.Window // nil while the durable state is being loaded
+	stash       *kit.Postponed // messages that arrived during the load
+	writes      []pendingWrite // uncommitted state writes, oldest first
+	callers     []caller       // callers whose acknowledgements go into the next write
+	waiting     []waiter       // sessions that wait for records, in arrival order
+	notified    window.Holder  // session that was sent Ready and has not responded; 0 if none
+	watch       uint64         // token of the newest partition.Wait
+	watched     bool           // that Wait has not fired yet
+	lockTimer   kit.Timer      // fires when the earliest acquisition lock expires; nil if unset
+	time        stopwatch      // time base of the acquisition locks
+	counted     int            // in-flight records that the gauge currently includes
+	busy        bool           // a request has arrived since the last idle check
+	image       *image.Image   // metadata image from which current was read
+	current     Settings
+	stopping    bool            // the actor stops at the end of this turn
+	startOffset protocol.Offset // initial start offset of a new group, while it is being written
 
-	recalling bool // the next records are on their way from the bucket
+	fetchingRemote bool // the next records are being fetched from remote storage
 }
 
-// writing is a proposal that is under way.
-type writing struct {
-	number uint16
-	askers []asker
+// pendingWrite is an uncommitted state write, with the callers whose acknowledgements it contains.
+type pendingWrite struct {
+	number  uint16
+	callers []caller
 }
 
-// asker waits for an Acknowledged.
-type asker struct {
+// caller identifies the sender of a request that awaits a reply.
+type caller struct {
 	replyTo kit.Address
 	token   uint64
 }
 
-// waiter is a session that wants to hear of records.
+// waiter is a share session that waits until at least minBytes of records can be acquired.
 type waiter struct {
-	session window.Holder
-	least   int
-	asker
+	session  window.Holder
+	minBytes int
+	caller
 }
 
 const (
 	// maxBatch bounds the messages of one turn.
 	maxBatch = 256
-	// maxEarly bounds what waits until the state has been read; more is refused, and asked again.
-	maxEarly = 10_000
-	// maxWrites bounds the proposals under way. What comes then goes together into the next one.
+	// maxStashed bounds the messages that are stashed during the load. Further requests fail with
+	// kit.ErrStopped.
+	maxStashed = 10_000
+	// maxWrites bounds the uncommitted state writes. At the limit, changes accumulate for the next write.
 	maxWrites = 8
-	// lookAfter is how long nobody needs the actor before it ends.
-	lookAfter = time.Minute
-	// readState is the token of the question for the state of the group, and of the write of its start.
+	// idleInterval is the interval between idle checks. An actor that was unused for a whole interval stops.
+	idleInterval = time.Minute
+	// readState and writeStart are the tokens of the proposals that load the durable state and write the
+	// initial start offset. Other proposals use their 16-bit write number as the token.
 	readState, writeStart uint64 = 1 << 32, 1<<32 + 1
 )
 
@@ -91,7 +93,7 @@ const (
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
-			return &Actor{options: options, replica: options.Replica, early: kit.NewPostponed(maxEarly)}
+			return &Actor{options: options, replica: options.Replica, stash: kit.NewPostponed(maxStashed)}
 		},
 		Mailbox: kit.Batched(maxBatch),
 		Log:     options.Log,
@@ -103,12 +105,12 @@ func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
 		a.propose(c, readState, partition.ReadShares{Group: a.options.Group})
-		c.After(lookAfter, idle{})
+		c.After(idleInterval, idle{})
 	case kit.Batch:
 		for message := range m.All() {
 			a.on(c, message)
 		}
-		a.settle(c)
+		a.endTurn(c)
 	case kit.Stopping:
 		a.onStopping(c)
 	}
@@ -119,19 +121,19 @@ func (a *Actor) on(c *kit.Context, message any) {
 	case group.Proposed:
 		a.onProposed(c, m)
 		return
-	case recalled:
-		a.onRecalled(c)
+	case remoteFetched:
+		a.onRemoteFetched(c)
 		return
 	case idle:
 		a.onIdle(c)
 		return
 	}
-	if refusable, asks := message.(kit.Refusable); asks && a.isOver() {
+	if refusable, asks := message.(kit.Refusable); asks && a.shouldStop() {
 		refusable.Refuse(kit.ErrStopped)
 		return
 	}
 	if a.window == nil {
-		if !a.early.Add(message) {
+		if !a.stash.Add(message) {
 			if refusable, asks := message.(kit.Refusable); asks {
 				refusable.Refuse(kit.ErrStopped)
 			}
@@ -141,7 +143,7 @@ func (a *Actor) on(c *kit.Context, message any) {
 	a.serve(c, message)
 }
 
-// serve handles what needs the window.
+// serve handles the messages that require a loaded window.
 func (a *Actor) serve(c *kit.Context, message any) {
 	switch m := message.(type) {
 	case Acquire:
@@ -149,22 +151,21 @@ func (a *Actor) serve(c *kit.Context, message any) {
 	case Acknowledge:
 		a.onAcknowledge(c, m)
 	case Pass:
-		a.answered(m.Session)
+		a.clearNotified(m.Session)
 	case Leave:
 		a.onLeave(m)
 	case Reload:
-		a.over = true
+		a.stopping = true
 	case partition.Woken:
 		a.watched = a.watched && m.Token != a.watch
 	case deadletter.Delivered:
-		a.window.Bury(m.First, m.Last)
+		a.window.FinishArchiving(m.First, m.Last)
 	case expired:
 		a.onExpired(c)
 	}
 }
 
-// settings returns what the group is configured to. They are read again when the image of the cluster
-// changes.
+// settings returns the group's configs, which are cached until the metadata image changes.
 func (a *Actor) settings() *Settings {
 	if now := a.options.Image(); now != a.image {
 		a.image, a.current = now, a.options.Settings()
@@ -172,37 +173,38 @@ func (a *Actor) settings() *Settings {
 	return &a.current
 }
 
-// isOver tells whether this memory is not that of the partition's leader any more.
-func (a *Actor) isOver() bool {
-	a.known = a.replica.Leadership()
-	if a.window != nil && (!a.known.Ready || a.known.Epoch != a.epoch) {
-		a.over = true
+// shouldStop reports whether the actor has to stop. It also refreshes the known leadership, because the
+// window is valid only in the leader epoch in which it was loaded.
+func (a *Actor) shouldStop() bool {
+	a.leadership = a.replica.Leadership()
+	if a.window != nil && (!a.leadership.Ready || a.leadership.Epoch != a.epoch) {
+		a.stopping = true
 	}
-	return a.over
+	return a.stopping
 }
 
 func (a *Actor) propose(c *kit.Context, token uint64, request any) {
 	a.replica.Core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: token})
 }
 
-// onAcquire hands out records, or notes that a session waits for them.
+// onAcquire acquires records for a session, or queues the session as a waiter if none are available.
 func (a *Actor) onAcquire(c *kit.Context, m Acquire) {
 	a.busy = true
-	a.answered(m.Session)
-	a.forget(m.Session)
-	answer := a.take(c, &m)
-	answer.Token, answer.From = m.Token, c.Self()
-	if answer.Records == nil && answer.Code == protocol.None {
-		a.waiting = append(a.waiting, waiter{m.Session, m.Least, asker{m.ReplyTo, m.Token}})
+	a.clearNotified(m.Session)
+	a.removeWaiter(m.Session)
+	reply := a.acquire(c, &m)
+	reply.Token, reply.From = m.Token, c.Self()
+	if reply.Records == nil && reply.Code == protocol.None {
+		a.waiting = append(a.waiting, waiter{m.Session, m.Least, caller{m.ReplyTo, m.Token}})
 	}
-	m.ReplyTo.Tell(answer)
+	m.ReplyTo.Tell(reply)
 }
 
 func (a *Actor) onAcknowledge(c *kit.Context, m Acknowledge) {
 	a.busy = true
 	settings := a.settings()
-	until := a.after(c, settings.Lock)
-	if settings.Fixed && slices.ContainsFunc(m.All, renews) {
+	until := a.deadlineAfter(c, settings.Lock)
+	if settings.NoRenewal && slices.ContainsFunc(m.All, renews) {
 		m.ReplyTo.Tell(Acknowledged{Token: m.Token, Code: protocol.InvalidRequest})
 		return
 	}
@@ -210,7 +212,7 @@ func (a *Actor) onAcknowledge(c *kit.Context, m Acknowledge) {
 	if code == protocol.None {
 		a.options.Metrics.acknowledged(m.All)
 		if a.window.Changed() && !planted.AcceptEarly {
-			a.askers = append(a.askers, asker{m.ReplyTo, m.Token})
+			a.callers = append(a.callers, caller{m.ReplyTo, m.Token})
 			return
 		}
 	}
@@ -220,20 +222,20 @@ func (a *Actor) onAcknowledge(c *kit.Context, m Acknowledge) {
 func renews(a window.Acknowledgement) bool { return a.Outcome == window.Renew }
 
 func (a *Actor) onLeave(m Leave) {
-	a.answered(m.Session)
-	a.forget(m.Session)
+	a.clearNotified(m.Session)
+	a.removeWaiter(m.Session)
 	a.options.Metrics.left(a.window.Leave(m.Session, a.settings().Limits))
 }
 
-// answered notes that a session has heard of records.
-func (a *Actor) answered(session window.Holder) {
-	if a.called == session {
-		a.called = 0
+// clearNotified records that a session has responded to Ready, so that the next waiter can be notified.
+func (a *Actor) clearNotified(session window.Holder) {
+	if a.notified == session {
+		a.notified = 0
 	}
 }
 
-// forget takes a session out of the line.
-func (a *Actor) forget(session window.Holder) {
+// removeWaiter removes a session from the queue of waiters.
+func (a *Actor) removeWaiter(session window.Holder) {
 	for i := range a.waiting {
 		if a.waiting[i].session == session {
 			a.waiting = append(a.waiting[:i], a.waiting[i+1:]...)
@@ -242,9 +244,10 @@ func (a *Actor) forget(session window.Holder) {
 	}
 }
 
-// settle does what has become necessary in a turn.
-func (a *Actor) settle(c *kit.Context) {
-	if a.over || a.isOver() {
+// endTurn runs after each batch of messages. It stops the actor if necessary. Otherwise it proposes the state
+// changes, notifies a waiter and arms the lock timer.
+func (a *Actor) endTurn(c *kit.Context) {
+	if a.stopping || a.shouldStop() {
 		c.Stop(c.Self())
 		return
 	}
@@ -254,79 +257,82 @@ func (a *Actor) settle(c *kit.Context) {
 	if a.window.Changed() && len(a.writes) < maxWrites {
 		a.flush(c)
 	}
-	a.call(c)
-	a.guard(c)
-	a.options.Metrics.inFlight(&a.counted, a.window.Live())
+	a.notifyWaiter(c)
+	a.armLockTimer(c)
+	a.options.Metrics.inFlight(&a.counted, a.window.InFlight())
 }
 
 // flush proposes all changes since the last write.
 func (a *Actor) flush(c *kit.Context) {
-	write := a.window.Gather()
-	a.writes = append(a.writes, writing{number: write.Number, askers: a.askers})
-	a.askers = nil
+	write := a.window.NextWrite()
+	a.writes = append(a.writes, pendingWrite{number: write.Number, callers: a.callers})
+	a.callers = nil
 	a.propose(c, uint64(write.Number), partition.WriteShares{
 		Group: a.options.Group, StateEpoch: a.state, Epoch: a.epoch, Start: write.Start, Batches: write.Batches,
 	})
 }
 
-// guard sets the timer for the first lock that ends. Locks that end a moment later share it.
-func (a *Actor) guard(c *kit.Context) {
-	if a.lock != nil {
+// armLockTimer sets the timer for the earliest expiry of an acquisition lock, unless the timer is running.
+// Locks that expire within lockGranularity share one timer.
+func (a *Actor) armLockTimer(c *kit.Context) {
+	if a.lockTimer != nil {
 		return
 	}
 	if deadline, held := a.window.Deadline(); held {
 		left := time.Duration(deadline)*time.Millisecond - a.time.at(c.Now())
-		a.lock = c.After(max(left, lockGrain), expired{})
+		a.lockTimer = c.After(max(left, lockGranularity), expired{})
 	}
 }
 
-// after returns the moment after a time from now, in milliseconds, as the window counts.
-func (a *Actor) after(c *kit.Context, d time.Duration) int64 {
+// deadlineAfter returns the time d from now, in milliseconds on the clock of the acquisition locks.
+func (a *Actor) deadlineAfter(c *kit.Context, d time.Duration) int64 {
 	return (a.time.at(c.Now()) + d).Milliseconds()
 }
 
-// lockGrain is how late a lock may end.
-const lockGrain = 10 * time.Millisecond
+// lockGranularity is the shortest delay of the lock timer, and so how late a lock may expire.
+const lockGranularity = 10 * time.Millisecond
 
 func (a *Actor) onExpired(c *kit.Context) {
-	a.lock = nil
-	a.options.Metrics.expired(a.window.Expire(a.after(c, 0), a.settings().Limits))
+	a.lockTimer = nil
+	a.options.Metrics.expired(a.window.Expire(a.deadlineAfter(c, 0), a.settings().Limits))
 }
 
-// onIdle ends the actor if nobody needs it. Everything that it knows is durable then.
+// onIdle stops the actor if it has no recent requests, waiters, uncommitted writes, locks or pending DLQ
+// writes. All of its state is durable then.
 func (a *Actor) onIdle(c *kit.Context) {
 	needed := a.busy || len(a.waiting) > 0 || len(a.writes) > 0 || a.window == nil
 	if !needed {
 		_, needed = a.window.Deadline()
 	}
-	if !needed && len(a.window.Letters(window.Limits{})) == 0 {
-		a.over = true
+	if !needed && len(a.window.PendingDLQ(window.Limits{})) == 0 {
+		a.stopping = true
 		return
 	}
 	a.busy = false
-	c.After(lookAfter, idle{})
+	c.After(idleInterval, idle{})
 }
 
-// call tells the next session in line that there are records.
-func (a *Actor) call(c *kit.Context) {
-	if len(a.waiting) == 0 || a.called != 0 {
+// notifyWaiter sends Ready to the first waiter for which enough bytes are available. Only one Ready is
+// outstanding at a time. If no waiter can be served, the actor watches the partition for new records.
+func (a *Actor) notifyWaiter(c *kit.Context) {
+	if len(a.waiting) == 0 || a.notified != 0 {
 		return
 	}
 	bytes := a.available()
 	for i := range a.waiting {
-		if one := a.waiting[i]; one.least <= bytes {
+		if one := a.waiting[i]; one.minBytes <= bytes {
 			a.waiting = append(a.waiting[:i], a.waiting[i+1:]...)
-			a.called = one.session
+			a.notified = one.session
 			one.replyTo.Tell(Ready{Token: one.token})
 			return
 		}
 	}
-	a.follow(c)
+	a.watchPartition(c)
 }
 
-// follow asks the partition to say when it grows, or has another leader than the one that this turn has
-// found: a change since then would go unnoticed otherwise.
-func (a *Actor) follow(c *kit.Context) {
+// watchPartition asks the partition for a wake-up when its log grows or its leadership changes. The request
+// names the leadership that this turn has seen, so that a change since then is not missed.
+func (a *Actor) watchPartition(c *kit.Context) {
 	if a.watched {
 		return
 	}
@@ -338,47 +344,48 @@ func (a *Actor) follow(c *kit.Context) {
 	a.watch++
 	a.watched = true
 	a.replica.Waiters.Tell(partition.Wait{
-		Offset: offset, Stable: settings.Committed, Known: a.known,
+		Offset: offset, Stable: settings.Committed, Known: a.leadership,
 		ReplyTo: c.Self(), Token: a.watch,
 	})
 }
 
-// onStopping sends everybody who waits to ask again.
+// onStopping wakes all waiters and fails all pending requests, so that their sessions retry.
 func (a *Actor) onStopping(c *kit.Context) {
 	for _, one := range a.waiting {
 		one.replyTo.Tell(Ready{Token: one.token})
 	}
-	for _, write := range append(a.writes, writing{askers: a.askers}) {
-		write.answer(protocol.NotLeaderOrFollower)
+	for _, write := range append(a.writes, pendingWrite{callers: a.callers}) {
+		write.reply(protocol.NotLeaderOrFollower)
 	}
-	a.early.Refuse(kit.ErrStopped)
+	a.stash.Refuse(kit.ErrStopped)
 	if a.watched {
 		a.replica.Waiters.Tell(partition.Unwait{ReplyTo: c.Self(), Token: a.watch})
 	}
 	a.options.Metrics.inFlight(&a.counted, 0)
 }
 
-func (w *writing) answer(code protocol.Code) {
-	for _, one := range w.askers {
+func (w *pendingWrite) reply(code protocol.Code) {
+	for _, one := range w.callers {
 		one.replyTo.Tell(Acknowledged{Token: one.token, Code: code})
 	}
 }
 
-// open begins to serve with the state that the log has.
+// open builds the window from the durable state, resends the records that are still Archiving to the DLQ
+// writer, and handles the stashed messages.
 func (a *Actor) open(c *kit.Context, state *shares.State) {
 	a.window = window.Open(state)
-	for _, letter := range a.window.Letters(a.settings().Limits) {
-		a.send(c, letter)
+	for _, dlqRange := range a.window.PendingDLQ(a.settings().Limits) {
+		a.sendToDLQ(c, dlqRange)
 	}
-	for _, message := range a.early.Take() {
+	for _, message := range a.stash.Take() {
 		a.serve(c, message)
 	}
 }
 
-// send has records written to the dead-letter topic of the group.
-func (a *Actor) send(c *kit.Context, letter window.Letter) {
-	a.options.Letters.Tell(deadletter.Send{
-		Group: a.options.Group, Source: a.replica, First: letter.First, Last: letter.Last,
-		Deliveries: letter.Deliveries, Rejected: letter.Rejected, ReplyTo: c.Self(),
+// sendToDLQ asks the DLQ writer to write a range of records to the group's dead-letter topic.
+func (a *Actor) sendToDLQ(c *kit.Context, dlqRange window.DLQRange) {
+	a.options.DLQWriter.Tell(deadletter.Send{
+		Group: a.options.Group, Source: a.replica, First: dlqRange.First, Last: dlqRange.Last,
+		Deliveries: dlqRange.Deliveries, Rejected: dlqRange.Rejected, ReplyTo: c.Self(),
 	})
 }

@@ -1,33 +1,46 @@
-// Package sharepartition hands out the records of one partition to the workers of one share group (KIP-932).
+// Package sharepartition implements a share-partition (KIP-932): the delivery state of one partition for one
+// share group. It acquires records for share consumers, tracks their acquisition locks, and applies their
+// acknowledgements. The actor runs on the partition's leader.
+//
+// An acquired record is locked for one consumer, which accepts, releases or rejects it, or renews the lock. A
+// record that is released, or whose lock expires, is delivered again until it reaches the delivery count
+// limit. Records that are rejected or reach the limit are archived, after a write to the dead-letter queue
+// (package deadletter) if the group has one. Package window has the state machine of a record.
 //
 //	actor     share-<group>-<partition>
 //	parent    shares
 //	children  none
-//	owns      which worker has which records in hand, and until when
-//	on panic  stopped; the next request builds a new one, which reads what is durable
-//	loses     who has which records: they are available again, with the deliveries that were written
-//	mailbox   batched: all acknowledgements of a turn are one proposal to the partition's group
+//	owns      the in-flight records and their acquisition locks
+//	on panic  stopped; the next request spawns a new actor, which loads the durable state
+//	loses     the acquisition locks: their records are available again, with their last written delivery count
+//	mailbox   batched: all acknowledgements of a turn become one proposal to the partition's Raft group
 //	blocks    on disk, when a cold read looks up an index
-//	receives  Acquire, Acknowledge, Pass, Leave, Reload, group.Proposed, partition.Woken, letters.Delivered,
-//	          recalled, expired, idle
+//	receives  Acquire, Acknowledge, Pass, Leave, Reload, group.Proposed, partition.Woken,
+//	          deadletter.Delivered, remoteFetched, expired, idle
 //	sends     Acquired, Acknowledged, Ready (share sessions); group.Propose and partition.Wait (the partition);
-//	          letters.Send
+//	          deadletter.Send
 //
-//	state     event                                       next
-//	reading   the state of the group is there             serving
-//	serving   another leader, another state epoch,        stopped: whoever waits asks again, elsewhere
-//	          Reload
-//	serving   nobody waits and holds anything, minutes    stopped: an idle share group costs nothing
+//	state     event                                      next
+//	loading   the durable share state has been read      serving
+//	serving   new leader epoch, new state epoch, Reload  stopped: waiting sessions retry
+//	serving   unused for a whole idleInterval            stopped: an idle share group costs nothing
 //
-// An acquisition is answered at once, from the leader's memory; everything else is proposed and answered when
-// it is durable on a majority. Several proposals may be under way. One that is refused is undone: the records
-// are their holder's again.
+// # Durability
 //
-// # Who is next
+// Unlike Kafka, Chronik has no separate share coordinator: the partition's own Raft group replicates the
+// share state. Acquisitions and lock renewals exist only in the leader's memory. Every other state change is
+// proposed to the Raft group, and an acknowledgement gets its reply when a quorum has committed it. Several
+// proposals may be in flight. A rejected proposal is rolled back, which leaves its records acquired by the
+// same session as before.
 //
-// A session that finds nothing is noted. When there are records again it gets Ready, and answers with
-// Acquire, or with Pass if its client does not wait any more. Then the next one in line is called. So a
-// single record wakes a single worker, and a worker that has nothing to do costs no message.
+// # Waiting for records
 //
-// It knows no connection and no request of Kafka's. Imported by actors/shares and actors/request/share.
+// A share session that finds no records joins a queue of waiters. When records become available, the first
+// waiter gets Ready. It responds with Acquire, or with Pass if its client has stopped waiting, and only then
+// is the next waiter notified. So one record wakes one consumer, and an idle consumer causes no messages.
+//
+// The package does not deal with connections or Kafka's wire protocol. Imported by actors/shares and
+// actors/request/share.
+//
+// This package is not part of the supported API.
 package sharepartition

@@ -11,22 +11,22 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// Key names a share-partition: the records of one partition for one group.
+// Key identifies a share-partition by its share group and topic partition.
 type Key struct {
 	Group     string
 	Topic     image.TopicID
 	Partition int32
 }
 
-// Acquire asks for records. It is answered with Acquired.
+// Acquire asks to acquire records for a share session, on behalf of a ShareFetch. The reply is Acquired.
 type Acquire struct {
 	Key
-	Session window.Holder // of the broker; never used twice
-	Records int           // at most; whole batches beyond that unless Exact
+	Session window.Holder // assigned by the broker and never reused
+	Records int           // record limit; the last batch is acquired whole unless Exact is set
 	Exact   bool
-	PerPart int // records from which on a range is cut where a batch ends; 0: never
-	Bytes   int // at most, but one batch in any case
-	Least   int // bytes below which new records are not worth it yet
+	PerPart int // ranges are split at the first batch boundary after this many records; 0: never
+	Bytes   int // byte limit; at least one batch is returned
+	Least   int // new records are not acquired until this many bytes are available
 	ReplyTo kit.Address
 	Token   uint64
 }
@@ -34,33 +34,34 @@ type Acquire struct {
 // Refuse implements kit.Refusable.
 func (m Acquire) Refuse(err error) { m.ReplyTo.Tell(Acquired{Token: m.Token, Err: err}) }
 
-// Acquired answers Acquire. Without records, a code and an error the session will get Ready with the same
-// token.
+// Acquired is the reply to Acquire. If it has no Records, Code or Err, the session has been queued as a
+// waiter and will get a Ready with the same token.
 type Acquired struct {
 	Token   uint64
-	From    kit.Address // whom to ask from now on
+	From    kit.Address // the share-partition actor, to which later requests can go directly
 	Code    protocol.Code
-	Err     error // nobody has looked at the question: ask again
+	Err     error // the request was not handled and can be retried
 	Records *Records
 	Ranges  []window.Range
-	Lock    time.Duration // from now on
-	Bytes   int           // that there are, if they are fewer than Least
+	Lock    time.Duration // duration of the acquisition lock, counted from now
+	Bytes   int           // bytes available, if they are fewer than Acquire.MinBytes
 }
 
 // IsReply implements kit.Reply.
 func (Acquired) IsReply() {}
 
-// Refuse gives the records back to the log; their locks end by themselves.
+// Refuse releases the log region of an undeliverable reply. The acquisition locks are left to expire.
 func (m Acquired) Refuse(error) { m.Records.Release() }
 
-// Records is the piece of the log with the records that were handed out. It is taken or released once: a
-// message may be refused by kit although its receiver has used it.
+// Records is the log region that contains the acquired records. Only the first Take or Release has an effect,
+// because kit may call Refuse on a message that its receiver has already used.
 type Records struct {
 	region partitionlog.Region
 	gone   atomic.Bool
 }
 
-// Take returns the region, which belongs to the caller; false if it is gone.
+// Take transfers ownership of the region to the caller. It returns false if the region was already taken or
+// released.
 func (r *Records) Take() (partitionlog.Region, bool) {
 	if r == nil || r.gone.Swap(true) {
 		return partitionlog.Region{}, false
@@ -68,26 +69,27 @@ func (r *Records) Take() (partitionlog.Region, bool) {
 	return r.region, true
 }
 
-// Release gives the region back unless it was taken.
+// Release releases the region unless it was taken.
 func (r *Records) Release() {
 	if region, there := r.Take(); there {
 		region.Release()
 	}
 }
 
-// Ready says that there are records for a session that was told that there are none.
+// Ready tells a waiting session to try Acquire again.
 type Ready struct {
 	Token uint64
 }
 
-// Pass answers Ready where nobody waits any more: the next session is called.
+// Pass is the response to Ready from a session whose client has stopped waiting. The share-partition then
+// notifies the next waiter.
 type Pass struct {
 	Key
 	Session window.Holder
 }
 
-// Acknowledge says what became of records that a session has in hand. It is answered with Acknowledged when
-// that is durable.
+// Acknowledge accepts, releases, rejects or renews records that a session has acquired. The reply is
+// Acknowledged, sent when the state change is committed.
 type Acknowledge struct {
 	Key
 	Session window.Holder
@@ -99,8 +101,8 @@ type Acknowledge struct {
 // Refuse implements kit.Refusable.
 func (m Acknowledge) Refuse(err error) { m.ReplyTo.Tell(Acknowledged{Token: m.Token, Err: err}) }
 
-// Acknowledged answers Acknowledge. After a code or an error none of it counts, unless the partition has
-// another leader: then nobody knows.
+// Acknowledged is the reply to Acknowledge. If Code or Err is set, none of the acknowledgements took effect,
+// except that the outcome is unknown after a leader change.
 type Acknowledged struct {
 	Token uint64
 	Code  protocol.Code
@@ -110,19 +112,20 @@ type Acknowledged struct {
 // IsReply implements kit.Reply.
 func (Acknowledged) IsReply() {}
 
-// Leave ends a session: what it has in hand is released.
+// Leave releases all records that a closed share session has acquired.
 type Leave struct {
 	Key
 	Session window.Holder
 }
 
-// Reload says that the durable state of a group has begun anew, or is gone.
+// Reload reports that the group's durable share state was reinitialized or deleted. The actor stops, and the
+// next request loads the state again.
 type Reload struct {
 	Key
 }
 
-// expired is the time to look for locks that have ended.
+// expired triggers the check for expired acquisition locks.
 type expired struct{}
 
-// idle is the time to look whether anybody needs the actor.
+// idle triggers the check whether the actor is unused and can stop.
 type idle struct{}

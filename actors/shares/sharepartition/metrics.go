@@ -7,17 +7,17 @@ import (
 	"github.com/chronik-go/chronik/actors/shares/window"
 )
 
-// Metrics are the metrics of all share groups whose partitions are led here. Operators rely on the names. Nil
-// keeps none.
+// Metrics covers all share-partitions of a node. Operators rely on the metric names. A nil *Metrics records
+// nothing.
 type Metrics struct {
-	acquisitions prometheus.Counter
-	outcomes     [len(outcomeNames)]prometheus.Counter
-	locks        prometheus.Counter
-	sessions     prometheus.Counter
-	flying       prometheus.Gauge
+	acquisitions    prometheus.Counter
+	outcomes        [len(outcomeNames)]prometheus.Counter
+	locks           prometheus.Counter
+	sessions        prometheus.Counter
+	inflightRecords prometheus.Gauge
 }
 
-// outcomeNames are the labels, by window.Outcome.
+// outcomeNames are the label values, indexed by window.AckType.
 var outcomeNames = [...]string{"gap", "accept", "release", "reject", "renew"}
 
 // NewMetrics returns the metrics of a node.
@@ -27,19 +27,19 @@ func NewMetrics(registerer prometheus.Registerer) *Metrics {
 	}
 	m := &Metrics{
 		acquisitions: counter("chronik_share_records_delivered_total",
-			"Records handed out to workers of share groups, each as often as it was."),
+			"Records delivered to share consumers, including redeliveries."),
 		locks: counter("chronik_share_records_expired_total",
-			"Records whose worker in a share group did not acknowledge them in time."),
+			"Records whose acquisition lock expired before a share consumer acknowledged them."),
 		sessions: counter("chronik_share_records_abandoned_total",
-			"Records that workers of share groups had in hand when they left."),
-		flying: kit.Registered(registerer, prometheus.NewGauge(prometheus.GaugeOpts{
+			"Records that were still acquired when their share session closed."),
+		inflightRecords: kit.Registered(registerer, prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "chronik_share_records_in_flight",
-			Help: "Records that were handed out to workers of share groups and are not done with.",
+			Help: "Records delivered to share consumers and not yet accepted or archived.",
 		})),
 	}
 	outcomes := kit.Registered(registerer, prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "chronik_share_records_acknowledged_total",
-		Help: "Records that workers of share groups have acknowledged, by outcome.",
+		Help: "Records that share consumers have acknowledged, by outcome.",
 	}, []string{"outcome"}))
 	for i, name := range outcomeNames {
 		m.outcomes[i] = outcomes.WithLabelValues(name)
@@ -79,10 +79,10 @@ func (m *Metrics) left(records int) {
 	}
 }
 
-// inFlight counts the records of one more, or less, share-partition.
+// inFlight changes one share-partition's contribution to the in-flight gauge from *before to now.
 func (m *Metrics) inFlight(before *int, now int) {
 	if m != nil && *before != now {
-		m.flying.Add(float64(now - *before))
+		m.inflightRecords.Add(float64(now - *before))
 		*before = now
 	}
 }

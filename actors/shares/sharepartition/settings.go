@@ -10,9 +10,9 @@ import (
 // Settings are the configs of one share group. They may change at any time.
 type Settings struct {
 	window.Limits
-	Lock      time.Duration // how long a worker may keep a record (share.record.lock.duration.ms)
-	Committed bool          // records of open and aborted transactions are not for it (share.isolation.level)
-	Fixed     bool          // nobody can renew a lock (share.renew.acknowledge.enable)
+	Lock      time.Duration // duration of an acquisition lock (share.record.lock.duration.ms)
+	Committed bool          // only committed records are delivered (share.isolation.level)
+	NoRenewal bool          // locks cannot be renewed (share.renew.acknowledge.enable is false)
 	// Start is where a new group begins (share.auto.offset.reset).
 	Start kafkaconfig.Start
 }

@@ -2,10 +2,10 @@ package sharepartition
 
 import "time"
 
-// stopwatch is the time that locks are counted in. It never goes back: by the time of day, a clock that is
-// set back would keep records locked for as long as it had been ahead.
+// stopwatch is the monotonic clock of the acquisition locks. With wall-clock time, setting the clock back
+// would extend every lock by the size of the jump.
 type stopwatch struct {
-	read   time.Time // when it was looked at last; zero: never
+	read   time.Time // time of the last call of at; zero before the first
 	passed time.Duration
 }
 

@@ -6,36 +6,37 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Outcome is what a worker says about records, by Kafka's numbers.
+// AckType is the acknowledgement type that a share consumer sends for a record. The values are Kafka's.
 type Outcome int8
 
-// The outcomes (KIP-932, KIP-1222).
+// The acknowledgement types (KIP-932, KIP-1222).
 const (
 	Gap     Outcome = 0 // there is no such record
 	Accept  Outcome = 1
 	Release Outcome = 2
 	Reject  Outcome = 3
-	Renew   Outcome = 4 // still at work: the lock begins anew
+	Renew   Outcome = 4 // the consumer is still processing the record, and its lock restarts
 )
 
-// Acknowledgement is the outcome of neighbours.
+// Acknowledgement applies one acknowledgement type to the offsets First through Last.
 type Acknowledgement struct {
 	First, Last protocol.Offset
 	Outcome     Outcome
 }
 
-// Acknowledge takes the outcomes of records that a holder has in hand: all of them or, if one is not in its
-// hand, none. They are ascending and do not overlap. Offsets below Start are done with already. Until is when
-// renewed locks end.
+// Acknowledge applies the acknowledgements of a session atomically: if one is invalid, none is applied. The
+// ranges must be ascending and must not overlap. Offsets below Start are ignored. until is the new deadline
+// of renewed locks.
 //
-// Errors: INVALID_RECORD_STATE; INVALID_REQUEST for records that were never handed out.
+// It returns INVALID_RECORD_STATE for a record that the session does not hold, and INVALID_REQUEST for an
+// offset that was never acquired.
 func (w *Window) Acknowledge(by Holder, all []Acknowledgement, l Limits, until int64) protocol.Code {
 	for i := range all {
 		if code := w.check(by, &all[i]); code != protocol.None {
 			return code
 		}
 	}
-	renewed := w.short(until)
+	renewed := w.packDeadline(until)
 	for _, one := range all {
 		w.change(one.First, one.Last, func(r *run) { w.finish(r, one.Outcome, l, renewed) })
 	}
@@ -50,58 +51,58 @@ func (w *Window) check(by Holder, a *Acknowledgement) protocol.Code {
 		return protocol.InvalidRequest
 	}
 	for i := w.at(a.First); i < len(w.runs) && w.runs[i].first <= a.Last; i++ {
-		if r := &w.runs[i]; !r.isHeld() || r.holder != by {
+		if r := &w.runs[i]; !r.isAcquired() || r.holder != by {
 			return protocol.InvalidRecordState
 		}
 	}
 	return protocol.None
 }
 
-func (w *Window) finish(r *run, outcome Outcome, l Limits, until moment) {
+func (w *Window) finish(r *run, outcome Outcome, l Limits, until packedDeadline) {
 	switch outcome {
 	case Renew:
 		r.until = until
 	case Accept:
-		w.turn(r, shares.Acknowledged)
+		w.transition(r, shares.Acknowledged)
 	case Release:
 		w.release(r, l)
 	case Reject:
-		w.bury(r, l, true)
+		w.archive(r, l, true)
 	case Gap:
-		w.turn(r, shares.Archived)
+		w.transition(r, shares.Archived)
 	}
 }
 
-// release makes records available again, or not if they have had their last attempt.
+// release makes a run available again, or archives it if it has reached the delivery count limit.
 func (w *Window) release(r *run, l Limits) {
 	if r.count >= l.Deliveries {
-		w.bury(r, l, false)
+		w.archive(r, l, false)
 		return
 	}
-	w.turn(r, shares.Available)
+	w.transition(r, shares.Available)
 }
 
-func (w *Window) bury(r *run, l Limits, rejected bool) {
-	if l.Letters {
+func (w *Window) archive(r *run, l Limits, rejected bool) {
+	if l.HasDLQ {
 		r.rejected = rejected
-		w.turn(r, shares.Archiving)
+		w.transition(r, shares.Archiving)
 		return
 	}
-	w.turn(r, shares.Archived)
+	w.transition(r, shares.Archived)
 }
 
-// turn gives records a state that counts once the next write is durable.
-func (w *Window) turn(r *run, to shares.RecordState) {
-	r.was, r.state, r.write = r.state, to, w.write
+// transition moves a run to a new state, which takes effect when the next write is committed.
+func (w *Window) transition(r *run, to shares.RecordState) {
+	r.previous, r.state, r.write = r.state, to, w.write
 	w.dirty = true
 }
 
-// Expire releases the records whose lock has ended, and returns how many.
+// Expire releases the records whose acquisition lock has expired, and returns their number.
 func (w *Window) Expire(now int64, l Limits) int {
-	return w.releaseAll(l, func(r *run) bool { return w.long(r.until) <= now || planted.EndAllLocks })
+	return w.releaseAll(l, func(r *run) bool { return w.unpackDeadline(r.until) <= now || planted.EndAllLocks })
 }
 
-// Leave releases everything that a holder has in hand, and returns how many records that were.
+// Leave releases all records that a session has acquired, and returns their number.
 func (w *Window) Leave(who Holder, l Limits) int {
 	return w.releaseAll(l, func(r *run) bool { return r.holder == who })
 }
@@ -109,7 +110,7 @@ func (w *Window) Leave(who Holder, l Limits) int {
 func (w *Window) releaseAll(l Limits, which func(r *run) bool) int {
 	released := protocol.Offset(0)
 	for i := range w.runs {
-		if r := &w.runs[i]; r.isHeld() && which(r) {
+		if r := &w.runs[i]; r.isAcquired() && which(r) {
 			w.count(i, -1)
 			w.release(r, l)
 			w.count(i, 1)
@@ -119,22 +120,24 @@ func (w *Window) releaseAll(l Limits, which func(r *run) bool) int {
 	return int(released)
 }
 
-// Deadline returns when the next lock ends, as Taking.Until tells time; false if nobody holds any.
+// Deadline returns the earliest expiry of an acquisition lock, on the clock of AcquireRequest.Until. It
+// returns false if no record is acquired.
 func (w *Window) Deadline() (int64, bool) {
 	next, held := int64(0), false
 	for i := range w.runs {
-		if r := &w.runs[i]; r.isHeld() && (!held || w.long(r.until) < next) {
-			next, held = w.long(r.until), true
+		if r := &w.runs[i]; r.isAcquired() && (!held || w.unpackDeadline(r.until) < next) {
+			next, held = w.unpackDeadline(r.until), true
 		}
 	}
 	return next, held
 }
 
-// Bury says that records have been through the dead-letter topic, or cannot get there.
-func (w *Window) Bury(first, last protocol.Offset) {
+// FinishArchiving moves records from Archiving to Archived after their DLQ write has succeeded or been
+// abandoned.
+func (w *Window) FinishArchiving(first, last protocol.Offset) {
 	w.change(first, last, func(r *run) {
 		if r.state == shares.Archiving && r.write == 0 {
-			w.turn(r, shares.Archived)
+			w.transition(r, shares.Archived)
 		}
 	})
 }

@@ -1,25 +1,31 @@
-// Package window remembers which records of one partition one share group has in hand: between the first
-// record that is not final and the last one that was handed out (in Kafka's words from SPSO to SPEO). It is
-// the memory of the leader; what of it is durable is in package actors/partition/shares.
+// Package window tracks the in-flight records of a share-partition (KIP-932). The window reaches from the
+// share-partition start offset (SPSO), the first record that is not in a final state, to the end offset
+// (SPEO), after the last record that was acquired. It exists in the leader's memory; package
+// actors/partition/shares holds the durable part.
 //
-//	state         next                      when
-//	Available     Acquired                  Take
-//	              Archived                  its batch was aborted, or compaction has removed it
-//	Acquired      Acknowledged              accepted
-//	              Available                 released by its holder, by the end of its lock or of its session
-//	              Archived, Archiving       the same after the last attempt; rejected; a gap
-//	Archiving     Archived                  Bury, once the record is in the dead-letter topic
+//	state         next          when
+//	Available     Acquired      a share consumer acquires the record (Acquire)
+//	              Archived      its transaction was aborted, or compaction has removed it
+//	Acquired      Acknowledged  the consumer accepts it
+//	              Available     the consumer releases it, its lock expires, or the share session closes
+//	              Archiving     it is rejected, or released at the delivery limit, and the group has a DLQ
+//	              Archived      the same without a DLQ, or the consumer reports a gap
+//	Archiving     Archived      the write to the dead-letter queue (DLQ) has ended (FinishArchiving)
 //	Acknowledged  final
 //	Archived      final
 //
-// Every change but an acquisition is part of a write, and counts once that is durable: until Commit a record
-// is nobody's, and Undo gives it back to whoever had it. Acquisitions are not written: a new leader finds
-// such records available, with the deliveries before. So the counts that workers see never fall.
+// Every transition except an acquisition belongs to a Write and takes effect when that write is durable.
+// Until Commit, the record can be neither acquired nor acknowledged. Rollback restores its previous state and
+// holder. Acquisitions are not written, so a new leader finds acquired records Available, with their previous
+// delivery count. A consumer may therefore see a delivery count twice, but never sees it decrease.
 //
 // # Memory
 //
-// Neighbours that have everything in common are one run of 24 bytes, and runs leave no gaps. A record in
-// flight costs two of them at worst: if all its neighbours have another fate.
+// The window is run-length encoded: consecutive records with identical state form one run of 24 bytes, and
+// runs leave no gaps. In the worst case, when no two neighbours are alike, an in-flight record costs two
+// runs.
 //
-// It knows no actor, no clock and no log. Imported by actors/shares/sharepartition.
+// The package is pure: it uses no actors, clocks or logs. Imported by actors/shares/sharepartition.
+//
+// This package is not part of the supported API.
 package window

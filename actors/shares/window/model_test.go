@@ -10,12 +10,12 @@ import (
 
 // record is what the model knows of one offset, without any runs.
 type record struct {
-	state  shares.RecordState
-	was    shares.RecordState
-	count  int16
-	holder Holder
-	until  int64
-	write  uint16
+	state    shares.RecordState
+	previous shares.RecordState
+	count    int16
+	holder   Holder
+	until    int64
+	write    uint16
 }
 
 // model does what a window does, offset by offset.
@@ -39,7 +39,7 @@ func TestWindowDoesWhatEachRecordWould(t *testing.T) {
 	for seed := range uint64(40) {
 		m := &model{
 			T: t, random: rand.New(rand.NewPCG(seed, 1)), records: map[protocol.Offset]*record{},
-			limits: Limits{Records: 50, Deliveries: 4, Letters: seed%2 == 0},
+			limits: Limits{Records: 50, Deliveries: 4, HasDLQ: seed%2 == 0},
 		}
 		m.w = Open(&m.durable)
 		for range 400 {
@@ -76,33 +76,33 @@ func (m *model) step() {
 		m.finish()
 	}
 	if m.w.Changed() {
-		m.open = append(m.open, m.w.Gather())
+		m.open = append(m.open, m.w.NextWrite())
 	}
 }
 
 func (m *model) take() {
 	who := Holder(1 + m.random.IntN(3))
-	t := Taking{
+	t := AcquireRequest{
 		To: min(m.w.Next()+protocol.Offset(1+m.random.IntN(40)), logEnd), Holder: who, Until: m.now + 30,
-		Most: 1 + m.random.IntN(20), Exact: m.random.IntN(2) == 0, PerPart: m.random.IntN(6),
+		MaxRecords: 1 + m.random.IntN(20), Exact: m.random.IntN(2) == 0, PerPart: m.random.IntN(6),
 		EndOf: func(o protocol.Offset) protocol.Offset { return (o/5 + 1) * 5 }, // batches of five
 	}
 	total := 0
-	for _, taken := range m.w.Take(t, m.limits) {
+	for _, taken := range m.w.Acquire(t, m.limits) {
 		for o := taken.First; o <= taken.Last; o++ {
 			r := m.at(o)
 			if r.state != shares.Available || r.write != 0 {
-				m.Fatalf("%d was handed out in state %d", o, r.state)
+				m.Fatalf("%d was acquired in state %d", o, r.state)
 			}
 			r.state, r.holder, r.until = shares.Acquired, who, t.Until
 			if r.count++; r.count != taken.Deliveries {
-				m.Fatalf("%d is delivered for the %d. time, and the worker hears %d", o, r.count, taken.Deliveries)
+				m.Fatalf("%d is delivered for the %d. time, and the consumer hears %d", o, r.count, taken.Deliveries)
 			}
 			total++
 		}
 	}
-	if t.Exact && total > t.Most {
-		m.Fatalf("got %d records, want %d at most", total, t.Most)
+	if t.Exact && total > t.MaxRecords {
+		m.Fatalf("got %d records, want %d at most", total, t.MaxRecords)
 	}
 }
 
@@ -132,7 +132,7 @@ func (m *model) acknowledge() {
 			case Release:
 				m.giveUp(r)
 			default:
-				m.turn(r, map[Outcome]shares.RecordState{
+				m.transition(r, map[Outcome]shares.RecordState{
 					Gap: shares.Archived, Accept: shares.Acknowledged, Reject: m.grave(),
 				}[a.Outcome])
 			}
@@ -141,22 +141,22 @@ func (m *model) acknowledge() {
 }
 
 func (m *model) grave() shares.RecordState {
-	if m.limits.Letters {
+	if m.limits.HasDLQ {
 		return shares.Archiving
 	}
 	return shares.Archived
 }
 
-func (m *model) turn(r *record, to shares.RecordState) {
-	r.was, r.state, r.write = r.state, to, m.w.write
+func (m *model) transition(r *record, to shares.RecordState) {
+	r.previous, r.state, r.write = r.state, to, m.w.write
 }
 
 func (m *model) giveUp(r *record) {
 	if r.count >= m.limits.Deliveries {
-		m.turn(r, m.grave())
+		m.transition(r, m.grave())
 		return
 	}
-	m.turn(r, shares.Available)
+	m.transition(r, shares.Available)
 }
 
 func (m *model) release(which func(*record) bool) {
@@ -178,20 +178,20 @@ func (m *model) finish() {
 	for _, r := range m.records {
 		if r.write == write.Number {
 			if r.write = 0; refused {
-				r.state = r.was
+				r.state = r.previous
 			}
 		}
 	}
 	if refused {
-		m.w.Undo(write.Number)
+		m.w.Rollback(write.Number)
 		return
 	}
 	m.keep(write)
-	for _, letter := range m.w.Commit(write.Number) {
-		for o := letter.First; o <= letter.Last; o++ {
-			m.turn(m.at(o), shares.Archived)
+	for _, dlqRange := range m.w.Commit(write.Number) {
+		for o := dlqRange.First; o <= dlqRange.Last; o++ {
+			m.transition(m.at(o), shares.Archived)
 		}
-		m.w.Bury(letter.First, letter.Last)
+		m.w.FinishArchiving(dlqRange.First, dlqRange.Last)
 	}
 }
 
@@ -216,19 +216,19 @@ func (m *model) keep(write Write) {
 
 func (m *model) compare(seed uint64) {
 	m.Helper()
-	live := 0
+	inflight := 0
 	for o := m.w.Start(); o < m.w.End(); o++ {
 		r, got := m.at(o), m.w.runs[m.w.at(o)]
 		if got.state != r.state || got.write != r.write || !got.isFinal() && got.count != r.count ||
-			got.isHeld() && (got.holder != r.holder || m.w.long(got.until) != r.until) {
+			got.isAcquired() && (got.holder != r.holder || m.w.unpackDeadline(got.until) != r.until) {
 			m.Fatalf("seed %d: %d is %+v, want %+v", seed, o, got, *r)
 		}
 		if !got.isFinal() {
-			live++
+			inflight++
 		}
 	}
-	if live != m.w.Live() {
-		m.Fatalf("seed %d: %d records are in flight, and the window counts %d", seed, live, m.w.Live())
+	if inflight != m.w.InFlight() {
+		m.Fatalf("seed %d: %d records are in flight, and the window counts %d", seed, inflight, m.w.InFlight())
 	}
 	heir := Open(&m.durable)
 	for o, r := range m.records {

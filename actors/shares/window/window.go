@@ -8,75 +8,78 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Holder is who holds records: the number of a share session. 0 is nobody.
+// SessionID identifies the share session that holds an acquisition lock. Zero means no session.
 type Holder uint32
 
-// run is neighbouring records that have everything in common. It ends where the next one begins.
+// run is a range of consecutive records with identical state. It ends where the next run begins.
 type run struct {
 	first    protocol.Offset
-	until    moment // the end of the lock of Acquired records
-	holder   Holder // of Acquired records, and of those that it has acknowledged, until that is durable
-	write    uint16 // that brings the state, while it is under way; 0: none
-	count    int16  // deliveries
+	until    packedDeadline // lock deadline of Acquired records
+	holder   Holder         // session that acquired the records; kept until their next state is committed
+	write    uint16         // number of the uncommitted write that contains state; 0 if none
+	count    int16          // delivery count
 	state    shares.RecordState
-	was      shares.RecordState // before the write
-	rejected bool               // why it is Archiving, if it was not the number of deliveries
+	previous shares.RecordState // state that Rollback restores
+	rejected bool               // Archiving is due to a rejection, not to the delivery limit
 }
 
-// moment is the low half of a time in milliseconds. The rest is known, as no lock is as long as 49 days.
-type moment uint32
+// packedDeadline is the low 32 bits of a lock deadline in milliseconds. The high bits follow from the latest
+// deadline of the window, because no lock lasts 49 days.
+type packedDeadline uint32
 
-// short notes when a lock ends.
-func (w *Window) short(until int64) moment {
-	w.late = max(w.late, until)
-	return moment(until)
+// packDeadline returns the compact form of a lock deadline, and keeps track of the latest deadline.
+func (w *Window) packDeadline(until int64) packedDeadline {
+	w.maxDeadline = max(w.maxDeadline, until)
+	return packedDeadline(until)
 }
 
-// long returns all of it.
-func (w *Window) long(until moment) int64 { return w.late - int64(moment(w.late)-until) }
+// unpackDeadline restores a full lock deadline from its compact form.
+func (w *Window) unpackDeadline(until packedDeadline) int64 {
+	return w.maxDeadline - int64(packedDeadline(w.maxDeadline)-until)
+}
 
-// isFree tells whether the records can be handed out.
-func (r *run) isFree() bool { return r.state == shares.Available && r.write == 0 }
+// isAvailable reports whether the records can be acquired.
+func (r *run) isAvailable() bool { return r.state == shares.Available && r.write == 0 }
 
-// isHeld tells whether the holder has the records in hand.
-func (r *run) isHeld() bool { return r.state == shares.Acquired }
+// isAcquired reports whether a session holds the acquisition lock of the records.
+func (r *run) isAcquired() bool { return r.state == shares.Acquired }
 
-// isFinal tells whether the records are done with, or will be when a write is durable.
+// isFinal reports whether the records are Acknowledged or Archived. That state may still be uncommitted.
 func (r *run) isFinal() bool { return isFinal(r.state) }
 
 func isFinal(state shares.RecordState) bool {
 	return state == shares.Acknowledged || state == shares.Archived
 }
 
-// joins tells whether two neighbours are one run.
-func (r *run) joins(next *run) bool {
+// canMerge reports whether two adjacent runs differ only in their offsets.
+func (r *run) canMerge(next *run) bool {
 	a := *next
 	a.first = r.first
 	return a == *r
 }
 
-// Window has the records of one share-partition from Start to End. All records from End on are available and
-// were never handed out. Invariant: its last run is none of those.
+// Window holds the state of the records of one share-partition from Start to End. All records from End on are
+// available and have never been acquired. Invariant: the last run does not consist of such records.
 type Window struct {
-	runs  []run // ascending, without gaps
-	end   protocol.Offset
-	live  int64           // records that are not final
-	free  protocol.Offset // no record before it can be handed out
-	late  int64           // the latest end of a lock so far, in milliseconds
-	write uint16          // that takes the next change
-	dirty bool            // it has one
+	runs        []run // ascending, without gaps
+	end         protocol.Offset
+	inflight    int64           // records that are not final
+	free        protocol.Offset // no record below this offset can be acquired
+	maxDeadline int64           // latest lock deadline so far, in milliseconds
+	write       uint16          // number of the write that collects new transitions
+	dirty       bool            // that write has at least one transition
 }
 
-// Open returns the window of a new leader.
+// Open builds a window from the durable state of a share-partition.
 func Open(kept *shares.State) *Window {
 	w := &Window{end: kept.Start, free: kept.Start, write: 1}
 	for _, b := range kept.Batches {
-		if b.First > w.end { // handed out, but nothing was written about it
+		if b.First > w.end { // These records were acquired, but no later state was written.
 			w.append(run{state: shares.Available}, b.First-1)
 		}
 		w.append(run{state: b.State, count: b.Deliveries}, b.Last)
 	}
-	w.tidy()
+	w.compact()
 	return w
 }
 
@@ -84,16 +87,16 @@ func Open(kept *shares.State) *Window {
 func (w *Window) append(r run, last protocol.Offset) {
 	r.first = w.end
 	if !r.isFinal() {
-		w.live += int64(last-w.end) + 1
+		w.inflight += int64(last-w.end) + 1
 	}
 	w.end = last + 1
-	if n := len(w.runs); n > 0 && w.runs[n-1].joins(&r) {
+	if n := len(w.runs); n > 0 && w.runs[n-1].canMerge(&r) {
 		return
 	}
 	w.runs = append(w.runs, r)
 }
 
-// Start returns the first offset that is not final.
+// Start returns the share-partition start offset (SPSO), below which all records are final.
 func (w *Window) Start() protocol.Offset {
 	if len(w.runs) == 0 {
 		return w.end
@@ -101,19 +104,19 @@ func (w *Window) Start() protocol.Offset {
 	return w.runs[0].first
 }
 
-// End returns the offset after the last record that was handed out.
+// End returns the offset after the last record that was acquired or skipped.
 func (w *Window) End() protocol.Offset { return w.end }
 
-// Live returns how many records are in flight: handed out at least once, and not final.
-func (w *Window) Live() int { return int(w.live) }
+// InFlight returns the number of records that were acquired at least once and are not final.
+func (w *Window) InFlight() int { return int(w.inflight) }
 
-// Runs returns how many runs it takes to remember them.
+// Runs returns the number of runs, a measure of the window's memory use.
 func (w *Window) Runs() int { return len(w.runs) }
 
-// Next returns the first record that can be handed out; End if that is a new one.
+// Next returns the first offset that can be acquired, which is End if no record awaits redelivery.
 func (w *Window) Next() protocol.Offset {
 	for i := w.at(w.free); i < len(w.runs); i++ {
-		if w.runs[i].isFree() {
+		if w.runs[i].isAvailable() {
 			w.free = max(w.free, w.runs[i].first)
 			return w.free
 		}
@@ -122,8 +125,9 @@ func (w *Window) Next() protocol.Offset {
 	return w.end
 }
 
-// Raise drops everything below the start of the log: it is gone, whoever holds it.
-func (w *Window) Raise(start protocol.Offset) {
+// AdvanceStart drops all records below the log start offset, even acquired ones, because the log has deleted
+// them.
+func (w *Window) AdvanceStart(start protocol.Offset) {
 	if start <= w.Start() {
 		return
 	}
@@ -135,8 +139,8 @@ func (w *Window) Raise(start protocol.Offset) {
 	w.end, w.free = max(w.end, start), max(w.free, start)
 }
 
-// at returns the run that holds an offset, len(runs) if that lies behind all; offsets before the first belong
-// to it.
+// at returns the index of the run that contains offset: 0 for an offset before the window, and len(runs) for
+// one after it.
 func (w *Window) at(offset protocol.Offset) int {
 	if offset >= w.end {
 		return len(w.runs)
@@ -153,14 +157,16 @@ func (w *Window) last(i int) protocol.Offset {
 	return w.end - 1
 }
 
-// count adds the records of a run to those in flight, or takes them off with sign -1.
+// count adds the records of run i to the in-flight count, or subtracts them if sign is -1. Final records do
+// not count.
 func (w *Window) count(i int, sign int64) {
 	if !w.runs[i].isFinal() {
-		w.live += sign * int64(w.last(i)-w.runs[i].first+1)
+		w.inflight += sign * int64(w.last(i)-w.runs[i].first+1)
 	}
 }
 
-// split makes a run begin at an offset and returns it; len(runs) for the end.
+// split splits a run so that one begins at offset, and returns its index. It returns len(runs) for the end of
+// the window.
 func (w *Window) split(offset protocol.Offset) int {
 	i := w.at(offset)
 	if i == len(w.runs) || offset <= w.runs[i].first {
@@ -172,7 +178,8 @@ func (w *Window) split(offset protocol.Offset) int {
 	return i + 1
 }
 
-// change visits the runs from first to last, cut to fit, and changes them.
+// change applies a function to the runs that cover the offsets first through last, splitting runs at both
+// ends.
 func (w *Window) change(first, last protocol.Offset, change func(r *run)) {
 	if last < first || last < w.Start() {
 		return
@@ -185,23 +192,24 @@ func (w *Window) change(first, last protocol.Offset, change func(r *run)) {
 	}
 }
 
-// tidy forgets final records at the beginning, and joins neighbours that have come to be alike.
-func (w *Window) tidy() {
+// compact drops the committed final runs at the start of the window, and merges adjacent runs with identical
+// state.
+func (w *Window) compact() {
 	from := 0
 	for from < len(w.runs) && w.runs[from].isFinal() && w.runs[from].write == 0 {
 		from++
 	}
 	kept := w.runs[:0]
 	for _, r := range w.runs[from:] {
-		if n := len(kept); n == 0 || !kept[n-1].joins(&r) {
+		if n := len(kept); n == 0 || !kept[n-1].canMerge(&r) {
 			kept = append(kept, r)
 		}
 	}
 	w.runs = kept
-	if cap(kept) > spareRuns && cap(kept) > 4*len(kept) {
-		w.runs = slices.Clone(kept) // a burst is over
+	if cap(kept) > minShrinkCapacity && cap(kept) > 4*len(kept) {
+		w.runs = slices.Clone(kept) // frees the memory of a burst
 	}
 }
 
-// spareRuns is how much room for runs a window keeps.
-const spareRuns = 64
+// minShrinkCapacity is the capacity of Window.runs up to which the slice is never shrunk.
+const minShrinkCapacity = 64

@@ -15,10 +15,10 @@ var usual = Limits{Records: 2000, Deliveries: 5}
 func tens(o protocol.Offset) protocol.Offset { return (o/10 + 1) * 10 }
 
 func take(w *Window, to protocol.Offset, most int, by Holder) []Range {
-	return w.Take(Taking{To: to, Most: most, Holder: by, Until: 100, EndOf: tens}, usual)
+	return w.Acquire(AcquireRequest{To: to, MaxRecords: most, Holder: by, Until: 100, EndOf: tens}, usual)
 }
 
-func commit(w *Window) { w.Commit(w.Gather().Number) }
+func commit(w *Window) { w.Commit(w.NextWrite().Number) }
 
 // TestARecordInFlightCostsLessThan100Bytes: even if each record has another fate than its neighbours.
 func TestARecordInFlightCostsLessThan100Bytes(t *testing.T) {
@@ -27,18 +27,18 @@ func TestARecordInFlightCostsLessThan100Bytes(t *testing.T) {
 	}
 	w := Open(&shares.State{})
 	limits := Limits{Records: 4000, Deliveries: 5}
-	for w.Live() < 3900 { // of two records one is accepted, and the other one has a lock of its own
+	for w.InFlight() < 3900 { // of two records one is accepted, and the other one has a lock of its own
 		at := w.End()
-		w.Take(Taking{To: at + 2, Most: 2, Exact: true, Holder: 1, Until: int64(at), EndOf: tens}, limits)
+		w.Acquire(AcquireRequest{To: at + 2, MaxRecords: 2, Exact: true, Holder: 1, Until: int64(at), EndOf: tens}, limits)
 		w.Acknowledge(1, []Acknowledgement{{First: at + 1, Last: at + 1, Outcome: Accept}}, limits, 0)
 	}
 	commit(w)
-	if bytes := cap(w.runs) * int(unsafe.Sizeof(run{})) / w.Live(); bytes > 100 {
+	if bytes := cap(w.runs) * int(unsafe.Sizeof(run{})) / w.InFlight(); bytes > 100 {
 		t.Errorf("a record in flight takes %d bytes", bytes)
 	}
 }
 
-// TestAPoisonedRecordEndsAlone: of 100 records that fail together, the worker of the last attempt has one.
+// TestAPoisonedRecordEndsAlone: of 100 records that fail together, the consumer of the last attempt has one.
 func TestAPoisonedRecordEndsAlone(t *testing.T) {
 	w := Open(&shares.State{})
 	for attempt, want := range []int{100, 100, 100, 50, 1} {
@@ -55,8 +55,8 @@ func TestAPoisonedRecordEndsAlone(t *testing.T) {
 		w.Leave(1, usual)
 		commit(w)
 	}
-	if w.Start() != 1 || w.Live() != 99 {
-		t.Errorf("after the last attempt the window begins at %d with %d records, want 1 and 99", w.Start(), w.Live())
+	if w.Start() != 1 || w.InFlight() != 99 {
+		t.Errorf("after the last attempt the window begins at %d with %d records, want 1 and 99", w.Start(), w.InFlight())
 	}
 }
 
@@ -66,24 +66,24 @@ func TestBatchesAreTakenWhole(t *testing.T) {
 	if got := take(w, 100, 15, 1); !slices.Equal(got, []Range{{0, 19, 1}}) {
 		t.Errorf("got %v", got)
 	}
-	exact := w.Take(Taking{To: 100, Most: 15, Exact: true, Holder: 1, EndOf: tens}, usual)
+	exact := w.Acquire(AcquireRequest{To: 100, MaxRecords: 15, Exact: true, Holder: 1, EndOf: tens}, usual)
 	if !slices.Equal(exact, []Range{{20, 34, 1}}) {
 		t.Errorf("got %v", exact)
 	}
-	parts := w.Take(Taking{To: 70, Most: 100, PerPart: 12, Holder: 1, EndOf: tens}, usual)
+	parts := w.Acquire(AcquireRequest{To: 70, MaxRecords: 100, PerPart: 12, Holder: 1, EndOf: tens}, usual)
 	if !slices.Equal(parts, []Range{{35, 49, 1}, {50, 69, 1}}) {
 		t.Errorf("got %v", parts)
 	}
 }
 
-// TestNobodyGetsWhatIsHidden: records of aborted transactions are final without having been handed out.
+// TestNobodyGetsWhatIsHidden: records of aborted transactions are final without having been acquired.
 func TestNobodyGetsWhatIsHidden(t *testing.T) {
 	w := Open(&shares.State{})
-	got := w.Take(Taking{To: 50, Hidden: []Span{{0, 9}, {20, 29}}, Most: 100, Holder: 1, EndOf: tens}, usual)
+	got := w.Acquire(AcquireRequest{To: 50, Skipped: []Span{{0, 9}, {20, 29}}, MaxRecords: 100, Holder: 1, EndOf: tens}, usual)
 	if !slices.Equal(got, []Range{{10, 19, 1}, {30, 49, 1}}) {
 		t.Errorf("got %v", got)
 	}
-	if write := w.Gather(); write.Start != 10 || len(write.Batches) != 1 {
+	if write := w.NextWrite(); write.Start != 10 || len(write.Batches) != 1 {
 		t.Errorf("got %+v, want 0 to 9 to be passed and 20 to 29 to be archived", write)
 	}
 }
@@ -92,19 +92,19 @@ func TestNobodyGetsWhatIsHidden(t *testing.T) {
 func TestNothingIsHandedOutPastTheLimit(t *testing.T) {
 	w := Open(&shares.State{})
 	few := Limits{Records: 20, Deliveries: 5}
-	ask := Taking{To: 100, Most: 100, Holder: 1, EndOf: tens}
-	if got := w.Take(ask, few); !slices.Equal(got, []Range{{0, 19, 1}}) {
+	ask := AcquireRequest{To: 100, MaxRecords: 100, Holder: 1, EndOf: tens}
+	if got := w.Acquire(ask, few); !slices.Equal(got, []Range{{0, 19, 1}}) {
 		t.Errorf("got %v", got)
 	}
-	if got := w.Take(ask, few); got != nil {
+	if got := w.Acquire(ask, few); got != nil {
 		t.Errorf("got %v past the limit", got)
 	}
 	w.Acknowledge(1, []Acknowledgement{{First: 5, Last: 9, Outcome: Release}}, few, 0)
-	if got := w.Take(ask, few); got != nil {
+	if got := w.Acquire(ask, few); got != nil {
 		t.Errorf("got %v before the release was durable", got)
 	}
 	commit(w)
-	if got := w.Take(ask, few); !slices.Equal(got, []Range{{5, 9, 2}}) {
+	if got := w.Acquire(ask, few); !slices.Equal(got, []Range{{5, 9, 2}}) {
 		t.Errorf("got %v", got)
 	}
 }
@@ -115,16 +115,16 @@ func TestARefusedWriteIsNotPassedByTheNext(t *testing.T) {
 	w := Open(&shares.State{})
 	take(w, 20, 20, 1)
 	w.Acknowledge(1, []Acknowledgement{{First: 0, Last: 9, Outcome: Accept}}, usual, 0)
-	first := w.Gather()
+	first := w.NextWrite()
 	w.Acknowledge(1, []Acknowledgement{{First: 10, Last: 19, Outcome: Accept}}, usual, 0)
-	second := w.Gather()
+	second := w.NextWrite()
 	if first.Start != 10 || second.Start != 0 {
 		t.Errorf("got the starts %d and %d, want 10 and 0", first.Start, second.Start)
 	}
-	w.Undo(first.Number)
+	w.Rollback(first.Number)
 	w.Commit(second.Number)
-	if w.Start() != 0 || w.Live() != 10 {
-		t.Errorf("the window begins at %d with %d records, want those of the refused write", w.Start(), w.Live())
+	if w.Start() != 0 || w.InFlight() != 10 {
+		t.Errorf("the window begins at %d with %d records, want those of the refused write", w.Start(), w.InFlight())
 	}
 }
 
@@ -133,10 +133,10 @@ func TestRetentionPassesRecordsInFlight(t *testing.T) {
 	w := Open(&shares.State{})
 	take(w, 40, 40, 1)
 	w.Acknowledge(1, []Acknowledgement{{First: 0, Last: 9, Outcome: Accept}}, usual, 0)
-	write := w.Gather()
-	w.Raise(25)
-	if w.Start() != 25 || w.Live() != 15 {
-		t.Errorf("the window begins at %d with %d records, want 25 and 15", w.Start(), w.Live())
+	write := w.NextWrite()
+	w.AdvanceStart(25)
+	if w.Start() != 25 || w.InFlight() != 15 {
+		t.Errorf("the window begins at %d with %d records, want 25 and 15", w.Start(), w.InFlight())
 	}
 	all := []Acknowledgement{{First: 10, Last: 19, Outcome: Accept}, {First: 20, Last: 39, Outcome: Accept}}
 	if code := w.Acknowledge(1, all, usual, 0); code != protocol.None {
@@ -144,25 +144,25 @@ func TestRetentionPassesRecordsInFlight(t *testing.T) {
 	}
 	w.Commit(write.Number)
 	commit(w)
-	if w.Raise(60); w.Start() != 60 || w.End() != 60 || w.Next() != 60 || w.Runs() != 0 {
+	if w.AdvanceStart(60); w.Start() != 60 || w.End() != 60 || w.Next() != 60 || w.Runs() != 0 {
 		t.Errorf("got %d to %d, want an empty window at 60", w.Start(), w.End())
 	}
 }
 
-// BenchmarkWorkers: 100 workers take 20 records each and accept them, with two writes under way.
-func BenchmarkWorkers(b *testing.B) {
+// BenchmarkConsumers: 100 consumers take 20 records each and accept them, with two writes under way.
+func BenchmarkConsumers(b *testing.B) {
 	b.ReportAllocs()
 	w := Open(&shares.State{})
 	var before uint16
 	for i := 0; b.Loop(); i++ {
 		at := w.End()
-		w.Take(Taking{To: at + 20, Most: 20, Holder: Holder(i%100 + 1), Until: int64(i), EndOf: tens}, usual)
+		w.Acquire(AcquireRequest{To: at + 20, MaxRecords: 20, Holder: Holder(i%100 + 1), Until: int64(i), EndOf: tens}, usual)
 		if i < 90 {
 			continue
 		}
 		first := at - 90*20
 		w.Acknowledge(Holder((i-90)%100+1), []Acknowledgement{{First: first, Last: first + 19, Outcome: Accept}}, usual, 0)
-		next := w.Gather().Number
+		next := w.NextWrite().Number
 		w.Commit(before)
 		before = next
 	}

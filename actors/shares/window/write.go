@@ -6,34 +6,35 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Write is what has changed since the one before. It is proposed to the partition's group, and ends with
-// Commit or Undo. Several may be under way.
+// Write holds the state transitions since the previous write. The caller proposes it to the partition's Raft
+// group and reports the result with Commit or Rollback. Several writes may be in flight.
 type Write struct {
 	Number  uint16
 	Start   protocol.Offset // everything below is final
 	Batches []shares.Batch
 }
 
-// Letter is records that are to go to the dead-letter topic.
-type Letter struct {
+// DLQRange is a range of Archiving records that must be written to the dead-letter queue.
+type DLQRange struct {
 	First, Last protocol.Offset
 	Deliveries  int16
-	Rejected    bool // by a worker; else they have had their last attempt
+	Rejected    bool // true: a consumer rejected the records; false: they reached the delivery limit
 }
 
-// Changed tells whether there is something to write.
+// Changed reports whether there is something to write.
 func (w *Window) Changed() bool { return w.dirty }
 
-// Gather returns what has changed.
+// NextWrite returns the transitions since the previous call as one Write.
 //
-// Start moves only over records that are final in the log already, or become so with this very write. One
-// before that is still under way may be refused while this one is accepted, and its records would be lost.
-func (w *Window) Gather() Write {
+// The write's Start advances only over records whose final state is committed or is part of this write. An
+// earlier write that is still in flight may be rejected while this write is committed, and its records would
+// be lost if Start had passed them.
+func (w *Window) NextWrite() Write {
 	write := Write{Number: w.write, Start: w.end}
 	passed := 0
 	for ; passed < len(w.runs); passed++ {
 		r := &w.runs[passed]
-		if !r.isFinal() && !(planted.PassHeld && r.isHeld()) || r.write != 0 && r.write != w.write {
+		if !r.isFinal() && !(planted.PassHeld && r.isAcquired()) || r.write != 0 && r.write != w.write {
 			write.Start = r.first
 			break
 		}
@@ -50,7 +51,8 @@ func (w *Window) Gather() Write {
 	return write
 }
 
-// deliveries returns the count that is worth remembering: that of a final record is not.
+// deliveries returns the delivery count to store, which is 0 for final records because they no longer need
+// one.
 func (r *run) deliveries() int16 {
 	if r.isFinal() || planted.ForgetDeliveries {
 		return 0
@@ -69,58 +71,61 @@ func (w *Write) add(b shares.Batch) {
 	w.Batches = append(w.Batches, b)
 }
 
-// Commit says that a write is durable. It returns the records that are to go to the dead-letter topic now.
-func (w *Window) Commit(number uint16) []Letter {
-	var letters []Letter
+// Commit applies a write that has become durable. It returns the records that must now be sent to the
+// dead-letter queue.
+func (w *Window) Commit(number uint16) []DLQRange {
+	var dlqRanges []DLQRange
 	for i := range w.runs {
 		r := &w.runs[i]
 		if r.write != number {
 			continue
 		}
 		if r.state == shares.Archiving {
-			letters = append(letters, w.letter(i))
+			dlqRanges = append(dlqRanges, w.dlqRange(i))
 		}
 		*r = run{first: r.first, state: r.state, count: r.deliveries()}
-		if r.isFree() && !planted.PassReturned {
+		if r.isAvailable() && !planted.PassReturned {
 			w.free = min(w.free, r.first)
 		}
 	}
-	w.tidy()
-	return letters
+	w.compact()
+	return dlqRanges
 }
 
-func (w *Window) letter(i int) Letter {
+func (w *Window) dlqRange(i int) DLQRange {
 	r := &w.runs[i]
-	return Letter{First: r.first, Last: w.last(i), Deliveries: r.count, Rejected: r.rejected}
+	return DLQRange{First: r.first, Last: w.last(i), Deliveries: r.count, Rejected: r.rejected}
 }
 
-// Letters returns the records that a former leader has meant for the dead-letter topic. They may be there
-// already, and come once more.
-func (w *Window) Letters(l Limits) []Letter {
-	var letters []Letter
+// PendingDLQ returns the records whose committed state is Archiving. A previous leader may already have
+// written them to the dead-letter queue, in which case they are duplicated. The reason for archiving is not
+// stored, so it is inferred from the delivery count.
+func (w *Window) PendingDLQ(l Limits) []DLQRange {
+	var dlqRanges []DLQRange
 	for i := range w.runs {
 		if r := &w.runs[i]; r.state == shares.Archiving && r.write == 0 {
-			one := w.letter(i)
+			one := w.dlqRange(i)
 			one.Rejected = r.count < l.Deliveries
-			letters = append(letters, one)
+			dlqRanges = append(dlqRanges, one)
 		}
 	}
-	return letters
+	return dlqRanges
 }
 
-// Undo says that a write was refused: its records are as they were. Locks go on, and may have ended.
-func (w *Window) Undo(number uint16) {
+// Rollback restores the previous state of the records of a rejected write. Their locks keep their deadlines,
+// which may have passed.
+func (w *Window) Rollback(number uint16) {
 	for i := range w.runs {
 		r := &w.runs[i]
 		if r.write != number {
 			continue
 		}
 		w.count(i, -1)
-		r.state, r.was, r.write, r.rejected = r.was, 0, 0, false
+		r.state, r.previous, r.write, r.rejected = r.previous, 0, 0, false
 		w.count(i, 1)
-		if r.isFree() {
+		if r.isAvailable() {
 			w.free = min(w.free, r.first)
 		}
 	}
-	w.tidy()
+	w.compact()
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// The headers of a letter are Kafka's.
+// The headers of a DLQ record, and the values of headerMessage, are those of Kafka (KIP-1191).
 const (
 	headerPrefix     = "__dlq.errors."
 	headerTopic      = headerPrefix + "topic"
@@ -25,37 +25,37 @@ const (
 )
 
 const (
-	// maxWrite is how many bytes of records one write has, unless a single one has more.
-	maxWrite = 256 << 10
-	// maxRecords is the same for their number.
+	// maxBatchBytes bounds the size of the records in one batch. A batch always has at least one record.
+	maxBatchBytes = 256 << 10
+	// maxRecords bounds the number of records in one batch.
 	maxRecords = 1000
-	// overhead is more than a record has beside its key, its value and its headers.
+	// overhead is an upper bound on the size of a record without its key, value and headers.
 	overhead = 64
 )
 
-// compose returns the next batch of a letter, and notes where it ends. Records that the log does not have any
-// more, and those that would be too large, go without their content. The error says why the others
-// cannot be read now.
-func (l *letter) compose(now time.Time, copies bool, most int) (batch.Batch, error) {
-	most = min(most-batch.HeaderSize, maxWrite)
-	last := min(l.Last, l.next+maxRecords-1)
+// nextBatch returns the next batch of DLQ records and sets the job's end to the source offset after it. If
+// copyContent is set, the DLQ records carry the content of their source records, unless a source record has
+// been deleted or is too large. An error means that the source log cannot be read now.
+func (j *job) nextBatch(now time.Time, copyContent bool, maxBytes int) (batch.Batch, error) {
+	maxBytes = min(maxBytes-batch.HeaderSize, maxBatchBytes)
+	last := min(j.Last, j.next+maxRecords-1)
 	var contents map[protocol.Offset]batch.Record
-	if copies {
+	if copyContent {
 		var err error
-		if contents, last, err = l.read(last, most); err != nil {
+		if contents, last, err = j.read(last, maxBytes); err != nil {
 			return nil, err
 		}
 	}
 	var records []batch.Record
 	size := 0
-	for l.end = l.next; l.end <= last; l.end++ {
-		record := l.envelope(l.end, contents[l.end], now)
+	for j.end = j.next; j.end <= last; j.end++ {
+		record := j.dlqRecord(j.end, contents[j.end], now)
 		bytes := sizeOf(record)
-		if bytes > most {
-			record = l.envelope(l.end, batch.Record{}, now)
+		if bytes > maxBytes {
+			record = j.dlqRecord(j.end, batch.Record{}, now)
 			bytes = sizeOf(record)
 		}
-		if size += bytes; size > most && len(records) > 0 {
+		if size += bytes; size > maxBytes && len(records) > 0 {
 			break
 		}
 		records = append(records, record)
@@ -71,39 +71,39 @@ func sizeOf(r batch.Record) int {
 	return size
 }
 
-// envelope returns the record that tells about one that was given up.
-func (l *letter) envelope(offset protocol.Offset, content batch.Record, now time.Time) batch.Record {
+// dlqRecord returns the DLQ record for the source record at offset. content is zero if nothing is copied.
+func (j *job) dlqRecord(offset protocol.Offset, content batch.Record, now time.Time) batch.Record {
 	reason := reasonExhausted
-	if l.Rejected {
+	if j.Rejected {
 		reason = reasonRejected
 	}
 	record := batch.Record{Timestamp: now.UnixMilli(), Key: content.Key, Value: content.Value}
 	for _, h := range content.Headers {
-		if !strings.HasPrefix(h.Key, headerPrefix) { // it may have been a letter before
+		if !strings.HasPrefix(h.Key, headerPrefix) { // The source may itself be a DLQ record.
 			record.Headers = append(record.Headers, h)
 		}
 	}
 	add := func(key, value string) {
 		record.Headers = append(record.Headers, batch.RecordHeader{Key: key, Value: []byte(value)})
 	}
-	add(headerTopic, l.Source.Topic)
-	add(headerPartition, strconv.Itoa(int(l.Source.Partition)))
+	add(headerTopic, j.Source.Topic)
+	add(headerPartition, strconv.Itoa(int(j.Source.Partition)))
 	add(headerOffset, strconv.FormatInt(int64(offset), 10))
-	add(headerGroup, l.Group)
-	add(headerDeliveries, strconv.Itoa(int(l.Deliveries)))
+	add(headerGroup, j.Group)
+	add(headerDeliveries, strconv.Itoa(int(j.Deliveries)))
 	add(headerMessage, reason)
 	return record
 }
 
-// read returns the contents of the next records up to last, about so many bytes, and the offset that it has
-// come to.
-func (l *letter) read(last protocol.Offset, most int,
+// read reads the job's source records from its next offset through last, up to about maxBytes. It returns
+// them by offset, together with the last offset that the read has covered.
+func (j *job) read(last protocol.Offset, maxBytes int,
 ) (map[protocol.Offset]batch.Record, protocol.Offset, error) {
-	contents, view := map[protocol.Offset]batch.Record{}, l.Source.View()
-	if l.next < view.Start() {
+	contents, view := map[protocol.Offset]batch.Record{}, j.Source.View()
+	if j.next < view.Start() {
 		return contents, min(last, view.Start()-1), nil
 	}
-	region, err := view.Read(l.next, most, true)
+	region, err := view.Read(j.next, maxBytes, true)
 	if err != nil || region.Length == 0 {
 		return contents, last, err
 	}
@@ -113,19 +113,19 @@ func (l *letter) read(last protocol.Offset, most int,
 		return nil, last, err
 	}
 	size, full := 0, false
-	for next := l.next; next <= last && !full; {
+	for next := j.next; next <= last && !full; {
 		b, rest, err := batch.Split(data)
 		if err != nil || b == nil { // the rest comes with the next write
-			return contents, max(l.next, min(last, next-1)), nil
+			return contents, max(j.next, min(last, next-1)), nil
 		}
 		if data, next = rest, b.NextOffset(); b.IsControl() {
 			continue
 		}
 		_ = b.Records(func(r batch.Record) bool { // a broken batch has no contents
-			if r.Offset < l.next || r.Offset > last {
-				return r.Offset < l.next
+			if r.Offset < j.next || r.Offset > last {
+				return r.Offset < j.next
 			}
-			if size += sizeOf(r); size > most && len(contents) > 0 {
+			if size += sizeOf(r); size > maxBytes && len(contents) > 0 {
 				full, last = true, r.Offset-1
 				return false
 			}

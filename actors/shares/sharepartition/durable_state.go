@@ -13,28 +13,29 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// onProposed takes the answer of the partition's group to the oldest question or write.
+// onProposed dispatches the Raft group's reply to a read or write of the share state.
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 	switch {
 	case m.Token == readState:
 		a.onRead(c, m)
 	case m.Token == writeStart:
-		a.onBegun(c, m)
+		a.onStartWritten(c, m)
 	default:
 		a.onWritten(c, m)
 	}
 }
 
-// onRead opens the window, or finds out where a new group begins. That is written first: another leader would
-// otherwise begin elsewhere, and leave out what came in between.
+// onRead opens the window from the durable state. A new group has no start offset yet, so onRead resolves
+// share.auto.offset.reset and writes the result before any record is acquired. Otherwise the next leader
+// could resolve a later offset and skip the records in between.
 func (a *Actor) onRead(c *kit.Context, m group.Proposed) {
 	read, _ := m.Result.(partition.SharesRead)
 	switch {
 	case m.Err != nil, a.replica.Restoring(a.replica.View()):
-		a.over = true
+		a.stopping = true
 		return
 	case read.State == nil:
-		a.refuse(protocol.UnknownTopicOrPartition)
+		a.failLoad(protocol.UnknownTopicOrPartition)
 		return
 	}
 	a.epoch, a.state = read.Epoch, read.State.Epoch
@@ -42,33 +43,34 @@ func (a *Actor) onRead(c *kit.Context, m group.Proposed) {
 		a.open(c, read.State)
 		return
 	}
-	start, err := find(a.settings().Start, a.replica.View(), c.Now())
-	if a.maybeRecall(c, err) {
+	start, err := resolveStartOffset(a.settings().Start, a.replica.View(), c.Now())
+	if a.maybeAwaitRemoteFetch(c, err) {
 		return
 	}
 	if err != nil {
 		c.Log().Error().Err(err).Str("group", a.options.Group).Str("topic", a.replica.Topic).
 			Int32("partition", a.replica.Partition).Msg("cannot find out where a share group begins")
-		a.refuse(protocol.KafkaStorageError)
+		a.failLoad(protocol.KafkaStorageError)
 		return
 	}
-	a.begin = start
+	a.startOffset = start
 	a.propose(c, writeStart, partition.WriteShares{
 		Group: a.options.Group, StateEpoch: a.state, Epoch: a.epoch, Start: start,
 	})
 }
 
-// onRecalled goes on with records from the bucket: settle calls who waits. If they were needed to find where
-// the group begins, that starts over.
-func (a *Actor) onRecalled(c *kit.Context) {
-	waited := a.recalling
-	if a.recalling = false; waited && a.window == nil {
+// onRemoteFetched resumes after a remote fetch; endTurn then notifies the waiters. If the fetch was needed to
+// resolve the start offset, the load starts over.
+func (a *Actor) onRemoteFetched(c *kit.Context) {
+	waited := a.fetchingRemote
+	if a.fetchingRemote = false; waited && a.window == nil {
 		a.propose(c, readState, partition.ReadShares{Group: a.options.Group})
 	}
 }
 
-// find returns the offset at which a group begins.
-func find(start kafkaconfig.Start, view *partitionlog.View, now time.Time) (protocol.Offset, error) {
+// resolveStartOffset resolves share.auto.offset.reset to the start offset of a new group.
+func resolveStartOffset(start kafkaconfig.Start, view *partitionlog.View, now time.Time,
+) (protocol.Offset, error) {
 	switch {
 	case start.Earliest:
 		return view.Start(), nil
@@ -81,18 +83,18 @@ func find(start kafkaconfig.Start, view *partitionlog.View, now time.Time) (prot
 	return view.End(), nil
 }
 
-func (a *Actor) onBegun(c *kit.Context, m group.Proposed) {
+func (a *Actor) onStartWritten(c *kit.Context, m group.Proposed) {
 	if m.Err != nil {
-		a.over = true
+		a.stopping = true
 		return
 	}
-	a.open(c, &shares.State{Epoch: a.state, Start: a.begin})
+	a.open(c, &shares.State{Epoch: a.state, Start: a.startOffset})
 }
 
-// refuse answers everybody with a code, and ends: the next question reads the state again.
-func (a *Actor) refuse(code protocol.Code) {
-	a.over = true
-	for _, message := range a.early.Take() {
+// failLoad fails the stashed requests with code and stops the actor. The next request loads the state again.
+func (a *Actor) failLoad(code protocol.Code) {
+	a.stopping = true
+	for _, message := range a.stash.Take() {
 		switch m := message.(type) {
 		case Acquire:
 			m.ReplyTo.Tell(Acquired{Token: m.Token, Code: code})
@@ -102,8 +104,8 @@ func (a *Actor) refuse(code protocol.Code) {
 	}
 }
 
-// onWritten ends a write. Those of one leader end in their order, but a refusal may overtake one that is
-// being replicated.
+// onWritten commits or rolls back a state write and replies to its callers. Writes commit in order, but the
+// rejection of a later write may arrive while an earlier write is still being replicated.
 func (a *Actor) onWritten(c *kit.Context, m group.Proposed) {
 	at := -1
 	for i := range a.writes {
@@ -117,23 +119,23 @@ func (a *Actor) onWritten(c *kit.Context, m group.Proposed) {
 	write := a.writes[at]
 	a.writes = append(a.writes[:at], a.writes[at+1:]...)
 	if m.Err == nil {
-		write.answer(protocol.None)
-		for _, letter := range a.window.Commit(write.number) {
-			a.send(c, letter)
+		write.reply(protocol.None)
+		for _, dlqRange := range a.window.Commit(write.number) {
+			a.sendToDLQ(c, dlqRange)
 		}
 		return
 	}
 	code := codeOf(m.Err)
-	write.answer(code)
+	write.reply(code)
 	if code == protocol.NotLeaderOrFollower {
-		a.over = true
+		a.stopping = true
 		return
 	}
-	a.window.Undo(write.number)
+	a.window.Rollback(write.number)
 }
 
-// codeOf returns what workers are told of a write that was refused. If the state of the group has begun anew,
-// or is gone, it is as if another leader had come.
+// codeOf returns the error code that consumers get for a failed state write. A share state that was
+// reinitialized or deleted is reported like a leader change.
 func codeOf(err error) protocol.Code {
 	if errors.Is(err, group.ErrBusy) {
 		return protocol.CoordinatorNotAvailable
