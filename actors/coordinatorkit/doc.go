@@ -1,21 +1,25 @@
-// Package coordinatorkit keeps a coordinator for every partition of an internal topic that this node leads.
-// The actors groups and transactions share it, and use it to find the coordinator that a key belongs to.
+// Package coordinatorkit holds the code that the group and transaction coordinators share. It runs one
+// coordinator actor for each partition of an internal topic that this node leads, and maps a key (a group id
+// or transactional id) to its coordinator. The parent of the coordinators, the actor groups or transactions,
+// is called the manager.
 //
 // # Following leadership
 //
-// A coordinator lives for one term of leadership: from the moment when the partition's Raft group accepts
-// proposals until the leadership changes. The replicas wake the manager when that happens. A replica may
-// appear only after the image was published, so the manager also checks once a second, and whenever a request
-// comes for a partition without a coordinator.
+// A coordinator lives for one leader epoch: from the moment when the partition's Raft group accepts proposals
+// until the leadership changes. The replicas wake the manager when that happens. A replica may appear only
+// after the image was published, so the manager also checks once a second, and whenever a request comes for a
+// partition without a coordinator.
 //
-//	replica on this node        coordinator      next
-//	leads, ready                none             one is built
-//	leads in another term       of the old term  it is stopped, then another one is built
-//	does not lead, or is gone   any              it is stopped
-//	leads, ready                has failed       another one is built after a pause
+//	replica on this node        coordinator        action
+//	leads and is ready          none               spawn one
+//	leads in a new epoch        of the old epoch   stop it, then spawn a new one
+//	does not lead, or is gone   any                stop it
+//	leads and is ready          has failed         spawn a new one after a backoff
 //
-// A Set belongs to one actor and is none itself. The actor passes on to it what it receives: partition.Woken,
-// Look, Resubscribe, List, and news of children that have failed or ended. Proposals tracks what a
-// coordinator has proposed to its log and how long it waits for the outcome. Answered is the answer of either
-// kind of coordinator. Loaded says which coordinators have read their log.
+// A Set is not an actor. The manager owns it and forwards these messages to it: partition.Woken, Look,
+// Resubscribe, List, kit.ChildFailed and kit.Terminated. Proposals tracks a coordinator's uncommitted writes
+// and their timeout. Answered is the reply of either kind of coordinator. Loaded records which coordinators
+// have loaded their log.
+//
+// This package is not part of the supported API.
 package coordinatorkit

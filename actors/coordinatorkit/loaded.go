@@ -7,19 +7,20 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Loaded knows which coordinators of a topic have read their log. Until all have, lists of groups or
-// transactions are not whole, so that a node that starts waits for them. Any goroutine may use it; nil notes
-// nothing.
-type Loaded struct{ epochs sync.Map } // partition → term in which it was read
+// Loaded records which coordinators of a topic have loaded their log. A starting node waits for all of them,
+// because lists of groups or transactions are incomplete until then. Loaded is safe for concurrent use.
+type Loaded struct{ epochs sync.Map } // partition index → leader epoch in which it was loaded
 
-// Note says that the coordinator of a partition has read the log in a term of leadership.
+// Note records that the coordinator of a partition has loaded its log in a leader epoch. It does nothing if l
+// is nil.
 func (l *Loaded) Note(index int32, epoch protocol.LeaderEpoch) {
 	if l != nil {
 		l.epochs.Store(index, epoch)
 	}
 }
 
-// All tells whether that is so for every replica that leads.
+// All reports whether every leader among replicas, which are indexed by partition, has been loaded in its
+// current leader epoch.
 func (l *Loaded) All(replicas []*partition.Replica) bool {
 	for index, replica := range replicas {
 		if replica == nil {

@@ -27,7 +27,7 @@ func (m *manager) Receive(c *kit.Context) {
 	case coordinatorkit.List:
 		m.set.List(c, message)
 	case coordinatorkit.Look:
-		m.set.Look(c)
+		m.set.Reconcile(c)
 	case kit.ChildFailed:
 		m.set.Failed(c, message)
 	case kit.Terminated:

@@ -8,15 +8,15 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// ReadBytes is how much of a log a LogReader reads at once: about as much as a turn should.
+// ReadBytes is how many bytes a LogReader reads at once, which keeps an actor's turn short.
 const ReadBytes = 1 << 20
 
-// LogReader reads the log of an internal topic's partition, a piece in each turn.
+// LogReader reads a partition of an internal topic in chunks, reusing one buffer.
 type LogReader struct{ buffer []byte }
 
-// Piece visits some batches from an offset on, if it is before the end, and returns the offset to continue
-// from.
-func (r *LogReader) Piece(view *partitionlog.View, next, end protocol.Offset, visit func(batch.Batch) error,
+// ReadChunk reads about ReadBytes from the offset next, unless next has reached end, and calls fn for each
+// batch. It returns the offset at which to continue.
+func (r *LogReader) Piece(view *partitionlog.View, next, end protocol.Offset, fn func(batch.Batch) error,
 ) (protocol.Offset, error) {
 	next = max(next, view.Start())
 	if next >= end {
@@ -40,7 +40,7 @@ func (r *LogReader) Piece(view *partitionlog.View, next, end protocol.Offset, vi
 		if size > len(data) {
 			break
 		}
-		if err := visit(b[:size]); err != nil {
+		if err := fn(b[:size]); err != nil {
 			return next, err
 		}
 		next = b.NextOffset()

@@ -5,7 +5,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Answered answers a request to a coordinator. Result is nil if Code refuses the request as a whole.
+// Answered is a coordinator's reply to a request. Result is nil if Code fails the whole request.
 type Answered struct {
 	Token  uint64
 	Code   protocol.Code
@@ -15,8 +15,8 @@ type Answered struct {
 // IsReply implements kit.Reply: the client may be gone.
 func (Answered) IsReply() {}
 
-// List asks a manager for the coordinators on this node, each of which lists its entries. Answered with
-// Listed.
+// List asks a manager for the addresses of its coordinators, so that the caller can list their groups or
+// transactions. The reply is Listed.
 type List struct {
 	ReplyTo kit.Address
 	Token   uint64
@@ -25,7 +25,7 @@ type List struct {
 // Refuse implements kit.Refusable.
 func (m List) Refuse(err error) { m.ReplyTo.Tell(Listed{Token: m.Token, Err: err}) }
 
-// Listed answers List. Err says that a list would not be whole.
+// Listed is the reply to List. Err is set if the list would be incomplete.
 type Listed struct {
 	Token        uint64
 	Coordinators []kit.Address
@@ -35,8 +35,9 @@ type Listed struct {
 // IsReply implements kit.Reply.
 func (Listed) IsReply() {}
 
-// Look makes the manager look who leads. It is its own tick, and comes from a node that starts.
+// Look makes the manager reconcile its coordinators with the partition leadership. The manager's own ticker
+// sends it, and so does a starting node.
 type Look struct{}
 
-// Resubscribe is the end of the wait for a new metadata actor.
+// Resubscribe ends the delay before subscribing to a restarted metadata actor.
 type Resubscribe struct{}

@@ -8,27 +8,27 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// answerWithin is how long the answer to a proposal may take: as long as clients wait for theirs.
-const answerWithin = 30 * time.Second
+// proposalTimeout is how long a proposal may go without a reply. It matches the request timeout of clients.
+const proposalTimeout = 30 * time.Second
 
-// Overdue makes a coordinator look for answers that have not come in time.
+// Overdue triggers a coordinator's check for proposals that have timed out.
 type Overdue struct{}
 
-// Proposals are the writes that a coordinator has proposed to the partition's group and that are not answered
-// yet. W is what waits for a write. The zero value is empty. It belongs to one actor, which passes Overdue on
-// to it.
+// Proposals tracks the writes that a coordinator has proposed to the partition's Raft group and that have no
+// reply yet. W is the state kept for each write. The zero value is empty. The owning actor calls
+// CheckTimeouts when it receives Overdue.
 //
-// The group answers each of them, but an answer can be lost with the actor that was to give it. Then the
-// outcome of the write is unknown, as when leadership is lost: the coordinator stops, and the next one reads
-// the log.
+// The Raft group replies to every proposal, but a reply is lost if the replying actor fails. The outcome of
+// the write is then unknown, as after a loss of leadership, so the coordinator stops and its successor
+// reloads the log.
 type Proposals[W any] struct {
-	last   uint64 // token
-	looked uint64 // the last one when Overdue came before
-	open   map[uint64]W
+	last    uint64 // last token issued
+	checked uint64 // value of last at the previous timeout check
+	open    map[uint64]W
 }
 
-// Watch begins to look for answers that are overdue.
-func (p *Proposals[W]) Watch(c *kit.Context) { c.Every(answerWithin, Overdue{}) }
+// Watch starts the ticker that sends Overdue.
+func (p *Proposals[W]) Watch(c *kit.Context) { c.Every(proposalTimeout, Overdue{}) }
 
 // Token returns a token that no proposal has.
 func (p *Proposals[W]) Token() uint64 {
@@ -46,30 +46,30 @@ func (p *Proposals[W]) Add(waiting W) uint64 {
 	return token
 }
 
-// Settle asks the group to answer once the outcome of everything proposed before is decided. Only the actor
-// itself waits for that. A coordinator calls this before it reads the log: a predecessor that failed may have
-// left writes behind, and the reader would miss one that is committed after it has passed.
-func (p *Proposals[W]) Settle(c *kit.Context, core kit.Address, epoch protocol.LeaderEpoch) {
+// Barrier asks the Raft group to reply once all earlier proposals are decided. The proposal is tracked with
+// the zero W. A coordinator calls Barrier before it loads the log: a failed predecessor may have left writes
+// in flight, and the load would miss a write that commits after it.
+func (p *Proposals[W]) Barrier(c *kit.Context, core kit.Address, epoch protocol.LeaderEpoch) {
 	core.Tell(group.Propose{
 		Request: group.Confirm{Term: uint64(epoch)}, ReplyTo: c.Self(), Token: p.Add(*new(W)),
 	})
 }
 
-// Take returns what waits for a proposal that has been answered, false if there is no such proposal.
+// Take removes the proposal with the given token and returns its state, or false if the token is unknown.
 func (p *Proposals[W]) Take(token uint64) (W, bool) {
 	waiting, open := p.open[token]
 	delete(p.open, token)
 	return waiting, open
 }
 
-// Look stops the coordinator if a proposal has no answer that had none at the look before.
-func (p *Proposals[W]) Look(c *kit.Context) {
+// CheckTimeouts stops the coordinator if a proposal has been pending since before the previous check.
+func (p *Proposals[W]) CheckTimeouts(c *kit.Context) {
 	for token := range p.open {
-		if token <= p.looked {
+		if token <= p.checked {
 			c.Log().Warn().Msg("coordinator got no reply to a write; restarting it from its log")
 			c.Stop(c.Self())
 			return
 		}
 	}
-	p.looked = p.last
+	p.checked = p.last
 }

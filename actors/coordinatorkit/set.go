@@ -13,11 +13,11 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// lookInterval is the time between two checks of who leads. Changes are reported at once; this is for
-// replicas that did not exist yet.
-const lookInterval = time.Second
+// reconcileInterval is the interval between periodic leadership checks. Known replicas report changes at
+// once; the check finds replicas that have appeared since.
+const reconcileInterval = time.Second
 
-// resubscribeAfter is the wait before a metadata actor that failed is asked again.
+// resubscribeAfter is the delay before subscribing again after the metadata actor has failed.
 const resubscribeAfter = 50 * time.Millisecond
 
 // Set holds the coordinators of one topic on this node.
@@ -26,28 +26,28 @@ type Set struct {
 	Table    *partition.Table
 	Image    func() *image.Image
 	Metadata kit.Address
-	// Spec returns how to spawn the coordinator of a partition for the term that has begun.
+	// Spec returns how to spawn the coordinator of a partition for the given leader epoch.
 	Spec func(replica *partition.Replica, index int32, epoch protocol.LeaderEpoch) kit.Spec
 
 	slots  map[int32]*slot
-	ticker kit.Timer // looks while there is the topic
+	ticker kit.Timer // sends Look while the topic exists
 }
 
 // slot is one partition of the topic with a replica on this node.
 type slot struct {
-	index   int32
-	replica *partition.Replica
-	child   kit.Address // zero: none
-	epoch   protocol.LeaderEpoch
-	leaving bool                  // the child was told to stop
-	watched bool                  // the replica reports changes
-	seen    *partition.Leadership // when it was asked to
-	repairs kit.Restarts
-	paused  time.Time // no coordinator is built before
+	index        int32
+	replica      *partition.Replica
+	child        kit.Address // zero: none
+	epoch        protocol.LeaderEpoch
+	stopping     bool                  // the child was told to stop
+	watched      bool                  // the replica reports changes
+	seen         *partition.Leadership // the leadership when the watch was set
+	restarts     kit.Restarts
+	backoffUntil time.Time // end of the backoff after a failure
 }
 
-// serves tells whether the slot has a coordinator that takes requests.
-func (s *slot) serves() bool { return s != nil && !s.child.IsZero() && !s.leaving }
+// serves reports whether the slot has a coordinator that takes requests.
+func (s *slot) serves() bool { return s != nil && !s.child.IsZero() && !s.stopping }
 
 // Start begins to follow the image and the replicas.
 func (s *Set) Start(c *kit.Context) {
@@ -61,8 +61,8 @@ func (s *Set) Subscribe(c *kit.Context) {
 	s.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
 }
 
-// Of returns the coordinator that a key, a group or a transactional id, belongs to. Without one the code says
-// why: NOT_COORDINATOR, or COORDINATOR_LOAD_IN_PROGRESS if it is about to be built again.
+// Of returns the coordinator of a group id or transactional id. If there is none, the code is
+// COORDINATOR_LOAD_IN_PROGRESS when this node is about to respawn it, and NOT_COORDINATOR otherwise.
 func (s *Set) Of(c *kit.Context, key string) (kit.Address, protocol.Code) {
 	topic := s.Image().Topic(s.Topic)
 	if topic == nil {
@@ -71,7 +71,7 @@ func (s *Set) Of(c *kit.Context, key string) (kit.Address, protocol.Code) {
 	index := PartitionOf(key, int32(len(topic.Partitions)))
 	one := s.slots[index]
 	if one == nil || one.child.IsZero() {
-		one = s.follow(c, topic, index)
+		one = s.reconcilePartition(c, topic, index)
 	}
 	switch {
 	case one.serves():
@@ -93,13 +93,13 @@ func (s *Set) All() (all []kit.Address) {
 	return all
 }
 
-// errMissing says that a partition is led here whose coordinator is still to be built, or built again.
+// errMissing means that this node leads a partition whose coordinator is not running yet.
 var errMissing = errors.New("a coordinator is missing")
 
-// List answers the request, with an error if somebody is missing: nobody can tell a list that is not whole
-// from one that is.
+// List replies with the addresses of all coordinators. It replies with an error if one is missing, because
+// the caller could not detect an incomplete list.
 func (s *Set) List(c *kit.Context, m List) {
-	s.Look(c)
+	s.Reconcile(c)
 	answer := Listed{Token: m.Token, Coordinators: s.All()}
 	for _, one := range s.slots {
 		if one.replica.Leadership().Ready && !one.serves() {
@@ -109,19 +109,19 @@ func (s *Set) List(c *kit.Context, m List) {
 	m.ReplyTo.Tell(answer)
 }
 
-// Look brings all coordinators in line with the leadership of their partitions.
-func (s *Set) Look(c *kit.Context) {
+// Reconcile spawns and stops coordinators to match the leadership of their partitions.
+func (s *Set) Reconcile(c *kit.Context) {
 	topic := s.Image().Topic(s.Topic)
 	count := 0
 	if topic != nil {
 		count = len(topic.Partitions)
 	}
 	for index := range count {
-		s.follow(c, topic, int32(index))
+		s.reconcilePartition(c, topic, int32(index))
 	}
 	for index, one := range kit.InOrder(s.slots) {
 		if topic == nil || int(index) >= count || s.Table.LookupID(topic.ID, index) != one.replica {
-			s.leave(c, one)
+			s.stop(c, one)
 			if one.child.IsZero() {
 				delete(s.slots, index)
 			}
@@ -134,29 +134,29 @@ func (s *Set) Look(c *kit.Context) {
 func (s *Set) tick(c *kit.Context, want bool) {
 	switch {
 	case want && s.ticker == nil:
-		s.ticker = c.Every(lookInterval, Look{})
+		s.ticker = c.Every(reconcileInterval, Look{})
 	case !want && s.ticker != nil:
 		s.ticker.Stop()
 		s.ticker = nil
 	}
 }
 
-// follow brings the coordinator of a partition in line with the leadership, and returns its slot, nil if this
-// node has no replica of it.
-func (s *Set) follow(c *kit.Context, topic *image.Topic, index int32) *slot {
+// reconcilePartition spawns or stops the coordinator of one partition to match its leadership. It returns the
+// partition's slot, or nil if this node has no replica.
+func (s *Set) reconcilePartition(c *kit.Context, topic *image.Topic, index int32) *slot {
 	replica := s.Table.LookupID(topic.ID, index)
 	one := s.slots[index]
 	if replica == nil {
 		return one
 	}
 	if one == nil {
-		one = &slot{index: index, replica: replica, repairs: kit.Restarts{
+		one = &slot{index: index, replica: replica, restarts: kit.Restarts{
 			Limit: kit.NoLimit, Within: time.Minute, Min: 10 * time.Millisecond, Max: 10 * time.Second,
 		}}
 		s.slots[index] = one
 	}
 	if one.replica != replica {
-		s.leave(c, one)
+		s.stop(c, one)
 		if !one.child.IsZero() {
 			return one
 		}
@@ -165,11 +165,12 @@ func (s *Set) follow(c *kit.Context, topic *image.Topic, index int32) *slot {
 	if !one.watched {
 		s.watch(c, one)
 	}
-	s.steer(c, one)
+	s.spawnOrStop(c, one)
 	return one
 }
 
-// watch has the replica wake us when its leadership changes. No offset is that large.
+// watch asks the replica to wake the manager when its leadership changes. It waits for an offset that the log
+// never reaches, so that appends cause no wake-up.
 func (s *Set) watch(c *kit.Context, one *slot) {
 	one.watched, one.seen = true, one.replica.Leadership()
 	one.replica.Waiters.Tell(partition.Wait{
@@ -177,29 +178,29 @@ func (s *Set) watch(c *kit.Context, one *slot) {
 	})
 }
 
-// steer builds or stops the coordinator of a slot.
-func (s *Set) steer(c *kit.Context, one *slot) {
+// spawnOrStop spawns or stops the coordinator of a slot, as the table in the package comment describes.
+func (s *Set) spawnOrStop(c *kit.Context, one *slot) {
 	leadership := one.replica.Leadership()
 	switch {
 	case !one.child.IsZero() && (!leadership.Ready || leadership.Epoch != one.epoch):
-		s.leave(c, one)
-	case one.child.IsZero() && leadership.Ready && !c.Now().Before(one.paused):
+		s.stop(c, one)
+	case one.child.IsZero() && leadership.Ready && !c.Now().Before(one.backoffUntil):
 		one.epoch = leadership.Epoch
 		one.child = c.Spawn("coordinator-"+strconv.Itoa(int(one.index)), s.Spec(one.replica, one.index, one.epoch))
 	}
 }
 
-// leave stops the coordinator of a slot.
-func (s *Set) leave(c *kit.Context, one *slot) {
-	if !one.child.IsZero() && !one.leaving {
-		one.leaving = true
+// stop stops the coordinator of a slot.
+func (s *Set) stop(c *kit.Context, one *slot) {
+	if !one.child.IsZero() && !one.stopping {
+		one.stopping = true
 		c.Stop(one.child)
 	}
 }
 
-// Woken looks at a partition whose leadership has changed. The next wait comes before the look, so that
-// only a change in the moment between them has to be found by the tick. If nothing has changed the replica
-// is being rebuilt and cannot keep a wait: the tick asks it again.
+// Woken handles a leadership change. It renews the watch before it acts on the leadership, so that only a
+// change between these two steps is left to the ticker. A wake-up without a change means that the replica is
+// restarting and cannot hold a watch; the ticker renews the watch later.
 func (s *Set) Woken(c *kit.Context, m partition.Woken) {
 	one := s.slots[int32(m.Token)]
 	if one == nil {
@@ -208,18 +209,19 @@ func (s *Set) Woken(c *kit.Context, m partition.Woken) {
 	if one.watched = false; one.replica.Leadership() != one.seen {
 		s.watch(c, one)
 	}
-	s.steer(c, one)
+	s.spawnOrStop(c, one)
 }
 
-// Failed makes a pause before a coordinator that failed is built again.
+// Failed starts the backoff before a failed child is respawned.
 func (s *Set) Failed(c *kit.Context, m kit.ChildFailed) {
 	if one := s.slotOf(m.Who); one != nil {
-		wait, _ := one.repairs.Failed(c.Now()) // without a limit there is always a wait
-		one.paused = c.Now().Add(wait)
+		wait, _ := one.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
+		one.backoffUntil = c.Now().Add(wait)
 	}
 }
 
-// Terminated makes room for the next coordinator.
+// Terminated frees the slot of a stopped coordinator for its successor, or schedules a new subscription if
+// the metadata actor has stopped.
 func (s *Set) Terminated(c *kit.Context, m kit.Terminated) {
 	if m.Who.Equal(s.Metadata) {
 		c.After(resubscribeAfter, Resubscribe{})
@@ -229,12 +231,12 @@ func (s *Set) Terminated(c *kit.Context, m kit.Terminated) {
 	if one == nil {
 		return
 	}
-	one.child, one.leaving = kit.Address{}, false
-	if pause := one.paused.Sub(c.Now()); pause > 0 {
+	one.child, one.stopping = kit.Address{}, false
+	if pause := one.backoffUntil.Sub(c.Now()); pause > 0 {
 		c.After(pause, Look{})
 		return
 	}
-	s.Look(c)
+	s.Reconcile(c)
 }
 
 func (s *Set) slotOf(child kit.Address) *slot {

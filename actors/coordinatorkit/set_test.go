@@ -19,7 +19,7 @@ func (f *follower) Receive(c *kit.Context) {
 	case kit.Started:
 		f.set.Start(c)
 	case metadata.ImageChanged, Look:
-		f.set.Look(c)
+		f.set.Reconcile(c)
 	}
 }
 

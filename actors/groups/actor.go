@@ -16,14 +16,14 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Options are the actors and settings that the manager works with.
+// Options configure the manager and its coordinators.
 type Options struct {
 	Table           *partition.Table
 	Image           func() *image.Image
 	Metadata        kit.Address
 	Settings        *groupactor.Settings
 	CleanupInterval time.Duration
-	Low             func() bool // the disk has no room
+	Low             func() bool // reports whether the disk is too full to accept writes
 	Loaded          *coordinatorkit.Loaded
 	Log             zerolog.Logger
 }
@@ -31,15 +31,15 @@ type Options struct {
 // nameExpressions is the name of the actor for regular expressions; no coordinator can have it.
 const nameExpressions = "expressions"
 
-// express is the end of the wait before that child is built again.
-type express struct{}
+// respawnExpressions ends the backoff after a failure of the expressions actor.
+type respawnExpressions struct{}
 
 // Actor is the manager. See the package comment for its card.
 type Actor struct {
 	options      Options
 	coordinators coordinatorkit.Set
-	repairs      kit.Restarts  // of the child that knows expressions
-	pause        time.Duration // before it is built again
+	restarts     kit.Restarts  // restart backoff of the expressions actor
+	backoff      time.Duration // delay before the expressions actor is respawned
 }
 
 // Spec returns how to spawn the manager.
@@ -48,7 +48,7 @@ func Spec(options Options) kit.Spec {
 }
 
 func newActor(options Options) *Actor {
-	a := &Actor{options: options, repairs: kit.Restarts{
+	a := &Actor{options: options, restarts: kit.Restarts{
 		Limit: kit.NoLimit, Within: time.Minute, Min: 10 * time.Millisecond, Max: 10 * time.Second,
 	}}
 	a.coordinators = coordinatorkit.Set{
@@ -57,13 +57,13 @@ func newActor(options Options) *Actor {
 	return a
 }
 
-// start begins to follow the leadership of the partitions, and the matches of expressions.
+// start spawns the expressions actor and starts to track the leadership of the partitions.
 func (a *Actor) start(c *kit.Context) {
-	searcher, options := c.Self().Child(nameExpressions), a.options
+	resolver, options := c.Self().Child(nameExpressions), a.options
 	a.coordinators.Spec = func(replica *partition.Replica, index int32, epoch protocol.LeaderEpoch) kit.Spec {
 		return coordinator.Spec(coordinator.Options{
 			Replica: replica, Epoch: epoch, Settings: options.Settings, CleanupInterval: options.CleanupInterval,
-			Low: options.Low, Expressions: searcher,
+			Low: options.Low, Expressions: resolver,
 			Loaded: func() { options.Loaded.Note(index, epoch) },
 			Log:    options.Log.With().Int32("coordinator", index).Logger(),
 		})
@@ -92,10 +92,10 @@ func (a *Actor) Receive(c *kit.Context) {
 	case partition.Woken:
 		a.coordinators.Woken(c, m)
 	case coordinatorkit.Look:
-		a.coordinators.Look(c)
+		a.coordinators.Reconcile(c)
 	case coordinatorkit.Resubscribe:
 		a.coordinators.Subscribe(c)
-	case express:
+	case respawnExpressions:
 		a.spawnExpressions(c)
 	case kit.ChildFailed:
 		a.onChildFailed(c, m)
@@ -104,10 +104,10 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
-// onChildFailed makes a pause before a child that failed is built again.
+// onChildFailed starts the backoff before a failed child is respawned.
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 	if m.Who.Name() == nameExpressions {
-		a.pause, _ = a.repairs.Failed(c.Now()) // without a limit there is always a wait
+		a.backoff, _ = a.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
 		return
 	}
 	a.coordinators.Failed(c, m)
@@ -115,7 +115,7 @@ func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	if m.Who.Name() == nameExpressions {
-		c.After(a.pause, express{})
+		c.After(a.backoff, respawnExpressions{})
 		return
 	}
 	a.coordinators.Terminated(c, m)
@@ -131,7 +131,8 @@ func (a *Actor) onAsk(c *kit.Context, m groupactor.Ask) {
 	coordinator.Tell(m)
 }
 
-// onImageChanged has groups forget topics that are gone, and follows the partitions of the offsets topic.
+// onImageChanged tells the groups about deleted topics, and reconciles the coordinators with the partitions
+// of __consumer_offsets.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	var gone groupactor.Forget
 	for _, event := range m.Events {
@@ -144,5 +145,5 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 			coordinator.Tell(gone)
 		}
 	}
-	a.coordinators.Look(c)
+	a.coordinators.Reconcile(c)
 }

@@ -12,12 +12,12 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Options are the actors and settings that the manager works with.
+// Options configure the manager and its coordinators.
 type Options struct {
 	Table       *partition.Table
 	Image       func() *image.Image
 	Metadata    kit.Address
-	Coordinator coordinator.Options // of every coordinator; the manager fills in which partition it is
+	Coordinator coordinator.Options // template for all coordinators; the manager sets the partition
 	Loaded      *coordinatorkit.Loaded
 	Log         zerolog.Logger
 }
@@ -56,7 +56,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case coordinatorkit.List:
 		a.coordinators.List(c, m)
 	case metadata.ImageChanged, coordinatorkit.Look:
-		a.coordinators.Look(c)
+		a.coordinators.Reconcile(c)
 	case partition.Woken:
 		a.coordinators.Woken(c, m)
 	case coordinatorkit.Resubscribe:

@@ -1,23 +1,26 @@
-// Package transactions coordinates transactions. It keeps a coordinator for each partition of
-// __transaction_state that this node leads, and finds the one that a transactional id belongs to.
+// Package transactions manages the transaction coordinators of a node. It runs one coordinator for each
+// partition of __transaction_state that this node leads, and routes each request to the coordinator of its
+// transactional id.
 //
 //	actor     transactions
 //	parent    broker
 //	children  coordinator-<partition>
-//	owns      which coordinators there are
+//	owns      the set of running coordinators
 //	on panic  stopped with its children; the broker builds a new one, whose coordinators read the log
 //	loses     open requests, which are answered NOT_COORDINATOR
 //	mailbox   one by one
 //	blocks    never
 //	receives  coordinator.Ask, metadata.ImageChanged, partition.Woken; coordinatorkit.List,
 //	          coordinatorkit.Look, coordinatorkit.Resubscribe
-//	sends     coordinator.Ask (coordinators); coordinatorkit.Answered, coordinatorkit.Listed (askers);
+//	sends     coordinator.Ask (coordinators); coordinatorkit.Answered, coordinatorkit.Listed (callers);
 //	          partition.Wait (partitions); metadata.Subscribe
 //
 // Package coordinatorkit explains how coordinators follow the leadership of partitions.
 //
 // # What it does not do
 //
-// It creates no topic (package api does that when a client looks for a coordinator), and holds no state of a
-// transaction. Imported by actors/broker and the request packages.
+// The manager does not create the internal topic (package api does that on FindCoordinator), and holds no
+// state of a transaction. Imported by actors/broker and the request packages.
+//
+// This package is not part of the supported API.
 package transactions

@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
-// The names that members ask by.
+// The names by which members select a server-side assignor.
 const (
 	UniformName = "uniform"
 	RangeName   = "range"
@@ -17,15 +17,15 @@ const (
 // Member is a member as an assignor sees it.
 type Member struct {
 	ID       string
-	Instance string             // empty: it has none
-	Topics   []records.TopicID  // that it reads, all of them in Group.Partitions
-	Had      records.Partitions // its previous assignment
+	Instance string             // group instance id; empty for a dynamic member
+	Topics   []records.TopicID  // subscribed topics, all of which are in Group.Partitions
+	Previous records.Partitions // its previous assignment
 }
 
-// Group is the input: the topics and the members.
+// Group is the input of an assignor.
 type Group struct {
 	Members    []Member
-	Partitions map[records.TopicID]int32 // how many each topic has
+	Partitions map[records.TopicID]int32 // partition count by topic
 }
 
 // Assignor returns the assignment of each member, by its id. Every partition of a topic with subscribers goes
@@ -43,13 +43,13 @@ func ByName(name string) Assignor {
 	return nil
 }
 
-// Uniform gives members equally many partitions and moves as few as that takes.
+// Uniform balances the number of partitions per member, and moves as few partitions as possible.
 func Uniform(g Group) map[string]records.Partitions {
 	members := sorted(g.Members, func(a, b *Member) int { return strings.Compare(a.ID, b.ID) })
-	if alike(members) {
+	if homogeneous(members) {
 		return uniform(members, g.Partitions)
 	}
-	return mixed(members, g.Partitions)
+	return heterogeneous(members, g.Partitions)
 }
 
 // sorted returns the members in order, each with its topics in order.
@@ -66,8 +66,8 @@ func sorted(members []Member, compare func(a, b *Member) int) []Member {
 
 func compareTopics(a, b records.TopicID) int { return bytes.Compare(a[:], b[:]) }
 
-// alike tells whether all members read the same.
-func alike(members []Member) bool {
+// homogeneous reports whether all members subscribe to the same topics.
+func homogeneous(members []Member) bool {
 	for i := range members {
 		if !slices.Equal(members[i].Topics, members[0].Topics) {
 			return false
@@ -82,7 +82,7 @@ type topicPartition struct {
 	index int32
 }
 
-func comparePlaces(a, b topicPartition) int {
+func comparePartitions(a, b topicPartition) int {
 	if order := compareTopics(a.topic, b.topic); order != 0 {
 		return order
 	}
@@ -97,7 +97,7 @@ func retained(members []Member, partitions map[records.TopicID]int32,
 	for i := range members {
 		m := &members[i]
 		for _, topic := range m.Topics {
-			for _, index := range m.Had[topic] {
+			for _, index := range m.Previous[topic] {
 				at := topicPartition{topic, index}
 				if index < partitions[topic] && !taken[at] {
 					kept[i], taken[at] = append(kept[i], at), true
@@ -108,7 +108,7 @@ func retained(members []Member, partitions map[records.TopicID]int32,
 	return kept, taken
 }
 
-// result turns lists into the sets of members.
+// result converts the partition lists, indexed like members, to assignments by member id.
 func result(members []Member, lists [][]topicPartition) map[string]records.Partitions {
 	assigned := make(map[string]records.Partitions, len(members))
 	for i := range members {

@@ -55,19 +55,19 @@ func TestAssignments(t *testing.T) {
 		},
 		{
 			"uniform: a third comes", Uniform, []Member{
-				{ID: "a", Topics: both, Had: records.Partitions{topic(1): {0, 2}, topic(2): {1}}},
-				{ID: "b", Topics: both, Had: records.Partitions{topic(1): {1}, topic(2): {0, 2}}},
+				{ID: "a", Topics: both, Previous: records.Partitions{topic(1): {0, 2}, topic(2): {1}}},
+				{ID: "b", Topics: both, Previous: records.Partitions{topic(1): {1}, topic(2): {0, 2}}},
 				{ID: "c", Topics: both},
 			}, "a: 1=[0] 2=[1]; b: 1=[1] 2=[0]; c: 1=[2] 2=[2]",
 		},
 		{
 			"uniform: who has more keeps the one that is over", Uniform,
-			[]Member{{ID: "a", Topics: one, Had: had(1, 0)}, {ID: "b", Topics: one, Had: had(1, 1, 2)}},
+			[]Member{{ID: "a", Topics: one, Previous: had(1, 0)}, {ID: "b", Topics: one, Previous: had(1, 1, 2)}},
 			"a: 1=[0]; b: 1=[1 2]",
 		},
 		{
 			"uniform: a topic is left and another one is gone", Uniform,
-			[]Member{{ID: "a", Topics: two, Had: records.Partitions{topic(1): {0}, topic(2): {7}, topic(9): {0}}}},
+			[]Member{{ID: "a", Topics: two, Previous: records.Partitions{topic(1): {0}, topic(2): {7}, topic(9): {0}}}},
 			"a: 2=[0 1 2]",
 		},
 		{
@@ -76,7 +76,7 @@ func TestAssignments(t *testing.T) {
 		},
 		{
 			"mixed: what is too much moves", Uniform,
-			[]Member{{ID: "a", Topics: both, Had: had(2, 0, 1, 2)}, {ID: "b", Topics: two}},
+			[]Member{{ID: "a", Topics: both, Previous: had(2, 0, 1, 2)}, {ID: "b", Topics: two}},
 			"a: 1=[0 1 2]; b: 2=[0 1 2]",
 		},
 	} {
@@ -96,7 +96,7 @@ func TestRandomGroups(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	for range 300 {
 		g := Group{Partitions: map[records.TopicID]int32{}}
-		alike := random.IntN(2) == 0
+		homogeneous := random.IntN(2) == 0
 		for n := range 1 + random.IntN(5) {
 			g.Partitions[topic(byte(n))] = random.Int32N(12)
 		}
@@ -107,15 +107,15 @@ func TestRandomGroups(t *testing.T) {
 				at := random.IntN(len(g.Members))
 				g.Members = slices.Delete(g.Members, at, at+1)
 			}
-			subscribe(random, &g, alike)
+			subscribe(random, &g, homogeneous)
 			check(t, &g, Range(g), false)
 			assigned := Uniform(g)
 			check(t, &g, assigned, true)
-			if alike && len(g.Members) > 0 {
+			if homogeneous && len(g.Members) > 0 {
 				checkSticky(t, &g, assigned)
 			}
 			for i := range g.Members {
-				g.Members[i].Had = assigned[g.Members[i].ID]
+				g.Members[i].Previous = assigned[g.Members[i].ID]
 			}
 			if again := shown(Uniform(g)); again != shown(assigned) {
 				t.Fatalf("got %s for a group that did not change, want %s", again, shown(assigned))
@@ -124,14 +124,14 @@ func TestRandomGroups(t *testing.T) {
 	}
 }
 
-func subscribe(random *rand.Rand, g *Group, alike bool) {
+func subscribe(random *rand.Rand, g *Group, homogeneous bool) {
 	var all []records.TopicID
 	for one := range g.Partitions {
 		all = append(all, one)
 	}
 	for i := range g.Members {
 		m := &g.Members[i]
-		if alike {
+		if homogeneous {
 			m.Topics = all
 		} else if m.Topics == nil {
 			for _, one := range all {
@@ -146,7 +146,7 @@ func subscribe(random *rand.Rand, g *Group, alike bool) {
 func check(t *testing.T, g *Group, assigned map[string]records.Partitions, balanced bool) {
 	t.Helper()
 	for one, count := range g.Partitions {
-		var readers, owners int
+		var subscribers, owners int
 		for index := range count {
 			owners = 0
 			for i := range g.Members {
@@ -154,7 +154,7 @@ func check(t *testing.T, g *Group, assigned map[string]records.Partitions, balan
 					owners++
 				}
 			}
-			readers = 0
+			subscribers = 0
 			for i := range g.Members {
 				m := &g.Members[i]
 				if !slices.Contains(m.Topics, one) {
@@ -163,10 +163,10 @@ func check(t *testing.T, g *Group, assigned map[string]records.Partitions, balan
 					}
 					continue
 				}
-				readers++
+				subscribers++
 			}
-			if owners != min(readers, 1) {
-				t.Fatalf("got %d owners of %d-%d, want %d: %s", owners, one[15], index, min(readers, 1), shown(assigned))
+			if owners != min(subscribers, 1) {
+				t.Fatalf("got %d owners of %d-%d, want %d: %s", owners, one[15], index, min(subscribers, 1), shown(assigned))
 			}
 		}
 		for i := range g.Members {
@@ -192,7 +192,7 @@ func checkSticky(t *testing.T, g *Group, assigned map[string]records.Partitions)
 	most, kept := 0, 0
 	for i := range g.Members {
 		m := &g.Members[i]
-		had := m.Had.Keep(func(one records.TopicID, index int32) bool { return index < g.Partitions[one] })
+		had := m.Previous.Keep(func(one records.TopicID, index int32) bool { return index < g.Partitions[one] })
 		kept += had.And(assigned[m.ID]).Len()
 		most += min(had.Len(), size)
 		if had.Len() > size && over > 0 {
@@ -232,7 +232,7 @@ func BenchmarkSecondMember(b *testing.B) {
 				topics = append(topics, topic(byte(n)))
 			}
 			g.Members = []Member{{ID: "1", Topics: topics}}
-			g.Members[0].Had = Uniform(g)["1"]
+			g.Members[0].Previous = Uniform(g)["1"]
 			g.Members = append(g.Members, Member{ID: "2", Topics: topics})
 			for b.Loop() {
 				Uniform(g)

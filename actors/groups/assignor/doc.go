@@ -1,20 +1,24 @@
-// Package assignor divides the partitions of topics among the members of a consumer group (KIP-848). It is
-// pure, and its result does not depend on the order of the members.
+// Package assignor implements the server-side partition assignors of consumer groups (KIP-848) and share
+// groups (KIP-932). It is pure, and its result does not depend on the order of the members.
 //
-//	name      gives each member                                     keeps what members had
-//	uniform   as many partitions as any other, one more at most      yes, as far as that allows
-//	range     neighbouring partitions of each topic, the same ones   no
-//	          of topics with as many partitions
+//	name      gives each member                                            sticky
+//	uniform   the same number of partitions, within one                    yes, as far as balance allows
+//	range     a contiguous range of each topic, the same range of topics   no
+//	          with equal partition counts
+//	simple    partitions that other members of a share group may have too  yes, as far as balance allows
 //
-// Members with different subscriptions cannot always have equally many. Then uniform never gives a member two
-// more partitions than another one that could take one of them.
+// Members with different subscriptions cannot always have equally many partitions. Then uniform never gives a
+// member two more partitions than another one that could take one of them.
 //
-//	file          holds
-//	assignor.go   the input, and the assignors by name
-//	range.go      range
-//	uniform.go    uniform, when all subscribe to the same topics
-//	mixed.go      uniform, when they do not
+//	file              holds
+//	assignor.go       the input, and the assignors by name
+//	range.go          range
+//	uniform.go        uniform, when all members subscribe to the same topics
+//	heterogeneous.go  uniform, when their subscriptions differ
+//	simple.go         simple
 //
-// Racks are ignored, as in Kafka 4. It knows nothing of epochs, records and clients. Imported by
-// actors/groups/consumer.
+// Racks are ignored, as in Kafka 4. The package knows nothing of epochs, records and clients. Imported by
+// actors/groups/consumer and actors/groups/share.
+//
+// This package is not part of the supported API.
 package assignor

@@ -6,23 +6,23 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
-// Range gives each member that reads a topic a run of its partitions. Static members come first, in the order
-// of their instances, so that they get the same runs whatever their ids; then the others by id. Members stand
-// in the same order for all topics: those with as many partitions and readers are divided alike, so that a
-// member can join them.
+// Range gives each subscriber of a topic a contiguous range of its partitions. Static members come first,
+// ordered by instance id, so that their ranges do not depend on their member ids. Dynamic members follow,
+// ordered by member id. The order is the same for all topics, so co-partitioned topics are divided alike and
+// a member can join them.
 func Range(g Group) map[string]records.Partitions {
 	members := sorted(g.Members, compareForRange)
-	readers := map[records.TopicID]int32{}
+	subscribers := map[records.TopicID]int32{}
 	for i := range members {
 		for _, topic := range members[i].Topics {
-			readers[topic]++
+			subscribers[topic]++
 		}
 	}
 	lists := make([][]topicPartition, len(members))
-	turn := map[records.TopicID]int32{} // how many readers have had theirs
+	turn := map[records.TopicID]int32{} // subscribers that already have their range
 	for i := range members {
 		for _, topic := range members[i].Topics {
-			first, end := run(g.Partitions[topic], readers[topic], turn[topic])
+			first, end := rangeOf(g.Partitions[topic], subscribers[topic], turn[topic])
 			turn[topic]++
 			for index := first; index < end; index++ {
 				lists[i] = append(lists[i], topicPartition{topic, index})
@@ -44,10 +44,10 @@ func compareForRange(a, b *Member) int {
 	return strings.Compare(a.ID, b.ID)
 }
 
-// run returns where the run of a member begins and ends; the first members get one more each if the
-// partitions cannot be divided evenly.
-func run(partitions, readers, turn int32) (first, end int32) {
-	size, over := partitions/readers, partitions%readers
+// rangeOf returns the partition range [first, end) of the subscriber with index turn. If the partitions
+// cannot be divided evenly, the first subscribers get one more.
+func rangeOf(partitions, subscribers, turn int32) (first, end int32) {
+	size, over := partitions/subscribers, partitions%subscribers
 	first = turn*size + min(turn, over)
 	end = first + size
 	if turn < over {

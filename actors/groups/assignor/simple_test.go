@@ -49,7 +49,7 @@ func TestEachPartitionHasAsManyMembersAsKeepAllBusy(t *testing.T) {
 			got := Simple(g)
 			checkShared(t, g, got)
 			for i := range g.Members {
-				g.Members[i].Had = got[g.Members[i].ID]
+				g.Members[i].Previous = got[g.Members[i].ID]
 			}
 			for id, again := range Simple(g) {
 				if !again.Equal(got[id]) {

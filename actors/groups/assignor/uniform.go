@@ -28,12 +28,12 @@ func uniform(members []Member, partitions map[records.TopicID]int32) map[string]
 	quotas := quotas(lists, total)
 	for i := range lists {
 		if over := len(lists[i]) - quotas[i]; over > 0 {
-			kept, given := giveAway(lists[i], over)
+			kept, given := removeExcess(lists[i], over)
 			lists[i], free = kept, append(free, given...)
 		}
 	}
-	slices.SortFunc(free, comparePlaces)
-	dealOut(lists, quotas, free)
+	slices.SortFunc(free, comparePartitions)
+	assignRoundRobin(lists, quotas, free)
 	return result(members, lists)
 }
 
@@ -55,10 +55,10 @@ func quotas(lists [][]topicPartition, total int) []int {
 	return list
 }
 
-// giveAway takes so many partitions from a list, one by one from the topic of which it has the most, so that
-// members keep something of each topic. Those are the ones that come last when each is numbered within its
-// topic.
-func giveAway(list []topicPartition, over int) (kept, given []topicPartition) {
+// removeExcess removes over partitions from a list, each from the topic of which the list has the most, so
+// that the member keeps a part of every topic. It numbers the partitions within their topics and removes
+// those with the highest numbers.
+func removeExcess(list []topicPartition, over int) (kept, given []topicPartition) {
 	have := map[records.TopicID]int{}
 	number, order := make([]int, len(list)), make([]int, len(list))
 	for i, at := range list {
@@ -77,8 +77,8 @@ func giveAway(list []topicPartition, over int) (kept, given []topicPartition) {
 	return kept, given
 }
 
-// dealOut deals the free partitions out in turn to the members that have too few.
-func dealOut(lists [][]topicPartition, quotas []int, free []topicPartition) {
+// assignRoundRobin distributes the free partitions round-robin among the members that are below their quota.
+func assignRoundRobin(lists [][]topicPartition, quotas []int, free []topicPartition) {
 	for len(free) > 0 {
 		for i := range lists {
 			if len(lists[i]) < quotas[i] && len(free) > 0 {

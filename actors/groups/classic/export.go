@@ -8,15 +8,17 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Exported is a group of consumers as the newer protocol (KIP-848) takes it over, or gives it back.
+// Exported is the state of a classic consumer group during an upgrade to, or a downgrade from, the KIP-848
+// protocol.
 type Exported struct {
 	Generation int32
 	Members    []ExportedMember
 	Rebalance  bool // the members have to join again, since some partition has no owner
-	Uneven     bool // they have all, and some more than their share
+	Uneven     bool // every partition has an owner, but the assignment may be unbalanced
 }
 
-// ExportedMember is one member. Subscription is that for the protocol of the group.
+// ExportedMember is a member of an Exported group. Subscription is its metadata for the group's selected
+// protocol.
 type ExportedMember struct {
 	ID           string
 	Instance     *string
@@ -28,16 +30,16 @@ type ExportedMember struct {
 	Assignment   []byte
 }
 
-// Consumers tells whether the members are Kafka consumers, whose subscriptions and assignments can be read.
+// Consumers reports whether the members are Kafka consumers, whose subscriptions and assignments can be read.
 func (g *Group) Consumers() bool { return g.protocolType == ConsumerType }
 
 // Size returns the number of members.
 func (g *Group) Size() int { return len(g.members) }
 
-// Generation returns how many generations there were.
+// Generation returns the current generation id.
 func (g *Group) Generation() int32 { return g.generation }
 
-// Export returns the group.
+// Export returns the group's state for an upgrade to the KIP-848 protocol.
 func (g *Group) Export() Exported {
 	exported := Exported{Generation: g.generation}
 	for _, m := range g.members {
@@ -53,7 +55,8 @@ func (g *Group) Export() Exported {
 	return exported
 }
 
-// Interrupt ends the requests that wait: the members join again.
+// Interrupt fails all pending JoinGroup and SyncGroup requests with REBALANCE_IN_PROGRESS, so that the
+// members rejoin.
 func (g *Group) Interrupt() {
 	for _, m := range g.members {
 		g.endJoin(m, protocol.RebalanceInProgress)
@@ -61,9 +64,10 @@ func (g *Group) Interrupt() {
 	}
 }
 
-// evenAfter is how long an adopted group may leave members with less than their share. They are being
-// restarted one after the other when that happens, and static ones come back without a rebalance.
-const evenAfter = 10 * time.Minute
+// maxUnbalancedTime is how long a downgraded group may keep an unbalanced assignment before it rebalances.
+// Downgrades happen during a rolling restart of the members, in which static members rejoin without a
+// rebalance.
+const maxUnbalancedTime = 10 * time.Minute
 
 // Adopt returns a group with the members and assignments given, and its record for the log. It is stable
 // until Begin is called.
@@ -76,23 +80,23 @@ func Adopt(id string, from Exported, settings *Settings, now time.Time) (*Group,
 			id: one.ID, instance: one.Instance, client: one.Client, session: one.Session, rebalance: one.Rebalance,
 			protocols: one.Protocols, assignment: one.Assignment,
 		}
-		m.heard(now)
+		m.renewSession(now)
 		g.add(m)
 	}
-	g.protocol = g.choose()
+	g.protocol = g.selectProtocol()
 	g.topics = g.subscriptions()
 	g.become(Stable, now)
-	g.owed = from.Rebalance
+	g.needsRebalance = from.Rebalance
 	if from.Uneven {
-		g.evenBy = now.Add(evenAfter)
+		g.rebalanceBy = now.Add(maxUnbalancedTime)
 	}
 	return g, g.record(nil)
 }
 
-// Begin is called when the record of an adopted group is committed. It makes all members join again if that
-// is owed to them.
+// Begin is called when the record of an adopted group is committed. It starts a rebalance if the group needs
+// one.
 func (g *Group) Begin(now time.Time) {
-	if g.owed {
+	if g.needsRebalance {
 		g.prepareRebalance(now)
 	}
 }

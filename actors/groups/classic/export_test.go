@@ -20,16 +20,16 @@ func TestAdoptedGroupSharesEvenlyInTheEnd(t *testing.T) {
 	}
 	g, _ := Adopt("g", from, &Settings{}, now)
 	g.Begin(now)
-	if due := now.Add(evenAfter); !g.Next().Equal(due) {
+	if due := now.Add(maxUnbalancedTime); !g.Next().Equal(due) {
 		t.Fatalf("got %s for the next look, want %s", g.Next(), due)
 	}
-	if g.Tick(now.Add(evenAfter - time.Second)); g.State() != Stable {
+	if g.Tick(now.Add(maxUnbalancedTime - time.Second)); g.State() != Stable {
 		t.Errorf("got %s before the time", g.State())
 	}
-	if g.Tick(now.Add(evenAfter)); g.State() != PreparingRebalance {
+	if g.Tick(now.Add(maxUnbalancedTime)); g.State() != PreparingRebalance {
 		t.Errorf("got %s, want the members to join again", g.State())
 	}
-	if next, joinBy := g.Next(), now.Add(evenAfter+time.Minute); !next.Equal(joinBy) {
+	if next, joinBy := g.Next(), now.Add(maxUnbalancedTime+time.Minute); !next.Equal(joinBy) {
 		t.Errorf("got %s for the next look, want the end of the rebalance, %s", next, joinBy)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// State is how far a group is in its rebalance; the package comment has the table.
+// State is the state of a group. The package comment describes the states.
 type State uint8
 
 // The states of a group.
@@ -28,15 +28,15 @@ func (s State) String() string {
 // ConsumerType is the protocol type of groups whose members are Kafka consumers.
 const ConsumerType = "consumer"
 
-// newMemberTime is how long a member that joins for the first time is waited for, whatever its session:
-// its client may have given up the connection meanwhile.
-const newMemberTime = 5 * time.Minute
+// newMemberTimeout replaces the session timeout of a new member until its first join completes. It applies
+// even while the JoinGroup is pending, because the client may have closed its connection.
+const newMemberTimeout = 5 * time.Minute
 
 // Settings are the limits for members.
 type Settings struct {
 	MinSession, MaxSession time.Duration
 	InitialDelay           time.Duration // how long an empty group waits for more members
-	MaxSize                int           // members of a group
+	MaxSize                int           // maximum number of members
 	NewID                  func() string // returns an unused id
 }
 
@@ -46,22 +46,23 @@ type Client struct {
 	Access   TopicAccess // set with a ConsumerGroupHeartbeat only, and never written to the log
 }
 
-// TopicAccess answers for one client by the newest ACLs. Its values are comparable, and equal values give
-// equal answers.
+// TopicAccess authorizes one client against the current ACLs. Its values are comparable, and equal values
+// give equal results.
 type TopicAccess interface {
 	MayDescribe(topic string) bool
 }
 
-// Ticket identifies a request that waits for its answer. 0 is none.
+// Ticket identifies a request that awaits its response. Zero means no request.
 type Ticket uint64
 
-// Reply answers a request.
+// Reply is the response to the request with the given Ticket.
 type Reply struct {
 	Ticket   Ticket
 	Response kmsg.Response
 }
 
-// Save asks that the group is written to the log in this form. It is answered by Group.Saved.
+// Save asks the caller to write Value as the group's metadata record, and to report the result with
+// Group.Saved.
 type Save struct {
 	ID    uint64
 	Value []byte
@@ -82,29 +83,29 @@ type Group struct {
 	id       string
 
 	state        State
-	since        time.Time // of the state
+	since        time.Time // when the group entered its state
 	protocolType string    // "" for a group that only keeps offsets
 	protocol     string    // chosen for this generation
 	generation   int32
 	leader       string
-	topics       map[string]struct{} // that consumers subscribe to; nil if that is not known
+	topics       map[string]struct{} // subscribed topics; nil if unknown
 
 	members  []*member // in the order in which they came
 	index    map[string]*member
 	statics  map[string]string    // instance id → member id
-	pending  map[string]time.Time // ids given out that have not joined, and how long they live
+	pending  map[string]time.Time // expiry of the member ids that have not joined yet
 	unsynced map[string]struct{}  // members of this generation whose sync has not come
 
-	joinBy   time.Time     // when the rebalance under way ends; zero: when all have joined
-	grace    time.Duration // how much longer an initial rebalance may be put off
-	arrived  bool          // somebody joined during the initial delay
-	initial  bool          // the rebalance under way is an initial one
-	syncBy   time.Time     // when members that have not synced are dropped; zero: not waiting
-	evenBy   time.Time     // when the members join again to share evenly; zero: they need not
-	saves    map[uint64]saving
-	lastSave uint64
-	left     bool // members have gone in the call under way
-	owed     bool // the members have to join again, which the log says too: see record
+	joinBy         time.Time     // when the rebalance under way ends; zero: when all have joined
+	grace          time.Duration // how much longer the initial delay may be extended
+	arrived        bool          // a member joined during the initial delay
+	initial        bool          // the rebalance under way is an initial one
+	syncBy         time.Time     // when members that have not synced are dropped; zero: not waiting
+	rebalanceBy    time.Time     // when an unbalanced adopted group rebalances; zero: never
+	saves          map[uint64]pendingSave
+	lastSave       uint64
+	left           bool // the current call has removed members
+	needsRebalance bool // the members must rejoin; this is stored, see record
 
 	out Effects
 }
@@ -119,8 +120,8 @@ type member struct {
 	protocols  []kmsg.JoinGroupRequestProtocol
 	assignment []byte
 
-	join     Ticket // its JoinGroup that waits, 0 if none does
-	sync     Ticket // its SyncGroup that waits
+	join     Ticket // its pending JoinGroup, or 0
+	sync     Ticket // its pending SyncGroup, or 0
 	fresh    bool   // it has never finished a join
 	deadline time.Time
 }
@@ -139,10 +140,10 @@ func (g *Group) Since() time.Time { return g.since }
 // ProtocolType returns the protocol type of the members, "" if the group only keeps offsets.
 func (g *Group) ProtocolType() string { return g.protocolType }
 
-// Vacant tells whether the group has no members and nobody is about to join.
+// Vacant reports whether the group has no members and nobody is about to join.
 func (g *Group) Vacant() bool { return len(g.members) == 0 && len(g.pending) == 0 && len(g.saves) == 0 }
 
-// Recorded tells whether the group has been written to the log, or is being written.
+// Recorded reports whether the group has been written to the log, or is being written.
 func (g *Group) Recorded() bool { return g.generation > 0 }
 
 // Take returns the effects of the calls since the last Take.
@@ -160,8 +161,8 @@ func (g *Group) reply(to Ticket, response kmsg.Response) {
 
 func (g *Group) become(state State, now time.Time) { g.state, g.since = state, now }
 
-// SubscribesTo tells whether members may be reading a topic: where their subscriptions are not known they
-// may read anything.
+// SubscribesTo reports whether a member may be consuming a topic. It is true of every topic if the
+// subscriptions are unknown.
 func (g *Group) SubscribesTo(topic string) bool {
 	if g.topics == nil {
 		return true
@@ -170,10 +171,10 @@ func (g *Group) SubscribesTo(topic string) bool {
 	return subscribed
 }
 
-// Subscriptions tells whether the subscriptions of the members are known.
+// Subscriptions reports whether the subscriptions of the members are known.
 func (g *Group) Subscriptions() bool { return g.topics != nil }
 
-// check says whether a request comes from a member, by its id and, where it names one, its instance.
+// check validates the member id of a request and, if present, its instance id.
 func (g *Group) check(id string, instance *string) protocol.Code {
 	if instance != nil {
 		switch owner, known := g.statics[*instance]; {
@@ -204,7 +205,7 @@ func (g *Group) add(m *member) {
 	delete(g.pending, m.id)
 }
 
-// remove takes a member out. A join of it that waits ends with code, and so does its sync.
+// remove removes a member, and fails its pending JoinGroup and SyncGroup with code.
 func (g *Group) remove(m *member, code protocol.Code) {
 	g.endJoin(m, code)
 	g.endSync(m, code)
@@ -238,7 +239,7 @@ func (g *Group) endSync(m *member, code protocol.Code) {
 	m.sync = 0
 }
 
-// joining counts the members whose join waits.
+// joining counts the members with a pending JoinGroup.
 func (g *Group) joining() int {
 	count := 0
 	for _, m := range g.members {
@@ -249,8 +250,9 @@ func (g *Group) joining() int {
 	return count
 }
 
-// heard notes that a member lives.
-func (m *member) heard(now time.Time) { m.deadline = now.Add(m.session) }
+// renewSession restarts the session timeout of a member.
+func (m *member) renewSession(now time.Time) { m.deadline = now.Add(m.session) }
 
-// waits tells whether the member cannot send a heartbeat because we owe it an answer.
+// waits reports whether the member has a pending JoinGroup or SyncGroup, during which it cannot send
+// heartbeats.
 func (m *member) waits() bool { return m.join != 0 || m.sync != 0 }

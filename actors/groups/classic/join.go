@@ -18,12 +18,12 @@ const (
 	skipsAssignment  = 9
 )
 
-// longestPrefix is how much of the name of a client or an instance the id of a member bears, so that it fits
-// into the group's record with what makes it unique.
-const longestPrefix = math.MaxInt16 - 100
+// maxPrefixBytes bounds the part of a member id that is copied from the client id or instance id, so that the
+// id with its unique suffix fits into the group's record.
+const maxPrefixBytes = math.MaxInt16 - 100
 
-// Check returns the answer to a JoinGroup that is wrong whatever the group is like, nil if it is not. Lengths
-// in the record of a group have two bytes, those in later versions of the request may have five.
+// Check returns the error response to a JoinGroup that is invalid for any group, or nil. It rejects strings
+// that flexible request versions allow but the group's record, with its 16-bit lengths, cannot store.
 func Check(r *kmsg.JoinGroupRequest) *kmsg.JoinGroupResponse {
 	longest := max(len(r.MemberID), len(r.ProtocolType))
 	if r.InstanceID != nil {
@@ -38,8 +38,8 @@ func Check(r *kmsg.JoinGroupRequest) *kmsg.JoinGroupResponse {
 	return nil
 }
 
-// Join handles a JoinGroup that Check let pass. It is answered when the rebalance that it takes part in is
-// complete.
+// Join handles a JoinGroup that Check has accepted. The response is sent when the join phase of the rebalance
+// completes.
 func (g *Group) Join(now time.Time, client Client, r *kmsg.JoinGroupRequest, t Ticket) {
 	if code := g.admit(r); code != protocol.None {
 		id := r.MemberID
@@ -72,8 +72,9 @@ func (g *Group) admit(r *kmsg.JoinGroupRequest) protocol.Code {
 	return protocol.None
 }
 
-// full tells whether there is no place for a member. A static one that comes back has its own. While a
-// rebalance is being prepared only those count that have joined it, since the others may never come back.
+// full reports whether the group has no capacity for the joining member. A rejoining static member reuses its
+// own slot. In PreparingRebalance only the members that have rejoined count, since the others may never
+// return.
 func (g *Group) full(r *kmsg.JoinGroupRequest) bool {
 	m := g.index[r.MemberID]
 	if r.MemberID == "" && r.InstanceID != nil {
@@ -88,7 +89,7 @@ func (g *Group) full(r *kmsg.JoinGroupRequest) bool {
 	return false
 }
 
-// supports tells whether a request has a protocol that all members know.
+// supports reports whether a request offers a protocol that all members support.
 func (g *Group) supports(r *kmsg.JoinGroupRequest) bool {
 	if r.ProtocolType == "" || len(r.Protocols) == 0 {
 		return false
@@ -107,7 +108,7 @@ func (g *Group) supports(r *kmsg.JoinGroupRequest) bool {
 	return false
 }
 
-// known tells whether all members know a protocol.
+// known reports whether all members support a protocol.
 func (g *Group) known(name string) bool {
 	for _, m := range g.members {
 		if m.metadata(name) == nil {
@@ -135,10 +136,10 @@ func (g *Group) joinNew(now time.Time, client Client, r *kmsg.JoinGroupRequest, 
 	if r.InstanceID != nil {
 		prefix = *r.InstanceID
 	}
-	id := begin(prefix, longestPrefix) + "-" + g.settings.NewID()
+	id := truncateUTF8(prefix, maxPrefixBytes) + "-" + g.settings.NewID()
 	if r.InstanceID != nil {
 		if owner, known := g.statics[*r.InstanceID]; known {
-			g.comeBack(now, client, r, t, g.index[owner], id)
+			g.rejoinStatic(now, client, r, t, g.index[owner], id)
 			return
 		}
 	} else if r.Version >= memberIDRequired {
@@ -149,12 +150,12 @@ func (g *Group) joinNew(now time.Time, client Client, r *kmsg.JoinGroupRequest, 
 		g.reply(t, joinRefused(protocol.MemberIDRequired, id))
 		return
 	}
-	g.enter(now, client, r, t, id)
+	g.addJoining(now, client, r, t, id)
 }
 
-// begin returns the first bytes of a text, up to a whole character: clients would send half a one back as
-// another.
-func begin(text string, size int) string {
+// truncateUTF8 cuts text to at most size bytes, at a UTF-8 character boundary. A client would send a partial
+// character back as a different one.
+func truncateUTF8(text string, size int) string {
 	if len(text) <= size {
 		return text
 	}
@@ -171,7 +172,7 @@ func (g *Group) joinKnown(now time.Time, client Client, r *kmsg.JoinGroupRequest
 			g.reply(t, joinRefused(protocol.UnknownMemberID, r.MemberID))
 			return
 		}
-		g.enter(now, client, r, t, r.MemberID)
+		g.addJoining(now, client, r, t, r.MemberID)
 		return
 	}
 	if code := g.check(r.MemberID, r.InstanceID); code != protocol.None {
@@ -184,11 +185,11 @@ func (g *Group) joinKnown(now time.Time, client Client, r *kmsg.JoinGroupRequest
 		g.update(now, client, r, t, m)
 		g.maybeCompleteJoin(now)
 	case g.state == CompletingRebalance && m.matches(r):
-		// The answer to the same request was lost; it is given again.
-		m.heard(now)
+		// The member is retrying after a lost response, which is sent again.
+		m.renewSession(now)
 		g.reply(t, g.joined(m))
 	case g.state == Stable && m.id != g.leader && m.matches(r):
-		m.heard(now)
+		m.renewSession(now)
 		g.reply(t, g.joined(m))
 	case g.state == CompletingRebalance || g.state == Stable:
 		g.update(now, client, r, t, m)
@@ -198,11 +199,11 @@ func (g *Group) joinKnown(now time.Time, client Client, r *kmsg.JoinGroupRequest
 	}
 }
 
-// enter adds a member and makes all others rejoin.
-func (g *Group) enter(now time.Time, client Client, r *kmsg.JoinGroupRequest, t Ticket, id string) {
+// addJoining adds a member and makes all others rejoin.
+func (g *Group) addJoining(now time.Time, client Client, r *kmsg.JoinGroupRequest, t Ticket, id string) {
 	m := &member{id: id, instance: r.InstanceID, fresh: true}
 	m.set(client, r)
-	m.join, m.deadline = t, now.Add(newMemberTime)
+	m.join, m.deadline = t, now.Add(newMemberTimeout)
 	g.add(m)
 	g.protocolType = r.ProtocolType
 	if g.state == PreparingRebalance && g.initial {
@@ -211,13 +212,13 @@ func (g *Group) enter(now time.Time, client Client, r *kmsg.JoinGroupRequest, t 
 	g.maybePrepareRebalance(now)
 }
 
-// update takes over the new metadata of a member and lets its join wait. If an older join of it still waits,
-// the client has given that up.
+// update stores a member's new metadata and makes t its pending JoinGroup. An older pending JoinGroup is
+// failed, because the client has abandoned it.
 func (g *Group) update(now time.Time, client Client, r *kmsg.JoinGroupRequest, t Ticket, m *member) {
 	g.endJoin(m, protocol.RebalanceInProgress)
 	m.set(client, r)
 	m.join = t
-	m.heard(now)
+	m.renewSession(now)
 }
 
 func (m *member) set(client Client, r *kmsg.JoinGroupRequest) {
@@ -229,7 +230,7 @@ func (m *member) set(client Client, r *kmsg.JoinGroupRequest) {
 	}
 }
 
-// matches tells whether a request says the same as the member has said before.
+// matches reports whether a request has the same protocols and metadata as the member's previous JoinGroup.
 func (m *member) matches(r *kmsg.JoinGroupRequest) bool {
 	if len(m.protocols) != len(r.Protocols) {
 		return false
@@ -242,21 +243,21 @@ func (m *member) matches(r *kmsg.JoinGroupRequest) bool {
 	return true
 }
 
-// joined is the answer to a member of the current generation. Only the leader of a generation without an
-// assignment gets the list of members.
+// joined returns the JoinGroup response for a member of the current generation. Only the leader of a
+// generation without an assignment gets the list of members.
 func (g *Group) joined(m *member) *kmsg.JoinGroupResponse {
 	response := kmsg.NewPtrJoinGroupResponse()
 	response.Generation, response.LeaderID, response.MemberID = g.generation, g.leader, m.id
-	chosen, kind := g.protocol, g.protocolType // copies: the group may change while the answer is encoded
+	chosen, kind := g.protocol, g.protocolType // copied, as the response is encoded after the group has moved on
 	response.Protocol, response.ProtocolType = &chosen, &kind
 	if m.id == g.leader && g.state == CompletingRebalance {
-		response.Members = g.roster()
+		response.Members = g.memberList()
 	}
 	return response
 }
 
-// roster lists the members for the one that makes the assignment.
-func (g *Group) roster() []kmsg.JoinGroupResponseMember {
+// memberList lists the members and their metadata for the group leader.
+func (g *Group) memberList() []kmsg.JoinGroupResponseMember {
 	list := make([]kmsg.JoinGroupResponseMember, 0, len(g.members))
 	for _, m := range g.members {
 		one := kmsg.NewJoinGroupResponseMember()

@@ -22,7 +22,7 @@ func (g *Group) prepareRebalance(now time.Time) {
 	if g.state == CompletingRebalance {
 		g.dropAssignment(now, protocol.RebalanceInProgress)
 	}
-	g.syncBy, g.evenBy = time.Time{}, time.Time{}
+	g.syncBy, g.rebalanceBy = time.Time{}, time.Time{}
 	g.initial = g.state == Empty
 	g.become(PreparingRebalance, now)
 	if g.initial {
@@ -47,7 +47,8 @@ func (g *Group) rebalanceTime() time.Duration {
 	return longest
 }
 
-// maybeCompleteJoin completes the rebalance if everybody has joined. An initial one takes its time.
+// maybeCompleteJoin completes the join phase if all members have rejoined. An initial rebalance always waits
+// for its delay.
 func (g *Group) maybeCompleteJoin(now time.Time) {
 	if g.state != PreparingRebalance || g.initial {
 		return
@@ -82,7 +83,7 @@ func (g *Group) completeJoin(now time.Time) {
 		g.initial = false
 		return
 	}
-	g.initial, g.joinBy, g.owed = false, time.Time{}, false
+	g.initial, g.joinBy, g.needsRebalance = false, time.Time{}, false
 	g.generation++
 	g.unsynced = nil
 	if len(g.members) == 0 {
@@ -91,10 +92,10 @@ func (g *Group) completeJoin(now time.Time) {
 			g.topics = map[string]struct{}{}
 		}
 		g.become(Empty, now)
-		g.save(saving{kind: savesEmpty})
+		g.save(pendingSave{kind: savesEmpty})
 		return
 	}
-	g.protocol = g.choose()
+	g.protocol = g.selectProtocol()
 	g.topics = g.subscriptions()
 	g.become(CompletingRebalance, now)
 	g.syncBy = now.Add(g.rebalanceTime())
@@ -103,7 +104,7 @@ func (g *Group) completeJoin(now time.Time) {
 		g.unsynced[m.id] = struct{}{}
 		g.reply(m.join, g.joined(m))
 		m.join, m.fresh = 0, false
-		m.heard(now)
+		m.renewSession(now)
 	}
 }
 
@@ -121,8 +122,8 @@ func (g *Group) electLeader() bool {
 	return false
 }
 
-// choose returns the protocol that all members know and most prefer; the one named first wins a tie.
-func (g *Group) choose() string {
+// selectProtocol returns the protocol that all members know and most prefer; the one named first wins a tie.
+func (g *Group) selectProtocol() string {
 	votes := map[string]int{}
 	var order []string
 	for _, m := range g.members {

@@ -10,12 +10,11 @@ import (
 // recordVersion is that of the group's record: with instance ids, before tagged fields, as Kafka 4 writes it.
 const recordVersion = 3
 
-// record encodes the group for the log, with the assignments given in the place of those that the members
-// have, if there are any.
+// record encodes the group for the log. If assigned is not nil, it replaces the members' current assignments.
 //
 // A group whose members have to rejoin has no leader in its record; Kafka only takes that to mean that the
-// first member leads. The next coordinator has to know it: the members do not notice anything, and partitions
-// that were taken from a member that is gone would be read by nobody.
+// first member leads. The next coordinator has to know that a rebalance is needed: the members do not notice
+// anything, and partitions that were taken from a member that is gone would be read by nobody.
 func (g *Group) record(assigned map[string][]byte) []byte {
 	value := kmsg.NewGroupMetadataValue()
 	value.Version = recordVersion
@@ -23,7 +22,7 @@ func (g *Group) record(assigned map[string][]byte) []byte {
 	if g.protocol != "" {
 		value.Protocol = &g.protocol
 	}
-	if g.leader != "" && !g.owed {
+	if g.leader != "" && !g.needsRebalance {
 		value.Leader = &g.leader
 	}
 	value.CurrentStateTimestamp = g.since.UnixMilli()
@@ -67,7 +66,7 @@ func Restore(id string, data []byte, settings *Settings, now time.Time) (*Group,
 	if len(g.members) > 0 {
 		g.state = Stable
 		g.topics = g.subscriptions()
-		g.owed = value.Leader == nil
+		g.needsRebalance = value.Leader == nil
 		g.Begin(now)
 	} else if g.protocolType == ConsumerType {
 		g.topics = map[string]struct{}{}
@@ -88,11 +87,11 @@ func (g *Group) restored(one *kmsg.GroupMetadataValueMember, now time.Time) *mem
 	p := kmsg.NewJoinGroupRequestProtocol()
 	p.Name, p.Metadata = g.protocol, one.Subscription
 	m.protocols = []kmsg.JoinGroupRequestProtocol{p}
-	m.heard(now)
+	m.renewSession(now)
 	return m
 }
 
-// subscriptions returns the topics that the members read, nil if one of them does not say.
+// subscriptions returns the topics that the members subscribe to, or nil if a subscription cannot be decoded.
 func (g *Group) subscriptions() map[string]struct{} {
 	if g.protocolType != ConsumerType {
 		return nil

@@ -65,10 +65,10 @@ func (p *player) call(t *testing.T, line string) []string {
 		}
 		args[key] = value
 	}
-	var said []string
+	var output []string
 	switch words[0] {
 	case "group":
-		p.begin(args)
+		p.truncateUTF8(args)
 	case "restore":
 		restored, err := Restore("g", p.saved, &p.settings, p.now)
 		if err != nil {
@@ -85,30 +85,30 @@ func (p *player) call(t *testing.T, line string) []string {
 	case "heartbeat":
 		r := kmsg.NewPtrHeartbeatRequest()
 		r.MemberID, r.InstanceID, r.Generation = args["id"], instanceOf(args), p.generation(t, args)
-		said = append(said, p.group.Heartbeat(p.now, r).String())
+		output = append(output, p.group.Heartbeat(p.now, r).String())
 	case "leave":
-		said = append(said, p.leave(t, args)...)
+		output = append(output, p.leave(t, args)...)
 	case "commit":
 		generation := int32(-1)
 		if args["gen"] != "" {
 			generation = number(t, args["gen"])
 		}
-		said = append(said, p.group.CheckCommit(p.now, generation, args["id"], instanceOf(args)).String())
+		output = append(output, p.group.CheckCommit(p.now, generation, args["id"], instanceOf(args)).String())
 	case "saved":
 		p.group.Saved(p.now, uint64(number(t, words[1])), protocol.Code(number(t, args["code"]+"")))
 	case "describe":
 		for _, m := range p.group.Describe().Members {
-			said = append(said, fmt.Sprintf("%s has %q", m.MemberID, m.MemberAssignment))
+			output = append(output, fmt.Sprintf("%s has %q", m.MemberID, m.MemberAssignment))
 		}
 	case "kill":
 		p.group.Kill(p.now)
 	default:
 		t.Fatalf("unknown call %q", line)
 	}
-	return append(append(said, p.effects()...), p.state())
+	return append(append(output, p.effects()...), p.state())
 }
 
-func (p *player) begin(args map[string]string) {
+func (p *player) truncateUTF8(args map[string]string) {
 	delay, _ := time.ParseDuration(args["delay"])
 	size, _ := strconv.Atoi(args["max"])
 	if size == 0 {
@@ -187,11 +187,11 @@ func (p *player) leave(t *testing.T, args map[string]string) []string {
 		r.Members = append(r.Members, one)
 	}
 	response := p.group.Leave(p.now, r)
-	said := []string{protocol.Code(response.ErrorCode).String()}
+	output := []string{protocol.Code(response.ErrorCode).String()}
 	for _, one := range response.Members {
-		said = append(said, "left "+one.MemberID+" "+protocol.Code(one.ErrorCode).String())
+		output = append(output, "left "+one.MemberID+" "+protocol.Code(one.ErrorCode).String())
 	}
-	return said
+	return output
 }
 
 func instanceOf(args map[string]string) *string {
@@ -228,17 +228,17 @@ func number(t *testing.T, text string) int32 {
 }
 
 func (p *player) effects() []string {
-	var said []string
+	var output []string
 	effects := p.group.Take()
 	for _, reply := range effects.Replies {
-		said = append(said, p.tickets[reply.Ticket]+": "+shown(reply.Response))
+		output = append(output, p.tickets[reply.Ticket]+": "+shown(reply.Response))
 		delete(p.tickets, reply.Ticket)
 	}
 	for _, save := range effects.Saves {
 		p.saved = save.Value
-		said = append(said, fmt.Sprintf("save %d", save.ID))
+		output = append(output, fmt.Sprintf("save %d", save.ID))
 	}
-	return said
+	return output
 }
 
 func shown(response kmsg.Response) string {

@@ -25,10 +25,10 @@ func (g *Group) Heartbeat(now time.Time, r *kmsg.HeartbeatRequest) protocol.Code
 	}
 	switch g.state {
 	case PreparingRebalance:
-		g.index[r.MemberID].heard(now)
+		g.index[r.MemberID].renewSession(now)
 		return protocol.RebalanceInProgress
 	case CompletingRebalance, Stable:
-		g.index[r.MemberID].heard(now)
+		g.index[r.MemberID].renewSession(now)
 		return protocol.None
 	}
 	return protocol.UnknownMemberID
@@ -54,7 +54,7 @@ func (g *Group) Leave(now time.Time, r *kmsg.LeaveGroupRequest) *kmsg.LeaveGroup
 	return response
 }
 
-// leave removes one member; an administrator names a static one by its instance alone.
+// leave removes one member. An admin client may identify a static member by its instance id alone.
 func (g *Group) leave(id string, instance *string) protocol.Code {
 	if instance == nil {
 		if _, given := g.pending[id]; given {
@@ -106,15 +106,16 @@ func (g *Group) Tick(now time.Time) {
 	if !g.syncBy.IsZero() && !now.Before(g.syncBy) {
 		g.onSyncExpired(now)
 	}
-	if !g.evenBy.IsZero() && !now.Before(g.evenBy) {
+	if !g.rebalanceBy.IsZero() && !now.Before(g.rebalanceBy) {
 		g.prepareRebalance(now)
 	}
 }
 
-// expires tells whether the deadline of the member counts: we owe no answer, or it has never been in.
+// expires reports whether the member's session timeout is running: the member is new, or has no pending
+// request.
 func (m *member) expires() bool { return m.fresh || !m.waits() }
 
-// Next returns when Tick has something to do, zero if never.
+// Next returns the time at which Tick is next due, or zero if there is no deadline.
 func (g *Group) Next() time.Time {
 	var next time.Time
 	sooner := func(t time.Time) {
@@ -134,12 +135,12 @@ func (g *Group) Next() time.Time {
 		sooner(g.joinBy)
 	}
 	sooner(g.syncBy)
-	sooner(g.evenBy)
+	sooner(g.rebalanceBy)
 	return next
 }
 
-// CheckCommit says whether offsets may be committed for a member, or without one (generation -1) while the
-// group is empty. A commit counts as a sign of life.
+// CheckCommit reports whether offsets may be committed for a member, or without one (generation -1) while the
+// group is empty. A commit also counts as a heartbeat.
 func (g *Group) CheckCommit(now time.Time, generation int32, id string, instance *string) protocol.Code {
 	anonymous := generation < 0 && id == "" && instance == nil
 	switch {
@@ -159,12 +160,13 @@ func (g *Group) CheckCommit(now time.Time, generation int32, id string, instance
 	case g.state == CompletingRebalance:
 		return protocol.RebalanceInProgress
 	}
-	g.index[id].heard(now)
+	g.index[id].renewSession(now)
 	return protocol.None
 }
 
 // CheckTransactionalCommit is CheckCommit for offsets that are part of a transaction. Older producers name no
-// member, and the transaction may end while the group rebalances, so neither is asked for (KIP-447).
+// member, and the transaction may end while the group rebalances, so neither a member id nor a completed
+// rebalance is required (KIP-447).
 func (g *Group) CheckTransactionalCommit(_ time.Time, generation int32, id string, instance *string,
 ) protocol.Code {
 	switch {
@@ -182,7 +184,7 @@ func (g *Group) CheckTransactionalCommit(_ time.Time, generation int32, id strin
 	return protocol.None
 }
 
-// Kill makes the group Dead. Waiting requests are answered that there is no coordinator for them.
+// Kill moves the group to Dead, and fails its pending requests with COORDINATOR_NOT_AVAILABLE.
 func (g *Group) Kill(now time.Time) {
 	for _, m := range slices.Clone(g.members) {
 		g.remove(m, protocol.CoordinatorNotAvailable)

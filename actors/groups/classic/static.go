@@ -9,23 +9,23 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// comeBack gives the place of a static member to its successor, which has the same instance id and a new
-// member id (KIP-345). The previous owner of the place is fenced. The members keep the current assignment
-// unless it no longer fits. One case does not trigger a rebalance, as in Kafka: a topic that only the
-// successor subscribes to is read by nobody until something else does.
-func (g *Group) comeBack(now time.Time, client Client, r *kmsg.JoinGroupRequest, t Ticket, m *member,
+// rejoinStatic replaces a static member with its successor, which has the same instance id and a new member
+// id (KIP-345). The previous member id is fenced. The members keep the current assignment unless it no longer
+// fits. One case does not trigger a rebalance, as in Kafka: a topic that only the successor subscribes to is
+// read by nobody until something else does.
+func (g *Group) rejoinStatic(now time.Time, client Client, r *kmsg.JoinGroupRequest, t Ticket, m *member,
 	id string,
 ) {
 	before := *m
 	wasLeader := g.leader == m.id
 	g.rename(m, id)
 	m.set(client, r)
-	m.heard(now)
+	m.renewSession(now)
 	switch {
-	case g.state == Stable && g.choose() == g.protocol && maps.Equal(g.subscriptions(), g.topics) &&
+	case g.state == Stable && g.selectProtocol() == g.protocol && maps.Equal(g.subscriptions(), g.topics) &&
 		!g.awaitsRevocation(&before):
-		response := g.returned(m, r.Version, wasLeader, before.id)
-		g.save(saving{kind: savesReturn, ticket: t, response: response, now: id, before: &before})
+		response := g.staticRejoinResponse(m, r.Version, wasLeader, before.id)
+		g.save(pendingSave{kind: savesStaticRejoin, ticket: t, response: response, now: id, before: &before})
 	case g.state == Stable, g.state == CompletingRebalance:
 		m.join = t
 		g.prepareRebalance(now)
@@ -85,23 +85,25 @@ func (g *Group) rename(m *member, id string) {
 	g.statics[*m.instance] = id
 }
 
-// returned is the answer to a static member that keeps the current assignment. If it is the leader, learning
-// that would make it compute a new assignment: from version 9 on it is told to skip that (KIP-814); before,
-// it is told that another member leads.
-func (g *Group) returned(m *member, version int16, leads bool, before string) *kmsg.JoinGroupResponse {
+// staticRejoinResponse returns the JoinGroup response for a static member that keeps the current assignment.
+// If it is the leader, learning that would make it compute a new assignment: from version 9 on it is told to
+// skip that (KIP-814); before, it is told that another member leads.
+func (g *Group) staticRejoinResponse(m *member, version int16, leads bool, before string,
+) *kmsg.JoinGroupResponse {
 	response := g.joined(m)
 	switch {
 	case leads && version >= skipsAssignment:
 		response.SkipAssignment = true
-		response.Members = g.roster()
+		response.Members = g.memberList()
 	case leads:
 		response.LeaderID = before
 	}
 	return response
 }
 
-// onReturnSaved ends the return of a static member. If it could not be written nothing has happened.
-func (g *Group) onReturnSaved(now time.Time, s saving, code protocol.Code) {
+// onStaticRejoinSaved responds to a rejoining static member when its write has ended. If the write failed,
+// the replacement is rolled back.
+func (g *Group) onStaticRejoinSaved(now time.Time, s pendingSave, code protocol.Code) {
 	if code == protocol.None {
 		g.reply(s.ticket, s.response)
 		return
@@ -112,7 +114,7 @@ func (g *Group) onReturnSaved(now time.Time, s saving, code protocol.Code) {
 			g.rename(m, s.before.id)
 			m.client, m.protocols = s.before.client, s.before.protocols
 			m.session, m.rebalance = s.before.session, s.before.rebalance
-			m.heard(now)
+			m.renewSession(now)
 		}
 	}
 }

@@ -10,26 +10,27 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// saving is an open write of the group.
-type saving struct {
-	kind       savingKind
+// pendingSave is an uncommitted write of the group's record.
+type pendingSave struct {
+	kind       saveKind
 	generation int32
 	assigned   map[string][]byte       // savesAssignment: by member id
-	ticket     Ticket                  // savesReturn
-	response   *kmsg.JoinGroupResponse // savesReturn: the answer if it is written
-	now        string                  // savesReturn: the new id
-	before     *member                 // savesReturn: restored if the write fails
+	ticket     Ticket                  // savesStaticRejoin
+	response   *kmsg.JoinGroupResponse // savesStaticRejoin: the answer if it is written
+	now        string                  // savesStaticRejoin: the new id
+	before     *member                 // savesStaticRejoin: restored if the write fails
 }
 
-type savingKind uint8
+type saveKind uint8
 
 const (
-	savesEmpty      savingKind = iota // a generation without members
+	savesEmpty        saveKind = iota // a generation without members
 	savesAssignment                   // the leader's assignment
-	savesReturn                       // a static member under a new id
+	savesStaticRejoin                 // a static member under a new id
 )
 
-// Sync handles a SyncGroup. That of the leader brings the assignment; the others wait for it.
+// Sync handles a SyncGroup. The leader's request carries the assignment, and the requests of other members
+// wait for it.
 func (g *Group) Sync(now time.Time, r *kmsg.SyncGroupRequest, t Ticket) {
 	if code := g.checkSync(r); code != protocol.None {
 		g.reply(t, syncRefused(code))
@@ -41,8 +42,8 @@ func (g *Group) Sync(now time.Time, r *kmsg.SyncGroupRequest, t Ticket) {
 		g.reply(t, syncRefused(protocol.RebalanceInProgress))
 	case Stable:
 		delete(g.unsynced, m.id)
-		g.settleSyncs()
-		m.heard(now)
+		g.maybeCancelSyncTimeout()
+		m.renewSession(now)
 		g.reply(t, g.synced(m))
 	case CompletingRebalance:
 		g.endSync(m, protocol.RebalanceInProgress) // given up by the client
@@ -73,9 +74,9 @@ func (g *Group) checkSync(r *kmsg.SyncGroupRequest) protocol.Code {
 	return protocol.None
 }
 
-// assigning tells whether the assignment of this generation is being written. The leader may repeat its sync
-// then, perhaps with another assignment. If that were written too, the next coordinator would know the second
-// one, while the members have the first.
+// assigning reports whether the assignment of this generation is being written. The leader may repeat its
+// sync then, perhaps with another assignment. If that were written too, the next coordinator would know the
+// second one, while the members have the first.
 func (g *Group) assigning() bool {
 	for _, s := range g.saves {
 		if s.kind == savesAssignment && s.generation == g.generation {
@@ -91,13 +92,13 @@ func (g *Group) assign(r *kmsg.SyncGroupRequest) {
 	for _, a := range r.GroupAssignment {
 		assigned[a.MemberID] = a.MemberAssignment
 	}
-	g.save(saving{kind: savesAssignment, assigned: assigned})
+	g.save(pendingSave{kind: savesAssignment, assigned: assigned})
 }
 
 // save asks for the group to be written and remembers what to do after that.
-func (g *Group) save(s saving) {
+func (g *Group) save(s pendingSave) {
 	if g.saves == nil {
-		g.saves = map[uint64]saving{}
+		g.saves = map[uint64]pendingSave{}
 	}
 	g.lastSave++
 	s.generation = g.generation
@@ -116,13 +117,14 @@ func (g *Group) Saved(now time.Time, id uint64, code protocol.Code) {
 	switch s.kind {
 	case savesAssignment:
 		g.onAssignmentSaved(now, s, code)
-	case savesReturn:
-		g.onReturnSaved(now, s, code)
+	case savesStaticRejoin:
+		g.onStaticRejoinSaved(now, s, code)
 	}
 }
 
-// onAssignmentSaved hands out the assignment, unless the group has moved on meanwhile.
-func (g *Group) onAssignmentSaved(now time.Time, s saving, code protocol.Code) {
+// onAssignmentSaved sends the committed assignment to the waiting members, unless another rebalance has
+// begun.
+func (g *Group) onAssignmentSaved(now time.Time, s pendingSave, code protocol.Code) {
 	if g.state != CompletingRebalance || g.generation != s.generation {
 		return
 	}
@@ -139,25 +141,25 @@ func (g *Group) onAssignmentSaved(now time.Time, s saving, code protocol.Code) {
 		if m.sync != 0 {
 			g.reply(m.sync, g.synced(m))
 			m.sync = 0
-			m.heard(now)
+			m.renewSession(now)
 		}
 	}
-	g.settleSyncs()
+	g.maybeCancelSyncTimeout()
 }
 
-// settleSyncs stops to wait for syncs once all members of the generation have sent theirs.
-func (g *Group) settleSyncs() {
+// maybeCancelSyncTimeout cancels the sync timeout once all members of the generation have sent SyncGroup.
+func (g *Group) maybeCancelSyncTimeout() {
 	if len(g.unsynced) == 0 {
 		g.unsynced, g.syncBy = nil, time.Time{}
 	}
 }
 
-// dropAssignment ends all syncs that wait.
+// dropAssignment clears the assignments and fails all pending SyncGroup requests with code.
 func (g *Group) dropAssignment(now time.Time, code protocol.Code) {
 	for _, m := range g.members {
 		m.assignment = nil
 		if m.sync != 0 {
-			m.heard(now)
+			m.renewSession(now)
 		}
 		g.endSync(m, code)
 	}

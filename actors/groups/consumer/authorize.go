@@ -46,12 +46,12 @@ func (g *Group) restoreAccess(m *member) {
 // calls for a new target. The member that was just added, which may be nil, gets a new target in any case.
 func (g *Group) authorize(topics Topics, all bool, added *member) (changed bool) {
 	var due []*member
-	unheard := 0
+	unchecked := 0
 	for _, m := range g.members {
 		switch {
 		case !g.filters(m):
 		case m.access == nil:
-			unheard++
+			unchecked++
 		case all || m.stale:
 			due = append(due, m)
 		}
@@ -70,12 +70,12 @@ func (g *Group) authorize(topics Topics, all bool, added *member) (changed bool)
 		}
 		changed = changed || differs && m != added
 	}
-	if firstHeard && unheard == 0 && !changed {
-		// The target may be unbalanced: it may be older than a grant, or was made while members were unheard.
+	if firstHeard && unchecked == 0 && !changed {
+		// The target may be unbalanced: it may be older than a grant, or was made before all had a heartbeat.
 		changed = !g.hasTarget(g.assign())
 	}
 	if changed {
-		g.aimed = time.Time{} // A large group must not go on handing out a target with forbidden topics.
+		g.assignedAt = time.Time{} // A large group must replace a target with forbidden topics at once.
 	}
 	return changed
 }

@@ -108,7 +108,7 @@ func TestRegexFollowsThePermissionsOfEachMember(t *testing.T) {
 	g.beat("ann", false) // The change has to be noticed again after a failed write.
 	g.converge("b:0,1", "a:0,1;later:0")
 
-	g.users["ann"] = &aclUser{[]string{"c"}} // A new login has other groups; the cluster is unchanged.
+	g.users["ann"] = &aclUser{[]string{"c"}} // A new authentication has other groups; the cluster is unchanged.
 	g.beat("ann", false)
 	g.converge("c:0,1", "a:0,1;later:0")
 

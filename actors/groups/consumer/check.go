@@ -66,13 +66,13 @@ func checkJoin(r *kmsg.ConsumerGroupHeartbeatRequest) error {
 
 // admitted is the member that a request comes from.
 type admitted struct {
-	m        *member // as it is, or a new one
+	m        *member // the member before the request, or a new member
 	isNew    bool
-	missed   bool    // it has not heard of the epoch that it is in
-	replaces *member // a static member whose place it takes
+	missed   bool    // the member missed the response with its current epoch
+	replaces *member // the static member that it replaces, or nil
 }
 
-// admit finds the member that sends a heartbeat, or makes one.
+// admit validates the sender of a heartbeat and returns its member, which is new if the sender is joining.
 func (g *Group) admit(r *kmsg.ConsumerGroupHeartbeatRequest) (admitted, error) {
 	if g.full(r.MemberID, r.InstanceID) {
 		return admitted{}, membership.Full("consumer", g.settings.MaxSize)
@@ -92,8 +92,8 @@ func (g *Group) admit(r *kmsg.ConsumerGroupHeartbeatRequest) (admitted, error) {
 	return g.admitInEpoch(m, r)
 }
 
-// full tells whether there is no place for a member. A static one that comes back has its own, whatever its
-// id.
+// full reports whether the group has no capacity for a member. A rejoining static member reuses its own slot,
+// even with a new member id.
 func (g *Group) full(id string, instance *string) bool {
 	returns := instance != nil && g.members[g.statics[*instance]] != nil
 	return len(g.members) >= g.settings.MaxSize && g.members[id] == nil && !returns
@@ -106,7 +106,8 @@ func (g *Group) admitNew(id string) admitted {
 	return admitted{m: &member{id: id}, isNew: true}
 }
 
-// admitStatic does it for a member with an instance id. Its place can be taken once it has left for a while.
+// admitStatic is admit for a static member. A new member id can take over an instance id once its owner has
+// left temporarily (epoch -2).
 func (g *Group) admitStatic(r *kmsg.ConsumerGroupHeartbeatRequest) (admitted, error) {
 	existing := g.members[g.statics[*r.InstanceID]]
 	switch {
@@ -140,9 +141,9 @@ func (g *Group) successor(existing *member, id string) admitted {
 	return admitted{m: &c, isNew: true, replaces: existing}
 }
 
-// admitInEpoch admits a member that is in the epoch that it should be in. A member in the epoch before has
-// missed an answer. That is fine if it has only partitions that belong to it, including those that it still
-// has to give back: the missed answer may be the one that said so.
+// admitInEpoch validates the member epoch of a heartbeat. The previous epoch means that the member missed a
+// response. It is accepted if the member owns only partitions that are assigned to it or pending revocation,
+// since the missed response may have been the one that revoked them.
 func (g *Group) admitInEpoch(m *member, r *kmsg.ConsumerGroupHeartbeatRequest) (admitted, error) {
 	missed := r.MemberEpoch < m.epoch && r.MemberEpoch == m.previous
 	if r.MemberEpoch == m.epoch || missed && g.within(r.Topics, m.assigned.Plus(m.revoking)) {
@@ -151,8 +152,8 @@ func (g *Group) admitInEpoch(m *member, r *kmsg.ConsumerGroupHeartbeatRequest) (
 	return admitted{}, membership.FencedEpoch("consumer", r.MemberEpoch, m.epoch)
 }
 
-// within tells whether all partitions of a request are in a set, or of topics that are gone. A request that
-// names none does not say.
+// within reports whether all owned partitions are in set, ignoring topics that the group no longer consumes.
+// It returns false if the request omits the owned partitions.
 func (g *Group) within(owned []kmsg.ConsumerGroupHeartbeatRequestTopic, set records.Partitions) bool {
 	if owned == nil {
 		return false

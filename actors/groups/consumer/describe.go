@@ -11,9 +11,9 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// CheckCommit says whether offsets may be committed for a member, or without one (epoch below 0) while the
-// group is empty. version is that of OffsetCommit, the largest number for commits of transactions. An
-// epoch older than that of the member is accepted here, but see Late.
+// CheckCommit reports whether offsets may be committed for a member, or without one (epoch below 0) while the
+// group is empty. version is the OffsetCommit version, or math.MaxInt16 for a transactional commit. An epoch
+// older than that of the member is accepted here, but see StaleCommit.
 func (g *Group) CheckCommit(epoch int32, id string, version int16) protocol.Code {
 	if epoch < 0 && len(g.members) == 0 {
 		return protocol.None
@@ -30,9 +30,10 @@ func (g *Group) CheckCommit(epoch int32, id string, version int16) protocol.Code
 	return membership.CheckCommit(m.epoch, epoch, version)
 }
 
-// Late tells whether a commit that CheckCommit let pass comes too late for a partition: the epoch is not that
-// of the member, and it has not had the partition since then (KIP-1251).
-func (g *Group) Late(epoch int32, id, topic string, index int32) bool {
+// StaleCommit reports whether a commit that CheckCommit has accepted is stale for a partition: its epoch is
+// not the member's current epoch, and the member has not owned the partition ever since that epoch
+// (KIP-1251).
+func (g *Group) StaleCommit(epoch int32, id, topic string, index int32) bool {
 	m := g.members[id]
 	if m == nil || m.epoch == epoch {
 		return false
@@ -41,8 +42,8 @@ func (g *Group) Late(epoch int32, id, topic string, index int32) bool {
 	return !has || epoch < since
 }
 
-// CheckFetch says whether offsets may be read in the name of a member; without one (no id, epoch below 0)
-// they may.
+// CheckFetch validates the member id and epoch of an OffsetFetch. A request without a member (no id and a
+// negative epoch) is always allowed.
 func (g *Group) CheckFetch(epoch int32, id *string) protocol.Code {
 	if id == nil && epoch < 0 {
 		return protocol.None
@@ -59,13 +60,13 @@ func (g *Group) CheckFetch(epoch int32, id *string) protocol.Code {
 	return protocol.StaleMemberEpoch
 }
 
-// The protocol that a member speaks, as descriptions have it.
+// The values of MemberType in a ConsumerGroupDescribe response.
 const (
 	describedClassic  = 0
 	describedConsumer = 1
 )
 
-// Describe returns the group as ConsumerGroupDescribe shows it. Partitions that a member has yet to give back
+// Describe returns the group as ConsumerGroupDescribe shows it. Partitions that a member has yet to revoke
 // are shown as its own, since nobody else has them.
 func (g *Group) Describe(topics Topics) kmsg.ConsumerGroupDescribeResponseGroup {
 	answer := kmsg.NewConsumerGroupDescribeResponseGroup()

@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// State is how far a group is with its assignment; the package comment has the table.
+// State is the state of a group. The package comment describes the states.
 type State uint8
 
 // The states of a group.
@@ -46,12 +46,12 @@ func ParseMigration(policy string) (Migration, bool) {
 	return Migration{}, false
 }
 
-// Settings are the rules for groups.
+// Settings are the configs that apply to a group.
 type Settings struct {
-	Session        time.Duration // a member that is silent for longer is removed
-	Heartbeat      time.Duration // interval of heartbeats that members are told
-	MaxSize        int           // members of a group
-	Assignors      []string      // that members may ask for; the first one is taken where they ask for none
+	Session        time.Duration // session timeout
+	Heartbeat      time.Duration // heartbeat interval that is sent to members
+	MaxSize        int           // maximum number of members
+	Assignors      []string      // assignors that members may select; the first is the default
 	Migration      Migration
 	ClassicMaxSize int           // a larger group is not turned into a classic one
 	ACLs           bool          // a regular expression matches only topics that its member may describe
@@ -64,56 +64,57 @@ type Topics interface {
 	// Topic and TopicByID return a topic, false if there is none.
 	Topic(name string) (records.Topic, bool)
 	TopicByID(id records.TopicID) (records.Topic, bool)
-	// Matching returns the names that an expression matches from end to end, in order; false if that is not
-	// known at the moment. The list never changes.
+	// Matching returns the sorted topic names that a regular expression matches in full, or false if they are
+	// not known yet. The list is immutable.
 	Matching(expression string) ([]string, bool)
 }
 
 // Group is one group. Its methods take the present time, which does not go backwards.
 //
-// Invariants: statics, owners, speakers, searchers and steady agree with members; target has an entry for
-// each member that was in the group when it was made; epoch is never below targetEpoch.
+// Invariants: statics, owners, classicMembers, regexMembers and stableByEpoch agree with members; target has
+// an entry for each member that was in the group when it was made; epoch is never below targetEpoch.
 type Group struct {
 	settings *Settings
 	id       string
 	state
-	timers    map[string]*timers
-	aimed     time.Time // when the last target was made; zero: by another coordinator
-	deadlines membership.Deadlines
-	undo      *undo // what Settle goes back to; nil: nothing was changed
+	timers     map[string]*timers
+	assignedAt time.Time // when this coordinator last computed a target; zero if it has not
+	deadlines  membership.Deadlines
+	undo       *undo // state that Settle restores on failure; nil if unchanged
 
 	out        []batch.Record
 	downgraded *classic.Exported
 }
 
-// state is what the log knows too. What its maps hold is immutable but for owners. Members, statics, target
-// and owners change through put, drop, aimAt and own alone, which note what is undone.
+// state is the part of a group that is stored in the log or derived from it. The values of its maps are
+// immutable, except those of owners. Only put, drop, setTarget and setOwner change members, statics, target
+// and owners, because they record the changes for a rollback.
 type state struct {
-	epoch       int32
-	targetEpoch int32 // -1: there is no target
-	members     map[string]*member
-	statics     map[string]string // instance id → member id
-	target      map[string]records.Partitions
-	topics      map[string]records.Topic // that members read
-	regexes     map[string]records.Regex // what expressions stand for
-	owners      map[records.TopicID]map[int32]string
-	seen        uint64        // version of the cluster in which topics were looked up
-	speakers    int           // members of the classic protocol
-	searchers   int           // members that subscribe by an expression
-	steady      map[int32]int // stable members, by epoch
-	dead        bool
+	epoch          int32
+	targetEpoch    int32 // -1: there is no target
+	members        map[string]*member
+	statics        map[string]string // instance id → member id
+	target         map[string]records.Partitions
+	topics         map[string]records.Topic // subscribed topics
+	regexes        map[string]records.Regex // resolved regular expressions
+	owners         map[records.TopicID]map[int32]string
+	seen           uint64        // metadata version at which topics was computed
+	classicMembers int           // members of the classic protocol
+	regexMembers   int           // members that subscribe by an expression
+	stableByEpoch  map[int32]int // stable members, by epoch
+	dead           bool
 }
 
 // timers are the deadlines of a member, zero for none, and other state that is not in the log.
 type timers struct {
 	session   time.Time
-	rebalance time.Time // deadline for giving partitions back
-	join      time.Time // a classic member has to join again
-	sync      time.Time // or to ask for its assignment
+	rebalance time.Time // deadline for revoking partitions
+	join      time.Time // deadline for a classic member's JoinGroup
+	sync      time.Time // deadline for a classic member's SyncGroup
 
-	had     records.Partitions // the partitions of its own that the member has reported
-	unheard bool               // it may have said so to another coordinator
-	assumed bool               // it was asked, and this is no more than likely
+	acked      records.Partitions // assigned partitions that the member has reported as owned
+	unreported bool               // the member was loaded from the log and has not reported since
+	assumed    bool               // acked is a guess, until the requested report arrives
 }
 
 // New returns an empty group.
@@ -124,13 +125,13 @@ func New(id string, settings *Settings) *Group {
 			targetEpoch: -1, members: map[string]*member{}, statics: map[string]string{},
 			target: map[string]records.Partitions{}, topics: map[string]records.Topic{},
 			regexes: map[string]records.Regex{}, owners: map[records.TopicID]map[int32]string{},
-			steady: map[int32]int{},
+			stableByEpoch: map[int32]int{},
 		},
 	}
 }
 
-// Use has the group work by other rules from now on. Deadlines that run stay as they are.
-func (g *Group) Use(settings *Settings) { g.settings = settings }
+// SetSettings replaces the group's settings. Running deadlines are not adjusted.
+func (g *Group) SetSettings(settings *Settings) { g.settings = settings }
 
 // State returns the state of the group.
 func (g *Group) State() State {
@@ -141,7 +142,7 @@ func (g *Group) State() State {
 		return Empty
 	case g.epoch > g.targetEpoch:
 		return Assigning
-	case g.steady[g.targetEpoch] < len(g.members):
+	case g.stableByEpoch[g.targetEpoch] < len(g.members):
 		return Reconciling
 	}
 	return Stable
@@ -153,16 +154,16 @@ func (g *Group) Epoch() int32 { return g.epoch }
 // Size returns the number of members.
 func (g *Group) Size() int { return len(g.members) }
 
-// Recorded tells whether the log has something of the group, or will have once it is written.
+// Recorded reports whether the group has records in the log, counting uncommitted ones.
 func (g *Group) Recorded() bool { return g.epoch > 0 || len(g.members) > 0 }
 
-// SubscribesTo tells whether a member reads a topic.
+// SubscribesTo reports whether a member reads a topic.
 func (g *Group) SubscribesTo(topic string) bool {
 	_, reads := g.topics[topic]
 	return reads
 }
 
-// Take returns the records of the calls since the last Take. They belong together.
+// Take returns the records of the calls since the last Take. They must be written atomically.
 func (g *Group) Take() []batch.Record {
 	out := g.out
 	g.out = nil
@@ -173,14 +174,14 @@ func (g *Group) Take() []batch.Record {
 // committed; nil if the group goes on.
 func (g *Group) Downgraded() *classic.Exported { return g.downgraded }
 
-// write adds a record; a nil value removes what the key stands for.
+// write queues a record for the log. A nil value is a tombstone.
 func (g *Group) write(kind records.Kind, name string, value []byte) {
-	g.out = append(g.out, records.ModernKey{Kind: kind, Group: g.id, Name: name}.Record(value))
+	g.out = append(g.out, records.EpochGroupKey{Kind: kind, Group: g.id, Name: name}.Record(value))
 }
 
 // put stores the new state of a member.
 func (g *Group) put(m *member) {
-	g.touch()
+	g.saveUndo()
 	g.drop(m.id)
 	g.undo.members.note(g.members, m.id)
 	g.members[m.id] = m
@@ -189,30 +190,30 @@ func (g *Group) put(m *member) {
 		g.statics[m.instance] = m.id
 	}
 	if m.classic != nil {
-		g.speakers++
+		g.classicMembers++
 	}
 	if m.regex != "" {
-		g.searchers++
+		g.regexMembers++
 	}
 	if m.state == membership.Stable {
-		g.steady[m.epoch]++
+		g.stableByEpoch[m.epoch]++
 	}
 	for _, held := range []records.Partitions{m.assigned, m.revoking} {
 		for topic, list := range held {
 			for _, index := range list {
-				g.own(topic, index, m.id)
+				g.setOwner(topic, index, m.id)
 			}
 		}
 	}
 }
 
-// drop takes a member out of all tables but that of targets.
+// drop removes a member from the group and its indexes, but keeps its target assignment.
 func (g *Group) drop(id string) {
 	m := g.members[id]
 	if m == nil {
 		return
 	}
-	g.touch()
+	g.saveUndo()
 	g.undo.members.note(g.members, id)
 	delete(g.members, id)
 	if g.statics[m.instance] == id {
@@ -220,29 +221,28 @@ func (g *Group) drop(id string) {
 		delete(g.statics, m.instance)
 	}
 	if m.classic != nil {
-		g.speakers--
+		g.classicMembers--
 	}
 	if m.regex != "" {
-		g.searchers--
+		g.regexMembers--
 	}
 	if m.state == membership.Stable {
-		if g.steady[m.epoch]--; g.steady[m.epoch] == 0 {
-			delete(g.steady, m.epoch)
+		if g.stableByEpoch[m.epoch]--; g.stableByEpoch[m.epoch] == 0 {
+			delete(g.stableByEpoch, m.epoch)
 		}
 	}
 	for _, held := range []records.Partitions{m.assigned, m.revoking} {
 		for topic, list := range held {
 			for _, index := range list {
 				if g.owners[topic][index] == id {
-					g.own(topic, index, "")
+					g.setOwner(topic, index, "")
 				}
 			}
 		}
 	}
 }
 
-// free tells whether a partition belongs to nobody but this member, and nobody else still has to give it
-// back.
+// free reports whether no member other than id owns a partition or still has to revoke it.
 func (g *Group) free(topic records.TopicID, index int32, id string) bool {
 	owner, owned := g.owners[topic][index]
 	return !owned || owner == id || planted.GiveAwayEarly
@@ -258,8 +258,8 @@ func (g *Group) timersOf(id string) *timers {
 	return t
 }
 
-// heard notes that a member lives.
-func (g *Group) heard(now time.Time, m *member) {
+// renewSession restarts the session timeout of a member.
+func (g *Group) renewSession(now time.Time, m *member) {
 	g.timersOf(m.id).session = g.deadlines.Set(now.Add(m.sessionTime(g.settings)))
 }
 

@@ -15,25 +15,25 @@ import (
 func (g *Group) Heartbeat(now time.Time, who client, r *kmsg.ConsumerGroupHeartbeatRequest, topics Topics,
 ) *kmsg.ConsumerGroupHeartbeatResponse {
 	if r.MemberEpoch < 0 {
-		return g.leaveBy(r, topics)
+		return g.leaveByHeartbeat(r, topics)
 	}
 	from, err := g.admit(r)
 	if err != nil {
 		return Refused(err)
 	}
-	if g.hasToSay(r, from.m) {
-		g.heard(now, from.m)
+	if g.needsFullReport(r, from.m) {
+		g.renewSession(now, from.m)
 		return Refused(protocol.Errorf(protocol.CoordinatorLoadInProgress,
 			"The coordinator does not know yet what member %s has.", from.m.id))
 	}
-	m := g.advance(now, from, from.m.withRequest(r, who), g.saidIn(r, from.m), topics)
-	g.heard(now, m)
+	m := g.advance(now, from, from.m.withRequest(r, who), g.recordOwned(r, from.m), topics)
+	g.renewSession(now, m)
 	g.watchRevocation(now, from.m, m)
 	response := kmsg.NewPtrConsumerGroupHeartbeatResponse()
-	id := m.id // a copy: the group may change while the answer is encoded
+	id := m.id // copied, as the group may change while the response is encoded
 	response.MemberID, response.MemberEpoch = &id, m.epoch
 	response.HeartbeatIntervalMillis = int32(g.interval(now, from).Milliseconds())
-	if whole(r) || from.missed || !m.assigned.Equal(from.m.assigned) {
+	if isFullRequest(r) || from.missed || !m.assigned.Equal(from.m.assigned) {
 		response.Assignment = assignmentOf(m.assigned)
 	}
 	return response
@@ -43,29 +43,30 @@ func (g *Group) Heartbeat(now time.Time, who client, r *kmsg.ConsumerGroupHeartb
 // heartbeat, whose answer has to wait for a commit.
 const minInterval = time.Second
 
-// interval returns when a member is to come again: one that has joined as soon as there is a target for it.
+// interval returns the heartbeat interval for a response. It is shortened for a new member that waits for the
+// next target assignment.
 func (g *Group) interval(now time.Time, from admitted) time.Duration {
 	if from.isNew && g.epoch > g.targetEpoch {
-		return min(max(g.aimsIn(now)+time.Millisecond, minInterval), g.settings.Heartbeat)
+		return min(max(g.assignmentDelay(now)+time.Millisecond, minInterval), g.settings.Heartbeat)
 	}
 	return g.settings.Heartbeat
 }
 
-// Refused is the answer to a heartbeat that an error refuses.
+// Refused returns the heartbeat response that carries err.
 func Refused(err error) *kmsg.ConsumerGroupHeartbeatResponse {
 	response := kmsg.NewPtrConsumerGroupHeartbeatResponse()
 	response.ErrorCode, response.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
 	return response
 }
 
-// whole tells whether a request has all fields, like the first one of a member and one after an error. The
-// answer then contains its partitions, since the member may not know them.
-func whole(r *kmsg.ConsumerGroupHeartbeatRequest) bool {
+// isFullRequest reports whether a heartbeat has all fields set, as it does when a member joins or after an
+// error. The response then includes the assignment, which the member may not know.
+func isFullRequest(r *kmsg.ConsumerGroupHeartbeatRequest) bool {
 	return r.MemberEpoch == 0 || r.RebalanceTimeoutMillis != -1 && r.Topics != nil &&
 		(r.SubscribedTopicNames != nil || r.SubscribedTopicRegex != nil)
 }
 
-// ownedBy returns the partitions that a member reports, nil if it reports none.
+// ownedBy returns the partitions that a heartbeat reports as owned, or nil if it omits them.
 func ownedBy(topics []kmsg.ConsumerGroupHeartbeatRequestTopic) records.Partitions {
 	if topics == nil {
 		return nil
@@ -87,14 +88,14 @@ func assignmentOf(p records.Partitions) *kmsg.ConsumerGroupHeartbeatResponseAssi
 	return &assignment
 }
 
-// watchRevocation sets the deadline for a member to give partitions back, or first to take over those that
-// others wait for.
+// watchRevocation starts or cancels a member's rebalance timeout. The timeout runs while the member has to
+// revoke partitions, or has to acknowledge partitions before they can be revoked.
 func (g *Group) watchRevocation(now time.Time, before, m *member) {
 	timers := g.timersOf(m.id)
 	switch {
-	case m.classic != nil || m.state != membership.Unrevoked && len(g.untaken(m, timers.had)) == 0:
+	case m.classic != nil || m.state != membership.Unrevoked && len(g.unacknowledged(m, timers.acked)) == 0:
 		timers.rebalance = time.Time{}
-	case timers.rebalance.IsZero() || !m.has(before):
+	case timers.rebalance.IsZero() || !m.sameAssignment(before):
 		timers.rebalance = g.deadlines.Set(now.Add(m.rebalance))
 	}
 }

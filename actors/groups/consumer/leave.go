@@ -11,8 +11,9 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
-// leaveBy handles a heartbeat by which a member leaves, for good or, if it is static, for a while.
-func (g *Group) leaveBy(r *kmsg.ConsumerGroupHeartbeatRequest, topics Topics,
+// leaveByHeartbeat handles a heartbeat by which a member leaves, permanently (epoch -1) or, if it is static,
+// temporarily (epoch -2).
+func (g *Group) leaveByHeartbeat(r *kmsg.ConsumerGroupHeartbeatRequest, topics Topics,
 ) *kmsg.ConsumerGroupHeartbeatResponse {
 	m := g.members[r.MemberID]
 	if r.InstanceID != nil {
@@ -25,7 +26,7 @@ func (g *Group) leaveBy(r *kmsg.ConsumerGroupHeartbeatRequest, topics Topics,
 		return Refused(membership.FencedInstance(r.MemberID, m.instance, m.id))
 	}
 	if r.MemberEpoch == membership.Absent {
-		g.absent(m)
+		g.leaveTemporarily(m)
 	} else {
 		g.fence(m, topics)
 	}
@@ -34,9 +35,9 @@ func (g *Group) leaveBy(r *kmsg.ConsumerGroupHeartbeatRequest, topics Topics,
 	return response
 }
 
-// absent keeps the partitions of a static member for its successor, for one session. Those that it had to
-// give back are free, since its process has ended.
-func (g *Group) absent(m *member) {
+// leaveTemporarily keeps the partitions of a static member for its successor, for one session timeout. Those
+// that it had to revoke are free, since its process has ended.
+func (g *Group) leaveTemporarily(m *member) {
 	gone := *m
 	gone.epoch, gone.revoking = membership.Absent, nil
 	g.put(&gone)
@@ -44,8 +45,8 @@ func (g *Group) absent(m *member) {
 	g.write(records.CurrentKind, m.id, records.CurrentValue(gone.current()))
 }
 
-// fence removes a member from the group. The next heartbeat of another member divides its partitions. If all
-// others speak the classic protocol the group becomes a classic one.
+// fence removes a member from the group. The next heartbeat of another member reassigns its partitions. If
+// all others speak the classic protocol the group becomes a classic one.
 func (g *Group) fence(m *member, topics Topics) {
 	if g.canDowngrade(m, len(g.members)-1) && len(g.members) > 1 {
 		g.downgrade(m, true, topics)
@@ -55,50 +56,52 @@ func (g *Group) fence(m *member, topics Topics) {
 	g.afterRemoval(topics)
 }
 
-// afterRemoval begins the epoch without the removed members. Expressions are not looked up for that.
+// afterRemoval bumps the group epoch after members were removed. It does not resolve regular expressions
+// again.
 func (g *Group) afterRemoval(topics Topics) {
 	wanted := map[string]bool{}
 	for _, m := range g.members {
 		wanted[m.regex] = true
 	}
 	g.forget(wanted)
-	g.touch()
+	g.saveUndo()
 	if read := g.subscribed(topics); !maps.Equal(read, g.topics) {
 		g.topics = read
 		g.write(records.TopicsKind, "", records.TopicsValue(inOrder(read)))
 	}
 	g.epoch++
 	g.write(records.EpochKind, "", records.EpochValue(g.epoch))
-	if len(g.members) == 0 { // there is nothing to divide, as a description says too
+	if len(g.members) == 0 { // An empty group needs no assignment.
 		g.targetEpoch = g.epoch
 		g.write(records.TargetEpochKind, "", records.EpochValue(g.epoch))
 	}
 }
 
-// fenceAgain is the wait before a member is fenced again whose end could not be written.
-const fenceAgain = time.Second
+// fenceRetryDelay is the delay before a member is fenced again if its removal could not be written.
+const fenceRetryDelay = time.Second
 
-// Tick fences those whose time is up. A group that is to become a classic one is left alone.
+// Tick fences the members with an expired deadline, unless the group is being downgraded.
 func (g *Group) Tick(now time.Time, topics Topics) {
 	for _, id := range slices.Sorted(maps.Keys(g.members)) {
 		m, t := g.members[id], g.timersOf(id)
 		if g.downgraded == nil && t.over(now) {
-			*t = timers{session: g.deadlines.Set(now.Add(fenceAgain))}
+			*t = timers{session: g.deadlines.Set(now.Add(fenceRetryDelay))}
 			g.fence(m, topics)
 		}
 	}
 }
 
-// over tells whether a deadline of a member has passed.
+// over reports whether a deadline of a member has passed.
 func (t *timers) over(now time.Time) bool {
 	return membership.Passed(now, t.session, t.rebalance, t.join, t.sync)
 }
 
-// Sooner returns the first of the deadlines that were set since the previous call, zero if there are none. A
-// caller that already has a tick for the older ones need not check all members.
-func (g *Group) Sooner() time.Time { return g.deadlines.Sooner() }
+// NextNewDeadline returns the earliest deadline that was set since the previous call, or zero if there is
+// none. A caller that has already scheduled a tick for the older deadlines uses it to avoid scanning all
+// members.
+func (g *Group) NextNewDeadline() time.Time { return g.deadlines.NextNewDeadline() }
 
-// Next returns when Tick has something to do, zero if never. It looks at all members.
+// Next returns the time at which Tick is next due, or zero if there is no deadline. It scans all members.
 func (g *Group) Next() time.Time {
 	var next time.Time
 	for id, t := range g.timers {
@@ -110,9 +113,9 @@ func (g *Group) Next() time.Time {
 	return next
 }
 
-// Remove writes the records that end a group without members.
+// Remove writes the tombstones that delete an empty group.
 func (g *Group) Remove() {
-	g.touch()
+	g.saveUndo()
 	g.tombstones()
 	g.dead = true
 }

@@ -13,25 +13,25 @@ import (
 // member is one member of a group. It is immutable; a change makes another one.
 type member struct {
 	id        string
-	instance  string // empty: it is dynamic
+	instance  string // group instance id; empty for a dynamic member
 	rack      string
 	client    client
-	names     []string // topics that it subscribes to, in order
-	regex     string   // the same by a regular expression; empty: none
-	assignor  string   // that it asks for; empty: any
+	names     []string // subscribed topic names, sorted
+	regex     string   // subscribed regular expression, if any
+	assignor  string   // requested server-side assignor; empty: any
 	rebalance time.Duration
-	classic   *records.ClassicMember // nil: it speaks the newer protocol
+	classic   *records.ClassicMember // nil for a member that uses the KIP-848 protocol
 	regexAccess
 
 	epoch    int32
-	previous int32 // its epoch before, which it may still have if an answer was lost
+	previous int32 // previous epoch, which the member still uses if a response was lost
 	state    membership.State
 	assigned records.Partitions
-	revoking records.Partitions // partitions that it has to give back
+	revoking records.Partitions // partitions pending revocation
 	since    map[records.TopicID]map[int32]int32
 }
 
-// sessionTime is how long a member may be silent.
+// sessionTime returns the member's session timeout.
 func (m *member) sessionTime(s *Settings) time.Duration {
 	if m.classic != nil {
 		return time.Duration(m.classic.SessionMillis) * time.Millisecond
@@ -39,7 +39,7 @@ func (m *member) sessionTime(s *Settings) time.Duration {
 	return s.Session
 }
 
-// reconciledTo tells whether the member has its part of the target of an epoch.
+// reconciledTo reports whether the member has its part of the target of an epoch.
 func (m *member) reconciledTo(epoch int32) bool {
 	return m.state == membership.Stable && m.epoch == epoch
 }
@@ -78,15 +78,15 @@ func ordered(names []string) []string {
 	return slices.Compact(list)
 }
 
-// saysTheSame tells whether the metadata records of both are the same.
-func (m *member) saysTheSame(other *member) bool {
+// sameMetadata reports whether m and other have the same metadata record.
+func (m *member) sameMetadata(other *member) bool {
 	return m.id == other.id && m.instance == other.instance && m.rack == other.rack &&
 		m.client == other.client && m.assignor == other.assignor && m.rebalance == other.rebalance &&
-		m.readsTheSame(other) && sameProtocols(m.classic, other.classic)
+		m.sameSubscription(other) && sameProtocols(m.classic, other.classic)
 }
 
-// readsTheSame tells whether both subscribe to the same.
-func (m *member) readsTheSame(other *member) bool {
+// sameSubscription reports whether m and other have the same subscription.
+func (m *member) sameSubscription(other *member) bool {
 	return m.regex == other.regex && slices.Equal(m.names, other.names)
 }
 
@@ -101,14 +101,15 @@ func sameProtocol(a, b records.ClassicProtocol) bool {
 	return a.Name == b.Name && slices.Equal(a.Metadata, b.Metadata)
 }
 
-// has tells whether two members are equally far and have the same.
-func (m *member) has(other *member) bool {
+// sameAssignment reports whether m and other have the same epochs, state and current assignment.
+func (m *member) sameAssignment(other *member) bool {
 	return m.epoch == other.epoch && m.previous == other.previous && m.state == other.state &&
 		m.assigned.Equal(other.assigned) && m.revoking.Equal(other.revoking)
 }
 
-// in returns the member in an epoch, with its partitions then.
-func (m *member) in(epoch int32, state membership.State, assigned, revoking records.Partitions) *member {
+// withAssignment returns a copy of the member with the given epoch, state and assignment.
+func (m *member) withAssignment(epoch int32, state membership.State, assigned, revoking records.Partitions,
+) *member {
 	c := *m
 	if c.epoch != epoch {
 		c.previous, c.epoch = c.epoch, epoch
@@ -118,8 +119,8 @@ func (m *member) in(epoch int32, state membership.State, assigned, revoking reco
 	return &c
 }
 
-// sinceOf returns the epoch in which the member got its partitions. A member that has not heard of its newest
-// epoch may still commit for partitions that it already had in its old one (KIP-1251).
+// sinceOf returns the epoch in which the member was assigned each of its partitions. A member that has not
+// learned its latest epoch may still commit for partitions that it already had in its old one (KIP-1251).
 func sinceOf(before *member, held records.Partitions, epoch int32) map[records.TopicID]map[int32]int32 {
 	since := make(map[records.TopicID]map[int32]int32, len(held))
 	for topic, list := range held {
@@ -134,8 +135,8 @@ func sinceOf(before *member, held records.Partitions, epoch int32) map[records.T
 	return since
 }
 
-// speaks tells whether a classic member knows a way of assignment.
-func (m *member) speaks(name string) bool {
+// supportsProtocol reports whether m is a classic member that supports an assignment protocol.
+func (m *member) supportsProtocol(name string) bool {
 	return m.classic != nil && slices.ContainsFunc(m.classic.Protocols, func(p records.ClassicProtocol) bool {
 		return p.Name == name
 	})

@@ -14,8 +14,8 @@ import (
 )
 
 // Upgrade returns the group that replaces a classic one, with its records. Members keep their partitions, and
-// the generation becomes the epoch. Cooperative members may have more than their assignment: they give the
-// rest back, and rejoin after that. Until then it is theirs.
+// the generation becomes the epoch. Cooperative members may have more than their assignment: they revoke the
+// rest, and rejoin after that. Until then they still own it.
 //
 // The topics are not looked up, so that the request that causes the upgrade begins the next epoch, whichever
 // member sends it. A rebalance may have been running, and then partitions that were about to move must have
@@ -23,21 +23,21 @@ import (
 func Upgrade(id string, from classic.Exported, settings *Settings, now time.Time, topics Topics,
 ) (*Group, error) {
 	g := New(id, settings)
-	g.touch()
+	g.saveUndo()
 	g.epoch, g.targetEpoch = from.Generation, from.Generation
-	claims := make([]claim, 0, len(from.Members))
+	reports := make([]ownedReport, 0, len(from.Members))
 	for i := range from.Members {
 		m, has, err := upgraded(&from.Members[i], from.Generation, topics)
 		if err != nil {
 			return nil, fmt.Errorf("member %q: %w", from.Members[i].ID, err)
 		}
 		g.put(m)
-		g.heard(now, m)
-		claims = append(claims, has)
+		g.renewSession(now, m)
+		reports = append(reports, has)
 	}
-	g.concede(claims)
+	g.keepOwned(reports)
 	for _, m := range g.members {
-		g.aimAt(m.id, m.assigned, true)
+		g.setTarget(m.id, m.assigned, true)
 	}
 	ids := slices.Sorted(maps.Keys(g.members))
 	for _, name := range ids {
@@ -54,38 +54,39 @@ func Upgrade(id string, from classic.Exported, settings *Settings, now time.Time
 	return g, nil
 }
 
-// claim is the set of partitions that a classic member reported when it last joined.
-type claim struct {
+// ownedReport is the set of partitions that a classic member reported as owned when it last joined.
+type ownedReport struct {
 	member     string
-	generation int32 // in which it got that
+	generation int32 // generation in which the member got these partitions
 	owned      records.Partitions
 }
 
-// concede gives members the partitions that they claim and that are assigned to nobody. If two members claim
-// the same partition, the one that got it last has it: the other one has been away.
-func (g *Group) concede(claims []claim) {
-	slices.SortStableFunc(claims, func(a, b claim) int { return cmp.Compare(b.generation, a.generation) })
-	for _, one := range claims {
+// keepOwned assigns to each member the partitions that it reports as owned and that are assigned to nobody.
+// If two members report the same partition, the later generation wins, because the other member has missed a
+// rebalance.
+func (g *Group) keepOwned(reports []ownedReport) {
+	slices.SortStableFunc(reports, func(a, b ownedReport) int { return cmp.Compare(b.generation, a.generation) })
+	for _, one := range reports {
 		m := g.members[one.member]
 		more := one.owned.Minus(m.assigned).Keep(func(topic records.TopicID, index int32) bool {
 			return g.free(topic, index, m.id)
 		})
 		if len(more) > 0 {
-			g.put(m.in(m.epoch, m.state, m.assigned.Plus(more), nil))
+			g.put(m.withAssignment(m.epoch, m.state, m.assigned.Plus(more), nil))
 		}
 	}
 }
 
-func upgraded(from *classic.ExportedMember, generation int32, topics Topics) (*member, claim, error) {
+func upgraded(from *classic.ExportedMember, generation int32, topics Topics) (*member, ownedReport, error) {
 	subscription, err := subscriptionOf(from.Subscription)
 	if err != nil {
-		return nil, claim{}, err
+		return nil, ownedReport{}, err
 	}
 	assigned, err := decodeAssignment(from.Assignment, topics)
 	if err != nil {
-		return nil, claim{}, err
+		return nil, ownedReport{}, err
 	}
-	has := claim{from.ID, subscription.Generation, ownedByName(subscription.OwnedPartitions, topics)}
+	has := ownedReport{from.ID, subscription.Generation, ownedByName(subscription.OwnedPartitions, topics)}
 	m := &member{
 		id: from.ID, instance: records.OrEmpty(from.Instance), rack: records.OrEmpty(subscription.Rack),
 		client: from.Client, names: ordered(subscription.Topics), rebalance: from.Rebalance,
@@ -98,8 +99,8 @@ func upgraded(from *classic.ExportedMember, generation int32, topics Topics) (*m
 	return m, has, nil
 }
 
-// canDowngrade tells whether the group is to become a classic one of so many members when a member leaves, or
-// with those that there are.
+// canDowngrade reports whether the group should become a classic group of size members once the member
+// leaving, which may be nil, is gone.
 func (g *Group) canDowngrade(leaving *member, size int) bool {
 	left := len(g.members)
 	if leaving != nil {
@@ -108,15 +109,15 @@ func (g *Group) canDowngrade(leaving *member, size int) bool {
 		}
 		left--
 	}
-	return g.speakers == left && g.settings.Migration.Downgrade && size <= g.settings.ClassicMaxSize
+	return g.classicMembers == left && g.settings.Migration.Downgrade && size <= g.settings.ClassicMaxSize
 }
 
-// downgrade ends the group and returns the classic one that replaces it, without the leaving member. Members
-// keep their partitions, including those that they have yet to give back: a classic member starts on its
+// downgrade ends the group and prepares the classic group that replaces it, without the leaving member.
+// Members keep their partitions, including those that they have yet to revoke: a classic member starts on its
 // assignment at once, whoever else has it. A rebalance follows, unless a static member was merely replaced by
 // a joining one and every partition has an owner.
 func (g *Group) downgrade(leaving *member, rebalance bool, topics Topics) {
-	g.touch()
+	g.saveUndo()
 	follows := &classic.Exported{Generation: g.epoch, Rebalance: rebalance || !g.covered()}
 	follows.Uneven = !follows.Rebalance && g.State() != Stable
 	for _, id := range slices.Sorted(maps.Keys(g.members)) {
@@ -128,7 +129,7 @@ func (g *Group) downgrade(leaving *member, rebalance bool, topics Topics) {
 	g.downgraded = follows
 }
 
-// covered tells whether everything that somebody is to have has an owner.
+// covered reports whether every partition of the target assignment has an owner.
 func (g *Group) covered() bool {
 	for id := range g.members {
 		for topic, list := range g.target[id] {

@@ -43,7 +43,7 @@ type consumer struct {
 	epoch    int32 // 0: not in the group
 	owned    records.Partitions
 	assigned records.Partitions // what it was told to have last
-	told     bool               // its last heartbeat said what it owns
+	told     bool               // its last heartbeat reported what it owns
 	synced   bool               // classic: it has asked for its assignment
 	next     time.Time          // its next heartbeat
 }
@@ -141,7 +141,7 @@ func (w *world) leave(at int) {
 	w.commit()
 }
 
-// turn is a heartbeat of the newer protocol. What the client was told to give back it gives back now and says
+// turn is a heartbeat of the KIP-848 protocol. What the client was told to give back it gives back now and says
 // so; what it was given it takes at once.
 func (w *world) turn(c *consumer) {
 	r := kmsg.NewPtrConsumerGroupHeartbeatRequest()

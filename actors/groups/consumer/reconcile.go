@@ -5,42 +5,41 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
-// reconcile leads a member a step towards its part of the target.
-func (g *Group) reconcile(m *member, has said) *member {
+// reconcile moves a member one step towards its target assignment.
+func (g *Group) reconcile(m *member, has ownedPartitions) *member {
 	switch {
 	case m.reconciledTo(g.targetEpoch):
 		return m
-	case m.state == membership.Unrevoked && has.keeps(m.revoking):
-		return m // it still has to give partitions back
+	case m.state == membership.Unrevoked && has.mayOwnAny(m.revoking):
+		return m // The revocation is not complete.
 	case m.state == membership.Unrevoked:
 		return g.step(m, m.epoch+1, has)
 	}
 	return g.step(m, m.epoch, has)
 }
 
-// step compares the partitions of a member with its target. First it has to give back those that it must not
-// keep, and stays in its epoch until then. Then it moves to the epoch of the target, with the partitions that
-// are free.
+// step compares a member's assignment with its target. The member first revokes the partitions that it loses,
+// and stays in its epoch until then. It then moves to the target epoch and gets those of its new partitions
+// that are free.
 //
-// A member that has given back the partitions for an older target, and finds that the newest one takes more,
-// does not enter the newest epoch yet; its epoch rises by one, so that each round of giving back has an
-// epoch.
+// If the member has completed the revocation for an older target and the latest target revokes more, its
+// epoch is only incremented, so that each round of revocation has its own epoch.
 //
-// A member that is only taking over partitions that it has to give back finishes that first, and is left
-// alone until it reports them.
-func (g *Group) step(m *member, epoch int32, has said) *member {
+// If the member has not yet acknowledged a partition that it loses, nothing changes until it reports that
+// partition as owned.
+func (g *Group) step(m *member, epoch int32, has ownedPartitions) *member {
 	target := g.target[m.id]
 	kept, revoking := m.assigned.And(target), m.assigned.Minus(target)
 	if has.idle {
 		revoking = revoking.And(has.owned)
 	} else {
-		if len(g.untaken(m, has.had)) > 0 {
-			return m.untroubled()
+		if len(g.unacknowledged(m, has.acked)) > 0 {
+			return m.withoutRevocation()
 		}
-		revoking = revoking.And(has.had)
+		revoking = revoking.And(has.acked)
 	}
 	if len(revoking) > 0 {
-		return m.in(epoch, membership.Unrevoked, kept, revoking)
+		return m.withAssignment(epoch, membership.Unrevoked, kept, revoking)
 	}
 	missing := target.Minus(kept)
 	free := missing.Keep(func(topic records.TopicID, index int32) bool { return g.free(topic, index, m.id) })
@@ -48,18 +47,18 @@ func (g *Group) step(m *member, epoch int32, has said) *member {
 	if free.Len() < missing.Len() {
 		state = membership.Unreleased
 	}
-	return m.in(g.targetEpoch, state, kept.Plus(free), nil)
+	return m.withAssignment(g.targetEpoch, state, kept.Plus(free), nil)
 }
 
-// untroubled returns the member with nothing to give back.
-func (m *member) untroubled() *member {
+// withoutRevocation returns the member with no pending revocation.
+func (m *member) withoutRevocation() *member {
 	if m.state != membership.Unrevoked {
 		return m
 	}
-	return m.in(m.epoch, membership.Stable, m.assigned, nil)
+	return m.withAssignment(m.epoch, membership.Stable, m.assigned, nil)
 }
 
-// waits tells whether all partitions that a member waits for still belong to others.
+// waits reports whether another member still owns a partition that m waits for.
 func (g *Group) waits(m *member) bool {
 	if m.state != membership.Unreleased {
 		return false

@@ -27,15 +27,15 @@ func (m *member) current() *records.Current {
 
 // Restore returns the group from the newest values of its keys. Its members have a whole session from now on
 // to send a heartbeat.
-func Restore(id string, values map[records.ModernKey][]byte, settings *Settings, now time.Time,
+func Restore(id string, values map[records.EpochGroupKey][]byte, settings *Settings, now time.Time,
 ) (*Group, error) {
 	g := New(id, settings)
 	members := map[string]*member{}
 	for key, value := range values {
 		err := g.restore(key, value)
 		if key.Kind == records.MemberKind {
-			// Without metadata nothing is left of a member but what it had of a topic that is gone.
-			current := records.ModernKey{Kind: records.CurrentKind, Group: key.Group, Name: key.Name}
+			// A member is restored only if it has a metadata record.
+			current := records.EpochGroupKey{Kind: records.CurrentKind, Group: key.Group, Name: key.Name}
 			members[key.Name], err = restoreMember(key.Name, value, values[current])
 		}
 		if err != nil {
@@ -45,9 +45,9 @@ func Restore(id string, values map[records.ModernKey][]byte, settings *Settings,
 	for name, m := range members {
 		g.restoreAccess(m)
 		g.put(m)
-		g.heard(now, m)
-		g.timersOf(name).unheard = true
-		// A static member that is temporarily away has nothing to give back, though its state may say so.
+		g.renewSession(now, m)
+		g.timersOf(name).unreported = true
+		// A static member that is temporarily away has nothing to revoke, though its state may say so.
 		if len(m.revoking) > 0 && m.classic == nil {
 			g.timersOf(name).rebalance = g.deadlines.Set(now.Add(m.rebalance))
 		}
@@ -56,7 +56,7 @@ func Restore(id string, values map[records.ModernKey][]byte, settings *Settings,
 	return g, nil
 }
 
-func (g *Group) restore(key records.ModernKey, value []byte) (err error) {
+func (g *Group) restore(key records.EpochGroupKey, value []byte) (err error) {
 	switch key.Kind {
 	case records.EpochKind:
 		g.epoch, err = records.ReadEpoch(value)
@@ -76,7 +76,7 @@ func (g *Group) restore(key records.ModernKey, value []byte) (err error) {
 	return err
 }
 
-// restoreMember reads the metadata of a member, and what it had; nil: nothing yet.
+// restoreMember decodes a member's metadata and its current assignment, which may be nil.
 func restoreMember(id string, metadata, current []byte) (*member, error) {
 	m := &member{id: id}
 	err := m.restoreRecord(metadata)

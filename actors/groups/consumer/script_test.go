@@ -115,24 +115,24 @@ func (p *player) call(line string) []string {
 		return []string{p.state()}
 	}
 	p.group = p.settled()
-	said := p.ask(words[0], names, args)
+	output := p.ask(words[0], names, args)
 	p.before = maps.Clone(p.log)
 	written := p.group.Take()
 	p.log.Append(written)
 	for _, one := range written {
-		said = append(said, p.shownRecord(one))
+		output = append(output, p.shownRecord(one))
 	}
 	if d := p.group.Downgraded(); d != nil {
 		for _, m := range d.Members {
 			assigned, _ := decodeAssignment(m.Assignment, p.topics)
-			said = append(said, fmt.Sprintf("classic member %s: %s", m.ID, p.shown(assigned)))
+			output = append(output, fmt.Sprintf("classic member %s: %s", m.ID, p.shown(assigned)))
 		}
-		return append(said, fmt.Sprintf("classic group gen=%d rebalance=%t", d.Generation, d.Rebalance))
+		return append(output, fmt.Sprintf("classic group gen=%d rebalance=%t", d.Generation, d.Rebalance))
 	}
-	return append(said, p.state())
+	return append(output, p.state())
 }
 
-func (p *player) describe() (said []string) {
+func (p *player) describe() (output []string) {
 	show := func(a kmsg.Assignment) string {
 		lists := map[records.TopicID][]int32{}
 		for _, one := range a.TopicPartitions {
@@ -141,10 +141,10 @@ func (p *player) describe() (said []string) {
 		return p.shown(records.PartitionsOf(lists))
 	}
 	for _, m := range p.group.Describe(p.topics).Members {
-		said = append(said, fmt.Sprintf("%s epoch=%d has %s, is to have %s",
+		output = append(output, fmt.Sprintf("%s epoch=%d has %s, is to have %s",
 			m.MemberID, m.MemberEpoch, show(m.Assignment), show(m.TargetAssignment)))
 	}
-	return said
+	return output
 }
 
 func (p *player) settled() *Group {
@@ -310,7 +310,7 @@ func (p *player) commit(id string, epoch int32, args map[string]string) string {
 	}
 	for topic, list := range p.parse(args["on"]) {
 		named, _ := p.topics.TopicByID(topic)
-		if p.group.Late(epoch, id, named.Name, list[0]) {
+		if p.group.StaleCommit(epoch, id, named.Name, list[0]) {
 			return "late"
 		}
 	}
@@ -407,7 +407,7 @@ func (p *player) shownHeartbeat(r *kmsg.ConsumerGroupHeartbeatResponse) string {
 }
 
 func (p *player) shownRecord(one batch.Record) string {
-	key := records.Key(one.Key).(records.ModernKey)
+	key := records.Key(one.Key).(records.EpochGroupKey)
 	text := map[records.Kind]string{
 		records.EpochKind: "epoch", records.TopicsKind: "topics", records.MemberKind: "member",
 		records.TargetEpochKind: "target epoch", records.TargetKind: "target", records.CurrentKind: "current",

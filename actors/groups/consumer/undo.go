@@ -6,13 +6,13 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
-// undo is what a group was before the calls that are not settled. The entries of large maps are kept one by
-// one, as they change: a group of thousands would be copied for each member that joins otherwise.
+// undo holds the state of a group as of the last Settle. Large maps are saved entry by entry as they change,
+// because otherwise every join would copy a group of thousands of members.
 type undo struct {
-	state   // members, statics, target and owners are those of the group, as they are now
-	members past[*member]
-	statics past[string]
-	target  past[records.Partitions]
+	state   // shares members, statics, target and owners with the live group
+	members undoMap[*member]
+	statics undoMap[string]
+	target  undoMap[records.Partitions]
 	owners  map[topicPartition]string
 }
 
@@ -22,11 +22,12 @@ type topicPartition struct {
 	index int32
 }
 
-// past holds the entries of a map that have changed, as they were; nil: there was none.
-type past[V any] map[string]*V
+// undoMap holds the original values of the changed entries of a map. A nil value means that the key was
+// absent.
+type undoMap[V any] map[string]*V
 
-// note keeps an entry that is about to change, the first time.
-func (p past[V]) note(of map[string]V, key string) {
+// note saves the entry for key before its first change.
+func (p undoMap[V]) note(of map[string]V, key string) {
 	if _, noted := p[key]; noted {
 		return
 	}
@@ -36,8 +37,8 @@ func (p past[V]) note(of map[string]V, key string) {
 	}
 }
 
-// restore makes a map what it was.
-func (p past[V]) restore(to map[string]V) {
+// restore puts the saved entries back into a map.
+func (p undoMap[V]) restore(to map[string]V) {
 	for key, value := range p {
 		if value == nil {
 			delete(to, key)
@@ -47,20 +48,21 @@ func (p past[V]) restore(to map[string]V) {
 	}
 }
 
-// touch notes what is undone by Settle, before the first change. Every change of state begins with it.
-func (g *Group) touch() {
+// saveUndo saves the state for a rollback, unless it was saved since the last Settle. It must precede every
+// change of the state.
+func (g *Group) saveUndo() {
 	if g.undo != nil {
 		return
 	}
 	g.undo = &undo{
-		state: g.state, members: past[*member]{}, statics: past[string]{}, target: past[records.Partitions]{},
-		owners: map[topicPartition]string{},
+		state: g.state, members: undoMap[*member]{}, statics: undoMap[string]{},
+		target: undoMap[records.Partitions]{}, owners: map[topicPartition]string{},
 	}
-	g.undo.regexes, g.undo.steady = maps.Clone(g.regexes), maps.Clone(g.steady)
+	g.undo.regexes, g.undo.stableByEpoch = maps.Clone(g.regexes), maps.Clone(g.stableByEpoch)
 }
 
-// Settle says what became of the records since the last Settle: they are committed, or the group is as it was
-// before.
+// Settle confirms the changes since the last Settle if their records are committed, and rolls them back
+// otherwise.
 func (g *Group) Settle(committed bool) {
 	before := g.undo
 	if before == nil {
@@ -71,7 +73,7 @@ func (g *Group) Settle(committed bool) {
 		before.statics.restore(g.statics)
 		before.target.restore(g.target)
 		for at, owner := range before.owners {
-			g.own(at.topic, at.index, owner)
+			g.setOwner(at.topic, at.index, owner)
 		}
 		g.state = before.state
 		g.downgraded = nil
@@ -84,9 +86,9 @@ func (g *Group) Settle(committed bool) {
 	}
 }
 
-// aimAt says what a member is to have; it has no part in the target if that is not known.
-func (g *Group) aimAt(id string, target records.Partitions, known bool) {
-	g.touch()
+// setTarget sets a member's target assignment, or removes it if known is false.
+func (g *Group) setTarget(id string, target records.Partitions, known bool) {
+	g.saveUndo()
 	g.undo.target.note(g.target, id)
 	if known {
 		g.target[id] = target
@@ -95,8 +97,8 @@ func (g *Group) aimAt(id string, target records.Partitions, known bool) {
 	}
 }
 
-// own makes a member the owner of a partition; empty: nobody.
-func (g *Group) own(topic records.TopicID, index int32, id string) {
+// setOwner sets the owner of a partition. An empty id releases the partition.
+func (g *Group) setOwner(topic records.TopicID, index int32, id string) {
 	owners := g.owners[topic]
 	if _, noted := g.undo.owners[topicPartition{topic, index}]; !noted {
 		g.undo.owners[topicPartition{topic, index}] = owners[index]

@@ -14,13 +14,13 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// Options name the partition and the rules for its groups.
+// Options configure the group coordinator of one partition.
 type Options struct {
 	Replica         *partition.Replica
-	Epoch           protocol.LeaderEpoch // of the leadership that this coordinator belongs to; 0: of any
+	Epoch           protocol.LeaderEpoch // leader epoch in which this coordinator runs; 0: any
 	Settings        *groupactor.Settings
 	CleanupInterval time.Duration // time between two checks for expired offsets and groups
-	Low             func() bool   // the disk has no room: nothing is written
+	Low             func() bool   // reports whether the disk is too full to accept writes
 	Expressions     kit.Address   // the expressions actor, by name
 	Loaded          func()        // called when the log has been read
 	Log             zerolog.Logger
@@ -29,39 +29,39 @@ type Options struct {
 // maxBatch bounds the messages of one turn.
 const maxBatch = 1024
 
-// tickLeast is the least time between two wake-ups of groups, so that many deadlines share one.
-const tickLeast = 10 * time.Millisecond
+// minTickInterval is the least time between two wake-ups of groups, so that many deadlines share one.
+const minTickInterval = 10 * time.Millisecond
 
 // Actor coordinates one partition. See the package comment for its card.
 type Actor struct {
-	options Options
-	groups  map[string]*hosted
-	names   map[string]*hosted // by the name of the actor
-	order   []*hosted          // by the name of the group; nil: not known since one came or went
-	spawned uint64
-	healing map[string]bool // groups that failed and are not back; requests for them have to wait
-	repairs kit.Restarts
-	waiting []string // those that are to be read again
+	options   Options
+	groups    map[string]*groupHandle
+	names     map[string]*groupHandle // by the name of the actor
+	order     []*groupHandle          // cache, sorted by group id; nil after a group was added or removed
+	spawned   uint64
+	reloading map[string]bool // failed groups that are not reloaded yet; their requests must be retried
+	restarts  kit.Restarts
+	waiting   []string // failed groups that the next load will read
 
-	reading *reading // nil while nothing is being read
-	whole   bool     // the log has been read once
+	loader *loader // nil unless the log is being loaded
+	loaded bool    // the initial load is complete
 
-	pending   []groupactor.Write // of this turn
+	pending   []groupactor.Write // writes collected in this turn
 	proposals coordinatorkit.Proposals[[]groupactor.Write]
 	markers   markers
 	reads     reads
 
-	wakes    kit.Pending[string, *hosted]
+	wakes    kit.Pending[string, *groupHandle]
 	timer    kit.Timer
 	timerFor time.Time
 }
 
-// hosted is a group with an actor.
-type hosted struct {
+// groupHandle is the coordinator's handle of a group actor.
+type groupHandle struct {
 	group   string
 	name    string
 	address kit.Address
-	sent    uint64 // requests
+	sent    uint64 // number of requests forwarded to the actor
 	listing *listing
 }
 
@@ -70,9 +70,9 @@ func Spec(options Options) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
 			return &Actor{
-				options: options, groups: map[string]*hosted{}, names: map[string]*hosted{},
-				healing: map[string]bool{}, markers: newMarkers(),
-				repairs: kit.Restarts{
+				options: options, groups: map[string]*groupHandle{}, names: map[string]*groupHandle{},
+				reloading: map[string]bool{}, markers: newMarkers(),
+				restarts: kit.Restarts{
 					Limit: kit.NoLimit, Within: time.Minute, Min: 10 * time.Millisecond, Max: 10 * time.Second,
 				},
 			}
@@ -96,7 +96,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.ChildFailed:
 		a.onChildFailed(c, m)
 	case kit.Stopping:
-		refuse(a.reads.asking, protocol.NotCoordinator)
+		refuse(a.reads.inflight, protocol.NotCoordinator)
 		refuse(a.reads.next, protocol.NotCoordinator)
 		for _, one := range a.groups {
 			a.options.Settings.Metrics.Went(one.listing)
@@ -125,7 +125,7 @@ func (a *Actor) on(c *kit.Context, message any) {
 	case cleanup:
 		a.tellAll(groupactor.Expire{})
 	case settle:
-		a.proposals.Settle(c, a.options.Replica.Core, a.options.Epoch)
+		a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch)
 	case readOn:
 		a.onReadOn(c)
 	case partition.Woken, followOn:
@@ -133,7 +133,7 @@ func (a *Actor) on(c *kit.Context, message any) {
 	case heal:
 		a.onHeal(c, m)
 	case coordinatorkit.Overdue:
-		a.proposals.Look(c)
+		a.proposals.CheckTimeouts(c)
 	}
 }
 
@@ -143,9 +143,9 @@ func (a *Actor) onStarted(c *kit.Context) {
 	a.read(c, nil)
 }
 
-// onAsk passes a request on to its group, and makes the group if the request does.
+// onAsk forwards a request to its group. It spawns a missing group if the request is one that creates groups.
 func (a *Actor) onAsk(c *kit.Context, m groupactor.Ask) {
-	if !a.whole || a.healing[m.Group] {
+	if !a.loaded || a.reloading[m.Group] {
 		m.Answer(protocol.CoordinatorLoadInProgress, nil)
 		return
 	}
@@ -169,11 +169,11 @@ func (a *Actor) onAsk(c *kit.Context, m groupactor.Ask) {
 		}
 		one = a.spawn(c, m.Group, groupactor.State{})
 	}
-	one.pass(m)
+	one.forward(m)
 }
 
-// pass gives a request to the group.
-func (one *hosted) pass(m groupactor.Ask) {
+// forward sends a request to the group's actor and counts it.
+func (one *groupHandle) forward(m groupactor.Ask) {
 	one.sent++
 	one.address.Tell(m)
 }
@@ -185,9 +185,9 @@ func (a *Actor) tellAll(message any) {
 }
 
 // inOrder returns all groups in the order of their names.
-func (a *Actor) inOrder() []*hosted {
+func (a *Actor) inOrder() []*groupHandle {
 	if a.order == nil {
-		a.order = make([]*hosted, 0, len(a.groups))
+		a.order = make([]*groupHandle, 0, len(a.groups))
 		for _, one := range kit.InOrder(a.groups) {
 			a.order = append(a.order, one)
 		}
@@ -205,7 +205,7 @@ func (a *Actor) onVacant(c *kit.Context, m groupactor.Vacant) {
 	c.Stop(one.address)
 }
 
-func (a *Actor) drop(one *hosted) {
+func (a *Actor) drop(one *groupHandle) {
 	a.order = nil
 	delete(a.groups, one.group)
 	delete(a.names, one.name)
@@ -215,7 +215,7 @@ func (a *Actor) drop(one *hosted) {
 
 // onList answers with the summaries that the groups publish.
 func (a *Actor) onList(m List) {
-	if !a.whole {
+	if !a.loaded {
 		m.ReplyTo.Tell(Listed{Token: m.Token, Code: protocol.CoordinatorLoadInProgress})
 		return
 	}
@@ -248,7 +248,7 @@ func (a *Actor) arm(c *kit.Context) {
 		a.timer.Stop()
 	}
 	a.timerFor = next
-	a.timer = c.After(max(next.Sub(c.Now()), tickLeast), tick{})
+	a.timer = c.After(max(next.Sub(c.Now()), minTickInterval), tick{})
 }
 
 func (a *Actor) onTick(c *kit.Context) {

@@ -170,12 +170,12 @@ func (s *stage) send(to kit.Address, offset int64) <-chan coordinatorkit.Answere
 	before := s.core.Proposals.Load()
 	answers := make(chan coordinatorkit.Answered, 1)
 	s.number++
-	asker := s.broker.System.Spawn(fmt.Sprintf("committer-%d", s.number), kit.Spec{
+	caller := s.broker.System.Spawn(fmt.Sprintf("committer-%d", s.number), kit.Spec{
 		New: func() kit.Actor { return collector(answers) },
 	})
 	item := groupactor.CommitItem{TopicPartition: place, Offset: records.Offset{Offset: offset, LeaderEpoch: -1}, Retention: -1}
 	to.Tell(groupactor.Ask{
-		Group: "g", Body: groupactor.Commit{Generation: -1, Items: []groupactor.CommitItem{item}}, ReplyTo: asker,
+		Group: "g", Body: groupactor.Commit{Generation: -1, Items: []groupactor.CommitItem{item}}, ReplyTo: caller,
 	})
 	requesttest.Eventually(s.t, func() bool { return s.core.Proposals.Load() > before })
 	return answers
@@ -275,10 +275,10 @@ func TestOffsetsWaitForTheConfirmation(t *testing.T) {
 		}
 		before := s.core.Proposals.Load()
 		s.core.Hold.Store(true)
-		const askers = 10
-		answers := make(chan coordinatorkit.Answered, askers)
-		for i := range askers {
-			asker := s.broker.System.Spawn(fmt.Sprintf("asker-%d", i), kit.Spec{
+		const callers = 10
+		answers := make(chan coordinatorkit.Answered, callers)
+		for i := range callers {
+			caller := s.broker.System.Spawn(fmt.Sprintf("caller-%d", i), kit.Spec{
 				New: func() kit.Actor { return collector(answers) },
 			})
 			name := "g"
@@ -286,20 +286,20 @@ func TestOffsetsWaitForTheConfirmation(t *testing.T) {
 				name = "nobody knows it"
 			}
 			fetch := groupactor.Fetch{Places: []offsets.TopicPartition{place}}
-			first.Tell(groupactor.Ask{Group: name, Body: fetch, ReplyTo: asker})
+			first.Tell(groupactor.Ask{Group: name, Body: fetch, ReplyTo: caller})
 		}
 		requesttest.Eventually(t, func() bool { return s.core.Proposals.Load() > before })
 		if len(answers) > 0 {
 			t.Fatalf("got %d answers before the confirmation, want none", len(answers))
 		}
 		s.broker.Replica(image.OffsetsTopic, 0).Core.Tell(requesttest.Resume{})
-		for range askers {
+		for range callers {
 			if answered := <-answers; answered.Code != protocol.None {
 				t.Errorf("got %s, want the offsets", answered.Code)
 			}
 		}
 		if asked := s.core.Proposals.Load() - before; asked > 2 {
-			t.Errorf("got %d questions for %d requests, want 2: one alone, one shared", asked, askers)
+			t.Errorf("got %d questions for %d requests, want 2: one alone, one shared", asked, callers)
 		}
 		s.core.Refuse.Store(new(error(group.ErrNotLeader{Leader: 2, Term: 9})))
 		if answered := s.ask(first, groupactor.Fetch{Places: []offsets.TopicPartition{place}}); answered.Code != protocol.NotCoordinator {
@@ -334,13 +334,13 @@ func TestLostConfirmationHoldsUpNobodyForLong(t *testing.T) {
 			t.Fatalf("got %s, want the offset committed", code)
 		}
 		answers := make(chan coordinatorkit.Answered, 1)
-		asker := s.broker.System.Spawn("asker", kit.Spec{New: func() kit.Actor { return collector(answers) }})
+		caller := s.broker.System.Spawn("caller", kit.Spec{New: func() kit.Actor { return collector(answers) }})
 		before := s.core.Proposals.Load()
 		s.core.Hold.Store(true) // and never told to go on: the answer is lost
-		first.Tell(groupactor.Ask{Group: "g", Body: groupactor.Fetch{Places: []offsets.TopicPartition{place}}, ReplyTo: asker})
+		first.Tell(groupactor.Ask{Group: "g", Body: groupactor.Fetch{Places: []offsets.TopicPartition{place}}, ReplyTo: caller})
 		requesttest.Eventually(t, func() bool { return s.core.Proposals.Load() > before })
 		s.core.Hold.Store(false)
-		clock.Advance(confirmWithin)
+		clock.Advance(confirmTimeout)
 		if got := s.committed(first); got != 1 {
 			t.Errorf("got offset %d, want 1", got)
 		}

@@ -12,21 +12,22 @@ import (
 // listing is where a group publishes its summary.
 type listing = atomic.Pointer[groupactor.Summary]
 
-// longestName is how much of a group's id its actor bears in the name.
-const longestName = 100
+// maxNameBytes is the maximum number of bytes of a group id that appear in an actor name.
+const maxNameBytes = 100
 
-// spawn builds the actor of a group. Names count up, so that a group can come back while its predecessor is
-// still leaving; ids are escaped, since a slash in a name would be a step down the tree.
-func (a *Actor) spawn(c *kit.Context, group string, state groupactor.State) *hosted {
+// spawn starts the actor of a group. Its name has a sequence number, so that it can start while its
+// predecessor is still stopping. The group id is escaped, because a slash separates the parts of an actor
+// path.
+func (a *Actor) spawn(c *kit.Context, group string, state groupactor.State) *groupHandle {
 	a.spawned++
-	shown := url.PathEscape(group[:min(len(group), longestName)])
-	one := &hosted{
+	shown := url.PathEscape(group[:min(len(group), maxNameBytes)])
+	one := &groupHandle{
 		group: group, name: "consumers-" + shown + "." + strconv.FormatUint(a.spawned, 10), listing: &listing{},
 	}
 	one.address = c.Spawn(one.name, groupactor.Spec(groupactor.Options{
 		Group: group, Settings: a.options.Settings, State: state, Listing: one.listing,
 		Expressions: a.options.Expressions,
-		Log:         *c.Log(), // the name is in the group's own lines: a logger that bears it takes half a KiB
+		Log:         *c.Log(), // The group adds its id to each line; its own logger would cost half a KiB.
 	}))
 	a.order = nil
 	a.groups[group] = one
@@ -45,22 +46,22 @@ func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 		return
 	}
 	a.drop(one)
-	a.healing[one.group] = true
-	wait, _ := a.repairs.Failed(c.Now()) // without a limit there is always a wait
+	a.reloading[one.group] = true
+	wait, _ := a.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
 	c.After(wait, heal{one.group})
 }
 
-// onHeal reads a group again. Its writes of this turn have to be on their way before: their order in the
-// mailbox says that the group made them before it failed.
+// onHeal queues a failed group for reloading. It first proposes the writes of this turn, because they may
+// include writes that the group made before it failed.
 func (a *Actor) onHeal(c *kit.Context, m heal) {
 	a.flush(c)
 	a.waiting = append(a.waiting, m.group)
-	a.maybeHeal(c)
+	a.maybeReload(c)
 }
 
-// maybeHeal begins to read the groups that wait for it, all at once.
-func (a *Actor) maybeHeal(c *kit.Context) {
-	if a.reading != nil || len(a.waiting) == 0 {
+// maybeReload starts one load for all queued groups, unless a load is running.
+func (a *Actor) maybeReload(c *kit.Context) {
+	if a.loader != nil || len(a.waiting) == 0 {
 		return
 	}
 	only := map[string]bool{}

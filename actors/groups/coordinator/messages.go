@@ -12,7 +12,7 @@ type List struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable: its groups are somewhere else now, and listed there.
+// Refuse implements kit.Refusable: the list is empty, because another coordinator now lists these groups.
 func (m List) Refuse(error) { m.ReplyTo.Tell(Listed{Token: m.Token}) }
 
 // Listed answers List. Code is COORDINATOR_LOAD_IN_PROGRESS while the log is being read.
@@ -31,14 +31,14 @@ type tick struct{}
 // cleanup says that it is time to check for expired offsets and groups.
 type cleanup struct{}
 
-// settle makes the actor ask once more whether the log may be read.
+// settle retries the leadership check that precedes loading the log.
 type settle struct{}
 
-// readOn makes the actor read the next piece of the log.
+// readOn makes the actor load the next chunk of the log.
 type readOn struct{}
 
-// followOn makes the actor look for markers that were written.
+// followOn resumes the scan for transaction markers.
 type followOn struct{}
 
-// heal makes the actor read a group again that has failed.
+// heal ends the backoff after which a failed group is reloaded.
 type heal struct{ group string }

@@ -13,31 +13,31 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
-// Options say where the topics are.
+// Options configure the expressions actor.
 type Options struct {
 	Image    func() *image.Image
 	Metadata kit.Address
 	Log      zerolog.Logger
 }
 
-// tellPause is the shortest time between two reports of changes: each may begin an epoch of a group.
-const tellPause = time.Second
+// notifyInterval is the minimum time between two change notifications, because each may bump a group's epoch.
+const notifyInterval = time.Second
 
-// resubscribeAfter is the wait before a metadata actor that failed is asked again.
+// resubscribeAfter is the delay before subscribing again after the metadata actor has failed.
 const resubscribeAfter = 50 * time.Millisecond
 
-// Actor looks after expressions. See the package comment for its card.
+// Actor resolves regex subscriptions. See the package comment for its card.
 type Actor struct {
-	options   Options
-	image     *image.Image // that the table was made for
-	table     *table
-	followers map[string]map[kit.Address]bool // by expression
-	follows   map[kit.Address]map[string]bool // the same by follower
-	told      time.Time
-	waiting   bool // for the end of the pause
+	options    Options
+	image      *image.Image // metadata image that table reflects
+	table      *table
+	followers  map[string]map[kit.Address]bool // by expression
+	follows    map[kit.Address]map[string]bool // expressions by follower
+	notifiedAt time.Time
+	waiting    bool // a notification is scheduled
 }
 
-// Spec returns how to spawn it.
+// Spec returns how to spawn the expressions actor.
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
@@ -109,7 +109,7 @@ func (a *Actor) leave(c *kit.Context, who kit.Address, expression string) {
 	}
 }
 
-// onImageChanged compares the topics that have come and gone.
+// onImageChanged updates the matches for created and deleted topics.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	a.image = m.Image
 	if m.First {
@@ -123,20 +123,20 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 			a.table.removed(e.Topic.Name)
 		}
 	}
-	a.maybeTell(c)
+	a.maybeNotify(c)
 }
 
-// maybeTell reports what has changed, now or at the end of the pause.
-func (a *Actor) maybeTell(c *kit.Context) {
+// maybeNotify sends the changed matches to their followers, at most once per notifyInterval.
+func (a *Actor) maybeNotify(c *kit.Context) {
 	if a.waiting || len(a.table.changed) == 0 {
 		return
 	}
-	if wait := a.told.Add(tellPause).Sub(c.Now()); wait > 0 {
+	if wait := a.notifiedAt.Add(notifyInterval).Sub(c.Now()); wait > 0 {
 		a.waiting = true
 		c.After(wait, tell{})
 		return
 	}
-	a.told = c.Now()
+	a.notifiedAt = c.Now()
 	for _, expression := range slices.Sorted(maps.Keys(a.table.changed)) {
 		topics := a.table.changed[expression].share()
 		for who := range a.followers[expression] {
@@ -148,7 +148,7 @@ func (a *Actor) maybeTell(c *kit.Context) {
 
 func (a *Actor) onTell(c *kit.Context) {
 	a.waiting = false
-	a.maybeTell(c)
+	a.maybeNotify(c)
 }
 
 // onTerminated forgets a group that is gone, or waits for the next metadata actor.

@@ -109,11 +109,11 @@ func TestWhoFollowsIsToldAtOnceAndOfChanges(t *testing.T) {
 	w.mustHear("a.*[a1 a2]")
 	w.create("b2")
 	w.mustHear()
-	w.clock.Advance(tellPause)
+	w.clock.Advance(notifyInterval)
 	w.remove("a1")
 	w.mustHear("a.*[a2]")
 	w.who.Tell(Leave{Expression: "a.*", Who: w.group})
-	w.clock.Advance(tellPause)
+	w.clock.Advance(notifyInterval)
 	w.create("a3")
 	w.mustHear()
 }
@@ -128,9 +128,9 @@ func TestManyChangesAreToldOfTogether(t *testing.T) {
 		w.clock.Advance(10 * time.Millisecond)
 	}
 	w.mustHear("a.*[a0]")
-	w.clock.Advance(tellPause)
+	w.clock.Advance(notifyInterval)
 	w.mustHear("a.*[a0 a1 a2 a3 a4]")
-	w.clock.Advance(10 * tellPause)
+	w.clock.Advance(10 * notifyInterval)
 	w.mustHear()
 }
 
@@ -143,7 +143,7 @@ func TestAnImageWithoutEventsIsComparedAsAWhole(t *testing.T) {
 	before := w.image
 	w.create("a2")
 	w.mustHear("a.*[a1 a2]")
-	w.clock.Advance(tellPause)
+	w.clock.Advance(notifyInterval)
 	w.image = before
 	w.who.Tell(metadata.ImageChanged{Image: w.image, First: true})
 	w.mustHear("a.*[a1]")

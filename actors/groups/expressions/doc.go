@@ -1,4 +1,5 @@
-// Package expressions finds the topics that the regular expressions of consumer groups match.
+// Package expressions resolves the regex subscriptions of consumer groups (KIP-848): it finds the topics that
+// each regular expression matches.
 //
 //	actor     expressions
 //	parent    groups
@@ -13,7 +14,7 @@
 //
 // Each expression is compiled once, however many members use it. It is matched against all topics once, and
 // then against each new topic. Groups get the result when they subscribe (Follow) and whenever it changes,
-// but at most once per tellPause: a thousand topics that are created one by one cause few messages.
+// but at most once per notifyInterval: a thousand topics that are created one by one cause few messages.
 //
 // Expressions have the syntax of RE2, like Go's, and must match the whole name. Internal topics are included,
 // as in Kafka.
@@ -23,5 +24,7 @@
 // There are at most as many expressions as members that subscribe by one: a group drops (Leave) an expression
 // that no member uses any more. Each is at most as long as a string of Kafka's protocol.
 //
-// It knows nothing of members and assignments. Imported by actors/groups and the packages below it.
+// The package knows nothing of members and assignments. Imported by actors/groups and the packages below it.
+//
+// This package is not part of the supported API.
 package expressions

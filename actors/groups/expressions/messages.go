@@ -34,11 +34,11 @@ type Matched struct {
 	Err error
 }
 
-// IsReply implements kit.Reply: the asker may be gone.
+// IsReply implements kit.Reply: the caller may be gone.
 func (Matched) IsReply() {}
 
 // tell ends the pause between two reports of changes.
 type tell struct{}
 
-// resubscribe is the end of the wait for a new metadata actor.
+// resubscribe ends the delay before subscribing to a restarted metadata actor.
 type resubscribe struct{}

@@ -10,17 +10,17 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// table is the expressions with the topics that each matches. It is pure.
+// table maps regular expressions to the topics that they match. It is pure.
 type table struct {
 	entries map[string]*entry
-	changed map[string]*entry // since they were told
+	changed map[string]*entry // entries that have changed since the last notification
 }
 
 // entry is one expression.
 type entry struct {
 	matcher *regexp.Regexp
-	topics  []string // in order
-	shared  bool     // topics was given away and is not to be changed in place
+	topics  []string // sorted
+	shared  bool     // topics was sent to a follower and must be copied before a change
 }
 
 func newTable() *table {
@@ -38,12 +38,12 @@ func (t *table) put(expression string, names iter.Seq[string]) (*entry, error) {
 		return nil, err
 	}
 	one := &entry{matcher: matcher}
-	one.look(names)
+	one.matchAll(names)
 	t.entries[expression] = one
 	return one, nil
 }
 
-// compile reads an expression that is to match from end to end.
+// compile compiles an expression so that it must match a whole topic name.
 func compile(expression string) (*regexp.Regexp, error) {
 	if len(expression) > math.MaxInt16 {
 		return nil, protocol.Errorf(protocol.InvalidRegularExpression, "SubscribedTopicRegex is too long.")
@@ -61,8 +61,8 @@ func compile(expression string) (*regexp.Regexp, error) {
 		"SubscribedTopicRegex `%s` is not a valid regular expression: %s.", expression, err)
 }
 
-// look compares the expression with all names and tells whether it matches others than before.
-func (e *entry) look(names iter.Seq[string]) bool {
+// matchAll matches the expression against all names, and reports whether the result has changed.
+func (e *entry) matchAll(names iter.Seq[string]) bool {
 	var found []string
 	for name := range names {
 		if e.matcher.MatchString(name) {
@@ -85,7 +85,7 @@ func (t *table) drop(expression string) {
 // rebuild compares all expressions with all names.
 func (t *table) rebuild(names func() iter.Seq[string]) {
 	for expression, one := range t.entries {
-		if one.look(names()) {
+		if one.matchAll(names()) {
 			t.changed[expression] = one
 		}
 	}
@@ -114,7 +114,7 @@ func (t *table) removed(name string) {
 	}
 }
 
-// own returns the topics for changes in place.
+// own returns a topic list that may be changed in place, copying it if it is shared.
 func (e *entry) own() []string {
 	if !e.shared {
 		return e.topics
@@ -123,7 +123,7 @@ func (e *entry) own() []string {
 	return slices.Clone(e.topics)
 }
 
-// share returns the topics for others to keep.
+// share returns the topic list and marks it copy-on-write, so that the caller may keep it.
 func (e *entry) share() []string {
 	e.shared = true
 	return e.topics

@@ -16,7 +16,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Options say which group it is.
+// Options configure the actor of a group.
 type Options struct {
 	Group    string
 	Settings *Settings
@@ -32,19 +32,19 @@ const followAgain = 100 * time.Millisecond
 
 // Actor is one group. See the package comment for its card.
 type Actor struct {
-	options Options
-	core    *core
-	asks    map[classic.Ticket]asked
-	last    classic.Ticket
-	handled uint64    // messages of the coordinator
-	wake    time.Time // when a Tick will come, zero: none
-	watches bool      // of the expressions actor
-	away    bool      // that one failed, and is asked again soon
-	errands errands   // of a share group
+	options  Options
+	core     *core
+	asks     map[classic.Ticket]caller
+	last     classic.Ticket
+	handled  uint64    // requests received from the coordinator
+	wake     time.Time // when a Tick will come, zero: none
+	watches  bool      // the expressions actor is being watched
+	away     bool      // the expressions actor has failed, and a retry is scheduled
+	stateOps stateOps  // pending share-state RPCs of a share group
 }
 
-// asked is where an answer goes.
-type asked struct {
+// caller identifies the sender of a request that awaits its response.
+type caller struct {
 	replyTo kit.Address
 	token   uint64
 }
@@ -52,7 +52,7 @@ type asked struct {
 // Spec returns how to spawn a group.
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
-		New: func() kit.Actor { return &Actor{options: options, asks: map[classic.Ticket]asked{}} },
+		New: func() kit.Actor { return &Actor{options: options, asks: map[classic.Ticket]caller{}} },
 		Log: &options.Log,
 	}
 }
@@ -86,9 +86,9 @@ func (a *Actor) Receive(c *kit.Context) {
 	case follow:
 		a.onFollow(c)
 	case interbroker.Answered:
-		a.look(c, a.errands.answered(m))
+		a.checkStateOp(c, a.stateOps.answered(m))
 	case askAgain:
-		a.ask(c, m.errand)
+		a.sendStateRPCs(c, m.op)
 	case kit.Terminated:
 		a.onAway(c)
 	case kit.Stopping:
@@ -104,12 +104,12 @@ func (a *Actor) onStarted(c *kit.Context) {
 	if err != nil {
 		c.Log().Error().Err(err).Str("group", a.options.Group).
 			Msg("cannot restore the members of a group; they have to join again")
-		if core.newer.group == nil {
+		if core.epochBased.group == nil {
 			core.classic = classic.New(core.id, &core.settings.Classic, c.Now())
 		}
 	}
 	a.core = core
-	a.search(c)
+	a.syncRegexes(c)
 	a.publish()
 	a.wakeAt(c)
 }
@@ -117,7 +117,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 func (a *Actor) onAsk(c *kit.Context, m Ask) {
 	a.handled++
 	a.last++
-	a.asks[a.last] = asked{m.ReplyTo, m.Token}
+	a.asks[a.last] = caller{m.ReplyTo, m.Token}
 	a.core.ask(c.Now(), m.Client, m.Body, a.last)
 	a.proceed(c)
 }
@@ -140,8 +140,8 @@ func (a *Actor) proceed(c *kit.Context) {
 			Transaction: one.transaction,
 		})
 	}
-	a.carry(c)
-	a.search(c)
+	a.startStateOps(c)
+	a.syncRegexes(c)
 	a.publish()
 	a.wakeAt(c)
 	if a.core.vacant() {
@@ -158,8 +158,8 @@ func (a *Actor) answer(one answer) {
 	to.replyTo.Tell(coordinatorkit.Answered{Token: to.token, Code: one.code, Result: one.result})
 }
 
-// wakeAt asks for a tick if none comes soon enough. A deadline that moves back, as that of a member does with
-// every heartbeat, costs nothing: the tick that comes too early asks for the next one.
+// wakeAt asks the coordinator for a tick, unless one is scheduled early enough. Extending a deadline, as
+// every heartbeat does, costs no message: the tick that comes too early schedules the next one.
 func (a *Actor) wakeAt(c *kit.Context) {
 	next := a.core.next(!a.wake.IsZero())
 	if next.IsZero() || !a.wake.IsZero() && !next.Before(a.wake) {
@@ -169,9 +169,9 @@ func (a *Actor) wakeAt(c *kit.Context) {
 	c.Parent().Tell(WakeAt{Group: c.Self(), At: next})
 }
 
-// search follows new expressions, and leaves those that no member uses any more.
-func (a *Actor) search(c *kit.Context) {
-	leaves, follows := a.core.searches.take()
+// syncRegexes follows new expressions, and leaves those that no member uses any more.
+func (a *Actor) syncRegexes(c *kit.Context) {
+	leaves, follows := a.core.regexes.take()
 	for _, one := range leaves {
 		a.options.Expressions.Tell(expressions.Leave{Expression: one, Who: c.Self()})
 	}
@@ -193,7 +193,7 @@ func (a *Actor) onMatched(c *kit.Context, m expressions.Matched) {
 	a.proceed(c)
 }
 
-// onAway waits until the expressions actor has been rebuilt.
+// onAway schedules a retry after the expressions actor has failed.
 func (a *Actor) onAway(c *kit.Context) {
 	if !a.away {
 		a.away = true
@@ -201,11 +201,11 @@ func (a *Actor) onAway(c *kit.Context) {
 	}
 }
 
-// onFollow asks its successor for all expressions.
+// onFollow subscribes to all expressions again at the restarted expressions actor.
 func (a *Actor) onFollow(c *kit.Context) {
 	a.away, a.watches = false, false
-	a.core.searchAgain()
-	a.search(c)
+	a.core.refollowRegexes()
+	a.syncRegexes(c)
 }
 
 func (a *Actor) publish() {

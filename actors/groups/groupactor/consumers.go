@@ -12,49 +12,49 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// consumers is a consumer group of the newer protocol. Groups of this type alone are made of classic ones
-// with members, and turn into classic ones again.
-type consumers struct{ *consumer.Group }
+// consumerGroup adapts a KIP-848 consumer group to epochGroup. It is the only type that can be converted from
+// and to a classic group while it has members.
+type consumerGroup struct{ *consumer.Group }
 
-var _ modern = consumers{}
+var _ epochGroup = consumerGroup{}
 
 var consumerKind = kind{
-	begin: func(c *core, now time.Time, body any, at topics) (modern, error) {
+	begin: func(c *core, now time.Time, body any, at topics) (epochGroup, error) {
 		group, err := c.converted(now, body.(*kmsg.ConsumerGroupHeartbeatRequest), at)
-		return consumers{group}, err
+		return consumerGroup{group}, err
 	},
 	refused: func(_ any, err error) any { return consumer.Refused(err) },
-	restore: func(c *core, values map[records.ModernKey][]byte, now time.Time) (modern, error) {
-		group, err := consumer.Restore(c.id, values, c.consumerRules(), now)
-		return consumers{group}, err
+	restore: func(c *core, values map[records.EpochGroupKey][]byte, now time.Time) (epochGroup, error) {
+		group, err := consumer.Restore(c.id, values, c.consumerSettings(), now)
+		return consumerGroup{group}, err
 	},
 }
 
-// consumers returns the group if it is one of consumers of the newer protocol, nil if not.
-func (c *core) consumers() *consumer.Group {
-	group, _ := c.newer.group.(consumers)
+// consumerGroup returns the KIP-848 consumer group, or nil if the group has another type.
+func (c *core) consumerGroup() *consumer.Group {
+	group, _ := c.epochBased.group.(consumerGroup)
 	return group.Group
 }
 
-// Type implements modern.
-func (consumers) Type() string { return "consumer" }
+// Type implements epochGroup.
+func (consumerGroup) Type() string { return "consumer" }
 
-// StateName implements modern.
-func (g consumers) StateName() string { return g.State().String() }
+// StateName implements epochGroup.
+func (g consumerGroup) StateName() string { return g.State().String() }
 
-// Committers implements modern.
-func (g consumers) Committers() committers { return g.Group }
+// Committers implements epochGroup.
+func (g consumerGroup) Committers() committers { return g.Group }
 
-// Tick implements modern.
-func (g consumers) Tick(now time.Time, at topics) { g.Group.Tick(now, at) }
+// Tick implements epochGroup.
+func (g consumerGroup) Tick(now time.Time, at topics) { g.Group.Tick(now, at) }
 
-// Configure implements modern.
-func (g consumers) Configure(settings *Settings, own map[string]string) {
-	g.Use(consumerRules(settings, own))
+// Configure implements epochGroup.
+func (g consumerGroup) Configure(settings *Settings, own map[string]string) {
+	g.SetSettings(consumerSettings(settings, own))
 }
 
-// Answer implements modern.
-func (g consumers) Answer(now time.Time, client classic.Client, body any, at topics) any {
+// Answer implements epochGroup.
+func (g consumerGroup) Answer(now time.Time, client classic.Client, body any, at topics) any {
 	switch r := body.(type) {
 	case *kmsg.ConsumerGroupHeartbeatRequest:
 		return g.Heartbeat(now, client, r, at)
@@ -74,9 +74,8 @@ func (g consumers) Answer(now time.Time, client classic.Client, body any, at top
 	return nil
 }
 
-// consumerRules are the broker's rules for consumer groups, with what the group's own configs say in their
-// place.
-func consumerRules(settings *Settings, configs map[string]string) *consumer.Settings {
+// consumerSettings returns the broker's settings for consumer groups, overridden by the group's own configs.
+func consumerSettings(settings *Settings, configs map[string]string) *consumer.Settings {
 	session, heartbeat := kafkaconfig.EffectiveGroup(configs)
 	if session == 0 && heartbeat == 0 {
 		return &settings.Modern
@@ -91,15 +90,15 @@ func consumerRules(settings *Settings, configs map[string]string) *consumer.Sett
 	return &own
 }
 
-func (c *core) consumerRules() *consumer.Settings {
-	return consumerRules(c.settings, c.settings.Image().GroupConfigs(c.id))
+func (c *core) consumerSettings() *consumer.Settings {
+	return consumerSettings(c.settings, c.settings.Image().GroupConfigs(c.id))
 }
 
-// converted returns the group of the newer protocol that replaces a classic one that is empty or whose
-// members can be taken over. Only a joining member causes that.
+// converted returns the KIP-848 group that replaces a classic group, which must be empty or eligible for an
+// online upgrade. Only a joining member triggers the conversion.
 func (c *core) converted(now time.Time, r *kmsg.ConsumerGroupHeartbeatRequest, at topics,
 ) (*consumer.Group, error) {
-	old, rules := c.classic, c.consumerRules()
+	old, rules := c.classic, c.consumerSettings()
 	refused := protocol.Errorf(protocol.GroupIDNotFound, "Group %s is not a consumer group.", c.id)
 	switch {
 	case r.MemberEpoch != 0:
@@ -116,10 +115,10 @@ func (c *core) converted(now time.Time, r *kmsg.ConsumerGroupHeartbeatRequest, a
 	return group, nil
 }
 
-// maybeDowngrade makes a classic group out of one whose last member of the newer protocol has left.
+// maybeDowngrade converts a consumer group to a classic group after its last KIP-848 member has left.
 func (c *core) maybeDowngrade(now time.Time) {
-	old := c.consumers()
-	if old == nil || c.newer.follow != nil {
+	old := c.consumerGroup()
+	if old == nil || c.epochBased.onCommit != nil {
 		return
 	}
 	down := old.Downgraded()
@@ -128,9 +127,9 @@ func (c *core) maybeDowngrade(now time.Time) {
 	}
 	c.collect()
 	group, record := classic.Adopt(c.id, *down, &c.settings.Classic, now)
-	c.newer.out = append(c.newer.out, records.GroupRecord(c.id, record))
-	c.newer.follow = func(now time.Time) {
-		c.newer.group, c.classic = nil, group
+	c.epochBased.out = append(c.epochBased.out, records.GroupRecord(c.id, record))
+	c.epochBased.onCommit = func(now time.Time) {
+		c.epochBased.group, c.classic = nil, group
 		group.Begin(now)
 	}
 }

@@ -18,7 +18,7 @@ func (s *scene) joinStatic(instance string) classic.Ticket {
 }
 
 // A static member comes back under a new id. While that is on its way to the log, the group is converted for
-// a member of the newer protocol. Whatever becomes of either write, both are answered.
+// a member of the KIP-848 protocol. Whatever becomes of either write, both are answered.
 func TestStaticMemberThatComesBackIsAnsweredByAConvertedGroup(t *testing.T) {
 	for _, codes := range [][2]protocol.Code{
 		{protocol.None, protocol.None},
@@ -36,7 +36,7 @@ func TestStaticMemberThatComesBackIsAnsweredByAConvertedGroup(t *testing.T) {
 		s.ask(sync)
 		s.commit(protocol.None)
 
-		back, newer := s.joinStatic("i"), s.ask(heartbeatOf("m1", 0))
+		back, heartbeat := s.joinStatic("i"), s.ask(heartbeatOf("m1", 0))
 		_, writes := s.core.take()
 		if len(writes) != 2 {
 			t.Fatalf("got %d writes, want that of the static member and the conversion", len(writes))
@@ -49,7 +49,7 @@ func TestStaticMemberThatComesBackIsAnsweredByAConvertedGroup(t *testing.T) {
 				answered[one.ticket] = codeIn(one)
 			}
 		}
-		for i, ticket := range []classic.Ticket{back, newer} {
+		for i, ticket := range []classic.Ticket{back, heartbeat} {
 			if code, is := answered[ticket]; !is || code != codes[i] {
 				t.Errorf("got %s (answered: %t) for request %d after %v", code, is, i, codes)
 			}
@@ -57,7 +57,7 @@ func TestStaticMemberThatComesBackIsAnsweredByAConvertedGroup(t *testing.T) {
 	}
 }
 
-// The last member of the newer protocol leaves, and the others have to join again to get what it had. They
+// The last member of the KIP-848 protocol leaves, and the others have to join again to get what it had. They
 // hear so from the next coordinator too.
 func TestNextCoordinatorKnowsThatMembersHaveToJoinAgain(t *testing.T) {
 	s := newScene(t)

@@ -17,34 +17,34 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// Settings are the rules for groups.
+// Settings are the configs that apply to a group.
 type Settings struct {
 	Classic          classic.Settings
 	Modern           consumer.Settings
 	Image            func() *image.Image
 	NodeID           int32
-	Leader           Leader      // of partitions that keep state for share groups
-	Brokers          kit.Address // actor "brokers", by which they are asked
+	Leader           Leader      // finds the partition leaders for share-state RPCs
+	Brokers          kit.Address // the actor "brokers", which sends those RPCs
 	Metrics          *Metrics
-	Retention        time.Duration // of offsets
-	MaxMetadataBytes int           // of the text beside an offset
+	Retention        time.Duration // retention time of committed offsets
+	MaxMetadataBytes int           // size limit of the metadata string of an offset
 }
 
-// State is the content of the log about a group when its actor starts.
+// State is the state of a group as loaded from the log.
 type State struct {
-	Record  []byte                       // of a classic group, nil if there is none
-	Modern  map[records.ModernKey][]byte // of one of the newer protocol
-	Since   time.Time                    // when that was written which says its epoch; zero: not known
+	Record  []byte                           // record of a classic group, or nil
+	Modern  map[records.EpochGroupKey][]byte // records of a consumer, share or streams group
+	Since   time.Time                        // timestamp of the group epoch record; zero if unknown
 	Offsets offsets.Table
-	Pending offsets.Pending // of transactions that have not ended
+	Pending offsets.Pending // offsets of open transactions
 }
 
-// Empty tells whether nothing is known.
+// Empty reports whether the log has no state for the group.
 func (s *State) Empty() bool {
 	return s.Record == nil && len(s.Modern) == 0 && s.Offsets.Len() == 0 && s.Pending.Len() == 0
 }
 
-// answer is an answer to a ticket.
+// answer is the response to the request with the given ticket.
 type answer struct {
 	ticket classic.Ticket
 	code   protocol.Code
@@ -58,44 +58,44 @@ type write struct {
 	transaction *Transaction
 }
 
-// core is the group as a machine: calls go in, answers and writes come out. It knows no actor.
+// core is the pure state machine of a group. It takes requests and produces responses and writes.
 //
 // Invariant: the writes in open have been sent to the log and are not known to be committed; they are
 // committed in the order in which they were sent.
 type core struct {
-	id       string
-	settings *Settings
-	classic  *classic.Group // nil: the group is one of the newer protocol
-	newer    newer
-	searches searches
-	offsets  offsets.Table
-	pending  offsets.Pending
-	open     map[uint64]change
-	last     uint64 // token of a write
-	ending   bool   // the group is being removed: no request changes it any more
+	id         string
+	settings   *Settings
+	classic    *classic.Group // nil if the group is epoch-based
+	epochBased epochBased
+	regexes    regexes
+	offsets    offsets.Table
+	pending    offsets.Pending
+	open       map[uint64]change
+	last       uint64 // last token of a write
+	ending     bool   // the group is being removed: no request changes it any more
 
 	answers []answer
 	writes  []write
 }
 
-// change is what to do after a write.
+// change describes an uncommitted write: what to apply, and whom to respond to, when it ends.
 type change struct {
-	ticket  classic.Ticket
-	save    uint64 // of the classic group; 0: none
-	puts    []put
-	removes []offsets.TopicPartition
-	ends    bool // the group
-	codes   []protocol.Code
-	plain   bool // the answer is the code alone
-	in      *Transaction
-	newer   bool // it ends a batch of the newer protocol
-	held    []answer
+	ticket     classic.Ticket
+	save       uint64 // id of the classic.Save; 0 if none
+	puts       []put
+	removes    []offsets.TopicPartition
+	ends       bool // the write deletes the group
+	codes      []protocol.Code
+	plain      bool // the response is only an error code
+	in         *Transaction
+	epochBased bool // the write is a batch of an epoch-based group
+	held       []answer
 }
 
 type put struct {
 	at     offsets.TopicPartition
 	offset records.Offset
-	item   int // of the request
+	item   int // index in Commit.Items
 }
 
 func newCore(id string, settings *Settings, state State, now time.Time) (*core, error) {
@@ -103,9 +103,9 @@ func newCore(id string, settings *Settings, state State, now time.Time) (*core, 
 	c.offsets, c.pending = state.Offsets, state.Pending
 	if len(state.Modern) > 0 {
 		group, err := kindIn(state.Modern).restore(c, state.Modern, now)
-		c.newer.group, c.newer.since = group, state.Since
-		if c.newer.epoch = group.Epoch(); state.Since.IsZero() {
-			c.newer.since = now
+		c.epochBased.group, c.epochBased.since = group, state.Since
+		if c.epochBased.epoch = group.Epoch(); state.Since.IsZero() {
+			c.epochBased.since = now
 		}
 		c.followAll()
 		return c, err
@@ -122,8 +122,8 @@ func newCore(id string, settings *Settings, state State, now time.Time) (*core, 
 // ask handles a request.
 func (c *core) ask(now time.Time, client classic.Client, body any, t classic.Ticket) {
 	switch {
-	case c.isNewer(body):
-		c.askNewer(now, client, body, t)
+	case c.isBatched(body):
+		c.askBatched(now, client, body, t)
 	case c.ended():
 		c.answer(t, ended(body), nil)
 	default:
@@ -176,9 +176,9 @@ func (c *core) askStored(now time.Time, body any, t classic.Ticket) {
 	}
 }
 
-// ended is the code for a request to a group that is being removed. One that would make a group, or joins it,
-// looks for the coordinator again and finds a new one: a program that commits without being a member must not
-// hear that it is wrong only because the offsets before have expired just now.
+// ended returns the error code for a request to a group that is being deleted. A request that would create or
+// join the group gets COORDINATOR_NOT_AVAILABLE, so that its retry creates a new group. A client that commits
+// without being a member must not fail just because its previous offsets are expiring.
 func ended(body any) protocol.Code {
 	if _, joins := body.(*kmsg.JoinGroupRequest); joins || Creates(body) {
 		return protocol.CoordinatorNotAvailable
@@ -186,7 +186,7 @@ func ended(body any) protocol.Code {
 	return Missing(body)
 }
 
-// knowsMissingGroups is the first version of OffsetCommit that is told that there is no such group.
+// knowsMissingGroups is the first version of OffsetCommit that supports GROUP_ID_NOT_FOUND.
 const knowsMissingGroups = 9
 
 // Missing returns the code for a request to a group that does not exist; None if there is nothing wrong with
@@ -205,7 +205,7 @@ func Missing(body any) protocol.Code {
 	return protocol.GroupIDNotFound
 }
 
-// Creates tells whether a request makes the group that it is about.
+// Creates reports whether a request creates its group if the group does not exist.
 func Creates(body any) bool {
 	switch r := body.(type) {
 	case *kmsg.JoinGroupRequest:
@@ -229,38 +229,38 @@ func Absent(r Fetch) []Fetched {
 	return (&core{}).fetch(r)
 }
 
-// tick lets time pass.
+// tick handles the deadlines that have expired.
 func (c *core) tick(now time.Time) {
-	if c.newer.group != nil {
-		c.tickNewer(now)
+	if c.epochBased.group != nil {
+		c.tickEpochGroup(now)
 		return
 	}
 	c.classic.Tick(now)
 	c.settle()
 }
 
-// next returns the time of the next tick, zero for never. If a tick is already due for all deadlines that
-// were known at the previous call, only the newer ones matter: heartbeats of a large group arrive all the
-// time.
-func (c *core) next(comes bool) time.Time {
+// next returns the time of the next tick, or zero for none. If a tick is already scheduled, an epoch-based
+// group considers only the deadlines set since the previous call, so that a heartbeat does not scan all
+// members.
+func (c *core) next(scheduled bool) time.Time {
 	switch {
-	case c.newer.writing:
-		return time.Time{} // deadlines are checked again when that has ended
-	case c.newer.group != nil && comes:
-		return c.newer.group.Sooner()
-	case c.newer.group != nil:
-		return c.newer.group.Next()
+	case c.epochBased.writing:
+		return time.Time{} // Deadlines are checked again after the write.
+	case c.epochBased.group != nil && scheduled:
+		return c.epochBased.group.NextNewDeadline()
+	case c.epochBased.group != nil:
+		return c.epochBased.group.Next()
 	}
 	return c.classic.Next()
 }
 
-// vacant tells whether the group has never been stored, or is gone for good.
+// vacant reports whether the group has never been stored, or is gone for good.
 func (c *core) vacant() bool {
-	if len(c.searches.parked) > 0 {
+	if len(c.regexes.parked) > 0 {
 		return false
 	}
-	if c.newer.group != nil {
-		return c.vacantNewer()
+	if c.epochBased.group != nil {
+		return c.vacantEpochGroup()
 	}
 	if c.classic.State() == classic.Dead {
 		return true
@@ -268,16 +268,16 @@ func (c *core) vacant() bool {
 	return !c.classic.Recorded() && c.classic.Vacant() && c.keepsNothing()
 }
 
-// keepsNothing tells whether there are no offsets, nor any on their way.
+// keepsNothing reports whether the group has no committed or pending offsets and no writes in flight.
 func (c *core) keepsNothing() bool {
 	return c.offsets.Len() == 0 && c.pending.Len() == 0 && len(c.open) == 0
 }
 
 func (c *core) summary() Summary {
-	if c.newer.group != nil {
+	if c.epochBased.group != nil {
 		return Summary{
-			Group: c.id, ProtocolType: c.newer.group.Type(), State: c.newer.group.StateName(),
-			Type: c.newer.group.Type(), Members: c.newer.group.Size(), Epoch: c.newer.group.Epoch(),
+			Group: c.id, ProtocolType: c.epochBased.group.Type(), State: c.epochBased.group.StateName(),
+			Type: c.epochBased.group.Type(), Members: c.epochBased.group.Size(), Epoch: c.epochBased.group.Epoch(),
 		}
 	}
 	return Summary{
@@ -292,17 +292,17 @@ func (c *core) answer(t classic.Ticket, code protocol.Code, result any) {
 	}
 }
 
-// give hands records to the log.
-func (c *core) give(what change, list []batch.Record) {
+// queueWrite queues records for the log, together with the change to apply when they are committed.
+func (c *core) queueWrite(what change, list []batch.Record) {
 	c.last++
 	c.open[c.last] = what
 	c.writes = append(c.writes, write{c.last, list, what.in})
 }
 
-// settle takes over the effects of the classic group, or of the one that is being converted: a member may be
-// waiting for a write that the old group had begun.
+// settle collects the responses and writes of the classic group. That includes a classic group that is being
+// converted, because a member may still wait for one of its writes.
 func (c *core) settle() {
-	for _, group := range []*classic.Group{c.newer.old, c.classic} {
+	for _, group := range []*classic.Group{c.epochBased.old, c.classic} {
 		if group == nil {
 			continue
 		}
@@ -311,7 +311,7 @@ func (c *core) settle() {
 			c.answer(reply.Ticket, protocol.None, reply.Response)
 		}
 		for _, save := range effects.Saves {
-			c.give(change{save: save.ID}, []batch.Record{records.GroupRecord(c.id, save.Value)})
+			c.queueWrite(change{save: save.ID}, []batch.Record{records.GroupRecord(c.id, save.Value)})
 		}
 	}
 }
@@ -336,8 +336,8 @@ func (c *core) written(now time.Time, m Written) {
 		c.saved(now, what.save, codeOfSave(code))
 		c.settle()
 		return
-	case what.newer:
-		c.newerWritten(now, what, code, m.Offset)
+	case what.epochBased:
+		c.batchWritten(now, what, code, m.Offset)
 		return
 	case code == protocol.None:
 		c.apply(now, what, m.Offset)

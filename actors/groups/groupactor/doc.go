@@ -1,4 +1,5 @@
-// Package groupactor is one consumer group with its offsets.
+// Package groupactor implements the actor of one group, with its members and committed offsets. The group is
+// a classic, consumer, share or streams group.
 //
 //	actor     consumers-<group>.<n>
 //	parent    coordinator-<partition>
@@ -10,7 +11,7 @@
 //	blocks    never
 //	receives  Ask, ReadOffsets, Tick, Expire, Forget, Written, EndTransaction, expressions.Matched, follow,
 //	          interbroker.Answered, askAgain
-//	sends     coordinatorkit.Answered and OffsetsRead to askers; Write, WakeAt, Vacant to the coordinator;
+//	sends     coordinatorkit.Answered and OffsetsRead to callers; Write, WakeAt, Vacant to the coordinator;
 //	          expressions.Follow, expressions.Leave; interbroker.Ask
 //
 // Everything that has to survive the actor goes through the log first: the content of a Write changes memory
@@ -21,9 +22,9 @@
 //	body of Ask                                 result of coordinatorkit.Answered
 //	*kmsg.JoinGroupRequest, SyncGroup,          their responses
 //	Heartbeat, LeaveGroup
-//	Commit                                      []protocol.Code, one for each item; Code refuses all
+//	Commit                                      []protocol.Code, one for each item; Code fails all
 //	Fetch                                       []Fetched
-//	DeleteOffsets                               []protocol.Code, one for each place; Code refuses all
+//	DeleteOffsets                               []protocol.Code, one for each partition; Code fails all
 //	Delete                                      none, Code alone
 //	Describe                                    kmsg.DescribeGroupsResponseGroup
 //	*kmsg.ConsumerGroupHeartbeatRequest         its response
@@ -31,26 +32,27 @@
 //	*kmsg.ShareGroupHeartbeatRequest            its response
 //	share.Describe                              kmsg.ShareGroupDescribeResponseGroup
 //	share.Partitions                            records.Partitions
-//	share.AlterOffsets, share.DeleteOffsets     share.Outcomes; Code refuses all
+//	share.AlterOffsets, share.DeleteOffsets     share.Outcomes; Code fails all
 //	*kmsg.StreamsGroupHeartbeatRequest          *streams.Answer
 //	streams.Describe                            kmsg.StreamsGroupDescribeResponseGroup
-//	one that is for groups of another type      OtherType
+//	a request for another type of group         OtherType
 //
-// # Groups of the newer protocol
+// # Epoch-based groups
 //
-// There are several types of them, each with a package of its own; types.go says how one is added. Requests
-// to such a group are handled in batches: the records of a batch go to the log together, its answers leave
-// when they are committed, and requests that arrive meanwhile wait. If the records are not committed, the
-// group is as it was before the batch.
+// Consumer (KIP-848), share (KIP-932) and streams (KIP-1071) groups are called epoch-based here: the
+// coordinator computes their assignment, and their members have epochs. Each type has its own package, and
+// group_types.go explains how to add one. Their requests are handled in batches. The records of a batch are
+// written atomically, its responses are sent after the commit, and requests that arrive meanwhile are queued.
+// If the write fails, the batch is rolled back.
 //
 // Package consumer has consumer groups. Their first heartbeat converts a group that is empty or whose classic
-// members can be taken over. A JoinGroup to a group without members, or the last member of the newer protocol
-// leaving, converts it back to a classic group. Writes that a classic group had open when it was converted
-// are still answered.
+// members can be upgraded. A JoinGroup to a group without members, or the last KIP-848 member leaving,
+// converts it back to a classic group. Writes that a classic group had open when it was converted are still
+// answered.
 //
-// Package share has share groups. The leaders of partitions keep their state: this actor asks them to begin
-// it and to drop it, in Kafka's own requests. A request of an administrator that needs this is answered when
-// they have done so, and other requests to the group wait meanwhile.
+// Package share has share groups. Their share state is stored by the partition leaders, to which this actor
+// sends InitializeShareGroupState and DeleteShareGroupState requests. An admin request that needs these RPCs
+// gets its response when they have finished, and other requests to the group wait until then.
 //
 // # Regular expressions
 //
@@ -75,6 +77,9 @@
 // A Vacant message says how many messages the group has handled. The coordinator removes the group only if it
 // has sent no more than that, so that no request is lost between the two.
 //
-// It does not know which partition its records go to or which node it is on. It publishes a Summary for lists
-// of groups. Imported by actors/groups/coordinator, actors/groups, actors/exporter and the request packages.
+// The actor does not know which partition its records go to or which node it is on. It publishes a Summary
+// for lists of groups. Imported by actors/groups/coordinator, actors/groups, actors/exporter and the request
+// packages.
+//
+// This package is not part of the supported API.
 package groupactor

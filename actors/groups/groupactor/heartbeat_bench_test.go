@@ -40,17 +40,17 @@ func BenchmarkHeartbeat(b *testing.B) {
 
 // groupOf returns a group of so many members in epoch 1, as the log has it.
 func groupOf(members int) State {
-	log := map[records.ModernKey][]byte{
+	log := map[records.EpochGroupKey][]byte{
 		{Kind: records.EpochKind, Group: "g"}:       records.EpochValue(1),
 		{Kind: records.TargetEpochKind, Group: "g"}: records.EpochValue(1),
 	}
 	for i := range members {
 		id := fmt.Sprint("m", i)
-		log[records.ModernKey{Kind: records.MemberKind, Group: "g", Name: id}] = records.MemberValue(&records.Member{
+		log[records.EpochGroupKey{Kind: records.MemberKind, Group: "g", Name: id}] = records.MemberValue(&records.Member{
 			Names: []string{"orders"}, RebalanceMillis: 60_000,
 		})
-		log[records.ModernKey{Kind: records.TargetKind, Group: "g", Name: id}] = records.TargetValue(nil)
-		log[records.ModernKey{Kind: records.CurrentKind, Group: "g", Name: id}] =
+		log[records.EpochGroupKey{Kind: records.TargetKind, Group: "g", Name: id}] = records.TargetValue(nil)
+		log[records.EpochGroupKey{Kind: records.CurrentKind, Group: "g", Name: id}] =
 			records.CurrentValue(&records.Current{Epoch: 1})
 	}
 	return State{Modern: log}

@@ -14,8 +14,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// crowd is a group whose members come one by one. What it writes is committed at once.
-type crowd struct {
+// largeGroup is a group whose members come one by one. What it writes is committed at once.
+type largeGroup struct {
 	testing.TB
 	core    *core
 	now     time.Time
@@ -23,8 +23,8 @@ type crowd struct {
 	epochs  map[string]int32
 }
 
-func newCrowd(t testing.TB, partitions int) *crowd {
-	c, topics := &crowd{TB: t, now: time.Unix(1000, 0), epochs: map[string]int32{}}, newCluster(t)
+func newLargeGroup(t testing.TB, partitions int) *largeGroup {
+	c, topics := &largeGroup{TB: t, now: time.Unix(1000, 0), epochs: map[string]int32{}}, newCluster(t)
 	topics.create("orders", partitions)
 	rules := *settings
 	rules.Image = func() *image.Image { return topics.image }
@@ -39,13 +39,13 @@ func newCrowd(t testing.TB, partitions int) *crowd {
 }
 
 // beat sends the next heartbeat of a member, the first one if it is new.
-func (c *crowd) beat(id string) *kmsg.ConsumerGroupHeartbeatResponse {
+func (c *largeGroup) beat(id string) *kmsg.ConsumerGroupHeartbeatResponse {
 	c.Helper()
 	c.core.ask(c.now, classic.Client{ID: "c"}, heartbeatOf(id, c.epochs[id]), 1)
 	answers, writes := c.core.take()
 	for _, one := range writes {
 		for _, record := range one.records {
-			if key, is := records.Key(record.Key).(records.ModernKey); is && key.Kind == records.TargetEpochKind {
+			if key, is := records.Key(record.Key).(records.EpochGroupKey); is && key.Kind == records.TargetEpochKind {
 				c.targets++
 			}
 		}
@@ -68,7 +68,7 @@ func (c *crowd) beat(id string) *kmsg.ConsumerGroupHeartbeatResponse {
 // of members, not by its square.
 func TestManyMembersThatJoinTogetherShareTheirAssignment(t *testing.T) {
 	const members = 2000
-	c := newCrowd(t, members)
+	c := newLargeGroup(t, members)
 	var last *kmsg.ConsumerGroupHeartbeatResponse
 	for i := range members {
 		last = c.beat(fmt.Sprint("m", i))
@@ -84,7 +84,7 @@ func TestManyMembersThatJoinTogetherShareTheirAssignment(t *testing.T) {
 	if got := c.beat(fmt.Sprint("m", members-1)); got.HeartbeatIntervalMillis != 5000 {
 		t.Errorf("got %d ms after that, want the usual 5000", got.HeartbeatIntervalMillis)
 	}
-	for _, one := range c.core.consumers().Describe(c.core.topics()).Members {
+	for _, one := range c.core.consumerGroup().Describe(c.core.topics()).Members {
 		if len(one.TargetAssignment.TopicPartitions) != 1 {
 			t.Fatalf("got nothing that member %s is to have, want one partition for each", one.MemberID)
 		}
@@ -95,7 +95,7 @@ func BenchmarkJoins(b *testing.B) {
 	for _, members := range []int{1000, 3000} {
 		b.Run(fmt.Sprint(members), func(b *testing.B) {
 			for b.Loop() {
-				c := newCrowd(b, 100)
+				c := newLargeGroup(b, 100)
 				for i := range members {
 					begun := time.Now()
 					c.beat(fmt.Sprint("m", i))

@@ -14,7 +14,7 @@ import (
 )
 
 // Ask is a request about one group. The package comment lists what Body may be. It is answered exactly once
-// with coordinatorkit.Answered; a JoinGroup or SyncGroup as late as the rebalance ends.
+// with coordinatorkit.Answered. The reply to a JoinGroup or SyncGroup may wait for the rebalance.
 type Ask struct {
 	Group   string
 	Body    any
@@ -33,8 +33,8 @@ func (m Ask) Answer(code protocol.Code, result any) {
 
 // Commit stores offsets for a member, or without one: generation -1 and no id.
 type Commit struct {
-	Version    int16 // of OffsetCommit
-	Generation int32 // or epoch of a member of the newer protocol
+	Version    int16 // version of the OffsetCommit request
+	Generation int32 // generation id, or member epoch in an epoch-based group
 	MemberID   string
 	InstanceID *string
 	Items      []CommitItem
@@ -47,22 +47,23 @@ type Commit struct {
 type Transaction struct {
 	ProducerID    int64
 	ProducerEpoch int16
-	Verification  *partition.Verification // as partition.Append has it
+	Verification  *partition.Verification // passed on in partition.Append
 }
 
 // CommitItem is the offset of one partition. Its time of commit is set by the group.
 type CommitItem struct {
 	offsets.TopicPartition
 	records.Offset
-	Retention time.Duration // how long the client wants it kept; negative: as the broker sees fit
+	Retention time.Duration // requested retention time; negative: the broker's default
 }
 
-// Fetch reads offsets: those of the places, or all if All is set.
+// Fetch reads the committed offsets of the given partitions, or of all partitions if All is set.
 type Fetch struct {
 	All    bool
 	Stable bool // refuse offsets that a transaction is about to change (KIP-447)
 	Places []offsets.TopicPartition
-	// MemberID and MemberEpoch say for which member; nil and -1: for none.
+	// MemberID and MemberEpoch identify the requesting member. They are nil and -1 if the client is not a
+	// member.
 	MemberID    *string
 	MemberEpoch int32
 }
@@ -84,15 +85,15 @@ type Delete struct{}
 // Describe asks for the members and the state of a classic group.
 type Describe struct{}
 
-// DescribeConsumers asks for those of a group of the newer protocol.
+// DescribeConsumers asks for the members and the state of a KIP-848 consumer group.
 type DescribeConsumers struct{}
 
 // OtherType is the result beside GROUP_ID_NOT_FOUND where there is a group of that name, but not of the type
 // that the request is for.
 type OtherType struct{}
 
-// ReadOffsets asks the group itself for all offsets that are committed. Nobody confirms that this node still
-// coordinates the group: it is for metrics. Answered with OffsetsRead.
+// ReadOffsets asks the group itself for all offsets that are committed. It is meant for metrics and skips the
+// leadership check, so the result may be stale. Answered with OffsetsRead.
 type ReadOffsets struct {
 	ReplyTo kit.Address
 	Token   uint64
@@ -120,7 +121,7 @@ type Committed struct {
 // Tick is the wake-up that WakeAt asked for.
 type Tick struct{}
 
-// Expire makes the group remove the offsets that have been kept for long enough.
+// Expire makes the group remove the offsets whose retention time has passed.
 type Expire struct{}
 
 // Forget makes the group remove the offsets of topics that are gone.
@@ -168,15 +169,15 @@ type Vacant struct {
 // follow ends the pause before the expressions actor is asked again.
 type follow struct{}
 
-// askAgain ends the pause before the leaders of partitions are asked again.
-type askAgain struct{ errand uint64 }
+// askAgain ends the backoff before the requests of a share-state operation are resent.
+type askAgain struct{ op uint64 }
 
 // Summary is the entry of a group in a list of groups. It is immutable.
 type Summary struct {
 	Group        string
 	ProtocolType string
 	State        string
-	Type         string // "classic", "consumer" or "share"
+	Type         string // "classic", "consumer", "share" or "streams"
 	Members      int
-	Epoch        int32 // or generation
+	Epoch        int32 // group epoch, or generation id of a classic group
 }

@@ -9,11 +9,11 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// Metrics are the metrics of all groups that this node coordinates. Operators rely on the names. Nil keeps
-// none. Groups and members are counted on request, from what the groups publish.
+// Metrics are the metrics of all groups that this node coordinates. Operators rely on the names. A nil
+// *Metrics records nothing. Groups and members are counted on request, from what the groups publish.
 type Metrics struct {
 	rebalances *prometheus.CounterVec
-	groups     *census
+	groups     *groupCollector
 }
 
 // NewMetrics returns the metrics of a node.
@@ -23,7 +23,7 @@ func NewMetrics(registerer prometheus.Registerer) *Metrics {
 			Name: "chronik_group_rebalances_total",
 			Help: "Rebalances of the groups coordinated here, by protocol.",
 		}, []string{"protocol"})),
-		groups: kit.Registered(registerer, &census{
+		groups: kit.Registered(registerer, &groupCollector{
 			groups: prometheus.NewDesc("chronik_groups", "Groups coordinated here, by protocol and state.",
 				[]string{"protocol", "state"}, nil),
 			members: prometheus.NewDesc("chronik_group_members",
@@ -38,47 +38,47 @@ func (m *Metrics) rebalanced(protocol string) {
 	}
 }
 
-// Came includes a group in the counts, with its actor.
+// AddGroup includes a group, with the address of its actor, in the metrics.
 func (m *Metrics) Came(listing *atomic.Pointer[Summary], group kit.Address) {
 	if m != nil {
 		m.groups.listings.Store(listing, group)
 	}
 }
 
-// Went has it not counted any more.
+// RemoveGroup removes a group from the metrics.
 func (m *Metrics) Went(listing *atomic.Pointer[Summary]) {
 	if m != nil {
 		m.groups.listings.Delete(listing)
 	}
 }
 
-// Each visits the groups that are coordinated here, in no order, with their actors.
-func (m *Metrics) Each(visit func(one *Summary, group kit.Address)) {
+// Each calls fn with the summary and actor of each group that this node coordinates, in no particular order.
+func (m *Metrics) Each(fn func(one *Summary, group kit.Address)) {
 	if m == nil {
 		return
 	}
 	m.groups.listings.Range(func(listing, group any) bool {
 		if one := listing.(*atomic.Pointer[Summary]).Load(); one != nil {
-			visit(one, group.(kit.Address))
+			fn(one, group.(kit.Address))
 		}
 		return true
 	})
 }
 
-// census counts groups and members. It is collected on other goroutines while groups come and go.
-type census struct {
+// groupCollector counts groups and members. It is collected on other goroutines while groups come and go.
+type groupCollector struct {
 	listings        sync.Map // *atomic.Pointer[Summary] → kit.Address of the group
 	groups, members *prometheus.Desc
 }
 
 // Describe implements prometheus.Collector.
-func (s *census) Describe(to chan<- *prometheus.Desc) {
+func (s *groupCollector) Describe(to chan<- *prometheus.Desc) {
 	to <- s.groups
 	to <- s.members
 }
 
 // Collect implements prometheus.Collector.
-func (s *census) Collect(to chan<- prometheus.Metric) {
+func (s *groupCollector) Collect(to chan<- prometheus.Metric) {
 	type kind struct{ protocol, state string }
 	groups, members := map[kind]int{}, map[string]int{"classic": 0, "consumer": 0}
 	s.listings.Range(func(listing, _ any) bool {

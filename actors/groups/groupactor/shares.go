@@ -13,18 +13,19 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// sharers is a share group. Its offsets are kept by the leaders of the partitions, whom it has to ask.
-type sharers struct{ *share.Group }
+// shareGroup adapts a share group to epochGroup. The partition leaders store its offsets, so changing them
+// takes share-state RPCs.
+type shareGroup struct{ *share.Group }
 
-var _ modern = sharers{}
+var _ epochGroup = shareGroup{}
 
 var shareKind = kind{
-	begin: func(c *core, _ time.Time, body any, _ topics) (modern, error) {
+	begin: func(c *core, _ time.Time, body any, _ topics) (epochGroup, error) {
 		r, beats := body.(*kmsg.ShareGroupHeartbeatRequest)
 		if c.classic.Size() > 0 || c.classic.Recorded() || !c.keepsNothing() || beats && r.MemberEpoch != 0 {
 			return nil, protocol.Errorf(protocol.GroupIDNotFound, "Group %s is not a share group.", c.id)
 		}
-		return sharers{share.New(c.id, shareRules(c.settings, c.settings.Image().GroupConfigs(c.id)))}, nil
+		return shareGroup{share.New(c.id, shareSettings(c.settings, c.settings.Image().GroupConfigs(c.id)))}, nil
 	},
 	refused: func(body any, err error) any {
 		if _, beats := body.(*kmsg.ShareGroupHeartbeatRequest); beats {
@@ -32,21 +33,21 @@ var shareKind = kind{
 		}
 		return OtherType{}
 	},
-	restore: func(c *core, values map[records.ModernKey][]byte, now time.Time) (modern, error) {
-		rules := shareRules(c.settings, c.settings.Image().GroupConfigs(c.id))
+	restore: func(c *core, values map[records.EpochGroupKey][]byte, now time.Time) (epochGroup, error) {
+		rules := shareSettings(c.settings, c.settings.Image().GroupConfigs(c.id))
 		group, err := share.Restore(c.id, values, rules, now)
-		return sharers{group}, err
+		return shareGroup{group}, err
 	},
 }
 
 // shares returns the group if it is a share group, nil if not.
 func (c *core) shares() *share.Group {
-	group, _ := c.newer.group.(sharers)
+	group, _ := c.epochBased.group.(shareGroup)
 	return group.Group
 }
 
-// shareRules are the broker's rules for share groups, with the group's own configs in their place.
-func shareRules(settings *Settings, own map[string]string) *share.Settings {
+// shareSettings returns the broker's settings for share groups, overridden by the group's own configs.
+func shareSettings(settings *Settings, own map[string]string) *share.Settings {
 	configs := kafkaconfig.ShareOf(settings.Image(), settings.NodeID, own)
 	return &share.Settings{
 		Session: configs.Session, Heartbeat: configs.Heartbeat, Interval: configs.Interval,
@@ -54,22 +55,22 @@ func shareRules(settings *Settings, own map[string]string) *share.Settings {
 	}
 }
 
-// Type implements modern.
-func (sharers) Type() string { return "share" }
+// Type implements epochGroup.
+func (shareGroup) Type() string { return "share" }
 
-// Committers implements modern: nobody commits offsets.
-func (sharers) Committers() committers { return nil }
+// Committers implements epochGroup. Share consumers commit no offsets.
+func (shareGroup) Committers() committers { return nil }
 
-// Tick implements modern.
-func (g sharers) Tick(now time.Time, at topics) { g.Group.Tick(now, at) }
+// Tick implements epochGroup.
+func (g shareGroup) Tick(now time.Time, at topics) { g.Group.Tick(now, at) }
 
-// Configure implements modern.
-func (g sharers) Configure(settings *Settings, own map[string]string) {
-	g.Use(shareRules(settings, own))
+// Configure implements epochGroup.
+func (g shareGroup) Configure(settings *Settings, own map[string]string) {
+	g.SetSettings(shareSettings(settings, own))
 }
 
-// Answer implements modern.
-func (g sharers) Answer(now time.Time, client classic.Client, body any, at topics) any {
+// Answer implements epochGroup.
+func (g shareGroup) Answer(now time.Time, client classic.Client, body any, at topics) any {
 	switch r := body.(type) {
 	case *kmsg.ShareGroupHeartbeatRequest:
 		return g.Heartbeat(now, client, r, at)
@@ -81,91 +82,92 @@ func (g sharers) Answer(now time.Time, client classic.Client, body any, at topic
 		if g.Size() > 0 {
 			return protocol.NonEmptyGroup
 		}
-		return errand(g.Alter(r, at))
+		return stateOpID(g.Alter(r, at))
 	case share.DeleteOffsets:
 		if g.Size() > 0 {
 			return protocol.NonEmptyGroup
 		}
-		return errand(g.DropTopics(r.Topics, at))
+		return stateOpID(g.DropTopics(r.Topics, at))
 	case Delete:
 		if g.Size() > 0 {
 			return protocol.NonEmptyGroup
 		}
 		if number := g.DropAll(at); number > 0 {
-			return errand(number)
+			return stateOpID(number)
 		}
 	}
 	return nil
 }
 
-// errand is the result of a request that is answered when the leaders of partitions have done something, by
-// its number. 0: there was nothing to do.
-type errand uint64
+// stateOpID is the result of a request whose response must wait for the share-state operation with this
+// number. Zero means that no operation is needed.
+type stateOpID uint64
 
-// errandOf is that request with its errand. No other request is handled meanwhile: this one was let pass
-// because the group has no members.
-type errandOf struct {
-	errand uint64
-	asked  queued
+// blockedRequest is a request that waits for its share-state operation. No other request is handled
+// meanwhile, because this request was accepted on the condition that the group is empty.
+type blockedRequest struct {
+	op    uint64
+	asked queued
 }
 
-// finished is the body of an internal request without an asker: the end of an errand.
-type finished struct {
+// stateOpDone is the internal event that a share-state operation has ended.
+type stateOpDone struct {
 	number   uint64
 	outcomes share.Outcomes
 }
 
-// await has a request wait for its errand. If the records that go with it are not committed, there is none.
-func (c *core) await(number errand, q queued) {
+// await makes a request wait for its share-state operation. If the batch is not committed, the operation
+// never starts and the request fails.
+func (c *core) await(number stateOpID, q queued) {
 	if number == 0 {
 		c.answer(q.ticket, protocol.None, share.Outcomes{})
 		return
 	}
-	c.newer.waiting = &errandOf{uint64(number), q}
-	c.newer.orElse(func() {
-		c.newer.waiting = nil
+	c.epochBased.waiting = &blockedRequest{uint64(number), q}
+	c.epochBased.addRollback(func() {
+		c.epochBased.waiting = nil
 		c.answer(q.ticket, protocol.CoordinatorNotAvailable, nil)
 	})
 }
 
-// errands returns what the leaders of partitions are to do now.
-func (c *core) errands() []share.Errand {
+// stateOps returns the share-state operations that are ready to start.
+func (c *core) stateOps() []share.StateOp {
 	if c.shares() == nil {
 		return nil
 	}
-	return c.shares().Errands()
+	return c.shares().TakeStateOps()
 }
 
-// finish takes note of the end of an errand, before anything else.
+// finish puts the result of a share-state operation at the front of the queue.
 func (c *core) finish(now time.Time, number uint64, outcomes share.Outcomes) {
 	if c.shares() == nil {
 		return
 	}
-	c.newer.queue = slices.Insert(c.newer.queue, 0, queued{body: finished{number, outcomes}})
-	c.work(now)
+	c.epochBased.queue = slices.Insert(c.epochBased.queue, 0, queued{body: stateOpDone{number, outcomes}})
+	c.drainQueue(now)
 }
 
-// blocked tells whether the next request has to wait for the end of an errand.
-func (n *newer) blocked() bool {
+// blocked reports whether the next request has to wait for a share-state operation.
+func (n *epochBased) blocked() bool {
 	if n.waiting == nil || len(n.queue) == 0 {
 		return false
 	}
-	_, ends := n.queue[0].body.(finished)
+	_, ends := n.queue[0].body.(stateOpDone)
 	return !ends
 }
 
-// finished does it, and answers the request that waits for it. One to delete the group is handled again: now
-// no partition keeps state for it.
-func (c *core) finished(now time.Time, m finished) {
+// stateOpDone applies the result of a share-state operation and responds to the request that waits for it. A
+// Delete is queued again instead, now that no partition has state for the group.
+func (c *core) stateOpDone(now time.Time, m stateOpDone) {
 	if c.shares() == nil {
 		return
 	}
 	c.shares().Finish(now, m.number, m.outcomes)
-	waits := c.newer.waiting
-	if waits == nil || waits.errand != m.number {
+	waits := c.epochBased.waiting
+	if waits == nil || waits.op != m.number {
 		return
 	}
-	c.newer.waiting = nil
+	c.epochBased.waiting = nil
 	if _, deletes := waits.asked.body.(Delete); !deletes {
 		c.answer(waits.asked.ticket, protocol.None, m.outcomes)
 		return
@@ -174,16 +176,16 @@ func (c *core) finished(now time.Time, m finished) {
 		c.answer(waits.asked.ticket, code, nil)
 		return
 	}
-	c.newer.queue = slices.Insert(c.newer.queue, 0, waits.asked)
+	c.epochBased.queue = slices.Insert(c.epochBased.queue, 0, waits.asked)
 }
 
-// gone is the body of an internal request without an asker: topics have been deleted.
-type gone struct{ ids []records.TopicID }
+// topicsDeleted is the internal event that topics have been deleted.
+type topicsDeleted struct{ ids []records.TopicID }
 
-// forgetShares has a share group take note of that. Their state is gone with them.
+// forgetShares tells a share group about deleted topics, whose share state was deleted with them.
 func (c *core) forgetShares(now time.Time, ids []records.TopicID) {
 	if c.shares() != nil && len(ids) > 0 {
-		c.newer.queue = append(c.newer.queue, queued{body: gone{ids}})
-		c.work(now)
+		c.epochBased.queue = append(c.epochBased.queue, queued{body: topicsDeleted{ids}})
+		c.drainQueue(now)
 	}
 }

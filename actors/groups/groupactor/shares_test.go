@@ -30,17 +30,17 @@ func shareBeat(id string, epoch int32) *kmsg.ShareGroupHeartbeatRequest {
 	return r
 }
 
-// finish ends the open errands, all with one code, and returns how many there were.
+// finish ends the open share-state operations, all with one code, and returns how many there were.
 func (s *scene) finish(code protocol.Code) int {
-	errands := s.core.errands()
-	for _, one := range errands {
+	stateOps := s.core.stateOps()
+	for _, one := range stateOps {
 		outcomes := share.Outcomes{}
 		for _, at := range one.Places {
 			outcomes[share.At(at.Topic, at.Partition)] = code
 		}
 		s.core.finish(s.now, one.Number, outcomes)
 	}
-	return len(errands)
+	return len(stateOps)
 }
 
 // codeOf returns the code of the answer to a request of its own.
@@ -104,7 +104,7 @@ func TestEmptyShareGroupStaysUntilItIsDeleted(t *testing.T) {
 	s.ask(shareBeat("a", 0))
 	s.commit(protocol.None)
 	if s.finish(protocol.None) != 1 {
-		t.Fatal("got no errand")
+		t.Fatal("got no share-state operation")
 	}
 	s.ask(shareBeat("a", -1))
 	s.commit(protocol.None)
@@ -159,20 +159,20 @@ func TestAlteringOffsetsMakesTheGroup(t *testing.T) {
 	s.mustBe("share", "Empty")
 }
 
-// TestErrandsGoToTheLeadersUntilAllHaveAnswered: each is asked about its own partitions; who does not lead any
+// TestStateRPCsAreRetriedUntilAllLeadersRespond: each is asked about its own partitions; who does not lead any
 // more, or does not answer, is asked again, or whoever leads then.
-func TestErrandsGoToTheLeadersUntilAllHaveAnswered(t *testing.T) {
+func TestStateRPCsAreRetriedUntilAllLeadersRespond(t *testing.T) {
 	now, a := time.Unix(1000, 0), records.TopicID{1}
 	leads := map[int32]int32{0: 1, 1: 2, 2: -1}
 	leader := func(_ records.TopicID, index int32) (int32, bool) {
 		node, exists := leads[index]
 		return node, exists
 	}
-	var e errands
-	e.begin(now, share.Errand{Number: 7, Epoch: 3, Places: []share.Place{
+	var e stateOps
+	e.begin(now, share.StateOp{Number: 7, Epoch: 3, Places: []share.Place{
 		{Topic: a, Start: 5}, {Topic: a, Partition: 1, Start: -1}, {Topic: a, Partition: 2},
 	}})
-	asked := e.questions("g", 7, leader)
+	asked := e.nextRPCs("g", 7, leader)
 	if len(asked) != 2 || asked[0].node != 1 || asked[1].node != 2 {
 		t.Fatalf("got %+v, want a question to brokers 1 and 2", asked)
 	}
@@ -196,12 +196,12 @@ func TestErrandsGoToTheLeadersUntilAllHaveAnswered(t *testing.T) {
 		t.Fatal("got no second try")
 	}
 	leads[1], leads[2] = 1, 1
-	asked = e.questions("g", 7, leader)
+	asked = e.nextRPCs("g", 7, leader)
 	if len(asked) != 1 || asked[0].node != 1 {
 		t.Fatalf("got %+v, want one question to broker 1", asked)
 	}
 	e.answered(interbroker.Answered{Token: asked[0].token})
-	outcomes, over, _ := e.ended(now.Add(errandTime), 7)
+	outcomes, over, _ := e.ended(now.Add(stateOpTimeout), 7)
 	want := share.Outcomes{
 		share.At(a, 0): protocol.None, share.At(a, 1): protocol.CoordinatorNotAvailable, share.At(a, 2): protocol.CoordinatorNotAvailable,
 	}

@@ -12,45 +12,46 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// streamers is a streams group: the members of a Kafka Streams application.
-type streamers struct{ *streams.Group }
+// streamsGroup adapts a streams group (KIP-1071) to epochGroup.
+type streamsGroup struct{ *streams.Group }
 
-var _ modern = streamers{}
+var _ epochGroup = streamsGroup{}
 
 var streamsKind = kind{
-	begin: func(c *core, _ time.Time, body any, _ topics) (modern, error) {
+	begin: func(c *core, _ time.Time, body any, _ topics) (epochGroup, error) {
 		if body.(*kmsg.StreamsGroupHeartbeatRequest).MemberEpoch != 0 || c.classic.Size() > 0 {
 			return nil, protocol.Errorf(protocol.GroupIDNotFound, "Group %s is not a streams group.", c.id)
 		}
-		return streamers{streams.New(c.id, streamsRules(c.settings, c.settings.Image().GroupConfigs(c.id)))}, nil
+		rules := streamsSettings(c.settings, c.settings.Image().GroupConfigs(c.id))
+		return streamsGroup{streams.New(c.id, rules)}, nil
 	},
 	refused: func(_ any, err error) any { return streams.Refused(err) },
-	restore: func(c *core, values map[records.ModernKey][]byte, now time.Time) (modern, error) {
-		rules := streamsRules(c.settings, c.settings.Image().GroupConfigs(c.id))
+	restore: func(c *core, values map[records.EpochGroupKey][]byte, now time.Time) (epochGroup, error) {
+		rules := streamsSettings(c.settings, c.settings.Image().GroupConfigs(c.id))
 		group, err := streams.Restore(c.id, values, rules, now)
-		return streamers{group}, err
+		return streamsGroup{group}, err
 	},
 }
 
-// Type implements modern.
-func (streamers) Type() string { return "streams" }
+// Type implements epochGroup.
+func (streamsGroup) Type() string { return "streams" }
 
-// StateName implements modern.
-func (g streamers) StateName() string { return g.State().String() }
+// StateName implements epochGroup.
+func (g streamsGroup) StateName() string { return g.State().String() }
 
-// Committers implements modern.
-func (g streamers) Committers() committers { return g.Group }
+// Committers implements epochGroup.
+func (g streamsGroup) Committers() committers { return g.Group }
 
-// Tick implements modern.
-func (g streamers) Tick(now time.Time, at topics) { g.Group.Tick(now, at) }
+// Tick implements epochGroup.
+func (g streamsGroup) Tick(now time.Time, at topics) { g.Group.Tick(now, at) }
 
-// Configure implements modern.
-func (g streamers) Configure(settings *Settings, own map[string]string) {
-	g.Use(streamsRules(settings, own))
+// Configure implements epochGroup.
+func (g streamsGroup) Configure(settings *Settings, own map[string]string) {
+	g.SetSettings(streamsSettings(settings, own))
 }
 
-// Answer implements modern.
-func (g streamers) Answer(now time.Time, client classic.Client, body any, at topics) any {
+// Answer implements epochGroup.
+func (g streamsGroup) Answer(now time.Time, client classic.Client, body any, at topics) any {
 	switch r := body.(type) {
 	case *kmsg.StreamsGroupHeartbeatRequest:
 		return g.Heartbeat(now, client, r, at)
@@ -60,8 +61,8 @@ func (g streamers) Answer(now time.Time, client classic.Client, body any, at top
 	return nil
 }
 
-// streamsRules are the broker's rules for streams groups, with the group's own configs in their place.
-func streamsRules(settings *Settings, own map[string]string) *streams.Settings {
+// streamsSettings returns the broker's settings for streams groups, overridden by the group's own configs.
+func streamsSettings(settings *Settings, own map[string]string) *streams.Settings {
 	configs := kafkaconfig.StreamsOf(settings.Image(), settings.NodeID, own)
 	return &streams.Settings{
 		Session: configs.Session, Heartbeat: configs.Heartbeat, Delay: configs.Delay, Interval: configs.Interval,

@@ -6,7 +6,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
-// topics shows the image of the cluster, and what expressions match, to a group.
+// topics is a group's view of the metadata image and of the matches of its regular expressions.
 type topics struct {
 	*image.Image
 	matches map[string][]string

@@ -1,5 +1,7 @@
-// Package grouptest has what surrounds the state machine of a group, for its tests: topics, the log, and the
-// lines of scripts.
+// Package grouptest has fixtures for testing the group state machines: a fake cluster, a fake log, and a
+// parser for script lines.
 //
 // Only tests import it.
+//
+// This package is not part of the supported API.
 package grouptest

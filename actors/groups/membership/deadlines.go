@@ -2,8 +2,7 @@ package membership
 
 import "time"
 
-// Deadlines notes the first of the deadlines that a group sets for its members, so that a caller that already
-// has a tick for the older ones need not look at all members.
+// Deadlines tracks the earliest of the deadlines that a group has recently set for its members.
 type Deadlines struct{ first time.Time }
 
 // Set notes a deadline that is being set, and returns it.
@@ -12,14 +11,16 @@ func (d *Deadlines) Set(deadline time.Time) time.Time {
 	return deadline
 }
 
-// Sooner returns the first of the deadlines that were set since the previous call, zero if there are none.
-func (d *Deadlines) Sooner() time.Time {
+// NextNewDeadline returns the earliest deadline that was set since the previous call, or zero if there is
+// none. A caller that has already scheduled a tick for the older deadlines uses it to avoid scanning all
+// members.
+func (d *Deadlines) NextNewDeadline() time.Time {
 	first := d.first
 	d.first = time.Time{}
 	return first
 }
 
-// First returns the first of some deadlines. Zero stands for none.
+// First returns the earliest non-zero deadline, or zero if there is none.
 func First(deadlines ...time.Time) time.Time {
 	var first time.Time
 	for _, one := range deadlines {
@@ -30,7 +31,7 @@ func First(deadlines ...time.Time) time.Time {
 	return first
 }
 
-// Passed tells whether any of some deadlines is over.
+// Passed reports whether any non-zero deadline has expired.
 func Passed(now time.Time, deadlines ...time.Time) bool {
 	first := First(deadlines...)
 	return !first.IsZero() && !now.Before(first)

@@ -1,6 +1,8 @@
-// Package membership is what members of groups with epochs have in common, whatever they are given (KIP-848,
-// KIP-932, KIP-1071): their way to the target assignment, their deadlines, and the words by which they are
-// refused. Packages consumer and streams have the table of that way.
+// Package membership holds what the members of consumer (KIP-848), share (KIP-932) and streams (KIP-1071)
+// groups have in common: reconciliation states, special epochs, deadlines and errors. Packages consumer and
+// streams document the state transitions.
 //
-// It is pure and holds no group. Imported by the packages of the groups with epochs.
+// The package is pure. Imported by actors/groups/consumer, actors/groups/share and actors/groups/streams.
+//
+// This package is not part of the supported API.
 package membership

@@ -6,7 +6,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// State is how far a member is on its way to the target. The numbers are those of its record.
+// State is a member's reconciliation state. The values are stored in its current-assignment record.
 type State int8
 
 // The states of a member.
@@ -24,7 +24,7 @@ func ReadState(number int8) (State, error) {
 	return State(number), nil
 }
 
-// Epochs that are none.
+// Special member epochs in a heartbeat.
 const (
 	Leaving = -1 // a member leaves
 	Absent  = -2 // a static member leaves and will be back
@@ -33,8 +33,8 @@ const (
 // epochsInCommits is the first version of OffsetCommit whose generation may be an epoch of a member.
 const epochsInCommits = 9
 
-// CheckCommit says whether a member in an epoch may commit offsets with the epoch and version of its request.
-// An older epoch is accepted here: what it may commit for depends on what the member has had since then.
+// CheckCommit validates the epoch and version of an OffsetCommit against the member's current epoch. An older
+// epoch is accepted here, and the caller checks it for each partition (KIP-1251).
 func CheckCommit(member, epoch int32, version int16) protocol.Code {
 	switch {
 	case version < epochsInCommits:

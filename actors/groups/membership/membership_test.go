@@ -17,7 +17,7 @@ func TestDeadlinesOfNobodyAreNone(t *testing.T) {
 	d.Set(at.Add(2))
 	d.Set(at)
 	d.Set(at.Add(1))
-	if first := d.Sooner(); first != at || !d.Sooner().IsZero() {
+	if first := d.NextNewDeadline(); first != at || !d.NextNewDeadline().IsZero() {
 		t.Errorf("got %s, want the first deadline, once", first)
 	}
 }

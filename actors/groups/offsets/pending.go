@@ -6,8 +6,8 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
-// Pending has the offsets that transactions have committed, until markers decide about them. It belongs to
-// one group. The zero value is empty.
+// Pending holds one group's transactional offset commits until their transaction markers arrive. The zero
+// value is empty.
 type Pending struct {
 	producers map[int64]map[TopicPartition]records.Offset
 }
@@ -23,7 +23,7 @@ func (p *Pending) Put(producer int64, at TopicPartition, o records.Offset) {
 	p.producers[producer][at] = o
 }
 
-// Has tells whether a transaction is about to commit an offset of a place.
+// Has reports whether a partition has a pending offset.
 func (p *Pending) Has(at TopicPartition) bool {
 	for _, places := range p.producers {
 		if _, has := places[at]; has {
@@ -36,7 +36,8 @@ func (p *Pending) Has(at TopicPartition) bool {
 // Len returns the number of transactions.
 func (p *Pending) Len() int { return len(p.producers) }
 
-// Places returns the places of all offsets that keep says yes to, in no order, some perhaps more than once.
+// Partitions returns the partitions of the pending offsets for which keep returns true. The result is
+// unsorted and may have duplicates.
 func (p *Pending) Places(keep func(TopicPartition, records.Offset) bool) []TopicPartition {
 	var found []TopicPartition
 	for _, places := range p.producers {
@@ -49,7 +50,8 @@ func (p *Pending) Places(keep func(TopicPartition, records.Offset) bool) []Topic
 	return found
 }
 
-// Remove takes the offsets of a place out of all transactions: it was removed after they were written.
+// Remove drops the pending offsets of a partition from all transactions, because a later tombstone has
+// deleted them.
 func (p *Pending) Remove(at TopicPartition) {
 	for producer, places := range p.producers {
 		if delete(places, at); len(places) == 0 {
@@ -77,7 +79,7 @@ func (p *Pending) End(producer, marker int64, commit bool, table *Table) {
 	}
 }
 
-// Producers returns whose transactions there are, with the offset of the last record of each.
+// Producers returns the producer ids with pending offsets, each with the log offset of its last batch.
 func (p *Pending) Producers() map[int64]int64 {
 	last := make(map[int64]int64, len(p.producers))
 	for producer, places := range p.producers {
@@ -88,7 +90,7 @@ func (p *Pending) Producers() map[int64]int64 {
 	return last
 }
 
-// Distinct sorts places and removes duplicates.
+// Distinct sorts partitions and removes duplicates.
 func Distinct(places []TopicPartition) []TopicPartition {
 	slices.SortFunc(places, TopicPartition.compare)
 	return slices.Compact(places)

@@ -29,7 +29,7 @@ type Table struct {
 // Len returns the number of offsets.
 func (t *Table) Len() int { return t.count }
 
-// Put stores an offset in the place of an older one.
+// Put stores the offset of a partition, replacing any previous offset.
 func (t *Table) Put(at TopicPartition, o records.Offset) {
 	partitions := t.topics[at.Topic]
 	if partitions == nil {
@@ -64,7 +64,7 @@ func (t *Table) Remove(at TopicPartition) {
 	}
 }
 
-// All visits all offsets, in no order.
+// All iterates over all offsets, in no particular order.
 func (t *Table) All() iter.Seq2[TopicPartition, records.Offset] {
 	return func(yield func(TopicPartition, records.Offset) bool) {
 		for topic, partitions := range t.topics {
@@ -77,7 +77,7 @@ func (t *Table) All() iter.Seq2[TopicPartition, records.Offset] {
 	}
 }
 
-// Places returns the places of all offsets that keep says yes to, in order; nil keeps all.
+// Partitions returns the sorted partitions whose offsets satisfy keep. A nil keep selects all.
 func (t *Table) Places(keep func(TopicPartition, records.Offset) bool) []TopicPartition {
 	var found []TopicPartition
 	for _, topic := range slices.Sorted(maps.Keys(t.topics)) {
@@ -92,8 +92,8 @@ func (t *Table) Places(keep func(TopicPartition, records.Offset) bool) []TopicPa
 	return found
 }
 
-// Expired tells whether an offset has been kept for long enough: for the retention time, or for what its
-// commit asked for, from when it was committed, or from when it was last in use if that is later.
+// Expired reports whether an offset's retention time has passed. The time counts from the commit or from
+// used, whichever is later. A retention time that the commit has requested overrides retention.
 func Expired(o records.Offset, used, now time.Time, retention time.Duration) bool {
 	committed := time.UnixMilli(o.Committed)
 	if o.Expires >= 0 {

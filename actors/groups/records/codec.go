@@ -5,7 +5,7 @@ import (
 	"errors"
 )
 
-// errShort says that a value ends too early or that a length in it cannot be.
+// errShort means that a value is truncated or contains an invalid length.
 var errShort = errors.New("the value is cut off")
 
 // writer appends the parts of keys and of flexible values (KIP-482).
@@ -19,7 +19,7 @@ func (w *writer) count(n int)   { w.data = binary.AppendUvarint(w.data, uint64(n
 func (w *writer) list(n int)    { w.count(n + 1) }
 func (w *writer) noTags()       { w.count(0) }
 
-// plain appends a string of a key.
+// plain appends a string with a 16-bit length, as record keys use it.
 func (w *writer) plain(text string) {
 	w.int16(int16(len(text)))
 	w.data = append(w.data, text...)
@@ -57,7 +57,7 @@ func (w *writer) partitions(p Partitions) {
 	}
 }
 
-// reader decodes them. After the first error all results are zero; failed tells.
+// reader decodes what writer encodes. After the first error, failed is set and all results are zero.
 type reader struct {
 	data   []byte
 	failed bool
@@ -74,7 +74,7 @@ func (r *reader) take(n int) []byte {
 	return taken
 }
 
-// number returns an integer of so many bytes.
+// number reads a signed big-endian integer of size bytes.
 func (r *reader) number(size int) int64 {
 	var v int64
 	for at, b := range r.take(size) {
@@ -102,7 +102,8 @@ func (r *reader) count() int {
 	return int(v)
 }
 
-// list returns the number of elements that follow, -1 for null. None is smaller than a byte.
+// list reads the length of a compact array, which is -1 for null. It fails if fewer bytes than elements
+// remain.
 func (r *reader) list() int {
 	n := r.count() - 1
 	if n > len(r.data) {
@@ -137,7 +138,7 @@ func (r *reader) texts() []string {
 	return list
 }
 
-// tags passes over tagged fields. known takes the payload of each.
+// tags reads the tagged fields, and passes each to known unless known is nil.
 func (r *reader) tags(known func(tag int, payload []byte)) {
 	for range r.count() {
 		tag := r.count()

@@ -10,10 +10,13 @@
 //	         | version int16 7      | group | member |              value: target assignment of a member
 //	         | version int16 8      | group | member |              value: current assignment of a member
 //	         | version int16 16     | group | expression |          value: topics that it matches
-//	value    null: what the key stands for is gone
+//	value    null: a tombstone
 //
-// Kinds 3 to 16 are those of KIP-848. Their values are flexible (KIP-482) and have version 0.
+// Kinds 3 to 8 and 16 belong to consumer groups (KIP-848). Share groups (share.go) use 10 to 15, and streams
+// groups (streams.go) use 17 and 19 to 23. All their values are flexible (KIP-482) and have version 0.
 //
 // Keys of other versions are ignored. The package is pure and does not know what the records are used for.
 // Imported by the packages below actors/groups.
+//
+// This package is not part of the supported API.
 package records

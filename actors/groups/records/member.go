@@ -7,11 +7,11 @@ type Member struct {
 	InstanceID, RackID *string
 	ClientID           string
 	ClientHost         string
-	Names              []string // topics that it subscribes to, in order
-	Regex              *string  // the same by a regular expression
+	Names              []string // subscribed topic names, sorted
+	Regex              *string  // subscribed regular expression, if any
 	RebalanceMillis    int32
 	Assignor           *string
-	Classic            *ClassicMember // nil: it speaks the newer protocol
+	Classic            *ClassicMember // nil for a member that uses the KIP-848 protocol
 }
 
 // ClassicMember is the additional metadata of a member that speaks the classic protocol.
@@ -20,7 +20,7 @@ type ClassicMember struct {
 	Protocols     []ClassicProtocol
 }
 
-// ClassicProtocol is a way of assignment that a member knows, with its subscription.
+// ClassicProtocol is an assignment protocol that a classic member supports, with its subscription metadata.
 type ClassicProtocol struct {
 	Name     string
 	Metadata []byte
@@ -29,7 +29,7 @@ type ClassicProtocol struct {
 // classicTag is the number of the tagged field that holds the ClassicMember.
 const classicTag = 0
 
-// MemberValue is the value of MemberKind.
+// MemberValue encodes the record value of MemberKind.
 func MemberValue(m *Member) []byte {
 	w := begin()
 	w.maybeText(m.InstanceID)
@@ -52,7 +52,7 @@ func MemberValue(m *Member) []byte {
 	return w.data
 }
 
-// encode returns the structure behind the byte that says that it is there.
+// encode returns c as a nullable struct, which starts with a presence byte.
 func (c *ClassicMember) encode() []byte {
 	w := &writer{}
 	w.int8(1)
@@ -68,7 +68,7 @@ func (c *ClassicMember) encode() []byte {
 	return w.data
 }
 
-// ReadMember decodes it.
+// ReadMember decodes a value that MemberValue has encoded.
 func ReadMember(data []byte) (Member, error) {
 	r, err := open(data)
 	if err != nil {
@@ -85,7 +85,7 @@ func ReadMember(data []byte) (Member, error) {
 	return m, r.err()
 }
 
-// readClassic reads the payload of the tag; a mistake in it is one of the value.
+// readClassic decodes the payload of classicTag. A decoding error also fails the enclosing reader.
 func readClassic(whole *reader, payload []byte) *ClassicMember {
 	r := &reader{data: payload}
 	if r.int8() < 0 {
@@ -102,7 +102,7 @@ func readClassic(whole *reader, payload []byte) *ClassicMember {
 	return c
 }
 
-// Maybe returns an optional text, nil for an empty one.
+// Maybe returns a pointer to text, or nil if text is empty.
 func Maybe(text string) *string {
 	if text == "" {
 		return nil
@@ -110,7 +110,7 @@ func Maybe(text string) *string {
 	return &text
 }
 
-// OrEmpty returns the text that may be there.
+// OrEmpty returns *text, or "" if text is nil.
 func OrEmpty(text *string) string {
 	if text == nil {
 		return ""

@@ -13,7 +13,7 @@ type TopicID = [16]byte
 // is never changed; the operations make new ones and may share lists.
 type Partitions map[TopicID][]int32
 
-// Has tells whether a partition is in the set.
+// Has reports whether a partition is in the set.
 func (p Partitions) Has(topic TopicID, index int32) bool {
 	_, found := slices.BinarySearch(p[topic], index)
 	return found
@@ -35,12 +35,12 @@ func inOrder[V any](topics map[TopicID]V) []TopicID {
 	return slices.SortedFunc(maps.Keys(topics), func(a, b TopicID) int { return bytes.Compare(a[:], b[:]) })
 }
 
-// Equal tells whether two sets hold the same.
+// Equal reports whether two sets hold the same.
 func (p Partitions) Equal(other Partitions) bool {
 	return maps.EqualFunc(p, other, func(a, b []int32) bool { return slices.Equal(a, b) })
 }
 
-// Keep returns the partitions that keep says yes to.
+// Keep returns the partitions for which keep returns true.
 func (p Partitions) Keep(keep func(TopicID, int32) bool) Partitions {
 	kept := Partitions{}
 	for topic, list := range p {

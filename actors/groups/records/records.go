@@ -8,8 +8,8 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// Versions that are written, those of Kafka 4.1: a commit with a time of its own to expire needs the older
-// one, which has no room for the id of the topic.
+// The versions that are written, as in Kafka 4.1. A commit with its own expiry time needs
+// offsetExpiringVersion, which has no topic id.
 const (
 	offsetKeyVersion      = 1
 	offsetValueVersion    = 4
@@ -23,8 +23,8 @@ type Offset struct {
 	Offset      int64
 	LeaderEpoch int32 // -1: not known
 	Metadata    string
-	Committed   int64 // milliseconds since the epoch
-	Expires     int64 // the same; -1: when its group's offsets do
+	Committed   int64 // Unix milliseconds
+	Expires     int64 // Unix milliseconds; -1: the default retention applies
 	At          int64 // where its batch begins in the log; not part of the record
 }
 
@@ -37,7 +37,7 @@ type OffsetKey struct {
 // GroupKey is the group that a group's record belongs to.
 type GroupKey struct{ Group string }
 
-// Key returns an OffsetKey, a GroupKey, a ModernKey, or nil for a key that stands for something else.
+// Key returns an OffsetKey, a GroupKey, a EpochGroupKey, or nil for a key that stands for something else.
 func Key(data []byte) any {
 	if len(data) < 2 {
 		return nil
@@ -56,7 +56,7 @@ func Key(data []byte) any {
 		}
 		return GroupKey{Group: key.Group}
 	}
-	return modernKey(data)
+	return readEpochGroupKey(data)
 }
 
 // ReadOffset decodes the value of an offset's record.
@@ -78,7 +78,7 @@ func ReadOffset(data []byte) (Offset, error) {
 	return o, nil
 }
 
-// OffsetRecord returns the record of a committed offset; nil is the record that removes it.
+// OffsetRecord returns the record of a committed offset, or its tombstone if o is nil.
 func OffsetRecord(k OffsetKey, o *Offset) batch.Record {
 	key := kmsg.NewOffsetCommitKey()
 	key.Version, key.Group, key.Topic, key.Partition = offsetKeyVersion, k.Group, k.Topic, k.Partition

@@ -68,38 +68,38 @@ func TestRecordsOfConsumerGroupsHaveKafkasFormat(t *testing.T) {
 	some := Partitions{topic: {1, 2}}
 	text := "x"
 	for _, test := range []struct {
-		key   ModernKey
+		key   EpochGroupKey
 		value []byte
 		want  string
 	}{
-		{ModernKey{EpochKind, "g", ""}, EpochValue(5), "0003000167" + "0000" + "00000005" + "00"},
+		{EpochGroupKey{EpochKind, "g", ""}, EpochValue(5), "0003000167" + "0000" + "00000005" + "00"},
 		{
-			ModernKey{TopicsKind, "g", ""}, TopicsValue([]Topic{{"t", topic, 3}}),
+			EpochGroupKey{TopicsKind, "g", ""}, TopicsValue([]Topic{{"t", topic, 3}}),
 			"0004000167" + "0000" + "02" + id + "0274" + "00000003" + "01" + "00" + "00",
 		},
 		{
-			ModernKey{MemberKind, "g", "m"},
+			EpochGroupKey{MemberKind, "g", "m"},
 			MemberValue(&Member{RackID: &text, ClientID: "c", ClientHost: "h", Names: []string{"t"}, RebalanceMillis: 9}),
 			"0005000167" + "00016d" + "0000" + "00" + "0278" + "0263" + "0268" + "020274" + "00" + "00000009" + "00" + "00",
 		},
 		{
-			ModernKey{MemberKind, "g", "m"},
+			EpochGroupKey{MemberKind, "g", "m"},
 			MemberValue(&Member{Classic: &ClassicMember{6, []ClassicProtocol{{"r", []byte{1}}}}}),
 			"0005000167" + "00016d" + "0000" + "00" + "00" + "01" + "01" + "01" + "00" + "00000000" + "00" +
 				"01" + "00" + "0c" + "01" + "00000006" + "02" + "0272" + "0201" + "00" + "00",
 		},
-		{ModernKey{TargetEpochKind, "g", ""}, EpochValue(5), "0006000167" + "0000" + "00000005" + "00"},
+		{EpochGroupKey{TargetEpochKind, "g", ""}, EpochValue(5), "0006000167" + "0000" + "00000005" + "00"},
 		{
-			ModernKey{TargetKind, "g", "m"}, TargetValue(some),
+			EpochGroupKey{TargetKind, "g", "m"}, TargetValue(some),
 			"0007000167" + "00016d" + "0000" + "02" + id + "03" + "0000000100000002" + "00" + "00",
 		},
 		{
-			ModernKey{CurrentKind, "g", "m"}, CurrentValue(&Current{3, 2, 1, some, nil}),
+			EpochGroupKey{CurrentKind, "g", "m"}, CurrentValue(&Current{3, 2, 1, some, nil}),
 			"0008000167" + "00016d" + "0000" + "00000003" + "00000002" + "01" +
 				"02" + id + "03" + "0000000100000002" + "00" + "01" + "00",
 		},
 		{
-			ModernKey{RegexKind, "g", "a.*"}, RegexValue(&Regex{[]string{"ab"}, 4, 5}),
+			EpochGroupKey{RegexKind, "g", "a.*"}, RegexValue(&Regex{[]string{"ab"}, 4, 5}),
 			"0010000167" + "0003612e2a" + "0000" + "02036162" + "0000000000000004" + "0000000000000005" + "00",
 		},
 	} {

@@ -17,10 +17,10 @@ type ShareMember struct {
 	RackID     *string
 	ClientID   string
 	ClientHost string
-	Names      []string // topics that it subscribes to, in order
+	Names      []string // subscribed topic names, sorted
 }
 
-// ShareMemberValue is the value of ShareMemberKind.
+// ShareMemberValue encodes the record value of ShareMemberKind.
 func ShareMemberValue(m *ShareMember) []byte {
 	w := begin()
 	w.maybeText(m.RackID)
@@ -31,7 +31,7 @@ func ShareMemberValue(m *ShareMember) []byte {
 	return w.data
 }
 
-// ReadShareMember decodes it.
+// ReadShareMember decodes a value that ShareMemberValue has encoded.
 func ReadShareMember(data []byte) (ShareMember, error) {
 	r, err := open(data)
 	if err != nil {
@@ -42,7 +42,8 @@ func ReadShareMember(data []byte) (ShareMember, error) {
 	return m, r.err()
 }
 
-// ShareEpochValue is the value of ShareEpochKind: the epoch, and a hash of what there was to assign in it.
+// ShareEpochValue encodes the record value of ShareEpochKind: the epoch, and a hash of the assignable
+// partitions.
 func ShareEpochValue(epoch int32, hash int64) []byte {
 	w := begin()
 	w.int32(epoch)
@@ -51,7 +52,7 @@ func ShareEpochValue(epoch int32, hash int64) []byte {
 	return w.data
 }
 
-// ReadShareEpoch decodes it.
+// ReadShareEpoch decodes a value that ShareEpochValue has encoded.
 func ReadShareEpoch(data []byte) (epoch int32, hash int64, err error) {
 	r, err := open(data)
 	if err != nil {
@@ -65,7 +66,8 @@ func ReadShareEpoch(data []byte) (epoch int32, hash int64, err error) {
 // madeTag is the number of the tagged field that says when a target was made, in milliseconds.
 const madeTag = 0
 
-// ShareTargetEpochValue is the value of ShareTargetEpochKind: the epoch, and when its target was made.
+// ShareTargetEpochValue encodes the record value of ShareTargetEpochKind: the epoch, and when its target was
+// made.
 func ShareTargetEpochValue(epoch int32, made time.Time) []byte {
 	w := begin()
 	w.int32(epoch)
@@ -78,7 +80,8 @@ func ShareTargetEpochValue(epoch int32, made time.Time) []byte {
 	return w.data
 }
 
-// ShareCurrentValue is the value of ShareCurrentKind. Members of share groups have nothing to give back.
+// ShareCurrentValue encodes the record value of ShareCurrentKind. Members of share groups never have to
+// revoke partitions.
 func ShareCurrentValue(c *Current) []byte {
 	w := begin()
 	w.int32(c.Epoch)
@@ -89,7 +92,7 @@ func ShareCurrentValue(c *Current) []byte {
 	return w.data
 }
 
-// ReadShareCurrent decodes it.
+// ReadShareCurrent decodes a value that ShareCurrentValue has encoded.
 func ReadShareCurrent(data []byte) (Current, error) {
 	r, err := open(data)
 	if err != nil {
@@ -100,8 +103,8 @@ func ReadShareCurrent(data []byte) (Current, error) {
 	return c, r.err()
 }
 
-// ShareState says which partitions keep state for a group, and which are about to begin or to drop it. A
-// value is never changed.
+// ShareState lists the partitions whose share state is initializing or initialized for a group, and the
+// topics whose state is being deleted. It is immutable.
 type ShareState struct {
 	Initializing Partitions
 	Initialized  Partitions
@@ -109,7 +112,7 @@ type ShareState struct {
 	Names        map[TopicID]string // of all these topics
 }
 
-// ShareStateValue is the value of ShareStateKind.
+// ShareStateValue encodes the record value of ShareStateKind.
 func ShareStateValue(s *ShareState) []byte {
 	w := begin()
 	for _, some := range []Partitions{s.Initializing, s.Initialized} {
@@ -134,7 +137,7 @@ func ShareStateValue(s *ShareState) []byte {
 	return w.data
 }
 
-// ReadShareState decodes it.
+// ReadShareState decodes a value that ShareStateValue has encoded.
 func ReadShareState(data []byte) (ShareState, error) {
 	r, err := open(data)
 	if err != nil {

@@ -20,9 +20,9 @@ const (
 // StreamsEpoch is the epoch of a streams group.
 type StreamsEpoch struct {
 	Epoch     int32
-	Hash      int64             // of the topics
+	Hash      int64             // hash of the topology's topics
 	Validated int32             // epoch of the topology that fits the topics; -1: none does
-	Configs   map[string]string // by which tasks were assigned
+	Configs   map[string]string // configs that the assignment depends on
 }
 
 // Tagged fields of the values.
@@ -33,7 +33,7 @@ const (
 	sinceTag     = 0
 )
 
-// StreamsEpochValue is the value of StreamsEpochKind.
+// StreamsEpochValue encodes the record value of StreamsEpochKind.
 func StreamsEpochValue(e *StreamsEpoch) []byte {
 	w := begin()
 	w.int32(e.Epoch)
@@ -50,7 +50,7 @@ func StreamsEpochValue(e *StreamsEpoch) []byte {
 	return w.data
 }
 
-// ReadStreamsEpoch decodes it.
+// ReadStreamsEpoch decodes a value that StreamsEpochValue has encoded.
 func ReadStreamsEpoch(data []byte) (StreamsEpoch, error) {
 	r, err := open(data)
 	if err != nil {
@@ -78,7 +78,7 @@ type StreamsMember struct {
 	RebalanceMillis    int32
 	TopologyEpoch      int32
 	ProcessID          string
-	Endpoint           *Endpoint // where others ask it for its state
+	Endpoint           *Endpoint // address for interactive queries
 	Tags               map[string]string
 }
 
@@ -88,7 +88,7 @@ type Endpoint struct {
 	Port uint16
 }
 
-// StreamsMemberValue is the value of StreamsMemberKind.
+// StreamsMemberValue encodes the record value of StreamsMemberKind.
 func StreamsMemberValue(m *StreamsMember) []byte {
 	w := begin()
 	w.maybeText(m.InstanceID)
@@ -111,7 +111,7 @@ func StreamsMemberValue(m *StreamsMember) []byte {
 	return w.data
 }
 
-// ReadStreamsMember decodes it.
+// ReadStreamsMember decodes a value that StreamsMemberValue has encoded.
 func ReadStreamsMember(data []byte) (StreamsMember, error) {
 	r, err := open(data)
 	if err != nil {
@@ -129,8 +129,8 @@ func ReadStreamsMember(data []byte) (StreamsMember, error) {
 	return m, r.err()
 }
 
-// StreamsTargetEpochValue is the value of StreamsTargetEpochKind: the epoch, and when the target was made, in
-// milliseconds since the epoch of Unix; 0: not said.
+// StreamsTargetEpochValue encodes the record value of StreamsTargetEpochKind: the epoch, and when the target
+// was made, in Unix milliseconds. A time of 0 is omitted.
 func StreamsTargetEpochValue(epoch int32, made int64) []byte {
 	w := begin()
 	w.int32(epoch)
@@ -145,7 +145,7 @@ func StreamsTargetEpochValue(epoch int32, made int64) []byte {
 	return w.data
 }
 
-// ReadStreamsTargetEpoch decodes it.
+// ReadStreamsTargetEpoch decodes a value that StreamsTargetEpochValue has encoded.
 func ReadStreamsTargetEpoch(data []byte) (epoch int32, made int64, err error) {
 	r, err := open(data)
 	if err != nil {
@@ -162,7 +162,7 @@ func ReadStreamsTargetEpoch(data []byte) (epoch int32, made int64, err error) {
 	return epoch, made, r.err()
 }
 
-// StreamsTargetValue is the value of StreamsTargetKind.
+// StreamsTargetValue encodes the record value of StreamsTargetKind.
 func StreamsTargetValue(target Roles) []byte {
 	w := begin()
 	w.roles(target, nil)
@@ -170,7 +170,7 @@ func StreamsTargetValue(target Roles) []byte {
 	return w.data
 }
 
-// ReadStreamsTarget decodes it.
+// ReadStreamsTarget decodes a value that StreamsTargetValue has encoded.
 func ReadStreamsTarget(data []byte) (Roles, error) {
 	r, err := open(data)
 	if err != nil {
@@ -186,11 +186,11 @@ type StreamsCurrent struct {
 	Epoch, Previous int32
 	State           int8
 	Assigned        Roles
-	Revoking        Roles          // tasks that it has to give back first
-	Since           map[Task]int32 // the epoch in which it got each active task of both
+	Revoking        Roles          // tasks pending revocation
+	Since           map[Task]int32 // epoch in which each active task was assigned
 }
 
-// StreamsCurrentValue is the value of StreamsCurrentKind.
+// StreamsCurrentValue encodes the record value of StreamsCurrentKind.
 func StreamsCurrentValue(c *StreamsCurrent) []byte {
 	w := begin()
 	w.int32(c.Epoch)
@@ -202,7 +202,7 @@ func StreamsCurrentValue(c *StreamsCurrent) []byte {
 	return w.data
 }
 
-// ReadStreamsCurrent decodes it.
+// ReadStreamsCurrent decodes a value that StreamsCurrentValue has encoded.
 func ReadStreamsCurrent(data []byte) (StreamsCurrent, error) {
 	r, err := open(data)
 	if err != nil {
@@ -214,10 +214,10 @@ func ReadStreamsCurrent(data []byte) (StreamsCurrent, error) {
 	return c, r.err()
 }
 
-// Topology is what a Kafka Streams application is made of, as its members send it.
+// Topology is the topology of a Kafka Streams application, as its members send it.
 type Topology = kmsg.StreamsGroupHeartbeatRequestTopology
 
-// StreamsTopologyValue is the value of StreamsTopologyKind.
+// StreamsTopologyValue encodes the record value of StreamsTopologyKind.
 func StreamsTopologyValue(t *Topology) []byte {
 	w := begin()
 	w.int32(t.Epoch)
@@ -232,9 +232,9 @@ func StreamsTopologyValue(t *Topology) []byte {
 		w.topics(s.RepartitionSourceTopics)
 		w.list(len(s.CopartitionGroups))
 		for _, group := range s.CopartitionGroups {
-			w.places(group.SourceTopics)
-			w.places(group.SourceTopicRegex)
-			w.places(group.RepartitionSourceTopics)
+			w.indexes(group.SourceTopics)
+			w.indexes(group.SourceTopicRegex)
+			w.indexes(group.RepartitionSourceTopics)
 			w.noTags()
 		}
 		w.noTags()
@@ -243,7 +243,7 @@ func StreamsTopologyValue(t *Topology) []byte {
 	return w.data
 }
 
-// ReadStreamsTopology decodes it.
+// ReadStreamsTopology decodes a value that StreamsTopologyValue has encoded.
 func ReadStreamsTopology(data []byte) (*Topology, error) {
 	r, err := open(data)
 	if err != nil {
@@ -257,8 +257,8 @@ func ReadStreamsTopology(data []byte) (*Topology, error) {
 		s.RepartitionSourceTopics = r.topics()
 		for range r.list() {
 			group := kmsg.NewStreamsGroupHeartbeatRequestTopologySubtopologyCopartitionGroup()
-			group.SourceTopics, group.SourceTopicRegex = r.places(), r.places()
-			group.RepartitionSourceTopics = r.places()
+			group.SourceTopics, group.SourceTopicRegex = r.indexes(), r.indexes()
+			group.RepartitionSourceTopics = r.indexes()
 			r.tags(nil)
 			s.CopartitionGroups = append(s.CopartitionGroups, group)
 		}
@@ -304,7 +304,8 @@ func (r *reader) pairs() map[string]string {
 	return values
 }
 
-// roles appends three lists of tasks. since is the epoch in which each active task was given, nil: not said.
+// roles appends three lists of tasks. since is the epoch in which each active task was assigned, and is
+// omitted if nil.
 func (w *writer) roles(tasks Roles, since map[Task]int32) {
 	w.tasks(tasks.Active, since)
 	w.tasks(tasks.Standby, nil)
@@ -398,15 +399,15 @@ func (r *reader) topics() []kmsg.TopicInfo {
 	return list
 }
 
-// places appends indexes into other lists.
-func (w *writer) places(list []int16) {
+// indexes appends indexes into other lists.
+func (w *writer) indexes(list []int16) {
 	w.list(len(list))
 	for _, at := range list {
 		w.int16(at)
 	}
 }
 
-func (r *reader) places() []int16 {
+func (r *reader) indexes() []int16 {
 	var list []int16
 	for range r.list() {
 		list = append(list, r.int16())

@@ -13,21 +13,21 @@ func TestRecordsOfStreamsGroupsHaveKafkasFormat(t *testing.T) {
 	text := "x"
 	tasks := Roles{Active: Tasks{{"0", 1}, {"0", 2}}, Standby: Tasks{{"1", 3}}}
 	for _, test := range []struct {
-		key   ModernKey
+		key   EpochGroupKey
 		value []byte
 		want  string
 	}{
 		{
-			ModernKey{StreamsEpochKind, "g", ""},
+			EpochGroupKey{StreamsEpochKind, "g", ""},
 			StreamsEpochValue(&StreamsEpoch{5, 6, 0, map[string]string{"k": "v"}}),
 			"0011000167" + "0000" + "00000005" + "0000000000000006" + "02" + "000400000000" + "0106" + "02" + "026b0276" + "00",
 		},
 		{
-			ModernKey{StreamsEpochKind, "g", ""}, StreamsEpochValue(&StreamsEpoch{5, 6, -1, nil}),
+			EpochGroupKey{StreamsEpochKind, "g", ""}, StreamsEpochValue(&StreamsEpoch{5, 6, -1, nil}),
 			"0011000167" + "0000" + "00000005" + "0000000000000006" + "01" + "0101" + "01",
 		},
 		{
-			ModernKey{StreamsMemberKind, "g", "m"},
+			EpochGroupKey{StreamsMemberKind, "g", "m"},
 			StreamsMemberValue(&StreamsMember{
 				RackID: &text, ClientID: "c", ClientHost: "h", RebalanceMillis: 9, TopologyEpoch: 1, ProcessID: "p",
 				Endpoint: &Endpoint{"e", 0x8001}, Tags: map[string]string{"k": "v"},
@@ -36,23 +36,23 @@ func TestRecordsOfStreamsGroupsHaveKafkasFormat(t *testing.T) {
 				"01" + "0265" + "8001" + "00" + "02" + "026b0276" + "00" + "00",
 		},
 		{
-			ModernKey{StreamsTargetEpochKind, "g", ""}, StreamsTargetEpochValue(5, 7),
+			EpochGroupKey{StreamsTargetEpochKind, "g", ""}, StreamsTargetEpochValue(5, 7),
 			"0014000167" + "0000" + "00000005" + "01" + "0008" + "0000000000000007",
 		},
 		{
-			ModernKey{StreamsTargetKind, "g", "m"}, StreamsTargetValue(tasks),
+			EpochGroupKey{StreamsTargetKind, "g", "m"}, StreamsTargetValue(tasks),
 			"0015000167" + "00016d" + "0000" + "02" + "0230" + "03" + "0000000100000002" + "00" +
 				"02" + "0231" + "02" + "00000003" + "00" + "01" + "00",
 		},
 		{
-			ModernKey{StreamsCurrentKind, "g", "m"},
+			EpochGroupKey{StreamsCurrentKind, "g", "m"},
 			StreamsCurrentValue(&StreamsCurrent{3, 2, 1, tasks, Roles{}, map[Task]int32{{"0", 1}: 3, {"0", 2}: 2}}),
 			"0016000167" + "00016d" + "0000" + "00000003" + "00000002" + "01" +
 				"02" + "0230" + "03" + "0000000100000002" + "01" + "0009" + "03" + "0000000300000002" +
 				"02" + "0231" + "02" + "00000003" + "00" + "01" + "01" + "01" + "01" + "00",
 		},
 		{
-			ModernKey{StreamsTopologyKind, "g", ""}, StreamsTopologyValue(aTopology()),
+			EpochGroupKey{StreamsTopologyKind, "g", ""}, StreamsTopologyValue(aTopology()),
 			"0017000167" + "0000" + "00000001" + "02" + "0230" + "020261" + "01" + "02" + "0263" + "00000000" + "0001" +
 				"02" + "026b0276" + "00" + "00" + "01" + "01" + "02" + "020000" + "01" + "01" + "00" + "00" + "00",
 		},

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Task is a piece of the work of a Kafka Streams application: one partition of a subtopology.
+// Task is a unit of work of a Kafka Streams application: one partition of a subtopology.
 type Task struct {
 	Subtopology string
 	Partition   int32
@@ -27,16 +27,16 @@ func TasksOf(list []Task) Tasks {
 	return slices.Compact(list)
 }
 
-// Has tells whether a task is in the set.
+// Has reports whether a task is in the set.
 func (s Tasks) Has(t Task) bool {
 	_, found := slices.BinarySearchFunc(s, t, Task.Compare)
 	return found
 }
 
-// Equal tells whether two sets hold the same.
+// Equal reports whether two sets hold the same.
 func (s Tasks) Equal(other Tasks) bool { return slices.Equal(s, other) }
 
-// Keep returns the tasks that keep says yes to.
+// Keep returns the tasks for which keep returns true.
 func (s Tasks) Keep(keep func(Task) bool) Tasks {
 	var kept Tasks
 	for _, t := range s {
@@ -75,16 +75,16 @@ func (s Tasks) BySubtopology() []Tasks {
 	return parts
 }
 
-// Roles are tasks by what a member does with them: it works on the active ones, keeps a copy of the state of
-// the standby ones, and makes such a copy of the warm-up ones, to become active there.
+// Roles groups a member's tasks by role. The member processes its active tasks, replicates the state of its
+// standby tasks, and restores the state of its warm-up tasks in order to take them over.
 type Roles struct{ Active, Standby, Warmup Tasks }
 
-// Equal tells whether both have the same tasks in the same roles.
+// Equal reports whether both have the same tasks in the same roles.
 func (r Roles) Equal(other Roles) bool {
 	return r.Active.Equal(other.Active) && r.Standby.Equal(other.Standby) && r.Warmup.Equal(other.Warmup)
 }
 
-// Empty tells whether there are no tasks.
+// Empty reports whether there are no tasks.
 func (r Roles) Empty() bool { return len(r.Active)+len(r.Standby)+len(r.Warmup) == 0 }
 
 // And returns the tasks that both have in the same role.
@@ -102,8 +102,8 @@ func (r Roles) Plus(other Roles) Roles {
 	return Roles{r.Active.Plus(other.Active), r.Standby.Plus(other.Standby), r.Warmup.Plus(other.Warmup)}
 }
 
-// Copies are the tasks of which the member has or makes a copy.
-func (r Roles) Copies() Tasks { return r.Standby.Plus(r.Warmup) }
+// Replicas returns the standby and warm-up tasks.
+func (r Roles) Replicas() Tasks { return r.Standby.Plus(r.Warmup) }
 
-// All are the tasks in any role.
-func (r Roles) All() Tasks { return r.Active.Plus(r.Copies()) }
+// All returns the tasks of all roles.
+func (r Roles) All() Tasks { return r.Active.Plus(r.Replicas()) }

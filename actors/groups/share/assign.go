@@ -11,32 +11,34 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
-// advance begins the next epoch if the subscriptions of members have changed, as bump says, or what there is
-// to assign to them; has new partitions begin; and makes the target of the newest epoch when it is due.
+// advance bumps the group epoch if bump is set, because a subscription has changed, or if the assignable
+// partitions have changed. It also starts to initialize new partitions, and computes the target assignment
+// when it is due.
 func (g *Group) advance(now time.Time, topics Topics, bump bool) {
 	if bump || g.seen != topics.Version() {
 		read := g.subscribed(topics)
 		hash := hashOf(g.ready(read))
 		if bump || hash != g.hash {
-			g.touch()
+			g.saveUndo()
 			g.hash = hash
-			g.begin()
+			g.bumpEpoch()
 		}
-		g.begins(read)
+		g.markInitializing(read)
 		g.seen = topics.Version()
 	}
-	g.send(now, topics)
-	if g.epoch > g.targetEpoch && g.aimsIn(now) == 0 {
-		g.aim(now, topics)
+	g.maybeInitialize(now, topics)
+	if g.epoch > g.targetEpoch && g.assignmentDelay(now) == 0 {
+		g.updateTarget(now, topics)
 	}
 }
 
-// begin begins the next epoch. Another coordinator finds out by the hash whether it has to begin one too.
-func (g *Group) begin() {
-	g.touch()
+// bumpEpoch increments and writes the group epoch. The hash in the record tells the next coordinator whether
+// it has to bump the epoch again.
+func (g *Group) bumpEpoch() {
+	g.saveUndo()
 	g.epoch++
 	g.write(records.ShareEpochKind, "", records.ShareEpochValue(g.epoch, g.hash))
-	if len(g.members) == 0 { // there is nothing to divide
+	if len(g.members) == 0 { // An empty group needs no assignment.
 		g.targetEpoch = g.epoch
 		g.write(records.ShareTargetEpochKind, "", records.ShareTargetEpochValue(g.epoch, time.Time{}))
 	}
@@ -59,23 +61,23 @@ func (g *Group) subscribed(topics Topics) []records.Topic {
 	return read
 }
 
-// ready returns which partitions of topics can be assigned: those that keep state for the group.
+// ready returns the partitions of the topics whose share state is initialized. Only those can be assigned.
 func (g *Group) ready(read []records.Topic) records.Partitions {
 	found := records.Partitions{}
 	for _, topic := range read {
-		if list := g.kept.Initialized[topic.ID]; len(list) > 0 {
+		if list := g.shareState.Initialized[topic.ID]; len(list) > 0 {
 			found[topic.ID] = list
 		}
 	}
 	return found
 }
 
-// hashOf tells sets of partitions apart.
+// hashOf returns a hash of a set of partitions.
 func hashOf(p records.Partitions) int64 {
 	hash := fnv.New64a()
 	var number [4]byte
 	for _, topic := range p.Topics() {
-		_, _ = hash.Write(topic[:]) // a hash takes everything
+		_, _ = hash.Write(topic[:]) // writing to a hash never fails
 		for _, index := range p[topic] {
 			binary.BigEndian.PutUint32(number[:], uint32(index))
 			_, _ = hash.Write(number[:])
@@ -84,20 +86,20 @@ func hashOf(p records.Partitions) int64 {
 	return int64(hash.Sum64())
 }
 
-// aimsIn returns how long it takes until the next target may be made.
-func (g *Group) aimsIn(now time.Time) time.Duration {
-	return max(0, g.aimed.Add(g.settings.Interval).Sub(now))
+// assignmentDelay returns the time until the next target assignment may be computed.
+func (g *Group) assignmentDelay(now time.Time) time.Duration {
+	return max(0, g.assignedAt.Add(g.settings.Interval).Sub(now))
 }
 
-// aim makes the target assignment of the present epoch.
-func (g *Group) aim(now time.Time, topics Topics) {
+// updateTarget computes and stores the target assignment for the current group epoch.
+func (g *Group) updateTarget(now time.Time, topics Topics) {
 	ready := g.ready(g.subscribed(topics))
 	in := assignor.Group{Partitions: map[records.TopicID]int32{}}
 	for topic, list := range ready {
 		in.Partitions[topic] = int32(len(list))
 	}
 	for id, m := range g.members {
-		one := assignor.Member{ID: id, Had: placesOf(g.target[id], ready)}
+		one := assignor.Member{ID: id, Previous: ranksOf(g.target[id], ready)}
 		for _, name := range m.names {
 			if topic, exists := topics.Topic(name); exists && ready[topic.ID] != nil {
 				one.Topics = append(one.Topics, topic.ID)
@@ -105,7 +107,7 @@ func (g *Group) aim(now time.Time, topics Topics) {
 		}
 		in.Members = append(in.Members, one)
 	}
-	g.touch()
+	g.saveUndo()
 	target := assignor.Simple(in)
 	for _, id := range slices.Sorted(maps.Keys(g.members)) {
 		next := partitionsAt(target[id], ready)
@@ -118,13 +120,13 @@ func (g *Group) aim(now time.Time, topics Topics) {
 	g.targetEpoch = g.epoch
 	g.write(records.ShareTargetEpochKind, "", records.ShareTargetEpochValue(g.epoch, now))
 	if len(ready) > 0 {
-		g.aimed = now
+		g.assignedAt = now
 	}
 }
 
-// The assignor knows partitions by a count. While some partitions of a topic are not ready, the n-th one is
-// the n-th that is. placesOf turns partitions into such places, and partitionsAt turns them back.
-func placesOf(p, ready records.Partitions) records.Partitions {
+// ranksOf maps partitions to their ranks among the ready partitions of their topic, and partitionsAt maps
+// them back. The assignor expects partitions 0 to n-1, but some partitions may not be initialized yet.
+func ranksOf(p, ready records.Partitions) records.Partitions {
 	lists := map[records.TopicID][]int32{}
 	for topic, list := range p {
 		for _, index := range list {
@@ -136,9 +138,9 @@ func placesOf(p, ready records.Partitions) records.Partitions {
 	return records.PartitionsOf(lists)
 }
 
-func partitionsAt(places, ready records.Partitions) records.Partitions {
+func partitionsAt(ranks, ready records.Partitions) records.Partitions {
 	lists := map[records.TopicID][]int32{}
-	for topic, list := range places {
+	for topic, list := range ranks {
 		for _, at := range list {
 			lists[topic] = append(lists[topic], ready[topic][at])
 		}

@@ -1,49 +1,51 @@
 // Package share is the state machine of a share group (KIP-932): its members read partitions together, and
 // each record goes to one of them. The package is pure, like package consumer: requests, the time and the
-// topics of the cluster go in, answers and records for the log come out.
+// topics of the cluster go in, responses and records for the log come out.
 //
-// The group has an epoch, which rises when members subscribe to something else, when topics change, and when
-// more partitions can be read. Each epoch has a target assignment, at most one in an assignment interval. A
-// member has nothing to give back: with its next heartbeat it is in the epoch of the target and has its part.
+// The group epoch is bumped when subscriptions or topics change, and when more partitions become assignable.
+// At most one target assignment is computed per assignment interval. There is no revocation: a member's next
+// heartbeat moves it to the target epoch and gives it its target assignment.
 //
 //	state    while
 //	Empty    it has no members
 //	Stable   it has some
 //	Dead     it is gone for good
 //
-// # The state of partitions
+// # Share state
 //
-// Which records members have and have had is known by the leader of each partition, who keeps it with the
-// partition. This group decides which partitions do so, and assigns no others:
+// The leader of each partition stores the group's delivery state for that partition (see package
+// actors/shares/sharepartition). The group decides which partitions have share state, and assigns only those.
+// It changes their state through a StateOp, which the group's actor sends to the leaders:
 //
-//	a member subscribes to a topic, or a topic grows   the partitions are noted as initializing
-//	that is in the log                                 an Errand: their leaders are to begin
-//	the leaders have done so                           they are noted as initialized, and assigned
-//	an administrator removes the offsets of a topic    it is noted as deleting, without any partition
-//	that is in the log                                 an Errand: the leaders are to drop the state
-//	the leaders have done so                           nothing is noted of the topic any more
+//	a member subscribes to a topic, or a topic grows   the partitions are recorded as initializing
+//	that record is committed                           a StateOp asks their leaders to initialize the state
+//	the leaders have responded                         the partitions are recorded as initialized, and assigned
+//	an administrator deletes the offsets of a topic    the topic is recorded as deleting
+//	that record is committed                           a StateOp asks the leaders to delete the state
+//	the leaders have responded                         the topic is removed from the record
 //
-// So whatever a leader may have is noted, and each step can be repeated: an errand that fails, or whose end
-// another coordinator did not see, is begun again by the next heartbeat or the next request. State that is
-// left over from an earlier group of the name has a newer epoch. Its leader refuses to begin
-// (FENCED_STATE_EPOCH), is told to drop it, and then to begin.
+// So the log covers all state that a leader may have, and each step can be repeated. An operation that fails,
+// or whose result is lost in a coordinator change, is restarted by the next heartbeat or request. State that
+// is left over from an earlier group with the same id has a higher state epoch. Its leader rejects the
+// initialization with FENCED_STATE_EPOCH, after which the group deletes the state and initializes it again.
 //
-// A partition begins where the group's config says (start -1), but the new partitions of a topic that the
-// group reads begin with their first record: nothing that was produced there before the group noticed is left
-// out.
+// A partition normally starts at share.auto.offset.reset (start offset -1). Partitions that are added to a
+// subscribed topic start at offset 0, so that records produced before the group noticed them are not skipped.
 //
-// An administrator alters offsets only while the group has no members. Then its state begins anew, in a new
-// epoch and with the offset. The request is answered when the leaders have done so.
+// An administrator can alter offsets only while the group is empty. The share state is then reinitialized at
+// the given offset, in a new epoch, and the response waits for the leaders.
 //
-//	file          holds
-//	group.go      the group, its members, undoing
-//	member.go     members; requests that are invalid for any group; epochs
-//	heartbeat.go  ShareGroupHeartbeat; members that leave or are silent
-//	assign.go     the next epoch and its target
-//	partitions.go the partitions that keep state, and errands
-//	messages.go   requests of administrators
-//	record.go     the group as it is written to the log and read again
+//	file            holds
+//	group.go        the group; rollback
+//	member.go       members; validation of requests and member epochs
+//	heartbeat.go    ShareGroupHeartbeat; members that leave or time out
+//	assign.go       the group epoch and the target assignment
+//	share_state.go  initialization and deletion of share state
+//	messages.go     admin requests; StateOp
+//	record.go       the group's log records
 //
-// It knows nothing of actors, clocks and the image. Imported by actors/groups/groupactor and the request
-// packages.
+// The package knows nothing of actors, clocks and the image. Imported by actors/groups/groupactor and the
+// request packages.
+//
+// This package is not part of the supported API.
 package share

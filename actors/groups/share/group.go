@@ -10,12 +10,12 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// Settings are the rules for groups.
+// Settings are the configs that apply to a group.
 type Settings struct {
-	Session   time.Duration // a member that is silent for longer is removed
-	Heartbeat time.Duration // interval of heartbeats that members are told
-	Interval  time.Duration // the least time between two assignments
-	MaxSize   int           // members of a group
+	Session   time.Duration // session timeout
+	Heartbeat time.Duration // heartbeat interval that is sent to members
+	Interval  time.Duration // minimum time between two target assignments
+	MaxSize   int           // maximum number of members
 }
 
 // Topics is how a group looks up topics. Version grows with every change.
@@ -31,23 +31,23 @@ type Group struct {
 	settings *Settings
 	id       string
 	state
-	before    *state               // what Settle goes back to; nil: nothing was changed
-	sessions  map[string]time.Time // when a member has been silent for too long
-	deadlines membership.Deadlines
-	aimed     time.Time // when a target with something in it was made; zero: by another coordinator
-	errands   errands
-	out       []batch.Record
+	before     *state               // state that Settle restores on failure; nil if unchanged
+	sessions   map[string]time.Time // session deadlines, by member id
+	deadlines  membership.Deadlines
+	assignedAt time.Time // when this coordinator last computed a non-empty target
+	stateOps   stateOps
+	out        []batch.Record
 }
 
-// state is what the log knows too. Members and sets of partitions never change.
+// state is the part of a group that is stored in the log. Its members and partition sets are immutable.
 type state struct {
 	epoch       int32
-	hash        int64 // of what there is to assign
+	hash        int64 // hash of the assignable partitions
 	targetEpoch int32 // -1: there is no target
 	members     map[string]*member
 	target      map[string]records.Partitions
-	kept        records.ShareState
-	seen        uint64 // version of the cluster that epoch is about; 0: it has to be looked at
+	shareState  records.ShareState
+	seen        uint64 // metadata version that epoch reflects; 0 forces a refresh
 	dead        bool
 }
 
@@ -61,8 +61,8 @@ func New(id string, settings *Settings) *Group {
 	}
 }
 
-// Use has the group work by other rules from now on.
-func (g *Group) Use(settings *Settings) { g.settings = settings }
+// SetSettings replaces the group's settings.
+func (g *Group) SetSettings(settings *Settings) { g.settings = settings }
 
 // StateName returns Kafka's name of the state of the group.
 func (g *Group) StateName() string {
@@ -81,11 +81,12 @@ func (g *Group) Epoch() int32 { return g.epoch }
 // Size returns the number of members.
 func (g *Group) Size() int { return len(g.members) }
 
-// Recorded tells whether the log has something of the group, or will have once it is written.
+// Recorded reports whether the group has records in the log, counting uncommitted ones.
 func (g *Group) Recorded() bool { return g.epoch > 0 }
 
-// touch notes what the group is, before the first change since Settle.
-func (g *Group) touch() {
+// saveUndo saves the state for a rollback, unless it was saved since the last Settle. It must precede every
+// change of the state.
+func (g *Group) saveUndo() {
 	if g.before == nil {
 		before := g.state
 		before.members, before.target = maps.Clone(g.members), maps.Clone(g.target)
@@ -93,22 +94,22 @@ func (g *Group) touch() {
 	}
 }
 
-// Take returns the records of the calls since the last Take. They belong together.
+// Take returns the records of the calls since the last Take. They must be written atomically.
 func (g *Group) Take() []batch.Record {
 	out := g.out
 	g.out = nil
 	return out
 }
 
-// Settle says what became of the records since the last Settle: they are committed, or the group is as it was
-// before.
+// Settle confirms the changes since the last Settle if their records are committed, and rolls them back
+// otherwise.
 func (g *Group) Settle(committed bool) {
 	if !committed && g.before != nil {
 		g.state = *g.before
 		g.seen = 0
 	}
 	g.before = nil
-	g.errands.settle(committed)
+	g.stateOps.settle(committed)
 	for id := range g.sessions {
 		if g.members[id] == nil {
 			delete(g.sessions, id)
@@ -116,20 +117,22 @@ func (g *Group) Settle(committed bool) {
 	}
 }
 
-// write adds a record; a nil value removes what the key stands for.
+// write queues a record for the log. A nil value is a tombstone.
 func (g *Group) write(kind records.Kind, name string, value []byte) {
-	g.out = append(g.out, records.ModernKey{Kind: kind, Group: g.id, Name: name}.Record(value))
+	g.out = append(g.out, records.EpochGroupKey{Kind: kind, Group: g.id, Name: name}.Record(value))
 }
 
-// heard notes that a member lives.
-func (g *Group) heard(now time.Time, id string) {
+// renewSession restarts the session timeout of a member.
+func (g *Group) renewSession(now time.Time, id string) {
 	g.sessions[id] = g.deadlines.Set(now.Add(g.settings.Session))
 }
 
-// Sooner returns the first of the deadlines that were set since the previous call, zero if there are none.
-func (g *Group) Sooner() time.Time { return g.deadlines.Sooner() }
+// NextNewDeadline returns the earliest deadline that was set since the previous call, or zero if there is
+// none. A caller that has already scheduled a tick for the older deadlines uses it to avoid scanning all
+// members.
+func (g *Group) NextNewDeadline() time.Time { return g.deadlines.NextNewDeadline() }
 
-// Next returns when Tick has something to do, zero if never.
+// Next returns the time at which Tick is next due, or zero if there is no deadline.
 func (g *Group) Next() time.Time {
 	var next time.Time
 	for id, due := range g.sessions {

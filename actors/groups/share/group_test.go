@@ -56,7 +56,7 @@ func TestHeartbeatsThatCannotBeRight(t *testing.T) {
 		"another epoch":    {func(r *kmsg.ShareGroupHeartbeatRequest) { r.MemberEpoch += 5 }, protocol.FencedMemberEpoch},
 		"a long id":        {func(r *kmsg.ShareGroupHeartbeatRequest) { r.MemberID = strings.Repeat("x", 1<<15) }, protocol.InvalidRequest},
 		"one too many":     {func(r *kmsg.ShareGroupHeartbeatRequest) { r.MemberID = "b" }, protocol.GroupMaxSizeReached},
-		"a stranger goes":  {func(r *kmsg.ShareGroupHeartbeatRequest) { r.MemberID, r.MemberEpoch = "b", -1 }, protocol.UnknownMemberID},
+		"unknown leaves":   {func(r *kmsg.ShareGroupHeartbeatRequest) { r.MemberID, r.MemberEpoch = "b", -1 }, protocol.UnknownMemberID},
 		"nothing is wrong": {func(*kmsg.ShareGroupHeartbeatRequest) {}, protocol.None},
 	} {
 		r := kmsg.NewPtrShareGroupHeartbeatRequest()
@@ -74,7 +74,7 @@ func TestHeartbeatsThatCannotBeRight(t *testing.T) {
 	}
 	w.settings.MaxSize = 2
 	if got := w.beat("b", 3); protocol.Code(got.ErrorCode) != protocol.UnknownMemberID {
-		t.Errorf("got %s for a stranger, want UNKNOWN_MEMBER_ID", protocol.Code(got.ErrorCode))
+		t.Errorf("got %s for an unknown member, want UNKNOWN_MEMBER_ID", protocol.Code(got.ErrorCode))
 	}
 }
 
@@ -110,11 +110,11 @@ func TestLeadersThatCannotBeginAreAskedAgain(t *testing.T) {
 	w.refuses = protocol.CoordinatorNotAvailable
 	epoch := w.mustBeat("a", 0, "orders").MemberEpoch
 	w.serve()
-	if again := w.mustBeat("a", epoch); w.serve() || again.HeartbeatIntervalMillis != int32(pause.Milliseconds()) {
+	if again := w.mustBeat("a", epoch); w.serve() || again.HeartbeatIntervalMillis != int32(stateOpBackoff.Milliseconds()) {
 		t.Fatalf("got %d ms, want a pause", again.HeartbeatIntervalMillis)
 	}
 	w.refuses = protocol.None
-	w.now = w.now.Add(pause)
+	w.now = w.now.Add(stateOpBackoff)
 	w.mustBeat("a", epoch)
 	if !w.serve() {
 		t.Fatal("got no second try")
@@ -133,12 +133,12 @@ func TestCoordinatorThatRestartsAtAnyStep(t *testing.T) {
 		case 0: // nobody was asked
 			w.restart()
 		case 1: // the leaders have begun, and that is not noted
-			for _, one := range w.g.Errands() {
+			for _, one := range w.g.TakeStateOps() {
 				w.carryOut(one)
 			}
 			w.restart()
 		case 2: // the note is not committed
-			for _, one := range w.g.Errands() {
+			for _, one := range w.g.TakeStateOps() {
 				w.g.Finish(w.now, one.Number, w.carryOut(one))
 			}
 			w.g.Take()
@@ -165,9 +165,9 @@ func TestCoordinatorThatRestartsAtAnyStep(t *testing.T) {
 	}
 }
 
-// TestErrandOfAnEarlierCoordinatorComesTooLate: it must not take a partition back to its first record after the
+// TestStateOpOfAnEarlierCoordinatorIsFenced: it must not take a partition back to its first record after the
 // group has read from it.
-func TestErrandOfAnEarlierCoordinatorComesTooLate(t *testing.T) {
+func TestStateOpOfAnEarlierCoordinatorIsFenced(t *testing.T) {
 	w := newWorld(t)
 	orders := w.topic("orders", 1)
 	epoch := w.mustBeat("a", 0, "orders").MemberEpoch
@@ -176,7 +176,7 @@ func TestErrandOfAnEarlierCoordinatorComesTooLate(t *testing.T) {
 	w.topic("orders", 2)
 	w.now = w.now.Add(time.Minute)
 	epoch = w.mustBeat("a", epoch).MemberEpoch
-	late := w.g.Errands()
+	late := w.g.TakeStateOps()
 	w.restart()
 	for range 3 {
 		epoch = w.mustBeat("a", epoch).MemberEpoch
@@ -242,7 +242,7 @@ func TestHeartbeatThatIsNotCommittedHasNotHappened(t *testing.T) {
 	w.g.Heartbeat(w.now, client{}, r, w)
 	w.g.Take()
 	w.g.Settle(false)
-	if w.g.Size() != 0 || w.g.Recorded() || len(w.g.Errands()) > 0 || !w.g.Next().IsZero() {
+	if w.g.Size() != 0 || w.g.Recorded() || len(w.g.TakeStateOps()) > 0 || !w.g.Next().IsZero() {
 		t.Fatalf("got %d members in epoch %d", w.g.Size(), w.g.Epoch())
 	}
 	epoch := w.mustBeat("a", 0, "orders").MemberEpoch
@@ -258,7 +258,7 @@ func TestOffsetsOfAnAdministrator(t *testing.T) {
 	w := newWorld(t)
 	orders := w.topic("orders", 2)
 	if w.g.Alter(AlterOffsets{Places: []Place{{orders, 1, 40}}}, w) == 0 {
-		t.Fatal("got no errand")
+		t.Fatal("got no share-state operation")
 	}
 	w.commit()
 	w.serve()
@@ -267,7 +267,7 @@ func TestOffsetsOfAnAdministrator(t *testing.T) {
 	}
 	w.refuses = protocol.CoordinatorNotAvailable
 	if w.g.DropTopics([]records.TopicID{orders, {9}}, w) == 0 {
-		t.Fatal("got no errand")
+		t.Fatal("got no share-state operation")
 	}
 	w.commit()
 	w.serve()

@@ -23,26 +23,26 @@ func (g *Group) Heartbeat(now time.Time, who client, r *kmsg.ShareGroupHeartbeat
 		return Refused(err)
 	}
 	m := before.withRequest(r, who)
-	if isNew || !m.saysTheSame(before) {
-		g.touch()
+	if isNew || !m.sameMetadata(before) {
+		g.saveUndo()
 		g.members[m.id] = m
 		g.write(records.ShareMemberKind, m.id, records.ShareMemberValue(m.record()))
 	}
-	g.heard(now, m.id)
+	g.renewSession(now, m.id)
 	g.advance(now, topics, !slices.Equal(m.names, before.names))
-	m = g.follow(m, isNew)
+	m = g.reconcile(m, isNew)
 	response := kmsg.NewPtrShareGroupHeartbeatResponse()
 	response.MemberID, response.MemberEpoch = &m.id, m.epoch
 	response.HeartbeatIntervalMillis = int32(g.interval(now, m).Milliseconds())
-	missed := r.MemberEpoch != before.epoch // it has not heard of its newest assignment
+	missed := r.MemberEpoch != before.epoch // The member missed the response with its latest assignment.
 	if missed || r.SubscribedTopicNames != nil || !m.assigned.Equal(before.assigned) {
 		response.Assignment = assignmentOf(m.assigned)
 	}
 	return response
 }
 
-// follow brings a member to its part of the target.
-func (g *Group) follow(m *member, isNew bool) *member {
+// reconcile moves a member to the target epoch and gives it its target assignment.
+func (g *Group) reconcile(m *member, isNew bool) *member {
 	target := g.target[m.id]
 	if !isNew && m.epoch == g.targetEpoch && m.assigned.Equal(target) {
 		return m
@@ -52,28 +52,29 @@ func (g *Group) follow(m *member, isNew bool) *member {
 		next.previous, next.epoch = next.epoch, g.targetEpoch
 	}
 	next.assigned = target
-	g.touch()
+	g.saveUndo()
 	g.members[m.id] = &next
 	g.write(records.ShareCurrentKind, m.id, records.ShareCurrentValue(next.current()))
 	return &next
 }
 
-// soon is when a member that has nothing yet, and will have something in a moment, is to come again.
-const soon = 50 * time.Millisecond
+// minInterval is the shortest heartbeat interval, for a member whose first assignment is imminent.
+const minInterval = 50 * time.Millisecond
 
-// interval returns when a member is to come again.
+// interval returns the heartbeat interval for a response. It is shortened while a member without partitions
+// waits for a target assignment or for share state.
 func (g *Group) interval(now time.Time, m *member) time.Duration {
 	wait := g.settings.Heartbeat
 	switch {
 	case len(m.assigned) > 0:
 	case g.epoch > g.targetEpoch:
-		wait = g.aimsIn(now)
-	case len(g.errands.open) > 0:
+		wait = g.assignmentDelay(now)
+	case len(g.stateOps.open) > 0:
 		wait = 0
-	case now.Before(g.errands.again):
-		wait = g.errands.again.Sub(now)
+	case now.Before(g.stateOps.retryAt):
+		wait = g.stateOps.retryAt.Sub(now)
 	}
-	return min(max(soon, wait), g.settings.Heartbeat)
+	return min(max(minInterval, wait), g.settings.Heartbeat)
 }
 
 func (g *Group) leave(r *kmsg.ShareGroupHeartbeatRequest, topics Topics) *kmsg.ShareGroupHeartbeatResponse {
@@ -86,10 +87,10 @@ func (g *Group) leave(r *kmsg.ShareGroupHeartbeatRequest, topics Topics) *kmsg.S
 	return response
 }
 
-// erase removes members and begins the epoch without them. The next heartbeat of another one divides what
-// they had.
+// erase removes members and bumps the group epoch. A later heartbeat of another member reassigns their
+// partitions.
 func (g *Group) erase(topics Topics, ids ...string) {
-	g.touch()
+	g.saveUndo()
 	for _, id := range ids {
 		delete(g.members, id)
 		delete(g.target, id)
@@ -100,16 +101,16 @@ func (g *Group) erase(topics Topics, ids ...string) {
 		}
 	}
 	g.hash = hashOf(g.ready(g.subscribed(topics)))
-	g.begin()
+	g.bumpEpoch()
 }
 
-// Tick removes members that have been silent for too long.
+// Tick removes the members whose session has timed out.
 func (g *Group) Tick(now time.Time, topics Topics) {
 	var silent []string
 	for _, id := range slices.Sorted(maps.Keys(g.members)) {
 		if !now.Before(g.sessions[id]) {
 			silent = append(silent, id)
-			g.sessions[id] = now.Add(time.Second) // in case that its end cannot be written
+			g.sessions[id] = now.Add(time.Second) // retried then if the removal cannot be written
 		}
 	}
 	if len(silent) > 0 {
@@ -117,7 +118,7 @@ func (g *Group) Tick(now time.Time, topics Topics) {
 	}
 }
 
-// Refused is the answer to a heartbeat that an error refuses.
+// Refused returns the heartbeat response that carries err.
 func Refused(err error) *kmsg.ShareGroupHeartbeatResponse {
 	response := kmsg.NewPtrShareGroupHeartbeatResponse()
 	response.ErrorCode, response.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)

@@ -16,9 +16,9 @@ type member struct {
 	id       string
 	rack     string // empty: it has none
 	client   client
-	names    []string // topics that it subscribes to, in order
+	names    []string // subscribed topic names, sorted
 	epoch    int32
-	previous int32 // its epoch before, which it may still have if an answer was lost
+	previous int32 // previous epoch, which the member still uses if a response was lost
 	assigned records.Partitions
 }
 
@@ -37,8 +37,8 @@ func (m *member) withRequest(r *kmsg.ShareGroupHeartbeatRequest, who client) *me
 	return &c
 }
 
-// saysTheSame tells whether the metadata records of both are the same.
-func (m *member) saysTheSame(other *member) bool {
+// sameMetadata reports whether m and other have the same metadata record.
+func (m *member) sameMetadata(other *member) bool {
 	return m.rack == other.rack && m.client == other.client && slices.Equal(m.names, other.names)
 }
 
@@ -64,7 +64,7 @@ func Check(r *kmsg.ShareGroupHeartbeatRequest) error {
 	return nil
 }
 
-// admit finds the member that sends a heartbeat, or makes one.
+// admit validates the sender of a heartbeat and returns its member, which is new if the sender is joining.
 func (g *Group) admit(r *kmsg.ShareGroupHeartbeatRequest) (m *member, isNew bool, err error) {
 	m = g.members[r.MemberID]
 	switch {

@@ -12,50 +12,51 @@ import (
 // Describe asks for the group as ShareGroupDescribe shows it.
 type Describe struct{}
 
-// Partitions asks for the partitions that keep state for the group, as records.Partitions.
+// Partitions asks for the partitions whose share state is initialized. The result is a records.Partitions.
 type Partitions struct{}
 
-// AlterOffsets has partitions begin anew at the starts of the places. It makes the group if there is none.
-// The result has the outcome of each place.
+// AlterOffsets reinitializes the share state of partitions at the given start offsets, creating the group if
+// necessary. The result is an Outcomes with a code for each partition.
 type AlterOffsets struct{ Places []Place }
 
-// DeleteOffsets has the partitions of topics forget the group. The result has the outcome of each place that
-// had something, none for topics that had nothing.
+// DeleteOffsets deletes the group's share state for topics. The result is an Outcomes, which omits the topics
+// that had no state.
 type DeleteOffsets struct{ Topics []records.TopicID }
 
-// Place is a partition.
+// TopicPartition is a partition, with the start offset for initializing its share state.
 type Place struct {
 	Topic     records.TopicID
 	Partition int32
-	Start     int64 // where the state is to begin; -1: as the group's config says
+	Start     int64 // -1: use the group's share.auto.offset.reset
 }
 
-// Errand is what leaders of partitions have to do for the group. Whoever carries it out tells Finish.
-type Errand struct {
+// StateOp is an operation that initializes or deletes the group's share state at the leaders of some
+// partitions. The caller sends the requests and reports their results with Group.Finish.
+type StateOp struct {
 	Number uint64
-	Drop   bool  // they drop the state; otherwise they begin it
-	Epoch  int32 // of the state that they begin
+	Drop   bool  // true: delete the state; false: initialize it
+	Epoch  int32 // state epoch of an initialization
 	Places []Place
 }
 
-// Outcomes is what became of an errand, by place. The start does not count.
+// Outcomes holds the result of a StateOp for each partition. Its keys come from At and have no start offset.
 type Outcomes map[Place]protocol.Code
 
 // At returns the key of a partition in Outcomes.
 func At(topic records.TopicID, index int32) Place { return Place{Topic: topic, Partition: index} }
 
-// Failure returns the first error in the order of the places, None if there is none.
+// Failure returns the first error in topic and partition order, None if there is none.
 func (o Outcomes) Failure() protocol.Code {
-	places := make([]Place, 0, len(o))
+	failed := make([]Place, 0, len(o))
 	for at, code := range o {
 		if code != protocol.None {
-			places = append(places, at)
+			failed = append(failed, at)
 		}
 	}
-	if len(places) == 0 {
+	if len(failed) == 0 {
 		return protocol.None
 	}
-	first := slices.MinFunc(places, func(a, b Place) int {
+	first := slices.MinFunc(failed, func(a, b Place) int {
 		return cmp.Or(bytes.Compare(a.Topic[:], b.Topic[:]), cmp.Compare(a.Partition, b.Partition))
 	})
 	return o[first]

@@ -122,7 +122,7 @@ func (m *model) settled() string {
 	}
 	again, err := Restore("g", m.log, &m.settings, m.now)
 	if err != nil || again.epoch != m.g.epoch || again.hash != m.g.hash || len(again.members) != len(m.g.members) ||
-		!again.kept.Initialized.Equal(records.Partitions(m.g.kept.Initialized)) {
+		!again.shareState.Initialized.Equal(records.Partitions(m.g.shareState.Initialized)) {
 		return fmt.Sprintf("got another group from the log: %v", err)
 	}
 	return ""

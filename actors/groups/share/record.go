@@ -26,15 +26,15 @@ func (m *member) current() *records.Current {
 
 // Restore returns the group from the newest values of its keys. Its members have a whole session from now on
 // to send a heartbeat.
-func Restore(id string, values map[records.ModernKey][]byte, settings *Settings, now time.Time,
+func Restore(id string, values map[records.EpochGroupKey][]byte, settings *Settings, now time.Time,
 ) (*Group, error) {
 	g := New(id, settings)
-	said, current := map[string]records.ShareMember{}, map[string]records.Current{}
+	metadata, current := map[string]records.ShareMember{}, map[string]records.Current{}
 	for key, value := range values {
 		var err error
 		switch key.Kind {
 		case records.ShareMemberKind:
-			said[key.Name], err = records.ReadShareMember(value)
+			metadata[key.Name], err = records.ReadShareMember(value)
 		case records.ShareCurrentKind:
 			current[key.Name], err = records.ReadShareCurrent(value)
 		case records.ShareEpochKind:
@@ -44,13 +44,13 @@ func Restore(id string, values map[records.ModernKey][]byte, settings *Settings,
 		case records.ShareTargetKind:
 			g.target[key.Name], err = records.ReadTarget(value)
 		case records.ShareStateKind:
-			g.kept, err = records.ReadShareState(value)
+			g.shareState, err = records.ReadShareState(value)
 		}
 		if err != nil {
 			return New(id, settings), fmt.Errorf("record %d of group %q: %w", key.Kind, id, err)
 		}
 	}
-	for name, m := range said {
+	for name, m := range metadata {
 		has := current[name]
 		one := &member{
 			id: name, client: client{ID: m.ClientID, Host: m.ClientHost}, names: m.Names,
@@ -60,15 +60,15 @@ func Restore(id string, values map[records.ModernKey][]byte, settings *Settings,
 			one.rack = *m.RackID
 		}
 		g.members[name] = one
-		g.heard(now, name)
+		g.renewSession(now, name)
 	}
-	g.errands.other = g.epoch
+	g.stateOps.loadedEpoch = g.epoch
 	return g, nil
 }
 
-// Remove writes the records that end a group without members.
+// Remove writes the tombstones that delete an empty group.
 func (g *Group) Remove() {
-	g.touch()
+	g.saveUndo()
 	for _, kind := range []records.Kind{
 		records.ShareTargetEpochKind, records.ShareStateKind, records.ShareEpochKind,
 	} {

@@ -76,17 +76,17 @@ func (w *world) commit() {
 	w.g.Settle(true)
 }
 
-// serve has the leaders do one round of errands, and tells whether there were any.
+// serve has the leaders do one round of share-state operations, and reports whether there were any.
 func (w *world) serve() bool {
-	errands := w.g.Errands()
-	for _, one := range errands {
+	stateOps := w.g.TakeStateOps()
+	for _, one := range stateOps {
 		w.g.Finish(w.now, one.Number, w.carryOut(one))
 		w.commit()
 	}
-	return len(errands) > 0
+	return len(stateOps) > 0
 }
 
-func (w *world) carryOut(one Errand) Outcomes {
+func (w *world) carryOut(one StateOp) Outcomes {
 	outcomes := Outcomes{}
 	for _, at := range one.Places {
 		key := At(at.Topic, at.Partition)

@@ -7,29 +7,29 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
-// divideActive gives each task to one worker: to the one that had it, unless that has too many, or else to
-// the best of those that have too few.
-func (d *division) divideActive() {
+// assignActive assigns each task to one thread: to its previous owner unless that exceeds its quota, and
+// otherwise to the best thread that is below its quota.
+func (d *assignment) assignActive() {
 	free := d.retain()
 	d.setQuotas()
-	for _, w := range d.workers {
+	for _, w := range d.threads {
 		if over := len(w.active) - w.quota; over > 0 {
-			free = append(free, d.giveAway(w, over)...)
+			free = append(free, d.removeExcess(w, over)...)
 		}
 	}
 	for _, t := range d.byNeed(free) {
-		w := d.taker(t)
+		w := d.bestForActive(t)
 		w.active = append(w.active, t)
 		w.holds(t, true)
 	}
 }
 
-// retain lets workers keep what they had, and returns the other tasks. Of two that had the same task the
-// first keeps it.
-func (d *division) retain() []records.Task {
-	owners := map[records.Task]*worker{}
-	for _, w := range slices.Backward(d.workers) {
-		for _, t := range w.Had.Active {
+// retain gives threads their previous active tasks and returns the other tasks. If two threads had the same
+// task, the first keeps it.
+func (d *assignment) retain() []records.Task {
+	owners := map[records.Task]*thread{}
+	for _, w := range slices.Backward(d.threads) {
+		for _, t := range w.Previous.Active {
 			owners[t] = w
 		}
 	}
@@ -45,12 +45,12 @@ func (d *division) retain() []records.Task {
 	return free
 }
 
-// setQuotas says how many tasks each worker may have. As many as there are tasks left over may have one more:
-// those that have the most, since they would have to give it away otherwise.
-func (d *division) setQuotas() {
-	size, over := len(d.tasks)/len(d.workers), len(d.tasks)%len(d.workers)
-	order := slices.Clone(d.workers)
-	slices.SortStableFunc(order, func(a, b *worker) int { return len(b.active) - len(a.active) })
+// setQuotas sets how many active tasks each thread may have. The remainder of the division goes to the
+// threads that have the most tasks, so that fewer tasks move.
+func (d *assignment) setQuotas() {
+	size, over := len(d.tasks)/len(d.threads), len(d.tasks)%len(d.threads)
+	order := slices.Clone(d.threads)
+	slices.SortStableFunc(order, func(a, b *thread) int { return len(b.active) - len(a.active) })
 	for rank, w := range order {
 		w.quota = size
 		if rank < over {
@@ -59,10 +59,9 @@ func (d *division) setQuotas() {
 	}
 }
 
-// giveAway takes so many tasks from a worker, one by one from the subtopology of which it has the most, so
-// that it keeps something of each. Of one subtopology those go first that have a copy of their state
-// elsewhere.
-func (d *division) giveAway(w *worker, over int) []records.Task {
+// removeExcess removes over tasks from a thread, each from the subtopology of which it has the most, so that
+// it keeps a part of each. Within a subtopology, tasks whose state has a replica in another process go first.
+func (d *assignment) removeExcess(w *thread, over int) []records.Task {
 	order := slices.Clone(w.active)
 	slices.SortFunc(order, func(a, b records.Task) int {
 		return cmp.Or(d.cost(w, b)-d.cost(w, a), a.Compare(b))
@@ -81,26 +80,26 @@ func (d *division) giveAway(w *worker, over int) []records.Task {
 	return given
 }
 
-// cost tells whether a task would have to restore its state if a worker gave it away: 1 or 0.
-func (d *division) cost(w *worker, t records.Task) int {
+// cost returns 1 if a task would have to restore its state after leaving the thread, and 0 otherwise.
+func (d *assignment) cost(w *thread, t records.Task) int {
 	if !d.stateful[t.Subtopology] {
 		return 0
 	}
 	for _, p := range d.processes {
-		if _, has := p.copies[t]; has && p != w.process {
+		if _, has := p.replicas[t]; has && p != w.process {
 			return 0
 		}
 	}
 	return 1
 }
 
-// byNeed puts tasks first that somebody has a copy of: others can go anywhere.
-func (d *division) byNeed(free []records.Task) []records.Task {
+// byNeed sorts the tasks whose state exists in some process first, because the others can go anywhere.
+func (d *assignment) byNeed(free []records.Task) []records.Task {
 	rank := make(map[records.Task]int, len(free))
 	for _, t := range free {
 		rank[t] = 1
 		for _, p := range d.processes {
-			if _, has := p.copies[t]; has && d.stateful[t.Subtopology] {
+			if _, has := p.replicas[t]; has && d.stateful[t.Subtopology] {
 				rank[t] = 0
 			}
 		}
@@ -109,11 +108,11 @@ func (d *division) byNeed(free []records.Task) []records.Task {
 	return free
 }
 
-// taker returns the worker that gets a free task: one with room whose process has the newest copy of the
-// state, else the one with the least to do.
-func (d *division) taker(t records.Task) *worker {
-	var best *worker
-	for _, w := range d.workers {
+// bestForActive chooses the thread for an unassigned task among those below their quota: the thread whose
+// process has the most recent state of the task, or else the least loaded thread.
+func (d *assignment) bestForActive(t records.Task) *thread {
+	var best *thread
+	for _, w := range d.threads {
 		if len(w.active) < w.quota && (best == nil || d.prefers(t, w, best)) {
 			best = w
 		}
@@ -121,10 +120,10 @@ func (d *division) taker(t records.Task) *worker {
 	return best
 }
 
-func (d *division) prefers(t records.Task, w, to *worker) bool {
+func (d *assignment) prefers(t records.Task, w, to *thread) bool {
 	if d.stateful[t.Subtopology] {
-		ours, has := w.process.copies[t]
-		theirs, had := to.process.copies[t]
+		ours, has := w.process.replicas[t]
+		theirs, had := to.process.replicas[t]
 		if has != had || has && ours != theirs {
 			return has && (!had || ours > theirs)
 		}

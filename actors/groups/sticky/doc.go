@@ -1,19 +1,21 @@
-// Package sticky divides the tasks of a Kafka Streams application among its members (KIP-1071). It is pure,
-// and its result does not depend on the order of the members.
+// Package sticky implements the sticky task assignor of streams groups (KIP-1071). It is pure, and its result
+// does not depend on the order of the members.
 //
-// A member is a thread; threads of one process share its disk. Each task is active at one member, and all
-// members have equally many active tasks, one more at most. As few tasks move as that takes, and those that
-// do go to where a copy of their state is, if there is room.
+// A member is a stream thread, and the threads of one process share its local state. Each task is active on
+// one member, and the numbers of active tasks per member differ by at most one. As few tasks as possible
+// move, preferably to a process that already has their state.
 //
-// Standby tasks keep copies of the state of tasks that have one. A process never has a task twice, so that
-// there may be fewer copies than asked for. Copies stay where they are as long as no member has two more
-// tasks than another one that could take one. Client tags come before that: copies of a task go to processes
-// whose tags differ, as from one zone to another.
+// Standby tasks replicate the state of stateful tasks. A process never has a task twice, so there may be
+// fewer standbys than configured. A standby stays where it is unless its member has two more tasks than a
+// member that could take it. Rack awareness takes precedence: the replicas of a task go to processes with
+// different client tags, such as different zones.
 //
 //	file          holds
-//	sticky.go     the input, members while tasks are divided
+//	sticky.go     the input, and the working state of an assignment
 //	active.go     active tasks
 //	standby.go    standby tasks
 //
-// It knows nothing of epochs, warm-up tasks and topics. Imported by actors/groups/streams.
+// The package knows nothing of epochs, warm-up tasks and topics. Imported by actors/groups/streams.
+//
+// This package is not part of the supported API.
 package sticky

@@ -7,60 +7,60 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
-// spread is who has each task that has a state: the active worker first.
-type spread map[records.Task][]*worker
+// taskHolders maps each stateful task to the threads that have it, starting with the active thread.
+type taskHolders map[records.Task][]*thread
 
-// addStandbys lets copies stay where they are, adds those that are missing, and then moves some as long as
-// that spreads them better.
-func (d *division) addStandbys() {
-	copies := min(d.group.Standbys, len(d.processes)-1)
-	if copies <= 0 {
+// addStandbys keeps the previous standby tasks, adds the missing ones, and then moves standbys while that
+// improves tag diversity or balance.
+func (d *assignment) addStandbys() {
+	replicas := min(d.group.Standbys, len(d.processes)-1)
+	if replicas <= 0 {
 		return
 	}
-	holders := spread{}
-	for _, w := range d.workers {
+	holders := taskHolders{}
+	for _, w := range d.threads {
 		for _, t := range w.active {
 			if d.stateful[t.Subtopology] {
-				holders[t] = []*worker{w}
+				holders[t] = []*thread{w}
 			}
 		}
 	}
-	for _, w := range d.workers {
-		for _, t := range w.Had.Standby {
-			if has := holders[t]; len(has) > 0 && len(has) <= copies && !w.process.has[t] {
+	for _, w := range d.threads {
+		for _, t := range w.Previous.Standby {
+			if has := holders[t]; len(has) > 0 && len(has) <= replicas && !w.process.has[t] {
 				holders.add(t, w)
 			}
 		}
 	}
-	most := (len(d.tasks) + copies*len(holders) + len(d.workers) - 1) / len(d.workers)
-	for range copies {
+	most := (len(d.tasks) + replicas*len(holders) + len(d.threads) - 1) / len(d.threads)
+	for range replicas {
 		for _, t := range d.tasks {
-			if has := holders[t]; len(has) > 0 && len(has) <= copies {
-				holders.add(t, d.keeper(t, has, most))
+			if has := holders[t]; len(has) > 0 && len(has) <= replicas {
+				holders.add(t, d.bestForStandby(t, has, most))
 			}
 		}
 	}
-	for d.separate(holders, most) || d.even(holders) {
+	for d.separate(holders, most) || d.balance(holders) {
 	}
 }
 
-func (s spread) add(t records.Task, w *worker) {
+func (s taskHolders) add(t records.Task, w *thread) {
 	w.standby = append(w.standby, t)
 	w.holds(t, true)
 	s[t] = append(s[t], w)
 }
 
-// move gives a copy from one worker to another.
-func (s spread) move(t records.Task, from, to *worker) {
+// move moves a standby task from one thread to another.
+func (s taskHolders) move(t records.Task, from, to *thread) {
 	from.standby = slices.DeleteFunc(from.standby, func(one records.Task) bool { return one == t })
 	from.holds(t, false)
-	s[t] = slices.DeleteFunc(s[t], func(w *worker) bool { return w == from })
+	s[t] = slices.DeleteFunc(s[t], func(w *thread) bool { return w == from })
 	s.add(t, to)
 }
 
-// separate moves one copy to where its tags clash less with those of the others, and tells whether there was
-// one.
-func (d *division) separate(holders spread, most int) bool {
+// separate moves one standby task to a thread that shares fewer tags with the task's other holders. It
+// reports whether it moved one.
+func (d *assignment) separate(holders taskHolders, most int) bool {
 	if len(d.group.Tags) == 0 {
 		return false
 	}
@@ -69,8 +69,9 @@ func (d *division) separate(holders spread, most int) bool {
 			if slices.Contains(w.active, t) || d.clashes(w, holders[t]) == 0 {
 				continue
 			}
-			others := slices.DeleteFunc(slices.Clone(holders[t]), func(one *worker) bool { return one == w })
-			if better := d.keeper(t, others, most); better != nil && d.clashes(better, others) < d.clashes(w, others) {
+			others := slices.DeleteFunc(slices.Clone(holders[t]), func(one *thread) bool { return one == w })
+			better := d.bestForStandby(t, others, most)
+			if better != nil && d.clashes(better, others) < d.clashes(w, others) {
 				holders.move(t, w, better)
 				return true
 			}
@@ -79,16 +80,17 @@ func (d *division) separate(holders spread, most int) bool {
 	return false
 }
 
-// keeper returns the best worker for one more copy of a task, nil if all processes have it.
-func (d *division) keeper(t records.Task, holders []*worker, most int) *worker {
+// bestForStandby returns the best thread for another standby of a task, or nil if all processes have the
+// task.
+func (d *assignment) bestForStandby(t records.Task, holders []*thread, most int) *thread {
 	type rank struct {
 		clashes, full, new int
 		load               float64
 		size               int
 	}
-	var best *worker
+	var best *thread
 	var least rank
-	for _, w := range d.workers {
+	for _, w := range d.threads {
 		if w.process.has[t] {
 			continue
 		}
@@ -107,14 +109,14 @@ func (d *division) keeper(t records.Task, holders []*worker, most int) *worker {
 	return best
 }
 
-// knows tells whether a worker has had a task, so that it need not restore all of its state.
-func (w *worker) knows(t records.Task) bool {
-	_, has := w.Copies[t]
-	return has || w.Had.Active.Has(t) || w.Had.Standby.Has(t) || w.Had.Warmup.Has(t)
+// knows reports whether a thread has had a task, so that it need not restore all of its state.
+func (w *thread) knows(t records.Task) bool {
+	_, has := w.TaskOffsets[t]
+	return has || w.Previous.Active.Has(t) || w.Previous.Standby.Has(t) || w.Previous.Warmup.Has(t)
 }
 
-// clashes counts the tags that a worker shares with others, if it were one of the holders of a task.
-func (d *division) clashes(w *worker, holders []*worker) int {
+// clashes counts the tags that a thread shares with others, if it were one of the holders of a task.
+func (d *assignment) clashes(w *thread, holders []*thread) int {
 	count := 0
 	for _, other := range holders {
 		for _, key := range d.group.Tags {
@@ -126,10 +128,11 @@ func (d *division) clashes(w *worker, holders []*worker) int {
 	return count
 }
 
-// even moves one copy from a worker to one that has two tasks less, and tells whether there was one.
-func (d *division) even(holders spread) bool {
-	order := slices.Clone(d.workers)
-	slices.SortStableFunc(order, func(a, b *worker) int { return a.size() - b.size() })
+// balance moves one standby task to a thread that has at least two tasks fewer. It reports whether it moved
+// one.
+func (d *assignment) balance(holders taskHolders) bool {
+	order := slices.Clone(d.threads)
+	slices.SortStableFunc(order, func(a, b *thread) int { return a.size() - b.size() })
 	for _, from := range slices.Backward(order) {
 		for _, to := range order {
 			if from.size()-to.size() < 2 {
@@ -144,16 +147,16 @@ func (d *division) even(holders spread) bool {
 	return false
 }
 
-// movable returns the place of a copy that one worker may give another, -1 if there is none: best one that is
-// new to the first or that the second knows.
-func (d *division) movable(from, to *worker, holders spread) int {
+// movable returns the index of a standby task that can move between the two threads, or -1. It prefers a task
+// whose state the source lacks or the destination has.
+func (d *assignment) movable(from, to *thread, holders taskHolders) int {
 	best, least := -1, 0
 	for at, t := range from.standby {
 		sibling := from.process == to.process
 		if to.process.has[t] && !sibling {
 			continue
 		}
-		others := slices.DeleteFunc(slices.Clone(holders[t]), func(w *worker) bool { return w == from })
+		others := slices.DeleteFunc(slices.Clone(holders[t]), func(w *thread) bool { return w == from })
 		if !sibling && d.clashes(to, others) > d.clashes(from, others) {
 			continue
 		}

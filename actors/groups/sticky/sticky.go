@@ -8,17 +8,17 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
-// Name is that of the assignor, as configs and descriptions have it.
+// Name is the assignor's name in configs and in StreamsGroupDescribe.
 const Name = "sticky"
 
 // Member is a member as the assignor sees it.
 type Member struct {
-	ID      string
-	Process string // empty: its own
-	Tags    map[string]string
-	Had     records.Roles // its previous assignment
-	// Copies are the tasks of which the process has some state, with how far that goes.
-	Copies map[records.Task]int64
+	ID       string
+	Process  string // process id; empty: the member is a process of its own
+	Tags     map[string]string
+	Previous records.Roles // its previous assignment
+	// TaskOffsets holds the offset of each task for which the member's process has local state.
+	TaskOffsets map[records.Task]int64
 }
 
 // Part is a subtopology.
@@ -28,12 +28,12 @@ type Part struct {
 	Stateful    bool
 }
 
-// Group is the input.
+// Group is the input of the assignor.
 type Group struct {
 	Members  []Member
 	Parts    []Part
-	Standbys int      // copies of each task that has a state
-	Tags     []string // keys of the tags by which copies are spread
+	Standbys int      // number of standby replicas of each stateful task
+	Tags     []string // client tag keys for rack-aware standby assignment
 }
 
 // Assign returns the tasks of each member, by its id.
@@ -41,11 +41,11 @@ func Assign(g Group) map[string]records.Roles {
 	if len(g.Members) == 0 {
 		return nil
 	}
-	d := newDivision(&g)
-	d.divideActive()
+	d := newAssignment(&g)
+	d.assignActive()
 	d.addStandbys()
-	assigned := make(map[string]records.Roles, len(d.workers))
-	for _, w := range d.workers {
+	assigned := make(map[string]records.Roles, len(d.threads))
+	for _, w := range d.threads {
 		assigned[w.ID] = records.Roles{
 			Active: records.TasksOf(w.active), Standby: records.TasksOf(w.standby),
 		}
@@ -53,17 +53,17 @@ func Assign(g Group) map[string]records.Roles {
 	return assigned
 }
 
-// division is an assignment in the making.
-type division struct {
+// assignment is the working state of one run of the assignor.
+type assignment struct {
 	group     *Group
-	workers   []*worker // in the order of their ids
+	threads   []*thread // in the order of their ids
 	tasks     []records.Task
 	stateful  map[string]bool
 	processes map[string]*process
 }
 
-// worker is a member that gets tasks.
-type worker struct {
+// thread is a member, a stream thread, with the tasks assigned to it so far.
+type thread struct {
 	*Member
 	process *process
 	quota   int // active tasks that it may have
@@ -71,37 +71,37 @@ type worker struct {
 	standby []records.Task
 }
 
-// process is where some workers live.
+// process is an instance of the application, whose threads share local state.
 type process struct {
-	threads int
-	count   int // tasks of all roles
-	has     map[records.Task]bool
-	copies  map[records.Task]int64
+	threads  int
+	count    int // tasks of all roles
+	has      map[records.Task]bool
+	replicas map[records.Task]int64
 }
 
 // load is how many tasks each thread of a process has.
 func (p *process) load() float64 { return float64(p.count) / float64(p.threads) }
 
-// size is how many tasks a worker has.
-func (w *worker) size() int { return len(w.active) + len(w.standby) }
+// size is how many tasks a thread has.
+func (w *thread) size() int { return len(w.active) + len(w.standby) }
 
-func newDivision(g *Group) *division {
-	d := &division{group: g, stateful: map[string]bool{}, processes: map[string]*process{}}
+func newAssignment(g *Group) *assignment {
+	d := &assignment{group: g, stateful: map[string]bool{}, processes: map[string]*process{}}
 	for i := range g.Members {
 		m := &g.Members[i]
 		name := cmp.Or(m.Process, "\x00"+m.ID)
 		p := d.processes[name]
 		if p == nil {
-			p = &process{has: map[records.Task]bool{}, copies: map[records.Task]int64{}}
+			p = &process{has: map[records.Task]bool{}, replicas: map[records.Task]int64{}}
 			d.processes[name] = p
 		}
 		p.threads++
-		for t, offset := range m.Copies {
-			p.copies[t] = max(p.copies[t], offset)
+		for t, offset := range m.TaskOffsets {
+			p.replicas[t] = max(p.replicas[t], offset)
 		}
-		d.workers = append(d.workers, &worker{Member: m, process: p})
+		d.threads = append(d.threads, &thread{Member: m, process: p})
 	}
-	slices.SortFunc(d.workers, func(a, b *worker) int { return strings.Compare(a.ID, b.ID) })
+	slices.SortFunc(d.threads, func(a, b *thread) int { return strings.Compare(a.ID, b.ID) })
 	for _, part := range g.Parts {
 		d.stateful[part.Subtopology] = part.Stateful
 		for partition := range part.Tasks {
@@ -112,8 +112,8 @@ func newDivision(g *Group) *division {
 	return d
 }
 
-// holds notes that a worker's process has a task, or no more.
-func (w *worker) holds(t records.Task, has bool) {
+// holds adds a task to the thread's process, or removes it if has is false.
+func (w *thread) holds(t records.Task, has bool) {
 	if has {
 		w.process.has[t] = true
 		w.process.count++

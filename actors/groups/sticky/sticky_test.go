@@ -35,7 +35,7 @@ func TestRandomGroupsKeepTheRules(t *testing.T) {
 				t.Errorf("the order of members matters: got %v and %v", got, again)
 			}
 			for i := range g.Members {
-				g.Members[i].Had = got[g.Members[i].ID]
+				g.Members[i].Previous = got[g.Members[i].ID]
 			}
 			if again := Assign(g); !same(got, again) {
 				t.Errorf("nothing has changed, and yet tasks move: got %v after %v", again, got)
@@ -69,7 +69,7 @@ func change(random *rand.Rand, g *Group, step int) {
 // check compares an assignment with a simple model: what it has to be, and how few moves there can be.
 func check(t *testing.T, g *Group, got map[string]records.Roles) {
 	t.Helper()
-	active, copies := map[records.Task]int{}, map[records.Task]int{}
+	active, replicas := map[records.Task]int{}, map[records.Task]int{}
 	processes := map[string]map[records.Task]int{}
 	total, moved := 0, 0
 	var kept []int
@@ -83,10 +83,10 @@ func check(t *testing.T, g *Group, got map[string]records.Roles) {
 			processes[m.Process][task]++
 		}
 		for _, task := range has.Standby {
-			copies[task]++
+			replicas[task]++
 			processes[m.Process][task]++
 		}
-		still := m.Had.Active.Keep(func(task records.Task) bool {
+		still := m.Previous.Active.Keep(func(task records.Task) bool {
 			return task.Partition < tasksOf(g, task.Subtopology)
 		})
 		kept, moved = append(kept, len(still)), moved+len(still.Minus(has.Active))
@@ -98,8 +98,8 @@ func check(t *testing.T, g *Group, got map[string]records.Roles) {
 		}
 		for partition := range part.Tasks {
 			task := records.Task{Subtopology: part.Subtopology, Partition: partition}
-			if total++; active[task] != 1 || copies[task] != want {
-				t.Errorf("task %v: got %d owners and %d copies, want 1 and %d", task, active[task], copies[task], want)
+			if total++; active[task] != 1 || replicas[task] != want {
+				t.Errorf("task %v: got %d owners and %d replicas, want 1 and %d", task, active[task], replicas[task], want)
 			}
 		}
 	}
@@ -159,13 +159,13 @@ func checkLoads(t *testing.T, g *Group, got map[string]records.Roles, size int) 
 	}
 }
 
-// TestATaskGoesToWhereItsStateIs: what a dead member had goes to the processes with the newest copies.
+// TestATaskGoesToWhereItsStateIs: what a dead member had goes to the processes with the newest replicas.
 func TestATaskGoesToWhereItsStateIs(t *testing.T) {
 	task := func(partition int32) records.Task { return records.Task{Subtopology: "0", Partition: partition} }
 	g := Group{Parts: []Part{{"0", 4, true}}, Members: []Member{
-		{ID: "a", Process: "a", Copies: map[records.Task]int64{task(0): 5, task(1): 7}},
-		{ID: "b", Process: "b", Copies: map[records.Task]int64{task(0): 9}},
-		{ID: "c", Process: "c", Had: records.Roles{Active: records.Tasks{task(2), task(3)}}},
+		{ID: "a", Process: "a", TaskOffsets: map[records.Task]int64{task(0): 5, task(1): 7}},
+		{ID: "b", Process: "b", TaskOffsets: map[records.Task]int64{task(0): 9}},
+		{ID: "c", Process: "c", Previous: records.Roles{Active: records.Tasks{task(2), task(3)}}},
 	}}
 	got := Assign(g)
 	want := map[string]records.Roles{
@@ -177,9 +177,9 @@ func TestATaskGoesToWhereItsStateIs(t *testing.T) {
 	}
 }
 
-// TestCopiesGoToOtherZones: with a tag, the copy of each task is in another zone than the task, though
+// TestStandbysGoToOtherZones: with a tag, the standby of each task is in another zone than the task, though
 // neighbours would have had less to do.
-func TestCopiesGoToOtherZones(t *testing.T) {
+func TestStandbysGoToOtherZones(t *testing.T) {
 	g := Group{Parts: []Part{{"0", 6, true}}, Standbys: 1, Tags: []string{"zone"}}
 	zones := map[string]string{"a": "x", "b": "x", "c": "x", "d": "y"}
 	for id, zone := range zones {

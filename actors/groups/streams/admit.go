@@ -9,13 +9,13 @@ import (
 
 // admitted is the member that a request comes from.
 type admitted struct {
-	m        *member // as it is, or a new one
+	m        *member // the member before the request, or a new member
 	isNew    bool
-	missed   bool    // it has not heard of the epoch that it is in
-	replaces *member // a static member whose place it takes
+	missed   bool    // the member missed the response with its current epoch
+	replaces *member // the static member that it replaces, or nil
 }
 
-// admit finds the member that sends a heartbeat, or makes one.
+// admit validates the sender of a heartbeat and returns its member, which is new if the sender is joining.
 func (g *Group) admit(r *kmsg.StreamsGroupHeartbeatRequest) (admitted, error) {
 	m := g.members[r.MemberID]
 	returns := r.InstanceID != nil && g.members[g.statics[*r.InstanceID]] != nil
@@ -34,7 +34,8 @@ func (g *Group) admit(r *kmsg.StreamsGroupHeartbeatRequest) (admitted, error) {
 	return g.admitInEpoch(m, r)
 }
 
-// admitStatic does it for a member with an instance id. Its place can be taken once it has left for a while.
+// admitStatic is admit for a static member. A new member id can take over an instance id once its owner has
+// left temporarily (epoch -2).
 func (g *Group) admitStatic(r *kmsg.StreamsGroupHeartbeatRequest) (admitted, error) {
 	existing := g.members[g.statics[*r.InstanceID]]
 	switch {
@@ -58,9 +59,8 @@ func (g *Group) admitStatic(r *kmsg.StreamsGroupHeartbeatRequest) (admitted, err
 	return admitted{m: &successor, isNew: true, replaces: existing}, nil
 }
 
-// admitInEpoch admits a member that is in the epoch that it should be in. A member in the epoch before has
-// missed an answer. That is fine if it has only tasks that belong to it, including those that it still has to
-// give back.
+// admitInEpoch validates the member epoch of a heartbeat. The previous epoch means that the member missed a
+// response. It is accepted if the member owns only tasks that are assigned to it or pending revocation.
 func (g *Group) admitInEpoch(m *member, r *kmsg.StreamsGroupHeartbeatRequest) (admitted, error) {
 	owned := ownedBy(r)
 	missed := r.MemberEpoch < m.epoch && r.MemberEpoch == m.previous
@@ -70,7 +70,7 @@ func (g *Group) admitInEpoch(m *member, r *kmsg.StreamsGroupHeartbeatRequest) (a
 	return admitted{}, membership.FencedEpoch("streams", r.MemberEpoch, m.epoch)
 }
 
-// ownedBy returns the tasks that a member reports, nil if it does not say.
+// ownedBy returns the tasks that a heartbeat reports as owned, or nil if it omits them.
 func ownedBy(r *kmsg.StreamsGroupHeartbeatRequest) *records.Roles {
 	if r.ActiveTasks == nil {
 		return nil

@@ -101,7 +101,7 @@ func checkTopology(t *kmsg.StreamsGroupHeartbeatRequestTopology) error {
 	return nil
 }
 
-// within tells whether all indexes are those of a list of so many elements.
+// within reports whether all indexes are valid for a list of size elements.
 func within(indexes []int16, size int) bool {
 	for _, at := range indexes {
 		if at < 0 || int(at) >= size {

@@ -12,9 +12,9 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// CheckCommit says whether offsets may be committed for a member, or without one (epoch below 0) while the
-// group is empty. version is that of OffsetCommit, the largest number for commits of transactions. An
-// epoch older than that of the member is accepted here, but see Late.
+// CheckCommit reports whether offsets may be committed for a member, or without one (epoch below 0) while the
+// group is empty. version is the OffsetCommit version, or math.MaxInt16 for a transactional commit. An epoch
+// older than that of the member is accepted here, but see StaleCommit.
 func (g *Group) CheckCommit(epoch int32, id string, version int16) protocol.Code {
 	if epoch < 0 && len(g.members) == 0 {
 		return protocol.None
@@ -26,9 +26,9 @@ func (g *Group) CheckCommit(epoch int32, id string, version int16) protocol.Code
 	return membership.CheckCommit(m.epoch, epoch, version)
 }
 
-// Late tells whether a commit that CheckCommit let pass comes too late for a partition: the epoch is not that
-// of the member, and it has not had the task that reads the partition since then.
-func (g *Group) Late(epoch int32, id, topic string, index int32) bool {
+// StaleCommit reports whether a commit that CheckCommit has accepted is stale for a partition: its epoch is
+// not the member's current epoch, and the member has not owned the partition's task ever since that epoch.
+func (g *Group) StaleCommit(epoch int32, id, topic string, index int32) bool {
 	m := g.members[id]
 	if m == nil || m.epoch == epoch {
 		return false
@@ -49,7 +49,7 @@ func (g *Group) readerOf(topic string) string {
 	return ""
 }
 
-// SubscribesTo tells whether the members read a topic.
+// SubscribesTo reports whether the members read a topic.
 func (g *Group) SubscribesTo(topic string) bool {
 	return len(g.members) > 0 && g.topology != nil && slices.ContainsFunc(g.topology.Subtopologies,
 		func(s kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) bool {
@@ -57,8 +57,8 @@ func (g *Group) SubscribesTo(topic string) bool {
 		})
 }
 
-// CheckFetch says whether offsets may be read in the name of a member; without one (no id, epoch below 0)
-// they may.
+// CheckFetch validates the member id and epoch of an OffsetFetch. A request without a member (no id and a
+// negative epoch) is always allowed.
 func (g *Group) CheckFetch(epoch int32, id *string) protocol.Code {
 	if id == nil && epoch < 0 {
 		return protocol.None
@@ -76,7 +76,7 @@ func (g *Group) CheckFetch(epoch int32, id *string) protocol.Code {
 // Describe asks for the group as Group.Describe returns it.
 type Describe struct{}
 
-// Describe returns the group as StreamsGroupDescribe shows it. Tasks that a member has yet to give back are
+// Describe returns the group as StreamsGroupDescribe shows it. Tasks that a member has yet to revoke are
 // shown as its own, since nobody else has them. Internal topics have the partitions that they need here.
 func (g *Group) Describe(topics Topics) kmsg.StreamsGroupDescribeResponseGroup {
 	answer := kmsg.NewStreamsGroupDescribeResponseGroup()
@@ -107,7 +107,7 @@ func (g *Group) describedMember(m *member) kmsg.StreamsGroupDescribeResponseGrou
 		one.ClientTags = append(one.ClientTags,
 			kmsg.StreamsGroupDescribeResponseGroupMemberClientTag{Key: key, Value: m.tags[key]})
 	}
-	known := g.memoryOf(m.id)
+	known := g.volatileOf(m.id)
 	one.TaskOffsets, one.TaskEndOffsets = described(known.offsets), described(known.ends)
 	one.Assignment, one.TargetAssignment = assignment(m.assigned.Plus(m.revoking)), assignment(g.target[m.id])
 	return one

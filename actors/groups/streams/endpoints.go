@@ -9,10 +9,10 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
-// placesOfState tells members whom they can ask for which part of the state: the endpoints of all members,
-// with the partitions that their tasks read.
-func (g *Group) placesOfState(p *plan) []kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpoint {
-	places := []kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpoint{}
+// partitionsByEndpoint returns the routing table for interactive queries: the endpoint of each member, with
+// the partitions that its tasks read.
+func (g *Group) partitionsByEndpoint(p *plan) []kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpoint {
+	endpoints := []kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpoint{}
 	for _, id := range slices.Sorted(maps.Keys(g.members)) {
 		m := g.members[id]
 		if m.endpoint == nil {
@@ -26,19 +26,19 @@ func (g *Group) placesOfState(p *plan) []kmsg.StreamsGroupHeartbeatResponseParti
 					Topic: topic, Partitions: partitions,
 				})
 		})
-		g.eachSource(p, m.assigned.Copies(), func(topic string, partitions []int32) {
+		g.eachSource(p, m.assigned.Replicas(), func(topic string, partitions []int32) {
 			one.StandbyPartitions = append(one.StandbyPartitions,
 				kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointStandbyPartition{
 					Topic: topic, Partitions: partitions,
 				})
 		})
-		places = append(places, one)
+		endpoints = append(endpoints, one)
 	}
-	return places
+	return endpoints
 }
 
-// eachSource visits the topics that tasks read, with the partitions.
-func (g *Group) eachSource(p *plan, tasks records.Tasks, visit func(topic string, partitions []int32)) {
+// eachSource calls fn for each source topic of the tasks, with the partitions that they read.
+func (g *Group) eachSource(p *plan, tasks records.Tasks, fn func(topic string, partitions []int32)) {
 	for _, part := range tasks.BySubtopology() {
 		for i := range g.topology.Subtopologies {
 			s := &g.topology.Subtopologies[i]
@@ -53,7 +53,7 @@ func (g *Group) eachSource(p *plan, tasks records.Tasks, visit func(topic string
 					}
 				}
 				if len(partitions) > 0 {
-					visit(name, partitions)
+					fn(name, partitions)
 				}
 			}
 		}

@@ -13,11 +13,10 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Answer is the answer to a heartbeat.
+// Answer is a heartbeat response, with what the request handler needs to complete it.
 type Answer struct {
 	*kmsg.StreamsGroupHeartbeatResponse
-	// Create are topics that the application lacks. Whoever passes the answer on has them made, if the client
-	// has the right to that.
+	// Create lists the missing internal topics. The request handler creates them if the client is authorized.
 	Create []Internal
 	// Topology is the group's, whose topics the answer may name. It is nil if the answer names no topics.
 	Topology *records.Topology
@@ -28,7 +27,7 @@ func (g *Group) Heartbeat(now time.Time, who classic.Client, r *kmsg.StreamsGrou
 	topics Topics,
 ) *Answer {
 	if r.MemberEpoch < 0 {
-		return g.leaveBy(r)
+		return g.leaveByHeartbeat(r)
 	}
 	from, err := g.admit(r)
 	if err != nil {
@@ -46,8 +45,8 @@ func (g *Group) Heartbeat(now time.Time, who classic.Client, r *kmsg.StreamsGrou
 	if err != nil {
 		return Refused(err)
 	}
-	if g.hasToSay(r, from.m) {
-		g.heard(now, from.m.id)
+	if g.needsFullReport(r, from.m) {
+		g.renewSession(now, from.m.id)
 		return Refused(protocol.Errorf(protocol.CoordinatorLoadInProgress,
 			"The coordinator does not know yet what member %s has.", from.m.id))
 	}
@@ -55,19 +54,20 @@ func (g *Group) Heartbeat(now time.Time, who classic.Client, r *kmsg.StreamsGrou
 	if r.ShutdownApplication && g.shutdown == "" {
 		g.shutdown = m.id
 	}
-	g.heard(now, m.id)
+	g.renewSession(now, m.id)
 	g.watchRevocation(now, from.m, m)
 	return g.answer(now, from, m, r, p)
 }
 
-// Refused is the answer to a heartbeat that an error refuses.
+// Refused returns the heartbeat response that carries err.
 func Refused(err error) *Answer {
 	response := kmsg.NewPtrStreamsGroupHeartbeatResponse()
 	response.ErrorCode, response.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
 	return &Answer{StreamsGroupHeartbeatResponse: response}
 }
 
-// topologyWith returns the topology of the group with a request: its own, or that of its first member.
+// topologyWith returns the topology that applies after a request: the group's topology, or that of the
+// request if the group is empty.
 func (g *Group) topologyWith(r *kmsg.StreamsGroupHeartbeatRequest) (*records.Topology, error) {
 	switch {
 	case r.Topology == nil && g.topology == nil:
@@ -90,7 +90,7 @@ func same(a, b *records.Topology) bool {
 	return bytes.Equal(records.StreamsTopologyValue(a), records.StreamsTopologyValue(b))
 }
 
-// answer tells a member where it is.
+// answer builds the response to a successful heartbeat.
 func (g *Group) answer(now time.Time, from admitted, m *member, r *kmsg.StreamsGroupHeartbeatRequest, p *plan,
 ) *Answer {
 	response := kmsg.NewPtrStreamsGroupHeartbeatResponse()
@@ -111,13 +111,14 @@ func (g *Group) answer(now time.Time, from admitted, m *member, r *kmsg.StreamsG
 	}
 	response.EndpointInformationEpoch = g.endpoints
 	if r.EndpointInformationEpoch != g.endpoints {
-		response.PartitionsByUserEndpoint = g.placesOfState(p)
+		response.PartitionsByUserEndpoint = g.partitionsByEndpoint(p)
 	}
 	response.Status = g.statuses(now, m, r.Version, p)
 	return &Answer{response, p.create, g.topology}
 }
 
-// interval returns when a member is to come again: one without tasks as soon as there is a target.
+// interval returns the heartbeat interval for a response. It is shortened for a member without tasks that
+// waits for the next target assignment.
 //
 // The interval is never shortened while source topics are missing. Kafka Streams waits for them for twice the
 // interval that comes with that status, and then ends the application (KAFKA-19521).
@@ -126,25 +127,26 @@ func (g *Group) interval(now time.Time, m *member, p *plan) time.Duration {
 		return g.settings.Heartbeat
 	}
 	if g.epoch > g.targetEpoch && m.assigned.Empty() {
-		return min(g.aimsIn(now)+time.Millisecond, g.settings.Heartbeat)
+		return min(g.assignmentDelay(now)+time.Millisecond, g.settings.Heartbeat)
 	}
 	return g.settings.Heartbeat
 }
 
-// statuses says what is wrong. An empty list tells the member that nothing is any more.
+// statuses returns the status list of a heartbeat response. An empty list clears the member's earlier
+// statuses.
 func (g *Group) statuses(now time.Time, m *member, version int16, p *plan,
 ) []kmsg.StreamsGroupHeartbeatResponseStatus {
-	said := &plan{}
+	scratch := &plan{}
 	list := []kmsg.StreamsGroupHeartbeatResponseStatus{}
 	tell := func(code int8, format string, args ...any) {
-		said.fail(code, format, args...)
-		list = append(list, *said.problem)
+		scratch.fail(code, format, args...)
+		list = append(list, *scratch.problem)
 	}
 	if m.topology < g.topology.Epoch {
 		tell(staleTopology, "The member's topology epoch %d is behind the group's topology epoch %d.",
 			m.topology, g.topology.Epoch)
 	}
-	if g.epoch > g.targetEpoch && m.assigned.Empty() && g.aimsIn(now) > 0 {
+	if g.epoch > g.targetEpoch && m.assigned.Empty() && g.assignmentDelay(now) > 0 {
 		tell(assignmentDelayed, "Assignment delayed, so that further members can join.")
 	}
 	if p.problem != nil {
@@ -167,7 +169,7 @@ func (g *Group) statuses(now time.Time, m *member, version int16, p *plan,
 	return list
 }
 
-// taskIDs returns a set of tasks as answers have it, not null.
+// taskIDs converts tasks to their wire form. The result is never nil.
 func taskIDs(tasks records.Tasks) []kmsg.TaskIDs {
 	list := []kmsg.TaskIDs{}
 	for _, part := range tasks.BySubtopology() {

@@ -11,8 +11,9 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/records"
 )
 
-// leaveBy handles a heartbeat by which a member leaves, for good or, if it is static, for a while.
-func (g *Group) leaveBy(r *kmsg.StreamsGroupHeartbeatRequest) *Answer {
+// leaveByHeartbeat handles a heartbeat by which a member leaves, permanently (epoch -1) or, if it is static,
+// temporarily (epoch -2).
+func (g *Group) leaveByHeartbeat(r *kmsg.StreamsGroupHeartbeatRequest) *Answer {
 	m := g.members[r.MemberID]
 	if r.InstanceID != nil {
 		m = g.members[g.statics[*r.InstanceID]]
@@ -27,7 +28,7 @@ func (g *Group) leaveBy(r *kmsg.StreamsGroupHeartbeatRequest) *Answer {
 		g.shutdown = m.id
 	}
 	if r.MemberEpoch == membership.Absent {
-		g.absent(m)
+		g.leaveTemporarily(m)
 	} else {
 		g.fence(m)
 	}
@@ -37,13 +38,13 @@ func (g *Group) leaveBy(r *kmsg.StreamsGroupHeartbeatRequest) *Answer {
 	return &Answer{StreamsGroupHeartbeatResponse: response}
 }
 
-// absent keeps the tasks of a static member for its successor, for one session. Those that it had to give
-// back are free, since its process has ended.
-func (g *Group) absent(m *member) {
+// leaveTemporarily keeps the tasks of a static member for its successor, for one session timeout. Those that
+// it had to revoke are free, since its process has ended.
+func (g *Group) leaveTemporarily(m *member) {
 	gone := *m
 	gone.epoch, gone.revoking = membership.Absent, records.Roles{}
 	g.put(&gone)
-	g.memoryOf(m.id).rebalance = time.Time{}
+	g.volatileOf(m.id).rebalance = time.Time{}
 	g.write(records.StreamsCurrentKind, m.id, records.StreamsCurrentValue(gone.current()))
 }
 
@@ -56,20 +57,20 @@ func (g *Group) fence(m *member) {
 	g.erase(m)
 	g.epoch++
 	g.writeEpoch()
-	if len(g.members) == 0 { // there is nothing to assign, as a description says too
+	if len(g.members) == 0 { // An empty group needs no assignment.
 		g.targetEpoch = g.epoch
 		g.write(records.StreamsTargetEpochKind, "", records.StreamsTargetEpochValue(g.epoch, 0))
 	}
 }
 
-// fenceAgain is the wait before a member is fenced again whose end could not be written.
-const fenceAgain = time.Second
+// fenceRetryDelay is the delay before a member is fenced again if its removal could not be written.
+const fenceRetryDelay = time.Second
 
-// Tick fences those whose time is up, and makes the target assignment once it is time for that.
+// Tick fences the members with an expired deadline, and computes the target assignment if it is due.
 func (g *Group) Tick(now time.Time, topics Topics) {
 	for _, id := range slices.Sorted(maps.Keys(g.members)) {
-		if known := g.memoryOf(id); known.over(now) {
-			*known = memory{session: g.deadlines.Set(now.Add(fenceAgain))}
+		if known := g.volatileOf(id); known.over(now) {
+			*known = volatileState{session: g.deadlines.Set(now.Add(fenceRetryDelay))}
 			g.fence(g.members[id])
 		}
 	}
@@ -78,29 +79,30 @@ func (g *Group) Tick(now time.Time, topics Topics) {
 	}
 	p, err := g.planFor(g.topology, topics)
 	if g.undone = err != nil; err == nil {
-		g.maybeAim(now, p)
+		g.maybeUpdateTarget(now, p)
 	}
 }
 
-// over tells whether a deadline of a member has passed.
-func (k *memory) over(now time.Time) bool {
+// over reports whether a deadline of a member has passed.
+func (k *volatileState) over(now time.Time) bool {
 	return membership.Passed(now, k.session, k.rebalance)
 }
 
-// heard notes that a member lives.
-func (g *Group) heard(now time.Time, id string) {
-	g.memoryOf(id).session = g.deadlines.Set(now.Add(g.settings.Session))
+// renewSession restarts the session timeout of a member.
+func (g *Group) renewSession(now time.Time, id string) {
+	g.volatileOf(id).session = g.deadlines.Set(now.Add(g.settings.Session))
 }
 
-// Sooner returns the first of the deadlines that were set since the previous call, zero if there are none. A
-// caller that already has a tick for the older ones need not check all members.
-func (g *Group) Sooner() time.Time {
-	return membership.First(g.deadlines.Sooner(), g.aims())
+// NextNewDeadline returns the earliest deadline that was set since the previous call, or zero if there is
+// none. A caller that has already scheduled a tick for the older deadlines uses it to avoid scanning all
+// members.
+func (g *Group) NextNewDeadline() time.Time {
+	return membership.First(g.deadlines.NextNewDeadline(), g.nextAssignment())
 }
 
-// Next returns when Tick has something to do, zero if never. It looks at all members.
+// Next returns the time at which Tick is next due, or zero if there is no deadline. It scans all members.
 func (g *Group) Next() time.Time {
-	next := g.aims()
+	next := g.nextAssignment()
 	for id, known := range g.known {
 		if g.members[id] == nil {
 			continue // it has left, but that is not written yet
@@ -110,21 +112,21 @@ func (g *Group) Next() time.Time {
 	return next
 }
 
-// aims returns when the next target is to be made, zero if none is. Where that could not be written, a
-// heartbeat tries it again.
-func (g *Group) aims() time.Time {
+// nextAssignment returns when the next target assignment is due, or zero if none is. After a failed write it
+// returns zero, and a heartbeat retries.
+func (g *Group) nextAssignment() time.Time {
 	if g.epoch <= g.targetEpoch || len(g.members) == 0 || g.undone {
 		return time.Time{}
 	}
-	if g.aimed.IsZero() || g.begins.After(g.aimed.Add(g.settings.Interval)) {
-		return g.begins
+	if g.assignedAt.IsZero() || g.delayUntil.After(g.assignedAt.Add(g.settings.Interval)) {
+		return g.delayUntil
 	}
-	return g.aimed.Add(g.settings.Interval)
+	return g.assignedAt.Add(g.settings.Interval)
 }
 
-// Remove writes the records that end a group without members.
+// Remove writes the tombstones that delete an empty group.
 func (g *Group) Remove() {
-	g.touch()
+	g.saveUndo()
 	g.write(records.StreamsTargetEpochKind, "", nil)
 	g.write(records.StreamsEpochKind, "", nil)
 	g.write(records.StreamsTopologyKind, "", nil)

@@ -14,30 +14,30 @@ import (
 // member is one member of a group: a thread of a process. It is immutable; a change makes another one.
 type member struct {
 	id        string
-	instance  string // empty: it is dynamic
+	instance  string // group instance id; empty for a dynamic member
 	rack      string
 	client    classic.Client
 	rebalance time.Duration
 	topology  int32  // epoch of the topology that it knows
-	process   string // that it is part of
+	process   string // process id
 	endpoint  *records.Endpoint
 	tags      map[string]string
 
 	epoch    int32
-	previous int32 // its epoch before, which it may still have if an answer was lost
+	previous int32 // previous epoch, which the member still uses if a response was lost
 	state    membership.State
 	assigned records.Roles
-	revoking records.Roles          // tasks that it has to give back
-	since    map[records.Task]int32 // the epoch in which it got each of its active tasks
+	revoking records.Roles          // tasks pending revocation
+	since    map[records.Task]int32 // epoch in which each active task was assigned
 }
 
-// active are the tasks that nobody else may have active.
+// active returns the member's active tasks, including those pending revocation.
 func (m *member) active() records.Tasks { return m.assigned.Active.Plus(m.revoking.Active) }
 
-// copies are the tasks of which it may have a copy.
-func (m *member) copies() records.Tasks { return m.assigned.Copies().Plus(m.revoking.Copies()) }
+// replicas returns the member's standby and warm-up tasks, including those pending revocation.
+func (m *member) replicas() records.Tasks { return m.assigned.Replicas().Plus(m.revoking.Replicas()) }
 
-// reconciledTo tells whether the member has its part of the target of an epoch.
+// reconciledTo reports whether the member has its part of the target of an epoch.
 func (m *member) reconciledTo(epoch int32) bool {
 	return m.state == membership.Stable && m.epoch == epoch
 }
@@ -76,14 +76,14 @@ func (m *member) withRequest(r *kmsg.StreamsGroupHeartbeatRequest, who classic.C
 	return &c
 }
 
-// saysTheSame tells whether the metadata records of both are the same.
-func (m *member) saysTheSame(other *member) bool {
+// sameMetadata reports whether m and other have the same metadata record.
+func (m *member) sameMetadata(other *member) bool {
 	return m.id == other.id && m.instance == other.instance && m.client == other.client &&
-		m.rebalance == other.rebalance && m.hasEndpointOf(other) && m.worksLike(other)
+		m.rebalance == other.rebalance && m.hasEndpointOf(other) && m.sameAssignorInput(other)
 }
 
-// worksLike tells whether both would get the same tasks.
-func (m *member) worksLike(other *member) bool {
+// sameAssignorInput reports whether m and other agree in all fields that affect the task assignment.
+func (m *member) sameAssignorInput(other *member) bool {
 	return m.process == other.process && m.rack == other.rack && m.topology == other.topology &&
 		maps.Equal(m.tags, other.tags)
 }
@@ -95,15 +95,16 @@ func (m *member) hasEndpointOf(other *member) bool {
 	return *m.endpoint == *other.endpoint
 }
 
-// has tells whether two members are equally far and have the same.
-func (m *member) has(other *member) bool {
+// sameAssignment reports whether m and other have the same epochs, state and current assignment.
+func (m *member) sameAssignment(other *member) bool {
 	return m.epoch == other.epoch && m.previous == other.previous && m.state == other.state &&
 		m.assigned.Equal(other.assigned) && m.revoking.Equal(other.revoking)
 }
 
-// in returns the member in an epoch, with its tasks then. A member that has not heard of its newest epoch may
-// still commit for tasks that it already had in its old one.
-func (m *member) in(epoch int32, state membership.State, assigned, revoking records.Roles) *member {
+// withAssignment returns a copy of the member with the given epoch, state and tasks. A member that has not
+// learned its latest epoch may still commit for tasks that it already had in its old one.
+func (m *member) withAssignment(epoch int32, state membership.State, assigned, revoking records.Roles,
+) *member {
 	c := *m
 	if c.epoch != epoch {
 		c.previous, c.epoch = c.epoch, epoch

@@ -18,13 +18,13 @@ type counts struct {
 	decided map[string]int32 // of internal topics, whether they exist or not
 }
 
-// mismatch says which topics have numbers of partitions that do not go together.
+// mismatch is the error for co-partitioned topics with different partition counts.
 type mismatch string
 
 // Error implements error.
 func (m mismatch) Error() string { return string(m) }
 
-// of returns the partitions of a topic, 0 if that is not known yet.
+// of returns the partition count of a topic, or 0 if it is not known yet.
 func (c *counts) of(name string) int32 {
 	if topic, exists := c.topics.Topic(name); exists {
 		return topic.Partitions
@@ -32,8 +32,9 @@ func (c *counts) of(name string) int32 {
 	return c.decided[name]
 }
 
-// most returns the partitions of the largest topic that a subtopology reads: so many tasks it has.
-func (c *counts) most(s *kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) int32 {
+// taskCount returns the number of tasks of a subtopology, which is the largest partition count of its source
+// topics.
+func (c *counts) taskCount(s *kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) int32 {
 	largest := int32(0)
 	for _, name := range sourcesOf(s) {
 		largest = max(largest, c.of(name))
@@ -41,9 +42,9 @@ func (c *counts) most(s *kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) i
 	return largest
 }
 
-// countsFor decides how many partitions internal topics have, in Kafka's steps, so that those that it has
-// made fit: repartition topics first, then topics that have to have as many as others, then the logs of
-// states. Where the error is a mismatch, other topics would do.
+// countsFor computes the partition counts of the internal topics. It follows Kafka's steps, so that topics
+// that Kafka has created fit: first repartition topics, then co-partitioned topics, then changelog topics. A
+// mismatch error blames the existing topics; any other error blames the topology.
 func countsFor(t *records.Topology, topics Topics) (*counts, error) {
 	c := &counts{topics, map[string]int32{}}
 	if err := c.repartition(t); err != nil {
@@ -51,7 +52,7 @@ func countsFor(t *records.Topology, topics Topics) (*counts, error) {
 	}
 	for i := range t.Subtopologies {
 		for _, group := range t.Subtopologies[i].CopartitionGroups {
-			if err := c.align(&t.Subtopologies[i], &group); err != nil {
+			if err := c.copartition(&t.Subtopologies[i], &group); err != nil {
 				return nil, err
 			}
 		}
@@ -59,14 +60,14 @@ func countsFor(t *records.Topology, topics Topics) (*counts, error) {
 	for i := range t.Subtopologies {
 		s := &t.Subtopologies[i]
 		for _, info := range s.StateChangelogTopics {
-			c.decided[info.Topic] = c.most(s)
+			c.decided[info.Topic] = c.taskCount(s)
 		}
 	}
 	return c, nil
 }
 
-// repartition decides for repartition topics. One gets as many partitions as it asks for, else as many as the
-// largest topic that whoever writes to it reads.
+// repartition computes the partition counts of repartition topics. A topic without an explicit count gets the
+// largest count among the sources of the subtopology that writes to it.
 func (c *counts) repartition(t *records.Topology) error {
 	for i := range t.Subtopologies {
 		for _, info := range t.Subtopologies[i].RepartitionSourceTopics {
@@ -107,8 +108,8 @@ func (c *counts) repartition(t *records.Topology) error {
 	return nil
 }
 
-// largestRead returns the partitions of the largest topic that a subtopology reads, as far as that is
-// decided: an internal topic counts as what it is to be, not as what it is.
+// largestRead returns the largest partition count, as far as it is decided, among the sources of a
+// subtopology. For an internal topic it uses the required count, not the existing one.
 func (c *counts) largestRead(s *kmsg.StreamsGroupHeartbeatRequestTopologySubtopology) int32 {
 	largest := int32(0)
 	for _, info := range s.RepartitionSourceTopics {
@@ -120,9 +121,9 @@ func (c *counts) largestRead(s *kmsg.StreamsGroupHeartbeatRequestTopologySubtopo
 	return largest
 }
 
-// align gives topics that are read together equally many partitions, which only repartition topics that did
-// not ask for a number can change.
-func (c *counts) align(s *kmsg.StreamsGroupHeartbeatRequestTopologySubtopology,
+// copartition gives the topics of a copartition group the same partition count. Only repartition topics
+// without an explicit count can be adjusted.
+func (c *counts) copartition(s *kmsg.StreamsGroupHeartbeatRequestTopologySubtopology,
 	group *kmsg.StreamsGroupHeartbeatRequestTopologySubtopologyCopartitionGroup,
 ) error {
 	given, flexible := map[string]int32{}, map[string]int32{}
@@ -156,7 +157,7 @@ func (c *counts) align(s *kmsg.StreamsGroupHeartbeatRequestTopologySubtopology,
 	return nil
 }
 
-// list shows topics with their partitions.
+// list formats topics with their partition counts.
 func list(counts map[string]int32) string {
 	shown := make([]string, 0, len(counts))
 	for _, name := range slices.Sorted(maps.Keys(counts)) {

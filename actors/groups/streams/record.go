@@ -30,15 +30,15 @@ func (m *member) current() *records.StreamsCurrent {
 
 // Restore returns the group from the newest values of its keys. Its members have a whole session from now on
 // to send a heartbeat.
-func Restore(id string, values map[records.ModernKey][]byte, settings *Settings, now time.Time,
+func Restore(id string, values map[records.EpochGroupKey][]byte, settings *Settings, now time.Time,
 ) (*Group, error) {
 	g := New(id, settings)
 	members := map[string]*member{}
 	for key, value := range values {
 		err := g.restore(key, value)
 		if key.Kind == records.StreamsMemberKind {
-			// Without metadata nothing is left of a member but what it had of a topic that is gone.
-			current := records.ModernKey{Kind: records.StreamsCurrentKind, Group: key.Group, Name: key.Name}
+			// A member is restored only if it has a metadata record.
+			current := records.EpochGroupKey{Kind: records.StreamsCurrentKind, Group: key.Group, Name: key.Name}
 			members[key.Name], err = restoreMember(key.Name, value, values[current])
 		}
 		if err != nil {
@@ -47,20 +47,21 @@ func Restore(id string, values map[records.ModernKey][]byte, settings *Settings,
 	}
 	for name, m := range members {
 		g.put(m)
-		known := g.memoryOf(name)
-		known.unheard = true
+		known := g.volatileOf(name)
+		known.unreported = true
 		known.session = g.deadlines.Set(now.Add(settings.Session))
 		if m.state == membership.Unrevoked && m.epoch != membership.Absent {
 			known.rebalance = g.deadlines.Set(now.Add(m.rebalance))
 		}
 	}
-	// No member takes what this coordinator says of endpoints for what the one before has said.
+	// The endpoint epoch starts from the clock, so that members do not mistake it for an epoch of the
+	// previous coordinator.
 	g.endpoints = int32(now.Unix() % math.MaxInt32)
 	g.undo = nil
 	return g, nil
 }
 
-func (g *Group) restore(key records.ModernKey, value []byte) (err error) {
+func (g *Group) restore(key records.EpochGroupKey, value []byte) (err error) {
 	switch key.Kind {
 	case records.StreamsEpochKind:
 		var e records.StreamsEpoch
@@ -69,7 +70,7 @@ func (g *Group) restore(key records.ModernKey, value []byte) (err error) {
 	case records.StreamsTargetEpochKind:
 		var made int64
 		if g.targetEpoch, made, err = records.ReadStreamsTargetEpoch(value); made > 0 {
-			g.aimed = time.UnixMilli(made)
+			g.assignedAt = time.UnixMilli(made)
 		}
 	case records.StreamsTargetKind:
 		g.target[key.Name], err = records.ReadStreamsTarget(value)
@@ -79,7 +80,7 @@ func (g *Group) restore(key records.ModernKey, value []byte) (err error) {
 	return err
 }
 
-// restoreMember reads the metadata of a member, and what it had; nil: nothing yet.
+// restoreMember decodes a member's metadata and its current assignment, which may be nil.
 func restoreMember(id string, metadata, current []byte) (*member, error) {
 	m := &member{id: id}
 	err := m.restoreRecord(metadata)

@@ -80,14 +80,14 @@ func (p *player) call(line string) []string {
 		return []string{p.state()}
 	}
 	p.group.Settle(true)
-	said := p.ask(words[0], names, args)
+	output := p.ask(words[0], names, args)
 	p.before = maps.Clone(p.log)
 	written := p.group.Take()
 	p.log.Append(written)
 	for _, one := range written {
-		said = append(said, p.shownRecord(one))
+		output = append(output, p.shownRecord(one))
 	}
-	return append(said, p.state())
+	return append(output, p.state())
 }
 
 func (p *player) configure(args map[string]string) {
@@ -144,7 +144,7 @@ func (p *player) ask(command string, names []string, args map[string]string) []s
 		}
 		code := p.group.CheckCommit(epoch, names[0], version)
 		if topic, index, set := strings.Cut(args["on"], ":"); set && code == protocol.None &&
-			p.group.Late(epoch, names[0], topic, p.number(index)) {
+			p.group.StaleCommit(epoch, names[0], topic, p.number(index)) {
 			return []string{"late"}
 		}
 		return []string{code.String()}
@@ -190,18 +190,18 @@ func (p *player) heartbeat(names []string, args map[string]string) []string {
 	if again := time.Duration(answer.HeartbeatIntervalMillis) * time.Millisecond; again != p.settings.Heartbeat {
 		line += fmt.Sprint(" again in ", again)
 	}
-	said := []string{line}
+	output := []string{line}
 	for _, status := range answer.Status {
-		said = append(said, fmt.Sprintf("status %d: %s", status.StatusCode, status.StatusDetail))
+		output = append(output, fmt.Sprintf("status %d: %s", status.StatusCode, status.StatusDetail))
 	}
 	for _, one := range answer.Create {
-		said = append(said, fmt.Sprintf("create %s/%d", one.Name, one.Partitions))
+		output = append(output, fmt.Sprintf("create %s/%d", one.Name, one.Partitions))
 	}
 	for _, one := range answer.PartitionsByUserEndpoint {
-		said = append(said, fmt.Sprintf("ask %s about %d topics, copies of %d", one.UserEndpoint.Host,
+		output = append(output, fmt.Sprintf("ask %s about %d topics, copies of %d", one.UserEndpoint.Host,
 			len(one.ActivePartitions), len(one.StandbyPartitions)))
 	}
-	return said
+	return output
 }
 
 func (p *player) request(names []string, args map[string]string) *kmsg.StreamsGroupHeartbeatRequest {
@@ -294,7 +294,7 @@ func shown(tasks records.Roles) string {
 }
 
 func (p *player) shownRecord(one batch.Record) string {
-	key := records.Key(one.Key).(records.ModernKey)
+	key := records.Key(one.Key).(records.EpochGroupKey)
 	what := map[records.Kind]string{
 		records.StreamsEpochKind: "epoch", records.StreamsTargetEpochKind: "target epoch",
 		records.StreamsMemberKind: "member", records.StreamsTargetKind: "target",

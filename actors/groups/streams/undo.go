@@ -2,20 +2,21 @@ package streams
 
 import "maps"
 
-// touch notes what is undone by Settle, before the first change. Every change of state begins with it.
-func (g *Group) touch() {
+// saveUndo saves the state for a rollback, unless it was saved since the last Settle. It must precede every
+// change of the state.
+func (g *Group) saveUndo() {
 	if g.undo != nil {
 		return
 	}
 	before := g.state
 	before.members, before.statics = maps.Clone(g.members), maps.Clone(g.statics)
 	before.target, before.active = maps.Clone(g.target), maps.Clone(g.active)
-	before.copies = maps.Clone(g.copies)
+	before.replicas = maps.Clone(g.replicas)
 	g.undo = &before
 }
 
-// Settle says what became of the records since the last Settle: they are committed, or the group is as it was
-// before.
+// Settle confirms the changes since the last Settle if their records are committed, and rolls them back
+// otherwise.
 func (g *Group) Settle(committed bool) {
 	if g.undo == nil {
 		return

@@ -13,8 +13,8 @@ type transfer struct {
 	from, to *member
 }
 
-// staged returns the assignment that leads to the one that the assignor wants: tasks with a state stay with
-// whoever works on them until their next owner has a copy.
+// staged returns an intermediate assignment on the way to wanted: a running stateful task stays with its
+// owner until the next owner has warmed up.
 func (g *Group) staged(wanted map[string]records.Roles) map[string]records.Roles {
 	if g.settings.Warmups == 0 {
 		return wanted
@@ -23,12 +23,12 @@ func (g *Group) staged(wanted map[string]records.Roles) map[string]records.Roles
 	for _, id := range slices.Sorted(maps.Keys(wanted)) {
 		to := g.members[id]
 		for _, t := range wanted[id].Active {
-			if from := g.members[g.active[t]]; from != nil && g.holdsBack(t, from, to) {
+			if from := g.members[g.active[t]]; from != nil && g.needsWarmup(t, from, to) {
 				waiting = append(waiting, transfer{t, from, to})
 			}
 		}
 	}
-	// Copies that are being made go on.
+	// Warm-ups that are in progress keep their slots.
 	slices.SortStableFunc(waiting, func(a, b transfer) int { return begun(b) - begun(a) })
 	for number, one := range waiting {
 		only := records.Tasks{one.task}
@@ -49,20 +49,20 @@ func (g *Group) staged(wanted map[string]records.Roles) map[string]records.Roles
 }
 
 func begun(one transfer) int {
-	if one.to.assigned.Copies().Has(one.task) {
+	if one.to.assigned.Replicas().Has(one.task) {
 		return 1
 	}
 	return 0
 }
 
-// holdsBack tells whether a task has to wait: it has a state, somebody works on it who was not told to stop,
-// and its next owner has no copy that is new enough. Clients of the first version never say how new theirs
-// are.
-func (g *Group) holdsBack(t records.Task, from, to *member) bool {
+// needsWarmup reports whether a task must wait for a warm-up: it is stateful, it is running and not being
+// revoked, and the process of its next owner has no caught-up replica. It is false if the next owner's client
+// does not report task offsets.
+func (g *Group) needsWarmup(t records.Task, from, to *member) bool {
 	if !g.stateful(t.Subtopology) || !from.assigned.Active.Has(t) || from.process == to.process {
 		return false
 	}
-	return !g.memoryOf(to.id).silent && !g.hasCopy(to.process, t)
+	return !g.volatileOf(to.id).noOffsets && !g.hasCaughtUpReplica(to.process, t)
 }
 
 func (g *Group) stateful(subtopology string) bool {
@@ -74,19 +74,19 @@ func (g *Group) stateful(subtopology string) bool {
 	return false
 }
 
-// hasCopy tells whether a process has a copy of a task that may become active.
-func (g *Group) hasCopy(process string, t records.Task) bool {
-	return slices.ContainsFunc(g.copies[t], func(id string) bool {
-		return g.members[id].process == process && g.memoryOf(id).upToDate(t, g.settings.AcceptableLag)
+// hasCaughtUpReplica reports whether a process has a replica of a task within the acceptable recovery lag.
+func (g *Group) hasCaughtUpReplica(process string, t records.Task) bool {
+	return slices.ContainsFunc(g.replicas[t], func(id string) bool {
+		return g.members[id].process == process && g.volatileOf(id).upToDate(t, g.settings.AcceptableLag)
 	})
 }
 
-// warmedUp tells whether a member has a warm-up task whose copy is new enough, so that the task can move.
+// warmedUp reports whether a member has a warm-up task that has caught up, so that the active task can move.
 func (g *Group) warmedUp(m *member) bool {
 	if g.epoch > g.targetEpoch {
-		return false // the next target looks at it
+		return false // The pending target assignment will take it into account.
 	}
 	return slices.ContainsFunc(m.assigned.Warmup, func(t records.Task) bool {
-		return g.target[m.id].Warmup.Has(t) && g.memoryOf(m.id).upToDate(t, g.settings.AcceptableLag)
+		return g.target[m.id].Warmup.Has(t) && g.volatileOf(m.id).upToDate(t, g.settings.AcceptableLag)
 	})
 }

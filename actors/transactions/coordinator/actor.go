@@ -14,23 +14,23 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// Options name the partition and the rules for its ids.
+// Options configure the transaction coordinator of one partition.
 type Options struct {
 	Replica         *partition.Replica
-	Epoch           protocol.LeaderEpoch // of the leadership that this coordinator belongs to
+	Epoch           protocol.LeaderEpoch // leader epoch in which this coordinator runs
 	Settings        *Settings
-	AbortInterval   time.Duration // time between two looks for transactions that have taken too long
+	AbortInterval   time.Duration // interval between checks for timed-out transactions
 	CleanupInterval time.Duration // time between two checks for expired ids
 	Metadata        kit.Address
 	Brokers         kit.Address
 	Leader          Leader
-	Low             func() bool // the disk has no room: nothing new is begun
+	Low             func() bool // reports whether the disk is too full for new transactions
 	Loaded          func()      // called when the log has been read
 	Metrics         *Metrics
 	Log             zerolog.Logger
 }
 
-// Leader returns the node that leads a partition, partition.NoLeader if none is known. found says whether
+// Leader returns the node that leads a partition, partition.NoLeader if none is known. found reports whether
 // this node knows the topic, and exists whether the topic has such a partition. It may be called at any time.
 type Leader func(topic string, index int32) (node int32, found, exists bool)
 
@@ -44,13 +44,13 @@ type Actor struct {
 	asks    map[ticket]Ask
 	last    ticket
 
-	reading *reading // nil once the log has been read
+	loader *loader // nil once the log is loaded
 
-	pending   []write // of this turn
+	pending   []write // writes collected in this turn
 	proposals coordinatorkit.Proposals[proposal]
 
-	marking  marking
-	timer    kit.Timer // brings again; nil: it does not come
+	markers  markerQueue
+	timer    kit.Timer // sends the message again at timerFor; nil if unset
 	timerFor time.Time
 }
 
@@ -59,7 +59,7 @@ func Spec(options Options) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
 			return &Actor{
-				options: options, core: newCore(options.Settings), asks: map[ticket]Ask{}, marking: newMarking(),
+				options: options, core: newCore(options.Settings), asks: map[ticket]Ask{}, markers: newMarkerQueue(),
 			}
 		},
 		Mailbox: kit.Batched(maxBatch),
@@ -97,17 +97,17 @@ func (a *Actor) on(c *kit.Context, message any) {
 	case interbroker.Answered:
 		a.onAnswered(c, m)
 	case settle:
-		a.proposals.Settle(c, a.options.Replica.Core, a.options.Epoch)
+		a.proposals.Barrier(c, a.options.Replica.Core, a.options.Epoch)
 	case readOn:
 		a.onReadOn(c)
 	case look:
-		a.core.abortLate(c.Now())
+		a.core.abortTimedOut(c.Now())
 	case cleanup:
 		a.core.expire(c.Now())
 	case again:
 		a.onAgain(c)
 	case coordinatorkit.Overdue:
-		a.proposals.Look(c)
+		a.proposals.CheckTimeouts(c)
 	}
 }
 
@@ -119,7 +119,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 }
 
 func (a *Actor) onAsk(c *kit.Context, m Ask) {
-	if a.reading != nil {
+	if a.loader != nil {
 		m.Answer(protocol.CoordinatorLoadInProgress, nil)
 		return
 	}
@@ -129,33 +129,34 @@ func (a *Actor) onAsk(c *kit.Context, m Ask) {
 }
 
 func (a *Actor) onList(m List) {
-	if a.reading != nil {
+	if a.loader != nil {
 		m.ReplyTo.Tell(Listed{Token: m.Token, Code: protocol.CoordinatorLoadInProgress})
 		return
 	}
 	m.ReplyTo.Tell(Listed{Token: m.Token, IDs: a.core.list(m.Keep)})
 }
 
-// onAgain repeats what has failed.
+// onAgain retries failed writes and markers, and ends the waits of parked requests and delayed responses that
+// are due.
 func (a *Actor) onAgain(c *kit.Context) {
 	a.timer = nil
 	a.core.retry(c.Now())
-	a.core.releaseLate(c.Now())
-	a.core.unparkLate(c.Now())
-	a.route(c, a.marking.due(c.Now()))
+	a.core.releaseExpired(c.Now())
+	a.core.unparkExpired(c.Now())
+	a.route(c, a.markers.due(c.Now()))
 }
 
 // proceed carries out the effects of the core in this turn.
 func (a *Actor) proceed(c *kit.Context) {
 	e := a.core.take()
 	a.reply(e.answers)
-	a.confirm(c, e.recalled)
-	for _, number := range e.needs {
+	a.confirm(c, e.unconfirmed)
+	for _, number := range e.idRequests {
 		a.options.Metadata.Tell(metadata.AllocateProducerID{ReplyTo: c.Self(), Token: number})
 	}
 	a.pending = append(a.pending, e.writes...)
 	a.flush(c)
-	a.route(c, newItems(e.markers))
+	a.route(c, newPendingMarkers(e.markers))
 	a.send(c)
 	a.arm(c)
 	a.options.Metrics.note(a.options.Replica.Partition, a.core.takeCounts())

@@ -374,8 +374,8 @@ func TestMemoryAloneDecidesNothing(t *testing.T) {
 	const old, next = transaction.FirstGeneration, transaction.SecondGeneration
 	here, other := []transaction.TopicPartition{orders}, []transaction.TopicPartition{{Topic: "other"}}
 	type producer = transaction.Producer
-	commit := func(p producer, generation int16) any {
-		return transaction.End{Producer: p, Commit: true, Generation: generation}
+	commit := func(p producer, txnVersion int16) any {
+		return transaction.End{Producer: p, Commit: true, Generation: txnVersion}
 	}
 	for name, one := range map[string]struct {
 		ended bool
@@ -492,11 +492,11 @@ func TestTransactionsAreAsLargeAsARecordMayBe(t *testing.T) {
 		s := newStage(t)
 		c := s.coordinator()
 		p := s.begin(c)
-		places := make([]transaction.TopicPartition, 300_000)
-		for i := range places {
-			places[i] = transaction.TopicPartition{Topic: "large", Partition: int32(i)}
+		partitions := make([]transaction.TopicPartition, 300_000)
+		for i := range partitions {
+			partitions[i] = transaction.TopicPartition{Topic: "large", Partition: int32(i)}
 		}
-		large := Add{Producer: p, Places: places, Generation: transaction.SecondGeneration}
+		large := Add{Producer: p, Places: partitions, Generation: transaction.SecondGeneration}
 		if got := s.ask(c, large); got.Code != protocol.UnknownServerError {
 			t.Errorf("got %v for too many partitions, want UNKNOWN_SERVER_ERROR", got.Code)
 		}

@@ -10,89 +10,89 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Settings are the rules for transactions.
+// Settings are the broker's configs for transactions.
 type Settings struct {
-	MaxTimeout time.Duration // that a producer may ask for
-	Retention  time.Duration // of unused ids
-	MaxIDs     int           // of one coordinator; 0: as many as come
+	MaxTimeout time.Duration // longest transaction timeout that a producer may request
+	Retention  time.Duration // how long an unused transactional id is kept
+	MaxIDs     int           // limit of transactional ids per coordinator; 0: unlimited
 	Generation func() int16  // the finalized level of transaction.version
 }
 
-// maxNeedy bounds the requests that wait for a producer id.
-const maxNeedy = 1000
+// maxAwaitingID bounds the requests that wait for a producer id.
+const maxAwaitingID = 1000
 
-// ticket is a request that waits for its answer. 0 means none.
+// ticket identifies a request that awaits its response. Zero means no request.
 type ticket uint64
 
-// request is something to be done about an id.
+// request is an operation on one transactional id.
 type request struct {
 	ticket ticket
 	id     string
 	body   any
 }
 
-// abort is the body of a request that ends a transaction which has taken too long.
+// abort is the body of the internal request that aborts a timed-out transaction.
 type abort struct{}
 
-// answer is an answer to a ticket.
+// answer is the response to the request with the given ticket.
 type answer struct {
 	ticket ticket
 	code   protocol.Code
 	result any
 }
 
-// write is a record to be written; nil removes the id.
+// write is a record to append for a transactional id. A nil record is a tombstone.
 type write struct {
 	token  uint64
 	id     string
 	record *transaction.Record
 }
 
-// marker tells one partition how a transaction ended.
+// marker is a transaction marker (commit or abort) for one partition.
 type marker struct {
 	id         string
-	place      transaction.TopicPartition
+	tp         transaction.TopicPartition
 	producer   transaction.Producer
 	commit     bool
-	generation int16
+	txnVersion int16
 }
 
-// core is the ids of one partition of __transaction_state as a machine: requests go in; answers, records to
-// be written, markers to be sent and questions for producer ids come out. It knows no actor.
+// core is the pure state machine for the transactional ids of one partition of __transaction_state. It takes
+// requests and produces responses, records to write, markers to send and requests for producer ids.
 //
-// Invariants: what writing holds has been given to the log and is not known to be committed. A marker is
-// given out once for each partition of a transaction whose end is committed, and comes back once with
-// marked.
+// Invariants: the entries of writing have been proposed and are not known to be committed. Once a
+// PrepareCommit or PrepareAbort record is committed, the core emits one marker for each partition of the
+// transaction, and markerWritten is called once for each.
 type core struct {
 	settings     *Settings
 	transactions map[string]*transaction.Transaction
 	writing      map[uint64]writing
-	needy        map[uint64]request  // requests that wait for a producer id
+	awaitingID   map[uint64]request  // requests that wait for a producer id
 	unfinished   map[string]struct{} // ids whose last record could not be written
-	last         uint64              // token of a write, or number of a needy request
+	last         uint64              // last token of a write or a producer id request
 	parked       parked              // requests that wait for the end of a transaction
-	held         delayedAnswers      // answers that wait until the partitions know
+	delayed      delayedResponses    // EndTxn responses that wait for their markers
 
-	answers  []answer
-	recalled []answer // to be given once the leadership is confirmed
-	writes   []write
-	needs    []uint64
-	markers  []marker
-	counts   counts
+	answers     []answer
+	unconfirmed []answer // responses from memory that await a leadership check
+	writes      []write
+	idRequests  []uint64
+	markers     []marker
+	counts      counts
 }
 
-// writing is what to do after a write.
+// writing describes an uncommitted write and the response that depends on it.
 type writing struct {
-	ticket ticket
-	id     string
-	step   transaction.Step
-	late   bool // it ends a transaction that has taken too long
+	ticket   ticket
+	id       string
+	step     transaction.Step
+	timedOut bool // the write aborts a timed-out transaction
 }
 
 func newCore(settings *Settings) *core {
 	return &core{
 		settings: settings, transactions: map[string]*transaction.Transaction{},
-		writing: map[uint64]writing{}, needy: map[uint64]request{}, unfinished: map[string]struct{}{},
+		writing: map[uint64]writing{}, awaitingID: map[uint64]request{}, unfinished: map[string]struct{}{},
 		parked: newParked(),
 	}
 }
@@ -112,10 +112,10 @@ func (c *core) load(id string, r *transaction.Record) {
 	}
 }
 
-// resume carries on with the ends that were decided before.
+// resume sends the markers of the transactions that were loaded in PrepareCommit or PrepareAbort.
 func (c *core) resume(now time.Time) {
 	for _, id := range slices.Sorted(maps.Keys(c.transactions)) {
-		c.mark(now, id)
+		c.emitMarkers(now, id)
 	}
 }
 
@@ -128,7 +128,8 @@ func (c *core) ask(now time.Time, t ticket, id string, body any) {
 	c.handle(now, r, transaction.NoProducerID)
 }
 
-// handle handles a request, with an unused producer id if it needed one.
+// handle executes a request. fresh is a newly allocated producer id if the request has asked for one, and
+// NoProducerID otherwise.
 func (c *core) handle(now time.Time, r request, fresh int64) {
 	t := c.transactions[r.id]
 	if init, is := r.body.(transaction.Init); is {
@@ -136,7 +137,7 @@ func (c *core) handle(now time.Time, r request, fresh int64) {
 		return
 	}
 	if t == nil {
-		c.recall(r, missing(r.body), nil)
+		c.respondFromMemory(r, missing(r.body), nil)
 		return
 	}
 	switch body := r.body.(type) {
@@ -148,7 +149,7 @@ func (c *core) handle(now time.Time, r request, fresh int64) {
 		c.proceed(r, t, t.Abort(now, c.settings.Generation(), fresh))
 	case Verify:
 		codes, code := t.Verify(body.Producer, body.Places)
-		c.recall(r, code, codes)
+		c.respondFromMemory(r, code, codes)
 	case Describe:
 		c.answer(r.ticket, protocol.None, Description{*t.Record(), t.Unmarked()})
 	}
@@ -162,7 +163,8 @@ func missing(body any) protocol.Code {
 	return protocol.InvalidProducerIDMapping
 }
 
-// init makes the id if there is none. One that is only waiting for a producer id is not kept.
+// init handles InitProducerId. A new transactional id is stored only when its first record is written, not
+// while it waits for a producer id.
 func (c *core) init(now time.Time, r request, body transaction.Init, t *transaction.Transaction, fresh int64,
 ) {
 	longest := c.settings.MaxTimeout.Milliseconds()
@@ -185,37 +187,37 @@ func (c *core) init(now time.Time, r request, body transaction.Init, t *transact
 // proceed carries out the step that a request has caused.
 func (c *core) proceed(r request, t *transaction.Transaction, step transaction.Step) {
 	switch {
-	case step.NeedsID && len(c.needy) >= maxNeedy:
+	case step.NeedsID && len(c.awaitingID) >= maxAwaitingID:
 		c.answer(r.ticket, protocol.CoordinatorLoadInProgress, nil)
 	case step.NeedsID:
 		c.last++
-		c.needy[c.last] = r
-		c.needs = append(c.needs, c.last)
+		c.awaitingID[c.last] = r
+		c.idRequests = append(c.idRequests, c.last)
 	case step.Write:
 		c.transactions[r.id] = t
-		c.give(r, t, step)
+		c.queueWrite(r, t, step)
 	default:
-		c.recall(r, step.Code, step.Producer)
+		c.respondFromMemory(r, step.Code, step.Producer)
 	}
 }
 
-// give hands the next record of an id to the log.
-func (c *core) give(r request, t *transaction.Transaction, step transaction.Step) {
+// queueWrite queues the pending record of a transactional id for the log.
+func (c *core) queueWrite(r request, t *transaction.Transaction, step transaction.Step) {
 	record, _ := t.Pending()
 	c.last++
-	_, late := r.body.(abort)
-	c.writing[c.last] = writing{r.ticket, r.id, step, late}
+	_, timedOut := r.body.(abort)
+	c.writing[c.last] = writing{r.ticket, r.id, step, timedOut}
 	c.writes = append(c.writes, write{c.last, r.id, record})
 }
 
-// allocated continues a request that needed a producer id. If there is none, Kafka makes clients retry with
-// the code of a coordinator that is loading.
+// allocated resumes a request that waited for a producer id. If the allocation failed, the response is
+// COORDINATOR_LOAD_IN_PROGRESS, as in Kafka, which makes the client retry.
 func (c *core) allocated(now time.Time, number uint64, id int64, ok bool) {
-	r, waits := c.needy[number]
+	r, waits := c.awaitingID[number]
 	if !waits {
 		return
 	}
-	delete(c.needy, number)
+	delete(c.awaitingID, number)
 	if !ok {
 		c.answer(r.ticket, protocol.CoordinatorLoadInProgress, nil)
 		return
@@ -246,48 +248,49 @@ func (c *core) written(now time.Time, token uint64, code protocol.Code) {
 	case w.step.Code != protocol.None:
 		c.answer(w.ticket, w.step.Code, nil)
 	case t.Record().State.Prepared():
-		c.held.add(now, w.id, answer{w.ticket, protocol.None, w.step.Producer})
+		c.delayed.add(now, w.id, answer{w.ticket, protocol.None, w.step.Producer})
 	default:
 		c.answer(w.ticket, protocol.None, w.step.Producer)
 	}
-	c.mark(now, w.id)
+	c.emitMarkers(now, w.id)
 	c.unpark(now, w.id)
 }
 
-// mark gives out the markers of an end that has been decided.
-func (c *core) mark(now time.Time, id string) {
+// emitMarkers emits the markers of a transaction in PrepareCommit or PrepareAbort.
+func (c *core) emitMarkers(now time.Time, id string) {
 	t := c.transactions[id]
 	if t == nil || !t.Record().State.Prepared() {
 		return
 	}
 	r := t.Record()
-	for _, place := range t.Unmarked() {
+	for _, tp := range t.Unmarked() {
 		c.markers = append(c.markers, marker{
-			id: id, place: place, producer: r.Producer, commit: r.State == transaction.PrepareCommit,
-			generation: r.ClientVersion,
+			id: id, tp: tp, producer: r.Producer, commit: r.State == transaction.PrepareCommit,
+			txnVersion: r.ClientVersion,
 		})
 	}
 	c.finish(now, id)
 }
 
-// marked notes that a partition knows how the transaction ended, or is gone.
-func (c *core) marked(now time.Time, id string, place transaction.TopicPartition) {
+// markerWritten records that a partition has written its transaction marker or no longer exists.
+func (c *core) markerWritten(now time.Time, id string, tp transaction.TopicPartition) {
 	if t := c.transactions[id]; t != nil {
-		t.Marked(place)
+		t.Marked(tp)
 		c.finish(now, id)
 	}
 }
 
-// finish tells the client and the log that all partitions know, once they do.
+// finish responds to EndTxn and writes CompleteCommit or CompleteAbort, provided that all markers are
+// written.
 func (c *core) finish(now time.Time, id string) {
 	t := c.transactions[id]
 	if step := t.Complete(now); step.Write {
 		c.release(id)
-		c.give(request{id: id}, t, step)
+		c.queueWrite(request{id: id}, t, step)
 	}
 }
 
-// retry writes again what could not be written.
+// retry repeats the failed writes of CompleteCommit and CompleteAbort records.
 func (c *core) retry(now time.Time) {
 	ids := slices.Sorted(maps.Keys(c.unfinished))
 	clear(c.unfinished)
@@ -298,8 +301,8 @@ func (c *core) retry(now time.Time) {
 	}
 }
 
-// abortLate aborts the transactions that have taken too long.
-func (c *core) abortLate(now time.Time) {
+// abortTimedOut aborts the transactions that have exceeded their timeout.
+func (c *core) abortTimedOut(now time.Time) {
 	for _, id := range slices.Sorted(maps.Keys(c.transactions)) {
 		if t := c.transactions[id]; t != nil && t.TimedOut(now) {
 			c.handle(now, request{id: id, body: abort{}}, transaction.NoProducerID)
@@ -307,12 +310,12 @@ func (c *core) abortLate(now time.Time) {
 	}
 }
 
-// expire removes ids that were not used for long.
+// expire removes the transactional ids that have been unused for the retention time.
 func (c *core) expire(now time.Time) {
 	for _, id := range slices.Sorted(maps.Keys(c.transactions)) {
 		t := c.transactions[id]
 		if step := t.Expire(now, c.settings.Retention); step.Write {
-			c.give(request{id: id}, t, step)
+			c.queueWrite(request{id: id}, t, step)
 		}
 	}
 }
@@ -339,16 +342,16 @@ func (c *core) answer(t ticket, code protocol.Code, result any) {
 
 // effects are the results of the core.
 type effects struct {
-	answers  []answer
-	recalled []answer
-	writes   []write
-	needs    []uint64
-	markers  []marker
+	answers     []answer
+	unconfirmed []answer
+	writes      []write
+	idRequests  []uint64
+	markers     []marker
 }
 
 // take returns the effects and clears them.
 func (c *core) take() effects {
-	e := effects{c.answers, c.recalled, c.writes, c.needs, c.markers}
-	c.answers, c.recalled, c.writes, c.needs, c.markers = nil, nil, nil, nil, nil
+	e := effects{c.answers, c.unconfirmed, c.writes, c.idRequests, c.markers}
+	c.answers, c.unconfirmed, c.writes, c.idRequests, c.markers = nil, nil, nil, nil, nil
 	return e
 }

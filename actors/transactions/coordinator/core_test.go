@@ -17,13 +17,13 @@ func last(n int) int { return n - 1 }
 // TestCrashAnywhereLeavesNoHalfTransaction crashes the coordinator between any two steps of two transactions,
 // and has any number of the records that it had given to the log committed all the same.
 func TestCrashAnywhereLeavesNoHalfTransaction(t *testing.T) {
-	for _, generation := range []int16{transaction.FirstGeneration, transaction.SecondGeneration} {
+	for _, txnVersion := range []int16{transaction.FirstGeneration, transaction.SecondGeneration} {
 		for name, choose := range map[string]func(int) int{"first": first, "last": last} {
-			t.Run(fmt.Sprintf("generation %d, %s", generation, name), func(t *testing.T) {
+			t.Run(fmt.Sprintf("generation %d, %s", txnVersion, name), func(t *testing.T) {
 				crashed := 0
 				for at := range 60 {
 					for committed := 0; ; committed++ {
-						w := newWorld(t, 1, generation, 1)
+						w := newWorld(t, 1, txnVersion, 1)
 						// Only the first choice of an event follows the order; faults and restarts do not happen.
 						calm := func(n int) int {
 							if n == 40 || n == 3 {
@@ -69,18 +69,18 @@ func TestTransactionsHoldUnderFaults(t *testing.T) {
 	}
 	ended, crashes := 0, 0
 	for seed := range uint64(seeds) {
-		generation := transaction.FirstGeneration
+		txnVersion := transaction.FirstGeneration
 		if seed%2 == 1 {
-			generation = transaction.SecondGeneration
+			txnVersion = transaction.SecondGeneration
 		}
-		w := newWorld(t, seed, generation, 4)
+		w := newWorld(t, seed, txnVersion, 4)
 		for range 1500 {
 			switch w.random.IntN(60) {
 			case 0:
 				w.crash(w.random.IntN(len(w.writes) + 1))
 			case 1:
 				w.now = w.now.Add(time.Duration(w.random.IntN(40)) * time.Second)
-				w.core.abortLate(w.now)
+				w.core.abortTimedOut(w.now)
 				w.settle()
 			default:
 				w.step(w.random.IntN, true)
@@ -133,7 +133,7 @@ func TestAnEndIsAnsweredWhenThePartitionsKnow(t *testing.T) {
 		if p.waits || p.phase != adding {
 			t.Errorf("in time %v: got phase %d, waits %v, want the end answered", inTime, p.phase, p.waits)
 		}
-		if w.core.held.waiting.Len() > 0 {
+		if w.core.delayed.waiting.Len() > 0 {
 			t.Error("an answer is kept that was given")
 		}
 	}

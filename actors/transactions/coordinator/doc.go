@@ -1,5 +1,5 @@
-// Package coordinator coordinates the transactions of one partition of __transaction_state that this node
-// leads.
+// Package coordinator implements the transaction coordinator (KIP-98) for one partition of
+// __transaction_state that this node leads.
 //
 //	actor     coordinator-<partition>
 //	parent    transactions
@@ -12,80 +12,82 @@
 //	blocks    on disk while it reads the log, about a megabyte at a time
 //	receives  Ask, List, group.Proposed, metadata.ProducerIDAllocated, metadata.Submitted,
 //	          interbroker.Answered, coordinatorkit.Overdue, settle, readOn, look, cleanup, again
-//	sends     coordinatorkit.Answered, Listed (askers); group.Propose (the partition's group);
+//	sends     coordinatorkit.Answered, Listed (callers); group.Propose (the partition's Raft group);
 //	          metadata.AllocateProducerID, metadata.Submit; interbroker.Ask
 //
-// A state machine without actors (core) decides about requests, and package transaction about each id.
+// A pure state machine (core) handles the requests, and uses package transaction for the state of each
+// transactional id.
 //
 //	body of Ask        result of coordinatorkit.Answered
 //	transaction.Init   transaction.Producer
 //	Add                none, Code alone
-//	Verify             []protocol.Code, one for each place; Code refuses all
+//	Verify             []protocol.Code, one for each partition; Code fails all
 //	transaction.End    transaction.Producer, that of the next transaction
 //	Describe           Description
 //
-// # Why an id is no actor
+// # Why a transactional id is not an actor
 //
-// There may be a hundred thousand ids, and each writes a record for each thing it does, so everything about
-// it has to wait for this actor's log anyway. An actor of its own would only isolate a failure in its state
-// machine, and that would come back as soon as the id is read from the log, since its whole state is there.
+// There may be a hundred thousand transactional ids, and each state change writes a record, so every id
+// depends on this actor's log anyway. An actor per id would only isolate a panic in the state machine. That
+// panic would recur when the id is reloaded, because its whole state is in the log.
 //
-// # Reading the log
+// # Loading
 //
-// The coordinator starts when the partition's Raft group accepts proposals, so everything committed in
-// earlier terms is in the log. A predecessor may have left records on their way in this term, so the group is
-// asked to confirm the leadership, which it does after those records. Then the coordinator reads the whole
-// log and keeps the newest record of each id. Meanwhile requests are answered COORDINATOR_LOAD_IN_PROGRESS.
-// Ends of transactions that were decided are carried on.
+// The coordinator starts when the partition's Raft group accepts proposals, so the log has everything that
+// was committed in earlier terms. A predecessor may have left writes in flight in the current term, so the
+// coordinator first asks for a leadership check, which the Raft group completes after those writes. Then it
+// reads the whole log and keeps the latest record of each transactional id. Until then requests fail with
+// COORDINATOR_LOAD_IN_PROGRESS. Transactions in PrepareCommit or PrepareAbort are then completed.
 //
 // # A write whose outcome is not known
 //
-// This happens when leadership was lost before a write was committed, and a later leader may yet commit it,
-// or when the group has not answered in time. The state in memory can no longer be trusted: requests are
-// answered NOT_COORDINATOR and the coordinator stops. If this node still leads the partition, or leads it
-// again, a new coordinator reads the log.
+// The outcome of a write is unknown when leadership was lost before a write was committed, and a later leader
+// may yet commit it, or when the Raft group has not replied in time. The state in memory can no longer be
+// trusted: requests are answered NOT_COORDINATOR and the coordinator stops. If this node still leads the
+// partition, or leads it again, a new coordinator reads the log.
 //
-// # Answers from memory
+// # Responses from memory
 //
-// An answer that writes a record waits until the record is committed, which proves that this node led. An
-// answer from memory may be outdated, so where that matters the partition's group first confirms the
-// leadership: for refusals, and for ends of transactions that are requested twice. See recalled.go.
+// A request that writes a record gets its response after the commit, which proves that this node was the
+// leader. A response from memory has no such proof and may be stale. Where that matters, for errors and for a
+// retried EndTxn, a quorum first confirms the leadership. See leadership_check.go.
 //
-// # Markers
+// # Transaction markers
 //
-// When the end of a transaction is committed, the leaders of all its partitions are told by WriteTxnMarkers.
-// The client is answered when all of them know, so that everybody who reads afterwards sees the committed
-// records. If some partition cannot be told by then, the client is answered after holdTime; Kafka answers at
-// once.
+// When the PrepareCommit or PrepareAbort record is committed, the coordinator sends WriteTxnMarkers to the
+// leaders of the transaction's partitions. It responds to EndTxn when all markers are written, so that every
+// later read sees the committed records, or after maxResponseDelay at the latest. Kafka responds without
+// waiting for the markers.
 //
-//	the partition answers             what follows
-//	none                              it is told
-//	INVALID_PRODUCER_EPOCH            it is told: it knows the end, or one that came later
-//	TRANSACTION_COORDINATOR_FENCED    there is a later coordinator, which this one will notice; it retries
-//	anything else, or nothing         it is told again, with growing waits, wherever the leader is then
-//	has no leader                     the same
-//	is unknown to this node           it counts as told once the controller confirms that it does not exist:
-//	                                  the image here may be out of date
+//	result for a partition            handling
+//	no error                          done
+//	INVALID_PRODUCER_EPOCH            done: the partition has this marker or a later one
+//	TRANSACTION_COORDINATOR_FENCED    retried, until this coordinator notices that it has a successor
+//	another error, or no response     retried with backoff, at the current leader
+//	the partition has no leader       the same
+//	it is not in this node's image    done once the controller confirms that the partition does not exist,
+//	                                  because the local image may be stale
 //
-// A producer whose transaction is decided begins the next one at once, while its partitions are still being
-// told. Its request waits a moment for that, which is shorter than the pause of a client that gets
-// CONCURRENT_TRANSACTIONS.
+// A producer may begin its next transaction before the previous one is complete. Such a request is parked
+// briefly, which takes less time than the client's backoff after CONCURRENT_TRANSACTIONS.
 //
 // # Bounds
 //
-//	what                              bound            what happens there
-//	an id                             32,767 bytes     INVALID_REQUEST; no key can hold more
-//	record of one id                  largest message  UNKNOWN_SERVER_ERROR; room is kept for the end
-//	records of one batch              writeBytes       further ones go into the next batch
-//	requests to one broker            maxFlying        further markers wait and go together
-//	markers of one request            maxMarkers       further ones go into the next request
-//	requests for slow partitions      maxSlow          further ones wait; each partition has one
-//	requests that wait for an end     maxParked        CONCURRENT_TRANSACTIONS, without waiting parkTime
-//	answers to ends that are held     one for an id    after holdTime the client has its answer
-//	requests that wait for a new id   maxNeedy         COORDINATOR_LOAD_IN_PROGRESS
-//	ids                               MaxIDs           new ones are told COORDINATOR_NOT_AVAILABLE
-//	bytes read in one turn            coordinatorkit.ReadBytes  the next turn goes on
+//	quantity                          bound             at the bound
+//	length of a transactional id      32,767 bytes      INVALID_REQUEST; a record key cannot hold more
+//	record of one id                  largest message   UNKNOWN_SERVER_ERROR; endReserve bytes are kept free
+//	records of one batch              writeBytes        further records go into the next batch
+//	in-flight requests to one broker  maxInflight       further markers wait and are batched
+//	markers of one request            maxMarkers        further markers go into the next request
+//	requests for slow partitions      maxSlow           further requests wait; one per partition
+//	parked requests                   maxParked         CONCURRENT_TRANSACTIONS, without waiting parkTime
+//	delayed EndTxn responses          one per id        each is sent after maxResponseDelay at the latest
+//	requests awaiting a producer id   maxAwaitingID     COORDINATOR_LOAD_IN_PROGRESS
+//	transactional ids                 MaxIDs            COORDINATOR_NOT_AVAILABLE for new ids
+//	bytes read in one turn            coordinatorkit.ReadBytes  the next turn continues
 //
 // A Summary is an entry of a list of transactions. The package does not know who leads a partition, nor any
 // Kafka request but WriteTxnMarkers. Imported by actors/transactions and the request packages.
+//
+// This package is not part of the supported API.
 package coordinator

@@ -7,13 +7,12 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Ask is a request about one transactional id. It is answered exactly once with
-// coordinatorkit.Answered.
+// Ask is a request about one transactional id. It is answered exactly once with coordinatorkit.Answered.
 //
 //	body               result
 //	transaction.Init   transaction.Producer
 //	Add                none, Code alone
-//	Verify             []protocol.Code, one for each place; Code refuses all
+//	Verify             []protocol.Code, one for each partition; Code fails all
 //	transaction.End    transaction.Producer, that of the next transaction
 //	Describe           Description
 type Ask struct {
@@ -35,7 +34,7 @@ func (m Ask) Answer(code protocol.Code, result any) {
 type Add struct {
 	Producer   transaction.Producer
 	Places     []transaction.TopicPartition
-	Generation int16 // of the client
+	Generation int16 // transaction protocol version that the client uses
 }
 
 // Verify asks whether partitions are part of a transaction.
@@ -50,7 +49,7 @@ type Describe struct{}
 // Description answers Describe.
 type Description struct {
 	Record   transaction.Record
-	Unmarked []transaction.TopicPartition // partitions that do not know yet how it ended
+	Unmarked []transaction.TopicPartition // partitions whose marker is not confirmed yet
 }
 
 // List asks for the ids of this coordinator that Keep selects. Answered with Listed.
@@ -60,7 +59,7 @@ type List struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable: its ids are somewhere else now, and listed there.
+// Refuse implements kit.Refusable: the list is empty, because another coordinator now lists these ids.
 func (m List) Refuse(error) { m.ReplyTo.Tell(Listed{Token: m.Token}) }
 
 // Listed answers List. Code is COORDINATOR_LOAD_IN_PROGRESS while the log is being read.
@@ -78,20 +77,20 @@ type Summary struct {
 	ID         string
 	ProducerID int64
 	State      transaction.State
-	Started    int64 // milliseconds since the epoch; -1: nothing was begun
+	Started    int64 // start of the transaction in Unix milliseconds; -1 if there is none
 }
 
-// settle makes the actor ask once more whether the log may be read.
+// settle retries the leadership check that precedes loading the log.
 type settle struct{}
 
-// readOn makes the actor read the next piece of the log.
+// readOn makes the actor load the next chunk of the log.
 type readOn struct{}
 
-// look is the time to look for transactions that have taken too long.
+// look triggers the check for timed-out transactions.
 type look struct{}
 
 // cleanup says that it is time to check for unused ids.
 type cleanup struct{}
 
-// again is the time to try once more what could not be done.
+// again triggers the retries and timeouts that are due.
 type again struct{}

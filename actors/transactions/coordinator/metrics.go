@@ -10,12 +10,13 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Metrics are the metrics of all coordinators of a node. Operators rely on their names. Nil keeps none.
+// Metrics are the metrics of all coordinators of a node. Operators rely on their names. A nil *Metrics
+// records nothing.
 type Metrics struct {
-	decided *prometheus.CounterVec
-	late    prometheus.Counter
-	ids     *prometheus.GaugeVec
-	ongoing *prometheus.GaugeVec
+	decided  *prometheus.CounterVec
+	timedOut prometheus.Counter
+	ids      *prometheus.GaugeVec
+	ongoing  *prometheus.GaugeVec
 }
 
 // NewMetrics returns the metrics of a node.
@@ -28,7 +29,7 @@ func NewMetrics(registerer prometheus.Registerer) *Metrics {
 		decided: kit.Registered(registerer, prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "chronik_transactions_total", Help: "Transactions that were committed or aborted here, by outcome.",
 		}, []string{"outcome"})),
-		late: kit.Registered(registerer, prometheus.NewCounter(prometheus.CounterOpts{
+		timedOut: kit.Registered(registerer, prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "chronik_transactions_timed_out_total", Help: "Transactions aborted because they took too long.",
 		})),
 		ids: gauge("chronik_transactional_ids",
@@ -40,8 +41,8 @@ func NewMetrics(registerer prometheus.Registerer) *Metrics {
 
 // counts are the figures of a core for the metrics.
 type counts struct {
-	committed, aborted, late int // since they were taken
-	ids, ongoing             int
+	committed, aborted, timedOut int // since the last takeCounts
+	ids, ongoing                 int
 }
 
 // note adds the events of a coordinator in one turn.
@@ -51,13 +52,13 @@ func (m *Metrics) note(partition int32, n counts) {
 	}
 	m.decided.WithLabelValues("committed").Add(float64(n.committed))
 	m.decided.WithLabelValues("aborted").Add(float64(n.aborted))
-	m.late.Add(float64(n.late))
+	m.timedOut.Add(float64(n.timedOut))
 	label := strconv.Itoa(int(partition))
 	m.ids.WithLabelValues(label).Set(float64(n.ids))
 	m.ongoing.WithLabelValues(label).Set(float64(n.ongoing))
 }
 
-// forget takes out the figures of a coordinator that stops: another node has them from now on.
+// forget removes the gauges of a stopping coordinator, whose successor reports them from now on.
 func (m *Metrics) forget(partition int32) {
 	if m == nil {
 		return
@@ -67,7 +68,7 @@ func (m *Metrics) forget(partition int32) {
 	m.ongoing.DeleteLabelValues(label)
 }
 
-// count counts the change of a record that was written. before tells whether the transaction had begun.
+// count updates the counts after a write. before is true if the transaction was open before the write.
 func (c *core) count(w writing, before bool, code protocol.Code) {
 	if code != protocol.None {
 		return
@@ -85,8 +86,8 @@ func (c *core) count(w writing, before bool, code protocol.Code) {
 	}
 	switch {
 	case !state.Prepared():
-	case w.late:
-		c.counts.late++
+	case w.timedOut:
+		c.counts.timedOut++
 		c.counts.aborted++
 	case state == transaction.PrepareCommit:
 		c.counts.committed++
@@ -95,7 +96,7 @@ func (c *core) count(w writing, before bool, code protocol.Code) {
 	}
 }
 
-// takeCounts returns what there is to tell.
+// takeCounts returns the counts and resets the event counters.
 func (c *core) takeCounts() counts {
 	n := c.counts
 	n.ids = len(c.transactions)

@@ -8,15 +8,16 @@ import (
 	"github.com/chronik-go/chronik/actors/transactions/transaction"
 )
 
-// parkTime is how long a request waits for the end of the transaction before. maxParked bounds such requests.
+// parkTime is how long a request waits for the previous transaction of its id to complete. maxParked bounds
+// the number of such requests.
 const (
 	parkTime  = 200 * time.Millisecond
 	maxParked = 10_000
 )
 
-// waits tells whether a request should wait for the end of a transaction. A client begins the next
-// transaction as soon as the end is decided, while the partitions are still being told. If it were told
-// CONCURRENT_TRANSACTIONS, it would retry after a pause that is longer than the remaining work.
+// waits reports whether a request should wait for the previous transaction to complete. A client may begin
+// its next transaction while markers are still being written. After CONCURRENT_TRANSACTIONS it would back off
+// for longer than the remaining work takes.
 func waits(body any) bool {
 	switch body.(type) {
 	case transaction.Init, transaction.End, Add:
@@ -25,11 +26,10 @@ func waits(body any) bool {
 	return false
 }
 
-// parked are requests that wait for the end of a transaction, by the number of their order. It knows no
-// actor.
+// parked holds the requests that wait for a transaction to complete, keyed by a sequence number.
 type parked struct {
 	waiting kit.Pending[uint64, numbered]
-	byID    map[string][]uint64 // the same numbers
+	byID    map[string][]uint64 // sequence numbers by transactional id
 	last    uint64
 }
 
@@ -40,7 +40,7 @@ type numbered struct {
 
 func newParked() parked { return parked{byID: map[string][]uint64{}} }
 
-// add keeps a request, or declines at the bound.
+// add parks a request. It returns false if maxParked requests are parked.
 func (p *parked) add(now time.Time, r request) bool {
 	if p.waiting.Len() >= maxParked {
 		return false
@@ -87,8 +87,8 @@ func (c *core) unpark(now time.Time, id string) {
 	}
 }
 
-// unparkLate answers those that have waited for long enough with CONCURRENT_TRANSACTIONS.
-func (c *core) unparkLate(now time.Time) {
+// unparkExpired handles the requests that have waited for parkTime. They fail with CONCURRENT_TRANSACTIONS.
+func (c *core) unparkExpired(now time.Time) {
 	for _, r := range c.parked.expire(now) {
 		c.handle(now, r, transaction.NoProducerID)
 	}

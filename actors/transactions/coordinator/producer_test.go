@@ -17,13 +17,13 @@ import (
 type producer struct {
 	index      int
 	id         string
-	generation int16
+	txnVersion int16
 	phase      int
 	waits      bool // for an answer
 	ends       bool // it begins nothing more
 	has        transaction.Producer
 	number     int // of the transaction
-	places     []transaction.TopicPartition
+	partitions []transaction.TopicPartition
 	commit     bool
 	outcome    map[int]bool // what it was told of its transactions: committed, or not
 }
@@ -52,28 +52,28 @@ func (p *producer) act(w *world, choose func(int) int) {
 		}
 		p.ask(w, transaction.Init{TimeoutMillis: 60_000, Expected: expected})
 	case adding:
-		if p.places == nil {
+		if p.partitions == nil {
 			p.number++
 			p.commit = choose(3) > 0
 			for i := range 4 {
 				if choose(2) == 0 {
-					p.places = append(p.places, transaction.TopicPartition{Topic: "t", Partition: int32(i)})
+					p.partitions = append(p.partitions, transaction.TopicPartition{Topic: "t", Partition: int32(i)})
 				}
 			}
-			if p.places == nil {
-				p.places = []transaction.TopicPartition{{Topic: "t"}}
+			if p.partitions == nil {
+				p.partitions = []transaction.TopicPartition{{Topic: "t"}}
 			}
 		}
-		p.ask(w, Add{Producer: p.has, Places: p.places, Generation: p.generation})
+		p.ask(w, Add{Producer: p.has, Places: p.partitions, Generation: p.txnVersion})
 	case writing_:
-		for _, place := range p.places {
-			if !w.write(place, p.has, p.id, entry{p.index, p.number}) {
+		for _, tp := range p.partitions {
+			if !w.write(tp, p.has, p.id, entry{p.index, p.number}) {
 				p.commit = false // as a client does that could not write
 			}
 		}
 		p.phase = ending
 	case ending:
-		p.ask(w, transaction.End{Producer: p.has, Commit: p.commit, Generation: p.generation})
+		p.ask(w, transaction.End{Producer: p.has, Commit: p.commit, Generation: p.txnVersion})
 	}
 }
 
@@ -92,7 +92,7 @@ func (p *producer) answered(w *world, code protocol.Code, result any) {
 		return // again
 	case protocol.None:
 	case protocol.ProducerFenced, protocol.InvalidProducerIDMapping, protocol.InvalidTxnState:
-		p.phase, p.places = beginning, nil
+		p.phase, p.partitions = beginning, nil
 		if p.ends {
 			p.phase = gone
 		}
@@ -102,11 +102,11 @@ func (p *producer) answered(w *world, code protocol.Code, result any) {
 	}
 	switch p.phase {
 	case beginning:
-		p.has, p.places, p.phase = result.(transaction.Producer), nil, adding
+		p.has, p.partitions, p.phase = result.(transaction.Producer), nil, adding
 	case adding:
 		p.phase = writing_
 	case ending:
 		p.outcome[p.number] = p.commit
-		p.has, p.places, p.phase = result.(transaction.Producer), nil, adding
+		p.has, p.partitions, p.phase = result.(transaction.Producer), nil, adding
 	}
 }

@@ -15,7 +15,7 @@ import (
 //	key      | version int16 0 | transactional id |
 //	value    | version int16 0 or 1 | producer id | producer epoch | timeout | state | partitions by topic |
 //	         | last update | start |
-//	         from version 1 on, tagged: 0 previous producer id, 1 next producer id, 2 generation of the client,
+//	         from version 1 on, tagged: 0 previous producer id, 1 next producer id, 2 client's txn version,
 //	         and 10000, an addition of Chronik: the previous epoch of the producer
 //	value    null: the id is gone
 //
@@ -66,26 +66,26 @@ func readRecord(data []byte) (transaction.Record, error) {
 			r.LastEpoch = int16(binary.BigEndian.Uint16(data))
 		}
 	})
-	var places []transaction.TopicPartition
+	var partitions []transaction.TopicPartition
 	for _, topic := range value.Topics {
 		for _, p := range topic.Partitions {
-			places = append(places, transaction.TopicPartition{Topic: topic.Topic, Partition: p})
+			partitions = append(partitions, transaction.TopicPartition{Topic: topic.Topic, Partition: p})
 		}
 	}
-	r.SetPartitions(places)
+	r.SetPartitions(partitions)
 	return r, nil
 }
 
-// recordOf returns the record of a transactional id; a nil one removes it. The generation is that of the
-// cluster.
-func recordOf(id string, r *transaction.Record, generation int16) batch.Record {
+// recordOf encodes the record of a transactional id, or a tombstone if r is nil. txnVersion is the cluster's
+// transaction.version.
+func recordOf(id string, r *transaction.Record, txnVersion int16) batch.Record {
 	key := kmsg.TxnMetadataKey{Version: keyVersion, TransactionalID: id}
 	record := batch.Record{Key: key.AppendTo(nil)}
 	if r == nil {
 		return record
 	}
 	value := kmsg.NewTxnMetadataValue()
-	value.Version = min(generation, 1)
+	value.Version = min(txnVersion, 1)
 	value.ProducerID, value.ProducerEpoch = r.Producer.ID, r.Producer.Epoch
 	value.PreviousProducerID, value.NextProducerID = r.Previous, r.Next
 	value.TimeoutMillis, value.State = r.TimeoutMillis, kmsg.TransactionState(r.State)
@@ -101,17 +101,18 @@ func recordOf(id string, r *transaction.Record, generation int16) batch.Record {
 	return record
 }
 
-// topics groups places, which are in order. It is never nil, which would stand for an empty state.
-func topics(places []transaction.TopicPartition) []kmsg.TxnMetadataValueTopic {
+// topics groups sorted partitions by topic. The result is never nil, because a null list stands for the state
+// Empty.
+func topics(partitions []transaction.TopicPartition) []kmsg.TxnMetadataValueTopic {
 	list := []kmsg.TxnMetadataValueTopic{}
-	for _, place := range places {
-		if len(list) == 0 || list[len(list)-1].Topic != place.Topic {
+	for _, tp := range partitions {
+		if len(list) == 0 || list[len(list)-1].Topic != tp.Topic {
 			topic := kmsg.NewTxnMetadataValueTopic()
-			topic.Topic = place.Topic
+			topic.Topic = tp.Topic
 			list = append(list, topic)
 		}
 		last := &list[len(list)-1]
-		last.Partitions = append(last.Partitions, place.Partition)
+		last.Partitions = append(last.Partitions, tp.Partition)
 	}
 	return list
 }

@@ -24,7 +24,7 @@ type world struct {
 	epoch      int32 // of the coordinator
 	log        []batch.Record
 	writes     []write // given to the log, in order
-	needs      []uint64
+	idRequests []uint64
 	fresh      int64
 	sent       []sent // markers on their way
 	partitions map[transaction.TopicPartition]*leader
@@ -59,12 +59,12 @@ type entry struct {
 	transaction int
 }
 
-func newWorld(t *testing.T, seed uint64, generation int16, producers int) *world {
+func newWorld(t *testing.T, seed uint64, txnVersion int16, producers int) *world {
 	w := &world{
 		t: t, random: rand.New(rand.NewPCG(seed, 1)), now: time.UnixMilli(1_000_000),
 		partitions: map[transaction.TopicPartition]*leader{}, tickets: map[ticket]*producer{},
 		settings: &Settings{
-			MaxTimeout: time.Hour, Retention: 24 * time.Hour, Generation: func() int16 { return generation },
+			MaxTimeout: time.Hour, Retention: 24 * time.Hour, Generation: func() int16 { return txnVersion },
 		},
 	}
 	for i := range 4 {
@@ -74,7 +74,7 @@ func newWorld(t *testing.T, seed uint64, generation int16, producers int) *world
 	}
 	for i := range producers {
 		w.producers = append(w.producers, &producer{
-			index: i, id: fmt.Sprintf("id-%d", i/2), generation: generation, outcome: map[int]bool{},
+			index: i, id: fmt.Sprintf("id-%d", i/2), txnVersion: txnVersion, outcome: map[int]bool{},
 		})
 	}
 	w.recover()
@@ -108,7 +108,7 @@ func (w *world) crash(committed int) {
 	for _, one := range w.writes[:committed] {
 		w.append(one)
 	}
-	w.writes, w.needs = nil, nil
+	w.writes, w.idRequests = nil, nil
 	for _, p := range w.tickets {
 		p.waits = false
 	}
@@ -139,11 +139,11 @@ func (w *world) settle() {
 	w.checkCounts()
 	e := w.core.take()
 	w.writes = append(w.writes, e.writes...)
-	w.needs = append(w.needs, e.needs...)
+	w.idRequests = append(w.idRequests, e.idRequests...)
 	for _, one := range e.markers {
 		w.sent = append(w.sent, sent{one, w.epoch})
 	}
-	for _, one := range slices.Concat(e.answers, e.recalled) {
+	for _, one := range slices.Concat(e.answers, e.unconfirmed) {
 		if p := w.tickets[one.ticket]; p != nil {
 			delete(w.tickets, one.ticket)
 			p.waits = false
@@ -166,8 +166,8 @@ func (w *world) commit(fails bool) {
 }
 
 func (w *world) allocate() {
-	number := w.needs[0]
-	w.needs = w.needs[1:]
+	number := w.idRequests[0]
+	w.idRequests = w.idRequests[1:]
 	w.fresh++
 	w.core.allocated(w.now, number, w.fresh, true)
 	w.settle()
@@ -176,14 +176,14 @@ func (w *world) allocate() {
 // deliver brings a marker to its partition, and the answer back unless it gets lost.
 func (w *world) deliver(i int, answerLost bool) {
 	m := w.sent[i]
-	code := w.partitions[m.place].mark(m)
+	code := w.partitions[m.tp].mark(m)
 	ours := m.epoch == w.epoch
 	if ours && (answerLost || code == protocol.TransactionCoordinatorFenced) {
 		return // it is sent again
 	}
 	w.sent = slices.Delete(w.sent, i, i+1)
 	if ours {
-		w.core.marked(w.now, m.id, m.place)
+		w.core.markerWritten(w.now, m.id, m.tp)
 		w.settle()
 	}
 }
@@ -209,8 +209,8 @@ func (l *leader) mark(m sent) protocol.Code {
 }
 
 // write appends a record of a transaction after it was verified.
-func (w *world) write(place transaction.TopicPartition, p transaction.Producer, id string, one entry) bool {
-	l := w.partitions[place]
+func (w *world) write(tp transaction.TopicPartition, p transaction.Producer, id string, one entry) bool {
+	l := w.partitions[tp]
 	known := l.producers[p.ID]
 	if known != nil && p.Epoch < known.epoch {
 		return false
@@ -219,7 +219,7 @@ func (w *world) write(place transaction.TopicPartition, p transaction.Producer, 
 	if t == nil {
 		return false
 	}
-	codes, code := t.Verify(p, []transaction.TopicPartition{place})
+	codes, code := t.Verify(p, []transaction.TopicPartition{tp})
 	if code != protocol.None || codes[0] != protocol.None {
 		return false
 	}
@@ -233,9 +233,9 @@ func (w *world) write(place transaction.TopicPartition, p transaction.Producer, 
 
 // wait lets what waits for the end of a transaction wait too long.
 func (w *world) wait() {
-	w.now = w.now.Add(max(parkTime, holdTime))
-	w.core.releaseLate(w.now)
-	w.core.unparkLate(w.now)
+	w.now = w.now.Add(max(parkTime, maxResponseDelay))
+	w.core.releaseExpired(w.now)
+	w.core.unparkExpired(w.now)
 	w.settle()
 }
 
@@ -245,7 +245,7 @@ func (w *world) step(choose func(int) int, faults bool) bool {
 	if len(w.writes) > 0 {
 		can = append(can, func() { w.commit(faults && choose(10) == 0) })
 	}
-	if len(w.needs) > 0 {
+	if len(w.idRequests) > 0 {
 		can = append(can, w.allocate)
 	}
 	if len(w.sent) > 0 {
@@ -254,7 +254,7 @@ func (w *world) step(choose func(int) int, faults bool) bool {
 	if len(w.core.unfinished) > 0 {
 		can = append(can, func() { w.core.retry(w.now); w.settle() })
 	}
-	if w.core.parked.waiting.Len() > 0 || w.core.held.waiting.Len() > 0 {
+	if w.core.parked.waiting.Len() > 0 || w.core.delayed.waiting.Len() > 0 {
 		can = append(can, w.wait)
 	}
 	for _, p := range w.producers {
@@ -277,9 +277,9 @@ func (w *world) finish() {
 	for range 10_000 {
 		w.now = w.now.Add(time.Second)
 		if !w.step(w.random.IntN, false) {
-			w.core.abortLate(w.now)
+			w.core.abortTimedOut(w.now)
 			w.settle()
-			if len(w.writes)+len(w.needs)+len(w.sent) == 0 && w.quiet() {
+			if len(w.writes)+len(w.idRequests)+len(w.sent) == 0 && w.quiet() {
 				return
 			}
 		}
@@ -300,10 +300,10 @@ func (w *world) quiet() bool {
 func (w *world) check() {
 	w.t.Helper()
 	outcome := map[entry]bool{}
-	for place, l := range w.partitions {
+	for tp, l := range w.partitions {
 		for id, p := range l.producers {
 			if len(p.open) > 0 {
-				w.t.Errorf("partition %d has an open transaction of producer id %d", place.Partition, id)
+				w.t.Errorf("partition %d has an open transaction of producer id %d", tp.Partition, id)
 			}
 		}
 		for one, committed := range l.outcome {

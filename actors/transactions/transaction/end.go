@@ -7,34 +7,34 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// End is what EndTxn asks for.
+// End holds the arguments of EndTxn.
 type End struct {
 	Producer   Producer
 	Commit     bool
-	Generation int16 // of the client
+	Generation int16 // transaction protocol version that the client uses
 }
 
-// End decides the transaction. fresh is as in Init. Whether the id is busy is checked first, as in Add: a
-// producer may use the new id that it gets when the previous end has been carried out, and would otherwise
-// give up its next transaction.
+// End commits or aborts the transaction. fresh is as in Init. As in Add, the check for a transition in
+// progress comes first: the producer may already use the new producer id that takes effect when the previous
+// transaction completes, and a mapping error would make it give up its next transaction.
 func (t *Transaction) End(now time.Time, r End, fresh int64) Step {
 	switch {
 	case t.busy():
 		return refuse(protocol.ConcurrentTransactions)
 	case r.Generation < SecondGeneration:
-		return t.endFirst(now, r)
+		return t.endV0(now, r)
 	}
-	return t.endSecond(now, r, fresh)
+	return t.endV2(now, r, fresh)
 }
 
-// endFirst ends a transaction of the first generation.
+// endV0 handles EndTxn below transaction version 2.
 //
 //	state             commit              abort
 //	Empty             INVALID_TXN_STATE   INVALID_TXN_STATE
 //	Ongoing           PrepareCommit       PrepareAbort
 //	CompleteCommit    none, it is done    INVALID_TXN_STATE
 //	CompleteAbort     INVALID_TXN_STATE   none, it is done
-func (t *Transaction) endFirst(now time.Time, r End) Step {
+func (t *Transaction) endV0(now time.Time, r End) Step {
 	switch {
 	case r.Producer.ID != t.record.Producer.ID:
 		return refuse(protocol.InvalidProducerIDMapping)
@@ -50,10 +50,10 @@ func (t *Transaction) endFirst(now time.Time, r End) Step {
 	return refuse(protocol.InvalidTxnState)
 }
 
-// endSecond ends a transaction of the second generation, which increments the epoch. A request with the epoch
-// from before the end repeats one that was answered. There are two exceptions: a commit that finds an abort
-// was sent while the transaction was being aborted for taking too long, and a producer whose transaction was
-// ended by another one is fenced.
+// endV2 handles EndTxn in transaction version 2, which increments the epoch. A request with the epoch
+// from before the end is a retry. There are two exceptions: a commit that finds an abort was sent while the
+// transaction was being aborted after its timeout, and a producer whose transaction was ended by another one
+// is fenced.
 //
 //	state             commit                          abort
 //	Empty             INVALID_TXN_STATE               PrepareAbort
@@ -62,33 +62,33 @@ func (t *Transaction) endFirst(now time.Time, r End) Step {
 //	                  else INVALID_TXN_STATE          else PrepareAbort
 //	CompleteAbort     INVALID_TXN_STATE               repeated: none, it is done
 //	                                                  else PrepareAbort
-func (t *Transaction) endSecond(now time.Time, r End, fresh int64) Step {
-	present, state := t.record.Producer, t.record.State
+func (t *Transaction) endV2(now time.Time, r End, fresh int64) Step {
+	current, state := t.record.Producer, t.record.State
 	before := r.Producer.Epoch == t.record.LastEpoch
-	renewed := before && r.Producer == Producer{t.record.Previous, lastEpoch} && present.Epoch == 0
+	renewed := before && r.Producer == Producer{t.record.Previous, maxEpoch} && current.Epoch == 0
 	repeated := (state == CompleteCommit || state == CompleteAbort) &&
-		(renewed || before && int(r.Producer.Epoch)+1 == int(present.Epoch))
+		(renewed || before && int(r.Producer.Epoch)+1 == int(current.Epoch))
 	switch {
-	case r.Producer.ID != present.ID && !renewed:
+	case r.Producer.ID != current.ID && !renewed:
 		return refuse(protocol.InvalidProducerIDMapping)
-	case r.Producer.Epoch != present.Epoch && !repeated:
+	case r.Producer.Epoch != current.Epoch && !repeated:
 		return refuse(protocol.ProducerFenced)
 	case state == Ongoing:
 		return t.bump(now, r.Commit, fresh)
 	case repeated && r.Commit == (state == CompleteCommit):
-		return Step{Producer: present}
+		return Step{Producer: current}
 	case repeated || r.Commit:
 		return refuse(protocol.InvalidTxnState)
 	}
 	return t.bump(now, false, fresh)
 }
 
-// fence aborts an ongoing transaction for a producer that begins. If that is another producer, the previous
-// epoch no longer counts: a producer that uses it might be repeating the request that ended its transaction,
-// and would learn how that ended; but a producer whose transaction was ended by others has to learn that it
-// is fenced. The producer that owns the transaction comes again with its epoch, and goes on.
-func (t *Transaction) fence(now time.Time, other bool, generation int16, fresh int64) Step {
-	step := t.Abort(now, generation, fresh)
+// fence aborts the ongoing transaction on behalf of InitProducerId. If another producer instance sent the
+// request (other), the last epoch is cleared: a request of the old instance must fail as fenced, and must not
+// pass for a retry of its own EndTxn. If the owner of the transaction sent it, the last epoch is kept, so
+// that the owner can retry with that epoch and continue.
+func (t *Transaction) fence(now time.Time, other bool, txnVersion int16, fresh int64) Step {
+	step := t.Abort(now, txnVersion, fresh)
 	if next, pending := t.Pending(); pending {
 		if next.LastEpoch = t.record.Producer.Epoch; other {
 			next.LastEpoch = NoEpoch
@@ -97,13 +97,13 @@ func (t *Transaction) fence(now time.Time, other bool, generation int16, fresh i
 	return step
 }
 
-// Abort ends an ongoing transaction without its producer: it has taken too long, or another one begins. fresh
-// is as in Init. It declines if there is nothing to abort.
-func (t *Transaction) Abort(now time.Time, generation int16, fresh int64) Step {
+// Abort aborts an ongoing transaction on the coordinator's initiative, after a timeout or to fence the
+// producer. fresh is as in Init. It returns the zero Step if there is nothing to abort.
+func (t *Transaction) Abort(now time.Time, txnVersion int16, fresh int64) Step {
 	if t.busy() || t.record.State != Ongoing {
 		return Step{}
 	}
-	if generation >= SecondGeneration {
+	if txnVersion >= SecondGeneration {
 		step := t.bump(now, false, fresh)
 		step.Producer = NoProducer
 		return step
@@ -114,16 +114,16 @@ func (t *Transaction) Abort(now time.Time, generation int16, fresh int64) Step {
 	return t.write(next, protocol.None, NoProducer)
 }
 
-// bump decides the end of a transaction, or of none, and gives the producer the next epoch.
+// bump writes PrepareCommit or PrepareAbort with the next producer epoch, even if no transaction is ongoing.
 func (t *Transaction) bump(now time.Time, commit bool, fresh int64) Step {
-	present := t.record.Producer
-	if present.exhausted() && fresh == NoProducerID {
+	current := t.record.Producer
+	if current.exhausted() && fresh == NoProducerID {
 		return Step{NeedsID: true}
 	}
 	next := t.prepared(now, commit)
-	next.Producer.Epoch, next.LastEpoch = nextEpoch(present.Epoch), present.Epoch
+	next.Producer.Epoch, next.LastEpoch = nextEpoch(current.Epoch), current.Epoch
 	next.ClientVersion = SecondGeneration
-	if present.exhausted() {
+	if current.exhausted() {
 		next.Next = fresh
 	}
 	if t.record.State != Ongoing {
@@ -132,7 +132,7 @@ func (t *Transaction) bump(now time.Time, commit bool, fresh int64) Step {
 	return t.write(next, protocol.None, next.after())
 }
 
-// nextEpoch stays at the highest number, which fences every producer.
+// nextEpoch increments an epoch, saturating at math.MaxInt16, which fences every producer.
 func nextEpoch(epoch int16) int16 { return int16(min(int(epoch)+1, math.MaxInt16)) }
 
 func (t *Transaction) prepared(now time.Time, commit bool) Record {

@@ -6,9 +6,10 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Add makes partitions part of the transaction, and begins one if there is none. Whether the id is busy comes
-// first: a producer whose epochs were used up may come with the id that it gets when the end is carried out.
-func (t *Transaction) Add(now time.Time, p Producer, places []TopicPartition, generation int16) Step {
+// Add adds partitions to the transaction, beginning one if necessary. The check for a transition in progress
+// comes first, because a producer with exhausted epochs may already use the id that takes effect when its
+// previous transaction completes.
+func (t *Transaction) Add(now time.Time, p Producer, partitions []TopicPartition, txnVersion int16) Step {
 	switch {
 	case t.busy():
 		return refuse(protocol.ConcurrentTransactions)
@@ -17,7 +18,7 @@ func (t *Transaction) Add(now time.Time, p Producer, places []TopicPartition, ge
 	case p.Epoch != t.record.Producer.Epoch:
 		return refuse(protocol.ProducerFenced)
 	}
-	all, more := t.record.with(places)
+	all, more := t.record.with(partitions)
 	if t.record.State == Ongoing && !more {
 		return refuse(protocol.None)
 	}
@@ -25,14 +26,14 @@ func (t *Transaction) Add(now time.Time, p Producer, places []TopicPartition, ge
 	if t.record.State != Ongoing {
 		next.Started = now.UnixMilli()
 	}
-	next.State, next.Partitions, next.ClientVersion, next.Updated = Ongoing, all, generation, now.UnixMilli()
+	next.State, next.Partitions, next.ClientVersion, next.Updated = Ongoing, all, txnVersion, now.UnixMilli()
 	return t.write(next, protocol.None, NoProducer)
 }
 
 // Verify says for each partition whether it is part of this producer's transaction: None, or
-// TRANSACTION_ABORTABLE. The code refuses all. Pending writes are ignored, since the partition checks again
-// when it appends.
-func (t *Transaction) Verify(p Producer, places []TopicPartition) ([]protocol.Code, protocol.Code) {
+// TRANSACTION_ABORTABLE. The second result fails the whole request. Pending writes are ignored, since the
+// partition checks again when it appends.
+func (t *Transaction) Verify(p Producer, partitions []TopicPartition) ([]protocol.Code, protocol.Code) {
 	switch {
 	case t.record.State.Prepared() && p == t.record.after():
 		return nil, protocol.ConcurrentTransactions
@@ -43,9 +44,9 @@ func (t *Transaction) Verify(p Producer, places []TopicPartition) ([]protocol.Co
 	case t.record.State.Prepared():
 		return nil, protocol.ConcurrentTransactions
 	}
-	codes := make([]protocol.Code, len(places))
-	for i, place := range places {
-		if !t.record.Has(place) {
+	codes := make([]protocol.Code, len(partitions))
+	for i, tp := range partitions {
+		if !t.record.Has(tp) {
 			codes[i] = protocol.TransactionAbortable
 		}
 	}

@@ -31,7 +31,7 @@ var stateNames = []string{
 // String returns the name that Kafka's tools show.
 func (s State) String() string { return stateNames[s] }
 
-// Valid tells whether there is such a state.
+// Valid reports whether there is such a state.
 func (s State) Valid() bool { return s >= 0 && int(s) < len(stateNames) }
 
 // StateOf returns the state of a name, false if there is none.
@@ -40,10 +40,10 @@ func StateOf(name string) (State, bool) {
 	return State(i), i >= 0
 }
 
-// Prepared tells whether the end is decided and partitions are being told.
+// Prepared reports whether the outcome is decided and the markers are being written.
 func (s State) Prepared() bool { return s == PrepareCommit || s == PrepareAbort }
 
-// Open tells whether a transaction has begun, and not ended in all its partitions.
+// Open reports whether a transaction has begun, and not ended in all its partitions.
 func (s State) Open() bool { return s == Ongoing || s.Prepared() }
 
 // TopicPartition is a partition that takes part in a transaction.
@@ -52,7 +52,7 @@ type TopicPartition struct {
 	Partition int32
 }
 
-// Compare orders places by topic and partition.
+// Compare orders partitions by topic and index.
 func (p TopicPartition) Compare(other TopicPartition) int {
 	return cmp.Or(strings.Compare(p.Topic, other.Topic), cmp.Compare(p.Partition, other.Partition))
 }
@@ -73,12 +73,12 @@ type Producer struct {
 // NoProducer means no producer.
 var NoProducer = Producer{NoProducerID, NoEpoch}
 
-// lastEpoch is the highest epoch that a producer is given. The one above it is for fencing.
-const lastEpoch = math.MaxInt16 - 1
+// maxEpoch is the highest epoch that a producer is given. The one above it is for fencing.
+const maxEpoch = math.MaxInt16 - 1
 
-func (p Producer) exhausted() bool { return p.Epoch >= lastEpoch }
+func (p Producer) exhausted() bool { return p.Epoch >= maxEpoch }
 
-// Generations of transactions: the levels of the feature transaction.version.
+// Versions of the transaction protocol, which are levels of the feature transaction.version (KIP-890).
 const (
 	FirstGeneration  int16 = 0
 	SecondGeneration int16 = 2
@@ -88,14 +88,14 @@ const (
 type Record struct {
 	Producer      Producer
 	Previous      int64 // producer id before the last change
-	Next          int64 // producer id after the end that is being carried out, because the epochs are used up
-	LastEpoch     int16 // that the producer had before, for a request that is repeated
+	Next          int64 // producer id after this transaction, if the epochs are exhausted
+	LastEpoch     int16 // previous producer epoch, by which retries are recognized
 	TimeoutMillis int32
 	State         State
-	Partitions    []TopicPartition // in order
-	Started       int64            // milliseconds since the epoch
-	Updated       int64            // the same
-	ClientVersion int16            // generation of the last transaction
+	Partitions    []TopicPartition // sorted
+	Started       int64            // Unix milliseconds
+	Updated       int64            // Unix milliseconds
+	ClientVersion int16            // protocol version of the last transaction
 }
 
 // none is the record of an id that was never used.
@@ -103,31 +103,31 @@ var none = Record{
 	Producer: NoProducer, Previous: NoProducerID, Next: NoProducerID, LastEpoch: NoEpoch, Started: NoTime,
 }
 
-// Has tells whether a partition takes part.
+// Has reports whether a partition is part of the transaction.
 func (r *Record) Has(p TopicPartition) bool {
 	_, found := slices.BinarySearchFunc(r.Partitions, p, TopicPartition.Compare)
 	return found
 }
 
-// SetPartitions puts the partitions of a record that is being made into order, each once.
-func (r *Record) SetPartitions(places []TopicPartition) {
-	slices.SortFunc(places, TopicPartition.Compare)
-	r.Partitions = slices.Compact(places)
+// SetPartitions sorts, deduplicates and stores the partitions of a record under construction.
+func (r *Record) SetPartitions(partitions []TopicPartition) {
+	slices.SortFunc(partitions, TopicPartition.Compare)
+	r.Partitions = slices.Compact(partitions)
 }
 
-// with returns the partitions of the record and more, and whether there are more than before.
+// with returns the union of the record's partitions and more, and whether any partition was added.
 func (r *Record) with(more []TopicPartition) ([]TopicPartition, bool) {
 	var all Record
 	all.SetPartitions(append(slices.Clone(r.Partitions), more...))
 	return all.Partitions, len(all.Partitions) > len(r.Partitions)
 }
 
-// timedOut tells whether a transaction has taken longer than its producer allows.
+// timedOut reports whether a transaction has taken longer than its producer allows.
 func (r *Record) timedOut(now time.Time) bool {
 	return r.State == Ongoing && r.Started+int64(r.TimeoutMillis) < now.UnixMilli()
 }
 
-// expired tells whether the id may be removed because it was not used for long.
+// expired reports whether the id may be removed because it was not used for long.
 func (r *Record) expired(now time.Time, retention time.Duration) bool {
 	rests := r.State == Empty || r.State == CompleteCommit || r.State == CompleteAbort
 	return rests && r.Updated <= now.Add(-retention).UnixMilli()

@@ -46,11 +46,11 @@ func (o *owner) refused(step Step, code protocol.Code) {
 // finish marks the transaction in all partitions and commits the record that says so.
 func (o *owner) finish() {
 	o.t.Helper()
-	for _, place := range o.tx.Unmarked() {
+	for _, tp := range o.tx.Unmarked() {
 		if o.tx.Complete(o.at).Write {
 			o.t.Fatal("the end is complete before all partitions know it")
 		}
-		o.tx.Marked(place)
+		o.tx.Marked(tp)
 	}
 	if !o.tx.Complete(o.at).Write {
 		o.t.Fatal("the end is not complete")
@@ -71,12 +71,12 @@ func (o *owner) init(expected *Producer, fresh int64) Step {
 	return o.tx.Init(o.at, Init{minute, expected}, SecondGeneration, fresh)
 }
 
-func (o *owner) add(p Producer, generation int16) Step {
-	return o.tx.Add(o.at, p, []TopicPartition{{"t", 1}}, generation)
+func (o *owner) add(p Producer, txnVersion int16) Step {
+	return o.tx.Add(o.at, p, []TopicPartition{{"t", 1}}, txnVersion)
 }
 
-func (o *owner) end(p Producer, commit bool, generation int16, fresh int64) Step {
-	return o.tx.End(o.at, End{p, commit, generation}, fresh)
+func (o *owner) end(p Producer, commit bool, txnVersion int16, fresh int64) Step {
+	return o.tx.End(o.at, End{p, commit, txnVersion}, fresh)
 }
 
 func TestNewProducerGetsAFreshID(t *testing.T) {
@@ -103,7 +103,7 @@ func TestProducerGoesOnWithTheIDItHas(t *testing.T) {
 }
 
 func TestUsedUpEpochsGiveAFreshID(t *testing.T) {
-	used := Record{Producer: Producer{7, lastEpoch}, Previous: 7, Next: -1, LastEpoch: lastEpoch - 1, State: Empty}
+	used := Record{Producer: Producer{7, maxEpoch}, Previous: 7, Next: -1, LastEpoch: maxEpoch - 1, State: Empty}
 	o := restored(t, used)
 	if step := o.init(nil, NoProducerID); !step.NeedsID {
 		t.Fatalf("got %+v, want a question for an id", step)
@@ -111,12 +111,12 @@ func TestUsedUpEpochsGiveAFreshID(t *testing.T) {
 	o.want(o.init(nil, 8), protocol.None, Producer{8, 0})
 
 	o = restored(t, used)
-	o.want(o.init(&Producer{7, lastEpoch}, 8), protocol.None, Producer{8, 0})
-	o.want(o.init(&Producer{7, lastEpoch}, NoProducerID), protocol.None, Producer{8, 0}) // the answer got lost
-	o.refused(o.init(&Producer{7, lastEpoch - 1}, NoProducerID), protocol.ProducerFenced)
+	o.want(o.init(&Producer{7, maxEpoch}, 8), protocol.None, Producer{8, 0})
+	o.want(o.init(&Producer{7, maxEpoch}, NoProducerID), protocol.None, Producer{8, 0}) // the answer got lost
+	o.refused(o.init(&Producer{7, maxEpoch - 1}, NoProducerID), protocol.ProducerFenced)
 
 	o = restored(t, used) // a repeated request for what is the last epoch
-	o.want(o.init(&Producer{7, lastEpoch - 1}, NoProducerID), protocol.None, Producer{7, lastEpoch})
+	o.want(o.init(&Producer{7, maxEpoch - 1}, NoProducerID), protocol.None, Producer{7, maxEpoch})
 	o.refused(o.init(&Producer{7, 3}, NoProducerID), protocol.ProducerFenced)
 }
 
@@ -173,14 +173,14 @@ func TestSecondGenerationBumpsTheEpoch(t *testing.T) {
 }
 
 func TestEndWithTheLastEpochGivesAFreshID(t *testing.T) {
-	p := Producer{7, lastEpoch}
+	p := Producer{7, maxEpoch}
 	o := restored(t, Record{Producer: p, Previous: 7, Next: -1, LastEpoch: -1, State: Empty, TimeoutMillis: minute})
 	o.want(o.add(p, SecondGeneration), protocol.None, NoProducer)
 	if step := o.end(p, true, SecondGeneration, NoProducerID); !step.NeedsID {
 		t.Fatalf("got %+v, want a question for an id", step)
 	}
 	o.want(o.end(p, true, SecondGeneration, 8), protocol.None, Producer{8, 0})
-	if got, want := o.tx.Record().Producer, (Producer{7, lastEpoch + 1}); got != want {
+	if got, want := o.tx.Record().Producer, (Producer{7, maxEpoch + 1}); got != want {
 		t.Errorf("markers carry %+v, want %+v", got, want)
 	}
 	o.refused(o.add(Producer{8, 0}, SecondGeneration), protocol.ConcurrentTransactions)
@@ -196,11 +196,11 @@ func TestEndWithTheLastEpochGivesAFreshID(t *testing.T) {
 // The next producer gets the epoch after that of the markers, which is the next one in both generations
 // (KAFKA-19367). The one before it is fenced from then on, whatever it repeats.
 func TestOngoingTransactionIsAbortedForTheNextProducer(t *testing.T) {
-	for _, generation := range []int16{FirstGeneration, SecondGeneration} {
+	for _, txnVersion := range []int16{FirstGeneration, SecondGeneration} {
 		o, markers := newOwner(t), int16(1)
-		init := func(fresh int64) Step { return o.tx.Init(o.at, Init{minute, nil}, generation, fresh) }
+		init := func(fresh int64) Step { return o.tx.Init(o.at, Init{minute, nil}, txnVersion, fresh) }
 		o.want(init(7), protocol.None, Producer{7, 0})
-		o.want(o.add(Producer{7, 0}, generation), protocol.None, NoProducer)
+		o.want(o.add(Producer{7, 0}, txnVersion), protocol.None, NoProducer)
 		o.want(init(-1), protocol.ConcurrentTransactions, NoProducer)
 		o.state(PrepareAbort)
 		if got, want := o.tx.Record().Producer, (Producer{7, markers}); got != want {
@@ -209,9 +209,9 @@ func TestOngoingTransactionIsAbortedForTheNextProducer(t *testing.T) {
 		o.refused(init(-1), protocol.ConcurrentTransactions)
 		o.finish()
 		for range 2 { // before the next producer comes again, and after it
-			o.refused(o.end(Producer{7, 0}, true, generation, -1), protocol.ProducerFenced)
-			o.refused(o.end(Producer{7, 0}, false, generation, -1), protocol.ProducerFenced)
-			o.refused(o.tx.Init(o.at, Init{minute, &Producer{7, 0}}, generation, -1), protocol.ProducerFenced)
+			o.refused(o.end(Producer{7, 0}, true, txnVersion, -1), protocol.ProducerFenced)
+			o.refused(o.end(Producer{7, 0}, false, txnVersion, -1), protocol.ProducerFenced)
+			o.refused(o.tx.Init(o.at, Init{minute, &Producer{7, 0}}, txnVersion, -1), protocol.ProducerFenced)
 			markers++
 			o.want(init(-1), protocol.None, Producer{7, markers})
 		}
@@ -237,7 +237,7 @@ func TestTransactionThatTakesTooLongIsAborted(t *testing.T) {
 
 // KAFKA-20090: a transaction of the last epoch is fenced with the one above, and the id is changed.
 func TestTransactionOfTheLastEpochIsFenced(t *testing.T) {
-	p := Producer{7, lastEpoch}
+	p := Producer{7, maxEpoch}
 	o := restored(t, Record{Producer: p, Previous: 7, Next: -1, State: Ongoing, Partitions: []TopicPartition{{"t", 1}}})
 	if step := o.tx.Abort(o.at, SecondGeneration, NoProducerID); !step.NeedsID {
 		t.Fatalf("got %+v, want a question for an id", step)

@@ -7,54 +7,54 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Step is the result of a request: an answer, or a record that has to be written before the answer is valid.
+// Step is the result of a request: a response, which may have to wait until a record is committed.
 type Step struct {
 	Code     protocol.Code
-	Producer Producer // of the answer, NoProducer if there is none
-	Write    bool     // Pending is to be written; the rest holds once it is committed
-	NeedsID  bool     // nothing has happened: the request has to come again with a fresh producer id
+	Producer Producer // producer id and epoch for the response, or NoProducer
+	Write    bool     // Pending must be committed before the response is sent
+	NeedsID  bool     // nothing has changed; the call must be repeated with a fresh producer id
 }
 
 func refuse(code protocol.Code) Step { return Step{Code: code, Producer: NoProducer} }
 
-// Transaction is one transactional id.
+// Transaction is the state of one transactional id.
 //
-// Invariants: at most one record is being written. The partitions of a prepared record that are still to be
-// told are those of unmarked; of any other record there are none.
+// Invariants: at most one record is being written. In PrepareCommit and PrepareAbort, unmarked holds the
+// partitions that still need a marker. In other states it is empty.
 type Transaction struct {
 	record   Record
 	pending  *Record
 	removing bool // the id is being removed: a tombstone is being written
-	recorded bool // the log knows the id
+	recorded bool // the log has a record of the id
 	unmarked map[TopicPartition]struct{}
 }
 
-// New returns an id that the log does not know.
+// New returns the state of a transactional id that has no record in the log.
 func New() *Transaction { return &Transaction{record: none} }
 
-// Restore returns an id as the log knows it.
+// Restore returns the state of a transactional id from its latest record.
 func Restore(r Record) *Transaction {
 	t := &Transaction{record: r, recorded: true}
-	t.settle()
+	t.resetUnmarked()
 	return t
 }
 
 // Record returns the committed record.
 func (t *Transaction) Record() *Record { return &t.record }
 
-// Recorded tells whether the log knows the id.
+// Recorded reports whether the log has a record of the transactional id.
 func (t *Transaction) Recorded() bool { return t.recorded }
 
-// Pending returns the record that is being written: nil with a true second value is a tombstone, and nil with
-// false says that nothing is.
+// Pending returns the record that is being written. If writing is true, a nil record is a tombstone.
 func (t *Transaction) Pending() (record *Record, writing bool) {
 	return t.pending, t.pending != nil || t.removing
 }
 
-// busy tells whether the id is on the way from one state to the next, so that requests have to wait.
+// busy reports whether a state transition is in progress, so that requests have to wait.
 func (t *Transaction) busy() bool { return t.pending != nil || t.removing || t.record.State.Prepared() }
 
-// Ending tells whether the end of a transaction is being written or carried out, after which the id is free.
+// Ending reports whether a commit or abort is in progress, from the write of its Prepare record until its
+// Complete record is committed.
 func (t *Transaction) Ending() bool {
 	if t.pending != nil {
 		s := t.pending.State
@@ -63,7 +63,7 @@ func (t *Transaction) Ending() bool {
 	return t.record.State.Prepared()
 }
 
-// write begins to write the next record. The answer holds when it is committed.
+// write makes next the pending record. The returned response is valid once that record is committed.
 func (t *Transaction) write(next Record, code protocol.Code, producer Producer) Step {
 	if t.pending != nil || t.removing {
 		panic(fmt.Sprintf("BUG: got a record in state %v while another one is being written", next.State))
@@ -88,38 +88,38 @@ func (t *Transaction) Written(committed bool) (gone bool) {
 		return true
 	}
 	t.record, t.recorded = *next, true
-	t.settle()
+	t.resetUnmarked()
 	return false
 }
 
-// settle remembers the partitions that have to be told of a decided end.
-func (t *Transaction) settle() {
+// resetUnmarked sets unmarked to all partitions of a prepared transaction, and clears it in other states.
+func (t *Transaction) resetUnmarked() {
 	t.unmarked = nil
 	if !t.record.State.Prepared() {
 		return
 	}
 	t.unmarked = make(map[TopicPartition]struct{}, len(t.record.Partitions))
-	for _, place := range t.record.Partitions {
-		t.unmarked[place] = struct{}{}
+	for _, tp := range t.record.Partitions {
+		t.unmarked[tp] = struct{}{}
 	}
 }
 
 // Unmarked returns the partitions that have not confirmed the end of the transaction, in order.
 func (t *Transaction) Unmarked() []TopicPartition {
 	left := make([]TopicPartition, 0, len(t.unmarked))
-	for _, place := range t.record.Partitions {
-		if _, open := t.unmarked[place]; open {
-			left = append(left, place)
+	for _, tp := range t.record.Partitions {
+		if _, open := t.unmarked[tp]; open {
+			left = append(left, tp)
 		}
 	}
 	return left
 }
 
-// Marked notes that a partition knows the end of the transaction, or is gone.
-func (t *Transaction) Marked(place TopicPartition) { delete(t.unmarked, place) }
+// Marked records that a partition has written its transaction marker or no longer exists.
+func (t *Transaction) Marked(tp TopicPartition) { delete(t.unmarked, tp) }
 
-// Complete returns the record which says that all partitions know, once that is true. It declines while
-// partitions are missing or the record is being written.
+// Complete starts the write of CompleteCommit or CompleteAbort. It returns the zero Step while markers are
+// missing or a record is being written.
 func (t *Transaction) Complete(now time.Time) Step {
 	if !t.record.State.Prepared() || len(t.unmarked) > 0 || t.pending != nil {
 		return Step{}
@@ -134,7 +134,7 @@ func (t *Transaction) Complete(now time.Time) Step {
 	return t.write(next, protocol.None, NoProducer)
 }
 
-// after returns the producer when the end that was decided is carried out.
+// after returns the producer id and epoch that apply once the prepared transaction is complete.
 func (r *Record) after() Producer {
 	if r.Next != NoProducerID {
 		return Producer{r.Next, 0}
@@ -142,10 +142,10 @@ func (r *Record) after() Producer {
 	return r.Producer
 }
 
-// TimedOut tells whether the transaction has taken too long, and can be aborted now.
+// TimedOut reports whether the transaction has taken too long, and can be aborted now.
 func (t *Transaction) TimedOut(now time.Time) bool { return !t.busy() && t.record.timedOut(now) }
 
-// Expire begins to remove an id that was not used for long.
+// Expire starts the write of a tombstone if the transactional id has been unused for the retention time.
 func (t *Transaction) Expire(now time.Time, retention time.Duration) Step {
 	if t.busy() || !t.recorded || !t.record.expired(now, retention) {
 		return Step{}
