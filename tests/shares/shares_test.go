@@ -41,9 +41,9 @@ const (
 // strike breaks something about the leader of a partition for a moment.
 type strike func(t *testing.T, c *lab.Cluster, leader int32, random *rand.Rand)
 
-// TestWorkersShareRecordsUnderKills: whoever dies, workers or leaders, each record that was written is
-// handed out until it is finished, to one worker at a time, in order, and never again after that.
-func TestWorkersShareRecordsUnderKills(t *testing.T) {
+// TestConsumersShareRecordsUnderKills: whoever dies, consumers or leaders, each record that was written is
+// delivered until it is finished, to one consumer at a time, in order, and never again after that.
+func TestConsumersShareRecordsUnderKills(t *testing.T) {
 	t.Parallel()
 	shareUnder(t, nil, func(t *testing.T, c *lab.Cluster, leader int32, random *rand.Rand) {
 		c.Node(leader).Kill()
@@ -52,9 +52,9 @@ func TestWorkersShareRecordsUnderKills(t *testing.T) {
 	})
 }
 
-// TestWorkersShareRecordsOverBrokenLinks: the same if leaders cannot be heard, or hear nothing: by the other
-// nodes, by the workers, or by anybody.
-func TestWorkersShareRecordsOverBrokenLinks(t *testing.T) {
+// TestConsumersShareRecordsOverBrokenLinks: the same if leaders cannot be heard, or hear nothing: by the other
+// nodes, by the consumers, or by anybody.
+func TestConsumersShareRecordsOverBrokenLinks(t *testing.T) {
 	t.Parallel()
 	network, err := wire.New(3)
 	if err != nil {
@@ -76,9 +76,9 @@ func TestWorkersShareRecordsOverBrokenLinks(t *testing.T) {
 	})
 }
 
-// TestWorkersShareRecordsWhileActorsCrash: the same if the actors that serve workers panic, one kind after the
+// TestConsumersShareRecordsWhileActorsCrash: the same if the actors that serve consumers panic, one kind after the
 // other: before, in the middle of or after any message.
-func TestWorkersShareRecordsWhileActorsCrash(t *testing.T) {
+func TestConsumersShareRecordsWhileActorsCrash(t *testing.T) {
 	t.Parallel()
 	kinds := []string{
 		"shares/share-*", "listener-*/conn-*/share-*", "shares", "raft/group-" + topic + "-*/applier",
@@ -119,7 +119,7 @@ func pause(t *testing.T, random *rand.Rand) {
 	lab.Pass(t.Context(), time.Duration(random.IntN(1000))*time.Millisecond)
 }
 
-// shareUnder has workers share records while leaders are struck, and checks what they have seen.
+// shareUnder has consumers share records while leaders are struck, and checks what they have seen.
 func shareUnder(t *testing.T, network *wire.Network, strike strike) {
 	t.Helper()
 	seed := rand.Uint64()
@@ -136,7 +136,7 @@ func shareUnder(t *testing.T, network *wire.Network, strike strike) {
 	c.Create(topic, places, 3)
 	c.AwaitInSync(lab.Patience, topic)
 	configure(t, c)
-	b := newBook()
+	b := newRecorder()
 	b.Lock, b.Limit = lock, limit
 
 	var calm, done, full atomic.Bool
@@ -145,9 +145,9 @@ func shareUnder(t *testing.T, network *wire.Network, strike strike) {
 	for i := range crew {
 		own := rand.New(rand.NewPCG(random.Uint64(), 0))
 		working.Go(func() {
-			for life := 0; ; life++ {
-				w := &worker{t: t, c: c, book: b, random: own, calm: &calm, done: &done}
-				w.name = fmt.Sprintf("%d.%d", i, life)
+			for incarnation := 0; ; incarnation++ {
+				w := &consumer{t: t, c: c, recorder: b, random: own, calm: &calm, done: &done}
+				w.name = fmt.Sprintf("%d.%d", i, incarnation)
 				if w.work() {
 					return
 				}
@@ -176,17 +176,17 @@ func shareUnder(t *testing.T, network *wire.Network, strike strike) {
 	for _, anomaly := range history.Check(&b.History) {
 		t.Error(anomaly)
 	}
-	t.Logf("%d records, %d hand-outs, %d faults, %d strikes",
+	t.Logf("%d records, %d deliveries, %d faults, %d strikes",
 		len(b.Written), len(b.HandOuts), len(b.Faults), struck)
 	if len(b.HandOuts) < len(b.Written) {
-		t.Error("there were fewer hand-outs than records")
+		t.Error("there were fewer deliveries than records")
 	}
 }
 
 // noteElections adds the changes of leaders that no strike has caused: a partition goes back to its preferred
 // leader some seconds after one, and on a busy machine a node may seem silent. The span of a change reaches
 // back to the time that the node wrote into its log, because a slow machine reads the line late.
-func noteElections(t *testing.T, c *lab.Cluster, b *book) {
+func noteElections(t *testing.T, c *lab.Cluster, b *recorder) {
 	t.Helper()
 	for index := range places {
 		for _, election := range c.Elections(fmt.Sprintf("%s-%d", topic, index)) {
@@ -228,7 +228,7 @@ func configure(t *testing.T, c *lab.Cluster) {
 }
 
 // write adds some records every now and then, until it is enough.
-func write(t *testing.T, c *lab.Cluster, b *book, full *atomic.Bool) {
+func write(t *testing.T, c *lab.Cluster, b *recorder, full *atomic.Bool) {
 	client, err := kgo.NewClient(append(c.Impatient(c.Seeds()[0]), kgo.SeedBrokers(c.Seeds()...),
 		kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))...)
 	if err != nil {
@@ -257,7 +257,7 @@ func write(t *testing.T, c *lab.Cluster, b *book, full *atomic.Bool) {
 }
 
 // disturb strikes leaders of partitions, one after the other, and returns how often.
-func disturb(t *testing.T, c *lab.Cluster, b *book, random *rand.Rand, strike strike) (struck int) {
+func disturb(t *testing.T, c *lab.Cluster, b *recorder, random *rand.Rand, strike strike) (struck int) {
 	t.Helper()
 	for range lab.Rounds(t, strikes) {
 		want := b.written() + recordsBetween

@@ -57,7 +57,7 @@ func newChain(t *testing.T, work func(l *link, number int64), kills, replacement
 	}
 }
 
-// over tells whether the chain has done its work.
+// over reports whether the chain has done its work.
 func (c *chain) over() bool {
 	select {
 	case <-c.done:
@@ -148,7 +148,7 @@ func (l *link) once(session *kgo.GroupTransactSession) error {
 	return err
 }
 
-// pollFailed judges an error of a poll. A poll that found nothing ends with its context, and a member that
+// pollFailed classifies an error of a poll. A poll that found nothing ends with its context, and a member that
 // has lost its session joins again by itself.
 func (l *link) pollFailed(topic string, partition int32, err error) {
 	var session *kgo.ErrGroupSession
@@ -165,8 +165,8 @@ func (l *link) pollFailed(topic string, partition int32, err error) {
 func inProgram(path, protocol string) func(*link, int64) {
 	return func(l *link, number int64) {
 		name := fmt.Sprintf("%s of %s", filepath.Base(path), l.id)
-		said := func(word, rest string) { l.said(name, number, word, rest) }
-		p, err := run(name, said, path, strings.Join(l.c.Seeds(), ","), protocol, l.group, l.id, l.source, l.sink)
+		onOutput := func(word, rest string) { l.onOutput(name, number, word, rest) }
+		p, err := run(name, onOutput, path, strings.Join(l.c.Seeds(), ","), protocol, l.group, l.id, l.source, l.sink)
 		if err != nil {
 			l.t.Error(err)
 			return
@@ -184,8 +184,8 @@ func inProgram(path, protocol string) func(*link, int64) {
 	}
 }
 
-// said takes what a program says of its work.
-func (l *link) said(name string, number int64, word, rest string) {
+// onOutput handles a progress line of a program.
+func (l *link) onOutput(name string, number int64, word, rest string) {
 	switch word {
 	case "committed":
 		l.commits.Add(1)
@@ -293,7 +293,7 @@ func (c *chain) test() {
 		return taken(ctx, c.c, c.group, c.source, chainPlaces*count)
 	})
 	c.end()
-	b := &book{History: history.History{Transactions: due}}
+	b := &recorder{History: history.History{Transactions: due}}
 	r := &reader{c.c, c.sink, chainPlaces}
 	if err := r.last(t, b); err != nil {
 		t.Fatal(err)
@@ -359,7 +359,7 @@ func (c *chain) replaceOne(random *rand.Rand, crash bool) {
 	}
 }
 
-// taken tells whether a group has committed all of a topic that holds so many records.
+// taken reports whether a group has committed all of a topic that holds so many records.
 func taken(ctx context.Context, c *lab.Cluster, group, topic string, count int64) error {
 	left, err := left(ctx, c, group, topic, count)
 	if err == nil && left != 0 {

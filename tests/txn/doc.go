@@ -23,4 +23,6 @@
 // The tests run side by side and cause a fixed number of faults: 30 kills each for the history and the chain,
 // 16 rounds of faults of every kind, and 20 kills under each program. Clients are paced, and run at full
 // speed just before each fault. With CHRONIK_SOAK=30m each test goes on for at least that long.
+//
+// This package is not part of the supported API.
 package txn

@@ -36,14 +36,14 @@ type program struct {
 	name    string
 	command *exec.Cmd
 	orders  io.Closer
-	ended   chan struct{} // closed once it has ended and all that it said is taken
+	ended   chan struct{} // closed once it has ended and all its output is handled
 	err     error         // how it ended; read after ended
-	last    string        // of what it said; read after ended
+	last    string        // line of its output; read after ended
 	killed  atomic.Bool
 }
 
-// run starts a program. Each line that it says is a word and a rest, which said takes on one goroutine.
-func run(name string, said func(word, rest string), path string, arguments ...string) (*program, error) {
+// run starts a program. Each line of its output is a word and a rest, which onOutput gets on one goroutine.
+func run(name string, onOutput func(word, rest string), path string, arguments ...string) (*program, error) {
 	p := &program{name: name, command: exec.Command(path, arguments...), ended: make(chan struct{})}
 	p.command.Stderr = os.Stderr
 	// It ends with the test, whatever ends that.
@@ -63,14 +63,14 @@ func run(name string, said func(word, rest string), path string, arguments ...st
 		for scanner := bufio.NewScanner(lines); scanner.Scan(); {
 			p.last = scanner.Text()
 			word, rest, _ := strings.Cut(p.last, " ")
-			said(word, rest)
+			onOutput(word, rest)
 		}
 		p.err = p.command.Wait()
 	}()
 	return p, nil
 }
 
-// kill ends the program as a crash does, and tells whether it had not ended before.
+// kill ends the program as a crash does, and reports whether it had not ended before.
 func (p *program) kill() bool {
 	p.killed.Store(true)
 	err := p.command.Process.Kill()

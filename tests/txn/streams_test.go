@@ -27,7 +27,7 @@ func TestAStreamsGroupCountsWordsOnce(t *testing.T) {
 	path := programPath(t, "count-in-group")
 	random := seeded(t)
 	a := &counting{t: t, path: path, id: "in-group", dir: t.TempDir(), instances: make([]slot, groupInstances)}
-	a.c = running(t, wordPlaces, linesTopic, totalsTopic)
+	a.c = running(t, wordPartitions, linesTopic, totalsTopic)
 	t.Cleanup(a.end)
 	hurryGroups(t, a.c)
 	a.start(0)
@@ -102,7 +102,7 @@ func hurryGroups(t *testing.T, c *lab.Cluster) {
 	})
 }
 
-// copied tells whether members keep a copy of the state of each task that counts.
+// copied reports whether members keep a copy of the state of each task that counts.
 func (a *counting) copied(ctx context.Context) error {
 	r := kmsg.NewPtrStreamsGroupDescribeRequest()
 	r.Groups = []string{a.id}
@@ -118,14 +118,14 @@ func (a *counting) copied(ctx context.Context) error {
 			last = fmt.Errorf("code %d", group.ErrorCode)
 			continue
 		}
-		copies := 0
+		standbys := 0
 		for i := range group.Members {
 			for _, part := range group.Members[i].Assignment.StandbyTasks {
-				copies += len(part.Partitions)
+				standbys += len(part.Partitions)
 			}
 		}
-		if group.State != "Stable" || copies < wordPlaces {
-			return fmt.Errorf("the group is %s, with %d copies of %d members", group.State, copies, len(group.Members))
+		if group.State != "Stable" || standbys < wordPartitions {
+			return fmt.Errorf("the group is %s, with %d standbys of %d members", group.State, standbys, len(group.Members))
 		}
 		return nil
 	}

@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	ledgerTopic  = "ledger"
-	ledgerPlaces = 4
-	writers      = 4
-	readers      = 2
+	ledgerTopic      = "ledger"
+	ledgerPartitions = 4
+	writers          = 4
+	readers          = 2
 )
 
 // check fails the test for each anomaly, the first ones in words.
@@ -38,24 +38,24 @@ func check(t *testing.T, h *history.History) {
 
 // clients are the writers and readers of one history.
 type clients struct {
-	t       *testing.T
-	book    book
-	counts  counts
-	pace    *load.Pace
-	seen    [readers]atomic.Int64 // records, by reader
-	done    atomic.Bool
-	writers []*writer
-	writing sync.WaitGroup
-	reader  *reader
-	reading sync.WaitGroup
-	stop    context.CancelFunc // of the readers
+	t        *testing.T
+	recorder recorder
+	counts   counts
+	pace     *load.Pace
+	seen     [readers]atomic.Int64 // records, by reader
+	done     atomic.Bool
+	writers  []*writer
+	writing  sync.WaitGroup
+	reader   *reader
+	reading  sync.WaitGroup
+	stop     context.CancelFunc // of the readers
 }
 
 func startClients(t *testing.T, c *lab.Cluster, random *rand.Rand) *clients {
-	l := &clients{t: t, reader: &reader{c, ledgerTopic, ledgerPlaces}, pace: load.NewPace(400 * time.Millisecond)}
+	l := &clients{t: t, reader: &reader{c, ledgerTopic, ledgerPartitions}, pace: load.NewPace(400 * time.Millisecond)}
 	for n := range writers {
 		w := &writer{
-			t: t, c: c, book: &l.book, id: fmt.Sprint("writer-", n), topic: ledgerTopic, places: ledgerPlaces,
+			t: t, c: c, recorder: &l.recorder, id: fmt.Sprint("writer-", n), topic: ledgerTopic, partitions: ledgerPartitions,
 			random: rand.New(rand.NewPCG(random.Uint64(), 0)), done: &l.done, counts: &l.counts, pace: l.pace,
 		}
 		l.writers = append(l.writers, w)
@@ -75,9 +75,9 @@ func startClients(t *testing.T, c *lab.Cluster, random *rand.Rand) *clients {
 			if following.Err() == nil {
 				t.Error(err)
 			}
-			l.book.mu.Lock()
-			l.book.Readers = append(l.book.Readers, history.Reader{Name: fmt.Sprint("reader ", n), Seen: seen})
-			l.book.mu.Unlock()
+			l.recorder.mu.Lock()
+			l.recorder.Readers = append(l.recorder.Readers, history.Reader{Name: fmt.Sprint("reader ", n), Seen: seen})
+			l.recorder.mu.Unlock()
 		})
 	}
 	return l
@@ -95,7 +95,7 @@ func (l *clients) check() {
 			t.Errorf("%s cannot end its last transaction: %v", w.id, err)
 		}
 	}
-	if err := l.reader.last(t, &l.book); err != nil {
+	if err := l.reader.last(t, &l.recorder); err != nil {
 		t.Fatal(err)
 	}
 	final, err := l.reader.all(t)
@@ -104,12 +104,12 @@ func (l *clients) check() {
 	}
 	l.stop()
 	l.reading.Wait()
-	l.book.Final = final
-	check(t, &l.book.History)
+	l.recorder.Final = final
+	check(t, &l.recorder.History)
 	t.Logf("%s; %d records in the end", &l.counts, len(final))
 }
 
-// eventful returns an error while the history holds too little to judge by.
+// eventful returns an error while the history holds too little to be checked.
 func (l *clients) eventful(context.Context) error {
 	if l.t.Failed() {
 		return nil
@@ -128,7 +128,7 @@ func (l *clients) eventful(context.Context) error {
 func TestNoAnomaliesWhileCoordinatorsAndLeadersAreKilled(t *testing.T) {
 	t.Parallel()
 	random := seeded(t)
-	c := running(t, ledgerPlaces, ledgerTopic)
+	c := running(t, ledgerPartitions, ledgerTopic)
 	l := startClients(t, c, random)
 	breaker := &breaker{
 		t: t, c: c, random: random, topics: []string{ledgerTopic}, pace: l.pace, progress: &l.counts.committed, steps: 5,
@@ -162,7 +162,7 @@ func TestNoAnomaliesWhateverBreaks(t *testing.T) {
 	if drives != nil {
 		options.Env = append(options.Env, small...)
 	}
-	c := runningOn(t, options, ledgerPlaces, ledgerTopic)
+	c := runningOn(t, options, ledgerPartitions, ledgerTopic)
 	c.Create(ordersTopic, ordersPlaces, 3)
 	n := &nemesis{t: t, c: c, random: random, network: network, drives: drives}
 	t.Cleanup(n.healDisks) // before the processes are ended, which hang with their disks

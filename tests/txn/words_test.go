@@ -23,7 +23,7 @@ import (
 
 const (
 	linesTopic, totalsTopic = "lines", "totals"
-	wordPlaces              = 4
+	wordPartitions          = 4
 	words                   = 100
 	wordInstances           = 2
 	// disturbances is how often an instance is crashed or frozen, and linesBetween how many lines are written
@@ -50,7 +50,7 @@ type counting struct {
 // start runs an instance. It keeps its state where the one before it in this place did.
 func (a *counting) start(number int) {
 	name := fmt.Sprint("count-words ", number)
-	said := func(word, rest string) {
+	onOutput := func(word, rest string) {
 		switch word {
 		case "replaced": // a thread that gave up, as one that is fenced may
 			a.replaced.Add(1)
@@ -63,7 +63,7 @@ func (a *counting) start(number int) {
 			a.t.Errorf("%s says what must not be: %s %s", name, word, rest)
 		}
 	}
-	p, err := run(name, said, a.path, strings.Join(a.c.Seeds(), ","), a.id,
+	p, err := run(name, onOutput, a.path, strings.Join(a.c.Seeds(), ","), a.id,
 		filepath.Join(a.dir, fmt.Sprint(number)), linesTopic, totalsTopic)
 	if err != nil {
 		a.t.Error(err)
@@ -116,7 +116,7 @@ func (a *counting) feed(random *rand.Rand, done *atomic.Bool) (lines int64, coun
 	defer client.Close()
 	for !done.Load() && !a.t.Failed() {
 		var records []*kgo.Record
-		for p := range int32(wordPlaces) {
+		for p := range int32(wordPartitions) {
 			var line []string
 			for range 1 + random.IntN(6) {
 				word := fmt.Sprint("word-", int(float64(words)*random.Float64()*random.Float64())) // some are frequent
@@ -176,7 +176,7 @@ func TestEveryWordIsCountedOnce(t *testing.T) {
 	path := programPath(t, "count-words")
 	random := seeded(t)
 	a := &counting{t: t, path: path, id: "counting", dir: t.TempDir(), instances: make([]slot, wordInstances)}
-	a.c = running(t, wordPlaces, linesTopic, totalsTopic)
+	a.c = running(t, wordPartitions, linesTopic, totalsTopic)
 	t.Cleanup(a.end)
 	for number := range a.instances {
 		a.start(number)
@@ -231,7 +231,7 @@ func (a *counting) awaitTotals(counts map[string]int64) {
 	for word := range counts {
 		missing[word] = true
 	}
-	r := &reader{a.c, totalsTopic, wordPlaces}
+	r := &reader{a.c, totalsTopic, wordPartitions}
 	_, err := r.follow(ctx, func(one history.Seen) bool {
 		if one.Value.Number == counts[one.Value.Writer] {
 			delete(missing, one.Value.Writer)
@@ -247,8 +247,8 @@ func (a *counting) awaitTotals(counts map[string]int64) {
 // what it wrote.
 func (a *counting) check(counts map[string]int64) {
 	a.t.Helper()
-	b := &book{}
-	r := &reader{a.c, totalsTopic, wordPlaces}
+	b := &recorder{}
+	r := &reader{a.c, totalsTopic, wordPartitions}
 	if err := r.last(a.t, b); err != nil {
 		a.t.Fatal(err)
 	}
@@ -256,16 +256,16 @@ func (a *counting) check(counts map[string]int64) {
 	if b.Final, err = r.all(a.t); err != nil {
 		a.t.Fatalf("the totals cannot be read to the end; is a transaction left open? %v", err)
 	}
-	places := map[string]history.Place{} // of each word: that of its first total
+	partitions := map[string]history.Place{} // of each word: that of its first total
 	for _, one := range b.Final {
-		if _, known := places[one.Value.Writer]; !known {
-			places[one.Value.Writer] = one.Place
+		if _, known := partitions[one.Value.Writer]; !known {
+			partitions[one.Value.Writer] = one.Place
 		}
 	}
 	for word, count := range counts {
 		for number := range count {
 			b.transaction(history.Transaction{Outcome: history.Committed, Writes: []history.Write{{
-				Place: places[word], Value: history.Value{Writer: word, Number: number + 1}, Offset: history.Unknown,
+				Place: partitions[word], Value: history.Value{Writer: word, Number: number + 1}, Offset: history.Unknown,
 			}}})
 		}
 	}

@@ -16,13 +16,13 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// book collects a history.
-type book struct {
+// recorder collects a history.
+type recorder struct {
 	mu sync.Mutex
 	history.History
 }
 
-func (b *book) transaction(t history.Transaction) {
+func (b *recorder) transaction(t history.Transaction) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.Transactions = append(b.Transactions, t)
@@ -30,17 +30,17 @@ func (b *book) transaction(t history.Transaction) {
 
 // writer writes transactions under one transactional id.
 type writer struct {
-	t      *testing.T
-	c      *lab.Cluster
-	book   *book
-	id     string
-	topic  string
-	places int32
-	random *rand.Rand
-	number int64 // of the next record
-	done   *atomic.Bool
-	counts *counts
-	pace   *load.Pace
+	t          *testing.T
+	c          *lab.Cluster
+	recorder   *recorder
+	id         string
+	topic      string
+	partitions int32
+	random     *rand.Rand
+	number     int64 // of the next record
+	done       *atomic.Bool
+	counts     *counts
+	pace       *load.Pace
 }
 
 // counts say what writers did.
@@ -87,7 +87,7 @@ func (w *writer) finish() error {
 	t := w.produce(client)
 	err := w.end(client, kgo.TryAbort)
 	t.Outcome = history.Aborted
-	w.book.transaction(t)
+	w.recorder.transaction(t)
 	return err
 }
 
@@ -100,7 +100,7 @@ func (w *writer) produce(client *kgo.Client) history.Transaction {
 	for range 2 + w.random.IntN(4) {
 		value := history.Value{Writer: w.id, Number: w.number}
 		w.number++
-		place := history.Place{Topic: w.topic, Partition: w.random.Int32N(w.places)}
+		place := history.Place{Topic: w.topic, Partition: w.random.Int32N(w.partitions)}
 		records = append(records, &kgo.Record{
 			Topic: place.Topic, Partition: place.Partition, Value: []byte(value.String()),
 		})
@@ -127,7 +127,7 @@ func (w *writer) end(client *kgo.Client, how kgo.TransactionEndTry) error {
 	return client.EndTransaction(ctx, how)
 }
 
-// once does one transaction and tells whether the client can go on. What nobody asked to commit is aborted,
+// once does one transaction and reports whether the client can go on. What nobody asked to commit is aborted,
 // whatever becomes of the abort.
 func (w *writer) once(client *kgo.Client) bool {
 	if client.BeginTransaction() != nil {
@@ -136,17 +136,17 @@ func (w *writer) once(client *kgo.Client) bool {
 	t := w.produce(client)
 	if t.Outcome == history.Aborted || w.random.IntN(5) == 0 {
 		t.Outcome = history.Aborted
-		w.book.transaction(t)
+		w.recorder.transaction(t)
 		w.counts.aborted.Add(1)
 		return w.end(client, kgo.TryAbort) == nil
 	}
 	if w.end(client, kgo.TryCommit) != nil {
 		t.Outcome = history.Undecided
-		w.book.transaction(t)
+		w.recorder.transaction(t)
 		w.counts.undecided.Add(1)
 		return false
 	}
-	w.book.transaction(t)
+	w.recorder.transaction(t)
 	w.counts.committed.Add(1)
 	return true
 }
@@ -169,20 +169,20 @@ func (w *writer) fence(client *kgo.Client) bool {
 	}
 	// Without the commit of the other one nothing is known of who was first; but nobody has asked to commit.
 	old.Outcome = history.Aborted
-	w.book.transaction(old)
+	w.recorder.transaction(old)
 	return false
 }
 
 // reader follows all partitions and reads what is committed.
 type reader struct {
-	c      *lab.Cluster
-	topic  string
-	places int32
+	c          *lab.Cluster
+	topic      string
+	partitions int32
 }
 
 func (r *reader) client(more ...kgo.Opt) (*kgo.Client, error) {
 	from := map[int32]kgo.Offset{}
-	for p := range r.places {
+	for p := range r.partitions {
 		from[p] = kgo.NewOffset().AtStart()
 	}
 	return kgo.NewClient(impatient(r.c, 0, append(more, kgo.FetchIsolationLevel(kgo.ReadCommitted()),
@@ -226,7 +226,7 @@ func (r *reader) follow(ctx context.Context, done func(history.Seen) bool, more 
 }
 
 // last writes one more record to each partition, outside of any transaction, for readers to know the end by.
-func (r *reader) last(t *testing.T, b *book) error {
+func (r *reader) last(t *testing.T, b *recorder) error {
 	client, err := kgo.NewClient(impatient(r.c, 0)...)
 	if err != nil {
 		return err
@@ -235,7 +235,7 @@ func (r *reader) last(t *testing.T, b *book) error {
 	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()
 	end := history.Transaction{Outcome: history.Committed}
-	for p := range r.places {
+	for p := range r.partitions {
 		value := history.Value{Writer: "end", Number: int64(p)}
 		place := history.Place{Topic: r.topic, Partition: p}
 		record := &kgo.Record{Topic: r.topic, Partition: p, Value: []byte(value.String())}
@@ -253,7 +253,7 @@ func (r *reader) last(t *testing.T, b *book) error {
 func (r *reader) all(t *testing.T) ([]history.Seen, error) {
 	ctx, cancel := context.WithTimeout(t.Context(), lab.Patience)
 	defer cancel()
-	missing := r.places
+	missing := r.partitions
 	return r.follow(ctx, func(one history.Seen) bool {
 		if one.Value.Writer == "end" {
 			missing--

@@ -28,38 +28,38 @@ type Anomaly struct {
 // String formats an anomaly for people.
 func (a Anomaly) String() string { return string(a.Kind) + ": " + a.Text }
 
-// life is all that is known of one record.
-type life struct {
+// timeline is all that is known of one record.
+type timeline struct {
 	written          *Written // nil: its producer had no answer
-	handOuts         []HandOut
+	deliveries       []HandOut
 	acknowledgements []Acknowledgement
-	buried           bool
+	deadLettered     bool
 }
 
 type checker struct {
 	*History
-	lives map[Record]*life
-	found []Anomaly
+	timelines map[Record]*timeline
+	found     []Anomaly
 }
 
 // Check returns all anomalies of a history that went on until the group had nothing left to do.
 func Check(h *History) []Anomaly {
-	c := &checker{History: h, lives: map[Record]*life{}}
+	c := &checker{History: h, timelines: map[Record]*timeline{}}
 	for i := range h.Written {
-		c.life(h.Written[i].Record).written = &h.Written[i]
+		c.timeline(h.Written[i].Record).written = &h.Written[i]
 	}
 	for _, one := range h.HandOuts {
-		l := c.life(one.Record)
-		l.handOuts = append(l.handOuts, one)
+		l := c.timeline(one.Record)
+		l.deliveries = append(l.deliveries, one)
 	}
 	for _, one := range h.Acknowledgements {
-		l := c.life(one.Record)
+		l := c.timeline(one.Record)
 		l.acknowledgements = append(l.acknowledgements, one)
 	}
 	for _, record := range h.Buried {
-		c.life(record).buried = true
+		c.timeline(record).deadLettered = true
 	}
-	for record, l := range c.lives {
+	for record, l := range c.timelines {
 		c.checkEnd(record, l)
 		c.checkPairs(l)
 		c.checkFinal(l)
@@ -71,46 +71,47 @@ func Check(h *History) []Anomaly {
 	return c.found
 }
 
-func (c *checker) life(record Record) *life {
-	if c.lives[record] == nil {
-		c.lives[record] = &life{}
+func (c *checker) timeline(record Record) *timeline {
+	if c.timelines[record] == nil {
+		c.timelines[record] = &timeline{}
 	}
-	return c.lives[record]
+	return c.timelines[record]
 }
 
 func (c *checker) report(kind Kind, format string, args ...any) {
 	c.found = append(c.found, Anomaly{kind, fmt.Sprintf(format, args...)})
 }
 
-// disturbed says whether there may have been a fault in a span: any, or only a change of leaders.
+// disturbed reports whether there may have been a fault in a span: any, or only a change of leaders.
 func (c *checker) disturbed(in Span, leadersOnly bool) bool {
 	return slices.ContainsFunc(c.Faults, func(f Fault) bool {
 		return (f.Worker == "" || !leadersOnly) && !f.When.before(in) && !in.before(f.When)
 	})
 }
 
-// checkEnd looks whether a record was handed out until somebody finished it or it was out of attempts.
-func (c *checker) checkEnd(record Record, l *life) {
-	exhausted := l.buried || slices.ContainsFunc(l.handOuts, func(h HandOut) bool { return h.Count >= c.Limit })
+// checkEnd checks whether a record was delivered until somebody finished it or it was out of attempts.
+func (c *checker) checkEnd(record Record, l *timeline) {
+	exhausted := l.deadLettered ||
+		slices.ContainsFunc(l.deliveries, func(h HandOut) bool { return h.Count >= c.Limit })
 	switch {
 	case exhausted || slices.ContainsFunc(l.acknowledgements, mayFinish):
-	case len(l.handOuts) > 0:
-		c.report(Lost, "%v was handed out, last to %s, and neither finished nor out of attempts",
-			record, l.handOuts[len(l.handOuts)-1].Worker)
+	case len(l.deliveries) > 0:
+		c.report(Lost, "%v was delivered, last to %s, and neither finished nor out of attempts",
+			record, l.deliveries[len(l.deliveries)-1].Worker)
 	case l.written != nil:
-		c.report(Lost, "%v was never handed out", record)
+		c.report(Lost, "%v was never delivered", record)
 	}
 }
 
 func mayFinish(a Acknowledgement) bool { return a.Verdict.final() && a.Outcome != Refused }
 
-// checkPairs looks at each two hand-outs of a record.
-func (c *checker) checkPairs(l *life) {
-	for i, a := range l.handOuts {
+// checkPairs looks at each two deliveries of a record.
+func (c *checker) checkPairs(l *timeline) {
+	for i, a := range l.deliveries {
 		if a.Count < 1 || a.Count > c.Limit {
 			c.report(Miscounted, "%v went to %s with count %d of %d", a.Record, a.Worker, a.Count, c.Limit)
 		}
-		for _, b := range l.handOuts[i+1:] {
+		for _, b := range l.deliveries[i+1:] {
 			c.checkCounts(a, b)
 			c.checkCounts(b, a)
 			c.checkLocks(l, a, b)
@@ -118,7 +119,7 @@ func (c *checker) checkPairs(l *life) {
 	}
 }
 
-// checkCounts looks whether the count has grown from a to b, if b came later. Where the end of a delivery
+// checkCounts checks whether the count has grown from a to b, if b came later. Where the end of a delivery
 // was not noted, since its leader is gone, the next one may have the same count.
 func (c *checker) checkCounts(a, b HandOut) {
 	if !a.When.before(b.When) || b.Count > a.Count {
@@ -130,8 +131,8 @@ func (c *checker) checkCounts(a, b HandOut) {
 	}
 }
 
-// checkLocks looks whether one of two hand-outs can have ended before the other began.
-func (c *checker) checkLocks(l *life, a, b HandOut) {
+// checkLocks checks whether one of two deliveries can have ended before the other began.
+func (c *checker) checkLocks(l *timeline, a, b HandOut) {
 	aFirst := a.Count <= b.Count && c.freed(l, a) <= b.When.To
 	bFirst := b.Count <= a.Count && c.freed(l, b) <= a.When.To
 	if a.Worker != b.Worker && !aFirst && !bFirst {
@@ -139,8 +140,8 @@ func (c *checker) checkLocks(l *life, a, b HandOut) {
 	}
 }
 
-// freed returns the earliest time at which others can have had a record again that was handed out.
-func (c *checker) freed(l *life, held HandOut) time.Duration {
+// freed returns the earliest time at which others can have had a record again that was delivered.
+func (c *checker) freed(l *timeline, held HandOut) time.Duration {
 	end := held.When.From + c.Lock
 	for _, a := range l.acknowledgements {
 		if a.Worker != held.Worker || a.When.From < held.When.To || a.When.From > end || a.Outcome == Refused {
@@ -161,14 +162,14 @@ func (c *checker) freed(l *life, held HandOut) time.Duration {
 	return end
 }
 
-// checkFinal looks whether a record came back after its end.
-func (c *checker) checkFinal(l *life) {
+// checkFinal checks whether a record came back after its end.
+func (c *checker) checkFinal(l *timeline) {
 	for _, a := range l.acknowledgements {
 		if !a.Verdict.final() || a.Outcome != Done {
 			continue
 		}
 		count := c.finished(l, a)
-		for _, h := range l.handOuts {
+		for _, h := range l.deliveries {
 			if a.When.before(h.When) || count > 0 && h.Count > count {
 				c.report(Returned, "%v was finished by %s by %v and went to %s by %v",
 					a.Record, a.Worker, a.When.To, h.Worker, h.When.To)
@@ -178,11 +179,11 @@ func (c *checker) checkFinal(l *life) {
 }
 
 // finished returns the count of the delivery that an acknowledgement has ended: whatever has a higher one
-// came later. It is the last one that the worker had asked for until then. The count is 0 if the lock may
+// came later. It is the last one that the consumer had asked for until then. The count is 0 if the lock may
 // have been over: brokers take such an acknowledgement too, without effect, once somebody else has finished
 // the record.
-func (c *checker) finished(l *life, a Acknowledgement) (count int16) {
-	for _, h := range l.handOuts {
+func (c *checker) finished(l *timeline, a Acknowledgement) (count int16) {
+	for _, h := range l.deliveries {
 		if h.Worker != a.Worker || h.When.From > a.When.To {
 			continue
 		}

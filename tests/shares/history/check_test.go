@@ -30,7 +30,7 @@ type bug int
 const (
 	none bug = iota
 	drops
-	handsOutTwice
+	deliversTwice
 	forgetsToCount
 	forgetsAccepts
 	passesOver
@@ -39,7 +39,7 @@ const (
 
 // planted are the bugs, each with the rule that it breaks.
 var planted = map[bug]Kind{
-	drops: Lost, handsOutTwice: Shared, forgetsToCount: Miscounted, forgetsAccepts: Returned,
+	drops: Lost, deliversTwice: Shared, forgetsToCount: Miscounted, forgetsAccepts: Returned,
 	passesOver: Overtaken, goesOnPastLimit: Miscounted,
 }
 
@@ -58,21 +58,21 @@ type record struct {
 	finished bool
 }
 
-// play is a broker with one partition, its workers, and the history of what they saw.
+// play is a broker with one partition, its consumers, and the history of what they saw.
 type play struct {
 	History
-	random  *rand.Rand
-	bug     bug
-	now     time.Duration
-	records []*record
-	ready   map[string]time.Duration // when a worker does something again
-	hands   map[string][]int         // what a worker believes to hold
-	next    int                      // number of the next worker
+	random   *rand.Rand
+	bug      bug
+	now      time.Duration
+	records  []*record
+	ready    map[string]time.Duration // when a consumer does something again
+	acquired map[string][]int         // what a consumer believes to hold
+	next     int                      // number of the next consumer
 }
 
-// perform has a broker with a bug serve workers until all is done, and returns what they saw.
+// perform has a broker with a bug serve consumers until all is done, and returns what they saw.
 func perform(random *rand.Rand, bug bug) *History {
-	p := &play{random: random, bug: bug, ready: map[string]time.Duration{}, hands: map[string][]int{}}
+	p := &play{random: random, bug: bug, ready: map[string]time.Duration{}, acquired: map[string][]int{}}
 	p.Lock, p.Limit = lock, limit
 	for len(p.ready) < 4 {
 		p.join()
@@ -99,74 +99,74 @@ func (p *play) over() bool {
 
 func (p *play) join() {
 	p.next++
-	p.ready[fmt.Sprint("worker-", p.next)] = p.now
+	p.ready[fmt.Sprint("consumer-", p.next)] = p.now
 }
 
-// span is one around now, after all that a worker did before.
-func (p *play) span(worker string) Span {
+// span is one around now, after all that a consumer did before.
+func (p *play) span(consumer string) Span {
 	early, late := time.Duration(p.random.IntN(20_000)), time.Duration(p.random.IntN(20_000))
-	s := Span{max(p.ready[worker]+1, p.now-early*time.Microsecond), p.now + late*time.Microsecond}
-	p.ready[worker] = s.To
+	s := Span{max(p.ready[consumer]+1, p.now-early*time.Microsecond), p.now + late*time.Microsecond}
+	p.ready[consumer] = s.To
 	return s
 }
 
-func (p *play) act(worker string) {
+func (p *play) act(consumer string) {
 	switch chance := p.random.IntN(100); {
 	case chance < 20 && len(p.records) < most:
-		place := Record{"t", 0, int64(len(p.records))}
+		id := Record{"t", 0, int64(len(p.records))}
 		p.records = append(p.records, &record{finished: p.bug == drops && p.random.IntN(10) == 0})
-		p.Written = append(p.Written, Written{place, Span{p.now, p.now + time.Millisecond}})
+		p.Written = append(p.Written, Written{id, Span{p.now, p.now + time.Millisecond}})
 	case chance < 22:
-		p.die(worker)
+		p.die(consumer)
 	case chance < 23:
 		p.changeLeader()
 	case chance < 30:
-		p.ready[worker] = p.now + lock/2 // it sleeps over its work
-	case len(p.hands[worker]) > 0:
-		p.judge(worker)
+		p.ready[consumer] = p.now + lock/2 // it sleeps over its work
+	case len(p.acquired[consumer]) > 0:
+		p.acknowledge(consumer)
 	default:
-		p.fetch(worker)
+		p.fetch(consumer)
 	}
 }
 
-// fetch hands out the lowest records that are free. The answer may be lost, with the connection.
-func (p *play) fetch(worker string) {
-	when, lost := p.span(worker), p.random.IntN(50) == 0
+// fetch delivers the lowest records that are free. The answer may be lost, with the connection.
+func (p *play) fetch(consumer string) {
+	when, lost := p.span(consumer), p.random.IntN(50) == 0
 	for offset, r := range p.records {
-		taken := r.holder != "" && !(p.bug == handsOutTwice && p.random.IntN(20) == 0)
+		taken := r.holder != "" && !(p.bug == deliversTwice && p.random.IntN(20) == 0)
 		passed := p.bug == passesOver && p.random.IntN(3) == 0
-		if r.finished || taken || passed || len(p.hands[worker]) == 3 {
+		if r.finished || taken || passed || len(p.acquired[consumer]) == 3 {
 			continue
 		}
-		r.holder, r.until = worker, p.now+lock
+		r.holder, r.until = consumer, p.now+lock
 		if p.bug != forgetsToCount || p.random.IntN(5) > 0 {
 			r.count++
 		}
-		p.hands[worker] = append(p.hands[worker], offset)
+		p.acquired[consumer] = append(p.acquired[consumer], offset)
 		if !lost {
-			p.HandOuts = append(p.HandOuts, HandOut{Record{"t", 0, int64(offset)}, worker, r.count, when})
+			p.HandOuts = append(p.HandOuts, HandOut{Record{"t", 0, int64(offset)}, consumer, r.count, when})
 		}
 	}
 	if lost {
-		p.die(worker)
+		p.die(consumer)
 	}
 }
 
-// judge sends a verdict on each record in hand.
-func (p *play) judge(worker string) {
-	when := p.span(worker)
+// acknowledge acknowledges each acquired record.
+func (p *play) acknowledge(consumer string) {
+	when := p.span(consumer)
 	var kept []int
-	for _, offset := range p.hands[worker] {
+	for _, offset := range p.acquired[consumer] {
 		r := p.records[offset]
-		a := Acknowledgement{Record{"t", 0, int64(offset)}, worker, Verdict(1 + p.random.IntN(4)), Refused, when}
-		if r.holder == worker && !r.finished {
+		a := Acknowledgement{Record{"t", 0, int64(offset)}, consumer, Verdict(1 + p.random.IntN(4)), Refused, when}
+		if r.holder == consumer && !r.finished {
 			a.Outcome = Done
 			p.settle(r, a.Verdict)
 		}
-		if r.finished && r.holder != worker {
+		if r.finished && r.holder != consumer {
 			a.Outcome = Done // it is below the start of the group, and this has no effect
 		}
-		if r.holder == worker && a.Verdict == Renew {
+		if r.holder == consumer && a.Verdict == Renew {
 			kept = append(kept, offset)
 		}
 		if a.Outcome == Done && p.random.IntN(20) == 0 {
@@ -174,14 +174,14 @@ func (p *play) judge(worker string) {
 		}
 		p.Acknowledgements = append(p.Acknowledgements, a)
 	}
-	p.hands[worker] = kept
+	p.acquired[consumer] = kept
 }
 
-func (p *play) settle(r *record, verdict Verdict) {
+func (p *play) settle(r *record, ackType Verdict) {
 	switch {
-	case verdict == Renew:
+	case ackType == Renew:
 		r.until = p.now + lock
-	case verdict.final() && !(p.bug == forgetsAccepts && p.random.IntN(5) == 0):
+	case ackType.final() && !(p.bug == forgetsAccepts && p.random.IntN(5) == 0):
 		r.finished = true
 	default:
 		p.free(r)
@@ -205,15 +205,15 @@ func (p *play) expire() {
 	}
 }
 
-func (p *play) die(worker string) {
+func (p *play) die(consumer string) {
 	for _, r := range p.records {
-		if r.holder == worker && !r.finished {
+		if r.holder == consumer && !r.finished {
 			p.free(r)
 		}
 	}
-	p.Faults = append(p.Faults, Fault{worker, Span{p.now, p.now}})
-	delete(p.ready, worker)
-	delete(p.hands, worker)
+	p.Faults = append(p.Faults, Fault{consumer, Span{p.now, p.now}})
+	delete(p.ready, consumer)
+	delete(p.acquired, consumer)
 	p.join()
 }
 
@@ -226,7 +226,7 @@ func (p *play) changeLeader() {
 	p.Faults = append(p.Faults, Fault{"", Span{p.now, p.now}})
 }
 
-// TestAPerfectHistoryHasNoAnomalies: whatever workers do, and whoever dies, a broker without bugs is never
+// TestAPerfectHistoryHasNoAnomalies: whatever consumers do, and whoever dies, a broker without bugs is never
 // accused.
 func TestAPerfectHistoryHasNoAnomalies(t *testing.T) {
 	random := rand.New(rand.NewPCG(seedOf(t), 0))

@@ -1,21 +1,23 @@
-// Package history records what the workers of one share group were told, and finds what must not be in it.
+// Package history records what the consumers of one share group have observed, and checks it for anomalies.
 //
-// These are the rules. Times and delivery counts that the workers saw prove a breach, never a guess, so what
-// Check reports did happen:
+// Check reports an anomaly only if the observed times and delivery counts prove it:
 //
-//	Lost        a record is never handed out, or in the end neither finished nor out of attempts
-//	Shared      a record is handed out within the lock of another worker that has not given it back
-//	Miscounted  a delivery count falls, stays as it was without a fault, or passes the limit
-//	Returned    a record that was accepted or rejected comes back
-//	Overtaken   a record that was there to be had is passed over for a later one of its partition
+//	Lost        a record is never delivered, or in the end is neither finished nor at the delivery limit
+//	Shared      a record is delivered while another consumer holds its acquisition lock
+//	Miscounted  a delivery count decreases, repeats without a fault, or exceeds the limit
+//	Returned    a record that was accepted or rejected is delivered again
+//	Overtaken   an available record is skipped in favour of a later record of its partition
 //
-// Nobody knows when exactly a broker does something, only that it is between a request and its answer: a
-// Span. Two things have a known order when one's answer came before the other's request, or when their
-// delivery counts say so.
+// A client knows only that the broker acted between a request and its response, an interval called a Span.
+// Two events have a known order if the response of one preceded the request of the other, or if their
+// delivery counts imply an order.
 //
-// Locks end early, and a count comes twice since nobody noted the end of the delivery before, when a leader
-// changes, a connection closes or a worker dies. Whoever makes a history says when that may have been: a
-// Fault excuses what can come of it, and nothing else.
+// When a leader changes, a connection closes or a consumer dies, locks may end early, and a delivery count
+// may repeat because the end of the previous delivery was not stored. The test records each such interval as
+// a Fault, which excuses only the anomalies that it can cause.
 //
-// The package is pure and knows neither clients nor clocks. A simulation and real processes use it.
+// The package is pure and uses neither clients nor clocks. Both a simulation and tests of real processes use
+// it.
+//
+// This package is not part of the supported API.
 package history

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Record names one by its place in the log.
+// Record identifies a record by its position in the log.
 type Record struct {
 	Topic     string
 	Partition int32
@@ -18,7 +18,7 @@ func (r Record) String() string { return fmt.Sprintf("%s-%d at %d", r.Topic, r.P
 // Span is when something happened: not before From and not after To, by the clock of the history.
 type Span struct{ From, To time.Duration }
 
-// before says whether a happened before b for certain.
+// before reports whether a happened before b for certain.
 func (a Span) before(b Span) bool { return a.To < b.From }
 
 // Written is a record that the broker has acknowledged to its producer.
@@ -27,19 +27,19 @@ type Written struct {
 	When Span
 }
 
-// HandOut is a record that a worker was given, from its request to the answer. Those of one answer have one
-// Span, and stand in the history in their order.
+// Delivery is a record that a share consumer has acquired. When spans the ShareFetch request and its
+// response. The deliveries of one response have the same Span and appear in the history in their order.
 type HandOut struct {
 	Record
 	Worker string
-	Count  int16 // of deliveries, as the broker says it
+	Count  int16 // delivery count that the broker has reported
 	When   Span
 }
 
-// Verdict is what a worker says of a record, by Kafka's ids.
+// AckType is the type of an acknowledgement. The values are Kafka's.
 type Verdict int8
 
-// The verdicts.
+// The acknowledgement types.
 const (
 	Accept  Verdict = 1
 	Release Verdict = 2
@@ -47,10 +47,10 @@ const (
 	Renew   Verdict = 4
 )
 
-// final says whether the record is done with.
+// final reports whether the record is done with.
 func (v Verdict) final() bool { return v == Accept || v == Reject }
 
-// Outcome is what became of a verdict, as the worker knows.
+// Outcome is the result of an acknowledgement, as far as the consumer knows.
 type Outcome int8
 
 // The outcomes.
@@ -60,8 +60,8 @@ const (
 	Refused
 )
 
-// Acknowledgement is a verdict on its way, from when it was sent to its answer. That of an Unknown one never
-// came, so its To means nothing.
+// Acknowledgement is a consumer's acknowledgement of one record. When spans the request and its response.
+// If the Outcome is Unknown there was no response, and When.To is meaningless.
 type Acknowledgement struct {
 	Record
 	Worker  string
@@ -72,12 +72,12 @@ type Acknowledgement struct {
 
 // Fault is a time in which locks may have ended early and answers been lost.
 type Fault struct {
-	Worker string // whose connection or life ended; empty: a leader changed, which concerns all
+	Worker string // whose connection or process ended; empty: a leader changed, which concerns all
 	When   Span
 }
 
 // History is what is known of one group, whose settings did not change. Everything of one kind stands in the
-// order in which its worker saw it.
+// order in which its consumer saw it.
 type History struct {
 	Lock  time.Duration // share.record.lock.duration.ms
 	Limit int16         // share.delivery.count.limit
@@ -86,7 +86,7 @@ type History struct {
 	HandOuts         []HandOut
 	Acknowledgements []Acknowledgement
 	Faults           []Fault
-	// Buried are records that the broker has put into the dead-letter topic. Answers that get lost use up
+	// DeadLettered are records that the broker has put into the dead-letter topic. Answers that get lost use up
 	// attempts too: without such a topic the limit has to be so high that nobody loses as many in a row.
 	Buried []Record
 }

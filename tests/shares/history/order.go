@@ -7,45 +7,46 @@ import (
 	"time"
 )
 
-// place is a partition.
-type place struct {
+// topicPartition is a partition.
+type topicPartition struct {
 	topic     string
 	partition int32
 }
 
-func (r Record) place() place { return place{r.Topic, r.Partition} }
+func (r Record) topicPartition() topicPartition { return topicPartition{r.Topic, r.Partition} }
 
 const never = time.Duration(math.MaxInt64)
 
-// answer is what a worker got of one partition at once.
-type answer struct {
+// response is what a consumer got of one partition at once.
+type response struct {
 	when Span
 	last int64 // the highest offset
 }
 
-// checkOrder looks whether records were handed out from the lowest one on that was there to be had.
+// checkOrder checks whether records were delivered from the lowest one on that was there to be had.
 func (c *checker) checkOrder() {
-	answers := c.answers()
-	for _, l := range c.lives {
+	responses := c.responses()
+	for _, l := range c.timelines {
 		if l.written != nil {
-			c.checkWaiting(l, answers[l.written.place()], l.written.Record, l.written.When)
+			c.checkWaiting(l, responses[l.written.topicPartition()], l.written.Record, l.written.When)
 		}
 		for _, a := range l.acknowledgements {
 			if a.Verdict == Release && a.Outcome == Done {
-				c.checkWaiting(l, answers[a.place()], a.Record, a.When)
+				c.checkWaiting(l, responses[a.topicPartition()], a.Record, a.When)
 			}
 		}
 	}
 }
 
-// answers returns those of each partition, by when they were asked for. Within each, offsets have to ascend.
-func (c *checker) answers() map[place][]answer {
-	all := map[place][]answer{}
+// responses returns those of each partition, by when they were asked for. Within each, offsets have to
+// ascend.
+func (c *checker) responses() map[topicPartition][]response {
+	all := map[topicPartition][]response{}
 	for i, h := range c.HandOuts {
-		list := all[h.place()]
+		list := all[h.topicPartition()]
 		if i > 0 {
 			before := c.HandOuts[i-1]
-			if before.place() == h.place() && before.Worker == h.Worker && before.When == h.When {
+			if before.topicPartition() == h.topicPartition() && before.Worker == h.Worker && before.When == h.When {
 				if before.Offset >= h.Offset {
 					c.report(Overtaken, "%v came after %d in one answer to %s", h.Record, before.Offset, h.Worker)
 				}
@@ -53,20 +54,20 @@ func (c *checker) answers() map[place][]answer {
 				continue
 			}
 		}
-		all[h.place()] = append(list, answer{h.When, h.Offset})
+		all[h.topicPartition()] = append(list, response{h.When, h.Offset})
 	}
 	for _, list := range all {
-		slices.SortFunc(list, func(a, b answer) int { return cmp.Compare(a.when.From, b.when.From) })
+		slices.SortFunc(list, func(a, b response) int { return cmp.Compare(a.when.From, b.when.From) })
 	}
 	return all
 }
 
-// checkWaiting looks whether an answer that was asked for after a record was there, and came before anybody
+// checkWaiting checks whether an answer that was asked for after a record was there, and came before anybody
 // can have been given it, went past it. Where an answer may have been lost, the record may have been in
 // that.
-func (c *checker) checkWaiting(l *life, answers []answer, record Record, freed Span) {
+func (c *checker) checkWaiting(l *timeline, responses []response, record Record, freed Span) {
 	next := never
-	for _, h := range l.handOuts {
+	for _, h := range l.deliveries {
 		if !h.When.before(freed) {
 			next = min(next, h.When.From)
 		}
@@ -74,15 +75,15 @@ func (c *checker) checkWaiting(l *life, answers []answer, record Record, freed S
 	if next == never {
 		return // it was out of attempts, or is lost
 	}
-	from, _ := slices.BinarySearchFunc(answers, freed.To, func(a answer, since time.Duration) int {
+	from, _ := slices.BinarySearchFunc(responses, freed.To, func(a response, since time.Duration) int {
 		return cmp.Or(cmp.Compare(a.when.From, since), -1) // the first one later than since
 	})
-	for _, a := range answers[from:] {
+	for _, a := range responses[from:] {
 		if a.when.From >= next {
 			return
 		}
 		if a.last > record.Offset && a.when.To < next && !c.disturbed(Span{freed.To, a.when.To}, false) {
-			c.report(Overtaken, "%v was there at %v, and %d was handed out by %v", record, freed.To, a.last, a.when.To)
+			c.report(Overtaken, "%v was there at %v, and %d was delivered by %v", record, freed.To, a.last, a.when.To)
 			return
 		}
 	}

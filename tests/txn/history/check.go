@@ -120,7 +120,7 @@ func (c *checker) checkSeen(reader string, one Seen) {
 	}
 }
 
-// checkTransactions looks whether each transaction is there as a whole, or not at all. One that is committed
+// checkTransactions checks whether each transaction is there as a whole, or not at all. One that is committed
 // and of which nothing is there has lost writes; one of which some is there is torn, and if it is committed
 // has lost the others.
 func (c *checker) checkTransactions() {
@@ -144,7 +144,7 @@ func (c *checker) checkTransactions() {
 	}
 }
 
-// checkReader looks whether a reader got, between the first and the last record of each place, exactly what
+// checkReader checks whether a reader got, between the first and the last record of each place, exactly what
 // is there in the end.
 func (c *checker) checkReader(r *Reader) {
 	at := map[Place]int{} // index into final of the next record that the reader must get

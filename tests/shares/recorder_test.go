@@ -7,22 +7,22 @@ import (
 	"github.com/chronik-go/chronik/tests/shares/history"
 )
 
-// book collects a history. Its clock begins with it.
-type book struct {
+// recorder collects a history. Its clock begins with it.
+type recorder struct {
 	mu    sync.Mutex
 	begun time.Time
 	history.History
 	open     map[history.Record]bool // written, and not finished as far as anybody knows
-	finished map[history.Record]bool // Workers may finish a record before its producer has the answer.
+	finished map[history.Record]bool // Consumers may finish a record before its producer has the answer.
 }
 
-func newBook() *book {
-	return &book{begun: time.Now(), open: map[history.Record]bool{}, finished: map[history.Record]bool{}}
+func newRecorder() *recorder {
+	return &recorder{begun: time.Now(), open: map[history.Record]bool{}, finished: map[history.Record]bool{}}
 }
 
-func (b *book) now() time.Duration { return time.Since(b.begun) }
+func (b *recorder) now() time.Duration { return time.Since(b.begun) }
 
-func (b *book) write(records []history.Record, when history.Span) {
+func (b *recorder) write(records []history.Record, when history.Span) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, record := range records {
@@ -33,7 +33,7 @@ func (b *book) write(records []history.Record, when history.Span) {
 	}
 }
 
-func (b *book) handOut(all []history.HandOut) {
+func (b *recorder) deliver(all []history.HandOut) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.HandOuts = append(b.HandOuts, all...)
@@ -44,7 +44,7 @@ func (b *book) handOut(all []history.HandOut) {
 	}
 }
 
-func (b *book) acknowledge(all []history.Acknowledgement) {
+func (b *recorder) acknowledge(all []history.Acknowledgement) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.Acknowledgements = append(b.Acknowledgements, all...)
@@ -56,26 +56,26 @@ func (b *book) acknowledge(all []history.Acknowledgement) {
 	}
 }
 
-func (b *book) finish(record history.Record) {
+func (b *recorder) finish(record history.Record) {
 	b.finished[record] = true
 	delete(b.open, record)
 }
 
-func (b *book) fault(worker string, when history.Span) {
+func (b *recorder) fault(consumer string, when history.Span) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.Faults = append(b.Faults, history.Fault{Worker: worker, When: when})
+	b.Faults = append(b.Faults, history.Fault{Worker: consumer, When: when})
 }
 
 // written returns how many records have been acknowledged to the producer.
-func (b *book) written() int {
+func (b *recorder) written() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.Written)
 }
 
 // left returns how many records nobody has finished yet.
-func (b *book) left() int {
+func (b *recorder) left() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.open)

@@ -17,14 +17,14 @@ import (
 	"github.com/chronik-go/chronik/tests/shares/history"
 )
 
-// shareFetch is the key of the request that hands out records.
+// shareFetch is the key of the request that delivers records.
 const shareFetch = 78
 
-// line is the connections of a worker, all of which can end at once, as when its process dies. It also notes
+// connections tracks a consumer's sockets, so that all can close at once as in a crash. It also records
 // when each node was last asked for records.
-type line struct {
-	book *book
-	dial func(ctx context.Context, network, address string) (net.Conn, error)
+type connections struct {
+	recorder *recorder
+	dial     func(ctx context.Context, network, address string) (net.Conn, error)
 
 	mu    sync.Mutex
 	dead  bool
@@ -32,7 +32,7 @@ type line struct {
 	asked map[int32][]history.Span
 }
 
-func (l *line) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+func (l *connections) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	conn, err := l.dial(ctx, network, address)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -46,7 +46,7 @@ func (l *line) Dial(ctx context.Context, network, address string) (net.Conn, err
 	return conn, err
 }
 
-func (l *line) cut() {
+func (l *connections) cut() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.dead = true
@@ -56,19 +56,19 @@ func (l *line) cut() {
 }
 
 // OnBrokerE2E hears of each answer.
-func (l *line) OnBrokerE2E(node kgo.BrokerMetadata, key int16, e2e kgo.BrokerE2E) {
+func (l *connections) OnBrokerE2E(node kgo.BrokerMetadata, key int16, e2e kgo.BrokerE2E) {
 	if key != shareFetch || e2e.Err() != nil {
 		return
 	}
-	now := l.book.now()
+	now := l.recorder.now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.asked[node.NodeID] = append(l.asked[node.NodeID], history.Span{From: now - e2e.DurationE2E(), To: now})
 }
 
-// spanOf returns when a record was handed out that was decoded at some time: it is in the last answer of
+// spanOf returns when a record was delivered that was decoded at some time: it is in the last answer of
 // some node.
-func (l *line) spanOf(decoded time.Duration) history.Span {
+func (l *connections) spanOf(decoded time.Duration) history.Span {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	span := history.Span{From: decoded, To: decoded}
@@ -83,44 +83,44 @@ func (l *line) spanOf(decoded time.Duration) history.Span {
 	return span
 }
 
-// worker is a member of the share group.
-type worker struct {
-	t      *testing.T
-	c      *lab.Cluster
-	book   *book
-	name   string
-	random *rand.Rand
-	calm   *atomic.Bool // accept everything and die no more
-	done   *atomic.Bool
+// consumer is a member of the share group.
+type consumer struct {
+	t        *testing.T
+	c        *lab.Cluster
+	recorder *recorder
+	name     string
+	random   *rand.Rand
+	calm     *atomic.Bool // accept everything and die no more
+	done     *atomic.Bool
 
-	line   *line
-	client *kgo.Client
-	mu     sync.Mutex
-	said   map[int32]bool // by partition: whether all acknowledgements since the last look were taken
+	connections *connections
+	client      *kgo.Client
+	mu          sync.Mutex
+	acked       map[int32]bool // by partition: whether all acknowledgements since the last look were taken
 }
 
-func (w *worker) join() error {
-	w.line = &line{book: w.book, dial: w.c.Dial, asked: map[int32][]history.Span{}}
-	w.said = map[int32]bool{}
+func (w *consumer) join() error {
+	w.connections = &connections{recorder: w.recorder, dial: w.c.Dial, asked: map[int32][]history.Span{}}
+	w.acked = map[int32]bool{}
 	var err error
 	w.client, err = kgo.NewClient(append(w.c.Impatient(w.c.Seeds()[w.random.IntN(3)]),
-		kgo.SeedBrokers(w.c.Seeds()...), kgo.Dialer(w.line.Dial), kgo.WithHooks(w.line),
+		kgo.SeedBrokers(w.c.Seeds()...), kgo.Dialer(w.connections.Dial), kgo.WithHooks(w.connections),
 		kgo.ShareGroup(group), kgo.ConsumeTopics(topic), kgo.FetchMaxWait(200*time.Millisecond),
-		kgo.ShareMaxRecords(20), kgo.ShareMaxRecordsStrict(), kgo.ShareAckCallback(w.hear))...)
+		kgo.ShareMaxRecords(20), kgo.ShareMaxRecordsStrict(), kgo.ShareAckCallback(w.onAckResults))...)
 	return err
 }
 
-func (w *worker) hear(_ *kgo.Client, results kgo.ShareAckResults) {
+func (w *consumer) onAckResults(_ *kgo.Client, results kgo.ShareAckResults) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, one := range results {
-		before, known := w.said[one.Partition]
-		w.said[one.Partition] = one.Err == nil && (before || !known)
+		before, known := w.acked[one.Partition]
+		w.acked[one.Partition] = one.Err == nil && (before || !known)
 	}
 }
 
-// work takes records until it is told to end, or dies. It says whether it is alive.
-func (w *worker) work() bool {
+// work takes records until it is told to end, or dies. It reports whether it is alive.
+func (w *consumer) work() bool {
 	if err := w.join(); err != nil {
 		w.t.Error(err)
 		return true
@@ -144,38 +144,38 @@ func (w *worker) work() bool {
 		case chance < 23:
 			lab.Pass(w.t.Context(), lock+time.Second)
 		case chance < 100:
-			w.judge(records, func() history.Verdict { return history.Renew })
+			w.acknowledge(records, func() history.Verdict { return history.Renew })
 		}
-		w.judge(records, w.verdict)
+		w.acknowledge(records, w.ackType)
 	}
 	return true
 }
 
-// pollFailed judges an error of a poll. A poll that found nothing ends with its context, and the client
+// pollFailed classifies an error of a poll. A poll that found nothing ends with its context, and the client
 // recovers by itself from a retriable error and from the loss of its membership.
-func (w *worker) pollFailed(topic string, partition int32, err error) {
+func (w *consumer) pollFailed(topic string, partition int32, err error) {
 	var session *kgo.ErrGroupSession
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), w.t.Context().Err() != nil:
 	case kerr.IsRetriable(err), errors.As(err, &session):
-		w.t.Logf("worker %s: poll %s-%d: %v", w.name, topic, partition, err)
+		w.t.Logf("consumer %s: poll %s-%d: %v", w.name, topic, partition, err)
 	default:
-		w.t.Errorf("worker %s: poll %s-%d: %v", w.name, topic, partition, err)
+		w.t.Errorf("consumer %s: poll %s-%d: %v", w.name, topic, partition, err)
 	}
 }
 
-// die closes the worker's connections. The fault lasts until every node has had the processor since, which a
+// die closes the consumer's connections. The fault lasts until every node has had CPU time since, which a
 // round trip shows, and a second more.
-func (w *worker) die() {
-	begun := w.book.now()
-	w.line.cut()
+func (w *consumer) die() {
+	begun := w.recorder.now()
+	w.connections.cut()
 	for _, n := range w.c.Nodes {
 		_ = n.Ready(w.t.Context()) // A node that is down has no connection to notice.
 	}
-	w.book.fault(w.name, history.Span{From: begun, To: w.book.now() + time.Second})
+	w.recorder.fault(w.name, history.Span{From: begun, To: w.recorder.now() + time.Second})
 }
 
-func (w *worker) verdict() history.Verdict {
+func (w *consumer) ackType() history.Verdict {
 	switch chance := w.random.IntN(100); {
 	case w.calm.Load() || chance < 80:
 		return history.Accept
@@ -190,26 +190,26 @@ func recordOf(r *kgo.Record) history.Record {
 	return history.Record{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset}
 }
 
-func (w *worker) note(records []*kgo.Record) {
+func (w *consumer) note(records []*kgo.Record) {
 	all := make([]history.HandOut, len(records))
 	for i, r := range records {
-		decoded := r.AcquisitionDeadline().Add(-lock).Sub(w.book.begun)
+		decoded := r.AcquisitionDeadline().Add(-lock).Sub(w.recorder.begun)
 		all[i] = history.HandOut{
-			Record: recordOf(r), Worker: w.name, Count: int16(r.DeliveryCount()), When: w.line.spanOf(decoded),
+			Record: recordOf(r), Worker: w.name, Count: int16(r.DeliveryCount()), When: w.connections.spanOf(decoded),
 		}
 	}
-	w.book.handOut(all)
+	w.recorder.deliver(all)
 }
 
-// judge sends a verdict on each record, and waits for the answers.
-func (w *worker) judge(records []*kgo.Record, verdict func() history.Verdict) {
+// acknowledge acknowledges each record, and waits for the answers.
+func (w *consumer) acknowledge(records []*kgo.Record, ackType func() history.Verdict) {
 	w.mu.Lock()
-	clear(w.said)
+	clear(w.acked)
 	w.mu.Unlock()
 	all := make([]history.Acknowledgement, len(records))
-	begun := w.book.now()
+	begun := w.recorder.now()
 	for i, r := range records {
-		all[i] = history.Acknowledgement{Record: recordOf(r), Worker: w.name, Verdict: verdict()}
+		all[i] = history.Acknowledgement{Record: recordOf(r), Worker: w.name, Verdict: ackType()}
 		r.Ack(kgo.AckStatus(all[i].Verdict))
 	}
 	ctx, cancel := context.WithTimeout(w.t.Context(), lab.Patience)
@@ -218,10 +218,10 @@ func (w *worker) judge(records []*kgo.Record, verdict func() history.Verdict) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for i := range all {
-		all[i].When = history.Span{From: begun, To: w.book.now()}
-		if err == nil && w.said[all[i].Partition] {
+		all[i].When = history.Span{From: begun, To: w.recorder.now()}
+		if err == nil && w.acked[all[i].Partition] {
 			all[i].Outcome = history.Done
 		}
 	}
-	w.book.acknowledge(all)
+	w.recorder.acknowledge(all)
 }
