@@ -1,5 +1,11 @@
 package protocol
 
+import (
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
 // Code is an error code of the Kafka protocol, as it stands on the wire (Kafka's Errors enumeration).
 type Code int16
 
@@ -144,3 +150,19 @@ const (
 	StreamsTopologyDescriptionUpdateFailed Code = 135
 	ControllerIDNotRegistered              Code = 136
 )
+
+// String returns Kafka's name of the code, such as NOT_LEADER_OR_FOLLOWER. An unknown code is named after its
+// number, such as CODE_9999.
+func (c Code) String() string {
+	switch c {
+	case None:
+		return "NONE"
+	case NotLeaderOrFollower:
+		return "NOT_LEADER_OR_FOLLOWER" // kerr has Kafka's former name, NOT_LEADER_FOR_PARTITION.
+	}
+	// kerr returns UNKNOWN_SERVER_ERROR for a code that it does not know.
+	if known := kerr.TypedErrorForCode(int16(c)); known.Code == int16(c) {
+		return known.Message
+	}
+	return "CODE_" + strconv.Itoa(int(c))
+}

@@ -12,7 +12,7 @@ import (
 )
 
 func TestCodeNamesAreKafkas(t *testing.T) {
-	for code := OffsetOutOfRange; int(code) < len(codeNames)-1; code++ {
+	for code := OffsetOutOfRange; code <= ControllerIDNotRegistered; code++ {
 		want := kerr.TypedErrorForCode(int16(code)).Message
 		if code == NotLeaderOrFollower {
 			want = "NOT_LEADER_OR_FOLLOWER" // Kafka renamed it when followers began to serve fetches
