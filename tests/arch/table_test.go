@@ -24,6 +24,9 @@ var ladder = [][]string{
 	{"actors/listener", "actors/admin", "actors/config", "actors/local", "actors/exporter"},
 	{"actors/conn", "actors/local/pull", "actors/console/search"},
 	{"actors/request/api"},
+	{"actors/request/api/internal/groups"}, // a Streams heartbeat creates topics
+	{"actors/request/api/internal/*"},
+	{"actors/request/api/internal/common"},
 	{"actors/request/share"},
 	{"actors/request/produce", "actors/request/fetch", "actors/request/call"},
 	{"actors/request"},

@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/storage/wal"
@@ -76,10 +77,10 @@ func TestMetadataOfTheCluster(t *testing.T) {
 		if version >= 10 && answer.Topics[0].TopicID != topic.ID {
 			t.Errorf("topic id %v", answer.Topics[0].TopicID)
 		}
-		if version >= 8 && answer.Topics[0].AuthorizedOperations != topicOperations {
+		if version >= 8 && answer.Topics[0].AuthorizedOperations != common.TopicOperations {
 			t.Errorf("topic operations %d", answer.Topics[0].AuthorizedOperations)
 		}
-		if version >= 8 && version <= 10 && answer.AuthorizedOperations != clusterOperations {
+		if version >= 8 && version <= 10 && answer.AuthorizedOperations != common.ClusterOperations {
 			t.Errorf("cluster operations %d", answer.AuthorizedOperations)
 		}
 	})

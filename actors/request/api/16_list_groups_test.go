@@ -11,7 +11,9 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/coordinator"
 	"github.com/chronik-go/chronik/actors/groups/groupactor"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/request/api/internal/groups"
 	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
 )
 
 // coordinatorsOf returns what so many coordinators say of their groups.
@@ -29,7 +31,7 @@ func coordinatorsOf(count, groups int) []coordinator.Listed {
 
 // list has coordinators answer one after the other.
 func list(h *host, parts []coordinator.Listed) *kmsg.ListGroupsResponse {
-	l := &groupList{env: h.env, client: h.client, request: kmsg.NewPtrListGroupsRequest()}
+	l := groups.ListGroups(h.env, h.client, &protocol.Request{Body: kmsg.NewPtrListGroupsRequest()})
 	nobody := kit.AddressFor("nobody", func(any) {})
 	l.Answer(&call.Questions{}, coordinatorkit.Listed{Coordinators: slices.Repeat([]kit.Address{nobody}, len(parts))})
 	for _, one := range parts {

@@ -126,9 +126,9 @@ func TestApiVersionsKnowsWhomTheClientExpects(t *testing.T) {
 	h := newHost(t)
 	own, other := h.image.ClusterID(), "another"
 	for _, one := range []struct {
-		cluster *string
-		node    int32
-		want    protocol.Code
+		testCluster *string
+		node        int32
+		want        protocol.Code
 	}{
 		{nil, -1, protocol.None},
 		{&own, 1, protocol.None},
@@ -138,7 +138,7 @@ func TestApiVersionsKnowsWhomTheClientExpects(t *testing.T) {
 		{nil, 1, protocol.InvalidRequest},
 	} {
 		r := versionsRequest(5, "test", "1")
-		r.ClusterID, r.NodeID = one.cluster, one.node
+		r.ClusterID, r.NodeID = one.testCluster, one.node
 		got := ask[*kmsg.ApiVersionsResponse](h, r)
 		wantCode(t, "versions", got.ErrorCode, one.want)
 		if (len(got.ApiKeys) == 0) != (one.want != protocol.None) {

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/request/api/internal/topics"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -56,8 +57,8 @@ func TestDeleteRecordsWithoutATimeout(t *testing.T) {
 		h := orders(t)
 		r := deletion("orders", 0, 2)
 		r.TimeoutMillis = timeout
-		if patience := deleteRecords(h.env, h.client, &protocol.Request{Body: r}).Deadline(); patience <= 0 {
-			t.Errorf("timeout %d: got %v to wait for the majority", timeout, patience)
+		if deadline := topics.DeleteRecords(h.env, h.client, &protocol.Request{Body: r}).Deadline(); deadline <= 0 {
+			t.Errorf("timeout %d: got %v to wait for the majority", timeout, deadline)
 		}
 		h.wantDeleted("below 2", r, protocol.None, 2)
 	}

@@ -9,12 +9,13 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/security"
 	"github.com/chronik-go/chronik/protocol"
 )
 
 const tokenSecret = "of the configuration"
 
-func newTokenCluster(t *testing.T) *cluster {
+func newTokenCluster(t *testing.T) *testCluster {
 	c := newUpgraded(t)
 	c.env.Settings.Access.TokenSecret = tokenSecret
 	c.client = request.Client{Principal: "User:ann"}
@@ -126,7 +127,7 @@ func TestTokensOfManyOwnersAreFoundAtOnce(t *testing.T) {
 			ask[*kmsg.CreateDelegationTokenResponse](c.host, &kmsg.CreateDelegationTokenRequest{Version: 3})
 		}
 		return cost(t, func() {
-			seen := describeTokens(c.env, c.client, &protocol.Request{Body: r}).(*kmsg.DescribeDelegationTokenResponse)
+			seen := security.DescribeDelegationToken(c.env, c.client, &protocol.Request{Body: r}).(*kmsg.DescribeDelegationTokenResponse)
 			if seen.ErrorCode != 0 || len(seen.TokenDetails) != 0 {
 				t.Errorf("nobody has %d tokens", len(seen.TokenDetails))
 			}

@@ -8,11 +8,12 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/protocol"
 )
 
 // newUpgraded returns a cluster whose brokers all read the newest metadata.
-func newUpgraded(t *testing.T) *cluster {
+func newUpgraded(t *testing.T) *testCluster {
 	c := newCluster(t, nil)
 	c.serves(1, features.Registered())
 	c.serves(2, features.Registered())
@@ -74,7 +75,7 @@ func TestPasswordsAreSetDescribedAndRemoved(t *testing.T) {
 func TestTooManyPasswordsAtOnceAreRefused(t *testing.T) {
 	c := newUpgraded(t)
 	r := &kmsg.AlterUserSCRAMCredentialsRequest{
-		Deletions: make([]kmsg.AlterUserSCRAMCredentialsRequestDeletion, maxChanges+1)}
+		Deletions: make([]kmsg.AlterUserSCRAMCredentialsRequestDeletion, common.MaxChanges+1)}
 	got := ask[*kmsg.AlterUserSCRAMCredentialsResponse](c.host, r).Results
 	if len(got) != 1 || protocol.Code(got[0].ErrorCode) != protocol.PolicyViolation || c.submissions != 0 {
 		t.Errorf("got %+v after %d changes", got, c.submissions)
@@ -82,7 +83,7 @@ func TestTooManyPasswordsAtOnceAreRefused(t *testing.T) {
 }
 
 // newTokenOwner returns a cluster that revokes tokens, where ann has a password, and a request that deletes it.
-func newTokenOwner(t *testing.T) (*cluster, *kmsg.AlterUserSCRAMCredentialsRequest) {
+func newTokenOwner(t *testing.T) (*testCluster, *kmsg.AlterUserSCRAMCredentialsRequest) {
 	c := newTokenCluster(t)
 	c.env.Settings.Access.DisconnectRevoked = true
 	ask[*kmsg.AlterUserSCRAMCredentialsResponse](c.host, &kmsg.AlterUserSCRAMCredentialsRequest{
@@ -91,7 +92,7 @@ func newTokenOwner(t *testing.T) (*cluster, *kmsg.AlterUserSCRAMCredentialsReque
 		Deletions: []kmsg.AlterUserSCRAMCredentialsRequestDeletion{{Name: "ann", Mechanism: int8(users.SHA256)}}}
 }
 
-func (c *cluster) addToken() {
+func (c *testCluster) addToken() {
 	created := ask[*kmsg.CreateDelegationTokenResponse](c.host, &kmsg.CreateDelegationTokenRequest{Version: 3})
 	wantCode(c, "create", created.ErrorCode, protocol.None)
 }

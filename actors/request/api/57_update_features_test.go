@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-func updateFeature(c *cluster, version int16, name string, level int16, kind int8, dry bool,
+func updateFeature(c *testCluster, version int16, name string, level int16, kind int8, dry bool,
 ) *kmsg.UpdateFeaturesResponse {
 	r := kmsg.NewPtrUpdateFeaturesRequest()
 	r.Version, r.ValidateOnly = version, dry
@@ -20,7 +20,7 @@ func updateFeature(c *cluster, version int16, name string, level int16, kind int
 }
 
 // withFeatures returns a cluster whose brokers serve what this program does.
-func withFeatures(t *testing.T) *cluster {
+func withFeatures(t *testing.T) *testCluster {
 	c := newCluster(t, nil)
 	for id := int32(1); id <= 2; id++ {
 		c.serves(id, features.Supported())

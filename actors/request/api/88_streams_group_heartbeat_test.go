@@ -33,7 +33,7 @@ func (lacking) Receive(c *kit.Context) {
 	}})
 }
 
-func beat(c *cluster, topics ...string) *kmsg.StreamsGroupHeartbeatResponse {
+func beat(c *testCluster, topics ...string) *kmsg.StreamsGroupHeartbeatResponse {
 	r := &kmsg.StreamsGroupHeartbeatRequest{Version: 1, Group: aGroup.Name, MemberID: "m"}
 	if topics != nil {
 		r.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{
@@ -60,10 +60,10 @@ func TestTopicsOfAnApplicationAreMadeForItsClient(t *testing.T) {
 	if topic == nil || len(topic.Partitions) != 3 || topic.Configs["cleanup.policy"] != "compact" {
 		t.Errorf("got topic %+v", topic)
 	}
-	if answer.ErrorCode != 0 || answer.HeartbeatIntervalMillis != comeAgainMillis {
-		t.Errorf("got %+v, want it to come again in %d ms", answer, comeAgainMillis)
+	if answer.ErrorCode != 0 || answer.HeartbeatIntervalMillis != quickHeartbeatMillis {
+		t.Errorf("got %+v, want it to come again in %d ms", answer, quickHeartbeatMillis)
 	}
-	if answer = beat(c); answer.HeartbeatIntervalMillis != comeAgainMillis {
+	if answer = beat(c); answer.HeartbeatIntervalMillis != quickHeartbeatMillis {
 		t.Errorf("another member has made the topic: got %+v", answer)
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/actors/transactions/coordinator"
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -121,8 +122,8 @@ var guarded = map[kmsg.Key]struct {
 	kmsg.OffsetDelete: {&kmsg.OffsetDeleteRequest{Group: aGroup.Name, Topics: []kmsg.OffsetDeleteRequestTopic{
 		{Topic: aTopic.Name, Partitions: make([]kmsg.OffsetDeleteRequestTopicPartition, 1)}}},
 		[]permission{{acl.Delete, aGroup}, {acl.Read, aTopic}}},
-	kmsg.CreateDelegationToken: {&kmsg.CreateDelegationTokenRequest{Version: 3, OwnerPrincipalType: pointer("User"),
-		OwnerPrincipalName: pointer("bob")}, []permission{{acl.CreateTokens, acl.User("User:bob")}}},
+	kmsg.CreateDelegationToken: {&kmsg.CreateDelegationTokenRequest{Version: 3, OwnerPrincipalType: new("User"),
+		OwnerPrincipalName: new("bob")}, []permission{{acl.CreateTokens, acl.User("User:bob")}}},
 	kmsg.DescribeClientQuotas: {&kmsg.DescribeClientQuotasRequest{Version: 1},
 		[]permission{{acl.DescribeConfigs, acl.Cluster}}},
 	kmsg.AlterClientQuotas: {&kmsg.AlterClientQuotasRequest{Version: 1,
@@ -203,13 +204,13 @@ var unguarded = []kmsg.Key{
 }
 
 // grant lets alice do something.
-func (c *cluster) grant(granted ...permission) {
+func (c *testCluster) grant(granted ...permission) {
 	c.Helper()
 	c.rule(kmsg.ACLPermissionTypeAllow, granted...)
 }
 
 // rule makes ACLs for alice.
-func (c *cluster) rule(kind kmsg.ACLPermissionType, about ...permission) {
+func (c *testCluster) rule(kind kmsg.ACLPermissionType, about ...permission) {
 	c.Helper()
 	var acls []acl.Binding
 	for _, one := range about {
@@ -228,7 +229,7 @@ func (c *cluster) rule(kind kmsg.ACLPermissionType, about ...permission) {
 }
 
 // newGuarded returns a cluster that goes by its ACLs, and which alice asks.
-func newGuarded(t *testing.T) *cluster {
+func newGuarded(t *testing.T) *testCluster {
 	c := newCluster(t, nil)
 	c.topic(aTopic.Name, 1, nil)
 	c.apply(&metadatapb.Command{Kind: &metadatapb.Command_UpdateFeatures{
@@ -345,7 +346,7 @@ func TestACLsAreCreatedFoundAndDeleted(t *testing.T) {
 		wantCode(t, "create", created.Results[i].ErrorCode, want)
 	}
 	bobs := kmsg.DeleteACLsRequestFilter{ResourceType: 1, ResourcePatternType: 1, Operation: 1, PermissionType: 1,
-		Principal: pointer("User:bob")}
+		Principal: new("User:bob")}
 	find := func() []kmsg.DescribeACLsResponseResource {
 		return ask[*kmsg.DescribeACLsResponse](c.host, &kmsg.DescribeACLsRequest{Version: 3, ResourceType: 1,
 			ResourcePatternType: 1, Operation: 1, PermissionType: 1, Principal: bobs.Principal}).Resources
@@ -365,10 +366,10 @@ func TestTooManyACLsAtOnceAreRefused(t *testing.T) {
 	c := newGuarded(t)
 	c.env.Settings.Access.SuperUsers = []string{"User:alice"}
 	created := ask[*kmsg.CreateACLsResponse](c.host, &kmsg.CreateACLsRequest{Version: 3,
-		Creations: slices.Repeat([]kmsg.CreateACLsRequestCreation{rule("a", "User:bob", acl.Read)}, maxChanges+1)})
-	wantCode(t, "create", created.Results[maxChanges].ErrorCode, protocol.PolicyViolation)
+		Creations: slices.Repeat([]kmsg.CreateACLsRequestCreation{rule("a", "User:bob", acl.Read)}, common.MaxChanges+1)})
+	wantCode(t, "create", created.Results[common.MaxChanges].ErrorCode, protocol.PolicyViolation)
 	deleted := ask[*kmsg.DeleteACLsResponse](c.host, &kmsg.DeleteACLsRequest{Version: 3,
-		Filters: make([]kmsg.DeleteACLsRequestFilter, maxChanges+1)})
+		Filters: make([]kmsg.DeleteACLsRequestFilter, common.MaxChanges+1)})
 	wantCode(t, "delete", deleted.Results[0].ErrorCode, protocol.PolicyViolation)
 	if c.submissions != 0 {
 		t.Errorf("%d changes were asked for", c.submissions)
@@ -413,7 +414,7 @@ func TestListsHoldWhatTheClientMayKnow(t *testing.T) {
 	if len(got.Topics) != 1 || *got.Topics[0].Topic != aTopic.Name {
 		t.Fatalf("got %+v", got.Topics)
 	}
-	if got.Topics[0].AuthorizedOperations != read|describe || got.AuthorizedOperations != 0 {
+	if got.Topics[0].AuthorizedOperations != 1<<acl.Read|1<<acl.Describe || got.AuthorizedOperations != 0 {
 		t.Errorf("operations %b with the topic, %b with the cluster", got.Topics[0].AuthorizedOperations,
 			got.AuthorizedOperations)
 	}

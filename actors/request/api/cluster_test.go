@@ -14,20 +14,16 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/features"
-	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/actors/partition"
 	"github.com/chronik-go/chronik/actors/replicamanager"
-	"github.com/chronik-go/chronik/actors/request"
-	"github.com/chronik-go/chronik/actors/request/requesttest"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
-	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// cluster is a host that can be changed: a metadata log that commits at once, and leaders that are elected
+// testCluster is a host that can be changed: a metadata log that commits at once, and leaders that are elected
 // as soon as somebody waits for them.
-type cluster struct {
+type testCluster struct {
 	*host
 	planner     *controller.Planner
 	nextID      int64
@@ -41,9 +37,9 @@ type cluster struct {
 
 // newCluster returns a cluster of two brokers, of which this is the first. Static holds the configs of its
 // file.
-func newCluster(t *testing.T, static map[string]string) *cluster {
+func newCluster(t *testing.T, static map[string]string) *testCluster {
 	t.Helper()
-	c := &cluster{host: newHost(t)}
+	c := &testCluster{host: newHost(t)}
 	c.env.Settings.Static = static
 	for id := int32(1); id <= 2; id++ {
 		c.register(id)
@@ -62,7 +58,7 @@ func newCluster(t *testing.T, static map[string]string) *cluster {
 }
 
 // register makes a broker known.
-func (c *cluster) register(id int32) {
+func (c *testCluster) register(id int32) {
 	c.apply(
 		&metadatapb.Command{Kind: &metadatapb.Command_RegisterBroker{RegisterBroker: &metadatapb.RegisterBroker{
 			Id: id, Directory: append(make([]byte, 15), byte(id)), Rack: fmt.Sprint("r", id-1)[:min(int(id), 2)],
@@ -72,7 +68,7 @@ func (c *cluster) register(id int32) {
 }
 
 // serves says which features a broker serves.
-func (c *cluster) serves(id int32, served features.Ranges) {
+func (c *testCluster) serves(id int32, served features.Ranges) {
 	known := c.image.Broker(id)
 	c.apply(&metadatapb.Command{Kind: &metadatapb.Command_RegisterBroker{RegisterBroker: &metadatapb.RegisterBroker{
 		Id: id, Directory: known.Directory[:], Rack: known.Rack, Features: image.RangesProto(served),
@@ -81,7 +77,7 @@ func (c *cluster) serves(id int32, served features.Ranges) {
 }
 
 // metadataOf stands for the actor "metadata" of a cluster.
-type metadataOf struct{ *cluster }
+type metadataOf struct{ *testCluster }
 
 func (m metadataOf) Receive(c *kit.Context) {
 	switch q := c.Message().(type) {
@@ -112,7 +108,7 @@ func (m metadataOf) Receive(c *kit.Context) {
 }
 
 // partitionsOf stands for the actor "partitions" of a cluster.
-type partitionsOf struct{ *cluster }
+type partitionsOf struct{ *testCluster }
 
 func (p partitionsOf) Receive(c *kit.Context) {
 	switch q := c.Message().(type) {
@@ -138,7 +134,7 @@ func (p partitionsOf) Receive(c *kit.Context) {
 type elected struct{ asked replicamanager.AwaitLeaders }
 
 // elect makes every broker the leader of the partitions whose preferred leader it is.
-func (c *cluster) elect(topic *image.Topic) {
+func (c *testCluster) elect(topic *image.Topic) {
 	local := &partition.Topic{Name: topic.Name, ID: topic.ID}
 	known := c.env.Replicas.TopicByID(topic.ID)
 	for _, p := range topic.Partitions {
@@ -156,7 +152,7 @@ func (c *cluster) elect(topic *image.Topic) {
 }
 
 // make makes a topic through CreateTopics.
-func (c *cluster) make(name string, partitions int32, configs ...string) *image.Topic {
+func (c *testCluster) make(name string, partitions int32, configs ...string) *image.Topic {
 	c.Helper()
 	r := kmsg.NewPtrCreateTopicsRequest()
 	r.Version = 7
@@ -199,19 +195,5 @@ func wantMessage(t testing.TB, name string, got *string, want string) {
 			shown = *got
 		}
 		t.Errorf("%s: got message %q, want %q", name, shown, want)
-	}
-}
-
-// TestClusterThatHasBecomeSmallerHasGroups: the topic for their offsets has as many copies as there are brokers, since
-// the configuration may still say how many there were.
-func TestClusterThatHasBecomeSmallerHasGroups(t *testing.T) {
-	b := requesttest.New(t, vfs.NewMem())
-	b.Env.Settings.Static = map[string]string{kafkaconfig.OffsetsReplication: "3"}
-	ask := kmsg.NewPtrFindCoordinatorRequest()
-	ask.Version, ask.CoordinatorKeys = 4, []string{"readers"}
-	_, task := Handle(b.Env, request.Client{}, &protocol.Request{Header: protocol.Header{Key: 10, Version: 4}, Body: ask})
-	creation := task.(*coordinatorCreation).items[0].request.(controller.CreateTopic)
-	if want := int16(b.Env.Image().Size()); creation.ReplicationFactor != want {
-		t.Errorf("got %d copies on %d brokers", creation.ReplicationFactor, want)
 	}
 }

@@ -158,7 +158,7 @@ func incremental(version int16, kind kmsg.ConfigResourceType, name string,
 }
 
 // mustAlter makes a change that must be possible.
-func mustAlter(t *testing.T, c *cluster, kind kmsg.ConfigResourceType, name string,
+func mustAlter(t *testing.T, c *testCluster, kind kmsg.ConfigResourceType, name string,
 	configs ...kmsg.IncrementalAlterConfigsRequestResourceConfig) {
 	t.Helper()
 	answer := ask[*kmsg.IncrementalAlterConfigsResponse](c.host, incremental(1, kind, name, configs...))
@@ -183,7 +183,7 @@ func TestConfigsAreAlteredOneByOne(t *testing.T) {
 			kmsg.IncrementalAlterConfigsRequestResourceConfig{
 				Name:  "cleanup.policy",
 				Op:    kmsg.IncrementalAlterConfigOpAppend,
-				Value: pointer("compact"),
+				Value: new("compact"),
 			},
 		)
 		answer := ask[*kmsg.IncrementalAlterConfigsResponse](c.host, r)
@@ -254,7 +254,7 @@ func TestAlterationErrors(t *testing.T) {
 			"Error due to duplicate config keys"},
 		{incremental(1, topic, "a", kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: "flush.ms"}),
 			protocol.InvalidRequest, "Null value not supported for : flush.ms"},
-		{incremental(1, topic, "a", kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: "flush.ms", Op: 9, Value: pointer("")}),
+		{incremental(1, topic, "a", kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: "flush.ms", Op: 9, Value: new("")}),
 			protocol.UnknownServerError, "Unknown operations type 9"},
 		{incremental(1, broker, "2", setTo("num.partitions", "1")), protocol.InvalidRequest,
 			"Unexpected broker id, expected 1, but received 2"},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -29,7 +30,7 @@ func TestClusterIsDescribed(t *testing.T) {
 			t.Errorf("operations %d", answer.ClusterAuthorizedOperations)
 		}
 		r.IncludeClusterAuthorizedOperations = true
-		if answer = ask[*kmsg.DescribeClusterResponse](c.host, r); answer.ClusterAuthorizedOperations != clusterOperations {
+		if answer = ask[*kmsg.DescribeClusterResponse](c.host, r); answer.ClusterAuthorizedOperations != common.ClusterOperations {
 			t.Errorf("operations %d", answer.ClusterAuthorizedOperations)
 		}
 	})
@@ -87,7 +88,7 @@ func TestPartitionsAreDescribed(t *testing.T) {
 	}
 	got := answer.Topics[0]
 	if *got.Topic != "a" || got.TopicID != topic.ID || got.ErrorCode != 0 || len(got.Partitions) != 2 ||
-		got.AuthorizedOperations != topicOperations || got.IsInternal {
+		got.AuthorizedOperations != common.TopicOperations || got.IsInternal {
 		t.Errorf("got %+v", got)
 	}
 	p := got.Partitions[1]

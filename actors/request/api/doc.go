@@ -1,19 +1,30 @@
-// Package api answers Kafka's requests, with one file per API key. The number in a file's name is the key,
-// and the top of the file says which versions are supported and what changed between them, so the directory
-// listing is the list of APIs.
+// Package api dispatches Kafka requests to their handlers. table.go lists every API with its handler and with
+// the cluster permission that it requires. The handlers are grouped by subject:
 //
-// A handler is Immediate if everything it needs is in memory and may be read from any goroutine, or Waiting
-// if it needs other actors or the disk. An Immediate that returns nil passes the request on to the Waiting of
-// the same key. Handle chooses between them.
+//	internal/topics    topic metadata, topic administration, offset lookups, configs
+//	internal/groups    classic, consumer and Streams groups, committed offsets, FindCoordinator
+//	internal/share     share groups and the durable state of their share-partitions
+//	internal/txn       producer ids and transactions
+//	internal/cluster   brokers, the metadata quorum, elections, reassignments, features, telemetry
+//	internal/security  ACLs, SCRAM credentials, delegation tokens, client quotas
+//	internal/common    the tasks and lookups that several subjects use
 //
-//	kind       runs in                  may
-//	Immediate  the connection's turn    look at the image and the table of replicas; never wait
-//	Waiting    the connection's turn    build a call.Task, which then runs in an actor of its own
+// Each API has one file, whose name begins with the API key. The top of the file lists the supported versions
+// and what each version added. Most tests are in this package, because they send their requests through
+// Handle.
 //
-// Produce (0) and Fetch (1) are not here: their data is in files, and actors/request/produce and
-// actors/request/fetch have actors of their own for them.
+// Handlers run in the actor of the connection and must not block. An Immediate handler builds the response
+// from state in memory that any goroutine may read, such as the metadata image and the replica table. A
+// Waiting handler returns a call.Task, which runs in an actor of its own and may query other actors or read
+// the disk. If an API has both, the name of the Immediate handler begins with Try, and it returns nil to pass
+// the request on to the Waiting handler.
 //
-// Handlers check the permissions of clients with request.Env, for the operation that Kafka checks. Other
-// brokers and the program that embeds this one may do everything. Imported by actors/conn, actors/local and
+// Produce, Fetch, ShareFetch and ShareAcknowledge have their own actors, in actors/request/produce,
+// actors/request/fetch and actors/request/share.
+//
+// Handlers authorize clients through request.Env, for the same operations as Kafka. Other brokers and the
+// embedding program may do everything. The package is imported by actors/conn, actors/local and
 // actors/broker.
+//
+// This package is not part of the supported API.
 package api

@@ -16,7 +16,7 @@ import (
 
 // spread returns a cluster with the leaders of its partitions in a table, and a topic of one partition that
 // brokers 2 and 1 hold, of which 1 leads.
-func spread(t *testing.T) *cluster {
+func spread(t *testing.T) *testCluster {
 	t.Helper()
 	c := newCluster(t, nil)
 	c.env.Leaders = partition.NewLeaders()
@@ -31,7 +31,7 @@ func spread(t *testing.T) *cluster {
 }
 
 // change makes a change without an asker.
-func (c *cluster) change(request any) (image.Event, error) {
+func (c *testCluster) change(request any) (image.Event, error) {
 	plan, err := c.planner.Plan(c.image, request)
 	if err == nil {
 		c.image = plan.Next
@@ -40,7 +40,7 @@ func (c *cluster) change(request any) (image.Event, error) {
 }
 
 // announce lets a node announce that it leads topic a.
-func (c *cluster) announce(node int32, epoch protocol.LeaderEpoch, inSync ...int32) {
+func (c *testCluster) announce(node int32, epoch protocol.LeaderEpoch, inSync ...int32) {
 	p, _ := c.image.Topic("a").Partition(0)
 	c.env.Leaders.Learn(p.Group, &partition.Leadership{Node: node, Epoch: epoch, Ready: true, InSync: inSync}, node)
 }
@@ -77,10 +77,10 @@ func TestLeadershipIsHandedToThePreferredReplica(t *testing.T) {
 }
 
 func TestElectionErrorsAreKafkas(t *testing.T) {
-	dead := func(c *cluster) { c.env.Alive = func(id int32) bool { return id == 1 } }
+	dead := func(c *testCluster) { c.env.Alive = func(id int32) bool { return id == 1 } }
 	for name, test := range map[string]struct {
 		kind      int8
-		prepare   func(c *cluster)
+		prepare   func(c *testCluster)
 		topic     string
 		partition int32
 		want      protocol.Code
@@ -88,15 +88,15 @@ func TestElectionErrorsAreKafkas(t *testing.T) {
 	}{
 		"unknown topic":     {electPreferred, nil, "b", 0, protocol.UnknownTopicOrPartition, "No such topic as b"},
 		"unknown partition": {electPreferred, nil, "a", 7, protocol.UnknownTopicOrPartition, "No such partition as a-7"},
-		"leads already": {electPreferred, func(c *cluster) { c.announce(2, 2, 2) }, "a", 0,
-			protocol.ElectionNotNeeded, electionNotNeeded.Message},
+		"leads already": {electPreferred, func(c *testCluster) { c.announce(2, 2, 2) }, "a", 0,
+			protocol.ElectionNotNeeded, electionNotNeeded},
 		"not alive": {electPreferred, dead, "a", 0,
-			protocol.PreferredLeaderNotAvailable, preferredNotAvailable.Message},
-		"not in sync": {electPreferred, func(c *cluster) { c.announce(1, 2, 1) }, "a", 0,
-			protocol.PreferredLeaderNotAvailable, preferredNotAvailable.Message},
-		"unclean, has a leader": {electUnclean, nil, "a", 0, protocol.ElectionNotNeeded, electionNotNeeded.Message},
-		"unclean, has none": {electUnclean, func(c *cluster) { c.env.Leaders = partition.NewLeaders() }, "a", 0,
-			protocol.EligibleLeadersNotAvailable, eligibleNotAvailable.Message},
+			protocol.PreferredLeaderNotAvailable, preferredNotAvailable},
+		"not in sync": {electPreferred, func(c *testCluster) { c.announce(1, 2, 1) }, "a", 0,
+			protocol.PreferredLeaderNotAvailable, preferredNotAvailable},
+		"unclean, has a leader": {electUnclean, nil, "a", 0, protocol.ElectionNotNeeded, electionNotNeeded},
+		"unclean, has none": {electUnclean, func(c *testCluster) { c.env.Leaders = partition.NewLeaders() }, "a", 0,
+			protocol.EligibleLeadersNotAvailable, eligibleNotAvailable},
 		"unknown kind": {7, nil, "a", 0, protocol.InvalidRequest, "Unknown election type 7"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -300,7 +300,7 @@ func TestMetadataTellsWhatOtherNodesAnnounce(t *testing.T) {
 	c.register(3)
 	r := kmsg.NewPtrMetadataRequest()
 	r.Version = 12
-	r.Topics = []kmsg.MetadataRequestTopic{{Topic: pointer("a")}}
+	r.Topics = []kmsg.MetadataRequestTopic{{Topic: new("a")}}
 	c.announce(2, 9, 2)
 	got := ask[*kmsg.MetadataResponse](c.host, r)
 	p := got.Topics[0].Partitions[0]

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -26,7 +27,7 @@ func TestTopicsAreCreated(t *testing.T) {
 	versions(t, kmsg.CreateTopics, func(t *testing.T, version int16) {
 		c := newCluster(t, map[string]string{"num.partitions": "2"})
 		r := newTopics(version, "a", "b", "a b", "b")
-		r.Topics[0].Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "retention.ms", Value: pointer("5")}}
+		r.Topics[0].Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "retention.ms", Value: new("5")}}
 		answer := ask[*kmsg.CreateTopicsResponse](c.host, r)
 		if len(answer.Topics) != 3 {
 			t.Fatalf("got %+v", answer.Topics)
@@ -144,7 +145,7 @@ func TestCreationErrors(t *testing.T) {
 		{"x", func(r *kmsg.CreateTopicsRequestTopic) { r.ReplicationFactor = 3 }, protocol.InvalidReplicationFactor},
 		{"x", func(r *kmsg.CreateTopicsRequestTopic) { r.NumPartitions = 10001 }, protocol.PolicyViolation},
 		{"x", func(r *kmsg.CreateTopicsRequestTopic) {
-			r.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "no.such", Value: pointer("1")}}
+			r.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "no.such", Value: new("1")}}
 		}, protocol.InvalidConfig},
 		{"x", func(r *kmsg.CreateTopicsRequestTopic) {
 			r.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "retention.ms"}}
@@ -172,12 +173,12 @@ func TestCreationErrors(t *testing.T) {
 
 func TestRequestsThatChangeTooMuchAreRefused(t *testing.T) {
 	c := newCluster(t, nil)
-	names := make([]string, maxChanges+1)
+	names := make([]string, common.MaxChanges+1)
 	for i := range names {
 		names[i] = fmt.Sprint("t", i)
 	}
 	created := ask[*kmsg.CreateTopicsResponse](c.host, newTopics(7, names...))
-	wantCode(t, "create", created.Topics[maxChanges].ErrorCode, protocol.PolicyViolation)
+	wantCode(t, "create", created.Topics[common.MaxChanges].ErrorCode, protocol.PolicyViolation)
 	remove := kmsg.NewPtrDeleteTopicsRequest()
 	remove.Version, remove.TopicNames = 5, names
 	deleted := ask[*kmsg.DeleteTopicsResponse](c.host, remove)
@@ -241,8 +242,8 @@ func TestTopicsAreDeletedByID(t *testing.T) {
 		{TopicID: a.ID},
 		{TopicID: image.TopicID{9}},
 		{},
-		{Topic: pointer("b"), TopicID: b.ID},
-		{Topic: pointer("a")},
+		{Topic: new("b"), TopicID: b.ID},
+		{Topic: new("a")},
 		{TopicID: d.ID}, {TopicID: d.ID},
 		{TopicID: e.ID},
 	}

@@ -1,0 +1,59 @@
+package cluster
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// DescribeCluster, versions 0-2 (KIP-700)
+//
+//	1    endpoint types (KIP-919): 1 asks for brokers, 2 for controllers
+//	2    brokers that are fenced, if asked for
+//
+// There are no controllers apart from the brokers here, so their endpoints cannot be asked for. A registered
+// broker that cannot be reached from here counts as fenced: clients have nothing to look for there.
+
+// The endpoint types of KIP-919.
+const (
+	endpointBrokers     = 1
+	endpointControllers = 2
+)
+
+// DescribeCluster handles DescribeCluster requests.
+func DescribeCluster(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
+	body := r.Body.(*kmsg.DescribeClusterRequest)
+	response := kmsg.NewPtrDescribeClusterResponse()
+	if err := endpointProblem(body); err != nil {
+		response.ErrorCode, response.ErrorMessage = int16(err.Code), &err.Message
+		return response
+	}
+	l := common.NewClusterView(env)
+	response.ClusterID = l.Image.ClusterID()
+	response.ControllerID = l.ControllerID(client.Listener)
+	if body.IncludeClusterAuthorizedOperations {
+		response.ClusterAuthorizedOperations = common.AuthorizedClusterOperations(env, client)
+	}
+	fenced := body.Version >= 2 && body.IncludeFencedBrokers
+	for _, broker := range l.Brokers(client.Listener, fenced) {
+		at := kmsg.NewDescribeClusterResponseBroker()
+		at.NodeID, at.Host, at.Port, at.Rack = broker.ID, broker.Host, broker.Port, broker.Rack
+		at.IsFenced = !broker.Alive
+		response.Brokers = append(response.Brokers, at)
+	}
+	return response
+}
+
+// endpointProblem says why the wanted kind of endpoints cannot be told. Version 0 has no such field.
+func endpointProblem(r *kmsg.DescribeClusterRequest) *protocol.Error {
+	switch {
+	case r.Version == 0 || r.EndpointType == endpointBrokers:
+		return nil
+	case r.EndpointType == endpointControllers:
+		return protocol.Errorf(protocol.MismatchedEndpointType,
+			"The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER")
+	}
+	return protocol.Errorf(protocol.UnsupportedEndpointType, "Unsupported endpoint type %d", r.EndpointType)
+}

@@ -1,0 +1,55 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/actors/telemetry"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// PushTelemetry, version 0 (KIP-714)
+//
+// A client reports what it was asked for. Package telemetry says what is refused, and what becomes of the
+// rest.
+func PushTelemetry(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	body := r.Body.(*kmsg.PushTelemetryRequest)
+	return &telemetryQuestion{env: env, ask: func(replyTo kit.Address, token uint64) any {
+		return telemetry.Push{
+			Instance: body.ClientInstanceID, Client: reporter(client), Subscription: body.SubscriptionID,
+			Last: body.Terminating, Codec: body.CompressionType, Metrics: body.Metrics, ReplyTo: replyTo, Token: token,
+		}
+	}, respond: func(reply any) kmsg.Response {
+		response := kmsg.NewPtrPushTelemetryResponse()
+		answer, answered := reply.(telemetry.Pushed)
+		if !answered {
+			answer.Code = protocol.RequestTimedOut
+		}
+		response.ErrorCode = int16(answer.Code)
+		return response
+	}}
+}
+
+// telemetryQuestion is the task of a request that the actor "telemetry" answers.
+type telemetryQuestion struct {
+	env     *request.Env
+	ask     func(replyTo kit.Address, token uint64) any
+	respond func(reply any) kmsg.Response // nil stands for no reply in time
+	reply   any
+}
+
+// Start implements call.Task.
+func (t *telemetryQuestion) Start(q *call.Questions) { q.Ask(t.env.Telemetry, t.ask) }
+
+// Answer implements call.Task.
+func (t *telemetryQuestion) Answer(_ *call.Questions, reply any) { t.reply = reply }
+
+// Response implements call.Task.
+func (t *telemetryQuestion) Response() kmsg.Response { return t.respond(t.reply) }
+
+// Deadline implements call.Task.
+func (t *telemetryQuestion) Deadline() time.Duration { return t.env.Settings.RequestTimeout }

@@ -1,0 +1,23 @@
+package cluster
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// AddRaftVoter, versions 0-1 (KIP-853)
+//
+//	1    whether to wait until the voter is committed
+//
+// Every node of a cluster votes from the time it has joined on. A node that joins is announced with its
+// addresses for nodes and for clients, of which this request knows neither, so the answer names the command
+// for it.
+func AddRaftVoter(*request.Env, request.Client, *protocol.Request) kmsg.Response {
+	response := kmsg.NewPtrAddRaftVoterResponse()
+	response.ErrorCode = int16(protocol.UnsupportedVersion)
+	response.ErrorMessage = new("Every node of the cluster is a voter. To add one, run: " +
+		"chronik-server cluster add-node ID --kafka HOST:PORT --raft HOST:PORT")
+	return response
+}

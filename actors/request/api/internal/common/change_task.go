@@ -1,0 +1,126 @@
+package common
+
+import (
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/replicamanager"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// MaxChanges bounds the items of one request that change metadata, as Kafka's controller bounds the records
+// that one request may write.
+const MaxChanges = controller.MaxPartitions
+
+// ErrTooManyChanges is the error of every item of a request beyond maxChanges.
+var ErrTooManyChanges = &protocol.Error{
+	Code:    protocol.PolicyViolation,
+	Message: "Unable to perform excessively large batch operation.",
+}
+
+// Change is one item of a request that changes metadata. Items stand for themselves: one may be refused
+// while others are made.
+type Change struct {
+	Name    string // as the client called it; meaning depends on the API
+	Request any    // of package controller; nil if err is set from the start
+	Err     error
+	Event   image.Event
+	Done    bool
+}
+
+// RejectedChange returns an item that is not even tried.
+func RejectedChange(name string, code protocol.Code, message string) Change {
+	return Change{Name: name, Err: &protocol.Error{Code: code, Message: message}, Done: true}
+}
+
+// ChangeTask is the task of a request that changes metadata. It submits all items at once and, if the request
+// creates partitions, waits until those have leaders, so that a client can use them.
+//
+//	submitting    all items are with the actor "metadata"
+//	electing      all are answered; the new partitions have no leaders yet
+//	done
+type ChangeTask struct {
+	Env      *request.Env
+	Timeout  time.Duration
+	Items    []Change
+	byToken  map[uint64]int // index into items
+	electing bool
+}
+
+// Start implements call.Task.
+func (c *ChangeTask) Start(q *call.Questions) {
+	c.byToken = make(map[uint64]int, len(c.Items))
+	for i := range c.Items {
+		item := &c.Items[i]
+		if item.Done {
+			continue
+		}
+		token := q.Ask(c.Env.Metadata, func(replyTo kit.Address, token uint64) any {
+			return metadata.Submit{Request: item.Request, Timeout: c.Timeout, ReplyTo: replyTo, Token: token}
+		})
+		c.byToken[token] = i
+	}
+}
+
+// Answer implements call.Task.
+func (c *ChangeTask) Answer(q *call.Questions, reply any) {
+	if submitted, is := reply.(metadata.Submitted); is {
+		item := &c.Items[c.byToken[submitted.Token]]
+		item.Event, item.Err, item.Done = submitted.Event, submitted.Err, true
+	}
+	if q.Open() == 0 && !c.electing {
+		c.awaitLeaders(q)
+	}
+}
+
+// awaitLeaders asks to be told when the partitions that were made have leaders.
+func (c *ChangeTask) awaitLeaders(q *call.Questions) {
+	c.electing = true
+	var made []image.TopicID
+	var last wal.GroupID
+	for i := range c.Items {
+		if topic := madeIn(&c.Items[i]); topic != nil {
+			made = append(made, topic.ID)
+			last = max(last, topic.Partitions[len(topic.Partitions)-1].Group)
+		}
+	}
+	if len(made) == 0 {
+		return
+	}
+	q.Ask(c.Env.Partitions, func(replyTo kit.Address, token uint64) any {
+		return replicamanager.AwaitLeaders{Topics: made, Last: last, ReplyTo: replyTo, Token: token}
+	})
+}
+
+// madeIn returns the topic in which an item made partitions, nil if it made none.
+func madeIn(item *Change) *image.Topic {
+	switch r := item.Request.(type) {
+	case controller.CreateTopic:
+		if created, is := item.Event.(image.TopicCreated); is && !r.ValidateOnly {
+			return created.Topic
+		}
+	case controller.CreatePartitions:
+		if created, is := item.Event.(image.PartitionsCreated); is && !r.ValidateOnly {
+			return created.Topic
+		}
+	}
+	return nil
+}
+
+// Deadline implements call.Task.
+func (c *ChangeTask) Deadline() time.Duration { return c.Timeout }
+
+// Outcome returns the error of an item. A topic that was created counts as success even if its partitions
+// have no leaders in time; an item without an answer timed out.
+func (item *Change) Outcome() error {
+	if !item.Done {
+		return ErrTimedOut
+	}
+	return item.Err
+}

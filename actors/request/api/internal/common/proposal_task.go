@@ -1,0 +1,64 @@
+package common
+
+import (
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/raftactor/group"
+)
+
+// Proposal is a question to the Raft group of one partition.
+type Proposal struct {
+	Replica *partition.Replica
+	Request any // of package partition
+	Result  any
+	Code    protocol.Code // REQUEST_TIMED_OUT until there is an answer
+}
+
+// RejectedProposal returns a proposal that is not made, because its answer is known.
+func RejectedProposal(code protocol.Code) Proposal { return Proposal{Code: code} }
+
+// ProposalTask is the task of a request that asks the leaders of several partitions. Partitions stand for
+// themselves: one may be refused while others are answered.
+type ProposalTask struct {
+	Env     *request.Env
+	Timeout time.Duration
+	Items   []Proposal
+	byToken map[uint64]int // index into items
+}
+
+// Start implements call.Task.
+func (p *ProposalTask) Start(q *call.Questions) {
+	p.byToken = make(map[uint64]int, len(p.Items))
+	for i := range p.Items {
+		item := &p.Items[i]
+		if item.Replica == nil {
+			continue
+		}
+		item.Code = protocol.RequestTimedOut
+		token := q.Ask(item.Replica.Core, func(replyTo kit.Address, token uint64) any {
+			return group.Propose{Request: item.Request, ReplyTo: replyTo, Token: token}
+		})
+		p.byToken[token] = i
+	}
+}
+
+// Answer implements call.Task.
+func (p *ProposalTask) Answer(_ *call.Questions, reply any) {
+	proposed, is := reply.(group.Proposed)
+	if !is {
+		return
+	}
+	item := p.Item(proposed.Token)
+	item.Result, item.Code = proposed.Result, codeOfProposal(proposed.Err)
+}
+
+// Item returns the proposal that was sent with token.
+func (p *ProposalTask) Item(token uint64) *Proposal { return &p.Items[p.byToken[token]] }
+
+// Deadline implements call.Task.
+func (p *ProposalTask) Deadline() time.Duration { return p.Timeout }

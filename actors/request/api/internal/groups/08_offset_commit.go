@@ -1,0 +1,107 @@
+package groups
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/groups/groupactor"
+	"github.com/chronik-go/chronik/actors/groups/offsets"
+	"github.com/chronik-go/chronik/actors/groups/records"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// OffsetCommit, versions 2-10
+//
+//	2-4  the client says how long offsets are kept; later only the broker does (KIP-211)
+//	6    leader epochs (KIP-320)
+//	7    static members (KIP-345)
+//	8    flexible
+//	9    members of KIP-848 groups
+//	10   topic ids instead of names (KIP-848)
+//
+// Each partition has its own outcome. Those that do not exist are not passed on to the group.
+func OffsetCommit(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	body := r.Body.(*kmsg.OffsetCommitRequest)
+	c := &commitAnswer{request: body}
+	commit := groupactor.Commit{
+		Version: body.Version, Generation: body.Generation, MemberID: body.MemberID, InstanceID: body.InstanceID,
+	}
+	retention := time.Duration(-1)
+	if body.RetentionTimeMillis >= 0 && body.Version <= 4 {
+		retention = time.Duration(body.RetentionTimeMillis) * time.Millisecond
+	}
+	current, refused := env.Image(), env.Refusal(client, acl.Read, acl.Group(body.Group))
+	for i := range body.Topics {
+		topic, outcome := common.ResolveTopic(current, body.Version >= 10, body.Topics[i].Topic, body.Topics[i].TopicID)
+		if code := cmp.Or(refused, common.AuthorizeRead(env, client, topic, body.Topics[i].Topic)); code != protocol.None {
+			topic, outcome = nil, code
+		}
+		for _, p := range body.Topics[i].Partitions {
+			if _, exists := topic.Partition(p.Partition); !exists {
+				c.outcomes = append(c.outcomes, outcome)
+				continue
+			}
+			c.outcomes = append(c.outcomes, common.Forwarded)
+			commit.Items = append(commit.Items, commitItem(topic, &p, retention))
+		}
+	}
+	task := common.NewGroupsTask(env, client)
+	task.Respond = c.response
+	task.Items = []common.CoordinatorCall{{Key: body.Group, Body: commit}}
+	if len(commit.Items) == 0 {
+		task.Items[0].Body = nil
+	}
+	return task
+}
+
+func commitItem(topic *image.Topic, p *kmsg.OffsetCommitRequestTopicPartition, retention time.Duration,
+) groupactor.CommitItem {
+	item := groupactor.CommitItem{
+		TopicPartition: offsets.TopicPartition{Topic: topic.Name, Partition: p.Partition},
+		Offset:         records.Offset{TopicID: topic.ID, Offset: p.Offset, LeaderEpoch: p.LeaderEpoch},
+		Retention:      retention,
+	}
+	if p.Metadata != nil {
+		item.Metadata = *p.Metadata
+	}
+	return item
+}
+
+// commitAnswer builds the answer; outcomes has one code for each partition of the request.
+type commitAnswer struct {
+	request  *kmsg.OffsetCommitRequest
+	outcomes []protocol.Code
+}
+
+func (c *commitAnswer) response(items []common.CoordinatorCall) kmsg.Response {
+	codes, _ := items[0].Result.([]protocol.Code)
+	response := kmsg.NewPtrOffsetCommitResponse()
+	next := 0
+	for _, topic := range c.request.Topics {
+		answer := kmsg.NewOffsetCommitResponseTopic()
+		answer.Topic, answer.TopicID = topic.Topic, topic.TopicID
+		for _, p := range topic.Partitions {
+			one := kmsg.NewOffsetCommitResponseTopicPartition()
+			one.Partition = p.Partition
+			code := c.outcomes[next]
+			next++
+			if code == common.Forwarded {
+				code = items[0].Code
+				if code == protocol.None {
+					code, codes = codes[0], codes[1:]
+				}
+			}
+			one.ErrorCode = int16(code)
+			answer.Partitions = append(answer.Partitions, one)
+		}
+		response.Topics = append(response.Topics, answer)
+	}
+	return response
+}

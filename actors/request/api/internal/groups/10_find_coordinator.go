@@ -1,0 +1,212 @@
+package groups
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/coordinatorkit"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// FindCoordinator, versions 0-6
+//
+//	1    the type of the key, an error message
+//	3    flexible
+//	4    several keys at once (KIP-699)
+//	5    TRANSACTION_ABORTABLE (KIP-890)
+//	6    the type of share groups (KIP-932)
+//
+// The coordinator of a group is the leader of its partition of __consumer_offsets, and that of a
+// transactional id the leader of its partition of __transaction_state. The first request creates the topic.
+//
+// Brokers of Kafka ask for the keeper of what a share group has done in a partition, by a key with group,
+// topic id and partition. Here that is the leader of the partition.
+
+// Types of keys.
+const (
+	groupKey       = 0
+	transactionKey = 1
+	shareKey       = 2
+)
+
+// coordinatorTopics says which topic the keys of a type are kept in, and which configs say how it is made.
+var coordinatorTopics = map[int8]struct{ name, partitions, replication, compression string }{
+	groupKey: {image.OffsetsTopic, kafkaconfig.OffsetsPartitions, kafkaconfig.OffsetsReplication, "producer"},
+	transactionKey: {
+		image.TransactionsTopic, kafkaconfig.TransactionsPartitions, kafkaconfig.TransactionsReplication,
+		"uncompressed",
+	},
+}
+
+// Segments of these topics are small, since a new coordinator reads all of them (offsets.topic.segment.bytes,
+// transaction.state.log.segment.bytes).
+const coordinatorSegmentBytes = "104857600"
+
+// TryFindCoordinator handles TryFindCoordinator requests.
+func TryFindCoordinator(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
+	f := newCoordinatorSearch(env, client, r)
+	topic, known := coordinatorTopics[f.request.CoordinatorType]
+	if known && f.Image.Topic(topic.name) == nil && slices.ContainsFunc(f.keys, f.mayFind) {
+		return nil
+	}
+	return f.response()
+}
+
+// FindCoordinator makes the topic first.
+func FindCoordinator(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	task := &coordinatorCreation{search: newCoordinatorSearch(env, client, r)}
+	task.Env, task.Timeout = env, env.Settings.RequestTimeout
+	layers := env.Layers(env.Image(), nil)
+	topic := coordinatorTopics[task.search.request.CoordinatorType]
+	// A cluster that has become smaller makes fewer copies: no group could work otherwise. It gets the others
+	// with controller.RaiseCopies.
+	copies := min(layers.BrokerInt(topic.replication), int64(max(1, env.Image().Size())))
+	task.Items = []common.Change{{Name: topic.name, Request: controller.CreateTopic{
+		Name:              topic.name,
+		Partitions:        int32(layers.BrokerInt(topic.partitions)),
+		ReplicationFactor: int16(copies),
+		Configs: map[string]*string{
+			kafkaconfig.CleanupPolicy:   new(kafkaconfig.PolicyCompact),
+			kafkaconfig.CompressionType: new(topic.compression),
+			kafkaconfig.SegmentBytes:    new(coordinatorSegmentBytes),
+		},
+	}}}
+	return task
+}
+
+// coordinatorCreation is the task of a FindCoordinator that creates the topic of its keys. If that fails, or
+// another client has just created it, the answer is based on the current state.
+type coordinatorCreation struct {
+	common.ChangeTask
+	search *coordinatorSearch
+}
+
+// Response implements call.Task.
+func (o *coordinatorCreation) Response() kmsg.Response {
+	o.search.Image = o.Env.Image()
+	return o.search.response()
+}
+
+// coordinatorSearch builds the answer to one request.
+type coordinatorSearch struct {
+	common.ClusterView
+	client  request.Client
+	request *kmsg.FindCoordinatorRequest
+	keys    []string
+}
+
+func newCoordinatorSearch(env *request.Env, client request.Client, r *protocol.Request) *coordinatorSearch {
+	body := r.Body.(*kmsg.FindCoordinatorRequest)
+	f := &coordinatorSearch{ClusterView: common.NewClusterView(env), client: client, request: body}
+	f.keys = body.CoordinatorKeys
+	if body.Version < 4 {
+		f.keys = []string{body.CoordinatorKey}
+	}
+	return f
+}
+
+func (f *coordinatorSearch) response() kmsg.Response {
+	response := kmsg.NewPtrFindCoordinatorResponse()
+	for _, key := range f.keys {
+		response.Coordinators = append(response.Coordinators, f.find(key))
+	}
+	if f.request.Version < 4 {
+		one := response.Coordinators[0]
+		response.Coordinators = nil
+		response.ErrorCode, response.ErrorMessage = one.ErrorCode, one.ErrorMessage
+		response.NodeID, response.Host, response.Port = one.NodeID, one.Host, one.Port
+	}
+	return response
+}
+
+func (f *coordinatorSearch) find(key string) kmsg.FindCoordinatorResponseCoordinator {
+	answer := kmsg.NewFindCoordinatorResponseCoordinator()
+	answer.Key, answer.NodeID, answer.Port = key, -1, -1
+	at, code := f.coordinator(key)
+	if code != protocol.None {
+		answer.ErrorCode, answer.ErrorMessage = int16(code), new(code.String())
+		return answer
+	}
+	answer.NodeID, answer.Host, answer.Port = at.ID, at.Host, at.Port
+	return answer
+}
+
+// refusal tells whether the client may know of a group or a transactional id.
+func (f *coordinatorSearch) refusal(key string) protocol.Code {
+	switch f.request.CoordinatorType {
+	case transactionKey:
+		return f.Env.Refusal(f.client, acl.Describe, acl.TransactionalID(key))
+	case shareKey:
+		return f.Env.Refusal(f.client, acl.ClusterAction, acl.Cluster)
+	}
+	return f.Env.Refusal(f.client, acl.Describe, acl.Group(key))
+}
+
+func (f *coordinatorSearch) mayFind(key string) bool { return f.refusal(key) == protocol.None }
+
+func (f *coordinatorSearch) coordinator(key string) (common.BrokerAddress, protocol.Code) {
+	kind := f.request.CoordinatorType
+	kept, known := coordinatorTopics[kind]
+	ofShares := kind == shareKey && f.request.Version >= 6
+	if !known && !ofShares {
+		return common.BrokerAddress{}, protocol.InvalidRequest
+	}
+	if code := f.refusal(key); code != protocol.None {
+		return common.BrokerAddress{}, code
+	}
+	if ofShares {
+		return f.keeper(key)
+	}
+	topic := f.Image.Topic(kept.name)
+	if topic == nil {
+		return common.BrokerAddress{}, protocol.CoordinatorNotAvailable
+	}
+	return f.leader(topic, coordinatorkit.PartitionOf(key, int32(len(topic.Partitions))))
+}
+
+// keeper returns the leader of the partition that a key of a share group names: "group:topicId:partition".
+func (f *coordinatorSearch) keeper(key string) (common.BrokerAddress, protocol.Code) {
+	rest, index := cutLast(key)
+	group, id := cutLast(rest)
+	topicID, err := image.ParseTopicID(id)
+	partition, wrong := strconv.ParseInt(index, 10, 32)
+	if group == "" || err != nil || wrong != nil || partition < 0 {
+		return common.BrokerAddress{}, protocol.InvalidRequest
+	}
+	topic := f.Image.TopicByID(topicID)
+	if _, exists := topic.Partition(int32(partition)); !exists {
+		return common.BrokerAddress{}, protocol.CoordinatorNotAvailable
+	}
+	return f.leader(topic, int32(partition))
+}
+
+// cutLast splits a key at its last colon: groups may have some in their names.
+func cutLast(key string) (before, after string) {
+	at := strings.LastIndexByte(key, ':')
+	return key[:max(at, 0)], key[at+1:]
+}
+
+// leader returns where the client reaches the leader of a partition.
+func (f *coordinatorSearch) leader(topic *image.Topic, index int32) (common.BrokerAddress, protocol.Code) {
+	p, _ := topic.Partition(index)
+	leader := f.PartitionInfo(p, f.LocalTopic(topic), f.client.Listener).Leader
+	broker := f.Image.Broker(leader)
+	if broker == nil {
+		return common.BrokerAddress{}, protocol.CoordinatorNotAvailable
+	}
+	endpoint, reachable := broker.Endpoint(f.client.Listener)
+	if !reachable {
+		return common.BrokerAddress{}, protocol.CoordinatorNotAvailable
+	}
+	return common.BrokerAddress{ID: leader, Host: endpoint.Host, Port: endpoint.Port}, protocol.None
+}

@@ -1,0 +1,28 @@
+package groups
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// Heartbeat, versions 0-4
+//
+//	1    throttle time
+//	3    static members (KIP-345)
+//	4    flexible
+func Heartbeat(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	body := r.Body.(*kmsg.HeartbeatRequest)
+	timeout := env.Settings.RequestTimeout
+	return common.NewMemberTask(env, client, body.Group, body, timeout, func(one common.CoordinatorCall) kmsg.Response {
+		if response, is := one.Result.(*kmsg.HeartbeatResponse); is {
+			return response
+		}
+		response := kmsg.NewPtrHeartbeatResponse()
+		response.ErrorCode = int16(one.Code)
+		return response
+	})
+}

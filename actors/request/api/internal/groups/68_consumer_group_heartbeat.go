@@ -1,0 +1,48 @@
+package groups
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/groups/consumer"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// ConsumerGroupHeartbeat, versions 0-1 (KIP-848)
+//
+//	1    subscriptions by a regular expression; clients make their member ids (KIP-1082)
+//
+// It is served while the feature group.version is on. A member that subscribes by name may do so to topics
+// that it may describe; a regular expression matches only such topics.
+func ConsumerGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	body := r.Body.(*kmsg.ConsumerGroupHeartbeatRequest)
+	timeout := env.Settings.RequestTimeout
+	task := common.NewMemberTask(env, client, body.Group, body, timeout, func(one common.CoordinatorCall) kmsg.Response {
+		if response, is := one.Result.(*kmsg.ConsumerGroupHeartbeatResponse); is {
+			return response
+		}
+		if body.Group == "" {
+			return consumer.Refused(protocol.Errorf(one.Code, "GroupId can't be empty."))
+		}
+		return consumer.Refused(&protocol.Error{Code: one.Code})
+	})
+	switch {
+	case !servesNewerGroups(env):
+		task.Items[0].Body, task.Items[0].Code = nil, protocol.UnsupportedVersion
+	case body.Group == "":
+		task.Items[0].Code = protocol.InvalidRequest
+	}
+	for _, name := range body.SubscribedTopicNames {
+		if one := &task.Items[0]; one.Body != nil {
+			one.Reject(env.Refusal(client, acl.Describe, acl.Topic(name)))
+		}
+	}
+	return task
+}
+
+// servesNewerGroups tells whether the cluster has agreed on groups of the newer protocol.
+func servesNewerGroups(env *request.Env) bool { return env.Image().Feature(features.GroupVersion) >= 1 }

@@ -1,0 +1,217 @@
+package groups
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/groups/records"
+	"github.com/chronik-go/chronik/actors/groups/streams"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/actors/request/api/internal/topics"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// StreamsGroupHeartbeat, versions 0-1 (KIP-1071)
+//
+//	1    clients report how far copies are, and know of missing client tags
+//
+// It is served while the feature streams.version is on. Members need to know of all topics of their
+// application. Topics that the application lacks are made in the name of the client, as if it had sent a
+// CreateTopics: it needs the right to that, and its quota counts. Its answer waits for that, and has it come
+// again at once.
+func StreamsGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	body := r.Body.(*kmsg.StreamsGroupHeartbeatRequest)
+	task := &streamsHeartbeat{env: env, client: client}
+	task.CoordinatorTask = common.NewMemberTask(env, client, body.Group, body, env.Settings.RequestTimeout, task.response)
+	one := &task.Items[0]
+	switch {
+	case !servesStreams(env):
+		one.Reject(protocol.UnsupportedVersion)
+	case body.Group == "":
+		one.Reject(protocol.InvalidRequest)
+	case body.Topology != nil && one.Body != nil:
+		task.checkTopics(requiredTopics(body.Topology))
+	}
+	return task
+}
+
+// servesStreams tells whether the cluster has agreed on streams groups.
+func servesStreams(env *request.Env) bool { return env.Image().Feature(features.StreamsVersion) >= 1 }
+
+// streamsHeartbeat is the task of a StreamsGroupHeartbeat.
+//
+//	asking      the group
+//	creating    topics that the application lacks
+//	done
+type streamsHeartbeat struct {
+	*common.CoordinatorTask
+	env      *request.Env
+	client   request.Client
+	refusal  error // that needs more words than its code
+	creation call.Task
+}
+
+var _ call.Ordered = (*streamsHeartbeat)(nil)
+
+// requiredTopics are the topics that an application reads or writes, in order.
+func requiredTopics(t *records.Topology) []string {
+	var names []string
+	for i := range t.Subtopologies {
+		s := &t.Subtopologies[i]
+		names = append(append(names, s.SourceTopics...), s.RepartitionSinkTopics...)
+		for _, info := range slices.Concat(s.RepartitionSourceTopics, s.StateChangelogTopics) {
+			names = append(names, info.Topic)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// checkTopics refuses a topology whose topics a client may not use or know of.
+func (t *streamsHeartbeat) checkTopics(names []string) {
+	reserved := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !image.IsInternal(name) })
+	wrong := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return image.InvalidTopicName(name) == ""
+	})
+	switch {
+	case len(reserved) > 0:
+		t.refusal = protocol.Errorf(protocol.StreamsInvalidTopology,
+			"Use of Kafka internal topics %s in a Kafka Streams topology is prohibited.", strings.Join(reserved, ","))
+	case len(wrong) > 0:
+		t.refusal = protocol.Errorf(protocol.StreamsInvalidTopology, "Topic names %s are not valid topic names.",
+			strings.Join(wrong, ","))
+	}
+	one := &t.Items[0]
+	one.Reject(protocol.CodeOf(t.refusal))
+	for _, name := range names {
+		if one.Body != nil {
+			one.Reject(t.env.Refusal(t.client, acl.Describe, acl.Topic(name)))
+		}
+	}
+}
+
+// Answer implements call.Task.
+func (t *streamsHeartbeat) Answer(q *call.Questions, reply any) {
+	if t.creation != nil {
+		t.creation.Answer(q, reply)
+		return
+	}
+	t.CoordinatorTask.Answer(q, reply)
+	answer, is := t.Items[0].Result.(*streams.Answer)
+	if !is || len(answer.Create) == 0 {
+		return
+	}
+	r := kmsg.NewPtrCreateTopicsRequest()
+	r.Version = r.MaxVersion()
+	r.TimeoutMillis = int32(t.env.Settings.RequestTimeout.Milliseconds())
+	for i := range answer.Create {
+		r.Topics = append(r.Topics, creatable(&answer.Create[i]))
+	}
+	whole := &protocol.Request{Header: protocol.Header{Key: r.Key(), Version: r.Version}, Body: r}
+	t.creation = common.Audited(t.env, t.client, whole, topics.CreateTopics(t.env, t.client, whole))
+	t.creation.Start(q)
+}
+
+func creatable(one *streams.Internal) kmsg.CreateTopicsRequestTopic {
+	topic := kmsg.NewCreateTopicsRequestTopic()
+	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = one.Name, one.Partitions, one.Replicas
+	for key, value := range one.Configs {
+		config := kmsg.NewCreateTopicsRequestTopicConfig()
+		config.Name, config.Value = key, &value
+		topic.Configs = append(topic.Configs, config)
+	}
+	return topic
+}
+
+// comeAgain is when a member is to send its next heartbeat that has just got its topics.
+const quickHeartbeatMillis = 50
+
+// response returns the answer of the group, with what became of the topics.
+func (t *streamsHeartbeat) response(one common.CoordinatorCall) kmsg.Response {
+	answer, is := one.Result.(*streams.Answer)
+	if !is {
+		err := cmp.Or(t.refusal, error(&protocol.Error{Code: one.Code}))
+		return streams.Refused(err).StreamsGroupHeartbeatResponse
+	}
+	if t.creation != nil {
+		t.reportCreation(answer.StreamsGroupHeartbeatResponse)
+	}
+	redact(common.TopicAccess{Env: t.env, Client: t.client}, answer)
+	return answer.StreamsGroupHeartbeatResponse
+}
+
+// reportCreation adds the outcome of creating the internal topics to a response. They are created only when
+// all source topics exist, so the short interval never becomes the client's timeout for a source topic.
+func (t *streamsHeartbeat) reportCreation(response *kmsg.StreamsGroupHeartbeatResponse) {
+	if problems := failures(t.creation.Response().(*kmsg.CreateTopicsResponse)); problems != "" {
+		for i := range response.Status {
+			if response.Status[i].StatusCode == streams.MissingInternalTopics {
+				response.Status[i].StatusDetail += problems
+			}
+		}
+	} else {
+		response.HeartbeatIntervalMillis = min(response.HeartbeatIntervalMillis, quickHeartbeatMillis)
+	}
+}
+
+// failures says which topics could not be made. That another member has made one is fine.
+func failures(r *kmsg.CreateTopicsResponse) string {
+	var unauthorized, failed []string
+	for i := range r.Topics {
+		one := &r.Topics[i]
+		switch code := protocol.Code(one.ErrorCode); code {
+		case protocol.None, protocol.TopicAlreadyExists:
+		case protocol.TopicAuthorizationFailed:
+			unauthorized = append(unauthorized, one.Topic)
+		default:
+			reason := code.String()
+			if one.ErrorMessage != nil {
+				reason = *one.ErrorMessage
+			}
+			failed = append(failed, fmt.Sprintf("%s (%s)", one.Topic, reason))
+		}
+	}
+	said := ""
+	if len(unauthorized) > 0 {
+		said += fmt.Sprintf("; Unauthorized to CREATE on topics %s.", strings.Join(unauthorized, ", "))
+	}
+	if len(failed) > 0 {
+		said += fmt.Sprintf("; Creation failed: %s.", strings.Join(failed, ", "))
+	}
+	return said
+}
+
+// redact removes the topics that the client may not describe from the answer to a StreamsGroupHeartbeat. Only
+// the topology that a member brings is authorized when it joins. The group may have a newer topology, and
+// permissions may have been revoked since.
+func redact(a common.TopicAccess, answer *streams.Answer) {
+	if answer.Topology == nil {
+		return
+	}
+	for i := range answer.Status {
+		status := &answer.Status[i]
+		if streams.NamesTopics(status.StatusCode) && slices.ContainsFunc(requiredTopics(answer.Topology), a.Hides) {
+			status.StatusDetail = "The group's topology has topics that the client is not authorized to describe."
+		}
+	}
+	type (
+		active  = kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointActivePartition
+		standby = kmsg.StreamsGroupHeartbeatResponsePartitionsByUserEndpointStandbyPartition
+	)
+	for i := range answer.PartitionsByUserEndpoint {
+		e := &answer.PartitionsByUserEndpoint[i]
+		e.ActivePartitions = slices.DeleteFunc(e.ActivePartitions, func(p active) bool { return a.Hides(p.Topic) })
+		e.StandbyPartitions = slices.DeleteFunc(e.StandbyPartitions, func(p standby) bool {
+			return a.Hides(p.Topic)
+		})
+	}
+}

@@ -1,0 +1,60 @@
+package security
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/image/users"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// DescribeUserScramCredentials, version 0 (KIP-554)
+//
+// It says which mechanisms a user can log in with, and nothing that helps to guess the password.
+func DescribeUserSCRAMCredentials(env *request.Env, _ request.Client, r *protocol.Request) kmsg.Response {
+	body := r.Body.(*kmsg.DescribeUserSCRAMCredentialsRequest)
+	known := env.Image().Users()
+	asked := make(map[string]int, len(body.Users))
+	for _, one := range body.Users {
+		asked[one.Name]++
+	}
+	if len(body.Users) == 0 {
+		for key := range known.All() {
+			asked[key.User] = 1
+		}
+	}
+	response := kmsg.NewPtrDescribeUserSCRAMCredentialsResponse()
+	for _, name := range slices.Sorted(maps.Keys(asked)) {
+		one := kmsg.NewDescribeUserSCRAMCredentialsResponseResult()
+		one.User, one.CredentialInfos = name, credentialsOf(known, name)
+		var err error
+		switch {
+		case asked[name] > 1:
+			one.CredentialInfos = nil
+			err = protocol.Errorf(protocol.DuplicateResource, "Cannot describe SCRAM credentials for the same user "+
+				"twice in a single request: %s", common.Truncate(name))
+		case len(one.CredentialInfos) == 0:
+			err = protocol.Errorf(protocol.ResourceNotFound,
+				"Attempt to describe a user credential that does not exist: %s", common.Truncate(name))
+		}
+		one.ErrorCode, one.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
+		response.Results = append(response.Results, one)
+	}
+	return response
+}
+
+func credentialsOf(known users.Set, name string,
+) (infos []kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo) {
+	for _, m := range users.Mechanisms() {
+		if credential, has := known.Find(name, m); has {
+			one := kmsg.NewDescribeUserSCRAMCredentialsResponseResultCredentialInfo()
+			one.Mechanism, one.Iterations = int8(m), credential.Iterations
+			infos = append(infos, one)
+		}
+	}
+	return infos
+}

@@ -1,0 +1,72 @@
+package share
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/groups/share"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/image/features"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// ShareGroupHeartbeat, version 1 (KIP-932)
+//
+// It is served while the feature share.version is on. Members may subscribe to topics that they may describe.
+func ShareGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	body := r.Body.(*kmsg.ShareGroupHeartbeatRequest)
+	timeout := env.Settings.RequestTimeout
+	task := common.NewMemberTask(env, client, body.GroupID, body, timeout, func(one common.CoordinatorCall) kmsg.Response {
+		if response, is := one.Result.(*kmsg.ShareGroupHeartbeatResponse); is {
+			return response
+		}
+		if body.GroupID == "" {
+			return share.Refused(protocol.Errorf(one.Code, "GroupId can't be empty."))
+		}
+		return share.Refused(&protocol.Error{Code: one.Code})
+	})
+	one := &task.Items[0]
+	switch {
+	case !servesShareGroups(env):
+		one.Body, one.Code = nil, protocol.UnsupportedVersion
+	case body.GroupID == "":
+		one.Code = protocol.InvalidRequest
+	}
+	for _, name := range body.SubscribedTopicNames {
+		if one.Body != nil {
+			one.Reject(env.Refusal(client, acl.Describe, acl.Topic(name)))
+		}
+	}
+	return task
+}
+
+// servesShareGroups tells whether the cluster has agreed on share groups.
+func servesShareGroups(env *request.Env) bool { return env.Image().Feature(features.ShareVersion) >= 1 }
+
+// shareQuestion is a question to a share group by somebody who needs a permission on it.
+func shareQuestion(env *request.Env, client request.Client, group string, needs acl.Operation, body any,
+) common.CoordinatorCall {
+	one := common.CoordinatorCall{Key: group, Body: body}
+	switch {
+	case !servesShareGroups(env):
+		one.Reject(protocol.UnsupportedVersion)
+	case group == "":
+		one.Reject(protocol.InvalidGroupID)
+	default:
+		one.Reject(env.Refusal(client, needs, acl.Group(group)))
+	}
+	return one
+}
+
+// shareMessage says in words why a question to a share group was refused, nil where the code says enough.
+func shareMessage(one *common.CoordinatorCall) *string {
+	switch one.Code {
+	case protocol.GroupIDNotFound:
+		return one.NotFoundMessage("share")
+	case protocol.NonEmptyGroup:
+		return new("Share group " + one.Key + " has members.")
+	}
+	return nil
+}

@@ -1,0 +1,49 @@
+package share
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// ReadShareGroupStateSummary, versions 0-1 (KIP-932)
+//
+//	1    how many deliveries are complete behind the start offset (KIP-1226), from which the lag follows
+//
+// A group that was never initialized in a partition has no start offset there.
+func ReadShareGroupStateSummary(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	body := r.Body.(*kmsg.ReadShareGroupStateSummaryRequest)
+	task := newShareStates(env, client, body.GroupID)
+	for _, topic := range body.Topics {
+		for _, p := range topic.Partitions {
+			task.ask(topic.TopicID, p.Partition, protocol.LeaderEpoch(p.LeaderEpoch),
+				partition.ReadShares{Group: body.GroupID})
+		}
+	}
+	task.respond = func(next func() stateAnswer) kmsg.Response {
+		response := kmsg.NewPtrReadShareGroupStateSummaryResponse()
+		for _, topic := range body.Topics {
+			answer := kmsg.NewReadShareGroupStateSummaryResponseTopic()
+			answer.TopicID = topic.TopicID
+			for _, p := range topic.Partitions {
+				answer.Partitions = append(answer.Partitions, summaryOf(p.Partition, next()))
+			}
+			response.Topics = append(response.Topics, answer)
+		}
+		return response
+	}
+	return task
+}
+
+func summaryOf(index int32, got stateAnswer) kmsg.ReadShareGroupStateSummaryResponseTopicPartition {
+	one := kmsg.NewReadShareGroupStateSummaryResponseTopicPartition()
+	one.Partition, one.ErrorCode, one.ErrorMessage, one.StartOffset = index, got.code, got.message, -1
+	if read, is := got.result.(partition.SharesRead); is && read.State != nil {
+		one.StateEpoch, one.LeaderEpoch = read.State.Epoch, int32(read.Epoch)
+		one.StartOffset, one.DeliveryCompleteCount = int64(read.State.Start), int32(read.State.Complete())
+	}
+	return one
+}

@@ -1,0 +1,262 @@
+package share
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/coordinatorkit"
+	"github.com/chronik-go/chronik/actors/groups/groupactor"
+	"github.com/chronik-go/chronik/actors/groups/records"
+	"github.com/chronik-go/chronik/actors/groups/share"
+	"github.com/chronik-go/chronik/actors/interbroker"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// DescribeShareGroupOffsets, versions 0-1 (KIP-932)
+//
+//	1    the lag (KIP-1226)
+//
+// The group knows which partitions keep state for it. Their leaders know where it is, and where they end.
+func DescribeShareGroupOffsets(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	return &shareOffsets{
+		env: env, client: client, request: r.Body.(*kmsg.DescribeShareGroupOffsetsRequest), image: env.Image(),
+		asked: map[uint64]int{},
+	}
+}
+
+// shareOffsets is the task of a DescribeShareGroupOffsets request.
+//
+//	asking the groups   which partitions keep state
+//	asking the leaders  about those that the client wants to know of
+//	done
+type shareOffsets struct {
+	env     *request.Env
+	client  request.Client
+	request *kmsg.DescribeShareGroupOffsetsRequest
+	image   *image.Image
+	groups  []sharePositions
+	asked   map[uint64]int // which group a question is about, by token
+}
+
+// sharePositions is what is known of one group.
+type sharePositions struct {
+	common.CoordinatorCall
+	kept   records.Partitions
+	states map[share.Place]kmsg.ReadShareGroupStateSummaryResponseTopicPartition
+	ends   map[share.Place]int64
+}
+
+// Start implements call.Task.
+func (s *shareOffsets) Start(q *call.Questions) {
+	for i := range s.request.Groups {
+		one := sharePositions{
+			CoordinatorCall: shareQuestion(s.env, s.client, s.request.Groups[i].GroupID, acl.Describe, share.Partitions{}),
+			states:          map[share.Place]kmsg.ReadShareGroupStateSummaryResponseTopicPartition{},
+			ends:            map[share.Place]int64{},
+		}
+		if one.Body != nil {
+			one.Code = protocol.CoordinatorNotAvailable
+			token := q.Ask(s.env.Groups, func(replyTo kit.Address, token uint64) any {
+				return groupactor.Ask{Group: one.Key, Body: one.Body, ReplyTo: replyTo, Token: token}
+			})
+			s.asked[token] = i
+		}
+		s.groups = append(s.groups, one)
+	}
+}
+
+// Answer implements call.Task.
+func (s *shareOffsets) Answer(q *call.Questions, reply any) {
+	switch m := reply.(type) {
+	case coordinatorkit.Answered:
+		group := s.asked[m.Token]
+		one := &s.groups[group]
+		if one.Code = m.Code; one.Code == protocol.GroupIDNotFound {
+			one.Code = protocol.None // As in Kafka, an unknown group is one without offsets.
+		}
+		one.kept, _ = m.Result.(records.Partitions)
+		s.askLeaders(q, group)
+	case interbroker.Answered:
+		s.groups[s.asked[m.Token]].take(s.image, m.Response)
+	}
+}
+
+// take takes over what a leader has said.
+func (g *sharePositions) take(i *image.Image, response kmsg.Response) {
+	switch r := response.(type) {
+	case *kmsg.ReadShareGroupStateSummaryResponse:
+		for _, topic := range r.Topics {
+			for _, p := range topic.Partitions {
+				g.states[share.At(topic.TopicID, p.Partition)] = p
+			}
+		}
+	case *kmsg.ListOffsetsResponse:
+		for _, answer := range r.Topics {
+			topic := i.Topic(answer.Topic)
+			for _, p := range answer.Partitions {
+				if topic != nil && p.ErrorCode == 0 {
+					g.ends[share.At(topic.ID, p.Partition)] = p.Offset
+				}
+			}
+		}
+	}
+}
+
+// wanted returns the topics that the client asks for and may know of, with their partitions; those that the
+// group has if it asks for all.
+func (s *shareOffsets) wanted(group int) []kmsg.DescribeShareGroupOffsetsRequestGroupTopic {
+	if asked := s.request.Groups[group].Topics; asked != nil {
+		return asked
+	}
+	var topics []kmsg.DescribeShareGroupOffsetsRequestGroupTopic
+	kept := s.groups[group].kept
+	for _, id := range kept.Topics() {
+		topic := s.image.TopicByID(id)
+		if topic != nil && s.env.May(s.client, acl.Describe, acl.Topic(topic.Name)) {
+			one := kmsg.NewDescribeShareGroupOffsetsRequestGroupTopic()
+			one.Topic, one.Partitions = topic.Name, kept[id]
+			topics = append(topics, one)
+		}
+	}
+	return topics
+}
+
+// askLeaders asks the leaders of the wanted partitions, each about all of its own.
+func (s *shareOffsets) askLeaders(q *call.Questions, group int) {
+	one, byNode := &s.groups[group], map[int32]*leaderQuestions{}
+	for _, asked := range s.wanted(group) {
+		topic := s.image.Topic(asked.Topic)
+		if topic == nil || !s.env.May(s.client, acl.Describe, acl.Topic(asked.Topic)) {
+			continue
+		}
+		for _, index := range asked.Partitions {
+			p, _ := topic.Partition(index)
+			node := s.env.Leadership(p.Group, s.env.Replicas.LookupID(topic.ID, index)).Node
+			if !one.kept.Has(topic.ID, index) || node < 0 {
+				continue
+			}
+			if byNode[node] == nil {
+				byNode[node] = newLeaderQuestions(one.Key)
+			}
+			byNode[node].add(topic, index)
+		}
+	}
+	for _, node := range slices.Sorted(maps.Keys(byNode)) {
+		for _, r := range []kmsg.Request{byNode[node].state, byNode[node].ends} {
+			token := q.Ask(s.env.Brokers, func(replyTo kit.Address, token uint64) any {
+				return interbroker.Ask{
+					Node: node, Request: r, Timeout: s.env.Settings.RequestTimeout, ReplyTo: replyTo, Token: token,
+				}
+			})
+			s.asked[token] = group
+		}
+	}
+}
+
+// leaderQuestions are the two questions to a leader: where the group is, and where the partitions end.
+type leaderQuestions struct {
+	state *kmsg.ReadShareGroupStateSummaryRequest
+	ends  *kmsg.ListOffsetsRequest
+}
+
+// endsVersion is the version of ListOffsets that is sent. newest asks it for the end.
+const (
+	endsVersion = 8
+	newest      = -1
+)
+
+func newLeaderQuestions(group string) *leaderQuestions {
+	l := &leaderQuestions{kmsg.NewPtrReadShareGroupStateSummaryRequest(), kmsg.NewPtrListOffsetsRequest()}
+	l.state.Version, l.state.GroupID, l.ends.Version = 1, group, endsVersion
+	return l
+}
+
+func (l *leaderQuestions) add(topic *image.Topic, index int32) {
+	if n := len(l.ends.Topics); n == 0 || l.ends.Topics[n-1].Topic != topic.Name {
+		state, ends := kmsg.NewReadShareGroupStateSummaryRequestTopic(), kmsg.NewListOffsetsRequestTopic()
+		state.TopicID, ends.Topic = topic.ID, topic.Name
+		l.state.Topics, l.ends.Topics = append(l.state.Topics, state), append(l.ends.Topics, ends)
+	}
+	last := len(l.ends.Topics) - 1
+	state := kmsg.NewReadShareGroupStateSummaryRequestTopicPartition()
+	state.Partition, state.LeaderEpoch = index, -1
+	end := kmsg.NewListOffsetsRequestTopicPartition()
+	end.Partition, end.Timestamp = index, newest
+	l.state.Topics[last].Partitions = append(l.state.Topics[last].Partitions, state)
+	l.ends.Topics[last].Partitions = append(l.ends.Topics[last].Partitions, end)
+}
+
+// Response implements call.Task.
+func (s *shareOffsets) Response() kmsg.Response {
+	response := kmsg.NewPtrDescribeShareGroupOffsetsResponse()
+	for i := range s.groups {
+		one, answer := &s.groups[i], kmsg.NewDescribeShareGroupOffsetsResponseGroup()
+		answer.GroupID, answer.ErrorCode = one.Key, int16(one.Code)
+		answer.ErrorMessage = shareMessage(&one.CoordinatorCall)
+		if one.Code == protocol.None {
+			for _, asked := range s.wanted(i) {
+				answer.Topics = append(answer.Topics, s.topic(one, &asked))
+			}
+		}
+		response.Groups = append(response.Groups, answer)
+	}
+	return response
+}
+
+func (s *shareOffsets) topic(one *sharePositions, asked *kmsg.DescribeShareGroupOffsetsRequestGroupTopic,
+) kmsg.DescribeShareGroupOffsetsResponseGroupTopic {
+	answer, topic := kmsg.NewDescribeShareGroupOffsetsResponseGroupTopic(), s.image.Topic(asked.Topic)
+	answer.Topic = asked.Topic
+	refused := s.env.Refusal(s.client, acl.Describe, acl.Topic(asked.Topic))
+	if topic != nil && refused == protocol.None {
+		answer.TopicID = topic.ID
+	}
+	for _, index := range asked.Partitions {
+		part := kmsg.NewDescribeShareGroupOffsetsResponseGroupTopicPartition()
+		part.Partition, part.StartOffset, part.Lag = index, -1, -1
+		_, exists := topic.Partition(index)
+		switch {
+		case refused != protocol.None:
+			part.ErrorCode = int16(refused)
+		case !exists:
+			part.ErrorCode = int16(protocol.UnknownTopicOrPartition)
+		case one.kept.Has(topic.ID, index):
+			one.position(share.At(topic.ID, index), &part)
+		}
+		answer.Partitions = append(answer.Partitions, part)
+	}
+	return answer
+}
+
+// position says where the group is in a partition, and how many records it has yet to deal with: those up to
+// the end, without the ones that it has dealt with out of order.
+func (g *sharePositions) position(at share.Place,
+	to *kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition,
+) {
+	state, known := g.states[at]
+	if !known {
+		to.ErrorCode = int16(protocol.CoordinatorNotAvailable)
+		return
+	}
+	to.ErrorCode, to.ErrorMessage = state.ErrorCode, state.ErrorMessage
+	if state.ErrorCode != 0 {
+		return
+	}
+	to.StartOffset, to.LeaderEpoch = state.StartOffset, state.LeaderEpoch
+	end, known := g.ends[at]
+	if known && state.StartOffset >= 0 && state.DeliveryCompleteCount >= 0 {
+		to.Lag = max(0, end-state.StartOffset-int64(state.DeliveryCompleteCount))
+	}
+}
+
+// Deadline implements call.Task.
+func (s *shareOffsets) Deadline() time.Duration { return s.env.Settings.RequestTimeout }

@@ -1,0 +1,77 @@
+package share
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/groups/share"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// AlterShareGroupOffsets, version 0 (KIP-932): has a share group without members begin anew in some
+// partitions, and makes it if there is none.
+func AlterShareGroupOffsets(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	body := r.Body.(*kmsg.AlterShareGroupOffsetsRequest)
+	task, image := common.NewGroupsTask(env, client), env.Image()
+	starts, codes := map[share.Place]int64{}, share.Outcomes{}
+	for i := range body.Topics {
+		topic := image.Topic(body.Topics[i].Topic)
+		refused := env.Refusal(client, acl.Read, acl.Topic(body.Topics[i].Topic))
+		for _, p := range body.Topics[i].Partitions {
+			_, exists := topic.Partition(p.Partition)
+			if refused == protocol.None && exists && p.StartOffset >= -1 {
+				starts[share.At(topic.ID, p.Partition)] = p.StartOffset
+			}
+		}
+	}
+	one := shareQuestion(env, client, body.GroupID, acl.Read, share.AlterOffsets{Places: placesOf(starts)})
+	if len(starts) == 0 && one.Body != nil {
+		one.Body = nil // there is nothing to ask
+	}
+	task.Items = append(task.Items, one)
+	task.Respond = func(items []common.CoordinatorCall) kmsg.Response {
+		response := kmsg.NewPtrAlterShareGroupOffsetsResponse()
+		response.ErrorCode, response.ErrorMessage = int16(items[0].Code), shareMessage(&items[0])
+		if response.ErrorCode != 0 {
+			return response
+		}
+		if outcomes, is := items[0].Result.(share.Outcomes); is {
+			codes = outcomes
+		}
+		for i := range body.Topics {
+			response.Topics = append(response.Topics, alteredTopic(env, client, &body.Topics[i], codes))
+		}
+		return response
+	}
+	return task
+}
+
+func alteredTopic(env *request.Env, client request.Client, asked *kmsg.AlterShareGroupOffsetsRequestTopic,
+	codes share.Outcomes,
+) kmsg.AlterShareGroupOffsetsResponseTopic {
+	answer, topic := kmsg.NewAlterShareGroupOffsetsResponseTopic(), env.Image().Topic(asked.Topic)
+	answer.Topic = asked.Topic
+	refused := env.Refusal(client, acl.Read, acl.Topic(asked.Topic))
+	if topic != nil && refused == protocol.None {
+		answer.TopicID = topic.ID
+	}
+	for _, p := range asked.Partitions {
+		part := kmsg.NewAlterShareGroupOffsetsResponseTopicPartition()
+		part.Partition = p.Partition
+		code, done := codes[share.At(answer.TopicID, p.Partition)]
+		switch {
+		case refused != protocol.None:
+			code = refused
+		case p.StartOffset < -1:
+			code = protocol.InvalidRequest
+		case !done:
+			code = protocol.UnknownTopicOrPartition
+		}
+		part.ErrorCode = int16(code)
+		answer.Partitions = append(answer.Partitions, part)
+	}
+	return answer
+}

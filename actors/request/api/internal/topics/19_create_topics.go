@@ -1,0 +1,147 @@
+package topics
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// CreateTopics, versions 2-7
+//
+//	2    throttle time; validate only and error messages since 1
+//	4    -1 partitions and replicas stand for the broker's defaults
+//	5    flexible; the answer has partitions, replicas and configs of the topic
+//	6    when the client has used up its quota, topics get THROTTLING_QUOTA_EXCEEDED; before that they are made
+//	7    topic ids in the answer
+//
+// Topics stand for themselves: one may be refused while others are made. The answer waits until the new
+// partitions have leaders. A topic that is made but has no leaders when the client's timeout is over is
+// answered as made, since it is: an error would make the client try again and meet its own topic.
+func CreateTopics(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	body := r.Body.(*kmsg.CreateTopicsRequest)
+	task := &topicCreation{client: client, request: body}
+	task.Env, task.Timeout = env, env.Timeout(body.TimeoutMillis)
+	names := make([]string, len(body.Topics))
+	for i := range body.Topics {
+		names[i] = body.Topics[i].Topic
+	}
+	twice, told := repeated(names), make(map[string]bool)
+	any := env.May(client, acl.Create, acl.Cluster)
+	for i := range body.Topics {
+		topic := &body.Topics[i]
+		switch {
+		case len(body.Topics) > common.MaxChanges:
+			task.Items = append(task.Items, common.Change{Name: topic.Topic, Err: common.ErrTooManyChanges, Done: true})
+		case !any && env.Refusal(client, acl.Create, acl.Topic(topic.Topic)) != protocol.None:
+			task.Items = append(task.Items, unauthorized(topic.Topic))
+		case !twice[topic.Topic]:
+			task.Items = append(task.Items, common.Change{Name: topic.Topic, Request: newTopic(topic, body.ValidateOnly)})
+		case !told[topic.Topic]:
+			told[topic.Topic] = true
+			task.Items = append(task.Items, common.RejectedChange(topic.Topic, protocol.InvalidRequest, "Duplicate topic name."))
+		}
+	}
+	task.quota = mutationsOf(env, client, body.Version >= 6, task.Items)
+	return task
+}
+
+// newTopic turns an item of the request into a request to the controller.
+func newTopic(t *kmsg.CreateTopicsRequestTopic, validateOnly bool) controller.CreateTopic {
+	r := controller.CreateTopic{
+		Name:              t.Topic,
+		Partitions:        t.NumPartitions,
+		ReplicationFactor: t.ReplicationFactor,
+		ValidateOnly:      validateOnly,
+	}
+	for _, assignment := range t.ReplicaAssignment {
+		r.Assignments = append(r.Assignments, controller.Assignment{
+			Partition: assignment.Partition,
+			Brokers:   assignment.Replicas,
+		})
+	}
+	if len(t.Configs) > 0 {
+		r.Configs = make(map[string]*string, len(t.Configs))
+		for _, one := range t.Configs {
+			r.Configs[one.Name] = one.Value
+		}
+	}
+	return r
+}
+
+// topicCreation is the task of a CreateTopics request.
+type topicCreation struct {
+	common.ChangeTask
+	client  request.Client
+	request *kmsg.CreateTopicsRequest
+	quota   mutations
+}
+
+// Response implements call.Task.
+func (t *topicCreation) Response() kmsg.Response {
+	response := kmsg.NewPtrCreateTopicsResponse()
+	response.ThrottleMillis = t.quota.millis()
+	response.Topics = make([]kmsg.CreateTopicsResponseTopic, 0, len(t.Items))
+	current := t.Env.Image()
+	for i := range t.Items {
+		item := &t.Items[i]
+		answer := kmsg.NewCreateTopicsResponseTopic()
+		answer.Topic = item.Name
+		answer.Configs = []kmsg.CreateTopicsResponseTopicConfig{} // null would say "not allowed to see them"
+		if err := item.Outcome(); err != nil {
+			answer.ErrorCode, answer.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
+		} else {
+			t.describe(&answer, current, item.Event.(image.TopicCreated).Topic)
+		}
+		response.Topics = append(response.Topics, answer)
+	}
+	return response
+}
+
+// describe fills in the properties of a new topic that the client may see.
+func (t *topicCreation) describe(answer *kmsg.CreateTopicsResponseTopic, i *image.Image, topic *image.Topic) {
+	answer.TopicID = topic.ID
+	if !t.Env.May(t.client, acl.DescribeConfigs, acl.Topic(topic.Name)) {
+		answer.ConfigErrorCode = int16(protocol.TopicAuthorizationFailed)
+		answer.Configs = []kmsg.CreateTopicsResponseTopicConfig{} // as Kafka has it, not null
+		return
+	}
+	answer.NumPartitions = int32(len(topic.Partitions))
+	answer.ReplicationFactor = int16(len(topic.Partitions[0].Replicas))
+	layers := t.Env.Layers(i, topic)
+	for _, definition := range kafkaconfig.Topic.All() {
+		entry := layers.ResolveTopic(definition)
+		if definition.Hidden && entry.Unset {
+			continue
+		}
+		one := kmsg.NewCreateTopicsResponseTopicConfig()
+		one.Name, one.Value = definition.Name, valueOf(entry)
+		one.Source = int8(entry.Source)
+		one.IsSensitive = definition.Sensitive()
+		answer.Configs = append(answer.Configs, one)
+	}
+}
+
+// unauthorized returns an item about a topic that the client may not change.
+func unauthorized(topic string) common.Change {
+	return common.RejectedChange(topic, protocol.TopicAuthorizationFailed, "Authorization failed.")
+}
+
+// repeated returns which of the names occur more than once.
+func repeated[K comparable](names []K) map[K]bool {
+	seen := make(map[K]bool, len(names))
+	twice := make(map[K]bool)
+	for _, name := range names {
+		if seen[name] {
+			twice[name] = true
+		}
+		seen[name] = true
+	}
+	return twice
+}

@@ -1,0 +1,237 @@
+package topics
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// DeleteTopics, versions 1-6
+//
+//	1    throttle time
+//	3    TOPIC_DELETION_DISABLED; before that INVALID_REQUEST
+//	4    flexible
+//	5    error messages; when the client has used up its quota, topics get THROTTLING_QUOTA_EXCEEDED, while
+//	     for older versions they are deleted
+//	6    topics by name or by id
+//
+// The topic is out of the metadata when the answer leaves; its files go soon after.
+func DeleteTopics(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	body := r.Body.(*kmsg.DeleteTopicsRequest)
+	task := &topicDeletion{client: client, version: body.Version}
+	task.Env, task.Timeout = env, env.Timeout(body.TimeoutMillis)
+	current := env.Image()
+	switch wanted := wantedTopics(body); {
+	case !env.Layers(current, nil).BrokerBool(kafkaconfig.DeleteTopics):
+		task.refuseAll(wanted, deletionDisabled(body.Version))
+	case len(wanted) > common.MaxChanges:
+		task.refuseAll(wanted, common.ErrTooManyChanges)
+	default:
+		task.plan(current, wanted)
+	}
+	task.quota = mutationsOf(env, client, body.Version >= 5, task.Items)
+	return task
+}
+
+func deletionDisabled(version int16) *protocol.Error {
+	if version < 3 {
+		return &protocol.Error{Code: protocol.InvalidRequest, Message: "Topic deletion is disabled."}
+	}
+	return &protocol.Error{Code: protocol.TopicDeletionDisabled, Message: "Topic deletion is disabled."}
+}
+
+// topicKey is how a client names a topic: by name or by id.
+type topicKey struct {
+	name  string
+	named bool
+	id    image.TopicID
+}
+
+// wantedTopics returns the topics of a request of any version.
+func wantedTopics(r *kmsg.DeleteTopicsRequest) []topicKey {
+	keys := make([]topicKey, 0, len(r.TopicNames)+len(r.Topics))
+	for _, name := range r.TopicNames {
+		keys = append(keys, topicKey{name: name, named: true})
+	}
+	for _, topic := range r.Topics {
+		key := topicKey{id: topic.TopicID}
+		if topic.Topic != nil {
+			key.name, key.named = *topic.Topic, true
+		}
+		keys = append(keys, key)
+	}
+	return keys
+}
+
+// topicDeletion is the task of a DeleteTopics request. keys[i] belongs to items[i].
+type topicDeletion struct {
+	common.ChangeTask
+	client  request.Client
+	version int16
+	keys    []topicKey
+	quota   mutations
+}
+
+func (t *topicDeletion) add(key topicKey, item common.Change) {
+	t.keys = append(t.keys, key)
+	t.Items = append(t.Items, item)
+}
+
+func (t *topicDeletion) refuseAll(wanted []topicKey, err *protocol.Error) {
+	for _, key := range wanted {
+		t.add(key, common.Change{Err: err, Done: true})
+	}
+}
+
+// plan checks the request as a whole, and finds the ids of the topics that can be deleted. A topic that is
+// named both by name and by id gets one answer, and is not deleted.
+func (t *topicDeletion) plan(current *image.Image, wanted []topicKey) {
+	twice, told := repeated(wanted), make(map[topicKey]bool)
+	both := bothWays(current, wanted)
+	for _, key := range wanted {
+		problem := malformedKey(key)
+		if problem == "" && twice[key] && told[key] {
+			continue
+		}
+		told[key] = true
+		if problem == "" && twice[key] {
+			problem = duplicateKey(key)
+		}
+		topic := topicOf(current, key)
+		switch {
+		case problem != "":
+			t.add(key, common.RejectedChange(key.name, protocol.InvalidRequest, problem))
+		case topic == nil || !both[topic.ID] || !t.may(topic.Name, true):
+			t.planOne(topic, key)
+		case key.named:
+			key.id = topic.ID
+			t.add(key, common.RejectedChange(topic.Name, protocol.InvalidRequest,
+				"The provided topic name maps to an ID that was already supplied."))
+		}
+	}
+}
+
+func topicOf(current *image.Image, key topicKey) *image.Topic {
+	if key.named {
+		return current.Topic(key.name)
+	}
+	return current.TopicByID(key.id)
+}
+
+// bothWays returns the topics that are wanted by name and by id.
+func bothWays(current *image.Image, wanted []topicKey) map[image.TopicID]bool {
+	named, both := make(map[image.TopicID]bool), make(map[image.TopicID]bool)
+	for _, key := range wanted {
+		if topic := topicOf(current, key); key.named && topic != nil {
+			named[topic.ID] = true
+		}
+	}
+	for _, key := range wanted {
+		if !key.named && named[key.id] {
+			both[key.id] = true
+		}
+	}
+	return both
+}
+
+func malformedKey(key topicKey) string {
+	switch {
+	case !key.named && key.id.IsZero():
+		return "Neither topic name nor id were specified."
+	case key.named && !key.id.IsZero():
+		return "You may not specify both topic name and topic id."
+	}
+	return ""
+}
+
+func duplicateKey(key topicKey) string {
+	if key.named {
+		return "Duplicate topic name."
+	}
+	return "Duplicate topic id."
+}
+
+// planOne leaves it to the controller whether there is such a topic: one that was made a moment ago through
+// another broker may not be in the image here yet.
+func (t *topicDeletion) planOne(topic *image.Topic, key topicKey) {
+	if key.named && key.name == "" { // to the controller that says "by id"
+		t.add(key, common.RejectedChange("", protocol.UnknownTopicOrPartition, ""))
+		return
+	}
+	if refused, is := t.refusal(key, topic); is {
+		t.add(key, refused)
+		return
+	}
+	name := key.name
+	if topic != nil {
+		name = topic.Name
+	}
+	t.add(key, common.Change{Name: name, Request: controller.DeleteTopic{Name: key.name, ID: key.id}})
+}
+
+// may tells whether the client may delete a topic: this one, or all topics of the cluster. Who calls it by
+// its name must also be allowed to describe it, which everybody is who may delete it, unless an ACL denies
+// that.
+func (t *topicDeletion) may(name string, named bool) bool {
+	allowed := func(operation acl.Operation) bool {
+		return t.Env.Refusal(t.client, operation, acl.Topic(name)) == protocol.None
+	}
+	return t.Env.May(t.client, acl.Delete, acl.Cluster) ||
+		(!named || allowed(acl.Describe)) && allowed(acl.Delete)
+}
+
+// knows tells whether the client may know that there is a topic of that name.
+func (t *topicDeletion) knows(name string) bool {
+	return t.Env.May(t.client, acl.Describe, acl.Topic(name))
+}
+
+// refusal returns the item of a topic that the client may not delete. If the client used the id and may not
+// describe the topic, the answer does not contain its name; an unknown id might be any topic. If it used a
+// name that nobody has, it learns that if it may.
+func (t *topicDeletion) refusal(key topicKey, topic *image.Topic) (common.Change, bool) {
+	name := key.name
+	if topic != nil {
+		name = topic.Name
+	}
+	switch {
+	case t.may(name, key.named):
+		return common.Change{}, false
+	case topic == nil && !key.named:
+		return common.RejectedChange("", protocol.UnknownTopicID, ""), true
+	case topic == nil && t.knows(name):
+		const unknown = "This server does not host this topic-partition."
+		return common.RejectedChange(name, protocol.UnknownTopicOrPartition, unknown), true
+	case !key.named && !t.knows(name):
+		name = ""
+	}
+	return common.RejectedChange(name, protocol.TopicAuthorizationFailed, "Topic authorization failed."), true
+}
+
+// Response implements call.Task.
+func (t *topicDeletion) Response() kmsg.Response {
+	response := kmsg.NewPtrDeleteTopicsResponse()
+	response.ThrottleMillis = t.quota.millis()
+	response.Topics = make([]kmsg.DeleteTopicsResponseTopic, 0, len(t.Items))
+	for i := range t.Items {
+		answer, name := kmsg.NewDeleteTopicsResponseTopic(), t.Items[i].Name
+		answer.TopicID = t.keys[i].id
+		if deleted, is := t.Items[i].Event.(image.TopicDeleted); is {
+			answer.TopicID, name = deleted.Topic.ID, deleted.Topic.Name
+		}
+		if name != "" || t.keys[i].named {
+			answer.Topic = &name
+		}
+		if err := t.Items[i].Outcome(); err != nil {
+			answer.ErrorCode, answer.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
+		}
+		response.Topics = append(response.Topics, answer)
+	}
+	return response
+}

@@ -1,0 +1,55 @@
+package topics
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// AlterConfigs, versions 0-2
+//
+//	1    quotas count; there are none here
+//	2    flexible
+//
+// The older way to change configs: those that the request does not mention return to their defaults.
+// IncrementalAlterConfigs (44) is the newer one.
+func AlterConfigs(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	body := r.Body.(*kmsg.AlterConfigsRequest)
+	all := make([]alteration, len(body.Resources))
+	for i, resource := range body.Resources {
+		all[i].kind, all[i].name = resource.ResourceType, resource.ResourceName
+		for _, one := range resource.Configs {
+			all[i].set(one.Name, controller.Set, one.Value)
+		}
+	}
+	task := &configReplacement{request: body}
+	task.Env, task.Timeout = env, env.Settings.RequestTimeout
+	task.Items = planAlterations(env, client, all, true, body.ValidateOnly)
+	return task
+}
+
+// configReplacement is the task of an AlterConfigs request.
+type configReplacement struct {
+	common.ChangeTask
+	request *kmsg.AlterConfigsRequest
+}
+
+// Response implements call.Task.
+func (c *configReplacement) Response() kmsg.Response {
+	response := kmsg.NewPtrAlterConfigsResponse()
+	response.Resources = make([]kmsg.AlterConfigsResponseResource, 0, len(c.Items))
+	for i := range c.Items {
+		answer := kmsg.NewAlterConfigsResponseResource()
+		answer.ResourceType = c.request.Resources[i].ResourceType
+		answer.ResourceName = c.request.Resources[i].ResourceName
+		if err := c.Items[i].Outcome(); err != nil {
+			answer.ErrorCode, answer.ErrorMessage = int16(protocol.CodeOf(err)), protocol.MessageOf(err)
+		}
+		response.Resources = append(response.Resources, answer)
+	}
+	return response
+}

@@ -1,0 +1,109 @@
+package topics
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// Levels of loggers are configs of a broker that last until it ends (KIP-412). There is one logger here,
+// called root as in Kafka: the fields of a line say which part of the broker has logged it.
+
+const rootLogger = "root"
+
+// logLevel is a level by its name in Kafka.
+type logLevel struct {
+	name  string
+	level zerolog.Level
+}
+
+var logLevels = []logLevel{
+	{"TRACE", zerolog.TraceLevel}, {"DEBUG", zerolog.DebugLevel}, {"INFO", zerolog.InfoLevel},
+	{"WARN", zerolog.WarnLevel}, {"ERROR", zerolog.ErrorLevel}, {"FATAL", zerolog.FatalLevel},
+}
+
+// loggers describes the levels of a broker's loggers.
+func (d configDescriber) loggers(name string) ([]describedEntry, error) {
+	if err := ofThisBroker(d.env, name); err != nil {
+		return nil, err
+	}
+	level := max(d.env.Log.GetLevel(), zerolog.GlobalLevel())
+	value := strings.ToUpper(level.String()) // of one that Kafka does not have
+	for _, one := range logLevels {
+		if one.level == level {
+			value = one.name
+		}
+	}
+	entry := kafkaconfig.Entry{
+		Definition: &kafkaconfig.Definition{Name: rootLogger},
+		Value:      value, Source: kafkaconfig.SourceLogger,
+	}
+	return []describedEntry{{entry, false}}, nil
+}
+
+// ofThisBroker says why a broker's loggers cannot be had here, or nil.
+func ofThisBroker(env *request.Env, name string) error {
+	broker, everyone, err := kafkaconfig.ParseBroker(name)
+	switch {
+	case err != nil:
+		return err
+	case everyone:
+		return protocol.Errorf(protocol.InvalidRequest, "Broker id must not be empty")
+	case broker != env.NodeID:
+		return protocol.Errorf(protocol.InvalidRequest, "Unexpected broker id, expected %d but received %s",
+			env.NodeID, name)
+	}
+	return nil
+}
+
+// alterLoggers changes the level of the log, if the whole request can be done.
+func alterLoggers(env *request.Env, a *alteration, validateOnly bool) error {
+	if err := ofThisBroker(env, a.name); err != nil {
+		return err
+	}
+	level := zerolog.NoLevel
+	for _, one := range a.changes {
+		if err := checkLogger(one); err != nil {
+			return err
+		}
+		level = logLevels[levelNamed(one.Value)].level
+	}
+	switch {
+	case level == zerolog.NoLevel || validateOnly:
+		return nil
+	case env.SetLogLevel == nil:
+		return protocol.Errorf(protocol.InvalidConfig,
+			"The program that this broker is a part of decides what is logged")
+	}
+	env.SetLogLevel(level)
+	return nil
+}
+
+// checkLogger says in Kafka's order why a level cannot be changed, or nil.
+func checkLogger(one controller.Change) error {
+	switch {
+	case one.Operation != controller.Set && one.Operation != controller.Delete:
+		return protocol.Errorf(protocol.InvalidRequest, "Levels of loggers can be set and nothing else")
+	case one.Name != rootLogger:
+		return protocol.Errorf(protocol.InvalidConfig, "Logger %s does not exist: there is one, %s", one.Name,
+			rootLogger)
+	case one.Operation == controller.Delete:
+		return protocol.Errorf(protocol.InvalidConfig, "Removing the log level of the %s logger is not allowed",
+			rootLogger)
+	case levelNamed(one.Value) < 0:
+		return protocol.Errorf(protocol.InvalidConfig, "Cannot set the log level of %s to %s as it is not a "+
+			"supported log level. Valid log levels are TRACE, DEBUG, INFO, WARN, ERROR and FATAL", one.Name, one.Value)
+	}
+	return nil
+}
+
+// levelNamed returns the place of a name in logLevels, -1 if it is none.
+func levelNamed(name string) int {
+	return slices.IndexFunc(logLevels, func(one logLevel) bool { return one.name == name })
+}

@@ -1,0 +1,168 @@
+package txn
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/actors/transactions/coordinator"
+	"github.com/chronik-go/chronik/actors/transactions/transaction"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// AddPartitionsToTxn, versions 0-5
+//
+//	2    PRODUCER_FENCED
+//	3    flexible
+//	4    several transactions at once, verification only; sent by brokers (KIP-890)
+//	5    TRANSACTION_ABORTABLE
+//
+// Partitions of a transaction belong to it all together: if one of them does not exist none is added, and the
+// others are told OPERATION_NOT_ATTEMPTED.
+func AddPartitionsToTxn(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	body := r.Body.(*kmsg.AddPartitionsToTxnRequest)
+	added := &partitionsAnswer{env: env, client: client, version: body.Version}
+	if body.Version < 4 {
+		one := kmsg.NewAddPartitionsToTxnRequestTransaction()
+		one.TransactionalID = body.TransactionalID
+		one.ProducerID, one.ProducerEpoch = body.ProducerID, body.ProducerEpoch
+		for _, topic := range body.Topics {
+			t := kmsg.NewAddPartitionsToTxnRequestTransactionTopic()
+			t.Topic, t.Partitions = topic.Topic, topic.Partitions
+			one.Topics = append(one.Topics, t)
+		}
+		added.transactions = []kmsg.AddPartitionsToTxnRequestTransaction{one}
+	} else if added.code = env.Refusal(client, acl.ClusterAction, acl.Cluster); added.code == protocol.None {
+		added.transactions = body.Transactions
+	}
+	task := askIDs(env)
+	task.Respond = added.response
+	current := env.Image()
+	for i := range added.transactions {
+		task.Items = append(task.Items, added.ask(current, &added.transactions[i]))
+	}
+	return task
+}
+
+// partitionsAnswer builds the answer.
+type partitionsAnswer struct {
+	env          *request.Env
+	client       request.Client
+	version      int16
+	code         protocol.Code // for the whole answer
+	transactions []kmsg.AddPartitionsToTxnRequestTransaction
+}
+
+// ask returns the question to the coordinator, with a known answer if it is not asked.
+func (p *partitionsAnswer) ask(current *image.Image, t *kmsg.AddPartitionsToTxnRequestTransaction) common.CoordinatorCall {
+	one := common.CoordinatorCall{Key: t.TransactionalID}
+	if t.TransactionalID == "" {
+		one.Code = protocol.InvalidRequest
+		return one
+	}
+	if one.Reject(p.refusal(acl.TransactionalID(t.TransactionalID))); one.Code != protocol.None {
+		return one
+	}
+	var places []transaction.TopicPartition
+	codes, missing := []protocol.Code(nil), false
+	for _, topic := range t.Topics {
+		refused := p.refusal(acl.Topic(topic.Topic))
+		for _, index := range topic.Partitions {
+			code := protocol.OperationNotAttempted
+			if _, exists := current.Topic(topic.Topic).Partition(index); refused != protocol.None {
+				code, missing = refused, true
+			} else if !exists {
+				code, missing = protocol.UnknownTopicOrPartition, true
+			}
+			places = append(places, transaction.TopicPartition{Topic: topic.Topic, Partition: index})
+			codes = append(codes, code)
+		}
+	}
+	producer := transaction.Producer{ID: t.ProducerID, Epoch: t.ProducerEpoch}
+	switch {
+	case missing:
+		one.Result = codes
+	case t.VerifyOnly:
+		one.Body = coordinator.Verify{Producer: producer, Places: places}
+	default:
+		one.Body = coordinator.Add{Producer: producer, Places: places, Generation: p.generation()}
+	}
+	return one
+}
+
+// refusal checks whether the client may write to a topic or with an id. Newer versions come from brokers,
+// which have checked that themselves.
+func (p *partitionsAnswer) refusal(to acl.Resource) protocol.Code {
+	if p.version >= 4 {
+		return protocol.None
+	}
+	return p.env.Refusal(p.client, acl.Write, to)
+}
+
+// generation is the transaction version of the client: brokers add partitions only for those of the second
+// generation.
+func (p *partitionsAnswer) generation() int16 {
+	if p.version > 3 {
+		return transaction.SecondGeneration
+	}
+	return transaction.FirstGeneration
+}
+
+func (p *partitionsAnswer) response(items []common.CoordinatorCall) kmsg.Response {
+	response := kmsg.NewPtrAddPartitionsToTxnResponse()
+	response.ErrorCode = int16(p.code)
+	for i := range p.transactions {
+		topics := p.topics(&p.transactions[i], &items[i])
+		if p.version < 4 {
+			response.Topics = firstTopics(topics)
+			break
+		}
+		one := kmsg.NewAddPartitionsToTxnResponseTransaction()
+		one.TransactionalID, one.Topics = p.transactions[i].TransactionalID, topics
+		response.Transactions = append(response.Transactions, one)
+	}
+	return response
+}
+
+func (p *partitionsAnswer) topics(t *kmsg.AddPartitionsToTxnRequestTransaction, one *common.CoordinatorCall,
+) []kmsg.AddPartitionsToTxnResponseTransactionTopic {
+	codes, each := one.Result.([]protocol.Code)
+	var topics []kmsg.AddPartitionsToTxnResponseTransactionTopic
+	next := 0
+	for _, topic := range t.Topics {
+		answer := kmsg.NewAddPartitionsToTxnResponseTransactionTopic()
+		answer.Topic = topic.Topic
+		for _, index := range topic.Partitions {
+			code := one.Code
+			if each && code == protocol.None {
+				code = codes[next]
+			}
+			next++
+			part := kmsg.NewAddPartitionsToTxnResponseTransactionTopicPartition()
+			part.Partition, part.ErrorCode = index, fencedBefore(2, p.version, code)
+			answer.Partitions = append(answer.Partitions, part)
+		}
+		topics = append(topics, answer)
+	}
+	return topics
+}
+
+// firstTopics is the form of the versions below 4.
+func firstTopics(topics []kmsg.AddPartitionsToTxnResponseTransactionTopic,
+) []kmsg.AddPartitionsToTxnResponseTopic {
+	list := make([]kmsg.AddPartitionsToTxnResponseTopic, 0, len(topics))
+	for _, topic := range topics {
+		answer := kmsg.NewAddPartitionsToTxnResponseTopic()
+		answer.Topic = topic.Topic
+		for _, p := range topic.Partitions {
+			part := kmsg.NewAddPartitionsToTxnResponseTopicPartition()
+			part.Partition, part.ErrorCode = p.Partition, p.ErrorCode
+			answer.Partitions = append(answer.Partitions, part)
+		}
+		list = append(list, answer)
+	}
+	return list
+}

@@ -1,0 +1,53 @@
+package txn
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/coordinatorkit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/actors/request/api/internal/common"
+	"github.com/chronik-go/chronik/actors/request/call"
+	"github.com/chronik-go/chronik/actors/transactions/coordinator"
+	"github.com/chronik-go/chronik/actors/transactions/transaction"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// AddOffsetsToTxn, versions 0-4
+//
+//	2    PRODUCER_FENCED
+//	3    flexible
+//	4    TRANSACTION_ABORTABLE
+//
+// The offsets of a group are records of a partition of __consumer_offsets, which becomes part of the
+// transaction. Clients of the second generation do without the request.
+func AddOffsetsToTxn(env *request.Env, client request.Client, r *protocol.Request) call.Task {
+	body := r.Body.(*kmsg.AddOffsetsToTxnRequest)
+	add := coordinator.Add{
+		Producer:   transaction.Producer{ID: body.ProducerID, Epoch: body.ProducerEpoch},
+		Places:     []transaction.TopicPartition{offsetsPlace(env, body.Group)},
+		Generation: transaction.FirstGeneration,
+	}
+	task := askID(env, client, body.TransactionalID, add, func(one common.CoordinatorCall) kmsg.Response {
+		response := kmsg.NewPtrAddOffsetsToTxnResponse()
+		response.ErrorCode = fencedBefore(2, body.Version, one.Code)
+		return response
+	})
+	if one := &task.Items[0]; one.Code == protocol.None {
+		one.Reject(env.Refusal(client, acl.Read, acl.Group(body.Group)))
+	}
+	return task
+}
+
+// offsetsPlace returns the partition that a group's offsets go to, or will go to when the topic is made.
+func offsetsPlace(env *request.Env, group string) transaction.TopicPartition {
+	current := env.Image()
+	count := int32(env.Layers(current, nil).BrokerInt(kafkaconfig.OffsetsPartitions))
+	if topic := current.Topic(image.OffsetsTopic); topic != nil {
+		count = int32(len(topic.Partitions))
+	}
+	partition := coordinatorkit.PartitionOf(group, count)
+	return transaction.TopicPartition{Topic: image.OffsetsTopic, Partition: partition}
+}
