@@ -6,7 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// Code is an error code of the Kafka protocol, as it stands on the wire (Kafka's Errors enumeration).
+// Code is an error code of the Kafka protocol, with the value that it has on the wire (Kafka's Errors
+// enumeration).
 type Code int16
 
 // Every error code of the Kafka protocol. The names are Kafka's.

@@ -1,7 +1,7 @@
-// Package protocol is the Kafka wire protocol as this broker speaks it: frames, headers, requests and
-// responses, the table of supported versions, and Kafka's error codes. It also has the one function that maps
-// Go errors to these codes. The wire types come from kmsg, which is generated from Kafka's own definitions;
-// this package adds what kmsg leaves to its caller, above all the checks of untrusted input.
+// Package protocol implements the Kafka wire protocol: frames, request and response headers, the table of
+// supported API versions, and Kafka's error codes. CodeOf is the one function that maps Go errors to these
+// codes. The message types come from franz-go's kmsg, which is generated from Kafka's definitions. This
+// package adds what kmsg leaves to its caller, above all the validation of untrusted input.
 //
 // # Frames
 //
@@ -15,6 +15,8 @@
 //
 // # What it does not do
 //
-// It knows no socket, actor, clock, logger or state. Record batches are in package batch. Every package above
-// may import it; it imports no package of Chronik.
+// The package uses no socket, actor, clock or logger, and has no mutable state. Record batches are in package
+// batch. Any package may import protocol, and protocol imports no other package of Chronik.
+//
+// This package is part of the supported API (docs/embedding.md).
 package protocol

@@ -7,13 +7,14 @@ import (
 	"strings"
 )
 
-// Error is a failure that the peer is told: a code and, where the answer has room for it, a sentence.
+// Error is an error that is reported to the client. It has a Kafka error code, and a message for the
+// responses that have a field for one.
 type Error struct {
 	Code    Code
 	Message string // may be empty
 }
 
-// Errorf returns an Error whose message is formatted like fmt.Sprintf does.
+// Errorf returns an Error with the given code and a message formatted by fmt.Sprintf.
 func Errorf(code Code, format string, args ...any) *Error {
 	return &Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }
@@ -32,8 +33,8 @@ func (e *Error) Is(target error) bool {
 	return ok && other.Code == e.Code
 }
 
-// CodeOf is the one place where an error becomes a code: None for nil, the code of the first *Error in the
-// chain, UnsupportedVersion for an *UnsupportedVersionError, RequestTimedOut for an expired context, and
+// CodeOf maps err to a Kafka error code. It returns None for nil, the code of the first *Error in the chain,
+// UnsupportedVersion for an *UnsupportedVersionError, RequestTimedOut for an expired context, and
 // UnknownServerError for everything else.
 func CodeOf(err error) Code {
 	if err == nil {
@@ -53,9 +54,9 @@ func CodeOf(err error) Code {
 	return UnknownServerError
 }
 
-// MessageOf returns the sentence for the peer that belongs to CodeOf(err): that of the first *Error in the
-// chain, else nil. Other errors may name paths and hosts and therefore stay in the log. A sentence that
-// repeats much of a request is cut: clients cannot read an answer with a longer string.
+// MessageOf returns the error message to send with CodeOf(err): the message of the first *Error in the chain,
+// or nil if there is none. The texts of other errors may contain paths and hosts, so they are never sent. A
+// message is truncated to 32,767 bytes, because clients cannot decode a longer string.
 func MessageOf(err error) *string {
 	var answer *Error
 	if !errors.As(err, &answer) || answer.Message == "" {

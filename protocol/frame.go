@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// FrameError says that a peer announced a frame of impossible size. The connection cannot be read any
-// further, since it is unknown where the next frame starts.
+// FrameError reports that the length prefix of a frame is not positive or exceeds the limit. The connection
+// cannot be read any further, since it is unknown where the next frame starts.
 type FrameError struct {
 	Size, Limit int
 }
@@ -23,7 +23,7 @@ func (e *FrameError) Error() string {
 }
 
 // FrameSize returns how many bytes follow the length prefix of a frame, or a *FrameError if the size is
-// negative, zero or over limit. It is called before any memory is taken for the frame.
+// negative, zero or over limit. It is called before any memory is allocated for the frame.
 func FrameSize(prefix [4]byte, limit int) (int, error) {
 	size := int(int32(binary.BigEndian.Uint32(prefix[:])))
 	if size <= 0 || size > limit {

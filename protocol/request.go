@@ -7,7 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Header is the header of a request, and what its response needs of it.
+// Header is the header of a request. It also determines the version and the header of the response.
 type Header struct {
 	Key, Version  int16
 	CorrelationID int32
@@ -21,9 +21,9 @@ type Request struct {
 	Size int          // memory of the request in bytes: its frame and its decoded form
 }
 
-// UnsupportedVersionError says that a request names an API or a version that is not served. An ApiVersions
-// request is then answered in version 0 (AppendResponse does so by the header); any other connection is
-// closed, because the client was told the versions and the body cannot be read.
+// UnsupportedVersionError reports a request for an API or a version that the broker does not support. An
+// ApiVersions request still gets a response, which AppendResponse encodes in version 0. For any other API the
+// connection is closed, because the supported versions were advertised and the body cannot be decoded.
 type UnsupportedVersionError struct {
 	Header Header
 }
@@ -33,11 +33,11 @@ func (e *UnsupportedVersionError) Error() string {
 	return fmt.Sprintf("%s version %d is not served", kmsg.NameForKey(e.Header.Key), e.Header.Version)
 }
 
-// ParseRequest parses a frame without its length prefix. Frames that lie about the size of their arrays,
+// ParseRequest parses a frame without its length prefix. Frames that declare a wrong size for their arrays,
 // strings or tagged fields, have null where the schema demands a value, or would take more memory than
-// MaxDecodedBytes are refused with an *Error of code InvalidRequest before anything is allocated for them;
-// an API or version that is not served gives an *UnsupportedVersionError. After an error the connection is
-// closed, except for unsupported ApiVersions. Bytes behind the body are ignored, as Kafka does.
+// MaxDecodedBytes are refused with an *Error of code InvalidRequest before anything is allocated for them; an
+// API or version that is not served gives an *UnsupportedVersionError. After an error the connection is
+// closed, except for unsupported ApiVersions. Bytes after the body are ignored, as Kafka does.
 //
 // The records of a Produce request alias frame, so frame belongs to the request from here on.
 func ParseRequest(frame []byte) (*Request, error) {
@@ -48,8 +48,8 @@ func ParseRequest(frame []byte) (*Request, error) {
 	return checked.Parse()
 }
 
-// Checked is a request that can be parsed. A caller that tracks memory first reserves the size of the decoded
-// request.
+// Checked is a request that CheckRequest has validated but not decoded. A caller that limits memory reserves
+// Decoded bytes before it calls Parse.
 type Checked struct {
 	Header
 	Decoded int // bytes of memory that Parse takes, beside the frame
@@ -57,7 +57,8 @@ type Checked struct {
 	body    []byte
 }
 
-// CheckRequest does what ParseRequest does before it decodes, with the same errors.
+// CheckRequest validates a frame without decoding its body. It performs the checks of ParseRequest and
+// returns the same errors.
 func CheckRequest(frame []byte) (Checked, error) {
 	header, body, err := parseHeader(frame)
 	if err != nil {
@@ -78,8 +79,8 @@ func (c Checked) Parse() (*Request, error) {
 }
 
 // parseHeader reads a request header and returns the rest of the frame, or an *UnsupportedVersionError. The
-// error carries what could be read: a version of the future may have another header, and its client waits
-// for an answer all the same.
+// error carries what could be read: a future version may have another header, but its client still waits for
+// a response.
 //
 //	v1 | key int16 | version int16 | correlation id int32 | client id nullable string |
 //	v2 | ... the same ... | tagged fields |

@@ -2,7 +2,7 @@ package protocol
 
 import "github.com/twmb/franz-go/pkg/kmsg"
 
-// APIVersion is what ApiVersions tells a client about one API: the versions from Min to Max, both included.
+// APIVersion is the version range that ApiVersions advertises for one API key. Min and Max are inclusive.
 type APIVersion struct {
 	Key, Min, Max int16
 }
@@ -115,8 +115,8 @@ func Versions() []APIVersion {
 	return append([]APIVersion(nil), served...)
 }
 
-// Supports reports whether requests of this key and version are parsed and served. It is narrower than
-// what Versions advertises for Produce 0-2 only.
+// Supports reports whether the broker parses and serves requests of this API key and version. It agrees with
+// Versions, except that Produce versions 0-2 are advertised but not supported.
 func Supports(key, version int16) bool {
 	row := rowOf(key)
 	if row == nil || version < row.Min || version > row.Max {

@@ -2,8 +2,8 @@ package protocol
 
 import "encoding/binary"
 
-// Bounds of one request. The decoder allocates arrays by their declared count, and an element that takes
-// two bytes on the wire takes up to 80 in memory, so a count that fits the frame is not bound enough.
+// Bounds of one request. The decoder allocates arrays by their declared count, and an element that takes two
+// bytes on the wire takes up to 80 in memory, so it is not enough to check that a count fits the frame.
 const (
 	// MaxArrayElements is how many elements one array of a request may have.
 	MaxArrayElements = 1_000_000

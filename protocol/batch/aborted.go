@@ -7,36 +7,37 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Aborted is what a reader of committed records leaves out on its way through the batches of one answer. The
-// zero value leaves out the marks of transactions alone.
+// Aborted filters the batches of one fetch response for a read_committed consumer. The zero value hides only
+// control batches.
 type Aborted struct {
-	coming []kmsg.FetchResponseTopicPartitionAbortedTransaction // ascending
-	dead   map[int64]bool                                       // producers in a transaction that was aborted
+	pending  []kmsg.FetchResponseTopicPartitionAbortedTransaction // ascending
+	aborting map[int64]bool                                       // producers in a transaction that was aborted
 }
 
-// NewAborted takes the transactions of an answer, which stand there in the order of their marks.
+// NewAborted returns the filter for the aborted transactions of a fetch response. The response lists them in
+// the order of their markers; NewAborted sorts all in place by first offset.
 func NewAborted(all []kmsg.FetchResponseTopicPartitionAbortedTransaction) Aborted {
 	slices.SortFunc(all, func(a, b kmsg.FetchResponseTopicPartitionAbortedTransaction) int {
 		return cmp.Compare(a.FirstOffset, b.FirstOffset)
 	})
-	return Aborted{coming: all}
+	return Aborted{pending: all}
 }
 
-// Hides tells whether the next batch is a mark, or was aborted: the batches of the producer from the first
-// offset of the transaction to its mark.
+// Hides reports whether b is a control batch or belongs to an aborted transaction. Such a transaction covers
+// its producer's batches from its first offset to its abort marker. Batches must be passed in offset order.
 func (a *Aborted) Hides(b Batch) bool {
-	for len(a.coming) > 0 && a.coming[0].FirstOffset <= int64(b.LastOffset()) {
-		if a.dead == nil {
-			a.dead = map[int64]bool{}
+	for len(a.pending) > 0 && a.pending[0].FirstOffset <= int64(b.LastOffset()) {
+		if a.aborting == nil {
+			a.aborting = map[int64]bool{}
 		}
-		a.dead[a.coming[0].ProducerID] = true
-		a.coming = a.coming[1:]
+		a.aborting[a.pending[0].ProducerID] = true
+		a.pending = a.pending[1:]
 	}
 	if b.IsControl() {
 		if commit, ends := b.Ends(); ends && !commit {
-			delete(a.dead, b.ProducerID())
+			delete(a.aborting, b.ProducerID())
 		}
 		return true
 	}
-	return b.IsTransactional() && a.dead[b.ProducerID()]
+	return b.IsTransactional() && a.aborting[b.ProducerID()]
 }

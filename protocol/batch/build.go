@@ -16,7 +16,7 @@ type Producer struct {
 // Options are the header fields of a batch to build. The zero value gives the batch of a plain producer.
 type Options struct {
 	Codec         Codec
-	Level         int // of the codec by Kafka's numbers; 0 for the usual one
+	Level         int // of the codec by Kafka's numbers; 0 for the default
 	BaseOffset    protocol.Offset
 	LeaderEpoch   protocol.LeaderEpoch
 	Producer      *Producer // nil for none
@@ -83,8 +83,8 @@ func Marker(commit bool, coordinatorEpoch int32, timestamp int64) Record {
 	return Record{Timestamp: timestamp, Key: key, Value: value}
 }
 
-// Ends tells whether a control batch ends a transaction, and whether it commits it. Other control records
-// exist, and may be ignored.
+// Ends reports whether a control batch is a transaction marker (ends), and whether that is a commit marker
+// (commit). Other control records exist and may be ignored.
 func (b Batch) Ends() (commit, ends bool) {
 	_ = b.Records(func(record Record) bool { // one that cannot be read ends nothing
 		if len(record.Key) >= 4 {

@@ -13,7 +13,8 @@ const (
 	sizeUpToMagic   = atMagic + 1
 )
 
-// Rules are the rules of a topic for batches of clients. The zero value has only the rules for every batch.
+// Rules are a topic's validation rules for produced batches. The zero value applies only the checks that
+// every batch must pass.
 type Rules struct {
 	MaxBytes     int   // max.message.bytes; 0 for no limit
 	SegmentBytes int64 // segment.bytes, which no batch may exceed; 0 for no limit
@@ -23,11 +24,11 @@ type Rules struct {
 	Earliest     int64 // milliseconds since the epoch
 	Latest       int64
 	Deep         bool // also look into compressed records
-	Sparse       bool // take only batches that say where they belong: see Place
+	Sparse       bool // accept only batches with a target offset: see Place
 }
 
-// ShapeError refuses records that are not exactly one batch that the client's version may send. Then the
-// request is wrong, whatever the rules of its topic: Kafka finds that out before it looks at the log.
+// ShapeError reports that the records of a partition are not exactly one batch of a format that the client
+// may send. Such a request is invalid for any topic, and Kafka rejects it before it consults the log.
 type ShapeError struct{ Cause *protocol.Error }
 
 // Error implements error.
@@ -36,11 +37,11 @@ func (e *ShapeError) Error() string { return e.Cause.Error() }
 // Unwrap returns the code and message.
 func (e *ShapeError) Unwrap() error { return e.Cause }
 
-func misshapen(code protocol.Code, format string, args ...any) error {
+func shapeErrorf(code protocol.Code, format string, args ...any) error {
 	return &ShapeError{protocol.Errorf(code, format, args...)}
 }
 
-// Check returns the batch in records as a producer sent it, under Rules with only a size limit.
+// Check validates a produced batch like Rules.Check, with maxBytes as the only rule of the topic.
 func Check(records []byte, maxBytes int) (Batch, error) {
 	return Rules{MaxBytes: maxBytes}.Check(records)
 }
@@ -70,20 +71,20 @@ func Check(records []byte, maxBytes int) (Batch, error) {
 // answers UNKNOWN_SERVER_ERROR), offset deltas that do not count up from 0 in records that are not
 // compressed, a transactional batch without a producer id.
 //
-// What only the broker says of a batch is taken off: that its times are append times, where they are create
-// times, and a delete horizon, after which compaction drops records that delete their key.
+// Attributes that only the broker may set are cleared: the log append time flag if the topic uses create
+// times, and the delete horizon, after which compaction drops tombstones.
 //
-// Records that are not compressed are walked. Compressed ones are taken by their header, unless Deep or
-// NeedKeys asks for more or their create time is not in it: the producer pays for decompression, not the
-// broker. Where the records have been seen, the header gets their true largest timestamp, in place, if the
-// producer computed another. Bytes behind the batch that are no batch are left out, as Kafka does.
+// Records that are not compressed are walked. Of a compressed batch only the header is checked, unless Deep
+// or NeedKeys is set or the header lacks the maximum create time: the producer pays for decompression, not
+// the broker. Where the records have been seen, the header gets their true largest timestamp, in place, if
+// the producer computed another. Bytes behind the batch that are no batch are left out, as Kafka does.
 func (r Rules) Check(records []byte) (Batch, error) {
 	b, rest, err := Split(records)
 	if err != nil {
 		return nil, err
 	}
 	if b == nil {
-		return nil, misshapen(protocol.InvalidRecord, "no record batch for the partition")
+		return nil, shapeErrorf(protocol.InvalidRecord, "no record batch for the partition")
 	}
 	if err := r.checkFormat(b); err != nil {
 		return nil, err
@@ -92,19 +93,19 @@ func (r Rules) Check(records []byte) (Batch, error) {
 		if err != nil {
 			return nil, err
 		}
-		return nil, misshapen(protocol.InvalidRecord, "more than one record batch for the partition")
+		return nil, shapeErrorf(protocol.InvalidRecord, "more than one record batch for the partition")
 	}
-	if err := r.checkWhole(b); err != nil {
+	if err := r.checkSizeAndCRC(b); err != nil {
 		return nil, err
 	}
 	check := checkHeader
 	if r.Sparse {
-		check, r.NeedKeys, r.Timed = checkPlaced, false, false
+		check, r.NeedKeys, r.Timed = checkSparseHeader, false, false
 	}
 	if err := check(b); err != nil {
 		return nil, err
 	}
-	r.takeBack(b)
+	r.clearBrokerFlags(b)
 	if err := r.checkRecords(b); err != nil {
 		return nil, err
 	}
@@ -137,7 +138,7 @@ func Split(records []byte) (b Batch, rest []byte, err error) {
 // checkFormat checks whether a client may send such a batch at all.
 func (r Rules) checkFormat(b Batch) error {
 	if b.Magic() != Magic {
-		return misshapen(protocol.InvalidRecord, "record batch of magic %d, want %d", b.Magic(), Magic)
+		return shapeErrorf(protocol.InvalidRecord, "record batch of magic %d, want %d", b.Magic(), Magic)
 	}
 	if len(b) < HeaderSize {
 		return protocol.Errorf(protocol.CorruptMessage, "record batch of %d bytes has no header", len(b))
@@ -148,14 +149,14 @@ func (r Rules) checkFormat(b Batch) error {
 	case codec == Zstd && r.RefuseZstd:
 		return protocol.Errorf(protocol.UnsupportedCompressionType, "zstd needs a newer version of the request")
 	}
-	if _, placed := b.Place(); placed != r.Sparse || !placed && b.BaseOffset() != 0 {
+	if _, hasTarget := b.Place(); hasTarget != r.Sparse || !hasTarget && b.BaseOffset() != 0 {
 		return protocol.Errorf(protocol.InvalidRecord, "base offset %d, want 0", b.BaseOffset())
 	}
 	return nil
 }
 
-// checkWhole judges the size and the CRC.
-func (r Rules) checkWhole(b Batch) error {
+// checkSizeAndCRC validates the size and the CRC of a batch.
+func (r Rules) checkSizeAndCRC(b Batch) error {
 	if r.MaxBytes > 0 && len(b) > r.MaxBytes {
 		return protocol.Errorf(protocol.MessageTooLarge, "record batch of %d bytes, at most %d are allowed",
 			len(b), r.MaxBytes)
@@ -170,7 +171,7 @@ func (r Rules) checkWhole(b Batch) error {
 	return nil
 }
 
-// checkHeader judges whether the fields of the header agree with each other.
+// checkHeader checks that the fields of the header agree with each other.
 func checkHeader(b Batch) error {
 	invalid := func(format string, args ...any) error {
 		return protocol.Errorf(protocol.InvalidRecord, format, args...)
@@ -194,9 +195,9 @@ func checkHeader(b Batch) error {
 	return nil
 }
 
-// takeBack takes off what only the broker says of a batch. Where it gives the times itself a client may not
-// claim to have done so, which is refused with the records.
-func (r Rules) takeBack(b Batch) {
+// clearBrokerFlags clears the attributes that only the broker may set. If the topic uses log append time, a
+// client's log append time flag is left set, so that checkRecords rejects the batch.
+func (r Rules) clearBrokerFlags(b Batch) {
 	flags := int16(flagDeleteHorizon)
 	if r.Timed {
 		flags |= flagLogAppendTime

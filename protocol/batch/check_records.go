@@ -7,7 +7,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// maxRecordErrors bounds how many records of one batch are named in an answer.
+// maxRecordErrors bounds how many records of one batch are named in a response.
 const maxRecordErrors = 100
 
 // RecordError names one record that a topic's rules refuse.
@@ -29,7 +29,7 @@ func (e *RecordsError) Error() string { return e.Cause.Error() }
 // Unwrap returns the code and message for the whole batch.
 func (e *RecordsError) Unwrap() error { return e.Cause }
 
-// checkRecords judges the records themselves, as far as the rules look into them.
+// checkRecords validates the individual records, as far as the rules require reading them.
 func (r Rules) checkRecords(b Batch) error {
 	v := recordCheck{
 		rules: r, count: b.Count(), base: b.BaseTimestamp(), max: NoTimestamp,
@@ -56,22 +56,22 @@ func (r Rules) checkRecords(b Batch) error {
 
 // recordCheck is the state of one walk over the records of a batch.
 type recordCheck struct {
-	rules   Rules
-	count   int32
-	base    int64 // base timestamp
-	stamped bool  // the client claims that the times are append times
-	last    int32 // offset delta of the batch
-	next    int32 // lowest offset delta of the next record
-	seen    int32
-	max     int64 // largest timestamp so far
-	late    bool  // a timestamp was refused
-	errors  []RecordError
+	rules        Rules
+	count        int32
+	base         int64 // base timestamp
+	stamped      bool  // the client claims that the times are append times
+	last         int32 // offset delta of the batch
+	next         int32 // lowest offset delta of the next record
+	seen         int32
+	max          int64 // largest timestamp so far
+	badTimestamp bool  // a timestamp was refused
+	errors       []RecordError
 }
 
 // plain walks records that are not compressed. It allocates nothing unless a record is refused.
 func (v *recordCheck) plain(rest []byte) error {
 	for v.seen < v.count {
-		one, size := glance(rest)
+		one, size := parseFast(rest)
 		if size == 0 {
 			var whole raw
 			body, after, ok := cutRecord(rest)
@@ -126,7 +126,7 @@ func (v *recordCheck) unreadable(err error, where string) error {
 	return protocol.Errorf(code, "%s: %v", where, err)
 }
 
-// record judges one record.
+// record validates one record.
 func (v *recordCheck) record(one outline) error {
 	if one.offsetDelta < v.next || one.offsetDelta > v.last { // with a record for each offset none is left out
 		return protocol.Errorf(protocol.InvalidRecord, "record %d has offset delta %d", v.seen, one.offsetDelta)
@@ -142,14 +142,14 @@ func (v *recordCheck) record(one outline) error {
 	return nil
 }
 
-// timestamp judges a create time. NoTimestamp is always allowed.
+// timestamp validates a create time. NoTimestamp is always allowed.
 func (v *recordCheck) timestamp(at int64) {
 	switch {
 	case v.stamped:
-		v.late = true
+		v.badTimestamp = true
 		v.refuse("clients may not set the log append time")
 	case v.rules.Timed && at != NoTimestamp && (at < v.rules.Earliest || at > v.rules.Latest):
-		v.late = true
+		v.badTimestamp = true
 		v.refuse("the timestamp is out of the range that the topic allows")
 	}
 }
@@ -160,14 +160,14 @@ func (v *recordCheck) refuse(message string) {
 	}
 }
 
-// refused returns the verdict of the topic's rules. One bad timestamp makes it INVALID_TIMESTAMP, as in
-// Kafka.
+// refused returns the error for the rejected records, or nil if there are none. As in Kafka, one bad
+// timestamp makes the code INVALID_TIMESTAMP.
 func (v *recordCheck) refused() error {
 	if len(v.errors) == 0 {
 		return nil
 	}
 	code := protocol.InvalidRecord
-	if v.late {
+	if v.badTimestamp {
 		code = protocol.InvalidTimestamp
 	}
 	return &RecordsError{

@@ -38,7 +38,7 @@ func TestCheckRefusesWithKafkasCodes(t *testing.T) {
 		{"not whole", Rules{}, plain[:len(plain)-1], protocol.InvalidRecord},
 		{"impossible length", Rules{}, changed(plain, putInt32(atLength, 13)), protocol.CorruptMessage},
 		{"negative length", Rules{}, changed(plain, putInt32(atLength, -1)), protocol.CorruptMessage},
-		{"no room for the header", Rules{}, changed(plain, putInt32(atLength, 48))[:60],
+		{"too short for the header", Rules{}, changed(plain, putInt32(atLength, 48))[:60],
 			protocol.CorruptMessage},
 		{"magic 0", Rules{}, changed(plain, func(b Batch) { b[atMagic] = 0 }), protocol.InvalidRecord},
 		{"magic 1", Rules{}, changed(plain, func(b Batch) { b[atMagic] = 1 }), protocol.InvalidRecord},

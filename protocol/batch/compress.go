@@ -11,7 +11,7 @@ import (
 )
 
 // compress returns data under a codec, with the framing that Java clients use. The level is that of Kafka's
-// compression.<codec>.level, 0 for the usual one.
+// compression.<codec>.level, 0 for the default.
 func compress(codec Codec, level int, data []byte) []byte {
 	var out bytes.Buffer
 	switch codec {
@@ -66,10 +66,12 @@ func lz4Level(level int) lz4.CompressionLevel {
 	return lz4Levels[min(level, len(lz4Levels))-1]
 }
 
-// zstdEncoders spares the megabytes that a new encoder takes. The library has four levels.
+// zstdEncoders pools encoders for each of the library's four levels, because a new encoder allocates
+// megabytes.
 var zstdEncoders [zstd.SpeedBestCompression + 1]channelPool
 
-// compressZstd takes an encoder for itself alone, as many as there are processors are in use at once.
+// compressZstd compresses data with an encoder that it uses exclusively. About one encoder per CPU is in use
+// at a time.
 func compressZstd(level int, data []byte) []byte {
 	speed := zstd.SpeedDefault
 	if level != 0 {
@@ -87,7 +89,7 @@ func compressZstd(level int, data []byte) []byte {
 
 func mustWrite(_ int, err error) { must(err) }
 
-// must holds because the writers above write to memory.
+// must panics on an error. None is expected, because the compressors write to memory.
 func must(err error) {
 	if err != nil {
 		panic("BUG: got a failing compression to memory: " + err.Error())

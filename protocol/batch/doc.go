@@ -1,7 +1,7 @@
-// Package batch reads, checks and builds Kafka's record batches of format v2, the unit that producers send,
-// logs store and consumers receive. A batch stays in the bytes in which it arrived: views read single fields,
-// offsets and leader epoch are written in place, and records are decompressed only for those who ask for
-// them.
+// Package batch reads, validates and builds Kafka record batches of format v2, the unit that producers send,
+// logs store and consumers receive. A Batch is a view of the bytes in which it arrived. Getters read single
+// header fields, the base offset and the leader epoch are written in place, and records are decompressed only
+// on demand.
 //
 //	 0  base offset           int64    stamped by the leader
 //	 8  length                int32    of the rest
@@ -27,7 +27,10 @@
 //
 // # What it does not do
 //
-// It knows no partition state: the partition decides whether a sequence number follows the one before. Of
-// older formats it only reads what other clusters still have of them (Modern). It imports protocol and
-// codecs, and every package above may import it.
+// The package has no partition state, so the partition checks the order of sequence numbers. Messages of
+// formats v0 and v1, which other clusters may still hold, can only be converted (ToV2). The package imports
+// protocol and the compression libraries, and any package above protocol may import it.
+//
+// Batch and the types that its methods use are supported, because they can be reached from supported
+// packages. The rest of this package is not part of the supported API.
 package batch

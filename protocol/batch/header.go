@@ -9,7 +9,7 @@ import (
 // HeaderSize is the length of a batch without its records.
 const HeaderSize = 61
 
-// Overhead is what precedes the bytes that the length field counts: base offset and the field itself.
+// Overhead is the size of the base offset and the length field, which the length field does not count.
 const Overhead = 12
 
 // Positions of the header's fields, drawn in the package comment.
@@ -75,8 +75,8 @@ type Header struct {
 }
 
 // PeekHeader decodes the header at the start of data, which needs only HeaderSize bytes of the batch. It
-// returns false if data is shorter, is no v2 batch, or holds a size or offset range that no batch has;
-// whether the records are sound is for VerifyCRC to say.
+// returns false if data is shorter, is no v2 batch, or holds a size or offset range that no batch has; it
+// does not check the records, which VerifyCRC does.
 func PeekHeader(data []byte) (Header, bool) {
 	if len(data) < HeaderSize || data[atMagic] != Magic {
 		return Header{}, false

@@ -13,8 +13,8 @@ import (
 //	offset int64 | length int32 | CRC-32 uint32 | magic int8 | attributes int8 | timestamp int64, v1 only |
 //	key length int32, -1 null | key | value length int32, -1 null | value |
 //
-// The CRC covers all behind it. A compressed message has others as its value, and the offset of the last of
-// them. The offsets within count from the first one in v1 and are absolute in v0.
+// The CRC covers all bytes after it. A compressed message wraps other messages in its value and has the
+// offset of the last one. The inner offsets are relative in v1 and are absolute in v0.
 
 // Positions in such a message.
 const (
@@ -23,12 +23,12 @@ const (
 	atLegacyTimestamp  = 18
 )
 
-// largestLegacy bounds what the messages in a compressed one may take.
-const largestLegacy = 64 << 20
+// maxLegacyBytes limits the decompressed size of a wrapper message, in bytes.
+const maxLegacyBytes = 64 << 20
 
-// Modern returns a message of format v0 or v1, which Split has cut off, as a batch of today's with the same
-// offsets, times and codec. Its bytes are not kept. A batch of today's is returned as it is.
-func (b Batch) Modern() (Batch, error) {
+// ToV2 up-converts a message of format v0 or v1, as returned by Split, to a v2 batch with the same offsets,
+// timestamps and codec. The converted batch does not alias b. A v2 batch is returned unchanged.
+func (b Batch) ToV2() (Batch, error) {
 	if b.Magic() == Magic {
 		return b, nil
 	}
@@ -47,12 +47,12 @@ func (b Batch) Modern() (Batch, error) {
 				b.BaseOffset(), err)
 		}
 	}
-	return spread(options, records, outer.Timestamp)
+	return buildSparse(options, records, outer.Timestamp)
 }
 
-// spread builds a batch whose records keep their offsets, which rise. Under append time all have the given
-// time.
-func spread(o Options, records []Record, appended int64) (Batch, error) {
+// buildSparse builds a batch whose records keep their offsets, which must ascend. With o.AppendTime, all
+// records get the timestamp appended.
+func buildSparse(o Options, records []Record, appended int64) (Batch, error) {
 	first, last := records[0].Offset, records[len(records)-1].Offset
 	if first < 0 || last-first >= 1<<31-1 {
 		return nil, protocol.Errorf(protocol.CorruptMessage, "old messages with offsets from %d to %d", first, last)
@@ -87,7 +87,7 @@ type legacy struct {
 	attributes int8
 }
 
-// parseLegacy decodes a whole message after a look at its CRC.
+// parseLegacy verifies the CRC of a v0 or v1 message and decodes the message.
 func parseLegacy(data []byte) (m legacy, ok bool) {
 	magic := int8(data[atMagic])
 	rest := atLegacyTimestamp + 8*int(magic)
@@ -133,11 +133,11 @@ func (m *legacy) inner(codec Codec, magic int8) ([]Record, error) {
 		return nil, err
 	}
 	defer decoder.release()
-	data, err := io.ReadAll(io.LimitReader(decoder, largestLegacy+1))
+	data, err := io.ReadAll(io.LimitReader(decoder, maxLegacyBytes+1))
 	switch {
 	case err != nil:
 		return nil, err
-	case len(data) > largestLegacy:
+	case len(data) > maxLegacyBytes:
 		return nil, errTooLarge
 	}
 	var records []Record

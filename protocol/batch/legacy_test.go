@@ -60,7 +60,7 @@ func TestOldMessagesBecomeBatches(t *testing.T) {
 		if err != nil || len(rest) > 0 {
 			t.Fatalf("%s: %v", test.name, err)
 		}
-		got, err := one.Modern()
+		got, err := one.ToV2()
 		if err != nil {
 			t.Fatalf("%s: %v", test.name, err)
 		}
@@ -75,13 +75,13 @@ func TestOldMessagesBecomeBatches(t *testing.T) {
 		}
 	}
 	today := Build(Options{}, three()...)
-	if got, err := today.Modern(); err != nil || !bytes.Equal(got, today) {
+	if got, err := today.ToV2(); err != nil || !bytes.Equal(got, today) {
 		t.Errorf("a batch of today's was changed: %v", err)
 	}
 }
 
-// FuzzModern: whatever an old log has, what is made of it is a sound batch that ends at the same offset.
-func FuzzModern(f *testing.F) {
+// FuzzToV2: whatever an old log has, what is made of it is a sound batch that ends at the same offset.
+func FuzzToV2(f *testing.F) {
 	for magic := range int8(2) {
 		f.Add(oldMessage(magic, 7, 0, 99, []byte("k"), []byte("v")))
 		for _, codec := range []Codec{Gzip, Snappy, LZ4} {
@@ -94,7 +94,7 @@ func FuzzModern(f *testing.F) {
 			return
 		}
 		binary.BigEndian.PutUint32(one[atLegacyCRC:], crc32.ChecksumIEEE(one[atMagic:]))
-		got, err := one.Modern()
+		got, err := one.ToV2()
 		if err != nil {
 			return
 		}

@@ -40,7 +40,7 @@ type lz4Blocks struct {
 	rest    []byte // of the frame
 	largest int    // block
 	block   []byte // the rest of the decoded one
-	room    []byte
+	buf     []byte
 	ended   bool
 }
 
@@ -132,18 +132,18 @@ func (d *lz4Blocks) decode() error {
 		d.block = block
 		return nil
 	}
-	if need := min(d.largest, lz4Ratio*size); cap(d.room) < need {
-		d.room = make([]byte, need)
+	if need := min(d.largest, lz4Ratio*size); cap(d.buf) < need {
+		d.buf = make([]byte, need)
 	}
-	n, err := lz4.UncompressBlock(block, d.room[:min(cap(d.room), d.largest)])
+	n, err := lz4.UncompressBlock(block, d.buf[:min(cap(d.buf), d.largest)])
 	if err != nil {
 		return err
 	}
-	d.block = d.room[:n]
+	d.block = d.buf[:n]
 	return nil
 }
 
-// release keeps the room, which is no larger than largestRoom.
+// release returns the decoder to the pool with its buffer, which never exceeds maxPooledBlock.
 func (d *lz4Blocks) release() {
 	d.rest, d.block = nil, nil
 	lz4Pool.Put(d)

@@ -19,14 +19,14 @@ type RecordHeader struct {
 	Value []byte
 }
 
-// Records visits the records in order, decompressing them as it goes, until visit returns false. It holds
-// only one record at a time; the slices of a Record are valid during its visit only.
+// Records calls fn for each record in order, decompressing as it goes, until fn returns false. It holds only
+// one record at a time; the slices of a Record are valid only during the call of fn.
 //
 // The error is an *protocol.Error of code InvalidRecord if the records are broken, do not agree with the
-// header or decompress to more than MaxDecompressedBytes; earlier records have been visited then. Records
-// behind one at which visit stopped are not looked at. Since few zstd batches with a large window are read
-// at the same time, visit must not wait for another batch to be read.
-func (b Batch) Records(visit func(r Record) bool) error {
+// header or decompress to more than MaxDecompressedBytes; fn has then been called for the earlier records.
+// Records after the one at which fn stopped are not read. Since few zstd batches with a large window are read
+// at the same time, fn must not wait for another batch to be read.
+func (b Batch) Records(fn func(r Record) bool) error {
 	s, err := openStream(b.Codec(), b[HeaderSize:])
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func (b Batch) Records(visit func(r Record) bool) error {
 			return protocol.Errorf(protocol.InvalidRecord, "record %d of %d: %v", i, b.Count(), err)
 		}
 		b.decode(&r, &one)
-		if !visit(r) {
+		if !fn(r) {
 			return nil
 		}
 	}
@@ -49,7 +49,7 @@ func (b Batch) Records(visit func(r Record) bool) error {
 	return nil
 }
 
-// decode fills r from one, using the room of its headers again.
+// decode fills r from one, reusing the slice r.Headers.
 func (b Batch) decode(r *Record, one *raw) {
 	r.Offset = b.BaseOffset() + protocol.Offset(one.offsetDelta)
 	r.Timestamp = b.BaseTimestamp() + one.timestampDelta

@@ -102,12 +102,12 @@ func TestOtherFramingsAreRead(t *testing.T) {
 	}
 }
 
-func TestVisitStops(t *testing.T) {
+func TestRecordsStopsEarly(t *testing.T) {
 	for _, codec := range codecs {
 		var seen int
 		err := Build(Options{Codec: codec}, three()...).Records(func(Record) bool { seen++; return seen < 2 })
 		if err != nil || seen != 2 {
-			t.Errorf("%s: got %d visits, %v", codec, seen, err)
+			t.Errorf("%s: got %d calls, %v", codec, seen, err)
 		}
 	}
 }
@@ -243,7 +243,7 @@ func TestZstdWindowsAreBounded(t *testing.T) {
 	if taken, err := read(18); protocol.CodeOf(err) != protocol.InvalidRecord || taken > 1<<20 {
 		t.Errorf("256 MB: took %d, %v", taken, err)
 	}
-	if len(largeTurns) != 0 {
+	if len(largeWindowSlots) != 0 {
 		t.Error("a turn was not given back")
 	}
 }

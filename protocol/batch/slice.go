@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Slice returns a batch that covers only the offsets from one up to, and without, another. Both lie within b,
-// which has no producer and is not changed. The records keep their offsets, timestamps and codec.
+// Slice returns a batch that covers only the offsets in [from, to). The range must lie within b, and b must
+// have no producer. The records keep their offsets, timestamps and codec, and b is not modified.
 func (b Batch) Slice(from, to protocol.Offset) (Batch, error) {
 	s, err := openStream(b.Codec(), b[HeaderSize:])
 	if err != nil {

@@ -21,9 +21,9 @@ const xerialHeader = 16
 // claims more is refused before its memory is taken.
 const maxSnappyRatio = 24
 
-// largestRoom is the most room for a decoded block that is kept for the next one: some clients write a batch
-// of the usual size as one block. As many rooms are in use at once as there are processors.
-const largestRoom = 4 << 20
+// maxPooledBlock is the size of the largest block buffer that is kept for reuse. Some clients write a whole
+// batch of the usual size as one block. About one buffer per CPU is in use at a time.
+const maxPooledBlock = 4 << 20
 
 var errSnappy = errors.New("the snappy block is broken")
 
@@ -32,7 +32,7 @@ type snappyDecoder struct {
 	rest   []byte // blocks to come
 	framed bool
 	block  []byte // the rest of the decoded block
-	room   []byte
+	buf    []byte
 }
 
 var snappies = sync.Pool{New: func() any { return new(snappyDecoder) }}
@@ -63,7 +63,7 @@ func (d *snappyDecoder) Read(to []byte) (int, error) {
 
 func (d *snappyDecoder) release() {
 	d.rest, d.block = nil, nil
-	if cap(d.room) <= largestRoom { // that of a larger block is left to the collector
+	if cap(d.buf) <= maxPooledBlock { // that of a larger block is left to the collector
 		snappies.Put(d)
 	}
 }
@@ -89,9 +89,9 @@ func (d *snappyDecoder) decode() error {
 	if size > maxSnappyRatio*len(block) || size > MaxDecompressedBytes {
 		return errSnappy
 	}
-	if d.block, err = snappy.Decode(d.room, block); err != nil {
+	if d.block, err = snappy.Decode(d.buf, block); err != nil {
 		return err
 	}
-	d.room = d.block[:cap(d.block)]
+	d.buf = d.block[:cap(d.block)]
 	return nil
 }

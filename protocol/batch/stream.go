@@ -12,8 +12,8 @@ import (
 // window, so it takes only as much memory as the largest record.
 const MaxDecompressedBytes = 256 << 20
 
-// firstWindow is the room that a decompressing stream starts with, largestPooled the most that is kept for
-// the next one.
+// firstWindow is the initial size of a stream's window, and largestPooled is the size of the largest window
+// that is kept for reuse.
 const (
 	firstWindow   = 32 << 10
 	largestPooled = 128 << 10
@@ -27,8 +27,8 @@ var (
 	errLeftOver  = errors.New("there is more data")
 )
 
-// stream hands out the records of a batch one by one, from a window that slides over the decompressed
-// data. Without compression the window is the data and there is no decoder.
+// stream returns the records of a batch one by one, from a window that slides over the decompressed data.
+// Without compression the window is the data and there is no decoder.
 type stream struct {
 	window  []byte // window[start:end] has the decompressed data
 	start   int
@@ -56,8 +56,8 @@ func openStream(codec Codec, data []byte) (stream, error) {
 	return stream{window: *pooled, decoder: d, pooled: pooled}, nil
 }
 
-// Decompress returns data that has no records, such as a report of a client, decompressed: an error if that
-// is longer than most. It takes no more memory than the result, and a window.
+// Decompress decompresses arbitrary data, such as client telemetry. It returns an error if the result is
+// longer than most bytes. It needs memory only for the result and one window.
 func Decompress(codec Codec, data []byte, most int) ([]byte, error) {
 	if codec == NoCompression {
 		if len(data) > most {
@@ -145,7 +145,7 @@ func (s *stream) more(need int) error {
 			return errTruncated
 		}
 		if s.end == len(s.window) {
-			s.makeRoom()
+			s.slideOrGrow()
 		}
 		n, err := s.decoder.Read(s.window[s.end:])
 		s.end += n
@@ -162,8 +162,8 @@ func (s *stream) more(need int) error {
 	return nil
 }
 
-// makeRoom moves the rest to the front of the window, or doubles a window that is full.
-func (s *stream) makeRoom() {
+// slideOrGrow moves the rest to the front of the window, or doubles a window that is full.
+func (s *stream) slideOrGrow() {
 	to := s.window
 	if s.start == 0 {
 		to = make([]byte, 2*len(s.window))

@@ -19,7 +19,7 @@ const (
 	largeWindows = 2
 )
 
-var largeTurns = make(chan struct{}, largeWindows)
+var largeWindowSlots = make(chan struct{}, largeWindows)
 
 // At the highest compression levels clients request such a window even for little data. References cannot
 // reach back further than the data, so a frame is first read with a common window, and again with its own if
@@ -36,8 +36,8 @@ type zstdDecoder struct {
 	source bytes.Reader
 	large  bool
 
-	frame []byte       // that is read with too small a window, perhaps; nil: it is not
-	read  int64        // of it
+	frame []byte       // set while the frame is tried with a reduced window
+	read  int64        // decompressed bytes returned so far
 	wide  *zstdDecoder // reads it again with a large window; nil: not in use
 }
 
@@ -55,7 +55,7 @@ func newZstd(window uint64) *zstdDecoder {
 	return &zstdDecoder{Decoder: d}
 }
 
-// openZstd judges the window by the first frame. Producers write one frame; a later one with a larger
+// openZstd takes the window size from the first frame. Producers write one frame; a later one with a larger
 // window is refused by the decoder.
 func openZstd(data []byte) (decoder, error) {
 	var header zstd.Header
@@ -75,9 +75,9 @@ func openZstd(data []byte) (decoder, error) {
 	return d.begin(source)
 }
 
-// openLargeZstd waits for its turn.
+// openLargeZstd opens a decoder for maxWindow. It blocks while largeWindows such decoders are in use.
 func openLargeZstd(data []byte) (*zstdDecoder, error) {
-	largeTurns <- struct{}{}
+	largeWindowSlots <- struct{}{}
 	d := newZstd(maxWindow)
 	d.large = true
 	d.source.Reset(data)
@@ -119,7 +119,7 @@ func (d *zstdDecoder) release() {
 	d.frame, d.wide = nil, nil
 	if d.large {
 		d.Close()
-		<-largeTurns
+		<-largeWindowSlots
 		return
 	}
 	if err := d.Reset(nil); err == nil {

@@ -38,12 +38,12 @@ func TestALargeWindowTakesMemoryOnlyWhereItIsNeeded(t *testing.T) {
 		if err != nil || !bytes.Equal(got, c.data) {
 			t.Errorf("%s: got %d bytes, %v; want %d", c.name, len(got), err, len(c.data))
 		}
-		if wide := len(largeTurns) > 0; wide != c.wide {
+		if wide := len(largeWindowSlots) > 0; wide != c.wide {
 			t.Errorf("%s in %d bytes: a large window was taken: %v", c.name, frame.Len(), wide)
 		}
 		d.release()
 	}
-	if len(largeTurns) > 0 {
+	if len(largeWindowSlots) > 0 {
 		t.Error("a turn was not given back")
 	}
 }

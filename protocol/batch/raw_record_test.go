@@ -44,7 +44,7 @@ func FuzzGlance(f *testing.F) {
 // sameAsParsed compares what glance says to what parse does, and returns whether it says anything.
 func sameAsParsed(t *testing.T, data []byte) bool {
 	t.Helper()
-	got, size := glance(data)
+	got, size := parseFast(data)
 	if size == 0 {
 		return false
 	}

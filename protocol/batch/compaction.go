@@ -7,15 +7,17 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Entry is what compaction looks at of a record. Key is nil for null, and valid during the visit only.
+// Entry holds the fields of a record that log compaction needs. Key is nil for a null key, and is valid only
+// during the callback of Entries.
 type Entry struct {
 	Offset    protocol.Offset
 	Key       []byte
 	Tombstone bool // its value is null
 }
 
-// Entries visits the records in order, as Records does, without what compaction has no use for.
-func (b Batch) Entries(visit func(e Entry) bool) error {
+// Entries calls fn for each record in order, like Records, but decodes only the fields that log compaction
+// needs.
+func (b Batch) Entries(fn func(e Entry) bool) error {
 	s, err := openStream(b.Codec(), b[HeaderSize:])
 	if err != nil {
 		return err
@@ -27,14 +29,14 @@ func (b Batch) Entries(visit func(e Entry) bool) error {
 			return protocol.Errorf(protocol.InvalidRecord, "record %d of %d: %v", i, b.Count(), err)
 		}
 		offset := b.BaseOffset() + protocol.Offset(one.offsetDelta)
-		if !visit(Entry{Offset: offset, Key: one.key, Tombstone: one.value == nil}) {
+		if !fn(Entry{Offset: offset, Key: one.key, Tombstone: one.value == nil}) {
 			return nil
 		}
 	}
 	return nil
 }
 
-// NoHorizon says that a batch is to get no delete horizon.
+// NoHorizon tells Retain not to set a delete horizon.
 const NoHorizon int64 = -1
 
 // DeleteHorizon returns the time (milliseconds since the epoch) from which on compaction may drop the
@@ -43,10 +45,10 @@ func (b Batch) DeleteHorizon() (int64, bool) {
 	return b.BaseTimestamp(), b.Attributes()&flagDeleteHorizon != 0
 }
 
-// Retain returns a batch with those records for which keep, by their number, is true. Offsets, sequence
-// numbers, timestamps and codec stay the same, and so does the range of offsets, since the last sequence
-// number follows from it. A horizon other than NoHorizon becomes the delete horizon, which replaces the base
-// timestamp. b is not changed.
+// Retain returns a batch with each record i for which keep[i] is true. Offsets, sequence numbers, timestamps
+// and codec stay the same, and so does the range of offsets, since the last sequence number follows from it.
+// A horizon other than NoHorizon becomes the delete horizon, which replaces the base timestamp. b is not
+// changed.
 func (b Batch) Retain(keep []bool, horizon int64) (Batch, error) {
 	s, err := openStream(b.Codec(), b[HeaderSize:])
 	if err != nil {
@@ -124,5 +126,6 @@ func Filler(base, last protocol.Offset, epoch protocol.LeaderEpoch) Batch {
 	return b
 }
 
-// IsFiller tells whether a batch is what Filler returns.
+// IsFiller reports whether the batch only occupies offsets, like the result of Filler: it has no records and
+// no producer, and is no control batch.
 func (h Header) IsFiller() bool { return h.Count == 0 && !h.HasProducer() && !h.IsControl() }

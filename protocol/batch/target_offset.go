@@ -6,34 +6,37 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// A copy of another cluster's log keeps its offsets: a batch can say where it belongs, and the leader takes
-// it only if that is the next offset of the log. So a copy that is sent twice, or by two at once, is there
-// once.
+// A log that is mirrored from another cluster keeps its offsets. For that, a batch can carry a target offset,
+// and the leader accepts the batch only if that is the log end offset. A batch that is sent twice, or by two
+// senders at once, is therefore written once.
 //
-// The place stands in the field of the base offset, where producers have 0, as its complement: -1 for offset
-// 0, -2 for offset 1. No other producer sends that, and Kafka refuses it.
+// The base offset field, in which producers send 0, holds the bitwise complement of the target offset: -1 for
+// offset 0, -2 for offset 1. No other producer sends that, and Kafka refuses it.
 //
 // Such a batch may have what compaction leaves behind: fewer records than offsets, or none.
 
-// Place returns the offset where a batch says that it belongs, false if it belongs wherever the log ends.
+// Place returns the target offset of the batch. It returns false if the batch has none and is simply appended
+// to the log.
 func (b Batch) Place() (protocol.Offset, bool) {
 	base := b.BaseOffset()
 	return ^base, base < 0
 }
 
-// SetPlace makes the batch say where it belongs, in place. Its CRC does not cover that.
+// SetPlace sets the target offset of the batch, modifying b. The CRC does not cover that field and stays
+// valid.
 func (b Batch) SetPlace(at protocol.Offset) {
 	binary.BigEndian.PutUint64(b[atBaseOffset:], uint64(^at))
 }
 
-// HasPlace tells whether the batch that records begin with says where it belongs.
+// HasPlace reports whether the first batch in records has a target offset.
 func HasPlace(records []byte) bool {
 	return len(records) >= Overhead && Batch(records).BaseOffset() < 0
 }
 
-// Copied returns a batch of another cluster's log as it is written to the copy of that log: with its records,
-// times and codec, at its place, but without producer, sequence and transaction, which mean nothing there. It
-// works in place. The batch must be one whose transaction was not aborted, and no control batch.
+// Copied prepares a batch of another cluster for a mirror of its log, modifying and returning b. The batch
+// keeps its records, timestamps and codec, and its base offset becomes its target offset. The producer fields
+// and the transactional flag are cleared, since they mean nothing in the mirror. b must not be a control
+// batch or belong to an aborted transaction.
 func (b Batch) Copied() Batch {
 	attributes := b.Attributes() &^ flagTransactional
 	id, epoch, sequence := NoProducerID, NoProducerEpoch, NoSequence
@@ -49,22 +52,22 @@ func (b Batch) Copied() Batch {
 	return b
 }
 
-// checkPlaced is checkHeader for a batch with a place.
-func checkPlaced(b Batch) error {
+// checkSparseHeader is the counterpart of checkHeader for a batch with a target offset.
+func checkSparseHeader(b Batch) error {
 	invalid := func(format string, args ...any) error {
 		return protocol.Errorf(protocol.InvalidRecord, format, args...)
 	}
 	count, last := b.Count(), b.LastOffsetDelta()
-	place, _ := b.Place()
+	target, _ := b.Place()
 	switch {
-	case last < 0 || place+protocol.Offset(last) < 0:
-		return invalid("last offset delta %d at offset %d", last, place)
+	case last < 0 || target+protocol.Offset(last) < 0:
+		return invalid("last offset delta %d at offset %d", last, target)
 	case count < 0 || int64(count) > int64(last)+1:
 		return invalid("%d records with last offset delta %d", count, last)
 	case count == 0 && (len(b) > HeaderSize || b.Codec() != NoCompression):
 		return invalid("a batch without records has %d bytes of them", len(b)-HeaderSize)
 	case b.Attributes()&(flagControl|flagTransactional) != 0 || b.HasProducer():
-		return invalid("a batch with a place is part of no transaction and has no producer")
+		return invalid("a batch with a target offset is part of no transaction and has no producer")
 	}
 	return nil
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// AppendRequest appends a request as one broker sends it to another: with correlation id 0 and no client id,
-// and without the length prefix. ParseRequest reads it.
+// AppendRequest appends an inter-broker request to dst, with correlation id 0, a null client id and no length
+// prefix. ParseRequest decodes it.
 func AppendRequest(dst []byte, body kmsg.Request) []byte {
 	dst = binary.BigEndian.AppendUint16(dst, uint16(body.Key()))
 	dst = binary.BigEndian.AppendUint16(dst, uint16(body.GetVersion()))
@@ -19,14 +19,16 @@ func AppendRequest(dst []byte, body kmsg.Request) []byte {
 	return body.AppendTo(dst)
 }
 
-// AppendAnswer appends what AppendResponse does without the length prefix. ReadAnswer reads it.
+// AppendAnswer appends an inter-broker response to dst. The encoding is that of AppendResponse without the
+// length prefix. ReadAnswer decodes it.
 func AppendAnswer(dst []byte, request Header, body kmsg.Response) []byte {
 	body.SetVersion(ResponseVersion(request))
 	return body.AppendTo(AppendResponseHeader(dst, request, body.IsFlexible()))
 }
 
-// ReadAnswer reads the answer to a request that AppendRequest wrote. It is for answers of other brokers,
-// which are trusted not to lie about sizes; an answer that cannot be read gives an *Error.
+// ReadAnswer decodes the response to a request that AppendRequest encoded. It does not validate the declared
+// sizes, so it is only for responses of other brokers, which are trusted. A malformed response yields an
+// *Error.
 func ReadAnswer(request kmsg.Request, answer []byte) (kmsg.Response, error) {
 	response := request.ResponseKind()
 	response.SetVersion(request.GetVersion())

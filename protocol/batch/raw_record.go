@@ -13,7 +13,7 @@ type raw struct {
 	headers        []byte
 }
 
-// outline is what the rules of a topic are about: a record without its contents.
+// outline holds the properties of a record that validation needs, without its contents.
 type outline struct {
 	timestampDelta int64
 	offsetDelta    int32
@@ -24,16 +24,17 @@ func (r *raw) outline() outline {
 	return outline{r.timestampDelta, r.offsetDelta, r.key != nil}
 }
 
-// glance reads the record at the start of data if it is of the usual kind: without headers, and with numbers
-// that take a byte or two. It returns the length, prefix included, which is 0 for any other record, sound or
-// not: parse has the say about those. Small records are checked in half of the time that way.
-func glance(data []byte) (one outline, size int) {
-	length, at := short(data, 0)
+// parseFast is the fast path for the record at the start of data. It handles records that have no headers and
+// whose varints take one or two bytes, and returns the size including the length prefix. For any other
+// record, valid or not, the size is 0 and raw.parse must decide. This halves the time to validate small
+// records.
+func parseFast(data []byte) (one outline, size int) {
+	length, at := shortVarint(data, 0)
 	size = at + int(length)
-	timestamp, at := short(data, at+1) // no attribute of a record is in use
-	offset, at := short(data, at)
-	key, at := short(data, at)
-	value, at := short(data, at+max(int(key), 0))
+	timestamp, at := shortVarint(data, at+1) // no attribute of a record is in use
+	offset, at := shortVarint(data, at)
+	key, at := shortVarint(data, at)
+	value, at := shortVarint(data, at+max(int(key), 0))
 	at += max(int(value), 0)
 	if at != size-1 || at >= len(data) || data[at] != 0 { // the number of headers comes last
 		return outline{}, 0
@@ -41,9 +42,10 @@ func glance(data []byte) (one outline, size int) {
 	return outline{int64(timestamp), offset, key >= 0}, size
 }
 
-// short reads a zigzag integer of one or two bytes that does not end data, and returns where the next one
-// begins. After any other there is none: all that is read from there ends up beyond data.
-func short(data []byte, at int) (value int32, next int) {
+// shortVarint reads a zigzag varint of one or two bytes at data[at], and returns it with the position after
+// it. If the varint is longer or starts at the last byte, that position is len(data), so that all further
+// reads fail too.
+func shortVarint(data []byte, at int) (value int32, next int) {
 	if at+1 >= len(data) {
 		return 0, len(data)
 	}
