@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-func TestWhoWantsToLogInIsToldThatThereAreNoLogins(t *testing.T) {
+func TestUnexpectedSASLRequestsGetIllegalSASLState(t *testing.T) {
 	h := newHost(t)
 	shake := kmsg.NewPtrSASLHandshakeRequest()
 	shake.Mechanism, shake.Version = "PLAIN", 1

@@ -17,11 +17,11 @@ import (
 // what they are told to.
 type transactionWorld struct {
 	*host
-	asked   []interbroker.Ask
-	verdict protocol.Code // of the partition
-	lost    bool          // the coordinator does not answer
-	commits []groupactor.Ask
-	code    protocol.Code // of the group
+	asked         []interbroker.Ask
+	partitionCode protocol.Code // of the partition
+	lost          bool          // the coordinator does not answer
+	commits       []groupactor.Ask
+	code          protocol.Code // of the group
 }
 
 func newTransactionWorld(t *testing.T) *transactionWorld {
@@ -49,7 +49,7 @@ func (b brokersOf) Receive(c *kit.Context) {
 	}
 	asked := m.Request.(*kmsg.AddPartitionsToTxnRequest).Transactions[0]
 	p := kmsg.NewAddPartitionsToTxnResponseTransactionTopicPartition()
-	p.Partition, p.ErrorCode = asked.Topics[0].Partitions[0], int16(b.verdict)
+	p.Partition, p.ErrorCode = asked.Topics[0].Partitions[0], int16(b.partitionCode)
 	topic := kmsg.NewAddPartitionsToTxnResponseTransactionTopic()
 	topic.Topic, topic.Partitions = asked.Topics[0].Topic, append(topic.Partitions, p)
 	transaction := kmsg.NewAddPartitionsToTxnResponseTransaction()
@@ -129,10 +129,10 @@ func TestTxnOffsetCommitIsRefusedInWordsThatClientsKnow(t *testing.T) {
 		"no group":       {func(*transactionWorld) {}, 5, "", protocol.InvalidGroupID},
 		"not here":       {func(w *transactionWorld) { w.lead(image.OffsetsTopic, 0, 2, 4, false) }, 5, "g", protocol.NotCoordinator},
 		"no coordinator": {func(w *transactionWorld) { w.lead(image.TransactionsTopic, 0, -1, 4, false) }, 5, "g", protocol.CoordinatorNotAvailable},
-		"fenced":         {func(w *transactionWorld) { w.verdict = protocol.ProducerFenced }, 5, "g", protocol.InvalidProducerEpoch},
-		"no transaction": {func(w *transactionWorld) { w.verdict = protocol.InvalidTxnState }, 3, "g", protocol.InvalidTxnState},
-		"abortable":      {func(w *transactionWorld) { w.verdict = protocol.TransactionAbortable }, 4, "g", protocol.TransactionAbortable},
-		"abortable, old": {func(w *transactionWorld) { w.verdict = protocol.TransactionAbortable }, 3, "g", protocol.InvalidTxnState},
+		"fenced":         {func(w *transactionWorld) { w.partitionCode = protocol.ProducerFenced }, 5, "g", protocol.InvalidProducerEpoch},
+		"no transaction": {func(w *transactionWorld) { w.partitionCode = protocol.InvalidTxnState }, 3, "g", protocol.InvalidTxnState},
+		"abortable":      {func(w *transactionWorld) { w.partitionCode = protocol.TransactionAbortable }, 4, "g", protocol.TransactionAbortable},
+		"abortable, old": {func(w *transactionWorld) { w.partitionCode = protocol.TransactionAbortable }, 3, "g", protocol.InvalidTxnState},
 		"lost":           {func(w *transactionWorld) { w.lost = true }, 3, "g", protocol.CoordinatorLoadInProgress},
 		"lost, old":      {func(w *transactionWorld) { w.lost = true }, 1, "g", protocol.CoordinatorNotAvailable},
 		"generation":     {func(w *transactionWorld) { w.code = protocol.IllegalGeneration }, 3, "g", protocol.IllegalGeneration},

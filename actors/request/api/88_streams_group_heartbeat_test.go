@@ -50,7 +50,7 @@ func TestTopicsOfAnApplicationAreMadeForItsClient(t *testing.T) {
 	c.env.Groups = c.system.Spawn("lacking", kit.Spec{New: func() kit.Actor { return lacking{} }})
 	c.grant(permission{acl.Read, aGroup})
 	answer := beat(c)
-	if said := answer.Status[0].StatusDetail; !strings.Contains(said, "Unauthorized to CREATE on topics app-counts") ||
+	if detail := answer.Status[0].StatusDetail; !strings.Contains(detail, "Unauthorized to CREATE on topics app-counts") ||
 		c.image.Topic("app-counts") != nil || answer.HeartbeatIntervalMillis != 5000 {
 		t.Errorf("without the right: got %+v", answer)
 	}

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// cost returns the least processor time that the calling thread needs for work in three runs. Other processes and
+// cost returns the least CPU time that the calling thread needs for work in three runs. Other processes and
 // the speed of the machine do not change the ratio of two costs, which tells linear work from quadratic work.
 func cost(t *testing.T, work func()) time.Duration {
 	runtime.LockOSThread()

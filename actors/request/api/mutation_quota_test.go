@@ -22,7 +22,7 @@ func newHeld(t *testing.T) *testCluster {
 	return c
 }
 
-// KIP-599: newer versions refuse what comes after the quota is used up, older ones do it and have the client
+// KIP-599: later versions refuse what comes after the quota is used up, older ones do it and have the client
 // wait.
 func TestPartitionsOfOneClientAreLimited(t *testing.T) {
 	versions(t, kmsg.CreateTopics, func(t *testing.T, version int16) {

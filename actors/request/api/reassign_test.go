@@ -30,7 +30,7 @@ func spread(t *testing.T) *testCluster {
 	return c
 }
 
-// change makes a change without an asker.
+// change makes a change without a caller.
 func (c *testCluster) change(request any) (image.Event, error) {
 	plan, err := c.planner.Plan(c.image, request)
 	if err == nil {

@@ -4,9 +4,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// mostRepeated is how often a request may name a thing and get the complete answer each time. Kafka answers
-// as often as it is asked, except for Metadata. No normal client asks twice.
-const mostRepeated = 4
+// maxRepetitions is how often a request may name the same resource and get a complete result each time. Kafka
+// has no such limit, except for Metadata. No normal client names a resource twice.
+const maxRepetitions = 4
 
 // The keys by which repetitions are counted.
 type (
@@ -25,12 +25,12 @@ type (
 	}
 )
 
-// boundRepetitions removes excessive repetitions from requests whose answer describes everything about a
-// thing. So the answer is not much larger than the data, however often a few bytes ask for it.
+// boundRepetitions removes excessive duplicates from requests that describe resources in full. This keeps a
+// small request from causing a response that is much larger than the described data.
 func boundRepetitions(body kmsg.Request) {
 	switch r := body.(type) {
 	case *kmsg.MetadataRequest:
-		keep(&r.Topics, 1, func(t *kmsg.MetadataRequestTopic) topicKey {
+		capDuplicates(&r.Topics, 1, func(t *kmsg.MetadataRequestTopic) topicKey {
 			key := topicKey{id: t.TopicID}
 			if t.Topic != nil {
 				key.name, key.named = *t.Topic, true
@@ -38,31 +38,33 @@ func boundRepetitions(body kmsg.Request) {
 			return key
 		})
 	case *kmsg.DescribeConfigsRequest:
-		keep(&r.Resources, mostRepeated, func(one *kmsg.DescribeConfigsRequestResource) resourceKey {
+		capDuplicates(&r.Resources, maxRepetitions, func(one *kmsg.DescribeConfigsRequestResource) resourceKey {
 			return resourceKey{one.ResourceType, one.ResourceName}
 		})
 	case *kmsg.DescribeGroupsRequest:
-		keep(&r.Groups, mostRepeated, itself[string])
+		capDuplicates(&r.Groups, maxRepetitions, itself[string])
 	case *kmsg.ConsumerGroupDescribeRequest:
-		keep(&r.Groups, mostRepeated, itself[string])
+		capDuplicates(&r.Groups, maxRepetitions, itself[string])
 	case *kmsg.DescribeTransactionsRequest:
-		keep(&r.TransactionalIDs, mostRepeated, itself[string])
+		capDuplicates(&r.TransactionalIDs, maxRepetitions, itself[string])
 	case *kmsg.OffsetFetchRequest:
-		keep(&r.Groups, mostRepeated, func(one *kmsg.OffsetFetchRequestGroup) string { return one.Group })
+		capDuplicates(&r.Groups, maxRepetitions, func(one *kmsg.OffsetFetchRequestGroup) string {
+			return one.Group
+		})
 	case *kmsg.DescribeProducersRequest:
 		times := make(map[topicPartition]int)
 		for i := range r.Topics {
-			keepCounted(&r.Topics[i].Partitions, mostRepeated, times, partitionOf(r.Topics[i].Topic))
+			capCountedDuplicates(&r.Topics[i].Partitions, maxRepetitions, times, partitionOf(r.Topics[i].Topic))
 		}
 	case *kmsg.ElectLeadersRequest:
 		times := make(map[topicPartition]int)
 		for i := range r.Topics {
-			keepCounted(&r.Topics[i].Partitions, mostRepeated, times, partitionOf(r.Topics[i].Topic))
+			capCountedDuplicates(&r.Topics[i].Partitions, maxRepetitions, times, partitionOf(r.Topics[i].Topic))
 		}
 	case *kmsg.ListPartitionReassignmentsRequest:
 		times := make(map[topicPartition]int)
 		for i := range r.Topics {
-			keepCounted(&r.Topics[i].Partitions, mostRepeated, times, partitionOf(r.Topics[i].Topic))
+			capCountedDuplicates(&r.Topics[i].Partitions, maxRepetitions, times, partitionOf(r.Topics[i].Topic))
 		}
 	}
 }
@@ -73,16 +75,17 @@ func partitionOf(topic string) func(*int32) topicPartition {
 	return func(index *int32) topicPartition { return topicPartition{topic, *index} }
 }
 
-// keep leaves out the items whose key has come so many times before.
-func keep[T any, K comparable](items *[]T, most int, key func(*T) K) {
+// capDuplicates drops every item whose key has already occurred most times.
+func capDuplicates[T any, K comparable](items *[]T, most int, key func(*T) K) {
 	if len(*items) > most {
-		keepCounted(items, most, make(map[K]int, len(*items)), key)
+		capCountedDuplicates(items, most, make(map[K]int, len(*items)), key)
 	}
 }
 
-// keepCounted is keep for keys that were counted elsewhere, too. It changes the items only if it removes
-// some: a request on behalf of another broker is still used by its asker.
-func keepCounted[T any, K comparable](items *[]T, most int, times map[K]int, key func(*T) K) {
+// capCountedDuplicates is like capDuplicates, but shares the counts in times with other calls. It writes to
+// items only if it drops some, because the caller of an inter-broker request may still be reading the
+// request.
+func capCountedDuplicates[T any, K comparable](items *[]T, most int, times map[K]int, key func(*T) K) {
 	kept := 0
 	for i := range *items {
 		one := key(&(*items)[i])

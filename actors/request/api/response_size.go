@@ -8,60 +8,62 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Bytes of memory that a part of an answer takes while it is built and encoded, estimated generously.
+// Generous estimates of the memory, in bytes, that the parts of a response take while it is built and
+// encoded.
 const (
-	answerFactor      = 10 // times what its counterpart in the request takes
-	partitionRoom     = 250
-	configsRoom       = 20 << 10 // of a resource
-	groupRoom         = 64 << 10 // with its members
-	producersRoom     = 16 << 10 // of a partition
-	listRoom          = 1 << 20  // whose length is not known before others are asked
-	maxMeasuredTopics = 1000     // more are taken for all there are
+	responseFactor    = 10 // times what its counterpart in the request takes
+	partitionBytes    = 250
+	configsBytes      = 20 << 10 // of a resource
+	groupBytes        = 64 << 10 // with its members
+	producersBytes    = 16 << 10 // of a partition
+	listBytes         = 1 << 20  // of a list whose length is not known in advance
+	maxMeasuredTopics = 1000     // a request for more topics counts as one for all
 )
 
-// Room returns roughly how much memory the answer to a request takes, in bytes, so that it can be reserved
-// before the answer is built: a request of a few bytes can ask for everything. decoded is the memory of the
-// request beside its frame. A Fetch limits its answer itself; a JoinGroup waits for long and gets little.
+// EstimateResponseSize returns roughly how many bytes of memory the response to r will take. The connection
+// reserves them before the response is built, since a request of a few bytes can ask for everything. decoded
+// is the memory of the decoded request, excluding its frame. The estimate is 0 for fetches, which limit their
+// responses themselves, and for JoinGroup and SyncGroup, which wait long for a small response.
 func Room(env *request.Env, r *protocol.Request, decoded int) int64 {
-	room := int64(decoded) * answerFactor
+	estimate := int64(decoded) * responseFactor
 	switch body := r.Body.(type) {
 	case *kmsg.FetchRequest, *kmsg.JoinGroupRequest, *kmsg.SyncGroupRequest, *kmsg.ShareFetchRequest:
 		return 0
 	case *kmsg.MetadataRequest:
-		room += metadataRoom(env.Image(), body)
+		estimate += estimateMetadataSize(env.Image(), body)
 	case *kmsg.DescribeLogDirsRequest, *kmsg.ListPartitionReassignmentsRequest, *kmsg.ElectLeadersRequest:
-		room += int64(env.Image().PartitionCount()) * partitionRoom
+		estimate += int64(env.Image().PartitionCount()) * partitionBytes
 	case *kmsg.DescribeConfigsRequest:
-		room += int64(len(body.Resources)) * configsRoom
+		estimate += int64(len(body.Resources)) * configsBytes
 	case *kmsg.DescribeGroupsRequest:
-		room += int64(len(body.Groups)) * groupRoom
+		estimate += int64(len(body.Groups)) * groupBytes
 	case *kmsg.ConsumerGroupDescribeRequest:
-		room += int64(len(body.Groups)) * groupRoom
+		estimate += int64(len(body.Groups)) * groupBytes
 	case *kmsg.StreamsGroupDescribeRequest:
-		room += int64(len(body.Groups)) * groupRoom
+		estimate += int64(len(body.Groups)) * groupBytes
 	case *kmsg.DescribeTransactionsRequest:
-		room += int64(len(body.TransactionalIDs)) * partitionRoom
+		estimate += int64(len(body.TransactionalIDs)) * partitionBytes
 	case *kmsg.DescribeProducersRequest:
 		for i := range body.Topics {
-			room += int64(len(body.Topics[i].Partitions)) * producersRoom
+			estimate += int64(len(body.Topics[i].Partitions)) * producersBytes
 		}
 	case *kmsg.OffsetFetchRequest:
 		for i := range body.Groups {
 			if body.Groups[i].Topics == nil {
-				room += groupRoom
+				estimate += groupBytes
 			}
 		}
 	case *kmsg.ListGroupsRequest, *kmsg.ListTransactionsRequest, *kmsg.DescribeACLsRequest,
 		*kmsg.ListConfigResourcesRequest, *kmsg.DescribeUserSCRAMCredentialsRequest,
 		*kmsg.DescribeClientQuotasRequest, *kmsg.DescribeDelegationTokenRequest:
-		room += listRoom
+		estimate += listBytes
 	}
-	return room
+	return estimate
 }
 
-// metadataRoom counts the partitions that are asked for.
-func metadataRoom(i *image.Image, body *kmsg.MetadataRequest) int64 {
-	all := int64(i.PartitionCount()+i.TopicCount()) * partitionRoom
+// estimateMetadataSize estimates the size of a Metadata response from the number of requested partitions.
+func estimateMetadataSize(i *image.Image, body *kmsg.MetadataRequest) int64 {
+	all := int64(i.PartitionCount()+i.TopicCount()) * partitionBytes
 	if len(body.Topics) == 0 || len(body.Topics) > maxMeasuredTopics {
 		return all
 	}
@@ -75,5 +77,5 @@ func metadataRoom(i *image.Image, body *kmsg.MetadataRequest) int64 {
 			partitions += 1 + len(topic.Partitions)
 		}
 	}
-	return min(all, int64(partitions)*partitionRoom)
+	return min(all, int64(partitions)*partitionBytes)
 }

@@ -58,7 +58,7 @@ func TestNamedAgainAndAgainIsAnsweredAFewTimes(t *testing.T) {
 	once, often := describing(1), describing(1000)
 	for i := range once {
 		one, all := answerSize(h, once[i]), answerSize(h, often[i])
-		if _, metadata := once[i].(*kmsg.MetadataRequest); all > mostRepeated*one || metadata && all != one {
+		if _, metadata := once[i].(*kmsg.MetadataRequest); all > maxRepetitions*one || metadata && all != one {
 			t.Errorf("%s: the answer has %d bytes, and %d to a request that names the same 1000 times",
 				kmsg.NameForKey(once[i].Key()), one, all)
 		}
@@ -84,8 +84,8 @@ func TestMessagesDoNotRepeatALongName(t *testing.T) {
 	}
 }
 
-// TestRoomIsEnough: what is taken for an answer before it is built is about what building and encoding it takes.
-func TestRoomIsEnough(t *testing.T) {
+// The memory that is reserved for a response is about what building and encoding the response takes.
+func TestResponseSizeEstimateIsEnough(t *testing.T) {
 	h := newHost(t)
 	for i := range 20 {
 		h.topic(fmt.Sprint("topic-", i), 50, nil)
@@ -119,7 +119,7 @@ func TestRoomIsEnough(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		room := Room(h.env, parsed, parsed.Size-len(frame))
+		estimate := Room(h.env, parsed, parsed.Size-len(frame))
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		response, task := Handle(h.env, request.Client{}, parsed)
@@ -131,9 +131,9 @@ func TestRoomIsEnough(t *testing.T) {
 		size := len(response.AppendTo(nil))
 		runtime.ReadMemStats(&after)
 		taken := int64(after.TotalAlloc - before.TotalAlloc) // garbage of lists that grew included
-		t.Logf("%s: %d bytes for an answer of %d, room for %d", kmsg.NameForKey(r.Key()), taken, size, room)
-		if taken > 2*room || int64(size) > room {
-			t.Errorf("%s: too little room", kmsg.NameForKey(r.Key()))
+		t.Logf("%s: %d bytes for a response of %d, estimated %d", kmsg.NameForKey(r.Key()), taken, size, estimate)
+		if taken > 2*estimate || int64(size) > estimate {
+			t.Errorf("%s: the estimate is too low", kmsg.NameForKey(r.Key()))
 		}
 	}
 }

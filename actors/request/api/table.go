@@ -19,15 +19,15 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Immediate answers a request in the connection's turn. It returns nil to pass the request on to the
-// Waiting handler of its key.
+// Immediate is a handler that builds its response in the actor of the connection, without blocking. It
+// returns nil to pass the request on to the Waiting handler of the same API.
 type Immediate func(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response
 
-// Waiting returns the task that answers a request.
+// Waiting is a handler that returns a task, which then builds the response in an actor of its own.
 type Waiting func(env *request.Env, client request.Client, r *protocol.Request) call.Task
 
-// handler says how one API key is answered. Handle rejects clients that lack the permission on the cluster
-// that the API needs; each handler checks all other permissions itself.
+// handler is the entry of one API key in the table. Handle rejects clients that lack the permission on the
+// cluster that the API needs; each handler checks all other permissions itself.
 type handler struct {
 	key       kmsg.Key
 	cluster   acl.Operation // 0: none
@@ -81,7 +81,10 @@ var handlers = []handler{
 	{key: kmsg.OffsetDelete, waiting: groups.OffsetDelete},
 	{key: kmsg.DescribeClientQuotas, cluster: acl.DescribeConfigs, immediate: security.DescribeClientQuotas},
 	{key: kmsg.AlterClientQuotas, waiting: security.AlterClientQuotas},
-	{key: kmsg.DescribeUserSCRAMCredentials, cluster: acl.Describe, immediate: security.DescribeUserSCRAMCredentials},
+	{
+		key: kmsg.DescribeUserSCRAMCredentials, cluster: acl.Describe,
+		immediate: security.DescribeUserSCRAMCredentials,
+	},
 	{key: kmsg.AlterUserSCRAMCredentials, waiting: security.AlterUserSCRAMCredentials},
 	{key: kmsg.DescribeQuorum, cluster: acl.Describe, waiting: cluster.DescribeQuorum},
 	{key: kmsg.UpdateFeatures, cluster: acl.Alter, waiting: cluster.UpdateFeatures},
@@ -127,14 +130,15 @@ func index(handlers []handler) map[int16]handler {
 	return found
 }
 
-// Serves tells whether Handle knows an API: all but those for records, whose actors the connections have.
+// Serves reports whether Handle has a handler for an API key. It has none for Produce, Fetch, ShareFetch and
+// ShareAcknowledge, for which connections spawn dedicated actors.
 func Serves(key int16) bool {
 	_, known := byKey[key]
 	return known
 }
 
-// Handle answers a parsed request: with a response, or with a task for an actor of package call. Exactly
-// one of them is not nil. It panics on a key that is not in the table, which the parser does not let pass.
+// Handle dispatches a parsed request. It returns either the response or a task for an actor of package call,
+// never both. It panics if the API key is not in the table; the parser rejects unknown keys.
 func Handle(env *request.Env, client request.Client, r *protocol.Request) (kmsg.Response, call.Task) {
 	h, found := byKey[r.Key]
 	if !found {
@@ -142,7 +146,7 @@ func Handle(env *request.Env, client request.Client, r *protocol.Request) (kmsg.
 	}
 	if h.cluster != 0 {
 		if code := env.Refusal(client, h.cluster, acl.Cluster); code != protocol.None {
-			return failure(r, code), nil
+			return errorResponse(r, code), nil
 		}
 	}
 	boundRepetitions(r.Body)
@@ -154,8 +158,8 @@ func Handle(env *request.Env, client request.Client, r *protocol.Request) (kmsg.
 	return nil, common.Audited(env, client, r, h.waiting(env, client, r))
 }
 
-// failure returns the response of an API that has one error for the whole answer.
-func failure(r *protocol.Request, code protocol.Code) kmsg.Response {
+// errorResponse returns a response with only the top-level error code set. The API must have such a field.
+func errorResponse(r *protocol.Request, code protocol.Code) kmsg.Response {
 	response := r.Body.ResponseKind()
 	reflect.ValueOf(response).Elem().FieldByName("ErrorCode").SetInt(int64(code))
 	return response

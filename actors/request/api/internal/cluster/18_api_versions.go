@@ -11,29 +11,29 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// ApiVersions, versions 0-5
+// APIVersions, versions 0-5
 //
 //	1    throttle time
 //	3    flexible, but for the response header; the client names its software (KIP-511); features (KIP-584)
 //	4    features whose lowest level is 0 (KAFKA-17011)
-//	5    the client says whom it expects here, and looks for its cluster anew if this is another
+//	5    the client names the cluster and broker that it expects, and rebootstraps on a mismatch
 //
 // A version that is not served never gets here: the connection answers it in version 0 with
 // UNSUPPORTED_VERSION.
 func APIVersions(env *request.Env, _ request.Client, r *protocol.Request) kmsg.Response {
 	body := r.Body.(*kmsg.ApiVersionsRequest)
 	response := kmsg.NewPtrApiVersionsResponse()
-	named := namesSoftware(body.ClientSoftwareName) && namesSoftware(body.ClientSoftwareVersion)
+	named := validSoftwareName(body.ClientSoftwareName) && validSoftwareName(body.ClientSoftwareVersion)
 	if body.Version >= 3 && !named {
 		response.ErrorCode = int16(protocol.InvalidRequest)
 		return response
 	}
-	if code := expected(env, body); code != protocol.None {
+	if code := checkIdentity(env, body); code != protocol.None {
 		response.ErrorCode = int16(code)
 		return response
 	}
 	for _, row := range protocol.Versions() {
-		if !announced(env, row.Key) {
+		if !advertised(env, row.Key) {
 			continue
 		}
 		one := kmsg.NewApiVersionsResponseApiKey()
@@ -44,16 +44,16 @@ func APIVersions(env *request.Env, _ request.Client, r *protocol.Request) kmsg.R
 	return response
 }
 
-// announced tells whether clients are told of an API. As long as nobody wants them to report about themselves
-// they had better not ask for it: some open another connection for that.
-func announced(env *request.Env, key int16) bool {
+// advertised reports whether an API is advertised. The telemetry APIs (KIP-714) are advertised only while
+// there is a client metrics subscription, because some clients open another connection for them.
+func advertised(env *request.Env, key int16) bool {
 	reports := key == int16(kmsg.GetTelemetrySubscriptions) || key == int16(kmsg.PushTelemetry)
 	return !reports || env.Image().ClientMetrics().Len() > 0
 }
 
-// expected tells whether this is the broker that a client looks for. The client sends the ids of the cluster
-// and of the broker, or none if it does not know them yet.
-func expected(env *request.Env, body *kmsg.ApiVersionsRequest) protocol.Code {
+// checkIdentity returns an error code unless this is the broker that the client meant to reach. The client
+// sends the ids of the cluster and of the broker, or none if it does not know them yet.
+func checkIdentity(env *request.Env, body *kmsg.ApiVersionsRequest) protocol.Code {
 	const unknown = -1
 	switch cluster := env.Image().ClusterID(); {
 	case body.Version < 5 || body.ClusterID == nil && body.NodeID == unknown:
@@ -66,9 +66,9 @@ func expected(env *request.Env, body *kmsg.ApiVersionsRequest) protocol.Code {
 	return protocol.None
 }
 
-// namesSoftware tells whether a text has the form of KIP-511: letters, digits, dots and dashes, and at both
-// ends a letter or digit.
-func namesSoftware(text string) bool {
+// validSoftwareName reports whether a text has the form of KIP-511: letters, digits, dots and dashes, and at
+// both ends a letter or digit.
+func validSoftwareName(text string) bool {
 	for i := range len(text) {
 		c := text[i]
 		alphanumeric := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9'

@@ -34,7 +34,7 @@ type logDirAlteration struct {
 	response *kmsg.AlterReplicaLogDirsResponse
 }
 
-// Start implements call.Task. It asks the file system.
+// Start implements call.Task. It blocks on the file system.
 func (l *logDirAlteration) Start(*call.Questions) {
 	own, _, _ := l.Env.Disk.Describe() // the path is known, whatever the file system says
 	l.response = kmsg.NewPtrAlterReplicaLogDirsResponse()
@@ -67,11 +67,11 @@ func (l *logDirAlteration) outcome(here bool, topic string, index int32) protoco
 	return code
 }
 
-// Answer implements call.Task. Nobody is asked.
+// Answer implements call.Task. The task expects no replies.
 func (l *logDirAlteration) Answer(*call.Questions, any) {}
 
 // Response implements call.Task.
 func (l *logDirAlteration) Response() kmsg.Response { return l.response }
 
-// Deadline implements call.Task. The answer is there when Start returns.
+// Deadline implements call.Task. The response is complete when Start returns.
 func (l *logDirAlteration) Deadline() time.Duration { return 0 }

@@ -16,8 +16,8 @@ import (
 // DescribeLogDirs, versions 1-5 (KIP-113)
 //
 //	2    flexible
-//	3    an error for the whole answer
-//	4    size and free room of the file system (KIP-827)
+//	3    a top-level error code
+//	4    size and free space of the file system (KIP-827)
 //	5    cordoned directories (KIP-1066), which there are none of
 //
 // A broker has one data directory. Partitions that it does not have are left out, without an error, as in
@@ -33,7 +33,7 @@ type logDirDescription struct {
 	response *kmsg.DescribeLogDirsResponse
 }
 
-// Start implements call.Task. It asks the file system.
+// Start implements call.Task. It blocks on the file system.
 func (d *logDirDescription) Start(*call.Questions) {
 	dir := kmsg.NewDescribeLogDirsResponseDir()
 	path, space, err := d.env.Disk.Describe()
@@ -106,11 +106,11 @@ func sizes(replicas []*partition.Replica) []kmsg.DescribeLogDirsResponseDirTopic
 	return partitions
 }
 
-// Answer implements call.Task. Nobody is asked.
+// Answer implements call.Task. The task expects no replies.
 func (d *logDirDescription) Answer(*call.Questions, any) {}
 
 // Response implements call.Task.
 func (d *logDirDescription) Response() kmsg.Response { return d.response }
 
-// Deadline implements call.Task. The answer is there when Start returns.
+// Deadline implements call.Task. The response is complete when Start returns.
 func (d *logDirDescription) Deadline() time.Duration { return 0 }

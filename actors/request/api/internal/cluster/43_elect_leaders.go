@@ -23,13 +23,13 @@ import (
 // ElectLeaders, versions 0-2
 //
 //	0    preferred replicas become leaders (KIP-183)
-//	1    the client says which kind of election it wants (KIP-460); an error for the whole answer
+//	1    the client says which kind of election it wants (KIP-460); a top-level error code
 //	2    flexible
 //
-// The leader of a partition transfers its leadership to the preferred replica, if that is in sync. There is
-// never an unclean election of a replica that may lack acknowledged records: Raft does not elect one, and as
-// long as it can elect another there is no need. No topics in the request means all partitions; those that
-// need no election are then left out of the answer.
+// The leader of a partition transfers its leadership to the preferred replica, if that replica is in the ISR.
+// There is never an unclean election of a replica that may lack acknowledged records: Raft does not elect
+// one, and as long as it can elect another there is no need. No topics in the request means all partitions;
+// those that need no election are then left out of the response.
 
 // The kinds of elections of KIP-460.
 const (
@@ -37,7 +37,7 @@ const (
 	electUnclean   = 1
 )
 
-// Kafka's words for how elections end.
+// The errors of elections, with Kafka's messages.
 var (
 	electionNotNeeded = &protocol.Error{
 		Code: protocol.ElectionNotNeeded, Message: "Leader election not needed for topic partition.",
@@ -92,7 +92,7 @@ type elections struct {
 	byToken map[uint64]int // index into items
 }
 
-// election is that of one partition.
+// election is the leader election of one partition.
 type election struct {
 	topic string
 	index int32
@@ -100,7 +100,7 @@ type election struct {
 	err   error
 }
 
-// malformed says why nothing can be elected, or nil.
+// malformed returns the error that fails the whole request, or nil.
 func (e *elections) malformed() error {
 	if e.refused != protocol.None {
 		return protocol.Errorf(e.refused, "Cluster authorization failed.")
@@ -114,13 +114,14 @@ func (e *elections) malformed() error {
 func (e *elections) add(topic string, index int32) {
 	one := election{topic: topic, index: index}
 	if one.err = e.malformed(); one.err == nil {
-		one.ask, one.err = e.judge(topic, index)
+		one.ask, one.err = e.planTransfer(topic, index)
 	}
 	e.items = append(e.items, one)
 }
 
-// judge finds out what to ask for, or why there is nothing to ask, in Kafka's order.
-func (e *elections) judge(name string, index int32) (replicamanager.Handover, error) {
+// planTransfer returns the leadership transfer for one partition, or the reason why there is none. The checks
+// run in Kafka's order.
+func (e *elections) planTransfer(name string, index int32) (replicamanager.Handover, error) {
 	topic := e.Image.Topic(name)
 	if topic == nil {
 		return replicamanager.Handover{}, protocol.Errorf(protocol.UnknownTopicOrPartition,
@@ -132,14 +133,14 @@ func (e *elections) judge(name string, index int32) (replicamanager.Handover, er
 			"No such partition as %s-%d", common.Truncate(name), index)
 	}
 	leadership := e.Env.Leadership(p.Group, e.LocalTopic(topic).Replica(index))
-	if err := e.obstacle(p, leadership); err != nil {
+	if err := e.checkElection(p, leadership); err != nil {
 		return replicamanager.Handover{}, err
 	}
 	return replicamanager.Handover{Group: p.Group, To: uint64(p.Preferred()), Timeout: e.timeout}, nil
 }
 
-// obstacle says why the wanted election is not held.
-func (e *elections) obstacle(p image.Partition, l *partition.Leadership) error {
+// checkElection returns an error if the requested election is unnecessary or impossible.
+func (e *elections) checkElection(p image.Partition, l *partition.Leadership) error {
 	preferred := p.Preferred().Broker()
 	switch {
 	case e.kind == electUnclean && l.Node != partition.NoLeader:
@@ -175,13 +176,13 @@ func (e *elections) Start(q *call.Questions) {
 // Answer implements call.Task.
 func (e *elections) Answer(_ *call.Questions, reply any) {
 	if transferred, is := reply.(group.Transferred); is {
-		e.items[e.byToken[transferred.Token]].err = errorOfHandover(transferred.Err)
+		e.items[e.byToken[transferred.Token]].err = transferError(transferred.Err)
 	}
 }
 
-// errorOfHandover returns the error for a leadership that was not transferred. If the answer of another node
-// is missing, it may have been transferred.
-func errorOfHandover(err error) error {
+// transferError maps the error of a leadership transfer to a Kafka error. A missing reply from another node
+// is reported as a timeout, because the transfer may have succeeded.
+func transferError(err error) error {
 	switch {
 	case err == nil:
 		return nil

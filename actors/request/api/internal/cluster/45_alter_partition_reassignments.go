@@ -14,8 +14,8 @@ import (
 //
 //	1    the client says whether the number of replicas may change; before that it may
 //
-// A list of brokers begins a reassignment or replaces the one under way; null calls it off. The answer says
-// that it has begun. Every version is flexible.
+// A list of brokers begins a reassignment or replaces the one under way; null cancels it. The response does
+// not wait for the reassignment to complete. Every version is flexible.
 func AlterPartitionReassignments(env *request.Env, _ request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.AlterPartitionAssignmentsRequest)
 	task := &reassignmentChange{request: body}
@@ -28,7 +28,8 @@ func AlterPartitionReassignments(env *request.Env, _ request.Client, r *protocol
 		topic := &body.Topics[i]
 		for _, p := range topic.Partitions {
 			if count > common.MaxChanges {
-				task.Items = append(task.Items, common.Change{Name: topic.Topic, Err: common.ErrTooManyChanges, Done: true})
+				task.Items = append(task.Items,
+					common.Change{Name: topic.Topic, Err: common.ErrTooManyChanges, Done: true})
 				continue
 			}
 			task.Items = append(task.Items, common.Change{Name: topic.Topic, Request: controller.ReassignPartition{

@@ -10,8 +10,8 @@ import (
 
 // ListPartitionReassignments, version 0 (KIP-455)
 //
-// Null topics mean all. Partitions that are not being reassigned, or do not exist, are left out, and topics
-// without any that is.
+// Null topics mean all. Partitions that are not being reassigned, or do not exist, are left out, and so are
+// topics without a reassignment.
 func ListPartitionReassignments(env *request.Env, _ request.Client, r *protocol.Request) kmsg.Response {
 	body := r.Body.(*kmsg.ListPartitionReassignmentsRequest)
 	current := env.Image()

@@ -16,11 +16,12 @@ import (
 
 // DescribeQuorum, versions 0-2 (KIP-595)
 //
-//	1    when a replica was last heard of and when it had everything (KIP-836)
+//	1    the last fetch and last caught-up timestamps of each replica (KIP-836)
 //	2    directory ids, error messages, addresses of the voters (KIP-853)
 //
-// The one quorum is that of the metadata log, which Kafka calls partition 0 of __cluster_metadata; offsets
-// are indexes of that log. Any broker answers; it asks the controller. Every version is flexible.
+// The request describes the quorum of the metadata log, which Kafka calls partition 0 of __cluster_metadata;
+// offsets are indexes of that log. Any broker serves the request by querying the controller. Every version is
+// flexible.
 
 // quorumListener is what Kafka calls the listener of the voters.
 const quorumListener = "CONTROLLER"
@@ -39,7 +40,7 @@ type quorumDescription struct {
 	done    bool
 }
 
-// named tells whether the request asks for the metadata log and nothing else.
+// named reports whether the request asks for the metadata log and nothing else.
 func (d *quorumDescription) named() bool {
 	topics := d.request.Topics
 	return len(topics) == 1 && topics[0].Topic == image.MetadataTopic &&

@@ -14,7 +14,7 @@ import (
 // UpdateFeatures, versions 0-2 (KIP-584)
 //
 //	1    kinds of downgrade instead of a switch, and dry runs (KIP-778)
-//	2    one answer for all features (KIP-1022)
+//	2    one error code for all features (KIP-1022)
 //
 // Either all features are updated or none. The switch of version 0 that allows a downgrade has no effect, as
 // with Kafka's controllers; neither has the second of two updates of one feature.
@@ -49,7 +49,8 @@ type featureUpdate struct {
 	names   []string
 }
 
-// Response implements call.Task. Only success is told for each feature, in versions that can.
+// Response implements call.Task. Results for single features are listed only on success, and only before
+// version 2.
 func (f *featureUpdate) Response() kmsg.Response {
 	response := kmsg.NewPtrUpdateFeaturesResponse()
 	if err := f.Items[0].Outcome(); err != nil {

@@ -14,7 +14,7 @@ import (
 //	2    brokers that are fenced, if asked for
 //
 // There are no controllers apart from the brokers here, so their endpoints cannot be asked for. A registered
-// broker that cannot be reached from here counts as fenced: clients have nothing to look for there.
+// broker that cannot be reached from here counts as fenced, since it is of no use to clients.
 
 // The endpoint types of KIP-919.
 const (
@@ -26,18 +26,18 @@ const (
 func DescribeCluster(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
 	body := r.Body.(*kmsg.DescribeClusterRequest)
 	response := kmsg.NewPtrDescribeClusterResponse()
-	if err := endpointProblem(body); err != nil {
+	if err := checkEndpointType(body); err != nil {
 		response.ErrorCode, response.ErrorMessage = int16(err.Code), &err.Message
 		return response
 	}
-	l := common.NewClusterView(env)
-	response.ClusterID = l.Image.ClusterID()
-	response.ControllerID = l.ControllerID(client.Listener)
+	view := common.NewClusterView(env)
+	response.ClusterID = view.Image.ClusterID()
+	response.ControllerID = view.ControllerID(client.Listener)
 	if body.IncludeClusterAuthorizedOperations {
 		response.ClusterAuthorizedOperations = common.AuthorizedClusterOperations(env, client)
 	}
 	fenced := body.Version >= 2 && body.IncludeFencedBrokers
-	for _, broker := range l.Brokers(client.Listener, fenced) {
+	for _, broker := range view.Brokers(client.Listener, fenced) {
 		at := kmsg.NewDescribeClusterResponseBroker()
 		at.NodeID, at.Host, at.Port, at.Rack = broker.ID, broker.Host, broker.Port, broker.Rack
 		at.IsFenced = !broker.Alive
@@ -46,8 +46,9 @@ func DescribeCluster(env *request.Env, client request.Client, r *protocol.Reques
 	return response
 }
 
-// endpointProblem says why the wanted kind of endpoints cannot be told. Version 0 has no such field.
-func endpointProblem(r *kmsg.DescribeClusterRequest) *protocol.Error {
+// checkEndpointType returns an error unless the request asks for broker endpoints. Version 0 has no endpoint
+// type.
+func checkEndpointType(r *kmsg.DescribeClusterRequest) *protocol.Error {
 	switch {
 	case r.Version == 0 || r.EndpointType == endpointBrokers:
 		return nil

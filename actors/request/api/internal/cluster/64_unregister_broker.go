@@ -12,9 +12,8 @@ import (
 
 // UnregisterBroker, version 0
 //
-// The cluster removes a broker that is gone for good. A broker with replicas is refused. Kafka would let
-// their partitions go on with fewer replicas than they are said to have, without telling anybody; here they
-// have to be moved first.
+// The cluster removes a broker that is gone for good. A broker with replicas is refused. Kafka would silently
+// leave their partitions under-replicated; here the replicas have to be reassigned first.
 func UnregisterBroker(env *request.Env, _ request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.UnregisterBrokerRequest)
 	task := &unregistration{}

@@ -12,12 +12,12 @@ import (
 
 // GetTelemetrySubscriptions, version 0 (KIP-714)
 //
-// A client asks what it shall report about itself, and how often. As in Kafka, every client may ask.
+// A client asks which metrics it should push, and how often. As in Kafka, this needs no permission.
 func GetTelemetrySubscriptions(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.GetTelemetrySubscriptionsRequest)
-	return &telemetryQuestion{env: env, ask: func(replyTo kit.Address, token uint64) any {
+	return &telemetryTask{env: env, ask: func(replyTo kit.Address, token uint64) any {
 		return telemetry.Subscribe{
-			Instance: body.ClientInstanceID, Client: reporter(client), ReplyTo: replyTo, Token: token,
+			Instance: body.ClientInstanceID, Client: telemetryClient(client), ReplyTo: replyTo, Token: token,
 		}
 	}, respond: func(reply any) kmsg.Response {
 		response := kmsg.NewPtrGetTelemetrySubscriptionsResponse()
@@ -39,8 +39,8 @@ func GetTelemetrySubscriptions(env *request.Env, client request.Client, r *proto
 	}}
 }
 
-// reporter is a client as the actor "telemetry" knows it.
-func reporter(client request.Client) telemetry.Client {
+// telemetryClient converts the identity of a client for package telemetry.
+func telemetryClient(client request.Client) telemetry.Client {
 	return telemetry.Client{
 		ID: client.ID, Host: client.Host, Principal: client.Principal,
 		Software: client.Software, SoftwareVersion: client.SoftwareVersion,

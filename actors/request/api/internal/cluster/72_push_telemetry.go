@@ -14,13 +14,12 @@ import (
 
 // PushTelemetry, version 0 (KIP-714)
 //
-// A client reports what it was asked for. Package telemetry says what is refused, and what becomes of the
-// rest.
+// A client pushes the metrics of its subscription. Package telemetry validates and processes them.
 func PushTelemetry(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.PushTelemetryRequest)
-	return &telemetryQuestion{env: env, ask: func(replyTo kit.Address, token uint64) any {
+	return &telemetryTask{env: env, ask: func(replyTo kit.Address, token uint64) any {
 		return telemetry.Push{
-			Instance: body.ClientInstanceID, Client: reporter(client), Subscription: body.SubscriptionID,
+			Instance: body.ClientInstanceID, Client: telemetryClient(client), Subscription: body.SubscriptionID,
 			Last: body.Terminating, Codec: body.CompressionType, Metrics: body.Metrics, ReplyTo: replyTo, Token: token,
 		}
 	}, respond: func(reply any) kmsg.Response {
@@ -34,8 +33,8 @@ func PushTelemetry(env *request.Env, client request.Client, r *protocol.Request)
 	}}
 }
 
-// telemetryQuestion is the task of a request that the actor "telemetry" answers.
-type telemetryQuestion struct {
+// telemetryTask is the task of a request that the actor "telemetry" answers.
+type telemetryTask struct {
 	env     *request.Env
 	ask     func(replyTo kit.Address, token uint64) any
 	respond func(reply any) kmsg.Response // nil stands for no reply in time
@@ -43,13 +42,13 @@ type telemetryQuestion struct {
 }
 
 // Start implements call.Task.
-func (t *telemetryQuestion) Start(q *call.Questions) { q.Ask(t.env.Telemetry, t.ask) }
+func (t *telemetryTask) Start(q *call.Questions) { q.Ask(t.env.Telemetry, t.ask) }
 
 // Answer implements call.Task.
-func (t *telemetryQuestion) Answer(_ *call.Questions, reply any) { t.reply = reply }
+func (t *telemetryTask) Answer(_ *call.Questions, reply any) { t.reply = reply }
 
 // Response implements call.Task.
-func (t *telemetryQuestion) Response() kmsg.Response { return t.respond(t.reply) }
+func (t *telemetryTask) Response() kmsg.Response { return t.respond(t.reply) }
 
 // Deadline implements call.Task.
-func (t *telemetryQuestion) Deadline() time.Duration { return t.env.Settings.RequestTimeout }
+func (t *telemetryTask) Deadline() time.Duration { return t.env.Settings.RequestTimeout }

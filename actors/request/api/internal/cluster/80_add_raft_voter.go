@@ -11,9 +11,9 @@ import (
 //
 //	1    whether to wait until the voter is committed
 //
-// Every node of a cluster votes from the time it has joined on. A node that joins is announced with its
-// addresses for nodes and for clients, of which this request knows neither, so the answer names the command
-// for it.
+// Every node is a voter of the metadata quorum once it has joined. Adding a node requires its Raft and Kafka
+// addresses, which this request lacks. The request is therefore rejected with a message that names the
+// command to use.
 func AddRaftVoter(*request.Env, request.Client, *protocol.Request) kmsg.Response {
 	response := kmsg.NewPtrAddRaftVoterResponse()
 	response.ErrorCode = int16(protocol.UnsupportedVersion)

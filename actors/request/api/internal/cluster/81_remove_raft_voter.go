@@ -9,8 +9,9 @@ import (
 
 // RemoveRaftVoter, version 0 (KIP-853)
 //
-// A node votes as long as it belongs to the cluster. Before it leaves, its replicas are moved to others,
-// which takes longer than a request may: the answer names the command that does both.
+// A node is a voter for as long as it belongs to the cluster. Its replicas have to be reassigned before it
+// leaves, which takes longer than a request may. The request is therefore rejected with a message that names
+// the command that does both.
 func RemoveRaftVoter(*request.Env, request.Client, *protocol.Request) kmsg.Response {
 	response := kmsg.NewPtrRemoveRaftVoterResponse()
 	response.ErrorCode = int16(protocol.UnsupportedVersion)

@@ -9,7 +9,8 @@ import (
 
 // UnregisterController, version 0
 //
-// There are no controllers beside the brokers. Whoever wants to be rid of one means the node that it was.
+// Every controller is also a broker, so removing a controller means removing its node. The request is
+// rejected with a message that names the command to use.
 func UnregisterController(*request.Env, request.Client, *protocol.Request) kmsg.Response {
 	response := kmsg.NewPtrUnregisterControllerResponse()
 	response.ErrorCode = int16(protocol.UnsupportedVersion)

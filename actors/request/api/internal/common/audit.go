@@ -9,8 +9,9 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Audited returns a task that also records what it has changed, if its request is one that changes the
-// cluster. Other brokers ask on behalf of clients whose requests are recorded where they came in.
+// Audited wraps task so that its changes are recorded in the audit log, if r is a request that changes the
+// cluster. Requests of other brokers are not recorded: they act for a client whose request was recorded by
+// the broker that received it.
 func Audited(env *request.Env, client request.Client, r *protocol.Request, task call.Task) call.Task {
 	if env.Audit == nil || client.Host == "" || !audit.IsChange(r.Key) {
 		return task
@@ -22,25 +23,25 @@ func Audited(env *request.Env, client request.Client, r *protocol.Request, task 
 		return response
 	}
 	if ordered, is := task.(call.Ordered); is {
-		return orderedRecording{ordered, record}
+		return auditedOrderedTask{ordered, record}
 	}
-	return recording{task, record}
+	return auditedTask{task, record}
 }
 
-// recording is a task whose response is recorded.
-type recording struct {
+// auditedTask is a task that writes audit events when its response is built.
+type auditedTask struct {
 	call.Task
 	record func(kmsg.Response) kmsg.Response
 }
 
 // Response implements call.Task.
-func (t recording) Response() kmsg.Response { return t.record(t.Task.Response()) }
+func (t auditedTask) Response() kmsg.Response { return t.record(t.Task.Response()) }
 
-// orderedRecording is the same for a task that is Ordered.
-type orderedRecording struct {
+// auditedOrderedTask is the counterpart of auditedTask that also implements call.Ordered.
+type auditedOrderedTask struct {
 	call.Ordered
 	record func(kmsg.Response) kmsg.Response
 }
 
 // Response implements call.Task.
-func (t orderedRecording) Response() kmsg.Response { return t.record(t.Ordered.Response()) }
+func (t auditedOrderedTask) Response() kmsg.Response { return t.record(t.Ordered.Response()) }

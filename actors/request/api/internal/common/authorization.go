@@ -29,8 +29,8 @@ const (
 		idempotentWrite
 )
 
-// AuthorizedClusterOperations returns the operations that a client may use on the cluster, none if it may not even
-// describe it.
+// AuthorizedClusterOperations returns the bit set of the operations that client may perform on the cluster.
+// The set is empty if the client may not describe the cluster.
 func AuthorizedClusterOperations(env *request.Env, client request.Client) int32 {
 	if !env.May(client, acl.Describe, acl.Cluster) {
 		return 0
@@ -38,7 +38,8 @@ func AuthorizedClusterOperations(env *request.Env, client request.Client) int32 
 	return env.Operations(client, ClusterOperations, acl.Cluster)
 }
 
-// AuthorizeRead tells whether a client may read a topic, which is known by its name alone if it does not exist.
+// AuthorizeRead returns None if client may read a topic, and the authorization error otherwise. If the topic
+// does not exist, topic is nil and name is checked instead.
 func AuthorizeRead(env *request.Env, client request.Client, topic *image.Topic, name string) protocol.Code {
 	if topic != nil {
 		name = topic.Name

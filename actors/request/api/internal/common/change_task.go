@@ -14,8 +14,8 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// MaxChanges bounds the items of one request that change metadata, as Kafka's controller bounds the records
-// that one request may write.
+// MaxChanges limits the metadata changes in one request, as Kafka's controller limits the records that one
+// request may write.
 const MaxChanges = controller.MaxPartitions
 
 // ErrTooManyChanges is the error of every item of a request beyond maxChanges.
@@ -24,17 +24,17 @@ var ErrTooManyChanges = &protocol.Error{
 	Message: "Unable to perform excessively large batch operation.",
 }
 
-// Change is one item of a request that changes metadata. Items stand for themselves: one may be refused
-// while others are made.
+// Change is one item of a request that changes metadata. Items are independent: one may fail while others
+// succeed.
 type Change struct {
-	Name    string // as the client called it; meaning depends on the API
-	Request any    // of package controller; nil if err is set from the start
+	Name    string // of the resource, such as a topic or a user
+	Request any    // a request of package controller; nil if Err is set from the start
 	Err     error
 	Event   image.Event
 	Done    bool
 }
 
-// RejectedChange returns an item that is not even tried.
+// RejectedChange returns a change that has already failed and is not submitted to the controller.
 func RejectedChange(name string, code protocol.Code, message string) Change {
 	return Change{Name: name, Err: &protocol.Error{Code: code, Message: message}, Done: true}
 }
@@ -42,8 +42,8 @@ func RejectedChange(name string, code protocol.Code, message string) Change {
 // ChangeTask is the task of a request that changes metadata. It submits all items at once and, if the request
 // creates partitions, waits until those have leaders, so that a client can use them.
 //
-//	submitting    all items are with the actor "metadata"
-//	electing      all are answered; the new partitions have no leaders yet
+//	submitting    the actor "metadata" has not replied for all items
+//	electing      all replies are in; the new partitions have no leaders yet
 //	done
 type ChangeTask struct {
 	Env      *request.Env
@@ -79,27 +79,27 @@ func (c *ChangeTask) Answer(q *call.Questions, reply any) {
 	}
 }
 
-// awaitLeaders asks to be told when the partitions that were made have leaders.
+// awaitLeaders asks the replica manager to reply when all new partitions have leaders.
 func (c *ChangeTask) awaitLeaders(q *call.Questions) {
 	c.electing = true
-	var made []image.TopicID
+	var created []image.TopicID
 	var last wal.GroupID
 	for i := range c.Items {
-		if topic := madeIn(&c.Items[i]); topic != nil {
-			made = append(made, topic.ID)
+		if topic := topicWithNewPartitions(&c.Items[i]); topic != nil {
+			created = append(created, topic.ID)
 			last = max(last, topic.Partitions[len(topic.Partitions)-1].Group)
 		}
 	}
-	if len(made) == 0 {
+	if len(created) == 0 {
 		return
 	}
 	q.Ask(c.Env.Partitions, func(replyTo kit.Address, token uint64) any {
-		return replicamanager.AwaitLeaders{Topics: made, Last: last, ReplyTo: replyTo, Token: token}
+		return replicamanager.AwaitLeaders{Topics: created, Last: last, ReplyTo: replyTo, Token: token}
 	})
 }
 
-// madeIn returns the topic in which an item made partitions, nil if it made none.
-func madeIn(item *Change) *image.Topic {
+// topicWithNewPartitions returns the topic in which item created partitions, or nil if it created none.
+func topicWithNewPartitions(item *Change) *image.Topic {
 	switch r := item.Request.(type) {
 	case controller.CreateTopic:
 		if created, is := item.Event.(image.TopicCreated); is && !r.ValidateOnly {
@@ -117,7 +117,7 @@ func madeIn(item *Change) *image.Topic {
 func (c *ChangeTask) Deadline() time.Duration { return c.Timeout }
 
 // Outcome returns the error of an item. A topic that was created counts as success even if its partitions
-// have no leaders in time; an item without an answer timed out.
+// have no leaders in time; an item without a reply from the controller has timed out.
 func (item *Change) Outcome() error {
 	if !item.Done {
 		return ErrTimedOut

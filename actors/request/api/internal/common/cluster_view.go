@@ -9,11 +9,12 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
+// NoLeader is the leader id of a partition that has no leader.
 const NoLeader = -1
 
-// PartitionInfo has the replicas and the leader of a partition, as this broker knows them.
+// PartitionInfo holds the leader, the replicas and the ISR of a partition, as this broker knows them.
 type PartitionInfo struct {
-	Leader      int32 // noLeader when none is known, or it does not take requests yet
+	Leader      int32 // NoLeader when none is known, or it does not take requests yet
 	LeaderEpoch int32 // of the leader, -1 when none is known
 	Replicas    []int32
 	ISR         []int32
@@ -31,7 +32,8 @@ func (at PartitionInfo) WithoutOffline(brokers []int32) []int32 {
 	return known
 }
 
-// ClusterView finds placements. It works on one image, so that an answer does not mix two.
+// ClusterView looks up brokers, partitions and local replicas. It holds one metadata image, so that a
+// response does not mix two versions of the metadata.
 type ClusterView struct {
 	Env   *request.Env
 	Image *image.Image
@@ -41,15 +43,15 @@ type ClusterView struct {
 func NewClusterView(env *request.Env) ClusterView { return ClusterView{env, env.Image()} }
 
 // LocalTopic returns the replicas of a topic on this broker, nil if it has none.
-func (l ClusterView) LocalTopic(t *image.Topic) *partition.Topic {
-	return l.Env.Replicas.TopicByID(t.ID)
+func (v ClusterView) LocalTopic(t *image.Topic) *partition.Topic {
+	return v.Env.Replicas.TopicByID(t.ID)
 }
 
-// PartitionInfo looks a partition up for the clients of a listener. local is the result of topic.
+// PartitionInfo describes a partition for the clients of a listener. local is the result of LocalTopic.
 //
-// The in-sync replicas are those that the leader has measured, not the configured ones. A leader that has not
-// reported any is only in sync with itself, and without a leader there are no known ones.
-func (l ClusterView) PartitionInfo(p image.Partition, local *partition.Topic, listener string) PartitionInfo {
+// The ISR is the one that the leader has reported. Until the leader reports one, the ISR contains only the
+// leader. Without a leader it is empty.
+func (v ClusterView) PartitionInfo(p image.Partition, local *partition.Topic, listener string) PartitionInfo {
 	at := PartitionInfo{
 		Leader:      NoLeader,
 		LeaderEpoch: int32(protocol.NoLeaderEpoch),
@@ -58,30 +60,30 @@ func (l ClusterView) PartitionInfo(p image.Partition, local *partition.Topic, li
 		Offline:     []int32{},
 	}
 	for _, replica := range p.Replicas {
-		if !l.Image.Broker(replica.Broker()).HasListener(listener) || l.Env.IsOffline(p.Group, replica) {
+		if !v.Image.Broker(replica.Broker()).HasListener(listener) || v.Env.IsOffline(p.Group, replica) {
 			at.Offline = append(at.Offline, replica.Broker())
 		}
 	}
-	leadership := l.Env.Leadership(p.Group, local.Replica(p.Index))
+	leadership := v.Env.Leadership(p.Group, local.Replica(p.Index))
 	if leadership.Epoch > 0 {
 		at.LeaderEpoch = int32(leadership.Epoch)
 	}
 	switch {
 	case leadership.Node == partition.NoLeader:
 		return at
-	case leadership.Node == l.Env.NodeID && !leadership.Ready:
-		return at // elected, but a request would be refused: the client had better ask again
+	case leadership.Node == v.Env.NodeID && !leadership.Ready:
+		return at // This broker is elected but would still reject requests, so the client should retry.
 	}
 	at.Leader = leadership.Node
-	at.ISR = inSync(leadership, at.Replicas)
+	at.ISR = isrOf(leadership, at.Replicas)
 	return at
 }
 
-// inSync returns the replicas that are in sync, in the order of the replicas as Kafka does. A member of the
-// Raft group that is on its way out of it, or not a replica any more, is not listed.
-func inSync(l *partition.Leadership, replicas []int32) []int32 {
+// isrOf returns the ISR in the order of the replica assignment, as Kafka does. A member of the Raft group
+// that is being removed from it, or is no longer assigned, is left out.
+func isrOf(l *partition.Leadership, replicas []int32) []int32 {
 	if len(replicas) == 1 && replicas[0] == l.Node {
-		return replicas // the common case on one node, without memory of its own
+		return replicas // the common case on one node, which needs no allocation
 	}
 	var found []int32
 	for _, broker := range replicas {
@@ -95,14 +97,15 @@ func inSync(l *partition.Leadership, replicas []int32) []int32 {
 	return found
 }
 
-// IsLive tells whether a broker is registered and can be reached from here.
-func (l ClusterView) IsLive(broker int32) bool {
-	return l.Image.Broker(broker) != nil && l.Env.IsAlive(broker)
+// IsLive reports whether a broker is registered and can be reached from here.
+func (v ClusterView) IsLive(broker int32) bool {
+	return v.Image.Broker(broker) != nil && v.Env.IsAlive(broker)
 }
 
-// LeaderError returns why clients of a listener cannot reach the leader: None if they can.
-func (l ClusterView) LeaderError(leader int32, listener string) protocol.Code {
-	broker := l.Image.Broker(leader)
+// LeaderError returns the error code for a leader that the clients of a listener cannot reach, or None if
+// they can.
+func (v ClusterView) LeaderError(leader int32, listener string) protocol.Code {
+	broker := v.Image.Broker(leader)
 	if broker == nil {
 		return protocol.LeaderNotAvailable
 	}
@@ -121,22 +124,22 @@ type BrokerAddress struct {
 	Alive bool
 }
 
-// Brokers returns the registered brokers that have an address for clients of a listener: those that can be
-// reached from here, and the others if they are wanted or if they are not the minority. In the latter case it
-// is probably this broker that is cut off, and a client that knew only this one could not ask the others,
-// which have elected new leaders.
+// Brokers returns the registered brokers that have an address on a listener. Unreachable brokers are included
+// only if dead is set, or if this broker cannot reach a majority. In the latter case it is probably this
+// broker that is cut off, and a client that knew only this one could not ask the others, which have elected
+// new leaders.
 //
-// A broker that has just ended stays for a while, as in Kafka, where its session has to end first. librdkafka
-// from 2.10 on discards its state about a broker that is gone, and a transaction that was about to commit
-// offsets there then waits for ever. Clients notice by themselves that the address refuses connections. A
-// broker that is silent is removed at once, since clients do not notice that.
-func (l ClusterView) Brokers(listener string, dead bool) []BrokerAddress {
+// A broker that has just shut down stays listed for a while, as in Kafka, where its session has to end first.
+// librdkafka from 2.10 on discards its state about a broker that is gone, and a transaction that was about to
+// commit offsets there then waits for ever. Clients notice by themselves that the address refuses
+// connections. A broker that is silent is removed at once, since clients do not notice that.
+func (v ClusterView) Brokers(listener string, dead bool) []BrokerAddress {
 	var found []BrokerAddress
-	dead = dead || !l.majority()
-	for _, broker := range l.Image.Brokers() {
+	dead = dead || !v.reachesMajority()
+	for _, broker := range v.Image.Brokers() {
 		endpoint, reachable := broker.Endpoint(listener)
-		alive := l.Env.IsAlive(broker.ID)
-		if !reachable || !alive && !dead && !l.Env.IsReturning(broker.ID) {
+		alive := v.Env.IsAlive(broker.ID)
+		if !reachable || !alive && !dead && !v.Env.IsReturning(broker.ID) {
 			continue
 		}
 		at := BrokerAddress{ID: broker.ID, Host: endpoint.Host, Port: endpoint.Port, Alive: alive}
@@ -148,26 +151,27 @@ func (l ClusterView) Brokers(listener string, dead bool) []BrokerAddress {
 	return found
 }
 
-// majority tells whether most registered brokers can be reached from here.
-func (l ClusterView) majority() bool {
-	registered, alive := l.Image.Brokers(), 0
+// reachesMajority reports whether most registered brokers can be reached from here.
+func (v ClusterView) reachesMajority() bool {
+	registered, alive := v.Image.Brokers(), 0
 	for _, broker := range registered {
-		if l.Env.IsAlive(broker.ID) {
+		if v.Env.IsAlive(broker.ID) {
 			alive++
 		}
 	}
 	return 2*alive > len(registered)
 }
 
-// ControllerID returns the broker that takes changes, -1 if none is known or it is not present. If that broker
-// lacks the client's listener, this broker is named, which forwards changes as all brokers of Kafka do.
-func (l ClusterView) ControllerID(listener string) int32 {
-	id := l.Env.Controller()
-	if !l.IsLive(id) {
+// ControllerID returns the id of the active controller, or -1 if it is unknown or unreachable. If the
+// controller lacks the client's listener, this broker names itself, since it forwards changes as every Kafka
+// broker does.
+func (v ClusterView) ControllerID(listener string) int32 {
+	id := v.Env.Controller()
+	if !v.IsLive(id) {
 		return -1
 	}
-	if !l.Image.Broker(id).HasListener(listener) {
-		return l.Env.NodeID
+	if !v.Image.Broker(id).HasListener(listener) {
+		return v.Env.NodeID
 	}
 	return id
 }

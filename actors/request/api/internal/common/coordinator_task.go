@@ -15,22 +15,25 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// CoordinatorCall is a question to a coordinator about one key: a consumer group or a transactional id.
+// CoordinatorCall is one request to a coordinator, together with its outcome. Key is a group id or a
+// transactional id.
 type CoordinatorCall struct {
 	Key    string
-	Body   any           // the request for the coordinator; nil if the answer is already known
-	Code   protocol.Code // COORDINATOR_NOT_AVAILABLE until there is an answer, as Kafka tells a timeout
+	Body   any           // the request for the coordinator; nil if the outcome is already known
+	Code   protocol.Code // COORDINATOR_NOT_AVAILABLE until the reply comes, as for a timeout in Kafka
 	Result any
 }
 
-// Reject answers a question in the place of the coordinator, unless the code is None.
+// Reject fails the call with code, so that it is not sent to the coordinator. It does nothing if code is
+// None.
 func (q *CoordinatorCall) Reject(code protocol.Code) {
 	if code != protocol.None {
 		q.Body, q.Code = nil, code
 	}
 }
 
-// NotFoundMessage says in Kafka's words why there is no group of a type under the key.
+// NotFoundMessage returns Kafka's error message for GROUP_ID_NOT_FOUND. The message distinguishes a missing
+// group from a group that is not of the given kind.
 func (q *CoordinatorCall) NotFoundMessage(kind string) *string {
 	if _, other := q.Result.(groupactor.OtherType); other {
 		return new("Group " + q.Key + " is not a " + kind + " group.")
@@ -38,11 +41,12 @@ func (q *CoordinatorCall) NotFoundMessage(kind string) *string {
 	return new("Group " + q.Key + " not found.")
 }
 
-// CoordinatorTask is the task of a request to coordinators. It is ordered, since a client that does two things without
-// waiting, as committing twice or ending a transaction right behind something else, means them in that order.
+// CoordinatorTask is the task of a request that group or transaction coordinators serve. It implements
+// call.Ordered, because pipelined requests of a client, such as two offset commits, must reach the
+// coordinator in the order in which the client sent them.
 type CoordinatorTask struct {
 	Items   []CoordinatorCall
-	asked   []int // of the items, by token from 1 on
+	asked   []int // asked[token-1] is the index in Items
 	Tell    func(one *CoordinatorCall, replyTo kit.Address, token uint64)
 	Respond func(items []CoordinatorCall) kmsg.Response
 	Timeout time.Duration
@@ -50,7 +54,7 @@ type CoordinatorTask struct {
 
 var _ call.Ordered = (*CoordinatorTask)(nil)
 
-// NewGroupsTask returns the task of a request about consumer groups, without items yet.
+// NewGroupsTask returns a task that sends its calls to group coordinators. The caller sets Items and Respond.
 func NewGroupsTask(env *request.Env, client request.Client) *CoordinatorTask {
 	host := "/" + client.Host
 	return &CoordinatorTask{
@@ -67,8 +71,8 @@ func NewGroupsTask(env *request.Env, client request.Client) *CoordinatorTask {
 	}
 }
 
-// NewMemberTask returns the task of a member's request about its group, which it has to name. Members may read the
-// topics of the group.
+// NewMemberTask returns the task of a member's request to its group. The group id must not be empty, and the
+// client needs the READ permission on the group.
 func NewMemberTask(env *request.Env, client request.Client, group string, body any, timeout time.Duration,
 	respond func(one CoordinatorCall) kmsg.Response,
 ) *CoordinatorTask {
@@ -79,8 +83,10 @@ func NewMemberTask(env *request.Env, client request.Client, group string, body a
 	return task
 }
 
-// ForKey makes it a task about one key, which is refused with a code if it is empty.
-func (a *CoordinatorTask) ForKey(key string, body any, empty protocol.Code, respond func(one CoordinatorCall) kmsg.Response,
+// ForKey sets the task up with a single call and returns the task. If key is empty, the call fails with the
+// code empty.
+func (a *CoordinatorTask) ForKey(key string, body any, empty protocol.Code,
+	respond func(one CoordinatorCall) kmsg.Response,
 ) *CoordinatorTask {
 	one := CoordinatorCall{Key: key, Body: body}
 	if key == "" {
@@ -102,7 +108,7 @@ func (a *CoordinatorTask) Start(q *call.Questions) {
 	q.Sent(len(a.asked))
 }
 
-// Send implements call.Ordered. Tokens count the questions, from 1.
+// Send implements call.Ordered. The calls get consecutive tokens, starting at 1.
 func (a *CoordinatorTask) Send(replyTo kit.Address) {
 	token := uint64(0)
 	for i := range a.Items {

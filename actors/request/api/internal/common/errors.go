@@ -2,14 +2,14 @@ package common
 
 import "github.com/chronik-go/chronik/protocol"
 
-// ErrTimedOut is the error of items that were not done when the time of a request was up.
+// ErrTimedOut is the error of the items that are unfinished when the deadline of a request passes.
 var ErrTimedOut = &protocol.Error{Code: protocol.RequestTimedOut, Message: "The request timed out."}
 
-// maxQuotedBytes bounds how much of a text a message repeats: one message comes with each partition of a topic,
-// whose name a request has once. No topic has a longer name.
+// maxQuotedBytes limits how much of a client's text an error message repeats. A request contains a topic name
+// once, but the response may have a message for each partition. No valid topic name is longer.
 const maxQuotedBytes = 256
 
-// Truncate returns a text as messages have it.
+// Truncate shortens a text from a request to maxQuotedBytes, for use in an error message.
 func Truncate(text string) string {
 	if len(text) <= maxQuotedBytes {
 		return text

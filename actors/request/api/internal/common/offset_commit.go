@@ -5,11 +5,12 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Forwarded marks a partition whose outcome the group knows.
+// Forwarded is a placeholder for the error code of a partition that was passed on to the group coordinator.
+// The coordinator's result replaces it in the response.
 const Forwarded protocol.Code = -2
 
-// ResolveTopic returns the topic for which offsets are committed, and the code for a partition that it does not
-// have.
+// ResolveTopic looks up the topic of an offset commit by id or by name. It returns nil if there is no such
+// topic. The code is the error to report for any partition that turns out not to exist.
 func ResolveTopic(i *image.Image, byID bool, name string, id image.TopicID) (*image.Topic, protocol.Code) {
 	if !byID {
 		return i.Topic(name), protocol.UnknownTopicOrPartition

@@ -11,19 +11,19 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// Proposal is a question to the Raft group of one partition.
+// Proposal is one request to the Raft group of a local replica, together with its outcome.
 type Proposal struct {
 	Replica *partition.Replica
 	Request any // of package partition
 	Result  any
-	Code    protocol.Code // REQUEST_TIMED_OUT until there is an answer
+	Code    protocol.Code // REQUEST_TIMED_OUT until the Raft group replies
 }
 
-// RejectedProposal returns a proposal that is not made, because its answer is known.
+// RejectedProposal returns a proposal that has already failed with code and is not sent.
 func RejectedProposal(code protocol.Code) Proposal { return Proposal{Code: code} }
 
-// ProposalTask is the task of a request that asks the leaders of several partitions. Partitions stand for
-// themselves: one may be refused while others are answered.
+// ProposalTask is the task of a request that goes to the Raft groups of several partitions. Partitions are
+// independent: one may fail while others succeed.
 type ProposalTask struct {
 	Env     *request.Env
 	Timeout time.Duration

@@ -10,28 +10,29 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// Replica returns the replica of a partition on this broker. If there is none the code says why: a
-// partition that exists is elsewhere, or not open yet, and the client looks for it again.
-func (l ClusterView) Replica(topic string, index int32) (*partition.Replica, protocol.Code) {
-	if replica := l.Env.Replicas.Lookup(topic, index); replica != nil {
+// Replica returns the local replica of a partition. If there is none, the code is UNKNOWN_TOPIC_OR_PARTITION
+// for a partition that does not exist, and NOT_LEADER_OR_FOLLOWER for one that is on other brokers or not
+// open yet.
+func (v ClusterView) Replica(topic string, index int32) (*partition.Replica, protocol.Code) {
+	if replica := v.Env.Replicas.Lookup(topic, index); replica != nil {
 		return replica, protocol.None
 	}
-	if _, exists := l.Image.Topic(topic).Partition(index); exists {
+	if _, exists := v.Image.Topic(topic).Partition(index); exists {
 		return nil, protocol.NotLeaderOrFollower
 	}
 	return nil, protocol.UnknownTopicOrPartition
 }
 
-// ReplicaState is how a replica stood at the moment of asking.
+// ReplicaState is a snapshot of the leadership and the log of a local replica.
 type ReplicaState struct {
 	Leadership *partition.Leadership
 	View       *partitionlog.View
 }
 
-// CheckLeader checks the leader epoch of a request (KIP-320), unless that is NoLeaderEpoch, and that this broker
-// leads the partition, unless any replica will do. The epoch comes first: a client that is behind is told so,
-// whoever leads.
-func (l ClusterView) CheckLeader(replica *partition.Replica, epoch protocol.LeaderEpoch, anyReplica bool,
+// CheckLeader returns the state of replica and checks that it may serve a request. epoch must be the current
+// leader epoch (KIP-320) or NoLeaderEpoch, and this broker must be the leader unless anyReplica is set. The
+// epoch is checked first, so that a client with stale metadata learns that from any replica.
+func (v ClusterView) CheckLeader(replica *partition.Replica, epoch protocol.LeaderEpoch, anyReplica bool,
 ) (ReplicaState, protocol.Code) {
 	view := replica.View() // before the leadership: see partition.Replica
 	s := ReplicaState{Leadership: replica.Leadership(), View: view}
@@ -40,7 +41,7 @@ func (l ClusterView) CheckLeader(replica *partition.Replica, epoch protocol.Lead
 		return s, protocol.FencedLeaderEpoch
 	case epoch != protocol.NoLeaderEpoch && epoch > s.Leadership.Epoch:
 		return s, protocol.UnknownLeaderEpoch
-	case s.Leadership.Node != l.Env.NodeID && !anyReplica, s.View == nil, replica.Restoring(s.View):
+	case s.Leadership.Node != v.Env.NodeID && !anyReplica, s.View == nil, replica.Restoring(s.View):
 		return s, protocol.NotLeaderOrFollower
 	}
 	return s, protocol.None

@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/actors/request"
 )
 
-// TopicAccess keeps topics that a client may not describe out of its assignments and of answers about groups.
-// The client has not asked for these topics by name, so no refusal is audited.
+// TopicAccess keeps topics that a client may not describe out of its assignments and of responses about
+// groups. The client has not asked for these topics by name, so no refusal is audited.
 type TopicAccess struct {
 	Env    *request.Env
 	Client request.Client
@@ -21,6 +21,7 @@ func (a TopicAccess) MayDescribe(topic string) bool {
 	return a.Env.May(a.Client, acl.Describe, acl.Topic(topic))
 }
 
+// Hides reports whether the client may not describe topic.
 func (a TopicAccess) Hides(topic string) bool { return !a.MayDescribe(topic) }
 
 // Visible returns a copy of names without the topics that the client may not describe.

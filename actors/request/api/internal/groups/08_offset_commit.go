@@ -29,7 +29,7 @@ import (
 // Each partition has its own outcome. Those that do not exist are not passed on to the group.
 func OffsetCommit(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.OffsetCommitRequest)
-	c := &commitAnswer{request: body}
+	c := &offsetCommitBuilder{request: body}
 	commit := groupactor.Commit{
 		Version: body.Version, Generation: body.Generation, MemberID: body.MemberID, InstanceID: body.InstanceID,
 	}
@@ -39,8 +39,9 @@ func OffsetCommit(env *request.Env, client request.Client, r *protocol.Request) 
 	}
 	current, refused := env.Image(), env.Refusal(client, acl.Read, acl.Group(body.Group))
 	for i := range body.Topics {
-		topic, outcome := common.ResolveTopic(current, body.Version >= 10, body.Topics[i].Topic, body.Topics[i].TopicID)
-		if code := cmp.Or(refused, common.AuthorizeRead(env, client, topic, body.Topics[i].Topic)); code != protocol.None {
+		name := body.Topics[i].Topic
+		topic, outcome := common.ResolveTopic(current, body.Version >= 10, name, body.Topics[i].TopicID)
+		if code := cmp.Or(refused, common.AuthorizeRead(env, client, topic, name)); code != protocol.None {
 			topic, outcome = nil, code
 		}
 		for _, p := range body.Topics[i].Partitions {
@@ -74,13 +75,14 @@ func commitItem(topic *image.Topic, p *kmsg.OffsetCommitRequestTopicPartition, r
 	return item
 }
 
-// commitAnswer builds the answer; outcomes has one code for each partition of the request.
-type commitAnswer struct {
+// offsetCommitBuilder builds an OffsetCommit response. outcomes has one code for each partition of the
+// request.
+type offsetCommitBuilder struct {
 	request  *kmsg.OffsetCommitRequest
 	outcomes []protocol.Code
 }
 
-func (c *commitAnswer) response(items []common.CoordinatorCall) kmsg.Response {
+func (c *offsetCommitBuilder) response(items []common.CoordinatorCall) kmsg.Response {
 	codes, _ := items[0].Result.([]protocol.Code)
 	response := kmsg.NewPtrOffsetCommitResponse()
 	next := 0

@@ -15,7 +15,7 @@ import (
 
 // OffsetFetch, versions 1-10
 //
-//	2    all partitions that have an offset; an error for the whole answer
+//	2    all partitions that have an offset; a top-level error code
 //	5    leader epochs
 //	6    flexible
 //	7    stable offsets only (KIP-447): UNSTABLE_OFFSET_COMMIT where a transaction is about to change one
@@ -26,7 +26,7 @@ import (
 // A partition without an offset has offset -1, whether or not the group or the partition exists.
 func OffsetFetch(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.OffsetFetchRequest)
-	f := &fetchAnswer{env: env, client: client, request: body, image: env.Image()}
+	f := &offsetFetchBuilder{env: env, client: client, request: body, image: env.Image()}
 	task := common.NewGroupsTask(env, client)
 	task.Respond = f.response
 	for i := range f.groups() {
@@ -38,8 +38,9 @@ func OffsetFetch(env *request.Env, client request.Client, r *protocol.Request) c
 	return task
 }
 
-// fetchAnswer builds the answer. Older requests are treated as one for a single group.
-type fetchAnswer struct {
+// offsetFetchBuilder builds an OffsetFetch response. A request before version 8 is treated as a batch with
+// one group.
+type offsetFetchBuilder struct {
 	env     *request.Env
 	client  request.Client
 	request *kmsg.OffsetFetchRequest
@@ -48,7 +49,7 @@ type fetchAnswer struct {
 	fetches []groupactor.Fetch
 }
 
-func (f *fetchAnswer) groups() []kmsg.OffsetFetchRequestGroup {
+func (f *offsetFetchBuilder) groups() []kmsg.OffsetFetchRequestGroup {
 	f.wanted = f.request.Groups
 	if f.request.Version >= 8 {
 		return f.wanted
@@ -69,7 +70,7 @@ func (f *fetchAnswer) groups() []kmsg.OffsetFetchRequestGroup {
 
 // fetch asks for the offsets that the request names. Topics with unknown ids are skipped, and those that the
 // client may not describe.
-func (f *fetchAnswer) fetch(group *kmsg.OffsetFetchRequestGroup) groupactor.Fetch {
+func (f *offsetFetchBuilder) fetch(group *kmsg.OffsetFetchRequestGroup) groupactor.Fetch {
 	fetch := groupactor.Fetch{
 		Stable: f.request.RequireStable, MemberID: group.MemberID, MemberEpoch: group.MemberEpoch,
 	}
@@ -90,7 +91,7 @@ func (f *fetchAnswer) fetch(group *kmsg.OffsetFetchRequestGroup) groupactor.Fetc
 }
 
 // name returns the name of a topic, or why the client gets none of its offsets.
-func (f *fetchAnswer) name(t *kmsg.OffsetFetchRequestGroupTopic) (string, protocol.Code) {
+func (f *offsetFetchBuilder) name(t *kmsg.OffsetFetchRequestGroupTopic) (string, protocol.Code) {
 	name := t.Topic
 	if f.request.Version >= 10 {
 		topic := f.image.TopicByID(t.TopicID)
@@ -102,7 +103,7 @@ func (f *fetchAnswer) name(t *kmsg.OffsetFetchRequestGroupTopic) (string, protoc
 	return name, f.env.Refusal(f.client, acl.Describe, acl.Topic(name))
 }
 
-func (f *fetchAnswer) response(items []common.CoordinatorCall) kmsg.Response {
+func (f *offsetFetchBuilder) response(items []common.CoordinatorCall) kmsg.Response {
 	response := kmsg.NewPtrOffsetFetchResponse()
 	for i := range items {
 		answer := kmsg.NewOffsetFetchResponseGroup()
@@ -120,7 +121,7 @@ func (f *fetchAnswer) response(items []common.CoordinatorCall) kmsg.Response {
 }
 
 // topics lists the offsets of a group, in the order of the request.
-func (f *fetchAnswer) topics(i int, result any) []kmsg.OffsetFetchResponseGroupTopic {
+func (f *offsetFetchBuilder) topics(i int, result any) []kmsg.OffsetFetchResponseGroupTopic {
 	found, is := result.([]groupactor.Fetched)
 	if !is {
 		found = groupactor.Absent(f.fetches[i]) // there is no such group
@@ -147,8 +148,9 @@ func (f *fetchAnswer) topics(i int, result any) []kmsg.OffsetFetchResponseGroupT
 	return topics
 }
 
-// all lists everything that a group has and the client may know of; by id it can only list topics that exist.
-func (f *fetchAnswer) all(found []groupactor.Fetched) []kmsg.OffsetFetchResponseGroupTopic {
+// all lists the group's offsets for all topics that the client may describe. From version 10 on, topics are
+// named by id, so deleted topics are left out.
+func (f *offsetFetchBuilder) all(found []groupactor.Fetched) []kmsg.OffsetFetchResponseGroupTopic {
 	var topics []kmsg.OffsetFetchResponseGroupTopic
 	last := ""
 	for i := range found {
@@ -186,9 +188,9 @@ func noOffset(index int32, code protocol.Code) kmsg.OffsetFetchResponseGroupTopi
 	return one
 }
 
-// flatten puts the only group where older versions have it. Version 1 has no room for an error but with the
-// partitions.
-func (f *fetchAnswer) flatten(response *kmsg.OffsetFetchResponse) {
+// flatten converts a response with one group to the layout before version 8. Version 1 has no top-level error
+// code, so there each partition carries the error.
+func (f *offsetFetchBuilder) flatten(response *kmsg.OffsetFetchResponse) {
 	group := response.Groups[0]
 	response.Groups = nil
 	response.ErrorCode = group.ErrorCode

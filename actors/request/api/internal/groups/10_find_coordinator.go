@@ -29,8 +29,8 @@ import (
 // The coordinator of a group is the leader of its partition of __consumer_offsets, and that of a
 // transactional id the leader of its partition of __transaction_state. The first request creates the topic.
 //
-// Brokers of Kafka ask for the keeper of what a share group has done in a partition, by a key with group,
-// topic id and partition. Here that is the leader of the partition.
+// Kafka brokers look up the share coordinator with a key of group, topic id and partition. Here the leader of
+// that partition is its share coordinator.
 
 // Types of keys.
 const (
@@ -39,7 +39,8 @@ const (
 	shareKey       = 2
 )
 
-// coordinatorTopics says which topic the keys of a type are kept in, and which configs say how it is made.
+// coordinatorTopics maps a key type to its internal topic and to the broker configs with which that topic is
+// created.
 var coordinatorTopics = map[int8]struct{ name, partitions, replication, compression string }{
 	groupKey: {image.OffsetsTopic, kafkaconfig.OffsetsPartitions, kafkaconfig.OffsetsReplication, "producer"},
 	transactionKey: {
@@ -52,7 +53,8 @@ var coordinatorTopics = map[int8]struct{ name, partitions, replication, compress
 // transaction.state.log.segment.bytes).
 const coordinatorSegmentBytes = "104857600"
 
-// TryFindCoordinator handles TryFindCoordinator requests.
+// TryFindCoordinator serves a FindCoordinator request from memory. It returns nil if the coordinators'
+// internal topic has to be created first.
 func TryFindCoordinator(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
 	f := newCoordinatorSearch(env, client, r)
 	topic, known := coordinatorTopics[f.request.CoordinatorType]
@@ -62,19 +64,19 @@ func TryFindCoordinator(env *request.Env, client request.Client, r *protocol.Req
 	return f.response()
 }
 
-// FindCoordinator makes the topic first.
+// FindCoordinator returns the task that creates the coordinators' internal topic and then responds.
 func FindCoordinator(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	task := &coordinatorCreation{search: newCoordinatorSearch(env, client, r)}
 	task.Env, task.Timeout = env, env.Settings.RequestTimeout
 	layers := env.Layers(env.Image(), nil)
 	topic := coordinatorTopics[task.search.request.CoordinatorType]
-	// A cluster that has become smaller makes fewer copies: no group could work otherwise. It gets the others
-	// with controller.RaiseCopies.
-	copies := min(layers.BrokerInt(topic.replication), int64(max(1, env.Image().Size())))
+	// The replication factor is capped at the size of the cluster, or no group could work in a cluster that
+	// has shrunk. The controller adds the missing replicas later.
+	replicationFactor := min(layers.BrokerInt(topic.replication), int64(max(1, env.Image().Size())))
 	task.Items = []common.Change{{Name: topic.name, Request: controller.CreateTopic{
 		Name:              topic.name,
 		Partitions:        int32(layers.BrokerInt(topic.partitions)),
-		ReplicationFactor: int16(copies),
+		ReplicationFactor: int16(replicationFactor),
 		Configs: map[string]*string{
 			kafkaconfig.CleanupPolicy:   new(kafkaconfig.PolicyCompact),
 			kafkaconfig.CompressionType: new(topic.compression),
@@ -85,7 +87,7 @@ func FindCoordinator(env *request.Env, client request.Client, r *protocol.Reques
 }
 
 // coordinatorCreation is the task of a FindCoordinator that creates the topic of its keys. If that fails, or
-// another client has just created it, the answer is based on the current state.
+// another client has just created it, the response is based on the current state.
 type coordinatorCreation struct {
 	common.ChangeTask
 	search *coordinatorSearch
@@ -97,7 +99,7 @@ func (o *coordinatorCreation) Response() kmsg.Response {
 	return o.search.response()
 }
 
-// coordinatorSearch builds the answer to one request.
+// coordinatorSearch builds the response to one FindCoordinator request.
 type coordinatorSearch struct {
 	common.ClusterView
 	client  request.Client
@@ -141,8 +143,9 @@ func (f *coordinatorSearch) find(key string) kmsg.FindCoordinatorResponseCoordin
 	return answer
 }
 
-// refusal tells whether the client may know of a group or a transactional id.
-func (f *coordinatorSearch) refusal(key string) protocol.Code {
+// authorize returns None if the client may look up the coordinator of key, and the authorization error
+// otherwise.
+func (f *coordinatorSearch) authorize(key string) protocol.Code {
 	switch f.request.CoordinatorType {
 	case transactionKey:
 		return f.Env.Refusal(f.client, acl.Describe, acl.TransactionalID(key))
@@ -152,7 +155,7 @@ func (f *coordinatorSearch) refusal(key string) protocol.Code {
 	return f.Env.Refusal(f.client, acl.Describe, acl.Group(key))
 }
 
-func (f *coordinatorSearch) mayFind(key string) bool { return f.refusal(key) == protocol.None }
+func (f *coordinatorSearch) mayFind(key string) bool { return f.authorize(key) == protocol.None }
 
 func (f *coordinatorSearch) coordinator(key string) (common.BrokerAddress, protocol.Code) {
 	kind := f.request.CoordinatorType
@@ -161,11 +164,11 @@ func (f *coordinatorSearch) coordinator(key string) (common.BrokerAddress, proto
 	if !known && !ofShares {
 		return common.BrokerAddress{}, protocol.InvalidRequest
 	}
-	if code := f.refusal(key); code != protocol.None {
+	if code := f.authorize(key); code != protocol.None {
 		return common.BrokerAddress{}, code
 	}
 	if ofShares {
-		return f.keeper(key)
+		return f.shareCoordinator(key)
 	}
 	topic := f.Image.Topic(kept.name)
 	if topic == nil {
@@ -174,8 +177,9 @@ func (f *coordinatorSearch) coordinator(key string) (common.BrokerAddress, proto
 	return f.leader(topic, coordinatorkit.PartitionOf(key, int32(len(topic.Partitions))))
 }
 
-// keeper returns the leader of the partition that a key of a share group names: "group:topicId:partition".
-func (f *coordinatorSearch) keeper(key string) (common.BrokerAddress, protocol.Code) {
+// shareCoordinator returns the share coordinator for a key of the form "group:topicId:partition", which is
+// the leader of that partition.
+func (f *coordinatorSearch) shareCoordinator(key string) (common.BrokerAddress, protocol.Code) {
 	rest, index := cutLast(key)
 	group, id := cutLast(rest)
 	topicID, err := image.ParseTopicID(id)
@@ -190,7 +194,7 @@ func (f *coordinatorSearch) keeper(key string) (common.BrokerAddress, protocol.C
 	return f.leader(topic, int32(partition))
 }
 
-// cutLast splits a key at its last colon: groups may have some in their names.
+// cutLast splits a key at its last colon: a group id may contain colons.
 func cutLast(key string) (before, after string) {
 	at := strings.LastIndexByte(key, ':')
 	return key[:max(at, 0)], key[at+1:]

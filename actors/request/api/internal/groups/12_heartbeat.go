@@ -17,12 +17,13 @@ import (
 func Heartbeat(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.HeartbeatRequest)
 	timeout := env.Settings.RequestTimeout
-	return common.NewMemberTask(env, client, body.Group, body, timeout, func(one common.CoordinatorCall) kmsg.Response {
+	respond := func(one common.CoordinatorCall) kmsg.Response {
 		if response, is := one.Result.(*kmsg.HeartbeatResponse); is {
 			return response
 		}
 		response := kmsg.NewPtrHeartbeatResponse()
 		response.ErrorCode = int16(one.Code)
 		return response
-	})
+	}
+	return common.NewMemberTask(env, client, body.Group, body, timeout, respond)
 }

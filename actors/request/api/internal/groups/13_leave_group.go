@@ -17,7 +17,7 @@ import (
 func LeaveGroup(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.LeaveGroupRequest)
 	timeout := env.Settings.RequestTimeout
-	return common.NewMemberTask(env, client, body.Group, body, timeout, func(one common.CoordinatorCall) kmsg.Response {
+	respond := func(one common.CoordinatorCall) kmsg.Response {
 		if response, is := one.Result.(*kmsg.LeaveGroupResponse); is {
 			return response
 		}
@@ -33,5 +33,6 @@ func LeaveGroup(env *request.Env, client request.Client, r *protocol.Request) ca
 			response.Members = append(response.Members, answer)
 		}
 		return response
-	})
+	}
+	return common.NewMemberTask(env, client, body.Group, body, timeout, respond)
 }

@@ -15,17 +15,18 @@ import (
 //	4    flexible
 //	5    protocol type and name, in both directions (KIP-559); the request has to name them
 //
-// It is answered when the assignment of the group's leader is committed.
+// The response is sent when the assignment of the group's leader is committed.
 func SyncGroup(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.SyncGroupRequest)
-	task := common.NewMemberTask(env, client, body.Group, body, longestRebalance, func(one common.CoordinatorCall) kmsg.Response {
+	respond := func(one common.CoordinatorCall) kmsg.Response {
 		if response, is := one.Result.(*kmsg.SyncGroupResponse); is {
 			return response
 		}
 		response := kmsg.NewPtrSyncGroupResponse()
 		response.ErrorCode, response.MemberAssignment = int16(one.Code), []byte{}
 		return response
-	})
+	}
+	task := common.NewMemberTask(env, client, body.Group, body, maxRebalanceTimeout, respond)
 	if body.Version >= 5 && (body.ProtocolType == nil || body.Protocol == nil) {
 		task.Items[0].Body, task.Items[0].Code = nil, protocol.InconsistentGroupProtocol
 	}

@@ -14,7 +14,7 @@ import (
 
 // DescribeGroups, versions 0-6
 //
-//	3    what the client may do
+//	3    authorized operations (KIP-430)
 //	4    static members (KIP-345)
 //	5    flexible
 //	6    GROUP_ID_NOT_FOUND and a message for a group that does not exist, which was a Dead one before
@@ -42,7 +42,8 @@ func DescribeGroups(env *request.Env, client request.Client, r *protocol.Request
 	return task
 }
 
-func describedGroup(body *kmsg.DescribeGroupsRequest, one *common.CoordinatorCall) kmsg.DescribeGroupsResponseGroup {
+func describedGroup(body *kmsg.DescribeGroupsRequest, one *common.CoordinatorCall,
+) kmsg.DescribeGroupsResponseGroup {
 	answer, is := one.Result.(kmsg.DescribeGroupsResponseGroup)
 	if !is {
 		answer = kmsg.NewDescribeGroupsResponseGroup()

@@ -88,7 +88,7 @@ func (l *groupList) Response() kmsg.Response {
 	response.Groups = make([]kmsg.ListGroupsResponseGroup, 0, l.count)
 	for _, part := range kit.InOrder(l.groups) {
 		for _, summary := range part {
-			if l.shows(summary, all) {
+			if l.includes(summary, all) {
 				one := kmsg.NewListGroupsResponseGroup()
 				one.Group, one.ProtocolType = summary.Group, summary.ProtocolType
 				one.GroupState, one.GroupType = summary.State, summary.Type
@@ -99,14 +99,16 @@ func (l *groupList) Response() kmsg.Response {
 	return response
 }
 
-// shows tells whether the client asked for a group and may know of it; all says that it may know of all.
-func (l *groupList) shows(summary *groupactor.Summary, all bool) bool {
-	return passes(l.request.StatesFilter, summary.State) && passes(l.request.TypesFilter, summary.Type) &&
+// includes reports whether a group matches the filters of the request and the client may describe it. all
+// means that the client may describe every group.
+func (l *groupList) includes(summary *groupactor.Summary, all bool) bool {
+	return matchesFilter(l.request.StatesFilter, summary.State) &&
+		matchesFilter(l.request.TypesFilter, summary.Type) &&
 		(all || l.env.May(l.client, acl.Describe, acl.Group(summary.Group)))
 }
 
-// passes tells whether a filter lets a word through; an empty one lets all through.
-func passes(filter []string, word string) bool {
+// matchesFilter reports whether filter contains word, ignoring case. An empty filter matches everything.
+func matchesFilter(filter []string, word string) bool {
 	return len(filter) == 0 || slices.ContainsFunc(filter, func(one string) bool {
 		return strings.EqualFold(one, word)
 	})

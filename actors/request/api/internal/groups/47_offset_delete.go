@@ -17,7 +17,7 @@ import (
 // OffsetDelete, version 0 (KIP-496): removes offsets of topics that no member of the group reads.
 func OffsetDelete(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.OffsetDeleteRequest)
-	d := &deleteAnswer{request: body}
+	d := &offsetDeleteBuilder{request: body}
 	var wanted groupactor.DeleteOffsets
 	current := env.Image()
 	for _, topic := range body.Topics {
@@ -36,13 +36,14 @@ func OffsetDelete(env *request.Env, client request.Client, r *protocol.Request) 
 	return task
 }
 
-// deleteAnswer builds the answer; outcomes has one code for each partition of the request.
-type deleteAnswer struct {
+// offsetDeleteBuilder builds an OffsetDelete response. outcomes has one code for each partition of the
+// request.
+type offsetDeleteBuilder struct {
 	request  *kmsg.OffsetDeleteRequest
 	outcomes []protocol.Code
 }
 
-func (d *deleteAnswer) response(one common.CoordinatorCall) kmsg.Response {
+func (d *offsetDeleteBuilder) response(one common.CoordinatorCall) kmsg.Response {
 	response := kmsg.NewPtrOffsetDeleteResponse()
 	if response.ErrorCode = int16(one.Code); one.Code != protocol.None {
 		return response

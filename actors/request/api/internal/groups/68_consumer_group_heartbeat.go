@@ -16,12 +16,12 @@ import (
 //
 //	1    subscriptions by a regular expression; clients make their member ids (KIP-1082)
 //
-// It is served while the feature group.version is on. A member that subscribes by name may do so to topics
-// that it may describe; a regular expression matches only such topics.
+// The API is served while the feature group.version is on. A member that subscribes by name may do so to
+// topics that it may describe; a regular expression matches only such topics.
 func ConsumerGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.ConsumerGroupHeartbeatRequest)
 	timeout := env.Settings.RequestTimeout
-	task := common.NewMemberTask(env, client, body.Group, body, timeout, func(one common.CoordinatorCall) kmsg.Response {
+	respond := func(one common.CoordinatorCall) kmsg.Response {
 		if response, is := one.Result.(*kmsg.ConsumerGroupHeartbeatResponse); is {
 			return response
 		}
@@ -29,9 +29,10 @@ func ConsumerGroupHeartbeat(env *request.Env, client request.Client, r *protocol
 			return consumer.Refused(protocol.Errorf(one.Code, "GroupId can't be empty."))
 		}
 		return consumer.Refused(&protocol.Error{Code: one.Code})
-	})
+	}
+	task := common.NewMemberTask(env, client, body.Group, body, timeout, respond)
 	switch {
-	case !servesNewerGroups(env):
+	case !consumerGroupsEnabled(env):
 		task.Items[0].Body, task.Items[0].Code = nil, protocol.UnsupportedVersion
 	case body.Group == "":
 		task.Items[0].Code = protocol.InvalidRequest
@@ -44,5 +45,7 @@ func ConsumerGroupHeartbeat(env *request.Env, client request.Client, r *protocol
 	return task
 }
 
-// servesNewerGroups tells whether the cluster has agreed on groups of the newer protocol.
-func servesNewerGroups(env *request.Env) bool { return env.Image().Feature(features.GroupVersion) >= 1 }
+// consumerGroupsEnabled reports whether the cluster has enabled the consumer group protocol (KIP-848).
+func consumerGroupsEnabled(env *request.Env) bool {
+	return env.Image().Feature(features.GroupVersion) >= 1
+}

@@ -19,7 +19,7 @@ import (
 func ConsumerGroupDescribe(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.ConsumerGroupDescribeRequest)
 	task := common.NewGroupsTask(env, client)
-	served := servesNewerGroups(env)
+	served := consumerGroupsEnabled(env)
 	for _, group := range body.Groups {
 		one := common.CoordinatorCall{Key: group, Body: groupactor.DescribeConsumers{}}
 		switch {
@@ -40,7 +40,7 @@ func ConsumerGroupDescribe(env *request.Env, client request.Client, r *protocol.
 			if body.IncludeAuthorizedOperations && answer.ErrorCode == 0 {
 				answer.AuthorizedOperations = env.Operations(client, common.GroupOperations, acl.Group(answer.Group))
 			}
-			if !mayKnow(env, client, &answer) {
+			if !mayDescribeTopics(env, client, &answer) {
 				answer = unauthorizedGroup(answer.Group)
 			}
 			for j := range answer.Members {
@@ -54,8 +54,10 @@ func ConsumerGroupDescribe(env *request.Env, client request.Client, r *protocol.
 	return task
 }
 
-// mayKnow tells whether the client may know of all topics that a group reads.
-func mayKnow(env *request.Env, client request.Client, group *kmsg.ConsumerGroupDescribeResponseGroup) bool {
+// mayDescribeTopics reports whether the client may describe all topics that a group reads.
+func mayDescribeTopics(env *request.Env, client request.Client,
+	group *kmsg.ConsumerGroupDescribeResponseGroup,
+) bool {
 	for i := range group.Members {
 		member := &group.Members[i]
 		for _, assignment := range []*kmsg.Assignment{&member.Assignment, &member.TargetAssignment} {

@@ -22,19 +22,20 @@ import (
 
 // StreamsGroupHeartbeat, versions 0-1 (KIP-1071)
 //
-//	1    clients report how far copies are, and know of missing client tags
+//	1    clients report the offsets of their tasks, and know of missing client tags
 //
-// It is served while the feature streams.version is on. Members need to know of all topics of their
-// application. Topics that the application lacks are made in the name of the client, as if it had sent a
-// CreateTopics: it needs the right to that, and its quota counts. Its answer waits for that, and has it come
-// again at once.
+// The API is served while the feature streams.version is on. A member needs the DESCRIBE permission on all
+// topics of its topology. Missing internal topics are created on behalf of the client, with the permissions
+// and the quota of a CreateTopics request. The response waits for the creation and asks for an early next
+// heartbeat.
 func StreamsGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.StreamsGroupHeartbeatRequest)
 	task := &streamsHeartbeat{env: env, client: client}
-	task.CoordinatorTask = common.NewMemberTask(env, client, body.Group, body, env.Settings.RequestTimeout, task.response)
+	timeout := env.Settings.RequestTimeout
+	task.CoordinatorTask = common.NewMemberTask(env, client, body.Group, body, timeout, task.response)
 	one := &task.Items[0]
 	switch {
-	case !servesStreams(env):
+	case !streamsGroupsEnabled(env):
 		one.Reject(protocol.UnsupportedVersion)
 	case body.Group == "":
 		one.Reject(protocol.InvalidRequest)
@@ -44,8 +45,10 @@ func StreamsGroupHeartbeat(env *request.Env, client request.Client, r *protocol.
 	return task
 }
 
-// servesStreams tells whether the cluster has agreed on streams groups.
-func servesStreams(env *request.Env) bool { return env.Image().Feature(features.StreamsVersion) >= 1 }
+// streamsGroupsEnabled reports whether the cluster has enabled Streams groups (KIP-1071).
+func streamsGroupsEnabled(env *request.Env) bool {
+	return env.Image().Feature(features.StreamsVersion) >= 1
+}
 
 // streamsHeartbeat is the task of a StreamsGroupHeartbeat.
 //
@@ -56,7 +59,7 @@ type streamsHeartbeat struct {
 	*common.CoordinatorTask
 	env      *request.Env
 	client   request.Client
-	refusal  error // that needs more words than its code
+	refusal  error // a rejection that has an error message
 	creation call.Task
 }
 
@@ -76,7 +79,8 @@ func requiredTopics(t *records.Topology) []string {
 	return slices.Compact(names)
 }
 
-// checkTopics refuses a topology whose topics a client may not use or know of.
+// checkTopics rejects a topology with topics that are reserved for the brokers, have invalid names, or that
+// the client may not describe.
 func (t *streamsHeartbeat) checkTopics(names []string) {
 	reserved := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !image.IsInternal(name) })
 	wrong := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
@@ -132,10 +136,10 @@ func creatable(one *streams.Internal) kmsg.CreateTopicsRequestTopic {
 	return topic
 }
 
-// comeAgain is when a member is to send its next heartbeat that has just got its topics.
+// quickHeartbeatMillis is the heartbeat interval of a member whose internal topics have just been created.
 const quickHeartbeatMillis = 50
 
-// response returns the answer of the group, with what became of the topics.
+// response returns the group's response, with the outcome of the topic creation added.
 func (t *streamsHeartbeat) response(one common.CoordinatorCall) kmsg.Response {
 	answer, is := one.Result.(*streams.Answer)
 	if !is {
@@ -163,7 +167,8 @@ func (t *streamsHeartbeat) reportCreation(response *kmsg.StreamsGroupHeartbeatRe
 	}
 }
 
-// failures says which topics could not be made. That another member has made one is fine.
+// failures describes the topics that could not be created, or returns "". A topic that another member has
+// created is no failure.
 func failures(r *kmsg.CreateTopicsResponse) string {
 	var unauthorized, failed []string
 	for i := range r.Topics {
@@ -180,19 +185,19 @@ func failures(r *kmsg.CreateTopicsResponse) string {
 			failed = append(failed, fmt.Sprintf("%s (%s)", one.Topic, reason))
 		}
 	}
-	said := ""
+	detail := ""
 	if len(unauthorized) > 0 {
-		said += fmt.Sprintf("; Unauthorized to CREATE on topics %s.", strings.Join(unauthorized, ", "))
+		detail += fmt.Sprintf("; Unauthorized to CREATE on topics %s.", strings.Join(unauthorized, ", "))
 	}
 	if len(failed) > 0 {
-		said += fmt.Sprintf("; Creation failed: %s.", strings.Join(failed, ", "))
+		detail += fmt.Sprintf("; Creation failed: %s.", strings.Join(failed, ", "))
 	}
-	return said
+	return detail
 }
 
-// redact removes the topics that the client may not describe from the answer to a StreamsGroupHeartbeat. Only
-// the topology that a member brings is authorized when it joins. The group may have a newer topology, and
-// permissions may have been revoked since.
+// redact removes the topics that the client may not describe from the response to a StreamsGroupHeartbeat.
+// Only the topology that a member brings is authorized when it joins. The group may have a newer topology,
+// and permissions may have been revoked since.
 func redact(a common.TopicAccess, answer *streams.Answer) {
 	if answer.Topology == nil {
 		return

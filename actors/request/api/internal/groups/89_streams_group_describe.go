@@ -20,7 +20,7 @@ import (
 func StreamsGroupDescribe(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.StreamsGroupDescribeRequest)
 	task := common.NewGroupsTask(env, client)
-	served := servesStreams(env)
+	served := streamsGroupsEnabled(env)
 	for _, group := range body.Groups {
 		one := common.CoordinatorCall{Key: group, Body: streams.Describe{}}
 		switch {
@@ -37,7 +37,7 @@ func StreamsGroupDescribe(env *request.Env, client request.Client, r *protocol.R
 		response := kmsg.NewPtrStreamsGroupDescribeResponse()
 		for i := range items {
 			answer := describedStreams(&items[i])
-			if !mayKnowTopology(env, client, answer.Topology) {
+			if !mayDescribeTopology(env, client, answer.Topology) {
 				answer = kmsg.NewStreamsGroupDescribeResponseGroup()
 				answer.Group, answer.ErrorCode = items[i].Key, int16(protocol.TopicAuthorizationFailed)
 				answer.ErrorMessage = new(common.UnauthorizedTopicsMessage)
@@ -55,11 +55,11 @@ func StreamsGroupDescribe(env *request.Env, client request.Client, r *protocol.R
 	return task
 }
 
-// notStored is the status of a description that nobody keeps.
+// notStored is the status of a topology description that the broker does not store.
 const notStored = 1
 
-// mayKnowTopology tells whether the client may know of all topics of an application.
-func mayKnowTopology(env *request.Env, client request.Client,
+// mayDescribeTopology reports whether the client may describe all topics of an application.
+func mayDescribeTopology(env *request.Env, client request.Client,
 	t *kmsg.StreamsGroupDescribeResponseGroupTopology,
 ) bool {
 	if t == nil {

@@ -7,12 +7,13 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// SaslHandshake, versions 0-1 (KIP-43)
+// SASLHandshake, versions 0-1 (KIP-43)
 //
 //	1    the tokens come in SaslAuthenticate requests (KIP-152)
 //
-// The connection answers it while the client logs in. Here it comes from clients that are in, or need not log
-// in. They get an error that names the cause; a closed connection would look like a broken network.
+// During SASL authentication the connection handles this request itself. It gets here only from clients that
+// are already authenticated or need no authentication. They get an error that names the cause; a closed
+// connection would look like a broken network.
 func SASLHandshake(*request.Env, request.Client, *protocol.Request) kmsg.Response {
 	response := kmsg.NewPtrSASLHandshakeResponse()
 	response.ErrorCode = int16(protocol.IllegalSaslState)

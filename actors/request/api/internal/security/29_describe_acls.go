@@ -60,8 +60,8 @@ func appendACL(response *kmsg.DescribeACLsResponse, one acl.Binding) {
 	response.Resources[last].ACLs = append(response.Resources[last].ACLs, answer)
 }
 
-// notEnforced returns the error of all requests about ACLs to a broker that does not go by them, else err: an
-// ACL that protects nothing would be worse than none.
+// notEnforced returns SECURITY_DISABLED if the broker does not enforce ACLs, and err otherwise. Such a broker
+// rejects requests about ACLs, because an ACL that protects nothing is worse than none.
 func notEnforced(env *request.Env, err error) error {
 	if !env.Settings.Access.Enforced {
 		return protocol.Errorf(protocol.SecurityDisabled,

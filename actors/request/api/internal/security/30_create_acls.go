@@ -17,8 +17,8 @@ import (
 //	2    flexible
 //	3    resources of type USER (KIP-48)
 //
-// ACLs stand for themselves: one may be refused while others are made. Those that can be made are made
-// together. With acl.MembersTag it changes members of groups instead.
+// Each ACL is validated on its own, and the valid ones are created together. With acl.MembersTag it changes
+// members of groups instead.
 func CreateACLs(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.CreateACLsRequest)
 	if data, found := acl.MembersTag.Find(&body.UnknownTags); found {
@@ -26,7 +26,7 @@ func CreateACLs(env *request.Env, client request.Client, r *protocol.Request) ca
 	}
 	task := &aclCreation{refused: make([]error, len(body.Creations))}
 	task.Env, task.Timeout = env, env.Settings.RequestTimeout
-	denied := alterRefusal(env, client, len(body.Creations))
+	denied := checkACLChange(env, client, len(body.Creations))
 	var valid []acl.Binding
 	for i := range body.Creations {
 		one := newACL(&body.Creations[i])
@@ -52,8 +52,9 @@ func newACL(c *kmsg.CreateACLsRequestCreation) acl.Binding {
 	}
 }
 
-// alterRefusal returns why a client may not change ACLs here by a request of so many items, nil if it may.
-func alterRefusal(env *request.Env, client request.Client, items int) error {
+// checkACLChange returns an error if the client may not change ACLs, if ACLs are not enforced, or if the
+// request has too many items.
+func checkACLChange(env *request.Env, client request.Client, items int) error {
 	if code := env.Refusal(client, acl.Alter, acl.Cluster); code != protocol.None {
 		return protocol.Errorf(code, "Cluster authorization failed.")
 	}

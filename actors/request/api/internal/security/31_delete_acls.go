@@ -25,7 +25,7 @@ func DeleteACLs(env *request.Env, client request.Client, r *protocol.Request) ca
 	count := len(body.Filters)
 	task := &aclDeletion{filters: make([]acl.Filter, count), refused: make([]error, count)}
 	task.Env, task.Timeout = env, env.Settings.RequestTimeout
-	denied := alterRefusal(env, client, count)
+	denied := checkACLChange(env, client, count)
 	var valid []acl.Filter
 	for i, f := range body.Filters {
 		task.filters[i] = acl.Filter{

@@ -7,16 +7,17 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// SaslAuthenticate, versions 0-2 (KIP-152)
+// SASLAuthenticate, versions 0-2 (KIP-152)
 //
-//	1    how long the login lasts (KIP-368)
+//	1    the session lifetime (KIP-368)
 //	2    flexible
 //
-// The connection answers it while the client logs in. Here it comes from clients that are in, or need not log
-// in.
+// During SASL authentication the connection handles this request itself. It gets here only from clients that
+// are already authenticated or need no authentication.
 func SASLAuthenticate(*request.Env, request.Client, *protocol.Request) kmsg.Response {
 	response := kmsg.NewPtrSASLAuthenticateResponse()
 	response.ErrorCode = int16(protocol.IllegalSaslState)
-	response.ErrorMessage = new("No login is expected now. If there are none here, connect without SASL.")
+	response.ErrorMessage = new("No SASL authentication is expected now. " +
+		"If this listener requires none, connect without SASL.")
 	return response
 }

@@ -25,20 +25,20 @@ import (
 //	2    flexible
 //	3    tokens for others (KIP-373)
 //
-// The metadata log has only what is derived from the HMAC of a token: enough to check a login, and not enough
-// to log in with.
+// The metadata log has only what is derived from the HMAC of a token: enough to verify a client, but not
+// enough to authenticate as one.
 
-// How long tokens last, as Kafka has it unless it is configured otherwise.
+// The lifetimes of delegation tokens, which are Kafka's defaults.
 const (
 	tokenLifetime    = 24 * time.Hour     // until they have to be renewed
-	maxTokenLifetime = 7 * 24 * time.Hour // with all renewals
+	maxTokenLifetime = 7 * 24 * time.Hour // however often they are renewed
 )
 
 const userType = "User"
 
-// tokenRefusal returns why a client can have nothing to do with tokens here: it has to have logged in, and
-// not with a token.
-func tokenRefusal(env *request.Env, client request.Client) protocol.Code {
+// checkTokenAccess returns None if the client may use the delegation token APIs. The client must have
+// authenticated by other means than a delegation token, and the broker must have a token secret.
+func checkTokenAccess(env *request.Env, client request.Client) protocol.Code {
 	switch {
 	case client.Token || client.Principal == "" || client.Principal == request.Anonymous:
 		return protocol.DelegationTokenRequestNotAllowed
@@ -62,7 +62,7 @@ func CreateDelegationToken(env *request.Env, client request.Client, r *protocol.
 		}
 		t.Owner = kind + ":" + *name
 	}
-	code := tokenRefusal(env, client)
+	code := checkTokenAccess(env, client)
 	if allowed := code != protocol.DelegationTokenRequestNotAllowed; allowed && t.Owner != t.Requester {
 		if refused := env.Refusal(client, acl.CreateTokens, acl.User(t.Owner)); refused != protocol.None {
 			code = refused
@@ -101,7 +101,7 @@ type tokenCreation struct {
 // Start implements call.Task. Deriving the credentials takes milliseconds, for which only this request waits.
 func (t *tokenCreation) Start(q *call.Questions) {
 	if item := &t.Items[0]; !item.Done {
-		if err := t.draw(t.Env.Settings.Access.TokenSecret); err != nil {
+		if err := t.generate(t.Env.Settings.Access.TokenSecret); err != nil {
 			*item = common.Change{Err: err, Done: true}
 		}
 		item.Request = controller.CreateToken{Token: t.token}
@@ -109,7 +109,7 @@ func (t *tokenCreation) Start(q *call.Questions) {
 	t.ChangeTask.Start(q)
 }
 
-func (t *tokenCreation) draw(secret string) error {
+func (t *tokenCreation) generate(secret string) error {
 	id, err := image.NewTopicID(rand.Reader) // ids of tokens have the same form
 	if err != nil {
 		return err

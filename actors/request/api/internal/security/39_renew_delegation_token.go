@@ -23,21 +23,21 @@ func RenewDelegationToken(env *request.Env, client request.Client, r *protocol.R
 	if body.RenewTimeMillis > 0 {
 		period = min(period, body.RenewTimeMillis)
 	}
-	return limitToken(env, client, body.HMAC, period, func(code protocol.Code, expires int64) kmsg.Response {
+	return newTokenExpiry(env, client, body.HMAC, period, func(code protocol.Code, expires int64) kmsg.Response {
 		response := kmsg.NewPtrRenewDelegationTokenResponse()
 		response.ErrorCode, response.ExpiryTimestamp = int16(code), expires
 		return response
 	})
 }
 
-// limitToken returns the task that has a token end after a period in milliseconds, or at once if that is
-// negative.
-func limitToken(env *request.Env, client request.Client, hmac []byte, period int64,
+// newTokenExpiry returns the task that makes a token expire in period milliseconds. A negative period removes
+// the token at once.
+func newTokenExpiry(env *request.Env, client request.Client, hmac []byte, period int64,
 	respond func(code protocol.Code, expires int64) kmsg.Response,
 ) call.Task {
-	task := &tokenLimit{respond: respond, now: env.Now().UnixMilli()}
+	task := &tokenExpiry{respond: respond, now: env.Now().UnixMilli()}
 	task.Env, task.Timeout = env, env.Settings.RequestTimeout
-	if code := tokenRefusal(env, client); code != protocol.None {
+	if code := checkTokenAccess(env, client); code != protocol.None {
 		task.Items = []common.Change{common.RejectedChange("", code, "")}
 		return task
 	}
@@ -48,15 +48,15 @@ func limitToken(env *request.Env, client request.Client, hmac []byte, period int
 	return task
 }
 
-// tokenLimit is the task of a request that changes the end of a token.
-type tokenLimit struct {
+// tokenExpiry is the task of a request that changes the expiry time of a token.
+type tokenExpiry struct {
 	common.ChangeTask
 	now     int64 // milliseconds since 1970
 	respond func(code protocol.Code, expires int64) kmsg.Response
 }
 
 // Response implements call.Task.
-func (t *tokenLimit) Response() kmsg.Response {
+func (t *tokenExpiry) Response() kmsg.Response {
 	if err := t.Items[0].Outcome(); err != nil {
 		return t.respond(protocol.CodeOf(err), -1)
 	}

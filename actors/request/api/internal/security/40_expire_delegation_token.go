@@ -12,10 +12,11 @@ import (
 //
 //	2    flexible
 //
-// A negative period removes the token at once. Connections that have logged in with it stay.
+// A negative period removes the token at once. Connections that have authenticated with it stay open, unless
+// request.Access.DisconnectRevoked is set.
 func ExpireDelegationToken(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.ExpireDelegationTokenRequest)
-	return limitToken(env, client, body.HMAC, body.ExpiryPeriodMillis,
+	return newTokenExpiry(env, client, body.HMAC, body.ExpiryPeriodMillis,
 		func(code protocol.Code, expires int64) kmsg.Response {
 			response := kmsg.NewPtrExpireDelegationTokenResponse()
 			response.ErrorCode, response.ExpiryTimestamp = int16(code), expires

@@ -14,15 +14,15 @@ import (
 // DescribeDelegationToken, versions 1-3 (KIP-48)
 //
 //	2    flexible
-//	3    who had the token made (KIP-373)
+//	3    the requester of each token (KIP-373)
 //
-// Clients see the tokens that they own, may renew, or had made for somebody else. They see others with the
+// Clients see the tokens that they own, may renew, or requested for another user. They see others with the
 // permission to DESCRIBE the token, or to DESCRIBE_TOKENS of its owner.
 func DescribeDelegationToken(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
 	body := r.Body.(*kmsg.DescribeDelegationTokenRequest)
 	response := kmsg.NewPtrDescribeDelegationTokenResponse()
 	response.TokenDetails = []kmsg.DescribeDelegationTokenResponseTokenDetail{}
-	if code := tokenRefusal(env, client); code != protocol.None {
+	if code := checkTokenAccess(env, client); code != protocol.None {
 		response.ErrorCode = int16(code)
 		return response
 	}
@@ -34,14 +34,14 @@ func DescribeDelegationToken(env *request.Env, client request.Client, r *protoco
 	for token := range env.Image().Tokens().All() {
 		wanted := body.Owners == nil || owners[token.Owner] || owners[token.Requester] ||
 			slices.ContainsFunc(token.Renewers, func(renewer string) bool { return owners[renewer] })
-		if wanted && token.Of(secret) && maySee(env, client, token) {
+		if wanted && token.Of(secret) && mayDescribeToken(env, client, token) {
 			response.TokenDetails = append(response.TokenDetails, tokenDetail(token, secret))
 		}
 	}
 	return response
 }
 
-func maySee(env *request.Env, client request.Client, token users.Token) bool {
+func mayDescribeToken(env *request.Env, client request.Client, token users.Token) bool {
 	return token.BelongsTo(client.Principal) || token.Requester == client.Principal ||
 		env.May(client, acl.Describe, acl.DelegationToken(token.ID)) ||
 		env.May(client, acl.DescribeTokens, acl.User(token.Owner))

@@ -12,7 +12,8 @@ import (
 //
 //	1    flexible
 //
-// It returns the limits that are set, not those that hold for a client: package quotas says which does.
+// The response lists the configured quotas, not the effective quotas of a client. Package quotas explains
+// which quota applies.
 func DescribeClientQuotas(env *request.Env, _ request.Client, r *protocol.Request) kmsg.Response {
 	body := r.Body.(*kmsg.DescribeClientQuotasRequest)
 	response := kmsg.NewPtrDescribeClientQuotasResponse()

@@ -16,13 +16,13 @@ import (
 //
 //	1    flexible
 //
-// Entities stand for themselves: one may be refused while others are changed. Of one entity all limits are
-// changed or none.
+// Entities are independent: one may fail while others are changed. The quotas of one entity are changed
+// atomically.
 func AlterClientQuotas(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.AlterClientQuotasRequest)
 	task := &quotaAlteration{entries: body.Entries}
 	task.Env, task.Timeout = env, env.Settings.RequestTimeout
-	refused := manyRefusal(env, client, acl.AlterConfigs, len(body.Entries))
+	refused := checkClusterChange(env, client, acl.AlterConfigs, len(body.Entries))
 	seen := make(map[quotas.Entity]bool)
 	for i := range body.Entries {
 		if refused != nil {
@@ -33,7 +33,8 @@ func AlterClientQuotas(env *request.Env, client request.Client, r *protocol.Requ
 		alter.ValidateOnly = body.ValidateOnly
 		entity, err := quotas.EntityOf(alter.Parts...)
 		if err == nil && seen[entity] {
-			err = protocol.Errorf(protocol.InvalidRequest, "Ignoring duplicate entity %s", common.Truncate(entity.String()))
+			err = protocol.Errorf(protocol.InvalidRequest, "Ignoring duplicate entity %s",
+				common.Truncate(entity.String()))
 		}
 		seen[entity] = seen[entity] || err == nil
 		task.Items = append(task.Items, common.Change{Request: alter, Err: err, Done: err != nil})
@@ -41,7 +42,8 @@ func AlterClientQuotas(env *request.Env, client request.Client, r *protocol.Requ
 	return task
 }
 
-// partsOf returns who an entry is about. Of two parts of one type the last counts.
+// partsOf returns the components of an entry's quota entity. Of two components of the same type, the last one
+// counts.
 func partsOf(entry *kmsg.AlterClientQuotasRequestEntry) (parts []kmsg.AlterClientQuotasRequestEntryEntity) {
 	last := make(map[string]int, len(entry.Entity))
 	for i, part := range entry.Entity {

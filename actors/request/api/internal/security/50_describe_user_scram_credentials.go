@@ -12,9 +12,9 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// DescribeUserScramCredentials, version 0 (KIP-554)
+// DescribeUserSCRAMCredentials, version 0 (KIP-554)
 //
-// It says which mechanisms a user can log in with, and nothing that helps to guess the password.
+// The response lists the SCRAM mechanisms of each user, and nothing that helps to guess the password.
 func DescribeUserSCRAMCredentials(env *request.Env, _ request.Client, r *protocol.Request) kmsg.Response {
 	body := r.Body.(*kmsg.DescribeUserSCRAMCredentialsRequest)
 	known := env.Image().Users()

@@ -15,15 +15,15 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// AlterUserScramCredentials, version 0 (KIP-554)
+// AlterUserSCRAMCredentials, version 0 (KIP-554)
 //
-// Users stand for themselves: one may be refused while others are changed. A request may change one
-// credential of a user. Clients send the salted password, with which one could log in. It goes no further
-// than here: the controller gets what is derived from it.
+// Users are independent: one may fail while others are changed. A request may change one credential of a
+// user. Clients send the salted password, which is enough to authenticate. It does not leave this handler:
+// the controller gets only the derived keys.
 func AlterUserSCRAMCredentials(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.AlterUserSCRAMCredentialsRequest)
 	count := len(body.Deletions) + len(body.Upsertions)
-	task := &credentialAlteration{refused: manyRefusal(env, client, acl.Alter, count)}
+	task := &credentialAlteration{refused: checkClusterChange(env, client, acl.Alter, count)}
 	task.Env, task.Timeout = env, env.Settings.RequestTimeout
 	for _, one := range body.Deletions {
 		task.add(controller.AlterCredential{Key: credentialKey(one.Name, one.Mechanism)})
@@ -31,7 +31,7 @@ func AlterUserSCRAMCredentials(env *request.Env, client request.Client, r *proto
 	for _, one := range body.Upsertions {
 		alter := controller.AlterCredential{Key: credentialKey(one.Name, one.Mechanism)}
 		if task.refused == nil {
-			// The salt is kept for good, and the frame of the request is not.
+			// The salt is copied because it outlives the frame of the request.
 			salt := slices.Clone(one.Salt)
 			credential := users.FromSalted(alter.Key.Mechanism, one.SaltedPassword, salt, one.Iterations)
 			alter.Credential = &credential
@@ -45,9 +45,9 @@ func credentialKey(user string, mechanism int8) users.Key {
 	return users.Key{User: user, Mechanism: users.Mechanism(mechanism)}
 }
 
-// manyRefusal returns why a client may not do something with the cluster by a request of so many items, nil
-// if it may.
-func manyRefusal(env *request.Env, client request.Client, operation acl.Operation, items int) error {
+// checkClusterChange returns an error if the client may not perform operation on the cluster, or if the
+// request has too many items.
+func checkClusterChange(env *request.Env, client request.Client, operation acl.Operation, items int) error {
 	if code := env.Refusal(client, operation, acl.Cluster); code != protocol.None {
 		return protocol.Errorf(code, "Cluster authorization failed.")
 	}
@@ -60,9 +60,9 @@ func manyRefusal(env *request.Env, client request.Client, operation acl.Operatio
 // credentialAlteration is the task of an AlterUserScramCredentials request, with one item for each user.
 type credentialAlteration struct {
 	common.ChangeTask
-	refused error          // the whole request
-	byUser  map[string]int // index into items, until the task starts
-	swept   bool           // the tokens have been looked up again after the deletions
+	refused   error          // the whole request
+	byUser    map[string]int // index into items, until the task starts
+	rechecked bool           // the tokens have been looked up again after the deletions
 }
 
 // Start implements call.Task. The delegation tokens of users whose passwords are deleted go first, so that
@@ -79,8 +79,8 @@ func (a *credentialAlteration) Start(q *call.Questions) {
 // Answer implements call.Task. At the start, this broker may have lacked tokens that the metadata log has
 // before a deletion. It has all of them once the deletion is answered.
 func (a *credentialAlteration) Answer(q *call.Questions, reply any) {
-	if a.ChangeTask.Answer(q, reply); q.Open() == 0 && !a.swept {
-		a.swept = true
+	if a.ChangeTask.Answer(q, reply); q.Open() == 0 && !a.rechecked {
+		a.rechecked = true
 		a.Items = append(a.Items, a.tokenRemovals(func(users.Key) bool { return true })...)
 		a.ChangeTask.Start(q)
 	}

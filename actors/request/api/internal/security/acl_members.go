@@ -33,7 +33,7 @@ func describeMembers(env *request.Env, data []byte, response *kmsg.DescribeACLsR
 func alterMembers(env *request.Env, client request.Client, data []byte, creations int) call.Task {
 	task := &memberAlteration{client: client}
 	task.Env, task.Timeout, task.refused = env, env.Settings.RequestTimeout, make([]error, max(creations, 1))
-	err := alterRefusal(env, client, 1)
+	err := checkACLChange(env, client, 1)
 	if err == nil && creations > 0 {
 		err = protocol.Errorf(protocol.InvalidRequest, "A request changes either ACLs or members of groups.")
 	}

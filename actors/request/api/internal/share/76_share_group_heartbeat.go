@@ -14,11 +14,12 @@ import (
 
 // ShareGroupHeartbeat, version 1 (KIP-932)
 //
-// It is served while the feature share.version is on. Members may subscribe to topics that they may describe.
+// The API is served while the feature share.version is on. Members may subscribe to topics that they may
+// describe.
 func ShareGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.ShareGroupHeartbeatRequest)
 	timeout := env.Settings.RequestTimeout
-	task := common.NewMemberTask(env, client, body.GroupID, body, timeout, func(one common.CoordinatorCall) kmsg.Response {
+	respond := func(one common.CoordinatorCall) kmsg.Response {
 		if response, is := one.Result.(*kmsg.ShareGroupHeartbeatResponse); is {
 			return response
 		}
@@ -26,10 +27,11 @@ func ShareGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Re
 			return share.Refused(protocol.Errorf(one.Code, "GroupId can't be empty."))
 		}
 		return share.Refused(&protocol.Error{Code: one.Code})
-	})
+	}
+	task := common.NewMemberTask(env, client, body.GroupID, body, timeout, respond)
 	one := &task.Items[0]
 	switch {
-	case !servesShareGroups(env):
+	case !shareGroupsEnabled(env):
 		one.Body, one.Code = nil, protocol.UnsupportedVersion
 	case body.GroupID == "":
 		one.Code = protocol.InvalidRequest
@@ -42,15 +44,18 @@ func ShareGroupHeartbeat(env *request.Env, client request.Client, r *protocol.Re
 	return task
 }
 
-// servesShareGroups tells whether the cluster has agreed on share groups.
-func servesShareGroups(env *request.Env) bool { return env.Image().Feature(features.ShareVersion) >= 1 }
+// shareGroupsEnabled reports whether the cluster has enabled share groups (KIP-932).
+func shareGroupsEnabled(env *request.Env) bool {
+	return env.Image().Feature(features.ShareVersion) >= 1
+}
 
-// shareQuestion is a question to a share group by somebody who needs a permission on it.
-func shareQuestion(env *request.Env, client request.Client, group string, needs acl.Operation, body any,
+// newGroupCall returns a call to the coordinator of a share group. The call fails at once if share groups
+// are disabled, the group id is empty, or the client lacks the permission needs on the group.
+func newGroupCall(env *request.Env, client request.Client, group string, needs acl.Operation, body any,
 ) common.CoordinatorCall {
 	one := common.CoordinatorCall{Key: group, Body: body}
 	switch {
-	case !servesShareGroups(env):
+	case !shareGroupsEnabled(env):
 		one.Reject(protocol.UnsupportedVersion)
 	case group == "":
 		one.Reject(protocol.InvalidGroupID)
@@ -60,8 +65,8 @@ func shareQuestion(env *request.Env, client request.Client, group string, needs 
 	return one
 }
 
-// shareMessage says in words why a question to a share group was refused, nil where the code says enough.
-func shareMessage(one *common.CoordinatorCall) *string {
+// errorMessage returns the error message of a failed call, or nil if the code needs none.
+func errorMessage(one *common.CoordinatorCall) *string {
 	switch one.Code {
 	case protocol.GroupIDNotFound:
 		return one.NotFoundMessage("share")

@@ -15,7 +15,7 @@ func TestAGroupOfAnotherTypeIsToldFromNone(t *testing.T) {
 		"Group g is not a share group.": groupactor.OtherType{},
 	} {
 		one := common.CoordinatorCall{Key: "g", Code: protocol.GroupIDNotFound, Result: result}
-		if got := *shareMessage(&one); got != want {
+		if got := *errorMessage(&one); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

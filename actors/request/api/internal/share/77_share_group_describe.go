@@ -16,7 +16,7 @@ func ShareGroupDescribe(env *request.Env, client request.Client, r *protocol.Req
 	body := r.Body.(*kmsg.ShareGroupDescribeRequest)
 	task := common.NewGroupsTask(env, client)
 	for _, group := range body.GroupIDs {
-		task.Items = append(task.Items, shareQuestion(env, client, group, acl.Describe, share.Describe{}))
+		task.Items = append(task.Items, newGroupCall(env, client, group, acl.Describe, share.Describe{}))
 	}
 	task.Respond = func(items []common.CoordinatorCall) kmsg.Response {
 		response := kmsg.NewPtrShareGroupDescribeResponse()
@@ -26,8 +26,8 @@ func ShareGroupDescribe(env *request.Env, client request.Client, r *protocol.Req
 			case !is:
 				answer = kmsg.NewShareGroupDescribeResponseGroup()
 				answer.GroupID, answer.ErrorCode = items[i].Key, int16(items[i].Code)
-				answer.ErrorMessage = shareMessage(&items[i])
-			case !mayKnowShares(env, client, &answer):
+				answer.ErrorMessage = errorMessage(&items[i])
+			case !mayDescribeTopics(env, client, &answer):
 				answer = kmsg.NewShareGroupDescribeResponseGroup()
 				answer.GroupID, answer.ErrorCode = items[i].Key, int16(protocol.TopicAuthorizationFailed)
 				answer.ErrorMessage = new(common.UnauthorizedTopicsMessage)
@@ -36,7 +36,8 @@ func ShareGroupDescribe(env *request.Env, client request.Client, r *protocol.Req
 			}
 			for j := range answer.Members {
 				member := &answer.Members[j]
-				member.SubscribedTopicNames = common.TopicAccess{Env: env, Client: client}.Visible(member.SubscribedTopicNames)
+				access := common.TopicAccess{Env: env, Client: client}
+				member.SubscribedTopicNames = access.Visible(member.SubscribedTopicNames)
 			}
 			response.Groups = append(response.Groups, answer)
 		}
@@ -45,8 +46,8 @@ func ShareGroupDescribe(env *request.Env, client request.Client, r *protocol.Req
 	return task
 }
 
-// mayKnowShares tells whether the client may know of all topics that a share group reads.
-func mayKnowShares(env *request.Env, client request.Client, group *kmsg.ShareGroupDescribeResponseGroup,
+// mayDescribeTopics reports whether the client may describe all topics that a share group reads.
+func mayDescribeTopics(env *request.Env, client request.Client, group *kmsg.ShareGroupDescribeResponseGroup,
 ) bool {
 	for i := range group.Members {
 		for _, topic := range group.Members[i].Assignment.TopicPartitions {

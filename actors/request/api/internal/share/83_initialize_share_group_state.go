@@ -9,10 +9,10 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// InitializeShareGroupState, version 0 (KIP-932): a share group begins in some partitions, or begins anew.
+// InitializeShareGroupState, version 0 (KIP-932): initializes or resets the state of share-partitions.
 func InitializeShareGroupState(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.InitializeShareGroupStateRequest)
-	task := newShareStates(env, client, body.GroupID)
+	task := newStateTask(env, client, body.GroupID)
 	for _, topic := range body.Topics {
 		for _, p := range topic.Partitions {
 			task.ask(topic.TopicID, p.Partition, protocol.NoLeaderEpoch, partition.InitShares{
@@ -20,7 +20,7 @@ func InitializeShareGroupState(env *request.Env, client request.Client, r *proto
 			})
 		}
 	}
-	task.respond = func(next func() stateAnswer) kmsg.Response {
+	task.respond = func(next func() stateResult) kmsg.Response {
 		response := kmsg.NewPtrInitializeShareGroupStateResponse()
 		for _, topic := range body.Topics {
 			answer := kmsg.NewInitializeShareGroupStateResponseTopic()

@@ -9,18 +9,18 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// ReadShareGroupState, version 0 (KIP-932): what is durable about the records of a share group. Leaders here
-// have that in their own logs and need not ask.
+// ReadShareGroupState, version 0 (KIP-932): returns the durable state of share-partitions. Chronik's leaders
+// have that state in their own logs and need not send this request.
 func ReadShareGroupState(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.ReadShareGroupStateRequest)
-	task := newShareStates(env, client, body.GroupID)
+	task := newStateTask(env, client, body.GroupID)
 	for _, topic := range body.Topics {
 		for _, p := range topic.Partitions {
 			task.ask(topic.TopicID, p.Partition, protocol.LeaderEpoch(p.LeaderEpoch),
 				partition.ReadShares{Group: body.GroupID})
 		}
 	}
-	task.respond = func(next func() stateAnswer) kmsg.Response {
+	task.respond = func(next func() stateResult) kmsg.Response {
 		response := kmsg.NewPtrReadShareGroupStateResponse()
 		for _, topic := range body.Topics {
 			answer := kmsg.NewReadShareGroupStateResponseTopic()
@@ -35,7 +35,7 @@ func ReadShareGroupState(env *request.Env, client request.Client, r *protocol.Re
 	return task
 }
 
-func readState(index int32, got stateAnswer) kmsg.ReadShareGroupStateResponseTopicPartition {
+func readState(index int32, got stateResult) kmsg.ReadShareGroupStateResponseTopicPartition {
 	one := kmsg.NewReadShareGroupStateResponseTopicPartition()
 	one.Partition, one.ErrorCode, one.ErrorMessage = index, got.code, got.message
 	read, is := got.result.(partition.SharesRead)

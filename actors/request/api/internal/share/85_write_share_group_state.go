@@ -14,11 +14,11 @@ import (
 //
 //	1    how many deliveries are complete (KIP-1226), which is counted here
 //
-// The sender is the leader of the partition, in the leader epoch that it names. Leaders here write to their
-// own logs and need not ask.
+// The sender is the leader of the partition, in the leader epoch that it names. Chronik's leaders write to
+// their own logs and need not send this request.
 func WriteShareGroupState(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.WriteShareGroupStateRequest)
-	task := newShareStates(env, client, body.GroupID)
+	task := newStateTask(env, client, body.GroupID)
 	for _, topic := range body.Topics {
 		for _, p := range topic.Partitions {
 			epoch := max(0, protocol.LeaderEpoch(p.LeaderEpoch)) // nobody leads in epoch 0
@@ -34,7 +34,7 @@ func WriteShareGroupState(env *request.Env, client request.Client, r *protocol.R
 			task.ask(topic.TopicID, p.Partition, epoch, write)
 		}
 	}
-	task.respond = func(next func() stateAnswer) kmsg.Response {
+	task.respond = func(next func() stateResult) kmsg.Response {
 		response := kmsg.NewPtrWriteShareGroupStateResponse()
 		for _, topic := range body.Topics {
 			answer := kmsg.NewWriteShareGroupStateResponseTopic()

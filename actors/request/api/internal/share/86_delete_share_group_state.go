@@ -9,17 +9,17 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// DeleteShareGroupState, version 0 (KIP-932): some partitions forget a share group. That one which does not
-// know it has done so already is no error.
+// DeleteShareGroupState, version 0 (KIP-932): deletes the state of share-partitions. Deleting state that does
+// not exist is no error.
 func DeleteShareGroupState(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.DeleteShareGroupStateRequest)
-	task := newShareStates(env, client, body.GroupID)
+	task := newStateTask(env, client, body.GroupID)
 	for _, topic := range body.Topics {
 		for _, p := range topic.Partitions {
 			task.ask(topic.TopicID, p.Partition, protocol.NoLeaderEpoch, partition.DeleteShares{Group: body.GroupID})
 		}
 	}
-	task.respond = func(next func() stateAnswer) kmsg.Response {
+	task.respond = func(next func() stateResult) kmsg.Response {
 		response := kmsg.NewPtrDeleteShareGroupStateResponse()
 		for _, topic := range body.Topics {
 			answer := kmsg.NewDeleteShareGroupStateResponseTopic()

@@ -16,14 +16,14 @@ import (
 // A group that was never initialized in a partition has no start offset there.
 func ReadShareGroupStateSummary(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.ReadShareGroupStateSummaryRequest)
-	task := newShareStates(env, client, body.GroupID)
+	task := newStateTask(env, client, body.GroupID)
 	for _, topic := range body.Topics {
 		for _, p := range topic.Partitions {
 			task.ask(topic.TopicID, p.Partition, protocol.LeaderEpoch(p.LeaderEpoch),
 				partition.ReadShares{Group: body.GroupID})
 		}
 	}
-	task.respond = func(next func() stateAnswer) kmsg.Response {
+	task.respond = func(next func() stateResult) kmsg.Response {
 		response := kmsg.NewPtrReadShareGroupStateSummaryResponse()
 		for _, topic := range body.Topics {
 			answer := kmsg.NewReadShareGroupStateSummaryResponseTopic()
@@ -38,7 +38,7 @@ func ReadShareGroupStateSummary(env *request.Env, client request.Client, r *prot
 	return task
 }
 
-func summaryOf(index int32, got stateAnswer) kmsg.ReadShareGroupStateSummaryResponseTopicPartition {
+func summaryOf(index int32, got stateResult) kmsg.ReadShareGroupStateSummaryResponseTopicPartition {
 	one := kmsg.NewReadShareGroupStateSummaryResponseTopicPartition()
 	one.Partition, one.ErrorCode, one.ErrorMessage, one.StartOffset = index, got.code, got.message, -1
 	if read, is := got.result.(partition.SharesRead); is && read.State != nil {

@@ -25,7 +25,8 @@ import (
 //
 //	1    the lag (KIP-1226)
 //
-// The group knows which partitions keep state for it. Their leaders know where it is, and where they end.
+// The group coordinator knows which partitions have state for the group. The leaders of those partitions know
+// the share-partition start offsets and the end offsets.
 func DescribeShareGroupOffsets(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	return &shareOffsets{
 		env: env, client: client, request: r.Body.(*kmsg.DescribeShareGroupOffsetsRequest), image: env.Image(),
@@ -44,24 +45,25 @@ type shareOffsets struct {
 	request *kmsg.DescribeShareGroupOffsetsRequest
 	image   *image.Image
 	groups  []sharePositions
-	asked   map[uint64]int // which group a question is about, by token
+	asked   map[uint64]int // index into groups, by token
 }
 
-// sharePositions is what is known of one group.
+// sharePositions collects the replies about one share group.
 type sharePositions struct {
 	common.CoordinatorCall
-	kept   records.Partitions
-	states map[share.Place]kmsg.ReadShareGroupStateSummaryResponseTopicPartition
-	ends   map[share.Place]int64
+	initialized records.Partitions
+	states      map[share.Place]kmsg.ReadShareGroupStateSummaryResponseTopicPartition
+	ends        map[share.Place]int64
 }
 
 // Start implements call.Task.
 func (s *shareOffsets) Start(q *call.Questions) {
 	for i := range s.request.Groups {
 		one := sharePositions{
-			CoordinatorCall: shareQuestion(s.env, s.client, s.request.Groups[i].GroupID, acl.Describe, share.Partitions{}),
-			states:          map[share.Place]kmsg.ReadShareGroupStateSummaryResponseTopicPartition{},
-			ends:            map[share.Place]int64{},
+			CoordinatorCall: newGroupCall(s.env, s.client, s.request.Groups[i].GroupID,
+				acl.Describe, share.Partitions{}),
+			states: map[share.Place]kmsg.ReadShareGroupStateSummaryResponseTopicPartition{},
+			ends:   map[share.Place]int64{},
 		}
 		if one.Body != nil {
 			one.Code = protocol.CoordinatorNotAvailable
@@ -83,15 +85,15 @@ func (s *shareOffsets) Answer(q *call.Questions, reply any) {
 		if one.Code = m.Code; one.Code == protocol.GroupIDNotFound {
 			one.Code = protocol.None // As in Kafka, an unknown group is one without offsets.
 		}
-		one.kept, _ = m.Result.(records.Partitions)
+		one.initialized, _ = m.Result.(records.Partitions)
 		s.askLeaders(q, group)
 	case interbroker.Answered:
-		s.groups[s.asked[m.Token]].take(s.image, m.Response)
+		s.groups[s.asked[m.Token]].store(s.image, m.Response)
 	}
 }
 
-// take takes over what a leader has said.
-func (g *sharePositions) take(i *image.Image, response kmsg.Response) {
+// store stores the start offsets or end offsets from a leader's response.
+func (g *sharePositions) store(i *image.Image, response kmsg.Response) {
 	switch r := response.(type) {
 	case *kmsg.ReadShareGroupStateSummaryResponse:
 		for _, topic := range r.Topics {
@@ -111,28 +113,28 @@ func (g *sharePositions) take(i *image.Image, response kmsg.Response) {
 	}
 }
 
-// wanted returns the topics that the client asks for and may know of, with their partitions; those that the
-// group has if it asks for all.
+// wanted returns the requested topics and partitions. If the request names none, it returns all for which the
+// group has state and that the client may describe.
 func (s *shareOffsets) wanted(group int) []kmsg.DescribeShareGroupOffsetsRequestGroupTopic {
 	if asked := s.request.Groups[group].Topics; asked != nil {
 		return asked
 	}
 	var topics []kmsg.DescribeShareGroupOffsetsRequestGroupTopic
-	kept := s.groups[group].kept
-	for _, id := range kept.Topics() {
+	initialized := s.groups[group].initialized
+	for _, id := range initialized.Topics() {
 		topic := s.image.TopicByID(id)
 		if topic != nil && s.env.May(s.client, acl.Describe, acl.Topic(topic.Name)) {
 			one := kmsg.NewDescribeShareGroupOffsetsRequestGroupTopic()
-			one.Topic, one.Partitions = topic.Name, kept[id]
+			one.Topic, one.Partitions = topic.Name, initialized[id]
 			topics = append(topics, one)
 		}
 	}
 	return topics
 }
 
-// askLeaders asks the leaders of the wanted partitions, each about all of its own.
+// askLeaders sends each leader one pair of requests for all wanted partitions that it leads.
 func (s *shareOffsets) askLeaders(q *call.Questions, group int) {
-	one, byNode := &s.groups[group], map[int32]*leaderQuestions{}
+	one, byNode := &s.groups[group], map[int32]*leaderRequests{}
 	for _, asked := range s.wanted(group) {
 		topic := s.image.Topic(asked.Topic)
 		if topic == nil || !s.env.May(s.client, acl.Describe, acl.Topic(asked.Topic)) {
@@ -141,11 +143,11 @@ func (s *shareOffsets) askLeaders(q *call.Questions, group int) {
 		for _, index := range asked.Partitions {
 			p, _ := topic.Partition(index)
 			node := s.env.Leadership(p.Group, s.env.Replicas.LookupID(topic.ID, index)).Node
-			if !one.kept.Has(topic.ID, index) || node < 0 {
+			if !one.initialized.Has(topic.ID, index) || node < 0 {
 				continue
 			}
 			if byNode[node] == nil {
-				byNode[node] = newLeaderQuestions(one.Key)
+				byNode[node] = newLeaderRequests(one.Key)
 			}
 			byNode[node].add(topic, index)
 		}
@@ -162,25 +164,27 @@ func (s *shareOffsets) askLeaders(q *call.Questions, group int) {
 	}
 }
 
-// leaderQuestions are the two questions to a leader: where the group is, and where the partitions end.
-type leaderQuestions struct {
+// leaderRequests are the two requests to a leader: for the state of its share-partitions, and for the end
+// offsets of their logs.
+type leaderRequests struct {
 	state *kmsg.ReadShareGroupStateSummaryRequest
 	ends  *kmsg.ListOffsetsRequest
 }
 
-// endsVersion is the version of ListOffsets that is sent. newest asks it for the end.
+// listOffsetsVersion is the version of ListOffsets that is sent to leaders. The timestamp latestTimestamp
+// asks for the end offset.
 const (
-	endsVersion = 8
-	newest      = -1
+	listOffsetsVersion = 8
+	latestTimestamp    = -1
 )
 
-func newLeaderQuestions(group string) *leaderQuestions {
-	l := &leaderQuestions{kmsg.NewPtrReadShareGroupStateSummaryRequest(), kmsg.NewPtrListOffsetsRequest()}
-	l.state.Version, l.state.GroupID, l.ends.Version = 1, group, endsVersion
+func newLeaderRequests(group string) *leaderRequests {
+	l := &leaderRequests{kmsg.NewPtrReadShareGroupStateSummaryRequest(), kmsg.NewPtrListOffsetsRequest()}
+	l.state.Version, l.state.GroupID, l.ends.Version = 1, group, listOffsetsVersion
 	return l
 }
 
-func (l *leaderQuestions) add(topic *image.Topic, index int32) {
+func (l *leaderRequests) add(topic *image.Topic, index int32) {
 	if n := len(l.ends.Topics); n == 0 || l.ends.Topics[n-1].Topic != topic.Name {
 		state, ends := kmsg.NewReadShareGroupStateSummaryRequestTopic(), kmsg.NewListOffsetsRequestTopic()
 		state.TopicID, ends.Topic = topic.ID, topic.Name
@@ -190,7 +194,7 @@ func (l *leaderQuestions) add(topic *image.Topic, index int32) {
 	state := kmsg.NewReadShareGroupStateSummaryRequestTopicPartition()
 	state.Partition, state.LeaderEpoch = index, -1
 	end := kmsg.NewListOffsetsRequestTopicPartition()
-	end.Partition, end.Timestamp = index, newest
+	end.Partition, end.Timestamp = index, latestTimestamp
 	l.state.Topics[last].Partitions = append(l.state.Topics[last].Partitions, state)
 	l.ends.Topics[last].Partitions = append(l.ends.Topics[last].Partitions, end)
 }
@@ -201,7 +205,7 @@ func (s *shareOffsets) Response() kmsg.Response {
 	for i := range s.groups {
 		one, answer := &s.groups[i], kmsg.NewDescribeShareGroupOffsetsResponseGroup()
 		answer.GroupID, answer.ErrorCode = one.Key, int16(one.Code)
-		answer.ErrorMessage = shareMessage(&one.CoordinatorCall)
+		answer.ErrorMessage = errorMessage(&one.CoordinatorCall)
 		if one.Code == protocol.None {
 			for _, asked := range s.wanted(i) {
 				answer.Topics = append(answer.Topics, s.topic(one, &asked))
@@ -229,7 +233,7 @@ func (s *shareOffsets) topic(one *sharePositions, asked *kmsg.DescribeShareGroup
 			part.ErrorCode = int16(refused)
 		case !exists:
 			part.ErrorCode = int16(protocol.UnknownTopicOrPartition)
-		case one.kept.Has(topic.ID, index):
+		case one.initialized.Has(topic.ID, index):
 			one.position(share.At(topic.ID, index), &part)
 		}
 		answer.Partitions = append(answer.Partitions, part)
@@ -237,8 +241,8 @@ func (s *shareOffsets) topic(one *sharePositions, asked *kmsg.DescribeShareGroup
 	return answer
 }
 
-// position says where the group is in a partition, and how many records it has yet to deal with: those up to
-// the end, without the ones that it has dealt with out of order.
+// position fills in the start offset and the lag of a share-partition. The lag is the number of records
+// between the start offset and the end of the log, minus those whose delivery is already complete.
 func (g *sharePositions) position(at share.Place,
 	to *kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition,
 ) {

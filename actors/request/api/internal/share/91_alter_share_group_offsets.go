@@ -11,8 +11,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// AlterShareGroupOffsets, version 0 (KIP-932): has a share group without members begin anew in some
-// partitions, and makes it if there is none.
+// AlterShareGroupOffsets, version 0 (KIP-932): resets the start offsets of an empty share group, and creates
+// the group if it does not exist.
 func AlterShareGroupOffsets(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.AlterShareGroupOffsetsRequest)
 	task, image := common.NewGroupsTask(env, client), env.Image()
@@ -27,14 +27,15 @@ func AlterShareGroupOffsets(env *request.Env, client request.Client, r *protocol
 			}
 		}
 	}
-	one := shareQuestion(env, client, body.GroupID, acl.Read, share.AlterOffsets{Places: placesOf(starts)})
+	one := newGroupCall(env, client, body.GroupID, acl.Read,
+		share.AlterOffsets{Places: sortedPartitions(starts)})
 	if len(starts) == 0 && one.Body != nil {
 		one.Body = nil // there is nothing to ask
 	}
 	task.Items = append(task.Items, one)
 	task.Respond = func(items []common.CoordinatorCall) kmsg.Response {
 		response := kmsg.NewPtrAlterShareGroupOffsetsResponse()
-		response.ErrorCode, response.ErrorMessage = int16(items[0].Code), shareMessage(&items[0])
+		response.ErrorCode, response.ErrorMessage = int16(items[0].Code), errorMessage(&items[0])
 		if response.ErrorCode != 0 {
 			return response
 		}

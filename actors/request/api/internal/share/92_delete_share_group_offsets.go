@@ -15,7 +15,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// DeleteShareGroupOffsets, version 0 (KIP-932): has a share group without members forget topics.
+// DeleteShareGroupOffsets, version 0 (KIP-932): deletes the offsets that an empty share group has for some
+// topics.
 func DeleteShareGroupOffsets(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.DeleteShareGroupOffsetsRequest)
 	task, image := common.NewGroupsTask(env, client), env.Image()
@@ -35,10 +36,10 @@ func DeleteShareGroupOffsets(env *request.Env, client request.Client, r *protoco
 			wanted.Topics = append(wanted.Topics, topic.ID)
 		}
 	}
-	task.Items = append(task.Items, shareQuestion(env, client, body.GroupID, acl.Delete, wanted))
+	task.Items = append(task.Items, newGroupCall(env, client, body.GroupID, acl.Delete, wanted))
 	task.Respond = func(items []common.CoordinatorCall) kmsg.Response {
 		response := kmsg.NewPtrDeleteShareGroupOffsetsResponse()
-		response.ErrorCode, response.ErrorMessage = int16(items[0].Code), shareMessage(&items[0])
+		response.ErrorCode, response.ErrorMessage = int16(items[0].Code), errorMessage(&items[0])
 		if response.ErrorCode != 0 {
 			return response
 		}
@@ -68,14 +69,14 @@ func deletedShare(topic [16]byte, outcomes share.Outcomes) (code int16, message 
 	return int16(some.Failure()), nil
 }
 
-// placesOf returns the places with their starts, in order.
-func placesOf(starts map[share.Place]int64) []share.Place {
-	places := make([]share.Place, 0, len(starts))
+// sortedPartitions returns the partitions with their start offsets, sorted by topic id and partition.
+func sortedPartitions(starts map[share.Place]int64) []share.Place {
+	partitions := make([]share.Place, 0, len(starts))
 	for at, start := range starts {
-		places = append(places, share.Place{Topic: at.Topic, Partition: at.Partition, Start: start})
+		partitions = append(partitions, share.Place{Topic: at.Topic, Partition: at.Partition, Start: start})
 	}
-	slices.SortFunc(places, func(a, b share.Place) int {
+	slices.SortFunc(partitions, func(a, b share.Place) int {
 		return cmp.Or(bytes.Compare(a.Topic[:], b.Topic[:]), cmp.Compare(a.Partition, b.Partition))
 	})
-	return places
+	return partitions
 }

@@ -14,26 +14,26 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// shareStates is the task of a request about the state of a share group in some partitions, which stand for
-// themselves. Other brokers send such requests, and only they may. In Kafka they go to the coordinator of
-// each share-partition; here that is the leader of the partition, whose log has the state.
-type shareStates struct {
+// stateTask is the task of a request about the durable state of share-partitions. Each partition has its
+// own outcome. Only brokers may send such requests. In Kafka they go to the share coordinator; here they go
+// to the leader of the partition, whose log holds the state.
+type stateTask struct {
 	common.ProposalTask
 	view    common.ClusterView
 	group   string
 	refused protocol.Code
-	respond func(next func() stateAnswer) kmsg.Response
+	respond func(next func() stateResult) kmsg.Response
 }
 
-// stateAnswer is the outcome for one partition.
-type stateAnswer struct {
+// stateResult is the outcome for one partition.
+type stateResult struct {
 	code    int16
-	message *string // nil if it was done
+	message *string // nil on success
 	result  any     // of package partition
 }
 
-func newShareStates(env *request.Env, client request.Client, group string) *shareStates {
-	s := &shareStates{view: common.NewClusterView(env), group: group}
+func newStateTask(env *request.Env, client request.Client, group string) *stateTask {
+	s := &stateTask{view: common.NewClusterView(env), group: group}
 	s.Env, s.Timeout = env, env.Settings.RequestTimeout
 	switch {
 	case !env.May(client, acl.ClusterAction, acl.Cluster):
@@ -46,13 +46,14 @@ func newShareStates(env *request.Env, client request.Client, group string) *shar
 	return s
 }
 
-// ask adds the question to one partition. epoch is the leader epoch that the sender knows, NoLeaderEpoch if
-// it does not say.
-func (s *shareStates) ask(topic [16]byte, index int32, epoch protocol.LeaderEpoch, question any) {
+// ask adds the proposal for one partition. epoch is the leader epoch that the sender knows, or NoLeaderEpoch
+// if the request has none.
+func (s *stateTask) ask(topic [16]byte, index int32, epoch protocol.LeaderEpoch, question any) {
 	s.Items = append(s.Items, s.question(topic, index, epoch, question))
 }
 
-func (s *shareStates) question(id [16]byte, index int32, epoch protocol.LeaderEpoch, question any) common.Proposal {
+func (s *stateTask) question(id [16]byte, index int32, epoch protocol.LeaderEpoch, question any,
+) common.Proposal {
 	if s.refused != protocol.None {
 		return common.RejectedProposal(s.refused)
 	}
@@ -70,9 +71,9 @@ func (s *shareStates) question(id [16]byte, index int32, epoch protocol.LeaderEp
 	return common.Proposal{Replica: replica, Request: question}
 }
 
-// Answer implements call.Task. Whoever hands out the records of the group here hears that its state has begun
-// anew, or is gone.
-func (s *shareStates) Answer(q *call.Questions, reply any) {
+// Answer implements call.Task. If the state was reset or deleted, the local share-partition actor is told to
+// reload it.
+func (s *stateTask) Answer(q *call.Questions, reply any) {
 	s.ProposalTask.Answer(q, reply)
 	proposed, is := reply.(group.Proposed)
 	if !is {
@@ -89,14 +90,14 @@ func (s *shareStates) Answer(q *call.Questions, reply any) {
 }
 
 // Response implements call.Task.
-func (s *shareStates) Response() kmsg.Response {
+func (s *stateTask) Response() kmsg.Response {
 	next := 0
-	return s.respond(func() stateAnswer {
+	return s.respond(func() stateResult {
 		item := &s.Items[next]
 		next++
 		if item.Code == protocol.None {
-			return stateAnswer{result: item.Result}
+			return stateResult{result: item.Result}
 		}
-		return stateAnswer{code: int16(item.Code), message: new(item.Code.String())}
+		return stateResult{code: int16(item.Code), message: new(item.Code.String())}
 	})
 }

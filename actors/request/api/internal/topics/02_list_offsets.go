@@ -20,7 +20,7 @@ import (
 //
 //	1    one offset and its timestamp for each partition
 //	2    isolation level, throttle time
-//	4    leader epochs, to be checked and in answers
+//	4    leader epochs, to be checked and in responses
 //	5    OFFSET_NOT_AVAILABLE; before that LEADER_NOT_AVAILABLE
 //	6    flexible
 //	7    -3, the record with the largest timestamp (KIP-734)
@@ -29,11 +29,12 @@ import (
 //	10   a timeout for reading tiered storage
 //	11   -6, the earliest offset that is yet to go to tiered storage (KIP-1023)
 //
-// A time from 0 on asks for the first record that is not older. That and -3 read the disk; all else is
-// answered at once. Where they need records from the bucket the request waits for those, and is answered anew
-// when they have come. -5 and -6 find nothing in a topic without tiered storage, as in Kafka.
+// A timestamp of 0 or more asks for the first record that is at least that recent. Such a lookup and -3 read
+// the disk; all others are served from memory. If a lookup needs records from tiered storage, the request
+// waits for the remote fetch and repeats the lookup. As in Kafka, -5 and -6 find nothing in a topic without
+// tiered storage.
 
-// The times that stand for something else.
+// The timestamps with a special meaning.
 const (
 	timeLatest          int64 = -1
 	timeEarliest        int64 = -2
@@ -43,8 +44,8 @@ const (
 	timeEarliestPending int64 = -6
 )
 
-// The kind of asker, by the replica id of a request. Consumers see committed records and go to the leader;
-// the debugging replica can use any replica.
+// The special replica ids of a request. A consumer sees committed records and must ask the leader. The
+// debugging replica may ask any replica.
 const (
 	consumerReplica  = -1
 	debuggingReplica = -2
@@ -54,16 +55,17 @@ const (
 // reading.
 const searchAttempts = 3
 
-// TryListOffsets answers from memory, or returns nil when the disk has to be read.
+// TryListOffsets serves a ListOffsets request from memory. It returns nil if a log has to be searched on
+// disk.
 func TryListOffsets(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
 	o := newOffsetListing(env, client, r)
-	if o.searches() {
+	if o.needsDisk() {
 		return nil
 	}
 	return o.list()
 }
 
-// ListOffsets handles ListOffsets requests.
+// ListOffsets returns the task for a ListOffsets request that searches logs on disk.
 func ListOffsets(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	return &offsetSearch{listing: newOffsetListing(env, client, r)}
 }
@@ -80,7 +82,7 @@ func (o *offsetSearch) Start(q *call.Questions) {
 	o.await(q)
 }
 
-// Answer implements call.Task: the records of one partition may have come.
+// Answer implements call.Task. It repeats the lookup in a partition whose remote fetch has ended.
 func (o *offsetSearch) Answer(q *call.Questions, reply any) {
 	s := reply.(*remoteSearch)
 	found := &o.response.Topics[s.topic].Partitions[s.partition]
@@ -89,26 +91,27 @@ func (o *offsetSearch) Answer(q *call.Questions, reply any) {
 	o.await(q)
 }
 
-// await waits for the partitions whose records are on their way.
+// await registers for the end of each remote fetch that a lookup is waiting for.
 func (o *offsetSearch) await(q *call.Questions) {
 	for _, s := range o.listing.remote {
 		replyTo := q.Expect()
-		s.coming.Await(fmt.Sprint(replyTo.ID(), " ", s.topic, " ", s.partition), func() { replyTo.Tell(s) })
+		s.remoteFetch.Await(fmt.Sprint(replyTo.ID(), " ", s.topic, " ", s.partition), func() { replyTo.Tell(s) })
 	}
 	o.listing.remote = nil
 }
 
-// remoteSearch is a partition of a request, by its place in the response, that waits for the bucket.
+// remoteSearch is a lookup that waits for a remote fetch. topic and partition are indexes into the response.
 type remoteSearch struct {
 	topic, partition int
 	asked            *kmsg.ListOffsetsRequestTopicPartition
-	coming           *partitionlog.NotHere
+	remoteFetch      *partitionlog.NotHere
 }
 
 // Response implements call.Task.
 func (o *offsetSearch) Response() kmsg.Response { return o.response }
 
-// Deadline implements call.Task. It is for the bucket; for the disk the listing keeps the time itself.
+// Deadline implements call.Task. It limits the wait for remote fetches. Searches on the local disk check
+// offsetListing.deadline instead.
 func (o *offsetSearch) Deadline() time.Duration {
 	most := o.listing.Env.Settings.RequestTimeout
 	if asked := o.listing.request; asked.Version >= 10 && asked.TimeoutMillis > 0 {
@@ -117,15 +120,15 @@ func (o *offsetSearch) Deadline() time.Duration {
 	return most
 }
 
-// offsetListing answers one request.
+// offsetListing builds the response to one ListOffsets request.
 type offsetListing struct {
 	common.ClusterView
-	client   request.Client
-	request  *kmsg.ListOffsetsRequest
-	deadline time.Time // of reading the disk
-	twice    map[topicPartition]bool
-	at       remoteSearch    // the partition that is being answered
-	remote   []*remoteSearch // those that have to be again
+	client     request.Client
+	request    *kmsg.ListOffsetsRequest
+	deadline   time.Time // of reading the disk
+	duplicates map[topicPartition]bool
+	at         remoteSearch    // the current lookup
+	remote     []*remoteSearch // the lookups to repeat after a remote fetch
 }
 
 // topicPartition names a partition.
@@ -145,12 +148,12 @@ func newOffsetListing(env *request.Env, client request.Client, r *protocol.Reque
 			named = append(named, topicPartition{topic.Topic, p.Partition})
 		}
 	}
-	o.twice = repeated(named)
+	o.duplicates = repeated(named)
 	return o
 }
 
-// searches tells whether a partition has to be searched on disk.
-func (o *offsetListing) searches() bool {
+// needsDisk reports whether a partition has to be searched on disk.
+func (o *offsetListing) needsDisk() bool {
 	for _, topic := range o.request.Topics {
 		for _, p := range topic.Partitions {
 			if p.Timestamp >= 0 || p.Timestamp == timeMaximum {
@@ -161,11 +164,12 @@ func (o *offsetListing) searches() bool {
 	return false
 }
 
-// list answers all partitions, each once: one that is named twice gets INVALID_REQUEST, as in Kafka.
+// list builds the response with one result for each partition. As in Kafka, a partition that the request
+// names twice gets INVALID_REQUEST.
 func (o *offsetListing) list() *kmsg.ListOffsetsResponse {
 	response := kmsg.NewPtrListOffsetsResponse()
 	response.Topics = make([]kmsg.ListOffsetsResponseTopic, 0, len(o.request.Topics))
-	refused := make(map[topicPartition]bool, len(o.twice))
+	refused := make(map[topicPartition]bool, len(o.duplicates))
 	for _, topic := range o.request.Topics {
 		answer := kmsg.NewListOffsetsResponseTopic()
 		answer.Topic = topic.Topic
@@ -177,7 +181,7 @@ func (o *offsetListing) list() *kmsg.ListOffsetsResponse {
 			}
 			one := kmsg.NewListOffsetsResponseTopicPartition()
 			one.Partition = key.index
-			if o.twice[key] {
+			if o.duplicates[key] {
 				refused[key], one.ErrorCode = true, int16(protocol.InvalidRequest)
 			} else {
 				o.at = remoteSearch{topic: len(response.Topics), partition: len(answer.Partitions)}
@@ -191,12 +195,12 @@ func (o *offsetListing) list() *kmsg.ListOffsetsResponse {
 	return response
 }
 
-// partition fills in the offset found in one partition, or returns the error. If there is none the offset is
-// -1, without an error.
+// partition looks up the offset in one partition, stores it in found and returns the error code. If no record
+// matches, the offset stays -1 and there is no error.
 func (o *offsetListing) partition(topic string, p *kmsg.ListOffsetsRequestTopicPartition,
 	found *kmsg.ListOffsetsResponseTopicPartition,
 ) protocol.Code {
-	if !timeIsKnown(p.Timestamp, o.request.Version) {
+	if !validTimestamp(p.Timestamp, o.request.Version) {
 		return protocol.UnsupportedVersion
 	}
 	if code := o.Env.Refusal(o.client, acl.Describe, acl.Topic(topic)); code != protocol.None {
@@ -213,12 +217,12 @@ func (o *offsetListing) partition(topic string, p *kmsg.ListOffsetsRequestTopicP
 	}
 	switch p.Timestamp {
 	case timeLatest:
-		if code := o.lagging(s); code != protocol.None {
+		if code := o.checkCaughtUp(s); code != protocol.None {
 			return code
 		}
 		found.Offset, found.LeaderEpoch = int64(o.end(s)), int32(s.Leadership.Epoch)
 	case timeEarliest, timeEarliestLocal, timeLatestTiered, timeEarliestPending:
-		if at := landmark(s.View, replica.Config().Tiered, p.Timestamp); at != protocol.NoOffset {
+		if at := specialOffset(s.View, replica.Config().Tiered, p.Timestamp); at != protocol.NoOffset {
 			found.Offset, found.LeaderEpoch = int64(at), int32(s.View.EpochAt(at))
 		}
 	default:
@@ -227,8 +231,10 @@ func (o *offsetListing) partition(topic string, p *kmsg.ListOffsetsRequestTopicP
 	return protocol.None
 }
 
-// landmark returns where a log starts, or its local part, or how far it is uploaded; else NoOffset.
-func landmark(view *partitionlog.View, tiered bool, timestamp int64) protocol.Offset {
+// specialOffset returns the offset that a special timestamp denotes: the log start offset, the local log
+// start offset, or a boundary of the uploaded part of the log. It returns NoOffset if there is no such
+// offset.
+func specialOffset(view *partitionlog.View, tiered bool, timestamp int64) protocol.Offset {
 	remote := view.Remote()
 	switch {
 	case timestamp == timeEarliest:
@@ -243,8 +249,8 @@ func landmark(view *partitionlog.View, tiered bool, timestamp int64) protocol.Of
 	return protocol.NoOffset
 }
 
-// timeIsKnown tells whether a version knows a time that stands for something else.
-func timeIsKnown(timestamp int64, version int16) bool {
+// validTimestamp reports whether timestamp is valid in the given version of ListOffsets.
+func validTimestamp(timestamp int64, version int16) bool {
 	switch timestamp {
 	case timeLatest, timeEarliest:
 		return true
@@ -260,7 +266,7 @@ func timeIsKnown(timestamp int64, version int16) bool {
 	return timestamp >= 0
 }
 
-// end returns the offset that the client sees as the end of the log.
+// end returns the last stable offset for a read_committed consumer, and the high watermark otherwise.
 func (o *offsetListing) end(s common.ReplicaState) protocol.Offset {
 	if o.request.ReplicaID == consumerReplica && o.request.IsolationLevel == 1 {
 		return s.View.LastStable()
@@ -268,9 +274,9 @@ func (o *offsetListing) end(s common.ReplicaState) protocol.Offset {
 	return s.View.End()
 }
 
-// lagging returns the error for a consumer that asks a leader that has not yet applied everything that its
-// predecessor committed: an end that goes back would look like lost records (KIP-207).
-func (o *offsetListing) lagging(s common.ReplicaState) protocol.Code {
+// checkCaughtUp returns the error for a consumer that asks a leader that has not yet applied everything that
+// its predecessor committed: an end that goes back would look like lost records (KIP-207).
+func (o *offsetListing) checkCaughtUp(s common.ReplicaState) protocol.Code {
 	if o.request.ReplicaID != consumerReplica || s.Leadership.Node != o.Env.NodeID || s.Leadership.Ready {
 		return protocol.None
 	}
@@ -292,17 +298,17 @@ func (o *offsetListing) search(replica *partition.Replica, s common.ReplicaState
 		s.View = replica.View()
 		at, ok, err = searchLog(s.View, timestamp)
 	}
-	if coming, is := errors.AsType[*partitionlog.NotHere](err); is {
+	if remoteFetch, is := errors.AsType[*partitionlog.NotHere](err); is {
 		again := o.at
-		again.coming, o.remote = coming, append(o.remote, &again)
-		return protocol.RequestTimedOut // which stands if they do not come in time
+		again.remoteFetch, o.remote = remoteFetch, append(o.remote, &again)
+		return protocol.RequestTimedOut // final only if the remote fetch misses the deadline
 	}
 	if err != nil {
 		o.Env.Log.Warn().Err(err).Str("partition", replica.Name()).Msg("cannot search partition by timestamp")
 		return codeOfRead(err)
 	}
 	if !ok || at.offset >= o.end(s) {
-		return o.lagging(s)
+		return o.checkCaughtUp(s)
 	}
 	found.Offset, found.Timestamp, found.LeaderEpoch = int64(at.offset), at.timestamp, int32(at.epoch)
 	return protocol.None

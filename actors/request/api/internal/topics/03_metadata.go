@@ -22,44 +22,45 @@ import (
 //	1    null means all topics, empty means none; racks, internal flag, controller
 //	2    cluster id
 //	3    throttle time
-//	4    the client says whether topics may be made; before that they are
+//	4    the client says whether topics may be created; before that they always may
 //	5    offline replicas
 //	6    LISTENER_NOT_FOUND instead of LEADER_NOT_AVAILABLE for a leader without the client's listener
 //	7    leader epochs
 //	8    what the client may do, if it asks: with topics, and with the cluster up to 10
 //	9    flexible
-//	10   topic ids in answers
+//	10   topic ids in responses
 //	12   topics asked for by id; names may be null
-//	13   an error for the whole answer (KIP-1102), which this broker never gives
+//	13   a top-level error code (KIP-1102), which this broker never gives
 //
-// A topic that does not exist is made if the client and the broker allow it, and the answer waits until it
-// has leaders. Clients ask again on LEADER_NOT_AVAILABLE, so they would get there without waiting too, but
-// each turn costs them their back-off.
+// A missing topic is created automatically if the client and the broker allow it, and the response waits
+// until its partitions have leaders. Clients retry on LEADER_NOT_AVAILABLE and would succeed without that
+// wait, but each retry costs them a back-off.
 //
-// What is made counts for the controller_mutation_rate of the client. Once that is used up, topics stay
-// unknown, as in Kafka, and clients ask again.
+// Created partitions count against the controller_mutation_rate of the client. Once that is used up, topics
+// stay unknown, as in Kafka, and clients ask again.
 
 const (
-	// maxAutoCreate bounds the topics that one request makes. The rest gets UNKNOWN_TOPIC_OR_PARTITION,
+	// maxAutoCreate bounds the topics that one request creates. The others get UNKNOWN_TOPIC_OR_PARTITION,
 	// which makes the client ask again.
 	maxAutoCreate = 1000
 
-	// autoCreateWait bounds how long an answer waits for topics to be made.
+	// autoCreateWait limits how long a Metadata response waits for topics to be created.
 	autoCreateWait = 5 * time.Second
 )
 
-// TryMetadata answers from memory, or returns nil when topics have to be made first.
+// TryMetadata serves a Metadata request from memory. It returns nil if topics have to be created first.
 func TryMetadata(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
-	m := newMetadataAnswer(env, client, r)
+	m := newMetadataBuilder(env, client, r)
 	if len(m.missing()) > 0 {
 		return nil
 	}
 	return m.response()
 }
 
-// Metadata makes topics and answers when they have leaders.
+// Metadata returns the task that creates the missing topics of a Metadata request and responds when they have
+// leaders.
 func Metadata(env *request.Env, client request.Client, r *protocol.Request) call.Task {
-	m := newMetadataAnswer(env, client, r)
+	m := newMetadataBuilder(env, client, r)
 	task := &autoCreation{answer: m}
 	task.Env, task.Timeout = env, min(autoCreateWait, env.Settings.RequestTimeout)
 	for _, name := range m.missing() {
@@ -69,14 +70,14 @@ func Metadata(env *request.Env, client request.Client, r *protocol.Request) call
 			ReplicationFactor: controller.FromDefault,
 		}})
 	}
-	mutationsOf(env, client, true, task.Items) // Kafka does not tell the client how long that takes, either
+	chargeMutations(env, client, true, task.Items) // As in Kafka, the throttle time is not reported.
 	return task
 }
 
-// autoCreation is the task that makes topics because somebody asked for their metadata.
+// autoCreation is the task that creates topics for a Metadata request (auto.create.topics.enable).
 type autoCreation struct {
 	common.ChangeTask
-	answer *metadataAnswer
+	answer *metadataBuilder
 }
 
 // Response implements call.Task. It reads the current image, which has the topics by now. It does not matter
@@ -99,41 +100,42 @@ func (a *autoCreation) Response() kmsg.Response {
 	return a.answer.response()
 }
 
-// metadataAnswer builds the answer to one request.
-type metadataAnswer struct {
+// metadataBuilder builds the response to one Metadata request.
+type metadataBuilder struct {
 	common.ClusterView
 	client  request.Client
 	request *kmsg.MetadataRequest
-	failed  map[string]protocol.Code // of topics that could not be made
+	failed  map[string]protocol.Code // of topics that could not be created
 }
 
-func newMetadataAnswer(env *request.Env, client request.Client, r *protocol.Request) *metadataAnswer {
-	return &metadataAnswer{
+func newMetadataBuilder(env *request.Env, client request.Client, r *protocol.Request) *metadataBuilder {
+	return &metadataBuilder{
 		ClusterView: common.NewClusterView(env),
 		client:      client,
 		request:     r.Body.(*kmsg.MetadataRequest),
 	}
 }
 
-// all tells whether the client wants every topic.
-func (m *metadataAnswer) all() bool {
+// all reports whether the client wants every topic.
+func (m *metadataBuilder) all() bool {
 	return m.request.Topics == nil || m.request.Version == 0 && len(m.request.Topics) == 0
 }
 
-// byIDs tells whether the request names topics by id. Names beside ids are ignored, as in Kafka.
-func (m *metadataAnswer) byIDs() bool {
+// byIDs reports whether the request names topics by id. Names beside ids are ignored, as in Kafka.
+func (m *metadataBuilder) byIDs() bool {
 	named := func(t kmsg.MetadataRequestTopic) bool { return t.TopicID != [16]byte{} }
 	return m.request.Version >= 12 && slices.ContainsFunc(m.request.Topics, named)
 }
 
-// nameless tells whether a topic has neither name nor id. Kafka fails at that, and says nothing else.
-func (m *metadataAnswer) nameless() bool {
+// nameless reports whether a requested topic has neither a name nor an id. Kafka then fails the whole
+// request.
+func (m *metadataBuilder) nameless() bool {
 	return m.request.Version >= 12 && !m.byIDs() &&
 		slices.ContainsFunc(m.request.Topics, func(t kmsg.MetadataRequestTopic) bool { return t.Topic == nil })
 }
 
 // failure answers every topic with UNKNOWN_SERVER_ERROR.
-func (m *metadataAnswer) failure() *kmsg.MetadataResponse {
+func (m *metadataBuilder) failure() *kmsg.MetadataResponse {
 	response := kmsg.NewPtrMetadataResponse()
 	for _, wanted := range m.request.Topics {
 		name := ""
@@ -145,9 +147,9 @@ func (m *metadataAnswer) failure() *kmsg.MetadataResponse {
 	return response
 }
 
-// malformed tells whether the request has something that its version does not allow. Then every topic is
+// malformed reports whether the request has something that its version does not allow. Then every topic is
 // answered with INVALID_REQUEST, as Kafka does.
-func (m *metadataAnswer) malformed() bool {
+func (m *metadataBuilder) malformed() bool {
 	if m.request.Version >= 12 || m.all() {
 		return false
 	}
@@ -159,27 +161,27 @@ func (m *metadataAnswer) malformed() bool {
 	return false
 }
 
-// refusal checks whether the client may describe a topic. If the topic does not exist and would be created,
+// authorize checks whether the client may describe a topic. If the topic does not exist and would be created,
 // the client must also be allowed to do that.
-func (m *metadataAnswer) refusal(name string) protocol.Code {
+func (m *metadataBuilder) authorize(name string) protocol.Code {
 	code := m.Env.Refusal(m.client, acl.Describe, acl.Topic(name))
 	if code == protocol.None && m.Image.Topic(name) == nil &&
-		!m.Env.May(m.client, acl.Create, acl.Cluster) && m.makes() {
+		!m.Env.May(m.client, acl.Create, acl.Cluster) && m.autoCreates() {
 		return m.Env.Refusal(m.client, acl.Create, acl.Topic(name))
 	}
 	return code
 }
 
-// makes tells whether the client and the broker want topics to be made that do not exist.
-func (m *metadataAnswer) makes() bool {
+// autoCreates reports whether both the client and the broker allow automatic topic creation.
+func (m *metadataBuilder) autoCreates() bool {
 	return (m.request.Version < 4 || m.request.AllowAutoTopicCreation) &&
 		m.Env.Layers(m.Image, nil).BrokerBool(kafkaconfig.AutoCreateTopics)
 }
 
-// missing returns the topics that are to be made, at most maxAutoCreate of them, each once. The broker's
-// own topics are not among them: they are made by what uses them, with the configs that it needs.
-func (m *metadataAnswer) missing() []string {
-	if m.all() || m.malformed() || m.byIDs() || m.nameless() || !m.makes() {
+// missing returns the topics to create, without duplicates and at most maxAutoCreate of them. Internal topics
+// are left out: the component that uses such a topic creates it, with the configs that it needs.
+func (m *metadataBuilder) missing() []string {
+	if m.all() || m.malformed() || m.byIDs() || m.nameless() || !m.autoCreates() {
 		return nil
 	}
 	var names []string
@@ -188,7 +190,7 @@ func (m *metadataAnswer) missing() []string {
 			continue
 		}
 		if image.InvalidTopicName(*topic.Topic) == "" && !reserved(*topic.Topic) &&
-			m.refusal(*topic.Topic) == protocol.None {
+			m.authorize(*topic.Topic) == protocol.None {
 			names = append(names, *topic.Topic)
 		}
 	}
@@ -210,7 +212,7 @@ func firstOfEach(names []string, limit int) []string {
 	return kept
 }
 
-func (m *metadataAnswer) response() *kmsg.MetadataResponse {
+func (m *metadataBuilder) response() *kmsg.MetadataResponse {
 	if m.nameless() {
 		return m.failure()
 	}
@@ -229,12 +231,12 @@ func (m *metadataAnswer) response() *kmsg.MetadataResponse {
 	return response
 }
 
-func (m *metadataAnswer) topics() []kmsg.MetadataResponseTopic {
+func (m *metadataBuilder) topics() []kmsg.MetadataResponseTopic {
 	if m.all() {
 		answers := make([]kmsg.MetadataResponseTopic, 0, m.Image.TopicCount())
 		for topic := range m.Image.Topics() {
 			if m.Env.May(m.client, acl.Describe, acl.Topic(topic.Name)) {
-				answers = append(answers, m.topicAnswer(topic))
+				answers = append(answers, m.topicResult(topic))
 			}
 		}
 		return answers
@@ -259,23 +261,23 @@ func (m *metadataAnswer) topics() []kmsg.MetadataResponseTopic {
 	return answers
 }
 
-func (m *metadataAnswer) byID(id image.TopicID) kmsg.MetadataResponseTopic {
+func (m *metadataBuilder) byID(id image.TopicID) kmsg.MetadataResponseTopic {
 	topic := m.Image.TopicByID(id)
 	if topic == nil {
 		return topicError(nil, id, protocol.UnknownTopicID)
 	}
-	if code := m.refusal(topic.Name); code != protocol.None {
+	if code := m.authorize(topic.Name); code != protocol.None {
 		return topicError(nil, id, code) // an id is no secret, a name is (KIP-516)
 	}
-	return m.topicAnswer(topic)
+	return m.topicResult(topic)
 }
 
-func (m *metadataAnswer) byName(name string) kmsg.MetadataResponseTopic {
-	if code := m.refusal(name); code != protocol.None {
+func (m *metadataBuilder) byName(name string) kmsg.MetadataResponseTopic {
+	if code := m.authorize(name); code != protocol.None {
 		return topicError(&name, image.TopicID{}, code)
 	}
 	if topic := m.Image.Topic(name); topic != nil {
-		return m.topicAnswer(topic)
+		return m.topicResult(topic)
 	}
 	code := protocol.UnknownTopicOrPartition
 	if failure, failed := m.failed[name]; failed {
@@ -294,7 +296,7 @@ func topicError(name *string, id image.TopicID, code protocol.Code) kmsg.Metadat
 	return answer
 }
 
-func (m *metadataAnswer) topicAnswer(topic *image.Topic) kmsg.MetadataResponseTopic {
+func (m *metadataBuilder) topicResult(topic *image.Topic) kmsg.MetadataResponseTopic {
 	answer := kmsg.NewMetadataResponseTopic()
 	answer.Topic, answer.TopicID, answer.IsInternal = &topic.Name, topic.ID, topic.Internal()
 	if m.request.IncludeTopicAuthorizedOperations {
@@ -303,12 +305,14 @@ func (m *metadataAnswer) topicAnswer(topic *image.Topic) kmsg.MetadataResponseTo
 	answer.Partitions = make([]kmsg.MetadataResponseTopicPartition, len(topic.Partitions))
 	local := m.LocalTopic(topic)
 	for i, partition := range topic.Partitions {
-		answer.Partitions[i] = m.partitionAnswer(m.PartitionInfo(partition, local, m.client.Listener), partition.Index)
+		info := m.PartitionInfo(partition, local, m.client.Listener)
+		answer.Partitions[i] = m.partitionResult(info, partition.Index)
 	}
 	return answer
 }
 
-func (m *metadataAnswer) partitionAnswer(at common.PartitionInfo, index int32) kmsg.MetadataResponseTopicPartition {
+func (m *metadataBuilder) partitionResult(at common.PartitionInfo, index int32,
+) kmsg.MetadataResponseTopicPartition {
 	answer := kmsg.NewMetadataResponseTopicPartition()
 	answer.Partition, answer.Leader, answer.LeaderEpoch = index, at.Leader, at.LeaderEpoch
 	answer.Replicas, answer.ISR, answer.OfflineReplicas = at.Replicas, at.ISR, at.Offline

@@ -17,13 +17,13 @@ import (
 //
 //	2    throttle time; validate only and error messages since 1
 //	4    -1 partitions and replicas stand for the broker's defaults
-//	5    flexible; the answer has partitions, replicas and configs of the topic
-//	6    when the client has used up its quota, topics get THROTTLING_QUOTA_EXCEEDED; before that they are made
-//	7    topic ids in the answer
+//	5    flexible; the response has partitions, replicas and configs of the topic
+//	6    when the client has used up its quota, topics get THROTTLING_QUOTA_EXCEEDED; before, they are created
+//	7    topic ids in the response
 //
-// Topics stand for themselves: one may be refused while others are made. The answer waits until the new
-// partitions have leaders. A topic that is made but has no leaders when the client's timeout is over is
-// answered as made, since it is: an error would make the client try again and meet its own topic.
+// Topics are independent: one may fail while others are created. The response waits until the new partitions
+// have leaders. A topic that was created but has no leaders at the client's timeout is reported as a success.
+// An error would make the client retry and collide with its own topic.
 func CreateTopics(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.CreateTopicsRequest)
 	task := &topicCreation{client: client, request: body}
@@ -32,23 +32,26 @@ func CreateTopics(env *request.Env, client request.Client, r *protocol.Request) 
 	for i := range body.Topics {
 		names[i] = body.Topics[i].Topic
 	}
-	twice, told := repeated(names), make(map[string]bool)
-	any := env.May(client, acl.Create, acl.Cluster)
+	duplicates, reported := repeated(names), make(map[string]bool)
+	mayCreateAll := env.May(client, acl.Create, acl.Cluster)
 	for i := range body.Topics {
 		topic := &body.Topics[i]
 		switch {
 		case len(body.Topics) > common.MaxChanges:
-			task.Items = append(task.Items, common.Change{Name: topic.Topic, Err: common.ErrTooManyChanges, Done: true})
-		case !any && env.Refusal(client, acl.Create, acl.Topic(topic.Topic)) != protocol.None:
+			task.Items = append(task.Items,
+				common.Change{Name: topic.Topic, Err: common.ErrTooManyChanges, Done: true})
+		case !mayCreateAll && env.Refusal(client, acl.Create, acl.Topic(topic.Topic)) != protocol.None:
 			task.Items = append(task.Items, unauthorized(topic.Topic))
-		case !twice[topic.Topic]:
-			task.Items = append(task.Items, common.Change{Name: topic.Topic, Request: newTopic(topic, body.ValidateOnly)})
-		case !told[topic.Topic]:
-			told[topic.Topic] = true
-			task.Items = append(task.Items, common.RejectedChange(topic.Topic, protocol.InvalidRequest, "Duplicate topic name."))
+		case !duplicates[topic.Topic]:
+			task.Items = append(task.Items,
+				common.Change{Name: topic.Topic, Request: newTopic(topic, body.ValidateOnly)})
+		case !reported[topic.Topic]:
+			reported[topic.Topic] = true
+			task.Items = append(task.Items,
+				common.RejectedChange(topic.Topic, protocol.InvalidRequest, "Duplicate topic name."))
 		}
 	}
-	task.quota = mutationsOf(env, client, body.Version >= 6, task.Items)
+	task.quota = chargeMutations(env, client, body.Version >= 6, task.Items)
 	return task
 }
 
@@ -80,13 +83,13 @@ type topicCreation struct {
 	common.ChangeTask
 	client  request.Client
 	request *kmsg.CreateTopicsRequest
-	quota   mutations
+	quota   mutationQuota
 }
 
 // Response implements call.Task.
 func (t *topicCreation) Response() kmsg.Response {
 	response := kmsg.NewPtrCreateTopicsResponse()
-	response.ThrottleMillis = t.quota.millis()
+	response.ThrottleMillis = t.quota.throttleMillis()
 	response.Topics = make([]kmsg.CreateTopicsResponseTopic, 0, len(t.Items))
 	current := t.Env.Image()
 	for i := range t.Items {
@@ -128,7 +131,7 @@ func (t *topicCreation) describe(answer *kmsg.CreateTopicsResponseTopic, i *imag
 	}
 }
 
-// unauthorized returns an item about a topic that the client may not change.
+// unauthorized returns the failed item for a topic that the client may not change.
 func unauthorized(topic string) common.Change {
 	return common.RejectedChange(topic, protocol.TopicAuthorizationFailed, "Authorization failed.")
 }
@@ -136,12 +139,12 @@ func unauthorized(topic string) common.Change {
 // repeated returns which of the names occur more than once.
 func repeated[K comparable](names []K) map[K]bool {
 	seen := make(map[K]bool, len(names))
-	twice := make(map[K]bool)
+	duplicates := make(map[K]bool)
 	for _, name := range names {
 		if seen[name] {
-			twice[name] = true
+			duplicates[name] = true
 		}
 		seen[name] = true
 	}
-	return twice
+	return duplicates
 }

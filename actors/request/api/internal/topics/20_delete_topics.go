@@ -22,7 +22,8 @@ import (
 //	     for older versions they are deleted
 //	6    topics by name or by id
 //
-// The topic is out of the metadata when the answer leaves; its files go soon after.
+// The topic has been removed from the metadata when the response is sent. Its files are deleted soon
+// afterwards.
 func DeleteTopics(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.DeleteTopicsRequest)
 	task := &topicDeletion{client: client, version: body.Version}
@@ -36,7 +37,7 @@ func DeleteTopics(env *request.Env, client request.Client, r *protocol.Request) 
 	default:
 		task.plan(current, wanted)
 	}
-	task.quota = mutationsOf(env, client, body.Version >= 5, task.Items)
+	task.quota = chargeMutations(env, client, body.Version >= 5, task.Items)
 	return task
 }
 
@@ -76,7 +77,7 @@ type topicDeletion struct {
 	client  request.Client
 	version int16
 	keys    []topicKey
-	quota   mutations
+	quota   mutationQuota
 }
 
 func (t *topicDeletion) add(key topicKey, item common.Change) {
@@ -91,24 +92,24 @@ func (t *topicDeletion) refuseAll(wanted []topicKey, err *protocol.Error) {
 }
 
 // plan checks the request as a whole, and finds the ids of the topics that can be deleted. A topic that is
-// named both by name and by id gets one answer, and is not deleted.
+// named both by name and by id gets one result, and is not deleted.
 func (t *topicDeletion) plan(current *image.Image, wanted []topicKey) {
-	twice, told := repeated(wanted), make(map[topicKey]bool)
-	both := bothWays(current, wanted)
+	duplicates, reported := repeated(wanted), make(map[topicKey]bool)
+	both := namedByNameAndID(current, wanted)
 	for _, key := range wanted {
 		problem := malformedKey(key)
-		if problem == "" && twice[key] && told[key] {
+		if problem == "" && duplicates[key] && reported[key] {
 			continue
 		}
-		told[key] = true
-		if problem == "" && twice[key] {
+		reported[key] = true
+		if problem == "" && duplicates[key] {
 			problem = duplicateKey(key)
 		}
 		topic := topicOf(current, key)
 		switch {
 		case problem != "":
 			t.add(key, common.RejectedChange(key.name, protocol.InvalidRequest, problem))
-		case topic == nil || !both[topic.ID] || !t.may(topic.Name, true):
+		case topic == nil || !both[topic.ID] || !t.mayDelete(topic.Name, true):
 			t.planOne(topic, key)
 		case key.named:
 			key.id = topic.ID
@@ -125,8 +126,8 @@ func topicOf(current *image.Image, key topicKey) *image.Topic {
 	return current.TopicByID(key.id)
 }
 
-// bothWays returns the topics that are wanted by name and by id.
-func bothWays(current *image.Image, wanted []topicKey) map[image.TopicID]bool {
+// namedByNameAndID returns the topics that the request names both by name and by id.
+func namedByNameAndID(current *image.Image, wanted []topicKey) map[image.TopicID]bool {
 	named, both := make(map[image.TopicID]bool), make(map[image.TopicID]bool)
 	for _, key := range wanted {
 		if topic := topicOf(current, key); key.named && topic != nil {
@@ -158,14 +159,14 @@ func duplicateKey(key topicKey) string {
 	return "Duplicate topic id."
 }
 
-// planOne leaves it to the controller whether there is such a topic: one that was made a moment ago through
-// another broker may not be in the image here yet.
+// planOne adds the deletion of one topic. The controller decides whether the topic exists, because a topic
+// that was just created through another broker may not be in the local image yet.
 func (t *topicDeletion) planOne(topic *image.Topic, key topicKey) {
-	if key.named && key.name == "" { // to the controller that says "by id"
+	if key.named && key.name == "" { // The controller takes an empty name to mean "by id".
 		t.add(key, common.RejectedChange("", protocol.UnknownTopicOrPartition, ""))
 		return
 	}
-	if refused, is := t.refusal(key, topic); is {
+	if refused, is := t.authorize(key, topic); is {
 		t.add(key, refused)
 		return
 	}
@@ -176,10 +177,9 @@ func (t *topicDeletion) planOne(topic *image.Topic, key topicKey) {
 	t.add(key, common.Change{Name: name, Request: controller.DeleteTopic{Name: key.name, ID: key.id}})
 }
 
-// may tells whether the client may delete a topic: this one, or all topics of the cluster. Who calls it by
-// its name must also be allowed to describe it, which everybody is who may delete it, unless an ACL denies
-// that.
-func (t *topicDeletion) may(name string, named bool) bool {
+// mayDelete reports whether the client has the DELETE permission on the topic or on the cluster. A client
+// that names the topic also needs DESCRIBE on it, which DELETE implies unless an ACL denies it.
+func (t *topicDeletion) mayDelete(name string, named bool) bool {
 	allowed := func(operation acl.Operation) bool {
 		return t.Env.Refusal(t.client, operation, acl.Topic(name)) == protocol.None
 	}
@@ -187,28 +187,28 @@ func (t *topicDeletion) may(name string, named bool) bool {
 		(!named || allowed(acl.Describe)) && allowed(acl.Delete)
 }
 
-// knows tells whether the client may know that there is a topic of that name.
-func (t *topicDeletion) knows(name string) bool {
+// mayDescribe reports whether the client may describe the topic, and thus learn whether it exists.
+func (t *topicDeletion) mayDescribe(name string) bool {
 	return t.Env.May(t.client, acl.Describe, acl.Topic(name))
 }
 
-// refusal returns the item of a topic that the client may not delete. If the client used the id and may not
-// describe the topic, the answer does not contain its name; an unknown id might be any topic. If it used a
-// name that nobody has, it learns that if it may.
-func (t *topicDeletion) refusal(key topicKey, topic *image.Topic) (common.Change, bool) {
+// authorize returns a failed item and true if the client may not delete the topic. If the client used the id
+// and may not describe the topic, the result does not reveal the name. A missing topic is reported as missing
+// if the client used an id or may describe the name.
+func (t *topicDeletion) authorize(key topicKey, topic *image.Topic) (common.Change, bool) {
 	name := key.name
 	if topic != nil {
 		name = topic.Name
 	}
 	switch {
-	case t.may(name, key.named):
+	case t.mayDelete(name, key.named):
 		return common.Change{}, false
 	case topic == nil && !key.named:
 		return common.RejectedChange("", protocol.UnknownTopicID, ""), true
-	case topic == nil && t.knows(name):
+	case topic == nil && t.mayDescribe(name):
 		const unknown = "This server does not host this topic-partition."
 		return common.RejectedChange(name, protocol.UnknownTopicOrPartition, unknown), true
-	case !key.named && !t.knows(name):
+	case !key.named && !t.mayDescribe(name):
 		name = ""
 	}
 	return common.RejectedChange(name, protocol.TopicAuthorizationFailed, "Topic authorization failed."), true
@@ -217,7 +217,7 @@ func (t *topicDeletion) refusal(key topicKey, topic *image.Topic) (common.Change
 // Response implements call.Task.
 func (t *topicDeletion) Response() kmsg.Response {
 	response := kmsg.NewPtrDeleteTopicsResponse()
-	response.ThrottleMillis = t.quota.millis()
+	response.ThrottleMillis = t.quota.throttleMillis()
 	response.Topics = make([]kmsg.DeleteTopicsResponseTopic, 0, len(t.Items))
 	for i := range t.Items {
 		answer, name := kmsg.NewDeleteTopicsResponseTopic(), t.Items[i].Name

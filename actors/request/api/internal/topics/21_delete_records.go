@@ -15,15 +15,15 @@ import (
 
 // DeleteRecords, versions 0-2 (KIP-107)
 //
-//	1    throttling after the answer
+//	1    throttling after the response
 //	2    flexible
 //
-// A timeout of 0 is for clients that do not want to wait for other replicas. Kafka's leader has moved the
-// start of its own log by then and says so. Here nothing moves before it is committed, so these requests wait
-// as long as they may.
+// A timeout of 0 is for clients that do not want to wait for other replicas. A Kafka leader then reports its
+// own new log start offset. Here the log start offset moves only when the change is committed, so such a
+// request waits for up to the broker's request timeout.
 //
-// Offset -1 stands for the high watermark. The answer is the log start offset once the change is committed;
-// the files go later. A partition that is named twice is asked for the last offset, as in Kafka.
+// Offset -1 stands for the high watermark. The response has the log start offset after the change is
+// committed; the files are deleted later. If a partition is named twice, the last offset counts, as in Kafka.
 
 // noWatermark is the low watermark of a partition whose records were not deleted.
 const noWatermark = -1
@@ -36,44 +36,45 @@ func DeleteRecords(env *request.Env, client request.Client, r *protocol.Request)
 	if body.TimeoutMillis <= 0 {
 		task.Timeout = env.Settings.RequestTimeout
 	}
-	l := common.NewClusterView(env)
-	places := make(map[topicPartition]int)
+	view := common.NewClusterView(env)
+	indexes := make(map[topicPartition]int)
 	for _, topic := range body.Topics {
 		refusal := env.Refusal(client, acl.Delete, acl.Topic(topic.Topic))
 		if refusal == protocol.None {
-			refusal = undeletable(l, topic.Topic)
+			refusal = checkDeletable(view, topic.Topic)
 		}
 		for _, p := range topic.Partitions {
 			key := topicPartition{topic.Topic, p.Partition}
-			place, again := places[key]
+			at, again := indexes[key]
 			if !again {
-				place = len(task.Items)
-				places[key] = place
+				at = len(task.Items)
+				indexes[key] = at
 				task.keys, task.Items = append(task.keys, key), append(task.Items, common.Proposal{})
 			}
-			task.Items[place] = deletion(l, key, p.Offset, refusal)
+			task.Items[at] = deletion(view, key, p.Offset, refusal)
 		}
 	}
 	return task
 }
 
-// undeletable returns why no records of an existing topic may be deleted, None if they may.
-func undeletable(l common.ClusterView, name string) protocol.Code {
-	topic := l.Image.Topic(name)
+// checkDeletable returns why no records of an existing topic may be deleted, None if they may.
+func checkDeletable(view common.ClusterView, name string) protocol.Code {
+	topic := view.Image.Topic(name)
 	switch {
 	case topic == nil:
-		return protocol.None // its partitions do not exist either, which is said of each
+		return protocol.None // Each partition is reported as unknown.
 	case image.IsInternal(name):
 		return protocol.InvalidTopicException
-	case !kafkaconfig.EffectiveTopic(l.Env.Layers(l.Image, topic)).Delete:
+	case !kafkaconfig.EffectiveTopic(view.Env.Layers(view.Image, topic)).Delete:
 		return protocol.PolicyViolation
 	}
 	return protocol.None
 }
 
-// deletion returns the proposal for one partition. That this broker leads it is for the Raft group to say.
-func deletion(l common.ClusterView, key topicPartition, offset int64, refusal protocol.Code) common.Proposal {
-	replica, code := l.Replica(key.topic, key.index)
+// deletion returns the proposal for one partition. The Raft group checks that this broker is the leader.
+func deletion(view common.ClusterView, key topicPartition, offset int64, refusal protocol.Code,
+) common.Proposal {
+	replica, code := view.Replica(key.topic, key.index)
 	switch {
 	case refusal == protocol.TopicAuthorizationFailed:
 		return common.RejectedProposal(refusal)
@@ -83,7 +84,7 @@ func deletion(l common.ClusterView, key topicPartition, offset int64, refusal pr
 		return common.RejectedProposal(refusal)
 	case code != protocol.None:
 		return common.RejectedProposal(code)
-	case refusal != protocol.None && replica.Leadership().Node == l.Env.NodeID:
+	case refusal != protocol.None && replica.Leadership().Node == view.Env.NodeID:
 		return common.RejectedProposal(refusal)
 	}
 	return common.Proposal{Replica: replica, Request: partition.DeleteRecords{Offset: protocol.Offset(offset)}}
@@ -95,15 +96,15 @@ type recordDeletion struct {
 	keys []topicPartition
 }
 
-// Response implements call.Task. Partitions of one topic stand together.
+// Response implements call.Task. It groups the partitions by topic.
 func (d *recordDeletion) Response() kmsg.Response {
 	response := kmsg.NewPtrDeleteRecordsResponse()
-	places := make(map[string]int)
+	indexes := make(map[string]int)
 	for i, key := range d.keys {
-		place, known := places[key.topic]
+		at, known := indexes[key.topic]
 		if !known {
-			place = len(response.Topics)
-			places[key.topic] = place
+			at = len(response.Topics)
+			indexes[key.topic] = at
 			topic := kmsg.NewDeleteRecordsResponseTopic()
 			topic.Topic = key.topic
 			response.Topics = append(response.Topics, topic)
@@ -115,7 +116,7 @@ func (d *recordDeletion) Response() kmsg.Response {
 		if deleted, is := item.Result.(partition.DeletedRecords); is && item.Code == protocol.None {
 			answer.LowWatermark = int64(deleted.LowWatermark)
 		}
-		topic := &response.Topics[place]
+		topic := &response.Topics[at]
 		topic.Partitions = append(topic.Partitions, answer)
 	}
 	return response

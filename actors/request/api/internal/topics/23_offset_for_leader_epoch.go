@@ -19,7 +19,7 @@ import (
 // there. An epoch that this leader does not know gets epoch and offset -1 without an error.
 func OffsetForLeaderEpoch(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
 	body := r.Body.(*kmsg.OffsetForLeaderEpochRequest)
-	l := common.NewClusterView(env)
+	view := common.NewClusterView(env)
 	response := kmsg.NewPtrOffsetForLeaderEpochResponse()
 	response.Topics = make([]kmsg.OffsetForLeaderEpochResponseTopic, 0, len(body.Topics))
 	asBroker := env.May(client, acl.ClusterAction, acl.Cluster) // the API was made for brokers
@@ -32,14 +32,15 @@ func OffsetForLeaderEpoch(env *request.Env, client request.Client, r *protocol.R
 			refused = env.Refusal(client, acl.Describe, acl.Topic(topic.Topic))
 		}
 		for i := range topic.Partitions {
-			answer.Partitions[i] = epochEnd(l, topic.Topic, &topic.Partitions[i], refused)
+			answer.Partitions[i] = epochEnd(view, topic.Topic, &topic.Partitions[i], refused)
 		}
 		response.Topics = append(response.Topics, answer)
 	}
 	return response
 }
 
-func epochEnd(l common.ClusterView, topic string, p *kmsg.OffsetForLeaderEpochRequestTopicPartition, refused protocol.Code,
+func epochEnd(view common.ClusterView, topic string, p *kmsg.OffsetForLeaderEpochRequestTopicPartition,
+	refused protocol.Code,
 ) kmsg.OffsetForLeaderEpochResponseTopicPartition {
 	answer := kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
 	answer.Partition = p.Partition
@@ -47,10 +48,10 @@ func epochEnd(l common.ClusterView, topic string, p *kmsg.OffsetForLeaderEpochRe
 		answer.ErrorCode = int16(refused)
 		return answer
 	}
-	replica, code := l.Replica(topic, p.Partition)
+	replica, code := view.Replica(topic, p.Partition)
 	if code == protocol.None {
 		var s common.ReplicaState
-		s, code = l.CheckLeader(replica, protocol.LeaderEpoch(p.CurrentLeaderEpoch), false)
+		s, code = view.CheckLeader(replica, protocol.LeaderEpoch(p.CurrentLeaderEpoch), false)
 		switch {
 		case code != protocol.None:
 		case !s.Leadership.Ready:

@@ -19,9 +19,9 @@ import (
 //	3    types; documentation if asked for
 //	4    flexible
 //
-// Served are topics, consumer groups, client metrics, this broker, and with an empty broker name the
-// dynamic defaults of all brokers. A config that has one possible value here, or no effect, says so in its
-// documentation. A group need not exist. The broker has one logger, see loggers.go.
+// The supported resources are topics, groups, client metrics subscriptions and this broker. An empty broker
+// name selects the dynamic defaults of all brokers. A config that has one possible value here, or no effect,
+// says so in its documentation. A group need not exist. The broker has one logger, see loggers.go.
 func DescribeConfigs(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
 	body := r.Body.(*kmsg.DescribeConfigsRequest)
 	response := kmsg.NewPtrDescribeConfigsResponse()
@@ -41,7 +41,7 @@ func DescribeConfigs(env *request.Env, client request.Client, r *protocol.Reques
 	return response
 }
 
-// configDescriber answers one request from one image.
+// configDescriber builds the response to one DescribeConfigs request from one metadata image.
 type configDescriber struct {
 	env                     *request.Env
 	client                  request.Client
@@ -56,7 +56,7 @@ type describedEntry struct {
 }
 
 func (d configDescriber) resource(r kmsg.DescribeConfigsRequestResource) ([]describedEntry, error) {
-	on := configured(r.ResourceType, r.ResourceName)
+	on := aclResourceOf(r.ResourceType, r.ResourceName)
 	if code := d.env.Refusal(d.client, acl.DescribeConfigs, on); code != protocol.None {
 		return nil, &protocol.Error{Code: code}
 	}
@@ -75,9 +75,9 @@ func (d configDescriber) resource(r kmsg.DescribeConfigsRequestResource) ([]desc
 	return nil, protocol.Errorf(protocol.InvalidRequest, "Unsupported resource type: %d", int8(r.ResourceType))
 }
 
-// configured returns the resource that configs belong to: those of everything but topics and groups to the
+// aclResourceOf returns the ACL resource that protects a config resource: the topic, the group, or else the
 // cluster.
-func configured(kind kmsg.ConfigResourceType, name string) acl.Resource {
+func aclResourceOf(kind kmsg.ConfigResourceType, name string) acl.Resource {
 	switch kind {
 	case kmsg.ConfigResourceTypeTopic:
 		return acl.Topic(name)

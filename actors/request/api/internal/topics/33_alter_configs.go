@@ -15,8 +15,8 @@ import (
 //	1    quotas count; there are none here
 //	2    flexible
 //
-// The older way to change configs: those that the request does not mention return to their defaults.
-// IncrementalAlterConfigs (44) is the newer one.
+// The request replaces all configs of a resource: those that it does not mention return to their defaults.
+// IncrementalAlterConfigs (44) changes single configs.
 func AlterConfigs(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.AlterConfigsRequest)
 	all := make([]alteration, len(body.Resources))

@@ -13,11 +13,11 @@ import (
 
 // CreatePartitions, versions 0-3
 //
-//	1    the client waits after the answer if it has used up its quota
+//	1    the client waits after the response if it has used up its quota
 //	2    flexible
 //	3    when the client has used up its quota, topics get THROTTLING_QUOTA_EXCEEDED
 //
-// The answer waits until the new partitions have leaders, as that of CreateTopics does.
+// The response waits until the new partitions have leaders, as that of CreateTopics does.
 func CreatePartitions(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.CreatePartitionsRequest)
 	task := &partitionCreation{}
@@ -26,23 +26,25 @@ func CreatePartitions(env *request.Env, client request.Client, r *protocol.Reque
 	for i := range body.Topics {
 		names[i] = body.Topics[i].Topic
 	}
-	twice, told := repeated(names), make(map[string]bool)
+	duplicates, reported := repeated(names), make(map[string]bool)
 	for i := range body.Topics {
 		topic := &body.Topics[i]
 		switch {
 		case len(body.Topics) > common.MaxChanges:
-			task.Items = append(task.Items, common.Change{Name: topic.Topic, Err: common.ErrTooManyChanges, Done: true})
+			task.Items = append(task.Items,
+				common.Change{Name: topic.Topic, Err: common.ErrTooManyChanges, Done: true})
 		case env.Refusal(client, acl.Alter, acl.Topic(topic.Topic)) != protocol.None:
 			task.Items = append(task.Items, unauthorized(topic.Topic))
-		case !twice[topic.Topic]:
+		case !duplicates[topic.Topic]:
 			request := morePartitions(topic, body.ValidateOnly)
 			task.Items = append(task.Items, common.Change{Name: topic.Topic, Request: request})
-		case !told[topic.Topic]:
-			told[topic.Topic] = true
-			task.Items = append(task.Items, common.RejectedChange(topic.Topic, protocol.InvalidRequest, "Duplicate topic name."))
+		case !reported[topic.Topic]:
+			reported[topic.Topic] = true
+			task.Items = append(task.Items,
+				common.RejectedChange(topic.Topic, protocol.InvalidRequest, "Duplicate topic name."))
 		}
 	}
-	task.quota = mutationsOf(env, client, body.Version >= 3, task.Items)
+	task.quota = chargeMutations(env, client, body.Version >= 3, task.Items)
 	return task
 }
 
@@ -64,13 +66,13 @@ func morePartitions(t *kmsg.CreatePartitionsRequestTopic, validateOnly bool) con
 // partitionCreation is the task of a CreatePartitions request.
 type partitionCreation struct {
 	common.ChangeTask
-	quota mutations
+	quota mutationQuota
 }
 
 // Response implements call.Task.
 func (p *partitionCreation) Response() kmsg.Response {
 	response := kmsg.NewPtrCreatePartitionsResponse()
-	response.ThrottleMillis = p.quota.millis()
+	response.ThrottleMillis = p.quota.throttleMillis()
 	response.Topics = make([]kmsg.CreatePartitionsResponseTopic, 0, len(p.Items))
 	for i := range p.Items {
 		answer := kmsg.NewCreatePartitionsResponseTopic()

@@ -39,7 +39,7 @@ func ListConfigResources(env *request.Env, _ request.Client, r *protocol.Request
 	return response
 }
 
-// listedResources are the types of which all are listed where none is named.
+// listedResources are the resource types that are listed if the request names none.
 var listedResources = []int8{
 	int8(kmsg.ConfigResourceTypeTopic), int8(kmsg.ConfigResourceTypeBroker),
 	int8(kmsg.ConfigResourceTypeBrokerLogger), int8(kmsg.ConfigResourceTypeClientMetrics),

@@ -15,9 +15,9 @@ import (
 
 // DescribeTopicPartitions, version 0 (KIP-966)
 //
-// Metadata in pages: topics in the order of their names, at most so many partitions in one answer, and a
-// cursor that says where the next page begins. No topics in the request means all. Replicas that could
-// lead without being in sync do not exist here, since Raft elects none, so both lists of them are empty.
+// The response is one page of topic metadata, ordered by topic name, with a cursor for the next page. A
+// request without topics asks for all. The lists of eligible leader replicas (ELR) are always empty, because
+// Raft never elects a replica that lacks committed records.
 func DescribeTopicPartitions(env *request.Env, client request.Client, r *protocol.Request) kmsg.Response {
 	body := r.Body.(*kmsg.DescribeTopicPartitionsRequest)
 	d := &partitionDescriber{ClusterView: common.NewClusterView(env), client: client, request: body}
@@ -25,7 +25,7 @@ func DescribeTopicPartitions(env *request.Env, client request.Client, r *protoco
 		return d.refused()
 	}
 	limit := env.Layers(d.Image, nil).BrokerInt(kafkaconfig.RequestPartitionLimit)
-	d.room = int(max(min(limit, int64(body.ResponsePartitionLimit)), 1))
+	d.remaining = int(max(min(limit, int64(body.ResponsePartitionLimit)), 1))
 	d.response = kmsg.NewPtrDescribeTopicPartitionsResponse()
 	d.describe()
 	return d.response
@@ -34,14 +34,14 @@ func DescribeTopicPartitions(env *request.Env, client request.Client, r *protoco
 // partitionDescriber builds one page.
 type partitionDescriber struct {
 	common.ClusterView
-	client   request.Client
-	request  *kmsg.DescribeTopicPartitionsRequest
-	response *kmsg.DescribeTopicPartitionsResponse
-	room     int // partitions that still fit
+	client    request.Client
+	request   *kmsg.DescribeTopicPartitionsRequest
+	response  *kmsg.DescribeTopicPartitionsResponse
+	remaining int // partitions that still fit
 }
 
-// malformed tells whether the cursor is invalid: it points before the first partition or to a topic that the
-// client does not ask for.
+// malformed reports whether the cursor is invalid: it points before the first partition or to a topic that
+// the client does not ask for.
 func (d *partitionDescriber) malformed() bool {
 	cursor := d.request.Cursor
 	if cursor == nil {
@@ -107,9 +107,9 @@ func (d *partitionDescriber) names() []string {
 	return slices.Compact(names)
 }
 
-// add describes a topic as far as there is room, and tells whether to go on.
+// add appends as many partitions of a topic as fit on the page, and reports whether the page can go on.
 func (d *partitionDescriber) add(name string, topic *image.Topic) bool {
-	if d.room == 0 {
+	if d.remaining == 0 {
 		d.next(name, 0)
 		return false
 	}
@@ -136,9 +136,9 @@ func (d *partitionDescriber) add(name string, topic *image.Topic) bool {
 	if cursor := d.request.Cursor; cursor != nil && cursor.Topic == name {
 		first = min(int(cursor.Partition), len(topic.Partitions))
 	}
-	last := min(first+d.room, len(topic.Partitions))
-	d.response.Topics = append(d.response.Topics, d.topicAnswer(topic, first, last))
-	d.room -= last - first
+	last := min(first+d.remaining, len(topic.Partitions))
+	d.response.Topics = append(d.response.Topics, d.topicResult(topic, first, last))
+	d.remaining -= last - first
 	if last < len(topic.Partitions) {
 		d.next(name, last)
 		return false
@@ -152,7 +152,7 @@ func (d *partitionDescriber) next(topic string, partition int) {
 	d.response.NextCursor = &cursor
 }
 
-func (d *partitionDescriber) topicAnswer(t *image.Topic, first, last int,
+func (d *partitionDescriber) topicResult(t *image.Topic, first, last int,
 ) kmsg.DescribeTopicPartitionsResponseTopic {
 	answer := kmsg.NewDescribeTopicPartitionsResponseTopic()
 	answer.Topic, answer.TopicID, answer.IsInternal = &t.Name, t.ID, t.Internal()

@@ -21,7 +21,7 @@ type alteration struct {
 	nulls   []string // configs that are set to null
 }
 
-// resourceKey is what makes two resources the same.
+// resourceKey identifies a config resource.
 type resourceKey struct {
 	kind kmsg.ConfigResourceType
 	name string
@@ -35,16 +35,16 @@ func planAlterations(env *request.Env, client request.Client, all []alteration, 
 	for i := range all {
 		keys[i] = resourceKey{all[i].kind, all[i].name}
 	}
-	twice := repeated(keys)
+	duplicates := repeated(keys)
 	items := make([]common.Change, len(all))
 	for i := range all {
-		refused := env.Refusal(client, acl.AlterConfigs, configured(all[i].kind, all[i].name))
+		refused := env.Refusal(client, acl.AlterConfigs, aclResourceOf(all[i].kind, all[i].name))
 		switch {
 		case refused != protocol.None:
 			items[i] = common.RejectedChange("", refused, "Authorization failed.")
 		case len(all) > common.MaxChanges:
 			items[i] = common.Change{Err: common.ErrTooManyChanges, Done: true}
-		case twice[keys[i]]:
+		case duplicates[keys[i]]:
 			items[i] = common.RejectedChange("", protocol.InvalidRequest, "Each resource must appear at most once.")
 		default:
 			items[i] = planAlteration(env, &all[i], replace, validateOnly)
@@ -71,21 +71,22 @@ func planAlteration(env *request.Env, a *alteration, replace, validateOnly bool)
 		r.Group = a.name
 	case kmsg.ConfigResourceTypeClientMetrics:
 		if a.name == "" {
-			return common.RejectedChange("", protocol.InvalidRequest, "Default client metrics resources are not allowed.")
+			return common.RejectedChange("", protocol.InvalidRequest,
+				"Default client metrics resources are not allowed.")
 		}
 		r.ClientMetrics = a.name
 	case kmsg.ConfigResourceTypeBroker:
-		broker, everyone, err := kafkaconfig.ParseBroker(a.name)
-		if err == nil && !everyone && broker != env.NodeID {
+		broker, allBrokers, err := kafkaconfig.ParseBroker(a.name)
+		if err == nil && !allBrokers && broker != env.NodeID {
 			err = protocol.Errorf(protocol.InvalidRequest, "Unexpected broker id, expected %d, but received %s",
 				env.NodeID, a.name)
 		}
 		if err != nil {
 			return common.Change{Err: err, Done: true}
 		}
-		r.Broker, r.AllBrokers = broker, everyone
+		r.Broker, r.AllBrokers = broker, allBrokers
 	case kmsg.ConfigResourceTypeBrokerLogger:
-		if !replace { // which Kafka takes for loggers only
+		if !replace { // Kafka changes loggers only through IncrementalAlterConfigs.
 			return common.Change{Err: alterLoggers(env, a, validateOnly), Done: true}
 		}
 		fallthrough
@@ -111,7 +112,7 @@ func (a *alteration) malformed() string {
 	return ""
 }
 
-// set adds one operation. A null value stands for DELETE only.
+// set adds one operation. A null value is valid only with DELETE.
 func (a *alteration) set(name string, operation controller.Operation, value *string) {
 	one := controller.Change{Name: name, Operation: operation}
 	if value != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Levels of loggers are configs of a broker that last until it ends (KIP-412). There is one logger here,
-// called root as in Kafka: the fields of a line say which part of the broker has logged it.
+// Log levels are broker configs that last until the broker stops (KIP-412). There is one logger here, called
+// root as in Kafka: the fields of a line say which part of the broker has logged it.
 
 const rootLogger = "root"
 
@@ -30,7 +30,7 @@ var logLevels = []logLevel{
 
 // loggers describes the levels of a broker's loggers.
 func (d configDescriber) loggers(name string) ([]describedEntry, error) {
-	if err := ofThisBroker(d.env, name); err != nil {
+	if err := checkBrokerID(d.env, name); err != nil {
 		return nil, err
 	}
 	level := max(d.env.Log.GetLevel(), zerolog.GlobalLevel())
@@ -47,13 +47,13 @@ func (d configDescriber) loggers(name string) ([]describedEntry, error) {
 	return []describedEntry{{entry, false}}, nil
 }
 
-// ofThisBroker says why a broker's loggers cannot be had here, or nil.
-func ofThisBroker(env *request.Env, name string) error {
-	broker, everyone, err := kafkaconfig.ParseBroker(name)
+// checkBrokerID returns an error unless name is the id of this broker.
+func checkBrokerID(env *request.Env, name string) error {
+	broker, allBrokers, err := kafkaconfig.ParseBroker(name)
 	switch {
 	case err != nil:
 		return err
-	case everyone:
+	case allBrokers:
 		return protocol.Errorf(protocol.InvalidRequest, "Broker id must not be empty")
 	case broker != env.NodeID:
 		return protocol.Errorf(protocol.InvalidRequest, "Unexpected broker id, expected %d but received %s",
@@ -62,9 +62,9 @@ func ofThisBroker(env *request.Env, name string) error {
 	return nil
 }
 
-// alterLoggers changes the level of the log, if the whole request can be done.
+// alterLoggers sets the log level if all changes in a are valid.
 func alterLoggers(env *request.Env, a *alteration, validateOnly bool) error {
-	if err := ofThisBroker(env, a.name); err != nil {
+	if err := checkBrokerID(env, a.name); err != nil {
 		return err
 	}
 	level := zerolog.NoLevel
@@ -85,7 +85,7 @@ func alterLoggers(env *request.Env, a *alteration, validateOnly bool) error {
 	return nil
 }
 
-// checkLogger says in Kafka's order why a level cannot be changed, or nil.
+// checkLogger validates one change of a log level. The checks run in Kafka's order.
 func checkLogger(one controller.Change) error {
 	switch {
 	case one.Operation != controller.Set && one.Operation != controller.Delete:
@@ -103,7 +103,7 @@ func checkLogger(one controller.Change) error {
 	return nil
 }
 
-// levelNamed returns the place of a name in logLevels, -1 if it is none.
+// levelNamed returns the index of name in logLevels, or -1.
 func levelNamed(name string) int {
 	return slices.IndexFunc(logLevels, func(one logLevel) bool { return one.name == name })
 }

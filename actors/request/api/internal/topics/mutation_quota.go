@@ -11,20 +11,21 @@ import (
 	"github.com/chronik-go/chronik/actors/request/api/internal/common"
 )
 
-// mutations holds a request to the controller_mutation_rate of its client (KIP-599): each item counts as many
-// partitions as it makes or deletes.
-type mutations struct{ *quota.Mutations }
+// mutationQuota applies the client's controller_mutation_rate quota (KIP-599) to one request. Each item costs
+// the number of partitions that it creates or deletes.
+type mutationQuota struct{ *quota.Mutations }
 
-// mutationsOf counts the items of a request in their order. A strict one refuses those that come when the
-// quota is used up; for older versions all is done, and the client has to wait afterwards. What is refused
-// anyway, such as a topic that exists, does not count.
-func mutationsOf(env *request.Env, client request.Client, strict bool, items []common.Change) mutations {
+// chargeMutations charges the items of a request to the quota, in order. If strict is set, items fail once
+// the quota is used up. Otherwise, for older request versions, all items proceed and the client is throttled
+// afterwards. An item that will fail anyway, such as a topic that already exists, is not charged.
+func chargeMutations(env *request.Env, client request.Client, strict bool, items []common.Change,
+) mutationQuota {
 	if client.Principal == "" { // see request.Client
-		return mutations{}
+		return mutationQuota{}
 	}
 	m := env.Quotas.Mutations(quota.WhoIs(client.Principal, client.ID), strict)
 	if m == nil {
-		return mutations{}
+		return mutationQuota{}
 	}
 	current := env.Image()
 	for i := range items {
@@ -32,31 +33,31 @@ func mutationsOf(env *request.Env, client request.Client, strict bool, items []c
 		if item.Done {
 			continue
 		}
-		if partitions := mutated(env, current, item.Request); partitions > 0 {
+		if partitions := mutationCost(env, current, item.Request); partitions > 0 {
 			if err := m.Take(partitions); err != nil {
 				*item = common.Change{Name: item.Name, Err: err, Done: true}
 			}
 		}
 	}
-	return mutations{m}
+	return mutationQuota{m}
 }
 
-// mutated returns how many partitions a change makes or deletes.
-func mutated(env *request.Env, current *image.Image, change any) int {
+// mutationCost returns how many partitions a change creates or deletes.
+func mutationCost(env *request.Env, current *image.Image, change any) int {
 	switch r := change.(type) {
 	case controller.CreateTopic:
 		switch {
 		case current.Topic(r.Name) != nil:
 			return 0
 		case len(r.Assignments) > 0:
-			return possible(len(r.Assignments))
+			return chargeable(len(r.Assignments))
 		case r.Partitions < 0:
 			return int(env.Layers(current, nil).BrokerInt(kafkaconfig.NumPartitions))
 		}
-		return possible(int(r.Partitions))
+		return chargeable(int(r.Partitions))
 	case controller.CreatePartitions:
 		if topic := current.Topic(r.Topic); topic != nil {
-			return possible(int(r.Count) - len(topic.Partitions))
+			return chargeable(int(r.Count) - len(topic.Partitions))
 		}
 	case controller.DeleteTopic:
 		if topic := topicOf(current, topicKey{name: r.Name, named: r.Name != "", id: r.ID}); topic != nil {
@@ -66,16 +67,16 @@ func mutated(env *request.Env, current *image.Image, change any) int {
 	return 0
 }
 
-// possible returns how many partitions are made if somebody asks for so many: too many are refused.
-func possible(partitions int) int {
+// chargeable returns partitions, or 0 if the controller will reject that many.
+func chargeable(partitions int) int {
 	if partitions > controller.MaxPartitions {
 		return 0
 	}
 	return partitions
 }
 
-// millis returns how long the client has to wait now.
-func (m mutations) millis() int32 {
+// throttleMillis returns the client's throttle time in milliseconds, rounded up.
+func (m mutationQuota) throttleMillis() int32 {
 	if m.Mutations == nil {
 		return 0
 	}

@@ -41,7 +41,8 @@ func TryInitProducerID(env *request.Env, client request.Client, r *protocol.Requ
 	return nil
 }
 
-// mayWriteSomewhere tells whether the client can make use of a producer id (KIP-679).
+// mayWriteSomewhere reports whether the client may get a producer id: it needs IDEMPOTENT_WRITE on the
+// cluster or WRITE on any topic (KIP-679).
 func mayWriteSomewhere(env *request.Env, client request.Client) bool {
 	return env.May(client, acl.IdempotentWrite, acl.Cluster) ||
 		env.MaySome(client, acl.Write, acl.Topic("").Type)
@@ -57,21 +58,22 @@ func producerIDRefused(code protocol.Code) *kmsg.InitProducerIDResponse {
 func InitProducerID(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.InitProducerIDRequest)
 	if body.TransactionalID == nil {
-		// Without an answer in time the producer shall try again: no id was used up that it could miss.
+		// After a timeout the producer should retry, which is safe because it has not been given an id.
 		return &producerIDTask{env: env, response: producerIDRefused(protocol.CoordinatorLoadInProgress)}
 	}
 	init := transaction.Init{TimeoutMillis: body.TransactionTimeoutMillis}
 	if body.ProducerID != -1 {
 		init.Expected = &transaction.Producer{ID: body.ProducerID, Epoch: body.ProducerEpoch}
 	}
-	return askID(env, client, *body.TransactionalID, init, func(one common.CoordinatorCall) kmsg.Response {
+	respond := func(one common.CoordinatorCall) kmsg.Response {
 		response := producerIDRefused(one.Code)
 		response.ErrorCode = fencedBefore(4, body.Version, one.Code)
 		if producer, is := one.Result.(transaction.Producer); is {
 			response.ProducerID, response.ProducerEpoch = producer.ID, producer.Epoch
 		}
 		return response
-	})
+	}
+	return newProducerTask(env, client, *body.TransactionalID, init, respond)
 }
 
 // producerIDTask is the task of an InitProducerID request without a transactional id.

@@ -20,11 +20,11 @@ import (
 //	4    several transactions at once, verification only; sent by brokers (KIP-890)
 //	5    TRANSACTION_ABORTABLE
 //
-// Partitions of a transaction belong to it all together: if one of them does not exist none is added, and the
-// others are told OPERATION_NOT_ATTEMPTED.
+// The partitions are added atomically. If one of them does not exist, none is added and the others get
+// OPERATION_NOT_ATTEMPTED.
 func AddPartitionsToTxn(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.AddPartitionsToTxnRequest)
-	added := &partitionsAnswer{env: env, client: client, version: body.Version}
+	added := &addPartitionsBuilder{env: env, client: client, version: body.Version}
 	if body.Version < 4 {
 		one := kmsg.NewAddPartitionsToTxnRequestTransaction()
 		one.TransactionalID = body.TransactionalID
@@ -38,7 +38,7 @@ func AddPartitionsToTxn(env *request.Env, client request.Client, r *protocol.Req
 	} else if added.code = env.Refusal(client, acl.ClusterAction, acl.Cluster); added.code == protocol.None {
 		added.transactions = body.Transactions
 	}
-	task := askIDs(env)
+	task := newTransactionsTask(env)
 	task.Respond = added.response
 	current := env.Image()
 	for i := range added.transactions {
@@ -47,29 +47,31 @@ func AddPartitionsToTxn(env *request.Env, client request.Client, r *protocol.Req
 	return task
 }
 
-// partitionsAnswer builds the answer.
-type partitionsAnswer struct {
+// addPartitionsBuilder builds an AddPartitionsToTxn response.
+type addPartitionsBuilder struct {
 	env          *request.Env
 	client       request.Client
 	version      int16
-	code         protocol.Code // for the whole answer
+	code         protocol.Code // for the whole response
 	transactions []kmsg.AddPartitionsToTxnRequestTransaction
 }
 
-// ask returns the question to the coordinator, with a known answer if it is not asked.
-func (p *partitionsAnswer) ask(current *image.Image, t *kmsg.AddPartitionsToTxnRequestTransaction) common.CoordinatorCall {
+// ask returns the coordinator call for one transaction. If a check fails here, the call already has its
+// outcome and is not sent.
+func (p *addPartitionsBuilder) ask(current *image.Image, t *kmsg.AddPartitionsToTxnRequestTransaction,
+) common.CoordinatorCall {
 	one := common.CoordinatorCall{Key: t.TransactionalID}
 	if t.TransactionalID == "" {
 		one.Code = protocol.InvalidRequest
 		return one
 	}
-	if one.Reject(p.refusal(acl.TransactionalID(t.TransactionalID))); one.Code != protocol.None {
+	if one.Reject(p.authorize(acl.TransactionalID(t.TransactionalID))); one.Code != protocol.None {
 		return one
 	}
-	var places []transaction.TopicPartition
+	var partitions []transaction.TopicPartition
 	codes, missing := []protocol.Code(nil), false
 	for _, topic := range t.Topics {
-		refused := p.refusal(acl.Topic(topic.Topic))
+		refused := p.authorize(acl.Topic(topic.Topic))
 		for _, index := range topic.Partitions {
 			code := protocol.OperationNotAttempted
 			if _, exists := current.Topic(topic.Topic).Partition(index); refused != protocol.None {
@@ -77,7 +79,7 @@ func (p *partitionsAnswer) ask(current *image.Image, t *kmsg.AddPartitionsToTxnR
 			} else if !exists {
 				code, missing = protocol.UnknownTopicOrPartition, true
 			}
-			places = append(places, transaction.TopicPartition{Topic: topic.Topic, Partition: index})
+			partitions = append(partitions, transaction.TopicPartition{Topic: topic.Topic, Partition: index})
 			codes = append(codes, code)
 		}
 	}
@@ -86,38 +88,38 @@ func (p *partitionsAnswer) ask(current *image.Image, t *kmsg.AddPartitionsToTxnR
 	case missing:
 		one.Result = codes
 	case t.VerifyOnly:
-		one.Body = coordinator.Verify{Producer: producer, Places: places}
+		one.Body = coordinator.Verify{Producer: producer, Places: partitions}
 	default:
-		one.Body = coordinator.Add{Producer: producer, Places: places, Generation: p.generation()}
+		one.Body = coordinator.Add{Producer: producer, Places: partitions, Generation: p.transactionVersion()}
 	}
 	return one
 }
 
-// refusal checks whether the client may write to a topic or with an id. Newer versions come from brokers,
-// which have checked that themselves.
-func (p *partitionsAnswer) refusal(to acl.Resource) protocol.Code {
+// authorize checks the WRITE permission on a topic or a transactional id. Requests from version 4 on come
+// from brokers, which have already authorized the client.
+func (p *addPartitionsBuilder) authorize(to acl.Resource) protocol.Code {
 	if p.version >= 4 {
 		return protocol.None
 	}
 	return p.env.Refusal(p.client, acl.Write, to)
 }
 
-// generation is the transaction version of the client: brokers add partitions only for those of the second
-// generation.
-func (p *partitionsAnswer) generation() int16 {
+// transactionVersion returns the transaction version of the producer. Brokers add partitions only for
+// producers of transaction version 2 (KIP-890).
+func (p *addPartitionsBuilder) transactionVersion() int16 {
 	if p.version > 3 {
 		return transaction.SecondGeneration
 	}
 	return transaction.FirstGeneration
 }
 
-func (p *partitionsAnswer) response(items []common.CoordinatorCall) kmsg.Response {
+func (p *addPartitionsBuilder) response(items []common.CoordinatorCall) kmsg.Response {
 	response := kmsg.NewPtrAddPartitionsToTxnResponse()
 	response.ErrorCode = int16(p.code)
 	for i := range p.transactions {
 		topics := p.topics(&p.transactions[i], &items[i])
 		if p.version < 4 {
-			response.Topics = firstTopics(topics)
+			response.Topics = topicsBeforeV4(topics)
 			break
 		}
 		one := kmsg.NewAddPartitionsToTxnResponseTransaction()
@@ -127,7 +129,8 @@ func (p *partitionsAnswer) response(items []common.CoordinatorCall) kmsg.Respons
 	return response
 }
 
-func (p *partitionsAnswer) topics(t *kmsg.AddPartitionsToTxnRequestTransaction, one *common.CoordinatorCall,
+func (p *addPartitionsBuilder) topics(t *kmsg.AddPartitionsToTxnRequestTransaction,
+	one *common.CoordinatorCall,
 ) []kmsg.AddPartitionsToTxnResponseTransactionTopic {
 	codes, each := one.Result.([]protocol.Code)
 	var topics []kmsg.AddPartitionsToTxnResponseTransactionTopic
@@ -150,8 +153,8 @@ func (p *partitionsAnswer) topics(t *kmsg.AddPartitionsToTxnRequestTransaction, 
 	return topics
 }
 
-// firstTopics is the form of the versions below 4.
-func firstTopics(topics []kmsg.AddPartitionsToTxnResponseTransactionTopic,
+// topicsBeforeV4 converts the results to the layout before version 4.
+func topicsBeforeV4(topics []kmsg.AddPartitionsToTxnResponseTransactionTopic,
 ) []kmsg.AddPartitionsToTxnResponseTopic {
 	list := make([]kmsg.AddPartitionsToTxnResponseTopic, 0, len(topics))
 	for _, topic := range topics {

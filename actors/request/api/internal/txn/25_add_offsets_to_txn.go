@@ -22,27 +22,29 @@ import (
 //	4    TRANSACTION_ABORTABLE
 //
 // The offsets of a group are records of a partition of __consumer_offsets, which becomes part of the
-// transaction. Clients of the second generation do without the request.
+// transaction. Clients of transaction version 2 (KIP-890) do not send this request.
 func AddOffsetsToTxn(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.AddOffsetsToTxnRequest)
 	add := coordinator.Add{
 		Producer:   transaction.Producer{ID: body.ProducerID, Epoch: body.ProducerEpoch},
-		Places:     []transaction.TopicPartition{offsetsPlace(env, body.Group)},
+		Places:     []transaction.TopicPartition{offsetsPartition(env, body.Group)},
 		Generation: transaction.FirstGeneration,
 	}
-	task := askID(env, client, body.TransactionalID, add, func(one common.CoordinatorCall) kmsg.Response {
+	respond := func(one common.CoordinatorCall) kmsg.Response {
 		response := kmsg.NewPtrAddOffsetsToTxnResponse()
 		response.ErrorCode = fencedBefore(2, body.Version, one.Code)
 		return response
-	})
+	}
+	task := newProducerTask(env, client, body.TransactionalID, add, respond)
 	if one := &task.Items[0]; one.Code == protocol.None {
 		one.Reject(env.Refusal(client, acl.Read, acl.Group(body.Group)))
 	}
 	return task
 }
 
-// offsetsPlace returns the partition that a group's offsets go to, or will go to when the topic is made.
-func offsetsPlace(env *request.Env, group string) transaction.TopicPartition {
+// offsetsPartition returns the group's partition of __consumer_offsets, even if that topic has not been
+// created yet.
+func offsetsPartition(env *request.Env, group string) transaction.TopicPartition {
 	current := env.Image()
 	count := int32(env.Layers(current, nil).BrokerInt(kafkaconfig.OffsetsPartitions))
 	if topic := current.Topic(image.OffsetsTopic); topic != nil {

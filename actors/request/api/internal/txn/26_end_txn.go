@@ -15,9 +15,9 @@ import (
 //	2    PRODUCER_FENCED
 //	3    flexible
 //	4    TRANSACTION_ABORTABLE
-//	5    the second generation: the answer has the id and epoch of the next transaction (KIP-890)
+//	5    transaction version 2: the response has the id and epoch of the next transaction (KIP-890)
 //
-// It is answered when the end is decided: the partitions are told afterwards.
+// The response is sent once the commit or abort is decided. The transaction markers are written afterwards.
 func EndTxn(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.EndTxnRequest)
 	end := transaction.End{
@@ -28,7 +28,7 @@ func EndTxn(env *request.Env, client request.Client, r *protocol.Request) call.T
 	if body.Version > 4 {
 		end.Generation = transaction.SecondGeneration
 	}
-	return askID(env, client, body.TransactionalID, end, func(one common.CoordinatorCall) kmsg.Response {
+	respond := func(one common.CoordinatorCall) kmsg.Response {
 		response := kmsg.NewPtrEndTxnResponse()
 		response.ErrorCode = fencedBefore(2, body.Version, one.Code)
 		response.ProducerID, response.ProducerEpoch = -1, -1
@@ -36,5 +36,6 @@ func EndTxn(env *request.Env, client request.Client, r *protocol.Request) call.T
 			response.ProducerID, response.ProducerEpoch = producer.ID, producer.Epoch
 		}
 		return response
-	})
+	}
+	return newProducerTask(env, client, body.TransactionalID, end, respond)
 }

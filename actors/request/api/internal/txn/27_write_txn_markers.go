@@ -18,34 +18,34 @@ import (
 //	2    the version of the transaction protocol with each marker (KIP-1228)
 //
 // The coordinator of a transaction sends it to the leaders of all partitions that take part. An administrator
-// may send it too, to end a transaction that its coordinator has forgotten (KIP-664). It is answered when the
-// markers are committed. Each partition stands for itself.
+// may send it too, to end a transaction that its coordinator has forgotten (KIP-664). The response is sent
+// when the markers are committed. Each partition has its own outcome.
 func WriteTxnMarkers(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.WriteTxnMarkersRequest)
 	task := &markerWriting{request: body}
 	task.Env, task.Timeout = env, env.Settings.RequestTimeout
-	l, now := common.NewClusterView(env), env.Now().UnixMilli()
+	view, now := common.NewClusterView(env), env.Now().UnixMilli()
 	refused := protocol.None
 	if !env.May(client, acl.Alter, acl.Cluster) {
 		refused = env.Refusal(client, acl.ClusterAction, acl.Cluster)
 	}
 	for i := range body.Markers {
-		ending := endingOf(&body.Markers[i], now)
+		ending := endTransactionOf(&body.Markers[i], now)
 		for _, topic := range body.Markers[i].Topics {
 			for _, index := range topic.Partitions {
 				if refused != protocol.None {
 					task.Items = append(task.Items, common.RejectedProposal(refused))
 					continue
 				}
-				task.Items = append(task.Items, marker(l, topic.Topic, index, ending))
+				task.Items = append(task.Items, marker(view, topic.Topic, index, ending))
 			}
 		}
 	}
 	return task
 }
 
-// endingOf returns the request that a marker sends to each of its partitions.
-func endingOf(m *kmsg.WriteTxnMarkersRequestMarker, now int64) partition.EndTransaction {
+// endTransactionOf returns the request that a marker sends to each of its partitions.
+func endTransactionOf(m *kmsg.WriteTxnMarkersRequestMarker, now int64) partition.EndTransaction {
 	return partition.EndTransaction{
 		TransactionMarker: partitionlog.TransactionMarker{
 			ProducerID: m.ProducerID, ProducerEpoch: m.ProducerEpoch, CoordinatorEpoch: m.CoordinatorEpoch,
@@ -55,8 +55,9 @@ func endingOf(m *kmsg.WriteTxnMarkersRequestMarker, now int64) partition.EndTran
 	}
 }
 
-func marker(l common.ClusterView, topic string, index int32, ending partition.EndTransaction) common.Proposal {
-	replica, code := l.Replica(topic, index)
+func marker(view common.ClusterView, topic string, index int32, ending partition.EndTransaction,
+) common.Proposal {
+	replica, code := view.Replica(topic, index)
 	if code != protocol.None {
 		return common.RejectedProposal(code)
 	}

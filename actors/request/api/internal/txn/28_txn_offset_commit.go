@@ -33,7 +33,7 @@ import (
 //
 // First the transaction coordinator is asked whether the group's partition of __consumer_offsets is part of
 // the transaction, unless the transaction has begun there: a late request must not begin a transaction that
-// nobody ends. In version 5 the partition is added by the same question. Then the group is asked. Each
+// nobody ends. In version 5 the partition is added by the same request. Then the group is asked. Each
 // partition has its own outcome; those that do not exist are not passed on.
 func TxnOffsetCommit(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.TxnOffsetCommitRequest)
@@ -45,8 +45,9 @@ func TxnOffsetCommit(env *request.Env, client request.Client, r *protocol.Reques
 	refused := cmp.Or(env.Refusal(client, acl.Write, acl.TransactionalID(body.TransactionalID)),
 		env.Refusal(client, acl.Read, acl.Group(body.Group)))
 	for i := range body.Topics {
-		topic, outcome := common.ResolveTopic(t.Image, body.Version >= 6, body.Topics[i].Topic, body.Topics[i].TopicID)
-		if code := cmp.Or(refused, common.AuthorizeRead(env, client, topic, body.Topics[i].Topic)); code != protocol.None {
+		name := body.Topics[i].Topic
+		topic, outcome := common.ResolveTopic(t.Image, body.Version >= 6, name, body.Topics[i].TopicID)
+		if code := cmp.Or(refused, common.AuthorizeRead(env, client, topic, name)); code != protocol.None {
 			topic, outcome = nil, code
 		}
 		for j := range body.Topics[i].Partitions {
@@ -88,8 +89,8 @@ type transactionalCommit struct {
 	commit   groupactor.Commit
 	timeout  time.Duration
 
-	code  protocol.Code   // for all offsets that are passed on
-	codes []protocol.Code // of each, if there is none of all
+	code  protocol.Code   // for all forwarded offsets
+	codes []protocol.Code // for each forwarded offset, if code is None
 }
 
 // Start implements call.Task.
@@ -132,7 +133,7 @@ func (t *transactionalCommit) partition() *partition.Replica {
 	return t.Env.Replicas.LookupID(topic.ID, index)
 }
 
-// verify asks the coordinator of the transaction.
+// verify asks the transaction coordinator whether the partition of replica is part of the transaction.
 func (t *transactionalCommit) verify(q *call.Questions, replica *partition.Replica) {
 	node, found := coordinatorOf(t.ClusterView, t.request.TransactionalID)
 	if !found {
@@ -146,30 +147,32 @@ func (t *transactionalCommit) verify(q *call.Questions, replica *partition.Repli
 	transaction.ProducerID, transaction.ProducerEpoch = t.request.ProducerID, t.request.ProducerEpoch
 	transaction.VerifyOnly = t.request.Version < 5
 	transaction.Topics = append(transaction.Topics, topic)
-	question := kmsg.NewPtrAddPartitionsToTxnRequest()
-	question.Version = 5
-	question.Transactions = append(question.Transactions, transaction)
-	t.code = protocol.CoordinatorLoadInProgress // until there is an answer, as Kafka tells a timeout
+	verifyRequest := kmsg.NewPtrAddPartitionsToTxnRequest()
+	verifyRequest.Version = 5
+	verifyRequest.Transactions = append(verifyRequest.Transactions, transaction)
+	t.code = protocol.CoordinatorLoadInProgress // until the reply comes, as for a timeout in Kafka
 	q.Ask(t.Env.Brokers, func(replyTo kit.Address, token uint64) any {
-		return interbroker.Ask{Node: node, Request: question, Timeout: t.timeout, ReplyTo: replyTo, Token: token}
+		return interbroker.Ask{
+			Node: node, Request: verifyRequest, Timeout: t.timeout, ReplyTo: replyTo, Token: token,
+		}
 	})
 }
 
 // coordinatorOf returns the broker that coordinates a transactional id: the leader of its partition of
 // __transaction_state, which is found as that of a group is.
-func coordinatorOf(l common.ClusterView, id string) (int32, bool) {
-	topic := l.Image.Topic(image.TransactionsTopic)
+func coordinatorOf(view common.ClusterView, id string) (int32, bool) {
+	topic := view.Image.Topic(image.TransactionsTopic)
 	if topic == nil {
 		return 0, false
 	}
 	p, _ := topic.Partition(coordinatorkit.PartitionOf(id, int32(len(topic.Partitions))))
-	leader := l.PartitionInfo(p, l.LocalTopic(topic), image.NoListener).Leader
+	leader := view.PartitionInfo(p, view.LocalTopic(topic), image.NoListener).Leader
 	return leader, leader != partition.NoLeader
 }
 
-// ask asks the group.
+// ask sends the offset commit to the group coordinator.
 func (t *transactionalCommit) ask(q *call.Questions) {
-	t.code = protocol.CoordinatorNotAvailable // until there is an answer
+	t.code = protocol.CoordinatorNotAvailable // until the reply comes
 	q.Ask(t.Env.Groups, func(replyTo kit.Address, token uint64) any {
 		return groupactor.Ask{
 			Group: t.request.Group, Body: t.commit, ReplyTo: replyTo, Token: token,
@@ -192,7 +195,7 @@ func (t *transactionalCommit) Answer(q *call.Questions, reply any) {
 	}
 }
 
-// verified returns the answer to the question whether the partition is part of the transaction.
+// verified returns the outcome of the verification: None if the partition is part of the transaction.
 func (t *transactionalCommit) verified(m interbroker.Answered) protocol.Code {
 	response, is := m.Response.(*kmsg.AddPartitionsToTxnResponse)
 	switch {
@@ -220,7 +223,7 @@ func codeOfVerification(code protocol.Code, version int16) protocol.Code {
 	case code == protocol.TransactionAbortable && version < 4, code == protocol.ClusterAuthorizationFailed:
 		return protocol.InvalidTxnState
 	case code == protocol.NetworkException:
-		return protocol.CoordinatorLoadInProgress // which older clients repeat without looking for us again
+		return protocol.CoordinatorLoadInProgress // Older clients retry this without FindCoordinator.
 	case code == protocol.NotEnoughReplicas:
 		return protocol.CoordinatorNotAvailable
 	}
@@ -243,7 +246,7 @@ func (t *transactionalCommit) Response() kmsg.Response {
 				}
 			}
 			if code == protocol.CoordinatorLoadInProgress && t.request.Version < 2 {
-				code = protocol.CoordinatorNotAvailable // the other would end clients before Kafka 2.0
+				code = protocol.CoordinatorNotAvailable // The other code is fatal before Kafka 2.0.
 			}
 			one := kmsg.NewTxnOffsetCommitResponseTopicPartition()
 			one.Partition, one.ErrorCode = p.Partition, int16(code)

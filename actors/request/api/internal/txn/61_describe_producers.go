@@ -18,7 +18,7 @@ func DescribeProducers(env *request.Env, client request.Client, r *protocol.Requ
 	body := r.Body.(*kmsg.DescribeProducersRequest)
 	task := &producerDescription{request: body}
 	task.Env, task.Timeout = env, env.Settings.RequestTimeout
-	l := common.NewClusterView(env)
+	view := common.NewClusterView(env)
 	for _, topic := range body.Topics {
 		refused := common.AuthorizeRead(env, client, nil, topic.Topic)
 		invalid := common.Truncate(image.InvalidTopicName(topic.Topic))
@@ -28,17 +28,17 @@ func DescribeProducers(env *request.Env, client request.Client, r *protocol.Requ
 				task.Items = append(task.Items, common.RejectedProposal(refused))
 				continue
 			}
-			task.Items = append(task.Items, producersOf(l, topic.Topic, index, invalid != ""))
+			task.Items = append(task.Items, producersOf(view, topic.Topic, index, invalid != ""))
 		}
 	}
 	return task
 }
 
-func producersOf(l common.ClusterView, topic string, index int32, invalid bool) common.Proposal {
+func producersOf(view common.ClusterView, topic string, index int32, invalid bool) common.Proposal {
 	if invalid {
 		return common.RejectedProposal(protocol.InvalidTopicException)
 	}
-	replica, code := l.Replica(topic, index)
+	replica, code := view.Replica(topic, index)
 	if code != protocol.None {
 		return common.RejectedProposal(code)
 	}
@@ -50,7 +50,7 @@ func producersOf(l common.ClusterView, topic string, index int32, invalid bool) 
 type producerDescription struct {
 	common.ProposalTask
 	request *kmsg.DescribeProducersRequest
-	invalid []string // by topic: why its name is not one, else empty
+	invalid []string // by topic: why its name is invalid, or ""
 }
 
 // Response implements call.Task.

@@ -14,11 +14,11 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// DescribeTransactions, version 0 (KIP-664). While the end of a transaction is carried out its partitions are
-// those that do not know it yet.
+// DescribeTransactions, version 0 (KIP-664). For a transaction that is being committed or aborted, only the
+// partitions without a marker are listed.
 func DescribeTransactions(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.DescribeTransactionsRequest)
-	task := askIDs(env)
+	task := newTransactionsTask(env)
 	for _, id := range body.TransactionalIDs {
 		one := common.CoordinatorCall{Key: id, Body: coordinator.Describe{}}
 		if id == "" {
@@ -54,25 +54,26 @@ func describedTransaction(one *common.CoordinatorCall) kmsg.DescribeTransactions
 	answer.State, answer.TimeoutMillis = record.State.String(), record.TimeoutMillis
 	answer.StartTimestamp = record.Started
 	answer.ProducerID, answer.ProducerEpoch = record.Producer.ID, record.Producer.Epoch
-	places := record.Partitions
+	partitions := record.Partitions
 	if record.State.Prepared() {
-		places = described.Unmarked
+		partitions = described.Unmarked
 	}
-	answer.Topics = topicsOf(places)
+	answer.Topics = topicsOf(partitions)
 	return answer
 }
 
 // topicsOf groups partitions, which are in order.
-func topicsOf(places []transaction.TopicPartition) []kmsg.DescribeTransactionsResponseTransactionStateTopic {
+func topicsOf(partitions []transaction.TopicPartition,
+) []kmsg.DescribeTransactionsResponseTransactionStateTopic {
 	var topics []kmsg.DescribeTransactionsResponseTransactionStateTopic
-	for _, place := range places {
-		if n := len(topics); n == 0 || topics[n-1].Topic != place.Topic {
+	for _, tp := range partitions {
+		if n := len(topics); n == 0 || topics[n-1].Topic != tp.Topic {
 			topic := kmsg.NewDescribeTransactionsResponseTransactionStateTopic()
-			topic.Topic = place.Topic
+			topic.Topic = tp.Topic
 			topics = append(topics, topic)
 		}
 		last := &topics[len(topics)-1]
-		last.Partitions = append(last.Partitions, place.Partition)
+		last.Partitions = append(last.Partitions, tp.Partition)
 	}
 	return topics
 }

@@ -26,10 +26,10 @@ import (
 //
 // Each broker lists the ids that it coordinates.
 
-// maxPattern bounds the pattern of a client.
+// maxPattern limits the length of a transactional id pattern, in bytes.
 const maxPattern = 4096
 
-// TryListTransactions refuses a pattern that is none.
+// TryListTransactions rejects a request with an invalid pattern, and returns nil for any other.
 func TryListTransactions(_ *request.Env, _ request.Client, r *protocol.Request) kmsg.Response {
 	if _, err := idPattern(r.Body.(*kmsg.ListTransactionsRequest)); err != nil {
 		response := kmsg.NewPtrListTransactionsResponse()
@@ -58,7 +58,7 @@ func idPattern(body *kmsg.ListTransactionsRequest) (*regexp.Regexp, error) {
 // ListTransactions handles ListTransactions requests.
 func ListTransactions(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.ListTransactionsRequest)
-	l := &idList{env: env, client: client, code: protocol.CoordinatorNotAvailable}
+	l := &transactionList{env: env, client: client, code: protocol.CoordinatorNotAvailable}
 	var states []transaction.State
 	for _, name := range body.StateFilters {
 		if state, known := transaction.StateOf(name); known {
@@ -83,30 +83,30 @@ func ListTransactions(env *request.Env, client request.Client, r *protocol.Reque
 	return l
 }
 
-// idList is the task of a ListTransactions request.
+// transactionList is the task of a ListTransactions request.
 //
 //	asking the manager       who the coordinators are
 //	asking the coordinators  what ids they have
 //	done
-type idList struct {
+type transactionList struct {
 	env     *request.Env
 	client  request.Client
 	keep    func(*coordinator.Summary) bool
-	unknown []string // filters that are no states
+	unknown []string // state filters that name no known state
 	code    protocol.Code
 	ids     []coordinator.Summary
 	missing int // coordinators that have not answered
 }
 
 // Start implements call.Task.
-func (l *idList) Start(q *call.Questions) {
+func (l *transactionList) Start(q *call.Questions) {
 	q.Ask(l.env.Transactions, func(replyTo kit.Address, token uint64) any {
 		return coordinatorkit.List{ReplyTo: replyTo, Token: token}
 	})
 }
 
 // Answer implements call.Task.
-func (l *idList) Answer(q *call.Questions, reply any) {
+func (l *transactionList) Answer(q *call.Questions, reply any) {
 	switch m := reply.(type) {
 	case coordinatorkit.Listed:
 		if m.Err != nil {
@@ -128,7 +128,7 @@ func (l *idList) Answer(q *call.Questions, reply any) {
 }
 
 // Response implements call.Task.
-func (l *idList) Response() kmsg.Response {
+func (l *transactionList) Response() kmsg.Response {
 	response := kmsg.NewPtrListTransactionsResponse()
 	response.UnknownStateFilters = l.unknown
 	if response.ErrorCode = int16(l.code); l.missing > 0 {
@@ -151,4 +151,4 @@ func (l *idList) Response() kmsg.Response {
 }
 
 // Deadline implements call.Task.
-func (l *idList) Deadline() time.Duration { return l.env.Settings.RequestTimeout }
+func (l *transactionList) Deadline() time.Duration { return l.env.Settings.RequestTimeout }

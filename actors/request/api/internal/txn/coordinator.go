@@ -11,8 +11,9 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// askIDs returns the task of a request about transactional ids, without items yet.
-func askIDs(env *request.Env) *common.CoordinatorTask {
+// newTransactionsTask returns a task that sends its calls to transaction coordinators. The caller sets Items
+// and Respond.
+func newTransactionsTask(env *request.Env) *common.CoordinatorTask {
 	return &common.CoordinatorTask{
 		Timeout: env.Settings.RequestTimeout,
 		Tell: func(one *common.CoordinatorCall, replyTo kit.Address, token uint64) {
@@ -21,17 +22,18 @@ func askIDs(env *request.Env) *common.CoordinatorTask {
 	}
 }
 
-// askID returns the task of a producer's request about its id. An empty one is a mistake of the client.
-func askID(env *request.Env, client request.Client, id string, body any,
+// newProducerTask returns the task of a producer's request about its transactional id. The id must not be
+// empty, and the client needs the WRITE permission on it.
+func newProducerTask(env *request.Env, client request.Client, id string, body any,
 	respond func(one common.CoordinatorCall) kmsg.Response,
 ) *common.CoordinatorTask {
-	task := askIDs(env).ForKey(id, body, protocol.InvalidRequest, respond)
+	task := newTransactionsTask(env).ForKey(id, body, protocol.InvalidRequest, respond)
 	task.Items[0].Reject(env.Refusal(client, acl.Write, acl.TransactionalID(id)))
 	return task
 }
 
-// fencedBefore returns the code of a producer that was fenced as a client knows it: PRODUCER_FENCED came
-// with a version of each request, and stood under INVALID_PRODUCER_EPOCH before.
+// fencedBefore returns code as a client of the given request version understands it. PRODUCER_FENCED was
+// introduced in version first of the API; older versions get INVALID_PRODUCER_EPOCH.
 func fencedBefore(first, version int16, code protocol.Code) int16 {
 	if code == protocol.ProducerFenced && version < first {
 		code = protocol.InvalidProducerEpoch
