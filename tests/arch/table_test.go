@@ -143,8 +143,8 @@ var allowed = map[string]string{
 	"actors/broker/backup.go":   "runs on the goroutines of the HTTP listener, which may wait",
 	"storage/walactor/stall.go": "watches from outside whether the disk answers during a turn",
 
-	"actors/request/fetch/shared.go":  "a table that connections share, locked for a moment: sessions outlive them",
-	"actors/request/fetch/session.go": "two connections may use a session at the same time, each for a moment",
+	"actors/request/fetch/session_cache.go": "a table that connections share, locked for a moment: sessions outlive them",
+	"actors/request/fetch/session.go":       "two connections may use a session at the same time, each for a moment",
 }
 
 // cardKeys are the lines that the card of an actor has, in its package's doc.go.

@@ -14,20 +14,21 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Actor answers the fetches of one connection. See the package comment for its card.
+// Actor serves the Fetch requests of one connection. See the package comment for its card.
 type Actor struct {
 	env       *request.Env
 	log       zerolog.Logger // sampled
 	client    request.Client
 	sessions  sessions
 	watches   watches
-	waiting   []*work // oldest first
-	held      int     // items of all waiting fetches
-	last      uint64  // number of the newest work
+	waiting   []*pendingFetch // oldest first
+	held      int             // items of all waiting fetches
+	last      uint64          // number of the latest fetch
 	finishing bool
 }
 
-// maxBatch bounds how many messages one turn takes: many wake-ups then cost one look.
+// maxBatch limits the messages that the actor handles in one batch. All wake-ups of a batch cause only one
+// read.
 const maxBatch = 256
 
 // Spec returns how to spawn the fetch actor of a client's connection.
@@ -51,7 +52,7 @@ func (a *Actor) Receive(c *kit.Context) {
 		for _, message := range m.Messages {
 			a.on(c, message)
 		}
-		a.settle(c)
+		a.completeReady(c)
 	case kit.Stopping:
 		a.onStopping(c)
 	}
@@ -65,8 +66,8 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onWoken(m)
 	case expired:
 		a.onExpired(c, m)
-	case recalled:
-		a.onRecalled()
+	case remoteFetched:
+		a.onRemoteFetched()
 	case Reauthenticated:
 		a.client = m.Client
 	case Hurry:
@@ -77,11 +78,11 @@ func (a *Actor) on(c *kit.Context, message any) {
 	}
 }
 
-// onRead answers a request at once or lets it wait.
+// onRead completes a fetch immediately or delays it.
 func (a *Actor) onRead(c *kit.Context, m Read) {
 	r := m.Request.Body.(*kmsg.FetchRequest)
 	a.last++
-	w := newWork(a.last, m, r, int(a.env.Settings.FetchMaxBytes))
+	w := newPendingFetch(a.last, m, r, int(a.env.Settings.FetchMaxBytes))
 	w.limits.listener = a.client.Listener
 	if partitionCount(r) > maxPartitions {
 		a.refuse(c, w, protocol.InvalidRequest)
@@ -97,14 +98,15 @@ func (a *Actor) onRead(c *kit.Context, m Read) {
 		return
 	}
 	if m.Empty {
-		a.answer(c, w)
+		a.complete(c, w)
 		return
 	}
 	w.items = a.resolve(&w.scope)
 	defer w.release() // after a crash, too: onStopping knows only the fetches that wait
 	w.request += partitionCost * int64(len(w.items))
-	if w.look() || a.finishing || a.held+len(w.items) > maxPartitions || !a.sessions.shared.wait(w.request) {
-		a.answer(c, w)
+	if w.readPartitions() || a.finishing || a.held+len(w.items) > maxPartitions ||
+		!a.sessions.shared.reserveDelayed(w.request) {
+		a.complete(c, w)
 		return
 	}
 	a.wait(c, w)
@@ -112,14 +114,15 @@ func (a *Actor) onRead(c *kit.Context, m Read) {
 
 // resolve finds the replicas to read.
 func (a *Actor) resolve(s *scope) []item {
-	r := resolver{env: a.env, client: a.client, absent: a.absence}
+	r := resolver{env: a.env, client: a.client, absent: a.missingReplica}
 	items := make([]item, 0, s.count())
 	s.each(func(e *entry) { items = append(items, r.item(e)) })
 	return items
 }
 
-// absence says why a partition has no replica on this node, and names its leader if that is known.
-func (a *Actor) absence(k key) (protocol.Code, *partition.Leadership) {
+// missingReplica returns the error code for a partition without a local replica, and the partition's leader
+// if it is known.
+func (a *Actor) missingReplica(k key) (protocol.Code, *partition.Leadership) {
 	current := a.env.Image()
 	topic := current.Topic(k.topic)
 	if k.topic == "" {
@@ -139,7 +142,7 @@ func (a *Actor) absence(k key) (protocol.Code, *partition.Leadership) {
 }
 
 // wait registers the fetch with its partitions.
-func (a *Actor) wait(c *kit.Context, w *work) {
+func (a *Actor) wait(c *kit.Context, w *pendingFetch) {
 	if a.watches.full(len(w.items)) {
 		a.watches.reset(func(r *partition.Replica, token uint64) {
 			r.Waiters.Tell(partition.Unwait{ReplyTo: c.Self(), Token: token})
@@ -151,25 +154,25 @@ func (a *Actor) wait(c *kit.Context, w *work) {
 	a.waiting = append(a.waiting, w)
 	a.held += len(w.items)
 	c.Parent().Tell(Waits{Slot: w.slot})
-	w.timer = c.After(w.patient, expired{work: w.number})
+	w.timer = c.After(w.maxWait, expired{fetch: w.number})
 	a.arm(c, w)
-	awaitRecalls(c, w)
+	awaitRemoteFetches(c, w)
 }
 
 // arm makes sure that every partition of a fetch will wake it.
-func (a *Actor) arm(c *kit.Context, w *work) {
+func (a *Actor) arm(c *kit.Context, w *pendingFetch) {
 	for index := range w.items {
 		a.armItem(c, w, index)
 	}
 }
 
-func (a *Actor) armItem(c *kit.Context, w *work, index int) {
+func (a *Actor) armItem(c *kit.Context, w *pendingFetch, index int) {
 	one := &w.items[index]
 	if one.replica == nil {
 		return
 	}
 	what, offset := watched{one.replica, w.limits.committed}, one.visibleEnd(w.limits)
-	token, send := a.watches.arm(what, offset, user{work: w.number, item: index}, a.waiting[0].number)
+	token, send := a.watches.arm(what, offset, subscriber{fetch: w.number, item: index}, a.waiting[0].number)
 	if send {
 		one.replica.Waiters.Tell(partition.Wait{
 			Offset: offset, Stable: what.stable, Known: one.known, ReplyTo: c.Self(), Token: token,
@@ -177,40 +180,43 @@ func (a *Actor) armItem(c *kit.Context, w *work, index int) {
 	}
 }
 
-// onWoken notes which fetches have to look again; settle looks once for all wake-ups of the turn.
+// onWoken marks the items of delayed fetches that may have new records. completeReady checks them once for
+// the whole batch of messages.
 func (a *Actor) onWoken(m partition.Woken) {
 	for _, u := range a.watches.woken(m) {
-		if w := a.find(u.work); w != nil {
+		if w := a.find(u.fetch); w != nil {
 			w.woken = append(w.woken, u.item)
 		}
 	}
 }
 
-// onExpired ends a wait: the answer has the data there is. For the bucket there is one wait more.
+// onExpired ends the client's wait, so that the fetch completes with the available records. A fetch that
+// awaits a remote fetch gets one extension of remoteFetchTimeout.
 func (a *Actor) onExpired(c *kit.Context, m expired) {
-	w := a.find(m.work)
+	w := a.find(m.fetch)
 	if w == nil {
 		return
 	}
-	w.patient, w.stirred = 0, true
-	if !w.longer && w.cold() {
-		w.longer, w.timer = true, c.After(recallTime, m)
+	w.maxWait, w.reread = 0, true
+	if !w.extended && w.awaitsRemote() {
+		w.extended, w.timer = true, c.After(remoteFetchTimeout, m)
 		return
 	}
-	w.last = true
+	w.waitOver = true
 }
 
 func (a *Actor) hurry() {
 	for _, w := range a.waiting {
-		w.patient, w.stirred, w.last, w.hurried = 0, true, true, !a.finishing
+		w.maxWait, w.reread, w.waitOver, w.hurried = 0, true, true, !a.finishing
 	}
 }
 
-// settle answers the fetches that can be answered after a turn; the others go on waiting.
-func (a *Actor) settle(c *kit.Context) {
+// completeReady completes the delayed fetches that are ready after a batch of messages. The others keep
+// waiting.
+func (a *Actor) completeReady(c *kit.Context) {
 	still := a.waiting[:0]
 	for _, w := range a.waiting {
-		if count := len(w.items); a.maybeAnswer(c, w) {
+		if count := len(w.items); a.maybeComplete(c, w) {
 			a.endWait(w)
 			a.held -= count
 			continue
@@ -224,52 +230,54 @@ func (a *Actor) settle(c *kit.Context) {
 	}
 }
 
-// endWait gives back what a fetch has taken in order to wait. That happens once, though an actor that crashes
-// in settle finds the fetch among the waiting ones again.
-func (a *Actor) endWait(w *work) {
+// endWait stops the timer of a delayed fetch and releases its reserved memory. It is idempotent, because
+// after a panic in completeReady, onStopping finds the same fetch in a.waiting again.
+func (a *Actor) endWait(w *pendingFetch) {
 	w.timer.Stop()
-	a.sessions.shared.waited(w.request)
+	a.sessions.shared.releaseDelayed(w.request)
 	w.request = 0
 }
 
-// rearm asks again for wake-ups that came too early. A partition that has too many waiters wakes the next
-// one at once; so a fetch that it has woken for nothing often enough leaves that partition to its deadline.
-func (a *Actor) rearm(c *kit.Context, w *work) {
+// rearm renews the watches that fired without completing the fetch. A partition with too many waiters wakes a
+// new one immediately. To avoid a busy loop, a fetch stops watching a partition after maxSpuriousWakeups and
+// relies on its deadline.
+func (a *Actor) rearm(c *kit.Context, w *pendingFetch) {
 	for _, index := range w.woken {
 		one := &w.items[index]
 		if one.size == 0 {
-			one.vain++
+			one.spuriousWakeups++
 		}
-		if one.vain <= maxVain {
+		if one.spuriousWakeups <= maxSpuriousWakeups {
 			a.armItem(c, w, index)
 		}
 	}
 	w.woken = w.woken[:0]
 }
 
-// maxVain bounds the wake-ups for nothing that a fetch answers by asking the same partition again.
-const maxVain = 16
+// maxSpuriousWakeups limits how often a fetch watches a partition again after a wake-up that brought no
+// records.
+const maxSpuriousWakeups = 16
 
-// maybeAnswer answers a waiting fetch if it is time.
-func (a *Actor) maybeAnswer(c *kit.Context, w *work) bool {
-	if !w.stirred && (len(w.woken) == 0 || !w.lookAgain()) {
+// maybeComplete completes a delayed fetch if it is ready, and reports whether it did.
+func (a *Actor) maybeComplete(c *kit.Context, w *pendingFetch) bool {
+	if !w.reread && (len(w.woken) == 0 || !w.checkWoken()) {
 		return false
 	}
-	w.stirred = false
-	if w.look(); w.recalls() && !w.last {
-		awaitRecalls(c, w)
+	w.reread = false
+	if w.readPartitions(); w.onlyRemote() && !w.waitOver {
+		awaitRemoteFetches(c, w)
 		return false
 	}
-	a.answer(c, w)
+	a.complete(c, w)
 	return true
 }
 
-// answer sends the response of a fetch that has been read.
-func (a *Actor) answer(c *kit.Context, w *work) {
-	if w.recalls() && !w.hurried {
-		w.giveUpRecalls()
+// complete sends the response of a fetch that has been read.
+func (a *Actor) complete(c *kit.Context, w *pendingFetch) {
+	if w.onlyRemote() && !w.hurried {
+		w.failRemoteFetches()
 	}
-	a.report(w.items)
+	a.logReadErrors(w.items)
 	r := response{header: w.header, committed: w.limits.committed, items: w.items}
 	if s := w.scope.session; s != nil {
 		r.sessionID = s.id
@@ -284,8 +292,8 @@ func (a *Actor) answer(c *kit.Context, w *work) {
 	c.Parent().Tell(Done{Slot: w.slot, frame: r.encode()})
 }
 
-// refuse answers a whole request with a code.
-func (a *Actor) refuse(c *kit.Context, w *work, code protocol.Code) {
+// refuse sends a response that has only a top-level error code.
+func (a *Actor) refuse(c *kit.Context, w *pendingFetch, code protocol.Code) {
 	r := response{header: w.header, code: code}
 	c.Parent().Tell(Done{Slot: w.slot, frame: r.encode()})
 }
@@ -301,7 +309,8 @@ func (a *Actor) endpoints(items []item) []Endpoint {
 	return Endpoints(a.env.Image(), a.client.Listener, leaders)
 }
 
-// Endpoints returns where the clients of a listener reach brokers, each once.
+// Endpoints returns the addresses of brokers on a listener, without duplicates. Brokers that lack the
+// listener are left out.
 func Endpoints(current *image.Image, listener string, brokers []int32) []Endpoint {
 	var found []Endpoint
 	for i, id := range brokers {
@@ -319,8 +328,8 @@ func Endpoints(current *image.Image, listener string, brokers []int32) []Endpoin
 	return found
 }
 
-// report logs damage to our own data, a few times in a minute: the client will try again and again.
-func (a *Actor) report(items []item) {
+// logReadErrors logs the read errors of items. The logger is sampled, because the client keeps retrying.
+func (a *Actor) logReadErrors(items []item) {
 	for i := range items {
 		if one := &items[i]; one.err != nil && one.code != protocol.OffsetOutOfRange {
 			a.log.Error().Err(one.err).Str("topic", one.replica.Topic).Int32("partition", one.replica.Partition).
@@ -329,7 +338,7 @@ func (a *Actor) report(items []item) {
 	}
 }
 
-func (a *Actor) find(number uint64) *work {
+func (a *Actor) find(number uint64) *pendingFetch {
 	for _, w := range a.waiting {
 		if w.number == number {
 			return w
@@ -338,7 +347,7 @@ func (a *Actor) find(number uint64) *work {
 	return nil
 }
 
-// onStopping takes back everything that outlives the actor.
+// onStopping releases what would outlive the actor: reserved memory, file regions, waiters and sessions.
 func (a *Actor) onStopping(c *kit.Context) {
 	for _, w := range a.waiting {
 		a.endWait(w)

@@ -1,33 +1,37 @@
-// Package fetch answers the fetch requests of one connection: sessions, reads within limits, long polls.
+// Package fetch serves the Fetch requests of one connection, with fetch sessions, size limits and long
+// polling.
 //
 //	actor     fetch-<id>
 //	parent    conn-<n>
 //	children  none
-//	owns      the waiting fetches of the connection, its waiters at partitions
-//	on panic  stopped; the connection answers UNKNOWN_SERVER_ERROR, the next fetch makes a new actor
+//	owns      the delayed fetches of the connection, and its waiters at partitions
+//	on panic  stopped; the connection responds with UNKNOWN_SERVER_ERROR, and the next fetch spawns a new actor
 //	loses     nothing: the sessions are in Sessions, where the next actor finds them
-//	mailbox   batched: many wake-ups cost one look
+//	mailbox   batched, so that many wake-ups cause only one read
 //	blocks    on disk, when a cold read looks up an index or checks a segment for the first time
-//	receives  Read, Hurry, Finish, Reauthenticated, partition.Woken, recalled, expired
+//	receives  Read, Hurry, Finish, Reauthenticated, partition.Woken, remoteFetched, expired
 //	sends     Done to its parent, once per Read, and Waits before it; partition.Wait and Unwait to partitions
 //
-// One actor serves a connection for the connection's whole life, instead of one actor per waiting fetch. So
-// the connection's produce requests do not wait for a slow disk. And the waiters at partitions outlive a
-// single fetch (see watches), so that a long poll over a thousand quiet partitions costs no message at all.
+// Fetches run outside the connection's actor, so that Produce requests do not wait for a slow disk. One actor
+// serves all fetches of a connection. Its waiters at partitions outlive a single fetch (see watches), so a
+// long poll over a thousand idle partitions costs no message at all.
 //
-//	a fetch    event                                 next
-//	read       enough, an error, no patience         answered
-//	read       too little                            waiting, with a waiter at every partition
-//	waiting    woken, and now there is enough        answered
-//	waiting    woken, still too little               waiting
-//	waiting    expired, Hurry, Finish                answered with the records there are
-//	either     nothing but records in the bucket     waiting until they are here, at most recallTime longer
-//	                                                 than the client would; then a storage error
+//	a fetch  event                                    next
+//	read     MinBytes reached, an error, MaxWait 0    completed
+//	read     fewer than MinBytes                      delayed, with a waiter at every partition
+//	delayed  woken, MinBytes reached                  completed
+//	delayed  woken, still fewer than MinBytes         delayed
+//	delayed  expired, Hurry, Finish                   completed with the available records
+//	either   all records are in tiered storage        delayed until the remote fetch ends; a storage error
+//	                                                  after MaxWait plus remoteFetchTimeout
 //
-// Sessions follow KIP-227, limits KIP-74, epochs KIP-320, leader hints KIP-951, racks KIP-392: a leader sends
-// a consumer to an in-sync replica in the consumer's rack, and followers serve the records that they have
+// The package implements fetch sessions (KIP-227), response size limits (KIP-74), leader epoch checks
+// (KIP-320), leader hints (KIP-951) and fetching from followers (KIP-392). For the last, the leader directs a
+// consumer to a member of the ISR in the consumer's rack, and followers serve the records that they have
 // applied.
 //
-// It does not copy records: a response consists of pieces of segment files, which go from the page cache to
-// the socket. Imported by actors/conn.
+// Records are not copied: a response refers to regions of segment files, which go from the page cache to the
+// socket. The actor is spawned by actors/conn.
+//
+// This package is not part of the supported API.
 package fetch

@@ -20,25 +20,25 @@ func keyOf(version int16, topic string, id [16]byte, partition int32) key {
 	return key{topic: topic, partition: partition}
 }
 
-// want is the part of a request about one partition.
-type want struct {
+// params holds the parameters that a request has for one partition.
+type params struct {
 	offset   protocol.Offset
-	epoch    protocol.LeaderEpoch // of the leader it believes in, -1: it does not say
-	fetched  protocol.LeaderEpoch // of the last record it has, -1: it does not say
+	epoch    protocol.LeaderEpoch // the leader epoch that the client knows, or -1
+	fetched  protocol.LeaderEpoch // the epoch of the client's last fetched record, or -1
 	maxBytes int32
 }
 
-// told is the last response of a session about a partition: values that have not changed since are left out
-// of the next one.
-type told struct {
-	high, start protocol.Offset
+// lastSent holds the high watermark and the log start offset that a session last sent for a partition. An
+// incremental response omits a partition that has not changed.
+type lastSent struct {
+	highWatermark, start protocol.Offset
 }
 
 // entry is one partition that is fetched, by a session or by a single request.
 type entry struct {
 	key
-	want
-	told
+	params
+	lastSent
 	previous, next *entry // order within its session
 }
 
@@ -60,19 +60,19 @@ func (s *scope) count() int {
 	return len(s.entries)
 }
 
-// each visits the partitions in the order in which they are served. What a session wants of them may change
-// afterwards.
-func (s *scope) each(visit func(*entry)) {
+// each calls fn for the partitions in the order in which they are served. The parameters of a session's
+// entries may change after each returns.
+func (s *scope) each(fn func(*entry)) {
 	if s.session == nil {
 		for i := range s.entries {
-			visit(&s.entries[i])
+			fn(&s.entries[i])
 		}
 		return
 	}
 	s.session.mutex.Lock()
 	defer s.session.mutex.Unlock()
 	for e := s.session.first; e != nil; e = e.next {
-		visit(e)
+		fn(e)
 	}
 }
 
@@ -88,36 +88,36 @@ func entriesOf(r *kmsg.FetchRequest) []entry {
 		for j := range topic.Partitions {
 			p := &topic.Partitions[j]
 			entries = append(entries, entry{
-				key:  keyOf(r.Version, topic.Topic, topic.TopicID, p.Partition),
-				want: wantOf(r.Version, p),
-				told: told{high: protocol.NoOffset, start: protocol.NoOffset},
+				key:      keyOf(r.Version, topic.Topic, topic.TopicID, p.Partition),
+				params:   paramsOf(r.Version, p),
+				lastSent: lastSent{highWatermark: protocol.NoOffset, start: protocol.NoOffset},
 			})
 		}
 	}
 	return entries
 }
 
-// once keeps a partition that a request names twice at its first place, with the values of the last one, as
-// Kafka does.
-func once(entries []entry) []entry {
+// deduplicate removes duplicate partitions. As in Kafka, a partition keeps the position of its first
+// occurrence and the parameters of its last.
+func deduplicate(entries []entry) []entry {
 	if ascending(entries) {
 		return entries
 	}
-	places := make(map[key]int, len(entries))
+	indexes := make(map[key]int, len(entries))
 	kept := entries[:0]
 	for i := range entries {
-		if place, again := places[entries[i].key]; again {
-			kept[place].want = entries[i].want
+		if at, again := indexes[entries[i].key]; again {
+			kept[at].params = entries[i].params
 			continue
 		}
-		places[entries[i].key] = len(kept)
+		indexes[entries[i].key] = len(kept)
 		kept = append(kept, entries[i])
 	}
 	return kept
 }
 
-// ascending tells whether all entries are of one topic and in order, as those of most requests are: none is
-// there twice then.
+// ascending reports whether all entries belong to one topic and are in strictly ascending order. That holds
+// for most requests and rules out duplicates.
 func ascending(entries []entry) bool {
 	for i := 1; i < len(entries); i++ {
 		a, b := &entries[i-1].key, &entries[i].key
@@ -136,9 +136,9 @@ func partitionCount(r *kmsg.FetchRequest) int {
 	return count
 }
 
-// wantOf reads the fields that came with later versions only where they exist.
-func wantOf(version int16, p *kmsg.FetchRequestTopicPartition) want {
-	w := want{
+// paramsOf returns the parameters of one partition, ignoring the fields that the request version lacks.
+func paramsOf(version int16, p *kmsg.FetchRequestTopicPartition) params {
+	w := params{
 		offset: protocol.Offset(p.FetchOffset), maxBytes: p.PartitionMaxBytes,
 		epoch: protocol.NoLeaderEpoch, fetched: protocol.NoLeaderEpoch,
 	}

@@ -6,13 +6,13 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// Frame is a reply as it goes to the socket: bytes, with pieces of segment files between them. It has one
-// owner, who releases its regions by sending or by dropping it. It is sent in a Done, and belongs to that
-// until the receiver takes it out.
+// Frame is an encoded response: bytes in memory, interleaved with regions of segment files. A frame has one
+// owner, which releases the regions after sending or dropping it. A frame in a Done belongs to that message
+// until the receiver calls Take.
 type Frame struct {
 	Bytes   []byte
 	Splices []Splice     // ascending by At
-	gone    *atomic.Bool // from this owner: released, or taken by the next one
+	gone    *atomic.Bool // set once this owner has released the frame or passed it on
 }
 
 // NewFrame returns a frame of its parts. The regions belong to it from then on.
@@ -24,7 +24,7 @@ func NewFrame(bytes []byte, splices []Splice) Frame {
 	return frame
 }
 
-// Splice is a piece of a file that belongs between Bytes[:At] and Bytes[At:].
+// Splice is a file region that belongs between Bytes[:At] and Bytes[At:].
 type Splice struct {
 	At     int
 	Region partitionlog.Region
@@ -39,7 +39,7 @@ func (f Frame) Size() int64 {
 	return size
 }
 
-// take returns the frame for a new owner. What its old one releases from then on counts no more.
+// take transfers the frame to a new owner. A later Release by the old owner has no effect.
 func (f Frame) take() Frame {
 	if f.gone == nil {
 		return f
@@ -51,8 +51,8 @@ func (f Frame) take() Frame {
 	return f
 }
 
-// Release gives the regions back, the first time: a file that is released twice would be closed while others
-// read it.
+// Release releases the file regions of the frame. Only the first call has an effect, because a file that is
+// released twice would be closed while others read it.
 func (f Frame) Release() {
 	if f.gone != nil && f.gone.Swap(true) {
 		return

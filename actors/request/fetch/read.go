@@ -14,64 +14,64 @@ import (
 // however large; all others get no more than what is left.
 type limits struct {
 	version   int16
-	rack      string // where the client is, "" if it does not say
+	rack      string // the client's rack, or ""
 	listener  string // through which the client is connected
 	maxBytes  int
 	committed bool // isolation level read_committed: nothing above the last stable offset
 }
 
-// item is one partition of a fetch that is being answered.
+// item is one partition of a fetch that is in progress.
 type item struct {
-	entry     *entry // its key never changes
-	want             // of the entry, when the fetch began
-	env       *request.Env
-	replica   *partition.Replica    // nil when the partition is not here; then code says why
-	elsewhere *partition.Leadership // the leadership of a partition that is not here, nil: unknown
-	known     *partition.Leadership // of a replica, at the last look
-	size      int                   // bytes that were readable at the last look
-	behind    bool                  // there is data, in an older segment than the newest
-	coming    *partitionlog.NotHere // there is data, but it has to come from the bucket first
-	vain      uint8                 // wake-ups that brought nothing
+	entry           *entry // its key never changes
+	params                 // of the entry, when the fetch began
+	env             *request.Env
+	replica         *partition.Replica    // nil when the partition is not here; then code says why
+	elsewhere       *partition.Leadership // the leadership of a partition that is not here, nil: unknown
+	known           *partition.Leadership // of a replica, at the last read
+	size            int                   // bytes that were readable at the last read
+	behind          bool                  // there is data, in an older segment than the newest
+	remoteFetch     *partitionlog.NotHere // set if the records await a remote fetch
+	spuriousWakeups uint8                 // wake-ups that brought no records
 	result
 }
 
 // result is the part of a response about one partition.
 type result struct {
-	code        protocol.Code
-	high        protocol.Offset
-	stable      protocol.Offset
-	start       protocol.Offset
-	divergesAt  protocol.LeaderEpoch // NoLeaderEpoch: the client's history is a prefix of ours
-	divergesEnd protocol.Offset
-	region      partitionlog.Region // Length 0: no data; the result owns one reference to it
-	aborted     []partitionlog.AbortedTransaction
-	leader      *partition.Leadership // the current leader, nil: not reported (KIP-951)
-	nearest     *image.Broker         // the broker to read from, nil: this one (KIP-392)
-	err         error                 // behind a storage error, for the log
+	code          protocol.Code
+	highWatermark protocol.Offset
+	stable        protocol.Offset
+	start         protocol.Offset
+	divergesAt    protocol.LeaderEpoch // NoLeaderEpoch: the client's history is a prefix of ours
+	divergesEnd   protocol.Offset
+	region        partitionlog.Region // Length 0: no data; the result owns one reference to it
+	aborted       []partitionlog.AbortedTransaction
+	leader        *partition.Leadership // the current leader, nil: not reported (KIP-951)
+	readReplica   *image.Broker         // the broker to read from, nil: this one (KIP-392)
+	err           error                 // the cause of a storage error, for logging
 }
 
 // failed returns the result of a partition that cannot be read.
 func failed(code protocol.Code) result {
 	return result{
-		code: code, high: protocol.NoOffset, stable: protocol.NoOffset, start: protocol.NoOffset,
+		code: code, highWatermark: protocol.NoOffset, stable: protocol.NoOffset, start: protocol.NoOffset,
 		divergesAt: protocol.NoLeaderEpoch, divergesEnd: protocol.NoOffset,
 	}
 }
 
-// urgent tells whether the client must get the partition at once, however little data there is. A read ends
+// urgent reports whether the client must get the partition at once, however little data there is. A read ends
 // with its segment: a reader of an older one would otherwise wait at its end although there is more data.
 func (i *item) urgent() bool { return i.behind || i.result.urgent() }
 
-// urgent tells whether the client must get the result at once, with or without data.
+// urgent reports whether the client must get the result at once, with or without data.
 func (r *result) urgent() bool {
 	return !r.unknown() && !r.early() &&
-		(r.code != protocol.None || r.divergesAt != protocol.NoLeaderEpoch || r.nearest != nil)
+		(r.code != protocol.None || r.divergesAt != protocol.NoLeaderEpoch || r.readReplica != nil)
 }
 
-// early tells whether the client asks for records that this replica is about to get.
+// early reports whether the client asks for records that this replica is about to get.
 func (r *result) early() bool { return r.code == protocol.OffsetNotAvailable }
 
-// unknown tells whether the partition does not exist.
+// unknown reports whether the partition does not exist.
 func (r *result) unknown() bool {
 	return r.code == protocol.UnknownTopicOrPartition || r.code == protocol.UnknownTopicID
 }
@@ -84,8 +84,8 @@ func (r *result) release() {
 	}
 }
 
-// readAll reads the partitions in order within the limits and returns how many bytes that gave and whether
-// a partition has something to tell at once. Regions of an earlier reading are given back.
+// readAll reads the partitions in order within the limits. It returns the number of bytes read, and whether
+// any result must be sent immediately. The regions of an earlier read are released.
 func readAll(items []item, l limits) (bytes int, urgent bool) {
 	left, oversize := l.maxBytes, true
 	for i := range items {
@@ -109,7 +109,7 @@ func (i *item) read(l limits, left int, oversize bool) {
 	}
 }
 
-// measure finds out about how much there is to read, without a look at any file.
+// measure estimates how many bytes are readable, without touching any file.
 func (i *item) measure(l limits) {
 	if view := i.inspect(l); view != nil {
 		i.size = min(i.available(view, l), max(1, int(i.maxBytes)))
@@ -128,7 +128,7 @@ func (i *item) available(view *partitionlog.View, l limits) int {
 // inspect checks the partition and fills in the result except for the records. It returns the view to read
 // them from, nil if there are none for this client.
 func (i *item) inspect(l limits) *partitionlog.View {
-	i.size, i.behind, i.coming = 0, false, nil
+	i.size, i.behind, i.remoteFetch = 0, false, nil
 	if i.replica == nil {
 		i.result = failed(i.code)
 		i.leader = i.elsewhere
@@ -138,24 +138,26 @@ func (i *item) inspect(l limits) *partitionlog.View {
 	leadership := i.replica.Leadership()
 	i.known = leadership
 	if code := i.check(l, leadership, view); code != protocol.None {
-		i.result = failed(oldCode(code, l.version))
+		i.result = failed(codeForVersion(code, l.version))
 		if code == protocol.NotLeaderOrFollower || code == protocol.FencedLeaderEpoch {
 			i.leader = i.env.Leadership(i.replica.Group, i.replica)
 		}
 		return nil
 	}
-	return i.judge(l, leadership, view)
+	return i.checkOffset(l, leadership, view)
 }
 
-// judge continues with a partition that this node may serve.
-func (i *item) judge(l limits, leadership *partition.Leadership, view *partitionlog.View) *partitionlog.View {
+// checkOffset validates the fetch offset of a partition that this node may serve, and selects the preferred
+// read replica. It returns view if there are records to read, and nil otherwise.
+func (i *item) checkOffset(l limits, leadership *partition.Leadership, view *partitionlog.View,
+) *partitionlog.View {
 	if i.ahead(l, leadership, view.End()) {
 		i.result = failed(protocol.OffsetNotAvailable)
-		i.high, i.stable = view.End(), view.LastStable() // the values when the wait begins
+		i.highWatermark, i.stable = view.End(), view.LastStable() // the values when the wait begins
 		return nil
 	}
 	i.result = result{
-		high: view.End(), stable: view.LastStable(), start: view.Start(),
+		highWatermark: view.End(), stable: view.LastStable(), start: view.Start(),
 		divergesAt: protocol.NoLeaderEpoch, divergesEnd: protocol.NoOffset,
 	}
 	switch {
@@ -165,19 +167,19 @@ func (i *item) judge(l limits, leadership *partition.Leadership, view *partition
 		i.result = failed(protocol.OffsetOutOfRange)
 		return nil
 	}
-	if i.nearest = i.nearer(l, leadership); i.nearest != nil || i.offset >= i.visibleEnd(l) {
+	if i.readReplica = i.selectReadReplica(l, leadership); i.readReplica != nil || i.offset >= i.visibleEnd(l) {
 		return nil
 	}
 	i.behind = view.Behind(i.offset, i.visibleEnd(l))
 	return view
 }
 
-// visibleEnd returns the offset before which the client may read.
+// visibleEnd returns the last stable offset under read_committed, and the high watermark otherwise.
 func (i *item) visibleEnd(l limits) protocol.Offset {
 	if l.committed {
 		return i.stable
 	}
-	return i.high
+	return i.highWatermark
 }
 
 // firstZstd is the first Fetch version whose clients can read zstd (KIP-110).
@@ -187,12 +189,12 @@ const firstZstd = 10
 // follower if the consumer may read there.
 func (i *item) check(l limits, known *partition.Leadership, view *partitionlog.View) protocol.Code {
 	if l.version < firstZstd && i.replica.Config().Compression == "zstd" {
-		return protocol.UnsupportedCompressionType // whatever else there is to say, as in Kafka
+		return protocol.UnsupportedCompressionType // As in Kafka, this precedes all other errors.
 	}
 	if code := checkEpoch(i.epoch, known.Epoch); code != protocol.None {
 		return code
 	}
-	if view == nil || !known.Ready && !i.follows(l, known) || i.replica.Restoring(view) {
+	if view == nil || !known.Ready && !i.servesAsFollower(l, known) || i.replica.Restoring(view) {
 		return protocol.NotLeaderOrFollower
 	}
 	if i.offset < view.Start() {
@@ -233,8 +235,8 @@ func (i *item) diverges(view *partitionlog.View) bool {
 	return false
 }
 
-// readRegion takes a reference to the piece of the segment that the client gets, and finds out what of it was
-// aborted if the client leaves that out.
+// readRegion takes a reference to the region of the segment that the client gets. Under read_committed it
+// also looks up the aborted transactions in that region.
 func (i *item) readRegion(view *partitionlog.View, l limits, most int, oversize bool) {
 	if most <= 0 && !oversize {
 		return
@@ -250,12 +252,12 @@ func (i *item) readRegion(view *partitionlog.View, l limits, most int, oversize 
 			region.Release()
 		}
 	}
-	if coming, is := errors.AsType[*partitionlog.NotHere](err); is {
-		i.coming, i.behind = coming, false
+	if remoteFetch, is := errors.AsType[*partitionlog.NotHere](err); is {
+		i.remoteFetch, i.behind = remoteFetch, false
 		return
 	}
 	if err != nil {
-		i.result = failed(oldCode(codeOf(err), l.version))
+		i.result = failed(codeForVersion(codeOf(err), l.version))
 		i.err = err
 		return
 	}
@@ -272,9 +274,9 @@ func codeOf(err error) protocol.Code {
 	return protocol.KafkaStorageError
 }
 
-// oldCode spares clients of before Fetch 6 a code that they do not know: they would take a storage error
-// for a fatal one.
-func oldCode(code protocol.Code, version int16) protocol.Code {
+// codeForVersion replaces KAFKA_STORAGE_ERROR for clients before Fetch version 6, which do not know that code
+// and would treat it as fatal.
+func codeForVersion(code protocol.Code, version int16) protocol.Code {
 	if code == protocol.KafkaStorageError && version <= 5 {
 		return protocol.NotLeaderOrFollower
 	}

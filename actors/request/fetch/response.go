@@ -19,7 +19,7 @@ type Endpoint struct {
 }
 
 // response is one Fetch response, ready to be encoded. kmsg could encode it too, but only with the record
-// bytes in memory; here they are pieces of files. A test compares the two byte by byte.
+// bytes in memory; here they are file regions. A test compares the two byte by byte.
 //
 //	| throttle int32 | error int16 (7+) | session id int32 (7+) | topics | tags (12+): 0 node endpoints (16+) |
 //	topic      | name (to 12) or id (13+) | partitions | tags (12+) |
@@ -55,8 +55,8 @@ func (r *response) encode() Frame {
 	return frame
 }
 
-// Failure returns the answer to a request whose actor has failed. Before version 7 there is no code for the
-// whole response, so every partition carries it; from 13 on clients want it for the whole alone.
+// Failure returns the response to a request whose actor has failed. Before version 7 there is no code for the
+// whole response, so every partition carries it; from version 13 on, clients expect only the top-level code.
 func Failure(r *protocol.Request) Frame {
 	body := r.Body.(*kmsg.FetchRequest)
 	failure := response{header: r.Header, code: protocol.UnknownServerError, sessionID: body.SessionID}
@@ -82,7 +82,7 @@ func (r *response) estimate() int {
 	return size
 }
 
-// newTopic tells whether item i begins a new topic: neighbours of one topic share its entry, and the order
+// newTopic reports whether item i begins a new topic: neighbours of one topic share its entry, and the order
 // of the partitions is kept, so a topic may occur more than once.
 func (r *response) newTopic(i int) bool {
 	if i == 0 {
@@ -126,7 +126,7 @@ func (r *response) encodeTopic(e *encoder, items []item) {
 func (r *response) encodePartition(e *encoder, i *item) {
 	e.int32(i.entry.partition)
 	e.int16(int16(i.code))
-	e.int64(int64(i.high))
+	e.int64(int64(i.highWatermark))
 	e.int64(int64(i.stable))
 	if e.version >= 5 {
 		e.int64(int64(i.start))
@@ -160,13 +160,13 @@ func (r *response) encodeAborted(e *encoder, i *item) {
 	}
 }
 
-// unread tells whether the answer needed no look at the log.
+// unread reports whether the result is an error that is detected without reading the log.
 func (r *result) unread() bool {
 	return r.unknown() ||
 		r.code == protocol.TopicAuthorizationFailed || r.code == protocol.UnsupportedCompressionType
 }
 
-// encodePartitionTags writes the fields that only an unusual answer carries, by ascending tag.
+// encodePartitionTags writes the fields that only an unusual result carries, by ascending tag.
 func encodePartitionTags(e *encoder, i *item) {
 	diverges := i.divergesAt != protocol.NoLeaderEpoch
 	hint := e.version >= 16 && i.leader != nil
@@ -189,10 +189,10 @@ func encodePartitionTags(e *encoder, i *item) {
 
 // preferred returns the broker to read from, -1 for the one that was asked.
 func (r *result) preferred() int32 {
-	if r.nearest == nil {
+	if r.readReplica == nil {
 		return -1
 	}
-	return r.nearest.ID
+	return r.readReplica.ID
 }
 
 func count(present bool) int {
@@ -281,7 +281,8 @@ func (e *encoder) nullableString(s *string) {
 	}
 }
 
-// region writes the length of the records and leaves their place to the file.
+// region writes the length of the records and adds a splice for their bytes. The encoder takes over the
+// region from r.
 func (e *encoder) region(r *result) {
 	length := int(r.region.Length)
 	if e.flexible {

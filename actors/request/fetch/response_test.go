@@ -50,7 +50,7 @@ func randomResponse(random *rand.Rand, version int16) *response {
 func randomItem(random *rand.Rand, version int16) item {
 	k := keyOf(version, string(rune('a'+random.IntN(2))), [16]byte{byte(random.IntN(2))}, random.Int32())
 	i := item{entry: &entry{key: k}, result: result{
-		high: protocol.Offset(random.Int64()), stable: protocol.Offset(random.Int64()),
+		highWatermark: protocol.Offset(random.Int64()), stable: protocol.Offset(random.Int64()),
 		start: protocol.Offset(random.Int64()), divergesAt: protocol.NoLeaderEpoch, divergesEnd: protocol.NoOffset,
 	}}
 	switch random.IntN(5) {
@@ -93,7 +93,7 @@ func expected(r *response) *kmsg.FetchResponse {
 func expectedPartition(r *response, one *item) kmsg.FetchResponseTopicPartition {
 	p := kmsg.NewFetchResponseTopicPartition()
 	p.Partition, p.ErrorCode = one.entry.partition, int16(one.code)
-	p.HighWatermark, p.LastStableOffset, p.LogStartOffset = int64(one.high), int64(one.stable), int64(one.start)
+	p.HighWatermark, p.LastStableOffset, p.LogStartOffset = int64(one.highWatermark), int64(one.stable), int64(one.start)
 	p.RecordBatches = []byte{}
 	if one.code == protocol.UnknownTopicID {
 		p.AbortedTransactions = []kmsg.FetchResponseTopicPartitionAbortedTransaction{}

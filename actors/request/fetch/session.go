@@ -37,24 +37,24 @@ type session struct {
 	first *entry
 	last  *entry
 
-	placed // guarded by Sessions
+	cacheState // guarded by Sessions
 }
 
-// placed is the state of a session that Sessions guards.
-type placed struct {
+// cacheState is the state of a session that Sessions guards.
+type cacheState struct {
 	holder      *sessions // the connection that used it last, nil once that has gone
 	begun, used time.Time
 	partitions  int
 }
 
-// yields tells whether the session may end for a new one of so many partitions.
-func (p *placed) yields(partitions int, now time.Time) bool {
+// evictable reports whether the session may be evicted for a new session with the given number of partitions.
+func (p *cacheState) evictable(partitions int, now time.Time) bool {
 	return p.holder == nil || p.stale(now) || now.Sub(p.begun) > evictAfter && p.partitions < partitions
 }
 
-func (p *placed) stale(now time.Time) bool { return now.Sub(p.used) > evictAfter }
+func (p *cacheState) stale(now time.Time) bool { return now.Sub(p.used) > evictAfter }
 
-// before tells which of two sessions that yield goes first, see Sessions.
+// before reports whether s is evicted before other, if both are evictable. Sessions describes the order.
 func (s *session) before(other *session, now time.Time) bool {
 	if a, b := s.rank(now), other.rank(now); a != b {
 		return a < b
@@ -69,15 +69,15 @@ func (s *session) before(other *session, now time.Time) bool {
 }
 
 const (
-	rankLeft = iota
+	rankDisconnected = iota
 	rankStale
 	rankSmall
 )
 
-func (p *placed) rank(now time.Time) int {
+func (p *cacheState) rank(now time.Time) int {
 	switch {
 	case p.holder == nil:
-		return rankLeft
+		return rankDisconnected
 	case p.stale(now):
 		return rankStale
 	}
@@ -103,12 +103,12 @@ type sessions struct {
 	held      []int32 // oldest first; another connection may have taken them over, or they may have ended
 }
 
-// maxSessions bounds the sessions of one connection; the oldest makes room. Two, since a client may open a
-// new one before it closes the old one.
+// maxSessions bounds the sessions of one connection; beyond it the oldest is closed. The limit is two, since
+// a client may open a new one before it closes the old one.
 const maxSessions = 2
 
-// begin finds or makes the session of a request and returns the partitions to read. A code other than None
-// is the answer to the whole request.
+// begin finds or creates the session of a request and returns the partitions to read. A code other than None
+// fails the whole request.
 func (s *sessions) begin(r *kmsg.FetchRequest) (scope, protocol.Code) {
 	id, epoch := r.SessionID, r.SessionEpoch
 	if r.Version < 7 {
@@ -123,8 +123,8 @@ func (s *sessions) begin(r *kmsg.FetchRequest) (scope, protocol.Code) {
 	return s.incremental(r, id, epoch)
 }
 
-// decline tells whether the request is for all partitions, and none of them are read. It then closes the
-// session that begin would, and makes none: the client asks for all again (KIP-219).
+// decline handles a throttled request (KIP-219) and reports whether it is a full fetch. If so, it closes the
+// session that the request names and creates none, so the client sends another full fetch.
 func (s *sessions) decline(r *kmsg.FetchRequest) bool {
 	if r.Version >= 7 && r.SessionEpoch != finalEpoch && r.SessionEpoch != initialEpoch {
 		return false
@@ -135,15 +135,16 @@ func (s *sessions) decline(r *kmsg.FetchRequest) bool {
 	return true
 }
 
-// full reads all partitions of the request, in a new session if there is room for it.
+// full returns all partitions of the request, in a new session if the client wants one and the cache can take
+// it.
 func (s *sessions) full(r *kmsg.FetchRequest, wanted bool) scope {
-	entries := once(entriesOf(r))
+	entries := deduplicate(entriesOf(r))
 	if !wanted || len(entries) == 0 {
 		return scope{entries: entries}
 	}
 	made := &session{
 		epoch: 1, topicIDs: r.Version >= firstTopicIDs, principal: s.principal,
-		byKey: make(map[key]*entry, len(entries)), placed: placed{holder: s},
+		byKey: make(map[key]*entry, len(entries)), cacheState: cacheState{holder: s},
 	}
 	for i := range entries {
 		made.put(&entries[i])
@@ -155,7 +156,8 @@ func (s *sessions) full(r *kmsg.FetchRequest, wanted bool) scope {
 	return scope{session: made, epoch: made.epoch, full: true}
 }
 
-// hold notes that this connection uses a session. Of too many the oldest ends, unless it has moved on.
+// hold records that this connection uses a session. Beyond maxSessions the oldest session is closed, unless
+// another connection has taken it over.
 func (s *sessions) hold(id int32) {
 	if slices.Contains(s.held, id) {
 		return
@@ -200,7 +202,7 @@ func (s *session) update(r *kmsg.FetchRequest) {
 	changes := entriesOf(r)
 	for i := range changes {
 		if known := s.byKey[changes[i].key]; known != nil {
-			known.want = changes[i].want
+			known.params = changes[i].params
 			continue
 		}
 		alone := changes[i] // a pointer into changes would keep all of it alive
@@ -235,7 +237,7 @@ func nextEpoch(epoch int32) int32 {
 // next response mentions the partition in any case. The slice is reused.
 //
 // If a later fetch of the session has begun in the meantime, maybe over another connection, the client may
-// never get this response. Its values are not remembered then.
+// never get this response. Its values are then not stored.
 func (s *session) changed(items []item, epoch int32, full bool) []item {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -243,14 +245,14 @@ func (s *session) changed(items []item, epoch int32, full bool) []item {
 	kept := items[:0]
 	for i := range items {
 		one := &items[i]
-		now := told{high: one.high, start: one.start}
+		now := lastSent{highWatermark: one.highWatermark, start: one.start}
 		data := one.region.Length > 0
-		if !full && !data && one.code == protocol.None && now == one.entry.told &&
-			one.divergesAt == protocol.NoLeaderEpoch && one.nearest == nil {
+		if !full && !data && one.code == protocol.None && now == one.entry.lastSent &&
+			one.divergesAt == protocol.NoLeaderEpoch && one.readReplica == nil {
 			continue
 		}
 		if current {
-			one.entry.told = now
+			one.entry.lastSent = now
 		}
 		if data && !full {
 			s.served(one.entry)
@@ -264,7 +266,7 @@ func (s *session) changed(items []item, epoch int32, full bool) []item {
 // put adds an entry at the end. Of two entries with one key the later one counts.
 func (s *session) put(e *entry) {
 	if known := s.byKey[e.key]; known != nil {
-		known.want = e.want
+		known.params = e.params
 		return
 	}
 	s.byKey[e.key] = e

@@ -175,17 +175,17 @@ func TestASessionGoesOnOverAnotherConnection(t *testing.T) {
 			t.Fatalf("got %v over the second connection", got)
 		}
 		first.leave() // it is not his any more
-		stranger := over(first.shared, time.Now)
-		stranger.principal = "User:eve"
-		if _, code := stranger.begin(fetchOf(12, id, 3)); code != protocol.FetchSessionIDNotFound {
+		otherUser := over(first.shared, time.Now)
+		otherUser.principal = "User:eve"
+		if _, code := otherUser.begin(fetchOf(12, id, 3)); code != protocol.FetchSessionIDNotFound {
 			t.Errorf("got %v for somebody else's session", code)
 		}
-		stranger.begin(fetchOf(12, id, -1))
+		otherUser.begin(fetchOf(12, id, -1))
 		mustBegin(t, second, fetchOf(12, id, 3))
 
 		// What the first connection may never have delivered is told again.
 		entry := next.session.first
-		items := []item{{entry: entry, result: result{high: 9, divergesAt: protocol.NoLeaderEpoch}}}
+		items := []item{{entry: entry, result: result{highWatermark: 9, divergesAt: protocol.NoLeaderEpoch}}}
 		next.session.changed(slices.Clone(items), waiting.epoch, false)
 		if got := next.session.changed(items, next.session.epoch, false); len(got) != 1 {
 			t.Error("a high watermark that only an old connection was told of is not told")
@@ -193,8 +193,8 @@ func TestASessionGoesOnOverAnotherConnection(t *testing.T) {
 	}
 }
 
-// TestWhoMakesRoomForASession: first who has gone, then who is silent, then who is small, as in Kafka.
-func TestWhoMakesRoomForASession(t *testing.T) {
+// Sessions of closed connections are evicted first, then stale sessions and then small ones, as in Kafka.
+func TestSessionEvictionOrder(t *testing.T) {
 	now := time.Now()
 	clock := func() time.Time { return now }
 	shared := NewSessions(3, 1)
@@ -221,21 +221,21 @@ func TestWhoMakesRoomForASession(t *testing.T) {
 	three.leave()
 	four, fourID := open("a", "b") // in the place of three
 	if fourID == noSession || use(one, oneID) != protocol.None || use(two, twoID) != protocol.None {
-		t.Fatal("the session of a connection that has gone did not make room, or another one did")
+		t.Fatal("the session of a connection that has gone was not evicted, or another one was")
 	}
 	now = now.Add(evictAfter + time.Second)
 	use(one, oneID)
 	use(four, fourID)
 	five, fiveID := open("a") // in the place of two, which was silent
 	if fiveID == noSession || use(two, twoID) != protocol.FetchSessionIDNotFound || use(one, oneID) != protocol.None {
-		t.Fatal("a session that nobody uses did not make room, or another one did")
+		t.Fatal("a session that nobody uses was not evicted, or another one was")
 	}
 	if _, id := open("a", "b"); id != noSession {
-		t.Fatal("a session made room for one that is no larger")
+		t.Fatal("a session was evicted for one that is no larger")
 	}
-	now = now.Add(lookAfter)
+	now = now.Add(evictionScanBackoff)
 	if _, id := open("a", "b", "c"); id == noSession || use(five, fiveID) != protocol.None {
-		t.Fatal("an old and smaller session did not make room, or a young one did")
+		t.Fatal("an old and smaller session was not evicted, or a young one was")
 	}
 }
 
@@ -245,10 +245,10 @@ func TestWaitingRequestsCountWhatTheyTake(t *testing.T) {
 		t.Errorf("a partition takes %d bytes, and %d are counted", took, partitionCost)
 	}
 	s := NewSessions(0, 1)
-	for s.wait(10_000 * partitionCost) {
+	for s.reserveDelayed(10_000 * partitionCost) {
 	}
-	if waiting := s.waiting.Load(); waiting > maxWaiting || !s.wait(100*partitionCost) {
-		t.Errorf("large requests take %d bytes, and leave no room for small ones", waiting)
+	if waiting := s.waiting.Load(); waiting > maxDelayedBytes || !s.reserveDelayed(100*partitionCost) {
+		t.Errorf("large requests take %d bytes, and leave no memory for small ones", waiting)
 	}
 }
 
@@ -277,7 +277,7 @@ func TestIncrementalResponseHoldsOnlyChanges(t *testing.T) {
 		var items []item
 		for e := made.first; e != nil; e = e.next {
 			items = append(items, item{entry: e, result: result{
-				high: 5, stable: 5, divergesAt: protocol.NoLeaderEpoch, divergesEnd: protocol.NoOffset,
+				highWatermark: 5, stable: 5, divergesAt: protocol.NoLeaderEpoch, divergesEnd: protocol.NoOffset,
 			}})
 		}
 		for i := range items {
@@ -298,7 +298,7 @@ func TestIncrementalResponseHoldsOnlyChanges(t *testing.T) {
 	}
 	got := respond(false, func(i *item) {
 		if i.entry.topic == "a" {
-			i.high, i.region.Length = 6, 10
+			i.highWatermark, i.region.Length = 6, 10
 		}
 	})
 	if !equal(got, []string{"a"}) || made.last.topic != "a" || made.first.topic != "b" {
@@ -309,7 +309,7 @@ func TestIncrementalResponseHoldsOnlyChanges(t *testing.T) {
 			i.result = failed(protocol.NotLeaderOrFollower)
 		}
 		if i.entry.topic == "a" {
-			i.high = 6
+			i.highWatermark = 6
 		}
 	}
 	if got := respond(false, failing); !equal(got, []string{"b"}) {
@@ -317,7 +317,7 @@ func TestIncrementalResponseHoldsOnlyChanges(t *testing.T) {
 	}
 	healed := func(i *item) {
 		if i.entry.topic == "a" {
-			i.high = 6
+			i.highWatermark = 6
 		}
 	}
 	if got := respond(false, healed); !equal(got, []string{"b"}) {
@@ -352,8 +352,8 @@ func BenchmarkIncrementalFetch(b *testing.B) {
 			b.Fatal(code)
 		}
 		epoch++
-		w := &work{limits: limits{version: 17, maxBytes: 1 << 20}, scope: next, items: a.resolve(&next), least: 1}
-		w.look()
+		w := &pendingFetch{limits: limits{version: 17, maxBytes: 1 << 20}, scope: next, items: a.resolve(&next), minBytes: 1}
+		w.readPartitions()
 	}
 }
 

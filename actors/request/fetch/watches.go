@@ -28,15 +28,15 @@ type watched struct {
 // watch is the waiter at one partition.
 type watch struct {
 	watched
-	armed  bool
-	offset protocol.Offset // woken when the partition grows beyond it
-	users  []user          // fetches that want to hear of it; answered ones may linger
+	armed       bool
+	offset      protocol.Offset // woken when the partition grows beyond it
+	subscribers []subscriber    // the fetches to wake; completed ones may linger
 }
 
-// user is one item of a waiting fetch.
-type user struct {
-	work uint64
-	item int
+// subscriber is one item of a waiting fetch.
+type subscriber struct {
+	fetch uint64
+	item  int
 }
 
 // maxWatches limits the watches of one connection. Beyond it all are withdrawn, and the waiting fetches
@@ -59,15 +59,16 @@ func (w *watches) of(what watched) (number int, one *watch) {
 
 // arm notes that a waiting fetch wants to be woken when the partition grows beyond offset. Fetches older than
 // oldest do not wait any more. send is false if the partition's actor knows already.
-func (w *watches) arm(what watched, offset protocol.Offset, u user, oldest uint64) (token uint64, send bool) {
+func (w *watches) arm(what watched, offset protocol.Offset, u subscriber, oldest uint64,
+) (token uint64, send bool) {
 	number, one := w.of(what)
-	kept := one.users[:0]
-	for _, other := range one.users {
-		if other.work >= oldest && other != u {
+	kept := one.subscribers[:0]
+	for _, other := range one.subscribers {
+		if other.fetch >= oldest && other != u {
 			kept = append(kept, other)
 		}
 	}
-	one.users = append(kept, u)
+	one.subscribers = append(kept, u)
 	send = !one.armed || one.offset != offset
 	one.armed, one.offset = true, offset
 	return w.token(number), send
@@ -76,18 +77,18 @@ func (w *watches) arm(what watched, offset protocol.Offset, u user, oldest uint6
 // woken returns the users of a watch that fired, valid until the watch is armed again. A wake-up of an older
 // generation has none, and neither has one that was on its way while the watch was armed at another offset:
 // the next one comes for that.
-func (w *watches) woken(m partition.Woken) []user {
+func (w *watches) woken(m partition.Woken) []subscriber {
 	number := int(uint32(m.Token))
 	if uint32(m.Token>>32) != w.generation || number >= len(w.all) || w.all[number].offset != m.Offset {
 		return nil
 	}
 	one := &w.all[number]
-	users := one.users
-	one.armed, one.users = false, one.users[:0]
-	return users
+	subscribers := one.subscribers
+	one.armed, one.subscribers = false, one.subscribers[:0]
+	return subscribers
 }
 
-// full tells whether more partitions would pass the bound.
+// full reports whether more partitions would pass the bound.
 func (w *watches) full(more int) bool { return len(w.all)+more > maxWatches }
 
 // reset takes every watch back through unwait and begins a new generation, so that wake-ups still under way

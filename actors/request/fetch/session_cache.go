@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Sessions holds the fetch sessions of all connections. One per broker; any goroutine may use it.
+// Sessions is the fetch session cache, which all connections of a broker share. It is safe for concurrent
+// use.
 //
 // A session outlives its connection: the client may continue it over another one (KIP-227). The number of
 // sessions is limited, and so is the number of partitions in all of them. When a limit is reached, a new
@@ -17,19 +18,19 @@ import (
 //	a session that was not used for two minutes, the one that was used longest ago
 //	a session that is older than that and has fewer partitions than the new one, the smallest
 //
-// The last two are Kafka's rules; the first one keeps room for connected clients. If no session can be
-// replaced, the fetch is answered without one: the client then names all of its partitions every time, which
-// costs bandwidth and nothing else.
+// The last two are Kafka's rules; the first one favours connected clients. If no session can be replaced, the
+// fetch is answered without one: the client then names all of its partitions every time, which costs
+// bandwidth and nothing else.
 type Sessions struct {
-	limit     int
-	mostParts int   // that all sessions together remember
-	mostBytes int64 // of memory of the requests that wait for data
+	limit             int
+	partitionLimit    int   // in all sessions together
+	delayedBytesLimit int64 // of memory of the requests that wait for data
 
-	mutex      sync.Mutex // held briefly; it may be locked while a session is locked, not the reverse
-	all        map[int32]*session
-	partitions int // of all sessions
-	ids        *rand.Rand
-	barren     time.Time // no session can be replaced until then, probably
+	mutex            sync.Mutex // held briefly; it may be locked while a session is locked, not the reverse
+	all              map[int32]*session
+	partitions       int // of all sessions
+	ids              *rand.Rand
+	nextEvictionScan time.Time // until then, no session is expected to be evictable
 
 	waiting atomic.Int64 // bytes of memory of the requests that wait for data
 }
@@ -37,33 +38,34 @@ type Sessions struct {
 const (
 	// DefaultSessions is how many sessions there may be at once (max.incremental.fetch.session.cache.slots).
 	DefaultSessions = 1000
-	// maxSessionPartitions bounds the partitions that all sessions together remember, at about so many bytes
-	// each.
+	// maxSessionPartitions bounds the partitions in all sessions together, at about sessionPartitionCost
+	// bytes each.
 	maxSessionPartitions = 500_000
 	sessionPartitionCost = 250
 	// evictAfter is Kafka's min.incremental.fetch.session.eviction.ms.
 	evictAfter = 2 * time.Minute
-	// lookAfter bounds how often all sessions are looked at for one that makes room.
-	lookAfter = time.Second
+	// evictionScanBackoff is the pause after a scan of the cache that found no evictable session.
+	evictionScanBackoff = time.Second
 )
 
-// NewSessions returns room for at most limit sessions; 0 stands for DefaultSessions. Session ids follow from
-// the seed; let it differ from start to start, so that an id from before a restart is not taken for a new
-// session.
+// NewSessions returns a cache of at most limit sessions; 0 stands for DefaultSessions. Session ids follow
+// from the seed; let it differ from start to start, so that an id from before a restart is not taken for a
+// new session.
 func NewSessions(limit int, seed uint32) *Sessions {
 	if limit == 0 {
 		limit = DefaultSessions
 	}
 	return &Sessions{
-		limit: limit, mostParts: maxSessionPartitions, mostBytes: maxWaiting,
+		limit: limit, partitionLimit: maxSessionPartitions, delayedBytesLimit: maxDelayedBytes,
 		all: make(map[int32]*session), ids: rand.New(rand.NewPCG(uint64(seed), uint64(limit))),
 	}
 }
 
-// Keep lowers the limits of the memory of sessions, and of requests that wait for data, to so many bytes
-// each. It must be called before the Sessions are shared.
+// LimitMemory lowers two limits to bytes each: the memory of the sessions, and the memory of delayed fetches.
+// It must be called before the cache is shared.
 func (s *Sessions) Keep(bytes int64) {
-	s.mostParts, s.mostBytes = min(s.mostParts, int(bytes/sessionPartitionCost)), min(s.mostBytes, bytes)
+	s.partitionLimit = min(s.partitionLimit, int(bytes/sessionPartitionCost))
+	s.delayedBytesLimit = min(s.delayedBytesLimit, bytes)
 }
 
 // Open returns how many sessions there are.
@@ -80,12 +82,13 @@ func (s *Sessions) Partitions() int64 {
 	return int64(s.partitions)
 }
 
-// add takes a new session of so many partitions in and gives it an id, or returns false.
+// add inserts a new session with the given number of partitions and assigns its id. It returns false if the
+// cache is full and no session can be evicted.
 func (s *Sessions) add(made *session, partitions int, now time.Time) bool {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	for len(s.all) >= s.limit || s.partitions+partitions > s.mostParts {
-		if !s.makeRoom(made, partitions, now) {
+	for len(s.all) >= s.limit || s.partitions+partitions > s.partitionLimit {
+		if !s.evictOne(made, partitions, now) {
 			return false
 		}
 	}
@@ -111,8 +114,8 @@ func (s *Sessions) find(id int32, by *sessions, now time.Time) *session {
 	return found
 }
 
-// resize notes how many partitions a session has now. It returns false if it is gone, or if there is no room
-// for that: then it goes.
+// resize records the new partition count of a session. It returns false if the session has been evicted, or
+// if it no longer fits, in which case resize removes it.
 func (s *Sessions) resize(one *session, partitions int, now time.Time) bool {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -120,8 +123,8 @@ func (s *Sessions) resize(one *session, partitions int, now time.Time) bool {
 		return false
 	}
 	more := partitions - one.partitions
-	for more > 0 && s.partitions+more > s.mostParts {
-		if !s.makeRoom(one, partitions, now) {
+	for more > 0 && s.partitions+more > s.partitionLimit {
+		if !s.evictOne(one, partitions, now) {
 			s.drop(one)
 			return false
 		}
@@ -131,7 +134,7 @@ func (s *Sessions) resize(one *session, partitions int, now time.Time) bool {
 	return true
 }
 
-// close ends the session of a client, if there is one of his under that id.
+// close removes the session with the given id, if it belongs to the principal of by.
 func (s *Sessions) close(id int32, by *sessions) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -140,7 +143,7 @@ func (s *Sessions) close(id int32, by *sessions) {
 	}
 }
 
-// end ends a session if the connection holds it still.
+// end removes a session, unless another connection has taken it over from holder.
 func (s *Sessions) end(id int32, holder *sessions) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
@@ -149,28 +152,30 @@ func (s *Sessions) end(id int32, holder *sessions) {
 	}
 }
 
-// leave notes that a connection has ended that held a session. Another one may have taken it over.
+// leave records that the connection holder has closed, which makes its session evictable. It does nothing if
+// another connection has taken the session over.
 func (s *Sessions) leave(id int32, holder *sessions) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	if found := s.all[id]; found != nil && found.holder == holder {
-		found.holder, s.barren = nil, time.Time{}
+		found.holder, s.nextEvictionScan = nil, time.Time{}
 	}
 }
 
-// makeRoom ends another session for one of so many partitions, or returns false.
-func (s *Sessions) makeRoom(wanted *session, partitions int, now time.Time) bool {
-	if now.Before(s.barren) {
+// evictOne evicts one other session in favour of wanted, which has the given number of partitions. It returns
+// false if no session is evictable.
+func (s *Sessions) evictOne(wanted *session, partitions int, now time.Time) bool {
+	if now.Before(s.nextEvictionScan) {
 		return false
 	}
 	var found *session
 	for _, one := range s.all {
-		if one != wanted && one.yields(partitions, now) && (found == nil || one.before(found, now)) {
+		if one != wanted && one.evictable(partitions, now) && (found == nil || one.before(found, now)) {
 			found = one
 		}
 	}
 	if found == nil {
-		s.barren = now.Add(lookAfter)
+		s.nextEvictionScan = now.Add(evictionScanBackoff)
 		return false
 	}
 	s.drop(found)
@@ -181,6 +186,6 @@ func (s *Sessions) drop(one *session) {
 	if s.all[one.id] == one {
 		delete(s.all, one.id)
 		s.partitions -= one.partitions
-		s.barren = time.Time{}
+		s.nextEvictionScan = time.Time{}
 	}
 }

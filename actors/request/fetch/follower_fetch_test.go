@@ -33,7 +33,7 @@ func racked(t *testing.T) (*requesttest.Broker, *partition.Replica) {
 // read reads the partition from an offset as a client in a rack does.
 func read(b *requesttest.Broker, version int16, rack string, offset protocol.Offset) *item {
 	a := &Actor{env: b.Env}
-	entries := []entry{{key: key{topic: "orders"}, want: want{
+	entries := []entry{{key: key{topic: "orders"}, params: params{
 		offset: offset, maxBytes: 1 << 20, epoch: protocol.NoLeaderEpoch, fetched: protocol.NoLeaderEpoch,
 	}}}
 	items := a.resolve(&scope{entries: entries})
@@ -63,14 +63,14 @@ func TestLeaderSendsConsumersToTheirRack(t *testing.T) {
 		if got := one.preferred(); got != test.want {
 			t.Errorf("%s: got %d, want %d", name, got, test.want)
 		}
-		if one.nearest != nil && (one.size > 0 || !one.urgent() || one.high != 3) {
-			t.Errorf("%s: got %d bytes, urgent %v, high watermark %d", name, one.size, one.urgent(), one.high)
+		if one.readReplica != nil && (one.size > 0 || !one.urgent() || one.highWatermark != 3) {
+			t.Errorf("%s: got %d bytes, urgent %v, high watermark %d", name, one.size, one.urgent(), one.highWatermark)
 		}
 		one.release()
 	}
 	b.Env.Alive = func(broker int32) bool { return broker != 2 }
 	one := read(b, 17, "rack-2", 1)
-	if one.nearest != nil || one.size == 0 {
+	if one.readReplica != nil || one.size == 0 {
 		t.Errorf("sent to broker %d, which is not alive", one.preferred())
 	}
 	one.release()
@@ -80,12 +80,12 @@ func TestFollowerServesWhatItHasApplied(t *testing.T) {
 	b, r := racked(t)
 	b.Lead(r, 2, 9)
 	one := read(b, 17, "rack-1", 1)
-	if one.code != protocol.None || one.size == 0 || one.high != 3 || one.nearest != nil {
+	if one.code != protocol.None || one.size == 0 || one.highWatermark != 3 || one.readReplica != nil {
 		t.Fatalf("got %+v", one.result)
 	}
 	one.release()
 	one = read(b, 17, "rack-1", 5)
-	if one.code != protocol.OffsetNotAvailable || one.urgent() || one.high != 3 {
+	if one.code != protocol.OffsetNotAvailable || one.urgent() || one.highWatermark != 3 {
 		t.Fatalf("beyond the end: got %s, urgent %v", one.code, one.urgent())
 	}
 	for name, one := range map[string]*item{
@@ -121,7 +121,7 @@ func TestLeaderElsewhereIsNamed(t *testing.T) {
 func TestRackIsReadFromTheRequest(t *testing.T) {
 	r := kmsg.NewPtrFetchRequest()
 	r.Version, r.Rack = 17, "rack-2"
-	if w := newWork(1, Read{Request: &protocol.Request{}}, r, 1); w.limits.rack != "rack-2" {
+	if w := newPendingFetch(1, Read{Request: &protocol.Request{}}, r, 1); w.limits.rack != "rack-2" {
 		t.Fatalf("got %q", w.limits.rack)
 	}
 }

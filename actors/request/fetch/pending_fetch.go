@@ -16,57 +16,57 @@ import (
 // from a single broker gets InvalidRequest; the limit is there for clients that send garbage.
 const maxPartitions = 100_000
 
-// maxWait bounds how long a fetch may wait for data, whatever the client says.
-const maxWait = 5 * time.Minute
+// maxWaitLimit bounds how long a fetch may wait for data, whatever the client says.
+const maxWaitLimit = 5 * time.Minute
 
-// work is one Fetch request that is being answered.
-type work struct {
-	number  uint64 // ascending
-	slot    uint64
-	request int64 // bytes of memory that it takes while it waits
-	header  protocol.Header
-	limits  limits
-	least   int // bytes that the client waits for
-	patient time.Duration
-	scope   scope
-	items   []item
-	bytes   int   // readable at the last look, over all items
-	woken   []int // items to look at again
-	urgent  bool  // an item has something to tell at once
-	timer   kit.Timer
-	stirred bool // all items have to be looked at again
-	longer  bool // the client's time is over, and it waits for the bucket
-	last    bool // it has waited for that long enough, too
-	hurried bool // the client has sent another request
+// pendingFetch is one Fetch request that is in progress.
+type pendingFetch struct {
+	number   uint64 // ascending
+	slot     uint64
+	request  int64 // bytes of memory that it takes while it waits
+	header   protocol.Header
+	limits   limits
+	minBytes int // bytes that the client waits for
+	maxWait  time.Duration
+	scope    scope
+	items    []item
+	bytes    int   // readable at the last read, over all items
+	woken    []int // indexes of the items to check again
+	urgent   bool  // a result must be sent immediately
+	timer    kit.Timer
+	reread   bool // all items must be read again
+	extended bool // the wait was extended for a remote fetch
+	waitOver bool // the fetch may wait no longer, even for a remote fetch
+	hurried  bool // the client has sent another request
 }
 
-// newWork reads the parameters of a request. most is the broker's own bound on a response, in bytes.
-func newWork(number uint64, m Read, r *kmsg.FetchRequest, most int) *work {
-	w := &work{
+// newPendingFetch reads the parameters of a request. most is the broker's own bound on a response, in bytes.
+func newPendingFetch(number uint64, m Read, r *kmsg.FetchRequest, most int) *pendingFetch {
+	w := &pendingFetch{
 		number: number, slot: m.Slot, request: m.Bytes, header: m.Request.Header,
 		limits: limits{
 			version: r.Version, maxBytes: min(max(0, int(r.MaxBytes)), most),
 			committed: r.IsolationLevel == 1, rack: r.Rack,
 		},
-		patient: min(time.Duration(max(0, r.MaxWaitMillis))*time.Millisecond, maxWait),
+		maxWait: min(time.Duration(max(0, r.MaxWaitMillis))*time.Millisecond, maxWaitLimit),
 	}
-	w.least = min(int(r.MinBytes), w.limits.maxBytes)
+	w.minBytes = min(int(r.MinBytes), w.limits.maxBytes)
 	return w
 }
 
-// look reads everything and reports whether the fetch can be answered.
-func (w *work) look() bool {
+// readPartitions reads all partitions and reports whether the fetch can complete.
+func (w *pendingFetch) readPartitions() bool {
 	w.bytes, w.urgent = readAll(w.items, w.limits)
-	return w.enough() && !w.recalls()
+	return w.enough() && !w.onlyRemote()
 }
 
-func (w *work) enough() bool {
-	return w.urgent || w.bytes >= w.least || w.patient <= 0 || len(w.items) == w.unknown()
+func (w *pendingFetch) enough() bool {
+	return w.urgent || w.bytes >= w.minBytes || w.maxWait <= 0 || len(w.items) == w.unknown()
 }
 
 // unknown counts the partitions that do not exist. They alone do not end a wait, as in Kafka: a consumer of
 // a deleted topic would otherwise fetch in a tight loop.
-func (w *work) unknown() int {
+func (w *pendingFetch) unknown() int {
 	n := 0
 	for i := range w.items {
 		if w.items[i].unknown() {
@@ -76,9 +76,9 @@ func (w *work) unknown() int {
 	return n
 }
 
-// lookAgain checks the items that were woken and reports whether the fetch can be answered now. It only
-// measures; the answer reads everything again, in order and within the limits.
-func (w *work) lookAgain() bool {
+// checkWoken checks the items that were woken and reports whether the fetch can complete now. It only
+// estimates sizes. All partitions are read again for the response, in order and within the limits.
+func (w *pendingFetch) checkWoken() bool {
 	for _, index := range w.woken {
 		one := &w.items[index]
 		w.bytes -= one.size
@@ -90,7 +90,7 @@ func (w *work) lookAgain() bool {
 }
 
 // release gives back the regions of all items.
-func (w *work) release() {
+func (w *pendingFetch) release() {
 	for i := range w.items {
 		w.items[i].release()
 	}
@@ -110,21 +110,21 @@ type resolver struct {
 func (r *resolver) item(e *entry) item {
 	if r.topic == nil || r.last.topic != e.topic || r.last.id != e.id {
 		r.last, r.topic = e.key, r.find(e.key)
-		r.refused = r.refusal(e.key)
+		r.refused = r.authorize(e.key)
 	}
 	if r.refused != protocol.None {
-		return item{entry: e, want: e.want, env: r.env, result: failed(r.refused)}
+		return item{entry: e, params: e.params, env: r.env, result: failed(r.refused)}
 	}
 	if replica := r.topic.Replica(e.partition); replica != nil {
-		return item{entry: e, want: e.want, env: r.env, replica: replica}
+		return item{entry: e, params: e.params, env: r.env, replica: replica}
 	}
 	code, leadership := r.absent(e.key)
-	return item{entry: e, want: e.want, env: r.env, elsewhere: leadership, result: failed(code)}
+	return item{entry: e, params: e.params, env: r.env, elsewhere: leadership, result: failed(code)}
 }
 
-// refusal returns the code if the client may not read a topic. An unknown id is not refused, but reported as
-// unknown.
-func (r *resolver) refusal(k key) protocol.Code {
+// authorize returns the authorization error if the client may not read a topic. An unknown topic id passes
+// here and is later reported as unknown.
+func (r *resolver) authorize(k key) protocol.Code {
 	name := k.topic
 	if r.topic != nil {
 		name = r.topic.Name
