@@ -12,22 +12,22 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// Actor gathers the answers of one produce request. See the package comment for its card.
+// Actor collects the results of one Produce request. See the package comment for its card.
 type Actor struct {
-	slot     uint64
-	gather   *Gather
-	patience time.Duration
-	timer    kit.Timer // nil for one that failed before it had begun
-	asked    time.Time // the coordinator for the first time
-	asking   kit.Timer
-	wait     time.Duration // before it was asked for the last time
+	slot        uint64
+	gather      *Gather
+	timeout     time.Duration
+	timer       kit.Timer // nil if the actor failed before it started
+	verifyStart time.Time // when the coordinator was first asked
+	retryTimer  kit.Timer
+	backoff     time.Duration // the latest pause between attempts
 }
 
 // Spec returns how to spawn the actor of a request whose appends are about to be proposed with its address
 // as ReplyTo. The gather belongs to the actor from then on.
-func Spec(slot uint64, gather *Gather, patience time.Duration, log *zerolog.Logger) kit.Spec {
+func Spec(slot uint64, gather *Gather, timeout time.Duration, log *zerolog.Logger) kit.Spec {
 	return kit.Spec{
-		New: func() kit.Actor { return &Actor{slot: slot, gather: gather, patience: patience} },
+		New: func() kit.Actor { return &Actor{slot: slot, gather: gather, timeout: timeout} },
 		Log: log,
 	}
 }
@@ -51,9 +51,9 @@ func (a *Actor) Receive(c *kit.Context) {
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
-	a.timer = c.After(a.patience, expired{})
+	a.timer = c.After(a.timeout, expired{})
 	if a.gather.Unverified() {
-		a.asked = c.Now()
+		a.verifyStart = c.Now()
 		a.ask(c)
 	}
 }
@@ -67,22 +67,22 @@ func (a *Actor) ask(c *kit.Context) {
 		return
 	}
 	t.env.Brokers.Tell(interbroker.Ask{
-		Node: node, Request: t.question(a.gather.expected), Timeout: a.patience, ReplyTo: c.Self(),
+		Node: node, Request: t.verifyRequest(a.gather.expected), Timeout: a.timeout, ReplyTo: c.Self(),
 	})
 }
 
 func (a *Actor) onAnswered(c *kit.Context, m interbroker.Answered) {
 	t := a.gather.transaction
 	codes := t.codes(a.gather.expected, m)
-	if t.again(codes) && c.Now().Sub(a.asked) < verifyAgainFor {
-		a.wait = min(max(2*a.wait, verifyAgainFirst), verifyAgainAfter)
-		a.asking = c.After(a.wait, again{})
+	if t.shouldRetry(codes) && c.Now().Sub(a.verifyStart) < verifyRetryTimeout {
+		a.backoff = min(max(2*a.backoff, minVerifyBackoff), maxVerifyBackoff)
+		a.retryTimer = c.After(a.backoff, again{})
 		return
 	}
 	a.decide(c, codes)
 }
 
-// decide lets the connection propose the appends that may be proposed.
+// decide applies the outcome of the verification and tells the connection which appends it may propose.
 func (a *Actor) decide(c *kit.Context, codes []protocol.Code) {
 	c.Parent().Tell(Verified{Slot: a.slot, Refused: a.gather.Verify(codes)})
 	a.maybeFinish(c)
@@ -90,7 +90,7 @@ func (a *Actor) decide(c *kit.Context, codes []protocol.Code) {
 
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 	if next := a.gather.Answer(m); next != nil {
-		next.Core.Tell(group.Propose{Request: next.Copies, ReplyTo: c.Self(), Token: m.Token})
+		next.Core.Tell(group.Propose{Request: next.Request, ReplyTo: c.Self(), Token: m.Token})
 		return
 	}
 	a.maybeFinish(c)
@@ -101,8 +101,8 @@ func (a *Actor) onExpired(c *kit.Context) {
 	a.maybeFinish(c)
 }
 
-// maybeFinish answers once every partition has an answer. Later messages find the actor gone and are only
-// counted.
+// maybeFinish sends the response and stops the actor once every partition has a result. Later messages find
+// the actor gone and are only counted.
 func (a *Actor) maybeFinish(c *kit.Context) {
 	if a.gather.Open() > 0 {
 		return
@@ -112,7 +112,7 @@ func (a *Actor) maybeFinish(c *kit.Context) {
 }
 
 func (a *Actor) onStopping() {
-	for _, timer := range []kit.Timer{a.timer, a.asking} {
+	for _, timer := range []kit.Timer{a.timer, a.retryTimer} {
 		if timer != nil {
 			timer.Stop()
 		}

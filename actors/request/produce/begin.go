@@ -22,21 +22,21 @@ const acksAll = -1
 // adminClient is the client id under which Kafka's own tools may write to internal topics.
 const adminClient = "__admin_client"
 
-// Begin checks a produce request, in the turn of its connection: nothing waits and no file is touched. The
-// proposals are to be sent in order by the connection, as its appends must not overtake each other; if the
-// gather has Unverified ones, when the write actor has told it Verified.
+// Begin validates a Produce request. It runs in the actor of the connection, so it neither waits nor touches
+// a file. The connection must send the returned proposals in order, so that its appends do not overtake each
+// other. If Gather.Unverified is true, the connection first waits for Verified from the write actor.
 func Begin(env *request.Env, client request.Client, r *protocol.Request) (*Gather, []Proposal) {
 	body := r.Body.(*kmsg.ProduceRequest)
-	b := beginning{
+	b := planner{
 		env: env, client: client, request: body,
-		now: env.Now().UnixMilli(), refusal: refusalOf(env, body),
+		now: env.Now().UnixMilli(), refusal: checkRequest(env, body),
 	}
 	transaction, err := transactionOf(env, body)
 	if b.refusal == nil {
 		b.refusal = err
 	}
 	if b.refusal == nil && transaction != nil {
-		b.refusal = refusalFor(env, client, acl.TransactionalID(transaction.id))
+		b.refusal = authorizeWrite(env, client, acl.TransactionalID(transaction.id))
 	}
 	b.gather = &Gather{
 		transaction: transaction,
@@ -48,9 +48,9 @@ func Begin(env *request.Env, client request.Client, r *protocol.Request) (*Gathe
 	return b.gather, b.proposals
 }
 
-// Patience returns how long the request may wait: its own timeout, however long, or else the usual time. The
-// timeout is about other replicas, as in Kafka, and does not matter for requests that do not wait for them.
-// Some clients send 0 and still expect their records to be written.
+// Timeout returns how long a Produce request may wait: its own timeout if acks is -1 and the timeout is
+// positive, and usual otherwise. As in Kafka, the timeout concerns replication and does not apply to other
+// values of acks. Some clients send 0 and still expect their records to be written.
 func Patience(r *protocol.Request, usual time.Duration) time.Duration {
 	body := r.Body.(*kmsg.ProduceRequest)
 	if body.Acks != acksAll || body.TimeoutMillis <= 0 {
@@ -59,8 +59,8 @@ func Patience(r *protocol.Request, usual time.Duration) time.Duration {
 	return time.Duration(body.TimeoutMillis) * time.Millisecond
 }
 
-// refusalOf returns why no partition of the request can be written, or nil.
-func refusalOf(env *request.Env, r *kmsg.ProduceRequest) error {
+// checkRequest returns the error that fails every partition of the request, or nil.
+func checkRequest(env *request.Env, r *kmsg.ProduceRequest) error {
 	switch {
 	case r.Acks < -1 || r.Acks > 1:
 		return protocol.Errorf(protocol.InvalidRequiredAcks, "acks must be -1, 0 or 1, not %d", r.Acks)
@@ -70,16 +70,17 @@ func refusalOf(env *request.Env, r *kmsg.ProduceRequest) error {
 	return nil
 }
 
-// refusalFor returns the error of a client that may not write to a resource, nil for one that may.
-func refusalFor(env *request.Env, client request.Client, to acl.Resource) error {
+// authorizeWrite returns the authorization error if the client may not write to a resource, and nil
+// otherwise.
+func authorizeWrite(env *request.Env, client request.Client, to acl.Resource) error {
 	if code := env.Refusal(client, acl.Write, to); code != protocol.None {
 		return protocol.Errorf(code, "")
 	}
 	return nil
 }
 
-// beginning is the walk through one request.
-type beginning struct {
+// planner holds the state of Begin while it turns the partitions of one request into proposals.
+type planner struct {
 	env       *request.Env
 	client    request.Client
 	request   *kmsg.ProduceRequest
@@ -89,20 +90,20 @@ type beginning struct {
 	proposals []Proposal
 }
 
-// begin walks all partitions. The response is built in place, so the answers of a request with many
+// begin walks all partitions. The response is built in place, so the results of a request with many
 // partitions need no search.
-func (b *beginning) begin() {
+func (b *planner) begin() {
 	topics := b.request.Topics
 	total := 0
 	for i := range topics {
 		total += len(topics[i].Partitions)
 	}
 	answers := make([]kmsg.ProduceResponseTopic, 0, len(topics))
-	b.gather.expected = make([]expectedAnswer, 0, total)
+	b.gather.expected = make([]pendingAppend, 0, total)
 	b.proposals = make([]Proposal, 0, total)
 	for i := range topics {
 		if len(topics[i].Partitions) == 0 {
-			continue // Kafka answers partitions, and the topic with its first one
+			continue // Kafka omits a topic without partitions from the response.
 		}
 		answers = append(answers, kmsg.ProduceResponseTopic{})
 		answer := &answers[len(answers)-1]
@@ -113,33 +114,32 @@ func (b *beginning) begin() {
 	b.gather.response.Topics = answers
 }
 
-func (b *beginning) topic(t *kmsg.ProduceRequestTopic, answer *kmsg.ProduceResponseTopic) {
+func (b *planner) topic(t *kmsg.ProduceRequestTopic, answer *kmsg.ProduceResponseTopic) {
 	found, err := b.find(t)
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
 		one := &answer.Partitions[i]
-		*one = unanswered(p.Partition)
+		*one = newPartitionResponse(p.Partition)
 		if err != nil {
-			b.gather.refuse(subject{}, one, err)
+			b.gather.refuse(partitionRef{}, one, err)
 			continue
 		}
 		replica := found.Replica(p.Partition)
 		if replica == nil {
-			who, err := b.absence(t, p.Partition)
-			b.gather.refuse(who, one, err)
+			ref, err := b.missingReplica(t, p.Partition)
+			b.gather.refuse(ref, one, err)
 			continue
 		}
 		if err := b.ready(replica); err != nil {
-			b.gather.refuse(subjectOf(replica), one, err)
+			b.gather.refuse(refOf(replica), one, err)
 			continue
 		}
 		b.propose(replica, p.Records, one)
 	}
 }
 
-// find returns the topic as far as this node has it: nil for one that exists, but whose replicas are not
-// open here.
-func (b *beginning) find(t *kmsg.ProduceRequestTopic) (*partition.Topic, error) {
+// find authorizes the client and returns the local replicas of a topic, or nil if this node has none open.
+func (b *planner) find(t *kmsg.ProduceRequestTopic) (*partition.Topic, error) {
 	if b.refusal != nil {
 		return nil, b.refusal
 	}
@@ -152,7 +152,7 @@ func (b *beginning) find(t *kmsg.ProduceRequestTopic) (*partition.Topic, error) 
 		}
 	}
 	if name != "" {
-		if err := refusalFor(b.env, b.client, acl.Topic(name)); err != nil {
+		if err := authorizeWrite(b.env, b.client, acl.Topic(name)); err != nil {
 			return nil, err
 		}
 	}
@@ -162,9 +162,9 @@ func (b *beginning) find(t *kmsg.ProduceRequestTopic) (*partition.Topic, error) 
 	return found, nil
 }
 
-// ready says why a replica accepts no append: this node does not lead it, or too few replicas are in sync
-// (min.insync.replicas, as the leader measures them).
-func (b *beginning) ready(replica *partition.Replica) error {
+// ready returns an error if the replica cannot accept an append: this node is not its leader, or acks is -1
+// and the ISR is smaller than min.insync.replicas.
+func (b *planner) ready(replica *partition.Replica) error {
 	if !replica.Leadership().Ready {
 		return protocol.Errorf(protocol.NotLeaderOrFollower, "")
 	}
@@ -176,52 +176,54 @@ func (b *beginning) ready(replica *partition.Replica) error {
 	return nil
 }
 
-// absence says why a partition has no replica on this node, and which one it is if it exists.
-func (b *beginning) absence(t *kmsg.ProduceRequestTopic, index int32) (subject, error) {
+// missingReplica returns the error for a partition without a local replica, and identifies the partition if
+// it exists.
+func (b *planner) missingReplica(t *kmsg.ProduceRequestTopic, index int32) (partitionRef, error) {
 	current := b.env.Image()
 	topic := current.Topic(t.Topic)
 	if b.request.Version >= firstTopicIDs {
 		if topic = current.TopicByID(t.TopicID); topic == nil {
-			return subject{}, protocol.Errorf(protocol.UnknownTopicID, "")
+			return partitionRef{}, protocol.Errorf(protocol.UnknownTopicID, "")
 		}
 	}
 	p, exists := topic.Partition(index)
 	if !exists {
-		return subject{}, protocol.Errorf(protocol.UnknownTopicOrPartition, "")
+		return partitionRef{}, protocol.Errorf(protocol.UnknownTopicOrPartition, "")
 	}
-	return subject{group: p.Group}, protocol.Errorf(protocol.NotLeaderOrFollower, "")
+	return partitionRef{group: p.Group}, protocol.Errorf(protocol.NotLeaderOrFollower, "")
 }
 
 // propose checks the records against the rules of the topic and adds them to the proposals.
-func (b *beginning) propose(replica *partition.Replica, records []byte,
+func (b *planner) propose(replica *partition.Replica, records []byte,
 	answer *kmsg.ProduceResponseTopicPartition,
 ) {
-	if err := b.mayPlace(records); err != nil {
-		b.gather.refuse(subjectOf(replica), answer, err)
+	if err := b.authorizeTargetOffset(records); err != nil {
+		b.gather.refuse(refOf(replica), answer, err)
 		return
 	}
 	checked, err := check(records, replica.Config(), b.request.Version, b.now)
 	if err != nil {
-		b.gather.refuse(subjectOf(replica), answer, err)
+		b.gather.refuse(refOf(replica), answer, err)
 		return
 	}
 	one := Proposal{Replica: replica, Append: checked, Token: uint64(len(b.proposals))}
 	if checked.Batch.IsTransactional() {
 		if err := b.gather.transaction.verify(&one, b.now); err != nil {
-			b.gather.refuse(subjectOf(replica), answer, err)
+			b.gather.refuse(refOf(replica), answer, err)
 			return
 		}
 	}
 	b.proposals = append(b.proposals, one)
-	b.gather.expected = append(b.gather.expected, expectedAnswer{
-		subject: subjectOf(replica), answer: answer, copies: b.copies(replica),
+	b.gather.expected = append(b.gather.expected, pendingAppend{
+		partitionRef: refOf(replica), answer: answer, minISR: b.minISR(replica),
 	})
 	b.gather.open++
 }
 
-// mayPlace refuses a batch that says where it belongs, unless it comes from somebody who may do what brokers
-// do among themselves: it can leave out offsets, and bring times that the topic would refuse.
-func (b *beginning) mayPlace(records []byte) error {
+// authorizeTargetOffset rejects a batch with a target offset (see batch.Batch.Place) unless the client has
+// CLUSTER_ACTION on the cluster. Such a batch can skip offsets and carry timestamps that the topic would
+// otherwise reject.
+func (b *planner) authorizeTargetOffset(records []byte) error {
 	if !batch.HasPlace(records) {
 		return nil
 	}
@@ -231,9 +233,9 @@ func (b *beginning) mayPlace(records []byte) error {
 	return nil
 }
 
-// copies returns how many replicas have to have an append before it is answered, 0 if that is no more than
-// committing takes.
-func (b *beginning) copies(replica *partition.Replica) int {
+// minISR returns how many replicas must have an append before it is acknowledged, or 0 if the quorum that
+// commits it is enough.
+func (b *planner) minISR(replica *partition.Replica) int {
 	least := replica.MinInSync()
 	if b.request.Acks != acksAll || least <= replica.Majority() {
 		return 0

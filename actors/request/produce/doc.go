@@ -1,35 +1,36 @@
-// Package produce answers produce requests.
+// Package produce validates Produce requests and builds their responses.
 //
 //	actor     write-<id>
 //	parent    conn-<n>
 //	children  none
-//	owns      the answer to one produce request, its deadline, and the question to the coordinator of its
-//	          transaction
-//	on panic  stopped; the connection answers REQUEST_TIMED_OUT for every partition, at once
-//	loses     the answers that it had gathered; the records are written all the same
+//	owns      the response to one Produce request, its deadline, and the verification of its transaction
+//	on panic  stopped; the connection responds at once with REQUEST_TIMED_OUT for every partition
+//	loses     the results that it had collected; the records are still written
 //	mailbox   one by one
 //	blocks    never
 //	receives  group.Proposed, one per partition or two; interbroker.Answered; again, expired
-//	sends     interbroker.Ask; group.Propose with group.Copies; Verified and Done to its parent, each once, and
-//	          stops
+//	sends     interbroker.Ask; group.Propose with group.AwaitMinISR; Verified and Done to its parent,
+//	          each once, and stops
 //
-// Begin checks a request in the turn of its connection and returns the proposals. The connection sends the
-// proposals itself, in order, with the write actor as the address for the answers. A request that is refused
-// as a whole needs no actor.
+// Begin validates a request in the actor of its connection and returns the Raft proposals. The connection
+// sends the proposals itself, in order, and directs the replies to the write actor. A request that is
+// rejected as a whole needs no actor.
 //
-// Transactional batches whose transaction has not begun in their partition are verified first (verify.go;
-// partition.Verification says why). Until then nothing of the request is proposed, and no later request of
-// the connection either, so that a producer's batches stay in order.
+// The first batch of a transaction in a partition is verified with the transaction coordinator (KIP-890; see
+// txn_verification.go and partition.Verification). Until then the connection proposes nothing of this request
+// or of later ones, so that a producer's batches stay in order.
 //
-// A committed append is on the disks of a majority. If min.insync.replicas asks for more copies, the write
-// actor asks the partition to report when there are enough, and answers then.
+// A committed append is on the disks of a quorum. If min.insync.replicas is larger than the quorum, the write
+// actor also waits until the partition reports that enough replicas have the append.
 //
-// acks=1 is treated like acks=-1: an append is answered when it is committed, since the log contains only
-// committed records. acks=0 gets no answer, and an error closes the connection, as in Kafka.
+// With acks=1 the response waits for the commit, as with acks=-1, because the log contains only committed
+// records. With acks=0 there is no response, and an error closes the connection, as in Kafka.
 //
-// A request may name a partition several times, each with one batch: they are proposed in their order.
-// Kafka's clients do not, but who copies a log has many small batches for one partition, and the disk takes
-// them at once.
+// A request may name a partition several times, each time with one batch. The batches are proposed in that
+// order. Kafka's clients never do this, but it lets a tool that mirrors a log have many small batches written
+// to disk together.
 //
-// It keeps nothing from one request to the next. Imported by actors/conn.
+// The package keeps no state between requests. It is imported by actors/conn.
+//
+// This package is not part of the supported API.
 package produce

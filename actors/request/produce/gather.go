@@ -11,35 +11,35 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Gather is one produce request between its check and its response. Partitions that were decided at once are
-// in the response already, the others wait for their answers. It knows no actor. It belongs to the connection
-// until the write actor is spawned, and to that actor afterwards.
+// Gather collects the results of one Produce request into its response. Partitions that failed validation are
+// already in the response; the others await replies from their Raft groups. A Gather sends no messages. It
+// belongs to the connection until the write actor is spawned, and to that actor afterwards.
 type Gather struct {
 	response    *kmsg.ProduceResponse
-	expected    []expectedAnswer // by token
+	expected    []pendingAppend // by token
 	open        int
 	failed      bool
 	transaction *transaction // nil if there are no transactional batches
 	hints       hints
 }
 
-// expectedAnswer is where the answer of one append goes.
-type expectedAnswer struct {
-	subject
+// pendingAppend tracks one proposed append and points to its entry in the response.
+type pendingAppend struct {
+	partitionRef
 	answer    *kmsg.ProduceResponseTopicPartition
-	copies    int // that are asked for once the append is committed; 0: it has enough then
+	minISR    int // replicas to wait for after the commit; 0: the quorum is enough
 	committed bool
 	answered  bool
 }
 
-// subject is the partition that an answer is about: its group, and its replica on this node if there is one.
-// The zero value stands for a partition that does not exist; no group has the number 0.
-type subject struct {
+// partitionRef identifies the partition of a result: its Raft group, and its replica on this node if there is
+// one. The zero value stands for a partition that does not exist; no group has the number 0.
+type partitionRef struct {
 	group   wal.GroupID
 	replica *partition.Replica
 }
 
-func subjectOf(replica *partition.Replica) subject { return subject{replica.Group, replica} }
+func refOf(replica *partition.Replica) partitionRef { return partitionRef{replica.Group, replica} }
 
 // Proposal is one append that the connection proposes, in the order of the request.
 type Proposal struct {
@@ -48,13 +48,14 @@ type Proposal struct {
 	Token   uint64
 }
 
-// Question is a question to a partition about an append that it has committed.
-type Question struct {
-	Core   kit.Address
-	Copies group.Copies
+// MinISRRequest asks the Raft group of a partition to reply when min.insync.replicas replicas have a
+// committed append.
+type MinISRRequest struct {
+	Core    kit.Address
+	Request group.Copies
 }
 
-// hints are the parts of a response about leaders elsewhere (KIP-951).
+// hints holds what is needed to add leader hints to a response (KIP-951).
 type hints struct {
 	version  int16
 	listener string
@@ -64,17 +65,17 @@ type hints struct {
 // firstHints is the first Produce version with hints.
 const firstHints = 10
 
-// Open returns how many partitions have no answer yet.
+// Open returns how many partitions have no result yet.
 func (g *Gather) Open() int { return g.open }
 
-// Failed tells whether a partition was answered with an error.
+// Failed reports whether any partition has an error.
 func (g *Gather) Failed() bool { return g.failed }
 
-// Unverified tells whether the coordinator of the transaction has to be asked before anything is proposed.
+// Unverified reports whether the coordinator of the transaction has to be asked before anything is proposed.
 func (g *Gather) Unverified() bool { return g.transaction != nil && len(g.transaction.asked) > 0 }
 
-// Verify takes the coordinator's answers for the appends that wait for it, and returns the tokens of those
-// that must not be proposed.
+// Verify applies the coordinator's error codes to the unverified appends, and returns the tokens of the
+// appends that must not be proposed.
 func (g *Gather) Verify(codes []protocol.Code) (refused []uint64) {
 	t := g.transaction
 	for i, one := range t.asked {
@@ -85,7 +86,7 @@ func (g *Gather) Verify(codes []protocol.Code) (refused []uint64) {
 		}
 		refused = append(refused, one.token)
 		g.Answer(group.Proposed{Token: one.token, Err: err})
-		g.expected[one.token].answer.LogStartOffset = -1 // the records have not met their log
+		g.expected[one.token].answer.LogStartOffset = -1 // rejected before the log was consulted
 	}
 	t.asked = nil
 	return refused
@@ -94,9 +95,9 @@ func (g *Gather) Verify(codes []protocol.Code) (refused []uint64) {
 // Response returns the response. It is complete when Open is 0.
 func (g *Gather) Response() *kmsg.ProduceResponse { return g.response }
 
-// Answer takes the answer of one partition, and returns the next question to it, nil for none. A second
-// answer is ignored.
-func (g *Gather) Answer(m group.Proposed) (next *Question) {
+// Answer records a reply from a Raft group. It returns a follow-up request if the append still has to wait
+// for min.insync.replicas, and nil otherwise. A reply for a completed append is ignored.
+func (g *Gather) Answer(m group.Proposed) (next *MinISRRequest) {
 	if m.Token >= uint64(len(g.expected)) || g.expected[m.Token].answered {
 		return nil
 	}
@@ -106,57 +107,58 @@ func (g *Gather) Answer(m group.Proposed) (next *Question) {
 		one.answer.BaseOffset = int64(done.BaseOffset)
 		one.answer.LogAppendTime = done.AppendTime
 		one.answer.LogStartOffset = int64(done.LogStart)
-		if one.committed = true; one.copies > 0 {
-			return &Question{one.replica.Core, group.Copies{Least: one.copies}}
+		if one.committed = true; one.minISR > 0 {
+			return &MinISRRequest{one.replica.Core, group.Copies{Least: one.minISR}}
 		}
 	}
 	one.answered = true
 	g.open--
 	if m.Err != nil {
-		g.refuse(one.subject, one.answer, m.Err)
+		g.refuse(one.partitionRef, one.answer, m.Err)
 	}
 	return nil
 }
 
-// Expire answers the open appends: it is unknown whether their records will be written.
+// Expire fails the pending appends with a timeout. Their records may still be written.
 func (g *Gather) Expire() {
 	for i := range g.expected {
 		if one := &g.expected[i]; !one.answered {
 			one.answered = true
 			g.open--
-			g.refuse(one.subject, one.answer, errTimedOut)
+			g.refuse(one.partitionRef, one.answer, errTimedOut)
 		}
 	}
 }
 
-// refuse answers a partition with an error.
-func (g *Gather) refuse(who subject, answer *kmsg.ProduceResponseTopicPartition, err error) {
+// refuse sets the error of one partition in the response.
+func (g *Gather) refuse(ref partitionRef, answer *kmsg.ProduceResponseTopicPartition, err error) {
 	g.failed = true
-	problem := problemOf(err)
+	problem := partitionErrorOf(err)
 	answer.ErrorCode = int16(problem.code)
 	answer.ErrorMessage = problem.message
 	answer.ErrorRecords = problem.records
 	switch problem.code {
 	case protocol.NotLeaderOrFollower:
-		g.hint(who, answer)
+		g.hint(ref, answer)
 	case protocol.InvalidRecord, protocol.InvalidTimestamp, protocol.OutOfOrderSequenceNumber,
 		protocol.InvalidProducerEpoch, protocol.UnknownServerError:
-		// The records have met their log, and the client is told where that begins.
-		if who.replica == nil || problem.early {
+		// The log has rejected the records, so the client also gets the log start offset.
+		if ref.replica == nil || problem.early {
 			return
 		}
-		if view := who.replica.View(); view != nil {
+		if view := ref.replica.View(); view != nil {
 			answer.LogStartOffset = int64(view.Start())
 		}
 	}
 }
 
-// hint returns the leader that this node knows, and its address.
-func (g *Gather) hint(who subject, answer *kmsg.ProduceResponseTopicPartition) {
+// hint adds the current leader of a partition and its address to the response, as far as they are known
+// (KIP-951).
+func (g *Gather) hint(ref partitionRef, answer *kmsg.ProduceResponseTopicPartition) {
 	if g.hints.version < firstHints {
 		return
 	}
-	leader := g.hints.env.Leadership(who.group, who.replica)
+	leader := g.hints.env.Leadership(ref.group, ref.replica)
 	if leader.Node == partition.NoLeader {
 		return
 	}
@@ -192,7 +194,7 @@ func Failure(r *kmsg.ProduceRequest) *kmsg.ProduceResponse {
 		topic := &response.Topics[i]
 		topic.Topic, topic.TopicID = r.Topics[i].Topic, r.Topics[i].TopicID
 		for j := range r.Topics[i].Partitions {
-			one := unanswered(r.Topics[i].Partitions[j].Partition)
+			one := newPartitionResponse(r.Topics[i].Partitions[j].Partition)
 			one.ErrorCode = int16(protocol.RequestTimedOut)
 			topic.Partitions = append(topic.Partitions, one)
 		}
@@ -200,8 +202,9 @@ func Failure(r *kmsg.ProduceRequest) *kmsg.ProduceResponse {
 	return response
 }
 
-// unanswered returns the response of a partition before its answer is known.
-func unanswered(index int32) kmsg.ProduceResponseTopicPartition {
+// newPartitionResponse returns the initial response entry of a partition, with its offsets and append time
+// unset.
+func newPartitionResponse(index int32) kmsg.ProduceResponseTopicPartition {
 	one := kmsg.NewProduceResponseTopicPartition()
 	one.Partition = index
 	one.BaseOffset, one.LogAppendTime, one.LogStartOffset = -1, -1, -1

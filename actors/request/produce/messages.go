@@ -11,15 +11,15 @@ type Verified struct {
 	Refused []uint64
 }
 
-// again is the time to ask the coordinator once more.
+// again signals that it is time to retry the verification with the transaction coordinator.
 type again struct{}
 
-// Done is the answer to a produce request, told to the parent once.
+// Done carries the response to a Produce request. The actor sends it to its parent once.
 type Done struct {
 	Slot     uint64
 	Response *kmsg.ProduceResponse
 	Failed   bool // at least one partition has an error: with acks=0 the connection closes
 }
 
-// expired says that the request has waited long enough.
+// expired signals that the timeout of the request has passed.
 type expired struct{}

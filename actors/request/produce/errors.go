@@ -16,40 +16,43 @@ import (
 // errTimedOut is the error of an append that was not answered in time.
 var errTimedOut = fmt.Errorf("append was not answered in time: %w", context.DeadlineExceeded)
 
-// problem is an error in the form for the producer.
-type problem struct {
+// partitionError is the error of one partition as it appears in a Produce response.
+type partitionError struct {
 	code    protocol.Code
 	message *string
 	records []kmsg.ProduceResponseTopicPartitionErrorRecord
-	early   bool // the records have not met their log
+	early   bool // rejected before the log was consulted
 }
 
-// problemOf maps the errors of raft groups to Kafka's retriable codes; everything else is for protocol.
+// partitionErrorOf maps the errors of raft groups to Kafka's retriable codes; protocol.CodeOf maps all
+// others.
 //
 //	not the leader, or no longer      NOT_LEADER_OR_FOLLOWER            ask for the leader, send again
 //	too much is uncommitted           NOT_ENOUGH_REPLICAS               nothing was appended; send again
-//	committed, but too few copies     NOT_ENOUGH_REPLICAS_AFTER_APPEND  send again, once there may be more
+//	committed, on too few brokers     NOT_ENOUGH_REPLICAS_AFTER_APPEND  send again, once there may be more
 //	replica stopped or restarting     NOT_LEADER_OR_FOLLOWER            the same as a leader that goes away
 //
 // A leader that went away with an append under way leaves the producer in doubt. Kafka answers the same
 // way; an idempotent producer sends again and cannot write twice.
-func problemOf(err error) problem {
+func partitionErrorOf(err error) partitionError {
 	var notLeader group.ErrNotLeader
 	var records *batch.RecordsError
 	var shape *batch.ShapeError
 	switch {
 	case errors.As(err, &notLeader), errors.Is(err, group.ErrLostLeadership), errors.Is(err, kit.ErrStopped):
-		return problem{code: protocol.NotLeaderOrFollower}
+		return partitionError{code: protocol.NotLeaderOrFollower}
 	case errors.Is(err, group.ErrFewCopies):
-		return problem{code: protocol.NotEnoughReplicasAfterAppend}
+		return partitionError{code: protocol.NotEnoughReplicasAfterAppend}
 	case errors.Is(err, group.ErrBusy):
-		return problem{code: protocol.NotEnoughReplicas, message: &tooMuch}
+		return partitionError{code: protocol.NotEnoughReplicas, message: &backpressureMessage}
 	}
-	told := problem{code: protocol.CodeOf(err), message: protocol.MessageOf(err), early: errors.As(err, &shape)}
+	mapped := partitionError{
+		code: protocol.CodeOf(err), message: protocol.MessageOf(err), early: errors.As(err, &shape),
+	}
 	if errors.As(err, &records) {
-		told.records = recordsOf(records)
+		mapped.records = recordsOf(records)
 	}
-	return told
+	return mapped
 }
 
 // recordsOf names the single records that were refused (KIP-467).
@@ -63,4 +66,4 @@ func recordsOf(err *batch.RecordsError) []kmsg.ProduceResponseTopicPartitionErro
 	return records
 }
 
-var tooMuch = "too many appends of the partition are waiting to be replicated"
+var backpressureMessage = "too many appends of the partition are waiting to be replicated"

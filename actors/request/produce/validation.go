@@ -12,8 +12,9 @@ import (
 // firstZstd is the first Produce version whose clients may send zstd (KIP-110).
 const firstZstd = 7
 
-// check returns the append of one partition's records, or why the topic does not take them. now is in
-// milliseconds since the epoch. A batch that says where it belongs is a copy, and keeps its times and codec.
+// check validates the records of one partition against the topic's config and returns their append. now is in
+// Unix milliseconds. A batch with a target offset is mirrored from another log, and keeps its timestamps and
+// codec.
 func check(records []byte, c *partition.Config, version int16, now int64) (partition.Append, error) {
 	rules := rulesOf(c, version, now)
 	rules.Sparse = batch.HasPlace(records)
@@ -68,19 +69,19 @@ func plus(now, span int64) int64 {
 // The memory that the records of a batch may take while they are compressed again: a few kilobytes can expand
 // to gigabytes. No normal client sends a batch with so much more than the topic accepts.
 const (
-	recompressRoom = 64 << 20 // bytes, or a few times max.message.bytes
-	roomFactor     = 4
-	recordRoom     = 100 // of a record beside its key, value and headers
+	recompressBytes  = 64 << 20 // bytes, or a few times max.message.bytes
+	recompressFactor = 4
+	recordOverhead   = 100 // of a record beside its key, value and headers
 )
 
 // recompress rebuilds the batch in the codec of the topic's compression.type. If it gets larger, its size is
 // checked again, as Kafka does.
 func recompress(b batch.Batch, codec batch.Codec, c *partition.Config) (batch.Batch, error) {
 	var records []batch.Record
-	most := max(recompressRoom, roomFactor*c.MaxMessageBytes)
-	room := most
+	most := max(recompressBytes, recompressFactor*c.MaxMessageBytes)
+	remaining := most
 	err := b.Records(func(r batch.Record) bool {
-		if room -= recordRoom + sizeOf(&r); room < 0 {
+		if remaining -= recordOverhead + sizeOf(&r); remaining < 0 {
 			return false
 		}
 		r.Key, r.Value = bytes.Clone(r.Key), bytes.Clone(r.Value)
@@ -95,7 +96,7 @@ func recompress(b batch.Batch, codec batch.Codec, c *partition.Config) (batch.Ba
 	if err != nil {
 		return nil, err
 	}
-	if room < 0 {
+	if remaining < 0 {
 		return nil, protocol.Errorf(protocol.MessageTooLarge, "record batch takes more than %d bytes without its "+
 			"compression, too many to be compressed to %s", most, codec)
 	}
@@ -118,7 +119,7 @@ func recompress(b batch.Batch, codec batch.Codec, c *partition.Config) (batch.Ba
 func sizeOf(r *batch.Record) int {
 	size := len(r.Key) + len(r.Value)
 	for _, h := range r.Headers {
-		size += recordRoom/2 + len(h.Key) + len(h.Value)
+		size += recordOverhead/2 + len(h.Key) + len(h.Value)
 	}
 	return size
 }

@@ -23,20 +23,19 @@ const (
 // verifyVersion is the version of AddPartitionsToTxn between brokers.
 const verifyVersion = 5
 
-// While the coordinator is still ending the previous transaction it is asked again, for at most this long and
-// at most this often (add.partitions.to.txn.retry.backoff.ms and .max.ms). A client that commits one
-// transaction after the other arrives while the markers of the last one are being written, which takes about
-// a millisecond: the first waits are short and double, so that its next transaction does not stand still for
-// twenty.
+// While the coordinator is still completing the previous transaction, the verification is retried with
+// exponential backoff (add.partitions.to.txn.retry.backoff.ms and .max.ms). A client that runs transactions
+// back to back arrives while the last markers are being written, which takes about a millisecond. The backoff
+// therefore starts at 1 ms instead of stalling the next transaction for 20 ms.
 const (
-	verifyAgainFirst = time.Millisecond
-	verifyAgainAfter = 20 * time.Millisecond
-	verifyAgainFor   = 100 * time.Millisecond
+	minVerifyBackoff   = time.Millisecond
+	maxVerifyBackoff   = 20 * time.Millisecond
+	verifyRetryTimeout = 100 * time.Millisecond
 )
 
 // transaction is the transaction of the batches of a request. Batches that may be the first in their
-// partition wait until the coordinator has confirmed that the partition takes part. A client of the second
-// generation has not added the partition itself, so the coordinator adds it now.
+// partition wait until the coordinator has confirmed that the partition takes part. A client of transaction
+// version 2 (KIP-890) has not added the partition itself, so the coordinator adds it now.
 type transaction struct {
 	env      *request.Env
 	id       string
@@ -46,7 +45,7 @@ type transaction struct {
 	asked    []unverified
 }
 
-// unverified is an append that waits.
+// unverified is an append that waits for verification by the transaction coordinator.
 type unverified struct {
 	token        uint64
 	verification *partition.Verification
@@ -77,7 +76,7 @@ func transactionOf(env *request.Env, r *kmsg.ProduceRequest) (*transaction, erro
 	return t, nil
 }
 
-// verify notes an append that begins a transaction in its partition.
+// verify registers an append for verification if it begins a transaction in its partition.
 func (t *transaction) verify(p *Proposal, now int64) error {
 	b := p.Append.Batch
 	verification, err := p.Replica.Verify(
@@ -95,13 +94,13 @@ func (t *transaction) verify(p *Proposal, now int64) error {
 // coordinator returns the broker that coordinates the transaction, partition.NoLeader if none is known.
 func (t *transaction) coordinator() int32 { return t.env.Coordinator(image.TransactionsTopic, t.id) }
 
-// question asks the coordinator about the partitions of the appends that wait.
-func (t *transaction) question(places []expectedAnswer) *kmsg.AddPartitionsToTxnRequest {
+// verifyRequest builds the AddPartitionsToTxn request for the partitions of the unverified appends.
+func (t *transaction) verifyRequest(appends []pendingAppend) *kmsg.AddPartitionsToTxnRequest {
 	one := kmsg.NewAddPartitionsToTxnRequestTransaction()
 	one.TransactionalID, one.ProducerID, one.ProducerEpoch = t.id, t.producer, t.epoch
 	one.VerifyOnly = t.version < firstAdding
 	for i := range t.asked {
-		replica := places[t.asked[i].token].replica
+		replica := appends[t.asked[i].token].replica
 		if n := len(one.Topics); n == 0 || one.Topics[n-1].Topic != replica.Topic {
 			topic := kmsg.NewAddPartitionsToTxnRequestTransactionTopic()
 			topic.Topic = replica.Topic
@@ -110,14 +109,14 @@ func (t *transaction) question(places []expectedAnswer) *kmsg.AddPartitionsToTxn
 		topic := &one.Topics[len(one.Topics)-1]
 		topic.Partitions = append(topic.Partitions, replica.Partition)
 	}
-	question := kmsg.NewPtrAddPartitionsToTxnRequest()
-	question.Version = verifyVersion
-	question.Transactions = append(question.Transactions, one)
-	return question
+	verifyRequest := kmsg.NewPtrAddPartitionsToTxnRequest()
+	verifyRequest.Version = verifyVersion
+	verifyRequest.Transactions = append(verifyRequest.Transactions, one)
+	return verifyRequest
 }
 
 // codes returns the coordinator's codes for the waiting appends, in their order.
-func (t *transaction) codes(places []expectedAnswer, m interbroker.Answered) []protocol.Code {
+func (t *transaction) codes(appends []pendingAppend, m interbroker.Answered) []protocol.Code {
 	answer, ok := m.Response.(*kmsg.AddPartitionsToTxnResponse)
 	whole := protocol.NetworkException
 	if ok && m.Err == nil {
@@ -127,18 +126,18 @@ func (t *transaction) codes(places []expectedAnswer, m interbroker.Answered) []p
 		return t.all(whole)
 	}
 	codes := make([]protocol.Code, len(t.asked))
-	said := make(map[topicPartition]protocol.Code, len(codes))
+	byPartition := make(map[topicPartition]protocol.Code, len(codes))
 	for _, one := range answer.Transactions {
 		for _, topic := range one.Topics {
 			for _, p := range topic.Partitions {
-				said[topicPartition{topic.Topic, p.Partition}] = protocol.Code(p.ErrorCode)
+				byPartition[topicPartition{topic.Topic, p.Partition}] = protocol.Code(p.ErrorCode)
 			}
 		}
 	}
 	for i := range t.asked {
-		replica := places[t.asked[i].token].replica
-		code, told := said[topicPartition{replica.Topic, replica.Partition}]
-		if !told {
+		replica := appends[t.asked[i].token].replica
+		code, found := byPartition[topicPartition{replica.Topic, replica.Partition}]
+		if !found {
 			code = protocol.UnknownServerError
 		}
 		codes[i] = code
@@ -160,9 +159,10 @@ type topicPartition struct {
 	partition int32
 }
 
-// again tells whether the coordinator should be asked once more: it is ending the transaction before. Older
-// clients are told to send again, as they have asked it themselves before they came here.
-func (t *transaction) again(codes []protocol.Code) bool {
+// shouldRetry reports whether to repeat the verification because the coordinator is still completing the
+// previous transaction. Older clients get a retriable error instead, since they have added the partition
+// themselves.
+func (t *transaction) shouldRetry(codes []protocol.Code) bool {
 	for _, code := range codes {
 		if code == protocol.ConcurrentTransactions {
 			return t.version >= firstAdding

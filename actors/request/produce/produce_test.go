@@ -70,20 +70,20 @@ func TestEveryPartitionIsAnsweredOnce(t *testing.T) {
 	}
 }
 
-// TestCopiesAreAskedForOnce: what needs more copies than a majority is answered after a second question.
-func TestCopiesAreAskedForOnce(t *testing.T) {
+// An append that needs more replicas than the quorum is acknowledged after one follow-up request.
+func TestMinISRIsAwaitedOnce(t *testing.T) {
 	b := requesttest.New(t, vfs.NewMem())
 	b.CreateTopic("orders", 2, nil)
 	gather, _ := Begin(b.Env, request.Client{}, requestFor("orders", 2))
 	for token := range gather.expected {
-		gather.expected[token].copies = 3
+		gather.expected[token].minISR = 3
 		next := gather.Answer(group.Proposed{Token: uint64(token), Result: partition.Appended{BaseOffset: 7}})
-		if next == nil || next.Copies.Least != 3 || next.Core != b.Replica("orders", int32(token)).Core {
-			t.Fatalf("got the question %+v, want one for 3 copies to the partition", next)
+		if next == nil || next.Request.Least != 3 || next.Core != b.Replica("orders", int32(token)).Core {
+			t.Fatalf("got the question %+v, want one for 3 replicas to the partition", next)
 		}
 	}
 	if gather.Open() != 2 {
-		t.Fatalf("%d are open, want both to wait for copies", gather.Open())
+		t.Fatalf("%d are open, want both to wait for replicas", gather.Open())
 	}
 	if next := gather.Answer(group.Proposed{Token: 0}); next != nil {
 		t.Fatalf("got another question, %+v", next)
@@ -143,7 +143,7 @@ func TestAnActorThatFailedBeforeItBeganStops(*testing.T) { (&Actor{}).onStopping
 // TestABatchThatHoldsGigabytesIsNotCompressedAnew: it takes a few kilobytes on its way.
 func TestABatchThatHoldsGigabytesIsNotCompressedAnew(t *testing.T) {
 	config := &partition.Config{MaxMessageBytes: 1 << 20}
-	records := make([]batch.Record, 0, recompressRoom>>20+1)
+	records := make([]batch.Record, 0, recompressBytes>>20+1)
 	value := make([]byte, 1<<20)
 	for range cap(records) {
 		records = append(records, batch.Record{Value: value})

@@ -16,8 +16,8 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// copies builds a request that names partition 0 of a topic once for each batch.
-func copies(topic string, batches ...batch.Batch) *protocol.Request {
+// mirrorRequest builds a request that names partition 0 of a topic once for each batch.
+func mirrorRequest(topic string, batches ...batch.Batch) *protocol.Request {
 	r := requestFor(topic, 0)
 	t := &r.Body.(*kmsg.ProduceRequest).Topics[0]
 	for _, b := range batches {
@@ -28,8 +28,8 @@ func copies(topic string, batches ...batch.Batch) *protocol.Request {
 	return r
 }
 
-// Only who may act as a broker can write copies with their offsets; whoever else may write to the topic cannot.
-func TestCopiesNeedClusterAction(t *testing.T) {
+// Writing batches with target offsets requires CLUSTER_ACTION. WRITE on the topic is not enough.
+func TestTargetOffsetsNeedClusterAction(t *testing.T) {
 	b := requesttest.New(t, vfs.NewMem())
 	b.CreateTopic("orders", 1, nil)
 	b.Env.Settings.Access.Enforced = true
@@ -37,20 +37,20 @@ func TestCopiesNeedClusterAction(t *testing.T) {
 	hole := batch.Filler(0, 6, 0)
 	hole.SetPlace(0)
 	somebody := request.Client{Principal: "User:ann", Host: "192.0.2.1"}
-	gather, proposals := Begin(b.Env, somebody, copies("orders", hole))
+	gather, proposals := Begin(b.Env, somebody, mirrorRequest("orders", hole))
 	got := gather.Response().Topics[0].Partitions[0]
 	if len(proposals) != 0 || protocol.Code(got.ErrorCode) != protocol.ClusterAuthorizationFailed {
 		t.Fatalf("got %d proposals and %v, want a refusal", len(proposals), protocol.Code(got.ErrorCode))
 	}
 	b.Allow(acl.ClusterAction, acl.Cluster)
-	if gather, proposals = Begin(b.Env, somebody, copies("orders", hole)); len(proposals) != 1 {
+	if gather, proposals = Begin(b.Env, somebody, mirrorRequest("orders", hole)); len(proposals) != 1 {
 		t.Fatalf("got %+v, want one proposal", gather.Response().Topics[0])
 	}
 }
 
 // A copy keeps its times and its codec whatever the topic says, and all batches of one partition are proposed in
 // their order.
-func TestCopiesAreProposedAsTheyAre(t *testing.T) {
+func TestMirroredBatchesAreProposedUnchanged(t *testing.T) {
 	b := requesttest.New(t, vfs.NewMem())
 	b.CreateTopic("orders", 1, map[string]string{
 		kafkaconfig.CompressionType: "zstd", "message.timestamp.type": "LogAppendTime", "cleanup.policy": "compact",
@@ -61,7 +61,7 @@ func TestCopiesAreProposedAsTheyAre(t *testing.T) {
 	for _, one := range []batch.Batch{first, second, hole} {
 		one.SetPlace(one.BaseOffset())
 	}
-	gather, proposals := Begin(b.Env, request.Client{}, copies("orders", first, second, hole))
+	gather, proposals := Begin(b.Env, request.Client{}, mirrorRequest("orders", first, second, hole))
 	if len(proposals) != 3 || gather.Open() != 3 {
 		t.Fatalf("got %d proposals: %+v", len(proposals), gather.Response().Topics[0])
 	}
