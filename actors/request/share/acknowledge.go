@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// batches are what a client says about records of one partition.
+// batches holds the acknowledgement batches of one partition.
 type batches struct {
 	topic     [16]byte
 	partition int32
@@ -53,37 +53,38 @@ func partitionCount(r *kmsg.ShareFetchRequest) int {
 	return count
 }
 
-// acknowledge passes on what the client says. Each partition has an answer of its own.
+// acknowledge validates the client's acknowledgements and forwards them to the share-partitions. Each
+// partition gets its own result.
 func (a *Actor) acknowledge(c *kit.Context, all []batches, renews bool) {
-	w := a.work
+	w := a.pending
 	for _, one := range all {
 		w.acks = true
 		key := sharepartition.Key{Group: w.session.group, Topic: one.topic, Partition: one.partition}
-		place := len(w.answers)
-		w.answers = append(w.answers, &answer{Key: key})
+		index := len(w.results)
+		w.results = append(w.results, &result{Key: key})
 		outcomes, valid := outcomesOf(one.all, renews)
-		code := a.topicRefusal(one.topic)
+		code := a.authorizeTopic(one.topic)
 		if code == protocol.None && !valid {
 			code = protocol.InvalidRequest
 		}
 		if code != protocol.None || len(outcomes) == 0 {
-			w.answers[place].acknowledged = code
+			w.results[index].acknowledged = code
 			continue
 		}
 		w.open++
 		to := w.session.byKey[key]
 		if to == nil {
-			to = &part{Key: key}
+			to = &sessionPartition{Key: key}
 		}
 		a.tell(to, sharepartition.Acknowledge{
 			Key: key, Session: w.session.number, All: outcomes, ReplyTo: c.Self(),
-			Token: w.number<<placeBits | uint64(place),
+			Token: w.number<<indexBits | uint64(index),
 		})
 	}
 }
 
 // outcomesOf reads the acknowledgements of one partition: ascending ranges, each with one outcome for all or
-// with one for each offset. Neighbours of the same outcome become one.
+// with one for each offset. Adjacent ranges with the same outcome are merged.
 func outcomesOf(
 	all []kmsg.ShareFetchRequestTopicPartitionAcknowledgementBatch, renews bool,
 ) (outcomes []window.Acknowledgement, valid bool) {

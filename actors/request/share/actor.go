@@ -15,16 +15,16 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Actor answers the share requests of one connection. See the package comment for its card.
+// Actor serves the share requests of one connection. See the package comment for its card.
 type Actor struct {
 	env       *request.Env
 	shared    *Sessions
 	client    request.Client
-	sessions  []*session       // mostly one
-	parts     map[uint64]*part // by token
-	last      uint64           // token, and number of a work
-	work      *work            // being answered, nil if there is none
-	queue     []Request        // behind it; the connection bounds them
+	sessions  []*session                   // mostly one
+	parts     map[uint64]*sessionPartition // by token
+	last      uint64                       // the latest partition token or request number
+	pending   *pendingRequest              // the request in progress, or nil
+	queue     []Request                    // later requests; the connection limits their number
 	finishing bool
 }
 
@@ -32,7 +32,7 @@ type Actor struct {
 func Spec(env *request.Env, shared *Sessions, client request.Client, log *zerolog.Logger) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
-			return &Actor{env: env, shared: shared, client: client, parts: map[uint64]*part{}}
+			return &Actor{env: env, shared: shared, client: client, parts: map[uint64]*sessionPartition{}}
 		},
 		Log: log,
 	}
@@ -64,7 +64,7 @@ func (a *Actor) Receive(c *kit.Context) {
 }
 
 func (a *Actor) onRequest(c *kit.Context, m Request) {
-	if a.work != nil {
+	if a.pending != nil {
 		a.queue = append(a.queue, m)
 		a.hurry(c)
 		return
@@ -72,43 +72,44 @@ func (a *Actor) onRequest(c *kit.Context, m Request) {
 	a.begin(c, m)
 }
 
-// begin begins to answer a request.
+// begin starts to serve a request.
 func (a *Actor) begin(c *kit.Context, m Request) {
 	a.last++
-	a.work = &work{number: a.last, slot: m.Slot, header: m.Request.Header}
+	a.pending = &pendingRequest{number: a.last, slot: m.Slot, header: m.Request.Header}
 	switch r := m.Request.Body.(type) {
 	case *kmsg.ShareFetchRequest:
-		a.work.code = a.beginFetch(c, r, m.Empty)
+		a.pending.code = a.beginFetch(c, r, m.Empty)
 	case *kmsg.ShareAcknowledgeRequest:
-		a.work.code = a.beginAcknowledge(c, r)
+		a.pending.code = a.beginAcknowledge(c, r)
 	}
 	a.advance(c)
 }
 
-// hurry has the request that waits for records answered without them.
+// hurry ends the wait for records of the request in progress.
 func (a *Actor) hurry(c *kit.Context) {
-	if a.work != nil {
-		a.work.over = true
+	if a.pending != nil {
+		a.pending.waitOver = true
 		a.advance(c)
 	}
 }
 
 func (a *Actor) onExpired(c *kit.Context, m expired) {
-	if a.work != nil && a.work.number == m.work {
-		a.work.over = true
+	if a.pending != nil && a.pending.number == m.pending {
+		a.pending.waitOver = true
 		a.advance(c)
 	}
 }
 
-// beginFetch checks a ShareFetch, sends its acknowledgements and says what it wants.
+// beginFetch validates a ShareFetch, forwards its acknowledgements and sets its limits. It returns the
+// top-level error code.
 func (a *Actor) beginFetch(c *kit.Context, r *kmsg.ShareFetchRequest, empty bool) protocol.Code {
 	group, member, code := a.check(r.GroupID, r.MemberID)
-	w := a.work
+	w := a.pending
 	switch {
 	case code != protocol.None:
 		return code
 	case r.IsRenewAck && r.MaxBytes|r.MinBytes|r.MaxRecords|r.MaxWaitMillis != 0:
-		return protocol.InvalidRequest // who renews locks does not fetch (KIP-1222)
+		return protocol.InvalidRequest // a request that renews locks must not fetch (KIP-1222)
 	case partitionCount(r) > maxPartitions:
 		return protocol.InvalidRequest
 	}
@@ -116,27 +117,28 @@ func (a *Actor) beginFetch(c *kit.Context, r *kmsg.ShareFetchRequest, empty bool
 	if r.ShareSessionEpoch == openingEpoch && len(batches) > 0 {
 		return protocol.InvalidRequest
 	}
-	w.patience = min(time.Duration(max(0, r.MaxWaitMillis))*time.Millisecond, maxWait)
-	if w.session, code = a.enter(group, member, r.ShareSessionEpoch, true); code != protocol.None {
-		w.late = code == protocol.ShareSessionLimitReached
+	w.maxWait = min(time.Duration(max(0, r.MaxWaitMillis))*time.Millisecond, maxWaitLimit)
+	if w.session, code = a.resolveSession(group, member, r.ShareSessionEpoch, true); code != protocol.None {
+		w.delayError = code == protocol.ShareSessionLimitReached
 		return code
 	}
-	w.session.update(r, a.number)
+	w.session.update(r, a.assignToken)
 	a.acknowledge(c, batches, r.IsRenewAck)
 	if w.final = r.ShareSessionEpoch == finalEpoch; !w.final && !r.IsRenewAck && !empty {
-		w.want(r, int(a.env.Settings.FetchMaxBytes))
+		w.setLimits(r, int(a.env.Settings.FetchMaxBytes))
 	}
 	return protocol.None
 }
 
-// beginAcknowledge does the same for a ShareAcknowledge, which wants no records.
+// beginAcknowledge validates a ShareAcknowledge and forwards its acknowledgements. It returns the top-level
+// error code.
 func (a *Actor) beginAcknowledge(c *kit.Context, r *kmsg.ShareAcknowledgeRequest) protocol.Code {
 	group, member, code := a.check(r.GroupID, r.MemberID)
 	if code != protocol.None {
 		return code
 	}
-	w := a.work
-	if w.session, code = a.enter(group, member, r.ShareSessionEpoch, false); code != protocol.None {
+	w := a.pending
+	if w.session, code = a.resolveSession(group, member, r.ShareSessionEpoch, false); code != protocol.None {
 		return code
 	}
 	w.final = r.ShareSessionEpoch == finalEpoch
@@ -144,22 +146,22 @@ func (a *Actor) beginAcknowledge(c *kit.Context, r *kmsg.ShareAcknowledgeRequest
 	return protocol.None
 }
 
-// check says whether the client may be a member of a group that it names.
+// check validates the group id and the member id of a request, and authorizes the client to read the group.
 func (a *Actor) check(group, member *string) (string, string, protocol.Code) {
 	switch {
 	case a.env.Image().Feature(features.ShareVersion) == 0:
 		return "", "", protocol.UnsupportedVersion
-	case group == nil || member == nil || *member == "" || len(*member) > longestMember:
+	case group == nil || member == nil || *member == "" || len(*member) > maxMemberIDLength:
 		return "", "", protocol.InvalidRequest
 	}
-	return *group, *member, a.refusal(*group)
+	return *group, *member, a.authorizeGroup(*group)
 }
 
-// longestMember is how long Kafka lets the id of a member be.
-const longestMember = 36
+// maxMemberIDLength is Kafka's limit for the length of a member id.
+const maxMemberIDLength = 36
 
-// number gives a partition a token.
-func (a *Actor) number(one *part) uint64 {
+// assignToken gives a partition a token.
+func (a *Actor) assignToken(one *sessionPartition) uint64 {
 	a.last++
 	a.parts[a.last] = one
 	return a.last
@@ -167,11 +169,11 @@ func (a *Actor) number(one *part) uint64 {
 
 // onStopping ends all sessions with the connection.
 func (a *Actor) onStopping() {
-	if a.work != nil {
-		a.work.release()
+	if a.pending != nil {
+		a.pending.release()
 	}
 	for len(a.sessions) > 0 {
-		a.leave(a.sessions[0])
+		a.closeSession(a.sessions[0])
 	}
 }
 

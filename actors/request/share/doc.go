@@ -1,33 +1,37 @@
-// Package share answers the ShareFetch and ShareAcknowledge requests of one connection (KIP-932): the share
-// sessions of its clients, records from the partitions that are led here, acknowledgements.
+// Package share serves the ShareFetch and ShareAcknowledge requests of one connection (KIP-932). It keeps the
+// share sessions, acquires records from the share-partitions that this broker leads, and forwards
+// acknowledgements to them.
 //
 //	actor     share-<id>
 //	parent    conn-<n>
 //	children  none
-//	owns      the share sessions of the connection, and the request that is being answered
-//	on panic  stopped; the connection answers UNKNOWN_SERVER_ERROR, and clients open new sessions
-//	loses     the sessions: what their workers have in hand is released
+//	owns      the share sessions of the connection, and the request in progress
+//	on panic  stopped; the connection responds with UNKNOWN_SERVER_ERROR, and clients open new sessions
+//	loses     the sessions: the records that their share consumers have acquired are released
 //	mailbox   one by one
 //	blocks    never
-//	receives  Request, handout.Acquired, handout.Ready, handout.Acknowledged, expired, fetch.Hurry,
-//	          fetch.Finish, fetch.Reauthenticated
+//	receives  Request, sharepartition.Acquired, sharepartition.Ready, sharepartition.Acknowledged, expired,
+//	          fetch.Hurry, fetch.Finish, fetch.Reauthenticated
 //	sends     fetch.Done or request.Done to its parent, once per Request, and fetch.Waits before it;
-//	          handout.Acquire, Acknowledge, Pass and Leave to share-partitions
+//	          sharepartition.Acquire, Acknowledge, Pass and Leave to share-partitions
 //
-// Requests are answered one after the other, as Kafka does. One that waits for records is answered at once
-// when the next one arrives.
+// Requests are served one at a time, as in Kafka. A request that is waiting for records completes as soon as
+// the next request arrives.
 //
-//	a ShareFetch  event                                        next
-//	asking        records, and there is room for more          asking the next partition
-//	asking        enough records, an error                     answered, once its acknowledgements are durable
-//	asking        nobody has records                           waiting; answered if it brought acknowledgements
-//	waiting       Ready                                        asking that partition
-//	waiting       expired, Hurry, Finish                       answered without records
+//	a ShareFetch  event                        next
+//	acquiring     records, limits not reached  acquiring from the next partition
+//	acquiring     enough records, an error     completed, once its acknowledgements are durable
+//	acquiring     no partition has records     waiting; completed if it carried acknowledgements
+//	waiting       Ready                        acquiring from that partition
+//	waiting       expired, Hurry, Finish       completed without records
 //
-// A partition that had nothing is not asked again before it says Ready, so a worker without work costs no
-// message. Partitions take turns: the one behind that which gave records last is asked first. MinBytes counts
-// what single partitions have, and what all of them have told.
+// A share-partition that had no records is not asked again until it sends Ready, so an idle share consumer
+// costs no messages. Partitions are served round-robin, starting after the one that last returned records.
+// MinBytes is met if one partition has that many bytes, or if the sizes that all partitions have reported add
+// up to it.
 //
-// Records are not copied: a response consists of pieces of segment files, as that of a fetch does. Imported
-// by actors/conn.
+// Records are not copied: like a Fetch response, the response refers to regions of segment files. The actor
+// is spawned by actors/conn.
+//
+// This package is not part of the supported API.
 package share

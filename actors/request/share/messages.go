@@ -2,14 +2,15 @@ package share
 
 import "github.com/chronik-go/chronik/protocol"
 
-// Request asks the actor to answer a ShareFetch or a ShareAcknowledge. It is answered to the parent, once.
+// Request asks the actor to serve a ShareFetch or a ShareAcknowledge. The actor sends exactly one response to
+// its parent.
 type Request struct {
-	Slot    uint64 // comes back with the answer
+	Slot    uint64 // comes back with the response
 	Request *protocol.Request
 	Empty   bool // the client has used up its quota: it gets no records
 }
 
-// expired says that a request has waited long enough.
+// expired signals that the maximum wait of a request has passed.
 type expired struct {
-	work uint64
+	pending uint64
 }

@@ -14,14 +14,14 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// respond sends the answer to the connection.
-func (a *Actor) respond(c *kit.Context, w *work) {
+// respond sends the response to the connection.
+func (a *Actor) respond(c *kit.Context, w *pendingRequest) {
 	endpoints := a.endpoints(w)
 	if kmsg.Key(w.header.Key) == kmsg.ShareAcknowledge {
 		c.Parent().Tell(request.Done{Slot: w.slot, Body: w.acknowledgeResponse(endpoints)})
 		return
 	}
-	for _, one := range w.answers {
+	for _, one := range w.results {
 		if replica := a.env.Replicas.LookupID(one.Topic, one.Partition); replica != nil && one.region.Length > 0 {
 			replica.Sent(one.region, one.ranges[0].First)
 		}
@@ -29,10 +29,10 @@ func (a *Actor) respond(c *kit.Context, w *work) {
 	c.Parent().Tell(fetch.NewDone(w.slot, w.frame(endpoints)))
 }
 
-// endpoints returns where to find the leaders that the answer names.
-func (a *Actor) endpoints(w *work) []fetch.Endpoint {
+// endpoints returns where to find the leaders that the response names.
+func (a *Actor) endpoints(w *pendingRequest) []fetch.Endpoint {
 	var leaders []int32
-	for _, one := range w.answers {
+	for _, one := range w.results {
 		if one.leader != nil {
 			leaders = append(leaders, one.leader.Node)
 		}
@@ -40,12 +40,12 @@ func (a *Actor) endpoints(w *work) []fetch.Endpoint {
 	return fetch.Endpoints(a.env.Image(), a.client.Listener, leaders)
 }
 
-// acknowledgeResponse returns the answer to a ShareAcknowledge.
-func (w *work) acknowledgeResponse(endpoints []fetch.Endpoint) *kmsg.ShareAcknowledgeResponse {
+// acknowledgeResponse returns the response to a ShareAcknowledge.
+func (w *pendingRequest) acknowledgeResponse(endpoints []fetch.Endpoint) *kmsg.ShareAcknowledgeResponse {
 	response := kmsg.NewPtrShareAcknowledgeResponse()
 	response.ErrorCode = int16(w.code)
 	response.AcquisitionLockTimeoutMillis = int32(w.lock / time.Millisecond)
-	for _, one := range w.answers {
+	for _, one := range w.results {
 		if n := len(response.Topics); n == 0 || response.Topics[n-1].TopicID != one.Topic {
 			topic := kmsg.NewShareAcknowledgeResponseTopic()
 			topic.TopicID = one.Topic
@@ -53,7 +53,7 @@ func (w *work) acknowledgeResponse(endpoints []fetch.Endpoint) *kmsg.ShareAcknow
 		}
 		partition := kmsg.NewShareAcknowledgeResponseTopicPartition()
 		partition.Partition, partition.ErrorCode = one.Partition, int16(one.acknowledged)
-		partition.CurrentLeader.LeaderID, partition.CurrentLeader.LeaderEpoch = one.leads()
+		partition.CurrentLeader.LeaderID, partition.CurrentLeader.LeaderEpoch = one.leaderHint()
 		topic := &response.Topics[len(response.Topics)-1]
 		topic.Partitions = append(topic.Partitions, partition)
 	}
@@ -65,14 +65,14 @@ func (w *work) acknowledgeResponse(endpoints []fetch.Endpoint) *kmsg.ShareAcknow
 	return response
 }
 
-func (a *answer) leads() (node, epoch int32) {
+func (a *result) leaderHint() (node, epoch int32) {
 	if a.leader == nil {
 		return -1, -1
 	}
 	return a.leader.Node, int32(a.leader.Epoch)
 }
 
-// Failure returns the answer to a request whose actor has failed.
+// Failure returns the response to a request whose actor has failed.
 func Failure(r *protocol.Request) kmsg.Response {
 	if _, acknowledges := r.Body.(*kmsg.ShareAcknowledgeRequest); acknowledges {
 		response := kmsg.NewPtrShareAcknowledgeResponse()
@@ -84,16 +84,16 @@ func Failure(r *protocol.Request) kmsg.Response {
 	return response
 }
 
-// frame returns the answer to a ShareFetch as it goes to the socket. kmsg could encode it too, but only with
-// the records in memory; here they are pieces of files. A test compares the two byte by byte.
+// frame returns the response to a ShareFetch as it goes to the socket. kmsg could encode it too, but only
+// with the records in memory; here they are file regions. A test compares the two byte by byte.
 //
 //	| throttle int32 | error int16 | message | lock timeout int32 | topics | node endpoints | tags |
 //	topic      | id | partitions | tags |
 //	partition  | index int32 | error int16 | message | acknowledge error int16 | message |
 //	           | leader int32, epoch int32, tags | records |
 //	           | acquired: first int64, last int64, count int16, tags | tags |
-func (w *work) frame(endpoints []fetch.Endpoint) fetch.Frame {
-	e := encoder{buf: make([]byte, 4, 64+96*len(w.answers))}
+func (w *pendingRequest) frame(endpoints []fetch.Endpoint) fetch.Frame {
+	e := encoder{buf: make([]byte, 4, 64+96*len(w.results))}
 	e.buf = protocol.AppendResponseHeader(e.buf, w.header, true)
 	e.int32(0) // throttle time
 	e.int16(int16(w.code))
@@ -101,10 +101,10 @@ func (w *work) frame(endpoints []fetch.Endpoint) fetch.Frame {
 	e.int32(int32(w.lock / time.Millisecond))
 	topics := w.byTopic()
 	e.length(len(topics))
-	for _, answers := range topics {
-		e.buf = append(e.buf, answers[0].Topic[:]...)
-		e.length(len(answers))
-		for _, one := range answers {
+	for _, results := range topics {
+		e.buf = append(e.buf, results[0].Topic[:]...)
+		e.length(len(results))
+		for _, one := range results {
 			e.partition(one)
 		}
 		e.noTags()
@@ -127,19 +127,19 @@ func (w *work) frame(endpoints []fetch.Endpoint) fetch.Frame {
 	return frame
 }
 
-// byTopic gathers the answers of each topic, in the order in which topics come first. Clients keep partitions
-// of a topic that comes twice only once.
-func (w *work) byTopic() [][]*answer {
-	var topics [][]*answer
-	places := make(map[image.TopicID]int, 1)
-	for _, one := range w.answers {
-		place, known := places[one.Topic]
+// byTopic groups the results by topic, in the order of first occurrence. If a topic occurred twice in a
+// response, clients would keep the partitions of only one entry.
+func (w *pendingRequest) byTopic() [][]*result {
+	var topics [][]*result
+	indexes := make(map[image.TopicID]int, 1)
+	for _, one := range w.results {
+		index, known := indexes[one.Topic]
 		if !known {
-			place = len(topics)
-			places[one.Topic] = place
+			index = len(topics)
+			indexes[one.Topic] = index
 			topics = append(topics, nil)
 		}
-		topics[place] = append(topics[place], one)
+		topics[index] = append(topics[index], one)
 	}
 	return topics
 }
@@ -162,13 +162,13 @@ func (e *encoder) text(s string) {
 	e.buf = append(e.buf, s...)
 }
 
-func (e *encoder) partition(one *answer) {
+func (e *encoder) partition(one *result) {
 	e.int32(one.Partition)
 	e.int16(int16(one.code))
 	e.null()
 	e.int16(int16(one.acknowledged))
 	e.null()
-	node, epoch := one.leads()
+	node, epoch := one.leaderHint()
 	e.int32(node)
 	e.int32(epoch)
 	e.noTags()

@@ -25,7 +25,7 @@ func (s *Sessions) begin(limit int64) (window.Holder, bool) {
 		return 0, false
 	}
 	number := s.last.Add(1)
-	if number == 0 { // nobody
+	if number == 0 { // 0 means "no holder"
 		number = s.last.Add(1)
 	}
 	return window.Holder(number), true
@@ -42,33 +42,34 @@ const (
 // maxPartitions limits the partitions of a session; the limit is there for clients that send garbage.
 const maxPartitions = 100_000
 
-// session is a member of a share group that fetches over this connection.
+// session is the share session of one member of a share group on this connection.
 type session struct {
 	group, member string
 	number        window.Holder
-	epoch         int32                        // expected next
-	parts         []*part                      // that it fetches
-	byKey         map[sharepartition.Key]*part // those, and those that it has fetched before
-	turn          int                          // the place in parts that is asked first
+	epoch         int32                                    // expected next
+	parts         []*sessionPartition                      // the partitions that the session fetches
+	byKey         map[sharepartition.Key]*sessionPartition // parts, and the partitions that were forgotten
+	turn          int                                      // the index in parts to acquire from first
 }
 
-// part is one partition of a session.
-type part struct {
+// sessionPartition is one partition of a session.
+type sessionPartition struct {
 	sharepartition.Key
 	session  *session
-	token    uint64      // of questions about it
+	token    uint64      // identifies the partition in replies
 	wanted   bool        // the session fetches it
 	at       kit.Address // the actor of the share-partition; zero: the manager knows it
-	dry      bool        // it had nothing, and will say Ready
-	called   bool        // it has said so, and waits to hear whether we come
+	drained  bool        // it had no records and will send Ready
+	ready    bool        // it has sent Ready and awaits Acquire or Pass
 	answered uint64      // number of the last request whose response has its records or its error
 	retried  bool        // its actor was gone, and the manager has been asked
-	bytes    int         // that it had, if that was too little
+	bytes    int         // available bytes, if they were below MinBytes
 }
 
-// update adds and forgets partitions; new ones get their tokens from number. What a worker has in hand of one
-// that it forgets stays there: it may still acknowledge that, and Kafka's clients do.
-func (s *session) update(r *kmsg.ShareFetchRequest, number func(*part) uint64) {
+// update adds and forgets partitions. New partitions get their tokens from assignToken. Records that the
+// share consumer has acquired from a forgotten partition stay acquired: the consumer may still acknowledge
+// them, and Kafka's clients do.
+func (s *session) update(r *kmsg.ShareFetchRequest, assignToken func(*sessionPartition) uint64) {
 	changed := false
 	for i := range r.Topics {
 		topic := &r.Topics[i]
@@ -76,8 +77,8 @@ func (s *session) update(r *kmsg.ShareFetchRequest, number func(*part) uint64) {
 			key := sharepartition.Key{Group: s.group, Topic: topic.TopicID, Partition: topic.Partitions[j].Partition}
 			one := s.byKey[key]
 			if one == nil {
-				one = &part{Key: key, session: s}
-				one.token = number(one)
+				one = &sessionPartition{Key: key, session: s}
+				one.token = assignToken(one)
 				s.byKey[key] = one
 			}
 			if !one.wanted {
@@ -96,7 +97,7 @@ func (s *session) update(r *kmsg.ShareFetchRequest, number func(*part) uint64) {
 		}
 	}
 	if changed {
-		s.parts = slices.DeleteFunc(s.parts, func(one *part) bool { return !one.wanted })
+		s.parts = slices.DeleteFunc(s.parts, func(one *sessionPartition) bool { return !one.wanted })
 		s.turn = 0
 	}
 }
@@ -119,22 +120,24 @@ func (a *Actor) find(group, member string) *session {
 	return nil
 }
 
-// enter finds, makes or ends the session of a request, which then belongs to it. A code other than None is
-// the answer to the whole request.
-func (a *Actor) enter(group, member string, epoch int32, fetches bool) (*session, protocol.Code) {
+// resolveSession finds or opens the share session of a request and advances its epoch. A code other than None
+// fails the whole request.
+func (a *Actor) resolveSession(group, member string, epoch int32, fetches bool) (*session, protocol.Code) {
 	known := a.find(group, member)
 	switch {
 	case epoch == openingEpoch && !fetches:
 		return nil, protocol.InvalidShareSessionEpoch
 	case epoch == openingEpoch:
 		if known != nil {
-			a.leave(known)
+			a.closeSession(known)
 		}
-		number, room := a.shared.begin(a.limit())
-		if !room {
+		number, ok := a.shared.begin(a.limit())
+		if !ok {
 			return nil, protocol.ShareSessionLimitReached
 		}
-		made := &session{group: group, member: member, number: number, epoch: 1, byKey: map[sharepartition.Key]*part{}}
+		made := &session{
+			group: group, member: member, number: number, epoch: 1, byKey: map[sharepartition.Key]*sessionPartition{},
+		}
 		a.sessions = append(a.sessions, made)
 		return made, protocol.None
 	case known == nil:
@@ -148,8 +151,8 @@ func (a *Actor) enter(group, member string, epoch int32, fetches bool) (*session
 	return known, protocol.None
 }
 
-// leave ends a session: what its worker has in hand is released.
-func (a *Actor) leave(s *session) {
+// closeSession closes a session and releases the records that its share consumer has acquired.
+func (a *Actor) closeSession(s *session) {
 	for i, one := range a.sessions {
 		if one == s {
 			a.sessions = append(a.sessions[:i], a.sessions[i+1:]...)

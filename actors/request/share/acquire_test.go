@@ -37,13 +37,13 @@ func TestAPartitionGivesRecordsOnceInAFetch(t *testing.T) {
 		b := requesttest.New(t, vfs.NewMem())
 		b.CreateTopic("jobs", 2, nil)
 		b.ShareGroups()
-		b.InitShares("workers", "jobs", 0, 0)
-		b.InitShares("workers", "jobs", 1, 0)
+		b.InitShares("consumers", "jobs", 0, 0)
+		b.InitShares("consumers", "jobs", 1, 0)
 		first := b.Append("jobs", 0, "first")
 		manager, held := b.Env.Shares, make(chan any, 8)
 		b.Env.Shares = kit.AddressFor("held", func(m any) { held <- m })
 		body := &kmsg.ShareFetchRequest{
-			Version: 2, GroupID: new("workers"), MemberID: new("one"), MaxBytes: 1 << 20, MaxRecords: 10, BatchSize: 10,
+			Version: 2, GroupID: new("consumers"), MemberID: new("one"), MaxBytes: 1 << 20, MaxRecords: 10, BatchSize: 10,
 			Topics: []kmsg.ShareFetchRequestTopic{{
 				TopicID:    requesttest.TopicID("jobs"),
 				Partitions: []kmsg.ShareFetchRequestTopicPartition{{Partition: 0}, {Partition: 1}},
@@ -55,11 +55,11 @@ func TestAPartitionGivesRecordsOnceInAFetch(t *testing.T) {
 		}
 		b.System.Spawn("connection", kit.Spec{New: func() kit.Actor { return parent }})
 		synctest.Wait()
-		asked := (<-held).(sharepartition.Acquire)
-		manager.Tell(asked)
+		acquiring := (<-held).(sharepartition.Acquire)
+		manager.Tell(acquiring)
 		synctest.Wait()
 		b.Append("jobs", 0, "the second")
-		asked.ReplyTo.Tell(sharepartition.Ready{Token: asked.Token})
+		acquiring.ReplyTo.Tell(sharepartition.Ready{Token: acquiring.Token})
 		manager.Tell(<-held)
 		done := <-parent.done
 		frame := done.Take()

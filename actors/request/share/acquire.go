@@ -1,0 +1,345 @@
+package share
+
+import (
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/request/fetch"
+	"github.com/chronik-go/chronik/actors/shares/sharepartition"
+	"github.com/chronik-go/chronik/actors/shares/window"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+)
+
+// maxWaitLimit bounds how long a request may wait for records, whatever the client says.
+const maxWaitLimit = 5 * time.Minute
+
+// defaultLockTimeout is the acquisition lock timeout that a response reports if it has no records.
+const defaultLockTimeout = 30 * time.Second
+
+// pendingRequest is the state of the request in progress.
+type pendingRequest struct {
+	number     uint64
+	slot       uint64
+	header     protocol.Header
+	code       protocol.Code // the top-level error code
+	delayError bool          // hold the error for maxWait, or the client would retry at once
+	session    *session
+	final      bool // it ends the session
+	results    []*result
+
+	// The following fields are used by a ShareFetch that asks for records.
+	fetches   bool
+	limits    sharepartition.Acquire // the remaining limits of the request
+	maxWait   time.Duration
+	timer     kit.Timer           // while it waits
+	waitOver  bool                // the request may wait no longer
+	acquiring *sessionPartition   // the partition whose Acquired is pending
+	ready     []*sessionPartition // the partitions that have sent Ready
+	passed    int                 // the number of partitions tried so far
+	found     bool                // there are records, or an urgent error
+	lock      time.Duration
+	next      int // index after the last partition with records, or 0
+
+	open int // acknowledgements that are not durable yet
+	acks bool
+}
+
+// result is the part of the response about one partition.
+type result struct {
+	sharepartition.Key
+	code, acknowledged protocol.Code
+	leader             *partition.Leadership // the leader hint (KIP-951), or nil
+	region             partitionlog.Region
+	ranges             []window.Range
+}
+
+// setLimits takes the record and byte limits from a ShareFetch. most is the broker's own limit in bytes.
+func (w *pendingRequest) setLimits(r *kmsg.ShareFetchRequest, most int) {
+	w.fetches = r.MaxRecords > 0
+	w.limits = sharepartition.Acquire{
+		Session: w.session.number, Records: int(r.MaxRecords), Exact: r.ShareAcquireMode == 1,
+		PerPart: int(r.BatchSize), Bytes: min(max(0, int(r.MaxBytes)), most), Least: max(1, int(r.MinBytes)),
+	}
+	w.limits.Least = min(w.limits.Least, max(1, w.limits.Bytes))
+}
+
+// resultOf returns the result of a partition, adding it on first use.
+func (w *pendingRequest) resultOf(key sharepartition.Key) *result {
+	for _, one := range w.results {
+		if one.Key == key {
+			return one
+		}
+	}
+	w.results = append(w.results, &result{Key: key})
+	return w.results[len(w.results)-1]
+}
+
+// release releases the file regions of a response that will not be sent.
+func (w *pendingRequest) release() {
+	for _, one := range w.results {
+		if one.region.Length > 0 {
+			one.region.Release()
+			one.region = partitionlog.Region{}
+		}
+	}
+}
+
+// advance performs the next step of the request in progress. When that request completes, advance begins the
+// next queued request.
+func (a *Actor) advance(c *kit.Context) {
+	w := a.pending
+	if w.acquiring != nil {
+		return
+	}
+	if w.fetches && w.limits.Records > 0 && w.limits.Bytes > 0 && a.acquireNext(c) {
+		return
+	}
+	if w.open > 0 {
+		return
+	}
+	wantsToWait := w.fetches && !w.found && !w.acks || w.delayError
+	if wantsToWait && !w.waitOver && !a.finishing && w.maxWait > 0 {
+		if w.timer == nil {
+			w.timer = c.After(w.maxWait, expired{w.number})
+			c.Parent().Tell(fetch.Waits{Slot: w.slot})
+		}
+		return
+	}
+	a.finish(c)
+	if a.pending = nil; len(a.queue) > 0 {
+		next := a.queue[0]
+		a.queue = a.queue[1:]
+		a.begin(c, next)
+	}
+}
+
+// acquireNext sends Acquire to the next partition that may have records, and reports whether there was one.
+func (a *Actor) acquireNext(c *kit.Context) bool {
+	w, s := a.pending, a.pending.session
+	for len(w.ready) > 0 {
+		one := w.ready[0]
+		w.ready = w.ready[1:]
+		if one.ready && a.acquire(c, one) {
+			return true
+		}
+	}
+	for ; w.passed < len(s.parts); w.passed++ {
+		one := s.parts[(s.turn+w.passed)%len(s.parts)]
+		if !one.drained && a.acquire(c, one) {
+			w.passed++
+			return true
+		}
+	}
+	if w.limits.Least > 1 && !w.found && (w.waitOver || a.minBytesAvailable()) {
+		w.limits.Least, w.passed = 1, 0
+		for _, one := range s.parts {
+			one.drained = one.drained && one.bytes == 0
+		}
+		return a.acquireNext(c)
+	}
+	return false
+}
+
+// minBytesAvailable reports whether all partitions together have as many bytes as the client waits for.
+func (a *Actor) minBytesAvailable() bool {
+	bytes := 0
+	for _, one := range a.pending.session.parts {
+		bytes += one.bytes
+	}
+	return bytes >= a.pending.limits.Least
+}
+
+// acquire sends Acquire to one partition and returns true, or notes why the client gets no records from it. A
+// response can hold only one result for each partition: a second would replace records that are acquired
+// already, or add an error for which the client drops them.
+func (a *Actor) acquire(c *kit.Context, one *sessionPartition) bool {
+	w := a.pending
+	if one.answered == w.number {
+		a.pass(one)
+		return false
+	}
+	if code := a.authorizeTopic(one.Topic); code != protocol.None {
+		a.pass(one)
+		a.fail(one, code)
+		return false
+	}
+	one.ready, one.bytes = false, 0
+	message := w.limits
+	message.Key, message.ReplyTo, message.Token = one.Key, c.Self(), one.token
+	w.acquiring = one
+	a.tell(one, message)
+	return true
+}
+
+// tell sends a message to a share-partition, by way of the manager if its address is not known.
+func (a *Actor) tell(one *sessionPartition, message any) {
+	if one.at.IsZero() {
+		a.env.Shares.Tell(message)
+		return
+	}
+	one.at.Tell(message)
+}
+
+// fail sets the error of a partition. An unknown topic or partition does not end the wait, because a share
+// consumer of a deleted topic would otherwise fetch in a tight loop.
+func (a *Actor) fail(one *sessionPartition, code protocol.Code) {
+	w := a.pending
+	result := w.resultOf(one.Key)
+	result.code, one.answered = code, w.number
+	w.found = w.found || code != protocol.UnknownTopicID && code != protocol.UnknownTopicOrPartition
+}
+
+// onAcquired handles the reply of a share-partition to Acquire.
+func (a *Actor) onAcquired(c *kit.Context, m sharepartition.Acquired) {
+	one := a.parts[m.Token]
+	if a.pending == nil || one == nil || a.pending.acquiring != one {
+		m.Records.Release()
+		return
+	}
+	w := a.pending
+	w.acquiring = nil
+	one.at = m.From
+	switch {
+	case m.Err != nil && !one.retried:
+		one.retried = a.acquire(c, one)
+		a.advance(c) // The topic may be gone too, and then no reply will come.
+		return
+	case m.Err != nil:
+		m.Code = protocol.NotLeaderOrFollower
+	}
+	one.retried = false
+	switch region, there := m.Records.Take(); {
+	case m.Code != protocol.None:
+		a.fail(one, a.refineNotLeader(one.Key, m.Code))
+	case there:
+		w.take(one, region, &m)
+	default:
+		one.drained, one.bytes = true, m.Bytes
+	}
+	a.advance(c)
+}
+
+// take adds acquired records to the response. The next request starts with the following partition.
+func (w *pendingRequest) take(one *sessionPartition, region partitionlog.Region, m *sharepartition.Acquired) {
+	result := w.resultOf(one.Key)
+	result.region, result.ranges = region, m.Ranges
+	one.answered = w.number
+	for _, r := range m.Ranges {
+		w.limits.Records -= int(r.Last-r.First) + 1
+	}
+	w.limits.Bytes -= int(region.Length)
+	w.limits.Least = 1
+	w.found, w.lock = true, m.Lock
+	for i := range one.session.parts {
+		if one.session.parts[i] == one {
+			w.next = i + 1
+		}
+	}
+}
+
+// onReady handles the notice that a share-partition has records again. If no request is waiting for them, the
+// actor sends Pass, so that the share-partition notifies the next share consumer.
+func (a *Actor) onReady(c *kit.Context, m sharepartition.Ready) {
+	one := a.parts[m.Token]
+	if one == nil {
+		return // its Leave is on the way
+	}
+	one.drained, one.ready = false, true
+	if w := a.pending; w != nil && w.session == one.session && w.fetches && one.wanted {
+		w.ready = append(w.ready, one)
+		a.advance(c)
+		return
+	}
+	a.pass(one)
+}
+
+func (a *Actor) pass(one *sessionPartition) {
+	if one.ready {
+		one.ready = false
+		a.tell(one, sharepartition.Pass{Key: one.Key, Session: one.session.number})
+	}
+}
+
+// onAcknowledged notes that an acknowledgement is durable, or was refused. The token contains the index of
+// the partition's result.
+func (a *Actor) onAcknowledged(c *kit.Context, m sharepartition.Acknowledged) {
+	w := a.pending
+	number, index := m.Token>>indexBits, int(m.Token&(1<<indexBits-1))
+	if w == nil || w.number != number || index >= len(w.results) {
+		return
+	}
+	code := m.Code
+	if m.Err != nil {
+		code = protocol.NotLeaderOrFollower
+	}
+	one := w.results[index]
+	one.acknowledged = a.refineNotLeader(one.Key, code)
+	w.open--
+	a.advance(c)
+}
+
+// indexBits is the number of low bits of a token that hold the index of a result. The other bits hold the
+// number of the request.
+const indexBits = 24
+
+// refineNotLeader refines NOT_LEADER_OR_FOLLOWER. It returns a more specific code if the partition does not
+// exist, and otherwise adds a leader hint to the result (KIP-951). Other codes are returned unchanged.
+func (a *Actor) refineNotLeader(key sharepartition.Key, code protocol.Code) protocol.Code {
+	if code != protocol.NotLeaderOrFollower {
+		return code
+	}
+	topic := a.env.Image().TopicByID(key.Topic)
+	if topic == nil {
+		return protocol.UnknownTopicID
+	}
+	p, exists := topic.Partition(key.Partition)
+	if !exists {
+		return protocol.UnknownTopicOrPartition
+	}
+	leader := a.env.Leadership(p.Group, a.env.Replicas.LookupID(key.Topic, key.Partition))
+	if leader.Node != partition.NoLeader {
+		a.pending.resultOf(key).leader = leader
+	}
+	return code
+}
+
+func (a *Actor) authorizeGroup(group string) protocol.Code {
+	return a.env.Refusal(a.client, acl.Read, acl.Group(group))
+}
+
+// authorizeTopic returns the code if the client may not read a topic.
+func (a *Actor) authorizeTopic(id [16]byte) protocol.Code {
+	topic := a.env.Image().TopicByID(id)
+	if topic == nil {
+		return protocol.UnknownTopicID
+	}
+	return a.env.Refusal(a.client, acl.Read, acl.Topic(topic.Name))
+}
+
+// finish sends the response, and closes the session if the request had the final epoch.
+func (a *Actor) finish(c *kit.Context) {
+	w := a.pending
+	if w.timer != nil {
+		w.timer.Stop()
+	}
+	if s := w.session; s != nil {
+		for _, one := range w.ready {
+			a.pass(one)
+		}
+		if w.next > 0 && len(s.parts) > 0 {
+			s.turn = w.next % len(s.parts)
+		}
+		if w.final {
+			a.closeSession(s)
+		}
+	}
+	if w.lock == 0 {
+		w.lock = defaultLockTimeout
+	}
+	a.respond(c, w)
+}
