@@ -1,14 +1,18 @@
-// Package request has what all request handlers share. That is the state of the broker that they read (Env),
-// the client that asks (Client), and the message that brings an answer back to a connection (Done).
+// Package request defines what all request handlers share: the broker state that they read (Env), the
+// identity of the client (Client), and the message that returns a response to the connection (Done).
 //
-//	actors/request/api     one file per API key: what it answers; pure where that is possible
-//	actors/request/call    the actor of one request that waits for other actors or for the disk
-//	actors/request/produce   the actor of one produce request
-//	actors/request/fetch   the actor of one fetch that waits for data
+//	actors/request/api      the handlers of all APIs that have no actor of their own
+//	actors/request/call     the actor of one request that waits for other actors or for the disk
+//	actors/request/produce  the actor of one Produce request
+//	actors/request/fetch    the actor for the Fetch requests of one connection
+//	actors/request/share    the actor for the ShareFetch and ShareAcknowledge requests of one connection
 //
-// Each handler checks permissions (access.go) itself, at the point where it knows which resources a request
-// is about. Nothing is checked while ACLs are not enforced.
+// Each handler authorizes the client itself (authorization.go), once it knows which resources a request
+// concerns. Nothing is checked unless ACLs are enforced.
 //
-// It has no state: Env is built once and never changes. Imported by the packages above, by actors/conn and by
-// actors/broker.
+// The package has no mutable state: Env is built once and never changes. It is imported by the packages above
+// and by those that pass requests to them, such as actors/conn, actors/local and actors/broker.
+//
+// Env and the types that it exposes are supported, because they can be reached from local.Options. The rest
+// of this package is not part of the supported API.
 package request

@@ -23,79 +23,80 @@ import (
 // results of its functions change. Any goroutine may call them.
 type Env struct {
 	NodeID       int32
-	Image        func() *image.Image // the newest image of the cluster
+	Image        func() *image.Image // the current metadata image
 	Controller   func() int32        // the broker that leads the metadata log, -1 if none is known
 	Replicas     *partition.Table    // the partition replicas on this broker
 	Leaders      *partition.Leaders  // the leaders of all partitions; nil: only local replicas are known
-	Alive        func(int32) bool    // whether a broker can be reached from here; nil: every one can
-	Returning    func(int32) bool    // whether one that cannot be reached has just ended; nil: none has
+	Alive        func(int32) bool    // whether a broker is reachable; nil: all are
+	Returning    func(int32) bool    // whether a broker has just shut down; nil: none has
 	Metadata     kit.Address         // actor "metadata"
 	Partitions   kit.Address         // actor "partitions"
-	Brokers      kit.Address         // actor "brokers": asks any broker in Kafka's requests
+	Brokers      kit.Address         // actor "brokers": sends Kafka requests to any broker
 	Groups       kit.Address         // actor "groups"
 	Transactions kit.Address         // actor "transactions"
-	Shares       kit.Address         // actor "shares": takes the messages of package shares/handout
+	Shares       kit.Address         // actor "shares": routes messages to share-partitions
 	Telemetry    kit.Address         // actor "telemetry"
 	Disk         Disk
-	Quotas       *quota.Book // what clients are held to; nil: nothing
+	Quotas       *quota.Book // the quota manager; nil: no quotas
 	Settings     Settings
 	Log          zerolog.Logger
 	Now          func() time.Time
-	Audit        *audit.Recorder // who did what; nil: nobody wants to know
+	Audit        *audit.Recorder // the audit log; nil: auditing is off
 
-	// SetLogLevel changes the log level of the process; nil: the broker cannot change it.
+	// SetLogLevel changes the log level of the process. It is nil if the broker cannot change the level.
 	SetLogLevel func(zerolog.Level)
 
-	// Lost tells whether a replica was given up by its broker, which may be reached all the same; nil: none
-	// was.
+	// Lost reports whether a broker has given up a replica, even though the broker itself may be reachable.
+	// If Lost is nil, no replica counts as lost.
 	Lost func(group wal.GroupID, replica uint64) bool
 }
 
-// Disk tells whether there is room to write.
+// Disk reports the free space of the data directory.
 type Disk interface {
-	// Low says that free space is below the reserve: produce is refused.
+	// Low reports whether free space is below the reserve. Produce requests are rejected while it is.
 	Low() bool
-	// Describe returns the absolute path of the data directory and the room of its file system. It asks
-	// the file system.
+	// Describe returns the absolute path of the data directory and the total and free space of its file
+	// system. It blocks on the file system.
 	Describe() (path string, space vfs.Space, err error)
 }
 
 // Settings are the limits for requests, and the broker's own configs.
 type Settings struct {
-	// RequestTimeout bounds every request but produce and fetch, whatever the client asks for.
+	// RequestTimeout caps the duration of requests other than Produce and Fetch, even if the client asks for
+	// a longer timeout.
 	RequestTimeout time.Duration
-	// ProduceTimeout bounds a produce request without a timeout that counts.
+	// ProduceTimeout is the deadline of a Produce request whose own timeout does not apply, because acks is
+	// not -1 or the timeout is not positive.
 	ProduceTimeout time.Duration
-	// FetchMaxBytes bounds the answer to a fetch, whatever the client asks for.
+	// FetchMaxBytes caps the record bytes in a fetch response, even if the client asks for more.
 	FetchMaxBytes int32
 	// Static holds the configs of the broker's configuration file by Kafka's names.
 	Static map[string]string
-	// Access says whether clients may do only what ACLs allow.
+	// Access configures the authorization of clients.
 	Access Access
 }
 
-// Layers returns where the configs of a topic come from on this broker; topic may be nil for the broker's
-// own configs and the defaults of topics.
+// Layers returns the config sources of a topic on this broker, from which its effective configs are resolved.
+// With a nil topic they yield the broker's configs and the topic defaults.
 func (e *Env) Layers(i *image.Image, topic *image.Topic) kafkaconfig.Layers {
 	return kafkaconfig.LayersOf(i, e.NodeID, e.Settings.Static, topic)
 }
 
-// Timeout returns how long a request may take whose client allows for so many milliseconds: no longer
-// than RequestTimeout, and not at all where the client says 0 or less.
+// Timeout converts a client's timeout in milliseconds to a duration between 0 and Settings.RequestTimeout.
 func (e *Env) Timeout(clientMillis int32) time.Duration {
 	return min(max(time.Duration(clientMillis)*time.Millisecond, 0), e.Settings.RequestTimeout)
 }
 
-// IsAlive tells whether a broker can be reached from here. This one always can.
+// IsAlive reports whether a broker is reachable from this broker. It is always true for this broker itself.
 func (e *Env) IsAlive(broker int32) bool {
 	return broker == e.NodeID || e.Alive == nil || e.Alive(broker)
 }
 
-// IsReturning tells whether a broker that cannot be reached from here has ended a moment ago, and will rather
-// be started again than stay away.
+// IsReturning reports whether an unreachable broker shut down a moment ago, and is therefore likely to be
+// restarting.
 func (e *Env) IsReturning(broker int32) bool { return e.Returning != nil && e.Returning(broker) }
 
-// IsOffline tells whether a replica is unavailable: its broker cannot be reached from here or has given it
+// IsOffline reports whether a replica is unavailable: its broker cannot be reached from here or has given it
 // up.
 func (e *Env) IsOffline(group wal.GroupID, replica image.ReplicaID) bool {
 	return !e.IsAlive(replica.Broker()) || e.Lost != nil && e.Lost(group, uint64(replica))
@@ -113,10 +114,10 @@ func (e *Env) Coordinator(topic, key string) int32 {
 	return e.Leadership(p.Group, e.Replicas.Lookup(topic, index)).Node
 }
 
-// Leadership returns the leadership of a partition, never nil. The replica is that on this broker, nil if
-// there is none. A leader that cannot be reached from here does not count: a client that was sent there would
-// wait for its timeout, while one that is told that there is no leader asks again soon, when another one is
-// elected.
+// Leadership returns the leader, leader epoch and ISR of a partition, and never nil. replica is the local
+// replica, or nil if there is none. An unreachable leader is reported as NoLeader. A client that was sent to
+// it would wait for its timeout, whereas a client without a leader soon refreshes its metadata and finds the
+// new one.
 func (e *Env) Leadership(group wal.GroupID, replica *partition.Replica) *partition.Leadership {
 	known := e.Leaders.Newest(group, replica, e.NodeID)
 	if known.Node == partition.NoLeader || e.IsAlive(known.Node) {
@@ -125,7 +126,7 @@ func (e *Env) Leadership(group wal.GroupID, replica *partition.Replica) *partiti
 	return &partition.Leadership{Node: partition.NoLeader, Epoch: known.Epoch}
 }
 
-// Client is the client that sends a request.
+// Client identifies the sender of a request.
 type Client struct {
 	ID              string // of the request's header; may be empty
 	Host            string // address of the peer
@@ -138,12 +139,14 @@ type Client struct {
 	// Groups are the groups that the client's OAuth token names. The memberships that the cluster stores
 	// count in addition.
 	Groups acl.Groups
-	// Token says that the client has logged in by a delegation token, with which it makes no other.
+	// Token is true if the client has authenticated with a delegation token. Such a client may not create
+	// further tokens.
 	Token bool
 }
 
-// Record tells who did what: see audit.Event for what the arguments mean. Outcome is protocol.None if it was
-// done. Whoever calls it does not wait, and need not care how often that is.
+// Record adds an event about client c to the audit log; audit.Event explains the arguments. outcome is
+// protocol.None if the action succeeded. Record does not block, and callers need not limit how often they
+// call it.
 func (e *Env) Record(c Client, kind audit.Kind, action string, outcome protocol.Code, resources ...string) {
 	e.record(c, audit.Event{Kind: kind, Action: action, Resources: resources}, outcome)
 }
@@ -171,7 +174,7 @@ func (e *Env) record(c Client, event audit.Event, outcome protocol.Code) {
 	e.Audit.Record(event)
 }
 
-// Done brings the answer to a request back to its connection. Exactly one is sent for each.
+// Done returns the response to a request to its connection. Exactly one Done is sent for each request.
 type Done struct {
 	Slot uint64 // of the connection's ordered replies
 	Body kmsg.Response

@@ -17,7 +17,8 @@ type Actor struct {
 	done      bool
 }
 
-// Spec returns how to spawn the actor of a request whose answer goes to a slot of a connection.
+// Spec returns the spec of an actor that runs task. The actor sends the response to conn, for the given slot
+// of the connection's response queue.
 func Spec(task Task, conn kit.Address, slot uint64, log *zerolog.Logger) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor { return &Actor{task: task, conn: conn, slot: slot} },
@@ -33,13 +34,13 @@ func (a *Actor) Receive(c *kit.Context) {
 	case expired:
 		a.finish(c)
 	case kit.Stopping, kit.Stopped, kit.Terminated, kit.ChildFailed:
-		// No children, nothing to release; a connection that goes wants no answer.
+		// The actor has no children and nothing to release, and a closing connection needs no response.
 	default:
 		a.onReply(c, m)
 	}
 }
 
-// expired says that the time of the request is up.
+// expired signals that the deadline of the request has passed.
 type expired struct{}
 
 func (a *Actor) onStarted(c *kit.Context) {
@@ -64,7 +65,7 @@ func (a *Actor) onReply(c *kit.Context, reply any) {
 	}
 }
 
-// finish answers the client, once, and stops.
+// finish sends the response, at most once, and stops the actor.
 func (a *Actor) finish(c *kit.Context) {
 	if a.done {
 		return

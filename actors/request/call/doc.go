@@ -1,24 +1,27 @@
-// Package call is the actor of one request that cannot be answered at once. It asks other actors or reads the
-// disk, and answers when all have replied or when its time is up.
+// Package call implements the actor of one Kafka request that cannot be served immediately. The actor queries
+// other actors or reads the disk, and responds when all replies have arrived or the deadline has passed.
 //
 //	actor     call-<correlation>
 //	parent    conn-<n>
 //	children  none
-//	owns      one request: its open questions, its deadline, its answer
-//	on panic  stopped; the connection answers in its place
-//	loses     nothing of use to others
+//	owns      one request: its task, the number of pending replies, its deadline
+//	on panic  stopped; the connection responds in its place
+//	loses     nothing that other actors need
 //	mailbox   one by one
-//	blocks    on disk where its task says so
-//	receives  the replies to its questions, expired
-//	sends     questions; request.Done to the connection, exactly once
+//	blocks    on disk, if the task documents that
+//	receives  the replies to the queries of its task, expired
+//	sends     the queries of its task; request.Done to the connection, exactly once
 //
-// What the request does is its Task, a plain value that knows which questions to ask and what to make of the
-// replies.
+// The logic of the request is in its Task, a plain value that sends the queries and builds the response from
+// their replies.
 //
-//	state     event               next
-//	asking    reply               asking, or done when it was the last one and nothing more was asked
-//	asking    expired             done: the answer says REQUEST_TIMED_OUT for what is missing
-//	done                          the actor stops; later replies are dropped
+//	state    event    next
+//	waiting  reply    waiting, or done if no further reply is pending
+//	waiting  expired  done; the task reports a timeout for each missing reply
+//	done              the actor stops, and later replies are dropped
 //
-// It knows no API. Imported by actors/conn and actors/request/api.
+// The package knows no particular API. It is imported by the handlers under actors/request/api and by the
+// packages that run their tasks, such as actors/conn.
+//
+// This package is not part of the supported API.
 package call

@@ -9,31 +9,33 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// Task is what one request does. The actor calls its methods one at a time.
+// Task is the logic of one request. The actor calls its methods one at a time.
 type Task interface {
-	// Start asks the first questions. It may read the disk. If it asks nothing, the task is done.
+	// Start sends the first queries and may read the disk. If it sends none, the task is done.
 	Start(q *Questions)
-	// Answer takes one reply and may ask further. The task is done when no question is open.
+	// Answer handles one reply and may send further queries. The task is done when no reply is pending.
 	Answer(q *Questions, reply any)
-	// Response returns the answer to the client, at the end or at the deadline.
+	// Response returns the response for the client. It is called when the task is done or its deadline has
+	// passed.
 	Response() kmsg.Response
-	// Deadline returns how long the task may take, measured from its start. Zero or less answers right after
-	// Start, with the answers that are there by then.
+	// Deadline returns how long the task may take, measured from its start. With zero or less, the response
+	// is built right after Start.
 	Deadline() time.Duration
 }
 
-// Ordered is a Task whose first questions must not be overtaken by those of the next request: the connection
-// sends them in its own turn. If each actor sent its own, two commits of one client could swap.
+// Ordered is a Task whose first queries must not be overtaken by those of the next request. The connection
+// therefore sends them itself. If each call actor sent its own, two offset commits of one client could be
+// reordered.
 type Ordered interface {
 	Task
-	// Send sends all first questions, with tokens from 1 on. It is called once. Start counts them with
-	// Questions.Sent and may run at the same time, so neither changes what the other reads. Each question
-	// gets an address of its own from Once.
+	// Send sends the first queries, with tokens starting at 1, and is called once. Start counts those queries
+	// with Questions.Sent and may run concurrently, so neither method may write what the other reads. Each
+	// query gets its own reply address from Once.
 	Send(replyTo kit.Address)
 }
 
-// Once returns an address that passes on the first reply alone. An actor that answers and then fails answers
-// twice (see kit.Refusable), and the second reply would count for the one to another question.
+// Once returns an address that forwards only the first reply to replyTo. If an actor replies and then panics,
+// kit fails the same request again, and that second reply would be counted for another query.
 func Once(replyTo kit.Address) kit.Address {
 	var answered atomic.Bool
 	return kit.AddressFor(replyTo.ID(), func(reply any) {
@@ -43,16 +45,16 @@ func Once(replyTo kit.Address) kit.Address {
 	})
 }
 
-// Questions lets a task ask other actors. Each question brings one reply, so open questions are counted, not
-// listed.
+// Questions sends the queries of a task to other actors. Each query gets exactly one reply, so a counter is
+// enough to track the pending ones.
 type Questions struct {
 	self kit.Address
 	last uint64
 	open int
 }
 
-// Ask sends a question: build gets the address and the token that the reply must carry. It returns the
-// token, by which the task recognizes the reply. Tokens start at 1.
+// Ask sends the message that build returns to the actor to. build gets the reply address and the token that
+// the reply must carry. Ask returns the token, by which the task recognizes the reply. Tokens start at 1.
 func (q *Questions) Ask(to kit.Address, build func(replyTo kit.Address, token uint64) any) uint64 {
 	q.last++
 	q.open++
@@ -60,17 +62,18 @@ func (q *Questions) Ask(to kit.Address, build func(replyTo kit.Address, token ui
 	return q.last
 }
 
-// Expect counts a question that is no message, and returns where its reply has to go.
+// Expect registers a pending reply that comes from elsewhere, such as a callback, and returns the address to
+// send it to.
 func (q *Questions) Expect() kit.Address {
 	q.open++
 	return Once(q.self)
 }
 
-// Sent counts questions that are asked by Send: their tokens are the next n ones.
+// Sent registers n queries that Ordered.Send sends. They have the next n tokens.
 func (q *Questions) Sent(n int) {
 	q.last += uint64(n)
 	q.open += n
 }
 
-// Open returns how many questions have not been answered.
+// Open returns the number of pending replies.
 func (q *Questions) Open() int { return q.open }

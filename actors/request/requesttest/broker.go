@@ -39,7 +39,7 @@ type Broker struct {
 	Clock   *kit.SetClock // of the actors
 	Env     *request.Env
 	Cores   map[string]*Core // by replica name
-	Doors   map[string]*Door // the same
+	Doors   map[string]*Door // by replica name
 	DiskLow atomic.Bool
 
 	t       testing.TB
@@ -163,10 +163,10 @@ func (b *Broker) open(name string, index int32, c *partition.Config) *partition.
 	b.Cores[r.Name()] = core
 	r.Core = b.System.Spawn("group-"+r.Name(), kit.Spec{New: func() kit.Actor { return core }})
 	b.t.Cleanup(func() { b.stop(r.Core) })
-	door := &Door{}
-	b.Doors[r.Name()] = door
-	r.Waiters = b.System.Spawn("door-"+r.Name(), kit.Spec{New: func() kit.Actor { return door }})
-	door.to = b.System.Spawn("partition-"+r.Name(), partition.Spec(r, &b.options)) // which looks at the replica
+	counter := &Door{}
+	b.Doors[r.Name()] = counter
+	r.Waiters = b.System.Spawn("waits-"+r.Name(), kit.Spec{New: func() kit.Actor { return counter }})
+	counter.to = b.System.Spawn("partition-"+r.Name(), partition.Spec(r, &b.options)) // reads r
 	b.Lead(r, NodeID, Epoch)
 	return r
 }

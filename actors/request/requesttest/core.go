@@ -11,11 +11,11 @@ import (
 
 // Core replaces the Raft core of a replica: it commits proposals at once.
 type Core struct {
-	// Hold makes it keep proposals until Resume.
+	// Hold makes the core queue proposals until it receives Resume.
 	Hold atomic.Bool
-	// Refuse, if set, answers every proposal.
+	// Refuse, if set, is the error with which every proposal fails.
 	Refuse atomic.Pointer[error]
-	// Nonsense makes it answer with a result that no core gives: the asker panics.
+	// Nonsense makes the core reply with a result of the wrong type, on which the caller panics.
 	Nonsense atomic.Bool
 	// Proposals counts the proposals.
 	Proposals atomic.Int64

@@ -1,6 +1,6 @@
-// Package requesttest is a small broker for tests of request handlers. It has an image with topics and
-// brokers, replicas over real logs with their real actors, and group cores that commit at once or when the
-// test says so, but no Raft and no write-ahead log.
+// Package requesttest provides a minimal broker for tests of request handlers. It has a metadata image with
+// topics and brokers, and replicas with real logs and real partition actors. It has no Raft and no WAL: a
+// fake Core commits each proposal immediately, or when the test allows it. Only tests import the package.
 //
-// Only tests import it.
+// This package is not part of the supported API.
 package requesttest

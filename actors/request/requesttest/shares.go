@@ -17,7 +17,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// ShareGroups switches share groups on and starts the actor that hands out records.
+// ShareGroups enables share groups and starts the manager of the share-partitions.
 func (b *Broker) ShareGroups() {
 	on := &metadatapb.UpdateFeatures{Features: []*metadatapb.Feature{{Name: "share.version", Level: 2}}}
 	b.apply(&metadatapb.Command{Kind: &metadatapb.Command_UpdateFeatures{UpdateFeatures: on}})
@@ -43,13 +43,13 @@ func (b *Broker) ConfigureGroup(name string, configs map[string]string) {
 	b.apply(&metadatapb.Command{Kind: &metadatapb.Command_AlterConfig{AlterConfig: alter}})
 }
 
-// InitShares begins a share group in a partition, at an offset.
+// InitShares initializes a share-partition of the group name with a start offset.
 func (b *Broker) InitShares(name, topic string, index int32, start protocol.Offset) {
 	b.t.Helper()
 	b.askCore(topic, index, partition.InitShares{Group: name, StateEpoch: 1, Start: start})
 }
 
-// ShareState returns what is durable about a share group in a partition.
+// ShareState returns the durable state of a share-partition of the group name.
 func (b *Broker) ShareState(name, topic string, index int32) *kept.State {
 	b.t.Helper()
 	return b.askCore(topic, index, partition.ReadShares{Group: name}).(partition.SharesRead).State

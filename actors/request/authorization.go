@@ -6,21 +6,21 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Access is how a broker goes by the ACLs of its cluster (KIP-11). The zero value lets everybody do
-// everything.
+// Access is the authorization configuration of a broker (KIP-11). The zero value allows every operation.
 type Access struct {
-	Enforced   bool     // what no ACL allows is refused (authorizer.class.name)
+	Enforced   bool     // deny operations that no ACL allows (authorizer.class.name)
 	SuperUsers []string // users and groups that may do everything (super.users)
-	Unruled    bool     // what no ACL is about is open to everybody (allow.everyone.if.no.acl.found)
-	// TokenSecret is what delegation tokens are made with, the same on all nodes (delegation.token.secret.key).
-	// Empty: there are none.
+	Unruled    bool     // resources without ACLs are open to all (allow.everyone.if.no.acl.found)
+	// TokenSecret is the HMAC key of delegation tokens (delegation.token.secret.key). It must be the same on
+	// all nodes. An empty secret disables delegation tokens.
 	TokenSecret string
 	// DisconnectRevoked closes the connections whose password or token is no longer valid, and makes the
 	// deletion of a password remove its user's delegation tokens.
 	DisconnectRevoked bool
 }
 
-// Decide answers a question by the configuration and the ACLs, with the reason.
+// Decide authorizes the operation q on a resource by the configuration and the ACLs in rules. The decision
+// includes its reason.
 func (a *Access) Decide(rules acl.Set, q acl.Question, on acl.Resource) acl.Decision {
 	if !a.Enforced {
 		return acl.Decision{Allowed: true, Reason: acl.NotEnforced}
@@ -36,19 +36,19 @@ func (a *Access) Decide(rules acl.Set, q acl.Question, on acl.Resource) acl.Deci
 // Anonymous is the principal of a client that has not authenticated itself.
 const Anonymous = "User:ANONYMOUS"
 
-// Refusal returns None if a client may do something with a resource, else the code that tells it that it may
-// not.
+// Refusal authorizes an operation of client c on a resource. It returns None if the operation is allowed.
+// Otherwise it records the denial in the audit log and returns the authorization error for the resource type.
 func (e *Env) Refusal(c Client, operation acl.Operation, on acl.Resource) protocol.Code {
 	if e.May(c, operation, on) {
 		return protocol.None
 	}
-	code := refusals[on.Type]
+	code := authorizationErrors[on.Type]
 	e.Record(c, audit.Refused, operation.String(), code, on.Type.String()+":"+on.Name)
 	return code
 }
 
-// refusals are the codes for missing permissions.
-var refusals = map[acl.ResourceType]protocol.Code{
+// authorizationErrors maps each resource type to its authorization error.
+var authorizationErrors = map[acl.ResourceType]protocol.Code{
 	acl.Cluster.Type:             protocol.ClusterAuthorizationFailed,
 	acl.Topic("").Type:           protocol.TopicAuthorizationFailed,
 	acl.Group("").Type:           protocol.GroupAuthorizationFailed,
@@ -57,9 +57,10 @@ var refusals = map[acl.ResourceType]protocol.Code{
 	acl.User("").Type:            protocol.DelegationTokenAuthorizationFailed,
 }
 
-// May checks a permission without logging a refusal: for lists, and for the operations that a client may use.
+// May reports whether client c may perform operation on a resource. Unlike Refusal, it does not audit a
+// denial, so it suits filtering lists and computing authorized operations.
 func (e *Env) May(c Client, operation acl.Operation, on acl.Resource) bool {
-	if e.ungoverned(c) {
+	if e.exemptFromACLs(c) {
 		return true
 	}
 	// Decide never refuses what the ACLs allow, so the usual request skips its search for super users.
@@ -67,15 +68,16 @@ func (e *Env) May(c Client, operation acl.Operation, on acl.Resource) bool {
 	return rules.Allows(q, on, access.Unruled) || access.Decide(rules, q, on).Allowed
 }
 
-// MaySome tells whether a client may do something with any resource of a type (KIP-679).
+// MaySome reports whether client c may perform operation on at least one resource of the given type
+// (KIP-679).
 func (e *Env) MaySome(c Client, operation acl.Operation, kind acl.ResourceType) bool {
 	return e.May(c, operation, acl.Probe(kind)) || e.Image().ACLs().AllowsSome(questionOf(c, operation), kind)
 }
 
-// Operations returns which of the supported operations a client may do with a resource (KIP-430), as bits
-// that are numbered by operation.
+// Operations returns the subset of supported that client c may perform on a resource (KIP-430). In both bit
+// sets, bit n stands for the ACL operation with the code n.
 func (e *Env) Operations(c Client, supported int32, on acl.Resource) int32 {
-	if e.ungoverned(c) {
+	if e.exemptFromACLs(c) {
 		return supported
 	}
 	var allowed int32
@@ -87,8 +89,9 @@ func (e *Env) Operations(c Client, supported int32, on acl.Resource) int32 {
 	return allowed
 }
 
-// ungoverned reports whether a client may do everything whatever the metadata says.
-func (e *Env) ungoverned(c Client) bool { return !e.Settings.Access.Enforced || c.Principal == "" }
+// exemptFromACLs reports whether client c is exempt from ACLs: either they are not enforced, or c is a broker
+// or the embedding program.
+func (e *Env) exemptFromACLs(c Client) bool { return !e.Settings.Access.Enforced || c.Principal == "" }
 
 func questionOf(c Client, operation acl.Operation) acl.Question {
 	return acl.Question{Principal: c.Principal, Host: c.Host, Operation: operation, Groups: c.Groups}

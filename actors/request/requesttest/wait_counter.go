@@ -7,7 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/partition"
 )
 
-// Door is in front of the actor of a replica and counts its messages.
+// WaitCounter is a proxy for the actor of a replica that counts the Wait and Unwait messages.
 type Door struct {
 	Waits, Unwaits atomic.Int64
 
@@ -15,16 +15,16 @@ type Door struct {
 }
 
 // Receive implements kit.Actor.
-func (d *Door) Receive(c *kit.Context) {
+func (w *Door) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started, kit.Stopping, kit.Stopped:
 	case partition.Wait:
-		d.to.Tell(m)
-		d.Waits.Add(1)
+		w.to.Tell(m)
+		w.Waits.Add(1)
 	case partition.Unwait:
-		d.to.Tell(m)
-		d.Unwaits.Add(1)
+		w.to.Tell(m)
+		w.Unwaits.Add(1)
 	default:
-		d.to.Tell(m)
+		w.to.Tell(m)
 	}
 }
