@@ -33,5 +33,6 @@
 // Records are not copied: a response refers to regions of segment files, which go from the page cache to the
 // socket. The actor is spawned by actors/conn.
 //
-// This package is not part of the supported API.
+// Sessions is supported, because it can be reached from local.Options. The rest of this package is not part
+// of the supported API.
 package fetch

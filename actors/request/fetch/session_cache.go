@@ -61,8 +61,8 @@ func NewSessions(limit int, seed uint32) *Sessions {
 	}
 }
 
-// LimitMemory lowers two limits to bytes each: the memory of the sessions, and the memory of delayed fetches.
-// It must be called before the cache is shared.
+// Keep lowers two limits to bytes each: the memory of the sessions, and the memory of delayed fetches. It
+// must be called before the cache is shared.
 func (s *Sessions) Keep(bytes int64) {
 	s.partitionLimit = min(s.partitionLimit, int(bytes/sessionPartitionCost))
 	s.delayedBytesLimit = min(s.delayedBytesLimit, bytes)
