@@ -1,26 +1,30 @@
 package kit
 
-import "github.com/rs/zerolog"
+import (
+	"time"
 
-// Actor handles one message at a time.
+	"github.com/rs/zerolog"
+)
+
+// Actor is the behaviour of an actor. Receive is called for one message at a time, never concurrently.
 type Actor interface{ Receive(c *Context) }
 
-// The messages about its own life that an actor sees. They come alone, ahead of queued messages.
+// Lifecycle messages. They are never part of a Batch, and they overtake the messages in the mailbox.
 type (
-	// Started comes first, before anything that was told to the actor.
+	// Started is the first message that an actor receives.
 	Started struct{}
-	// Stopping comes when the actor was stopped or has failed, before its children are stopped. Only Stopped
-	// comes after it; queued messages are refused as soon as Stopping has been handled. A failed actor gets
-	// it too, so that it can close its files and connections.
+	// Stopping is received when the actor was stopped or has failed, before its children are stopped. Only
+	// Stopped follows it; queued requests are refused as soon as Stopping has been handled. A failed actor
+	// receives it too, so that it can close its files and connections.
 	Stopping struct{}
-	// Stopped comes last, when the children are gone.
+	// Stopped is the last message that an actor receives. All its children have terminated by then.
 	Stopped struct{}
-	// Terminated says that a child, or an actor that is watched, is gone with all its children. The name
-	// is free again.
+	// Terminated reports that a child or a watched actor has terminated, with all its descendants. Its name
+	// can be used again.
 	Terminated struct{ Who Address }
-	// ChildFailed says that a child panicked with Reason. It has been told to stop; Terminated follows.
-	// Message is what the child was handling, for the log and for tests: kit has refused it already. In a
-	// Batched mailbox it is a Batch of the messages that were not handled.
+	// ChildFailed reports that a child panicked with Reason. The child is stopping, and Terminated follows.
+	// Message is what the child was handling, for logs and tests; kit has already refused it. With a Batched
+	// mailbox, Message is a Batch of the unhandled messages.
 	ChildFailed struct {
 		Who     Address
 		Reason  any
@@ -28,21 +32,133 @@ type (
 	}
 )
 
-// Spec says how to make an actor.
+// Spec describes how to create and run an actor.
 type Spec struct {
 	// New makes the actor. It runs in the actor's own first turn, so a panic in it fails the child and not
 	// the parent.
 	New func() Actor
-	// Children says what the failure of a child means for its parent.
+	// Children is the supervision strategy for this actor's children.
 	Children Supervision
-	// Mailbox says how the actor gets its messages.
+	// Mailbox selects delivery of single messages (the default) or of batches.
 	Mailbox Mailbox
-	// Log carries the identity fields of the actor and may be shared; nil stands for the system's.
+	// Log is the actor's logger, which several actors may share. Nil selects the system's logger.
 	Log *zerolog.Logger
 }
 
-// Func makes an Actor of a function.
+// Func adapts an ordinary function to the Actor interface.
 type Func func(c *Context)
 
 // Receive implements Actor.
 func (f Func) Receive(c *Context) { f(c) }
+
+// Context gives an actor access to its current message, its children, timers and logger. An actor has one
+// Context for its lifetime and may use it only inside Receive. Values that its methods return may be kept.
+type Context struct {
+	cell    *cell
+	message any
+}
+
+// Message returns the message that is being handled.
+func (c *Context) Message() any { return c.message }
+
+// Self returns the actor's own address.
+func (c *Context) Self() Address {
+	c.step()
+	return Address{c.cell}
+}
+
+// step counts one use of the Context, at which a fault with Point Middle may fire.
+func (c *Context) step() {
+	if m := c.cell.failure; m != nil && m.deferredFault != nil {
+		m.deferredFault.step()
+	}
+}
+
+// Parent returns the actor that spawned this one, or the zero Address for a top-level actor.
+func (c *Context) Parent() Address {
+	c.step()
+	if c.cell.parent == nil {
+		return Address{}
+	}
+	return Address{c.cell.parent}
+}
+
+// Children returns the children that are not terminated yet, in the order they were spawned.
+func (c *Context) Children() []Address {
+	cells, _ := c.cell.childrenWithHistory()
+	children := make([]Address, len(cells))
+	for i, child := range cells {
+		children[i] = Address{child}
+	}
+	return children
+}
+
+// Spawn starts a child actor. It panics if another child has the name; a name is free again once Terminated
+// has been received for it.
+func (c *Context) Spawn(name string, spec Spec) Address {
+	c.step()
+	return Address{c.cell.spawn(name, spec)}
+}
+
+// Stop stops an actor after its current message; queued messages are refused.
+func (c *Context) Stop(a Address) {
+	if target := a.cell(); target != nil {
+		target.mailbox.PostSystemMessage(stopMessage)
+	}
+}
+
+// Poison stops an actor after it has handled the messages that are already in its mailbox.
+func (c *Context) Poison(a Address) {
+	if target := a.cell(); target != nil {
+		target.mailbox.post(poison{})
+	}
+}
+
+// Watch subscribes to a Terminated message for an actor, which may also belong to a host application. If that
+// actor has already terminated, the message is sent at once. Parents need not watch their children. Watching
+// an Address from AddressFor has no effect.
+func (c *Context) Watch(a Address) {
+	if target := a.cell(); target != nil {
+		c.cell.watch(target)
+		return
+	}
+	switch target := a.to.(type) {
+	case hosted:
+		c.cell.watchHosted(target)
+	case namedActor:
+		c.cell.mailbox.PostSystemMessage(terminated{who: target})
+	}
+}
+
+// Unwatch cancels a Watch. Its Terminated is not delivered afterwards, even if it is already queued.
+func (c *Context) Unwatch(a Address) {
+	if target, ok := a.to.(hosted); ok {
+		c.cell.unwatch(target)
+	} else if target := a.cell(); target != nil {
+		c.cell.unwatch(target)
+	}
+}
+
+// Now returns the time of the system's clock.
+func (c *Context) Now() time.Time {
+	c.step()
+	return c.cell.system.clock.Now()
+}
+
+// Failed returns the message at which this actor panicked, or nil if it has not failed. kit has already
+// refused that message, so an actor that responds to its waiting callers in Stopping must skip it.
+func (c *Context) Failed() any {
+	if c.cell.failure == nil {
+		return nil
+	}
+	return c.cell.failure.failedMessage
+}
+
+// Log returns the actor's logger.
+func (c *Context) Log() *zerolog.Logger {
+	c.step()
+	return c.cell.log
+}
+
+// System returns the system of the actor.
+func (c *Context) System() *System { return c.cell.system }

@@ -60,7 +60,7 @@ func tell(b *testing.B, newSystem func(testing.TB) *kit.System) {
 	}
 }
 
-// BenchmarkTellFromMany is the same with senders on all processors.
+// BenchmarkTellFromMany is the same with senders on all CPUs.
 func BenchmarkTellFromMany(b *testing.B) {
 	done := make(chan struct{}, 1)
 	a := newSystem(b).Spawn("a", counter(kit.OneByOne, done))
@@ -116,7 +116,7 @@ func pingPong(b *testing.B, system *kit.System) {
 
 type exchange struct{ to kit.Address }
 
-// BenchmarkSpawnAndStop measures the whole life of a child that its parent spawns and stops.
+// BenchmarkSpawnAndStop measures the whole lifetime of a child that its parent spawns and stops.
 func BenchmarkSpawnAndStop(b *testing.B) {
 	next := make(chan struct{})
 	child := spec(func(*kit.Context) {})
@@ -165,14 +165,14 @@ func TestIdleActorIsSmall(t *testing.T) {
 		t.Skip("the race detector makes everything larger")
 	}
 	system := newSystem(t)
-	var born, heard sync.WaitGroup
-	born.Add(actors)
+	var spawnedAt, heard sync.WaitGroup
+	spawnedAt.Add(actors)
 	heard.Add(3 * actors)
 	addresses := make([]kit.Address, 0, actors)
 	child := spec(func(c *kit.Context) {
 		switch c.Message().(type) {
 		case kit.Started:
-			born.Done()
+			spawnedAt.Done()
 		case *number:
 			heard.Done()
 		}
@@ -186,7 +186,7 @@ func TestIdleActorIsSmall(t *testing.T) {
 			}
 		}
 	}))
-	born.Wait()
+	spawnedAt.Wait()
 	message := &number{}
 	for range 3 {
 		for _, a := range addresses {
@@ -206,11 +206,11 @@ func TestIdleActorIsSmall(t *testing.T) {
 // their descriptors for ever and uses them again for everything, so they are not the cost of an idle actor.
 func warmUp(goroutines int) {
 	var all sync.WaitGroup
-	gate := make(chan struct{})
+	release := make(chan struct{})
 	for range goroutines {
-		all.Go(func() { <-gate })
+		all.Go(func() { <-release })
 	}
-	close(gate)
+	close(release)
 	all.Wait()
 }
 

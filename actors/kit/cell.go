@@ -9,7 +9,7 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// phase is the stage of a cell's life. It only grows.
+// phase is the lifecycle stage of a cell. It never goes back.
 //
 //	phase     user messages  lifecycle messages           left by
 //	alive     handed over    all                          a panic; Stop
@@ -50,36 +50,37 @@ type cell struct {
 
 	// mu guards the fields that others read: the table of children (written only in the actor's turns, which
 	// therefore read without the lock), the watchers and the end.
-	mu       sync.Mutex
-	children *childTable // nil for leaves
-	awaited  *awaited
-	ended    bool
+	mu          sync.Mutex
+	children    *childTable // nil for leaves
+	watcherList *watcherList
+	ended       bool
 
 	// Rarely used fields come last, so that sender and receiver touch few cache lines.
-	mishap *mishap // owned by the turns
-	born   int64   // nanoseconds since the epoch
-	inHand inHand  // written by the turns, read by all
+	failure        *failureState  // owned by the turns
+	spawnedAt      int64          // nanoseconds since the epoch
+	currentMessage currentMessage // written by the turns, read by all
 }
 
-// awaited has the watchers of an actor, nil for most actors: parents are told anyway.
-type awaited struct {
+// watcherList holds those that wait for an actor to terminate. Most actors have none, because a parent is
+// notified without watching.
+type watcherList struct {
 	watchers []*cell
 	end      chan struct{} // made on demand
 }
 
-// mishap is the failure of an actor, nil for nearly all of them.
-type mishap struct {
-	trap    *trap  // nil unless a fault is to strike within this turn
-	culprit any    // the message at which it failed
-	spared  uint64 // generation of the faults of which none is about this actor
+// failureState holds what is needed only when an actor fails or faults are injected.
+type failureState struct {
+	deferredFault       *deferredFault // nil unless a fault is due within this turn
+	failedMessage       any            // the message at which the actor panicked
+	unmatchedGeneration uint64         // Faults.generation at which no rule matched this actor's path
 }
 
-// wrong returns the cell's mishap to write to.
-func (c *cell) wrong() *mishap {
-	if c.mishap == nil {
-		c.mishap = new(mishap)
+// ensureFailure returns c.failure, allocating it on first use.
+func (c *cell) ensureFailure() *failureState {
+	if c.failure == nil {
+		c.failure = new(failureState)
 	}
-	return c.mishap
+	return c.failure
 }
 
 // spawner hands a new child's cell to protoactor, whose Props are built for kinds of actors and not for
@@ -118,7 +119,7 @@ func newCell(s *System, parent *cell, name string, spec Spec) *cell {
 	}
 	c := &cell{
 		system: s, parent: parent, kind: s.metrics.kind(name), number: s.spawned.Add(1),
-		born: s.clock.Now().UnixNano(), create: spec.New, escalate: spec.Children == Escalate, log: &s.log,
+		spawnedAt: s.clock.Now().UnixNano(), create: spec.New, escalate: spec.Children == Escalate, log: &s.log,
 	}
 	c.context.cell = c
 	if spec.Log != nil {
@@ -162,4 +163,116 @@ func (c *cell) deliver(message any) bool {
 	}
 	c.undelivered(message)
 	return false
+}
+
+// stopMessage tells protoactor to stop an actor. It is never changed.
+var stopMessage = &actor.Stop{}
+
+// Receive implements protoactor's Actor. It turns the library's lifecycle messages into ours and keeps the
+// promises of the table at phase.
+func (c *cell) Receive(inner actor.Context) {
+	switch m := inner.Message().(type) {
+	case *actor.Started:
+		c.onStarted()
+	case *actor.Stopping:
+		c.onStopping()
+	case *actor.Stopped:
+		c.onStopped()
+	case *actor.Terminated:
+		c.onChildTerminated(m.Who)
+	case terminated:
+		c.onWatchedTerminated(m)
+	default:
+		c.handle(m)
+	}
+}
+
+// handle hands one message to the actor. A panic passes through to the mailbox, which finds the message in
+// the context.
+func (c *cell) handle(message any) {
+	if c.phase != alive {
+		return
+	}
+	c.context.message = message
+	if c.system.watchdog != nil {
+		c.currentMessage.note(c.system.watchdog.tick.Load(), message, &c.mailbox)
+	}
+	if c.system.hooks != nil {
+		c.system.hooks.handle(c, message)
+	} else {
+		c.user.Receive(&c.context)
+	}
+	c.context.message = nil
+}
+
+func (c *cell) onStarted() {
+	c.context.message = Started{}
+	c.user = c.create()
+	c.create = nil
+	c.handle(Started{})
+}
+
+// onStopping lets the actor handle Stopping and closes the mailbox. The answers that the actor itself sends
+// in Stopping come before the refusals of queued messages, which keeps the order of the answers.
+func (c *cell) onStopping() {
+	c.phase = stopping
+	c.handleFinal(Stopping{})
+	c.stopTimers()
+	c.mailbox.close()
+}
+
+func (c *cell) onStopped() {
+	c.handleFinal(Stopped{})
+	c.phase = gone
+	c.unwatchAll()
+	c.user, c.inner = nil, nil
+	c.kind.live.Dec()
+	if c.parent == nil {
+		c.system.topLevel.remove(c)
+	}
+	c.announce()
+}
+
+// handleFinal delivers Stopping or Stopped and recovers from a panic in it. Protoactor ignores the Stop of an
+// actor that is already stopping, so an actor that failed here would never terminate.
+func (c *cell) handleFinal(message any) {
+	defer func() {
+		if reason := recover(); reason != nil {
+			c.reportPanic(reason, message)
+		}
+		c.context.message = nil
+	}()
+	if c.user == nil {
+		return // New failed
+	}
+	c.context.message = message
+	if c.system.hooks != nil {
+		c.system.hooks.handle(c, message)
+		return
+	}
+	c.user.Receive(&c.context)
+}
+
+// adopt enters a child in the table that Tree reads.
+func (c *cell) adopt(child *cell) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.children == nil {
+		c.children = new(childTable)
+	}
+	c.children.add(child)
+}
+
+// onChildTerminated frees the name and tells the actor. The name is compared with the incarnation because
+// protoactor identifies actors by name alone.
+func (c *cell) onChildTerminated(who *actor.PID) {
+	name := who.Id[len(c.pid.Id)+1:]
+	child := c.children.find(name)
+	if child == nil || child.pid != who {
+		return
+	}
+	c.mu.Lock()
+	c.children.remove(child)
+	c.mu.Unlock()
+	c.handle(Terminated{Who: Address{child}})
 }

@@ -1,25 +1,35 @@
 // Package kit is the small actor library that the broker is written with: protoactor-go with stricter rules.
-// It is the only package that imports protoactor-go. It keeps the library's tree of actors, its registry and
-// its lifecycle, and works around its hazards.
+// It is part of the supported API. A program that embeds a broker needs only a few of its names:
 //
-//	system := kit.NewSystem(kit.SystemConfig{Logger: log})
-//	defer system.Shutdown()
-//	broker := system.Spawn("broker", kit.Spec{New: func() kit.Actor { return &Broker{} }})
+//   - [Ask] sends a request to an actor from ordinary code and waits for the response.
+//   - [Address] identifies an actor, and [ErrStopped] reports that the actor is gone.
+//   - [Clock] and [SetClock] control time in tests.
+//   - [Faults] makes actors panic, stall or drop messages in tests.
+//   - [HostProps] spawns a broker inside the program's own protoactor system.
 //
-// # What is promised
+// The rest is for writing actors; start with [Actor], [Spec], [Context] and [System]. kit is the only package
+// that imports protoactor-go. It uses that library's supervision tree, registry and lifecycle, and has its
+// own mailbox, dispatcher, timers and death watch.
 //
-//   - Messages from one sender to one receiver arrive in order, none twice.
-//   - Every Refusable is either handled or refused, exactly once, even if its receiver has stopped or
-//     panics.
-//   - An Address means one incarnation. No message for an actor reaches its successor, unless it was sent by
-//     name (Address.Child).
-//   - An actor receives Started, messages, Stopping, Stopped, in this order. Lifecycle messages come alone
-//     and ahead of queued ones; after Stopping comes nothing but Stopped.
-//   - A parent hears ChildFailed before Terminated. At Terminated the child and all below it are gone, its
-//     files are closed and its name is free.
-//   - An actor whose turn does not end delays only those that wait for it.
-//   - A panic ends the actor, never the process, and never leaves the actor half alive.
-//   - A message costs no memory beyond its value; an idle actor costs about 1 KB and no goroutine.
+// # Terms
+//
+// A turn is one run of an actor's mailbox on a goroutine; the turns of one actor never overlap. An
+// incarnation is one instance of an actor, from Started to Stopped. To refuse a request is to send its caller
+// an error response because no actor will handle it (see [Refusable]).
+//
+// # Guarantees
+//
+//   - Messages from one sender to one receiver arrive in order, and at most once.
+//   - Every Refusable is either handled or refused, exactly once, even if its receiver has stopped or panics.
+//   - An Address refers to one incarnation. No message for an actor reaches its successor, unless it was sent
+//     by name (Address.Child).
+//   - An actor receives Started, messages, Stopping, Stopped, in this order. Lifecycle messages are never
+//     batched and overtake queued messages. Only Stopped follows Stopping.
+//   - A parent receives ChildFailed before Terminated. At Terminated the child and its descendants are gone,
+//     its files are closed and its name is free.
+//   - An actor that blocks forever delays only the actors that wait for it.
+//   - A panic stops the actor completely, and never ends the process.
+//   - Sending allocates nothing beyond the message. An idle actor costs about 1 KB and no goroutine.
 //
 // # Hazards of the library and what kit does about them
 //
@@ -34,10 +44,10 @@
 //	old name from its parent                            Watch for their children
 //	Watch of a stopping actor answers at once           kit's own watchers, told when the actor is gone
 //	supervision is silent, restarts at the top          logged with the stack, counted, hook OnFailure
-//	back-off linear in nanoseconds, never gives up      Restarts
+//	backoff linear in nanoseconds, never gives up      Restarts
 //	a producer that panics fails the parent             New runs in the child's first turn
-//	SetReceiveTimeout and Future race                   After and Every; Ask at the rim only
-//	ReenterAfter, Stash                                 replies with tokens (Pending); Postponed
+//	SetReceiveTimeout and Future race                   After and Every; Ask only outside actors
+//	ReenterAfter, Stash                                 replies with tokens (Pending); kit.Stash
 //	one message per turn                                Batched
 //	unbounded mailboxes                                 Budget: memory is taken before a message is made
 //	a goroutine and its stack for each wake-up          workers keep theirs
@@ -55,22 +65,23 @@
 //
 // # Inside another actor system
 //
-// Embedding.Props makes a tree that a host application spawns below any actor of its own protoactor system.
-// The actor that the host gets passes messages on, stops with the tree and fails with it, so the host's
-// supervisor decides about a tree that cannot go on.
+// Embedding.Props returns an actor tree that a host application spawns below any actor of its own protoactor
+// system. The host sees a proxy actor that forwards messages to the root, and that stops or fails when the
+// root does. So the host's supervisor decides what happens to a failed tree.
 //
 // # Rules
 //
 //  1. A message belongs to its receiver once it is sent. Data that several actors read is immutable.
-//  2. A request carries the Address to answer to and a token that comes back. The asker sets the
-//     deadline (Pending) and ignores answers that it no longer waits for.
-//  3. A request is Refusable, and its Refuse only tells the asker. Answers are Reply.
-//  4. A turn does not wait: no lock, no sleep, no network, no Ask, no Budget.Acquire. Disk only where the
-//     package's card says so.
-//  5. A Context is used only in its actor's turns. Goroutines for sockets and the like get Addresses.
-//  6. Requests that are kept for later (Pending, Postponed) are answered in Stopping.
-//  7. Errors that the asker understands are answers. Panics are for broken invariants.
-//  8. Names are kinds with a dash and an instance: conn-17. Kinds are few and label metrics.
+//  2. A request carries a reply Address and a token that the response repeats. The caller tracks the deadline
+//     (Pending) and ignores responses that it no longer waits for.
+//  3. A request implements Refusable, and its Refuse only notifies the caller. A response implements Reply.
+//  4. A turn does not block: no lock, no sleep, no network, no Ask, no Budget.Acquire. It may block on disk
+//     only if the actor's card, the table in its package comment, says so.
+//  5. A Context is used only in its actor's turns. I/O goroutines get Addresses.
+//  6. Requests that are kept for later (Pending, Stash) are answered in Stopping.
+//  7. Errors that the caller can handle are responses. Panics are for broken invariants.
+//  8. An actor's name is its kind, a dash and an instance: conn-17. Kinds are few, because they label
+//     metrics.
 //
 // # What it does not do
 //

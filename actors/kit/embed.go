@@ -6,7 +6,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// Names of the library that a host application hands in or gets.
+// Aliases of the protoactor-go types that kit exchanges with a host application.
 type (
 	// HostProps are the Props with which a host application spawns an embedded tree.
 	HostProps = actor.Props
@@ -16,27 +16,30 @@ type (
 	HostPID = actor.PID
 )
 
-// Embedding says how a tree lives below an actor of a host application.
+// Embedding describes a tree of kit actors that runs below an actor of a host application.
 type Embedding struct {
-	Name string // of the root, below the actor of the host
-	// Live starts a new incarnation and returns its system and its root in that. fail ends it: the actor of
-	// the host fails with the error, and its supervisor decides.
+	// Name is the name of the tree's root actor.
+	Name string
+	// Live is called for each incarnation of the tree. It returns the configuration of the tree's System and
+	// a function that returns the Spec of the root. Calling fail makes the proxy actor fail with that error,
+	// which the host's supervisor then handles.
 	Live func(fail func(error)) (SystemConfig, func(*System) Spec)
 }
 
-// Asking is a message that wants an answer. When an actor of the host requests it of an embedded tree and it
-// has no address for the answer, AnswerTo returns it with the address of the requester.
+// Asking is implemented by requests that a host actor can send to an embedded tree with protoactor's Request.
+// AnswerTo receives the sender's Address, and returns the request with that as its reply address unless it
+// already has one.
 type Asking interface{ AnswerTo(Address) any }
 
-// Props returns the Props for the tree, which the host may spawn any number of times, under any of its
-// actors. The actor that the host gets passes its messages on to the root. It stops when the root has stopped
-// and fails when the root fails. When it is restarted, it builds a new tree once the old one is gone.
+// Props returns protoactor Props for the tree. The host may spawn them any number of times, under any of its
+// actors. Each spawn creates a proxy actor that forwards its messages to the root, stops when the root has
+// stopped and fails when the root fails. A restarted proxy builds a new tree once the old one has terminated.
 //
 //	host's supervisor
-//	└─ the host's name for it    door: a plain actor of the library, with a system of its own
-//	   └─ Name                   root of the tree: kit from here on
+//	└─ name chosen by the host   the proxy: a plain protoactor actor that owns a System
+//	   └─ Name                   the root of the tree of kit actors
 func (e Embedding) Props() *HostProps {
-	return actor.PropsFromProducer(func() actor.Actor { return &door{embedding: e} })
+	return actor.PropsFromProducer(func() actor.Actor { return &hostProxy{embedding: e} })
 }
 
 // AddressOf returns the Address of an actor of a host application.
@@ -44,7 +47,8 @@ func AddressOf(host *HostSystem, pid *HostPID) Address {
 	return Address{hosted{host: host, address: pid.Address, id: pid.Id}}
 }
 
-// hosted is a recipient in the world of the host. It is a value, so that two of the same actor compare equal.
+// hosted is a recipient in the host's actor system. It is a value, so that two for the same actor compare
+// equal.
 type hosted struct {
 	host        *actor.ActorSystem
 	from        *actor.PID // the actor that the receiver may respond to, or nil
@@ -63,20 +67,20 @@ func (h hosted) deliver(message any) bool {
 
 func (h hosted) path() string { return h.id }
 
-// door is the actor that the host spawns.
-type door struct {
+// hostProxy is the protoactor actor that the host spawns. It supervises the root of the embedded tree.
+type hostProxy struct {
 	embedding Embedding
 	system    *System
 	root      Address
 	reason    any  // why the root has failed
-	closing   bool // the host ends this life, or begins another one when the root is gone
+	closing   bool // the host is stopping or restarting the proxy
 }
 
 // ended says that the tree cannot go on.
 type ended struct{ err error }
 
 // Receive implements the library's Actor.
-func (d *door) Receive(c actor.Context) {
+func (d *hostProxy) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *actor.Started:
 		d.open(c)
@@ -92,13 +96,13 @@ func (d *door) Receive(c actor.Context) {
 	}
 }
 
-func (d *door) open(c actor.Context) {
+func (d *hostProxy) open(c actor.Context) {
 	host, self := c.ActorSystem(), c.Self()
 	config, root := d.embedding.Live(func(err error) { host.Root.Send(self, ended{err}) })
 	s := Attach(host, config)
 	one := newCell(s, nil, d.embedding.Name, root(s))
-	s.top.spawner = newSpawner()
-	s.top.spawn(one, func(props *actor.Props) (*actor.PID, error) {
+	s.topLevel.spawner = newSpawner()
+	s.topLevel.spawn(one, func(props *actor.Props) (*actor.PID, error) {
 		return c.SpawnNamed(props, d.embedding.Name)
 	})
 	d.system, d.root = s, Address{one}
@@ -107,7 +111,7 @@ func (d *door) open(c actor.Context) {
 
 // close ends the workers as soon as they are free. The remaining turns, such as those for stopping the tree,
 // run on goroutines that live for one turn.
-func (d *door) close() {
+func (d *hostProxy) close() {
 	d.closing = true
 	if d.system == nil {
 		return
@@ -119,7 +123,7 @@ func (d *door) close() {
 }
 
 // HandleFailure implements the library's SupervisorStrategy for the root alone.
-func (d *door) HandleFailure(_ *actor.ActorSystem, _ actor.Supervisor, who *actor.PID,
+func (d *hostProxy) HandleFailure(_ *actor.ActorSystem, _ actor.Supervisor, who *actor.PID,
 	_ *actor.RestartStatistics, reason, _ any,
 ) {
 	if root := d.root.cell(); root != nil && root.pid == who { // which may have stopped by now
@@ -127,8 +131,8 @@ func (d *door) HandleFailure(_ *actor.ActorSystem, _ actor.Supervisor, who *acto
 	}
 }
 
-// onTerminated ends the door with its root.
-func (d *door) onTerminated(c actor.Context, m *actor.Terminated) {
+// onTerminated stops or fails the proxy when its root has terminated.
+func (d *hostProxy) onTerminated(c actor.Context, m *actor.Terminated) {
 	root := d.root.cell()
 	switch {
 	case d.closing || root == nil || m.Who.Id != root.pid.Id:
@@ -140,7 +144,7 @@ func (d *door) onTerminated(c actor.Context, m *actor.Terminated) {
 }
 
 // pass hands a message of the host to the root.
-func (d *door) pass(c actor.Context, message any) {
+func (d *hostProxy) pass(c actor.Context, message any) {
 	if m, ok := message.(Asking); ok {
 		if sender := c.Sender(); sender != nil {
 			message = m.AnswerTo(Address{hosted{c.ActorSystem(), c.Self(), sender.Address, sender.Id}})

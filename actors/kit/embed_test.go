@@ -31,8 +31,8 @@ func newHost(t *testing.T) *actor.ActorSystem {
 	return host
 }
 
-// embedded is a tree of a root with one child. Its lives are counted by what lives tells.
-func embedded(lives chan kit.Address, fails *func(error)) kit.Embedding {
+// embedded is a tree of a root with one child. Each incarnation of the root is sent to roots.
+func embedded(roots chan kit.Address, fails *func(error)) kit.Embedding {
 	return kit.Embedding{
 		Name: "root",
 		Live: func(fail func(error)) (kit.SystemConfig, func(*kit.System) kit.Spec) {
@@ -41,7 +41,7 @@ func embedded(lives chan kit.Address, fails *func(error)) kit.Embedding {
 				switch m := c.Message().(type) {
 				case kit.Started:
 					c.Spawn("child", spec(server))
-					lives <- c.Self()
+					roots <- c.Self()
 				case request:
 					serve(m)
 				case string:
@@ -65,15 +65,15 @@ func ask(t *testing.T, host *actor.ActorSystem, pid *actor.PID, token int) {
 
 func TestEmbeddedTreeAnswersActorsOfItsHost(t *testing.T) {
 	host := newHost(t)
-	lives := make(chan kit.Address, 9)
+	roots := make(chan kit.Address, 9)
 	var fail func(error)
-	props := embedded(lives, &fail).Props()
+	props := embedded(roots, &fail).Props()
 	for i, name := range []string{"one", "two"} { // several in one process, of the same Props
 		pid, err := host.Root.SpawnNamed(props, name)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if root := <-lives; root.ID() != name+"/root" {
+		if root := <-roots; root.ID() != name+"/root" {
 			t.Errorf("got a root at %s", root.ID())
 		}
 		ask(t, host, pid, i)
@@ -89,25 +89,25 @@ func TestEmbeddedTreeAnswersActorsOfItsHost(t *testing.T) {
 // that restarts it, and the old one is gone by then.
 func TestSupervisorOfTheHostDecides(t *testing.T) {
 	host := newHost(t)
-	lives := make(chan kit.Address, 9)
+	roots := make(chan kit.Address, 9)
 	var fail func(error)
 	var pid *actor.PID
 	ready := make(chan struct{})
 	supervisor := host.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
 		if _, ok := c.Message().(*actor.Started); ok {
-			pid, _ = c.SpawnNamed(embedded(lives, &fail).Props(), "tree")
+			pid, _ = c.SpawnNamed(embedded(roots, &fail).Props(), "tree")
 			close(ready)
 		}
 	}, actor.WithSupervisor(actor.NewOneForOneStrategy(10, time.Minute, actor.DefaultDecider))))
 	<-ready
-	first := <-lives
+	first := <-roots
 	ask(t, host, pid, 1)
 	host.Root.Send(pid, request{boom: true})
-	second := <-lives
+	second := <-roots
 	<-first.Done()
 	ask(t, host, pid, 2)
 	fail(errors.New("cannot go on"))
-	third := <-lives
+	third := <-roots
 	<-second.Done()
 	ask(t, host, pid, 3)
 	if err := host.Root.StopFuture(supervisor).Wait(); err != nil {
@@ -116,15 +116,15 @@ func TestSupervisorOfTheHostDecides(t *testing.T) {
 	<-third.Done()
 }
 
-func TestDoorStopsWithItsRoot(t *testing.T) {
+func TestHostProxyStopsWithItsRoot(t *testing.T) {
 	host := newHost(t)
-	lives := make(chan kit.Address, 1)
+	roots := make(chan kit.Address, 1)
 	var fail func(error)
-	pid, err := host.Root.SpawnNamed(embedded(lives, &fail).Props(), "tree")
+	pid, err := host.Root.SpawnNamed(embedded(roots, &fail).Props(), "tree")
 	if err != nil {
 		t.Fatal(err)
 	}
-	<-lives
+	<-roots
 	gone := make(chan struct{})
 	host.Root.Spawn(actor.PropsFromFunc(func(c actor.Context) {
 		switch c.Message().(type) {

@@ -13,52 +13,62 @@ import (
 	"time"
 )
 
-// Point is where within the handling of a message a fault strikes.
+// Point is the moment in the handling of a message at which a fault fires.
 type Point string
 
-// Points. A Batched actor gets its messages together, so they are about the Batch that holds the message:
-// before it, when its loop over All comes to the message or at the Step-th use of the Context, after it.
+// A fault fires before, in the middle of, or after the call of Receive. With a Batched mailbox that is the
+// call for the Batch that holds the matching message, and Middle also fires when Batch.All reaches that
+// message.
 const (
 	Before Point = "before"
 	Middle Point = "middle" // at the Step-th use of the Context; at the end if there are fewer
 	After  Point = "after"
 )
 
-// Effect is what a fault does.
+// Effect is what a fault does to the actor when it fires.
 type Effect string
 
-// Effects.
+// The effects of a fault. Panic makes the actor panic with an *Injected.
 const (
 	Panic Effect = "panic"
-	// Stall keeps the actor, and the worker that runs it, for Fault.For or until the fault is removed.
+	// Stall blocks the actor and its worker goroutine for Fault.For, or until the fault is removed.
 	Stall Effect = "stall"
-	// Drop loses the message or, with After, the next one. Lifecycle messages are exempt, since a part whose
-	// end nobody hears of would never be rebuilt. A Refusable message is refused, so that its asker is told;
-	// any other is lost, which no actor has to cope with in normal operation.
+	// Drop discards the matching message or, with After, the next one. Lifecycle messages are exempt, because
+	// an actor whose termination goes unnoticed would never be rebuilt. A Refusable message is refused, so
+	// its caller gets an error. Any other message is silently lost, which never happens in normal operation.
 	Drop Effect = "drop"
 )
 
-// Fault says what fails, where and when. The zero values of Nth, Times and Step mean 1.
+// Fault is a fault injection rule: which actors and messages it matches, when it fires, and what it does. The
+// zero values of Nth, Times and Step mean 1.
 type Fault struct {
-	// Path is a pattern for the path of the actor, part by part in the form of path.Match; ** stands for
-	// any number of parts: broker/raft/group-*/applier, broker/listener-*/**.
+	// Path is a pattern for the actor's path. Each element is matched with path.Match, and ** matches any
+	// number of elements: broker/raft/group-*/applier, broker/listener-*/**.
 	Path string
-	// Message is such a pattern for the type of the message, such as group.Propose; "" stands for every
-	// message but those of the actor's own life, like kit.Started.
+	// Message is a path.Match pattern for the Go type of the message, such as group.Propose. The empty string
+	// matches every message except lifecycle messages such as kit.Started.
 	Message string
-	Nth     int           // the first matching message that it strikes at
-	OneIn   int           // from then on it strikes at one in so many, by Seed; 0 and 1: at each
-	Seed    uint64        // of the choice
-	Times   int           // strikes after which it is spent; -1: never
-	Point   Point         // "": Before
-	Step    int           // of Middle
-	Do      Effect        // "": Panic
-	For     time.Duration // of Stall; 0: until the fault is removed
+	// Nth is the first matching message, counted from 1, at which the fault can fire.
+	Nth int
+	// OneIn makes the fault fire with probability 1/OneIn from the Nth message on. 0 and 1 mean always.
+	OneIn int
+	// Seed seeds the random choice of OneIn.
+	Seed uint64
+	// Times is how often the fault fires at most. -1 means no limit.
+	Times int
+	// Point is when the fault fires. The default is Before.
+	Point Point
+	// Step is the use of the Context, counted from 1, at which a fault with Point Middle fires.
+	Step int
+	// Do is the effect. The default is Panic.
+	Do Effect
+	// For is the duration of a Stall. Zero stalls until the fault is removed.
+	For time.Duration
 }
 
-// Injected is the error with which an actor panics when a fault strikes.
+// Injected is the value with which an actor panics when a Panic fault fires.
 type Injected struct {
-	Fault uint64 // its number
+	Fault uint64 // the ID that Faults.Add returned
 	Point Point
 	Where string // type of the message
 }
@@ -67,24 +77,23 @@ func (e *Injected) Error() string {
 	return fmt.Sprintf("injected fault %d: panic %s %s", e.Fault, e.Point, e.Where)
 }
 
-// Struck reports a fault, right before it takes effect.
+// Struck describes a fault that is about to take effect. It is passed to Faults.OnStruck.
 type Struck struct {
 	Fault   uint64
-	Actor   string // path
-	Message string // type
+	Actor   string // path of the actor
+	Message string // Go type of the message
 	Point   Point
 	Do      Effect
 }
 
-// Faults makes actors fail on purpose. A system that was given none cannot be made to, and pays nothing.
-// Any goroutine may call the methods.
+// Faults is a set of fault injection rules, for tests. A System without SystemConfig.Faults cannot have
+// faults injected. The zero value is ready to use, and the methods are safe for concurrent use.
 type Faults struct {
-	// OnStruck is called for every fault that takes effect, in the turn of the actor. It may be nil, and is
-	// set before use.
+	// OnStruck, if not nil, is called in the actor's turn whenever a fault fires. Set it before first use.
 	OnStruck func(Struck)
 
-	// generation grows with each change of the rules. An actor whose path no rule is about remembers it, and
-	// takes no lock until the next change: faults elsewhere cost it two loads per message.
+	// generation increases with each change of the rules. An actor whose path matches no rule caches it and
+	// takes no lock until the next change, so faults in other actors cost it two loads per message.
 	generation atomic.Uint64
 	armed      atomic.Bool // there are rules
 	mu         sync.Mutex
@@ -95,19 +104,19 @@ type Faults struct {
 // rule is a fault that is armed.
 type rule struct {
 	Fault
-	id      uint64
-	random  *rand.Rand
-	known   map[string]bool // paths that were compared, at most knownPaths
-	seen    int
-	strikes int
-	follow  *cell         // whose next message, not of its life, is dropped
-	over    chan struct{} // closed when the rule is removed
+	id       uint64
+	random   *rand.Rand
+	known    map[string]bool // paths that were compared, at most knownPaths
+	seen     int
+	strikes  int
+	dropNext *cell         // the actor whose next non-lifecycle message is dropped
+	over     chan struct{} // closed when the rule is removed
 }
 
 // knownPaths limits how many paths a rule remembers.
 const knownPaths = 10_000
 
-// FaultStatus describes a fault that is armed or spent.
+// FaultStatus describes a fault that was added, and how often it has matched (Seen) and fired (Strikes).
 type FaultStatus struct {
 	ID      uint64
 	Fault   Fault
@@ -115,7 +124,8 @@ type FaultStatus struct {
 	Strikes int
 }
 
-// Add arms a fault and returns its number.
+// Add activates a fault and returns its ID. It returns an error if a pattern, the Point or the Effect is
+// invalid.
 func (f *Faults) Add(fault Fault) (uint64, error) {
 	fault.complete()
 	if err := fault.check(); err != nil {
@@ -165,7 +175,8 @@ func (f *Fault) check() error {
 	return nil
 }
 
-// Remove disarms a fault and ends its stalls. It returns false if there is none of that number.
+// Remove deletes the fault with the given ID and releases the actors that it stalls. It reports whether the
+// fault existed.
 func (f *Faults) Remove(id uint64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -180,7 +191,7 @@ func (f *Faults) Remove(id uint64) bool {
 	return true
 }
 
-// Clear disarms all faults.
+// Clear removes all faults.
 func (f *Faults) Clear() {
 	for _, one := range f.List() {
 		f.Remove(one.ID)
@@ -200,7 +211,7 @@ func (f *Faults) List() []FaultStatus {
 
 // next returns the fault for a message, nil if there is none.
 func (f *Faults) next(c *cell, message any) *injectedFault {
-	if !f.armed.Load() || c.wrong().spared == f.generation.Load() {
+	if !f.armed.Load() || c.ensureFailure().unmatchedGeneration == f.generation.Load() {
 		return nil
 	}
 	messages := []any{message}
@@ -214,19 +225,19 @@ func (f *Faults) next(c *cell, message any) *injectedFault {
 	return one
 }
 
-// find counts the messages and returns the first strike among them; those behind it are not looked at, since
-// a panic keeps them from being handled.
+// find matches the messages against the rules and returns the first fault that fires. Later messages are not
+// counted, since a panic keeps them from being handled.
 func (f *Faults) find(c *cell, messages []any) *injectedFault {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if !f.concern(c) {
-		c.wrong().spared = f.generation.Load() // it changes under the lock only
+	if !f.anyRuleMatches(c) {
+		c.ensureFailure().unmatchedGeneration = f.generation.Load() // it changes under the lock only
 		return nil
 	}
 	for at, message := range messages {
 		for _, r := range f.rules {
-			if r.follow == c && !isLifecycle(message) {
-				r.follow = nil
+			if r.dropNext == c && !isLifecycle(message) {
+				r.dropNext = nil
 				return &injectedFault{faults: f, rule: r, at: at, drop: true}
 			}
 			if r.matches(c, message) && r.due() {
@@ -237,16 +248,16 @@ func (f *Faults) find(c *cell, messages []any) *injectedFault {
 	return nil
 }
 
-// concern tells whether a rule is about an actor.
-func (f *Faults) concern(c *cell) bool {
-	return slices.ContainsFunc(f.rules, func(r *rule) bool { return r.isAbout(c) })
+// anyRuleMatches reports whether the path of c matches at least one rule.
+func (f *Faults) anyRuleMatches(c *cell) bool {
+	return slices.ContainsFunc(f.rules, func(r *rule) bool { return r.matchesActor(c) })
 }
 
-// follow has the next message of an actor dropped.
-func (f *Faults) follow(r *rule, c *cell) {
+// dropNext arranges for the next message of c to be dropped.
+func (f *Faults) dropNext(r *rule, c *cell) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	r.follow = c
+	r.dropNext = c
 }
 
 func (r *rule) matches(c *cell, message any) bool {
@@ -261,22 +272,29 @@ func (r *rule) matches(c *cell, message any) bool {
 			return false
 		}
 	}
-	return r.isAbout(c)
+	return r.matchesActor(c)
 }
 
-// fitsType compares the type of a message, also by the name that its package had before.
+// fitsType reports whether the rule's message pattern matches a type name, in its current spelling or a
+// former one. former is SystemConfig.FormerPackages.
 func (r *rule) fitsType(name string, former map[string]string) bool {
-	if fits, _ := path.Match(r.Message, name); fits {
-		return true
+	current := strings.TrimLeft(name, "*")
+	stars := name[:len(name)-len(current)]
+	fits := func(spelling string) bool {
+		matched, _ := path.Match(r.Message, stars+spelling) // Add has checked the pattern
+		return matched
 	}
-	folder, _, _ := strings.Cut(strings.TrimLeft(name, "*"), ".")
-	before, renamed := former[folder]
-	fits, _ := path.Match(r.Message, strings.Replace(name, folder, before, 1))
-	return renamed && fits
+	fitsInEitherPackage := func(spelling string) bool {
+		pkg, typ, _ := strings.Cut(spelling, ".")
+		formerPkg, renamed := former[pkg]
+		return fits(spelling) || renamed && fits(formerPkg+"."+typ)
+	}
+	formerType, renamed := former[current]
+	return fitsInEitherPackage(current) || renamed && fitsInEitherPackage(formerType)
 }
 
-// isAbout tells whether the path of an actor fits.
-func (r *rule) isAbout(c *cell) bool {
+// matchesActor reports whether the rule's path pattern matches c.
+func (r *rule) matchesActor(c *cell) bool {
 	where := c.path()
 	fits, known := r.known[where]
 	if !known {
@@ -288,7 +306,7 @@ func (r *rule) isAbout(c *cell) bool {
 	return fits
 }
 
-// due counts a matching message and decides whether it is one to strike at.
+// due counts a matching message and reports whether the fault fires at it.
 func (r *rule) due() bool {
 	r.seen++
 	if r.seen < r.Nth || r.OneIn > 1 && r.random.IntN(r.OneIn) != 0 {
@@ -321,3 +339,153 @@ func isLifecycle(message any) bool {
 }
 
 func typeOf(message any) string { return reflect.TypeOf(message).String() }
+
+// hooks run between the arrival of a message and its handling, if there are any.
+type hooks struct {
+	trace  func(who Address, message any)
+	faults *Faults
+	former map[string]string // SystemConfig.FormerPackages
+}
+
+// newHooks returns nil where there is nothing to call.
+func newHooks(config *SystemConfig) *hooks {
+	if config.Trace == nil && config.Faults == nil {
+		return nil
+	}
+	return &hooks{trace: config.Trace, faults: config.Faults, former: config.FormerPackages}
+}
+
+func (h *hooks) handle(c *cell, message any) {
+	if h.trace != nil {
+		h.trace(Address{c}, message)
+	}
+	if h.faults != nil {
+		if one := h.faults.next(c, message); one != nil {
+			one.handle(c, message)
+			return
+		}
+	}
+	c.user.Receive(&c.context)
+}
+
+// injectedFault is one fault at one message. It runs in the turn of the actor that it hits.
+type injectedFault struct {
+	faults *Faults
+	rule   *rule
+	at     int // of the message in its Batch
+	drop   bool
+}
+
+func (s *injectedFault) handle(c *cell, message any) {
+	switch {
+	case s.drop:
+		s.lose(c, message)
+	case s.rule.Point == Before:
+		s.hit(typeIn(message, s.at))
+		c.user.Receive(&c.context)
+	case s.rule.Point == Middle:
+		s.within(c, message)
+	default:
+		what := typeIn(message, s.at)
+		c.user.Receive(&c.context)
+		if s.rule.Do == Drop {
+			s.faults.dropNext(s.rule, c)
+		} else {
+			s.passed(c, message)
+			s.hit(what)
+		}
+	}
+}
+
+// passed keeps a message that has been handled from being refused when the actor fails. A Batch keeps account
+// of its messages itself.
+func (s *injectedFault) passed(c *cell, message any) {
+	if _, batched := message.(Batch); !batched && s.rule.Do == Panic {
+		c.context.message = nil
+	}
+}
+
+// hit panics or stalls.
+func (s *injectedFault) hit(what string) {
+	if s.rule.Do == Stall {
+		s.stall()
+		return
+	}
+	panic(&Injected{Fault: s.rule.id, Point: s.rule.Point, Where: what})
+}
+
+// stall blocks the turn. It is the only place where a turn waits for nothing, on purpose.
+func (s *injectedFault) stall() {
+	var end <-chan time.Time
+	if s.rule.For > 0 {
+		timer := time.NewTimer(s.rule.For)
+		defer timer.Stop()
+		end = timer.C
+	}
+	select {
+	case <-end:
+	case <-s.rule.over:
+	}
+}
+
+// within runs Receive with a deferred fault armed, and fires the fault afterwards if Receive did not reach
+// it.
+func (s *injectedFault) within(c *cell, message any) {
+	t := &deferredFault{injectedFault: s, left: s.rule.Step, what: typeIn(message, s.at)}
+	c.ensureFailure().deferredFault = t
+	defer func() { c.failure.deferredFault = nil }()
+	if b, ok := message.(Batch); ok {
+		b.deferredFault, b.faultAt = t, s.at
+	}
+	c.user.Receive(&c.context)
+	if !t.fired {
+		s.passed(c, message)
+		t.fire()
+	}
+}
+
+// lose drops the matching message. The rest of a Batch is still delivered.
+func (s *injectedFault) lose(c *cell, message any) {
+	lost := message
+	b, batched := message.(Batch)
+	if batched {
+		lost = b.Messages[s.at]
+		b.Messages = slices.Delete(b.Messages, s.at, s.at+1)
+	}
+	if m, ok := lost.(Refusable); ok {
+		c.system.refuse(c.kind, m, refusedError{who: c.path(), failed: true})
+	}
+	if batched && len(b.Messages) > 0 {
+		c.user.Receive(&c.context)
+	}
+}
+
+// typeIn returns the type of a message, or of the one at a place in a Batch.
+func typeIn(message any, at int) string {
+	if b, ok := message.(Batch); ok {
+		message = b.Messages[at]
+	}
+	return typeOf(message)
+}
+
+// deferredFault is a fault with Point Middle that is armed for the current turn.
+type deferredFault struct {
+	*injectedFault
+	left  int
+	what  string
+	fired bool
+}
+
+// step counts a use of the Context.
+func (t *deferredFault) step() {
+	if t.left--; t.left <= 0 {
+		t.fire()
+	}
+}
+
+func (t *deferredFault) fire() {
+	if !t.fired {
+		t.fired = true
+		t.hit(t.what)
+	}
+}

@@ -106,8 +106,8 @@ func TestFaultsKnowFormerNamesOfPackages(t *testing.T) {
 // TestFaultInABatchStrikesAtItsMessage: what the loop has passed is handled, the rest refused.
 func TestFaultInABatchStrikesAtItsMessage(t *testing.T) {
 	_, faults, probe := faulty(t)
-	asker := make(chan any, 10)
-	replyTo := kit.AddressFor("asker", func(message any) { asker <- message })
+	caller := make(chan any, 10)
+	replyTo := kit.AddressFor("caller", func(message any) { caller <- message })
 	held, release := make(chan struct{}), make(chan struct{})
 	s := spec(func(c *kit.Context) {
 		if m, ok := c.Message().(kit.Batch); ok {
@@ -132,7 +132,7 @@ func TestFaultInABatchStrikesAtItsMessage(t *testing.T) {
 	close(release)
 	kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
 	for i := range 5 {
-		switch m := (<-asker).(type) {
+		switch m := (<-caller).(type) {
 		case served:
 			if i != m.token || i > 1 {
 				t.Errorf("got %d served as answer %d, want 0 and 1 first", m.token, i)
@@ -152,7 +152,7 @@ func TestStalledActorGoesOn(t *testing.T) {
 	child := probe.Spawn(t, "child", spec(server))
 	id := add(t, faults, kit.Fault{Path: "top/child", Do: kit.Stall})
 	answers := make(chan any, 1)
-	child.Tell(request{replyTo: kit.AddressFor("asker", func(message any) { answers <- message })})
+	child.Tell(request{replyTo: kit.AddressFor("caller", func(message any) { answers <- message })})
 	<-struck // right before the stall begins
 	select {
 	case got := <-answers:
@@ -177,7 +177,7 @@ func TestDroppedRequestIsRefused(t *testing.T) {
 			add(t, faults, kit.Fault{Path: "top/child", Nth: 2, Do: kit.Drop, Point: point})
 			answers := make(chan any, 1)
 			for i := range 4 {
-				child.Tell(request{token: i, replyTo: kit.AddressFor("asker", func(message any) { answers <- message })})
+				child.Tell(request{token: i, replyTo: kit.AddressFor("caller", func(message any) { answers <- message })})
 				_, dropped := (<-answers).(refused)
 				if dropped != (i == lost) {
 					t.Errorf("%s: request %d dropped: %v", point, i, dropped)
@@ -188,8 +188,8 @@ func TestDroppedRequestIsRefused(t *testing.T) {
 	}
 }
 
-// TestDropSparesTheLifeOfAnActor: a parent that is not told of an end never builds the part again.
-func TestDropSparesTheLifeOfAnActor(t *testing.T) {
+// TestDropSkipsLifecycleMessages: a parent that is not told of an end never builds the part again.
+func TestDropSkipsLifecycleMessages(t *testing.T) {
 	system, faults, _ := faulty(t)
 	events := make(chan any, 10)
 	parent := system.Spawn("parent", spec(func(c *kit.Context) {
@@ -206,7 +206,7 @@ func TestDropSparesTheLifeOfAnActor(t *testing.T) {
 	if <-events; !is[kit.Terminated](<-events) {
 		t.Error("the end of a child was dropped")
 	}
-	parent.Tell(request{replyTo: kit.AddressFor("asker", func(message any) { events <- message })})
+	parent.Tell(request{replyTo: kit.AddressFor("caller", func(message any) { events <- message })})
 	if !is[refused](<-events) {
 		t.Error("the next message was not dropped")
 	}
@@ -233,7 +233,7 @@ func TestFaultsFollowTheirSeed(t *testing.T) {
 		add(t, faults, kit.Fault{Path: "top/*", OneIn: 3, Seed: seed, Times: -1, Do: kit.Drop})
 		answers := make(chan any, 1)
 		for i := range 50 {
-			child.Tell(request{token: i, replyTo: kit.AddressFor("asker", func(message any) { answers <- message })})
+			child.Tell(request{token: i, replyTo: kit.AddressFor("caller", func(message any) { answers <- message })})
 			if _, dropped := (<-answers).(refused); dropped {
 				struck = append(struck, i)
 			}
@@ -269,11 +269,11 @@ func TestHandledMessageIsNotRefused(t *testing.T) {
 			child := probe.Spawn(t, "child", spec(server))
 			add(t, faults, fault)
 			answers := make(chan any, 2)
-			child.Tell(request{replyTo: kit.AddressFor("asker", func(message any) { answers <- message })})
+			child.Tell(request{replyTo: kit.AddressFor("caller", func(message any) { answers <- message })})
 			kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
 			kittest.Expect[kit.Terminated](t, probe, kittest.Deadline)
 			if got := <-answers; got != (served{}) || len(answers) > 0 {
-				t.Errorf("got %v and %d more, want what the actor said", got, len(answers))
+				t.Errorf("got %v and %d more, want the actor's response", got, len(answers))
 			}
 		})
 	}
@@ -292,7 +292,7 @@ func TestFailedActorKnowsItsMessage(t *testing.T) {
 		}
 	})
 	child := probe.Spawn(t, "child", keeper)
-	child.Tell(request{token: 7, replyTo: kit.AddressFor("asker", func(any) {})})
+	child.Tell(request{token: 7, replyTo: kit.AddressFor("caller", func(any) {})})
 	if got, is := (<-seen).(request); !is || got.token != 7 {
 		t.Errorf("got %+v, want the message that failed", got)
 	}

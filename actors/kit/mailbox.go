@@ -1,6 +1,7 @@
 package kit
 
 import (
+	"iter"
 	"runtime"
 	"runtime/pprof"
 	"sync"
@@ -9,24 +10,24 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 )
 
-// Mailbox says how an actor gets its messages. The zero value is OneByOne.
+// Mailbox selects how messages are delivered to an actor. The zero value is OneByOne.
 type Mailbox struct{ limit int }
 
-// OneByOne delivers one message per turn.
+// OneByOne delivers one message per call of Receive.
 var OneByOne = Mailbox{}
 
-// Batched passes on all waiting messages, at most limit, as one Batch per turn. Lifecycle messages come
-// alone.
+// Batched returns a Mailbox that delivers the queued messages, up to limit, as one Batch per call of Receive.
+// Lifecycle messages are delivered singly.
 func Batched(limit int) Mailbox { return Mailbox{limit: max(limit, 1)} }
 
 // poison stops an actor when it reaches the head of its queue.
 type poison struct{}
 
-// spare is the largest buffer, in messages, that an idle mailbox keeps, and roomy the largest that a busy one
-// keeps; memory beyond that, from a burst, is released.
+// The largest buffers, in messages, that an idle and a busy mailbox keep for reuse. A buffer that has grown
+// beyond that in a burst is released.
 const (
-	spare = 32
-	roomy = 4096
+	maxIdleBuffer = 32
+	maxBusyBuffer = 4096
 )
 
 // mailbox implements protoactor's Mailbox: first in first out, system messages first.
@@ -187,11 +188,11 @@ func (m *mailbox) refill() bool {
 	if m.suspended || len(m.incoming) == 0 {
 		m.scheduled = false
 		if !m.suspended {
-			m.current, m.incoming, m.next = kept(m.current, spare), kept(m.incoming, spare), 0
+			m.current, m.incoming, m.next = kept(m.current, maxIdleBuffer), kept(m.incoming, maxIdleBuffer), 0
 		}
 		return false
 	}
-	m.current, m.incoming, m.next = m.incoming, kept(m.current, roomy), 0
+	m.current, m.incoming, m.next = m.incoming, kept(m.current, maxBusyBuffer), 0
 	m.taken += uint64(len(m.current))
 	return true
 }
@@ -224,7 +225,7 @@ func (m *mailbox) takeSystem() any {
 	m.system[m.first] = nil
 	m.first++
 	if m.first == len(m.system) {
-		m.system, m.first = kept(m.system, spare), 0
+		m.system, m.first = kept(m.system, maxIdleBuffer), 0
 		m.urgent.Store(false)
 	}
 	return message
@@ -253,7 +254,7 @@ func (m *mailbox) handleUser() {
 func (m *mailbox) open(message any) any {
 	switch message := message.(type) {
 	case *timer:
-		return message.ring()
+		return message.unwrap()
 	case poison:
 		m.PostSystemMessage(stopMessage)
 		return nil
@@ -263,7 +264,7 @@ func (m *mailbox) open(message any) any {
 
 // fail ends a turn whose message made the actor panic. The failed actor handles nothing more: the supervisor
 // is told, and the actor stops, which closes the mailbox. It does not wait for the supervisor, whose turn may
-// be long, since its askers would wait as well. The message itself is refused as if it had never been
+// be long, since its callers would wait as well. The message itself is refused as if it had never been
 // handled; what the actor knew about it is lost.
 func (m *mailbox) fail(reason any) {
 	c := m.cell
@@ -273,7 +274,7 @@ func (m *mailbox) fail(reason any) {
 		message = b.unhandled()
 		m.endBatch()
 	}
-	c.phase, c.wrong().culprit = max(c.phase, failed), message
+	c.phase, c.ensureFailure().failedMessage = max(c.phase, failed), message
 	c.reportPanic(reason, message)
 	c.refuseFailed(message)
 	m.suspend(true)
@@ -296,4 +297,78 @@ func (m *mailbox) close() {
 	for _, message := range late {
 		m.cell.undelivered(message)
 	}
+}
+
+// Batch is the message that an actor with a Batched mailbox receives. Its field Messages []any holds the
+// queued messages, oldest first. A Batch is valid only until Receive returns.
+//
+// If the actor panics while it ranges over All, kit refuses the current message and all later ones. If the
+// actor ranges over Messages instead, a panic refuses the whole batch. That suits actors that respond only at
+// the end of the turn, or whose callers ignore a second response with the same token.
+type Batch struct {
+	*batch // one pointer, so that putting a Batch into an interface costs no memory
+}
+
+type batch struct {
+	Messages      []any
+	limit         int
+	handled       int // messages that All has passed
+	deferredFault *deferredFault
+	faultAt       int // index of the message at which the deferred fault fires
+}
+
+// BatchOf returns a Batch of the messages, for tests of code that takes one.
+func BatchOf(messages ...any) Batch { return Batch{&batch{Messages: messages}} }
+
+// All iterates over the messages in order. A message counts as handled once the loop has advanced past it.
+func (b Batch) All() iter.Seq[any] {
+	return func(yield func(any) bool) {
+		for b.handled < len(b.Messages) {
+			if b.deferredFault != nil && b.handled == b.faultAt && b.handled > 0 {
+				b.deferredFault.fire()
+			}
+			if !yield(b.Messages[b.handled]) {
+				return
+			}
+			b.handled++
+		}
+	}
+}
+
+// unhandled returns a copy of what All has not passed.
+func (b Batch) unhandled() Batch {
+	return BatchOf(append([]any(nil), b.Messages[b.handled:]...)...)
+}
+
+// handleBatch delivers queued messages as one Batch, up to the batch limit or to a poison message. It unwraps
+// timers and leaves out messages that are not for the actor.
+func (m *mailbox) handleBatch() {
+	b := m.batch
+	start, end := m.next, m.next
+	for m.next < len(m.current) && end-start < b.limit {
+		message := m.current[m.next]
+		if _, ok := message.(poison); ok && end > start {
+			break // the poison gets a turn of its own
+		}
+		m.next++
+		if message = m.open(message); message != nil {
+			m.current[end] = message
+			end++
+		} else if m.urgent.Load() {
+			break
+		}
+	}
+	clear(m.current[end:m.next])
+	if end == start {
+		return
+	}
+	b.Messages, b.handled = m.current[start:end:end], 0
+	m.invoker.InvokeUserMessage(Batch{b})
+	m.endBatch()
+}
+
+// endBatch drops the references to the batch's messages, so that they can be garbage collected.
+func (m *mailbox) endBatch() {
+	clear(m.batch.Messages)
+	m.batch.Messages, m.batch.deferredFault = nil, nil
 }

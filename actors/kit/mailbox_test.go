@@ -136,14 +136,14 @@ func TestFailedBatchRefusesWhatWasNotHandled(t *testing.T) {
 	for name, want := range map[string][]int{"all": {3, 4, 5}, "range": {1, 2, 3, 4, 5}} {
 		system, _ := kittest.NewInline(t)
 		probe := kittest.NewProbe(system, "probe")
-		asker := kittest.NewProbe(system, "asker")
+		caller := kittest.NewProbe(system, "caller")
 		s := spec(func(c *kit.Context) {
 			b, ok := c.Message().(kit.Batch)
 			switch {
 			case !ok:
 			case b.Messages[0] == "go":
 				for token := range 5 {
-					c.Self().Tell(request{token: token + 1, replyTo: asker.Address, boom: token == 2})
+					c.Self().Tell(request{token: token + 1, replyTo: caller.Address, boom: token == 2})
 				}
 			case name == "all":
 				server(c)
@@ -155,7 +155,7 @@ func TestFailedBatchRefusesWhatWasNotHandled(t *testing.T) {
 		a := probe.Spawn(t, "a", s)
 		a.Tell("go")
 		var got []int
-		for _, m := range asker.All() {
+		for _, m := range caller.All() {
 			if m, ok := m.(refused); ok {
 				got = append(got, m.token)
 			}

@@ -29,7 +29,7 @@ type kind struct {
 	refused     prometheus.Counter
 	deadLetters prometheus.Counter
 	slow        prometheus.Counter
-	labels      context.Context // of CPU profiles, which tell by them what each kind costs
+	labels      context.Context // pprof labels that attribute CPU time to the kind
 }
 
 func newMetrics(registerer prometheus.Registerer) *metrics {
@@ -56,9 +56,9 @@ func newMetrics(registerer prometheus.Registerer) *metrics {
 	return m
 }
 
-// Registered registers a collector and returns it. If there is one of the same name already, it returns that,
-// which keeps counting: several systems may share a registry, and parts of a node are rebuilt when they fail.
-// With a nil registerer the collector is not registered.
+// Registered registers collector and returns it. If an equal collector is already registered, it returns that
+// one instead, so counts continue when several systems share a registry or a failed actor is rebuilt. A nil
+// registerer registers nothing. Any other registration error causes a panic.
 func Registered[C prometheus.Collector](registerer prometheus.Registerer, collector C) C {
 	if registerer == nil {
 		return collector

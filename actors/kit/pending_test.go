@@ -98,10 +98,10 @@ func TestPendingAgainstAModel(t *testing.T) {
 	}
 }
 
-func TestPostponed(t *testing.T) {
+func TestStash(t *testing.T) {
 	system, _ := kittest.NewInline(t)
 	probe := kittest.NewProbe(system, "probe")
-	p := kit.NewPostponed(2)
+	p := kit.NewStash(2)
 	if !p.Add("a") || !p.Add("b") || p.Add("c") || p.Len() != 2 {
 		t.Error("got other than two messages, want a and b within the limit")
 	}

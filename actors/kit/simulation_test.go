@@ -91,13 +91,13 @@ func (o order) Refuse(err error) { o.replyTo.Tell(filled{o.token, err}) }
 // worker keeps orders for a while and fills them together.
 type worker struct {
 	shop *shop
-	kept *kit.Postponed
+	kept *kit.Stash
 }
 
 func (w *worker) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		w.kept = kit.NewPostponed(5)
+		w.kept = kit.NewStash(5)
 		c.Every(time.Minute, "fill")
 	case kit.Stopping:
 		w.kept.Refuse(kit.ErrStopped)
@@ -135,7 +135,7 @@ type client struct {
 func (a *client) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		c.Every(10*time.Second, "sweep")
+		c.Every(10*time.Second, "expire")
 		c.After(0, "order")
 	case string:
 		if m == "order" {

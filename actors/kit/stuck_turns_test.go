@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// crew counts the turns that run at once, of those that end.
-type crew struct {
+// testPool counts the turns that run at once, of those that end.
+type testPool struct {
 	workers
 	mu        sync.Mutex
 	now, most int
@@ -17,7 +17,7 @@ type crew struct {
 }
 
 // last has a turn run for a time.
-func (c *crew) last(d time.Duration) {
+func (c *testPool) last(d time.Duration) {
 	c.all.Add(1)
 	c.Schedule(Address{}, func() {
 		defer c.all.Done()
@@ -27,7 +27,7 @@ func (c *crew) last(d time.Duration) {
 	})
 }
 
-func (c *crew) count(by int) {
+func (c *testPool) count(by int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.now += by
@@ -38,9 +38,9 @@ func (c *crew) count(by int) {
 func TestTurnsThatDoNotEndHoldUpNobodyElse(t *testing.T) {
 	for _, stuck := range []int{maxBusy - 1, maxBusy, 5 * maxBusy} {
 		synctest.Test(t, func(t *testing.T) {
-			c, gate := &crew{}, make(chan struct{})
+			c, release := &testPool{}, make(chan struct{})
 			for range stuck {
-				c.Schedule(Address{}, func() { <-gate })
+				c.Schedule(Address{}, func() { <-release })
 			}
 			begun := time.Now()
 			for range 50 * maxBusy {
@@ -52,7 +52,7 @@ func TestTurnsThatDoNotEndHoldUpNobodyElse(t *testing.T) {
 				t.Errorf("%d turns do not end: others took %v, %d at once; want %d within %v", stuck, took, c.most,
 					maxBusy, rounds*stuckRound)
 			}
-			close(gate)
+			close(release)
 			synctest.Wait()
 			c.most = 0
 			for range 3 * maxBusy {
@@ -68,10 +68,10 @@ func TestTurnsThatDoNotEndHoldUpNobodyElse(t *testing.T) {
 	}
 }
 
-// TestTurnsThatWaitForAProcessorAreNotStuck has more at work than processors, which go round among them.
+// TestTurnsThatWaitForAProcessorAreNotStuck has more at work than CPUs, which go round among them.
 func TestTurnsThatWaitForAProcessorAreNotStuck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, slice := &crew{}, 10*time.Millisecond/time.Duration(runtime.GOMAXPROCS(0))
+		c, slice := &testPool{}, 10*time.Millisecond/time.Duration(runtime.GOMAXPROCS(0))
 		for i := range 20 * maxBusy {
 			c.last(time.Duration(min(i+1, maxBusy)) * slice)
 		}
@@ -86,15 +86,15 @@ func TestTurnsThatWaitForAProcessorAreNotStuck(t *testing.T) {
 // TestNotEveryTurnMayBeStuck: each may hold a thread.
 func TestNotEveryTurnMayBeStuck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, gate, begun := &workers{}, make(chan struct{}), make(chan struct{}, 2*maxStuck)
+		p, release, begun := &workers{}, make(chan struct{}), make(chan struct{}, 2*maxStuck)
 		for range cap(begun) {
-			p.Schedule(Address{}, func() { begun <- struct{}{}; <-gate })
+			p.Schedule(Address{}, func() { begun <- struct{}{}; <-release })
 		}
 		time.Sleep(time.Minute) // of the bubble: time for what must not come, one more
 		if got, want := len(begun), maxStuck+maxBusy; got != want {
 			t.Errorf("got %d turns that do not end, want %d", got, want)
 		}
-		close(gate)
+		close(release)
 		synctest.Wait()
 		if got := len(begun); got != cap(begun) {
 			t.Errorf("got %d turns that have begun, want all %d", got, cap(begun))
@@ -107,12 +107,12 @@ func TestNotEveryTurnMayBeStuck(t *testing.T) {
 // wait for others to let go first.
 func TestTurnsEndAfterTheWorkersWereSentHome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, gate := &crew{}, make(chan struct{})
+		c, release := &testPool{}, make(chan struct{})
 		c.finish()
 		for range maxBusy + 10 {
-			c.Schedule(Address{}, func() { <-gate })
+			c.Schedule(Address{}, func() { <-release })
 		}
-		c.Schedule(Address{}, func() { close(gate) })
+		c.Schedule(Address{}, func() { close(release) })
 		c.last(time.Millisecond)
 		c.all.Wait()
 	})

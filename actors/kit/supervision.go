@@ -3,14 +3,17 @@ package kit
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"runtime/debug"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/rs/zerolog"
 )
 
-// Supervision says what the failure of a child means to its parent. A failed actor never goes on and is
-// never restarted in place: protoactor would keep its mailbox, its address and half of its state.
+// Supervision is the strategy that a parent applies when a child panics. A failed actor is always stopped. It
+// is never resumed or restarted in place, because protoactor would keep its mailbox, its address and part of
+// its state.
 type Supervision int8
 
 const (
@@ -50,8 +53,8 @@ func (c *cell) HandleFailure(_ *actor.ActorSystem, parent actor.Supervisor, who 
 	}
 }
 
-// Explained is an error for failures that are not bugs: something outside of the actor is not as it must be,
-// and the error says what. It is logged without a stack.
+// Explained marks an error that is caused by the environment and not by a bug. If an actor panics with such
+// an error, kit logs it at debug level and without a stack trace.
 type Explained interface {
 	error
 	Explained()
@@ -103,11 +106,93 @@ type guardian struct{ system *System }
 func (g guardian) HandleFailure(_ *actor.ActorSystem, _ actor.Supervisor, who *actor.PID,
 	_ *actor.RestartStatistics, reason, _ any,
 ) {
-	c := g.system.top.find(who)
+	c := g.system.topLevel.find(who)
 	if c == nil {
 		return
 	}
 	if g.system.onFailure != nil {
 		g.system.onFailure(Address{c}, reason)
 	}
+}
+
+// NoLimit as Restarts.Limit allows any number of restarts.
+const NoLimit = -1
+
+// Restarts is the restart policy for a failing child: exponential backoff with jitter, and a limit on the
+// failures in a time window. The parent calls Failed when it receives ChildFailed, and spawns a new child
+// when Terminated has arrived and the backoff has passed. The zero value gives up at the first failure.
+//
+//	r := kit.Restarts{Limit: 5, Within: 30 * time.Second, Min: 10 * time.Millisecond, Max: time.Second}
+type Restarts struct {
+	Limit  int           // failures that are tolerated within the window, or NoLimit
+	Within time.Duration // length of the window; 0 counts failures until Healthy is called
+	Min    time.Duration // backoff after the first failure
+	Max    time.Duration // upper bound of the backoff
+	Random *rand.Rand    // source of the jitter; nil: kit.Random
+
+	failures []time.Time // within the window, at most Limit+1
+	streak   int         // failures since the child was last healthy
+}
+
+// maxDoublings keeps the growing wait from overflowing; Max is reached long before.
+const maxDoublings = 30
+
+// Failed records a failure and returns how long to wait before the restart. ok is false if the limit is
+// exceeded. The backoff starts at Min and doubles with each consecutive failure up to Max; wait is a random
+// duration between half of the backoff and all of it.
+func (r *Restarts) Failed(now time.Time) (wait time.Duration, ok bool) {
+	r.forget(now)
+	if r.Limit >= 0 {
+		if len(r.failures) >= r.Limit {
+			return 0, false
+		}
+		r.failures = append(r.failures, now)
+	} else {
+		r.failures = append(r.failures[:0], now)
+	}
+	wait = min(max(r.Max, r.Min), r.Min<<min(r.streak, maxDoublings))
+	if wait < r.Min { // overflow
+		wait = max(r.Max, r.Min)
+	}
+	r.streak++
+	return r.jitter(wait), true
+}
+
+// forget drops the failures that left the window. A child that had none for the length of a window starts
+// with the shortest wait again.
+func (r *Restarts) forget(now time.Time) {
+	if r.Within <= 0 {
+		return
+	}
+	kept := r.failures[:0]
+	for _, at := range r.failures {
+		if now.Sub(at) < r.Within {
+			kept = append(kept, at)
+		}
+	}
+	r.failures = kept
+	if len(kept) == 0 {
+		r.streak = 0
+	}
+}
+
+// Healthy resets the backoff to Min; call it when the child has proved to work. Failures within the window
+// still count towards Limit, because a child in a crash loop may work in between.
+func (r *Restarts) Healthy() {
+	r.streak = 0
+	if r.Within <= 0 {
+		r.failures = nil
+	}
+}
+
+// jitter spreads a wait over its upper half, so that what failed together does not return together.
+func (r *Restarts) jitter(wait time.Duration) time.Duration {
+	if wait < 2 {
+		return wait
+	}
+	half := int64(wait / 2)
+	if r.Random != nil {
+		return time.Duration(int64(wait) - r.Random.Int64N(half+1))
+	}
+	return time.Duration(int64(wait) - Random.Int64N(half+1))
 }

@@ -17,11 +17,11 @@ import (
 func TestFailedChildIsStoppedAndItsParentTold(t *testing.T) {
 	system, _ := kittest.NewInline(t)
 	probe := kittest.NewProbe(system, "probe")
-	asker := kittest.NewProbe(system, "asker")
+	caller := kittest.NewProbe(system, "caller")
 	child := probe.Spawn(t, "child", spec(server))
 	sibling := probe.Spawn(t, "sibling", spec(server))
 
-	question := request{token: 1, replyTo: asker.Address, boom: true}
+	question := request{token: 1, replyTo: caller.Address, boom: true}
 	child.Tell(question)
 	failed := kittest.Expect[kit.ChildFailed](t, probe, kittest.Deadline)
 	if failed.Who != child || failed.Reason != "boom" || failed.Message != question {
@@ -30,19 +30,19 @@ func TestFailedChildIsStoppedAndItsParentTold(t *testing.T) {
 	if ended := kittest.Expect[kit.Terminated](t, probe, kittest.Deadline); ended.Who != child {
 		t.Errorf("got %v, want the end of %v", ended, child)
 	}
-	got := kittest.Expect[refused](t, asker, kittest.Deadline)
+	got := kittest.Expect[refused](t, caller, kittest.Deadline)
 	if !errors.Is(got.err, kit.ErrStopped) || got.err.Error() != "actor probe/child failed" {
 		t.Errorf("got %v, want an ErrStopped that names the failure", got.err)
 	}
-	sibling.Tell(request{token: 2, replyTo: asker.Address})
-	kittest.Expect[served](t, asker, kittest.Deadline)
-	asker.ExpectNone(t)
+	sibling.Tell(request{token: 2, replyTo: caller.Address})
+	kittest.Expect[served](t, caller, kittest.Deadline)
+	caller.ExpectNone(t)
 }
 
 func TestFailedActorHandlesNothingButItsEnd(t *testing.T) {
 	system, _ := kittest.NewInline(t)
 	probe := kittest.NewProbe(system, "probe")
-	asker := kittest.NewProbe(system, "asker")
+	caller := kittest.NewProbe(system, "caller")
 	var after []any
 	failed := false
 	child := probe.Spawn(t, "child", spec(func(c *kit.Context) {
@@ -50,7 +50,7 @@ func TestFailedActorHandlesNothingButItsEnd(t *testing.T) {
 			after = append(after, c.Message())
 		}
 		if c.Message() == "go" {
-			c.Self().Tell(request{token: 1, replyTo: asker.Address})
+			c.Self().Tell(request{token: 1, replyTo: caller.Address})
 			failed = true
 			panic("boom")
 		}
@@ -59,7 +59,7 @@ func TestFailedActorHandlesNothingButItsEnd(t *testing.T) {
 	if len(after) != 2 || after[0] != (kit.Stopping{}) || after[1] != (kit.Stopped{}) {
 		t.Errorf("got %v, want Stopping and Stopped", after)
 	}
-	kittest.Expect[refused](t, asker, kittest.Deadline)
+	kittest.Expect[refused](t, caller, kittest.Deadline)
 }
 
 // tower spawns a chain of actors below each other; the lowest fails when it is told to.
@@ -217,8 +217,8 @@ type unanswered struct{ refused chan<- error }
 
 func (q unanswered) Refuse(err error) { q.refused <- err }
 
-// TestAskersOfAFailedActorDoNotWaitForItsParent, which is in the middle of a long turn.
-func TestAskersOfAFailedActorDoNotWaitForItsParent(t *testing.T) {
+// TestCallersOfAFailedActorDoNotWaitForItsParent, which is in the middle of a long turn.
+func TestCallersOfAFailedActorDoNotWaitForItsParent(t *testing.T) {
 	system := kit.NewSystem(kit.SystemConfig{})
 	defer system.Shutdown()
 	free, children := make(chan struct{}), make(chan kit.Address, 1)

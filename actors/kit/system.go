@@ -14,57 +14,62 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// SystemConfig says how to make a System. The zero value is usable.
+// SystemConfig configures a System. The zero value is usable.
 type SystemConfig struct {
-	Name       string // in logs; a process may hold several systems
+	Name       string // identifies the system in logs; a process may have several
 	Logger     zerolog.Logger
 	Metrics    prometheus.Registerer // nil: not registered
 	Clock      Clock                 // nil: RealClock
 	Dispatcher Dispatcher            // nil: a goroutine for each busy actor
-	// OnFailure hears of the failure of a top-level actor, which is being stopped. It runs in the last turn
-	// of that actor and must not wait for it.
+	// OnFailure, if not nil, is called when a top-level actor fails. It runs in that actor's turn, so it must
+	// not wait for the actor to stop.
 	OnFailure func(who Address, reason any)
-	// Trace sees each message right before it is handled, in the turn of the actor. It is for simulations.
+	// Trace, if not nil, is called in the actor's turn right before each message is handled. It is for
+	// simulations.
 	Trace func(who Address, message any)
-	// Faults makes actors fail on purpose; nil, which costs nothing: none ever does. It is for tests.
+	// Faults enables fault injection, for tests. Nil disables it.
 	Faults *Faults
-	// FormerPackages maps the current names of packages of messages to their former ones, so that old
-	// patterns of faults still match.
+	// FormerPackages keeps Fault.Message patterns working after a rename. It maps the current name of a
+	// package to its former name ("pkg" to "oldpkg"), or the current name of a message type to its former
+	// name ("pkg.New" to "pkg.Old", without a leading *). Both kinds of entry combine: with these two,
+	// "oldpkg.Old" matches as well.
 	FormerPackages map[string]string
-	// SlowAfter is how long an actor may take for one message before that is logged and counted; 0 disables
-	// the check. It works only with the system's own Dispatcher.
+	// SlowAfter is the handling time above which a message is logged and counted as slow. Zero disables the
+	// check, and so does setting Dispatcher.
 	SlowAfter time.Duration
-	// ShutdownTimeout bounds Shutdown; 0 stands for 30 s.
+	// ShutdownTimeout is how long Shutdown waits for the actors to stop. The default is 30 s.
 	ShutdownTimeout time.Duration
 }
 
 const (
 	defaultShutdownTimeout = 30 * time.Second
-	// deadLetterPause is how long the goroutine lives that protoactor starts for a dead letter. A Stop for a
-	// child that has just ended is one to protoactor, and nothing to us; Shutdown waits for that goroutine.
+	// deadLetterPause is the lifetime of the throttling goroutine that protoactor starts for a dead letter.
+	// Even a harmless Stop for a child that has just terminated starts one, and Shutdown waits for it.
 	deadLetterPause = time.Nanosecond
 )
 
 // System is a set of actors with one clock, one dispatcher and one log. Nothing is shared between systems.
 type System struct {
-	actors     *actor.ActorSystem
-	owned      bool
-	log        zerolog.Logger
-	sampled    zerolog.Logger // for what repeats
-	metrics    *metrics
-	clock      Clock
-	dispatcher Dispatcher
-	onFailure  func(who Address, reason any)
-	hooks      *hooks // nil: handling a message is nothing but that
-	watchdog   *watchdog
-	patience   time.Duration
-	spawned    atomic.Uint64
-	closing    atomic.Bool
-	top        top
-	spawners   *sync.Pool // of *spawner; the runtime keeps pools for a while, and with this one no system
+	actors          *actor.ActorSystem
+	owned           bool
+	log             zerolog.Logger
+	sampled         zerolog.Logger // rate-limited, for dead letters
+	metrics         *metrics
+	clock           Clock
+	dispatcher      Dispatcher
+	onFailure       func(who Address, reason any)
+	hooks           *hooks // nil without Trace and Faults
+	watchdog        *watchdog
+	shutdownTimeout time.Duration
+	spawned         atomic.Uint64
+	closing         atomic.Bool
+	topLevel        topLevel
+	// spawners pools *spawner. It is a pointer, because the runtime retains a pool for a while and must not
+	// retain the System with it.
+	spawners *sync.Pool
 }
 
-// NewSystem makes a system of its own.
+// NewSystem creates a System with its own protoactor system. Call Shutdown to release it.
 func NewSystem(config SystemConfig) *System {
 	log := config.Logger.Level(max(config.Logger.GetLevel(), zerolog.WarnLevel))
 	actors := actor.NewActorSystem(
@@ -78,13 +83,13 @@ func NewSystem(config SystemConfig) *System {
 	return s
 }
 
-// Attach makes a system inside one that belongs to a host application, as a subtree of its own. Shutdown
-// leaves the host's actors alone.
+// Attach creates a System inside the protoactor system of a host application. Shutdown stops only the actors
+// of the returned System.
 func Attach(actors *actor.ActorSystem, config SystemConfig) *System {
 	s := &System{
 		actors: actors, log: config.Logger, metrics: newMetrics(config.Metrics), clock: config.Clock,
 		dispatcher: config.Dispatcher, onFailure: config.OnFailure, hooks: newHooks(&config),
-		patience: config.ShutdownTimeout,
+		shutdownTimeout: config.ShutdownTimeout,
 	}
 	if config.Name != "" {
 		s.log = s.log.With().Str("system", config.Name).Logger()
@@ -101,11 +106,11 @@ func Attach(actors *actor.ActorSystem, config SystemConfig) *System {
 		}
 		s.dispatcher = own
 	}
-	if s.patience == 0 {
-		s.patience = defaultShutdownTimeout
+	if s.shutdownTimeout == 0 {
+		s.shutdownTimeout = defaultShutdownTimeout
 	}
 	s.spawners = &sync.Pool{New: func() any { return newSpawner() }}
-	s.top.spawner = newSpawner(actor.WithGuardian(guardian{s}))
+	s.topLevel.spawner = newSpawner(actor.WithGuardian(guardian{s}))
 	return s
 }
 
@@ -115,10 +120,10 @@ const deadLetterBurst = 10
 // Now returns the time of the system's clock.
 func (s *System) Now() time.Time { return s.clock.Now() }
 
-// Spawn makes a top-level actor.
+// Spawn starts a top-level actor. It panics if the name is in use.
 func (s *System) Spawn(name string, spec Spec) Address {
 	c := newCell(s, nil, name, spec)
-	s.top.spawn(c, func(props *actor.Props) (*actor.PID, error) {
+	s.topLevel.spawn(c, func(props *actor.Props) (*actor.PID, error) {
 		return s.actors.Root.SpawnNamed(props, name)
 	})
 	c.mailbox.begin()
@@ -132,8 +137,8 @@ func (s *System) Stop(a Address) {
 	}
 }
 
-// StopAndWait stops an actor after its queued messages and waits until it and its children are gone. It must
-// not be called by actors. The error is that of the context.
+// StopAndWait stops an actor after its queued messages and waits until it and its children have terminated.
+// It returns the context's error if ctx ends first. Actors must not call it.
 func (s *System) StopAndWait(ctx context.Context, a Address) error {
 	c := a.cell()
 	if c == nil {
@@ -149,20 +154,20 @@ func (s *System) StopAndWait(ctx context.Context, a Address) error {
 	}
 }
 
-// Shutdown stops all actors, the youngest at the top first, and waits for each. What does not end in time
-// is reported and left behind.
+// Shutdown stops the top-level actors in reverse order of spawning, and waits for each. Actors that have not
+// stopped within SystemConfig.ShutdownTimeout are logged and abandoned.
 func (s *System) Shutdown() {
 	s.closing.Store(true)
-	ctx, cancel := context.WithTimeout(context.Background(), s.patience)
+	ctx, cancel := context.WithTimeout(context.Background(), s.shutdownTimeout)
 	defer cancel()
-	cells := s.top.all()
+	cells := s.topLevel.all()
 	for _, c := range slices.Backward(cells) {
 		c.mailbox.PostSystemMessage(stopMessage)
 		s.Drive()
 		select {
 		case <-c.done():
 		case <-ctx.Done():
-			s.log.Error().Str("actor", c.path()).Dur("waited", s.patience).Msg("actor did not stop in time")
+			s.log.Error().Str("actor", c.path()).Dur("waited", s.shutdownTimeout).Msg("actor did not stop in time")
 		}
 	}
 	if workers, ok := s.dispatcher.(*workers); ok {
@@ -176,9 +181,46 @@ func (s *System) Shutdown() {
 	}
 }
 
-// Drive lets a Driver run what there is to run; other dispatchers do so by themselves.
+// Drive runs the pending turns if the dispatcher is a Driver, and does nothing otherwise.
 func (s *System) Drive() {
 	if driver, ok := s.dispatcher.(Driver); ok {
 		driver.Drive()
 	}
+}
+
+// topLevel is the table of the actors without a parent. It has a lock because any goroutine may spawn one.
+type topLevel struct {
+	mu      sync.Mutex
+	spawner *spawner
+	cells   []*cell // in the order they were spawned
+}
+
+func (t *topLevel) spawn(c *cell, spawn func(*actor.Props) (*actor.PID, error)) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.spawner.spawn(c, spawn)
+	t.cells = append(t.cells, c)
+}
+
+func (t *topLevel) remove(c *cell) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.cells = slices.DeleteFunc(t.cells, func(other *cell) bool { return other == c })
+}
+
+func (t *topLevel) find(pid *actor.PID) *cell {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, c := range t.cells {
+		if c.pid == pid {
+			return c
+		}
+	}
+	return nil
+}
+
+func (t *topLevel) all() []*cell {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Clone(t.cells)
 }

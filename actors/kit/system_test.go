@@ -147,9 +147,9 @@ func TestSystemInsideAHostApplication(t *testing.T) {
 func TestAddresses(t *testing.T) {
 	system, _ := kittest.NewInline(t)
 	var got []any
-	f := kit.AddressFor("rim/writer", func(message any) { got = append(got, message) })
+	f := kit.AddressFor("io/writer", func(message any) { got = append(got, message) })
 	kit.RefOf[int](f).Tell(7)
-	if f.ID() != "rim/writer" || f.Name() != "writer" || f.String() != f.ID() || got[0] != 7 {
+	if f.ID() != "io/writer" || f.Name() != "writer" || f.String() != f.ID() || got[0] != 7 {
 		t.Errorf("got %v at %v", got, f)
 	}
 	var zero kit.Address

@@ -1,10 +1,52 @@
 package kit
 
-import "time"
+import (
+	"sync/atomic"
+	"time"
+)
 
-// Timer can be stopped by the actor that started it. Stop returns whether that prevented the message (of
-// Every: any further one). Once it has returned the message is not handed over, even if the timer had gone
-// off and the message was in the queue; only the Batch under way may hold it already.
+// Clock is the source of time and timers for a System. Tests substitute a fake one.
+type Clock interface {
+	Now() time.Time
+	// AfterFunc calls f after d on an unspecified goroutine, unless the returned Timer is stopped first.
+	AfterFunc(d time.Duration, f func()) Timer
+}
+
+// RealClock is the clock of the machine, or the virtual one inside a testing/synctest bubble.
+type RealClock struct{}
+
+// Now implements Clock.
+func (RealClock) Now() time.Time { return time.Now() }
+
+// AfterFunc implements Clock.
+func (RealClock) AfterFunc(d time.Duration, f func()) Timer { return time.AfterFunc(d, f) }
+
+// SetClock is a Clock for tests that simulates steps of the wall clock. A step changes what Now returns and
+// does not affect when timers fire.
+type SetClock struct {
+	of    Clock
+	ahead atomic.Int64 // nanoseconds
+}
+
+// NewSetClock returns a SetClock that follows the given clock, with an offset of zero.
+func NewSetClock(of Clock) *SetClock { return &SetClock{of: of} }
+
+// Jump steps the clock forward, or backward if by is negative, and returns the total offset from the
+// underlying clock. Any goroutine may call it.
+func (c *SetClock) Jump(by time.Duration) time.Duration {
+	return time.Duration(c.ahead.Add(int64(by)))
+}
+
+// Now implements Clock. Unlike with time.Now, the difference between two results includes the steps in
+// between, which makes this a harsher test than a real clock.
+func (c *SetClock) Now() time.Time { return c.of.Now().Add(time.Duration(c.ahead.Load())) }
+
+// AfterFunc implements Clock.
+func (c *SetClock) AfterFunc(d time.Duration, f func()) Timer { return c.of.AfterFunc(d, f) }
+
+// Timer is a timer that the actor which started it can cancel. Stop reports whether it prevented a delivery.
+// After Stop the timer's message is not delivered, even if the timer has fired and the message is queued. The
+// only exception is a message that is already in the Batch being handled.
 type Timer interface{ Stop() bool }
 
 // timer is the queued form of a timer that went off; the actor sees only its message.
@@ -20,23 +62,23 @@ type timer struct {
 	previous, next *timer
 }
 
-// After tells the actor itself a message, once, after d.
+// After sends message to this actor once, after d. The timer is cancelled when the actor stops.
 func (c *Context) After(d time.Duration, message any) Timer { return c.cell.start(d, 0, message) }
 
-// Every tells the actor itself a message again and again. The next one is armed when the one before is
-// handed over, so they never pile up in front of an actor that is slow or stalled. If d is a second or more
-// they come with a Beat, so that a node at rest wakes once for many actors; the first may be half a second
-// early or late then.
+// Every sends message to this actor periodically. The next period starts when the message is delivered, so
+// messages never pile up for a slow actor. Periods of a second or more are aligned to Beat, so that an idle
+// node wakes once for many actors; the first message may then be up to half a second early or late.
 func (c *Context) Every(d time.Duration, message any) Timer {
 	return c.cell.start(toBeat(c.Now(), d), d, message)
 }
 
-// Beat is the moment of each second at which periodic work that is not urgent begins. An idle node spends
-// most of its CPU time on waking up and going back to sleep, and it wakes at these moments anyway: the pings
-// of links, which are more frequent, coincide with them.
+// Beat is the offset within each wall-clock second at which non-urgent periodic work starts. An idle node
+// spends most of its CPU time on waking up and going back to sleep, so timers are coalesced at a moment at
+// which the node wakes anyway to ping its peers.
 const Beat = time.Millisecond
 
-// toBeat returns d, if that is a second or more the time until the beat that is nearest to its end.
+// toBeat rounds a delay of a second or more so that it ends at the nearest Beat. It returns shorter delays
+// unchanged.
 func toBeat(now time.Time, d time.Duration) time.Duration {
 	if d < time.Second {
 		return d
@@ -57,13 +99,13 @@ func (c *cell) start(d, every time.Duration, message any) Timer {
 	return t
 }
 
-func (t *timer) arm(d time.Duration) { t.clock = t.cell.system.clock.AfterFunc(d, t.goOff) }
+func (t *timer) arm(d time.Duration) { t.clock = t.cell.system.clock.AfterFunc(d, t.fire) }
 
-// goOff runs on a goroutine of the clock. An actor that has stopped meanwhile misses nothing.
-func (t *timer) goOff() { t.cell.mailbox.post(t) }
+// fire runs on a goroutine of the clock. An actor that has stopped meanwhile misses nothing.
+func (t *timer) fire() { t.cell.mailbox.post(t) }
 
-// ring returns the message for the actor, nil if the timer was stopped while it was queued.
-func (t *timer) ring() any {
+// unwrap returns the message for the actor, nil if the timer was stopped while it was queued.
+func (t *timer) unwrap() any {
 	switch {
 	case !t.running:
 		return nil

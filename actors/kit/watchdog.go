@@ -14,18 +14,18 @@ import (
 // otherwise that costs two loads and two comparisons. The message is known exactly, and the time to within a
 // tick.
 
-// looks is how often the watchdog looks within the time that it allows.
-const looks = 8
+// checksPerLimit is how often the watchdog checks the workers within SlowAfter.
+const checksPerLimit = 8
 
-// inHand is the current message of an actor.
-type inHand struct {
+// currentMessage describes the message that an actor is handling, for the watchdog and System.Tree.
+type currentMessage struct {
 	tick atomic.Uint64 // of the watchdog when that was noted
 	kind atomic.Value  // reflect.Type of the message
 	left atomic.Int64  // messages that the turn had taken and not begun
 }
 
 // note is called right before a message is handled.
-func (h *inHand) note(tick uint64, message any, m *mailbox) {
+func (h *currentMessage) note(tick uint64, message any, m *mailbox) {
 	if b, ok := message.(Batch); ok && len(b.Messages) > 0 {
 		message = b.Messages[0]
 	}
@@ -39,14 +39,14 @@ func (h *inHand) note(tick uint64, message any, m *mailbox) {
 }
 
 // holding returns the type of the current message, "" before the first one.
-func (h *inHand) holding() string {
+func (h *currentMessage) holding() string {
 	if kind, ok := h.kind.Load().(reflect.Type); ok {
 		return kind.String()
 	}
 	return ""
 }
 
-// watchdog looks at the actors at work while there are any, and not at all else.
+// watchdog periodically checks the running actors. It has no timer while all actors are idle.
 type watchdog struct {
 	tick    atomic.Uint64
 	system  *System
@@ -59,15 +59,15 @@ type watchdog struct {
 	stopped bool
 }
 
-// sight is what the watchdog has seen of a worker's turn.
-type sight struct {
+// observation is what the watchdog has seen of a worker's turn.
+type observation struct {
 	number uint64 // of the turn
 	first  uint64 // tick at which it was seen first
 	told   uint64 // tick of the message that was reported, plus one; 0: none
 }
 
 func newWatchdog(s *System, w *workers, after time.Duration) *watchdog {
-	d := &watchdog{system: s, workers: w, after: after, every: max(after/looks, time.Millisecond)}
+	d := &watchdog{system: s, workers: w, after: after, every: max(after/checksPerLimit, time.Millisecond)}
 	d.tick.Store(1)
 	return d
 }
@@ -75,7 +75,7 @@ func newWatchdog(s *System, w *workers, after time.Duration) *watchdog {
 // wake starts the ticks. The lock is held.
 func (d *watchdog) wake() {
 	if d.timer == nil && !d.stopped {
-		d.timer = d.system.clock.AfterFunc(d.every, d.look)
+		d.timer = d.system.clock.AfterFunc(d.every, d.check)
 	}
 }
 
@@ -93,7 +93,7 @@ type slow struct {
 	held time.Duration
 }
 
-func (d *watchdog) look() {
+func (d *watchdog) check() {
 	for _, one := range d.find(d.tick.Add(1)) {
 		one.cell.kind.slow.Inc()
 		one.cell.log.Warn().Str("actor", one.cell.path()).Str("holding", one.kind).Dur("for", one.held).
@@ -114,18 +114,18 @@ func (d *watchdog) find(now uint64) (found []slow) {
 		}
 		busy = true
 		if w.seen.number != w.number {
-			w.seen = sight{number: w.number, first: now}
+			w.seen = observation{number: w.number, first: now}
 		}
-		noted := c.inHand.tick.Load()
+		noted := c.currentMessage.tick.Load()
 		since := now - max(noted, w.seen.first-1)
-		if since >= looks && w.seen.told != noted+1 {
+		if since >= checksPerLimit && w.seen.told != noted+1 {
 			w.seen.told = noted + 1
-			found = append(found, slow{c, c.inHand.holding(), time.Duration(since) * d.every})
+			found = append(found, slow{c, c.currentMessage.holding(), time.Duration(since) * d.every})
 		}
 	}
 	d.timer = nil
 	if busy && !d.stopped {
-		d.timer = d.system.clock.AfterFunc(d.every, d.look)
+		d.timer = d.system.clock.AfterFunc(d.every, d.check)
 	}
 	return found
 }
@@ -138,7 +138,7 @@ func (d *watchdog) working() map[*cell]uint64 {
 	now := d.tick.Load()
 	for w := range d.workers.all {
 		if c := w.who.cell(); c != nil {
-			working[c] = now - min(now, c.inHand.tick.Load())
+			working[c] = now - min(now, c.currentMessage.tick.Load())
 		}
 	}
 	return working

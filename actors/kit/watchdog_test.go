@@ -66,7 +66,7 @@ func TestActorThatHoldsAMessageIsToldOfOnce(t *testing.T) {
 	})
 }
 
-func TestTreeTellsOfLives(t *testing.T) {
+func TestTreeReportsIncarnations(t *testing.T) {
 	system, _, probe := faulty(t)
 	child := probe.Spawn(t, "child", spec(server))
 	begun := time.Now()
@@ -76,7 +76,7 @@ func TestTreeTellsOfLives(t *testing.T) {
 	again := probe.Spawn(t, "child", spec(server))
 	answers := make(chan any, 1)
 	for range 3 {
-		again.Tell(request{replyTo: kit.AddressFor("asker", func(message any) { answers <- message })})
+		again.Tell(request{replyTo: kit.AddressFor("caller", func(message any) { answers <- message })})
 		<-answers
 	}
 	got := system.Tree()[0].Children[0]
@@ -84,6 +84,6 @@ func TestTreeTellsOfLives(t *testing.T) {
 		t.Errorf("got %+v, want one failure and one restart", got)
 	}
 	if got.Handled != 3 || got.Born.Before(begun) || got.Number < 2 {
-		t.Errorf("got %+v, want three messages in a new life", got)
+		t.Errorf("got %+v, want three messages in a new incarnation", got)
 	}
 }

@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// Alarms are calls that wait for their times: the earliest first, and those of the same time in the order in
-// which they were set. There is no lock; the owner has one.
+// Alarms is a priority queue of scheduled calls, ordered by time and then by insertion. It is not safe for
+// concurrent use.
 type Alarms struct {
 	waiting alarmHeap
 	set     uint64
 }
 
-// Alarm is one of them.
+// Alarm is a call that is scheduled in Alarms.
 type Alarm struct {
 	at     int64 // nanoseconds since the epoch of Unix: comparing them is most of the work
 	number uint64
@@ -40,7 +40,7 @@ func (a *Alarms) Next() (time.Time, bool) {
 // Take takes out the next call, which must be there.
 func (a *Alarms) Take() func() { return heap.Pop(&a.waiting).(*Alarm).call }
 
-// Remove takes out one and returns whether it was still there.
+// Remove cancels an alarm and reports whether it was still scheduled.
 func (a *Alarms) Remove(one *Alarm) bool {
 	if one.place < 0 {
 		return false

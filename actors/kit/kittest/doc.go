@@ -1,5 +1,5 @@
-// Package kittest helps tests of actors. A Probe stands for the other side of a conversation. A test chooses
-// how the actors run:
+// Package kittest helps to test actors. A Probe is an actor that records the messages it receives. A test
+// chooses how the actors run:
 //
 //	want                                         use
 //	one actor, plain steps                       Inline: each Tell returns when all has been handled
@@ -10,18 +10,13 @@
 //
 // # Virtual time with the real dispatcher
 //
-//	synctest.Test(t, func(t *testing.T) {
-//		system := kit.NewSystem(kit.SystemConfig{}) // inside the bubble, with the zero Clock
-//		defer system.Shutdown()
-//		...
-//		time.Sleep(100 * time.Hour) // moves the bubble's clock; costs no time
-//		synctest.Wait()             // until all actors are idle
-//	})
+// Create the System inside the testing/synctest bubble with the default Clock, and shut it down there.
+// time.Sleep then advances virtual time, and synctest.Wait returns when all actors are idle.
 //
 // The bubble may only contain goroutines of its own: no sockets, no files that block. Timers that go off at
 // the same moment run in any order there; use Seeded where the order must come from a seed.
 //
 // In real time, a test waits up to Deadline for what must happen, and asserts nothing about how long it took.
 //
-// Only tests import this package.
+// Only tests import this package. This package is not part of the supported API.
 package kittest

@@ -9,7 +9,7 @@ import (
 	"go.uber.org/goleak"
 )
 
-// NoLeaks fails the test unless all goroutines end, but those that the options let off.
+// NoLeaks fails the test if any goroutine keeps running that the options do not exempt.
 func NoLeaks(t testing.TB, options ...goleak.Option) {
 	t.Helper()
 	if err := leaks(options...); err != nil {

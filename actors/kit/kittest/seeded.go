@@ -34,8 +34,8 @@ type scheduled struct {
 // maxTurns bounds one Run: a system that has not come to rest after so many turns talks to itself for ever.
 const maxTurns = 50_000_000
 
-// NewSeeded returns a world with no actors yet. The test's log names the seed if the test fails. The system
-// ends with the test.
+// NewSeeded returns a Seeded without actors. The seed is logged if the test fails. The system is shut down
+// when the test ends.
 func NewSeeded(t testing.TB, seed uint64) *Seeded {
 	t.Helper()
 	s := &Seeded{t: t, random: rand.New(rand.NewPCG(seed, seed)), Clock: NewClock()}

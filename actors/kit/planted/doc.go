@@ -2,6 +2,6 @@
 // that is false, so the compiler leaves out the code that it guards. Built with the tag simbugs they are
 // variables, and tests/sim switches on one after the other.
 //
-// Only bugs that cannot be caused from outside are here. It is no place for settings: nothing but tests sets
-// these. Imported by the packages that have such a bug.
+// It holds only bugs that a test cannot cause from outside, and only tests set the switches. The packages
+// that contain such a bug import it. This package is not part of the supported API.
 package planted

@@ -2,7 +2,7 @@
 
 package planted
 
-// The mistakes; see on.go.
+// The deliberate bugs are off. on.go describes them.
 const (
 	StampEarly           = false
 	ShortRange           = false

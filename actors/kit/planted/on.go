@@ -9,32 +9,33 @@ var (
 	ShortRange bool
 	// ForgetProducers has a new leader begin with an empty table of producers.
 	ForgetProducers bool
-	// CutReply has an embedded reader take a reply for whole that ends in the middle of a batch.
+	// CutReply makes an embedded reader treat a response that ends inside a batch as complete.
 	CutReply bool
-	// MarkerOrder has an embedded reader take aborted transactions, which come in the order of their markers,
-	// for ordered by their beginnings.
+	// MarkerOrder makes an embedded reader assume that aborted transactions are sorted by first offset,
+	// although they are sorted by their markers.
 	MarkerOrder bool
-	// KeepVotes lets a node with an empty directory vote as if it remembered its earlier votes.
+	// KeepVotes lets a node with an empty directory vote as if it had kept its earlier votes.
 	KeepVotes bool
-	// GiveUpLiving has a group be given up as soon as most of its members do not answer, though they may live.
+	// GiveUpLiving starts unclean recovery as soon as most replicas of a group do not respond, although they
+	// may be alive.
 	GiveUpLiving bool
-	// ScratchEarly has a connection use the memory for pieces of records again before all of them are sent.
+	// ScratchEarly makes a connection reuse its buffer for record chunks before all of them are sent.
 	ScratchEarly bool
 	// GiveAwayEarly has a group give partitions to new members before the old ones have given them back.
 	GiveAwayEarly bool
-	// TrustPlaces has a batch taken for written because the one that it replaces was written there: readers see
-	// what was never committed.
+	// TrustPlaces treats a batch as already written to its segment because the batch that it replaces was
+	// written there directly. Readers then see uncommitted records.
 	TrustPlaces bool
-	// PassHeld has a share group be done with records that workers still have in hand: if their leader dies,
-	// nobody gets them again.
+	// PassHeld makes a share-partition advance past records that are still acquired. If its leader dies, they
+	// are never redelivered.
 	PassHeld bool
 	// EndAllLocks has all locks of a share-partition end with the first one.
 	EndAllLocks bool
 	// ForgetDeliveries has a share group forget how often a record was delivered when it comes back.
 	ForgetDeliveries bool
-	// AcceptEarly has a worker hear that its records are accepted before a majority knows.
+	// AcceptEarly confirms an acknowledgement to a share consumer before a quorum has stored it.
 	AcceptEarly bool
-	// PassReturned has a share group pass over records that came back, for later ones.
+	// PassReturned makes a share-partition skip released records and deliver later ones.
 	PassReturned bool
 	// MissPurgedTombstones has a backup continue the one before although compaction has purged tombstones that
 	// no backup has seen, so deleted keys come back.

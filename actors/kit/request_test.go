@@ -101,7 +101,7 @@ func race(t *testing.T, system *kit.System, random *rand.Rand) {
 
 // family spawns a parent and its child, the target of requests, which has a child of its own.
 func family(system *kit.System, mailbox kit.Mailbox) (parent, target kit.Address) {
-	born := make(chan kit.Address, 1)
+	spawnedAt := make(chan kit.Address, 1)
 	grandchild := spec(func(c *kit.Context) {
 		if c.Message() == "fail" {
 			panic("boom")
@@ -111,7 +111,7 @@ func family(system *kit.System, mailbox kit.Mailbox) (parent, target kit.Address
 		switch m := c.Message().(type) {
 		case kit.Started:
 			c.Spawn("grandchild", grandchild)
-			born <- c.Self()
+			spawnedAt <- c.Self()
 		case kit.Batch:
 			for one := range m.All() {
 				command(c, one)
@@ -129,7 +129,7 @@ func family(system *kit.System, mailbox kit.Mailbox) (parent, target kit.Address
 			panic("boom")
 		}
 	}))
-	return parent, <-born
+	return parent, <-spawnedAt
 }
 
 func command(c *kit.Context, message any) {

@@ -3,33 +3,37 @@ package kit
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync/atomic"
+	"unsafe"
 
 	"golang.org/x/sync/semaphore"
 )
 
-// Budget is an amount of memory that many share. It is fair: requests are served in the order of their
-// arrival, so small ones do not starve a large one. It is the weighted semaphore of golang.org/x/sync, which
-// is fair already, with a count of the memory in use and an error for requests that can never fit.
+// Budget limits the memory that many users hold together. Requests are served in FIFO order, so small ones do
+// not starve a large one. It wraps the weighted semaphore of golang.org/x/sync, and adds a count of the bytes
+// in use and an error for requests that can never fit.
 type Budget struct {
 	semaphore *semaphore.Weighted
 	total     int64
 	used      atomic.Int64
 }
 
-// TooLargeError says that a request can never fit a budget. The asker must be refused, not kept waiting.
+// TooLargeError is returned by Budget.Acquire for a request that exceeds the whole budget. Waiting or
+// retrying cannot help.
 type TooLargeError struct{ Want, Total int64 } // bytes
 
 func (e *TooLargeError) Error() string {
 	return fmt.Sprintf("%d bytes wanted of a budget of %d", e.Want, e.Total)
 }
 
-// NewBudget returns a budget of so many bytes.
+// NewBudget returns a Budget with the given capacity in bytes.
 func NewBudget(bytes int64) *Budget {
 	return &Budget{semaphore: semaphore.NewWeighted(bytes), total: bytes}
 }
 
-// TryAcquire takes n bytes if they are free and no request is waiting. Actors may call it.
+// TryAcquire reserves n bytes if they are free and no Acquire is waiting, and reports whether it did. It
+// never blocks, so actors may call it.
 func (b *Budget) TryAcquire(n int64) bool {
 	mustNotBeNegative(n)
 	if !b.semaphore.TryAcquire(n) {
@@ -39,8 +43,8 @@ func (b *Budget) TryAcquire(n int64) bool {
 	return true
 }
 
-// Acquire takes n bytes and waits for them if need be. Only goroutines at the rim may call it. It fails with
-// a *TooLargeError, or with the context's error when that ends first.
+// Acquire reserves n bytes, blocking until they are free. Actors must not call it. It returns a
+// *TooLargeError if n exceeds the capacity, or the context's error if ctx ends first.
 func (b *Budget) Acquire(ctx context.Context, n int64) error {
 	mustNotBeNegative(n)
 	if n > b.total {
@@ -53,7 +57,7 @@ func (b *Budget) Acquire(ctx context.Context, n int64) error {
 	return nil
 }
 
-// Release gives n bytes back; more than was taken is a bug.
+// Release returns n reserved bytes. It panics if more bytes are released than were reserved.
 func (b *Budget) Release(n int64) {
 	mustNotBeNegative(n)
 	if left := b.used.Add(-n); left < 0 {
@@ -62,10 +66,10 @@ func (b *Budget) Release(n int64) {
 	b.semaphore.Release(n)
 }
 
-// Wanted tells whether somebody waits.
+// Wanted reports whether a call of Acquire is waiting for memory.
 func (b *Budget) Wanted() bool { return !b.semaphore.TryAcquire(0) }
 
-// Used returns the bytes taken.
+// Used returns the number of bytes that are currently reserved.
 func (b *Budget) Used() int64 { return b.used.Load() }
 
 // Total returns the size of the budget in bytes.
@@ -75,4 +79,14 @@ func mustNotBeNegative(n int64) {
 	if n < 0 {
 		panic(fmt.Sprintf("BUG: got %d bytes, want none or more", n))
 	}
+}
+
+// Buffer allocates n bytes without zeroing them; n must be at least 1. It is for socket reads that either
+// fill the buffer or discard it, where zeroing would cost a fifth of the receive time. The standard library
+// exposes unzeroed memory only through strings.Builder.
+func Buffer(n int) []byte {
+	var b strings.Builder
+	b.Grow(n)
+	b.WriteByte(0)
+	return unsafe.Slice(unsafe.StringData(b.String()), n)
 }

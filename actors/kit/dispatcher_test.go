@@ -17,12 +17,12 @@ func (p *workers) freeNow() int {
 // busy runs n turns at the same time, and returns when all are over and their workers free.
 func busy(p *workers, n int) {
 	var all sync.WaitGroup
-	gate := make(chan struct{})
+	release := make(chan struct{})
 	for range n {
 		all.Add(1)
-		p.Schedule(Address{}, func() { defer all.Done(); <-gate })
+		p.Schedule(Address{}, func() { defer all.Done(); <-release })
 	}
-	close(gate)
+	close(release)
 	all.Wait()
 	synctest.Wait()
 }
@@ -36,16 +36,16 @@ func TestWorkersAreUsedAgainAndLeaveWhenNobodyNeedsThem(t *testing.T) {
 		}
 		for range 20 { // two of them are needed again and again
 			busy(p, 2)
-			time.Sleep(sweepEvery / 4)
+			time.Sleep(reapEvery / 4)
 		}
 		synctest.Wait()
 		if got := p.freeNow(); got != 2 {
 			t.Errorf("got %d free workers, want the 2 that are needed", got)
 		}
-		time.Sleep(3 * sweepEvery)
+		time.Sleep(3 * reapEvery)
 		synctest.Wait()
-		if got := p.freeNow(); got != 0 || p.sweeper != nil {
-			t.Errorf("got %d free workers and a sweeper, want nothing", got)
+		if got := p.freeNow(); got != 0 || p.reaper != nil {
+			t.Errorf("got %d free workers and a reaper, want nothing", got)
 		}
 	}) // fails if a goroutine is left
 }
@@ -53,9 +53,9 @@ func TestWorkersAreUsedAgainAndLeaveWhenNobodyNeedsThem(t *testing.T) {
 func TestOnlySomeTurnsRunAtOnceAndTheOthersInTheirOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &workers{}
-		gate, begun := make(chan struct{}), make(chan int, 3*maxBusy)
+		release, begun := make(chan struct{}), make(chan int, 3*maxBusy)
 		for i := range 3 * maxBusy {
-			p.Schedule(Address{}, func() { begun <- i; <-gate })
+			p.Schedule(Address{}, func() { begun <- i; <-release })
 		}
 		for released := 0; ; released++ {
 			synctest.Wait()
@@ -65,7 +65,7 @@ func TestOnlySomeTurnsRunAtOnceAndTheOthersInTheirOrder(t *testing.T) {
 			if released == cap(begun) {
 				break
 			}
-			gate <- struct{}{}
+			release <- struct{}{}
 		}
 		close(begun)
 		seen := make(map[int]bool)
@@ -92,7 +92,7 @@ func TestFinishRacesWithEverything(t *testing.T) {
 					done := make(chan struct{})
 					p.Schedule(Address{}, func() { close(done) })
 					<-done
-					p.sweep()
+					p.reapIdle()
 				}
 			})
 		}
