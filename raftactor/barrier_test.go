@@ -12,14 +12,14 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
-// gate stands before the write-ahead log and holds back what is sent to it, in order, while it is shut.
-type gate struct {
+// barrier stands before the write-ahead log and holds back what is sent to it, in order, while it is shut.
+type barrier struct {
 	shut bool
 	held []any
 	to   kit.Address
 }
 
-func (g *gate) deliver(m any) {
+func (g *barrier) deliver(m any) {
 	if g.shut {
 		g.held = append(g.held, m)
 		return
@@ -27,7 +27,7 @@ func (g *gate) deliver(m any) {
 	g.to.Tell(m)
 }
 
-func (g *gate) open() {
+func (g *barrier) open() {
 	g.shut = false
 	for _, m := range g.held {
 		g.to.Tell(m)
@@ -35,26 +35,26 @@ func (g *gate) open() {
 	g.held = nil
 }
 
-func gatedWorld(t *testing.T) (*world, *gate) {
+func worldWithBarrier(t *testing.T) (*world, *barrier) {
 	w := newWorld(t, newSeed(t), vfs.NewMem(), nil)
-	g := &gate{to: w.wal}
-	h := newHost(Config{WAL: kit.AddressFor("gate", g.deliver), Janitor: w.tidy})
-	w.host = w.parent.Spawn(t, "gated", kit.Spec{New: func() kit.Actor { return h }})
+	g := &barrier{to: w.wal}
+	h := newHost(Config{WAL: kit.AddressFor("barrier", g.deliver), Janitor: w.tidy})
+	w.host = w.parent.Spawn(t, "host-with-barrier", kit.Spec{New: func() kit.Actor { return h }})
 	return w, g
 }
 
-// TestLoadIsOrderedBehindTheAppendsOfTheDead walks through the race that the order of the wal's mailbox
+// TestLoadIsOrderedBehindTheAppendsOfTheDead walks through the race that the order of the WAL's mailbox
 // decides: a unit dies with an append on its way, its successor asks for the state, and only then does the
 // append become durable. The successor must know of it.
 func TestLoadIsOrderedBehindTheAppendsOfTheDead(t *testing.T) {
-	w, g := gatedWorld(t)
+	w, g := worldWithBarrier(t)
 	w.start(3)
 	w.must(3, "a")
 	g.shut = true
 	late := w.propose(3, "late")
 	w.Run()
 	w.cores[3].Tell(crashMessage())
-	w.Advance(time.Second) // the back-off is over, the next incarnation has asked
+	w.Advance(time.Second) // the backoff is over, the next incarnation has asked
 	if err := w.answers[late].Err; !errors.Is(err, group.ErrLostLeadership) {
 		t.Fatalf("got %v, want an unknown outcome", err)
 	}
@@ -68,7 +68,7 @@ func TestLoadIsOrderedBehindTheAppendsOfTheDead(t *testing.T) {
 		}
 	}
 	if !slices.Equal(kinds, []string{"append", "load"}) {
-		t.Fatalf("got %v before the gate, want the append of the dead and then the load", kinds)
+		t.Fatalf("got %v before the barrier, want the append of the dead and then the load", kinds)
 	}
 	g.open()
 	w.Run()
@@ -82,7 +82,7 @@ func TestLoadIsOrderedBehindTheAppendsOfTheDead(t *testing.T) {
 
 // TestAppendsAreAnsweredLate: several appends under way, the answers come when they come.
 func TestAppendsAreAnsweredLate(t *testing.T) {
-	w, g := gatedWorld(t)
+	w, g := worldWithBarrier(t)
 	w.start(3)
 	g.shut = true
 	var tokens []uint64
@@ -104,7 +104,7 @@ func TestAppendsAreAnsweredLate(t *testing.T) {
 
 // TestABootstrapThatIsLateIsNotRepeated: a group dies while its first update is on its way.
 func TestABootstrapThatIsLateIsNotRepeated(t *testing.T) {
-	w, g := gatedWorld(t)
+	w, g := worldWithBarrier(t)
 	g.shut = true
 	w.start(3)
 	load := g.held
@@ -127,7 +127,7 @@ func TestABootstrapThatIsLateIsNotRepeated(t *testing.T) {
 
 // TestAFailedLogTakesGroupsOfflineAtOnce: there is nothing to go back to.
 func TestAFailedLogTakesGroupsOfflineAtOnce(t *testing.T) {
-	w, g := gatedWorld(t)
+	w, g := worldWithBarrier(t)
 	w.start(3)
 	w.must(3, "a")
 	g.to = kit.AddressFor("broken", func(m any) {

@@ -109,7 +109,7 @@ func startReady(host kit.Address, n int) []kit.Address {
 	return cores
 }
 
-// benchmarkPropose has one asker that keeps a number of proposals under way.
+// benchmarkPropose has one caller that keeps a number of proposals under way.
 func benchmarkPropose(b *testing.B, store func(testing.TB, *kit.System) kit.Address, size, underWay int) {
 	system := newBenchSystem(b)
 	host := system.Spawn("raft", HostSpec(Config{WAL: store(b, system), Log: zerolog.Nop()}))

@@ -2,7 +2,7 @@ package raftactor
 
 import "embed"
 
-// Docs are the documents of the actors here, with their cards.
+// Docs holds the package comments of this package and its subpackages, which contain the actor cards.
 //
 //go:embed doc.go */doc.go */*/doc.go
 var Docs embed.FS

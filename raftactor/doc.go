@@ -1,9 +1,9 @@
 // Package raftactor hosts the Raft groups of a node, and the links to its peers.
 //
-// A replica is a unit of two actors, the core (package group) and the applier (package applier). The host
-// starts units, rebuilds failed ones from the write-ahead log, sends ticks to those that need them, and knows
-// the state of all. It also keeps this node connected, with one link to each peer and a server for the links
-// of the peers.
+// A replica is a unit of two actors, the core (package group) and the applier (package applier). The host is
+// their supervisor: it starts units, rebuilds failed ones from the write-ahead log, and sends ticks to those
+// that are not quiescent. It also supervises one link to each peer and the server that accepts the peers'
+// links, and it transfers this node's leaderships at a controlled shutdown (controlled_shutdown.go).
 //
 // It does not know what the groups replicate and nothing of Kafka. Imported by the packages that own
 // replicated state, and by the root of the tree.
@@ -11,20 +11,20 @@
 //	Name      raft
 //	Parent    the root of the tree
 //	Children  group-<name>, each with its applier; server; link-<node>
-//	Owns      which groups run here; their incarnations; the one ticker; the peers; the queue of replicas
-//	          that copy a state, and that of throttled ones; which replicas on any node were given up (Lost)
+//	Owns      which groups run here; their incarnations; the one ticker; the peers; the admission queues
+//	          for snapshot transfers, throttled and not; which replicas on any node are offline
 //	On panic  the host and all groups stop; the root decides
 //	Loses     nothing that is not in the write-ahead log
 //	Mailbox   one by one
 //	Blocks    never
 //	Receives  Start, Stop, Describe, Subscribe, SetPeers, Resign (anybody), Deliver, server.Bound,
 //	          link.Greeted, link.Noticed (server), link.Up, link.Down, link.Refused (links), group.Awake
-//	          (groups), catchup.Enter, catchup.Leave (catchups), walactor.Appended (wal), rebuild, mend,
-//	          lookAgain, tick (itself)
-//	Sends     Started, Stopped, Described, Resigned (askers), Offline (Spec.Events), group.Step, group.Tick,
+//	          (groups), catchup.Enter, catchup.Leave (catchups), walactor.Appended (wal), rebuild,
+//	          restartNetworkChild, checkShutdown, tick (itself)
+//	Sends     Started, Stopped, Described, Resigned (callers), Offline (Spec.Events), group.Step, group.Tick,
 //	          group.NodeChanged, group.ReplicaLost, group.Resign (groups), walactor.Append with a tombstone
 //	          (wal), catchup.Admitted (catchups), link.Dial, link.SetAddress, link.Leaving, link.Notice
-//	          (links), and Forgotten and what it hears of links to its subscribers
+//	          (links), and DataLost and the events of links to its subscribers
 //
 // # The path of a Raft message
 //
@@ -33,7 +33,11 @@
 // No turn of the host is on that path. Only a message for a group that does not run here goes to the host,
 // which keeps it for a moment if it is small, since the group may be about to start.
 //
-// A unit that fails is rebuilt up to 5 times in 30 s, with growing waits. After that, or at once if its
-// durable state is inconsistent or the write-ahead log has failed, the group is offline: it is logged as an
-// error, reported to Spec.Events, and left alone. All others work on.
+// # Failures
+//
+// A failed unit is rebuilt up to 5 times in 30 s, with exponential backoff. After that the replica goes
+// offline; it does so at once if its durable state is inconsistent or the write-ahead log has failed. The
+// host logs an error and notifies Spec.Events and the peers. Other groups are not affected.
+//
+// This package is not part of the supported API.
 package raftactor

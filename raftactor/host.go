@@ -30,11 +30,11 @@ type Config struct {
 	Janitor kit.Address
 	// Network is how this node reaches its peers; nil on a cluster of one.
 	Network *Network
-	// NodeOf tells which node holds a replica; nil: the upper half of its id does.
+	// NodeOf returns the node that hosts a replica. By default that is the upper half of the replica id.
 	NodeOf func(replica uint64) int32
 	// TailBytes bounds what all groups together keep in memory for peers that lag; 0 stands for 256 MiB.
 	TailBytes int64
-	Lost      *Lost // is kept up to date; may be nil
+	Lost      *Lost // updated by the host; may be nil
 	Log       zerolog.Logger
 
 	test *testNetwork
@@ -51,7 +51,8 @@ type testNetwork struct {
 const defaultTailBytes = 256 << 20
 
 // nodeOf is the default of Config.NodeOf.
-func nodeOf(replica uint64) int32 { return int32(replica >> 32 & math.MaxInt32) } // without group.IsWitness
+// masks the witness bit
+func nodeOf(replica uint64) int32 { return int32(replica >> 32 & math.MaxInt32) }
 
 // HostSpec returns the host of all Raft groups of a node, to be spawned as "raft".
 func HostSpec(config Config) kit.Spec {
@@ -72,15 +73,15 @@ type host struct {
 	awake  []*unit   // units that get ticks; a list, since the order of a map changes
 	ticker kit.Timer // nil while no unit is awake
 
-	routes      routes
-	early       early
-	tails       *group.TailBudget
-	network     network
-	subscribers []kit.Address
-	sending     throttle.Throttle // of copies from this node
-	receiving   throttle.Throttle // and to it
-	forgotten   *Forgotten        // the first replica that has
-	resigning   *resigning        // nil until somebody asks
+	routes             routes
+	early              early
+	tails              *group.TailBudget
+	network            network
+	subscribers        []kit.Address
+	sending            throttle.Throttle   // for outgoing snapshots
+	receiving          throttle.Throttle   // for incoming snapshots
+	dataLost           *Forgotten          // the first replica that has lost data, or nil
+	controlledShutdown *controlledShutdown // nil until the first Resign
 
 	sampled zerolog.Logger // the logger of the groups
 
@@ -106,7 +107,8 @@ func newHost(config Config) *host {
 	if config.Lost == nil {
 		config.Lost = new(Lost)
 	}
-	config.Lost.replicas.Clear() // a host before this one may have left something
+	// An earlier incarnation of the host may have left entries.
+	config.Lost.replicas.Clear()
 	return &host{
 		config: config, sampled: sampled, tails: group.NewTailBudget(config.TailBytes),
 		units: make(map[wal.GroupID]*unit), names: make(map[string]*unit),
@@ -137,8 +139,8 @@ func (h *host) Receive(c *kit.Context) {
 		h.setPeers(c, m)
 	case Resign:
 		h.resign(c, m)
-	case lookAgain:
-		h.lookAgain(c)
+	case checkShutdown:
+		h.checkShutdown(c)
 	case server.Bound:
 		h.onBound(c, m)
 	case link.Greeted:
@@ -155,8 +157,8 @@ func (h *host) Receive(c *kit.Context) {
 		h.enter(m)
 	case catchup.Leave:
 		h.leave(m)
-	case mend:
-		h.mend(c, m)
+	case restartNetworkChild:
+		h.restartNetworkChild(c, m)
 	case kit.ChildFailed:
 		h.failed(m)
 	case kit.Terminated:
@@ -205,7 +207,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 		Place: u.spec.Place, Former: u.spec.Former, Term: u.spec.Term, Prompt: u.spec.Prompt,
 		WAL: h.config.WAL, Janitor: h.config.Janitor, Links: h.links(), Status: u.status,
 		NodeOf: h.config.NodeOf, Alive: h.alive, Leaving: h.leaving, Fetch: h.fetch(), Pull: h.pull(),
-		Line: c.Self(), Tails: h.tails, Wanted: u.wanted,
+		Admission: c.Self(), Tails: h.tails, Wanted: u.wanted,
 	})
 	spec.Log = &h.sampled
 	if h.wrap != nil {
@@ -213,7 +215,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 	}
 	u.address = c.Spawn(unitName(u.spec.Name), spec)
 	h.routes.put(u.spec.Group, u.address)
-	if h.resigning != nil {
+	if h.controlledShutdown != nil {
 		u.address.Tell(group.Resign{})
 	}
 }
@@ -239,8 +241,8 @@ func (h *host) stop(c *kit.Context, m Stop) {
 	}
 }
 
-// finishStop follows when the actors are gone. All they have asked the write-ahead log to do is in its
-// mailbox, so the tombstone comes after it.
+// finishStop completes a Stop once the unit's actors have terminated. All their appends are in the WAL's
+// mailbox by then, so the tombstone is written after them.
 func (h *host) finishStop(c *kit.Context, u *unit) {
 	if !u.remove() {
 		if u.opened.Load() {
@@ -257,7 +259,7 @@ func (h *host) finishStop(c *kit.Context, u *unit) {
 	})
 }
 
-// removed hears that a tombstone is durable.
+// removed completes a Stop whose tombstone is durable.
 func (h *host) removed(m walactor.Appended) {
 	u := h.removes[m.Token]
 	if u == nil {
@@ -279,7 +281,7 @@ func (h *host) forget(u *unit, err error) {
 	}
 }
 
-// failed handles the panic of a unit. The unit, or kit, has answered everybody that waited for it.
+// failed records the panic of a unit. The unit or kit answers the callers that waited for it.
 func (h *host) failed(m kit.ChildFailed) {
 	u := h.names[m.Who.Name()]
 	if u == nil {
@@ -291,7 +293,8 @@ func (h *host) failed(m kit.ChildFailed) {
 	}
 }
 
-// terminated hears that the actors of a unit are gone, after failed or because of a Stop.
+// terminated handles the termination of a child or subscriber. For a unit it completes a Stop, schedules a
+// rebuild, or takes the replica offline.
 func (h *host) terminated(c *kit.Context, m kit.Terminated) {
 	u := h.names[m.Who.Name()]
 	if u == nil {
@@ -305,9 +308,9 @@ func (h *host) terminated(c *kit.Context, m kit.Terminated) {
 		h.finishStop(c, u)
 		return
 	}
-	wait, again := u.repair(c.Now())
+	wait, again := u.restartDelay(c.Now())
 	if !again {
-		h.giveUp(c, u)
+		h.takeOffline(c, u)
 		return
 	}
 	u.state = Waiting
@@ -316,9 +319,9 @@ func (h *host) terminated(c *kit.Context, m kit.Terminated) {
 	c.After(wait, rebuild{u.spec.Group, u.incarnation})
 }
 
-func (h *host) giveUp(c *kit.Context, u *unit) {
+func (h *host) takeOffline(c *kit.Context, u *unit) {
 	u.state = GivenUp
-	if forgotten, accepted := hasForgotten(u.cause); forgotten && !accepted {
+	if dataLost, accepted := isDataLoss(u.cause); dataLost && !accepted {
 		h.stopNode(u)
 		return
 	}
@@ -329,12 +332,12 @@ func (h *host) giveUp(c *kit.Context, u *unit) {
 	h.tellPeers(offlineNotice(u))
 }
 
-// stopNode tells, once, that the node has to stop because of a replica. Nobody needs to hear more of that
-// one.
+// stopNode tells the subscribers that a replica has lost data and the node has to stop. Only the first such
+// replica is reported.
 func (h *host) stopNode(u *unit) {
-	if h.forgotten == nil {
-		h.forgotten = &Forgotten{Name: u.spec.Name, Err: u.cause}
-		h.tellAll(*h.forgotten)
+	if h.dataLost == nil {
+		h.dataLost = &Forgotten{Name: u.spec.Name, Err: u.cause}
+		h.tellAll(*h.dataLost)
 	}
 }
 
@@ -344,7 +347,8 @@ func (h *host) rebuild(c *kit.Context, m rebuild) {
 	}
 }
 
-// deliver takes messages that no route was found for: the group has just been started, or is about to be.
+// deliver handles Raft messages for which the server found no route, because the group has just started or is
+// about to.
 func (h *host) deliver(c *kit.Context, m Deliver) {
 	switch u := h.units[m.Group]; {
 	case u == nil:
@@ -370,7 +374,7 @@ func (h *host) describe() []GroupStatus {
 	return groups
 }
 
-// onStopping answers everybody that waits for this host, except for the message at which it failed.
+// onStopping fails all waiting requests, except the one at which the host panicked, which kit has refused.
 func (h *host) onStopping(c *kit.Context) {
 	stop, _ := c.Failed().(Stop)
 	for _, u := range h.units {
@@ -380,5 +384,5 @@ func (h *host) onStopping(c *kit.Context) {
 			}
 		}
 	}
-	h.abandonResigning(c.Failed())
+	h.failShutdownRequests(c.Failed())
 }

@@ -67,7 +67,7 @@ func TestTheStatusHasALeaderBeforeTheNewsIsOut(t *testing.T) {
 			t.Errorf("got status %+v at the news %+v", got, told)
 		}
 	})
-	w.host.Tell(Start{Spec: spec, ReplyTo: kit.AddressFor("asker", func(any) {})})
+	w.host.Tell(Start{Spec: spec, ReplyTo: kit.AddressFor("caller", func(any) {})})
 	w.Run()
 	w.host.Child("group-g-3").Tell(crashMessage())
 	w.Run()

@@ -97,7 +97,7 @@ func TestWhatWasKeptForAReplicaEndsWithItsSender(t *testing.T) {
 		}
 		spec := p.spec(wal.GroupID(100 + late))
 		spec.Group, spec.Name, spec.Replica, spec.Voters = 1, "g", uint64(late+1), []uint64{1, 2, 3}
-		p.host.Tell(Start{Spec: spec, ReplyTo: kit.AddressFor("asker", func(any) {})})
+		p.host.Tell(Start{Spec: spec, ReplyTo: kit.AddressFor("caller", func(any) {})})
 		if loading {
 			down()
 		}

@@ -16,28 +16,29 @@ import (
 type Spec struct {
 	Group   wal.GroupID
 	Name    string // unique on this node; the actor is called group-<name>
-	Replica uint64 // raft's id of this replica: not of the node, never used again after the replica is gone
-	// Voters are the replicas that found the group; looked at only if the write-ahead log does not know it.
-	// Without any the replica joins a group that exists: it waits for the leader to tell it everything.
+	Replica uint64 // the Raft id of this replica; not the node id, and never reused
+	// Voters are the initial voters of a new group. They are ignored if the WAL already has the group. If
+	// Voters is empty, the replica joins an existing group and waits for a snapshot from the leader.
 	Voters []uint64
-	// Preferred is the replica that stands for election first; 0 means any.
+	// Preferred is the preferred leader, which campaigns first. 0 means no preference.
 	Preferred uint64
-	// Former are groups whose place this one takes, the newest first, and Term is that in which it begins:
-	// see group.Config.
+	// Former are the groups that this one replaces after a quorum loss, newest first, and Term is the term in
+	// which it starts; see group.Config.
 	Former []wal.GroupID
 	Term   uint64
 	// Open opens the machine. It runs in the applier's turn, and again whenever the unit is rebuilt.
 	Open applier.Open
-	// Place, if it is not nil, is group.Config.Place.
+	// NewDirectWriter, if it is not nil, is group.Config.NewDirectWriter.
 	Place func(loaded []wal.Entry) walactor.Placer
-	// Prompt has followers hear of each commit at once: somebody waits for their machines.
+	// Prompt sends each new commit index to the followers at once, for groups whose followers have waiting
+	// readers.
 	Prompt bool
 	// Events gets group.LeaderChanged and Offline.
 	Events kit.Address
 }
 
-// Start asks for a replica to be run. Answered with Started as soon as the replica has an address; whether
-// and when it leads, Events hears.
+// Start asks the host to run a replica. The response, Started, comes as soon as the replica has an address.
+// Leader changes are reported later, to Spec.Events.
 type Start struct {
 	Spec
 	ReplyTo kit.Address
@@ -56,7 +57,7 @@ type Started struct {
 func (m Start) Refuse(err error) { m.ReplyTo.Tell(Started{Group: m.Group, Token: m.Token, Err: err}) }
 
 // Stop asks for a replica to be stopped. With Remove the write-ahead log forgets it; a group that is not
-// running can be removed too. Answered with Stopped when the machine is closed and, with Remove, the
+// running can be removed too. It is answered with Stopped when the machine is closed and, with Remove, the
 // tombstone is durable.
 type Stop struct {
 	Group   wal.GroupID
@@ -75,27 +76,28 @@ type Stopped struct {
 // Refuse implements kit.Refusable.
 func (m Stop) Refuse(err error) { m.ReplyTo.Tell(Stopped{Group: m.Group, Token: m.Token, Err: err}) }
 
-// Offline tells Spec.Events that a replica has failed for good: it is not rebuilt any more. The node works
-// on without it until it is stopped and started again.
+// Offline tells Spec.Events that a replica has failed and is no longer rebuilt. The node runs without the
+// replica until it is stopped and started again.
 type Offline struct {
 	Group wal.GroupID
 	Err   error
 }
 
-// Forgotten tells subscribers that a replica lacks something that it had: see applier.ForgottenError. The
-// node must not go on.
+// DataLost tells subscribers that a replica has lost durable data; see applier.DataLossError. The node must
+// stop.
 type Forgotten struct {
 	Name string // of the group
 	Err  error
 }
 
-// Deliver brings messages of raft from a peer. Those for groups that do not run here are dropped.
+// Deliver carries Raft messages from a peer. If the group does not run here, messages without entries are
+// buffered briefly and others are dropped.
 type Deliver struct {
 	Group    wal.GroupID
 	Messages []*raftpb.Message
 }
 
-// Describe asks for the state of all groups. Answered with Described.
+// Describe asks for the state of all groups. It is answered with Described.
 type Describe struct {
 	ReplyTo kit.Address
 	Token   uint64
@@ -123,17 +125,17 @@ type GroupStatus struct {
 	group.StatusView
 }
 
-// rebuild says that the back-off of a failed unit is over.
+// rebuild says that the backoff of a failed unit is over.
 type rebuild struct {
 	group       wal.GroupID
 	incarnation uint32
 }
 
-// mend says that the back-off of a link, or of the server, is over.
-type mend struct{ name string }
+// restartNetworkChild says that the backoff of a link, or of the server, is over.
+type restartNetworkChild struct{ name string }
 
-// lookAgain is a look at which leaderships are left.
-type lookAgain struct{}
+// checkShutdown makes the host count its remaining leaderships during a controlled shutdown.
+type checkShutdown struct{}
 
 // tick is one tick of the clock for all groups that are awake.
 type tick struct{}
@@ -141,24 +143,24 @@ type tick struct{}
 // Peer is another node that this one talks to.
 type Peer struct {
 	Node    int32
-	Address string // where it takes the links of its peers
+	Address string // host:port of its peer listener
 }
 
-// SetPeers says which nodes there are besides those in the configuration, and which of those do not belong to
-// the cluster. The next one replaces it.
+// SetPeers lists the cluster's nodes in addition to the configured ones. NonMembers are configured nodes that
+// do not belong to the cluster. Each SetPeers replaces the Peers of the previous one.
 type SetPeers struct {
 	Peers     []Peer
 	Strangers []int32
 }
 
-// Subscribe asks for Forgotten and for the events of all links: link.Up, link.Down, link.Greeted,
-// link.Refused. Links that are up are told at once. A subscriber that stops is forgotten.
+// Subscribe registers Who for DataLost, server.Bound and the link events link.Up, link.Down, link.Greeted and
+// link.Refused. It gets link.Up at once for each link that is up. The subscription ends when Who terminates.
 type Subscribe struct {
 	Who kit.Address
 }
 
-// Resign asks to hand over all leaderships of this node, and to stand for no election any more, because it
-// is about to stop. Answered with Resigned when none is left or the time is up.
+// Resign starts the controlled shutdown of this node's replicas: they transfer their leaderships and stop
+// campaigning. The response, Resigned, comes when no transferable leadership is left or Within has passed.
 type Resign struct {
 	Within  time.Duration
 	ReplyTo kit.Address
@@ -168,7 +170,8 @@ type Resign struct {
 // Refuse implements kit.Refusable.
 func (m Resign) Refuse(err error) { m.ReplyTo.Tell(Resigned{Token: m.Token, Err: err}) }
 
-// Resigned answers Resign. Left is how many groups are still led here and have other voters.
+// Resigned is the response to Resign. Left is the number of groups with other members that this node still
+// leads.
 type Resigned struct {
 	Token uint64
 	Left  int

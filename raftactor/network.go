@@ -25,15 +25,15 @@ type Network struct {
 	Peers  *link.Peers
 	Server server.Config // without Events, Deliver, CatchUp and ServiceGroups, which are the host's
 	Nodes  []Peer        // peers that are known from the start, this node not among them
-	// Fetches limits how many replicas copy the state of others at once; 0 means 4. As many throttled ones
-	// may do so in addition.
+	// Fetches limits the concurrent incoming snapshot transfers; the default is 4. The same number of
+	// throttled transfers may run in addition.
 	Fetches int
-	// Limit says how fast a group may be copied from this node, or to it; nil: as fast as the network and the
-	// disks allow. Called on any goroutine.
+	// Limit returns the replication throttle for a group's outgoing (sends) or incoming snapshots. Nil means
+	// no throttling. It is called on any goroutine.
 	Limit func(group wal.GroupID, sends bool) throttle.Limit
 }
 
-// throttles tells whether the copies of a group are throttled.
+// throttles reports whether the snapshot transfers of a group are throttled.
 func (n *Network) throttles(group wal.GroupID, sends bool) bool {
 	if n.Limit == nil {
 		return false
@@ -46,15 +46,15 @@ const defaultFetches = 4
 
 // network is the state of the host's links and of its server.
 type network struct {
-	wanted  map[int32]string // nodes to have links to, with their addresses
-	fixed   map[int32]bool   // those of the configuration that were never called strangers
-	named   map[int32]bool   // those of the last SetPeers
-	greeted map[int32]uint64 // instances that said hello and to which the link is not up yet
-	bound   net.Addr         // of the server; nil until it is bound
-	refused error            // why the address cannot be bound, which is the end of the node
-	fetches *catchup.Line
-	slow    *catchup.Line // of throttled replicas, which would block others for hours
-	repairs map[string]*kit.Restarts
+	wanted           map[int32]string // nodes to have links to, with their addresses
+	fixed            map[int32]bool   // configured nodes that were never listed in SetPeers.NonMembers
+	named            map[int32]bool   // those of the last SetPeers
+	greeted          map[int32]uint64 // instances whose hello arrived before the link to them was up
+	bound            net.Addr         // of the server; nil until it is bound
+	refused          error            // why the address cannot be bound, which is the end of the node
+	fetches          *catchup.AdmissionQueue
+	throttledFetches *catchup.AdmissionQueue // separate, since throttled transfers may take hours
+	restarts         map[string]*kit.Restarts
 }
 
 // open starts the server first, and then the links, so that every node that says hello is answered.
@@ -64,9 +64,9 @@ func (h *host) open(c *kit.Context) {
 		return
 	}
 	h.network = network{
-		wanted: make(map[int32]string), fixed: make(map[int32]bool), repairs: make(map[string]*kit.Restarts),
-		greeted: make(map[int32]uint64), fetches: catchup.NewLine(cmp.Or(n.Fetches, defaultFetches)),
-		slow: catchup.NewLine(cmp.Or(n.Fetches, defaultFetches)),
+		wanted: make(map[int32]string), fixed: make(map[int32]bool), restarts: make(map[string]*kit.Restarts),
+		greeted: make(map[int32]uint64), fetches: catchup.NewAdmissionQueue(cmp.Or(n.Fetches, defaultFetches)),
+		throttledFetches: catchup.NewAdmissionQueue(cmp.Or(n.Fetches, defaultFetches)),
 	}
 	for _, peer := range n.Nodes {
 		h.network.wanted[peer.Node], h.network.fixed[peer.Node] = peer.Address, true
@@ -82,8 +82,8 @@ func (h *host) serve(c *kit.Context) {
 	services := map[link.Service]kit.Address{link.ServiceGroups: c.Self()}
 	maps.Copy(services, config.Services)
 	config.Services, config.Peers = services, h.config.Network.Peers
-	config.Events, config.Deliver, config.CatchUp = c.Self(), h.route(c.Self()), h.share
-	config.Share = h.ask
+	config.Events, config.Deliver, config.CatchUp = c.Self(), h.route(c.Self()), h.openSnapshot
+	config.OpenSnapshot = h.requestSnapshot
 	config.Throttled = func(group wal.GroupID) bool { return h.config.Network.throttles(group, true) }
 	c.Spawn(server.Name, server.Spec(config))
 }
@@ -101,11 +101,11 @@ func (h *host) onBound(c *kit.Context, m server.Bound) {
 	}
 }
 
-// connect starts the link to a node if there is none. It begins with the address of the configuration, and
-// falls back to that if the node is not where the cluster has it.
+// connect starts the link to a node if there is none. The link gets the configured address as a fallback, in
+// case the address in the metadata is stale.
 func (h *host) connect(c *kit.Context, node int32) {
 	name := link.Name(node)
-	if h.network.bound == nil || h.alivechild(c, name) {
+	if h.network.bound == nil || h.hasChild(c, name) {
 		return
 	}
 	address := h.network.wanted[node]
@@ -123,11 +123,12 @@ func (h *host) connect(c *kit.Context, node int32) {
 	}
 }
 
-func (h *host) alivechild(c *kit.Context, name string) bool {
+func (h *host) hasChild(c *kit.Context, name string) bool {
 	return slices.ContainsFunc(c.Children(), func(a kit.Address) bool { return a.Name() == name })
 }
 
-// setPeers makes the links those of the configuration and these, without strangers.
+// setPeers starts and stops links, so that there is one to each node in m.Peers and to each configured node
+// that is a member.
 func (h *host) setPeers(c *kit.Context, m SetPeers) {
 	if h.config.Network == nil {
 		return
@@ -153,8 +154,9 @@ func (h *host) setPeers(c *kit.Context, m SetPeers) {
 	}
 }
 
-// maybeForget ends the link to a node that does not belong to the cluster, unless it is there: it may have
-// come back with an empty directory, to join. It says hello once, perhaps before the link to it is up.
+// maybeForget stops the link to a node outside the cluster, unless that node is connected or connecting: it
+// may have come back with an empty directory in order to join. It sends its hello only once, perhaps before
+// the link to it is up.
 func (h *host) maybeForget(c *kit.Context, node int32) {
 	_, wanted := h.network.wanted[node]
 	if _, arriving := h.network.greeted[node]; arriving {
@@ -167,7 +169,7 @@ func (h *host) maybeForget(c *kit.Context, node int32) {
 	c.Stop(c.Self().Child(link.Name(node)))
 }
 
-// onGreeted dials a peer that has just said hello: it is there. The server has asked whether it is known.
+// onGreeted dials a peer whose hello the server has just accepted, since that peer is certainly listening.
 func (h *host) onGreeted(c *kit.Context, m link.Greeted) {
 	if one, up := h.config.Network.Peers.Hello(m.Hello.Node); !up || one.Instance != m.Hello.Instance {
 		h.network.greeted[m.Hello.Node] = m.Hello.Instance
@@ -175,12 +177,12 @@ func (h *host) onGreeted(c *kit.Context, m link.Greeted) {
 	if address, wanted := h.network.wanted[m.Hello.Node]; !wanted {
 		h.network.wanted[m.Hello.Node] = m.Hello.Raft
 		h.connect(c, m.Hello.Node)
-	} else if address != m.Hello.Raft && m.Hello.Raft != "" { // it knows best
+	} else if address != m.Hello.Raft && m.Hello.Raft != "" { // the peer's own address wins
 		h.network.wanted[m.Hello.Node] = m.Hello.Raft
 		c.Self().Child(link.Name(m.Hello.Node)).Tell(link.SetAddress{Address: m.Hello.Raft})
 	}
 	c.Self().Child(link.Name(m.Hello.Node)).Tell(link.Dial{Instance: m.Hello.Instance})
-	h.remind(m.Hello.Node)
+	h.resendNotices(m.Hello.Node)
 	h.tellAll(m)
 }
 
@@ -189,7 +191,7 @@ func (h *host) onUp(m link.Up) {
 		delete(h.network.greeted, m.Node)
 	}
 	h.nodeChanged(group.NodeChanged{Node: m.Node})
-	h.remind(m.Node)
+	h.resendNotices(m.Node)
 	h.tellAll(m)
 }
 
@@ -210,14 +212,14 @@ func (h *host) nodeChanged(m group.NodeChanged) {
 	}
 }
 
-// subscribe lets somebody hear of the links.
+// subscribe adds a subscriber and sends it the current state.
 func (h *host) subscribe(c *kit.Context, m Subscribe) {
 	if !slices.ContainsFunc(h.subscribers, m.Who.Equal) {
 		h.subscribers = append(h.subscribers, m.Who)
 		c.Watch(m.Who)
 	}
-	if h.forgotten != nil {
-		m.Who.Tell(*h.forgotten)
+	if h.dataLost != nil {
+		m.Who.Tell(*h.dataLost)
 	}
 	if h.config.Network == nil {
 		return
@@ -241,8 +243,8 @@ func (h *host) tellAll(message any) {
 	}
 }
 
-// mended paces the repair of a link or of the server.
-var mended = kit.Restarts{Limit: kit.NoLimit, Min: 10 * time.Millisecond, Max: 5 * time.Second}
+// networkRestarts is the restart policy for links and the server.
+var networkRestarts = kit.Restarts{Limit: kit.NoLimit, Min: 10 * time.Millisecond, Max: 5 * time.Second}
 
 // networkTerminated rebuilds a link or the server, unless it is not needed any more, and forgets subscribers
 // that are gone.
@@ -252,17 +254,17 @@ func (h *host) networkTerminated(c *kit.Context, who kit.Address) {
 	if h.config.Network == nil || who.ID() != c.Self().ID()+"/"+name || !h.wants(name) {
 		return
 	}
-	repairs := h.network.repairs[name]
-	if repairs == nil {
-		one := mended
-		repairs = &one
-		h.network.repairs[name] = repairs
+	restarts := h.network.restarts[name]
+	if restarts == nil {
+		one := networkRestarts
+		restarts = &one
+		h.network.restarts[name] = restarts
 	}
-	wait, _ := repairs.Failed(c.Now())
-	c.After(wait, mend{name})
+	wait, _ := restarts.Failed(c.Now())
+	c.After(wait, restartNetworkChild{name})
 }
 
-// wants tells whether a child of the network should be there.
+// wants reports whether the link or server with this name should be running.
 func (h *host) wants(name string) bool {
 	if name == server.Name {
 		return h.network.refused == nil
@@ -279,9 +281,9 @@ func nodeOfLink(name string) int32 {
 	return int32(node)
 }
 
-func (h *host) mend(c *kit.Context, m mend) {
+func (h *host) restartNetworkChild(c *kit.Context, m restartNetworkChild) {
 	switch {
-	case !h.wants(m.name) || h.alivechild(c, m.name):
+	case !h.wants(m.name) || h.hasChild(c, m.name):
 	case m.name == server.Name:
 		h.serve(c)
 	default:
@@ -289,7 +291,7 @@ func (h *host) mend(c *kit.Context, m mend) {
 	}
 }
 
-// links sends the messages of the groups to other nodes.
+// links returns the Address to which groups send their messages for other nodes.
 func (h *host) links() kit.Address {
 	switch {
 	case h.config.test != nil:
@@ -300,7 +302,7 @@ func (h *host) links() kit.Address {
 	return kit.AddressFor("links", h.send)
 }
 
-// alive tells whether a node can be reached. Without a network only this one is asked about.
+// alive reports whether a node can be reached. Without a network only this one is asked about.
 func (h *host) alive(node int32) bool {
 	if h.config.test != nil {
 		return h.config.test.alive(node)
@@ -308,27 +310,28 @@ func (h *host) alive(node int32) bool {
 	return h.config.Network == nil || h.config.Network.Peers.Alive(node)
 }
 
-// leaving tells whether a node has said goodbye.
+// leaving reports whether a node has announced its controlled shutdown.
 func (h *host) leaving(node int32) bool {
 	return h.config.Network != nil && h.config.Network.Peers.Leaving(node)
 }
 
-// enter puts a replica that wants to copy a state into the line.
+// enter adds a snapshot transfer to the throttled or the unthrottled admission queue.
 func (h *host) enter(m catchup.Enter) {
 	if h.config.Network.throttles(m.Group, false) {
-		h.network.slow.Enter(m.Who)
+		h.network.throttledFetches.Enter(m.Who)
 		return
 	}
 	h.network.fetches.Enter(m.Who)
 }
 
-// leave frees that place, whichever line it was in: the throttle may be another one by now.
+// leave removes a snapshot transfer from both admission queues, because its throttle may have changed since
+// enter.
 func (h *host) leave(m catchup.Leave) {
-	h.network.slow.Leave(m.Who)
+	h.network.throttledFetches.Leave(m.Who)
 	h.network.fetches.Leave(m.Who)
 }
 
-// fetch is how groups fetch the state of a replica on another node; nil if there is no network.
+// fetch returns the function with which groups open a snapshot on another node, or nil without a network.
 func (h *host) fetch() catchup.Open {
 	n := h.config.Network
 	switch {
@@ -346,7 +349,7 @@ func (h *host) fetch() catchup.Open {
 	}
 }
 
-// pull is the same for a network that has a Transport; nil otherwise.
+// pull is like fetch for a network with a link.Transport, and returns nil for any other.
 func (h *host) pull() catchup.Pull {
 	if h.config.Network == nil || !h.config.Network.Peers.HasTransport() {
 		return nil

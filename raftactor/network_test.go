@@ -54,25 +54,29 @@ func TestAServerThatFailsBeforeItIsBoundIsBuiltAgain(t *testing.T) {
 	}
 }
 
-// air connects nobody by itself: the test answers those who dial.
-type air struct {
+// fakeTransport connects nobody by itself: the test answers those who dial.
+type fakeTransport struct {
 	dialed map[int32]*link.End
 	at     string // dialed last
 }
 
-func (a *air) Dial(address string, end *link.End) { a.dialed[end.Node()], a.at = end, address }
-func (a *air) HangUp(end *link.End)               { delete(a.dialed, end.Node()) }
-func (a *air) Now() time.Time                     { return time.Time{} }
+func (a *fakeTransport) Dial(address string, end *link.End) {
+	a.dialed[end.Node()], a.at = end, address
+}
+func (a *fakeTransport) HangUp(end *link.End) { delete(a.dialed, end.Node()) }
+func (a *fakeTransport) Now() time.Time       { return time.Time{} }
 
-func (a *air) Pull(string, wire.Item, func([]byte), func(error)) applier.Stream { return nil }
+func (a *fakeTransport) Pull(string, wire.Item, func([]byte), func(error)) applier.Stream { return nil }
 
-func (a *air) Listen(string, *server.Door) (net.Addr, error) { return &net.TCPAddr{}, nil }
-func (a *air) Shut(*server.Door)                             {}
+func (a *fakeTransport) Listen(string, *server.Listener) (net.Addr, error) {
+	return &net.TCPAddr{}, nil
+}
+func (a *fakeTransport) Shut(*server.Listener) {}
 
 // A node that was removed from the cluster is listed in the files of the others until somebody edits them.
 // Nobody dials it for that, but it may come back with an empty directory.
 func TestANodeThatWasRemovedIsDialedNoMore(t *testing.T) {
-	w, network := plainWorld(t), &air{dialed: map[int32]*link.End{}}
+	w, network := plainWorld(t), &fakeTransport{dialed: map[int32]*link.End{}}
 	self := link.NewSelf(link.Hello{Node: 1})
 	peers := link.NewPeers(self, link.Options{Transport: network})
 	host := w.parent.Spawn(t, "networked", HostSpec(Config{
@@ -109,7 +113,7 @@ func TestANodeThatWasRemovedIsDialedNoMore(t *testing.T) {
 // When all nodes of a cluster have moved, what it has noted of them is void: each is to be found where the
 // configuration has it, or where it says itself.
 func TestAMovedNodeIsLookedForWhereverItMayBe(t *testing.T) {
-	w, network := plainWorld(t), &air{dialed: map[int32]*link.End{}}
+	w, network := plainWorld(t), &fakeTransport{dialed: map[int32]*link.End{}}
 	self := link.NewSelf(link.Hello{Node: 1})
 	host := w.parent.Spawn(t, "networked", HostSpec(Config{
 		WAL: w.wal, Janitor: w.tidy, Log: zerolog.Nop(),
@@ -126,7 +130,7 @@ func TestAMovedNodeIsLookedForWhereverItMayBe(t *testing.T) {
 		{SetPeers{Peers: []Peer{{2, "noted"}}}, "noted"},
 		{nil, "configured"},
 		{nil, "noted"},
-		{link.Greeted{Hello: link.Hello{Node: 2, Raft: "said", Instance: 5}}, "said"},
+		{link.Greeted{Hello: link.Hello{Node: 2, Raft: "announced", Instance: 5}}, "announced"},
 		{nil, "configured"},
 	} {
 		if one.tell != nil {

@@ -10,13 +10,13 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Notices are the messages between hosts besides those of raft. The first byte is a version; notices of a
-// newer version, or with another length, are ignored.
+// Notices are one-way messages between the hosts of two nodes, outside Raft. The first byte is a version. A
+// notice with another version or length is ignored.
 //
-//	goodbye    1                                        the node is about to stop
-//	offline    1, group, replica, term                  the replica was given up, and that was its last term; 8
-//	                                                    bytes each, big-endian
-var goodbye = []byte{1}
+//	shutdown   1                         the node has begun a controlled shutdown
+//	offline    1, group, replica, term   the replica is offline, and term was its last term; 8 bytes each,
+//	                                     big-endian
+var shutdownNotice = []byte{1}
 
 const offlineBytes = 1 + 8 + 8 + 8
 
@@ -49,11 +49,11 @@ func (h *host) tellPeer(node int32, body []byte) {
 	h.config.Network.Peers.Link(node).Tell(notice)
 }
 
-// remind tells a peer which replicas were given up, and that this node is about to stop if it is. It may not
-// have heard, or have forgotten it when the link in either direction was down.
-func (h *host) remind(node int32) {
-	if h.resigning != nil {
-		h.tellPeer(node, goodbye)
+// resendNotices repeats this node's shutdown and offline notices to a peer. The peer may have missed them, or
+// dropped them when the link in either direction was down.
+func (h *host) resendNotices(node int32) {
+	if h.controlledShutdown != nil {
+		h.tellPeer(node, shutdownNotice)
 	}
 	for _, u := range kit.InOrder(h.units) {
 		if u.state == GivenUp {
@@ -62,12 +62,11 @@ func (h *host) remind(node int32) {
 	}
 }
 
-// onNoticed hears that a peer is about to stop, or that it has given up a replica. If that one led, the
-// others may sleep and believe in it, as its node can be reached as before: no tick and no silence would tell
-// them.
+// onNoticed handles a peer's shutdown or offline notice. An offline replica is reported to its group here: if
+// it was the leader, its quiescent followers would never notice, because its node is still reachable.
 func (h *host) onNoticed(c *kit.Context, m link.Noticed) {
 	switch {
-	case bytes.Equal(m.Body, goodbye):
+	case bytes.Equal(m.Body, shutdownNotice):
 		c.Self().Child(link.Name(m.From)).Tell(link.Leaving{})
 	case len(m.Body) == offlineBytes && m.Body[0] == 1:
 		id := wal.GroupID(binary.BigEndian.Uint64(m.Body[1:]))

@@ -297,8 +297,8 @@ func TestWhoWaitsIsAnsweredWhenTheHostGoes(t *testing.T) {
 	first := p.leader()
 	p.cut[first] = true
 	var answers []any
-	asker := kit.AddressFor("asker", func(m any) { answers = append(answers, m) })
-	p.hosts[first].Tell(Resign{Within: time.Hour, ReplyTo: asker, Token: 4})
+	caller := kit.AddressFor("caller", func(m any) { answers = append(answers, m) })
+	p.hosts[first].Tell(Resign{Within: time.Hour, ReplyTo: caller, Token: 4})
 	p.Run()
 	if len(answers) != 0 {
 		t.Fatalf("got %+v while the group leads", answers)

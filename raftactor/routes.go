@@ -12,8 +12,8 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// routes finds the cores of the groups that run here. The host writes; the goroutines that read from peers
-// read, so that a message of raft needs no turn of the host on its way.
+// routes maps group ids to the group actors on this node. The host writes it and the server's I/O goroutines
+// read it, so that Raft messages bypass the host's mailbox.
 type routes struct{ all sync.Map } // wal.GroupID → kit.Address
 
 func (r *routes) put(id wal.GroupID, core kit.Address) { r.all.Store(id, core) }
@@ -28,9 +28,9 @@ func (r *routes) find(id wal.GroupID) (kit.Address, bool) {
 	return core.(kit.Address), true
 }
 
-// early keeps messages for groups that do not run here yet. All nodes of a new partition learn of it at about
-// the same time, and the first of them stands for election at once; without this its request would be
-// lost on the others, and the election would wait for the next attempt.
+// early buffers messages for groups that do not run here yet. All nodes of a new partition learn of it at
+// about the same time, and the first one campaigns at once. Without the buffer the others would drop its vote
+// request, and the election would wait for the next attempt.
 type early struct {
 	messages map[wal.GroupID]*earlyBatches
 }
@@ -47,7 +47,7 @@ const (
 	earlyFor        = 2 * time.Second
 )
 
-// keep notes messages. Those with entries are dropped: the leader sends these again.
+// keep buffers the messages of m, unless they carry entries, which the leader resends anyway.
 func (e *early) keep(m Deliver, now time.Time) {
 	for _, one := range m.Messages {
 		if len(one.GetEntries()) > 0 {
@@ -83,8 +83,8 @@ func (e *early) take(id wal.GroupID, now time.Time) [][]*raftpb.Message {
 	return h.batches
 }
 
-// forget drops what a node has sent whose link is down. A group that starts later does not hear of that, and
-// would follow a leader that is gone.
+// forget drops the messages from a node whose link went down. A group that starts later misses that event,
+// and would follow a dead leader.
 func (e *early) forget(node int32, nodeOf func(replica uint64) int32) {
 	for _, h := range e.messages {
 		h.batches = slices.DeleteFunc(h.batches, func(batch []*raftpb.Message) bool {

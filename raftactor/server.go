@@ -13,9 +13,9 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// What runs here runs on the goroutines of the server that peers speak to.
+// The code in this file runs on the I/O goroutines of the peer server, not in the host's turns.
 
-// route hands messages of raft to the core that they are for, or to the host if there is none.
+// route hands Raft messages to the core that they are for, or to the host if there is none.
 func (h *host) route(self kit.Address) func(int32, wal.GroupID, []*raftpb.Message) {
 	return func(_ int32, id wal.GroupID, messages []*raftpb.Message) {
 		if core, found := h.routes.find(id); found {
@@ -26,11 +26,13 @@ func (h *host) route(self kit.Address) func(int32, wal.GroupID, []*raftpb.Messag
 	}
 }
 
-// share returns the state of a group's machine for a replica elsewhere. The machine is asked by a message,
-// and the goroutine of the peer's request waits for the answer.
-func (h *host) share(ctx context.Context, _ int32, id wal.GroupID, have []byte) (applier.Source, error) {
+// openSnapshot is the sending side of a snapshot transfer. It asks the group's applier for a snapshot source,
+// and blocks the goroutine of the peer's request until the applier responds.
+func (h *host) openSnapshot(
+	ctx context.Context, _ int32, id wal.GroupID, have []byte,
+) (applier.Source, error) {
 	answers := make(chan applier.Shared, 1)
-	h.ask(id, have, kit.AddressFor("share", func(message any) {
+	h.requestSnapshot(id, have, kit.AddressFor("share", func(message any) {
 		answers <- message.(applier.Shared) // there is only one
 	}))
 	select {
@@ -38,31 +40,31 @@ func (h *host) share(ctx context.Context, _ int32, id wal.GroupID, have []byte) 
 		if m.Err != nil {
 			return nil, m.Err
 		}
-		return h.slowed(ctx, id, catchup.Headed(m)), nil
+		return h.throttled(ctx, id, catchup.Headed(m)), nil
 	case <-ctx.Done():
 		go closeLate(answers)
 		return nil, ctx.Err()
 	}
 }
 
-// slowed applies the configured limit to a copy, if there can be one.
-func (h *host) slowed(ctx context.Context, id wal.GroupID, source applier.Source) applier.Source {
+// throttled applies the replication throttle, if there is one, to an outgoing snapshot.
+func (h *host) throttled(ctx context.Context, id wal.GroupID, source applier.Source) applier.Source {
 	if h.config.Network.Limit == nil {
 		return source
 	}
 	return h.sending.Slow(ctx, source, h.config.Network.Limit(id, true))
 }
 
-// closeLate closes a source that came after its asker had gone. The answer comes: Share is refused if nothing
-// else happens to it.
+// closeLate closes a snapshot source whose request was cancelled. It always returns, because
+// applier.OpenSnapshot is either answered or refused.
 func closeLate(answers <-chan applier.Shared) {
 	if m := <-answers; m.Source != nil {
 		m.Source.Close()
 	}
 }
 
-// ask has the machine of a group answer with applier.Shared.
-func (h *host) ask(id wal.GroupID, have []byte, replyTo kit.Address) {
+// requestSnapshot asks a group for a snapshot source. replyTo gets applier.SnapshotOpened.
+func (h *host) requestSnapshot(id wal.GroupID, have []byte, replyTo kit.Address) {
 	core, found := h.routes.find(id)
 	if !found {
 		replyTo.Tell(applier.Shared{Err: fmt.Errorf("group %d does not run on this node", id)})

@@ -15,7 +15,7 @@ func TestThrottledFetchesHaveALineOfTheirOwn(t *testing.T) {
 	h := &host{config: Config{Network: &Network{Limit: func(group wal.GroupID, sends bool) throttle.Limit {
 		return func() (int64, bool) { return 1, group == throttled && !sends }
 	}}}}
-	h.network.fetches, h.network.slow = catchup.NewLine(1), catchup.NewLine(1)
+	h.network.fetches, h.network.throttledFetches = catchup.NewAdmissionQueue(1), catchup.NewAdmissionQueue(1)
 	var admitted []string
 	fetch := func(name string) kit.Address {
 		return kit.AddressFor(name, func(any) { admitted = append(admitted, name) })

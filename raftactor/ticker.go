@@ -5,10 +5,10 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// One timer serves all groups, and only those that asked for it: a group of one replica never does, and one
-// with peers sleeps while all of them have everything. While all sleep there is no timer at all.
+// One timer ticks all groups that are awake. A group of one replica needs no ticks, and a group with peers
+// quiesces while it is idle and fully replicated. While all groups are quiescent there is no timer.
 
-// wake notes whether a group wants ticks. A wish of an incarnation that is gone does not count.
+// wake starts or stops the ticks of a group. A message from an earlier incarnation is ignored.
 func (h *host) wake(c *kit.Context, m group.Awake) {
 	u := h.units[m.Group]
 	if u == nil || u.incarnation != m.Incarnation || u.gone {
@@ -27,7 +27,7 @@ func (h *host) wake(c *kit.Context, m group.Awake) {
 	}
 }
 
-// sleep takes a unit off the list.
+// sleep stops the ticks of a unit.
 func (h *host) sleep(u *unit) {
 	if !u.awake {
 		return

@@ -19,7 +19,7 @@ import (
 //	state     means                                      left by
 //	running   core and applier work                      failure → failed; Stop → stopping
 //	failed    a panic; the actors are being stopped      they are gone → waiting or given up; Stop → stopping
-//	waiting   back-off before it is built again          time → running; Stop → removing, or gone
+//	waiting   backoff before it is built again          time → running; Stop → removing, or gone
 //	given up  offline                                    Stop → removing, or gone
 //	stopping  the actors are being stopped               they are gone → removing, or gone
 //	removing  the tombstone is being written             written → gone
@@ -66,8 +66,8 @@ func (u *unit) open(state []byte, rebuild bool) (applier.Machine, error) {
 	return machine, err
 }
 
-// How a failed unit is rebuilt. The first wait is short, since most of what waits for a leader is patient
-// for less than a second.
+// The restart policy for a failed unit. The first backoff is short, since most callers wait less than a
+// second for a leader.
 const (
 	restartLimit  = 5
 	restartWithin = 30 * time.Second
@@ -75,12 +75,12 @@ const (
 	restartMax    = 5 * time.Second
 )
 
-// repair decides about a unit that failed: when to build it again, or false to give it up.
+// restartDelay returns how long to wait before a failed unit is rebuilt, or false to take it offline.
 //
 // A full disk is no fault of the unit, and heals when checkpoints, retention or an operator make room; a lack
 // of file descriptors heals when clients leave. So the unit tries again without end, at a pace that costs
 // nothing.
-func (u *unit) repair(now time.Time) (wait time.Duration, again bool) {
+func (u *unit) restartDelay(now time.Time) (wait time.Duration, again bool) {
 	switch {
 	case isFinal(u.cause):
 		return 0, false
@@ -93,7 +93,7 @@ func (u *unit) repair(now time.Time) (wait time.Duration, again bool) {
 	return u.restarts.Failed(now)
 }
 
-// remove reports whether anybody wants the group forgotten.
+// remove reports whether any waiting Stop asks to remove the group from the WAL.
 func (u *unit) remove() bool {
 	for _, s := range u.stops {
 		if s.Remove {
@@ -111,8 +111,9 @@ func asError(reason any) error {
 	return fmt.Errorf("panic: %v", reason)
 }
 
-// hasForgotten reports whether a replica lacks something that it had, and whether that is accepted.
-func hasForgotten(err error) (forgotten, accepted bool) {
+// isDataLoss reports whether err says that a replica has lost data, and whether the operator has accepted the
+// loss.
+func isDataLoss(err error) (dataLost, accepted bool) {
 	if reason, is := errors.AsType[*applier.ForgottenError](err); is {
 		return true, reason.Accepted
 	}
@@ -123,7 +124,7 @@ func hasForgotten(err error) (forgotten, accepted bool) {
 // write-ahead log is gone and with it, soon, the node.
 func isFinal(err error) bool {
 	var contradiction *group.StateError
-	forgotten, _ := hasForgotten(err)
-	return forgotten || errors.As(err, &contradiction) ||
+	dataLost, _ := isDataLoss(err)
+	return dataLost || errors.As(err, &contradiction) ||
 		errors.Is(err, walactor.ErrFailed) || errors.Is(err, kit.ErrStopped)
 }

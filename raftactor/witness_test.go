@@ -102,8 +102,8 @@ func TestWitnessForgetsTheReplicaBeforeIt(t *testing.T) {
 	}
 }
 
-// TestNobodyInheritsFromAWitness: a founder of the next group would begin with a log without records.
-func TestNobodyInheritsFromAWitness(t *testing.T) {
+// TestNoReplicaAdoptsTheLogOfAWitness: an initial voter of the next group would begin with a log without records.
+func TestNoReplicaAdoptsTheLogOfAWitness(t *testing.T) {
 	w := plainWorld(t)
 	w.hold(leftBehind(t, "witness", wal.Entry{Term: 6, Index: 11}))
 	w.succeed(7)

@@ -104,7 +104,7 @@ func (w *world) spec(id wal.GroupID) Spec {
 func ask[T any](w *world, tell func(replyTo kit.Address)) T {
 	w.t.Helper()
 	var answers []any
-	tell(kit.AddressFor("asker", func(m any) { answers = append(answers, m) }))
+	tell(kit.AddressFor("caller", func(m any) { answers = append(answers, m) }))
 	w.Run()
 	if len(answers) != 1 {
 		w.t.Fatalf("got answers %+v, want one", answers)

@@ -13,7 +13,7 @@ import (
 // maxBatch is the number of messages in one turn.
 const maxBatch = 256
 
-// Config is what an applier begins with.
+// Config configures an applier.
 type Config struct {
 	Group       wal.GroupID
 	Incarnation uint32
@@ -104,7 +104,7 @@ func (a *Actor) handle(message any) {
 	case Have:
 		a.have(m)
 	case Share:
-		a.share(m)
+		a.openSnapshot(m)
 	case Take:
 		a.take(m)
 	case Finish:
@@ -116,9 +116,9 @@ func (a *Actor) handle(message any) {
 	}
 }
 
-// gather adds an Apply to the run. An Apply that makes the machine lead ends its run, so that the machine
-// leads from exactly there. One that was overtaken by a Position has no news about the state: a checkpoint
-// with its index and members would undo the Position for the group.
+// gather adds an Apply to the run. An Apply with Lead ends the run, so that Machine.Lead is called at exactly
+// that index. An Apply that a snapshot's Position has overtaken leaves index and membership alone; a
+// checkpoint with its older values would undo the snapshot.
 func (a *Actor) gather(c *kit.Context, m Apply) {
 	a.run.add(m)
 	if m.Index > a.index {
@@ -159,9 +159,9 @@ func (a *Actor) apply(c *kit.Context) {
 	a.run = run{}
 }
 
-// capture answers the janitor with the present state. An error is as final as one of Apply, which may not be
-// called for days, and until the unit is rebuilt its entries would keep the write-ahead log from shrinking.
-// The janitor asks again when it is.
+// capture gives the janitor the current state for a checkpoint. An error fails the unit, like an error of
+// Apply. Waiting for the next Apply to fail could take days, during which the group's entries would keep the
+// WAL from shrinking. The janitor asks again after the rebuild.
 func (a *Actor) capture(m janitor.Capture) {
 	flush, err := a.machine.Capture()
 	if err != nil {
@@ -172,8 +172,8 @@ func (a *Actor) capture(m janitor.Capture) {
 	})
 }
 
-// checkpointed tells the machine. After a rebuild it may be of a state that the machine has yet to reach
-// again; then the machine hears of the next one.
+// checkpointed tells the machine of a durable checkpoint. After a rebuild the checkpoint may be ahead of the
+// machine, and is then skipped.
 func (a *Actor) checkpointed(m janitor.Checkpointed) {
 	if m.Index <= a.index {
 		a.machine.Checkpointed(m.Machine)

@@ -48,8 +48,8 @@ func (j *journal) Share(have []byte) (Source, error) {
 	return nil, j.err
 }
 
-func (j *journal) Restore(piece []byte, first bool) error {
-	j.calls = append(j.calls, fmt.Sprintf("restore %s %t", piece, first))
+func (j *journal) Restore(chunk []byte, first bool) error {
+	j.calls = append(j.calls, fmt.Sprintf("restore %s %t", chunk, first))
 	return j.err
 }
 
@@ -72,14 +72,14 @@ type bench struct {
 	*kittest.Seeded
 	t       *testing.T
 	core    *kittest.Probe // the parent
-	asker   *kittest.Probe
+	caller  *kittest.Probe
 	applier kit.Address
 	machine *journal
 }
 
 func newBench(t *testing.T) *bench {
 	b := &bench{Seeded: kittest.NewSeeded(t, 1), t: t, machine: &journal{}}
-	b.core, b.asker = kittest.NewProbe(b.System, "core"), kittest.NewProbe(b.System, "asker")
+	b.core, b.caller = kittest.NewProbe(b.System, "core"), kittest.NewProbe(b.System, "caller")
 	open := func(state []byte, rebuild bool) (Machine, error) {
 		b.machine.calls = append(b.machine.calls, fmt.Sprintf("open %s %t", state, rebuild))
 		return b.machine, nil
@@ -103,7 +103,7 @@ func entries(term uint64, indexes ...uint64) (run []Entry) {
 }
 
 func (b *bench) waiter(index, token uint64) Waiter {
-	return Waiter{Index: index, Token: token, ReplyTo: b.asker.Address}
+	return Waiter{Index: index, Token: token, ReplyTo: b.caller.Address}
 }
 
 func (b *bench) wantCalls(want ...string) {
@@ -126,14 +126,14 @@ func TestAllThatWaitsIsOneCall(t *testing.T) {
 		{Token: 1, Result: "result of e6"}, {Token: 2, Result: "waited"}, {Token: 3, Result: "result of e7"},
 		{Token: 2, Result: "waited"},
 	} {
-		if got := kittest.Expect[Proposed](t, b.asker, second); got != want {
+		if got := kittest.Expect[Proposed](t, b.caller, second); got != want {
 			t.Fatalf("got %+v, want %+v", got, want)
 		}
 	}
 	if got := kittest.Expect[Applied](t, b.core, second); got != (Applied{Incarnation: 9, Index: 8}) {
 		t.Fatalf("got %+v, want everything applied at once", got)
 	}
-	b.asker.ExpectNone(t)
+	b.caller.ExpectNone(t)
 	b.core.ExpectNone(t)
 }
 
@@ -156,13 +156,13 @@ func TestItLeadsFromExactlyThere(t *testing.T) {
 
 func TestACaptureIsOfWhatIsApplied(t *testing.T) {
 	b := newBench(t)
-	b.applier.Tell(janitor.Capture{Group: 5, ReplyTo: b.asker.Address})
+	b.applier.Tell(janitor.Capture{Group: 5, ReplyTo: b.caller.Address})
 	b.applier.Tell(Apply{Entries: entries(2, 4), Index: 5, Term: 2, ConfState: []byte("new members")})
-	b.applier.Tell(janitor.Capture{Group: 5, ReplyTo: b.asker.Address})
+	b.applier.Tell(janitor.Capture{Group: 5, ReplyTo: b.caller.Address})
 	b.Run()
 	b.wantCalls("open old true", "capture", "apply 2/4:e4", "capture")
-	first := kittest.Expect[janitor.Captured](t, b.asker, second)
-	next := kittest.Expect[janitor.Captured](t, b.asker, second)
+	first := kittest.Expect[janitor.Captured](t, b.caller, second)
+	next := kittest.Expect[janitor.Captured](t, b.caller, second)
 	if first.Group != 5 || first.Index != 3 || first.Term != 1 || string(first.ConfState) != "members" {
 		t.Fatalf("got %+v, want the checkpoint", first)
 	}
@@ -184,11 +184,11 @@ func TestACaptureIsOfWhatIsApplied(t *testing.T) {
 func TestAMachineThatCannotBeCapturedFails(t *testing.T) {
 	b := newBench(t)
 	b.machine.err = errors.New("disk")
-	b.applier.Tell(janitor.Capture{Group: 5, ReplyTo: b.asker.Address})
-	if got := kittest.Expect[janitor.Captured](t, b.asker, second); !errors.Is(got.Err, kit.ErrStopped) {
+	b.applier.Tell(janitor.Capture{Group: 5, ReplyTo: b.caller.Address})
+	if got := kittest.Expect[janitor.Captured](t, b.caller, second); !errors.Is(got.Err, kit.ErrStopped) {
 		t.Fatalf("got %+v, want ErrStopped, after which the janitor asks the next incarnation", got)
 	}
-	b.asker.ExpectNone(t)
+	b.caller.ExpectNone(t)
 	b.wantCalls("open old true", "capture", "close")
 }
 
@@ -207,7 +207,7 @@ func TestAFailedMachineLeavesNobodyWaiting(t *testing.T) {
 			b.applier.Tell(Apply{Entries: entries(2, 5), Waiters: []Waiter{b.waiter(5, 2)}, Index: 5, Term: 2})
 			b.Run()
 			tokens := map[uint64]int{}
-			for _, m := range b.asker.All() {
+			for _, m := range b.caller.All() {
 				answer := m.(Proposed)
 				if !errors.Is(answer.Err, ErrLostLeadership) || !errors.Is(answer.Err, kit.ErrStopped) {
 					t.Errorf("got %+v, want an unknown outcome", answer)
@@ -235,7 +235,7 @@ func TestAStoppedApplierRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.applier.Tell(Apply{Entries: entries(2, 4), Waiters: []Waiter{b.waiter(4, 1)}, Index: 4, Term: 2})
-	if got := kittest.Expect[Proposed](t, b.asker, second); !errors.Is(got.Err, ErrLostLeadership) {
+	if got := kittest.Expect[Proposed](t, b.caller, second); !errors.Is(got.Err, ErrLostLeadership) {
 		t.Fatalf("got %+v, want an unknown outcome", got)
 	}
 	b.wantCalls("open old true", "close")
@@ -247,9 +247,9 @@ func TestAnOvertakenApplyDoesNotTakeTheStateBack(t *testing.T) {
 	b := newBench(t)
 	b.applier.Tell(Position{Index: 10, Term: 4, ConfState: []byte("later members")})
 	b.applier.Tell(Apply{Entries: entries(2, 4), Index: 5, Term: 2, ConfState: []byte("earlier members")})
-	b.applier.Tell(janitor.Capture{Group: 5, ReplyTo: b.asker.Address})
+	b.applier.Tell(janitor.Capture{Group: 5, ReplyTo: b.caller.Address})
 	b.Run()
-	m := kittest.Expect[janitor.Captured](t, b.asker, second)
+	m := kittest.Expect[janitor.Captured](t, b.caller, second)
 	if m.Index != 10 || m.Term != 4 || string(m.ConfState) != "later members" {
 		t.Errorf("got a checkpoint at %d of term %d with %s", m.Index, m.Term, m.ConfState)
 	}

@@ -1,6 +1,7 @@
-// Package applier is the actor that applies committed Raft entries to a Machine; it also defines Machine and
-// Preparer. The core of a group decides what is committed; the applier does the work that may touch the disk,
-// so a slow machine delays only answers.
+// Package applier is the actor that applies committed Raft entries to a replicated state machine. It also
+// defines what a state machine implements: Machine, Preparer, and Snapshotter for snapshot transfer. The core
+// of a group decides what is committed. The applier does the work that may block on disk, so a slow state
+// machine delays responses but not Raft.
 //
 // It does not interpret terms, indexes or entries, and does not repair a machine: one that fails takes its
 // group down, and both are rebuilt from the last checkpoint. Imported by raftactor and raftactor/group, and
@@ -16,7 +17,10 @@
 //	Mailbox   batched: all Applies that wait become one call of the machine
 //	Blocks    on disk, in the Machine
 //	Receives  Apply, Position (group), janitor.Capture, janitor.Checkpointed (janitor, through the group),
-//	          Share (host, through the group), Have, Take, Finish (catchup)
-//	Sends     Applied (group), Proposed (askers), janitor.Captured (janitor), Shared (host), Held, Taken,
-//	          Finished (catchup)
+//	          OpenSnapshot (host, through the group), Have, Take, Finish (catchup)
+//	Sends     Applied (group), Proposed (callers), janitor.Captured (janitor), SnapshotOpened (host),
+//	          Held, Taken, Finished (catchup)
+//
+// This package is not part of the supported API, except for the type Stream, which broker.Options.Transport
+// exposes.
 package applier

@@ -38,40 +38,41 @@ type Machine interface {
 	Sharer
 }
 
-// Sharer is a Machine that can copy its state to the machine of another replica, and restore the state of
-// another one. The methods run in the turn of the applier, like those of Machine.
+// Snapshotter is the part of a Machine that sends and receives snapshots. A snapshot transfer is incremental:
+// the receiver describes what it has, and the sender streams the rest in chunks. The methods run in the
+// applier's turn.
 type Sharer interface {
-	// Have describes what this machine holds, for Share of another replica's machine; nil for nothing. An error
-	// says that it cannot take anything now.
+	// Have describes the state that this machine holds, as the argument for the sender's OpenSnapshot; nil
+	// means no state. An error means that the machine cannot receive a snapshot now.
 	Have() ([]byte, error)
 
-	// Share remembers the current state for a replica that has have, and returns a Source of everything that
-	// is missing there. It must be cheap; the Source is read elsewhere, at the same time as later Applies.
+	// OpenSnapshot captures the current state, and returns a source of everything that a replica with the
+	// state have lacks. It must be cheap. The source is read on another goroutine, concurrently with later
+	// calls of Apply.
 	Share(have []byte) (Source, error)
 
-	// Restore takes the next piece of the Source of another replica, in order; first is set for the first
-	// one. The content of a piece is committed. An earlier restore that was not finished is void, but what it
-	// brought may stay. An error says that the pieces cannot be used; the machine is unchanged.
+	// Restore stores the next chunk of another replica's snapshot. Chunks arrive in order and hold only
+	// committed state. first marks the first chunk, and cancels any unfinished earlier transfer, whose data
+	// may stay. An error means that the chunks cannot be used; the machine is unchanged.
 	//
-	// Entries that come to Apply after that may be of a state that the machine has been brought past. Apply
-	// skips these.
-	Restore(piece []byte, first bool) error
+	// Apply may later receive entries that the restored state already includes, and must skip them.
+	Restore(chunk []byte, first bool) error
 
-	// Restored comes after the last piece. It makes the state durable and returns the data with which the
+	// Restored comes after the last chunk. It makes the state durable and returns the data with which the
 	// group opens the machine after a restart, like the flush function of Capture. It may block on disk.
 	Restored() (machine []byte, err error)
 }
 
-// Stream is a Source that calls back: the pieces of a state and its end come to functions, no more pieces
-// than were asked for.
+// Stream controls a snapshot transfer that delivers its chunks to a callback. It delivers at most one chunk
+// for each call of More. Close cancels the transfer.
 type Stream interface {
-	More() // allows another piece
+	More() // requests one more chunk
 	Close()
 }
 
-// Source reads the state of a machine in pieces. It has one reader, on any goroutine.
+// SnapshotSource reads a snapshot in chunks. It may be used on any goroutine, but not concurrently.
 type Source interface {
-	// Next returns the next piece, which belongs to the caller, or io.EOF after the last one.
+	// Next returns the next chunk, which belongs to the caller, or io.EOF after the last one.
 	Next() ([]byte, error)
 	// Close releases the resources of the source.
 	Close()
@@ -84,13 +85,15 @@ type Preparer interface {
 	Prepare(request any) Prepared
 }
 
-// Roster is a Preparer whose own proposals say who belongs to the group. A replica stops when it is put out,
-// so it must have no vote by then. The members that are wanted follow from what is applied and lag behind:
-// the leader asks the Roster before it gives a vote, and before it has a request prepared.
+// MembershipPreparer is a Preparer whose own entries decide which replicas belong to the group. A replica
+// stops when such an entry removes it, so it must not be a voter by then. The target membership follows the
+// applied state and lags behind the log. So the leader calls Belongs before it promotes a learner, and
+// Removes before it prepares a request.
 type Roster interface {
-	// Belongs tells whether a replica is a member once everything that was proposed is applied.
+	// Belongs reports whether a replica is a member once everything that was proposed is applied.
 	Belongs(replica uint64) bool
-	// PutsOut tells whether a request, if it were prepared now, would put a replica out while others remain.
+	// Removes reports whether a request, if it were prepared now, would remove the replica while others
+	// remain.
 	PutsOut(request any, replica uint64) bool
 }
 
@@ -98,11 +101,11 @@ type Roster interface {
 type Prepared struct {
 	Err    error   // refuse the request with it
 	Data   []byte  // if not empty: propose this; the answer is the result of Apply. Not to be changed afterwards
-	Sum    wal.Sum // of the end of Data, if the machine knows it
+	Sum    wal.Sum // checksum of the end of Data, if the machine knows it
 	Wait   bool    // propose nothing; send Answer when all earlier proposals are applied
 	Answer any     // propose nothing; give this answer now
-	// Confirm has Err or Answer wait until a majority has followed this leader up to now. It is for what rests
-	// on the state of the leader: another one may have been elected, which this one has not heard of.
+	// Confirm delays Err or Answer until a quorum has confirmed this replica's leadership. Set it if the
+	// response depends on the leader's state, because another leader may have been elected unnoticed.
 	Confirm bool
 }
 

@@ -11,10 +11,10 @@ type Proposed struct {
 	Err    error
 }
 
-// IsReply implements kit.Reply: an asker may have given up.
+// IsReply implements kit.Reply: a caller may have given up.
 func (Proposed) IsReply() {}
 
-// Waiter is an asker that waits until an index is applied.
+// Waiter is a caller that waits until an index is applied.
 type Waiter struct {
 	Index   uint64
 	ReplyTo kit.Address

@@ -11,28 +11,28 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Open begins to read the state of a group's machine on another node, for a machine that holds have. It may
-// wait for the network.
+// Open opens a snapshot of a group on another node, for a state machine that holds the state have. It may
+// block on the network.
 type Open func(ctx context.Context, node int32, group wal.GroupID, have []byte) (applier.Source, error)
 
-// Pull is an Open that does not wait: the pieces come to arrived, as many as the Stream is asked for, and
-// their end, with nil or the reason why there are no more, to ended.
+// Pull is the non-blocking form of Open. It calls arrived for each chunk that Stream.More has requested. It
+// calls ended with nil after the last chunk, or with the error that ended the transfer.
 type Pull func(
 	node int32, group wal.GroupID, have []byte, arrived func([]byte), ended func(error),
 ) applier.Stream
 
 // Config has the settings of the actor.
 type Config struct {
-	Group   wal.GroupID
-	From    int32 // node
-	Open    Open
-	Pull    Pull // instead of Open, if it is not nil
-	Applier kit.Address
-	Janitor kit.Address // takes janitor.Copied
-	Line    kit.Address // of the node; takes Enter and Leave
+	Group     wal.GroupID
+	From      int32 // the node that sends the snapshot
+	Open      Open
+	Pull      Pull // instead of Open, if it is not nil
+	Applier   kit.Address
+	Janitor   kit.Address // takes janitor.Copied
+	Admission kit.Address // owner of the node's AdmissionQueue; gets Enter and Leave
 }
 
-// Done tells the parent how it ended. Without Err the machine is at Index, durable.
+// Done tells the parent the outcome of the transfer. If Err is nil, the state machine is durably at Index.
 type Done struct {
 	Index, Term uint64
 	ConfState   []byte
@@ -40,10 +40,11 @@ type Done struct {
 	Err         error
 }
 
-// window is how many pieces may be on their way from the reader to the machine.
+// window is how many chunks may be on their way from the reader to the machine.
 const window = 4
 
-// refusedFor is how long a machine that can take nothing, for want of room on the disk, is not asked again.
+// refusedFor is the delay before a failure is reported when the state machine cannot receive a snapshot, as
+// on a full disk.
 const refusedFor = 10 * time.Second
 
 // Spec returns the actor, to be spawned by the group.
@@ -51,22 +52,22 @@ func Spec(config Config) kit.Spec {
 	return kit.Spec{New: func() kit.Actor { return &Actor{config: config} }}
 }
 
-// Actor fetches one state.
+// Actor fetches one snapshot.
 type Actor struct {
-	config  Config
-	stream  applier.Stream
-	head    head
-	pieces  int // that have been handed to the machine
-	taken   int // and that it has taken
-	ended   bool
-	settled bool // the parent has been told
+	config   Config
+	stream   applier.Stream
+	header   header
+	chunks   int // chunks sent to the applier
+	taken    int // chunks that the applier has restored
+	ended    bool
+	reported bool // the parent has been told
 }
 
 // Receive implements kit.Actor.
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
-		a.config.Line.Tell(Enter{Who: c.Self(), Group: a.config.Group})
+		a.config.Admission.Tell(Enter{Who: c.Self(), Group: a.config.Group})
 	case Admitted:
 		a.config.Applier.Tell(applier.Have{ReplyTo: c.Self()})
 	case applier.Held:
@@ -86,8 +87,8 @@ func (a *Actor) Receive(c *kit.Context) {
 
 func (a *Actor) onHeld(c *kit.Context, m applier.Held) {
 	if m.Err != nil {
-		// The leader offers its state again at once, and the machine would say the same.
-		a.config.Line.Tell(Leave{c.Self()})
+		// Delay the failure: the leader would resend MsgSnap at once, with the same result.
+		a.config.Admission.Tell(Leave{c.Self()})
 		c.After(refusedFor, ended{m.Err})
 		return
 	}
@@ -97,31 +98,31 @@ func (a *Actor) onHeld(c *kit.Context, m applier.Held) {
 	}
 	self := c.Self()
 	a.stream = a.config.Pull(a.config.From, a.config.Group, m.Have,
-		func(piece []byte) { self.Tell(arrived{piece}) }, func(err error) { self.Tell(ended{err}) })
+		func(chunk []byte) { self.Tell(arrived{chunk}) }, func(err error) { self.Tell(ended{err}) })
 	for range window {
 		a.stream.More()
 	}
 }
 
 func (a *Actor) onArrived(c *kit.Context, m arrived) {
-	if a.pieces == 0 && a.head.index == 0 {
-		if err := a.head.decode(m.piece); err != nil {
-			a.settle(c, Done{Err: err})
+	if a.chunks == 0 && a.header.index == 0 {
+		if err := a.header.decode(m.chunk); err != nil {
+			a.reportDone(c, Done{Err: err})
 			return
 		}
 		a.stream.More()
 		return
 	}
 	a.config.Applier.Tell(applier.Take{
-		Piece: m.piece, First: a.pieces == 0, ReplyTo: c.Self(), Token: uint64(a.pieces),
+		Chunk: m.chunk, First: a.chunks == 0, ReplyTo: c.Self(), Token: uint64(a.chunks),
 	})
-	a.pieces++
-	a.config.Janitor.Tell(janitor.Copied{Group: a.config.Group, Bytes: int64(len(m.piece))})
+	a.chunks++
+	a.config.Janitor.Tell(janitor.Copied{Group: a.config.Group, Bytes: int64(len(m.chunk))})
 }
 
 func (a *Actor) onTaken(c *kit.Context, m applier.Taken) {
 	if m.Err != nil {
-		a.settle(c, Done{Err: fmt.Errorf("piece %d: %w", m.Token, m.Err)})
+		a.reportDone(c, Done{Err: fmt.Errorf("chunk %d: %w", m.Token, m.Err)})
 		return
 	}
 	a.taken++
@@ -131,7 +132,7 @@ func (a *Actor) onTaken(c *kit.Context, m applier.Taken) {
 
 func (a *Actor) onEnded(c *kit.Context, m ended) {
 	if m.err != nil {
-		a.settle(c, Done{Err: m.err})
+		a.reportDone(c, Done{Err: m.err})
 		return
 	}
 	a.ended = true
@@ -140,26 +141,26 @@ func (a *Actor) onEnded(c *kit.Context, m ended) {
 
 func (a *Actor) maybeFinish(c *kit.Context) {
 	switch {
-	case !a.ended || a.taken < a.pieces || a.settled:
-	case a.pieces == 0:
-		a.settle(c, Done{Err: errEmpty})
+	case !a.ended || a.taken < a.chunks || a.reported:
+	case a.chunks == 0:
+		a.reportDone(c, Done{Err: errEmpty})
 	default:
 		a.config.Applier.Tell(applier.Finish{ReplyTo: c.Self()})
 	}
 }
 
 func (a *Actor) onFinished(c *kit.Context, m applier.Finished) {
-	a.settle(c, Done{
-		Index: a.head.index, Term: a.head.term, ConfState: a.head.conf, Machine: m.Machine, Err: m.Err,
+	a.reportDone(c, Done{
+		Index: a.header.index, Term: a.header.term, ConfState: a.header.conf, Machine: m.Machine, Err: m.Err,
 	})
 }
 
-// settle tells the parent, once.
-func (a *Actor) settle(c *kit.Context, d Done) {
-	if a.settled {
+// reportDone tells the parent, once.
+func (a *Actor) reportDone(c *kit.Context, d Done) {
+	if a.reported {
 		return
 	}
-	a.settled = true
+	a.reported = true
 	c.Parent().Tell(d)
 }
 
@@ -167,5 +168,5 @@ func (a *Actor) close(c *kit.Context) {
 	if a.stream != nil {
 		a.stream.Close()
 	}
-	a.config.Line.Tell(Leave{c.Self()})
+	a.config.Admission.Tell(Leave{c.Self()})
 }

@@ -19,29 +19,29 @@ type world struct {
 	t              *testing.T
 	system         *kit.System
 	parent, target *kittest.Probe
-	line           *Line
+	line           *AdmissionQueue
 	host           kit.Address // has the line
-	opened         chan []byte // what the machine was said to have
-	source         *pieces
+	opened         chan []byte // what the machine has reported as its state
+	source         *chunks
 }
 
-func newWorld(t *testing.T, source *pieces) *world {
+func newWorld(t *testing.T, source *chunks) *world {
 	system := kit.NewSystem(kit.SystemConfig{})
 	t.Cleanup(system.Shutdown)
 	return newWorldIn(t, system, source)
 }
 
-func newWorldIn(t *testing.T, system *kit.System, source *pieces) *world {
+func newWorldIn(t *testing.T, system *kit.System, source *chunks) *world {
 	w := &world{
 		t: t, system: system, parent: kittest.NewProbe(system, "group"), target: kittest.NewProbe(system, "applier"),
-		line: NewLine(1), opened: make(chan []byte, 1), source: source,
+		line: NewAdmissionQueue(1), opened: make(chan []byte, 1), source: source,
 	}
 	w.host = system.Spawn("host", kit.Spec{New: func() kit.Actor { return host{w.line} }})
 	return w
 }
 
 // host has a line and nothing else.
-type host struct{ line *Line }
+type host struct{ line *AdmissionQueue }
 
 // Receive implements kit.Actor.
 func (h host) Receive(c *kit.Context) {
@@ -55,7 +55,7 @@ func (h host) Receive(c *kit.Context) {
 
 func (w *world) start(name string) kit.Address {
 	return w.parent.Spawn(w.t, name, Spec(Config{
-		Group: 5, From: 2, Applier: w.target.Address, Line: w.host,
+		Group: 5, From: 2, Applier: w.target.Address, Admission: w.host,
 		Open: func(_ context.Context, node int32, group wal.GroupID, have []byte) (applier.Source, error) {
 			if node != 2 || group != 5 {
 				return nil, fmt.Errorf("asked node %d for group %d", node, group)
@@ -66,22 +66,22 @@ func (w *world) start(name string) kit.Address {
 	}))
 }
 
-// pieces is a source out of memory.
-type pieces struct {
+// chunks is a source out of memory.
+type chunks struct {
 	all    [][]byte
 	err    error // at the end; nil stands for io.EOF
 	closed chan struct{}
 }
 
-func sourceOf(h head, all ...string) *pieces {
-	p := &pieces{all: [][]byte{h.encode()}, closed: make(chan struct{})}
+func sourceOf(h header, all ...string) *chunks {
+	p := &chunks{all: [][]byte{h.encode()}, closed: make(chan struct{})}
 	for _, one := range all {
 		p.all = append(p.all, []byte(one))
 	}
 	return p
 }
 
-func (p *pieces) Next() ([]byte, error) {
+func (p *chunks) Next() ([]byte, error) {
 	if len(p.all) == 0 {
 		if p.err != nil {
 			return nil, p.err
@@ -93,14 +93,14 @@ func (p *pieces) Next() ([]byte, error) {
 	return one, nil
 }
 
-func (p *pieces) Close() { close(p.closed) }
+func (p *chunks) Close() { close(p.closed) }
 
-// take answers the next piece that the machine gets.
+// take answers the next chunk that the machine gets.
 func (w *world) take(want string, first bool, err error) {
 	w.t.Helper()
 	m := kittest.Expect[applier.Take](w.t, w.target, kittest.Deadline)
-	if string(m.Piece) != want || m.First != first {
-		w.t.Fatalf("got piece %q, first: %t, want %q, %t", m.Piece, m.First, want, first)
+	if string(m.Chunk) != want || m.First != first {
+		w.t.Fatalf("got chunk %q, first: %t, want %q, %t", m.Chunk, m.First, want, first)
 	}
 	m.ReplyTo.Tell(applier.Taken{Token: m.Token, Err: err})
 }
@@ -115,12 +115,12 @@ func (w *world) begin() {
 	}
 }
 
-func TestAStateIsFetchedPieceByPiece(t *testing.T) {
-	h := head{index: 40, term: 3, conf: []byte("members")}
+func TestASnapshotIsFetchedChunkByChunk(t *testing.T) {
+	h := header{index: 40, term: 3, conf: []byte("members")}
 	w := newWorld(t, sourceOf(h, "a", "b", "c", "d", "e", "f"))
 	w.begin()
-	for i, piece := range []string{"a", "b", "c", "d", "e", "f"} {
-		w.take(piece, i == 0, nil)
+	for i, chunk := range []string{"a", "b", "c", "d", "e", "f"} {
+		w.take(chunk, i == 0, nil)
 	}
 	finish := kittest.Expect[applier.Finish](t, w.target, kittest.Deadline)
 	finish.ReplyTo.Tell(applier.Finished{Machine: []byte("state")})
@@ -132,9 +132,9 @@ func TestAStateIsFetchedPieceByPiece(t *testing.T) {
 	<-w.source.closed
 }
 
-// TestTheReaderWaitsForTheMachine: no more than window pieces are on their way, however fast the other node is.
+// TestTheReaderWaitsForTheMachine: no more than window chunks are on their way, however fast the other node is.
 func TestTheReaderWaitsForTheMachine(t *testing.T) {
-	source := sourceOf(head{index: 1, term: 1, conf: []byte("m")}, "a", "b", "c", "d", "e", "f", "g", "h")
+	source := sourceOf(header{index: 1, term: 1, conf: []byte("m")}, "a", "b", "c", "d", "e", "f", "g", "h")
 	w := newWorld(t, source)
 	w.begin()
 	var waiting []applier.Take
@@ -145,8 +145,8 @@ func TestTheReaderWaitsForTheMachine(t *testing.T) {
 	for _, m := range waiting {
 		m.ReplyTo.Tell(applier.Taken{Token: m.Token})
 	}
-	for _, piece := range []string{"e", "f", "g", "h"} {
-		w.take(piece, false, nil)
+	for _, chunk := range []string{"e", "f", "g", "h"} {
+		w.take(chunk, false, nil)
 	}
 	kittest.Expect[applier.Finish](t, w.target, kittest.Deadline)
 }
@@ -171,14 +171,14 @@ func TestAMachineWithoutRoomIsLeftAlone(t *testing.T) {
 func TestWhatGoesWrongIsTold(t *testing.T) {
 	broken := errors.New("broken")
 	for name, c := range map[string]struct {
-		source *pieces
+		source *chunks
 		take   error
 		want   error
 	}{
-		"stream":  {&pieces{err: broken, closed: make(chan struct{})}, nil, broken},
-		"piece":   {sourceOf(head{index: 9, term: 1, conf: []byte("m")}, "a"), broken, broken},
-		"nothing": {sourceOf(head{index: 9, term: 1, conf: []byte("m")}), nil, errEmpty},
-		"no head": {&pieces{all: [][]byte{{7}}, closed: make(chan struct{})}, nil, nil},
+		"stream":  {&chunks{err: broken, closed: make(chan struct{})}, nil, broken},
+		"chunk":   {sourceOf(header{index: 9, term: 1, conf: []byte("m")}, "a"), broken, broken},
+		"nothing": {sourceOf(header{index: 9, term: 1, conf: []byte("m")}), nil, errEmpty},
+		"no head": {&chunks{all: [][]byte{{7}}, closed: make(chan struct{})}, nil, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, c.source)
@@ -223,7 +223,7 @@ func TestFetchesWaitInLine(t *testing.T) {
 	end(2)
 	begins(3)
 	end(3)
-	if len(w.line.inside)+len(w.line.waiting) != 0 {
+	if len(w.line.running)+len(w.line.waiting) != 0 {
 		t.Fatalf("got %+v at the end, want nobody in line", w.line)
 	}
 }

@@ -1,8 +1,10 @@
-// Package catchup is the actor that copies the state of another replica when the leader no longer has the
-// entries that this replica lacks. It lives as long as the copy takes.
+// Package catchup is the receiving side of a Raft snapshot transfer. A follower spawns this actor when the
+// leader no longer has the entries that the follower lacks. The actor streams the snapshot in chunks from the
+// leader's node into the local state machine, and lives for one transfer. group/snapshot_transfer.go
+// describes the whole protocol.
 //
-// It does not know what the state consists of (the machines do) or which replica needs one (the core does),
-// and it does not retry: the leader offers its state again, and the replica goes on from what it has by then.
+// The actor does not know what a snapshot contains (applier.Snapshotter does), and it does not retry. After a
+// failure the leader sends MsgSnap again, and a new transfer resumes from what the state machine has by then.
 //
 //	Name      catchup
 //	Parent    group-<name>
@@ -18,16 +20,18 @@
 //
 // # Steps
 //
-//	waiting     in the Line: a node copies only so many states at once
-//	asking      the machine is asked what it has
-//	refused     the machine can take nothing now; the actor retries after a while, out of the line
-//	fetching    piece by piece; the next one is asked for when one before has been taken
-//	finishing   the machine makes the state durable
-//	done        the parent is told, and stops this actor
+//	waiting     in the AdmissionQueue, which limits the node's concurrent transfers
+//	asking      the state machine reports what it already has
+//	refused     the state machine cannot receive now; the actor leaves the queue, and fails after a delay
+//	fetching    chunks arrive; at most four are on their way to the state machine
+//	finishing   the state machine makes the snapshot durable
+//	done        the parent gets Done, and stops this actor
 //
 // # Format of the stream
 //
-// The first piece is a head of this package; all others belong to the machines.
+// The first chunk is a header that this package defines. The state machine defines all others.
 //
 //	| version 1 | index u64 | term u64 | membership ... |    big endian
+//
+// This package is not part of the supported API.
 package catchup

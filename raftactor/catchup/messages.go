@@ -5,20 +5,20 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Enter asks Config.Line for permission to copy a state. Answered with Admitted when there is a free place.
+// Enter asks Config.Admission for permission to start a snapshot transfer. The response is Admitted.
 type Enter struct {
 	Who   kit.Address
-	Group wal.GroupID // that is to be copied
+	Group wal.GroupID // the group whose snapshot is fetched
 }
 
 // Admitted answers Enter.
 type Admitted struct{}
 
-// Leave gives the place, or the wait for one, back to Config.Line.
+// Leave tells Config.Admission that a transfer has ended or no longer waits.
 type Leave struct{ Who kit.Address }
 
-// arrived brings a piece from the reader.
-type arrived struct{ piece []byte }
+// arrived brings a chunk from the reader.
+type arrived struct{ chunk []byte }
 
-// ended says that the reader is at the end of the state, or why it cannot get there.
+// ended reports the end of the snapshot, or the error that stopped the transfer.
 type ended struct{ err error }

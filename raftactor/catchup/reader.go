@@ -9,8 +9,8 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// stream is the reader's side of a fetch: a goroutine that waits for the network and hands pieces to the
-// actor, never more than window that the machine has not taken.
+// stream controls the I/O goroutine that reads chunks from the network and sends them to the actor. Credits
+// limit the chunks that the state machine has not restored yet to window.
 type stream struct {
 	cancel  context.CancelFunc
 	credits chan struct{}
@@ -35,7 +35,7 @@ func (s *stream) Close() { s.cancel() }
 func (s *stream) run(ctx context.Context, config Config, have []byte, actor kit.Address) {
 	defer func() {
 		if reason := recover(); reason != nil {
-			actor.Tell(ended{fmt.Errorf("reader of a state panicked: %v", reason)})
+			actor.Tell(ended{fmt.Errorf("snapshot reader panicked: %v", reason)})
 		}
 	}()
 	actor.Tell(ended{s.read(ctx, config, have, actor)})
@@ -54,13 +54,13 @@ func (s *stream) read(ctx context.Context, config Config, have []byte, actor kit
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		piece, err := source.Next()
+		chunk, err := source.Next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		actor.Tell(arrived{piece})
+		actor.Tell(arrived{chunk})
 	}
 }

@@ -14,22 +14,24 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
-// Config has the settings of the actor of a group.
+// Config configures the actor of one replica.
 type Config struct {
 	Group   wal.GroupID
 	Name    string
 	Replica uint64
-	Voters  []uint64 // of a group that the write-ahead log does not know yet
-	// Former are the groups that this one replaces, the newest first: see inherit. Their replicas on this
-	// node must have been stopped. Term is above all of their terms; 0 for a group that replaces none.
+	Voters  []uint64 // initial voters; used only if the WAL has no state for the group
+	// Former are the groups that this one replaces after a quorum loss, newest first; see
+	// recovery_adopt_log.go. Their replicas on this node must have been stopped. Term is higher than all of
+	// their terms, and 0 for a group that replaces none.
 	Former      []wal.GroupID
 	Term        uint64
 	Incarnation uint32 // of the host, different for each actor that it starts; not 0
 	Open        applier.Open
 	Rebuild     bool // this process has had the machine open before
 	Prompt      bool // see CoreConfig
-	// Place returns what writes large entries to where the machine will want them, given the entries that the
-	// write-ahead log holds; nil: all go to the log. It is called at the start of each life, before Open.
+	// NewDirectWriter returns the writer that stores large entries directly in the state machine's files,
+	// bypassing the WAL. loaded are the entries that the WAL holds. It is called at the start of each
+	// incarnation, before Open. If NewDirectWriter is nil, all entries go to the WAL.
 	Place   func(loaded []wal.Entry) walactor.Placer
 	Events  kit.Address // gets LeaderChanged
 	WAL     kit.Address
@@ -37,35 +39,35 @@ type Config struct {
 	Links   kit.Address // gets Send; zero: there are no peers
 	Status  *Status
 
-	NodeOf  func(replica uint64) int32
-	Alive   func(node int32) bool
-	Leaving func(node int32) bool
-	Fetch   catchup.Open // nil: there are no other nodes
-	Pull    catchup.Pull // instead of Fetch, if it is not nil
-	Line    kit.Address  // catchup.Config.Line
-	Tails   *TailBudget
-	// Wanted keeps the membership that should be over the lives of the unit.
+	NodeOf    func(replica uint64) int32
+	Alive     func(node int32) bool
+	Leaving   func(node int32) bool
+	Fetch     catchup.Open // nil: there are no other nodes
+	Pull      catchup.Pull // instead of Fetch, if it is not nil
+	Admission kit.Address  // admission queue for snapshot transfers
+	Tails     *TailBudget
+	// Wanted holds the target membership, so that it survives a rebuild of the actor.
 	Wanted *atomic.Pointer[Want]
 }
 
 // Actor drives a Core.
 type Actor struct {
-	config     Config
-	core       *Core       // nil until the state is loaded, and after the end
-	applier    kit.Address // of the same life as core
-	proposals  []Propose   // of this turn, not yet given to core
-	told       LeaderChanged
-	bootstrap  *wal.Update // on its way to the disk
-	early      []Step      // that came before the state was loaded
-	discarding bool        // the state in the log is being removed, see ofAnotherKind
-	life       uint64      // of the group, as the write-ahead log counts them
-	catchup    kit.Address // zero: none is under way
-	placer     walactor.Placer
-	embedding  embedding
+	config       Config
+	core         *Core       // nil until the state is loaded, and after the end
+	applier      kit.Address // started together with core
+	proposals    []Propose   // of this turn, not yet given to core
+	announced    LeaderChanged
+	bootstrap    *wal.Update // the group's first WAL update, until it is durable
+	early        []Step      // messages that arrived before the state was loaded
+	discarding   bool        // the state in the log is being removed, see ofAnotherKind
+	generation   uint64      // the group's generation in the WAL
+	catchup      kit.Address // the running snapshot transfer; zero if there is none
+	directWriter walactor.Placer
+	inlining     inlining
 }
 
-// Spec returns the actor of a group, to be spawned by the host. log is shared by all groups. A failure of the
-// applier is one of the group: they are one unit.
+// Spec returns the actor of a group, to be spawned by the host. A failure of the applier escalates to this
+// actor, so the two are rebuilt as one unit.
 func Spec(config Config) kit.Spec {
 	return kit.Spec{
 		New:      func() kit.Actor { return &Actor{config: config} },
@@ -83,7 +85,7 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.turn(c, m)
 	case kit.Terminated:
 		a.catchup = kit.Address{} // the applier ends with this actor only
-		a.embedding = embedding{}
+		a.inlining = inlining{}
 	case kit.Stopping:
 		a.stop()
 	}
@@ -117,15 +119,15 @@ func (a *Actor) handle(c *kit.Context, message any) {
 	case janitor.Checkpointed:
 		a.checkpointed(m)
 	case applier.Share:
-		a.share(m)
+		a.openSnapshot(m)
 	case Want:
 		a.want(m)
 	case DescribeMembers:
 		a.describe(c, m)
 	case DescribeStanding:
-		a.tellStanding(m)
+		a.describeReplica(m)
 	case walactor.Embedded:
-		a.embedded(c, m)
+		a.inlined(c, m)
 	case catchup.Done:
 		a.caughtUp(c, m)
 	case Transfer:
@@ -135,14 +137,14 @@ func (a *Actor) handle(c *kit.Context, message any) {
 	case NodeChanged:
 		a.nodeChanged(m)
 	default:
-		if a.core != nil { // else it is for a life that is over, or comes again
+		if a.core != nil { // otherwise the message is stale, or will be repeated
 			a.tellCore(message)
 		}
 	}
 }
 
-// maxEarly is how many messages are kept while the state is being loaded. They are few: a group that has just
-// been made is asked for its vote by the others, and without it their election would have to be held again.
+// maxEarly is how many Step messages are buffered while the state is loaded. A new group gets vote requests
+// from its peers at once, and dropping them would make the peers repeat the election.
 const maxEarly = 16
 
 func (a *Actor) step(m Step) {
@@ -156,8 +158,8 @@ func (a *Actor) step(m Step) {
 	}
 }
 
-// nodeChanged tells the core. One that is not loaded yet will not hear that a node has gone, so it must not
-// get what that node has sent either: it would follow a leader that is no more.
+// nodeChanged passes a link event to the core. If the core does not exist yet, it will never learn that the
+// node went down. So the buffered messages of that node are dropped, or the core would follow a dead leader.
 func (a *Actor) nodeChanged(m NodeChanged) {
 	switch {
 	case a.core != nil:
@@ -203,28 +205,28 @@ func (a *Actor) load(c *kit.Context, group wal.GroupID) {
 func (a *Actor) loaded(c *kit.Context, m walactor.Loaded) {
 	own := m.Group == a.config.Group
 	if own {
-		a.life = max(a.life, m.Life) // one that this process asked for before is told late
+		a.generation = max(a.generation, m.Life) // the response to an earlier Load may arrive late
 	}
 	switch {
 	case !ofIncarnation(m.Token, a.config.Incarnation):
-	case own && m.Found && ofAnotherKind(m.State, a.config.Replica): // be it readable or not
+	case own && m.Found && ofAnotherKind(m.State, a.config.Replica): // even if the state is unreadable
 		a.discard(c)
-	case m.Err != nil && (own || !isBare(m.State)):
-		panic(a.unloaded(m))
+	case m.Err != nil && (own || !isWitnessState(m.State)):
+		panic(a.loadError(m))
 	case !own:
-		a.inherit(c, m)
+		a.adoptLog(c, m)
 	case m.Found:
 		a.start(c, m.State)
-	case len(a.config.Voters) == 0: // joins a group that others have founded
+	case len(a.config.Voters) == 0: // joins an existing group
 		a.start(c, wal.State{Group: a.config.Group})
 	default:
-		a.found(c, a.config.Former)
+		a.initialize(c, a.config.Former)
 	}
 }
 
-// unloaded returns why a group cannot start. Files that the log refers to may have disappeared, or been
-// damaged, since the last process: then this replica has lost data.
-func (a *Actor) unloaded(m walactor.Loaded) error {
+// loadError returns the reason why a group cannot start. If files that the WAL refers to were lost or damaged
+// since the previous process, the replica has lost data.
+func (a *Actor) loadError(m walactor.Loaded) error {
 	err := fmt.Errorf("load raft group %d: %w", m.Group, m.Err)
 	if _, damaged := errors.AsType[*wal.CorruptError](err); damaged && !a.config.Rebuild {
 		return &applier.ForgottenError{Err: err}
@@ -241,9 +243,9 @@ func (a *Actor) discard(c *kit.Context) {
 	})
 }
 
-// found writes the first state of a group, unless one of the former groups may have one for it. Nothing
-// else of the group happens before it is durable.
-func (a *Actor) found(c *kit.Context, former []wal.GroupID) {
+// initialize writes the first state of a group, or first loads a former group whose log it may adopt. The
+// group does nothing else until that state is durable.
+func (a *Actor) initialize(c *kit.Context, former []wal.GroupID) {
 	if len(former) > 0 {
 		a.load(c, former[0])
 		return
@@ -254,7 +256,7 @@ func (a *Actor) found(c *kit.Context, former []wal.GroupID) {
 	}
 	first.Hard.Term = max(first.Hard.Term, a.config.Term)
 	if IsWitness(a.config.Replica) {
-		first.Checkpoint.Machine = bareState
+		first.Checkpoint.Machine = witnessCheckpoint
 	}
 	a.write(c, first)
 }
@@ -267,7 +269,8 @@ func (a *Actor) write(c *kit.Context, first wal.Update) {
 func (a *Actor) appended(c *kit.Context, m walactor.Appended) {
 	switch {
 	case !ofIncarnation(m.Token, a.config.Incarnation):
-	case m.Group != a.config.Group: // a former one that was forgotten, or will be at the next start
+	// A former group was removed. If that failed, the next start repeats it.
+	case m.Group != a.config.Group:
 	case m.Err != nil:
 		panic(fmt.Errorf("append to the log of raft group %d: %w", a.config.Group, m.Err))
 	case a.discarding:
@@ -282,8 +285,8 @@ func (a *Actor) appended(c *kit.Context, m walactor.Appended) {
 	}
 }
 
-// start brings the unit to life. The applier opens its machine in its own first turn, while raft is
-// already at work.
+// start creates the core and spawns the applier. The applier opens its state machine in its own first turn,
+// while raft is already running.
 func (a *Actor) start(c *kit.Context, state wal.State) {
 	a.forgetFormer(c)
 	log := &raftLogger{c.Log(), a.config.Name}
@@ -297,14 +300,14 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 	}
 	a.core = core
 	if a.config.Place != nil {
-		a.placer = a.config.Place(state.Entries)
+		a.directWriter = a.config.Place(state.Entries)
 	}
 	a.config.Status.checkpoint.Store(state.Checkpoint.Index)
 	a.applier = c.Spawn("applier", applier.Spec(applier.Config{
 		Group: a.config.Group, Incarnation: a.config.Incarnation, Open: a.config.Open,
 		Rebuild: a.config.Rebuild, Checkpoint: state.Checkpoint, Log: c.Log(),
 	}))
-	a.config.Janitor.Tell(janitor.Register{Group: a.config.Group, Who: c.Self(), Life: a.life})
+	a.config.Janitor.Tell(janitor.Register{Group: a.config.Group, Who: c.Self(), Life: a.generation})
 	for _, m := range a.early {
 		a.step(m)
 	}
@@ -319,9 +322,9 @@ func (a *Actor) capture(m janitor.Capture) {
 	}
 }
 
-// checkpointed passes on that a checkpoint is durable, except for that of a first state that is only partly
-// copied. If another group is founded in place of this one, it begins empty, and a log that knows of a
-// checkpoint refuses that.
+// checkpointed tells the applier that a checkpoint is durable. It skips the checkpoint of a first snapshot
+// that is only partly transferred: a group that replaces this one would start empty, which a partition log
+// that knows of a checkpoint rejects.
 func (a *Actor) checkpointed(m janitor.Checkpointed) {
 	if a.core != nil && m.Index >= bootstrapIndex {
 		a.config.Status.checkpoint.Store(m.Index)
@@ -329,7 +332,7 @@ func (a *Actor) checkpointed(m janitor.Checkpointed) {
 	}
 }
 
-// propose gives the proposals of the turn to the core, which answers for them from then on.
+// propose passes the turn's proposals to the core, which from then on is responsible for answering them.
 func (a *Actor) propose() {
 	if len(a.proposals) == 0 {
 		return
@@ -361,13 +364,13 @@ func (a *Actor) perform(c *kit.Context) {
 	a.config.Status.publish(a.core)
 }
 
-// carryOut carries out effects. An answer, or a waiter that is passed on, leaves the effects before it is
-// sent, so that after a panic the rest has exactly those that were not answered.
+// carryOut sends the messages that effects call for. Each response or waiter is removed from effects before
+// it is sent, so after a panic effects holds exactly those that are still unanswered.
 func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 	for _, one := range effects.Appends {
 		a.config.WAL.Tell(walactor.Append{
 			Update: one.Update, ReplyTo: c.Self(), Token: one.Token,
-			Placer: a.placer, Inline: a.embedding.holds(),
+			Placer: a.directWriter, Inline: a.inlining.forbidsDirectWrites(),
 		})
 	}
 	if len(effects.Send) > 0 {
@@ -396,9 +399,10 @@ func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 	}
 }
 
-// announce tells who leads. The status has it before: whoever is built too late for the message looks there.
+// announce publishes a leader change. It updates the Status before it sends the event, so an actor that
+// starts too late for the event finds the change there.
 func (a *Actor) announce(c *kit.Context, change LeaderChanged) {
-	a.told = change
+	a.announced = change
 	a.config.Status.publish(a.core)
 	a.config.Events.Tell(change)
 	event := c.Log().Debug()
@@ -411,8 +415,8 @@ func (a *Actor) announce(c *kit.Context, change LeaderChanged) {
 		Uint64("term", change.Term).Msg(text)
 }
 
-// stop ends the unit, possibly after a panic in the middle of a turn, and answers everybody that waits for
-// it. The applier is stopped after this, and refuses the waiters that it got.
+// stop answers all waiting callers when the actor stops, possibly after a panic in the middle of a turn. The
+// applier stops afterwards and fails the waiters that were handed to it.
 func (a *Actor) stop() {
 	for _, p := range a.proposals {
 		p.Refuse(kit.ErrStopped)
@@ -430,7 +434,7 @@ func (a *Actor) stop() {
 	a.proposals, a.core, a.early = nil, nil, nil
 	a.config.Status.stopped()
 	a.config.Janitor.Tell(janitor.Unregister{Group: a.config.Group})
-	if a.told.Leader != 0 {
-		a.config.Events.Tell(LeaderChanged{Group: a.config.Group, Term: a.told.Term})
+	if a.announced.Leader != 0 {
+		a.config.Events.Tell(LeaderChanged{Group: a.config.Group, Term: a.announced.Term})
 	}
 }

@@ -21,7 +21,7 @@ func TestNobodyHasCaughtUpBeforeTheMachineIsOpen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	core.election.resigned = true
+	core.election.shuttingDown = true
 	hasCaughtUp := func() (told bool) {
 		for e := core.Effects(); e != nil; e = core.Effects() {
 			told = told || e.CaughtUp

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/chronik-go/chronik/raftactor/group/internal/logtail"
 )
 
 var seedFlag = flag.Uint64("seed", 0, "seed of the random tests; 0: a new one")
@@ -81,7 +83,7 @@ func newClusterOn(t *testing.T, seed uint64, ids, founders []uint64, nodeOf func
 		r.alive = func(node int32) bool { return !c.cut[pair(r.node(), node)] }
 		r.leaving = func(node int32) bool { // half of them never hear of it
 			return r.id%2 == 0 && slices.ContainsFunc(c.replicas, func(other *replica) bool {
-				return other.node() == node && other.resigned()
+				return other.node() == node && other.shuttingDown()
 			})
 		}
 		c.replicas = append(c.replicas, r)
@@ -96,7 +98,7 @@ func pair(a, b int32) [2]int32 { return [2]int32{min(a, b), max(a, b)} }
 
 func (r *replica) node() int32 { return r.nodeOf(r.id) }
 
-// inPlace tells whether a replica runs: its node may still hold another one, that it is to take the place of.
+// inPlace reports whether a replica runs: its node may still hold another one, that it is to take the place of.
 func (c *cluster) inPlace(r *replica) bool {
 	var leader *replica
 	for _, one := range c.replicas {
@@ -267,7 +269,7 @@ func (c *cluster) changeMembers() {
 	}
 }
 
-// taken tells whether a node cannot get a witness: it holds a replica, or is to hold one. Who decides on the
+// taken reports whether a node cannot get a witness: it holds a replica, or is to hold one. Who decides on the
 // members seats none there.
 func (c *cluster) taken(node int32) bool {
 	holders := WithoutWitnesses(c.want.Voters)
@@ -375,7 +377,7 @@ func (c *cluster) propose(r *replica) {
 	r.run()
 }
 
-// crash ends a unit; the wal works on, so what was appended lands before the next incarnation loads, and
+// crash ends a unit; the WAL works on, so what was appended lands before the next incarnation loads, and
 // the answers come late.
 func (c *cluster) crash(r *replica) {
 	c.counts["crash"]++
@@ -417,13 +419,13 @@ func (c *cluster) checkpoint(r *replica) {
 	c.counts["checkpoint"]++
 }
 
-func (r *replica) resigned() bool { return r.core != nil && r.core.election.resigned }
+func (r *replica) shuttingDown() bool { return r.core != nil && r.core.election.shuttingDown }
 
 // heal stops the chaos and lets everything finish. Who has resigned stays after all.
 func (c *cluster) heal() {
 	c.chaos = false
 	for _, r := range c.replicas {
-		r.core.election.resigned = false
+		r.core.election.shuttingDown = false
 	}
 	for _, a := range c.replicas {
 		for _, b := range c.replicas {
@@ -455,9 +457,9 @@ func (c *cluster) describe() string {
 		k := r.core
 		fmt.Fprintf(&b, "%d: leader=%d term=%d ready=%t %+v log %d..%d commit=%d handed=%d applied=%d insync=%v "+
 			"want=%+v transfer to %d, stand %d, %v fetches=%v running=%t conf proposed %d\n", r.id, k.leader, k.term,
-			k.preparer != nil, k.members, k.tail.prevIndex, k.last, k.hard.Commit, k.handed, k.applied, k.insync.ids,
-			k.want.Want, k.transfer.to, k.election.stand, k.node.BasicStatus().RaftState, r.fetches,
-			k.install.running, k.want.proposed)
+			k.preparer != nil, k.members, k.tail.PrevIndex(), k.last, k.hard.Commit, k.handed, k.applied, k.isr.ids,
+			k.want.Want, k.transfer.to, k.election.campaignIn, k.node.BasicStatus().RaftState, r.fetches,
+			k.snapshotTransfer.running, k.want.proposed)
 	}
 	return b.String()
 }
@@ -546,15 +548,15 @@ func (c *cluster) verify() {
 		if r.core.pending != (load{}) || r.core.waiters.len() != 0 {
 			c.t.Fatalf("replica %d still counts %+v pending and %d waiters", r.id, r.core.pending, r.core.waiters.len())
 		}
-		if want := r.core.tail.recount(); r.core.tail.bytes != want {
-			c.t.Fatalf("replica %d counts %d bytes in its tail, has %d", r.id, r.core.tail.bytes, want)
+		if want := recount(&r.core.tail); r.core.tail.Bytes() != want {
+			c.t.Fatalf("replica %d counts %d bytes in its tail, has %d", r.id, r.core.tail.Bytes(), want)
 		}
 	}
 }
 
-func (t *tail) recount() (n int64) {
-	for _, e := range t.entries {
-		n += entryBytes(e)
+func recount(t *logtail.Tail) (n int64) {
+	for _, e := range t.All() {
+		n += logtail.EntryBytes(e)
 	}
 	return n
 }

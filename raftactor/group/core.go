@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/chronik-go/chronik/raftactor/applier"
+	"github.com/chronik-go/chronik/raftactor/group/internal/logtail"
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
@@ -14,35 +15,37 @@ import (
 type CoreConfig struct {
 	Group   wal.GroupID
 	Replica uint64
-	// Incarnation tells the answers to this core from those to its predecessors; see token.
+	// Incarnation distinguishes responses to this core from responses to its predecessors; see token.
 	Incarnation uint32
 	Log         raft.Logger
-	// NodeOf tells which node holds a replica, and Alive whether that node can be reached from here. Nil stands
-	// for a node for each replica, all of them reachable.
+	// NodeOf returns the node that hosts a replica, and Alive reports whether that node is reachable. By
+	// default each replica has its own node, and all nodes are reachable.
 	NodeOf func(replica uint64) int32
 	Alive  func(node int32) bool
-	// Leaving tells whether a node is about to stop, so that its replicas shall lead no more; nil: none is.
+	// Leaving reports whether a node is in controlled shutdown, so that its replicas must not become leaders.
+	// It may be nil.
 	Leaving func(node int32) bool
-	// Want is the membership that should be, as far as it is known at the start.
+	// Want is the target membership, if it is known at the start.
 	Want *Want
-	// Prompt has followers hear of each commit at once, however many there are.
+	// Prompt sends each new commit index to the followers at once, even under load; see commitNotifier.
 	Prompt bool
-	// Tails bounds what all groups of the node keep for peers that lag; nil bounds each group by itself.
+	// Tails bounds the entries that all groups of the node keep in memory for lagging peers. If it is nil,
+	// only the limits per group apply.
 	Tails *TailBudget
 }
 
-// Core is one replica of a Raft group as a step machine: calls go in, Effects come out. It does no input
-// or output, has no clock, starts nothing, and belongs to one caller.
+// Core is one replica of a Raft group as a pure state machine: calls go in, Effects come out. It does no I/O,
+// has no clock, starts no goroutine, and is not safe for concurrent use.
 //
 //	in                        out
-//	Campaign                  votes to the wal, requests for votes to peers
-//	Propose                   appends to the wal and to peers, refusals
-//	Step (from a peer)        appends, messages to peers, the wish to be brought up to date
-//	NodeChanged (by links)    requests for votes, leaders forgotten
-//	Want                      changes of the membership
-//	Installed (by catchup)    the state of another replica in place of entries
-//	Appended (from the wal)   what was waiting for durability: votes, acknowledgements, entries to apply
-//	Applied (by the applier)  room for more, readiness of a new leader
+//	Campaign                  a vote to the WAL, vote requests to peers
+//	Propose                   appends to the WAL and to peers, rejections
+//	Step (from a peer)        appends, messages to peers, the start of a snapshot transfer
+//	NodeChanged (by links)    vote requests, leader changes, ISR changes
+//	Want                      membership changes
+//	Installed (by catchup)    a checkpoint that replaces the log
+//	Appended (from the WAL)   what was waiting for the fsync: votes, acknowledgements, entries to apply
+//	Applied (by the applier)  room for more proposals, readiness of a new leader
 //	Tick                      heartbeats, elections
 //
 // After any number of calls, Effects runs raft until it has no more output and returns what is to be done.
@@ -61,71 +64,71 @@ type Core struct {
 	incarnation uint32
 
 	node *raft.RawNode
-	tail tail
+	tail logtail.Tail
 	ages ages
 
-	// The pending effects, both lent while there are some; see effects. Calls add to out only: what they add
-	// while given is being carried out is for the next time.
+	// out collects new effects, while given is being carried out by the caller. Both come from effectsPool
+	// and are nil when unused.
 	out, given *Effects
 
-	// What raft said last. dirty: raft has been given something since Effects.
+	// The role according to raft's latest Ready. dirty is set when raft may have another Ready.
 	leader  uint64
 	term    uint64
 	leading bool
 	dirty   bool
 
 	// The members of the group, and the nodes that hold them.
-	members  members
-	nodeOf   func(replica uint64) int32
-	alive    func(node int32) bool
-	leaving  func(node int32) bool
-	election election
-	want     wanted
-	insync   insync
-	commits  commits
-	transfer transfer
-	install  install
-	caughtUp caughtUp
-	lost     lost
-	withheld *withheld // from witnesses, by a leader; nil: there are none
-	silence  int       // ticks since a witness has heard from its leader
+	members          members
+	nodeOf           func(replica uint64) int32
+	alive            func(node int32) bool
+	leaving          func(node int32) bool
+	election         election
+	want             wanted
+	isr              isr
+	commitNotifier   commitNotifier
+	transfer         transfer
+	snapshotTransfer snapshotTransfer
+	caughtUp         caughtUp
+	offlineReplicas  offlineReplicas
+	witnesses        *witnessReplication // nil unless this replica leads a group with witnesses
+	silence          int                 // ticks since a witness has heard from its leader
 
 	// The log. applied <= handed <= last. Entries up to handed have been given to the applier.
 	last, handed, applied uint64
-	hard, written         wal.HardState // as raft has it, and as the wal has been told
+	hard, written         wal.HardState // as raft has it, and as the WAL has been told
 	sequence              uint64        // of the newest append
-	appends               queue[flight]
-	applies               queue[handover]
+	appends               queue[pendingAppend]
+	applies               queue[pendingApply]
 
 	// Proposals. waiters are those not handed over, ordered by index; all belong to the present term.
 	preparer        applier.Preparer
 	leadSent        uint64    // the term that the machine has been asked to lead
-	offered         []Propose // not looked at yet
+	offered         []Propose // proposals that are not prepared yet
 	prepared        queue[prepared]
 	preparedBytes   int64
 	entriesPrepared int       // of prepared, those that become entries
 	sums            []wal.Sum // of the current proposals, see stepProposal
 	waiters         queue[applier.Waiter]
-	copying         []copying // of committed entries; usually nil
+	minISRWaiters   []minISRWaiter // usually nil
 	pending         load
-	crowd           queue[crowded] // that wait until less is pending
+	blocked         queue[blockedProposal] // proposals under backpressure
 
 	announced LeaderChanged
 	awake     bool
 	idleTicks int
 }
 
-// flight is an append on its way to the disk. Responses are the messages that raft receives or sends once it,
-// and everything before it, is durable.
-type flight struct {
+// pendingAppend is a WAL append that is not durable yet. responses are the messages that raft receives or
+// sends once this append and all earlier ones are durable.
+type pendingAppend struct {
 	token     uint64
 	entries   []*raftpb.Entry
-	installed *Installed // a state in place of all entries before
+	installed *Installed // a snapshot that replaces all earlier entries, or nil
 	responses []*raftpb.Message
 }
 
-// handover is a run of entries on its way through the applier.
-type handover struct {
+// pendingApply is a range of entries that the applier has received and not confirmed.
+type pendingApply struct {
 	index    uint64
 	last     uint64 // term of the last entry
 	response *raftpb.Message
@@ -139,7 +142,8 @@ type load struct {
 	bytes int64
 }
 
-// NewCore starts raft from the durable state of a group. It fails with a StateError if the state cannot be.
+// NewCore starts raft from the durable state of a group. It returns a *StateError if that state is
+// inconsistent.
 func NewCore(config CoreConfig, state wal.State) (*Core, error) {
 	t, hard, err := recovered(state)
 	if err != nil {
@@ -147,10 +151,11 @@ func NewCore(config CoreConfig, state wal.State) (*Core, error) {
 	}
 	c := &Core{
 		group: config.Group, replica: config.Replica, incarnation: config.Incarnation, tail: t,
-		term: hard.Term, members: membersOf(t.conf), last: t.last(), nodeOf: config.NodeOf, alive: config.Alive,
+		term: hard.Term, members: membersOf(t.InitialConf()), last: t.Last(),
+		nodeOf: config.NodeOf, alive: config.Alive,
 		leaving: config.Leaving,
 		handed:  state.Checkpoint.Index, applied: state.Checkpoint.Index, hard: hard, written: state.Hard,
-		commits: commits{prompt: config.Prompt}, dirty: true,
+		commitNotifier: commitNotifier{prompt: config.Prompt}, dirty: true,
 	}
 	c.complete(config)
 	c.node, err = raft.NewRawNode(&raft.Config{
@@ -162,7 +167,7 @@ func NewCore(config CoreConfig, state wal.State) (*Core, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start raft group %d: %w", config.Group, err)
 	}
-	c.tail.started()
+	c.tail.Started()
 	return c, nil
 }
 
@@ -180,11 +185,10 @@ func (c *Core) complete(config CoreConfig) {
 	if config.Want != nil {
 		c.want.Want, c.want.open = *config.Want, true
 	}
-	c.tail.shared = config.Tails
-	c.tail.shared.change(0, c.tail.bytes)
-	c.tail.applied = c.snapshot
-	_, c.election.lastTerm = c.tail.end()
-	c.caughtUp.appliedTerm = c.tail.prevTerm
+	c.tail.SetBudget(config.Tails)
+	c.tail.SnapshotFunc = c.snapshot
+	_, c.election.lastTerm = c.tail.End()
+	c.caughtUp.appliedTerm = c.tail.PrevTerm()
 }
 
 // Campaign makes the replica a candidate now, without waiting for the election timeout.
@@ -200,33 +204,34 @@ func (c *Core) Campaign() {
 func (c *Core) Tick() {
 	c.dirty = true
 	c.idleTicks++
-	c.commits.turns = 0
+	c.commitNotifier.turns = 0
 	c.tickTail()
 	if c.isWitness() {
 		c.tickWitness()
 		return
 	}
 	c.node.Tick()
-	c.tickWithheld()
+	c.tickWitnessReplication()
 	c.tickElection()
-	c.tickCrowd()
+	c.tickBlocked()
 	c.tickTransfer()
 	c.tickMembers()
-	c.tickInstall()
+	c.tickSnapshotTransfer()
 }
 
-// Step takes a message of a peer. Messages that no healthy peer sends to this replica are dropped, as the
-// network may drop any message.
+// Step processes a message from a peer. Messages that no healthy peer sends to this replica are dropped,
+// which is safe because the network may drop any message.
 func (c *Core) Step(m *raftpb.Message) {
-	if m.GetTo() != c.replica || m.GetFrom() == c.replica || !fromPeer(m.GetType()) || !c.lost.hear(m) {
+	if m.GetTo() != c.replica || m.GetFrom() == c.replica || !fromPeer(m.GetType()) ||
+		!c.offlineReplicas.accept(m) {
 		return
 	}
-	if !isHeartbeat(m.GetType()) && (c.leading || m.GetType() != raftpb.MsgAppResp) { // see stir
+	if !isHeartbeat(m.GetType()) && (c.leading || m.GetType() != raftpb.MsgAppResp) { // see wakeLeader
 		c.idleTicks = 0
 	}
 	c.dirty = true
 	if c.isWitness() {
-		c.hearAsWitness(m)
+		c.stepAsWitness(m)
 	}
 	switch m.GetType() {
 	case raftpb.MsgTimeoutNow:
@@ -238,8 +243,8 @@ func (c *Core) Step(m *raftpb.Message) {
 	case raftpb.MsgPreVote, raftpb.MsgVote:
 		c.stepVote(m)
 	default:
-		c.give(m)
-		c.noteRefusal(m)
+		c.stepRaft(m)
+		c.noteVoteRejection(m)
 		c.learnCommitted(m)
 		c.noteCommit(m)
 		c.noteAcknowledgement(m)
@@ -249,7 +254,8 @@ func (c *Core) Step(m *raftpb.Message) {
 	}
 }
 
-// Unreachable says that a replica did not get a message: if it is a follower, it may have a gap now.
+// Unreachable reports to raft that a message to a replica was dropped, so that a leader probes that
+// follower's log again.
 func (c *Core) Unreachable(replica uint64) {
 	c.dirty = true
 	if c.leading && c.reachable(replica) {
@@ -258,8 +264,8 @@ func (c *Core) Unreachable(replica uint64) {
 	c.node.ReportUnreachable(replica)
 }
 
-// give hands raft a message. What raft says to it is heard by the next settle.
-func (c *Core) give(m *raftpb.Message) {
+// stepRaft passes a message to raft. The next drainReady processes raft's output.
+func (c *Core) stepRaft(m *raftpb.Message) {
 	c.dirty = true
 	c.ignore(c.node.Step(m))
 }
@@ -268,9 +274,9 @@ func (c *Core) give(m *raftpb.Message) {
 // promotable, a response of a former member), and treats them as lost.
 func (c *Core) ignore(error) {}
 
-// fromPeer lists what replicas say to each other. Proposals are missing, which only a leader's own node
-// makes, and so is the request to transfer leadership, which comes as a call. MsgSnapStatus is local to raft
-// elsewhere; here a replica tells its leader with it that it could not be brought up to date.
+// fromPeer reports whether a peer may send messages of type t. Proposals and leadership transfer requests are
+// local calls and are not forwarded. MsgSnapStatus is a local message in etcd raft, but here a follower sends
+// it to the leader when its snapshot transfer has failed.
 func fromPeer(t raftpb.MessageType) bool {
 	switch t {
 	case raftpb.MsgApp, raftpb.MsgAppResp, raftpb.MsgVote, raftpb.MsgVoteResp, raftpb.MsgPreVote,
@@ -281,7 +287,7 @@ func fromPeer(t raftpb.MessageType) bool {
 	return false
 }
 
-// isHeartbeat reports whether a message is routine that does not keep a group awake.
+// isHeartbeat reports whether t is a heartbeat or its response. Neither keeps a group from quiescing.
 func isHeartbeat(t raftpb.MessageType) bool {
 	return t == raftpb.MsgHeartbeat || t == raftpb.MsgHeartbeatResp
 }

@@ -1,82 +1,79 @@
 // Package group is one replica of a Raft group: an actor around a pure state machine.
 //
-// Core (core.go and the files around it) is a step machine on go.etcd.io/raft: a call goes in, Effects come
-// out. The actor carries out the effects by messages to the write-ahead log, the applier, the links to peers,
-// and the askers. Storage is asynchronous throughout: the core never waits for the disk, and several appends
-// and applies may be in progress.
+// Core wraps go.etcd.io/raft: a call goes in, Effects come out. The actor carries out the effects by sending
+// messages to the write-ahead log (WAL), the applier, the links to peers, and the callers. Storage is
+// asynchronous: the core never waits for the disk, and several appends and applies may be in progress.
 //
-// It does not know what is replicated (Machine and Preparer do), touches neither disk nor network, and has no
-// clock: ticks come from the host, and only while time could change something. Imported by raftactor and by
-// packages that propose.
+// The package does not know what is replicated (applier.Machine and applier.Preparer do), touches neither
+// disk nor network, and has no clock. Ticks come from the host, which is the actor of package raftactor. An
+// idle group quiesces: it gets no ticks and sends no heartbeats. The group actor and its applier fail and
+// restart together, and are called a unit. Imported by raftactor and by packages that propose.
 //
 //	Name      group-<name>
 //	Parent    raft
-//	Children  applier; catchup while this replica fetches the state of another one
+//	Children  applier; catchup while this replica fetches a snapshot
 //	Owns      raft's state of one replica, the tail of its log, the Preparer, the waiting requests
 //	On panic  core and applier are one unit: both stop, all waiters are answered, the host rebuilds them
 //	Loses     leadership; proposals not committed. Nothing that was acknowledged
 //	Mailbox   batched: all proposals that wait enter raft as one message
 //	Blocks    never
-//	Receives  Propose, Want, Transfer, DescribeMembers, DescribeStanding, TellMembers (anybody), Step,
+//	Receives  Propose, Want, Transfer, DescribeMembers, DescribeReplica, TellMembers (anybody), Step,
 //	          Unreachable (links), Tick, Campaign, NodeChanged, ReplicaLost, Resign (host), walactor.Loaded,
-//	          walactor.Appended, walactor.Embedded (wal), applier.Applied (applier), catchup.Done (catchup),
-//	          janitor.Capture, janitor.Checkpointed (janitor), applier.Share (host; these three are passed
-//	          on to the applier)
-//	Sends     walactor.Load, walactor.Append, walactor.Embed (wal), applier.Apply, applier.Position (applier),
-//	          Send (links), Awake (host), LeaderChanged, MembersChanged, CaughtUp (Events), Proposed,
-//	          Transferred, MembersDescribed, StandingDescribed (askers), janitor.Register,
+//	          walactor.Appended, walactor.EntriesInlined (wal), applier.Applied (applier), catchup.Done
+//	          (catchup), janitor.Capture, janitor.Checkpointed (janitor), applier.OpenSnapshot (host; these
+//	          three are passed on to the applier)
+//	Sends     walactor.Load, walactor.Append, walactor.InlineEntries (wal), applier.Apply, applier.Position
+//	          (applier), Send (links), Awake (host), LeaderChanged, MembersChanged, CaughtUp (Events),
+//	          Proposed, Transferred, MembersDescribed, ReplicaDescribed (callers), janitor.Register,
 //	          janitor.Unregister (janitor)
 //
 // # What happens to a proposal
 //
-//	Propose ─ refused: ErrNotLeader, ErrBusy, ErrVotes, or the Preparer's error; nothing happened
-//	   ├─ waits during a leadership transfer, and is then refused with the name of the next leader
-//	   ├─ waits while too much is uncommitted, and is refused with ErrBusy if that lasts
-//	   ├─ Copies: answered once enough voters have what is committed
-//	   ├─ Confirm, or what the Preparer wants confirmed: answered once an entry that comes after is applied
+//	Propose ─ rejected without effect: ErrNotLeader, ErrBusy, ErrStillVoter, or the Preparer's error
+//	   ├─ waits during a leadership transfer, and then fails with ErrNotLeader, naming the new leader
+//	   ├─ waits while too much is uncommitted, and fails with ErrBusy if that lasts
+//	   ├─ AwaitMinISR: answered once enough voters have the committed log
+//	   ├─ Confirm, or Prepared.Confirm: answered once a later entry is applied
 //	   └─ prepared ─ in raft's log ─ leadership lost: ErrLostLeadership
 //	                     └─ committed, handed to the applier ─ the unit dies: ErrLostLeadership
 //	                                            └─ applied: result
 //
 // # Files
 //
-//	core.go, ready.go    raft's step machine and its effects
-//	propose.go           proposals and their askers
-//	crowd.go             proposals that wait because too much is uncommitted
-//	election.go          which replica stands for election, and when
-//	role.go              the duties of a leader, and when a group may sleep
-//	members.go           from the current membership to the wanted one
-//	voter_change.go      when the voters may change without a risk to the quorum
-//	roster.go            no vote for a replica that an entry puts out
-//	refusal.go           what a candidate learns from refused votes
-//	insync.go            which replicas are in sync
-//	copies.go            proposals that wait for more copies than a majority
-//	lost.go              replicas that were given up
-//	standing.go          the durable state that a replica knows of its group
-//	judge.go             how a group goes on whose members are gone
-//	commits.go           when followers learn that more is committed
-//	transfer.go          leadership transfers
-//	witness.go, bare.go  voters without data
-//	withheld.go          the entries that a leader withholds from them
-//	yielding.go          when the group can do without them
-//	install.go, fetch.go installing a copied state in place of dropped entries
-//	tail.go, recover.go  the log in memory, and after a restart
-//	trim.go              how much of it stays there for peers, within the budget of the node
-//	inherit.go           taking the place of a group that has lost its majority
+//	core.go, ready.go               the state machine and its handling of raft's Ready
+//	restart.go                      bootstrap of a group, and restart from the WAL
+//	propose.go, backpressure.go     proposals, and the limit on uncommitted ones
+//	commit_notify.go                when followers learn the commit index
+//	election.go, role.go            which replica campaigns when; role changes and quiescence
+//	leadership_transfer.go          leadership transfer, also for controlled shutdown
+//	isr.go, min_isr.go              ISR shrinking and expansion; min.insync.replicas
+//	offline_replicas.go             replicas that have failed on a node that is still up
+//	membership.go                   the steps from the current membership to the target
+//	membership_voter_change.go      when the voters may change without risk to the quorum
+//	membership_removal.go           no vote for a replica that a log entry removes
+//	membership_election.go          elections among replicas that disagree on the membership
+//	snapshot_transfer.go            snapshot transfer to a follower that is too far behind
+//	snapshot_fetch.go               the actor's part of a snapshot transfer
+//	recovery_plan.go                quorum loss: lossless or unclean recovery, and from which replicas
+//	recovery_replica_state.go       what each replica reports for that decision
+//	recovery_adopt_log.go           how the new group adopts the log of the old one
+//	recovery_force_new_cluster.go   forcing a single-voter metadata quorum
+//	witness*.go                     voters without data
+//	tail_trim.go, internal/logtail  the log in memory, and how much of it is kept for lagging peers
 //
-// # How many copies
+// # Durability
 //
-// An entry is committed when a majority of the voters has it on disk. That is how many copies an acknowledged
-// entry has; a proposal with Copies waits for more:
+// An entry is committed when a quorum of the voters has fsynced it. A caller that needs it on more replicas
+// follows up with AwaitMinISR.
 //
-//	replicas               copies when it is acknowledged                 the group goes on without
-//	one                    1                                              nobody
-//	two                    2                                              nobody
-//	two and a witness      2, or 1 while the other one is out of sync     any one of the three
-//	three                  2, mostly 3 a moment later                     any one
+//	replicas            data replicas that have an acknowledged entry   failures tolerated
+//	one                 1                                               none
+//	two                 2                                               none
+//	two and a witness   2, or 1 while the other is out of the ISR       any one of the three
+//	three               2, usually 3 a moment later                     any one
 //
-// A witness is a voter that keeps terms and indexes but no data: see witness.go and withheld.go. A group of
-// two replicas gets one if there is a third node to put it on; whoever sets the members decides that.
+// A witness is a voter that stores terms and indexes but no data; see witness.go. The sender of Want decides
+// on witnesses: a group of two replicas gets one if there is a third node for it.
 //
 // # Appends of a unit that has failed
 //
@@ -87,6 +84,9 @@
 // could reach the log after Load, the new unit would hold a shorter log than the disk, and might vote as if
 // entries that it has acknowledged, or a vote that it has given, did not exist.
 //
-// The new unit does not mistake answers to the old one for its own: an Address means one incarnation of an
-// actor, and tokens carry the incarnation as well, for answers that take a detour.
+// The new unit does not mistake responses to the old unit for its own. An Address refers to one incarnation
+// of an actor, and tokens carry the incarnation as well, for responses that arrive indirectly.
+//
+// This package is not part of the supported API, except for the types Want and MembersChanged, which
+// supported packages expose.
 package group

@@ -11,22 +11,22 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Effects are the results of a turn of the core. The kinds may be carried out in any order, each of them in
-// the order given here.
+// Effects is the output of the core, like raft's Ready. The fields may be processed in any order, but the
+// elements of each field must be processed in order.
 type Effects struct {
 	Appends []Append          // make durable, then call Appended
 	Applies []applier.Apply   // apply, then call Applied
 	Send    []*raftpb.Message // to peers; may be lost
 	Answers []Answer          // to proposers
-	Changes []LeaderChanged   // news about the leadership
+	Changes []LeaderChanged   // leader changes to publish
 	Wake    Wake              // whether the group wants ticks
 
-	Members     []MembersChanged       // news about the members
+	Members     []MembersChanged       // membership and ISR changes to publish
 	Transferred []TransferAnswer       // answers to requests for a transfer
-	CatchUps    []CatchUp              // fetch another replica's state, then call Installed or CatchUpFailed
-	Positions   []Installed            // tell the applier that its machine stands for these indexes
+	CatchUps    []CatchUp              // fetch a snapshot, then call Installed or CatchUpFailed
+	Positions   []Installed            // tell the applier the index of an installed snapshot
 	Installs    []janitor.Checkpointed // tell the applier that a restart begins with this state
-	StopFetch   bool                   // the current copy is not needed any more
+	StopFetch   bool                   // cancel the running snapshot transfer
 	CaughtUp    bool                   // everything that was committed before the start is applied
 }
 
@@ -48,23 +48,23 @@ type Answer struct {
 	Proposed Proposed
 }
 
-// Wake says whether the wish for ticks has changed.
+// Wake tells the host whether a group has quiesced or woken up.
 type Wake uint8
 
-// What a turn may ask of the ticker.
+// The values of Effects.Wake. WakeSame means no change.
 const (
 	WakeSame  Wake = iota
-	WakeUp         // ticks, please
-	WakeQuiet      // no more ticks
+	WakeUp         // the group needs ticks
+	WakeQuiet      // the group has quiesced
 )
 
-// lent is where cores have their effects from, and bring them back to: ten thousand idle groups keep none.
-var lent = sync.Pool{New: func() any { return new(Effects) }}
+// effectsPool recycles Effects, so that ten thousand idle groups hold none.
+var effectsPool = sync.Pool{New: func() any { return new(Effects) }}
 
-// effects returns what to add to.
+// effects returns c.out, taking it from the pool on first use.
 func (c *Core) effects() *Effects {
 	if c.out == nil {
-		c.out = lent.Get().(*Effects)
+		c.out = effectsPool.Get().(*Effects)
 	}
 	return c.out
 }

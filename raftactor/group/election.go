@@ -7,64 +7,62 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// This file decides which replica stands for election, and when, instead of raft's random timeouts, which
-// would take a second or two. Raft decides who wins (PreVote, then votes), so nothing here can do harm.
+// election decides which replica campaigns, and when. It pre-empts raft's randomized election timeout, which
+// would take a second or two. Raft still decides who wins (PreVote, then Vote), so nothing here affects
+// safety.
 //
-// A replica stands when it knows no leader, has a vote, and can reach a majority. Those that can be reached
-// stand one after the other, so that two do not split the votes: the preferred replica first, then the
-// others by id, beginning at a place that depends on the group, so that the groups of a node that died
-// spread over the ones that live.
+// A voter campaigns when it knows no leader and can reach a quorum. To avoid split votes, the reachable
+// voters campaign one after the other, by rank: the preferred replica first, then the others by id. The order
+// of ids is rotated by the group id, so that the leaderships of a dead node spread over the remaining nodes.
 //
-//	what happens                          what follows
-//	the leader's node goes down           it is forgotten; the first stands at once, the others later
-//	the leader's replica is given up      it is forgotten too, though its node can be reached; see lost
-//	the leader asks for votes             it is forgotten too: it has died, and was back before that was seen
-//	a node comes up                       there may be a majority now
-//	a request for votes of a replica      it is told who leads (a leader), or the request is kept, in case the
-//	that knows no leader                  leader is lost in a moment (a follower), as one socket closes
-//	                                      before the other
-//	a request while the leader is there   the leader hears of it, or it might sleep until others have
-//	                                      replaced it
-//	a request of somebody who knows less  whoever knows more stands in turn from now on, not at the end of his
-//	                                      wait; but not while an election is under way, or a replica with
-//	                                      an old log could keep the others from ever agreeing
-//	this replica gives its vote           it stands no sooner than raft itself would, as long as the candidate
-//	                                      can be reached: disks may take long, and a new term would end an
-//	                                      election that is about to be won
-//	votes are split                       a candidate that those who can be reached have refused stands again
-//	                                      in its turn; raft would let it wait for one to two seconds
+//	event                               reaction
+//	the leader's node goes down         the leader is forgotten; rank 0 campaigns at once, the others later
+//	the leader's replica goes offline   the same, although its node is reachable; see offlineReplicas
+//	the leader itself requests votes    the same: it has restarted before its failure was detected
+//	a node comes up                     a quorum may be reachable now
+//	a leader gets a PreVote             it sends the candidate a heartbeat
+//	a follower with a leader gets one   it defers the request, because it may detect the leader's failure
+//	                                    a moment later than the candidate. It also wakes the leader, which
+//	                                    might otherwise stay quiescent until it has been replaced
+//	a candidate has an older log        this replica campaigns as soon as its rank allows. Not during an
+//	                                    election, or the stale candidate could disrupt every attempt
+//	this replica grants its vote        it waits a full election timeout while the candidate is reachable:
+//	                                    fsyncs may be slow, and a new term would abort a winning election
+//	votes are split                     a candidate that can no longer win campaigns again by its rank;
+//	                                    raft would wait for one to two seconds
 type election struct {
-	stand    int             // ticks until this replica stands again; 0: at once
-	standing bool            // stand has been set since there was a leader
-	calm     int             // ticks during which requests do not make this replica stand sooner
-	chosen   uint64          // the candidate that has this replica's vote and may still win; 0: none
-	resigned bool            // this replica stands no more
-	parked   *raftpb.Message // a request for votes that came while there was a leader
-	parkedAt int             // ticks since
-	lastTerm uint64          // term of the last entry of the log
-	// The replicas that will not vote for this one in a term: they refused, or their node went down, and the
-	// request or its answer may be lost.
-	without     []uint64
-	withoutTerm uint64
+	campaignIn    int             // ticks until the next campaign; 0: at once
+	scheduled     bool            // campaignIn has been set since the leader was lost
+	holdOff       int             // ticks during which vote requests do not advance the campaign
+	votedFor      uint64          // the candidate that got this vote and may still win; 0: none
+	shuttingDown  bool            // controlled shutdown: this replica no longer campaigns
+	deferredVote  *raftpb.Message // a PreVote that arrived while a leader was known
+	deferredTicks int             // ticks since it arrived
+	lastTerm      uint64          // term of the last entry of the log
+	// rejectedBy are the replicas whose vote this candidate will not get in rejectedTerm. They rejected it,
+	// or their node went down and the request or response may be lost.
+	rejectedBy   []uint64
+	rejectedTerm uint64
 }
 
 const (
-	// standTicks is between two attempts of the same replica, and between the first attempts of neighbours.
-	standTicks = 2
-	// parkTicks is how long a request for votes is kept. Two nodes may notice at different times that a third
-	// is silent, and this is the largest difference. An older request comes from a node that was itself
-	// frozen or cut off, and that has found the leader since.
-	parkTicks = 3
+	// campaignTicks is the delay between the campaigns of consecutive ranks, and the minimum between two
+	// campaigns of one replica.
+	campaignTicks = 2
+	// deferVoteTicks is how long a deferred vote request is kept. It is the largest difference between the
+	// times at which two nodes detect that a third is silent. An older request comes from a node that was
+	// itself frozen or partitioned, and that has found the leader since.
+	deferVoteTicks = 3
 )
 
-// NodeChanged says that a node can be reached now, or cannot any more; alive tells which.
+// NodeChanged tells the core that CoreConfig.Alive has changed for a node.
 func (c *Core) NodeChanged(node int32) { c.linkChanged(node, c.alive(node)) }
 
-// linkChanged takes a node for gone if its link was down, whatever alive says by now: a leader that was there
-// may not have come back with it, and a sleeping follower would never find out. One that has says so when it
-// is asked for its vote, or stirred.
+// linkChanged handles a link event. A node whose link went down counts as failed even if the link is up
+// again: a leader on it may not have survived, and a quiescent follower would never find out. A leader that
+// did survive reasserts itself when it gets a vote request or is woken.
 func (c *Core) linkChanged(node int32, up bool) {
-	c.settle() // a message of this turn may have changed who leads
+	c.drainReady() // a message of this turn may have changed who leads
 	known := c.members.all()
 	if c.leader != raft.None && !slices.Contains(known, c.leader) { // a replica that joins knows no members
 		known = append(known, c.leader)
@@ -72,7 +70,7 @@ func (c *Core) linkChanged(node int32, up bool) {
 	for _, id := range known {
 		if id != c.replica && c.nodeOf(id) == node {
 			if !up {
-				delete(c.lost, id) // when the node is back, it says so again
+				delete(c.offlineReplicas, id) // the node repeats its offline notices when it is back
 			}
 			c.replicaChanged(id, up)
 		}
@@ -87,45 +85,47 @@ func (c *Core) replicaChanged(id uint64, up bool) {
 	}
 	switch {
 	case c.leading && up:
-		c.reassure(id)
+		c.sendHeartbeat(id)
 	case c.leading:
 		c.node.ReportUnreachable(id)
 		c.node.ReportSnapshot(id, raft.SnapshotFailure)
 	case !up:
-		c.doWithout(id, c.node.BasicStatus().GetTerm())
+		c.markRejected(id, c.node.BasicStatus().GetTerm())
 		if id == c.leader {
 			c.forgetLeader()
 		}
 	case c.leader == raft.None && !c.members.votes(c.replica):
-		c.stir(id) // a learner never stands, so a leader that sleeps would not know that it was forgotten
+		// A learner never campaigns, so a quiescent leader would not notice that the learner has forgotten
+		// it.
+		c.wakeLeader(id)
 	}
-	c.measure()
-	c.standSooner()
+	c.updateISR()
+	c.campaignSooner()
 }
 
-// standSooner has this replica stand in its turn from now on, unless it waits for the one that it has chosen.
-func (c *Core) standSooner() {
+// campaignSooner cuts the wait for the next campaign to what this replica's rank requires, unless it has
+// voted for a candidate that is still reachable.
+func (c *Core) campaignSooner() {
 	e := &c.election
-	if e.chosen == 0 || !c.reachable(e.chosen) {
-		e.chosen, e.stand = 0, min(e.stand, c.turn()*standTicks)
+	if e.votedFor == 0 || !c.reachable(e.votedFor) {
+		e.votedFor, e.campaignIn = 0, min(e.campaignIn, c.campaignRank()*campaignTicks)
 	}
 }
 
-// forgetLeader gives up a leader whose node is down, or that is gone, and considers the candidates that want
-// to replace it.
+// forgetLeader makes raft forget a failed leader, and then processes the deferred vote request.
 func (c *Core) forgetLeader() {
 	c.ignore(c.node.ForgetLeader())
-	c.settle()
-	if m := c.election.parked; m != nil {
-		c.election.parked = nil
+	c.drainReady()
+	if m := c.election.deferredVote; m != nil {
+		c.election.deferredVote = nil
 		c.stepVote(m)
 	}
 }
 
-// reassure tells a replica who leads. Raft itself has no way to ask for a heartbeat. The replica may have
-// been restarted without anybody noticing: once it answers, it has to learn how much is committed, although
-// it is known to have everything.
-func (c *Core) reassure(replica uint64) {
+// sendHeartbeat tells one replica who the leader is; raft has no call for that. The replica may have
+// restarted unnoticed and lost its commit index. It is therefore reported as unreachable, which makes raft
+// send it an append even though its log is complete.
+func (c *Core) sendHeartbeat(replica uint64) {
 	c.dirty = true
 	c.node.ReportUnreachable(replica)
 	match := uint64(0)
@@ -138,77 +138,79 @@ func (c *Core) reassure(replica uint64) {
 	})
 }
 
-// stepVote hands raft a request for votes, unless it knows better what to do with it.
+// stepVote handles MsgPreVote and MsgVote as the table at election describes.
 func (c *Core) stepVote(m *raftpb.Message) {
 	if c.leading && m.GetType() == raftpb.MsgPreVote && !isTransfer(m) && c.members.quorum(c.reachable) {
-		c.reassure(m.GetFrom())
+		c.sendHeartbeat(m.GetFrom())
 		return
 	}
 	if m.GetFrom() == c.leader {
-		c.forgetReturned()
+		c.forgetRestartedLeader()
 	}
 	leader := c.leader
-	c.give(m)
-	c.warn(leader, m)
+	c.stepRaft(m)
+	c.warnLeader(leader, m)
 	switch {
 	case c.leader != raft.None && m.GetType() == raftpb.MsgPreVote:
-		c.election.parked, c.election.parkedAt = m, 0
+		c.election.deferredVote, c.election.deferredTicks = m, 0
 	case m.GetLogTerm() < c.election.lastTerm,
 		m.GetLogTerm() == c.election.lastTerm && m.GetIndex() < c.last:
-		if c.election.calm == 0 {
-			c.standSooner()
+		if c.election.holdOff == 0 {
+			c.campaignSooner()
 		}
 	case c.hasVotedFor(m):
-		c.election.standing, c.election.stand, c.election.chosen = true, electionTicks, m.GetFrom()
+		c.election.scheduled, c.election.campaignIn, c.election.votedFor = true, electionTicks, m.GetFrom()
 	default: // it may win
-		c.election.stand, c.election.calm = max(c.election.stand, standTicks), standTicks
+		c.election.campaignIn, c.election.holdOff = max(c.election.campaignIn, campaignTicks), campaignTicks
 	}
 }
 
-// warn tells a leader that somebody wants its place, though it can be reached: the candidate may hear nothing
-// of it while others do. A leader that sleeps would not know, and its followers, awake now, would take its
-// silence for its end. It would go on to answer for the group while another one leads.
-func (c *Core) warn(leader uint64, m *raftpb.Message) {
+// warnLeader wakes a reachable leader when another replica campaigns, which may be partitioned from the
+// leader alone. The campaign has woken the followers. If the leader stayed quiescent, they would time out and
+// elect another, while the old leader kept serving the group.
+func (c *Core) warnLeader(leader uint64, m *raftpb.Message) {
 	if leader != raft.None && !c.leading && !isTransfer(m) && c.reachable(leader) {
-		c.stir(leader)
+		c.wakeLeader(leader)
 	}
 }
 
-// stir wakes a replica that may lead, with an acknowledgement that it has had already. One of a newer term
-// ends its leadership; a replica that does not lead sleeps on, or it would count the silence of its leader.
-func (c *Core) stir(replica uint64) {
+// wakeLeader wakes a replica that may be the leader, by repeating an old acknowledgement. If that carries a
+// newer term, the leader steps down. A follower stays quiescent, because it would otherwise time out on its
+// quiescent leader.
+func (c *Core) wakeLeader(replica uint64) {
 	c.effects().Send = append(c.effects().Send, &raftpb.Message{
 		Type: raftpb.MsgAppResp.Enum(), From: new(c.replica), To: &replica,
-		Term: new(c.node.BasicStatus().GetTerm()), Index: new(min(c.applied, c.tail.last())),
+		Term: new(c.node.BasicStatus().GetTerm()), Index: new(min(c.applied, c.tail.Last())),
 	})
 }
 
-// hasVotedFor tells whether a request for votes got this replica's, which may not be durable yet.
+// hasVotedFor reports whether this replica granted the vote request m. The vote may not be durable yet.
 func (c *Core) hasVotedFor(m *raftpb.Message) bool {
 	status := c.node.BasicStatus()
 	return m.GetType() == raftpb.MsgVote && m.GetTerm() == status.GetTerm() && m.GetFrom() == status.GetVote()
 }
 
-// stepTimeoutNow accepts a leadership transfer, unless this replica has resigned, which the leader has not
-// heard yet. The leader goes on when raft gives the transfer up.
+// stepTimeoutNow accepts a leadership transfer, unless this replica is a witness or is in controlled
+// shutdown, which the leader may not know yet. The leader then resumes when the transfer times out.
 func (c *Core) stepTimeoutNow(m *raftpb.Message) {
-	if !c.election.resigned && !c.isWitness() {
-		c.give(m)
+	if !c.election.shuttingDown && !c.isWitness() {
+		c.stepRaft(m)
 	}
 }
 
-// forgetReturned gives up a leader that asks for votes: it has died, and was back before anybody noticed.
-// Raft would stay with it for the rest of its lease, which does not run out while the group sleeps.
-func (c *Core) forgetReturned() {
+// forgetRestartedLeader forgets a leader that requests votes: it has restarted before its failure was
+// detected. Raft would ignore vote requests for the rest of the leader's lease, which never expires while the
+// group is quiescent.
+func (c *Core) forgetRestartedLeader() {
 	c.ignore(c.node.ForgetLeader())
-	c.settle()
+	c.drainReady()
 }
 
-// tickParked forgets a request for votes that has been kept for long enough.
-func (c *Core) tickParked() {
-	if e := &c.election; e.parked != nil {
-		if e.parkedAt++; e.parkedAt > parkTicks {
-			e.parked = nil
+// tickDeferredVote drops the deferred vote request after deferVoteTicks.
+func (c *Core) tickDeferredVote() {
+	if e := &c.election; e.deferredVote != nil {
+		if e.deferredTicks++; e.deferredTicks > deferVoteTicks {
+			e.deferredVote = nil
 		}
 	}
 }
@@ -216,24 +218,24 @@ func (c *Core) tickParked() {
 // tickElection counts down to the next attempt.
 func (c *Core) tickElection() {
 	e := &c.election
-	c.tickParked()
-	if c.leader == raft.None && e.standing && e.stand > 0 {
-		e.stand--
+	c.tickDeferredVote()
+	if c.leader == raft.None && e.scheduled && e.campaignIn > 0 {
+		e.campaignIn--
 	}
-	if c.leader == raft.None && c.idleTicks%standTicks == 0 {
+	if c.leader == raft.None && c.idleTicks%campaignTicks == 0 {
 		c.askWitnesses()
 	}
-	if e.calm > 0 {
-		e.calm--
+	if e.holdOff > 0 {
+		e.holdOff--
 	}
 }
 
-// maybeCampaign makes the replica a candidate if it is its turn. It is called in every turn of the core,
-// since raft may decline: while a committed change of the membership is not applied, for instance.
+// maybeCampaign starts a campaign if one is due. It is called for every Effects, because raft may decline,
+// for instance while a committed membership change is not applied.
 func (c *Core) maybeCampaign() {
 	e := &c.election
 	if c.leader != raft.None {
-		e.standing, e.chosen = false, 0
+		e.scheduled, e.votedFor = false, 0
 		return
 	}
 	if !c.members.votes(c.replica) || c.isWitness() {
@@ -242,72 +244,72 @@ func (c *Core) maybeCampaign() {
 	if c.members.alone() {
 		if c.applied >= c.hard.Commit && c.node.BasicStatus().RaftState == raft.StateFollower {
 			c.Campaign()
-			c.settle()
+			c.drainReady()
 		}
 		return
 	}
-	if e.resigned || !c.members.quorum(c.reachable) {
-		e.standing = false
+	if e.shuttingDown || !c.members.quorum(c.reachable) {
+		e.scheduled = false
 		return
 	}
-	if !e.standing {
-		e.standing, e.stand = true, c.turn()*standTicks
+	if !e.scheduled {
+		e.scheduled, e.campaignIn = true, c.campaignRank()*campaignTicks
 	}
-	if e.stand > 0 || c.mayBeElected() {
+	if e.campaignIn > 0 || c.mayBeElected() {
 		return
 	}
-	e.stand, e.calm, e.chosen = standTicks*(1+c.turn()), standTicks, 0
+	e.campaignIn, e.holdOff, e.votedFor = campaignTicks*(1+c.campaignRank()), campaignTicks, 0
 	c.Campaign()
-	c.settle()
+	c.drainReady()
 }
 
-// noteRefusal hears that somebody does not vote for this replica.
-func (c *Core) noteRefusal(m *raftpb.Message) {
+// noteVoteRejection records m if it rejects this replica's candidacy.
+func (c *Core) noteVoteRejection(m *raftpb.Message) {
 	if m.GetType() == raftpb.MsgVoteResp && m.GetReject() {
-		c.doWithout(m.GetFrom(), m.GetTerm())
+		c.markRejected(m.GetFrom(), m.GetTerm())
 	}
 }
 
-// doWithout notes that a replica will not vote for this one in a term.
-func (c *Core) doWithout(replica, term uint64) {
+// markRejected notes that a replica will not vote for this one in a term.
+func (c *Core) markRejected(replica, term uint64) {
 	e := &c.election
-	if term < e.withoutTerm { // belated
+	if term < e.rejectedTerm { // a stale rejection
 		return
 	}
-	if term > e.withoutTerm {
-		e.without, e.withoutTerm = e.without[:0], term
+	if term > e.rejectedTerm {
+		e.rejectedBy, e.rejectedTerm = e.rejectedBy[:0], term
 	}
-	if !slices.Contains(e.without, replica) {
-		e.without = append(e.without, replica)
+	if !slices.Contains(e.rejectedBy, replica) {
+		e.rejectedBy = append(e.rejectedBy, replica)
 	}
 }
 
-// mayBeElected tells whether an election is under way that this replica can still win.
+// mayBeElected reports whether an election is under way that this replica can still win.
 func (c *Core) mayBeElected() bool {
 	status := c.node.BasicStatus()
 	return status.RaftState == raft.StateCandidate && c.members.quorum(func(id uint64) bool {
-		lost := status.GetTerm() == c.election.withoutTerm && slices.Contains(c.election.without, id)
+		lost := status.GetTerm() == c.election.rejectedTerm && slices.Contains(c.election.rejectedBy, id)
 		return c.reachable(id) && !lost
 	})
 }
 
-// turn returns how many of those that have a vote, can be reached and stay stand before this one. No two of
-// them have the same turn, or they would split the votes again and again.
-func (c *Core) turn() int {
-	voters := WithoutWitnesses(c.members.electors())
+// campaignRank returns how many eligible voters campaign before this replica. No two voters have the same
+// rank, or they would split the votes repeatedly.
+func (c *Core) campaignRank() int {
+	voters := WithoutWitnesses(c.members.allVoters())
 	first := int(uint64(c.group) % uint64(max(1, len(voters))))
 	order := make([]uint64, 0, len(voters)+1)
 	order = append(order, c.want.Preferred)
 	order = append(append(order, voters[first:]...), voters[:first]...)
-	turn := 0
+	rank := 0
 	for i, id := range order {
 		switch {
 		case id == c.replica:
-			return turn
-		case i > 0 && id == c.want.Preferred: // has had its turn
-		case slices.Contains(voters, id) && c.stays(id):
-			turn++
+			return rank
+		case i > 0 && id == c.want.Preferred: // already counted
+		case slices.Contains(voters, id) && c.eligible(id):
+			rank++
 		}
 	}
-	return turn
+	return rank
 }

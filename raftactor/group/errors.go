@@ -8,20 +8,20 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// ErrVotes refuses a proposal that would put out a replica which has a vote, see applier.Roster; nothing
-// happened. The vote has to be taken first, with Want.
+// ErrStillVoter rejects a proposal that would remove a replica which is still a voter; see
+// applier.MembershipPreparer. The proposal had no effect. Demote the replica with Want first.
 var ErrVotes = errors.New("the replica still has a vote")
 
 // ErrBusy refuses a proposal because too much is uncommitted, and has been for a while; nothing happened, try
 // again later.
 var ErrBusy = errors.New("too many uncommitted proposals")
 
-// ErrFewCopies says that a committed entry has fewer copies than Copies asked for, and will not have more
-// soon.
+// ErrNotEnoughReplicas fails an AwaitMinISR: the entries are committed, but the ISR is too small to store
+// them on the requested number of replicas.
 var ErrFewCopies = errors.New("committed, but too few replicas are in sync")
 
-// ErrNoTransfer refuses to transfer leadership: the wanted replica is not a voter that is reachable and in
-// sync, or it did not take over in time. The leader goes on.
+// ErrNoTransfer fails a leadership transfer: the target is not a reachable voter in the ISR, or did not take
+// over in time. The leader is unchanged.
 var ErrNoTransfer = errors.New("leadership cannot be transferred")
 
 // ErrLostLeadership says that the outcome of a proposal is unknown: the next leader may commit it, or it may

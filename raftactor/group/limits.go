@@ -5,7 +5,7 @@ import "time"
 // Limits of one group. All count from Prepare until the entry is applied here or leadership is lost.
 const (
 	// maxPendingBytes bounds the data of proposals that are not applied yet. At the limit further proposals
-	// wait before they are prepared, see crowd.go. One request may pass it, since its size is known only
+	// wait before they are prepared, see backpressure.go. One request may pass it, since its size is known only
 	// afterwards.
 	maxPendingBytes = 64 << 20
 
@@ -41,9 +41,9 @@ const (
 	electionTicks  = 10
 	heartbeatTicks = 2
 
-	// quietTicks is how long a group with peers must have been idle before it asks for no more ticks. It is
-	// well below electionTicks, so a follower goes to sleep before it would miss a sleeping leader.
-	quietTicks = 4
+	// quiesceTicks is how long a group with peers must be idle before it quiesces. It is well below
+	// electionTicks, so a follower quiesces before it would time out on a quiescent leader.
+	quiesceTicks = 4
 )
 
 // TickEvery is the time between two ticks of a group that is awake.

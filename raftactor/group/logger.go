@@ -20,8 +20,8 @@ type raftLogger struct {
 
 var _ raft.Logger = (*raftLogger)(nil)
 
-// beyondLog begins what raft says when a leader has heard of this replica that it has an entry which is not
-// in its log. Only a log that has lost something comes to that.
+// beyondLog is the prefix of raft's panic message for a commit index beyond the end of the log. It means that
+// this replica has lost entries that it had acknowledged.
 const beyondLog = "tocommit(%d) is out of range"
 
 func (l *raftLogger) print(e *zerolog.Event, v []any) {

@@ -1,96 +1,304 @@
 package group
 
 import (
-	"time"
+	"slices"
 
-	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/raftactor/applier"
-	"github.com/chronik-go/chronik/raftactor/catchup"
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
 )
 
-// The part of the actor about the members of its group; the core decides what to do.
+// members is a Raft configuration, as sorted replica ids. outgoing are the old voters during joint consensus
+// (Raft thesis, section 4.3).
+type members struct {
+	voters, outgoing, learners []uint64
+}
 
-// want takes over which membership should be, for this life of the unit and those after it.
-func (a *Actor) want(m Want) {
-	a.config.Wanted.Store(&m)
-	if a.core != nil {
-		a.core.Want(m)
+func membersOf(conf *raftpb.ConfState) members {
+	sorted := func(ids ...[]uint64) []uint64 {
+		all := slices.Concat(ids...)
+		slices.Sort(all)
+		return slices.Clip(slices.Compact(all))
+	}
+	return members{
+		voters: sorted(conf.GetVoters()), outgoing: sorted(conf.GetVotersOutgoing()),
+		learners: sorted(conf.GetLearners(), conf.GetLearnersNext()),
 	}
 }
 
-func (a *Actor) transfer(m Transfer) {
-	if a.core == nil {
-		m.ReplyTo.Tell(Transferred{Group: a.config.Group, Token: m.Token, Err: ErrNotLeader{}})
-		return
-	}
-	a.core.Transfer(m)
-}
-
-// describe answers with the members as the core knows them, and with the time of that knowledge.
-func (a *Actor) describe(c *kit.Context, m DescribeMembers) {
-	if a.core == nil {
-		m.ReplyTo.Tell(MembersDescribed{Token: m.Token, Group: a.config.Group})
-		return
-	}
-	described, behind := a.core.Describe()
-	described.Token = m.Token
-	for i := range described.Members {
-		one := &described.Members[i]
-		if !described.Leads {
-			continue
-		}
-		if a.core.reachable(one.Replica) {
-			one.LastContact = c.Now()
-		}
-		if ticks, is := behind[one.Replica]; is {
-			one.CaughtUp = c.Now().Add(-time.Duration(ticks) * TickEvery)
-		} else if one.InSync {
-			one.CaughtUp = c.Now()
+// conf is the inverse of membersOf.
+func (m *members) conf() *raftpb.ConfState {
+	conf := raftpb.EnsureConfState(&raftpb.ConfState{Voters: m.voters, VotersOutgoing: m.outgoing})
+	for _, id := range m.learners {
+		if slices.Contains(m.outgoing, id) { // it votes until the change is over
+			conf.LearnersNext = append(conf.LearnersNext, id)
+		} else {
+			conf.Learners = append(conf.Learners, id)
 		}
 	}
-	m.ReplyTo.Tell(described)
+	return conf
 }
 
-// share passes the request on to the applier, whose state can be shared.
-func (a *Actor) share(m applier.Share) {
-	if a.core == nil {
-		m.Refuse(kit.ErrStopped)
-		return
-	}
-	a.applier.Tell(m)
+// alone reports that no other replica has to agree: there is one replica, or none yet.
+func (m *members) alone() bool { return len(m.voters)+len(m.learners) <= 1 && len(m.outgoing) == 0 }
+
+// peers returns the number of other members; those in both halves of a joint membership may count twice.
+func (m *members) peers() int32 {
+	return int32(max(0, len(m.voters)+len(m.outgoing)+len(m.learners)-1))
 }
 
-// performMembership carries out the effects of the core that do not concern the log.
-func (a *Actor) performMembership(c *kit.Context, effects *Effects) {
-	for _, one := range effects.Members {
-		a.config.Events.Tell(one)
+func (m *members) joint() bool { return len(m.outgoing) > 0 }
+
+// votes reports whether a replica has a vote, in either half of a joint membership.
+func (m *members) votes(replica uint64) bool {
+	return slices.Contains(m.voters, replica) || slices.Contains(m.outgoing, replica)
+}
+
+// allVoters returns the voters, in either half of a joint membership, sorted.
+func (m *members) allVoters() []uint64 {
+	if !m.joint() {
+		return m.voters
 	}
-	for i, one := range effects.Transferred {
-		effects.Transferred[i] = TransferAnswer{}
-		one.ReplyTo.Tell(one.Transferred)
+	ids := slices.Concat(m.voters, m.outgoing)
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// all returns the voters and learners, sorted.
+func (m *members) all() []uint64 {
+	ids := slices.Concat(m.voters, m.outgoing, m.learners)
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// quorum reports whether the replicas for which has is true are a majority of the voters, in both halves of a
+// joint membership.
+func (m *members) quorum(has func(replica uint64) bool) bool {
+	majority := func(voters []uint64) bool {
+		n := 0
+		for _, id := range voters {
+			if has(id) {
+				n++
+			}
+		}
+		return n > len(voters)/2
 	}
-	if effects.CaughtUp { // in this order: an actor that is built after the message finds it in the status
-		a.config.Status.caughtUp.Store(true)
-		a.config.Events.Tell(CaughtUp{Group: a.config.Group, Term: a.core.term})
-	}
-	if effects.StopFetch {
-		a.stopFetch(c)
-	}
-	for _, one := range effects.CatchUps {
-		a.catchUp(c, one)
+	return majority(m.voters) && (!m.joint() || majority(m.outgoing))
+}
+
+// reachable reports whether messages to a replica have a chance to arrive.
+func (c *Core) reachable(replica uint64) bool {
+	_, gone := c.offlineReplicas[replica]
+	return replica == c.replica || !gone && c.alive(c.nodeOf(replica))
+}
+
+func (c *Core) unreachable(replica uint64) bool { return !c.reachable(replica) }
+
+// wanted is the target membership and the progress towards it. open is set while the current membership
+// differs from it, or has not been compared yet.
+type wanted struct {
+	Want
+	open     bool
+	proposed uint64 // index of the last change that was proposed; the next one waits until it is applied
+	// sealedBy is the end of the log when this leader applied a change: committing an entry beyond it seals
+	// the change. 0 if none was applied since it leads.
+	sealedBy uint64
+	probe    uint64 // index of the entry that shows who can take part in the next change of the voters; 0: none
+}
+
+// Want sets the target membership, which the leader approaches step by step.
+func (c *Core) Want(w Want) {
+	c.want.Want, c.want.open, c.want.probe = w, true, 0
+	if c.leading {
+		c.idleTicks = 0
 	}
 }
 
-func (a *Actor) caughtUp(c *kit.Context, m catchup.Done) {
-	c.Stop(a.catchup)
-	if a.core == nil {
+// tickMembers updates the ISR and retries a pending membership change.
+func (c *Core) tickMembers() {
+	if c.leading {
+		c.isr.tick(c.hard.Commit)
+		c.updateISR()
+		c.maybeChangeMembers()
+	}
+}
+
+// maybeChangeMembers proposes the next step from the present membership to the one that is wanted. Raft takes
+// one change at a time, and only once the one before is applied; until then there is nothing to do.
+func (c *Core) maybeChangeMembers() {
+	if !c.leading || c.preparer == nil || c.transferring() || c.applied < c.want.proposed {
 		return
 	}
-	if m.Err != nil {
-		c.Log().Info().Err(m.Err).Str("group", a.config.Name).Msg("replica could not catch up")
-		a.core.CatchUpFailed()
+	if c.members.joint() {
+		c.leaveJoint()
 		return
 	}
-	c.Log().Info().Str("group", a.config.Name).Uint64("index", m.Index).Msg("replica has caught up")
-	a.core.Installed(Installed{Index: m.Index, Term: m.Term, ConfState: m.ConfState, Machine: m.Machine})
+	if !c.wants() {
+		c.seal()
+		return
+	}
+	changes, done := c.nextChanges()
+	c.want.open = !done
+	if len(changes) == 0 || !c.mayPropose(changes) {
+		c.seal()
+		return
+	}
+	change := &raftpb.ConfChangeV2{Changes: changes}
+	if len(changes) > 1 {
+		change.Transition = raftpb.ConfChangeTransitionJointExplicit.Enum()
+	}
+	c.proposeChange(change)
+}
+
+// changing reports whether a membership change that this leader has proposed is uncommitted. Proposals wait
+// meanwhile, or the group could become permanently leaderless. A removed voter may learn of the commit before
+// the remaining voters do, and have entries after the change:
+//
+//	1 (stays)                        2, 3 (are removed)
+//	proposes the change, an entry ─► have both
+//	                                 learn that the change is committed, and no longer campaign
+//	loses power, and with it the entry
+//	does not know of the commit, and
+//	campaigns in the old membership ─► reject it, because its log is shorter
+//
+// A removed replica has nothing after the change if no entry follows it: once the change is applied, the
+// leader sends it nothing more.
+func (c *Core) changing() bool { return c.leading && c.handed < c.want.proposed }
+
+// seal adds an empty entry after a membership change, unless another entry follows. Until that is
+// committed, sealed returns false, and removed replicas must be kept. Commit indexes become durable only with
+// the entries that come after them, see storageAppend, so a change can be lost when all lose power at the
+// wrong moment:
+//
+//	1, 4 (stay)                                2, 3 (are removed)
+//	end the change, know that it is committed  know it too, and are deleted
+//	lose power, and with it the commit index
+//	campaign in the old membership             can never vote again
+//
+// A replica that acknowledges an entry proposed after the commit of the change has also stored that commit
+// index. If a leader applied the change before it was elected, the first entry of its term seals it.
+func (c *Core) seal() {
+	if c.want.sealedBy == 0 || c.last > c.want.sealedBy {
+		return
+	}
+	c.ignore(c.node.Propose(nil))
+	c.dirty = true
+	c.drainReady()
+}
+
+// sealed reports whether a quorum of the current voters durably knows that the last membership change is
+// committed.
+func (c *Core) sealed() bool { return c.handed > c.want.sealedBy }
+
+// wants reports whether the membership may have to be changed.
+func (c *Core) wants() bool { return c.want.open && len(c.want.Voters) > 0 }
+
+// leaveJoint ends joint consensus. A leader that is not among the new voters transfers its leadership first.
+// Otherwise it would step down as soon as it applies the change. The others may not know of that commit yet,
+// and may need the vote of a replica that has a longer log than theirs but cannot campaign itself.
+func (c *Core) leaveJoint() {
+	if !slices.Contains(c.members.voters, c.replica) {
+		c.beginTransfer(c.transferTarget(c.members.voters), nil)
+		return
+	}
+	c.proposeChange(&raftpb.ConfChangeV2{})
+}
+
+func (c *Core) proposeChange(change *raftpb.ConfChangeV2) {
+	c.ignore(c.node.ProposeConfChange(change))
+	c.dirty = true
+	c.drainReady()
+	c.want.proposed = c.last
+}
+
+// nextChanges returns the next step. The order is: learners first, so that the quorum never depends on an
+// empty replica; then, when all future voters have caught up, everything else at once. done: the membership
+// is as wanted.
+//
+// A replica that is new takes the place of another one on the same node in the first step already. The other
+// one has lost its disk, or it would not have been replaced: it can do no more than make the quorum larger.
+func (c *Core) nextChanges() (changes []*raftpb.ConfChangeSingle, done bool) {
+	add := func(kind raftpb.ConfChangeType, replica uint64) {
+		changes = append(changes, &raftpb.ConfChangeSingle{Type: kind.Enum(), NodeId: &replica})
+	}
+	present, want := c.members.all(), c.want
+	wants := func(id uint64) bool {
+		return slices.Contains(want.Voters, id) || slices.Contains(want.Learners, id)
+	}
+	var fresh []int32
+	for _, id := range slices.Concat(want.Voters, want.Learners) {
+		if !slices.Contains(present, id) {
+			add(raftpb.ConfChangeAddLearnerNode, id)
+			fresh = append(fresh, c.nodeOf(id))
+		}
+	}
+	if len(fresh) > 0 {
+		for _, id := range present {
+			if !wants(id) && id != c.replica && slices.Contains(fresh, c.nodeOf(id)) {
+				add(raftpb.ConfChangeRemoveNode, id)
+			}
+		}
+		return c.completeWitnessRemoval(changes, wants), false
+	}
+	waits, leaves, voterLeaves := false, false, false
+	for _, id := range c.members.learners {
+		if slices.Contains(want.Voters, id) {
+			if !c.canVote(id) {
+				waits = true
+				continue
+			}
+			add(raftpb.ConfChangeAddNode, id)
+		}
+	}
+	for _, id := range present {
+		if !wants(id) || slices.Contains(want.Learners, id) && c.members.votes(id) {
+			leaves, voterLeaves = true, voterLeaves || c.members.votes(id)
+		}
+	}
+	switch {
+	case voterLeaves && waits:
+		return nil, false // removals wait until all new members have caught up
+	case waits:
+		// A learner's removal waits too, but does not delay promotions.
+		return changes, false
+	case leaves && len(changes) > 0 && !slices.Contains(want.Voters, c.replica):
+		return changes, false // promote first, so that there is a voter to transfer leadership to
+	case leaves && !slices.Contains(want.Voters, c.replica):
+		c.beginTransfer(c.transferTarget(want.Voters), nil)
+		return nil, false // the next leader continues
+	case leaves:
+		for _, id := range present {
+			switch {
+			case !wants(id):
+				add(raftpb.ConfChangeRemoveNode, id)
+			case slices.Contains(want.Learners, id) && c.members.votes(id):
+				add(raftpb.ConfChangeAddLearnerNode, id)
+			}
+		}
+	}
+	return changes, len(changes) == 0
+}
+
+// changedMembers takes over a membership that raft has switched to.
+func (c *Core) changedMembers(conf *raftpb.ConfState) {
+	c.members = membersOf(conf)
+	if c.leading {
+		c.want.sealedBy = c.last
+	}
+	c.isr.announced = false
+	c.want.open, c.want.probe = len(c.want.Voters) > 0, 0
+	c.idleTicks = 0
+	c.updateISR()
+}
+
+// peersMatch returns the lowest match index of the reachable peers. With includeUnreachable it also counts
+// unreachable data replicas. Only a leader may call it.
+func (c *Core) peersMatch(includeUnreachable bool) uint64 {
+	match := c.last
+	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+		if id != c.replica && (includeUnreachable && !IsWitness(id) || c.reachable(id)) {
+			match = min(match, pr.Match)
+		}
+	})
+	return match
 }

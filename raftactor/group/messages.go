@@ -10,8 +10,8 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Propose asks the leader to replicate Request, as its Preparer makes a proposal of it. Answered exactly
-// once with Proposed.
+// Propose asks the leader to replicate Request, which its Preparer turns into a log entry. It is answered
+// exactly once with Proposed.
 type Propose struct {
 	Request any
 	ReplyTo kit.Address
@@ -21,15 +21,16 @@ type Propose struct {
 	Group wal.GroupID
 }
 
-// Confirm is a Request that is answered, without a result, when a majority has confirmed that it follows this
-// leader, and everything that was committed before is applied. Then no other leader has accepted entries that
-// this node does not know. Actors that answer from memory in the name of the leader ask this first. If their
-// memory is that of one term, they set Term, and are refused with ErrNotLeader in another one, where others
-// may have led in between.
+// Confirm is a Propose.Request for a leadership check, as needed for a linearizable read. It is answered,
+// without a result, when a quorum has acknowledged a new entry of this leader and all earlier entries are
+// applied. Then no other leader has committed entries that this node lacks.
+//
+// An actor sends Confirm before it responds from memory on behalf of the leader. If its state belongs to one
+// term, it sets Term, and gets ErrNotLeader in any other term, since another replica may have led in between.
 type Confirm struct{ Term uint64 }
 
 // Proposed answers Propose. Result is the result of Machine.Apply for the proposal, or the answer of the
-// Preparer. Err is ErrNotLeader, ErrBusy, ErrVotes, ErrLostLeadership, kit.ErrStopped, or the Preparer's
+// Preparer. Err is ErrNotLeader, ErrBusy, ErrStillVoter, ErrLostLeadership, kit.ErrStopped, or the Preparer's
 // refusal. Only after ErrLostLeadership the outcome is unknown.
 type Proposed = applier.Proposed
 
@@ -44,30 +45,30 @@ type LeaderChanged struct {
 	Ready        bool
 }
 
-// Step brings messages of raft from a peer's replica of the same group.
+// Step delivers Raft messages from another replica of the same group.
 type Step struct {
 	Messages []*raftpb.Message
 }
 
-// Send asks the links to deliver messages of raft to the replicas in their To fields. They may be lost, and
+// Send asks the links to deliver Raft messages to the replicas in their To fields. They may be lost, and
 // must not be delivered out of order. Their entries are shared with the log: read only.
 type Send struct {
 	Group    wal.GroupID
 	Messages []*raftpb.Message
-	From     kit.Address // gets Unreachable for those that are lost on this node already
+	From     kit.Address // gets Unreachable for messages that this node drops
 }
 
-// MembersChanged tells Spec.Events what the leader knows about the replicas of its group; it comes whenever
-// that changes, and only from a replica that leads. All lists are sorted by replica id.
+// MembersChanged reports the membership and the ISR of a group. The leader sends it to Config.Events whenever
+// either changes. All lists are sorted by replica id.
 type MembersChanged struct {
 	Group            wal.GroupID
 	Term             uint64
 	Voters, Learners []uint64
-	// InSync are the members that are reachable and have acknowledged everything that was committed a second
-	// ago, including the leader.
+	// InSync is the ISR: the leader, and the reachable data replicas that lag the commit index by at most one
+	// to two seconds.
 	InSync []uint64
-	// Changing says that a change of the members is in progress, or could still be lost when nodes lose
-	// power: removed replicas have to be kept.
+	// Changing is set while a membership change is in progress, or could still be forgotten in a power
+	// failure. Removed replicas must not be deleted until it is clear.
 	Changing bool
 }
 
@@ -82,18 +83,19 @@ type CaughtUp struct {
 	Term  uint64
 }
 
-// Want says which replicas should be members of the group, and which of them stands for election first. All
-// replicas get it whenever that changes, and the leader takes the steps. A new replica joins as a learner and
-// votes when it has caught up and the quorum is safe with it (see voter_change.go). An unwanted one leaves,
-// and if it is the leader it transfers its leadership before. A new replica replaces another one on its node
-// at once, since that one has lost its data.
+// Want sets the target membership of a group and its preferred leader. Every replica receives it whenever the
+// target changes, and the leader proposes the steps.
+//
+// A new replica joins as a learner, and is promoted when it has caught up and the quorum is safe with it (see
+// membership_voter_change.go). A replica that is not listed is removed; a leader transfers its leadership
+// first. A new replica replaces an old one on the same node at once, since the old one has lost its data.
 type Want struct {
 	Voters, Learners []uint64
-	Preferred        uint64 // 0: any
+	Preferred        uint64 // the replica that campaigns first; 0: no preference
 }
 
-// Transfer asks the leader to hand its leadership to a voter that is in sync; to the best one if To is 0.
-// Answered with Transferred.
+// Transfer asks the leader to transfer its leadership to the voter To, which must be in the ISR. If To is 0,
+// the leader picks the voter with the longest log. The response is Transferred.
 type Transfer struct {
 	To      uint64
 	ReplyTo kit.Address
@@ -114,7 +116,7 @@ func (Transferred) IsReply() {}
 // Refuse implements kit.Refusable.
 func (m Transfer) Refuse(err error) { m.ReplyTo.Tell(Transferred{Token: m.Token, Err: err}) }
 
-// DescribeMembers asks what this replica knows about the members. Answered with MembersDescribed.
+// DescribeMembers asks what this replica knows about the members. It is answered with MembersDescribed.
 type DescribeMembers struct {
 	ReplyTo kit.Address
 	Token   uint64
@@ -131,7 +133,7 @@ type MembersDescribed struct {
 	Group        wal.GroupID
 	Leader, Term uint64
 	Leads        bool   // this replica is the leader
-	Settled      bool   // it leads, and the members are those that are wanted, whatever is lost
+	Settled      bool   // it leads, and the target membership is durably in force
 	Commit, Last uint64 // indexes
 	Members      []Member
 	Err          error
@@ -145,8 +147,8 @@ type Member struct {
 	Replica, Match uint64 // Match is the last index that it is known to have
 	Learner        bool
 	InSync         bool
-	LastContact    time.Time // it was known to be reachable; zero if it never was
-	CaughtUp       time.Time // it was known to have everything; zero if it never was
+	LastContact    time.Time // when it was last known to be reachable; zero if unknown
+	CaughtUp       time.Time // when it was last in the ISR; zero if unknown
 }
 
 // Unreachable says that a message to a replica was lost.
@@ -154,28 +156,27 @@ type Unreachable struct {
 	Replica uint64
 }
 
-// NodeChanged says that a node can be reached now, or cannot any more. If it held the leader, the group looks
-// for another one.
+// NodeChanged reports that the link to a node went up or down. If the leader's node went down, the group
+// elects a new leader.
 type NodeChanged struct {
 	Node int32
 	Down bool // its link went down; it may be up again by the time this is read
 }
 
-// ReplicaLost says that a replica has been given up by its node, which can be reached as before. It counts as
-// unreachable until it speaks again; if it was the leader, the group looks for another one.
+// ReplicaLost reports that a replica is offline although its node is reachable. The replica counts as
+// unreachable until a message from it arrives. If it was the leader, the group elects a new one.
 type ReplicaLost struct {
 	Replica uint64
-	Term    uint64 // the last one that it knew
+	Term    uint64 // the last term that the replica knew
 }
 
-// Resign makes the replica hand its leadership over, if it has one and there is somebody to take it, and
-// stand for no election any more.
+// Resign tells a replica that its node is in controlled shutdown; see Core.Resign.
 type Resign struct{}
 
 // Tick is one tick of the host's clock. Only groups that are awake get ticks.
 type Tick struct{}
 
-// Campaign makes the replica stand for election now.
+// Campaign makes the replica start an election now.
 type Campaign struct{}
 
 // Awake tells the host whether the group wants ticks.

@@ -21,11 +21,11 @@ type prepared struct {
 //
 // Nothing that was prepared may get lost here, since the Preparer counts on it: an offset that was given
 // out would be missing from the log. Raft drops a proposal if
-//   - the replica does not lead: preparer is set only while it does, and settle makes sure that raft has
+//   - the replica does not lead: preparer is set only while it does, and drainReady makes sure that raft has
 //     not changed its mind since;
 //   - a transfer of leadership is under way: then nothing is offered, see transfer;
 //   - the replica has been removed from the group: raft then steps down (StepDownOnRemoval), see above;
-//   - too much is uncommitted: raft's own limit is off, ours is checked before Prepare, see crowd.go.
+//   - too much is uncommitted: raft's own limit is off, ours is checked before Prepare, see backpressure.go.
 //
 // So submit treats a drop as a bug.
 func (c *Core) Propose(requests []Propose) {
@@ -34,13 +34,13 @@ func (c *Core) Propose(requests []Propose) {
 		return
 	}
 	c.offered = requests
-	c.settle()
+	c.drainReady()
 	for len(c.offered) > 0 {
-		if _, asksForCopies := c.offered[0].Request.(Copies); c.preparer == nil || asksForCopies ||
-			c.crowd.len() == 0 && !c.full() {
+		if _, awaitsISR := c.offered[0].Request.(Copies); c.preparer == nil || awaitsISR ||
+			c.blocked.len() == 0 && !c.full() {
 			c.offer(&c.offered[0])
 		} else {
-			c.line(&c.offered[0])
+			c.enqueue(&c.offered[0])
 		}
 		c.offered = c.offered[1:] // from here on it is in prepared or in the answers
 		if c.preparedBytes >= maxStepBytes {
@@ -51,7 +51,8 @@ func (c *Core) Propose(requests []Propose) {
 	c.submit()
 }
 
-// wait keeps requests for the end of a transfer of the leadership.
+// wait holds proposals until a leadership transfer or membership change ends. Beyond maxPending they fail
+// with ErrBusy.
 func (c *Core) wait(requests []Propose) {
 	c.transfer.waiting = append(c.transfer.waiting, requests...)
 	for len(c.transfer.waiting) > maxPending {
@@ -63,14 +64,14 @@ func (c *Core) wait(requests []Propose) {
 
 // offer prepares one request, or answers it.
 func (c *Core) offer(p *Propose) {
-	copies, asksForCopies := p.Request.(Copies)
+	await, awaitsISR := p.Request.(Copies)
 	switch {
 	case c.preparer == nil:
 		c.answer(p, nil, ErrNotLeader{Leader: c.leader, Term: c.term})
 		return
-	case asksForCopies:
+	case awaitsISR:
 		waiter := applier.Waiter{ReplyTo: p.ReplyTo, Token: p.Token}
-		c.copying = append(c.copying, copying{copies.Least, c.handed, waiter})
+		c.minISRWaiters = append(c.minISRWaiters, minISRWaiter{await.Least, c.handed, waiter})
 		return
 	}
 	r := c.prepare(p.Request)
@@ -94,11 +95,11 @@ func (c *Core) offer(p *Propose) {
 	}
 }
 
-// prepare decides about a request.
+// prepare turns a request into an entry, an immediate response or a leadership check.
 func (c *Core) prepare(request any) applier.Prepared {
 	confirm, is := request.(Confirm)
 	switch {
-	case !is && c.putsOutVoter(request):
+	case !is && c.removesVoter(request):
 		return applier.Prepared{Err: ErrVotes}
 	case !is:
 		return c.preparer.Prepare(request)
@@ -108,8 +109,8 @@ func (c *Core) prepare(request any) applier.Prepared {
 	return applier.Prepared{Confirm: true}
 }
 
-// confirm has somebody wait until an entry is applied that enters the log now. One is enough for all of a
-// turn: they came before any of it is in the log.
+// confirm makes w wait until an entry that is appended now is applied. One entry serves all confirmations of
+// a batch, because they all arrived before it entered the log.
 func (c *Core) confirm(w applier.Waiter) {
 	p := prepared{waiter: w}
 	if c.entriesPrepared == 0 {
@@ -125,7 +126,7 @@ func (c *Core) push(p prepared) {
 	c.prepared.push(p)
 }
 
-// noBytes are the data of an entry that says nothing.
+// noBytes is the data of an empty entry. Nil data means that there is no entry.
 var noBytes = []byte{}
 
 func (c *Core) answer(p *Propose, result any, err error) {
@@ -136,7 +137,7 @@ func (c *Core) answer(p *Propose, result any, err error) {
 //
 // Raft deep-copies the entries of a proposal. For record batches that would copy all produced data, so raft
 // gets empty entries, and their data is filled in right after: Ready returns the very entries that raft has
-// appended to its log, and nobody else has seen them yet, neither the wal nor a peer nor a reader of the
+// appended to its log, and nobody else has seen them yet, neither the WAL nor a peer nor a reader of the
 // tail. The price is that raft counts them as empty for its limits on uncommitted data and on the size of a
 // message to a peer; maxPendingBytes and maxStepBytes replace these.
 func (c *Core) submit() {
@@ -149,7 +150,7 @@ func (c *Core) submit() {
 	}
 	c.registerWaiters(c.last - uint64(n))
 	c.preparedBytes, c.entriesPrepared = 0, 0
-	c.settle() // what this brought up may end the leadership, which the next Prepare must know
+	c.drainReady() // what this brought up may end the leadership, which the next Prepare must know
 }
 
 // noData is copied by raft instead of the data.
@@ -248,9 +249,9 @@ func (c *Core) Abandon(err error) ([]Answer, []TransferAnswer) {
 	for i := range c.transfer.waiting {
 		c.answer(&c.transfer.waiting[i], nil, err)
 	}
-	for c.crowd.len() > 0 {
-		c.answer(&c.crowd.first().Propose, nil, err)
-		c.crowd.pop()
+	for c.blocked.len() > 0 {
+		c.answer(&c.blocked.first().Propose, nil, err)
+		c.blocked.pop()
 	}
 	for c.prepared.len() > 0 {
 		w := c.prepared.pop().waiter
@@ -267,12 +268,12 @@ func (c *Core) Abandon(err error) ([]Answer, []TransferAnswer) {
 			c.tell(w.ReplyTo, Proposed{Token: w.Token, Err: unknown})
 		}
 	}
-	for _, w := range c.copying {
+	for _, w := range c.minISRWaiters {
 		c.tell(w.waiter.ReplyTo, Proposed{Token: w.waiter.Token, Err: unknown})
 	}
 	c.loseWaiters(unknown)
 	c.endTransfer(err)
-	c.tail.count(-c.tail.bytes) // the budget is for running cores
-	c.offered, c.transfer.waiting, c.copying, c.out, c.given = nil, nil, nil, nil, nil
+	c.tail.Release() // the budget is for running cores
+	c.offered, c.transfer.waiting, c.minISRWaiters, c.out, c.given = nil, nil, nil, nil, nil
 	return out.Answers, out.Transferred
 }

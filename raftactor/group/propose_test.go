@@ -47,7 +47,7 @@ func (s *single) run() {
 	}
 }
 
-// storage lets wal and applier finish.
+// storage lets WAL and applier finish.
 func (s *single) storage(p applier.Preparer) {
 	for len(s.appends)+len(s.applies) > 0 {
 		for _, a := range s.appends {
@@ -90,7 +90,7 @@ func TestDataIsNeverCopied(t *testing.T) {
 	}
 	s.Appended(s.appends[0].Token)
 	s.run()
-	same("the tail", s.tail.entries[0].GetData())
+	same("the tail", s.tail.All()[0].GetData())
 	same("the machine", s.applies[0].Entries[0].Data)
 }
 
@@ -143,12 +143,12 @@ func TestTooMuchUncommittedWaitsBeforePrepare(t *testing.T) {
 		s.Propose([]Propose{{Request: chunk, Token: uint64(i)}})
 		s.run()
 	}
-	if v.calls != 4 || len(s.answers) != 0 || s.crowd.len() != 6 || s.quiet() {
+	if v.calls != 4 || len(s.answers) != 0 || s.blocked.len() != 6 || s.quiescent() {
 		t.Fatalf("got %d prepared, answers %+v, %d waiting, want 4, none and 6, and time to pass", v.calls, s.answers,
-			s.crowd.len())
+			s.blocked.len())
 	}
 	s.storage(nil)
-	if v.calls != 10 || len(s.answers) != 0 || s.crowd.len() != 0 || s.pending.bytes != 0 || !s.quiet() {
+	if v.calls != 10 || len(s.answers) != 0 || s.blocked.len() != 0 || s.pending.bytes != 0 || !s.quiescent() {
 		t.Fatalf("got %d prepared, answers %+v, pending %+v, want all 10 applied", v.calls, s.answers, s.pending)
 	}
 }
@@ -159,7 +159,7 @@ func TestTooMuchUncommittedForLongIsRefused(t *testing.T) {
 	chunk := make([]byte, maxPendingBytes)
 	s.Propose([]Propose{{Request: chunk}, {Request: chunk, Token: 1}})
 	s.run()
-	for range maxCrowdedTicks - 1 {
+	for range maxBlockedTicks - 1 {
 		s.Tick()
 		s.run()
 	}
@@ -188,9 +188,9 @@ func TestTooManyUncommittedWait(t *testing.T) {
 	}
 	s.Propose(batch)
 	s.run()
-	if v.calls != maxPending || len(s.answers) != 3 || s.waiters.len() != maxPending || s.crowd.len() != maxPending {
+	if v.calls != maxPending || len(s.answers) != 3 || s.waiters.len() != maxPending || s.blocked.len() != maxPending {
 		t.Fatalf("got %d prepared, %d answers, %d waiters, %d waiting", v.calls, len(s.answers), s.waiters.len(),
-			s.crowd.len())
+			s.blocked.len())
 	}
 }
 
@@ -220,13 +220,13 @@ func TestIdleCoreKeepsLittle(t *testing.T) {
 	s.Propose(batch)
 	s.run()
 	s.storage(nil)
-	kept := cap(s.tail.entries) + cap(s.waiters.items) + cap(s.prepared.items) + cap(s.Core.appends.items) +
+	kept := cap(s.tail.All()) + cap(s.waiters.items) + cap(s.prepared.items) + cap(s.Core.appends.items) +
 		cap(s.Core.applies.items) + cap(s.sums)
 	if s.out != nil || s.given != nil {
 		t.Error("an idle core keeps the effects it was lent")
 	}
-	if kept > 8*smallQueue || s.tail.bytes != 0 {
-		t.Fatalf("got room for %d items and %d bytes in the tail, want next to nothing", kept, s.tail.bytes)
+	if kept > 8*smallQueue || s.tail.Bytes() != 0 {
+		t.Fatalf("got room for %d items and %d bytes in the tail, want next to nothing", kept, s.tail.Bytes())
 	}
 }
 

@@ -18,16 +18,16 @@ func (c *Core) Effects() *Effects {
 	if c.given != nil {
 		panic("BUG: got a call for effects, want those given out to be done before")
 	}
-	c.settle()
+	c.drainReady()
 	c.admit()
 	c.releaseWaiting()
 	c.maybeCampaign()
 	c.announce()
 	c.announceMembers()
 	c.announceCaughtUp()
-	c.answerCopying()
-	c.tellCommits()
-	c.tellWitnesses()
+	c.answerMinISRWaiters()
+	c.flushCommits()
+	c.flushWitnesses()
 	c.wake()
 	c.given, c.out = c.out, nil
 	return c.given
@@ -36,12 +36,12 @@ func (c *Core) Effects() *Effects {
 // Done says that the effects have been carried out, and takes them back.
 func (c *Core) Done() {
 	c.given.reset()
-	lent.Put(c.given)
+	effectsPool.Put(c.given)
 	c.given = nil
 }
 
-// settle runs raft until it has nothing to say. Afterwards leader, term and leading are raft's own.
-func (c *Core) settle() {
+// drainReady processes raft's Ready until there is none. Afterwards leader, term and leading are up to date.
+func (c *Core) drainReady() {
 	if !c.dirty {
 		return
 	}
@@ -76,7 +76,7 @@ func (c *Core) handleReady(rd raft.Ready) {
 // would cost a second fsync. Recovery finds the commit index again from the checkpoint and the leader.
 //
 // One rule is essential: a commit index becomes durable together with the entries that it came with. A leader
-// proposes a change of the members only when the one before is committed, and its message says so. Hence a
+// proposes a membership change only when the one before is committed, and its message says so. Hence a
 // replica that has the second change in its log knows after any restart that the first applies.
 func (c *Core) storageAppend(m *raftpb.Message) {
 	if m.Term != nil {
@@ -107,7 +107,7 @@ func (c *Core) storageAppend(m *raftpb.Message) {
 	}
 	c.sequence++
 	token := token(c.incarnation, c.sequence)
-	c.appends.push(flight{token, entries, state, m.GetResponses()})
+	c.appends.push(pendingAppend{token, entries, state, m.GetResponses()})
 	c.effects().Appends = append(c.effects().Appends, Append{u, token})
 }
 
@@ -125,11 +125,11 @@ func (c *Core) afterAppends(responses []*raftpb.Message) {
 func (c *Core) deliver(responses []*raftpb.Message) {
 	for _, r := range responses {
 		if r.GetTo() != c.replica {
-			c.sayCommitted(r)
+			c.attachCommit(r)
 			c.effects().Send = append(c.effects().Send, r)
 			continue
 		}
-		c.give(r)
+		c.stepRaft(r)
 	}
 }
 
@@ -148,8 +148,8 @@ func walEntries(entries []*raftpb.Entry, sums []wal.Sum) []wal.Entry {
 	return converted
 }
 
-// Appended says that an append, and everything before it, is durable. Answers to other incarnations are
-// ignored: their appends have been loaded.
+// Appended reports that a WAL append and all earlier ones are durable. Tokens of earlier incarnations are
+// ignored, because their appends were part of the loaded state.
 func (c *Core) Appended(token uint64) {
 	if !ofIncarnation(token, c.incarnation) {
 		return
@@ -162,7 +162,7 @@ func (c *Core) Appended(token uint64) {
 	if f.installed != nil {
 		c.installed(f.installed)
 	}
-	c.tail.append(f.entries)
+	c.tail.Append(f.entries)
 	c.deliver(f.responses)
 }
 
@@ -173,7 +173,7 @@ func (c *Core) storageApply(m *raftpb.Message) {
 	entries := m.GetEntries()
 	last := entries[len(entries)-1]
 	apply := applier.Apply{Index: last.GetIndex(), Term: last.GetTerm()}
-	taken := handover{
+	taken := pendingApply{
 		index: last.GetIndex(), last: last.GetTerm(), term: c.term,
 		response: m.GetResponses()[0],
 	}
@@ -201,7 +201,7 @@ func (c *Core) storageApply(m *raftpb.Message) {
 	c.effects().Applies = append(c.effects().Applies, apply)
 }
 
-// changeMembers applies a change of the membership and returns the new one in its durable form.
+// changeMembers applies a membership change and returns the new one in its durable form.
 func (c *Core) changeMembers(e *raftpb.Entry) []byte {
 	var change raftpb.ConfChangeI
 	var err error
@@ -216,7 +216,7 @@ func (c *Core) changeMembers(e *raftpb.Entry) []byte {
 		panic(fmt.Sprintf("BUG: got a change of the membership at %d that cannot be read: %v", e.GetIndex(), err))
 	}
 	conf := c.node.ApplyConfChange(change)
-	c.install.changed = e.GetIndex()
+	c.snapshotTransfer.changed = e.GetIndex()
 	c.changedMembers(conf)
 	data, err := marshalConf(conf)
 	if err != nil {
@@ -225,7 +225,7 @@ func (c *Core) changeMembers(e *raftpb.Entry) []byte {
 	return data
 }
 
-// Applied says that everything up to an index is in the machine.
+// Applied reports that the state machine has applied the log up to an index.
 func (c *Core) Applied(a applier.Applied) {
 	if a.Incarnation != c.incarnation {
 		return
@@ -241,19 +241,19 @@ func (c *Core) Applied(a applier.Applied) {
 			c.pending.count -= taken.own.count
 			c.pending.bytes -= taken.own.bytes
 		}
-		c.give(taken.response)
+		c.stepRaft(taken.response)
 	}
 	c.idleTicks = 0
 	if a.Lead != 0 && a.Lead == c.term && c.leading {
 		c.preparer = a.Preparer
-		c.measure()
+		c.updateISR()
 	}
 	c.maybeChangeMembers()
 	c.trim()
 }
 
-// noteApplied moves the applied index. An installed state may be ahead of the entries that the applier got
-// before.
+// noteApplied advances the applied index. It never goes back, although an installed snapshot may overtake
+// entries that the applier received earlier.
 func (c *Core) noteApplied(index, term uint64) {
 	if index > c.applied {
 		c.applied, c.caughtUp.appliedTerm = index, term

@@ -24,9 +24,10 @@ func (c *Core) noteRole(rd raft.Ready) (lost bool) {
 		return false
 	}
 	if c.leading {
-		c.effects().StopFetch, c.install.running = c.install.running, false // a leader has everything
-		c.insync.lead(c.replica)
-		c.beginWithholding()
+		// A leader needs no snapshot.
+		c.effects().StopFetch, c.snapshotTransfer.running = c.snapshotTransfer.running, false
+		c.isr.lead(c.replica)
+		c.resetWitnessReplication()
 		c.want = wanted{Want: c.want.Want, open: len(c.want.Voters) > 0}
 		if planted.StampEarly && c.handed > 0 && c.handed == c.applied {
 			c.leadSent = c.term
@@ -34,8 +35,8 @@ func (c *Core) noteRole(rd raft.Ready) (lost bool) {
 			c.effects().Applies = append(c.effects().Applies, early)
 		}
 	} else {
-		c.insync.follow()
-		c.withheld = nil
+		c.isr.follow()
+		c.witnesses = nil
 	}
 	if !led {
 		return false
@@ -46,7 +47,7 @@ func (c *Core) noteRole(rd raft.Ready) (lost bool) {
 	return true
 }
 
-// announce reports the leadership if there is news.
+// announce emits LeaderChanged if the leader, the term or the readiness has changed.
 func (c *Core) announce() {
 	now := LeaderChanged{Group: c.group, Leader: c.leader, Term: c.term, Ready: c.preparer != nil}
 	if now.Leader == 0 && c.announced == (LeaderChanged{}) || now == c.announced {
@@ -58,7 +59,7 @@ func (c *Core) announce() {
 
 // wake works out whether the group wants ticks.
 func (c *Core) wake() {
-	want := !c.quiet()
+	want := !c.quiescent()
 	if want == c.awake {
 		return
 	}
@@ -70,33 +71,34 @@ func (c *Core) wake() {
 	}
 }
 
-// quiet reports that time does not matter for this group: it has only one member, or it knows its leader, has
-// had nothing to do for a while and, if it leads, knows that all reachable members have everything. A quiet
-// follower cannot notice that its leader is gone; it is told when a node goes down (NodeChanged), and when a
-// node gives a replica up (ReplicaLost).
+// quiescent reports whether the group can do without ticks. That is so if it has a single member, or if it
+// knows its leader and has been idle for quiesceTicks. On a leader, all reachable members must also have the
+// whole log. A quiescent follower cannot time out on a dead leader; it relies on NodeChanged and ReplicaLost.
 //
-// That does not help a follower of a leader that is no member any more: one that was elected with the change
-// that removes it in its log, and steps down once that is committed. Nor does it help one that reads a last
-// message of its leader after the link has gone down. Raft's own timeout ends both.
+// In two cases neither event comes, so the follower stays awake for raft's election timeout. Its leader may
+// no longer be a voter: it was elected with its own removal in its log, and steps down once that is
+// committed. Or the follower has read a last message of its leader after the link went down.
 //
-// A leader stays awake until a change of the members is done, unless that waits for a replica that is away.
-func (c *Core) quiet() bool {
+// A leader stays awake until a membership change is done, unless the change waits for an unreachable replica.
+func (c *Core) quiescent() bool {
 	switch {
-	case c.crowd.len() > 0:
+	case c.blocked.len() > 0:
 		return false
 	case c.leader != raft.None && c.members.votes(c.replica) &&
-		(!c.members.votes(c.leader) || c.away(c.leader)):
+		(!c.members.votes(c.leader) || c.unreachable(c.leader)):
 		return false
 	case c.members.alone():
-		return !c.leading || !c.want.open // others are about to come
-	case c.leader == raft.None && !c.isWitness(), c.idleTicks < quietTicks, c.appends.len() > 0,
+		return !c.leading || !c.want.open // members are about to be added
+	case c.leader == raft.None && !c.isWitness(), c.idleTicks < quiesceTicks, c.appends.len() > 0,
 		c.applied != c.last:
 		return false
 	case !c.leading:
-		return !c.install.running
-	case c.wants() && !slices.ContainsFunc(c.want.Voters, c.away):
-		return false // a learner that is back may have missed its greeting, and would never stir
+		return !c.snapshotTransfer.running
+	case c.wants() && !slices.ContainsFunc(c.want.Voters, c.unreachable):
+		// A learner that is back may have missed the heartbeat, and would never wake the leader.
+		return false
 	}
-	settled := !c.transferring() && !c.election.resigned && !c.members.joint() && c.members.quorum(c.reachable)
-	return settled && len(c.commits.kept) == 0 && !c.withholds() && c.peersMatch(false) == c.last
+	settled := !c.transferring() && !c.election.shuttingDown && !c.members.joint() &&
+		c.members.quorum(c.reachable)
+	return settled && len(c.commitNotifier.kept) == 0 && !c.hasWitnessBacklog() && c.peersMatch(false) == c.last
 }

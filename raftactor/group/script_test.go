@@ -24,15 +24,15 @@ func TestScripts(t *testing.T) {
 }
 
 type script struct {
-	replicas map[uint64]*replica
-	voters   []uint64
-	leaders  map[uint64]uint64
-	stand    bool           // replicas stand for election by themselves
-	down     map[int32]bool // nodes
-	dead     map[int32]bool // nodes that are down, and do nothing
-	leaving  map[int32]bool // nodes
-	token    uint64
-	trace    strings.Builder
+	replicas   map[uint64]*replica
+	voters     []uint64
+	leaders    map[uint64]uint64
+	campaignIn bool           // replicas stand for election by themselves
+	down       map[int32]bool // nodes
+	dead       map[int32]bool // nodes that are down, and do nothing
+	leaving    map[int32]bool // nodes
+	token      uint64
+	trace      strings.Builder
 }
 
 func (s *script) command(t *testing.T, d *datadriven.TestData) string {
@@ -82,7 +82,7 @@ func (s *script) number(t *testing.T, text string) uint64 {
 func (s *script) run(t *testing.T, d *datadriven.TestData, r *replica) {
 	switch d.Cmd {
 	case "stand": // before group: replicas stand for election by themselves
-		s.stand = true
+		s.campaignIn = true
 	case "node": // node 1 down, node 1 up: all others that are up hear of it; with dead, it loses power
 		s.node(t, d)
 	case "leave": // the replica resigns; with told, the others know that its node is about to stop
@@ -109,11 +109,11 @@ func (s *script) run(t *testing.T, d *datadriven.TestData, r *replica) {
 	case "propose": // one request per line
 		r.core.Propose(s.requests(d.Input))
 		r.run()
-	case "appended": // the wal has written the oldest append
+	case "appended": // the WAL has written the oldest append
 		r.appended()
 	case "apply": // the applier has applied the oldest Apply
 		r.apply()
-	case "storage": // wal and applier work until nothing is left
+	case "storage": // WAL and applier work until nothing is left
 		r.storage()
 	case "campaign":
 		r.core.Campaign()
@@ -161,7 +161,7 @@ func (s *script) group(t *testing.T, d *datadriven.TestData) {
 	s.voters = s.numbers(t, d)
 	for _, id := range s.voters {
 		one := &replica{
-			id: id, leaders: s.leaders, trace: &s.trace, passive: !s.stand,
+			id: id, leaders: s.leaders, trace: &s.trace, passive: !s.campaignIn,
 			alive:   func(node int32) bool { return !s.down[node] },
 			leaving: func(node int32) bool { return s.leaving[node] },
 		}
@@ -292,7 +292,7 @@ func (s *script) state(c *Core) {
 		c.leader, c.term, c.preparer != nil, c.last, c.handed, c.applied,
 		c.pending.count, c.pending.bytes, c.waiters.len())
 	fmt.Fprintf(&s.trace, "tail: after %d/%d, %d entries; appends under way %d, applies under way %d, ticks %t\n",
-		c.tail.prevTerm, c.tail.prevIndex, len(c.tail.entries), c.appends.len(), c.applies.len(), c.awake)
+		c.tail.PrevTerm(), c.tail.PrevIndex(), len(c.tail.All()), c.appends.len(), c.applies.len(), c.awake)
 }
 
 func (s *script) boot(r *replica) {
@@ -342,7 +342,7 @@ func (s *script) corrupt(t *testing.T, d *datadriven.TestData, r *replica) {
 		state.Checkpoint = wal.Checkpoint{}
 	case "membership":
 		state.Checkpoint.ConfState = []byte{0xff}
-	case "stranger":
+	case "non-member":
 		r.id = 9
 	default:
 		t.Fatalf("no corruption %q", d.CmdArgs[0].Key)

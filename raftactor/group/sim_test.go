@@ -195,7 +195,7 @@ func (r *replica) run() {
 // effects returns what the core wants done. The turn of a passive replica to stand for election never comes.
 func (r *replica) effects() *Effects {
 	if r.passive {
-		r.core.election.standing, r.core.election.stand = true, math.MaxInt
+		r.core.election.scheduled, r.core.election.campaignIn = true, math.MaxInt
 	}
 	return r.core.Effects()
 }
@@ -312,7 +312,7 @@ func (r *replica) tick() {
 	}
 }
 
-// storage lets wal and applier work until nothing is left.
+// storage lets WAL and applier work until nothing is left.
 func (r *replica) storage() {
 	for len(r.disk.flying)+len(r.applies) > 0 {
 		if len(r.disk.flying) > 0 {

@@ -14,7 +14,7 @@ type Status struct {
 	caughtUp  atomic.Bool
 }
 
-// StatusView is a reading of a Status.
+// StatusView is a copy of the values in a Status.
 type StatusView struct {
 	Leader, Term          uint64 // Leader is a replica id, 0 if none is known
 	Ready                 bool   // this replica leads and accepts proposals
@@ -23,7 +23,7 @@ type StatusView struct {
 	TailBytes             int64  // of entries kept in memory
 	Leads                 bool   // this replica leads, whether it accepts proposals yet or not
 	Peers                 int    // other members
-	CaughtUp              bool   // so it has told with CaughtUp
+	CaughtUp              bool   // the CaughtUp event has been sent
 }
 
 // View reads a status.
@@ -44,12 +44,12 @@ func (s *Status) publish(c *Core) {
 	s.commit.Store(c.hard.Commit)
 	s.applied.Store(c.applied)
 	s.last.Store(c.last)
-	s.tailBytes.Store(c.tail.bytes)
+	s.tailBytes.Store(c.tail.Bytes())
 	s.leads.Store(c.leading)
 	s.peers.Store(c.members.peers())
 }
 
-// stopped says that the status is no longer updated.
+// stopped clears the fields that hold only for a running replica.
 func (s *Status) stopped() {
 	s.leader.Store(0)
 	s.ready.Store(false)

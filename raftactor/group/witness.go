@@ -8,27 +8,26 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// A witness is a voter that keeps the terms and indexes of the log and none of its data. Two replicas with a
-// witness go on when one of the three is gone, as three replicas do, at the price of two. For raft it is a
-// follower like any other: its vote and its acknowledgements count, so everything that is proven of elections
-// and commits holds. What is different:
+// A witness is a voter that stores the terms and indexes of the log but none of its data. Two data replicas
+// and a witness tolerate one failure, like three replicas, at the storage cost of two. For raft the witness
+// is an ordinary follower whose votes and acknowledgements count, so Raft's safety proofs hold. The
+// differences are:
 //
-//	it never leads            it has nothing to lead with: it stands for no election, takes no leadership over,
-//	                          and nobody fetches a state from it
-//	it is no copy             it is never in sync, and Copies does not count it
-//	it hears of things late   see withheld: it must not know more than those who could lead
-//	its state is an index     a snapshot is all that it needs; there is nothing to fetch
+//   - It never campaigns, accepts no leadership transfer, and serves no snapshot.
+//   - It is never in the ISR, and AwaitMinISR does not count it.
+//   - It receives entries late; see witnessReplication.
+//   - It installs a snapshot from the metadata in MsgSnap alone.
 //
-// Its id shows that it is a witness, and all members know the id for ever. So it cannot be mistaken for a
-// replica with data because some other news of the membership has not arrived.
+// A bit in the replica id marks a witness, so no member can mistake it for a data replica because of stale
+// membership information.
 //
-// It refuses its vote to a replica with a shorter log than its own. That is right: the others have committed
-// entries there which this replica lacks, and the group has to wait for one that has them.
+// A witness rejects a candidate with a shorter log than its own. That is correct: the candidate lacks
+// committed entries, and the group has to wait for a replica that has them.
 
 // witnessBit marks the id of a witness.
 const witnessBit = 1 << 63
 
-// IsWitness tells whether the id of a replica is that of a witness.
+// IsWitness reports whether the id of a replica is that of a witness.
 func IsWitness(replica uint64) bool { return replica&witnessBit != 0 }
 
 // WitnessID returns the id that marks a replica as a witness.
@@ -50,23 +49,22 @@ func WithoutWitnesses(replicas []uint64) []uint64 {
 	return replicas
 }
 
-// witnessed tells whether there is a witness among the members.
-func (m *members) witnessed() bool {
+// hasWitness reports whether there is a witness among the members.
+func (m *members) hasWitness() bool {
 	return slices.ContainsFunc(m.voters, IsWitness) || slices.ContainsFunc(m.learners, IsWitness) ||
 		slices.ContainsFunc(m.outgoing, IsWitness)
 }
 
 func (c *Core) isWitness() bool { return IsWitness(c.replica) }
 
-// tickWitness replaces raft's clock, which would make the witness a candidate. Time matters to it only for
-// the end of a leader's lease: a leader that has been silent for so long is no longer protected from
-// candidates.
+// tickWitness replaces raft's Tick, which would make the witness a candidate. A witness needs time only to
+// expire the lease of a silent leader, after which it may vote for a candidate.
 //
-// The leader may only be asleep, and the witness awake because of a candidate that cannot reach the leader
-// and asks for votes. Another follower would then stand for election, and be told who leads (stepVote). So
-// the witness asks the leader for its vote as well, and nobody else.
+// The leader may merely be quiescent, and the witness awake because of a candidate that cannot reach the
+// leader. An ordinary follower would then campaign and get a heartbeat in response (stepVote). To the same
+// end the witness sends a PreVote to the leader alone, halfway through the lease.
 func (c *Core) tickWitness() {
-	c.tickParked()
+	c.tickDeferredVote()
 	if c.leader == raft.None {
 		return
 	}
@@ -82,27 +80,30 @@ func (c *Core) tickWitness() {
 	}
 }
 
-// hearAsWitness takes note of a leader that speaks, and leaves out data that it should not have sent.
-func (c *Core) hearAsWitness(m *raftpb.Message) {
+// stepAsWitness renews the leader's lease, and strips any entry data that the leader should not have sent.
+func (c *Core) stepAsWitness(m *raftpb.Message) {
 	if fromLeader(m.GetType()) && m.GetTerm() >= c.term {
 		c.silence = 0
 	}
 	if m.GetType() == raftpb.MsgApp {
-		m.Entries = bare(m.GetEntries())
+		m.Entries = withoutData(m.GetEntries())
 	}
 }
 
-// installBare accepts a leader's offer of a state: for a witness the offer is the whole state.
-func (c *Core) installBare(meta *raftpb.SnapshotMetadata) {
+// installWitnessSnapshot installs the metadata of a MsgSnap, which is the whole state of a witness.
+func (c *Core) installWitnessSnapshot(meta *raftpb.SnapshotMetadata) {
 	conf, err := marshalConf(raftpb.EnsureConfState(meta.GetConfState()))
 	if err != nil {
 		panic(fmt.Sprintf("BUG: got a membership at %d that cannot be written: %v", meta.GetIndex(), err))
 	}
-	c.Installed(Installed{Index: meta.GetIndex(), Term: meta.GetTerm(), ConfState: conf, Machine: bareState})
+	c.Installed(Installed{
+		Index: meta.GetIndex(), Term: meta.GetTerm(), ConfState: conf, Machine: witnessCheckpoint,
+	})
 }
 
-// bare returns entries without their data, except for changes of the members, which every voter has to know.
-func bare(entries []*raftpb.Entry) []*raftpb.Entry {
+// withoutData returns entries without their data, except for membership changes, which every voter has to
+// know.
+func withoutData(entries []*raftpb.Entry) []*raftpb.Entry {
 	kept := make([]*raftpb.Entry, len(entries))
 	for i, e := range entries {
 		kept[i] = e

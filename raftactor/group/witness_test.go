@@ -22,7 +22,7 @@ func TestClusterWithWitnessesIsSafeUnderChaos(t *testing.T) {
 	for i := range runs {
 		ids := []uint64{1, 2, 3, WitnessID(4), WitnessID(5)}
 		founders := []uint64{1, 2, WitnessID(4)}
-		if i%2 == 0 { // nobody else, and no change of the members
+		if i%2 == 0 { // nobody else, and no membership change
 			ids, founders = []uint64{1, 2, WitnessID(3)}, []uint64{1, 2, WitnessID(3)}
 		}
 		c := newClusterOf(t, seed+uint64(i), ids, founders)
@@ -95,7 +95,7 @@ func (c *cluster) checkWitnesses() {
 			known := w.disk.reaches(leader.core.term)
 			// While members change, others may commit without a replica in sync, and a state need not wait for it.
 			state := !c.fixed && known == w.disk.state.Checkpoint.Index && known <= leader.core.hard.Commit
-			for _, id := range leader.core.insync.ids {
+			for _, id := range leader.core.isr.ids {
 				if IsWitness(id) {
 					c.t.Fatalf("witness %s counts as in sync", name(id))
 				}
@@ -133,7 +133,7 @@ func TestLeaderGoesOnWithoutReplicaThatStandsStill(t *testing.T) {
 	}
 	leader.core.Propose([]Propose{{Request: "a", Token: c.expect("a")}})
 	for ticks := 0; len(c.open) > 0; ticks++ {
-		if ticks > 3*markTicks {
+		if ticks > 3*isrSampleTicks {
 			t.Fatalf("no answer after %d ticks:\n%s", ticks, c.describe())
 		}
 		leader.run()
@@ -149,7 +149,7 @@ func TestLeaderGoesOnWithoutReplicaThatStandsStill(t *testing.T) {
 			c.deliver()
 		}
 	}
-	if slices.Contains(leader.core.insync.ids, other.id) {
+	if slices.Contains(leader.core.isr.ids, other.id) {
 		t.Fatal("a replica that stands still is in sync")
 	}
 	c.heal()
@@ -203,22 +203,22 @@ func TestEitherReplicaInSyncMayLoseItsDisk(t *testing.T) {
 	}
 }
 
-// bothInSync tells whether there is a leader that nobody has replaced, and it calls both replicas in sync.
+// bothInSync reports whether there is a leader that nobody has replaced, and it calls both replicas in sync.
 func (c *cluster) bothInSync() bool {
 	newest := slices.MaxFunc(c.replicas, func(a, b *replica) int { return cmp.Compare(a.core.term, b.core.term) })
 	return slices.ContainsFunc(c.replicas, func(r *replica) bool {
-		return r.core.preparer != nil && r.core.term == newest.core.term && len(r.core.insync.ids) == 2
+		return r.core.preparer != nil && r.core.term == newest.core.term && len(r.core.isr.ids) == 2
 	})
 }
 
 // loseDisk ends a replica for good and checks that the others go on with everything.
 func (c *cluster) loseDisk(victim *replica) {
-	survivor := c.replicas[2-victim.id]
+	remaining := c.replicas[2-victim.id]
 	known := maps.Clone(c.acked)
-	others := []*replica{survivor, c.replicas[2]}
+	others := []*replica{remaining, c.replicas[2]}
 	c.network = nil
 	for _, r := range others {
-		r.core.election.resigned = false
+		r.core.election.shuttingDown = false
 		r.outbox = nil
 		for _, other := range c.replicas {
 			c.cut[pair(r.node(), other.node())] = other == victim
@@ -232,7 +232,7 @@ func (c *cluster) loseDisk(victim *replica) {
 			}
 		}
 	}
-	for ticks := 0; survivor.core.preparer == nil; ticks++ {
+	for ticks := 0; remaining.core.preparer == nil; ticks++ {
 		if ticks > 3*electionTicks {
 			c.t.Fatalf("no leader %d ticks after %s is gone:\n%s", ticks, name(victim.id), c.describe())
 		}
@@ -256,13 +256,13 @@ func (c *cluster) loseDisk(victim *replica) {
 		}
 	}
 	have := map[string]bool{}
-	for _, rec := range survivor.machine.applied {
+	for _, rec := range remaining.machine.applied {
 		_, request, _ := strings.Cut(rec.data, ":")
 		have[request] = true
 	}
 	for request := range known {
 		if !strings.HasPrefix(request, "wait") && !have[request] {
-			c.t.Fatalf("%s was acknowledged, and %s lacks it", request, name(survivor.id))
+			c.t.Fatalf("%s was acknowledged, and %s lacks it", request, name(remaining.id))
 		}
 	}
 }
@@ -282,7 +282,7 @@ func TestWitnessForgetsWhoWantedItsVoteLongAgo(t *testing.T) {
 		Index: new(uint64(1)), LogTerm: new(uint64(1)),
 	})
 	witness.run()
-	for range parkTicks + 1 {
+	for range deferVoteTicks + 1 {
 		witness.core.Tick()
 		witness.run()
 	}

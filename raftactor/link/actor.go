@@ -11,19 +11,19 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// Times of a link.
+// Intervals and timeouts of a link.
 const (
-	pingEvery  = 100 * time.Millisecond
-	minBackOff = 50 * time.Millisecond
-	maxBackOff = time.Second
-	healthy    = time.Second            // after being up for this long the back-off starts again
-	patience   = 100 * time.Millisecond // with an attempt, when there is reason to believe that another succeeds
-	// missedAfter is how long a peer cannot be reached until the log says so, once. Nodes that are started
-	// together find each other sooner.
-	missedAfter = 5 * time.Second
+	pingEvery     = 100 * time.Millisecond
+	minBackOff    = 50 * time.Millisecond
+	maxBackOff    = time.Second
+	healthyAfter  = time.Second            // a link that was up for this long resets its backoff
+	minAttemptAge = 100 * time.Millisecond // a Dial does not abort an attempt that is younger
+	// warnAfter is how long a peer must be unreachable before a warning is logged, once. Nodes that are
+	// started together connect sooner.
+	warnAfter = 5 * time.Second
 )
 
-// DefaultTimeout is how long a call waits that does not say so.
+// DefaultTimeout applies to a Call without a Timeout.
 const DefaultTimeout = 10 * time.Second
 
 // Limits of calls.
@@ -60,28 +60,28 @@ func Spec(config Config) kit.Spec {
 // Actor keeps this node connected to one peer. See the package comment for its card.
 type Actor struct {
 	config  Config
-	address string // the newest
-	first   bool   // Config.Address is tried in its place
-	at      string // where the attempt, or the connection, leads
+	address string // the peer's newest known address
+	first   bool   // the next attempt uses Config.Address instead
+	at      string // address of the current attempt or connection
 	peer    *peer
 	backOff kit.Restarts
-	timer   kit.Timer // of the back-off
+	timer   kit.Timer // of the backoff
 
-	attempt uint64 // grows with each; messages of older ones are ignored
+	attempt uint64 // number of the current attempt; messages of older ones are ignored
 	dialing bool
 	dialed  time.Time // when the attempt began
 	again   bool      // dial once more, without a wait, when the attempt fails
-	cause   *Dial     // that began the attempt; nil: something else did
+	cause   *Dial     // the Dial that began the attempt, or nil
 	abandon context.CancelFunc
 
 	session *session // nil: the link is down
 	since   time.Time
 	lost    time.Time // when the link was lost, or the first attempt began
-	missed  bool      // the log has said so
+	warned  bool      // the warning has been logged
 
 	calls    kit.Pending[uint64, Call]
-	expiry   time.Time // when expire comes; zero: it does not
-	expiring kit.Timer // that brings it
+	expiry   time.Time // when the next expire message is due; zero if none is
+	expiring kit.Timer // the timer of that message
 	lastCall uint64
 	refusal  string // the last one that was reported
 }
@@ -122,7 +122,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 	a.dial(c)
 }
 
-// dial begins an attempt, and forgets the one before.
+// dial cancels the current connection attempt and starts a new one.
 func (a *Actor) dial(c *kit.Context) {
 	a.forget()
 	a.at = a.target()
@@ -145,9 +145,9 @@ func (a *Actor) dial(c *kit.Context) {
 	go d.run(ctx)
 }
 
-// target returns the address to dial. The newest address may be older than the first one: the addresses that
-// a cluster has stored are void when all nodes were moved while it was down, and only a majority whose nodes
-// have found each other could store new ones.
+// target returns the address to dial. The configured address remains a fallback, because the addresses in the
+// metadata are stale if all nodes were moved while the cluster was down. Only a connected quorum could update
+// them.
 func (a *Actor) target() string {
 	if a.first && a.config.Address != "" {
 		return a.config.Address
@@ -186,10 +186,11 @@ func (a *Actor) onDial(c *kit.Context, m Dial) {
 // keepsAttempt reports whether the attempt under way is as likely to succeed as a new one: it is young, or it
 // began when the same process of the peer was already known to listen.
 //
-// Age alone is not enough where a handshake takes longer than patience. The hellos of two nodes cross, each
-// node abandons its attempt just before the answer arrives, and the hellos of the new attempts cross again.
+// Age alone is not enough where a handshake takes longer than minAttemptAge. The hellos of two nodes cross,
+// each node abandons its attempt just before the answer arrives, and the hellos of the new attempts cross
+// again.
 func (a *Actor) keepsAttempt(c *kit.Context, m Dial) bool {
-	return c.Now().Sub(a.dialed) < patience || a.cause != nil && *a.cause == m
+	return c.Now().Sub(a.dialed) < minAttemptAge || a.cause != nil && *a.cause == m
 }
 
 func (a *Actor) dialFor(c *kit.Context, m Dial) {
@@ -220,7 +221,7 @@ func (a *Actor) onOpened(c *kit.Context, m opened) {
 		m.session.close(nil)
 		return
 	}
-	a.dialing, a.session, a.since, a.refusal, a.missed = false, m.session, c.Now(), "", false
+	a.dialing, a.session, a.since, a.refusal, a.warned = false, m.session, c.Now(), "", false
 	a.peer.leaving.Store(false)
 	a.peer.connects.Add(1)
 	a.peer.phase.Store(Linked)
@@ -232,7 +233,7 @@ func (a *Actor) onOpened(c *kit.Context, m opened) {
 	a.config.Events.Tell(Up{Node: h.Node, Hello: h})
 }
 
-// onEnded hears that an attempt has failed or that the connection is lost.
+// onEnded handles a failed attempt or a lost connection, and schedules the next attempt.
 func (a *Actor) onEnded(c *kit.Context, m ended) {
 	if m.attempt != a.attempt {
 		return
@@ -253,8 +254,8 @@ func (a *Actor) failed(c *kit.Context, err error) {
 	a.first = newest && a.address != a.config.Address
 	a.peer.lastError.Store(err.Error())
 	level := zerolog.DebugLevel
-	if !a.missed && c.Now().Sub(a.lost) >= missedAfter {
-		a.missed, level = true, zerolog.WarnLevel
+	if !a.warned && c.Now().Sub(a.lost) >= warnAfter {
+		a.warned, level = true, zerolog.WarnLevel
 	}
 	c.Log().WithLevel(level).Err(err).Int32("peer", a.config.Node).Str("address", a.at).
 		Dur("for", c.Now().Sub(a.lost)).Msg("cannot connect to node")
@@ -272,7 +273,7 @@ func (a *Actor) failed(c *kit.Context, err error) {
 	a.config.Events.Tell(Refused{Node: a.config.Node, Err: refused.error, By: refused.by})
 }
 
-// redial dials when the back-off is over, or at once if there is reason to.
+// redial dials when the backoff is over, or at once if there is reason to.
 func (a *Actor) redial(c *kit.Context) {
 	if a.again {
 		a.dial(c)
@@ -285,7 +286,7 @@ func (a *Actor) redial(c *kit.Context) {
 
 // down marks the link as down: first in the published state, then by messages.
 func (a *Actor) down(c *kit.Context, err error) {
-	if c.Now().Sub(a.since) >= healthy {
+	if c.Now().Sub(a.since) >= healthyAfter {
 		a.backOff.Healthy()
 	}
 	level, text := zerolog.WarnLevel, "link is down"

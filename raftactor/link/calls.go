@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
-// onCall sends a call and remembers its asker.
+// onCall sends a call and remembers its caller.
 func (a *Actor) onCall(c *kit.Context, m Call) {
 	switch {
 	case a.session == nil:
@@ -59,7 +59,7 @@ func (a *Actor) onExpire(c *kit.Context) {
 	a.watchCalls(c)
 }
 
-// onReturned answers the asker, unless it has been told that the call took too long.
+// onReturned answers the caller, unless it has been told that the call took too long.
 func (a *Actor) onReturned(m returned) {
 	if call, waits := a.calls.Take(m.number); waits {
 		call.ReplyTo.Tell(Returned{Token: call.Token, Body: m.body, Err: m.err})

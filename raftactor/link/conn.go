@@ -21,19 +21,19 @@ import (
 // tcpKeepAlive finds a peer whose machine went away during catch-up. Links have pings of their own.
 var tcpKeepAlive = net.KeepAliveConfig{Enable: true, Idle: 5 * time.Second, Interval: time.Second, Count: 5}
 
-// ioBuffer is how much a connection reads or writes with one call of the system at most.
+// ioBuffer is the most that a connection reads or writes in one system call.
 const ioBuffer = 128 << 10
 
-// connection is a connection of gRPC that can be ended at once.
+// connection is a gRPC client connection that can be closed without delay.
 type connection struct {
 	*grpc.ClientConn
 
 	socket atomic.Pointer[net.Conn] // nil: there is none yet
-	key    atomic.Pointer[[]byte]   // that both sides seal their hellos with; nil: there is none
-	reason atomic.Pointer[error]    // why the peer is none of this cluster; nil: it may be
+	key    atomic.Pointer[[]byte]   // HMAC key for the hellos; nil without a peer secret
+	reason atomic.Pointer[error]    // why authentication failed, or nil
 }
 
-// seal proves that items come from this node, if the peer wants to know.
+// seal appends an HMAC to items if the connection was authenticated with a secret.
 func (c *connection) seal(items ...wire.Item) []wire.Item {
 	if key := c.key.Load(); key != nil {
 		return wire.Seal(*key, wire.Dialler, items)
@@ -41,7 +41,7 @@ func (c *connection) seal(items ...wire.Item) []wire.Item {
 	return items
 }
 
-// unseal returns the items that the peer has sealed.
+// unseal verifies and removes the HMAC of the peer's items.
 func (c *connection) unseal(items []wire.Item) ([]wire.Item, error) {
 	if key := c.key.Load(); key != nil {
 		return wire.Unseal(*key, wire.Listener, items)
@@ -49,8 +49,7 @@ func (c *connection) unseal(items []wire.Item) ([]wire.Item, error) {
 	return items, nil
 }
 
-// explain finds out why the first stream was not opened, or has ended: that the two nodes have no secret in
-// common is a refusal.
+// explain returns the cause of an error on the first stream. A failed authentication becomes a refusal.
 func (c *connection) explain(err error) error {
 	if reason := c.reason.Load(); reason != nil {
 		return refusal{error: *reason}
@@ -61,31 +60,31 @@ func (c *connection) explain(err error) error {
 	return plain(err)
 }
 
-// Close ends the connection. gRPC would first say goodbye to the peer, and wait for five seconds when the
-// socket takes no more, as that of a peer which is frozen or cut off: so the socket goes first.
+// Close closes the socket first and then the gRPC connection. gRPC alone would send GOAWAY, and block for
+// five seconds if the peer is frozen or partitioned and the socket buffer is full.
 func (c *connection) Close() error {
 	if socket := c.socket.Load(); socket != nil {
-		_ = (*socket).Close() // gRPC closes it again, and says what there is to say
+		_ = (*socket).Close() // gRPC closes it again, and its error is returned
 	}
 	return c.ClientConn.Close()
 }
 
-// keep notes the socket that was made.
+// keep stores a newly dialled socket for Close.
 func (c *connection) keep(socket net.Conn, err error) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	socket = Light(socket)
+	socket = WithRawIO(socket)
 	c.socket.Store(&socket)
 	return socket, nil
 }
 
-// prove has both sides prove that they know the secret, on a connection that was just made. A peer without
-// one does not understand that and hangs up. If it may do without, it is dialled again.
-func (c *connection) prove(
+// authenticate runs the shared-secret handshake on a new socket. A peer without a secret does not understand
+// it and disconnects. If such peers are allowed, it is dialled again without the handshake.
+func (c *connection) authenticate(
 	ctx context.Context, socket net.Conn, known secret.Secret, address string, again func() (net.Conn, error),
 ) (net.Conn, error) {
-	stop := context.AfterFunc(ctx, func() { _ = socket.Close() }) // or nobody would end the conversation
+	stop := context.AfterFunc(ctx, func() { _ = socket.Close() }) // aborts the handshake
 	defer stop()
 	key, err := known.Dial(socket)
 	if err == nil {
@@ -104,8 +103,8 @@ func (c *connection) prove(
 	return nil, err
 }
 
-// connect returns a connection to an address, which is made when the first stream needs it and never again:
-// the back-off of gRPC is not ours.
+// connect returns a gRPC connection that dials when its first stream is opened. It is used for one attempt
+// only, because links have their own backoff.
 func (p *Peers) connect(address string) (*connection, error) {
 	options, known := &p.options, p.Secret()
 	transport := insecure.NewCredentials()
@@ -129,7 +128,7 @@ func (p *Peers) connect(address string) (*connection, error) {
 			if err != nil || !known.IsSet() {
 				return socket, err
 			}
-			return c.prove(ctx, socket, known, address, open)
+			return c.authenticate(ctx, socket, known, address, open)
 		}),
 		grpc.WithDefaultCallOptions(
 			grpc.ForceCodecV2(wire.Codec{}),
@@ -142,8 +141,8 @@ func (p *Peers) connect(address string) (*connection, error) {
 	return c, err
 }
 
-// newestOf returns the configuration for a connection that is made now: certificates are renewed. Package tls
-// asks for it only where it listens.
+// newestOf returns the TLS configuration with the current certificates, which may have been rotated.
+// crypto/tls calls GetConfigForClient only on the server side.
 func newestOf(config *tls.Config) (*tls.Config, error) {
 	if config.GetConfigForClient == nil {
 		return config, nil
@@ -155,7 +154,7 @@ func newestOf(config *tls.Config) (*tls.Config, error) {
 	return newest, err
 }
 
-// plain takes the code of gRPC out of an error, which says nothing that its text does not.
+// plain strips the gRPC status code from an error and keeps its message.
 func plain(err error) error {
 	if s, ok := status.FromError(err); ok && s != nil {
 		return errors.New(s.Message())

@@ -15,13 +15,14 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
-// helloTimeout bounds the way from nothing to an answered hello.
+// helloTimeout bounds the whole handshake, from dialling to the response to the hello.
 const helloTimeout = time.Second
 
 var errHelloTimeout = fmt.Errorf("peer has not answered the hello within %v", helloTimeout)
 
-// dialer is one attempt to connect and, if it succeeds, the life of the connection. It has a goroutine, which
-// becomes the reader of the control stream, one writer for each stream, and a reader of large answers.
+// dialer runs one connection attempt and, if that succeeds, the connection's I/O goroutines. Its own
+// goroutine becomes the reader of the control stream. It starts a writer for each stream and a reader for
+// large responses.
 type dialer struct {
 	attempt uint64
 	node    int32
@@ -30,10 +31,11 @@ type dialer struct {
 	peer    *peer
 	to      kit.Address // of the actor
 
-	remembers bool // the peer understands marks
+	tracksPositions bool // the peer understands wire.Mark items
 }
 
-// run connects and tells the actor opened, if it came to that, and in any case ended.
+// run connects and serves the connection. It sends the actor opened if the handshake succeeds, and always
+// ended.
 func (d *dialer) run(parent context.Context) {
 	var err error
 	defer func() {
@@ -64,8 +66,8 @@ func (d *dialer) serve(parent context.Context) error {
 	}
 	s := d.session(*welcome, cancel, time.Now)
 	s.done = ctx.Done()
-	s.watch = &watch{session: s, limit: d.peers.options.Silence}
-	pings, leave, err := d.peers.pulse.join(s.watch)
+	s.failureDetector = &failureDetector{session: s, limit: d.peers.options.Silence}
+	pings, leave, err := d.peers.heartbeatScheduler.join(s.failureDetector)
 	if err != nil {
 		return err
 	}
@@ -80,7 +82,7 @@ func (d *dialer) serve(parent context.Context) error {
 	others.Go(func() { d.write(ctx, s, s.aside, wire.Beat{}, out.aside, nil) })
 	others.Go(func() { r.follow(out.aside) })
 	err = r.run(out.control)
-	cause := context.Cause(ctx) // why the session was ended from here, rather than what that led to
+	cause := context.Cause(ctx) // the local reason for closing, not the read error that it caused
 	cancel(err)
 	others.Wait()
 	if cause != nil && !errors.Is(cause, context.Canceled) {
@@ -89,17 +91,18 @@ func (d *dialer) serve(parent context.Context) error {
 	return err
 }
 
-// streams are those of a link.
+// streams are the gRPC streams of one link.
 type streams struct{ control, bulk, aside grpc.ClientStream }
 
-// greet opens all streams. The hello is the newest, and so is the one that the peer's is checked against.
+// greet exchanges hellos on the control stream, and then opens the two bulk streams. It sends this node's
+// newest hello, and checks the peer's against the newest too.
 func (d *dialer) greet(ctx context.Context, conn *connection) (out streams, _ *Hello, err error) {
 	out.control, err = conn.NewStream(ctx, &wire.ControlStream, wire.ControlMethod)
 	if err != nil {
 		return out, nil, conn.explain(err)
 	}
 	err = out.control.SendMsg(&wire.Frame{Items: conn.seal(wire.Unfold(d.hello())...)})
-	if err != nil && !errors.Is(err, io.EOF) { // which says only that receiving tells why
+	if err != nil && !errors.Is(err, io.EOF) { // after EOF, RecvMsg returns the cause
 		return out, nil, plain(err)
 	}
 	var answer wire.Frame
@@ -134,36 +137,37 @@ func join(ctx context.Context, conn *connection, number uint64) (grpc.ClientStre
 	return stream, nil
 }
 
-// hello returns the first message. It has a mark if the last answer has asked for one.
+// hello returns the first item of a connection. If the peer's last refusal asked for it, the item includes
+// the WAL position that this node last saw of the peer.
 func (d *dialer) hello() wire.Item {
 	hello := d.peers.self.Hello()
-	greet := wire.Item{Kind: wire.Greet, Hello: &hello, Number: d.peers.dials.Add(1) | wire.Minds}
-	if past := d.peers.options.Past; past != nil {
-		greet.Number |= wire.Remembers
+	greet := wire.Item{Kind: wire.Greet, Hello: &hello, Number: d.peers.dials.Add(1) | wire.FlagRefuserHello}
+	if positions := d.peers.options.Past; positions != nil {
+		greet.Number |= wire.FlagPositions
 		if directory := d.peer.asked.Swap(nil); directory != nil {
-			greet.Text, greet.Mark = *directory, past.Seen(d.node, *directory)
+			greet.Text, greet.Mark = *directory, positions.Seen(d.node, *directory)
 		}
 	}
 	return greet
 }
 
-// recall compares what the peer remembers of this node's directory with the directory, before anything else
-// is sent to it. It returns the answer without that part.
-func (d *dialer) recall(answer []wire.Item) ([]wire.Item, error) {
-	past := d.peers.options.Past
-	if past == nil || len(answer) != 2 || answer[1].Kind != wire.Mark {
+// verifyPosition checks this node's data directory against the WAL position that the peer last saw of it, to
+// detect a rollback before anything else is sent. It returns the response without the position.
+func (d *dialer) verifyPosition(answer []wire.Item) ([]wire.Item, error) {
+	positions := d.peers.options.Past
+	if positions == nil || len(answer) != 2 || answer[1].Kind != wire.Mark {
 		return answer, nil
 	}
-	d.remembers = true
-	if err := past.Verify(answer[1].Mark, d.node); err != nil {
+	d.tracksPositions = true
+	if err := positions.Verify(answer[1].Mark, d.node); err != nil {
 		return nil, refusal{error: err}
 	}
 	return answer[:1], nil
 }
 
-// welcome judges the answer to the hello.
+// welcome validates the response to the hello, and returns the peer's hello and the session number.
 func (d *dialer) welcome(answer []wire.Item) (*Hello, uint64, error) {
-	answer, err := d.recall(answer)
+	answer, err := d.verifyPosition(answer)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -172,7 +176,7 @@ func (d *dialer) welcome(answer []wire.Item) (*Hello, uint64, error) {
 		no := refusal{error: fmt.Errorf("node %d at %s refuses this node: %s", d.node, d.address, answer[0].Text)}
 		if len(answer) == 2 && answer[1].Kind == wire.Greet {
 			no.by = *answer[1].Hello
-			if answer[1].Number&wire.Remembers != 0 && no.by.Node == d.node {
+			if answer[1].Number&wire.FlagPositions != 0 && no.by.Node == d.node {
 				d.peer.asked.Store(&no.by.Directory)
 			}
 		}
@@ -194,21 +198,22 @@ func (d *dialer) welcome(answer []wire.Item) (*Hello, uint64, error) {
 // session returns the session of a connection whose hello was accepted.
 func (d *dialer) session(hello Hello, cancel context.CancelCauseFunc, now func() time.Time) *session {
 	s := &session{
-		attempt: d.attempt, hello: hello, cancel: cancel, now: now, born: now(),
+		attempt: d.attempt, hello: hello, cancel: cancel, now: now, established: now(),
 		control: wire.NewOutbox(controlQueue), bulk: wire.NewOutbox(d.peers.options.Queue),
 		aside: wire.NewOutbox(asideQueue),
 	}
-	if d.remembers {
-		s.past = d.peers.options.Past
-		for _, mark := range s.mark() {
-			s.control.Add(mark) // the peer knows it before it gets a vote
+	if d.tracksPositions {
+		s.positions = d.peers.options.Past
+		for _, positionUpdate := range s.positionUpdate() {
+			s.control.Add(positionUpdate) // the peer learns the position before it gets any vote
 		}
 	}
 	return s
 }
 
-// follow ends a source when the link to its node goes down: pings on the link are what tells a frozen node.
-func (r *remote) follow(s *session) {
+// follow cancels the transfer when the link to its node goes down. Only the link's heartbeats detect a frozen
+// node.
+func (r *remoteSnapshot) follow(s *session) {
 	select {
 	case <-s.done:
 		r.cancel(ErrDown)

@@ -1,4 +1,6 @@
-// Package link connects a node to its peers, with one actor for each.
+// Package link is the outgoing side of the transport between nodes, with one actor for each peer. A link
+// carries Raft messages, RPCs (Call) and one-way messages (Notice), and is the node's failure detector for
+// that peer. A connection starts with a handshake in which both nodes send a Hello.
 //
 //	Name      link-<node>
 //	Parent    raft
@@ -10,12 +12,12 @@
 //	Blocks    never
 //	Receives  Dial, SetAddress, Leaving, Call, Notice (anybody), opened, ended (the dialer), returned (the
 //	          reader), retry, expire (itself)
-//	Sends     Up, Down, Refused (Config.Events), Returned (askers)
+//	Sends     Up, Down, Refused (Config.Events), Returned (callers)
 //
 // Package server receives what peers send to this node. It passes on Incoming and Noticed, takes Answer, and
 // sends Greeted.
 //
-// # Two halves
+// # Control path and data path
 //
 // The actor does the rare things: it decides when to dial and when a link is up. Frequent traffic bypasses
 // it: Peers is a table that any goroutine may read, Peers.Send puts messages into the outbox of a stream
@@ -30,7 +32,7 @@
 // # States
 //
 //	state     what happens             then
-//	waiting   back-off over, Dial,     dialing
+//	waiting   backoff over, Dial,     dialing
 //	          SetAddress
 //	dialing   hello answered           up; Up is told
 //	          refused or failed        waiting: 50 ms at first, doubled up to 1 s, with jitter
@@ -40,20 +42,20 @@
 //	up        connection lost, or      waiting; Down is told, the queue is dropped, calls get ErrLost
 //	          silence, 500 ms
 //
-// Pings, every 100 ms (see pings.go and pulse.go), are the only sign of life that counts, and links are how a
-// node learns whether another one is alive. A peer that has sent its hello is certainly listening, so whoever
-// gets Greeted sends Dial to the link. Nodes that start one after the other are thus connected within a round
+// Links send a heartbeat, or ping, every 100 ms (see pings.go and heartbeat.go), and a node considers a peer
+// alive exactly while its link is up. A peer that has sent its hello is certainly listening, so the receiver
+// of Greeted sends Dial to the link. Nodes that start one after the other are thus connected within a round
 // trip.
 //
 // There may be two addresses: the one that the link began with, and the newest. Attempts alternate between
 // them, the newest first, since either may be out of date.
 //
-// # Who may connect
+// # Authentication
 //
-// With Options.TLS nodes know each other by certificates, and nobody else reads or changes what they send.
-// With Options.Secret both sides of a connection prove that they know the secret before anything else passes,
-// which keeps strangers out and encrypts nothing; package secret says what that is good for. With neither
-// anybody who reaches the port can act as a node.
+// With Options.TLS, nodes authenticate each other by certificates (mutual TLS) and their traffic is
+// encrypted. With Options.Secret, both sides first prove that they know a shared secret, but nothing is
+// encrypted; package secret has the threat model. With neither, any client that reaches the port can act as a
+// node.
 //
 // # Bounds
 //
@@ -65,4 +67,7 @@
 //
 // It does not interpret Raft messages, calls and notices. Imported by raftactor, raftactor/group and the
 // packages that talk to their counterparts on other nodes.
+//
+// This package is not part of the supported API, except for Transport and End, which broker.Options.Transport
+// exposes.
 package link

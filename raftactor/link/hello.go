@@ -7,27 +7,27 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
-// Hello is what nodes tell each other before anything else.
+// Hello is the handshake message in which a node identifies itself.
 type Hello = wire.Hello
 
-// Founder is a node that was fresh when a cluster was founded.
-type Founder = wire.Founder
+// InitialVoter is a node that took part in the bootstrap of a cluster.
+type InitialVoter = wire.InitialVoter
 
-// State says how far a node has come with belonging to a cluster.
+// State is a node's bootstrap status.
 type State = wire.State
 
-// States.
+// The values of State; see package wire.
 const (
 	Fresh   = wire.Fresh
 	Founded = wire.Founded
 	Member  = wire.Member
 )
 
-// Feature is the level of the features that the nodes of a cluster have to share, in this program.
+// Feature is this build's feature level. Nodes connect only if their levels are equal.
 const Feature int32 = 1
 
-// Self holds the hello of this node. Anybody may read it, on any goroutine; links and server send the
-// newest.
+// Self holds this node's current Hello, which links and server send in each handshake. It is safe for
+// concurrent use.
 type Self struct{ hello atomic.Pointer[Hello] }
 
 // NewSelf returns a Self with the first hello.
@@ -43,8 +43,8 @@ func (s *Self) Hello() Hello { return *s.hello.Load() }
 // Publish replaces the hello.
 func (s *Self) Publish(hello Hello) { s.hello.Store(&hello) }
 
-// Check decides whether a node may connect to one that has sent a hello. Its errors are sentences for the
-// operators of the two; local is the node that reports them.
+// Check returns an error if the nodes with these hellos must not connect. The error is worded for operators;
+// local is the node that reports it.
 func Check(local, remote Hello) error {
 	switch {
 	case remote.Node == local.Node && remote.Instance == local.Instance:

@@ -14,11 +14,11 @@ const (
 	ServiceMetadata Service = 1
 	ServiceLeaders  Service = 2
 	ServiceGroups   Service = 3  // the host of the raft groups
-	ServiceKafka    Service = 4  // requests of Kafka between brokers
-	ServiceAudit    Service = 5  // records of who did what
-	ServiceExporter Service = 6  // where partitions end, for metrics
+	ServiceKafka    Service = 4  // Kafka requests between brokers
+	ServiceAudit    Service = 5  // audit records
+	ServiceExporter Service = 6  // end offsets of partitions, for metrics
 	ServicePages    Service = 7  // what the HTTP listener shows
-	ServiceConsole  Service = 8  // requests of people who look at the console of another node
+	ServiceConsole  Service = 8  // console requests that another node forwards
 	ServiceLetters  Service = 9  // records for the dead-letter topics of share groups
 	ServiceBackup   Service = 10 // saving and loading the records of backups; problems with the bucket
 
@@ -26,19 +26,19 @@ const (
 	ServiceSettings  Service = 17 // the security settings that all nodes should share
 )
 
-// Dial tells a link to connect now, with the shortest back-off from now on. Instance may say which process
-// runs on the other node: a link to another one, which must be dead, is given up.
+// Dial tells a link to connect now and to reset its backoff. Instance, unless it is 0, identifies the peer's
+// current process; a connection to any other process is stale and is closed.
 type Dial struct{ Instance uint64 }
 
-// Leaving tells a link that its peer is about to stop: see Peers.Leaving. The end of the connection is
-// nothing to worry about then.
+// Leaving tells a link that its peer is in controlled shutdown; see Peers.Leaving. The loss of the connection
+// is then logged at info level only.
 type Leaving struct{}
 
-// SetAddress tells a link where the peer is reached from now on. A link that is up stays. If the peer is not
-// there it is looked for at Config.Address, too.
+// SetAddress gives a link the peer's new address. An established connection is kept. Config.Address remains
+// the fallback.
 type SetAddress struct{ Address string }
 
-// Call asks a service of the other node. Answered with Returned, once.
+// Call is an RPC to a service on the peer. It is answered exactly once with Returned.
 type Call struct {
 	Node    int32
 	Service Service
@@ -62,8 +62,8 @@ type Returned struct {
 // IsReply implements kit.Reply.
 func (Returned) IsReply() {}
 
-// Notice tells a service of the other node. It is lost when the link is down or its queue is full; those
-// that arrive do so in order.
+// Notice is a one-way message to a service on the peer. It is dropped if the link is down or its queue is
+// full. Notices that arrive do so in order.
 type Notice struct {
 	Service Service
 	Body    []byte
@@ -73,7 +73,7 @@ type Notice struct {
 type Incoming struct {
 	From    int32
 	Service Service
-	Timeout time.Duration // how long the asker waited from when it asked
+	Timeout time.Duration // the caller's timeout
 	Body    []byte        // belongs to the receiver
 	ReplyTo kit.Address
 	Token   uint64
@@ -82,7 +82,7 @@ type Incoming struct {
 // Refuse implements kit.Refusable.
 func (m Incoming) Refuse(err error) { m.ReplyTo.Tell(Answer{Token: m.Token, Err: err}) }
 
-// Answer answers Incoming. Of Err the text goes to the other node.
+// Answer is the response to Incoming. Only the text of Err reaches the peer.
 type Answer struct {
 	Token uint64
 	Body  []byte
@@ -99,36 +99,36 @@ type Noticed struct {
 	Body    []byte // belongs to the receiver
 }
 
-// Up tells Config.Events that the link is up. Peers knew it before.
+// Up tells Config.Events that the link is up. Peers already reflects that.
 type Up struct {
 	Node  int32
 	Hello Hello
 }
 
-// Down tells Config.Events that a link that was up is down. Peers knew it before.
+// Down tells Config.Events that an established link went down. Peers already reflects that.
 type Down struct {
 	Node int32
 	Err  error
 }
 
-// Greeted tells the events of the server that a peer's hello was accepted.
+// Greeted tells the server's Config.Events that a peer's hello was accepted.
 type Greeted struct{ Hello Hello }
 
-// Refused tells the events of a link or of the server that a peer and this node do not fit together. It is
-// told again only when the reason changes.
+// Refused tells the Config.Events of a link or of the server that one side has rejected the handshake. It is
+// repeated only when the reason changes.
 type Refused struct {
 	Node int32
 	Err  error
-	By   Hello // who has refused this node, if that has said so: it may belong to a cluster
+	By   Hello // the hello of the node that refused this one, if it sent one
 }
 
-// expire is the time to look which calls have waited long enough.
+// expire makes the link fail the calls that have timed out.
 type expire struct{}
 
-// retry says that the back-off is over.
+// retry says that the backoff is over.
 type retry struct{ attempt uint64 }
 
-// opened brings a connection whose hello was answered well.
+// opened delivers a connection whose handshake has succeeded.
 type opened struct {
 	attempt uint64
 	session *session
@@ -140,7 +140,7 @@ type ended struct {
 	err     error
 }
 
-// returned brings the answer to the call of a number.
+// returned delivers the response to the call with the given number.
 type returned struct {
 	attempt, number uint64
 	body            []byte

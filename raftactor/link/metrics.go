@@ -20,8 +20,8 @@ var (
 	describeReceived = description("received_bytes_total", "Bytes received in answer from the peer.")
 )
 
-// collector shows the states of links to Prometheus. It reads them when it is asked, so that sending counts
-// nothing twice.
+// collector exports link statistics to Prometheus. It reads them at scrape time, so the send path needs no
+// second set of counters.
 type collector struct{ peers *Peers }
 
 // Describe implements prometheus.Collector.

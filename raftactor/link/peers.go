@@ -19,31 +19,33 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Options say how a node speaks to its peers.
+// Options configure all links of a node.
 type Options struct {
 	Queue   int64                 // bytes that may wait for one peer; 0 for DefaultQueue
-	Silence time.Duration         // without anything from a peer it counts as down; 0 for DefaultSilence
+	Silence time.Duration         // time without traffic after which a peer is down; 0 for DefaultSilence
 	TLS     *tls.Config           // nil: no TLS; its GetConfigForClient, if it has one, gives the newest
-	Secret  secret.Secret         // that peers have to know; has no use with TLS
+	Secret  secret.Secret         // shared secret that peers must know; ignored with TLS
 	Metrics prometheus.Registerer // nil: no metrics
 	// Dial connects to a peer; nil: TCP.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
-	// Past has the known progress of this node's data directory and of those of other nodes; may be nil.
-	Past Past
-	// Transport connects nodes in the place of gRPC; nil: there is none.
+	// Past tracks the durable WAL positions of this node and its peers. It may be nil.
+	Past PositionTracker
+	// Transport, if not nil, replaces gRPC.
 	Transport Transport
 }
 
-// Past says how far data directories have come; *datadir.Dir is one. It is called on any goroutine.
-type Past interface {
-	// Mark returns how far that of this node has come.
+// PositionTracker records the durable WAL positions of data directories. Peers exchange these to detect a
+// directory that was rolled back to an older copy. *datadir.Dir implements it. It must be safe for concurrent
+// use.
+type PositionTracker interface {
+	// Mark returns the position of this node's directory.
 	Mark() datadir.Mark
-	// Verify returns an error if a peer remembers more of this node's directory than there is: then this node
-	// has lost data.
+	// Verify returns an error if the peer by has seen a position that this node's directory does not include,
+	// which means that this node has lost data.
 	Verify(seen datadir.Mark, by int32) error
-	// Seen returns what this node remembers of the directory of a peer, and Note adds to that.
+	// Seen returns the last recorded position of a peer's directory, and Note records a new one.
 	Seen(node int32, directory string) datadir.Mark
-	Note(node int32, directory string, mark datadir.Mark)
+	Note(node int32, directory string, positionUpdate datadir.Mark)
 }
 
 // Defaults of Options.
@@ -54,11 +56,11 @@ const (
 
 // Peers knows all links of this node. Any goroutine may use it; the links keep it up to date.
 type Peers struct {
-	self    *Self
-	options Options
-	table   atomic.Pointer[map[int32]*peer] // replaced, never changed
-	pulse   pulse
-	dials   atomic.Uint64 // attempts of all links, so that peers know which is later
+	self               *Self
+	options            Options
+	table              atomic.Pointer[map[int32]*peer] // replaced, never changed
+	heartbeatScheduler heartbeatScheduler
+	dials              atomic.Uint64 // numbers the attempts of all links, so that peers can order them
 }
 
 // NewPeers returns a table without links.
@@ -69,7 +71,9 @@ func NewPeers(self *Self, options Options) *Peers {
 	if options.Silence <= 0 {
 		options.Silence = DefaultSilence
 	}
-	p := &Peers{self: self, options: options, pulse: pulse{virtual: options.Dial != nil}}
+	p := &Peers{
+		self: self, options: options, heartbeatScheduler: heartbeatScheduler{virtual: options.Dial != nil},
+	}
 	p.table.Store(&map[int32]*peer{})
 	if options.Metrics != nil {
 		options.Metrics.MustRegister(collector{p})
@@ -78,10 +82,10 @@ func NewPeers(self *Self, options Options) *Peers {
 }
 
 // Past returns Options.Past.
-func (p *Peers) Past() Past { return p.options.Past }
+func (p *Peers) Past() PositionTracker { return p.options.Past }
 
-// Secret returns what peers have to know to connect to this node or to be connected to. With TLS it is none:
-// certificates say more.
+// Secret returns the shared secret for connections in both directions. With TLS it returns the zero Secret,
+// because certificates authenticate the peers.
 func (p *Peers) Secret() secret.Secret {
 	if p.options.TLS != nil {
 		return secret.Secret{}
@@ -101,7 +105,7 @@ func (p *Peers) Send(node int32, group wal.GroupID, messages []*raftpb.Message) 
 	return one != nil && one.send(group, messages)
 }
 
-// Alive returns whether the link to the node is up. The node itself is alive.
+// Alive reports whether the link to the node is up. The node itself is alive.
 func (p *Peers) Alive(node int32) bool {
 	if node == p.self.Hello().Node {
 		return true
@@ -110,16 +114,15 @@ func (p *Peers) Alive(node int32) bool {
 	return one != nil && one.session.Load() != nil
 }
 
-// Leaving returns whether the node has said that it is about to stop. It works on for a while, as long as the
+// Leaving reports whether the node has announced its controlled shutdown. It keeps working as long as its
 // link is up.
 func (p *Peers) Leaving(node int32) bool {
 	one := p.peer(node)
 	return one != nil && one.leaving.Load()
 }
 
-// Closed returns when the connection to the node ended that was the last one, if the link is down and if it
-// ended as it does when a process ends. It is zero if the link is up, never was, or is down because nothing
-// came any more.
+// Closed returns when the last connection to the node was closed, as happens when its process exits. It
+// returns the zero time if the link is up, was never up, or went down through a heartbeat timeout.
 func (p *Peers) Closed(node int32) time.Time {
 	if one := p.peer(node); one != nil {
 		if at := one.closed.Load(); at != 0 {
@@ -157,7 +160,7 @@ type Status struct {
 	Address                  string
 	RTT                      time.Duration // of pings, smoothed; 0 before the first
 	QueueBytes               int64
-	Drops                    uint64 // messages of raft and notices that were not sent
+	Drops                    uint64 // Raft messages and notices that were not sent
 	Connects                 uint64 // how often the link came up
 	BytesSent, BytesReceived uint64
 	LastError                string // why it was down last, "" if it never was
@@ -168,7 +171,7 @@ type Phase string
 
 // Phases.
 const (
-	Waiting Phase = "waiting" // for its back-off, or for an address
+	Waiting Phase = "waiting" // for its backoff, or for an address
 	Dialing Phase = "dialing"
 	Linked  Phase = "up"
 )
@@ -228,10 +231,10 @@ type peer struct {
 
 	leaving atomic.Bool // what Leaving returns
 
-	asked atomic.Pointer[string] // directory of a peer that has refused, and asks what is remembered of it
+	asked atomic.Pointer[string] // the directory whose WAL position a refusing peer asked for
 
-	owed  atomic.Uint64 // number of the newest ping of the peer that has no pong yet; 0: none
-	pings atomic.Uint64 // of the peer
+	deferredPong atomic.Uint64 // number of the newest ping of the peer that has no pong yet; 0: none
+	pings        atomic.Uint64 // pings received from the peer
 
 	drops, connects, bytesSent, bytesReceived atomic.Uint64
 }

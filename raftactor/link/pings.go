@@ -16,25 +16,25 @@ import (
 // one way, and the pong came the other way. One ping in every directPong is answered at once on its own
 // connection, which measures the round trip; and all are while there is no connection the other way.
 
-// directPong is how many pings come between two that are answered at once: five seconds' worth.
+// directPong is the interval, in pings, at which a ping is answered at once: every five seconds.
 const directPong = 50
 
-// Owe notes that a ping of a node is to be answered with the next ping to it. It declines if there is no
-// link, or if it is time to measure: then the caller answers at once.
-func (p *Peers) Owe(node int32, number uint64) bool {
+// DeferPong arranges for a node's ping to be answered along with the next ping to that node. It returns false
+// if the link is down or a round-trip measurement is due; the caller then sends the pong at once.
+func (p *Peers) DeferPong(node int32, number uint64) bool {
 	one := p.peer(node)
 	if one == nil || one.session.Load() == nil || one.pings.Add(1)%directPong == 0 {
 		return false
 	}
-	one.owed.Store(number)
+	one.deferredPong.Store(number)
 	return true
 }
 
-// beat returns the messages that a link sends in each beat: the pong that it owes, the progress of this
-// node's directory if that has changed, and a ping.
+// beat returns the items of one heartbeat: this node's WAL position if it has changed, a deferred pong, and a
+// ping.
 func (p *peer) beat(s *session) []wire.Item {
-	items := s.mark()
-	if number := p.owed.Swap(0); number != 0 {
+	items := s.positionUpdate()
+	if number := p.deferredPong.Swap(0); number != 0 {
 		items = append(items, wire.Item{Kind: wire.Pong, Number: number})
 	}
 	return append(items, s.ping())

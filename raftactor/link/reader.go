@@ -15,7 +15,7 @@ import (
 
 var errClosed = errors.New("peer has closed the connection")
 
-// follow is run on a goroutine of its own. The session ends with the stream.
+// follow reads a stream on its own goroutine, and ends the session when the stream ends.
 func (r *reader) follow(stream grpc.ClientStream) {
 	defer func() {
 		if reason := recover(); reason != nil {
@@ -36,7 +36,7 @@ func (r *reader) run(stream grpc.ClientStream) error {
 			return plain(err)
 		}
 		now := r.session.age()
-		r.session.watch.heard(now)
+		r.session.failureDetector.heard(now)
 		r.peer.bytesReceived.Add(uint64(frame.Size))
 		for i := range frame.Items {
 			if err := r.handle(&frame.Items[i], now); err != nil {
@@ -65,9 +65,9 @@ func (r *reader) handle(item *wire.Item, now time.Duration) error {
 	return nil
 }
 
-// Heard takes a pong that came with a ping of the node. A pong of an earlier connection is ignored. A late
-// pong counts: its sender is slow and not silent, and a new connection would be no faster.
-func (p *Peers) Heard(node int32, number uint64) {
+// RecordPong handles a pong that arrived along with a ping of the node. A pong for an earlier connection is
+// ignored. A late pong counts: its sender is slow and not dead, and a new connection would be no faster.
+func (p *Peers) RecordPong(node int32, number uint64) {
 	one := p.peer(node)
 	if one == nil {
 		return
@@ -78,49 +78,51 @@ func (p *Peers) Heard(node int32, number uint64) {
 	}
 	now := s.age()
 	if sent := s.sentAt(number); 0 <= sent && sent <= now {
-		s.watch.heard(now)
+		s.failureDetector.heard(now)
 	}
 }
 
 // ping returns a ping whose number, which comes back in the pong, is the time in Unix nanoseconds.
 func (s *session) ping() wire.Item {
-	return wire.Item{Kind: wire.Ping, Number: uint64(s.born.Add(s.age()).UnixNano())}
+	return wire.Item{Kind: wire.Ping, Number: uint64(s.established.Add(s.age()).UnixNano())}
 }
 
 // sentAt returns the age that the session had when it sent the ping with a number. The result is negative for
 // a ping of an earlier session.
 func (s *session) sentAt(number uint64) time.Duration {
-	return time.Duration(int64(number) - s.born.UnixNano())
+	return time.Duration(int64(number) - s.established.UnixNano())
 }
 
-// watch ends a session whose peer is silent: if nothing has come for the limit, and still nothing in the last
-// part of that while this process was running. The second saves the links of a process that was frozen
-// itself: time has passed for it, but it has not read.
-type watch struct {
+// failureDetector ends a session whose peer has been silent for limit. It also requires that this process has
+// run several checks during the silence. That keeps the links of a process that was itself frozen, and has
+// not read its sockets yet.
+type failureDetector struct {
 	session *session
 	limit   time.Duration
-	last    atomic.Int64 // when something arrived last, in nanoseconds since the session was born
-	looks   atomic.Int64 // since then
+	last    atomic.Int64 // the session's age, in nanoseconds, when the last frame arrived
+	checks  atomic.Int64 // checks since that frame
 }
 
-func (w *watch) heard(now time.Duration) {
+func (w *failureDetector) heard(now time.Duration) {
 	w.last.Store(int64(now))
-	w.looks.Store(0)
+	w.checks.Store(0)
 }
 
-// quiet returns for how long nothing has come.
-func (w *watch) quiet() time.Duration { return w.session.age() - time.Duration(w.last.Load()) }
+// quiet returns the time since the last frame arrived.
+func (w *failureDetector) quiet() time.Duration {
+	return w.session.age() - time.Duration(w.last.Load())
+}
 
-// look is called in each beat of this process. The messages of a peer arrive a moment after a beat, so half a
-// beat is subtracted: a peer that has been silent for the limit is found at once and not a beat later.
-func (w *watch) look() {
-	looks, quiet := w.looks.Add(1), w.quiet()
-	if quiet >= w.limit-pingEvery/2 && time.Duration(looks)*pingEvery > w.limit*2/5 {
+// check runs at each heartbeat. A peer's pings arrive just after a heartbeat, so half an interval is
+// subtracted from the limit; otherwise a dead peer would be detected one interval late.
+func (w *failureDetector) check() {
+	checks, quiet := w.checks.Add(1), w.quiet()
+	if quiet >= w.limit-pingEvery/2 && time.Duration(checks)*pingEvery > w.limit*2/5 {
 		w.session.cancel(fmt.Errorf("%w for %v", errSilent, quiet.Round(time.Millisecond)))
 	}
 }
 
-// measure smooths the round trips as TCP does.
+// measure updates the smoothed round-trip time, as TCP does.
 func (p *peer) measure(sample time.Duration) {
 	old := time.Duration(p.rtt.Load())
 	if old == 0 {

@@ -9,13 +9,13 @@ import (
 	"github.com/chronik-go/chronik/storage/datadir"
 )
 
-// Bytes that may wait.
+// Limits of the outboxes, in bytes.
 const (
 	controlQueue = 16 << 20 // of the control stream, whose messages are small
 	asideQueue   = maxBody  // of large calls
 )
 
-// session is a connection whose hello was answered well, until it ends.
+// session is an outgoing connection whose handshake has succeeded.
 type session struct {
 	attempt uint64
 	hello   Hello           // of the peer
@@ -25,31 +25,32 @@ type session struct {
 	control, bulk *wire.Outbox
 	aside         *wire.Outbox // large calls
 
-	past   Past         // nil if the peer does not understand marks
-	marked datadir.Mark // the last one that was sent; belongs to the goroutine of the beat
+	positions    PositionTracker // nil if the peer does not understand wire.Mark
+	sentPosition datadir.Mark    // the last position sent; owned by the control stream's writer
 
-	now   func() time.Time
-	born  time.Time
-	watch *watch
+	now             func() time.Time
+	established     time.Time
+	failureDetector *failureDetector
 }
 
-// mark returns how far the directory of this node has come, if the peer has to be told.
-func (s *session) mark() []wire.Item {
-	if s.past == nil {
+// positionUpdate returns an item with this node's durable WAL position, if that has changed and the peer
+// understands it.
+func (s *session) positionUpdate() []wire.Item {
+	if s.positions == nil {
 		return nil
 	}
-	now := s.past.Mark()
-	if now == s.marked {
+	now := s.positions.Mark()
+	if now == s.sentPosition {
 		return nil
 	}
-	s.marked = now
+	s.sentPosition = now
 	return []wire.Item{{Kind: wire.Mark, Mark: now}}
 }
 
-// age returns how long there has been the session.
-func (s *session) age() time.Duration { return s.now().Sub(s.born) }
+// age returns the time since the session was established.
+func (s *session) age() time.Duration { return s.now().Sub(s.established) }
 
-// queue returns where a call with a body of so many bytes waits.
+// queue returns the outbox for a call with the given body size.
 func (s *session) queue(body int) *wire.Outbox {
 	if body > wire.Large {
 		return s.aside
@@ -69,7 +70,7 @@ func (s *session) close(err error) int {
 // refusal is the error of an attempt where a node has refused the other.
 type refusal struct {
 	error
-	by Hello // of who refused this node; zero if that has not said it
+	by Hello // the hello of the refusing node; zero if it sent none
 }
 
 // reader reads the answers on the streams of a session.

@@ -10,15 +10,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// socket is a TCP connection that reads and writes by attempt.
+// socket is a TCP connection that reads and writes with rawIO.
 type socket struct {
 	*net.TCPConn
 	raw syscall.RawConn
 }
 
-// Light returns the same connection in a form that is cheaper on an idle node. A connection that is not TCP
-// is returned unchanged.
-func Light(c net.Conn) net.Conn {
+// WithRawIO returns a connection that reads and writes with raw system calls, which use less CPU on an idle
+// node. A connection that is not TCP is returned unchanged.
+func WithRawIO(c net.Conn) net.Conn {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
 		return c
@@ -30,10 +30,10 @@ func Light(c net.Conn) net.Conn {
 	return &socket{tcp, raw}
 }
 
-// attempt calls unix.SYS_READ or unix.SYS_WRITE for a file that does not block, and does not tell the runtime
-// so. Told of a call while all else sleeps, it would wake a thread to watch over it: a sixth of what idle
-// links cost. It returns EAGAIN if the call has to wait.
-func attempt(call, file uintptr, memory []byte) (int, error) {
+// rawIO calls unix.SYS_READ or unix.SYS_WRITE on a non-blocking file without notifying the Go scheduler. In
+// an idle process an ordinary system call wakes the runtime's monitor thread, which is a sixth of the cost of
+// idle links. rawIO returns EAGAIN if the call would block.
+func rawIO(call, file uintptr, memory []byte) (int, error) {
 	for {
 		start := unsafe.Pointer(unsafe.SliceData(memory))
 		switch n, _, err := unix.RawSyscall(call, file, uintptr(start), uintptr(len(memory))); err {
@@ -49,7 +49,7 @@ func attempt(call, file uintptr, memory []byte) (int, error) {
 // Read implements net.Conn.
 func (s *socket) Read(memory []byte) (n int, err error) {
 	waitErr := s.raw.Read(func(file uintptr) bool {
-		n, err = attempt(unix.SYS_READ, file, memory)
+		n, err = rawIO(unix.SYS_READ, file, memory)
 		return err != unix.EAGAIN
 	})
 	switch {
@@ -68,7 +68,7 @@ func (s *socket) Write(memory []byte) (written int, err error) {
 	waitErr := s.raw.Write(func(file uintptr) bool {
 		for err = nil; written < len(memory) && err == nil; {
 			var n int
-			n, err = attempt(unix.SYS_WRITE, file, memory[written:])
+			n, err = rawIO(unix.SYS_WRITE, file, memory[written:])
 			written += n
 		}
 		return err != unix.EAGAIN

@@ -4,5 +4,5 @@ package link
 
 import "net"
 
-// Light returns the connection.
-func Light(c net.Conn) net.Conn { return c }
+// WithRawIO returns c unchanged; raw system calls are used only on Linux.
+func WithRawIO(c net.Conn) net.Conn { return c }

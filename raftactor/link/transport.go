@@ -11,23 +11,25 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Transport connects nodes instead of gRPC. Simulations of clusters use one, since nothing there may have a
-// goroutine or a clock of its own. The two ends of a connection behave the same; a transport only carries
-// items from one to the other, in order, or breaks the connection.
+// Transport replaces gRPC between nodes. Cluster simulations use it, since nothing in them may have its own
+// goroutine or clock. The protocol stays the same: a Transport only carries items between the two ends of a
+// connection, in order, or breaks the connection.
 //
-// It is called in the turns of actors, and calls ends outside of them, never two at the same time.
+// Its methods are called in the turns of actors. It must call the methods of End outside those turns, and
+// never concurrently.
 type Transport interface {
-	// Dial begins to connect an end with the node at an address. It does not call the end before it returns.
+	// Dial starts to connect end to the node at address. It must not call end before it returns.
 	Dial(address string, end *End)
-	// HangUp ends the connection of an end, or the attempt to get one. The end is not called any more.
+	// HangUp closes the connection of end, or cancels the attempt. The Transport must not call end
+	// afterwards.
 	HangUp(end *End)
-	// Now is the time by which silence and round trips are measured.
+	// Now returns the time for heartbeat timeouts and round-trip measurements.
 	Now() time.Time
-	// Pull is Peers.Pull, with the request that CatchUp would send to the node at the address.
+	// Pull starts a snapshot transfer by sending request to the node at address; see Peers.Pull.
 	Pull(address string, request wire.Item, arrived func([]byte), ended func(error)) applier.Stream
 }
 
-// End is the end of a connection over a Transport on the side of the node that has dialled.
+// End is the dialling node's end of a connection over a Transport.
 type End struct {
 	dialer    *dialer
 	transport Transport
@@ -49,21 +51,21 @@ func (e *End) hangUp() {
 	}
 }
 
-// Node returns the node that is to be reached.
+// Node returns the id of the node that is dialled.
 func (e *End) Node() int32 { return e.dialer.node }
 
-// Greet returns the first message to the other node.
+// Greet returns the hello, which the Transport passes to the peer's server.Listener.Enter.
 func (e *End) Greet() wire.Item { return e.dialer.hello() }
 
-// Welcome takes the answer to Greet. If there is an error the transport gives it back with Fail; else the
-// link is up, and notify is called whenever there is something to be sent.
+// Welcome handles the peer's response to Greet. If it returns an error, the Transport must pass that to Fail.
+// Otherwise the link is up, and notify is called whenever Control or Bulk has items.
 func (e *End) Welcome(answer []wire.Item, notify func()) error {
 	hello, _, err := e.dialer.welcome(answer)
 	if err != nil {
 		return err
 	}
 	s := e.dialer.session(*hello, e.cancel, e.transport.Now)
-	s.watch = &watch{session: s, limit: e.dialer.peers.options.Silence}
+	s.failureDetector = &failureDetector{session: s, limit: e.dialer.peers.options.Silence}
 	s.control.Notify(notify)
 	s.bulk.Notify(notify)
 	s.aside.Notify(notify)
@@ -73,7 +75,7 @@ func (e *End) Welcome(answer []wire.Item, notify func()) error {
 	return nil
 }
 
-// cancel ends the session from this side. The actor has given it up, or hears of it.
+// cancel closes the connection from this side and notifies the link actor.
 func (e *End) cancel(err error) {
 	if e.over {
 		return
@@ -82,18 +84,18 @@ func (e *End) cancel(err error) {
 	e.dialer.to.Tell(ended{attempt: e.dialer.attempt, err: err})
 }
 
-// Control returns what waits on the control stream and counts as sent now; the other node takes it with
-// Receive of its guest.
+// Control removes and returns the items that are queued for the control stream. The Transport passes them to
+// the peer's server.PeerConn.Receive.
 func (e *End) Control() []wire.Item { return e.session.control.Take() }
 
-// Bulk is Control of the stream for appends, along with what would have a stream of its own for its size.
+// Bulk is like Control for Raft appends and large calls.
 func (e *End) Bulk() []wire.Item { return append(e.session.bulk.Take(), e.session.aside.Take()...) }
 
-// Receive takes the answers on the control stream. An error ends the connection.
+// Receive handles the peer's responses. After an error the Transport must close the connection.
 func (e *End) Receive(items []wire.Item) error {
 	r := reader{session: e.session, peer: e.dialer.peer, to: e.dialer.to}
 	now := e.session.age()
-	e.session.watch.heard(now)
+	e.session.failureDetector.heard(now)
 	for i := range items {
 		if err := r.handle(&items[i], now); err != nil {
 			return err
@@ -102,9 +104,10 @@ func (e *End) Receive(items []wire.Item) error {
 	return nil
 }
 
-// Beat is called each BeatEvery: it sends a ping, or fails if the peer has been silent for too long.
+// Beat queues a heartbeat, or returns an error if the peer has been silent for too long. The Transport calls
+// it every BeatEvery.
 func (e *End) Beat() error {
-	if quiet := e.session.watch.quiet(); quiet >= e.session.watch.limit {
+	if quiet := e.session.failureDetector.quiet(); quiet >= e.session.failureDetector.limit {
 		return fmt.Errorf("peer is silent for %v", quiet.Round(time.Millisecond))
 	}
 	for _, item := range e.dialer.peer.beat(e.session) {
@@ -113,13 +116,14 @@ func (e *End) Beat() error {
 	return nil
 }
 
-// BeatEvery is the time between two beats.
+// BeatEvery is the heartbeat interval.
 const BeatEvery = pingEvery
 
 // HelloTimeout is how long a transport waits for the answer to a hello before it fails the attempt.
 const HelloTimeout = helloTimeout
 
-// Fail says that the attempt has failed, or that the connection is lost. The end is not called after it.
+// Fail tells the link that the attempt has failed or the connection is lost. The Transport must not call the
+// End afterwards.
 func (e *End) Fail(err error) {
 	if err == nil {
 		err = errors.New("connection is lost")
@@ -130,11 +134,13 @@ func (e *End) Fail(err error) {
 	}
 }
 
-// HasTransport tells whether there are Pulls in the place of CatchUps.
+// HasTransport reports whether Options.Transport is set, so that snapshots are fetched with Pull instead of
+// CatchUp.
 func (p *Peers) HasTransport() bool { return p.options.Transport != nil }
 
-// Pull is CatchUp over a Transport. It does not wait: pieces come to arrived, as many as the stream is asked
-// for, and their end, with nil or the reason why there are no more, to ended.
+// Pull is the non-blocking form of CatchUp, over a Transport. It calls arrived for each chunk that
+// Stream.More has requested. It calls ended with nil after the last chunk, or with the error that ended the
+// transfer.
 func (p *Peers) Pull(
 	node int32, group wal.GroupID, have []byte, arrived func([]byte), ended func(error),
 ) applier.Stream {

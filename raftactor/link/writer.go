@@ -12,8 +12,8 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
-// write sends the items of an outbox until the session ends. If it fails it ends the session. The error of
-// sending only says that the stream has ended; receive returns the reason, if nobody else reads.
+// write sends the items of an outbox until the session ends, and ends the session if sending fails. A gRPC
+// send reports only io.EOF; on a stream without a reader, receive fetches the cause.
 func (d *dialer) write(
 	ctx context.Context, s *session, outbox *wire.Outbox, beat wire.Beat, stream grpc.ClientStream,
 	receive func(any) error,

@@ -1,7 +1,9 @@
-// Package throttle limits the rate of copies to replicas that are being moved, so that network and disks stay
-// free for clients.
+// Package throttle is the replication throttle for partition reassignment. It limits the rate of snapshot
+// transfers, so that network and disks stay available for clients.
 //
-// A Limit says how fast a copy may be. It is asked again and again, so that a running copy follows a change
-// within a second. The package blocks its callers, so it is for goroutines of sockets and files, not for
-// actors. Imported by raftactor and actors/broker.
+// A Limit is evaluated repeatedly, so a running transfer follows a new rate within a second. The package
+// blocks its callers, so it is for I/O goroutines and not for actors. Imported by raftactor and
+// actors/broker.
+//
+// This package is not part of the supported API.
 package throttle

@@ -8,44 +8,44 @@ import (
 	"github.com/chronik-go/chronik/raftactor/applier"
 )
 
-// Limit returns how many bytes per second a copy may take at present, together with all others that share
-// its Throttle. throttled is false for one that may go on as fast as it can.
+// Limit returns the current rate limit in bytes per second, which all transfers of a Throttle share.
+// throttled is false if the transfer has no limit.
 type Limit func() (perSecond int64, throttled bool)
 
-// Throttle is shared by the copies that one limit is for. The zero value is ready.
+// Throttle is a rate limiter that several snapshot transfers share. The zero value is ready to use.
 type Throttle struct {
 	mu   sync.Mutex
-	free time.Time // end of the time that all bytes so far need
+	free time.Time // when all reservations so far end
 }
 
-// stepsPerSecond is how often a copy looks at its limit, and how finely several copies take turns.
+// stepsPerSecond is how often a transfer re-reads its limit, and how finely concurrent transfers interleave.
 const stepsPerSecond = 10
 
-// Slow returns a source whose pieces come no faster than the limit allows, until ctx ends.
+// Slow returns a source whose chunks come no faster than the limit allows, until ctx ends.
 func (t *Throttle) Slow(ctx context.Context, source applier.Source, limit Limit) applier.Source {
-	return &slowed{Source: source, ctx: ctx, throttle: t, limit: limit}
+	return &throttledSource{Source: source, ctx: ctx, throttle: t, limit: limit}
 }
 
-type slowed struct {
+type throttledSource struct {
 	applier.Source
 	ctx      context.Context
 	throttle *Throttle
 	limit    Limit
 }
 
-// Next implements applier.Source.
-func (s *slowed) Next() ([]byte, error) {
-	piece, err := s.Source.Next()
+// Next implements applier.SnapshotSource.
+func (s *throttledSource) Next() ([]byte, error) {
+	chunk, err := s.Source.Next()
 	if err != nil {
 		return nil, err
 	}
-	if err := s.throttle.wait(s.ctx, int64(len(piece)), s.limit); err != nil {
+	if err := s.throttle.wait(s.ctx, int64(len(chunk)), s.limit); err != nil {
 		return nil, err
 	}
-	return piece, nil
+	return chunk, nil
 }
 
-// wait returns when so many bytes have had their time. A limit of 0 lets nothing through while it lasts.
+// wait blocks for the time that bytes take at the limit. A limit of 0 blocks until it is changed.
 func (t *Throttle) wait(ctx context.Context, bytes int64, limit Limit) error {
 	for bytes > 0 {
 		perSecond, throttled := limit()

@@ -13,20 +13,20 @@ import (
 	"github.com/chronik-go/chronik/raftactor/applier"
 )
 
-const piece = 1 << 20
+const chunk = 1 << 20
 
-// pieces is a source of so many pieces that are there at once.
-type pieces struct{ left int }
+// chunks is a source of so many chunks that are there at once.
+type chunks struct{ left int }
 
-func (p *pieces) Next() ([]byte, error) {
+func (p *chunks) Next() ([]byte, error) {
 	if p.left == 0 {
 		return nil, io.EOF
 	}
 	p.left--
-	return make([]byte, piece), nil
+	return make([]byte, chunk), nil
 }
 
-func (*pieces) Close() {}
+func (*chunks) Close() {}
 
 func drain(t *testing.T, source applier.Source) {
 	t.Helper()
@@ -54,7 +54,7 @@ func TestCopiesShareTheirRate(t *testing.T) {
 			var all sync.WaitGroup
 			begin := time.Now()
 			for range copies {
-				slow := throttle.Slow(t.Context(), &pieces{left: 20}, func() (int64, bool) { return 2 * piece, true })
+				slow := throttle.Slow(t.Context(), &chunks{left: 20}, func() (int64, bool) { return 2 * chunk, true })
 				all.Go(func() { drain(t, slow) })
 			}
 			all.Wait()
@@ -67,7 +67,7 @@ func TestWhoIsNotThrottledWaitsForNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var throttle Throttle
 		ctx, cancel := context.WithCancel(t.Context())
-		slow := throttle.Slow(ctx, &pieces{left: 1}, func() (int64, bool) { return 1, true })
+		slow := throttle.Slow(ctx, &chunks{left: 1}, func() (int64, bool) { return 1, true })
 		ended := make(chan error)
 		go func() {
 			_, err := slow.Next()
@@ -75,7 +75,7 @@ func TestWhoIsNotThrottledWaitsForNobody(t *testing.T) {
 		}()
 		synctest.Wait()
 		begin := time.Now()
-		drain(t, throttle.Slow(t.Context(), &pieces{left: 100}, func() (int64, bool) { return 0, false }))
+		drain(t, throttle.Slow(t.Context(), &chunks{left: 100}, func() (int64, bool) { return 0, false }))
 		if took := time.Since(begin); took != 0 {
 			t.Errorf("100 MiB without a limit took %v", took)
 		}
@@ -95,12 +95,12 @@ func TestACopyFollowsItsLimit(t *testing.T) {
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			drain(t, throttle.Slow(t.Context(), &pieces{left: 20}, func() (int64, bool) { return rate.Load(), true }))
+			drain(t, throttle.Slow(t.Context(), &chunks{left: 20}, func() (int64, bool) { return rate.Load(), true }))
 		}()
 		time.Sleep(10 * time.Second)
 		rate.Store(1)
 		time.Sleep(5 * time.Second)
-		rate.Store(4 * piece)
+		rate.Store(4 * chunk)
 		<-done
 		about(t, "5 s at 1 B/s after 10 s of nothing, and 20 MiB at 4 MiB/s", time.Since(begin), 20*time.Second)
 	})

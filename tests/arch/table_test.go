@@ -57,7 +57,7 @@ var ladder = [][]string{
 	{"actors/interbroker"},
 	{"raftactor"},
 	{"raftactor/group"},
-	{"raftactor/catchup"},
+	{"raftactor/catchup", "raftactor/group/internal/logtail"},
 	{"raftactor/link/server"},
 	{"raftactor/link"},
 	{"raftactor/link/wire", "raftactor/link/secret", "raftactor/throttle"},
@@ -111,7 +111,7 @@ const (
 // rim are the files of actor packages whose code runs outside of turns, on goroutines of its own. Only they
 // may wait, and only what they declare may be started with a go statement.
 var rim = []string{
-	"reader.go", "writer.go", "acceptor.go", "server.go", "dialer.go", "pulse.go", "metronome_portable.go",
+	"reader.go", "writer.go", "acceptor.go", "server.go", "dialer.go", "heartbeat.go", "ticker_portable.go",
 	"start.go", "pace.go", "errand.go",
 }
 

@@ -88,7 +88,7 @@ func (n *node) known(disk *vfs.Mem) bool {
 }
 
 // witnessState is in each checkpoint of a witness, whose log has entries without records. A node that has just been
-// chosen for a replica may have been one (raftactor/group/bare.go).
+// chosen for a replica may have been one (raftactor/group/witness_checkpoint.go).
 const witnessState = "witness"
 
 // whole tells whether there is all that was committed to a group, which may have had other numbers before.

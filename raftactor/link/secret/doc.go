@@ -1,51 +1,52 @@
-// Package secret lets two nodes prove to each other that they know the same secret, before anything else
-// passes between them, and keeps those out that do not.
+// Package secret authenticates connections between nodes with a shared secret. Both sides prove that they
+// know it, in an HMAC challenge-response handshake, before any other traffic. The setting is a list of words:
 //
 //	CHRONIK_PEER_SECRET="6f1c0e9a..."             connects with nodes that know this one
 //	CHRONIK_PEER_SECRET="6f1c0e9a... 02be77d1..." with nodes that know either
 //	CHRONIK_PEER_SECRET="6f1c0e9a... none"        also with nodes that have none
 //
-// # Changing it
+// # Rotation
 //
-// Two nodes connect if they have a word in common, where "none" stands for no secret. So a running cluster
-// gets its first secret, or another one, node by node in two rounds: in the first each node is started again
-// with both words, in the second with the new one alone. Until then the old word is still good: with "none",
-// strangers get in as before.
+// Two nodes connect if they have a word in common, where "none" means no secret. So a running cluster gets
+// its first secret, or a new one, in two rolling restarts: the first with both words, the second with the new
+// word alone. Until the second, the old word stays valid; with "none", unauthenticated clients can still
+// connect.
 //
 // # On the wire
 //
-// The side that has dialled begins, with as many bytes as HTTP/2 does, so that a node without a secret can
-// tell at once that it does not understand them.
+// The dialler sends first, exactly as many bytes as the HTTP/2 preface has, so that a node without a secret
+// rejects them at once.
 //
 //	dialler   8 bytes "chronik1", 16 random bytes
 //	listener  the same with random bytes of its own
 //	dialler   2 proofs of 32 bytes, one for each word; one word is proven twice
 //	listener  1 byte: 1 if it knows one of these words, else 0; its own proof of the same word, or zeros
 //
-// A proof is the HMAC-SHA256, keyed with the word, of the name of the side and of both random numbers. So it
-// is good for this connection and this direction only: a recorded one is worthless, and so is one that is
-// sent back. A third HMAC, which is never sent, is the key with which both sides seal their hellos
-// (wire.Seal).
+// A proof is the HMAC-SHA256, keyed with the word, of the side's name and both nonces. It is valid for one
+// connection and one direction, so it cannot be replayed or reflected. A third HMAC, which is never sent, is
+// the key with which both sides authenticate their hellos (wire.Seal).
 //
-// # What it is good for
+// # Threat model
 //
-//	who                                    with a secret               with [peer_tls]
-//	connects to the port                   gets nowhere                gets nowhere
-//	answers at the address of a node       is not believed             is not believed
-//	repeats what was recorded              gets nowhere                gets nowhere
-//	connects one node to another's port    hellos do not fit           gets nowhere
+//	an attacker who                        with a secret               with [peer_tls]
+//	connects to the port                   is rejected                 is rejected
+//	listens at the address of a node       is rejected                 is rejected
+//	replays a recorded handshake           is rejected                 is rejected
+//	relays one node to another's port      the hellos do not match     is rejected
 //	reads the network                      reads all data              reads nothing
 //	changes data on the network            can do so after the hello   the connection ends
 //
-// Whoever answers at the address of a node gets a proof to test guesses against. That is why a secret has to
-// be long, and should be random.
+// An attacker who listens at the address of a node obtains a proof for offline guessing. That is why a secret
+// has to be long, and should be random.
 //
-// # Costs
+// # Limits
 //
-// Until it has proven itself a connection costs a goroutine and a few KiB. There are at most 256 of them; one
-// more ends the oldest of the host that has the most. Each has a second for every step. A host is logged once
-// an hour for each reason, 64 hosts at most.
+// An unauthenticated connection costs a goroutine and a few KiB. There are at most 256 of them; one more
+// closes the oldest connection of the host that has the most. Each step has a timeout of one second. A
+// rejected host is logged once an hour for each reason, in at most 64 lines.
 //
 // It knows nothing of actors, gRPC and Raft. Imported by raftactor/link, raftactor/link/server and
 // actors/config.
+//
+// This package is not part of the supported API.
 package secret

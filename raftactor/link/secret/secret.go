@@ -16,14 +16,14 @@ const (
 	maxWords = 2  // an old and a new one
 )
 
-// Secret is what the nodes of a cluster know and strangers do not. The zero value is no secret: any peer may
-// come. It does not show its words when it is printed.
+// Secret is the shared secret of a cluster's nodes. The zero value means no authentication. Printing a Secret
+// does not reveal it.
 type Secret struct {
 	words []string
-	open  bool // peers without a secret may come
+	open  bool // peers without a secret may connect
 }
 
-// Parse reads a secret as operators write it: words with spaces between them. No error contains one.
+// Parse parses the peer_secret setting, a list of words separated by spaces. Its errors never contain a word.
 func Parse(text string) (Secret, error) {
 	var s Secret
 	for _, word := range strings.Fields(text) {
@@ -43,10 +43,10 @@ func Parse(text string) (Secret, error) {
 	return s, nil
 }
 
-// IsSet tells whether there is a secret.
+// IsSet reports whether there is a secret.
 func (s Secret) IsSet() bool { return len(s.words) > 0 }
 
-// IsOpen tells whether peers without a secret may come.
+// IsOpen reports whether peers without a secret may connect.
 func (s Secret) IsOpen() bool { return s.open || !s.IsSet() }
 
 // String implements fmt.Stringer.
@@ -55,7 +55,7 @@ func (s Secret) String() string { return "(hidden)" }
 // GoString implements fmt.GoStringer.
 func (s Secret) GoString() string { return s.String() }
 
-// Why two nodes do not connect. Each is the end of a sentence that begins with the other node.
+// Authentication errors. Each text completes a sentence whose subject is the other node.
 var (
 	// ErrNone says that the other side has no secret.
 	ErrNone = errors.New("has no peer_secret: give it that of the other nodes, or let these add the word " +

@@ -19,14 +19,14 @@ const Name = "server"
 
 // Limits of connections.
 const (
-	ioBuffer   = 128 << 10 // read or written with one call of the system at most
+	ioBuffer   = 128 << 10 // the most that one system call reads or writes
 	maxStreams = 16        // on one connection; a peer opens three, and one for each catch-up on its own
 	handshake  = 5 * time.Second
 )
 
-// lost finds connections of peers that went away without a word. Pings of the peer come every 100 ms, so
-// one that sends nothing for 2 s is asked, and cut after 2 s more.
-var lost = keepalive.ServerParameters{Time: 2 * time.Second, Timeout: 2 * time.Second}
+// keepaliveParams detects peers that vanished without closing their connection. A live peer pings every 100
+// ms, so a connection is probed after 2 s of silence and closed after 2 s more.
+var keepaliveParams = keepalive.ServerParameters{Time: 2 * time.Second, Timeout: 2 * time.Second}
 
 // Spec returns how to spawn a server.
 func Spec(config Config) kit.Spec {
@@ -38,10 +38,10 @@ type Actor struct {
 	config Config
 	// listener is kept from the first moment on, so that no failure leaks it; nil if the address could not be
 	// bound.
-	listener net.Listener
-	server   *grpc.Server // nil until it serves
-	handler  *handler
-	door     *Door // instead of server, with a Transport
+	listener          net.Listener
+	server            *grpc.Server // nil until it serves
+	handler           *handler
+	transportListener *Listener // instead of server, with a Transport
 }
 
 // Receive implements kit.Actor.
@@ -59,7 +59,7 @@ func (a *Actor) Receive(c *kit.Context) {
 // onStarted binds the address, which is immediate, and serves.
 func (a *Actor) onStarted(c *kit.Context) {
 	if a.config.Transport != nil {
-		a.onDoor(c)
+		a.listenOnTransport(c)
 		return
 	}
 	listen := a.config.Listen
@@ -87,14 +87,15 @@ func (a *Actor) serverOptions() []grpc.ServerOption {
 		grpc.MaxRecvMsgSize(wire.MaxFrame), grpc.MaxSendMsgSize(wire.MaxFrame),
 		grpc.InitialWindowSize(wire.Window), grpc.InitialConnWindowSize(wire.Window),
 		grpc.ReadBufferSize(ioBuffer), grpc.WriteBufferSize(ioBuffer),
-		grpc.MaxConcurrentStreams(maxStreams), grpc.ConnectionTimeout(handshake), grpc.KeepaliveParams(lost),
+		grpc.MaxConcurrentStreams(maxStreams), grpc.ConnectionTimeout(handshake),
+		grpc.KeepaliveParams(keepaliveParams),
 		grpc.WaitForHandlers(true), grpc.StreamInterceptor(a.handler.guard),
 	}
 	switch {
 	case a.config.TLS != nil:
 		options = append(options, grpc.Creds(credentials.NewTLS(a.config.TLS)))
-	case a.handler.gate != nil:
-		options = append(options, grpc.Creds(proven{a.handler.gate}))
+	case a.handler.authenticator != nil:
+		options = append(options, grpc.Creds(secretCredentials{a.handler.authenticator}))
 	}
 	return options
 }
@@ -104,13 +105,13 @@ func (a *Actor) serverOptions() []grpc.ServerOption {
 func (a *Actor) onStopping() {
 	switch {
 	case a.server != nil:
-		if a.handler.gate != nil {
-			a.handler.gate.Shut() // or the server would wait for strangers
+		if a.handler.authenticator != nil {
+			a.handler.authenticator.Shut() // or Stop would wait for unfinished handshakes
 		}
 		a.server.Stop()
 		a.handler.join()
-	case a.door != nil:
-		a.config.Transport.Shut(a.door)
+	case a.transportListener != nil:
+		a.config.Transport.Shut(a.transportListener)
 	}
 	if a.listener != nil {
 		_ = a.listener.Close() // the server has closed it, unless it had not begun to serve

@@ -16,7 +16,7 @@ import (
 )
 
 // BenchmarkLink measures appends from node to node, with as many under way as a window of raft's would let:
-// throughput, and with one at a time the time of one way and back. BenchmarkSocket is the same on bare TCP.
+// throughput, and with one at a time the time of one way and back. BenchmarkSocket is the same on plain TCP.
 func BenchmarkLink(b *testing.B) {
 	for _, size := range []int{100, 16 << 10, 128 << 10, 1 << 20} {
 		b.Run(fmt.Sprintf("%d", size), func(b *testing.B) { benchmarkLink(b, size, max(1, min(1024, 16<<20/size))) })

@@ -15,29 +15,31 @@
 // messages to Config.Deliver, calls and notices to the services, pings back to their senders. An answer is
 // accepted by a function on the goroutine that answers, and the writer of the stream sends it.
 //
-// A hello that does not fit is refused. The reason goes to the peer, to the log and to Config.Events, once
-// until it changes. A node has one session: a new one ends the one before, and what still arrives from the
-// old one is ignored, so that messages of a process that has died do not come after those of its successor.
+// An incompatible hello is refused. The reason goes to the peer, and once per change to the log and
+// Config.Events. Each peer has one session. A new session ends the previous one, whose remaining messages are
+// ignored, so that messages of a dead process never follow those of its successor.
 //
-// A node of the same cluster that this one has never heard of is refused, too. If Config.Heeds says so, it is
-// asked what it remembers of this node's directory. If that shows an older copy, Config.Events gets the error
-// of link.Past.
+// An unknown node of the same cluster is refused too. If Config.TrustsPosition allows, that node is asked for
+// the WAL position that it last saw of this node. If the position shows that this node's data directory is an
+// older copy, Config.Events gets the error of link.PositionTracker.
 //
 // With TLS, the certificate of a control or catch-up stream has to name the node of its hello, by an address
 // that this node or a linked peer knows. A bulk stream has to have the certificate of its session.
 //
-// If Peers has a secret, whoever connects proves that it knows it before it may send anything (package
-// secret).
+// If Peers has a secret, each connection is authenticated with it before anything else (package secret).
 //
-// Catch-ups share one rate limit, and only a few are served at a time; further ones are told to come later.
-// That leaves most of the network and the disk to producers.
+// Snapshot transfers (catch-ups) share one rate limit, and only a few are served at a time; further ones are
+// told to retry later. That leaves most of the network and the disk to producers.
 //
 //	calls of one peer without an answer   2048; further ones are refused
 //	answers that wait for one peer        64 MiB, and as much of large ones; further ones are dropped, the
-//	                                      asker has a timeout
+//	                                      caller has a timeout
 //	streams on one connection             16
 //	catch-ups at once                     Config.CatchUps, 4; and as many throttled ones
 //	bytes per second of all catch-ups     Config.Rate, 512 MiB
 //
 // It does not dial and does not interpret what it passes on. Imported by raftactor.
+//
+// This package is not part of the supported API, except for Transport, Listener and PeerConn, which
+// broker.Options.Transport exposes.
 package server

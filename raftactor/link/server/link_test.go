@@ -34,7 +34,7 @@ func TestALinkComesUpAndTellsBothSides(t *testing.T) {
 	})
 }
 
-// TestGreetedNodesDialAtOnce: the second node is started late, as the first one's back-off has grown.
+// TestGreetedNodesDialAtOnce: the second node is started late, as the first one's backoff has grown.
 func TestGreetedNodesDialAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := inMemory(t)

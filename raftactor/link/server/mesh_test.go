@@ -186,9 +186,9 @@ func TestLinksAuthenticateEachOther(t *testing.T) {
 		if d := receive(t, got); len(d.messages[0].Entries[0].Data) != 100_000 {
 			t.Fatalf("got %+v", d)
 		}
-		strangers := load(t) // of another authority
+		untrusted := load(t) // of another authority
 		for name, change := range map[string]func(*server.Config, *link.Options){
-			"strangers": func(c *server.Config, o *link.Options) { c.TLS, o.TLS = strangers, strangers },
+			"untrusted": func(c *server.Config, o *link.Options) { c.TLS, o.TLS = untrusted, untrusted },
 			"no TLS":    func(*server.Config, *link.Options) {},
 			"no PEM certificate": func(_ *server.Config, o *link.Options) {
 				o.TLS = &tls.Config{RootCAs: config.RootCAs, MinVersion: tls.VersionTLS13}

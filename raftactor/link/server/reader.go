@@ -35,13 +35,13 @@ type session struct {
 	certificate *x509.Certificate // of the control stream; nil without TLS
 
 	directory string // of the peer
-	attempt   uint64 // of that process to connect to anybody; grows
+	attempt   uint64 // number of the connection attempt within that process
 	cancel    context.CancelCauseFunc
 	over      atomic.Bool
-	hello     chan wire.Item              // takes one
+	hello     chan wire.Item              // delivers the peer's hello, once
 	admitted  chan struct{}               // closed when the hello was accepted
 	outbox    *wire.Outbox                // answers
-	aside     atomic.Pointer[wire.Outbox] // large answers; nil: the peer awaits them among the others
+	aside     atomic.Pointer[wire.Outbox] // for large responses; nil: they use outbox too
 	stream    shared
 	replyTo   kit.Address
 
@@ -62,7 +62,7 @@ func (s *shared) SendMsg(m any) error {
 	return s.stream.SendMsg(m)
 }
 
-// trySend sends unless somebody else does so at the moment.
+// trySend sends m unless another goroutine is sending.
 func (s *shared) trySend(m any) (sent bool, err error) {
 	if s.stream == nil || !s.mu.TryLock() {
 		return false, nil
@@ -157,7 +157,7 @@ func (s *session) handle(items []wire.Item) error {
 	return nil
 }
 
-// deliver hands on the messages of the first item's group and returns how many items that were.
+// deliver passes on the leading Raft messages that belong to one group, and returns their number.
 func (s *session) deliver(items []wire.Item) int {
 	n := 1
 	for n < len(items) && items[n].Kind == wire.Raft && items[n].Group == items[0].Group {
@@ -174,17 +174,17 @@ func (s *session) deliver(items []wire.Item) int {
 func (s *session) handleOne(item *wire.Item) error {
 	switch item.Kind {
 	case wire.Ping:
-		if peers := s.handler.config.Peers; peers != nil && peers.Owe(s.node, item.Number) {
+		if peers := s.handler.config.Peers; peers != nil && peers.DeferPong(s.node, item.Number) {
 			return nil
 		}
 		return s.pong(item.Number)
 	case wire.Pong:
 		if peers := s.handler.config.Peers; peers != nil {
-			peers.Heard(s.node, item.Number)
+			peers.RecordPong(s.node, item.Number)
 		}
 	case wire.Mark:
-		if past := s.handler.past(); past != nil {
-			past.Note(s.node, s.directory, item.Mark)
+		if positions := s.handler.positions(); positions != nil {
+			positions.Note(s.node, s.directory, item.Mark)
 		}
 	case wire.Call:
 		s.call(item)
@@ -197,8 +197,8 @@ func (s *session) handleOne(item *wire.Item) error {
 	return nil
 }
 
-// pong answers a ping. The reader sends it itself, if it can at once: most of the time pings are all there
-// is, and to wake the writer for each would be a good part of what an idle link costs.
+// pong answers a ping. The reader sends the pong itself if the stream is free, because waking the writer for
+// each ping would be much of the cost of an idle link.
 func (s *session) pong(number uint64) error {
 	item := wire.Item{Kind: wire.Pong, Number: number}
 	sent, err := s.stream.trySend(&wire.Frame{Items: []wire.Item{item}})
@@ -208,7 +208,7 @@ func (s *session) pong(number uint64) error {
 	return err
 }
 
-// call hands on a call and remembers that its answer is due.
+// call forwards an RPC to its service and records that a response is due.
 func (s *session) call(item *wire.Item) {
 	service := link.Service(item.Service)
 	to, known := s.handler.config.Services[service]
@@ -253,7 +253,7 @@ func (s *session) answer(message any) {
 	}
 }
 
-// queue returns where an answer with a body of so many bytes waits.
+// queue returns the outbox for a response with the given body size.
 func (s *session) queue(body int) *wire.Outbox {
 	if aside := s.aside.Load(); aside != nil && body > wire.Large {
 		return aside

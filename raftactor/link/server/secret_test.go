@@ -68,7 +68,7 @@ func TestNodesThatKnowTheSecretAreLinked(t *testing.T) {
 		a := w.newKnowing(1, oldWord, "")
 		b := w.newKnowing(2, oldWord, "", func(c *server.Config, _ *link.Options) {
 			c.CatchUp = func(context.Context, int32, wal.GroupID, []byte) (applier.Source, error) {
-				return &pieces{left: 3, size: 100_000, closed: make(chan struct{})}, nil
+				return &chunks{left: 3, size: 100_000, closed: make(chan struct{})}, nil
 			}
 		})
 		a.dial(2, b.address)
@@ -79,16 +79,16 @@ func TestNodesThatKnowTheSecretAreLinked(t *testing.T) {
 		}
 		defer source.Close()
 		if n := drain(t, source); n != 3 {
-			t.Errorf("got %d pieces, want 3", n)
+			t.Errorf("got %d chunks, want 3", n)
 		}
 	})
 }
 
-func drain(t *testing.T, source applier.Source) (pieces int) {
+func drain(t *testing.T, source applier.Source) (chunks int) {
 	t.Helper()
-	for ; ; pieces++ {
+	for ; ; chunks++ {
 		if _, err := source.Next(); err == io.EOF {
-			return pieces
+			return chunks
 		} else if err != nil {
 			t.Fatal(err)
 		}
@@ -97,7 +97,7 @@ func drain(t *testing.T, source applier.Source) (pieces int) {
 
 // TestWhoDoesNotKnowTheSecretIsToldSo: both sides say what to do.
 func TestWhoDoesNotKnowTheSecretIsToldSo(t *testing.T) {
-	for name, test := range map[string]struct{ dials, listens, said, heard string }{
+	for name, test := range map[string]struct{ dials, listens, logged, heard string }{
 		"another secret":           {newWord, oldWord, "has another peer_secret: give all", "has another peer_secret: give all"},
 		"none where there is one":  {"", oldWord, "has no peer_secret: give it", "asks for a peer_secret and this one has none"},
 		"one where there is none":  {newWord, "", "", "has no peer_secret: give it"},
@@ -106,8 +106,8 @@ func TestWhoDoesNotKnowTheSecretIsToldSo(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := inMemory(t)
-				var said page
-				b := w.newKnowing(2, test.listens, "", func(c *server.Config, _ *link.Options) { c.Log = zerolog.New(&said) })
+				var logged page
+				b := w.newKnowing(2, test.listens, "", func(c *server.Config, _ *link.Options) { c.Log = zerolog.New(&logged) })
 				a := w.newKnowing(1, test.dials, "")
 				a.dial(2, b.address)
 				refused := until[link.Refused](t, a.events)
@@ -115,10 +115,10 @@ func TestWhoDoesNotKnowTheSecretIsToldSo(t *testing.T) {
 					t.Errorf("got %q, want %q in it", refused.Err, test.heard)
 				}
 				synctest.Wait() // the other side writes its line a moment later
-				if test.said != "" && said.count(test.said) != 1 {
-					t.Errorf("got %d lines with %q, want 1: %s", said.count(test.said), test.said, said.text.String())
+				if test.logged != "" && logged.count(test.logged) != 1 {
+					t.Errorf("got %d lines with %q, want 1: %s", logged.count(test.logged), test.logged, logged.text.String())
 				}
-				if said.count(oldWord)+said.count(newWord) > 0 || strings.Contains(refused.Err.Error(), oldWord) {
+				if logged.count(oldWord)+logged.count(newWord) > 0 || strings.Contains(refused.Err.Error(), oldWord) {
 					t.Error("a secret is in the log")
 				}
 				if b.peers.Alive(1) || a.peers.Alive(2) {

@@ -23,7 +23,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
-// helloTimeout bounds how long a stream may be open without saying whose it is.
+// helloTimeout is how long a control stream may stay open without a hello.
 const helloTimeout = time.Second
 
 var (
@@ -33,36 +33,36 @@ var (
 	errStale    = errors.New("a later connection of the same node is already open")
 )
 
-// light is a listener whose connections cost less on a node at rest.
-type light struct{ net.Listener }
+// rawIOListener wraps each accepted connection with link.WithRawIO.
+type rawIOListener struct{ net.Listener }
 
 // Accept implements net.Listener.
-func (l light) Accept() (net.Conn, error) {
+func (l rawIOListener) Accept() (net.Conn, error) {
 	socket, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	return link.Light(socket), nil
+	return link.WithRawIO(socket), nil
 }
 
 // serve accepts connections until the server is stopped. gRPC's own goroutines serve them.
 func serve(server *grpc.Server, listener net.Listener, to kit.Address) {
-	if err := server.Serve(light{listener}); err != nil {
+	if err := server.Serve(rawIOListener{listener}); err != nil {
 		to.Tell(stopped{err})
 	}
 }
 
 // handler serves the streams, each on a goroutine of its own.
 type handler struct {
-	config  Config
-	log     zerolog.Logger
-	limiter *rate.Limiter
-	gate    *secret.Gate // nil: peers need no secret
+	config        Config
+	log           zerolog.Logger
+	limiter       *rate.Limiter
+	authenticator *secret.Authenticator // nil: peers need no secret
 
-	// They hold a token for each catch-up that is served.
+	// Semaphores for the unthrottled and the throttled snapshot transfers.
 	catchUps, throttled chan struct{}
 
-	others sync.WaitGroup // goroutines beside those that gRPC has for the streams
+	others sync.WaitGroup // goroutines other than those that gRPC has for the streams
 
 	mu       sync.Mutex
 	number   uint64 // of the last session
@@ -88,7 +88,7 @@ func newHandler(config Config, log zerolog.Logger) *handler {
 	}
 	maps.Copy(h.config.Services, config.Services)
 	if config.Peers != nil && config.Peers.Secret().IsSet() {
-		h.gate = secret.NewGate(config.Peers.Secret(), h.turnedAway)
+		h.authenticator = secret.NewAuthenticator(config.Peers.Secret(), h.logAuthFailure)
 	}
 	return h
 }
@@ -96,7 +96,7 @@ func newHandler(config Config, log zerolog.Logger) *handler {
 // join waits for the goroutines of the streams. All connections are closed by then.
 func (h *handler) join() { h.others.Wait() }
 
-// guard keeps a panic in a stream from ending the process, as gRPC would have it.
+// guard recovers from a panic in a stream handler, which would otherwise end the process.
 func (h *handler) guard(
 	server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, serve grpc.StreamHandler,
 ) (err error) {
@@ -131,7 +131,7 @@ func (h *handler) Control(stream grpc.ServerStream) error {
 	if admitted {
 		defer h.leave(s)
 	}
-	answers := wire.Seal(keyOf(ctx), wire.Listener, h.remind(&greet, answer))
+	answers := wire.Seal(keyOf(ctx), wire.Listener, h.completeAnswer(&greet, answer))
 	if err := stream.SendMsg(&wire.Frame{Items: answers}); err != nil || !admitted {
 		return err
 	}
@@ -151,17 +151,17 @@ func (h *handler) refuseCertificate(stream grpc.ServerStream, greet *wire.Item, 
 	h.refuse(greet.Hello.Node, err)
 	answer := []wire.Item{{Kind: wire.Refuse, Text: err.Error()}}
 	if names(certificateOf(stream.Context()), greet.Hello.Raft) {
-		answer = h.remind(greet, answer[0])
+		answer = h.completeAnswer(greet, answer[0])
 	}
 	return stream.SendMsg(&wire.Frame{Items: answer})
 }
 
-// welcome returns the answer to a hello, and whether the session is the one of its node now. There is no
-// answer to one that was given up.
+// welcome returns the response to a hello, and reports whether s is now the peer's session. The response is
+// zero for an attempt that the peer has abandoned.
 func (h *handler) welcome(s *session, greet *wire.Item) (answer wire.Item, admitted bool) {
 	if err := h.check(greet.Hello); err != nil {
-		if h.mayKnowBetter(greet.Hello) && greet.Text == h.config.Self.Hello().Directory {
-			err = cmp.Or(h.past().Verify(greet.Mark, greet.Hello.Node), err)
+		if h.shouldAskPosition(greet.Hello) && greet.Text == h.config.Self.Hello().Directory {
+			err = cmp.Or(h.positions().Verify(greet.Mark, greet.Hello.Node), err)
 		}
 		h.refuse(greet.Hello.Node, err)
 		return wire.Item{Kind: wire.Refuse, Text: err.Error()}, false
@@ -173,38 +173,39 @@ func (h *handler) welcome(s *session, greet *wire.Item) (answer wire.Item, admit
 	return wire.Item{Kind: wire.Welcome, Hello: &self, Number: s.number}, true
 }
 
-// past returns what this node remembers of others; nil: nothing.
-func (h *handler) past() link.Past {
+// positions returns the tracker of WAL positions, or nil.
+func (h *handler) positions() link.PositionTracker {
 	if h.config.Peers == nil {
 		return nil
 	}
 	return h.config.Peers.Past()
 }
 
-// mayKnowBetter tells whether to ask a node that is refused what it remembers of this one's directory.
-// That may be a copy from before the other joined the cluster: then this node dials nobody who could say so.
-func (h *handler) mayKnowBetter(remote *link.Hello) bool {
+// shouldAskPosition reports whether to ask a refused node for the WAL position that it last saw of this node.
+// This node's directory may be a copy from before that node joined, in which case this node dials no peer
+// that could reveal the rollback.
+func (h *handler) shouldAskPosition(remote *link.Hello) bool {
 	local := h.config.Self.Hello()
-	return h.past() != nil && local.Cluster != "" && remote.Cluster == local.Cluster &&
+	return h.positions() != nil && local.Cluster != "" && remote.Cluster == local.Cluster &&
 		link.Check(local, *remote) == nil && h.config.Heeds != nil && h.config.Heeds(remote.Node)
 }
 
-// remind adds to a welcome what this node remembers of the other's directory, and to a refusal who refuses,
-// if the other understands that.
-func (h *handler) remind(greet *wire.Item, answer wire.Item) []wire.Item {
-	if answer.Kind == wire.Refuse && greet.Number&wire.Minds != 0 {
+// completeAnswer adds the optional items that the peer understands: to a Welcome the peer's last seen WAL
+// position, and to a Refuse this node's hello.
+func (h *handler) completeAnswer(greet *wire.Item, answer wire.Item) []wire.Item {
+	if answer.Kind == wire.Refuse && greet.Number&wire.FlagRefuserHello != 0 {
 		self := h.config.Self.Hello()
 		by := wire.Item{Kind: wire.Greet, Hello: &self}
-		if h.mayKnowBetter(greet.Hello) {
-			by.Number = wire.Remembers
+		if h.shouldAskPosition(greet.Hello) {
+			by.Number = wire.FlagPositions
 		}
 		return []wire.Item{answer, by}
 	}
-	past := h.past()
-	if answer.Kind != wire.Welcome || greet.Number&wire.Remembers == 0 || past == nil {
+	positions := h.positions()
+	if answer.Kind != wire.Welcome || greet.Number&wire.FlagPositions == 0 || positions == nil {
 		return []wire.Item{answer}
 	}
-	seen := past.Seen(greet.Hello.Node, greet.Hello.Directory)
+	seen := positions.Seen(greet.Hello.Node, greet.Hello.Directory)
 	return []wire.Item{answer, {Kind: wire.Mark, Mark: seen}}
 }
 
@@ -241,23 +242,23 @@ func (h *handler) Bulk(stream grpc.ServerStream) error {
 	}
 }
 
-// check decides whether a node may speak to this one.
+// check returns an error if the node with this hello may not connect.
 func (h *handler) check(hello *link.Hello) error {
 	local := h.config.Self.Hello()
 	if err := link.Check(local, *hello); err != nil {
 		return err
 	}
-	if h.config.Known != nil && !h.config.Known(hello.Node) && !mayTakeIn(*hello, local) {
+	if h.config.Known != nil && !h.config.Known(hello.Node) && !mayJoinClusterOf(*hello, local) {
 		return fmt.Errorf("node %d (%s) is not a peer of node %d: add it to [[peers]], or to the cluster with "+
 			"cluster add-node", hello.Node, hello.Raft, local.Node)
 	}
 	return nil
 }
 
-// mayTakeIn tells whether the cluster of a node may take in this one, which belongs to none and founds none.
-// The configuration here may be older than that cluster: if this node did not listen, it could found another
-// one with others that have lost their disks.
-func mayTakeIn(remote, local link.Hello) bool {
+// mayJoinClusterOf reports whether the local node, which has no cluster and is not bootstrapping one, may
+// join the remote node's cluster. The local configuration may be older than that cluster. If this node
+// refused the connection, it could bootstrap a second cluster with other nodes that have lost their disks.
+func mayJoinClusterOf(remote, local link.Hello) bool {
 	return remote.Cluster != "" && local.Cluster == "" && local.State != link.Founded
 }
 
@@ -278,8 +279,8 @@ func (h *handler) refuse(node int32, err error) {
 // maxRefused bounds the memory for nodes that do not belong here.
 const maxRefused = 1024
 
-// admit makes a session the one of its node, and ends the one before. It declines one that its peer has given
-// up for a later one: a process that was frozen finds all attempts of its peers at once, in any order.
+// admit makes s the peer's session and ends the previous one. It rejects an attempt that is older than the
+// current session: a process that was frozen finds all attempts of its peers at once, in any order.
 func (h *handler) admit(s *session, greet *wire.Item) bool {
 	hello := greet.Hello
 	h.mu.Lock()

@@ -8,74 +8,75 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
-// Transport is the side of a link.Transport on which nodes are reached. Door and guests are called outside of
-// the turns of actors, never two at the same time.
+// Transport is the accepting side of a link.Transport. It must call the methods of Listener and PeerConn
+// outside the turns of actors, and never concurrently.
 type Transport interface {
-	// Listen accepts dialers of the address until Shut.
-	Listen(address string, door *Door) (net.Addr, error)
-	Shut(door *Door)
+	// Listen passes the connections to address on to the listener, until Shut is called for that listener.
+	Listen(address string, listener *Listener) (net.Addr, error)
+	Shut(listener *Listener)
 }
 
-// Door is where peers come in over a Transport.
-type Door struct{ handler *handler }
+// Listener accepts the connections of peers over a Transport.
+type Listener struct{ handler *handler }
 
-// Guest is a peer that has come in: the end of its connection on this side.
-type Guest struct{ session *session }
+// PeerConn is the server's end of a connection that a Listener has accepted.
+type PeerConn struct{ session *session }
 
-// onDoor opens the door in the place of a socket.
-func (a *Actor) onDoor(c *kit.Context) {
+// listenOnTransport listens on Config.Transport instead of a socket.
+func (a *Actor) listenOnTransport(c *kit.Context) {
 	a.handler = newHandler(a.config, *c.Log())
-	door := &Door{a.handler}
-	address, err := a.config.Transport.Listen(a.config.Address, door)
+	listener := &Listener{a.handler}
+	address, err := a.config.Transport.Listen(a.config.Address, listener)
 	if err != nil {
 		a.config.Events.Tell(Bound{Err: err})
 		c.Stop(c.Self())
 		return
 	}
-	a.door = door
+	a.transportListener = listener
 	a.config.Events.Tell(Bound{Addr: address})
 }
 
-// Enter takes the hello of a peer. It returns the answer, none for an attempt that its peer has given up, and
-// the guest if it may stay. Then notify is called whenever there is something for it, and hangUp when this
-// side ends the connection.
-func (d *Door) Enter(greet wire.Item, notify, hangUp func()) (answer []wire.Item, guest *Guest) {
-	s := newSession(d.handler, nil, func(error) { hangUp() })
+// Enter handles the hello of a connecting peer. It returns the response, which is empty if the peer has
+// abandoned this attempt, and the connection, which is nil unless the peer is accepted. notify is called
+// whenever Answers has items, and hangUp when the server closes the connection.
+func (l *Listener) Enter(greet wire.Item, notify, hangUp func()) (answer []wire.Item, conn *PeerConn) {
+	s := newSession(l.handler, nil, func(error) { hangUp() })
 	s.outbox.Notify(notify)
-	one, admitted := d.handler.welcome(s, &greet)
+	one, admitted := l.handler.welcome(s, &greet)
 	if one.Kind != 0 {
-		answer = d.handler.remind(&greet, one)
+		answer = l.handler.completeAnswer(&greet, one)
 	}
 	if !admitted {
 		return answer, nil
 	}
-	d.handler.config.Events.Tell(link.Greeted{Hello: *greet.Hello})
-	return answer, &Guest{s}
+	l.handler.config.Events.Tell(link.Greeted{Hello: *greet.Hello})
+	return answer, &PeerConn{s}
 }
 
-// Receive takes the messages of a peer on either of its streams. An error ends the connection.
-func (g *Guest) Receive(items []wire.Item) error {
-	if g.session.over.Load() {
+// Receive handles items that the peer sent on any of its streams. After an error the Transport must close the
+// connection.
+func (p *PeerConn) Receive(items []wire.Item) error {
+	if p.session.over.Load() {
 		return errReplaced
 	}
-	return g.session.handle(items)
+	return p.session.handle(items)
 }
 
-// Answers returns what waits for a guest and counts as sent now.
-func (g *Guest) Answers() []wire.Item { return g.session.outbox.Take() }
+// Answers removes and returns the items that are queued for the peer.
+func (p *PeerConn) Answers() []wire.Item { return p.session.outbox.Take() }
 
-// Leave says that the connection is lost.
-func (g *Guest) Leave() {
-	g.session.outbox.Close()
-	g.session.handler.leave(g.session)
+// Leave tells the server that the connection is lost.
+func (p *PeerConn) Leave() {
+	p.session.outbox.Close()
+	p.session.handler.leave(p.session)
 }
 
-// Share asks for the state that a replica on another node lacks, as CatchUp does. It is answered with
-// applier.Shared, or the error says why not.
-func (d *Door) Share(request wire.Item, replyTo kit.Address) error {
-	if err := d.handler.check(request.Hello); err != nil {
+// Share opens a snapshot for a peer's snapshot transfer request. It returns an error if the peer may not
+// connect; otherwise replyTo gets applier.SnapshotOpened.
+func (l *Listener) Share(request wire.Item, replyTo kit.Address) error {
+	if err := l.handler.check(request.Hello); err != nil {
 		return err
 	}
-	d.handler.config.Share(request.Group, request.Body, replyTo)
+	l.handler.config.OpenSnapshot(request.Group, request.Body, replyTo)
 	return nil
 }

@@ -178,7 +178,7 @@ func (n *node) deliver(from int32, group wal.GroupID, messages []*raftpb.Message
 	f(delivery{from, group, messages})
 }
 
-// onDeliver replaces what is done with messages of raft.
+// onDeliver replaces what is done with Raft messages.
 func (n *node) onDeliver(f func(delivery)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -323,14 +323,14 @@ func heartbeat(commit uint64) *raftpb.Message {
 	return &raftpb.Message{Type: &kind, To: &to, From: &from, Term: &term, Commit: &commit}
 }
 
-// pieces is a source of so many pieces of a size.
-type pieces struct {
+// chunks is a source of so many chunks of a size.
+type chunks struct {
 	left, size int
 	fail       error
 	closed     chan struct{}
 }
 
-func (p *pieces) Next() ([]byte, error) {
+func (p *chunks) Next() ([]byte, error) {
 	if p.left == 0 {
 		if p.fail != nil {
 			return nil, p.fail
@@ -343,6 +343,6 @@ func (p *pieces) Next() ([]byte, error) {
 	return b, nil
 }
 
-func (p *pieces) Close() { close(p.closed) }
+func (p *chunks) Close() { close(p.closed) }
 
 var errBroken = errors.New("segment 12 is damaged")

@@ -13,7 +13,7 @@
 //	             Call, Notice
 //	Bulk         Join, then Raft                   nothing
 //	Bulk, aside  Join, then Call                   Return
-//	CatchUp      Request                           Refuse or Piece; Piece; ...
+//	CatchUp      Request                           Refuse or Chunk; Chunk; ...
 //
 // Calls and answers above 64 KiB go aside, over a second Bulk stream: gRPC sends the streams of a connection
 // in turns of 16 KiB, while everything on one stream waits for the end of a frame. The header "chronik-aside"
@@ -44,25 +44,27 @@
 //	Call      number, service (1 byte), timeout in milliseconds, length of the body
 //	Return    number, 0 or 1 and the string of an error, length of the body
 //	Notice    service (1 byte), length of the body
-//	Request   hello, group, length of the body: what the asker has
-//	Piece     length of the body
+//	Request   hello, group, length of the body: what the caller has
+//	Chunk     length of the body
 //	Mark      starts, id of the last start, frame: of a data directory, as a rule the dialling node's
 //	Sealed    string: HMAC-SHA256 of the frame without this item, see Seal
 //
-// Builds that do not know Mark refuse a frame that contains one. So a node that knows it sets bit 62 of the
-// number in its Greet, which older builds treat as part of the number. Only then is the Welcome followed by a
-// Mark, with what the answering node remembers about the directory of the other; and only a node that got
-// this Mark sends Marks of its own directory.
+// A Mark item carries the durable WAL position of a data directory, with which peers detect a directory that
+// was rolled back. Builds that do not know Mark reject a frame that contains one. So a node that knows it
+// sets bit 62 of the number in its Greet, which older builds treat as part of the number. Only then is the
+// Welcome followed by a Mark, with the position that the listener last saw of the dialler. Only a dialler
+// that got this Mark sends Marks of its own directory.
 //
-// Who refuses says who it is, by a Greet after the Refuse, if bit 61 of the number in the Greet that it
-// answers asks for that: an empty node has to know that there is a cluster, even if that does not know it.
-// Bit 62 of the number in that Greet asks what the other remembers of the directory of the node that refuses.
-// Then the other's next Greet is followed by a second one, which only names that directory, and by its Mark.
+// If the dialler sets bit 61, a Refuse is followed by a Greet that identifies the refusing node: an empty
+// node has to learn that a cluster exists, even if the cluster does not know it. Bit 62 in that Greet asks
+// for the position that the dialler last saw of the refusing node. The dialler's next Greet is then followed
+// by a second Greet, which only names that directory, and by its Mark.
 //
 // Between nodes with a secret (package secret) the first frame of each side on Control, and the Request of
 // CatchUp, end with a Sealed. Its key belongs to the connection, so a hello cannot be changed on the way.
 //
-//	hello     node, directory, cluster (strings), state (1 byte), count of founders, each node and directory,
+//	hello     node, directory, cluster (strings), state (1 byte), count of initial voters,
+//	          each with node and directory,
 //	          raft address, build (strings), feature, instance, then a number: of the attempt among
 //	          the sender's (Greet), of the session (Welcome), 0 (Request)
 //
@@ -77,4 +79,7 @@
 //
 // The entries of one message share one block of memory at the receiver, so entries that are kept keep only
 // data of the same group alive.
+//
+// This package is not part of the supported API, except for Item and the types of its fields, which
+// broker.Options.Transport exposes.
 package wire

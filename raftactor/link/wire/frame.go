@@ -15,8 +15,8 @@ const version = 1
 // errFrame says that a frame is not what this version writes.
 var errFrame = errors.New("frame from a peer is damaged")
 
-// Frame is a message of gRPC. A Frame that is received into again reuses the memory of its list, not that
-// of its items.
+// Frame is one gRPC message. Decoding into a used Frame reuses the Items slice, but not the memory that the
+// items refer to.
 type Frame struct {
 	Items []Item
 	Size  int // bytes, set when it is sent or received
@@ -24,7 +24,7 @@ type Frame struct {
 	heads []byte
 }
 
-// small is the size up to which bodies are copied to stand together: to hand over a reference costs more.
+// small is the size up to which bodies are copied into one buffer, which is cheaper than passing a reference.
 const small = 1 << 10
 
 // bodies gathers the bodies of a frame: references to large ones, copies of small ones.
@@ -70,7 +70,7 @@ func (f *Frame) encode() (mem.BufferSlice, error) {
 	if f.Size = len(b) + bodies.size; heads > maxHeads || f.Size > MaxFrame {
 		return nil, fmt.Errorf("frame of %d bytes with %d of heads is too large", f.Size, heads)
 	}
-	// The length has always as many bytes as the longest, so that the heads can be written before it is known.
+	// The length is a uvarint padded to a fixed size, so that the heads can be written before it is known.
 	b[0] = version
 	for i := 1; i < maxPrefix; i++ {
 		b[i] = byte(heads)&0x7f | 0x80
@@ -100,7 +100,7 @@ func (s *source) read(b []byte) {
 	}
 }
 
-// take returns the next n bytes in memory of their own. If they are not there r becomes bad.
+// take returns a copy of the next n bytes. If fewer remain, it marks r as failed.
 func (s *source) take(r *reader, n uint64) []byte {
 	if r.bad || n > uint64(s.rest) {
 		r.fail()

@@ -23,11 +23,11 @@ var update = flag.Bool("update", false, "write testdata anew")
 
 func pointer[T any](v T) *T { return &v }
 
-// samples returns one item of each kind, and messages of raft with each of their fields.
+// samples returns one item of each kind, and Raft messages with each of their fields.
 func samples() []Item {
 	hello := &Hello{
 		Node: 2, Directory: "3f1c", Cluster: "blue", State: Founded, Raft: "127.0.0.1:9192", Build: "1.2", Feature: 1,
-		Founders: []Founder{{Node: 1, Directory: "aa"}, {Node: -2, Directory: ""}}, Instance: 1 << 63,
+		Founders: []InitialVoter{{Node: 1, Directory: "aa"}, {Node: -2, Directory: ""}}, Instance: 1 << 63,
 	}
 	full := &raftpb.Message{
 		Type: raftpb.MsgApp.Enum(), To: pointer(uint64(7)), From: pointer(uint64(8)), Term: pointer(uint64(9)),
@@ -40,14 +40,14 @@ func samples() []Item {
 			{Type: raftpb.EntryNormal.Enum(), Term: pointer(uint64(9)), Index: pointer(uint64(110)), Data: bytes.Repeat([]byte("x"), small+1)},
 		},
 	}
-	bare := &raftpb.Message{Type: raftpb.MsgHeartbeat.Enum(), To: pointer(uint64(7)), From: pointer(uint64(8)), Reject: pointer(false)}
+	minimal := &raftpb.Message{Type: raftpb.MsgHeartbeat.Enum(), To: pointer(uint64(7)), From: pointer(uint64(8)), Reject: pointer(false)}
 	return []Item{
 		{Kind: Greet, Hello: hello},
 		{Kind: Welcome, Hello: &Hello{State: Fresh}, Number: 77},
 		{Kind: Refuse, Text: "no"},
 		{Kind: Join, Number: 77},
 		{Kind: Raft, Group: 1 << 40, Message: full},
-		{Kind: Raft, Group: 3, Message: bare},
+		{Kind: Raft, Group: 3, Message: minimal},
 		{Kind: Ping, Number: 1_000_000},
 		{Kind: Pong, Number: 1_000_000},
 		{Kind: Call, Number: 5, Service: 1, Timeout: 3 * time.Second, Body: []byte("question")},
@@ -55,7 +55,7 @@ func samples() []Item {
 		{Kind: Return, Number: 6, Failed: true, Text: "cannot"},
 		{Kind: Notice, Service: 2},
 		{Kind: Request, Hello: hello, Group: 9, Body: []byte("have")},
-		{Kind: Piece, Body: bytes.Repeat([]byte("y"), 5000)},
+		{Kind: Chunk, Body: bytes.Repeat([]byte("y"), 5000)},
 	}
 }
 
@@ -132,7 +132,7 @@ func TestSizesAreUpperBounds(t *testing.T) {
 }
 
 // TestBodiesAreNotCopied: what is sent of an entry is the log's own memory, and what is received of the
-// entries of a message is one piece.
+// entries of a message is one chunk.
 func TestBodiesAreNotCopied(t *testing.T) {
 	item := samples()[4]
 	f := Frame{Items: []Item{item}}
@@ -233,7 +233,7 @@ func FuzzFrame(f *testing.F) {
 	for _, item := range samples() {
 		f.Add(encode(f, []Item{item}))
 	}
-	f.Add([]byte{1, 0x84, 0x80, 0x80, 0, byte(Piece), 0xff, 0xff, 0x3f})
+	f.Add([]byte{1, 0x84, 0x80, 0x80, 0, byte(Chunk), 0xff, 0xff, 0x3f})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		before := allocated()
 		var frame Frame

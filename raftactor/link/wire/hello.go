@@ -2,16 +2,16 @@ package wire
 
 import "fmt"
 
-// State says how far a node has come with belonging to a cluster.
+// State is a node's bootstrap status.
 type State uint8
 
 const (
-	// Fresh is a node that has never heard of a cluster: its data directory is empty.
+	// Fresh means that the node knows no cluster: its data directory is empty.
 	Fresh State = iota + 1
-	// Founded is a node that has decided to found a cluster with the Founders of its hello, and has not
-	// heard yet that the cluster exists.
+	// Founded means that the node has decided to bootstrap a cluster with the initial voters in
+	// Hello.Founders, and has not yet learnt that the cluster exists.
 	Founded
-	// Member is a node that belongs to a cluster.
+	// Member means that the node belongs to a cluster.
 	Member
 )
 
@@ -28,32 +28,32 @@ func (s State) String() string {
 	return fmt.Sprintf("state %d", uint8(s))
 }
 
-// Founder is a node that was fresh when a cluster was founded.
-type Founder struct {
+// InitialVoter is a node that took part, with an empty data directory, in the bootstrap of a cluster.
+type InitialVoter struct {
 	Node      int32
 	Directory string // id of its data directory at that time
 }
 
-// Hello is what nodes tell each other before anything else.
+// Hello is the handshake message in which a node identifies itself to a peer.
 type Hello struct {
 	Node      int32
 	Directory string // id of the data directory
 	Cluster   string // id of the cluster, "" if it is not known
 	State     State
-	Founders  []Founder // the founders, for a node that is Founded
-	Raft      string    // host:port at which peers reach the node
-	Build     string    // version of the program, for operators
-	Feature   int32     // level of the features that the nodes of a cluster have to share
-	Instance  uint64    // random, another one in each process
+	Founders  []InitialVoter // the initial voters, if State is Founded
+	Raft      string         // host:port at which peers reach the node
+	Build     string         // version of the program, for operators
+	Feature   int32          // feature level, which must be equal on all nodes
+	Instance  uint64         // random id of the node's current process
 }
 
 // Limits of a hello, for decoding: one that is larger is damaged or not from us.
 const (
-	maxHelloString = 1024
-	maxFounders    = 64
+	maxHelloString   = 1024
+	maxInitialVoters = 64
 )
 
-// helloSize returns at most how many bytes a hello takes.
+// helloSize returns an upper bound of the encoded size of a hello.
 func helloSize(h *Hello) int {
 	n := 64 + len(h.Directory) + len(h.Cluster) + len(h.Raft) + len(h.Build)
 	for _, f := range h.Founders {
@@ -84,12 +84,12 @@ func decodeHello(r *reader) *Hello {
 		State: State(r.byte()),
 	}
 	count := r.uvarint()
-	if count > maxFounders || h.State < Fresh || h.State > Member {
+	if count > maxInitialVoters || h.State < Fresh || h.State > Member {
 		r.fail()
 		return h
 	}
 	for range count {
-		h.Founders = append(h.Founders, Founder{Node: r.int32(), Directory: r.string(maxHelloString)})
+		h.Founders = append(h.Founders, InitialVoter{Node: r.int32(), Directory: r.string(maxHelloString)})
 	}
 	h.Raft, h.Build = r.string(maxHelloString), r.string(maxHelloString)
 	h.Feature, h.Instance = r.int32(), r.uvarint()

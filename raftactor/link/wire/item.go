@@ -9,10 +9,10 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Kind says what an item is. The numbers go over the wire.
+// Kind is the type of an Item. Its values are part of the wire format.
 type Kind uint8
 
-// Kinds.
+// The kinds of items. The package comment has their encodings.
 const (
 	Greet Kind = iota + 1
 	Welcome
@@ -25,18 +25,20 @@ const (
 	Return
 	Notice
 	Request
-	Piece
+	Chunk
 	Mark
 	Sealed
 )
 
-// Remembers is the bit in the number of a Greet that says: this node understands Mark. Others see a number.
-const Remembers = 1 << 62
+// FlagPositions is the bit in the Number of a Greet by which a node announces that it understands Mark items.
+const FlagPositions = 1 << 62
 
-// Minds is the bit in the number of a Greet that says: this node understands a Refuse with a hello after it.
-const Minds = 1 << 61
+// FlagRefuserHello is the bit in the Number of a Greet by which a node announces that it understands a Refuse
+// followed by a hello.
+const FlagRefuserHello = 1 << 61
 
-// Unfold returns the items that a Greet is sent as. It may have a Mark, which is about the directory in Text.
+// Unfold returns the items that encode a Greet. A Greet with a WAL position, which belongs to the directory
+// named in Text, takes three items.
 func Unfold(greet Item) []Item {
 	if greet.Mark.Starts == 0 {
 		return []Item{greet}
@@ -45,7 +47,7 @@ func Unfold(greet Item) []Item {
 	return []Item{greet, about, {Kind: Mark, Mark: greet.Mark}}
 }
 
-// Fold is the reverse of Unfold, and tells whether the items are those of a Greet.
+// Fold is the reverse of Unfold, and reports whether the items are those of a Greet.
 func Fold(items []Item) (greet Item, is bool) {
 	if len(items) == 0 || items[0].Kind != Greet {
 		return Item{}, false
@@ -58,7 +60,8 @@ func Fold(items []Item) (greet Item, is bool) {
 	return greet, len(items) == 1
 }
 
-// Item is one thing that a frame holds. Which fields count depends on the kind, see the package comment.
+// Item is one message of the peer protocol; a frame holds several. Kind determines which fields are used; see
+// the package comment.
 type Item struct {
 	Kind    Kind
 	Failed  bool // of Return: Text says why there is no result
@@ -88,7 +91,7 @@ const (
 	MaxBody = MaxFrame - maxHeads
 )
 
-// size returns about how many bytes the item takes in a frame, never less than it does.
+// size returns an upper bound of the item's encoded size.
 func (i *Item) size() int {
 	n := 64 + len(i.Text) + len(i.Body)
 	if i.Message != nil {
@@ -100,7 +103,7 @@ func (i *Item) size() int {
 	return n
 }
 
-// heads returns how many of these bytes are no body.
+// heads returns an upper bound of the item's encoded size without its bodies.
 func (i *Item) heads() int {
 	n := 64 + len(i.Text)
 	if i.Message != nil {
@@ -140,7 +143,7 @@ func appendItem(b []byte, bodies *bodies, i *Item) []byte {
 	case Request:
 		b = appendUvarint(appendHello(b, i.Hello), i.Number)
 		b = appendUvarint(b, uint64(i.Group))
-	case Piece:
+	case Chunk:
 	}
 	bodies.add(i.Body)
 	return appendUvarint(b, uint64(len(i.Body)))
@@ -178,7 +181,7 @@ func decodeItem(r *reader, bodies *source) Item {
 	case Request:
 		i.Hello, i.Number = decodeHello(r), r.uvarint()
 		i.Group = wal.GroupID(r.uvarint())
-	case Piece:
+	case Chunk:
 	default:
 		r.fail()
 		return i

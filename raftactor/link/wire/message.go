@@ -7,8 +7,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Flags of a message: which of its fields are there. raft tells a field that is absent from one that is zero
-// in few places, but it does, so presence is kept.
+// Presence flags for the fields of a Raft message. In a few places raft distinguishes an absent field from a
+// zero one.
 const (
 	hasTerm = 1 << iota
 	hasLogTerm
@@ -36,13 +36,13 @@ const maxContext = 64 << 10
 // smallestEntry is how many bytes the head of an entry has at least.
 const smallestEntry = 2
 
-// messageHeads returns at most how many bytes the head of a message takes.
+// messageHeads returns an upper bound of a message's encoded size without its bodies.
 func messageHeads(m *raftpb.Message) int {
 	const fixed, entry = 96, 26
 	return fixed + len(m.Context) + entry*len(m.Entries)
 }
 
-// messageSize returns at most how many bytes a message takes, with its bodies.
+// messageSize returns an upper bound of a message's encoded size with its bodies.
 func messageSize(m *raftpb.Message) int {
 	n := messageHeads(m)
 	for _, e := range m.Entries {

@@ -10,12 +10,12 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// batch is the size at which a frame is closed. A larger one would make the receiver wait for its end before
-// it can begin with the first item; a smaller one costs more turns of everybody.
+// batch is the target size of a frame. A larger frame delays its first item, because the receiver waits for
+// the whole frame. Smaller frames cost more wake-ups on both sides.
 const batch = 512 << 10
 
-// Outbox holds what waits to be sent on one stream, in order and within a bound. Anybody adds to it, on any
-// goroutine and without waiting; one goroutine sends.
+// Outbox is the bounded FIFO send queue of one stream. Any goroutine may add to it without blocking; one
+// goroutine sends.
 type Outbox struct {
 	limit int64
 	wake  chan struct{} // has a token while there may be something to send
@@ -27,11 +27,11 @@ type Outbox struct {
 	closed bool
 }
 
-// NewOutbox returns an empty outbox with a bound in bytes. An item that is larger than that is taken while
-// less than half of it waits: were it taken by an empty outbox only, a busy link would hold it up for ever.
+// NewOutbox returns an empty outbox that holds up to limit bytes. An item larger than limit is accepted while
+// the outbox is less than half full; if it needed an empty outbox, a busy link would starve it.
 func NewOutbox(limit int64) *Outbox { return &Outbox{limit: limit, wake: make(chan struct{}, 1)} }
 
-// Add appends an item, or declines: past the bound, and after Close.
+// Add queues an item, and reports false if the outbox is full or closed.
 func (o *Outbox) Add(item Item) bool {
 	size := int64(item.size())
 	o.mu.Lock()
@@ -77,11 +77,11 @@ func (o *Outbox) fits(size int64) bool {
 	return !o.closed && (o.bytes == 0 || o.bytes+size <= o.limit || size > o.limit && o.bytes < o.limit/2)
 }
 
-// Notify sets a function that is called whenever something was added, for senders without a goroutine. It is
-// called before anything is added.
+// Notify sets a function that is called whenever items were added, for senders without a goroutine. Call
+// Notify before the first Add.
 func (o *Outbox) Notify(call func()) { o.call = call }
 
-// Take returns what waits, as if it were sent.
+// Take removes and returns the queued items, which then count as sent.
 func (o *Outbox) Take() []Item {
 	items := o.take(nil)
 	size := int64(0)
@@ -103,7 +103,7 @@ func (o *Outbox) signal() {
 	}
 }
 
-// Bytes returns how much waits.
+// Bytes returns the size of the items that are not sent yet.
 func (o *Outbox) Bytes() int64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -119,13 +119,13 @@ func (o *Outbox) Close() int {
 	return dropped
 }
 
-// take returns what waits and leaves the emptied spare in its place.
-func (o *Outbox) take(spare []Item) []Item {
+// take returns the queued items, and reuses the given empty slice for new ones.
+func (o *Outbox) take(reusable []Item) []Item {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	items := o.items
 	if !o.closed {
-		o.items = spare
+		o.items = reusable
 	}
 	return items
 }
@@ -142,7 +142,7 @@ func (o *Outbox) sent(size int64) {
 // Sender is the side of a stream that sends.
 type Sender interface{ SendMsg(message any) error }
 
-// Beat is a message that a stream sends periodically. The zero value never sends anything.
+// Beat describes the heartbeat of a stream: Items is sent whenever Time delivers. The zero value sends none.
 type Beat struct {
 	Time  <-chan time.Time
 	Items func() []Item // they go into one frame
@@ -160,7 +160,7 @@ func (o *Outbox) Send(ctx context.Context, stream Sender, beat Beat, sent func(b
 		}
 		return err
 	}
-	var spare []Item
+	var reusable []Item
 	for {
 		select {
 		case <-ctx.Done():
@@ -172,7 +172,7 @@ func (o *Outbox) Send(ctx context.Context, stream Sender, beat Beat, sent func(b
 			continue
 		case <-o.wake:
 		}
-		items := o.take(spare)
+		items := o.take(reusable)
 		for rest := items; len(rest) > 0; {
 			select {
 			case <-beat.Time:
@@ -189,15 +189,15 @@ func (o *Outbox) Send(ctx context.Context, stream Sender, beat Beat, sent func(b
 			rest = rest[n:]
 		}
 		clear(items) // sent items must not stay in memory
-		spare = items[:0]
-		if cap(spare) > maxSpare {
-			spare = nil
+		reusable = items[:0]
+		if cap(reusable) > maxReusable {
+			reusable = nil
 		}
 	}
 }
 
-// maxSpare bounds the list that is kept for the next turn.
-const maxSpare = 4096
+// maxReusable bounds the list that is kept for the next turn.
+const maxReusable = 4096
 
 // cut returns how many items make the next frame and their size.
 func cut(items []Item) (n int, size int64) {

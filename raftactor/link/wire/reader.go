@@ -2,8 +2,7 @@ package wire
 
 import "encoding/binary"
 
-// reader reads the heads of a frame. The first thing that is wrong makes it bad, and from then on all it
-// returns is zero.
+// reader decodes the heads of a frame. The first error sets bad, and all later reads return zero values.
 type reader struct {
 	rest []byte
 	bad  bool

@@ -6,7 +6,7 @@ import (
 	"errors"
 )
 
-// Side says who has sealed items, so that nobody gets back their own.
+// Side identifies the sender in the HMAC of sealed items, so that they cannot be reflected back to it.
 type Side byte
 
 // Sides of a connection.
@@ -18,8 +18,8 @@ const (
 // errForged says that the items of a peer were changed on the way, or lack their seal.
 var errForged = errors.New("hello of the peer was changed on the way")
 
-// Seal adds to the items of a frame what proves that they come from a side that has the key of the
-// connection. Without a key it returns them unchanged.
+// Seal appends a Sealed item with the HMAC of items under the connection's key. With a nil key it returns
+// items unchanged.
 func Seal(key []byte, side Side, items []Item) []Item {
 	if key == nil {
 		return items
@@ -31,7 +31,7 @@ func Seal(key []byte, side Side, items []Item) []Item {
 	return append(items, Item{Kind: Sealed, Text: string(sum)})
 }
 
-// Unseal returns the items that the other side has given to Seal.
+// Unseal verifies and removes the HMAC that Seal has appended. With a nil key it returns items unchanged.
 func Unseal(key []byte, side Side, items []Item) ([]Item, error) {
 	if key == nil {
 		return items, nil

@@ -17,11 +17,11 @@ const (
 	CatchUpMethod = "/" + ServiceName + "/CatchUp"
 )
 
-// Window is how much unread data of a stream may be on its way to a receiver. It is as much as a fast network
-// has in flight, so that a stream runs at the speed of the network.
+// Window is the HTTP/2 flow-control window. It covers the bandwidth-delay product of a fast network, so that
+// one stream can saturate it.
 const Window = 16 << 20
 
-// The streams as the dialing node needs them.
+// The stream descriptors for the dialling node.
 var (
 	ControlStream = grpc.StreamDesc{StreamName: "Control", ServerStreams: true, ClientStreams: true}
 	BulkStream    = grpc.StreamDesc{StreamName: "Bulk", ServerStreams: true, ClientStreams: true}
@@ -36,7 +36,7 @@ func Aside(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, aside, "1")
 }
 
-// IsAside tells whether a stream that is served was opened with the context of Aside.
+// IsAside reports whether a stream that is served was opened with the context of Aside.
 func IsAside(ctx context.Context) bool { return len(metadata.ValueFromIncomingContext(ctx, aside)) > 0 }
 
 // Server is what serves the streams. Each method runs on a goroutine of its own, and the stream ends when it
@@ -47,7 +47,7 @@ type Server interface {
 	CatchUp(stream grpc.ServerStream) error
 }
 
-// Service returns the description of the service for a server of gRPC.
+// Service returns the service descriptor to register with a gRPC server.
 func Service() *grpc.ServiceDesc {
 	describe := func(d grpc.StreamDesc, serve func(Server, grpc.ServerStream) error) grpc.StreamDesc {
 		d.Handler = func(server any, stream grpc.ServerStream) error { return serve(server.(Server), stream) }
@@ -64,7 +64,7 @@ func Service() *grpc.ServiceDesc {
 	}
 }
 
-// Codec makes messages of gRPC of frames.
+// Codec is the gRPC codec for Frame.
 type Codec struct{}
 
 // Name implements encoding.CodecV2.

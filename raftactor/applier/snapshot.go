@@ -1,0 +1,122 @@
+package applier
+
+import (
+	"github.com/chronik-go/chronik/actors/kit"
+)
+
+// Have asks which state the machine holds, at the start of a snapshot transfer. The response is Held.
+type Have struct {
+	ReplyTo kit.Address
+	Token   uint64
+}
+
+// Refuse implements kit.Refusable.
+func (m Have) Refuse(err error) { m.ReplyTo.Tell(Held{Token: m.Token, Err: err}) }
+
+// Held answers Have with what Snapshotter.Have returned.
+type Held struct {
+	Token uint64
+	Have  []byte
+	Err   error
+}
+
+// IsReply implements kit.Reply.
+func (Held) IsReply() {}
+
+// OpenSnapshot asks for a snapshot for a replica that holds the state Have. The response is SnapshotOpened.
+type Share struct {
+	Have    []byte
+	ReplyTo kit.Address
+	Token   uint64
+}
+
+// Refuse implements kit.Refusable.
+func (m Share) Refuse(err error) { m.ReplyTo.Tell(Shared{Token: m.Token, Err: err}) }
+
+// SnapshotOpened is the response to OpenSnapshot. Source yields the state at Index and Term, whose membership
+// is ConfState. The receiver must close Source.
+type Shared struct {
+	Token       uint64
+	Source      Source
+	Index, Term uint64
+	ConfState   []byte
+	Err         error
+}
+
+// IsReply implements kit.Reply.
+func (Shared) IsReply() {}
+
+// Take passes one snapshot chunk to Snapshotter.Restore. The response is Taken.
+type Take struct {
+	Chunk   []byte
+	First   bool
+	ReplyTo kit.Address
+	Token   uint64
+}
+
+// Refuse implements kit.Refusable.
+func (m Take) Refuse(err error) { m.ReplyTo.Tell(Taken{Token: m.Token, Err: err}) }
+
+// Taken answers Take.
+type Taken struct {
+	Token uint64
+	Err   error
+}
+
+// IsReply implements kit.Reply.
+func (Taken) IsReply() {}
+
+// Finish follows the last chunk of a snapshot. The response, Finished, comes when the restored state is
+// durable.
+type Finish struct {
+	ReplyTo kit.Address
+	Token   uint64
+}
+
+// Refuse implements kit.Refusable.
+func (m Finish) Refuse(err error) { m.ReplyTo.Tell(Finished{Token: m.Token, Err: err}) }
+
+// Finished answers Finish. Machine is the data with which the machine is opened after a restart.
+type Finished struct {
+	Token   uint64
+	Machine []byte
+	Err     error
+}
+
+// IsReply implements kit.Reply.
+func (Finished) IsReply() {}
+
+// Position tells the applier the index, term and membership of an installed snapshot, once its checkpoint is
+// durable.
+type Position struct {
+	Index, Term uint64
+	ConfState   []byte
+}
+
+func (a *Actor) have(m Have) {
+	have, err := a.machine.Have()
+	m.ReplyTo.Tell(Held{Token: m.Token, Have: have, Err: err})
+}
+
+func (a *Actor) openSnapshot(m Share) {
+	source, err := a.machine.Share(m.Have)
+	m.ReplyTo.Tell(Shared{
+		Token: m.Token, Source: source, Index: a.index, Term: a.term, ConfState: a.conf, Err: err,
+	})
+}
+
+func (a *Actor) take(m Take) {
+	m.ReplyTo.Tell(Taken{Token: m.Token, Err: a.machine.Restore(m.Chunk, m.First)})
+}
+
+func (a *Actor) finish(m Finish) {
+	machine, err := a.machine.Restored()
+	m.ReplyTo.Tell(Finished{Token: m.Token, Machine: machine, Err: err})
+}
+
+// position advances the applied index to an installed snapshot, unless entries have already taken it further.
+func (a *Actor) position(m Position) {
+	if m.Index > a.index {
+		a.index, a.term, a.conf = m.Index, m.Term, m.ConfState
+	}
+}

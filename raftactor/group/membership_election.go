@@ -1,0 +1,99 @@
+package group
+
+import (
+	"math"
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+)
+
+// A membership change takes effect on a replica when the replica learns that it is committed, so replicas may
+// campaign with different memberships. A removed replica may be the only one that knows of the commit. It may
+// also have a longer log than the remaining replicas, which need its vote in the old membership:
+//
+//	2 (stays)                               3 (is removed)
+//	proposes that 3 leaves                ─► has the change
+//	loses power, and with it the change
+//	has the change again                  ◄─ is elected, and commits the change with its first entry
+//	does not learn of the commit             is no longer a voter, and never campaigns again
+//	is elected, proposes its first entry  ─► has that entry
+//	loses power, and with it the entry
+//	campaigns in the old membership       ─► rejects the shorter log, forever
+//
+// Replicas that disagree on the membership may also split the votes forever, because campaignRank depends on
+// the membership.
+//
+// So a vote rejection carries the commit index. A candidate that finds a membership change up to that index
+// in its log continues with the new membership. At least one remaining replica has those entries. Granting
+// the vote instead would be wrong: the old members may have committed entries that the candidate lacks.
+//
+// A witness may be the only replica that knows of its own promotion: the leader has lost its disk, and the
+// remaining replica has the change in its log but no quorum without the witness. A witness never campaigns.
+// So a leaderless voter also sends PreVotes to witnesses that it believes to be learners, and their responses
+// always carry the commit index.
+
+// askWitnesses sends a PreVote to each witness learner, which an entry not known to be committed may have
+// promoted.
+func (c *Core) askWitnesses() {
+	if c.last == c.hard.Commit || !c.members.votes(c.replica) {
+		return
+	}
+	for _, id := range c.members.learners {
+		if IsWitness(id) && c.reachable(id) {
+			c.effects().Send = append(c.effects().Send, &raftpb.Message{
+				Type: raftpb.MsgPreVote.Enum(), From: new(c.replica), To: new(id), Term: new(c.term + 1),
+				Index: new(c.last), LogTerm: new(c.election.lastTerm),
+			})
+		}
+	}
+}
+
+// attachCommit adds the index and term of the last committed entry to a vote response. It adds nothing while
+// appends are pending, because they may replace the entry at that index.
+func (c *Core) attachCommit(m *raftpb.Message) {
+	if !carriesCommit(m) || c.appends.len() > 0 {
+		return
+	}
+	index := c.hard.Commit
+	if term, err := c.tail.Term(index); err == nil {
+		m.Commit, m.LogTerm = &index, &term
+	}
+}
+
+// learnCommitted adopts the commit index in a vote response. Logs that share an entry are identical up to it
+// (Raft paper, section 5.3), so any replica may report the commit. Raft accepts a commit index only from a
+// leader, so the sender is briefly presented as one. That aborts a running campaign, and is therefore done
+// only if it commits a membership change.
+func (c *Core) learnCommitted(m *raftpb.Message) {
+	if !carriesCommit(m) {
+		return
+	}
+	c.drainReady()
+	if c.leader != raft.None || m.GetCommit() <= c.hard.Commit {
+		return
+	}
+	news, err := c.tail.Entries(c.hard.Commit+1, m.GetCommit()+1, math.MaxUint64)
+	if err != nil || news[len(news)-1].GetTerm() != m.GetLogTerm() {
+		return
+	}
+	if !slices.ContainsFunc(news, func(e *raftpb.Entry) bool { return e.GetType() != raftpb.EntryNormal }) {
+		return
+	}
+	c.stepRaft(&raftpb.Message{
+		Type: raftpb.MsgHeartbeat.Enum(), From: m.From, To: m.To, Term: new(c.term), Commit: m.Commit,
+	})
+	c.ignore(c.node.ForgetLeader())
+}
+
+// carriesCommit reports whether m is a vote response that carries the commit index: any rejection, and any
+// PreVote response of a witness.
+func carriesCommit(m *raftpb.Message) bool {
+	switch m.GetType() {
+	case raftpb.MsgPreVoteResp:
+		return m.GetReject() || IsWitness(m.GetFrom())
+	case raftpb.MsgVoteResp:
+		return m.GetReject()
+	}
+	return false
+}

@@ -1,0 +1,78 @@
+package group
+
+import (
+	"fmt"
+	"slices"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/storage/wal"
+	"github.com/chronik-go/chronik/storage/walactor"
+)
+
+// This file is the last step of a forced reconfiguration, whether it is lossless or an unclean recovery (see
+// recovery_plan.go). The controller replaces a Raft group that has permanently lost its quorum with a new
+// group, whose initial voters are surviving replicas. Each initial voter adopts the log that its WAL holds
+// for the former group. That is crash-safe, because the adopted state is durable before the former group is
+// removed from the WAL:
+//
+//	the WAL has           an initial voter     a replica that joins later
+//	this group            restarts normally    restarts normally
+//	only a former group   adopts its log       starts empty
+//	neither               starts empty         starts empty
+//
+// For raft this is one log that continues in a later term with other voters. No member of the former group
+// can interfere, since messages carry their group id. The initial voters must be so few that the first leader
+// needs all their votes, or it might lack an entry that another one knows to be committed.
+
+// adoptLog adopts the log of a former group, or tries the next older group if the WAL has no data of this
+// one.
+func (a *Actor) adoptLog(c *kit.Context, m walactor.Loaded) {
+	if !m.Found || isNew(m.State) || isWitnessState(m.State) {
+		a.initialize(c, a.config.Former[slices.Index(a.config.Former, m.Group)+1:])
+		return
+	}
+	first, err := adoptedUpdate(a.config.Group, a.config.Voters, a.config.Term, m.State)
+	if err != nil {
+		panic(err)
+	}
+	c.Log().Warn().Str("group", a.config.Name).Uint64("replica", a.config.Replica).
+		Msg(fmt.Sprintf("replaces a group that lost its majority; keeps %d entries after the checkpoint",
+			len(first.Entries)))
+	a.write(c, first)
+}
+
+// adoptedUpdate returns the first WAL update of a group that continues the log s of another group. It keeps
+// uncommitted entries too, which the new group commits if its first leader has them. Membership changes in
+// that log are obsolete and become empty entries.
+func adoptedUpdate(group wal.GroupID, voters []uint64, term uint64, s wal.State) (wal.Update, error) {
+	conf, err := firstConf(group, voters)
+	if err != nil {
+		return wal.Update{}, err
+	}
+	entries := slices.Clone(s.Entries)
+	for i := range entries {
+		if raftpb.EntryType(entries[i].Type) != raftpb.EntryNormal {
+			entries[i] = wal.Entry{Term: entries[i].Term, Index: entries[i].Index}
+		}
+	}
+	checkpoint := s.Checkpoint
+	checkpoint.ConfState = conf
+	return wal.Update{
+		Group:      group,
+		Hard:       &wal.HardState{Term: max(term, s.Hard.Term), Commit: max(s.Hard.Commit, checkpoint.Index)},
+		ConfState:  conf,
+		Checkpoint: &checkpoint,
+		Entries:    entries,
+	}, nil
+}
+
+// forgetFormer has the write-ahead log forget the groups whose place this one has taken.
+func (a *Actor) forgetFormer(c *kit.Context) {
+	for _, former := range a.config.Former {
+		a.config.WAL.Tell(walactor.Append{
+			Update: wal.Update{Group: former, Remove: true}, ReplyTo: c.Self(), Token: token(a.config.Incarnation, 0),
+		})
+	}
+}

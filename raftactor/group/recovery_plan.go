@@ -1,0 +1,185 @@
+package group
+
+import (
+	"cmp"
+	"slices"
+)
+
+// This file plans the recovery from a quorum loss. A Raft group that has permanently lost a majority of its
+// voters cannot even change its membership, so a new group has to replace it (see recovery_adopt_log.go). The
+// plan follows from the states that the reachable replicas report:
+//
+//	the replicas that respond               plan
+//	can elect a leader                      no recovery is needed
+//	lack a voter not known to be gone       wait: that voter may return with a longer log
+//	intersect every possible quorum         lossless recovery: the most up-to-date log has every committed
+//	                                        entry, and the new group starts from it
+//	do not intersect every quorum           unclean recovery: the new group starts from the best remaining
+//	                                        log, and acknowledged records may be lost
+//
+// Recovery is also unclean if a witness has a more up-to-date log than every remaining data replica. Unclean
+// recovery is the counterpart of Kafka's unclean leader election. This file only reports whether a plan is
+// lossless; the controller carries out an unclean one only when an operator force-removes a dead broker.
+//
+// No replica knows the current voters for certain. But a membership change is committed by a quorum of the
+// old voters. So a set of replicas that intersects every such quorum has the change in one of its logs, and
+// with it the next membership to check, and so on. That is why a ReplicaState lists all memberships in its
+// log.
+
+// maxInitialVoters limits the replicas that adopt the old log. With two, the first leader needs both votes,
+// so it cannot lack an entry that the other one knows to be committed.
+const maxInitialVoters = 2
+
+// RecoveryPlan says whether and how a group is replaced after a suspected quorum loss.
+type Verdict struct {
+	Decides bool     // the group needs no recovery; the other fields are unset
+	Waits   []uint64 // replicas that must first respond, or be known to be gone
+	Heirs   []uint64 // voters of the new group, the most up-to-date log first
+	Whole   bool     // the new group keeps all committed entries; false: unclean recovery
+}
+
+// PlanRecovery plans the recovery of a group from the states that some of its replicas have reported. listed
+// are all replicas that may have state of the group. gone reports whether a replica is permanently lost.
+func Judge(reported []Standing, listed []uint64, gone func(replica uint64) bool) Verdict {
+	p := recoveryPlanner{reported: slices.Clone(reported), gone: gone}
+	p.reported = slices.DeleteFunc(p.reported, func(s Standing) bool { return len(s.Memberships) == 0 })
+	slices.SortStableFunc(p.reported, func(a, b Standing) int { return b.compare(&a) })
+	p.collect()
+	if p.hasQuorum() {
+		return Verdict{Decides: true}
+	}
+	plan := Verdict{Heirs: p.initialVoters()}
+	plan.Whole = len(plan.Heirs) > 0 && p.lossless(plan.Heirs[0])
+	for _, m := range p.possible {
+		who := m.members()
+		plan.Waits = append(plan.Waits, who.allVoters()...)
+	}
+	if !plan.Whole {
+		plan.Waits = append(plan.Waits, listed...)
+	}
+	slices.Sort(plan.Waits)
+	plan.Waits = slices.DeleteFunc(slices.Compact(plan.Waits), func(id uint64) bool {
+		return answered(reported, id) || gone(id)
+	})
+	return plan
+}
+
+func answered(reported []Standing, replica uint64) bool {
+	return slices.ContainsFunc(reported, func(s Standing) bool { return s.Replica == replica })
+}
+
+// compare orders replicas by how up-to-date their logs are (Raft paper, section 5.4.1). In a tie, a replica
+// that is not installing a snapshot ranks higher, and then the lower id.
+func (s *Standing) compare(other *Standing) int {
+	return cmp.Or(
+		cmp.Compare(s.LastTerm, other.LastTerm), cmp.Compare(s.Last, other.Last),
+		-compareFlags(s.Copying, other.Copying), cmp.Compare(other.Replica, s.Replica),
+	)
+}
+
+func compareFlags(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+// recoveryPlanner holds the inputs of PlanRecovery. reported is sorted with the most up-to-date log first.
+type recoveryPlanner struct {
+	reported []Standing
+	gone     func(replica uint64) bool
+	possible []Membership // the newest committed membership, then those that may follow it
+}
+
+// collect finds the memberships that may be in force: the newest one that is known to have been, and all that
+// later changes may have led to.
+func (p *recoveryPlanner) collect() {
+	if len(p.reported) == 0 {
+		return
+	}
+	newest := slices.MaxFunc(p.reported, func(a, b Standing) int {
+		return cmp.Compare(a.Memberships[0].Index, b.Memberships[0].Index)
+	}).Memberships[0]
+	p.possible = append(p.possible, newest)
+	for _, s := range p.reported {
+		for _, m := range s.Memberships[1:] {
+			if m.Index > newest.Index {
+				p.possible = append(p.possible, m)
+			}
+		}
+	}
+}
+
+// hasQuorum reports whether the responding replicas have a leader or can elect one. A majority is not always
+// enough: a witness whose log is ahead of the data replicas votes for none of them.
+func (p *recoveryPlanner) hasQuorum() bool {
+	if len(p.possible) == 0 {
+		return false
+	}
+	present := p.possible[0].members()
+	if !present.quorum(p.has) {
+		return false
+	}
+	for _, s := range p.reported {
+		if s.Leads || !s.Witness && present.votes(s.Replica) && present.quorum(func(id uint64) bool {
+			return slices.ContainsFunc(p.reported, func(voter Standing) bool {
+				return voter.Replica == id && !voter.isAheadOf(&s)
+			})
+		}) {
+			return true
+		}
+	}
+	return false
+}
+
+func (p *recoveryPlanner) has(replica uint64) bool { return answered(p.reported, replica) }
+
+// isAheadOf reports whether the log of s is more up-to-date than that of other, so that s would reject other
+// as a candidate.
+func (s *Standing) isAheadOf(other *Standing) bool {
+	return cmp.Or(cmp.Compare(s.LastTerm, other.LastTerm), cmp.Compare(s.Last, other.Last)) > 0
+}
+
+// lossless reports whether the first initial voter has every entry that was ever committed.
+func (p *recoveryPlanner) lossless(voter uint64) bool {
+	at := slices.IndexFunc(p.reported, func(s Standing) bool { return s.Replica == voter })
+	// A witness is ahead of it, or another initial voter of this group may be.
+	if at > 0 || !p.reported[at].Settled {
+		return false
+	}
+	return !slices.ContainsFunc(p.possible, func(m Membership) bool { return !m.intersectsEveryQuorum(p.has) })
+}
+
+// intersectsEveryQuorum reports whether each quorum of m contains a replica for which has is true.
+func (m *Membership) intersectsEveryQuorum(has func(uint64) bool) bool {
+	others := func(voters []uint64) bool { // the remaining voters are a majority
+		n := 0
+		for _, id := range voters {
+			if !has(id) {
+				n++
+			}
+		}
+		return n > len(voters)/2
+	}
+	return !others(m.Voters) || len(m.Outgoing) > 0 && !others(m.Outgoing)
+}
+
+// initialVoters returns the voters of the new group: the most up-to-date data replica, and a second one so
+// that the data is not on a single disk. A replica that would need a snapshot is not chosen as the second,
+// since every commit of the new group needs both.
+func (p *recoveryPlanner) initialVoters() (initialVoters []uint64) {
+	from := uint64(0)
+	for _, s := range p.reported {
+		switch {
+		case s.Witness:
+		case len(initialVoters) == 0:
+			initialVoters, from = append(initialVoters, s.Replica), s.Checkpoint
+		case len(initialVoters) < maxInitialVoters && !s.Copying && s.Last >= from:
+			initialVoters = append(initialVoters, s.Replica)
+		}
+	}
+	return initialVoters
+}

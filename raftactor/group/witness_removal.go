@@ -1,0 +1,70 @@
+package group
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
+)
+
+// Removing a witness leaves two voters that are both needed for a quorum, which would stop the group while
+// one of them is unreachable. So a witness, like any voter, is removed only when the available replicas can
+// do without it; see membership_voter_change.go.
+//
+// A node has at most one replica of a group. So a witness is wanted only on a node without a data replica, or
+// each would wait for the other to leave or to arrive. A data replica that is assigned to a witness's node
+// replaces the witness, and cannot start catching up before the witness is removed. If another replica is to
+// be removed as well and is out of the ISR, it is removed in the same step. Otherwise a dead replica in a
+// cluster of three nodes could never be replaced. Below, w marks a witness and parentheses an unreachable
+// replica:
+//
+//	voters       target    step                             because
+//	1, 2, w3     1, 3      remove w3, add learner 3         2 is needed until 3 has caught up
+//	1, (2), w3   1, 3      remove w3 and 2, add learner 3   1 and 2 would have no quorum
+//	1, (2), w3   1, 2, 3   none until 2 is back             2 is wanted; 1 and w3 are a quorum meanwhile
+
+// completeWitnessRemoval extends changes that remove a witness, so that they also remove the unwanted voters
+// outside the ISR.
+func (c *Core) completeWitnessRemoval(
+	changes []*raftpb.ConfChangeSingle, wants func(uint64) bool,
+) []*raftpb.ConfChangeSingle {
+	if !removesWitness(changes) {
+		return changes
+	}
+	for _, id := range c.members.allVoters() {
+		goes := slices.ContainsFunc(changes, func(one *raftpb.ConfChangeSingle) bool {
+			return one.GetNodeId() == id
+		})
+		if !goes && !wants(id) && id != c.replica && !c.isr.has(id) && !IsWitness(id) {
+			changes = append(changes, &raftpb.ConfChangeSingle{
+				Type: raftpb.ConfChangeRemoveNode.Enum(), NodeId: &id,
+			})
+		}
+	}
+	return changes
+}
+
+func removesWitness(changes []*raftpb.ConfChangeSingle) bool {
+	return slices.ContainsFunc(changes, func(one *raftpb.ConfChangeSingle) bool {
+		return one.GetType() == raftpb.ConfChangeRemoveNode && IsWitness(one.GetNodeId())
+	})
+}
+
+// canVote reports whether a learner may be promoted: it has caught up and is not being removed. A witness
+// receives entries late, so it need not have the newest.
+func (c *Core) canVote(learner uint64) bool {
+	if c.isRemoved(learner) {
+		return false
+	}
+	if !IsWitness(learner) {
+		return c.isr.has(learner)
+	}
+	can := false
+	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+		if id == learner {
+			can = c.reachable(id) && pr.Match > 0 && pr.Match >= c.isr.old && pr.State == tracker.StateReplicate
+		}
+	})
+	return can
+}

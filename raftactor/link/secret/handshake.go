@@ -1,0 +1,140 @@
+package secret
+
+import (
+	"bytes"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"errors"
+	"io"
+	"net"
+	"time"
+)
+
+// handshakeTimeout is how long the peer may take to authenticate.
+const handshakeTimeout = time.Second
+
+// Sizes in bytes.
+const (
+	openingSize = len(magic) + nonceSize // as long as the opening of HTTP/2
+	nonceSize   = 16
+	proofSize   = sha256.Size
+)
+
+const magic = "chronik1"
+
+// preface is how a connection of gRPC begins: that of a node without a secret.
+const preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+
+// Labels that separate the three HMACs of a handshake.
+const (
+	diallerLabel  = "chronik peer dialler"
+	listenerLabel = "chronik peer listener"
+	keyLabel      = "chronik peer key" // for the connection's key, which is never sent
+)
+
+// opening is the first message of a side.
+type opening [openingSize]byte
+
+func newOpening() (o opening) {
+	copy(o[:], magic)
+	_, _ = rand.Read(o[len(magic):]) // it never fails
+	return o
+}
+
+func (o *opening) isOurs() bool { return bytes.HasPrefix(o[:], []byte(magic)) }
+
+// prove returns the HMAC-SHA256, keyed with word, of the label what and both openings.
+func prove(word, what string, dialler, listener *opening) []byte {
+	mac := hmac.New(sha256.New, []byte(word))
+	mac.Write([]byte(what))
+	mac.Write(dialler[:])
+	mac.Write(listener[:])
+	return mac.Sum(nil)
+}
+
+// Dial runs the dialler's side of the handshake on a new connection, and returns the connection's key. The
+// error is ErrNone, ErrOther, ErrUnproven or an I/O error; the connection is unusable after any of them.
+func (s Secret) Dial(conn net.Conn) (key []byte, err error) {
+	if err := conn.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
+		return nil, err
+	}
+	mine, theirs := newOpening(), opening{}
+	if _, err := conn.Write(mine[:]); err != nil {
+		return nil, err
+	}
+	if n, err := io.ReadFull(conn, theirs[:]); n >= len(magic) && !theirs.isOurs() {
+		return nil, ErrNone
+	} else if err != nil {
+		return nil, unanswered(err)
+	}
+	proofs := make([]byte, 0, maxWords*proofSize)
+	for i := range maxWords {
+		proofs = append(proofs, prove(s.words[min(i, len(s.words)-1)], diallerLabel, &mine, &theirs)...)
+	}
+	if _, err := conn.Write(proofs); err != nil {
+		return nil, err
+	}
+	var response [1 + proofSize]byte
+	if _, err := io.ReadFull(conn, response[:]); err != nil {
+		return nil, unanswered(err)
+	}
+	if response[0] != 1 {
+		return nil, ErrOther
+	}
+	for _, word := range s.words {
+		if hmac.Equal(response[1:], prove(word, listenerLabel, &mine, &theirs)) {
+			return prove(word, keyLabel, &mine, &theirs), conn.SetDeadline(time.Time{})
+		}
+	}
+	return nil, ErrUnproven
+}
+
+var errHungUp = errors.New("the node has hung up before it has proven that it knows peer_secret")
+
+// unanswered replaces an EOF during the handshake with errHungUp.
+func unanswered(err error) error {
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return errHungUp
+	}
+	return err
+}
+
+// accept is the listener's side of Dial. For an allowed peer without a secret it returns no key, and the
+// bytes that it has read. After ErrNone the peer is a gRPC client that still waits for a response.
+func (s Secret) accept(conn io.ReadWriter) (key, sent []byte, err error) {
+	var theirs opening
+	if _, err := io.ReadFull(conn, theirs[:]); err != nil {
+		return nil, nil, err
+	}
+	switch {
+	case theirs.isOurs():
+	case string(theirs[:]) != preface:
+		return nil, nil, errUnknownProtocol
+	case s.open:
+		return nil, theirs[:], nil
+	default:
+		return nil, nil, ErrNone
+	}
+	mine := newOpening()
+	if _, err := conn.Write(mine[:]); err != nil {
+		return nil, nil, err
+	}
+	var proofs [maxWords * proofSize]byte
+	if _, err := io.ReadFull(conn, proofs[:]); err != nil {
+		return nil, nil, err
+	}
+	for _, word := range s.words {
+		want := prove(word, diallerLabel, &theirs, &mine)
+		if hmac.Equal(want, proofs[:proofSize]) || hmac.Equal(want, proofs[proofSize:]) {
+			_, err := conn.Write(append([]byte{1}, prove(word, listenerLabel, &theirs, &mine)...))
+			return prove(word, keyLabel, &theirs, &mine), nil, err
+		}
+	}
+	if _, err := conn.Write(make([]byte, 1+proofSize)); err != nil {
+		return nil, nil, err
+	}
+	return nil, nil, ErrOther
+}
+
+var errUnknownProtocol = errors.New("is no node of a cluster: it does not speak as one")
