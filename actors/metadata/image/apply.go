@@ -12,8 +12,8 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// ErrConflict is wrapped by the error of a Rejected event: the command did not fit the image. Commands
-// are checked before they are proposed, so it means that somebody proposed without looking.
+// ErrConflict is wrapped by the error of a Rejected event: the command conflicts with the image. Commands
+// are validated before they are proposed, so it indicates that one was proposed without validation.
 var ErrConflict = errors.New("command does not fit the metadata")
 
 // Apply returns the image after a command and what the command changed. A command that does not fit
@@ -61,7 +61,7 @@ func (i *Image) apply(command *metadatapb.Command) (Event, error) {
 	case *metadatapb.Command_CompleteReassignment:
 		return i.completeReassignment(kind.CompleteReassignment)
 	case *metadatapb.Command_SeatWitnesses:
-		return i.seatWitnesses(kind.SeatWitnesses)
+		return i.assignWitnesses(kind.SeatWitnesses)
 	case *metadatapb.Command_AlterCredential:
 		return i.alterCredential(kind.AlterCredential)
 	case *metadatapb.Command_AlterQuota:
@@ -88,7 +88,7 @@ func (i *Image) formCluster(c *metadatapb.FormCluster) (Event, error) {
 	i.clusterID = c.GetClusterId()
 	i.features = maps.Clone(c.GetFeatures())
 	maps.DeleteFunc(i.features, func(_ string, level int32) bool { return level == 0 })
-	i.founders = slices.Compact(slices.Sorted(slices.Values(c.GetFounders())))
+	i.initialVoters = slices.Compact(slices.Sorted(slices.Values(c.GetFounders())))
 	i.secret = c.GetSecret()
 	for _, one := range c.GetCredentials() {
 		if err := i.setCredential(CredentialFrom(one)); err != nil {
@@ -172,7 +172,7 @@ func (i *Image) updateFeatures(c *metadatapb.UpdateFeatures) (Event, error) {
 	return FeaturesUpdated{Levels: levels}, nil
 }
 
-// takeGroup hands out the next Raft group.
+// takeGroup allocates the next Raft group id.
 func (i *Image) takeGroup() wal.GroupID {
 	group := i.nextGroup
 	i.nextGroup++

@@ -48,8 +48,9 @@ func (i *Image) registerBroker(c *metadatapb.RegisterBroker) (Event, error) {
 	return BrokerRegistered{Broker: broker, Previous: previous, Topics: topics}, nil
 }
 
-// incarnation counts the data directories of a broker. A founder that comes with nothing may have voted as
-// the first incarnation before it lost its disk, although it has never registered.
+// incarnation returns the incarnation of a registering broker, which counts its data directories. An
+// initial voter that registers for the first time with an empty directory gets 2, because it may have voted
+// as incarnation 1 before it lost its disk.
 func (i *Image) incarnation(previous, next *Broker, empty bool) uint32 {
 	switch {
 	case previous != nil && (previous.Directory == next.Directory || planted.KeepVotes):
@@ -58,14 +59,14 @@ func (i *Image) incarnation(previous, next *Broker, empty bool) uint32 {
 		return previous.Incarnation + 1
 	case i.retired[next.ID] != 0:
 		return i.retired[next.ID] + 1
-	case empty && slices.Contains(i.founders, next.ID):
+	case empty && slices.Contains(i.initialVoters, next.ID):
 		return 2
 	}
 	return 1
 }
 
-// unregisterBroker forgets a broker, whether it is registered, only expected, or a founder that never came.
-// Its incarnation is kept, so that it gets the next one if it ever comes back.
+// unregisterBroker removes a broker, whether it is registered, only expected, or an initial voter that
+// never registered. Its incarnation is kept, so that it gets the next one if it ever comes back.
 func (i *Image) unregisterBroker(c *metadatapb.UnregisterBroker) (Event, error) {
 	id := c.GetId()
 	if !i.Known(id) {
@@ -76,7 +77,7 @@ func (i *Image) unregisterBroker(c *metadatapb.UnregisterBroker) (Event, error) 
 	case broker != nil:
 		i.brokers = without(i.brokers, id)
 		i.retired = with(i.retired, id, broker.Incarnation)
-	case slices.Contains(i.founders, id):
+	case slices.Contains(i.initialVoters, id):
 		i.retired = with(i.retired, id, 1) // it may have voted
 	}
 	if broker == nil {
@@ -85,7 +86,7 @@ func (i *Image) unregisterBroker(c *metadatapb.UnregisterBroker) (Event, error) 
 	if _, expected := i.expected[id]; expected {
 		i.expected = without(i.expected, id)
 	}
-	i.founders = slices.DeleteFunc(slices.Clone(i.founders), func(founder int32) bool { return founder == id })
+	i.initialVoters = slices.DeleteFunc(slices.Clone(i.initialVoters), func(v int32) bool { return v == id })
 	return BrokerUnregistered{Broker: broker}, nil
 }
 

@@ -18,7 +18,7 @@ func (i *Image) reassignPartitions(c *metadatapb.ReassignPartitions) (Event, err
 	changed := *topic
 	changed.Partitions = slices.Clone(topic.Partitions)
 	touched := make([]int32, 0, len(c.GetPartitions()))
-	var anew []Refounded
+	var recovered []Refounded
 	for _, one := range c.GetPartitions() {
 		p, found := changed.Partition(one.GetPartition())
 		if !found || slices.Contains(touched, p.Index) {
@@ -29,33 +29,33 @@ func (i *Image) reassignPartitions(c *metadatapb.ReassignPartitions) (Event, err
 			return nil, err
 		}
 		if next.Group != p.Group {
-			anew = append(anew, Refounded{Topic: topic.Name, Partition: p.Index, Kept: BrokersOf(kept)})
+			recovered = append(recovered, Refounded{Topic: topic.Name, Partition: p.Index, Kept: BrokersOf(kept)})
 		}
 		changed.Partitions[p.Index] = next
 		touched = append(touched, p.Index)
 	}
 	i.replaceTopic(topic, &changed)
-	return PartitionsReassigned{Topic: &changed, Partitions: touched, Refounded: anew}, nil
+	return PartitionsReassigned{Topic: &changed, Partitions: touched, Refounded: recovered}, nil
 }
 
-// changed returns the new state of one partition, and the brokers whose data its group begins with if it gets
-// another one.
+// changed returns the new state of one partition and, if it gets a new Raft group, the replicas that seed
+// the group.
 func (i *Image) changed(
 	p Partition, c *metadatapb.Reassignment, lost []int32,
 ) (next Partition, kept []ReplicaID, err error) {
 	if c.GetSuccession() != nil {
-		next, err = i.succeeded(p, c)
+		next, err = i.reconfigured(p, c)
 		return next, idsFrom(c.GetSuccession().GetHeirs()), err
 	}
 	next, err = i.reassigned(p, c.GetBrokers(), lost)
-	return next, p.left(lost), err
+	return next, p.seedsWithout(lost), err
 }
 
-// reassigned returns a partition that is to have replicas on other brokers, or to return to its earlier ones
-// if none are given.
+// reassigned returns p with a reassignment to brokers in progress. An empty list cancels the current
+// reassignment.
 //
-// Replicas on brokers that stay keep their ids. Those that leave stay in Replicas, even if they were on
-// their way in: the group may count on them until it has changed its members.
+// Replicas on brokers that stay keep their ids. Replicas being removed remain in Replicas, even if they
+// were still being added, because the Raft group may need their votes until its membership has changed.
 func (i *Image) reassigned(p Partition, brokers, lost []int32) (Partition, error) {
 	if len(brokers) == 0 {
 		if !p.Reassigning() {
@@ -67,8 +67,8 @@ func (i *Image) reassigned(p Partition, brokers, lost []int32) (Partition, error
 		return p, conflict("partition %d without replicas", p.Index)
 	}
 	gone := p.gone(lost)
-	if len(lost) > 0 && !p.outlives(gone) {
-		return i.refoundedBy(p, BrokersOf(p.left(lost)), brokers)
+	if len(lost) > 0 && !p.hasQuorumWithout(gone) {
+		return i.withNewGroup(p, BrokersOf(p.seedsWithout(lost)), brokers)
 	}
 	original := p.Original()
 	target := make([]ReplicaID, 0, len(brokers))
@@ -80,7 +80,7 @@ func (i *Image) reassigned(p Partition, brokers, lost []int32) (Partition, error
 				return p, conflict("broker %d is not registered", id)
 			}
 			var err error
-			if replica, err = p.take(broker); err != nil {
+			if replica, err = p.allocateReplica(broker); err != nil {
 				return p, err
 			}
 		}
@@ -155,7 +155,7 @@ func (i *Image) replaceReplicas(broker *Broker) ([]*Topic, error) {
 			old, here := p.ReplicaOn(broker.ID)
 			switch {
 			case here:
-				fresh, err := p.take(broker)
+				fresh, err := p.allocateReplica(broker)
 				if err != nil {
 					return nil, err
 				}

@@ -17,7 +17,7 @@ func cluster(t testing.TB, n int32) *image.Image {
 	return i
 }
 
-func TestFormingHappensOnce(t *testing.T) {
+func TestBootstrapHappensOnce(t *testing.T) {
 	i, event := apply(t, image.New(), form("one"))
 	if i.ClusterID() != "one" || event != (image.ClusterFormed{ClusterID: "one"}) ||
 		i.Feature("metadata.version") != 1 {
@@ -158,7 +158,7 @@ func TestWipedBrokerComesBackAsAnotherReplica(t *testing.T) {
 	i, _ = apply(t, i, create("b", topicID(2), nil, []int32{1}))
 	old, fresh := i.Topic("a").Partitions[0], i.Topic("b").Partitions[0].Replicas[0]
 	if old.Replicas[0] != image.NewReplicaID(1, 2).WithAddition(1) || old.Founders[0] != image.NewReplicaID(1, 1) {
-		t.Errorf("replicas %x, founders %x", old.Replicas, old.Founders)
+		t.Errorf("replicas %x, initial voters %x", old.Replicas, old.Founders)
 	}
 	if fresh != image.NewReplicaID(1, 2) || fresh.Broker() != 1 || !fresh.Founder() {
 		t.Errorf("new replica %x", fresh)

@@ -106,7 +106,7 @@ func (i *Image) appendPartitions(old []Partition, added []*metadatapb.Assignment
 			Founders:     replicas,
 			NextAddition: 1,
 		}
-		if err := i.foundWitness(&p, assignment); err != nil {
+		if err := i.addInitialWitness(&p, assignment); err != nil {
 			return nil, err
 		}
 		partitions = append(partitions, p)

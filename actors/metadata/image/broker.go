@@ -15,7 +15,7 @@ type Endpoint struct {
 	SecurityProtocol string // PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL
 }
 
-// Broker is a registered broker. Immutable.
+// Broker is a registered broker. It is immutable.
 type Broker struct {
 	ID          int32
 	Epoch       uint64 // the image version of its latest registration
@@ -25,7 +25,7 @@ type Broker struct {
 	Rack        string          // "" when unknown
 	Raft        string          // address that the other brokers reach it at; "" on a cluster of one
 	Joined      uint64          // the image version of its first registration
-	Features    features.Ranges // that it serves; nil if it serves none
+	Features    features.Ranges // the feature levels that it supports; nil if none
 }
 
 // ExpectedBroker is a broker that has been announced and has not registered yet.
@@ -37,11 +37,11 @@ type ExpectedBroker struct {
 // Replica returns the Raft id of the replicas of the broker.
 func (b *Broker) Replica() ReplicaID { return NewReplicaID(b.ID, b.Incarnation) }
 
-// Inside is the listener of clients in the process of a broker, who reach all others through that. No
-// configuration can have such a name.
+// Inside is the name of the listener for clients in a broker's own process, such as the console. They reach
+// all other brokers through that broker. No configured listener can have this name.
 const Inside = "(console)"
 
-// InsideHost and the id of a broker make its host name for them.
+// InsideHost, followed by a broker id, is the host name of that broker on the Inside listener.
 const InsideHost = "node-"
 
 // InsideOf returns the address of a broker for clients of Inside.

@@ -6,13 +6,13 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 )
 
-// ClientMetricsFormat is the format of the metadata that says what clients are asked to report.
+// ClientMetricsFormat is the first metadata format that has client metrics subscriptions.
 const ClientMetricsFormat = 4
 
-// ClientMetrics is what clients are asked to report (KIP-714): the configs of each subscription, by its name.
+// ClientMetrics holds the configs of each client metrics subscription (KIP-714), by its name.
 type ClientMetrics = *immutable.SortedMap[string, Configs]
 
-// ClientMetrics returns what clients are asked to report. It is the same pointer until a subscription
+// ClientMetrics returns the client metrics subscriptions. The pointer stays the same until a subscription
 // changes.
 func (i *Image) ClientMetrics() ClientMetrics { return i.clientMetrics }
 

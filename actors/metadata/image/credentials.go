@@ -8,7 +8,7 @@ import (
 // AccessFormat is the format of the metadata that has users, quotas and delegation tokens.
 const AccessFormat = 3
 
-// Users returns who may log in with a password.
+// Users returns the SCRAM credentials of the cluster's users.
 func (i *Image) Users() users.Set { return i.users }
 
 // Secret returns random bytes that the cluster got with its first user, and that never change; none if it

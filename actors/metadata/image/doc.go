@@ -11,11 +11,14 @@
 // need more than the image, such as whether a config has a sensible value, are made by
 // actors/metadata/controller before a command is proposed.
 //
-// The image does not say who leads a partition or which replicas are in sync. That changes without a command:
-// the partition's Raft group measures it, and actors/partition publishes it.
+// The image does not contain the leader or the ISR of a partition. Both change without a command: the
+// partition's Raft group determines them, and actors/partition publishes them.
 //
-// The number of copies that acks=all and min.insync.replicas mean follows from the replicas alone: one, two,
-// or a majority of three. A partition with two replicas also has a witness, which is no copy: see witness.go.
+// Only replicas count for acks=all and min.insync.replicas. A partition with two replicas also has a
+// witness, which votes but stores no records: see witness.go.
 //
-// Any package above storage may import it.
+// Any package above storage may import this package.
+//
+// The types that are reachable from local.Options keep their exported names.
+// This package is not part of the supported API.
 package image

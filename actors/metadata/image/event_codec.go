@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 )
 
-// EncodeEvent returns an event as it travels to the broker where a change was asked for; nil for nil and for
-// Rejected, which is an error there.
+// EncodeEvent encodes an event for the response to a forwarded request. It returns nil for nil and for
+// Rejected, which is sent as an error instead.
 func EncodeEvent(event Event) *metadatapb.Event {
 	switch e := event.(type) {
 	case ClusterFormed:
@@ -100,7 +100,7 @@ func DecodeEvent(stored *metadatapb.Event) (Event, error) {
 	case *metadatapb.Event_BrokerRegistered:
 		return decodeRegistered(e.BrokerRegistered)
 	case *metadatapb.Event_BrokerUnregistered:
-		// One that never registered has nothing but an id.
+		// A broker that never registered has only an id.
 		broker, err := brokerFrom(e.BrokerUnregistered)
 		if err != nil {
 			broker = &Broker{ID: e.BrokerUnregistered.GetId()}

@@ -22,38 +22,38 @@ type BrokerRegistered struct {
 	Topics           []*Topic
 }
 
-// BrokerUnregistered says that a broker is forgotten. Broker is its last registration, or nothing but the id
-// if it never registered.
+// BrokerUnregistered says that a broker was removed. Broker is its last registration, or has only the id if
+// it never registered.
 type BrokerUnregistered struct{ Broker *Broker }
 
 // BrokerExpected says that a broker is expected to register.
 type BrokerExpected struct{ Expected ExpectedBroker }
 
-// PartitionsReassigned says that partitions of a topic shall have other replicas, or the same ones in
-// another order.
+// PartitionsReassigned says that partitions of a topic have new target replicas, or a new order of
+// replicas.
 type PartitionsReassigned struct {
 	Topic      *Topic
 	Partitions []int32
 	Refounded  []Refounded
 }
 
-// Refounded says that a partition got another group, since the old one had lost its majority. It continues
-// with the data of the brokers in Kept; without any it is empty.
+// Refounded describes an unclean recovery: a partition got a new Raft group because the old one had lost
+// its quorum. It continues with the logs on the brokers in Kept, and is empty if there are none.
 type Refounded struct {
 	Topic     string
 	Partition int32
 	Kept      []int32
 }
 
-// ReassignmentCompleted says that a partition has the replicas that it shall have.
+// ReassignmentCompleted says that a partition has reached its target replicas.
 type ReassignmentCompleted struct {
 	Topic     *Topic
 	Partition int32
 }
 
-// ReassignmentsPlanned answers requests that come to many reassignments. No command gives it.
+// ReassignmentsPlanned answers a request that expands to many reassignments. No command produces it.
 type ReassignmentsPlanned struct {
-	Partitions int32 // how many
+	Partitions int32 // the number of reassigned partitions
 	Refounded  []Refounded
 }
 
@@ -81,7 +81,7 @@ type BrokerConfigured struct {
 // GroupConfigured says that the dynamic configs of a consumer group changed.
 type GroupConfigured struct{ Group string }
 
-// ClientMetricsConfigured says that clients are asked to report something else, under this name.
+// ClientMetricsConfigured says that the client metrics subscription of this name changed.
 type ClientMetricsConfigured struct{ Name string }
 
 // ProducerIDsAllocated says that a broker was given the producer ids [First, First+Count).
@@ -99,16 +99,17 @@ type ACLsAltered struct{ Added, Removed []acl.Binding }
 // MembersAltered says which memberships were added and which removed.
 type MembersAltered acl.MemberChange
 
-// CredentialAltered says whose password changed, or was removed.
+// CredentialAltered says that a SCRAM credential was set or removed.
 type CredentialAltered struct {
 	Key     users.Key
 	Removed bool
 }
 
-// QuotaAltered says whose limits changed.
+// QuotaAltered says that the quotas of an entity changed.
 type QuotaAltered struct{ Entity quotas.Entity }
 
-// TokensAltered says which delegation token was added or has another end, if any, and which were removed.
+// TokensAltered says which delegation token, if any, was added or got a new expiry time, and which were
+// removed.
 type TokensAltered struct {
 	ID      string
 	Expires int64 // milliseconds since 1970

@@ -2,13 +2,12 @@ package image
 
 import "github.com/chronik-go/chronik/actors/metadata/image/features"
 
-// Reads tells whether every broker of the cluster reads a format of the metadata (features.Format). While
-// brokers are upgraded one after the other, features that are newer than the old version have to wait for the
-// last one: the old version refuses commands with unknown fields, and stops. A founder that has not
-// registered yet may have any version.
+// Reads reports whether every broker of the cluster can read a metadata format (features.Format). During a
+// rolling upgrade, new features have to wait for the last broker, because an old version stops at a command
+// with unknown fields. An initial voter that has not registered yet may run any version.
 func (i *Image) Reads(format int32) bool {
-	for _, founder := range i.founders {
-		if i.brokers[founder] == nil {
+	for _, voter := range i.initialVoters {
+		if i.brokers[voter] == nil {
 			return false
 		}
 	}

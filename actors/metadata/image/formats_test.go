@@ -18,9 +18,9 @@ func upgraded(id int32, format int32) *metadatapb.Command {
 }
 
 func TestNewFormatWaitsForTheLastBroker(t *testing.T) {
-	founding := form("c")
-	founding.GetFormCluster().Founders = []int32{1, 2}
-	i, _ := apply(t, image.New(), founding)
+	bootstrap := form("c")
+	bootstrap.GetFormCluster().Founders = []int32{1, 2}
+	i, _ := apply(t, image.New(), bootstrap)
 	expect := func(when string, format int32, want bool) {
 		t.Helper()
 		if got := i.Reads(format); got != want {
@@ -29,7 +29,7 @@ func TestNewFormatWaitsForTheLastBroker(t *testing.T) {
 	}
 	expect("nobody has come", 1, false)
 	i, _ = apply(t, i, upgraded(1, 2))
-	expect("a founder may be older", 2, false)
+	expect("an initial voter may be older", 2, false)
 	i, _ = apply(t, i, upgraded(2, 0))
 	expect("a broker is older", 2, false)
 	expect("a broker is older", 1, true)

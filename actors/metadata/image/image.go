@@ -28,7 +28,7 @@ type Image struct {
 	brokers        map[int32]*Broker
 	expected       map[int32]ExpectedBroker
 	retired        map[int32]uint32 // the last incarnations of brokers that were unregistered
-	founders       []int32          // ascending; never changed in place
+	initialVoters  []int32          // ascending; never changed in place
 	defaults       Configs
 	brokerConfigs  map[int32]Configs
 	groupConfigs   *immutable.SortedMap[string, Configs]
@@ -74,10 +74,10 @@ func (i *Image) TopicByID(id TopicID) *Topic {
 	return topic
 }
 
-// Topics visits all topics in the order of their names.
+// Topics iterates over all topics in the order of their names.
 func (i *Image) Topics() iter.Seq[*Topic] { return i.TopicsFrom("") }
 
-// TopicsFrom visits the topics whose name is not before the given one, in the order of their names.
+// TopicsFrom iterates over the topics whose name is not before the given one, in the order of their names.
 func (i *Image) TopicsFrom(name string) iter.Seq[*Topic] {
 	return func(yield func(*Topic) bool) {
 		iterator := i.topics.Iterator()
@@ -118,7 +118,7 @@ func (i *Image) Brokers() []*Broker {
 	return brokers
 }
 
-// HasBrokers tells whether any broker is registered.
+// HasBrokers reports whether any broker is registered.
 func (i *Image) HasBrokers() bool { return len(i.brokers) > 0 }
 
 // Expected returns the brokers that have been announced and have not registered yet, by id.
@@ -130,11 +130,11 @@ func (i *Image) Expected() []ExpectedBroker {
 	return expected
 }
 
-// Founders returns the nodes that the metadata log began with as voters and that have not been unregistered,
-// ascending; none on a cluster that began as a single node.
-func (i *Image) Founders() []int32 { return slices.Clone(i.founders) }
+// Founders returns the initial voters of the metadata log that have not been unregistered, ascending. It is
+// empty for a cluster that began as a single node.
+func (i *Image) Founders() []int32 { return slices.Clone(i.initialVoters) }
 
-// Size returns how many brokers belong to the cluster, whether they have come yet or not.
+// Size returns how many brokers belong to the cluster, including those that have yet to register.
 func (i *Image) Size() int {
 	all := i.Founders()
 	for _, broker := range i.Brokers() {
@@ -147,13 +147,13 @@ func (i *Image) Size() int {
 	return len(slices.Compact(all))
 }
 
-// Known tells whether a node belongs to the cluster: it is registered, expected, or a founder.
+// Known reports whether a node belongs to the cluster: it is registered, expected, or an initial voter.
 func (i *Image) Known(node int32) bool {
 	_, expected := i.expected[node]
-	return expected || i.brokers[node] != nil || slices.Contains(i.founders, node)
+	return expected || i.brokers[node] != nil || slices.Contains(i.initialVoters, node)
 }
 
-// Retired tells whether a broker was unregistered and has not come back.
+// Retired reports whether a broker was unregistered and has not come back.
 func (i *Image) Retired(node int32) bool { return i.retired[node] != 0 }
 
 // DefaultConfigs returns the dynamic configs of all brokers.
@@ -168,7 +168,7 @@ func (i *Image) GroupConfigs(group string) Configs {
 	return configs
 }
 
-// ConfiguredGroups visits the consumer groups that have dynamic configs, in order.
+// ConfiguredGroups iterates over the consumer groups that have dynamic configs, in order.
 func (i *Image) ConfiguredGroups() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		iterator := i.groupConfigs.Iterator()

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Topics that belong to the brokers.
+// The names of the internal topics.
 const (
 	OffsetsTopic      = "__consumer_offsets"
 	TransactionsTopic = "__transaction_state"
@@ -18,7 +18,7 @@ const (
 // maxTopicName is Kafka's bound on the length of a topic name: directory names add a partition number.
 const maxTopicName = 249
 
-// IsInternal tells whether a topic of this name belongs to the brokers.
+// IsInternal reports whether name is the name of an internal topic.
 func IsInternal(name string) bool {
 	return name == OffsetsTopic || name == TransactionsTopic || name == ShareStateTopic || name == AuditTopic
 }

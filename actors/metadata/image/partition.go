@@ -8,7 +8,8 @@ import (
 )
 
 // ReplicaID is the Raft id of one broker's replica of one group, on one data directory. A broker that has
-// lost its disk gets ids that were never used, so that it cannot vote against promises that it has forgotten.
+// lost its disk gets ids that were never used, so that it cannot contradict votes and acknowledgements that
+// it has forgotten.
 //
 //	| witness 1 bit | broker 31 bits | addition 16 bits | incarnation 16 bits |
 //
@@ -30,15 +31,15 @@ func NewReplicaID(broker int32, incarnation uint32) ReplicaID {
 // Broker returns the broker's id.
 func (r ReplicaID) Broker() int32 { return int32(uint64(r) >> 32 & math.MaxInt32) }
 
-// Addition returns which of the replicas that came to a group after its beginning this is, counted from 1;
-// 0 for one that has been there from the beginning.
+// Addition returns the sequence number, from 1, of a replica that was added to an existing group. It is 0
+// for an initial voter.
 func (r ReplicaID) Addition() uint16 { return uint16(uint64(r) >> 16) }
 
 // Incarnation returns how many data directories the broker has had, this one included.
 func (r ReplicaID) Incarnation() uint32 { return uint32(r) & maxIncarnation }
 
-// Founder tells whether the group began with this replica. Any other one starts knowing no voters and
-// learns everything from the leader.
+// Founder reports whether the replica is an initial voter of its group. Any other replica starts without
+// knowing the voters, and learns everything from the leader.
 func (r ReplicaID) Founder() bool { return r.Addition() == 0 }
 
 // WithAddition returns the id with another addition.
@@ -46,27 +47,27 @@ func (r ReplicaID) WithAddition(addition uint16) ReplicaID {
 	return r&^(maxAddition<<16) | ReplicaID(addition)<<16
 }
 
-// Partition is one partition of a topic. Immutable.
+// Partition is one partition of a topic. It is immutable.
 //
-// While it is reassigned, Replicas are those it shall have, in that order, and after them those that leave.
-// Invariants: no broker has two of the Replicas; Adding and Removing are parts of Replicas and have nothing
-// in common; Aborted and Lost are parts of Removing.
+// During a reassignment, Replicas lists the target replicas in order, followed by those being removed.
+// Invariants: no broker has two of the Replicas; Adding and Removing are disjoint subsets of Replicas;
+// Aborted and Lost are subsets of Removing.
 type Partition struct {
 	Index    int32
 	Group    wal.GroupID
 	Replicas []ReplicaID // the preferred leader first
-	Founders []ReplicaID // the voters that the group began with, its witness last if it had one
-	Adding   []ReplicaID // of Replicas, those that come with the reassignment under way
-	Removing []ReplicaID // of Replicas, those that leave with it
-	Aborted  []ReplicaID // of Removing, those that were not there before: their coming was called off
-	Lost     []ReplicaID // of Removing, those that will never come back
+	Founders []ReplicaID // the group's initial voters, with any witness last
+	Adding   []ReplicaID // the replicas that the current reassignment adds
+	Removing []ReplicaID // the replicas that it removes
+	Aborted  []ReplicaID // those of Removing that a cancelled reassignment had added
+	Lost     []ReplicaID // those of Removing that will never come back
 
 	Witness   ReplicaID   // a voter without data, on none of the brokers above; 0: none
-	Dismissed []ReplicaID // earlier witnesses that the group may still count on
+	Dismissed []ReplicaID // earlier witnesses that may still be voters
 
-	NextAddition uint16 // that the next replica to come will have; at least 1
+	NextAddition uint16 // the Addition of the next new replica; at least 1
 
-	// Former are the groups that the partition had before this one, the newest first: see refounded.
+	// Former lists the partition's earlier Raft groups, the newest first: see unclean_recovery.go.
 	Former []wal.GroupID
 }
 
@@ -104,7 +105,8 @@ func replicaOn(replicas []ReplicaID, broker int32) (ReplicaID, bool) {
 	return 0, false
 }
 
-// Target returns the replicas that the partition shall have: all but those that leave.
+// Target returns the replicas that the partition has after its reassignment: all except those being
+// removed.
 func (p Partition) Target() []ReplicaID {
 	if len(p.Removing) == 0 {
 		return p.Replicas
@@ -112,10 +114,10 @@ func (p Partition) Target() []ReplicaID {
 	return subtract(p.Replicas, p.Removing)
 }
 
-// Reassigning tells whether replicas come or leave.
+// Reassigning reports whether replicas are being added or removed.
 func (p Partition) Reassigning() bool { return len(p.Adding) > 0 || len(p.Removing) > 0 }
 
-// Preferred returns the replica that should lead.
+// Preferred returns the preferred leader.
 func (p Partition) Preferred() ReplicaID { return p.Target()[0] }
 
 // Original returns the replicas that the partition had before the reassignment under way.
@@ -137,8 +139,8 @@ func subtract(replicas, others []ReplicaID) []ReplicaID {
 	return rest
 }
 
-// take hands out the next addition of a partition to a broker.
-func (p *Partition) take(broker *Broker) (ReplicaID, error) {
+// allocateReplica returns a new replica id on broker, using up the partition's next addition.
+func (p *Partition) allocateReplica(broker *Broker) (ReplicaID, error) {
 	addition := max(p.NextAddition, 1)
 	if addition == maxAddition {
 		return 0, conflict("partition of group %d has had %d replicas", p.Group, maxAddition)

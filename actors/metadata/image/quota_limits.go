@@ -5,11 +5,11 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 )
 
-// Quotas returns the limits that are set for users, client ids and addresses. Another pointer says that they
-// have changed.
+// Quotas returns the quotas of users, client ids and IP addresses. The pointer changes whenever the quotas
+// do.
 func (i *Image) Quotas() *quotas.Set { return i.quotas }
 
-// alterQuota sets the limits of an entity that the command names. All of them have to be possible, or none is
+// alterQuota sets the quotas of the entity that the command names. If any of them is invalid, none is
 // changed.
 func (i *Image) alterQuota(c *metadatapb.Quota) (Event, error) {
 	entity, err := entityFrom(c.GetEntity())

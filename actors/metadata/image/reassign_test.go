@@ -78,7 +78,7 @@ func TestReplicasAreNeverUsedTwice(t *testing.T) {
 					t.Fatalf("seed %d, step %d: %v brought %x back", seed, step, command, replica)
 				}
 				if !slices.Contains(before.Replicas, replica) && replica.Founder() {
-					t.Fatalf("seed %d, step %d: %x comes late and takes itself for a founder", seed, step, replica)
+					t.Fatalf("seed %d, step %d: %x comes late and takes itself for an initial voter", seed, step, replica)
 				}
 			}
 			if completing && !rejected && after.Reassigning() {

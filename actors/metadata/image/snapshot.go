@@ -59,8 +59,8 @@ func (i *Image) Snapshot() *metadatapb.Snapshot {
 	return s
 }
 
-// FromSnapshot rebuilds an image. It checks what Apply promises and fails on a snapshot that breaks it,
-// since such a snapshot was not written by us.
+// FromSnapshot rebuilds an image. It fails on a snapshot that violates the invariants that Apply maintains,
+// since no broker can have written it.
 func FromSnapshot(s *metadatapb.Snapshot) (*Image, error) {
 	i := New()
 	i.clusterID = s.GetClusterId()
@@ -140,7 +140,7 @@ func (i *Image) restoreBrokers(s *metadatapb.Snapshot) error {
 		}
 		set(&i.retired, retired.GetId(), retired.GetIncarnation())
 	}
-	i.founders = slices.Compact(slices.Sorted(slices.Values(s.GetFounders())))
+	i.initialVoters = slices.Compact(slices.Sorted(slices.Values(s.GetFounders())))
 	if len(s.GetFeatures()) > 0 {
 		i.features = levelsFrom(s.GetFeatures())
 	}
@@ -179,7 +179,7 @@ func (i *Image) restoreTopics(topics []*metadatapb.Topic) error {
 	return nil
 }
 
-// topicFrom restores a topic of the image, whose partitions have groups that no other one has.
+// topicFrom restores a topic, and checks that the Raft group of each partition is allocated and unique.
 func (i *Image) topicFrom(stored *metadatapb.Topic, groups map[wal.GroupID]bool) (*Topic, error) {
 	topic, err := topicFrom(stored)
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// partitionTo omits the fields that have their usual value in most partitions, such as founders that are
-// still the replicas. So a snapshot grows only with real changes.
+// partitionTo omits the fields that have their usual value in most partitions, such as initial voters that
+// are still the replicas. So a snapshot grows only with real changes.
 func partitionTo(p Partition) *metadatapb.Partition {
 	stored := &metadatapb.Partition{
 		Group:    uint64(p.Group),
@@ -33,7 +33,7 @@ func partitionTo(p Partition) *metadatapb.Partition {
 	return stored
 }
 
-// partitionFrom rebuilds a partition and checks what Partition promises.
+// partitionFrom rebuilds a partition and checks the invariants of Partition.
 func partitionFrom(stored *metadatapb.Partition) (Partition, error) {
 	p := Partition{
 		Group:    wal.GroupID(stored.GetGroup()),

@@ -44,10 +44,10 @@ func ParseTopicID(text string) (TopicID, error) {
 // Compare orders ids by their bytes.
 func (id TopicID) Compare(other TopicID) int { return bytes.Compare(id[:], other[:]) }
 
-// IsZero tells whether this is "no id".
+// IsZero reports whether this is "no id".
 func (id TopicID) IsZero() bool { return id == TopicID{} }
 
-// Reserved tells whether no topic may have this id.
+// Reserved reports whether no topic may have this id.
 func (id TopicID) Reserved() bool {
 	for _, b := range id[:15] {
 		if b != 0 {
@@ -63,7 +63,7 @@ func (id TopicID) String() string { return base64.RawURLEncoding.EncodeToString(
 // Configs are dynamic configs by name. Never change one that is in an image.
 type Configs map[string]string
 
-// Topic is a topic. Immutable; a change makes a new one.
+// Topic is the metadata of one topic. It is immutable; a change creates a new value.
 type Topic struct {
 	Name       string
 	ID         TopicID
@@ -79,5 +79,5 @@ func (t *Topic) Partition(index int32) (Partition, bool) {
 	return t.Partitions[index], true
 }
 
-// Internal tells whether the topic belongs to the broker itself.
+// Internal reports whether the topic is an internal topic.
 func (t *Topic) Internal() bool { return IsInternal(t.Name) }

@@ -7,26 +7,26 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// A partition with two replicas has a witness where there is a third broker for it: a voter of its group that
-// keeps no records (see raftactor/group), so that one replica can go on without the other. It is none of the
-// Replicas, and clients never hear of it.
+// A partition with two replicas has a witness if there is a third broker for it. A witness is a Raft voter
+// that stores no records (see raftactor/group), so that one replica keeps a quorum without the other. It is
+// not among the Replicas, and is invisible to clients.
 //
-//	what happens to the partition               its witness
-//	it shall have another number of replicas    is dismissed
-//	a replica comes to the broker of it         is dismissed: a broker holds one voter of a group
-//	it is to be on another broker               is dismissed, and another one is seated
-//	its broker has lost its disk                gets another id, as replicas do
-//	it has two replicas and no witness          controller.SeatWitnesses seats one
+//	event                                         the witness
+//	the replication factor changes                is dismissed
+//	a replica is assigned to its broker           is dismissed: a broker hosts one voter of a group
+//	the witness is to move to another broker      is dismissed, and a new one is assigned
+//	its broker has lost its disk                  gets a new id, as replicas do
+//	there are two replicas and no witness         is assigned by controller.AssignWitnesses
 //
-// A dismissed witness stays until the leader says that the group can do without it: while a replica is away
-// its vote decides.
+// A dismissed witness keeps running until the leader reports that it has left the group, because the quorum
+// needs its vote while a replica is down.
 
-// Witness tells whether the replica is a voter without data.
+// Witness reports whether the replica is a voter without data.
 func (r ReplicaID) Witness() bool { return group.IsWitness(uint64(r)) }
 
 func witnessOf(replica ReplicaID) ReplicaID { return ReplicaID(group.WitnessID(uint64(replica))) }
 
-// Voters returns the intended voters of the partition's group: the Target and the witness.
+// Voters returns the target voters of the partition's group: the Target and the witness.
 func (p Partition) Voters() []ReplicaID {
 	if p.Witness == 0 {
 		return p.Target()
@@ -42,7 +42,7 @@ func (p Partition) Witnesses() []ReplicaID {
 	return append(slices.Clone(p.Dismissed), p.Witness)
 }
 
-// WitnessOn returns the witness that a broker has to keep for the partition, be it dismissed or not.
+// WitnessOn returns the current or dismissed witness that a broker has to host for the partition.
 func (p Partition) WitnessOn(broker int32) (ReplicaID, bool) {
 	if p.Witness != 0 && p.Witness.Broker() == broker {
 		return p.Witness, true
@@ -50,7 +50,7 @@ func (p Partition) WitnessOn(broker int32) (ReplicaID, bool) {
 	return replicaOn(p.Dismissed, broker)
 }
 
-// dismiss lets the witness go.
+// dismiss moves the witness to Dismissed.
 func (p *Partition) dismiss() {
 	if p.Witness != 0 {
 		p.Dismissed = append(slices.Clone(p.Dismissed), p.Witness)
@@ -58,7 +58,7 @@ func (p *Partition) dismiss() {
 	}
 }
 
-// keepWitness dismisses the witness if it has no place beside the replicas that the partition shall have.
+// keepWitness dismisses the witness unless target has two replicas, neither on the witness's broker.
 func (p *Partition) keepWitness(target []ReplicaID) {
 	if _, taken := replicaOn(target, p.Witness.Broker()); taken || len(target) != ReplicasWithWitness {
 		p.dismiss()
@@ -69,15 +69,13 @@ func (p *Partition) keepWitness(target []ReplicaID) {
 // with, and three or more can do without one of them.
 const ReplicasWithWitness = 2
 
-// NeedsWitness tells whether the partition should get a witness. While replicas come and leave it has to
-// wait.
+// NeedsWitness reports whether the partition should get a witness now. It gets none during a reassignment.
 func (p Partition) NeedsWitness() bool {
 	return p.Witness == 0 && !p.Reassigning() && len(p.Replicas) == ReplicasWithWitness
 }
 
-// seatWitnesses gives partitions of a topic other witnesses, and removes those that their groups have
-// released.
-func (i *Image) seatWitnesses(c *metadatapb.SeatWitnesses) (Event, error) {
+// assignWitnesses gives partitions of a topic new witnesses, and drops those that have left their groups.
+func (i *Image) assignWitnesses(c *metadatapb.SeatWitnesses) (Event, error) {
 	topic, err := i.existing(c.GetId())
 	if err != nil {
 		return nil, err
@@ -95,7 +93,7 @@ func (i *Image) seatWitnesses(c *metadatapb.SeatWitnesses) (Event, error) {
 			p.dismiss()
 		}
 		if seat.Broker != nil {
-			if err := i.seatWitness(&p, seat.GetBroker()); err != nil {
+			if err := i.assignWitness(&p, seat.GetBroker()); err != nil {
 				return nil, err
 			}
 		}
@@ -106,14 +104,14 @@ func (i *Image) seatWitnesses(c *metadatapb.SeatWitnesses) (Event, error) {
 	return PartitionsReassigned{Topic: &changed, Partitions: touched}, nil
 }
 
-func (i *Image) seatWitness(p *Partition, id int32) error {
+func (i *Image) assignWitness(p *Partition, id int32) error {
 	broker := i.brokers[id]
 	_, replica := p.ReplicaOn(id)
 	_, witness := p.WitnessOn(id)
 	if broker == nil || replica || witness || p.Reassigning() || len(p.Replicas) != ReplicasWithWitness {
 		return conflict("broker %d cannot take the witness of partition %d beside %x", id, p.Index, p.Replicas)
 	}
-	fresh, err := p.take(broker)
+	fresh, err := p.allocateReplica(broker)
 	if err != nil {
 		return err
 	}
@@ -122,8 +120,8 @@ func (i *Image) seatWitness(p *Partition, id int32) error {
 	return nil
 }
 
-// foundWitness adds the witness that an assignment names to a partition that begins.
-func (i *Image) foundWitness(p *Partition, assignment *metadatapb.Assignment) error {
+// addInitialWitness adds the witness that an assignment names to the initial voters of a new partition.
+func (i *Image) addInitialWitness(p *Partition, assignment *metadatapb.Assignment) error {
 	if assignment.Witness == nil {
 		return nil
 	}
@@ -148,12 +146,12 @@ func (p *Partition) replaceWitness(broker *Broker) (changed bool, err error) {
 		p.Dismissed = subtract(p.Dismissed, []ReplicaID{old})
 		return true, nil
 	}
-	fresh, err := p.take(broker)
+	fresh, err := p.allocateReplica(broker)
 	p.Witness = witnessOf(fresh)
 	return true, err
 }
 
-// malformedWitness tells whether a partition breaks a rule about witnesses.
+// malformedWitness reports whether a partition breaks a rule about witnesses.
 func (p Partition) malformedWitness() bool {
 	if p.Witness != 0 {
 		_, taken := p.ReplicaOn(p.Witness.Broker())

@@ -23,13 +23,13 @@ func withWitness(t *testing.T) *image.Image {
 	return i
 }
 
-func TestWitnessIsAFounderAndNoReplica(t *testing.T) {
+func TestWitnessIsAnInitialVoterAndNoReplica(t *testing.T) {
 	p := withWitness(t).Topic("a").Partitions[0]
 	if !slices.Equal(p.Brokers(), []int32{1, 2}) || p.Witness.Broker() != 3 || !p.Witness.Witness() {
 		t.Fatalf("got the replicas %x and the witness %x", p.Replicas, p.Witness)
 	}
 	if !slices.Equal(p.Founders, p.Voters()) || len(p.Founders) != 3 || !p.Witness.Founder() {
-		t.Errorf("founders %x, voters %x", p.Founders, p.Voters())
+		t.Errorf("initial voters %x, voters %x", p.Founders, p.Voters())
 	}
 }
 

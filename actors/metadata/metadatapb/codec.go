@@ -22,8 +22,8 @@ const (
 	MaxCommandBytes = 16 << 20
 )
 
-// ErrUnknown is what DecodeCommand and DecodeSnapshot return, wrapped, for bytes of a newer version. The
-// broker must not go on without them: it wants an upgrade.
+// ErrUnknown is returned, wrapped, by DecodeCommand and DecodeSnapshot for data that a newer version has
+// written. The broker must not skip that data: it has to be upgraded.
 var ErrUnknown = errors.New("written by a newer version of chronik")
 
 // ErrCorrupt is returned, wrapped, by DecodeCommand and DecodeSnapshot for bytes that no version has written.
@@ -117,7 +117,7 @@ func unmarshal(data []byte, message proto.Message) error {
 	return nil
 }
 
-// hasUnknown tells whether a message or one inside it carries a field that this version does not know.
+// hasUnknown reports whether a message or one inside it carries a field that this version does not know.
 func hasUnknown(message protoreflect.Message) bool {
 	if len(message.GetUnknown()) > 0 {
 		return true

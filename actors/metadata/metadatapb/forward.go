@@ -6,14 +6,15 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// peerVersion begins what brokers send each other.
+// peerVersion is the first byte of a message between brokers.
 const peerVersion = 1
 
 // MaxPeerBytes limits the size of a message from another broker: a command, or its changes.
 const MaxPeerBytes = 2 * MaxCommandBytes
 
-// EncodePeer encodes a message for another broker: a Question, an Outcome or a Standing. It fails on invalid
-// UTF-8, which clients may send, and on a message that is too large.
+// EncodePeer encodes a message for another broker: a forwarded request (Question), its response (Outcome),
+// or a bootstrap status. It fails on invalid UTF-8, which clients may send, and on a message that is too
+// large.
 func EncodePeer(message proto.Message) ([]byte, error) {
 	data, err := deterministic.MarshalAppend([]byte{peerVersion}, message)
 	if err != nil {

@@ -16,7 +16,7 @@ type ResourceType = kmsg.ACLResourceType
 // Operation is an operation on a resource; the numbers are Kafka's.
 type Operation = kmsg.ACLOperation
 
-// The operations that are asked for here.
+// The operations that this broker authorizes.
 const (
 	Read            = kmsg.ACLOperationRead
 	Write           = kmsg.ACLOperationWrite
@@ -32,13 +32,13 @@ const (
 	DescribeTokens  = kmsg.ACLOperationDescribeTokens
 )
 
-// Resource is one thing that clients use.
+// Resource is an object of authorization, such as a topic or a group.
 type Resource struct {
 	Type ResourceType
 	Name string
 }
 
-// Cluster is the resource of everything that is about no single topic, group or transactional id.
+// Cluster is the resource for operations that concern no single topic, group or transactional id.
 var Cluster = Resource{kmsg.ACLResourceTypeCluster, clusterName}
 
 const clusterName = "kafka-cluster"
@@ -58,8 +58,8 @@ func DelegationToken(id string) Resource { return Resource{kmsg.ACLResourceTypeD
 // User returns the resource of a principal for whom others make or see delegation tokens (KIP-373).
 func User(principal string) Resource { return Resource{kmsg.ACLResourceTypeUser, principal} }
 
-// Pattern is the resources that an ACL is about: the one of that name, or all whose names begin with it. The
-// literal name "*" stands for all of the type.
+// Pattern selects the resources to which an ACL applies: the one with that name, or all with that prefix.
+// The literal name "*" matches all resources of the type.
 type Pattern struct {
 	Resource
 	Kind kmsg.ACLResourcePatternType // LITERAL or PREFIXED
@@ -70,7 +70,7 @@ const wildcard = "*"
 
 const everybody = UserPrefix + wildcard
 
-// Entry allows or denies somebody an operation.
+// Entry allows or denies an operation to a principal that connects from a host.
 type Entry struct {
 	Principal  string // "User:alice", "User:*", "Group:payments"
 	Host       string // an address, a CIDR range, "*"
@@ -84,7 +84,7 @@ type Binding struct {
 	Entry
 }
 
-// Check returns why a binding cannot be an ACL, as Kafka's controller says it: INVALID_REQUEST.
+// Check returns INVALID_REQUEST, with the message of Kafka's controller, if the binding is malformed.
 func (b Binding) Check() error {
 	switch {
 	case b.Type < kmsg.ACLResourceTypeTopic || b.Type > kmsg.ACLResourceTypeUser:

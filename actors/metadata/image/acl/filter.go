@@ -8,8 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Filter picks ACLs. ANY and nil let everything through. A pattern kind of MATCH picks what applies to the
-// resource of that name: its own ACLs, those of "*" and those of its prefixes (KIP-290).
+// Filter selects ACLs. ANY and nil match everything. The pattern kind MATCH selects the ACLs that apply to
+// the named resource: its own, those of "*" and those of its prefixes (KIP-290).
 type Filter struct {
 	Type       ResourceType
 	Name       *string
@@ -33,7 +33,7 @@ func (f Filter) Check() error {
 	return nil
 }
 
-// Passes tells whether the filter picks an ACL.
+// Passes reports whether the filter picks an ACL.
 func (f Filter) Passes(b Binding) bool {
 	return f.passesPattern(b.Pattern) &&
 		passes(f.Principal, b.Principal) && passes(f.Host, b.Host) &&
@@ -56,7 +56,7 @@ func (f Filter) passesPattern(p Pattern) bool {
 
 func passes(wanted *string, value string) bool { return wanted == nil || *wanted == value }
 
-// covers tells whether the pattern is about the resource of that name.
+// covers reports whether the pattern is about the resource of that name.
 func (p Pattern) covers(name string) bool {
 	if p.Kind == kmsg.ACLResourcePatternTypePrefixed {
 		return strings.HasPrefix(name, p.Name)
@@ -64,8 +64,8 @@ func (p Pattern) covers(name string) bool {
 	return p.Name == name || p.Name == wildcard
 }
 
-// Matching visits the ACLs that a filter picks, in the order of their patterns and entries. It looks up the
-// resource, the principal and the host if the filter names them.
+// Matching iterates over the ACLs that a filter picks, in the order of their patterns and entries. It
+// looks up the resource, the principal and the host if the filter names them.
 func (s Set) Matching(f Filter) iter.Seq[Binding] {
 	var resource, host *string
 	if f.Name != nil && f.Type != kmsg.ACLResourceTypeAny && f.Kind != kmsg.ACLResourcePatternTypeMatch {
@@ -96,10 +96,10 @@ func (s Set) Matching(f Filter) iter.Seq[Binding] {
 	}
 }
 
-// pick visits the value of a key, or all values if the key is nil, until visit returns false.
-func pick[V any](t *radix[V], key *string, visit func(V) bool) bool {
+// pick calls fn with the value of a key, or with all values if key is nil, until fn returns false.
+func pick[V any](t *radix[V], key *string, fn func(V) bool) bool {
 	if key == nil {
-		return t.walk(visit)
+		return t.walk(fn)
 	}
-	return visit(t.get(*key))
+	return fn(t.get(*key))
 }

@@ -40,7 +40,7 @@ func (g Groups) joined() string {
 // String lists the names.
 func (g Groups) String() string { return strings.Join(slices.Collect(g.All()), ", ") }
 
-// All visits the names in order.
+// All iterates over the names in order.
 func (g Groups) All() iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for name := range strings.SplitSeq(g.joined(), separator) {

@@ -33,7 +33,7 @@ func (m Member) Check() error {
 // MemberCount returns the number of memberships.
 func (s Set) MemberCount() int { return s.memberCount }
 
-// Members visits the memberships in the order of users and groups.
+// Members iterates over the memberships in the order of users and groups.
 func (s Set) Members() iter.Seq[Member] {
 	return func(yield func(Member) bool) {
 		s.groups.walk(func(ofUser *radix[Member]) bool { return ofUser.walk(yield) })

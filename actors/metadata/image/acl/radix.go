@@ -45,7 +45,8 @@ func (t *radix[V]) get(key string) (none V) {
 	return none
 }
 
-// prefixesOf visits the keys with which a text begins, shortest first. It yields their lengths and values.
+// prefixesOf iterates over the keys with which a text begins, shortest first. It yields their lengths and
+// values.
 func (t *radix[V]) prefixesOf(text string) iter.Seq2[int, V] {
 	return func(yield func(int, V) bool) {
 		for n, length := t, 0; n != nil && strings.HasPrefix(text[length:], n.label); n, _ = n.child(text[length]) {
@@ -57,7 +58,7 @@ func (t *radix[V]) prefixesOf(text string) iter.Seq2[int, V] {
 	}
 }
 
-// values visits the values in the order of their keys.
+// values iterates over the values in the order of their keys.
 func (t *radix[V]) values(yield func(V) bool) { t.walk(yield) }
 
 func (t *radix[V]) walk(yield func(V) bool) bool {

@@ -55,7 +55,7 @@ func allowKey(kind ResourceType, operation Operation, principal, hostKey string)
 // Len returns the number of ACLs.
 func (s Set) Len() int { return s.count }
 
-// All visits the ACLs in the order of their patterns.
+// All iterates over the ACLs in the order of their patterns.
 func (s Set) All() iter.Seq[Binding] {
 	return s.Matching(Filter{
 		Type: kmsg.ACLResourceTypeAny, Kind: kmsg.ACLResourcePatternTypeAny,

@@ -36,19 +36,19 @@ func (who *subject) is(principal string) bool {
 	return found
 }
 
-// eachOwn visits the ACLs of a pattern that name one of the subject's principals. It walks the shorter of
-// the two lists and searches the longer one.
-func (who *subject) eachOwn(rules patternRules, visit func(principalRules)) {
+// eachOwn calls fn with the ACLs of a pattern that name one of the subject's principals. It walks the
+// shorter of the two lists and searches the longer one.
+func (who *subject) eachOwn(rules patternRules, fn func(principalRules)) {
 	if rules.len() < len(who.principals) {
 		for one := range rules.values {
 			if who.is(one.principal) {
-				visit(one)
+				fn(one)
 			}
 		}
 		return
 	}
 	for _, principal := range who.principals {
-		visit(rules.get(principal))
+		fn(rules.get(principal))
 	}
 }
 

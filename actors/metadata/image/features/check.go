@@ -25,8 +25,8 @@ type Holder struct {
 	Ranges Ranges
 }
 
-// Check tells in Kafka's words why an update is refused, or "". Levels are those finalized now, proposed
-// those after the whole request.
+// Check returns Kafka's message for an invalid update, or "" for a valid one. levels are the finalized
+// levels, and proposed the levels after the whole request.
 func Check(u Update, levels, proposed map[string]int32, holders []Holder) string {
 	invalid := func(reason string) string {
 		return fmt.Sprintf("Invalid update version %d for feature %s. %s", u.Level, u.Name, reason)
@@ -94,7 +94,7 @@ func checkMetadata(u Update, current int32) string {
 	return fmt.Sprintf("Unsupported metadata.version downgrade from %d to %d. %s", current, u.Level, reason)
 }
 
-// eligibleNeeds is the level of metadata.version that Kafka wants below the first one of EligibleVersion.
+// eligibleNeeds is the level of metadata.version that Kafka requires for EligibleVersion 1.
 const eligibleNeeds = 23
 
 func dependencies(u Update, proposed map[string]int32) string {

@@ -1,8 +1,8 @@
 // Package features lists the features of a cluster (KIP-584) with their levels: those that this program
 // supports, and the one at which a new cluster begins.
 //
-// A level is a promise of the whole cluster. A command of the metadata log finalizes it once every broker
-// supports it, and ApiVersions tells clients.
+// A finalized level applies to the whole cluster. A command of the metadata log finalizes it once every
+// broker supports it, and the ApiVersions response reports it to clients.
 //
 //	feature              level  means
 //	metadata.version     7-33   Kafka's releases 3.3 to 4.4, by what their metadata can hold; here it only
@@ -14,7 +14,7 @@
 //	eligible.leader.     1      the leader has all acknowledged records (KIP-966), at every level
 //	 replicas.version
 //	share.version        1      share groups (KIP-932); never 0 again, since partitions keep their state
-//	                     2      topics for records that could not be processed (KIP-1191)
+//	                     2      dead-letter queues for share groups (KIP-1191)
 //	streams.version      1      the broker assigns the tasks of Kafka Streams (KIP-1071)
 //
 // A cluster may have brokers of two versions. Finalized levels stay until an operator raises them. A level is
@@ -23,4 +23,7 @@
 //
 // The list is that of Kafka 4.4. The package is pure and does not know which levels are finalized; the image
 // does. Any package above storage may import it.
+//
+// The types that are reachable from local.Options keep their exported names.
+// This package is not part of the supported API.
 package features

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// The names of the features that are served.
+// The names of the supported features.
 const (
 	MetadataVersion    = "metadata.version"
 	TransactionVersion = "transaction.version"
@@ -17,7 +17,7 @@ const (
 	StreamsVersion     = "streams.version"
 )
 
-// The highest levels that this program serves.
+// The highest levels that this program supports.
 const (
 	metadataVersionServed    = 33 // Kafka calls it 4.4-IV2
 	transactionVersionServed = 2
@@ -34,11 +34,11 @@ const (
 	oldestMetadataRelease = "3.3-IV3"
 )
 
-// Range is the levels of a feature that a broker serves, both included. The zero value serves level 0 only,
-// which is to say that the feature is off.
+// Range is the inclusive range of levels of a feature that a broker supports. The zero value supports only
+// level 0, at which the feature is off.
 type Range struct{ Min, Max int32 }
 
-// Has tells whether a level is in the range.
+// Has reports whether a level is in the range.
 func (r Range) Has(level int32) bool { return level >= r.Min && level <= r.Max }
 
 // String formats a range as Kafka does.
@@ -49,13 +49,13 @@ func (r Range) String() string {
 	return fmt.Sprintf("%d-%d", r.Min, r.Max)
 }
 
-// Ranges are the levels that a broker serves, by feature.
+// Ranges holds the levels that a broker supports, by feature.
 type Ranges map[string]Range
 
 // Names returns the features of the ranges in order.
 func (r Ranges) Names() []string { return slices.Sorted(maps.Keys(r)) }
 
-// Supported returns what this program serves. The map is the caller's.
+// Supported returns the levels that this program supports. The map belongs to the caller.
 func Supported() Ranges {
 	return Ranges{
 		MetadataVersion:    {oldestMetadataVersion, metadataVersionServed},
@@ -69,13 +69,14 @@ func Supported() Ranges {
 }
 
 // Format is a feature that brokers report to each other but not to clients: the newest format of metadata
-// commands, snapshots and questions that they can read. A broker that does not report it reads format 1.
+// commands, snapshots and forwarded requests that they can read. A broker that does not report it reads
+// format 1.
 //
-//	format  brings
+//	format  adds
 //	1       what every version reads
-//	2       witnesses; founders that are named by the members of a group
-//	3       users, quotas and delegation tokens; what a new cluster begins with of them
-//	4       what clients are asked to report
+//	2       witnesses; unclean recovery based on replica states
+//	3       users, quotas and delegation tokens; the first user of a new cluster
+//	4       client metrics subscriptions
 //	5       tiered storage; topics that are restored with their ids
 //	6       backups of records; topics that are closed to clients during their restore
 //	7       members of groups; groups in delegation tokens; ACLs for groups and ranges are enforced

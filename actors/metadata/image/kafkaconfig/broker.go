@@ -127,11 +127,11 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 	},
 	{
 		Name: ConsumerAssignors, Type: List, Default: "uniform,range",
-		Doc: "Assignors that members of the newer protocol may choose from; the first is the default.",
+		Doc: "Assignors that members of the KIP-848 protocol may choose from; the first is the default.",
 	},
 	{
 		Name: ConsumerHeartbeat, Type: Int, Default: "5000", accept: atLeast(1),
-		Doc: "How often members of the newer protocol are told to send heartbeats.",
+		Doc: "How often members of the KIP-848 protocol are told to send heartbeats.",
 	},
 	{
 		Name: ConsumerMaxHeartbeat, Type: Int, Default: "15000", accept: atLeast(1),
@@ -151,7 +151,7 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 	},
 	{
 		Name: ConsumerMaxSize, Type: Int, Default: "2147483647", accept: atLeast(1),
-		Doc: "Most members in a group of the newer protocol.",
+		Doc: "Most members in a group of the KIP-848 protocol.",
 	},
 	{
 		Name: ConsumerMigration, Type: String, Default: "bidirectional",
@@ -159,7 +159,7 @@ var Broker = newTable(slices.Concat(topicDefaults(), tuning(), absent(), forGrou
 	},
 	{
 		Name: ConsumerSession, Type: Int, Default: "45000", accept: atLeast(1),
-		Doc: "A member of the newer protocol that sends nothing for this long is removed.",
+		Doc: "A member of the KIP-848 protocol that sends nothing for this long is removed.",
 	},
 	{
 		Name: FollowerThrottle, Type: Long, Default: maxInt64, Dynamic: true, Hidden: true, accept: atLeast(0),

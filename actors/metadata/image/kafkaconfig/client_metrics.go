@@ -16,7 +16,7 @@ const (
 	ReportingMatch  = "match"
 )
 
-// ClientMetrics holds the configs that say what clients are asked to report (KIP-714).
+// ClientMetrics holds the configs of a client metrics subscription (KIP-714).
 var ClientMetrics = newTable([]Definition{
 	{
 		Name: ReportedMetrics, Type: List,
@@ -33,7 +33,7 @@ var ClientMetrics = newTable([]Definition{
 	},
 })
 
-// ClientAttributes are what clients can be told apart by, under the names that match has for them.
+// ClientAttributes lists the attributes by which the match config of a subscription can select clients.
 var ClientAttributes = []string{
 	"client_instance_id", "client_id", "client_software_name", "client_software_version",
 	"client_source_address",
@@ -103,9 +103,9 @@ func ResolveClientMetrics(configs map[string]string, d *Definition) Entry {
 	return Layers{}.resolve(d, configs, SourceClientMetrics)
 }
 
-// Report is what the configs of a subscription ask for.
+// Report is a parsed client metrics subscription.
 type Report struct {
-	Metrics  []string // beginnings of names
+	Metrics  []string // prefixes of metric names
 	Interval time.Duration
 	match    map[string]*regexp.Regexp // by attribute
 }
@@ -128,7 +128,7 @@ func ReportOf(configs map[string]string) Report {
 	return r
 }
 
-// Matches tells whether a client with these attributes is asked.
+// Matches reports whether the subscription applies to a client with these attributes.
 func (r *Report) Matches(attributes map[string]string) bool {
 	for name, expression := range r.match {
 		if !expression.MatchString(attributes[name]) {

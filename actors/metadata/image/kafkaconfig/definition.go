@@ -56,7 +56,7 @@ type Definition struct {
 	acceptList bool // accept is about each element of a list
 }
 
-// Sensitive tells whether values must not be shown.
+// Sensitive reports whether values must not be shown.
 func (d *Definition) Sensitive() bool { return d.Type == Password }
 
 // Documentation returns the purpose of the config, and says so if it has no effect.

@@ -1,6 +1,6 @@
 // Package kafkaconfig describes the topic, group and broker configs of Kafka that this broker knows. That is
 // every topic config of Kafka 4.3, the group configs for consumers and share groups, and the broker configs,
-// each with type, default, rule, documentation, and what it really does here.
+// each with its type, default, validation rule, documentation, and its effect on this broker:
 //
 //	active   changes what the broker does
 //	inert    accepted, stored and described without effect, since tools copy the configs of other clusters;
@@ -16,8 +16,11 @@
 //	built in                           DEFAULT_CONFIG
 //
 // A group config is looked up in the same way, with the group's own value (GROUP_CONFIG) in place of the
-// topic's. What clients are asked to report about themselves (client metrics) has its own values or defaults.
+// topic's. A client metrics subscription (KIP-714) has only its own values and the built-in defaults.
 //
 // The package is pure: it knows no actor and keeps no state. Imported by actors/metadata, actors/partition,
 // the request packages and actors/broker.
+//
+// The types that are reachable from local.Options keep their exported names.
+// This package is not part of the supported API.
 package kafkaconfig

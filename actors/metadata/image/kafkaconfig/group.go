@@ -18,12 +18,12 @@ var Group = newTable(slices.Concat(shareGroups(), streamsGroups(), []Definition{
 	{
 		Name: GroupHeartbeat, Type: Int, Default: "5000", accept: atLeast(1),
 		Synonyms: []Synonym{{Name: ConsumerHeartbeat}},
-		Doc:      "How often members of the newer protocol are told to send heartbeats.",
+		Doc:      "How often members of the KIP-848 protocol are told to send heartbeats.",
 	},
 	{
 		Name: GroupSession, Type: Int, Default: "45000", accept: atLeast(1),
 		Synonyms: []Synonym{{Name: ConsumerSession}},
-		Doc:      "A member of the newer protocol that sends nothing for this long is removed.",
+		Doc:      "A member of the KIP-848 protocol that sends nothing for this long is removed.",
 	},
 	{
 		Name: "consumer.assignment.interval.ms", Type: Int, Default: "0", Effect: Fixed, accept: atLeast(0),
@@ -35,10 +35,10 @@ var Group = newTable(slices.Concat(shareGroups(), streamsGroups(), []Definition{
 	},
 }))
 
-// forGroups are the broker configs for groups of the newer types.
+// forGroups returns the broker configs for share groups and streams groups.
 func forGroups() []Definition { return slices.Concat(shareBrokers(), streamsBrokers()) }
 
-// groupBound are the broker configs that bound a group config, empty for none.
+// groupBound names a group config and the broker configs with its minimum and maximum, which may be empty.
 type groupBound struct{ name, low, high string }
 
 var groupBounds = slices.Concat(shareBounds(), streamsBounds(), []groupBound{

@@ -8,13 +8,13 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// The values of local.retention.* that are no amount.
+// The special values of local.retention.*.
 const (
 	unlimited = -1
 	asTotal   = -2
 )
 
-// IsTiered tells whether a topic with these configs of its own has tiered storage. Brokers have no default
+// IsTiered reports whether a topic with these configs of its own has tiered storage. Brokers have no default
 // for that.
 func IsTiered(configs map[string]string) bool { return isTrue(configs[RemoteStorage]) }
 
@@ -23,8 +23,7 @@ func Uploads(configs map[string]string) bool {
 	return IsTiered(configs) && !isTrue(configs[RemoteCopyDisable])
 }
 
-// BackupChoice returns what a topic with these configs of its own says about backups of its records, and
-// whether it says anything.
+// BackupChoice returns the value of remote.backup.enable in a topic's own configs, and whether it is set.
 func BackupChoice(configs map[string]string) (included, set bool) {
 	value, set := configs[RemoteBackup]
 	return isTrue(value), set
@@ -32,8 +31,8 @@ func BackupChoice(configs map[string]string) (included, set bool) {
 
 func isTrue(value string) bool { return strings.EqualFold(strings.TrimSpace(value), "true") }
 
-// tier adds what the log of a tiered topic works with. As in Kafka, local retention holds also where the
-// cleanup policy deletes nothing.
+// tier adds the tiered storage settings to a log's configuration. As in Kafka, local retention applies even
+// if the cleanup policy deletes nothing.
 func (l Layers) tier(c *partitionlog.Config) {
 	c.Uploads = !isTrue(l.TopicValue(RemoteCopyDisable))
 	if c.LocalRetentionBytes = l.topicInt(LocalRetentionBytes); c.LocalRetentionBytes == asTotal {

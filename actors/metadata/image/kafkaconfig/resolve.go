@@ -23,7 +23,7 @@ const (
 	SourceGroup         Source = 8
 )
 
-// Layers are the places where values come from, in the order of preference.
+// Layers holds the sources of config values, in the order of precedence.
 type Layers struct {
 	Topic   map[string]string // the topic's own
 	Group   map[string]string // the consumer group's own
@@ -54,7 +54,7 @@ type Entry struct {
 	Value      string // in the unit of the definition
 	Unset      bool   // there is no value
 	Source     Source
-	Candidates []Value // all layers that have a value, the one that counts first
+	Candidates []Value // the values of all layers, the effective one first
 }
 
 // ResolveTopic finds the value of a topic config.
@@ -117,7 +117,7 @@ func (l Layers) brokerValues(t Type, names []Synonym, found []Value) []Value {
 			}
 		}
 	}
-	for i, synonym := range names { // a default in another unit is only told beside a value in the first one
+	for i, synonym := range names { // other units' defaults are listed only if the first name is
 		first := func(v Value) bool { return v.Name == names[0].Name }
 		d := Broker.Lookup(synonym.Name)
 		if d != nil && !d.NoDefault && (i == 0 || slices.ContainsFunc(found, first)) {
@@ -127,8 +127,9 @@ func (l Layers) brokerValues(t Type, names []Synonym, found []Value) []Value {
 	return found
 }
 
-// clusterMinInsync returns the min.insync.replicas that a cluster has without an alteration. Kafka tells it
-// as a config of all brokers, and so do we: tools that compare two clusters see no difference then.
+// clusterMinInsync returns the min.insync.replicas of a cluster in which it was never altered. It is
+// reported as a cluster-wide dynamic default, as in Kafka, so that tools that compare two clusters see no
+// difference.
 func (l Layers) clusterMinInsync() string {
 	if value, set := l.Static[MinInsyncReplicas]; set {
 		return value
@@ -162,7 +163,7 @@ func (l Layers) BrokerInt(name string) int64 { return mustInteger(name, l.Broker
 // BrokerFloat is BrokerInt for fractions.
 func (l Layers) BrokerFloat(name string) float64 { return mustFloat(name, l.BrokerValue(name)) }
 
-// BrokerBool returns the value of a broker switch.
+// BrokerBool returns the value of a boolean broker config.
 func (l Layers) BrokerBool(name string) bool { return strings.EqualFold(l.BrokerValue(name), "true") }
 
 func (l Layers) groupInt(name string) int64 { return mustInteger(name, l.groupValue(name)) }

@@ -96,7 +96,7 @@ func tidy(t Type, value string) string {
 	return strings.TrimSpace(value)
 }
 
-// normalized returns the one spelling of a value: tidy, and switches in lower case.
+// normalized returns the canonical spelling of a value: without extra blanks, and booleans in lower case.
 func normalized(t Type, value string) string {
 	value = tidy(t, value)
 	if t == Boolean {
@@ -148,7 +148,7 @@ func rate(value string) string {
 	return ""
 }
 
-// hosts refuses what is no list of client addresses with numbers.
+// hosts rejects a value that is not a list of ADDRESS:CONNECTIONS.
 func hosts(value string) string {
 	if _, err := quotas.ParseHosts(1, value); err != nil {
 		return err.Error()
@@ -178,7 +178,7 @@ func oneOf(words ...string) rule {
 	}
 }
 
-// gzipLevel is what zlib takes: a level or its own default.
+// gzipLevel accepts zlib's compression levels, and -1 for its default.
 func gzipLevel(value string) string {
 	if level, _ := strconv.Atoi(value); level != -1 && (level < 1 || level > 9) {
 		return "Value must be between 1 and 9 or equal to -1"

@@ -15,7 +15,7 @@ const (
 	ShareMaxSessions = "group.share.max.share.sessions"
 )
 
-// Names of the configs of brokers and topics about what share groups cannot process.
+// Names of the broker and topic configs for the dead-letter queues of share groups (KIP-1191).
 const (
 	DeadLettersCreate  = "errors.deadletterqueue.auto.create.topics.enable"
 	DeadLettersPrefix  = "errors.deadletterqueue.topic.name.prefix"
@@ -38,12 +38,12 @@ const (
 	ShareCopies      = "errors.deadletterqueue.copy.record.enable"
 )
 
-// shareNumber is a config that a group has with a default and bounds of the broker.
+// shareNumber defines a numeric share group config whose default and bounds are broker configs.
 type shareNumber struct {
 	name      string
 	standard  int64
-	low, high int64 // bounds of groups, as long as the broker has no others
-	least     int64 // that makes sense
+	low, high int64 // defaults of the broker's minimum and maximum
+	least     int64 // the smallest valid value
 	doc       string
 }
 
@@ -66,11 +66,11 @@ var shareNumbers = []shareNumber{
 	},
 	{
 		name: ShareDeliveries, standard: 5, low: 2, high: 10, least: 1,
-		doc: "How often a record is handed out before it is put aside.",
+		doc: "Maximum number of delivery attempts before a record is archived.",
 	},
 	{
 		name: ShareLocks, standard: 2000, low: 100, high: 4000, least: 1,
-		doc: "Most records of a partition that a share group may have in flight.",
+		doc: "Most records of a partition that a share group may have acquired at once.",
 	},
 }
 
@@ -149,7 +149,7 @@ func shareGroups() []Definition {
 		},
 		{
 			Name: ShareDeadLetters, Type: String, Default: "", accept: deadLetters,
-			Doc: "Topic that gets the records that a share group puts aside; empty: none.",
+			Doc: "Dead-letter topic for the records that a share group cannot process; empty: none.",
 		},
 		{
 			Name: ShareCopies, Type: Boolean, Default: "false",
@@ -177,7 +177,7 @@ func deadLetters(value string) string {
 // Start says where a share group begins to read a partition.
 type Start struct {
 	Earliest bool
-	Since    time.Duration // not 0: with the records of this time
+	Since    time.Duration // if not 0, start this long before now
 }
 
 const byDuration = "by_duration:"
@@ -221,14 +221,14 @@ type Share struct {
 	Session, Heartbeat, Interval time.Duration
 	MaxSize                      int           // members
 	MaxSessions                  int           // of all groups on the broker
-	Lock                         time.Duration // of a record
-	Deliveries                   int16         // of a record, at most
-	Locks                        int           // records in flight of a partition, at most
+	Lock                         time.Duration // duration of an acquisition lock
+	Deliveries                   int16         // delivery count limit
+	Locks                        int           // limit on record locks per share-partition
 	Start                        Start
-	Committed                    bool // it reads no record of an open or aborted transaction
+	Committed                    bool // the isolation level is read_committed
 	Renewals                     bool
-	DeadLetters                  string // topic; empty: none
-	Copies                       bool   // into that topic
+	DeadLetters                  string // the dead-letter topic, or ""
+	Copies                       bool   // whether records are copied to that topic
 }
 
 // ShareOf returns the configs of a share group as they are on a broker; own are those of the image for the

@@ -26,12 +26,12 @@ const (
 // StreamsMaxSize is the broker config that bounds the members of a streams group.
 const StreamsMaxSize = "group.streams.max.size"
 
-// streamsNumber is a number that a group has, with the broker configs that bound it, empty for none.
+// streamsNumber defines a numeric streams group config and the broker configs, if any, that bound it.
 type streamsNumber struct {
 	name      string
 	standard  int64
 	low, high streamsBound
-	least     int64 // that makes sense
+	least     int64 // the smallest valid value
 	hidden    bool  // Kafka does not describe the broker configs
 	doc       string
 }
@@ -63,20 +63,20 @@ var streamsNumbers = []streamsNumber{
 	},
 	{
 		StreamsStandbys, 0, streamsBound{}, streamsBound{"group.streams.max.standby.replicas", 2}, 0, false,
-		"How many other processes keep a copy of the state of each task.",
+		"Number of standby replicas of each task.",
 	},
 	{
 		StreamsWarmups, 2, streamsBound{}, streamsBound{"group.streams.max.warmup.replicas", 20}, 0, true,
-		"How many tasks at a time get a copy of their state where they are to go. With 0 tasks go there at once.",
+		"Most warmup replicas at a time. With 0, tasks move without warming up.",
 	},
 	{
 		StreamsOffsets, 60000, streamsBound{"group.streams.min.task.offset.interval.ms", 15000}, streamsBound{}, 1,
 		true,
-		"How often members report how far their copies are.",
+		"How often members report the changelog offsets of their tasks.",
 	},
 	{
 		StreamsLag, 10000, streamsBound{}, streamsBound{}, 0, true,
-		"How many records a copy may lack when its task becomes active there.",
+		"How many records a replica may lag when its task becomes active there.",
 	},
 }
 
@@ -102,7 +102,7 @@ func streamsBrokers() []Definition {
 		},
 		{
 			Name: "group." + StreamsTags, Type: List, Default: "", Dynamic: true,
-			Doc: "Keys of client tags by which the copies of tasks are spread. Groups can have others.",
+			Doc: "Keys of client tags by which the replicas of tasks are spread. Groups can have others.",
 		},
 	}
 	for i := range streamsNumbers {
@@ -142,7 +142,7 @@ func streamsGroups() []Definition {
 		},
 		{
 			Name: StreamsTags, Type: List, Default: "", Synonyms: []Synonym{{Name: "group." + StreamsTags}},
-			Doc: "Keys of client tags by which the copies of tasks are spread.",
+			Doc: "Keys of client tags by which the replicas of tasks are spread.",
 		},
 	}
 	for i := range streamsNumbers {

@@ -7,7 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
-// Throttled tells whether LeaderThrottled or FollowerThrottled of a topic names a replica.
+// Throttled reports whether LeaderThrottled or FollowerThrottled of a topic names a replica.
 func Throttled(topic *image.Topic, name string, partition, broker int32) bool {
 	value := topic.Configs[name]
 	if value == "" {

@@ -42,7 +42,8 @@ const (
 	TimestampLogAppendTime = "LogAppendTime"
 )
 
-// GoingOn says what operators can do about partitions whose other replicas will not come back.
+// GoingOn is the advice to operators on unclean recovery of partitions whose other replicas will not come
+// back.
 const GoingOn = "If the others are lost for good, partitions go on with what is left once their nodes are " +
 	"taken out: chronik-server cluster remove-node ID --force."
 
@@ -154,7 +155,7 @@ var Topic = newTable([]Definition{
 		Name: "max.decompressed.message.bytes", Type: Int, Default: "2147483639", Effect: Absent,
 		accept:   atLeast(1),
 		Synonyms: []Synonym{{Name: "max.decompressed.message.bytes"}},
-		Doc:      "Largest accepted batch after decompression. Here batches are decompressed piece by piece.",
+		Doc:      "Largest accepted batch after decompression. Here batches are decompressed as a stream.",
 	},
 	{
 		Name: MaxMessageBytes, Type: Int, Default: "1048588", accept: atLeast(0),

@@ -1,8 +1,8 @@
-// Package quotas holds which limits a cluster has set for whom, with the rules of Kafka (KIP-13, KIP-124,
-// KIP-546, KIP-599, KIP-612).
+// Package quotas holds the client quotas of a cluster, and resolves them by the rules of Kafka (KIP-13,
+// KIP-124, KIP-546, KIP-599, KIP-612).
 //
-// A limit is set for an Entity: a user, a client id, both, or an address, and in the place of each name may
-// stand the default. For a client that has several, the most specific one holds, for each Key by itself:
+// A quota is set for an Entity: a user, a client id, both, or an IP address. Each name may be the default
+// instead. If several entities match a client, the most specific one applies, separately for each Key:
 //
 //	1  user ann      and client id etl
 //	2  user ann      and the default client id
@@ -13,11 +13,14 @@
 //	7  client id etl
 //	8  the default client id
 //
-// Who shares a limit follows from the entity: that of a user is for all its clients together, that of the
-// default user for all clients of each user, and that of a user and a client id for those of both. A client
-// without a client id has the default one.
+// The entity also determines which clients share a quota. All clients of a user share that user's quota.
+// The quota of the default user applies to each user separately. The quota of a user and a client id is
+// shared by the clients that have both. A client without a client id matches the default client id.
 //
-// Hosts says how many connections a client address may have open, which Kafka keeps among the broker configs.
+// Hosts holds the connection limits per client address, which Kafka keeps among the broker configs.
 //
-// It measures nothing; actors/quota does. Any package above storage may import it.
+// The package does not measure or throttle; actors/quota does. Any package above storage may import it.
+//
+// The types that are reachable from local.Options keep their exported names.
+// This package is not part of the supported API.
 package quotas

@@ -18,10 +18,11 @@ const (
 // memory.
 const MaxName = 1024
 
-// Name is one part of an entity. The zero value says that the entity is not about it.
+// Name is the user, client id or IP address of an entity. The zero value means that the entity has no such
+// part.
 type Name struct {
 	kind kind
-	name string // empty but for one
+	name string // set only for a specific name
 }
 
 type kind uint8
@@ -35,17 +36,17 @@ const (
 // Default stands for all names that have no limit of their own.
 var Default = Name{kind: standard}
 
-// Named returns the part of one name.
+// Named returns the Name of one specific user, client id or address.
 func Named(name string) Name { return Name{one, name} }
 
-// Given tells whether the entity is about this part at all.
+// Given reports whether the entity has this part, as a specific name or as the default.
 func (n Name) Given() bool { return n.kind != absent }
 
 func (n Name) compare(other Name) int {
 	return cmp.Or(cmp.Compare(n.kind, other.kind), strings.Compare(n.name, other.name))
 }
 
-// Entity is who has a limit. It is comparable.
+// Entity is a quota entity: a user, a client id, both, or an IP address. It is comparable.
 type Entity struct {
 	User     Name
 	ClientID Name
@@ -58,7 +59,7 @@ type Part struct {
 	Name *string
 }
 
-// EntityOf puts an entity together. The error says why it cannot have limits: INVALID_REQUEST.
+// EntityOf builds an entity from its parts. It returns INVALID_REQUEST if they do not form a valid entity.
 func EntityOf(parts ...Part) (Entity, error) {
 	var e Entity
 	for _, part := range parts {
@@ -109,8 +110,8 @@ func (e *Entity) part(of string) *Name {
 	return nil
 }
 
-// addressOf returns an address in the one way that it is stored. Connections to a socket for both families
-// have IPv4 addresses in the clothes of IPv6, and those of a link name their interface.
+// addressOf returns the canonical form of an IP address. A dual-stack socket reports IPv4 clients as
+// IPv4-mapped IPv6 addresses, and link-local addresses carry a zone; both are removed.
 func addressOf(host string) (string, bool) {
 	address, err := netip.ParseAddr(host)
 	if err != nil {
@@ -119,7 +120,7 @@ func addressOf(host string) (string, bool) {
 	return address.Unmap().WithZone("").String(), true
 }
 
-// Parts returns what EntityOf makes the entity of.
+// Parts is the inverse of EntityOf.
 func (e Entity) Parts() []Part {
 	parts := make([]Part, 0, 2)
 	for _, of := range []string{User, ClientID, IP} {

@@ -12,7 +12,7 @@ const (
 	MatchAny                  // any name and the default
 )
 
-// Component is what a filter wants of one part of an entity.
+// Component is a filter's condition on one part of an entity.
 type Component struct {
 	Type  string
 	Match Match
@@ -63,7 +63,7 @@ func NewFilter(strict bool, components ...Component) (Filter, error) {
 	return f, nil
 }
 
-// Passes tells whether the filter picks an entity.
+// Passes reports whether the filter picks an entity.
 func (f Filter) Passes(e Entity) bool {
 	for _, c := range f.components {
 		n := *e.part(c.Type)

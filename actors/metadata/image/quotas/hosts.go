@@ -15,8 +15,8 @@ type Hosts struct {
 	others   map[netip.Addr]int
 }
 
-// ParseHosts reads Kafka's max.connections.per.ip and max.connections.per.ip.overrides, such as
-// "10.0.0.1:100,::1:5". Names of hosts are refused: nobody would notice when they move.
+// ParseHosts parses Kafka's max.connections.per.ip and max.connections.per.ip.overrides, such as
+// "10.0.0.1:100,::1:5". Host names are rejected, because a change of their address would go unnoticed.
 func ParseHosts(standard int, overrides string) (*Hosts, error) {
 	h := &Hosts{standard: standard, others: make(map[netip.Addr]int)}
 	for one := range strings.SplitSeq(overrides, ",") {
@@ -52,8 +52,9 @@ func (h *Hosts) Most(host string) int {
 	return h.standard
 }
 
-// PerHost returns a function that tells how many connections a host may have by configs that can change, and
-// parses them only then. What does not parse leaves the former in use; configs are checked when they are set.
+// PerHost returns a function that gives the connection limit of a host under the dynamic configs that read
+// returns. It parses the configs only when they change. If they do not parse, the previous ones stay in
+// use; configs are validated when they are set.
 func PerHost(read func() (standard int, overrides string)) func(host string) int {
 	type known struct {
 		standard  int

@@ -6,14 +6,15 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Key is what a limit is about. The numbers are for this process only: logs and clients have the names.
+// Key is a kind of quota. Its numeric values are private to this process: the metadata log and clients use
+// names.
 type Key uint8
 
 // The keys that exist. All are rates per second on one broker.
 const (
 	ProducerByteRate Key = iota
 	ConsumerByteRate
-	RequestPercentage // of the time of one processor
+	RequestPercentage // percent of one CPU
 	ControllerMutationRate
 	ConnectionCreationRate
 	keys // how many there are
@@ -42,8 +43,8 @@ func KeyOf(name string) (Key, bool) {
 	return 0, false
 }
 
-// Check returns the key of a name if an entity can have that limit, else the reason why not, as Kafka's
-// controller says it: INVALID_REQUEST.
+// Check returns the key of the named quota if the entity may have it with this value. Otherwise it returns
+// INVALID_REQUEST with the message of Kafka's controller.
 func Check(e Entity, name string, value float64) (Key, error) {
 	k, err := CheckKey(e, name)
 	switch {
@@ -65,7 +66,7 @@ func Check(e Entity, name string, value float64) (Key, error) {
 	return k, nil
 }
 
-// CheckKey is Check for a limit that is taken away, which has no value.
+// CheckKey is Check for the removal of a quota, which has no value.
 func CheckKey(e Entity, name string) (Key, error) {
 	k, known := KeyOf(name)
 	if ofAddress := e.IP.Given(); !known || ofAddress != (k == ConnectionCreationRate) {

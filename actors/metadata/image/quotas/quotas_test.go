@@ -97,7 +97,7 @@ func TestASetNeverChanges(t *testing.T) {
 		visited = append(visited, e)
 	}
 	if !slices.Equal(visited, []Entity{ann, bob}) {
-		t.Errorf("visited %v", visited)
+		t.Errorf("got %v", visited)
 	}
 }
 

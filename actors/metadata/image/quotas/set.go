@@ -6,8 +6,9 @@ import (
 	"github.com/benbjohnson/immutable"
 )
 
-// Set is the limits of a cluster. It never changes; any goroutine may read it. Nil is the empty one. Sets
-// that differ are different pointers, so who keeps what he has found in one sees when to look again.
+// Set holds the quotas of a cluster. It is immutable, and any goroutine may read it. A nil Set is empty.
+// Every change yields a new pointer, so a caller that caches lookups can compare pointers to invalidate its
+// cache.
 type Set struct {
 	entries *immutable.SortedMap[Entity, Values]
 	count   [keys]int // how many entities have a limit of each key
@@ -24,7 +25,7 @@ func (v Values) Of(k Key) (float64, bool) {
 	return v.of[k], v.of[k] > 0
 }
 
-// All visits the limits in the order of their keys.
+// All iterates over the limits in the order of their keys.
 func (v Values) All() iter.Seq2[Key, float64] {
 	return func(yield func(Key, float64) bool) {
 		for k, value := range v.of {
@@ -48,10 +49,10 @@ func (s *Set) Len() int {
 	return s.entries.Len()
 }
 
-// Has tells whether anybody has a limit of that key.
+// Has reports whether any entity has a quota with that key.
 func (s *Set) Has(k Key) bool { return s != nil && k < keys && s.count[k] > 0 }
 
-// All visits the entities that have limits, in a fixed order.
+// All iterates over the entities that have limits, in a fixed order.
 func (s *Set) All() iter.Seq2[Entity, Values] {
 	return func(yield func(Entity, Values) bool) {
 		if s == nil {
@@ -65,7 +66,7 @@ func (s *Set) All() iter.Seq2[Entity, Values] {
 	}
 }
 
-// Of returns what is set for an entity itself, whatever else holds for it.
+// Of returns the quotas that are set for exactly this entity, without applying defaults.
 func (s *Set) Of(e Entity) Values {
 	if s == nil {
 		return Values{}
@@ -118,13 +119,13 @@ func (s *Set) set(e Entity, k Key, value float64) *Set {
 	return &next
 }
 
-// Limit is what a client is held to.
+// Limit is the effective quota of a client.
 type Limit struct {
 	Value float64
-	Whose Entity // all clients whose limit has the same entity here use it together
+	Whose Entity // clients with the same entity here share the quota
 }
 
-// Limit returns the limit of a key that holds for a client, false if there is none. The user is the
+// Limit returns the effective quota of a client for a key, or false if there is none. user is the
 // principal's name without "User:".
 func (s *Set) Limit(user, clientID string, k Key) (Limit, bool) {
 	if !s.Has(k) {
@@ -149,8 +150,7 @@ func (s *Set) Limit(user, clientID string, k Key) (Limit, bool) {
 	return Limit{}, false
 }
 
-// LimitOfAddress returns the limit of a key that holds for what comes from an address, false if there is
-// none.
+// LimitOfAddress returns the effective quota of an IP address for a key, or false if there is none.
 func (s *Set) LimitOfAddress(host string, k Key) (Limit, bool) {
 	address, valid := addressOf(host)
 	if !valid || !s.Has(k) {

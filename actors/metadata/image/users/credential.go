@@ -10,7 +10,7 @@ import (
 // Mechanism is a SCRAM mechanism, by the number that Kafka gives it in its protocol.
 type Mechanism int8
 
-// Mechanisms.
+// The supported SCRAM mechanisms.
 const (
 	SHA256 Mechanism = 1
 	SHA512 Mechanism = 2
@@ -36,10 +36,11 @@ const (
 	MaxIterations = 16384
 )
 
-// maxSalt bounds what every broker keeps of a salt that a client has chosen; real ones have 16 to 32 bytes.
+// maxSalt bounds the size of a salt, which clients choose and every broker stores. Real ones have 16 to 32
+// bytes.
 const maxSalt = 1024
 
-// Credential is what one mechanism needs to check a password. Immutable.
+// Credential is the SCRAM credential of one user for one mechanism (RFC 5802). It is immutable.
 type Credential struct {
 	Salt       []byte
 	Iterations int32
@@ -47,25 +48,25 @@ type Credential struct {
 	ServerKey  []byte
 }
 
-// String implements fmt.Stringer. It hides the keys: passwords can be guessed by them.
+// String implements fmt.Stringer. It hides the keys, which would allow offline guessing of the password.
 func (Credential) String() string { return "[hidden]" }
 
 // GoString implements fmt.GoStringer.
 func (Credential) GoString() string { return "[hidden]" }
 
-// Account is somebody who can log in, with a credential for each mechanism.
+// Account is a user with a credential for each mechanism.
 type Account struct {
 	Name        string
 	Credentials map[Mechanism]Credential
 }
 
-// Key says whose credential it is, and what for.
+// Key identifies a credential by user and mechanism.
 type Key struct {
 	User      string
 	Mechanism Mechanism
 }
 
-// Check returns the error of a key that no credential can have, as Kafka's controller says it.
+// Check returns the error of Kafka's controller if the user name or the mechanism is invalid.
 func (k Key) Check() error {
 	switch {
 	case k.User == "":
@@ -80,7 +81,7 @@ func (k Key) Check() error {
 	return nil
 }
 
-// Check returns the error of a credential that cannot be that of a mechanism.
+// Check returns an error if the credential is invalid for mechanism m.
 func (c Credential) Check(m Mechanism) error {
 	size := m.hash()().Size()
 	switch {

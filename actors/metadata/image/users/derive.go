@@ -7,7 +7,8 @@ import (
 	"hash"
 )
 
-// FromSalted returns the credential of a salted password, which must not be kept: one can log in with it.
+// FromSalted derives a credential from a salted password. The salted password must not be stored, because
+// it is enough to authenticate.
 func FromSalted(m Mechanism, salted, salt []byte, iterations int32) Credential {
 	stored := m.hash()()
 	stored.Write(m.mac(salted, "Client Key"))

@@ -1,8 +1,11 @@
-// Package users holds who may log in, and what a cluster keeps of their passwords.
+// Package users holds the SCRAM credentials and the delegation tokens of a cluster.
 //
-// That is never the password, but what SCRAM derives from it (RFC 5802): enough to check a login, and not
-// enough to log in with. It does not check logins; actors/login does.
+// The cluster never stores a password, only the keys that SCRAM derives from it (RFC 5802). They are enough
+// to verify a client, but not to authenticate as one. SASL authentication itself is in actors/login.
 //
-// A user has a credential for each mechanism (KIP-554), with a salt and iterations of its own. Credentials
-// show nothing of themselves when they are printed. Any package above protocol may import it.
+// A user has one credential for each mechanism (KIP-554), with its own salt and iteration count.
+// Credentials are redacted when they are printed. Any package above protocol may import this package.
+//
+// The types that are reachable from local.Options keep their exported names.
+// This package is not part of the supported API.
 package users

@@ -8,7 +8,8 @@ import (
 	"github.com/benbjohnson/immutable"
 )
 
-// Set is the users of a cluster. It never changes; any goroutine may read it. The zero value is empty.
+// Set holds the SCRAM credentials of a cluster. It is immutable, and any goroutine may read it. The zero
+// value is empty.
 type Set struct {
 	credentials *immutable.SortedMap[Key, Credential] // nil: none
 }
@@ -36,7 +37,7 @@ func (s Set) Find(user string, m Mechanism) (Credential, bool) {
 	return s.credentials.Get(Key{user, m})
 }
 
-// All visits the credentials in the order of users and mechanisms.
+// All iterates over the credentials in the order of users and mechanisms.
 func (s Set) All() iter.Seq2[Key, Credential] {
 	return func(yield func(Key, Credential) bool) {
 		if s.credentials == nil {

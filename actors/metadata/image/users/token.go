@@ -16,16 +16,16 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Token is a delegation token (KIP-48): whoever has its HMAC acts as its owner. Immutable. Times are in
-// milliseconds since 1970.
+// Token is a delegation token (KIP-48): a client that has its HMAC authenticates as its owner. It is
+// immutable. Times are Unix milliseconds.
 type Token struct {
 	ID        string
 	Owner     string   // with its type: "User:ann"
-	Requester string   // who had it made, and may have been somebody else
-	Renewers  []string // who may change its end, as the owner may
+	Requester string   // the principal that created it, which need not be the owner
+	Renewers  []string // principals that may renew or expire it, besides the owner
 	Issued    int64
 	Expires   int64
-	Last      int64 // until when it can be renewed
+	Last      int64 // the end of its maximum lifetime
 	// Digest is the hash of the HMAC, by which a token is found. The HMAC itself is stored nowhere.
 	Digest      []byte
 	Credentials map[Mechanism]Credential // with the HMAC in base 64 as the password
@@ -41,7 +41,8 @@ const (
 	maxGroupBytes = 64 << 10 // of all names together
 )
 
-// TokenHMAC returns what a client has of a token: it follows from the id and the secret of the configuration.
+// TokenHMAC returns the HMAC with which a client authenticates, derived from the token id and the
+// configured secret.
 func TokenHMAC(secret, id string) []byte {
 	mac := hmac.New(sha512.New, []byte(secret))
 	mac.Write([]byte(id))
@@ -54,20 +55,21 @@ func DigestOf(hmac []byte) []byte {
 	return sum[:]
 }
 
-// Of tells whether a token was made with a secret. Another secret ends all tokens.
+// Of reports whether the token was created with secret. Changing the secret invalidates all tokens.
 func (t Token) Of(secret string) bool {
 	return secret != "" && hmac.Equal(t.Digest, DigestOf(TokenHMAC(secret, t.ID)))
 }
 
-// Expired tells whether nobody can log in with a token any more.
+// Expired reports whether the token has expired at the time now, in Unix milliseconds.
 func (t Token) Expired(now int64) bool { return t.Expires < now || t.Last < now }
 
-// BelongsTo tells whether a principal may see the token and change its end.
+// BelongsTo reports whether principal is the owner or a renewer, and so may describe, renew and expire the
+// token.
 func (t Token) BelongsTo(principal string) bool {
 	return t.Owner == principal || slices.Contains(t.Renewers, principal)
 }
 
-// Check returns the error of what cannot be a token.
+// Check returns an error if the token is malformed or exceeds a size limit.
 func (t Token) Check() error {
 	for _, text := range append([]string{t.ID, t.Owner, t.Requester}, t.Renewers...) {
 		if text == "" || len(text) > maxName || !utf8.ValidString(text) {
@@ -99,7 +101,7 @@ type Tokens struct {
 	byID *immutable.SortedMap[string, Token] // nil: none
 }
 
-// Len returns the number of tokens, those included that have expired and are still there.
+// Len returns the number of tokens, including expired ones that have not been removed yet.
 func (s Tokens) Len() int {
 	if s.byID == nil {
 		return 0
@@ -115,7 +117,8 @@ func (s Tokens) Find(id string) (Token, bool) {
 	return s.byID.Get(id)
 }
 
-// Valid returns a token with which somebody can log in now.
+// Valid returns the token with the given id, and whether it exists, is unexpired and was created with
+// secret.
 func (s Tokens) Valid(id, secret string, now time.Time) (Token, bool) {
 	t, found := s.Find(id)
 	return t, found && !t.Expired(now.UnixMilli()) && t.Of(secret)
@@ -131,7 +134,7 @@ func (s Tokens) ByDigest(digest []byte) (Token, bool) {
 	return Token{}, false
 }
 
-// All visits the tokens in the order of their ids.
+// All iterates over the tokens in the order of their ids.
 func (s Tokens) All() iter.Seq[Token] {
 	return func(yield func(Token) bool) {
 		if s.byID == nil {

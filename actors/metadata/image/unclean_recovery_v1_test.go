@@ -18,10 +18,10 @@ func lose(id image.TopicID, lost int32, brokers []int32) *metadatapb.Command {
 
 // TestLostMajorityGetsAnotherGroup loses brokers, reassigns and completes at random. A partition has another group
 // exactly when its old one may wait for the lost for ever; that one has a new number and begins in a later term;
-// nobody who is lost is among its founders; and every image on the way survives its snapshot.
+// nobody who is lost is among its initial voters; and every image on the way survives its snapshot.
 func TestLostMajorityGetsAnotherGroup(t *testing.T) {
 	seed := seedOf(t)
-	anew := 0
+	recovered := 0
 	for k := range uint64(10) {
 		rng := rand.New(rand.NewPCG(seed, k))
 		i, _ := apply(t, cluster(t, 5), create("a", topicID(1), nil, []int32{1, 2, 3}))
@@ -54,20 +54,20 @@ func TestLostMajorityGetsAnotherGroup(t *testing.T) {
 			if after.Group == before.Group {
 				continue
 			}
-			anew++
+			recovered++
 			if slices.Contains(groups, after.Group) || after.FirstTerm() <= before.FirstTerm() ||
 				after.Former[0] != before.Group || len(after.Founders) > 2 {
 				t.Fatalf("seed %d, step %d: %+v after %+v", seed, step, after, before)
 			}
 			groups = append(groups, after.Group)
-			for _, founder := range after.Founders {
-				if founder.Broker() == lost || !founder.Founder() {
-					t.Fatalf("seed %d, step %d: %x founds after %+v lost %d", seed, step, founder, before, lost)
+			for _, voter := range after.Founders {
+				if voter.Broker() == lost || !voter.Founder() {
+					t.Fatalf("seed %d, step %d: %x is a seed after %+v lost %d", seed, step, voter, before, lost)
 				}
 			}
 		}
 	}
-	if anew == 0 {
+	if recovered == 0 {
 		t.Fatal("no partition got another group: the test proves nothing")
 	}
 }

@@ -6,14 +6,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Question asks for the permission for one operation.
+// Question is an authorization request: a client, and the operation that it wants to perform.
 type Question struct {
 	Principal, Host string
 	Operation       Operation
 	Groups          Groups // The groups that the client's token claims. Stored memberships count in addition.
 }
 
-// Reason says what has decided a question. Its values are printed by acl explain --json.
+// Reason is the ground for a Decision. Its values are printed by acl explain --json.
 type Reason string
 
 // The reasons, in the order of their precedence. The first two come from the broker's configuration.
@@ -26,7 +26,7 @@ const (
 	NoRule      Reason = "no_rule"
 )
 
-// Decision answers a question.
+// Decision is the result of authorizing a Question.
 type Decision struct {
 	Allowed   bool
 	Reason    Reason
@@ -34,7 +34,8 @@ type Decision struct {
 	SuperUser string   // Set with SuperUser: the principal of the configuration that has matched.
 }
 
-// Allows reports whether a client may use a resource. The answer is unruled where no ACL is about it.
+// Allows reports whether a client may perform an operation on a resource. If the resource has no ACL at
+// all, it returns unruled (allow.everyone.if.no.acl.found).
 func (s Set) Allows(q Question, on Resource, unruled bool) bool {
 	return s.Decide(q, on, unruled).Allowed
 }
@@ -65,7 +66,8 @@ func (s Set) AllowsSome(q Question, kind ResourceType) bool {
 	return s.Allows(q, Probe(kind), false) || s.cachedMatch(query{q, Resource{Type: kind}, true}).rule != nil
 }
 
-// DependsOnHost reports whether an ACL for certain hosts is about the question, whatever its host is.
+// DependsOnHost reports whether a host-specific ACL covers the principal, operation and resource, whatever
+// q.Host is.
 func (s Set) DependsOnHost(q Question, on Resource) (depends bool) {
 	who := s.cachedSubject(q)
 	s.eachCovering(Pattern{on, kmsg.ACLResourcePatternTypeLiteral}, func(rules patternRules) {
@@ -80,7 +82,7 @@ func (s Set) DependsOnHost(q Question, on Resource) (depends bool) {
 	return depends
 }
 
-// match is what the ACLs say about a question.
+// match is the result of looking up the ACLs for a Question.
 type match struct {
 	rule  *Binding // A DENY that applies, else an ALLOW that applies, else nil.
 	ruled bool     // The resource has an ACL, for whichever principal.
@@ -109,14 +111,15 @@ func (m *match) add(own principalRules, who *subject, operation Operation) {
 	}
 }
 
-// eachCovering visits the ACLs of the patterns that cover all resources of p, the widest pattern first.
-func (s Set) eachCovering(p Pattern, visit func(patternRules)) {
-	visit(s.byResource.get(Resource{p.Type, wildcard}.key()).literal)
+// eachCovering calls fn with the ACLs of each pattern that covers all resources of p, the widest pattern
+// first.
+func (s Set) eachCovering(p Pattern, fn func(patternRules)) {
+	fn(s.byResource.get(Resource{p.Type, wildcard}.key()).literal)
 	key := p.key()
 	for length, rules := range s.byResource.prefixesOf(key) {
-		visit(rules.prefixed)
+		fn(rules.prefixed)
 		if length == len(key) && p.Kind == kmsg.ACLResourcePatternTypeLiteral {
-			visit(rules.literal)
+			fn(rules.literal)
 		}
 	}
 }

@@ -1,0 +1,68 @@
+package image_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+)
+
+// forceReconfigure is what follows from what the members of the group of a partition have told.
+func forceReconfigure(id image.TopicID, s *metadatapb.Succession, brokers ...int32) *metadatapb.Command {
+	command := reassign(id, brokers)
+	command.GetReassignPartitions().GetPartitions()[0].Succession = s
+	return command
+}
+
+func TestTheNewGroupStartsWithTheNamedSeeds(t *testing.T) {
+	i, _ := apply(t, cluster(t, 5), create("a", topicID(1), nil, []int32{1, 2, 3}))
+	before := i.Topic("a").Partitions[0]
+	seeds := []uint64{uint64(before.Replicas[2]), uint64(before.Replicas[0])}
+	i, event := apply(t, i, forceReconfigure(topicID(1), &metadatapb.Succession{Group: uint64(before.Group), Found: true, Heirs: seeds}, 1, 4, 5))
+	after := i.Topic("a").Partitions[0]
+	if !slices.Equal(image.BrokersOf(after.Founders), []int32{3, 1}) || !slices.Equal(image.BrokersOf(after.Target()), []int32{1, 4, 5}) ||
+		after.Former[0] != before.Group || after.Group == before.Group || after.FirstTerm() <= before.FirstTerm() {
+		t.Errorf("got %+v after %+v", after, before)
+	}
+	if got := event.(image.PartitionsReassigned).Refounded; len(got) != 1 || !slices.Equal(got[0].Kept, []int32{3, 1}) {
+		t.Errorf("got %+v", got)
+	}
+	if !slices.Equal(image.BrokersOf(restored(t, encoded(t, i.Snapshot())).Topic("a").Partitions[0].Founders), []int32{3, 1}) {
+		t.Error("the snapshot has other initial voters")
+	}
+}
+
+// TestStaleOrMalformedReconfigurationsAreRejected: the image decides nothing, and takes nothing else.
+func TestStaleOrMalformedReconfigurationsAreRejected(t *testing.T) {
+	i, _ := apply(t, cluster(t, 5), create("a", topicID(1), nil, []int32{1, 2, 3}))
+	i, _ = apply(t, i, reassign(topicID(1), []int32{1, 2, 4}))
+	p := i.Topic("a").Partitions[0]
+	group, first, leaves := uint64(p.Group), uint64(p.Replicas[0]), uint64(p.Removing[0])
+	for name, command := range map[string]*metadatapb.Command{
+		"another group":               forceReconfigure(topicID(1), &metadatapb.Succession{Group: group + 1, Found: true}, 1),
+		"a seed that is none":         forceReconfigure(topicID(1), &metadatapb.Succession{Group: group, Found: true, Heirs: []uint64{5 << 32}}, 1),
+		"a seed twice":                forceReconfigure(topicID(1), &metadatapb.Succession{Group: group, Found: true, Heirs: []uint64{first, first}}, 1),
+		"a seed that is lost":         forceReconfigure(topicID(1), &metadatapb.Succession{Group: group, Found: true, Lost: []uint64{leaves}, Heirs: []uint64{leaves}}, 1),
+		"three seeds":                 forceReconfigure(topicID(1), &metadatapb.Succession{Group: group, Found: true, Heirs: numbers(p.Replicas[:3])}, 1),
+		"seeds of a group that stays": forceReconfigure(topicID(1), &metadatapb.Succession{Group: group, Heirs: []uint64{first}}),
+		"one that stays is lost":      forceReconfigure(topicID(1), &metadatapb.Succession{Group: group, Lost: []uint64{first}}),
+		"no place to be":              forceReconfigure(topicID(1), &metadatapb.Succession{Group: group, Found: true}),
+	} {
+		if next, event := i.Apply(command); next.Topic("a") != i.Topic("a") {
+			t.Errorf("%s: got %+v", name, event)
+		}
+	}
+	i, _ = apply(t, i, forceReconfigure(topicID(1), &metadatapb.Succession{Group: group, Lost: []uint64{leaves}}))
+	i, _ = apply(t, i, forceReconfigure(topicID(1), &metadatapb.Succession{Group: group, Lost: []uint64{leaves}}))
+	if got := i.Topic("a").Partitions[0]; !slices.Equal(got.Lost, p.Removing) || got.Group != p.Group {
+		t.Errorf("got %+v, want the replica on broker 3 lost", got)
+	}
+}
+
+func numbers(replicas []image.ReplicaID) (ids []uint64) {
+	for _, replica := range replicas {
+		ids = append(ids, uint64(replica))
+	}
+	return ids
+}
