@@ -184,7 +184,7 @@ func TestThreeNodesBecomeTwo(t *testing.T) {
 		if err == nil {
 			return lab.Permanent(fmt.Errorf("the node was removed: %s", out))
 		}
-		if !strings.Contains(out, "1 partitions would have one copy less each, those of the topics three") {
+		if !strings.Contains(out, "1 partitions would have one replica less each, those of the topics three") {
 			return fmt.Errorf("%w: %s", err, out)
 		}
 		return nil

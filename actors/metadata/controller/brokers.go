@@ -36,7 +36,7 @@ func (p *Planner) registerBroker(tail *image.Image, r RegisterBroker) (*metadata
 		return nil, refuse(protocol.InvalidRegistration, "Broker %d was removed from the cluster: "+
 			"empty its data directory to let it join again.", r.ID)
 	}
-	if err := fitting(tail, r.Features); err != nil {
+	if err := checkFeatureLevels(tail, r.Features); err != nil {
 		return nil, err
 	}
 	return &metadatapb.Command{Kind: &metadatapb.Command_RegisterBroker{RegisterBroker: registration(r)}}, nil
@@ -57,9 +57,9 @@ func registration(r RegisterBroker) *metadatapb.RegisterBroker {
 	return register
 }
 
-// mayRunOn tells whether a broker still runs on the directory with which it registers in place of another
-// one. The asker may be gone by now, and the broker back on its old disk. A broker that has moved to another
-// address cannot be reached before it is registered there.
+// mayRunOn reports whether a broker still runs on the new data directory that its registration names. The
+// process that sent the registration may have ended, and the broker may be back on its old disk. A broker
+// with a new address is accepted unseen, because it cannot be reached until that address is registered.
 func (p *Planner) mayRunOn(known *image.Broker, r RegisterBroker) bool {
 	if p.cluster.Directory == nil {
 		return true
@@ -68,7 +68,7 @@ func (p *Planner) mayRunOn(known *image.Broker, r RegisterBroker) bool {
 	return up && now == image.TopicID(r.Directory).String() || !up && known.Raft != r.Raft
 }
 
-// runsOn tells whether a broker is running on a data directory now.
+// runsOn reports whether a broker is running on a data directory now.
 func (p *Planner) runsOn(id int32, directory [16]byte) bool {
 	if p.cluster.Directory == nil {
 		return false
@@ -77,9 +77,9 @@ func (p *Planner) runsOn(id int32, directory [16]byte) bool {
 	return up && now == image.TopicID(directory).String()
 }
 
-// there tells whether a broker runs with the directory that the image knows. While it waits to join with an
-// empty directory, its replicas are as unavailable as if it were off.
-func (p *Planner) there(id int32, known *image.Broker) bool {
+// available reports whether a broker runs on its registered data directory. While a broker waits to join
+// with an empty directory, its replicas are as unavailable as if it were down.
+func (p *Planner) available(id int32, known *image.Broker) bool {
 	if !p.alive(id) || known == nil || p.cluster.Directory == nil {
 		return p.alive(id)
 	}
@@ -136,7 +136,7 @@ func (p *Planner) formCluster(tail *image.Image, r FormCluster) (*metadatapb.Com
 		return nil, refuse(protocol.InvalidRequest, "A cluster id is a text of at least one character.")
 	}
 	form := &metadatapb.FormCluster{ClusterId: r.ClusterID, Features: r.Features, Founders: r.Founders}
-	if err := p.begins(form, r.First); err != nil {
+	if err := p.addFirstUser(form, r.First); err != nil {
 		return nil, err
 	}
 	return &metadatapb.Command{Kind: &metadatapb.Command_FormCluster{FormCluster: form}}, nil

@@ -10,8 +10,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 )
 
-// EncodeRequest returns a request as it travels to the broker that leads the metadata log, or false if it is
-// one that no other broker is asked for, such as FormCluster.
+// EncodeRequest encodes a request for forwarding to the controller, the leader of the metadata log. It
+// returns false for requests that are never forwarded, such as FormCluster.
 func EncodeRequest(request any) (*metadatapb.Question, bool) {
 	switch r := request.(type) {
 	case CreateTopic:
@@ -77,10 +77,10 @@ func encodeReassignment(request any) (*metadatapb.Question, bool) {
 			ReassignPartitions: &metadatapb.ReassignPartitions{
 				Id: r.ID[:], Partitions: encodeAssignments(r.Partitions)}}}, true
 	case Succeed:
-		return &metadatapb.Question{Kind: &metadatapb.Question_Succeed{Succeed: encodeSucceed(r)}}, true
+		return &metadatapb.Question{Kind: &metadatapb.Question_Succeed{Succeed: encodeForceReconfigure(r)}}, true
 	case SeatWitnesses:
 		return &metadatapb.Question{Kind: &metadatapb.Question_SeatWitnesses{
-			SeatWitnesses: encodeSeatWitnesses(r)}}, true
+			SeatWitnesses: encodeAssignWitnesses(r)}}, true
 	case CompleteReassignment:
 		return &metadatapb.Question{Kind: &metadatapb.Question_CompleteReassignment{
 			CompleteReassignment: completion(r)}}, true
@@ -153,9 +153,9 @@ func decodeReassignment(q *metadatapb.Question) (any, error) {
 		id, err := decodeID(r.GetId())
 		return ReassignPartitions{ID: id, Partitions: decodeAssignments(r.GetPartitions())}, err
 	case *metadatapb.Question_Succeed:
-		return decodeSucceed(k.Succeed)
+		return decodeForceReconfigure(k.Succeed)
 	case *metadatapb.Question_SeatWitnesses:
-		return decodeSeatWitnesses(k.SeatWitnesses)
+		return decodeAssignWitnesses(k.SeatWitnesses)
 	case *metadatapb.Question_CompleteReassignment:
 		id, err := decodeID(k.CompleteReassignment.GetId())
 		r := CompleteReassignment{ID: id, Partition: k.CompleteReassignment.GetPartition()}

@@ -42,10 +42,10 @@ func (p *Planner) alterConfig(tail *image.Image, r AlterConfig) (*metadatapb.Com
 	return &metadatapb.Command{Kind: &metadatapb.Command_AlterConfig{AlterConfig: command}}, nil
 }
 
-// checkTopic checks the configs that a topic would have in the place of some, and completes those of an
-// internal one.
+// checkTopic validates the configs next that would replace a topic's configs has. For an internal topic it
+// adds the required cleanup policy to next.
 func (p *Planner) checkTopic(tail *image.Image, name string, has, next image.Configs) error {
-	if err := compacted(name, has, next); err != nil {
+	if err := enforceCompaction(name, has, next); err != nil {
 		return err
 	}
 	if err := kafkaconfig.ValidateTopic(next, has, p.layers(tail, nil)); err != nil {
@@ -77,7 +77,7 @@ func keepRestoreState(has image.Configs, next map[string]string, changes []Chang
 	}
 }
 
-// resource is what an AlterConfig is about.
+// resource is the target of an AlterConfig.
 type resource struct {
 	kind          metadatapb.Resource
 	name          string
@@ -145,8 +145,8 @@ func (s resource) changed(r AlterConfig) (map[string]string, error) {
 	return next, nil
 }
 
-// edited returns a list after elements were appended or taken away. A list that the resource does not have
-// starts from its default.
+// edited returns the value of a list config after an Append or Subtract. An unset config starts from its
+// default.
 func (s resource) edited(configs map[string]string, change Change) (string, error) {
 	definition := s.table.Lookup(change.Name)
 	if definition == nil || definition.Type != kafkaconfig.List {

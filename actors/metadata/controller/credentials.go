@@ -41,12 +41,12 @@ func (p *Planner) alterCredential(tail *image.Image, r AlterCredential) (*metada
 			return nil, refuse(protocol.PolicyViolation, "There would be more than %d credentials.", MaxCredentials)
 		}
 	}
-	if err := readByAll(tail, "Users"); err != nil {
+	if err := checkAccessFormat(tail, "Users"); err != nil {
 		return nil, err
 	}
 	alter := credentialChange(r)
 	if len(tail.Secret()) == 0 {
-		secret, err := p.drawSecret()
+		secret, err := p.generateSecret()
 		if err != nil {
 			return nil, err
 		}
@@ -55,8 +55,8 @@ func (p *Planner) alterCredential(tail *image.Image, r AlterCredential) (*metada
 	return &metadatapb.Command{Kind: &metadatapb.Command_AlterCredential{AlterCredential: alter}}, nil
 }
 
-// drawSecret returns the secret of a cluster, which it gets with its first user.
-func (p *Planner) drawSecret() ([]byte, error) {
+// generateSecret returns a new random cluster secret. A cluster gets its secret with its first user.
+func (p *Planner) generateSecret() ([]byte, error) {
 	secret := make([]byte, secretSize)
 	if _, err := io.ReadFull(p.random, secret); err != nil {
 		return nil, fmt.Errorf("draw the secret of the cluster: %w", err)
@@ -64,9 +64,10 @@ func (p *Planner) drawSecret() ([]byte, error) {
 	return secret, nil
 }
 
-// readByAll refuses changes of what older versions do not know, as long as a broker has one. Once the cluster
-// has its secret they cannot read the metadata at all, and one that joins must not keep a password in use.
-func readByAll(tail *image.Image, what string) error {
+// checkAccessFormat rejects changes of users, quotas and delegation tokens while a broker runs a version
+// that does not know them. Once the cluster has its secret, the check always passes: such a version cannot
+// read the metadata at all, and by joining it must not block the revocation of a password.
+func checkAccessFormat(tail *image.Image, what string) error {
 	if tail.Reads(image.AccessFormat) || len(tail.Secret()) > 0 {
 		return nil
 	}
@@ -92,8 +93,9 @@ func decodeAlterCredential(encoded *metadatapb.AlterCredential) AlterCredential 
 	return AlterCredential{Key: key, Credential: &credential}
 }
 
-// everything is the ACLs with which a principal may do everything, whether ACLs are enforced or not yet.
-func everything(principal string) []acl.Binding {
+// allowAllACLs returns the ACLs that allow a principal every operation, whether or not ACLs are enforced
+// yet.
+func allowAllACLs(principal string) []acl.Binding {
 	const all = "*"
 	var acls []acl.Binding
 	for _, one := range []acl.Resource{
@@ -109,9 +111,9 @@ func everything(principal string) []acl.Binding {
 	return acls
 }
 
-// begins adds the first user to the first command of a cluster: one command, so that no crash can leave
-// a cluster without its user.
-func (p *Planner) begins(form *metadatapb.FormCluster, first users.Account) error {
+// addFirstUser adds the first user to the command that bootstraps a cluster. Both are one command, so that
+// no crash can leave a cluster without its user.
+func (p *Planner) addFirstUser(form *metadatapb.FormCluster, first users.Account) error {
 	if first.Name == "" {
 		return nil
 	}
@@ -125,8 +127,8 @@ func (p *Planner) begins(form *metadatapb.FormCluster, first users.Account) erro
 		}
 		form.Credentials = append(form.Credentials, image.CredentialProto(key, credential))
 	}
-	secret, err := p.drawSecret()
+	secret, err := p.generateSecret()
 	form.Secret = secret
-	form.Acls = image.ACLProto(everything("User:" + first.Name))
+	form.Acls = image.ACLProto(allowAllACLs("User:" + first.Name))
 	return err
 }

@@ -1,10 +1,11 @@
-// Package controller decides about changes of the cluster. It turns a request, such as "create this topic",
-// into a command of the metadata log, or into the error that the client gets.
+// Package controller validates changes of the cluster metadata, as the controller of Kafka does. It turns a
+// request, such as CreateTopic, into a command of the metadata log or into the error that the client gets.
 //
-// It checks requests against the tail image, which includes everything applied and everything proposed since.
-// Of two simultaneous requests for one topic name, the second already finds the topic of the first.
+// Requests are checked against the tail image, which includes all applied commands and all that have been
+// proposed since. So the second of two concurrent requests to create the same topic already sees the topic
+// of the first.
 //
-//	request               command                what it answers (an image.Event)
+//	request               command                result (an image.Event)
 //	CreateTopic           CreateTopic            image.TopicCreated
 //	DeleteTopic           DeleteTopic            image.TopicDeleted
 //	CreatePartitions      CreatePartitions       image.PartitionsCreated
@@ -15,9 +16,9 @@
 //	ExpectBroker          ExpectBroker           image.BrokerExpected
 //	ReassignPartition     ReassignPartitions     image.PartitionsReassigned
 //	ReassignPartitions    ReassignPartitions     image.PartitionsReassigned
-//	Succeed               ReassignPartitions     image.PartitionsReassigned
+//	ForceReconfigure      ReassignPartitions     image.PartitionsReassigned
 //	CompleteReassignment  CompleteReassignment   image.ReassignmentCompleted
-//	SeatWitnesses         SeatWitnesses          image.PartitionsReassigned
+//	AssignWitnesses       SeatWitnesses          image.PartitionsReassigned
 //	AllocateProducerIDs   AllocateProducerIds    image.ProducerIDsAllocated
 //	UpdateFeatures        UpdateFeatures         image.FeaturesUpdated
 //	AlterMembers          AlterMembers           image.MembersAltered
@@ -30,10 +31,15 @@
 //	SweepTokens           AlterTokens            image.TokensAltered
 //	FormCluster           FormCluster            image.ClusterFormed
 //
-// Drain, Rebalance and RaiseCopies become ReassignPartitions of many topics: see Planner.Moves.
+// Drain, Rebalance and RaiseReplication expand to one ReassignPartitions for each affected topic: see
+// Planner.Moves. For unclean recovery, quorum_loss.go plans a ForceReconfigure and unclean_recovery.go
+// validates it. The controller neither elects partition leaders nor shrinks the ISR; each partition's Raft
+// group does both.
 //
-// Errors are *protocol.Error with the code and the text of Kafka's controller.
+// Errors are *protocol.Error with the code and the message of Kafka's controller.
 //
-// The package is pure except for the random source of topic ids and the questions that it asks about the
-// running cluster. Imported by actors/metadata and by the packages that send it requests.
+// The package is pure, except for its source of randomness and the callbacks in Cluster. It is imported by
+// actors/metadata and by the packages that submit requests.
+//
+// This package is not part of the supported API.
 package controller

@@ -10,8 +10,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// updateFeatures checks every update against what this broker and all registered ones serve. One that is
-// refused refuses the whole request. A level that is finalized already is no change.
+// updateFeatures checks every update against the levels that this broker and all registered brokers
+// support. One invalid update fails the whole request. A level that is finalized already is no change.
 func (p *Planner) updateFeatures(tail *image.Image, r UpdateFeatures) (*metadatapb.Command, error) {
 	levels := tail.Features()
 	proposed := map[string]int32{}
@@ -50,9 +50,9 @@ func (p *Planner) holders(tail *image.Image) []features.Holder {
 	return holders
 }
 
-// fitting refuses a broker that does not support the finalized levels: its clients would be promised too
-// much.
-func fitting(tail *image.Image, served features.Ranges) error {
+// checkFeatureLevels rejects a broker that does not support the finalized feature levels, on which clients
+// rely.
+func checkFeatureLevels(tail *image.Image, served features.Ranges) error {
 	for name, level := range tail.Features() {
 		if !served[name].Has(level) {
 			return refuse(protocol.UnsupportedVersion, "Unable to register because the broker does not support "+

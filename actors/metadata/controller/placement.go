@@ -13,7 +13,7 @@ import (
 // placeTopic decides which brokers hold the partitions of a new topic.
 func (p *Planner) placeTopic(tail *image.Image, r CreateTopic) ([]*metadatapb.Assignment, error) {
 	if len(r.Assignments) > 0 {
-		return manual(tail, r)
+		return manualAssignment(tail, r)
 	}
 	if r.ReplicationFactor < FromDefault || r.ReplicationFactor == 0 {
 		return nil, refuse(protocol.InvalidReplicationFactor,
@@ -37,8 +37,9 @@ func (p *Planner) placeTopic(tail *image.Image, r CreateTopic) ([]*metadatapb.As
 	return p.place(tail, int(partitions), int(replicas))
 }
 
-// placeMore decides which brokers hold the new partitions of a topic. They have as many replicas as the first
-// one shall have; while that moves it has more, which Kafka takes for the number.
+// placeMore assigns brokers to the new partitions of a topic. Their replication factor is the size of
+// partition 0's target assignment. Kafka uses its current replica count, which is larger during a
+// reassignment.
 func (p *Planner) placeMore(tail *image.Image, t *image.Topic, r CreatePartitions,
 ) ([]*metadatapb.Assignment, error) {
 	replicas, current := len(t.Partitions[0].Target()), len(t.Partitions)
@@ -55,8 +56,8 @@ func (p *Planner) placeMore(tail *image.Image, t *image.Topic, r CreatePartition
 	return assignments, nil
 }
 
-// manual checks the assignment that a request brings along.
-func manual(tail *image.Image, r CreateTopic) ([]*metadatapb.Assignment, error) {
+// manualAssignment validates the replica assignment given in a request.
+func manualAssignment(tail *image.Image, r CreateTopic) ([]*metadatapb.Assignment, error) {
 	if r.ReplicationFactor != FromDefault {
 		return nil, refuse(protocol.InvalidRequest,
 			"A manual partition assignment was specified, but replication factor was not set to -1.")
@@ -123,18 +124,19 @@ func checkAssignment(tail *image.Image, brokers []int32, replicas int) error {
 	return nil
 }
 
-// place spreads partitions over the brokers: each has its preferred leader on the broker after that of the
-// one made before it, whatever topic that was of, and the other replicas follow in the same order. The
-// order takes one broker of each rack in turn, which puts neighbours on different racks where it can.
+// place assigns partitions to brokers round-robin. The preferred leader of each partition is the broker
+// after that of the previously created partition, of whatever topic, and the other replicas follow in the
+// same order. The order alternates between racks, which puts a partition's replicas on different racks
+// where possible.
 //
-// The count is of all Raft groups that were ever created, not of the existing partitions: otherwise a client
+// The position is the number of Raft groups ever created, not of existing partitions: otherwise a client
 // that deletes a topic for each one that it creates would get the same brokers every time.
 //
-// Brokers that do not run are taken only when there are too few that do, and never as preferred leaders.
+// Brokers that are down are used only when too few are running, and never as preferred leaders.
 func (p *Planner) place(tail *image.Image, count, replicas int) ([]*metadatapb.Assignment, error) {
 	var running, others []*image.Broker
 	for _, broker := range tail.Brokers() {
-		if p.there(broker.ID, broker) {
+		if p.available(broker.ID, broker) {
 			running = append(running, broker)
 		} else {
 			others = append(others, broker)
@@ -169,22 +171,22 @@ func (p *Planner) place(tail *image.Image, count, replicas int) ([]*metadatapb.A
 // byRack lists brokers so that neighbours stand on different racks as far as possible.
 func byRack(brokers []*image.Broker) []int32 {
 	turn := make(map[string]int)
-	type seat struct {
+	type slot struct {
 		turn int
 		rack string
 		id   int32
 	}
-	seats := make([]seat, 0, len(brokers))
+	slots := make([]slot, 0, len(brokers))
 	for _, broker := range brokers {
-		seats = append(seats, seat{turn[broker.Rack], broker.Rack, broker.ID})
+		slots = append(slots, slot{turn[broker.Rack], broker.Rack, broker.ID})
 		turn[broker.Rack]++
 	}
-	slices.SortFunc(seats, func(a, b seat) int {
+	slices.SortFunc(slots, func(a, b slot) int {
 		return cmp.Or(cmp.Compare(a.turn, b.turn), cmp.Compare(a.rack, b.rack), cmp.Compare(a.id, b.id))
 	})
-	ids := make([]int32, len(seats))
-	for i, seat := range seats {
-		ids[i] = seat.id
+	ids := make([]int32, len(slots))
+	for i, slot := range slots {
+		ids[i] = slot.id
 	}
 	return ids
 }

@@ -24,17 +24,17 @@ type Planner struct {
 	cluster Cluster
 }
 
-// Cluster has what a Planner knows about the brokers beyond the image: current measurements. The functions
-// may be nil, and are called on any goroutine.
+// Cluster gives a Planner the live state of the brokers, which the image does not have. The functions may
+// be nil, and are called on any goroutine.
 type Cluster struct {
-	Alive     func(broker int32) bool           // nil: all are
-	Directory func(broker int32) (string, bool) // that a running broker has; nil: nothing is known
-	Features  features.Ranges                   // that this program serves; nil: as package features has it
-	Learning  func(wal.GroupID) []int32         // brokers whose replicas lack data; nil: nothing is known
+	Alive     func(broker int32) bool           // nil: all brokers are alive
+	Directory func(broker int32) (string, bool) // directory id of a running broker; nil: unknown
+	Features  features.Ranges                   // supported levels; nil: features.Supported
+	Learning  func(wal.GroupID) []int32         // brokers with learners of a group; nil: unknown
 }
 
-// NewPlanner returns the planner of a broker: static holds the configs of its configuration file by
-// Kafka's names, random draws topic ids. It fails on static configs that the broker cannot work with.
+// NewPlanner returns the planner of a broker. static holds the settings of its configuration file under
+// Kafka's names, and random is the source of topic ids. It fails if a static config is invalid.
 func NewPlanner(broker int32, static map[string]string, random io.Reader) (*Planner, error) {
 	if problems := kafkaconfig.CheckStatic(static); problems != nil {
 		return nil, fmt.Errorf("broker configs: %s", strings.Join(problems, "; "))
@@ -42,14 +42,14 @@ func NewPlanner(broker int32, static map[string]string, random io.Reader) (*Plan
 	return &Planner{broker: broker, static: static, random: random}, nil
 }
 
-// In returns the same planner among the brokers of a cluster.
+// In returns a copy of the planner that takes the live state of the brokers from cluster.
 func (p *Planner) In(cluster Cluster) *Planner {
 	within := *p
 	within.cluster = cluster
 	return &within
 }
 
-// alive tells whether a broker is known to run.
+// alive reports whether a broker is known to run.
 func (p *Planner) alive(broker int32) bool { return p.cluster.Alive == nil || p.cluster.Alive(broker) }
 
 // Plan is the result of a request.
@@ -62,7 +62,8 @@ type Plan struct {
 	Event image.Event
 }
 
-// Plan checks a request against the tail image. It panics on something that is no request.
+// Plan validates a request against tail, the image that includes all proposed commands. It panics if
+// request is not one of this package's request types.
 func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
 	switch r := request.(type) {
 	case CreateTopic:
@@ -93,11 +94,11 @@ func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
 		command, err := reassignPartitions(tail, r)
 		return finish(tail, command, err, false)
 	case Succeed:
-		return p.succeed(tail, r)
+		return p.forceReconfigure(tail, r)
 	case CompleteReassignment:
 		return completeReassignment(tail, r)
 	case SeatWitnesses:
-		return p.seatWitnesses(tail, r)
+		return p.assignWitnesses(tail, r)
 	case AllocateProducerIDs:
 		command, err := allocateProducerIDs(tail, r)
 		return finish(tail, command, err, false)
@@ -157,7 +158,7 @@ func finish(tail *image.Image, command *metadatapb.Command, err error, validateO
 	return Plan{Command: command, Next: next, Event: event}, nil
 }
 
-// changesNothing tells whether a command would leave the image as it is.
+// changesNothing reports whether a command would leave the image as it is.
 func changesNothing(command *metadatapb.Command) bool {
 	alter, update, acls := command.GetAlterConfig(), command.GetUpdateFeatures(), command.GetAlterAcls()
 	quota, tokens, members := command.GetAlterQuota(), command.GetAlterTokens(), command.GetAlterMembers()
@@ -169,7 +170,7 @@ func changesNothing(command *metadatapb.Command) bool {
 		tokens != nil && tokens.GetSet() == nil && len(tokens.GetRemove()) == 0
 }
 
-// layers returns what gives a topic its defaults on this broker.
+// layers returns the config layers of a topic on this broker.
 func (p *Planner) layers(i *image.Image, topic *image.Topic) kafkaconfig.Layers {
 	return kafkaconfig.LayersOf(i, p.broker, p.static, topic)
 }

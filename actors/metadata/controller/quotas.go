@@ -17,7 +17,7 @@ type AlterQuota struct {
 	ValidateOnly bool
 }
 
-// Limit is one limit. To remove one that is not there changes nothing.
+// Limit sets or removes one quota value. Removing a value that is not set changes nothing.
 type Limit struct {
 	Key    string
 	Value  float64
@@ -49,7 +49,7 @@ func alterQuota(tail *image.Image, r AlterQuota) (*metadatapb.Command, error) {
 		}
 	}
 	if len(limits) > 0 {
-		if err := readByAll(tail, "Quotas"); err != nil {
+		if err := checkAccessFormat(tail, "Quotas"); err != nil {
 			return nil, err
 		}
 		if tail.Quotas().Len() >= MaxQuotas && tail.Quotas().Of(entity) == (quotas.Values{}) {
@@ -61,7 +61,7 @@ func alterQuota(tail *image.Image, r AlterQuota) (*metadatapb.Command, error) {
 	}}, nil
 }
 
-// changesLimit tells whether a limit is not yet as it shall be. The error says why it is none.
+// changesLimit reports whether l would change the quota of entity. It returns an error if l is invalid.
 func changesLimit(current *quotas.Set, entity quotas.Entity, l Limit) (bool, error) {
 	if l.Remove {
 		key, err := quotas.CheckKey(entity, l.Key)

@@ -20,7 +20,7 @@ func reassignPartition(tail *image.Image, r ReassignPartition) (*metadatapb.Comm
 			r.Topic, r.Partition)
 	}
 	if r.Brokers == nil {
-		if !p.Reassigning() || calledOff(p) {
+		if !p.Reassigning() || cancelled(p) {
 			return nil, refuse(protocol.NoReassignmentInProgress, "No partition reassignment is in progress.")
 		}
 		return reassignment(topic.ID, []Assignment{{Partition: r.Partition}}), nil
@@ -35,8 +35,9 @@ func reassignPartition(tail *image.Image, r ReassignPartition) (*metadatapb.Comm
 	return reassignment(topic.ID, []Assignment{{Partition: r.Partition, Brokers: r.Brokers}}), nil
 }
 
-// calledOff tells whether the only rest of a reassignment are replicas that leave again.
-func calledOff(p image.Partition) bool {
+// cancelled reports whether a reassignment has been cancelled, and only its added replicas remain to be
+// removed.
+func cancelled(p image.Partition) bool {
 	return len(p.Adding) == 0 && len(p.Removing) == len(p.Aborted)
 }
 

@@ -57,14 +57,14 @@ func TestReassignmentHasTwoSteps(t *testing.T) {
 	}
 	w.complete("a", 0)
 	w.expect("a", 0, "[4 2 3] [] []")
-	w.complete("a", 0) // said again: nothing changes
+	w.complete("a", 0) // repeated: nothing changes
 	w.do(reassign("a", 0, 1, 2, 3))
 	p = w.tail.Topic("a").Partitions[0]
 	if p.Adding[0] != image.NewReplicaID(1, 1).WithAddition(2) {
 		t.Errorf("broker 1 comes back as %x, which was there before", p.Adding)
 	}
 	if !slices.Equal(image.BrokersOf(p.Founders), []int32{1, 2, 3}) || !p.Founders[0].Founder() {
-		t.Errorf("founders %x", p.Founders)
+		t.Errorf("initial voters %x", p.Founders)
 	}
 }
 
@@ -243,8 +243,8 @@ func TestBrokerIsUnregisteredWhenItHoldsNothing(t *testing.T) {
 	}
 }
 
-// TestFounderThatComesWithNothingIsNotTheFirst is a founder that lost its disk before it ever registered.
-func TestFounderThatComesWithNothingIsNotTheFirst(t *testing.T) {
+// TestInitialVoterWithAnEmptyDiskGetsANewIncarnation is an initial voter that lost its disk before it ever registered.
+func TestInitialVoterWithAnEmptyDiskGetsANewIncarnation(t *testing.T) {
 	w := newWorld(t, 0, nil)
 	w.tail = image.New()
 	w.do(controller.FormCluster{ClusterID: "c", Founders: []int32{3, 1, 2}})
@@ -259,7 +259,7 @@ func TestFounderThatComesWithNothingIsNotTheFirst(t *testing.T) {
 	}
 	w.do(controller.UnregisterBroker{ID: 3})
 	if slices.Contains(w.tail.Founders(), 3) || w.tail.Known(3) {
-		t.Errorf("founders %v", w.tail.Founders())
+		t.Errorf("initial voters %v", w.tail.Founders())
 	}
 	if got := w.do(controller.RegisterBroker{ID: 3, Empty: true}).(image.BrokerRegistered).Broker.Incarnation; got != 2 {
 		t.Errorf("broker 3: incarnation %d, want 2: it may have voted", got)

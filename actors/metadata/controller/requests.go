@@ -17,8 +17,9 @@ type CreateTopic struct {
 	ReplicationFactor int16              // FromDefault, or at least 1
 	Assignments       []Assignment       // if not empty, the two numbers are FromDefault
 	Configs           map[string]*string // nil values are refused
-	ValidateOnly      bool               // say what would happen
-	// ID is that of a topic that is restored, whose records are in the bucket under it. Zero draws a new one.
+	ValidateOnly      bool               // validate the request and change nothing
+	// ID is the id of a topic that is being restored, under which the bucket has its records. If it is
+	// zero, a new id is generated.
 	ID image.TopicID
 }
 
@@ -61,12 +62,12 @@ type Change struct {
 	Value     string
 }
 
-// AlterConfig changes dynamic configs of a topic, of a consumer group, of what clients are asked to report,
-// of a broker, or of all brokers. Either all changes are made or none.
+// AlterConfig changes the dynamic configs of a topic, a consumer group, a client metrics subscription
+// (KIP-714), a broker, or all brokers. Either all changes are made or none.
 type AlterConfig struct {
 	Topic         string
 	Group         string
-	ClientMetrics string // if none of these has a name it is about a broker
+	ClientMetrics string // if all three are empty, the target is a broker
 	Broker        int32
 	AllBrokers    bool
 	Changes       []Change
@@ -74,7 +75,7 @@ type AlterConfig struct {
 	ValidateOnly  bool
 }
 
-// RegisterBroker says that a broker runs. It may be asked for again at any time.
+// RegisterBroker registers a running broker. It may be repeated at any time.
 type RegisterBroker struct {
 	ID        int32
 	Directory [16]byte
@@ -83,20 +84,20 @@ type RegisterBroker struct {
 	Raft      string // address that the other brokers reach it at; "" on a cluster of one
 	// Empty says that the broker's directory holds nothing of the metadata log yet.
 	Empty    bool
-	Features features.Ranges // that the broker serves
+	Features features.Ranges // the feature levels that the broker supports
 
-	// Spared is the version of the image when the cluster could do without the data that the broker had on
-	// another directory (see Inquiry.Spares); 0 if that was not asked. Only the leader knows it.
+	// CheckedVersion is the image version at which the broker's old disk was found safe to replace (see
+	// QuorumCheck.CanReplaceDisk), or 0 if it was not checked. Only the controller sets it.
 	Spared uint64
 }
 
-// UnregisterBroker forgets a broker that is gone for good, or that was expected and will not come. It is
-// refused while the broker holds replicas: Drain first.
+// UnregisterBroker removes a broker that is permanently gone, or that was expected and will not join. It is
+// rejected while the broker hosts replicas: use Drain first.
 type UnregisterBroker struct {
 	ID int32
 }
 
-// ExpectBroker announces a broker, so that the others let it in.
+// ExpectBroker announces a new broker, so that the other brokers admit it.
 type ExpectBroker struct {
 	ID          int32
 	Raft, Kafka string // addresses
@@ -106,7 +107,7 @@ type ExpectBroker struct {
 type ReassignPartition struct {
 	Topic         string
 	Partition     int32
-	Brokers       []int32 // the preferred leader first; nil to call off the reassignment under way
+	Brokers       []int32 // the preferred leader first; nil cancels the reassignment in progress
 	AllowRFChange bool    // the number of replicas may change
 }
 
@@ -115,47 +116,49 @@ type ReassignPartition struct {
 type ReassignPartitions struct {
 	ID         image.TopicID
 	Partitions []Assignment
-	// Lost is not looked at.
+	// Lost is ignored.
 	//
-	// Deprecated: only the members of the groups know what is lost, so they have to be asked; see Succeed.
+	// Deprecated: only the members of a Raft group know what is lost. Use ForceReconfigure.
 	Lost []int32
 }
 
-// Succeed gives partitions of one topic new groups in place of those that have lost their majority, or
-// records which brokers will never come back. It is based on the answers of the group members (group.Judge).
-// Parts that are no longer valid when it is carried out are skipped, and the answer names only what was done.
+// ForceReconfigure performs unclean recovery for partitions of one topic. It replaces Raft groups that have
+// lost their quorum, or records replicas as permanently lost. It is built from the results of
+// QuorumCheck.PlanRecovery. Entries that are stale by the time the controller sees them are skipped, and
+// the reply lists only what was done.
 type Succeed struct {
 	ID         image.TopicID
-	Version    uint64 // of the image when the members were asked
+	Version    uint64 // the image version when the replica states were requested
 	Partitions []Succession
 }
 
-// Succession is the decision about the group of one partition.
+// Reconfiguration is the forced reconfiguration of one partition.
 type Succession struct {
 	Partition int32
-	Group     wal.GroupID       // that the members were asked about
-	Lost      []image.ReplicaID // that will never come back
-	Found     bool              // there shall be another group
-	Heirs     []image.ReplicaID // that found the new group with their data; none: it begins empty
-	Silent    []int32           // brokers that could not be asked, and of which nothing was expected any more
+	Group     wal.GroupID       // the Raft group whose replica states were collected
+	Lost      []image.ReplicaID // replicas that will never come back
+	Found     bool              // replace Group with a new Raft group
+	Heirs     []image.ReplicaID // replicas whose logs seed the new group; if none, it starts empty
+	Silent    []int32           // unreachable brokers that the plan assumes to be gone
 }
 
-// CompleteReassignment says that the Raft group of a partition has the replicas of Target as its voters and
-// no others. It may be said again; then it changes nothing.
+// CompleteReassignment reports that the Raft group of a partition has exactly the replicas in Target as its
+// voters. It is idempotent.
 type CompleteReassignment struct {
 	ID        image.TopicID
 	Partition int32
 	Target    []image.ReplicaID // in any order
 }
 
-// Drain moves all replicas of a broker to others. With Force a partition may go on with fewer replicas if
-// there is no broker to take one. Nothing is given up by it: a group that needs the broker waits for it.
+// Drain moves all replicas of a broker to other brokers, to decommission it. With Force, a partition
+// continues with fewer replicas if no broker can take one. Drain never loses data: a group that needs the
+// broker waits for it.
 type Drain struct {
 	Broker int32
 	Force  bool
 
-	// Away are brokers that have been away for so long that no replica waits any more for one to be copied
-	// there. Only the leader knows them.
+	// Away lists the brokers that have been unavailable for so long that replicas on their way there are
+	// placed elsewhere. Only the controller sets it.
 	Away []int32
 }
 
@@ -168,17 +171,18 @@ type UpdateFeatures struct {
 	ValidateOnly bool
 }
 
-// AllocateProducerIDs takes the next producer ids for a broker.
+// AllocateProducerIDs allocates the next block of producer ids to a broker.
 type AllocateProducerIDs struct {
 	Broker int32
 	Count  int32
 }
 
-// FormCluster gives a new cluster its id.
+// FormCluster bootstraps a new cluster: it sets the cluster id, the feature levels and the first user.
 type FormCluster struct {
 	ClusterID string
 	Features  map[string]int32
-	Founders  []int32 // nodes that the metadata log begins with as voters; nil for a single node
-	// First may log in from the start, and do everything; nobody if it has no name.
+	Founders  []int32 // initial voters of the metadata log; nil for a single node
+	// First is a user that can authenticate from the start and has all permissions. An empty name means
+	// none.
 	First users.Account
 }

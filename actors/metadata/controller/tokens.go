@@ -14,12 +14,12 @@ const MaxTokens = 10_000
 // CreateToken adds a delegation token (KIP-48).
 type CreateToken struct{ Token users.Token }
 
-// LimitToken gives a delegation token another end, or removes it. The clock is that of the asker.
+// LimitToken renews, expires or removes a delegation token. The times come from the caller's clock.
 type LimitToken struct {
 	Digest []byte // of the token's HMAC
-	By     string // principal that asks
+	By     string // the requesting principal
 	Now    int64  // milliseconds since 1970, as Until
-	Until  int64  // at most until when the token can be renewed
+	Until  int64  // the new expiry, capped at the token's maximum lifetime
 	Remove bool   // at once, even if it has expired
 }
 
@@ -40,7 +40,7 @@ func createToken(tail *image.Image, r CreateToken) (*metadatapb.Command, error) 
 		return nil, refuse(protocol.PolicyViolation, "%s would have made more than %d delegation tokens.",
 			r.Token.Requester, MaxTokens/2)
 	}
-	if err := readByAll(tail, "Delegation tokens"); err != nil {
+	if err := checkAccessFormat(tail, "Delegation tokens"); err != nil {
 		return nil, err
 	}
 	if err := checkRolesFormat(tail, r); err != nil {
@@ -49,7 +49,8 @@ func createToken(tail *image.Image, r CreateToken) (*metadatapb.Command, error) 
 	return alterTokens(&metadatapb.AlterTokens{Set: image.TokenProto(r.Token)}), nil
 }
 
-// tokensBy returns how many tokens somebody has had made, if it may be too many.
+// tokensBy returns how many tokens requester has created. It returns 0 without counting if the cluster has
+// too few tokens for any requester to be at the limit.
 func tokensBy(tail *image.Image, requester string) (count int) {
 	if tail.Tokens().Len() < MaxTokens/2 {
 		return 0
@@ -92,7 +93,8 @@ func alterTokens(c *metadatapb.AlterTokens) *metadatapb.Command {
 	return &metadatapb.Command{Kind: &metadatapb.Command_AlterTokens{AlterTokens: c}}
 }
 
-// Unread returns why other brokers cannot be asked for a change yet: an older version does not know it.
+// CheckFormat returns an error if request cannot be forwarded yet, because a broker of the cluster runs a
+// version that does not know it.
 func Unread(i *image.Image, request any) error {
 	if err := checkRolesFormat(i, request); err != nil {
 		return err
@@ -104,11 +106,11 @@ func Unread(i *image.Image, request any) error {
 				"cluster run this version or a newer one.")
 		}
 	case AlterCredential:
-		return readByAll(i, "Users")
+		return checkAccessFormat(i, "Users")
 	case AlterQuota:
-		return readByAll(i, "Quotas")
+		return checkAccessFormat(i, "Quotas")
 	case CreateToken, LimitToken:
-		return readByAll(i, "Delegation tokens")
+		return checkAccessFormat(i, "Delegation tokens")
 	}
 	return nil
 }

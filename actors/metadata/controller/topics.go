@@ -37,7 +37,7 @@ func (p *Planner) createTopic(tail *image.Image, r CreateTopic) (*metadatapb.Com
 	}}}, nil
 }
 
-// checkNewName says why no topic of that name can be made.
+// checkNewName returns an error if no topic of that name can be created.
 func checkNewName(tail *image.Image, name string) error {
 	if name == image.MetadataTopic {
 		return refuse(protocol.InvalidRequest, "Creation of internal topic %s is prohibited.", name)
@@ -57,7 +57,7 @@ func checkNewName(tail *image.Image, name string) error {
 // topicConfigs checks the configs of a new topic and returns them, nil if there are none.
 func (p *Planner) topicConfigs(tail *image.Image, r CreateTopic) (map[string]string, error) {
 	wanted := r.Configs
-	if len(wanted) == 0 && !coordinated(r.Name) {
+	if len(wanted) == 0 && !isCoordinatorTopic(r.Name) {
 		return nil, nil
 	}
 	configs := make(map[string]string, len(wanted))
@@ -91,7 +91,7 @@ func (p *Planner) idOf(tail *image.Image, r CreateTopic) (image.TopicID, error) 
 	return r.ID, Unread(tail, r)
 }
 
-// newID draws an id that no topic has. That a random one is taken will not happen; it costs nothing to look.
+// newID generates an unused topic id. A collision is practically impossible, but the check is cheap.
 func (p *Planner) newID(tail *image.Image) (image.TopicID, error) {
 	for {
 		id, err := image.NewTopicID(p.random)
@@ -107,8 +107,8 @@ func deleteTopic(tail *image.Image, r DeleteTopic) (*metadatapb.Command, error) 
 		topic = tail.Topic(r.Name)
 	}
 	switch {
-	case topic != nil && coordinated(topic.Name):
-		return nil, undeletable(topic.Name)
+	case topic != nil && isCoordinatorTopic(topic.Name):
+		return nil, errUndeletable(topic.Name)
 	case topic != nil:
 		return &metadatapb.Command{Kind: &metadatapb.Command_DeleteTopic{DeleteTopic: &metadatapb.DeleteTopic{
 			Id: topic.ID[:],
@@ -131,8 +131,8 @@ func (p *Planner) createPartitions(tail *image.Image, r CreatePartitions) (*meta
 	case r.Count < current:
 		return nil, refuse(protocol.InvalidPartitions, "The topic %s currently has %d partition(s); "+
 			"%d would not be an increase.", topic.Name, current, r.Count)
-	case coordinated(topic.Name):
-		return nil, unextendable(topic.Name)
+	case isCoordinatorTopic(topic.Name):
+		return nil, errFixedPartitions(topic.Name)
 	case r.Assigned && int64(len(r.Assignments)) != int64(r.Count)-int64(current):
 		return nil, refuse(protocol.InvalidReplicaAssignment, "Attempted to add %d additional partition(s), "+
 			"but only %d assignment(s) were specified.", r.Count-current, len(r.Assignments))

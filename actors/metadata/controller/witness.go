@@ -9,37 +9,37 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// SeatWitnesses gives the partitions of a topic the witnesses that they lack (see image/witness.go), and
-// forgets dismissed ones that are gone. It may be asked for at any time; mostly there is nothing to change.
+// AssignWitnesses assigns the missing witnesses of a topic's partitions (see image/witness.go), and drops
+// dismissed witnesses that have left their groups. It may be sent at any time, and usually changes nothing.
 type SeatWitnesses struct {
 	ID    image.TopicID
 	Left  []LeftWitnesses
-	Avoid int32 // a broker that shall have none, since it is to leave; Nobody stands for none
+	Avoid int32 // a broker being drained, which must host no witness; or NoBroker
 }
 
-// LeftWitnesses are dismissed witnesses that are no members of the group of a partition any more, or, if they
-// have Failed, some that never will be of use again: they shall be replaced.
+// LeftWitnesses lists dismissed witnesses that have been removed from the Raft group of a partition. If
+// Failed is set, it instead lists witnesses that have failed permanently and are to be replaced.
 type LeftWitnesses struct {
 	Partition int32
 	Replicas  []image.ReplicaID
 	Failed    bool
 }
 
-// formatOfWitnesses is the format of the metadata that witnesses came with: see features.Format.
-const formatOfWitnesses = 2
+// witnessFormat is the first metadata format that has witnesses: see features.Format.
+const witnessFormat = 2
 
-// WitnessesAllowed tells whether partitions may have witnesses: every broker has to support them.
-func WitnessesAllowed(i *image.Image) bool { return i.Reads(formatOfWitnesses) }
+// WitnessesAllowed reports whether partitions may have witnesses: every broker has to support them.
+func WitnessesAllowed(i *image.Image) bool { return i.Reads(witnessFormat) }
 
-func (p *Planner) seatWitnesses(tail *image.Image, r SeatWitnesses) (Plan, error) {
+func (p *Planner) assignWitnesses(tail *image.Image, r SeatWitnesses) (Plan, error) {
 	topic := tail.TopicByID(r.ID)
 	if topic == nil {
 		return Plan{}, refuse(protocol.UnknownTopicID, "This server does not host this topic ID.")
 	}
 	command := &metadatapb.SeatWitnesses{Id: r.ID[:]}
 	for _, partition := range topic.Partitions {
-		if seat := p.seat(tail, partition, r); seat != nil {
-			command.Seats = append(command.Seats, seat)
+		if change := p.witnessChange(tail, partition, r); change != nil {
+			command.Seats = append(command.Seats, change)
 		}
 	}
 	if len(command.Seats) == 0 {
@@ -49,9 +49,11 @@ func (p *Planner) seatWitnesses(tail *image.Image, r SeatWitnesses) (Plan, error
 	return finish(tail, whole, nil, false)
 }
 
-// seat returns the change of a partition's witness, nil if there is none.
-func (p *Planner) seat(tail *image.Image, partition image.Partition, r SeatWitnesses) *metadatapb.Seat {
-	seat := &metadatapb.Seat{Partition: partition.Index}
+// witnessChange returns the change of a partition's witness, nil if there is none.
+func (p *Planner) witnessChange(
+	tail *image.Image, partition image.Partition, r SeatWitnesses,
+) *metadatapb.Seat {
+	change := &metadatapb.Seat{Partition: partition.Index}
 	failed := false
 	for _, one := range r.Left {
 		if one.Partition != partition.Index {
@@ -63,7 +65,7 @@ func (p *Planner) seat(tail *image.Image, partition image.Partition, r SeatWitne
 		}
 		for _, replica := range one.Replicas {
 			if slices.Contains(partition.Dismissed, replica) {
-				seat.Left = append(seat.Left, uint64(replica))
+				change.Left = append(change.Left, uint64(replica))
 			}
 		}
 	}
@@ -74,15 +76,15 @@ func (p *Planner) seat(tail *image.Image, partition image.Partition, r SeatWitne
 		if partition.Witness != 0 {
 			taken = append(taken, partition.Witness.Broker())
 		}
-		if broker, found := p.witnessBeside(tail, taken, partition.Brokers(), int(partition.Group)); found {
-			seat.Broker = &broker
+		if broker, found := p.pickWitness(tail, taken, partition.Brokers(), int(partition.Group)); found {
+			change.Broker = &broker
 		}
 	}
-	seat.Dismiss = leaves && seat.Broker == nil
-	if seat.Broker == nil && !seat.Dismiss && len(seat.Left) == 0 {
+	change.Dismiss = leaves && change.Broker == nil
+	if change.Broker == nil && !change.Dismiss && len(change.Left) == 0 {
 		return nil
 	}
-	return seat
+	return change
 }
 
 // addWitnesses names a witness for each new partition with two replicas, if there is a third broker.
@@ -95,19 +97,20 @@ func (p *Planner) addWitnesses(tail *image.Image, partitions []*metadatapb.Assig
 			continue
 		}
 		turn := int(tail.NextGroup()) + i
-		if broker, found := p.witnessBeside(tail, one.GetBrokers(), one.GetBrokers(), turn); found {
+		if broker, found := p.pickWitness(tail, one.GetBrokers(), one.GetBrokers(), turn); found {
 			one.Witness = &broker
 		}
 	}
 }
 
-// witnessBeside chooses a running broker that is not taken: one that shares no rack with the replicas if
-// there is one, since a rack that fails should take one of the three. Those that are as good take turns.
-func (p *Planner) witnessBeside(tail *image.Image, taken, replicas []int32, turn int) (int32, bool) {
+// pickWitness chooses a running broker that is not in taken. It prefers one that shares no rack with the
+// replicas, so that a rack failure costs only one of the three voters. turn rotates among equally good
+// brokers.
+func (p *Planner) pickWitness(tail *image.Image, taken, replicas []int32, turn int) (int32, bool) {
 	racks := racksOf(tail, replicas)
 	var free []*image.Broker
 	for _, broker := range tail.Brokers() {
-		if p.there(broker.ID, broker) && !slices.Contains(taken, broker.ID) {
+		if p.available(broker.ID, broker) && !slices.Contains(taken, broker.ID) {
 			free = append(free, broker)
 		}
 	}
@@ -124,7 +127,7 @@ func (p *Planner) witnessBeside(tail *image.Image, taken, replicas []int32, turn
 	return free[turn%best].ID, true
 }
 
-func encodeSeatWitnesses(r SeatWitnesses) *metadatapb.SeatWitnessesRequest {
+func encodeAssignWitnesses(r SeatWitnesses) *metadatapb.SeatWitnessesRequest {
 	encoded := &metadatapb.SeatWitnessesRequest{Id: r.ID[:]}
 	if r.Avoid != Nobody {
 		encoded.Avoid = &r.Avoid
@@ -136,7 +139,7 @@ func encodeSeatWitnesses(r SeatWitnesses) *metadatapb.SeatWitnessesRequest {
 	return encoded
 }
 
-func decodeSeatWitnesses(encoded *metadatapb.SeatWitnessesRequest) (any, error) {
+func decodeAssignWitnesses(encoded *metadatapb.SeatWitnessesRequest) (any, error) {
 	id, err := decodeID(encoded.GetId())
 	r := SeatWitnesses{ID: id, Avoid: Nobody}
 	if encoded.Avoid != nil {

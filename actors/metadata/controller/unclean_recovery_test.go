@@ -69,8 +69,8 @@ func TestReassignmentAwayFromALostBrokerIsNotCalledOffToIt(t *testing.T) {
 	w.expect("a", 0, "[1 3 4 2] [] [4 2]")
 }
 
-// inquiry asks about the partition while some brokers are dead.
-func (w *world) inquiry(dead ...int32) controller.Inquiry {
+// quorumCheck asks about the partition while some brokers are dead.
+func (w *world) quorumCheck(dead ...int32) controller.Inquiry {
 	alive := func(id int32) bool { return !slices.Contains(dead, id) }
 	p := w.tail.Topic("a").Partitions[0]
 	return controller.Inquiry{
@@ -85,13 +85,13 @@ func TestOnlyACertainLossNeedsNobodysWord(t *testing.T) {
 		}
 	}
 	for _, one := range []struct {
-		name    string
-		on      []int32
-		disks   []int32 // brokers that get new ones
-		dead    []int32
-		forsake int32
-		gone    bool
-		want    string
+		name        string
+		on          []int32
+		disks       []int32 // brokers that get new ones
+		dead        []int32
+		forceRemove int32
+		gone        bool
+		want        string
 	}{
 		{"one of two is away", []int32{1, 2}, nil, []int32{2}, controller.Nobody, false, "waits for [2]"},
 		{"one of two has a new disk", []int32{1, 2}, []int32{2}, nil, controller.Nobody, false, "founded by [1]"},
@@ -110,8 +110,8 @@ func TestOnlyACertainLossNeedsNobodysWord(t *testing.T) {
 			for _, id := range one.disks {
 				newDisk(id)(w)
 			}
-			i := w.inquiry(one.dead...)
-			i.Forsaken, i.Gone = one.forsake, one.gone
+			i := w.quorumCheck(one.dead...)
+			i.Forsaken, i.Gone = one.forceRemove, one.gone
 			for n := range i.Heard { // the group has not got round to anything
 				i.Heard[n].Memberships = []group.Membership{{Voters: numbers(before.Replicas)}}
 				if !slices.Contains(before.Replicas, image.ReplicaID(i.Heard[n].Replica)) {
@@ -148,20 +148,20 @@ func describe(s controller.Judgement) string {
 	return text
 }
 
-// TestLateSuccessionsDoNothing asks the members, and lets something happen before the controller hears what follows.
-func TestLateSuccessionsDoNothing(t *testing.T) {
+// TestStaleReconfigurationsDoNothing asks the members, and lets something happen before the controller hears what follows.
+func TestStaleReconfigurationsDoNothing(t *testing.T) {
 	for name, between := range map[string]func(*world, controller.Succeed){
 		"another node was faster":                    func(w *world, r controller.Succeed) { w.do(r) },
-		"the heir has lost its disk":                 func(w *world, _ controller.Succeed) { w.do(registration(1, 91)) },
+		"the seed has lost its disk":                 func(w *world, _ controller.Succeed) { w.do(registration(1, 91)) },
 		"the one that was silent speaks":             func(w *world, _ controller.Succeed) { w.planner = w.planner.In(controller.Cluster{}) },
-		"the partition has moved away from the heir": func(w *world, _ controller.Succeed) { w.do(reassign("a", 0, 3, 4)); w.complete("a", 0) },
+		"the partition has moved away from the seed": func(w *world, _ controller.Succeed) { w.do(reassign("a", 0, 3, 4)); w.complete("a", 0) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 4, nil)
 			w.upgrade()
 			w.do(onBrokers("a", 1, 2))
 			w.planner = w.planner.In(controller.Cluster{Alive: func(id int32) bool { return id != 2 }})
-			i := w.inquiry(2)
+			i := w.quorumCheck(2)
 			i.Forsaken = 2
 			s := i.Judge().Succession
 			request := controller.Succeed{ID: w.tail.Topic("a").ID, Version: w.tail.Version(), Partitions: []controller.Succession{s}}
@@ -174,8 +174,8 @@ func TestLateSuccessionsDoNothing(t *testing.T) {
 	}
 }
 
-// TestSuccessionGoesOnWithoutABrokerOnAnotherDirectory: it runs, and what its replicas knew is away all the same.
-func TestSuccessionGoesOnWithoutABrokerOnAnotherDirectory(t *testing.T) {
+// TestRecoveryGoesOnWithoutABrokerOnAnotherDirectory: it runs, and what its replicas knew is away all the same.
+func TestRecoveryGoesOnWithoutABrokerOnAnotherDirectory(t *testing.T) {
 	for _, on := range []struct {
 		directory byte
 		changes   int
@@ -183,7 +183,7 @@ func TestSuccessionGoesOnWithoutABrokerOnAnotherDirectory(t *testing.T) {
 		w := newWorld(t, 4, nil)
 		w.upgrade()
 		w.do(onBrokers("a", 1, 2))
-		i := w.inquiry(2)
+		i := w.quorumCheck(2)
 		i.Forsaken, i.Gone = 2, true
 		request := controller.Succeed{
 			ID: w.tail.Topic("a").ID, Version: w.tail.Version(), Partitions: []controller.Succession{i.Judge().Succession},
@@ -207,21 +207,21 @@ func registration(id int32, directory byte) controller.RegisterBroker {
 	}
 }
 
-// TestSuccessionsWaitForOlderBrokers: they would stop at a command with fields that they do not know.
-func TestSuccessionsWaitForOlderBrokers(t *testing.T) {
+// TestRecoveryWaitsForOlderBrokers: they would stop at a command with fields that they do not know.
+func TestRecoveryWaitsForOlderBrokers(t *testing.T) {
 	w := newWorld(t, 3, nil)
 	w.do(onBrokers("a", 1, 2))
 	w.refuses(controller.Succeed{ID: w.tail.Topic("a").ID}, protocol.UnsupportedVersion, "Partitions of topic a have "+
 		"lost their majority. They go on when all brokers of the cluster run this version or a newer one.")
 }
 
-func TestFewerCopiesHaveToBeAllowed(t *testing.T) {
+func TestFewerReplicasHaveToBeAllowed(t *testing.T) {
 	w := newWorld(t, 3, nil)
 	w.do(onBrokers("a", 1, 2, 3))
 	w.do(onBrokers("b", 1, 2, 3))
 	w.do(onBrokers("c", 1))
 	_, err := w.planner.Moves(w.tail, controller.Drain{Broker: 3})
-	want := "Without broker 3 there are not enough running brokers for all replicas: 2 partitions would have one copy " +
+	want := "Without broker 3 there are not enough running brokers for all replicas: 2 partitions would have one replica " +
 		"less each, those of the topics a, b. Nothing is lost by that, but it has to be allowed."
 	if protocol.CodeOf(err) != protocol.InvalidReplicationFactor || *protocol.MessageOf(err) != want {
 		t.Errorf("got %v", err)
@@ -234,7 +234,7 @@ func TestFewerCopiesHaveToBeAllowed(t *testing.T) {
 func TestAWitnessIsWaitedForLikeAnyVoter(t *testing.T) {
 	w := newWorld(t, 3, nil)
 	w.do(onBrokers("a", 1, 2))
-	i := w.inquiry(2)
+	i := w.quorumCheck(2)
 	i.Forsaken, i.Gone = 2, true
 	witness := group.WitnessID(uint64(image.NewReplicaID(3, 1)))
 	i.Heard[0].Memberships[0].Voters = append(i.Heard[0].Memberships[0].Voters, witness)
@@ -253,7 +253,7 @@ func TestReplicaInThePlaceOfAWitnessIsNotWaitedFor(t *testing.T) {
 	w.do(registration(2, 92))
 	w.do(registration(3, 93))
 	w.do(reassign("a", 0, 1, 3))
-	i := w.inquiry()
+	i := w.quorumCheck()
 	i.Heard, i.Forsaken = nil, 2
 	for _, id := range numbers(i.Partition.Replicas) {
 		switch image.ReplicaID(id).Broker() {
@@ -265,8 +265,8 @@ func TestReplicaInThePlaceOfAWitnessIsNotWaitedFor(t *testing.T) {
 			i.Heard = append(i.Heard, group.Standing{Replica: id})
 		}
 	}
-	witness, there := i.Partition.WitnessOn(3)
-	if _, replica := i.Partition.ReplicaOn(3); !there || !replica {
+	witness, available := i.Partition.WitnessOn(3)
+	if _, replica := i.Partition.ReplicaOn(3); !available || !replica {
 		t.Fatalf("got %+v, want a replica and a dismissed witness on broker 3", i.Partition)
 	}
 	i.Heard = append(i.Heard, group.Standing{Replica: uint64(witness), Witness: true})
@@ -287,10 +287,10 @@ func TestWitnessOfABrokerThatIsGivenUpIsNotWaitedFor(t *testing.T) {
 		Index: 1, Voters: []uint64{uint64(p.Replicas[0]), uint64(p.Replicas[1]), uint64(witness)},
 	}}}
 	for _, one := range []struct {
-		forsaken int32
-		gone     bool
-		alive    []int32
-		want     string
+		removed int32
+		gone    bool
+		alive   []int32
+		want    string
 	}{
 		{3, true, []int32{1}, "founded by [1] without [2]"},
 		{3, false, []int32{1}, "waits for [3]"},
@@ -298,7 +298,7 @@ func TestWitnessOfABrokerThatIsGivenUpIsNotWaitedFor(t *testing.T) {
 		{2, true, []int32{1}, "waits for [3]"},
 	} {
 		i := controller.Inquiry{
-			Image: w.tail, Partition: p, Heard: []group.Standing{says}, Forsaken: one.forsaken, Gone: one.gone,
+			Image: w.tail, Partition: p, Heard: []group.Standing{says}, Forsaken: one.removed, Gone: one.gone,
 			Alive: func(id int32) bool { return slices.Contains(one.alive, id) },
 		}
 		if got := describe(i.Judge()); got != one.want {

@@ -21,14 +21,14 @@ func members(p image.Partition, alive func(int32) bool) (heard []group.Standing)
 		}
 	}
 	for _, replica := range p.Replicas {
-		said := group.Standing{
+		reported := group.Standing{
 			Replica: uint64(replica), Memberships: []group.Membership{membership}, LastTerm: 2, Last: 8, Settled: true,
 		}
 		if slices.Contains(membership.Voters, uint64(replica)) {
-			said.Last = 9
+			reported.Last = 9
 		}
 		if alive(replica.Broker()) {
-			heard = append(heard, said)
+			heard = append(heard, reported)
 		}
 	}
 	return heard
@@ -58,10 +58,10 @@ func (w *world) lose(dead ...int32) (refounded []image.Refounded) {
 					heard = append(heard, group.Standing{Replica: uint64(replica)})
 				}
 			}
-			inquiry := controller.Inquiry{
+			quorumCheck := controller.Inquiry{
 				Image: w.tail, Partition: p, Heard: heard, Alive: alive, Forsaken: leaves, Gone: true,
 			}
-			request.Partitions = append(request.Partitions, inquiry.Judge().Succession)
+			request.Partitions = append(request.Partitions, quorumCheck.Judge().Succession)
 		}
 		refounded = append(refounded, w.do(request).(image.PartitionsReassigned).Refounded...)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// IsPlan tells whether a request becomes reassignments of many topics, so that Moves has to be called.
+// IsPlan reports whether a request becomes reassignments of many topics, so that Moves has to be called.
 func IsPlan(request any) bool {
 	switch request.(type) {
 	case Drain, Rebalance, RaiseCopies:
@@ -29,27 +29,27 @@ func (p *Planner) Moves(tail *image.Image, request any) ([]ReassignPartitions, e
 	case Rebalance:
 		return p.rebalance(tail), nil
 	case RaiseCopies:
-		return p.raiseCopies(tail), nil
+		return p.raiseReplication(tail), nil
 	}
-	panic("BUG: got a request that is not a plan, want Drain, Rebalance or RaiseCopies")
+	panic("BUG: got a request that is not a plan, want Drain, Rebalance or RaiseReplication")
 }
 
 // load counts the replicas and leaderships of the brokers.
 type load struct {
-	brokers  map[int32]*image.Broker // that may take replicas: registered and running
+	brokers  map[int32]*image.Broker // eligible for new replicas: registered and running
 	replicas map[int32]int
-	firsts   map[int32]int // preferred leaders
+	leaders  map[int32]int // number of preferred leaderships
 }
 
-// measure counts the replicas that the partitions shall have. Brokers without any are counted too.
+// measure returns the load of the brokers under the target assignments, including brokers without replicas.
 func (p *Planner) measure(tail *image.Image) *load {
 	l := &load{
 		brokers:  make(map[int32]*image.Broker),
 		replicas: make(map[int32]int),
-		firsts:   make(map[int32]int),
+		leaders:  make(map[int32]int),
 	}
 	for _, broker := range tail.Brokers() {
-		if p.there(broker.ID, broker) {
+		if p.available(broker.ID, broker) {
 			l.brokers[broker.ID] = broker
 		}
 	}
@@ -65,10 +65,10 @@ func (l *load) add(brokers []int32, n int) {
 	for _, broker := range brokers {
 		l.replicas[broker] += n
 	}
-	l.firsts[brokers[0]] += n
+	l.leaders[brokers[0]] += n
 }
 
-// change counts a partition's new brokers in the place of its old ones.
+// change updates the counts for a partition that moves from one list of brokers to another.
 func (l *load) change(from, to []int32) {
 	l.add(from, -1)
 	l.add(to, 1)
@@ -77,23 +77,23 @@ func (l *load) change(from, to []int32) {
 // ids returns the brokers that may take replicas, ascending.
 func (l *load) ids() []int32 { return slices.Sorted(maps.Keys(l.brokers)) }
 
-// taker returns the broker that should take a replica beside others: of those on racks that hold the fewest
-// of the others, the one with the fewest replicas. The broker of the partition's witness comes after those,
-// as the witness would have to leave first. False means that there is none.
-func (l *load) taker(others []int32, racks map[string]int, witness image.ReplicaID) (int32, bool) {
+// pickBroker chooses the broker for a new replica of a partition that has replicas on others. It prefers,
+// in this order: a rack with fewer of those replicas, a broker without the partition's witness (which would
+// have to be removed first), and a broker with fewer replicas. It returns false if no broker is eligible.
+func (l *load) pickBroker(others []int32, racks map[string]int, witness image.ReplicaID) (int32, bool) {
 	best, found := int32(0), false
 	for _, id := range l.ids() {
 		if slices.Contains(others, id) {
 			continue
 		}
-		if !found || l.fitter(id, best, racks, witness) {
+		if !found || l.better(id, best, racks, witness) {
 			best, found = id, true
 		}
 	}
 	return best, found
 }
 
-func (l *load) fitter(a, b int32, racks map[string]int, witness image.ReplicaID) bool {
+func (l *load) better(a, b int32, racks map[string]int, witness image.ReplicaID) bool {
 	taken := func(id int32) int {
 		if witness != 0 && witness.Broker() == id {
 			return 1
@@ -107,7 +107,7 @@ func (l *load) fitter(a, b int32, racks map[string]int, witness image.ReplicaID)
 	) < 0
 }
 
-// racksOf counts the racks of brokers. Those without a rack are no two of them on one.
+// racksOf counts brokers by rack. Brokers without a rack are not counted, so they never share one.
 func racksOf(tail *image.Image, brokers []int32) map[string]int {
 	racks := make(map[string]int)
 	for _, id := range brokers {
@@ -118,7 +118,7 @@ func racksOf(tail *image.Image, brokers []int32) map[string]int {
 	return racks
 }
 
-// drain moves each replica of a broker to the broker that should take it.
+// drain plans to move every replica of a broker to the broker that pickBroker chooses.
 func (p *Planner) drain(tail *image.Image, r Drain) ([]ReassignPartitions, error) {
 	if !tail.Known(r.Broker) {
 		return nil, refuse(protocol.BrokerIDNotRegistered, "Broker ID %d is not currently registered.", r.Broker)
@@ -126,13 +126,13 @@ func (p *Planner) drain(tail *image.Image, r Drain) ([]ReassignPartitions, error
 	l := p.measure(tail)
 	delete(l.brokers, r.Broker)
 	var moves []ReassignPartitions
-	var fewer fewer
+	var fewer shortfall
 	for topic := range tail.Topics() {
 		move := ReassignPartitions{ID: topic.ID}
 		for _, partition := range topic.Partitions {
 			from, leaver := image.BrokersOf(partition.Target()), r.Broker
 			if !slices.Contains(from, r.Broker) {
-				if leaver = p.awaited(partition, r); leaver == Nobody {
+				if leaver = p.blockingBroker(partition, r); leaver == Nobody {
 					continue
 				}
 			}
@@ -154,10 +154,10 @@ func (p *Planner) drain(tail *image.Image, r Drain) ([]ReassignPartitions, error
 	return moves, nil
 }
 
-// awaited returns a broker that is away and that the replica on the drained one waits for: that one stays
-// until all the others have the data, also one that has had it before it got a new disk. Nobody if there is
-// none.
-func (p *Planner) awaited(partition image.Partition, r Drain) int32 {
+// blockingBroker returns an unavailable broker that blocks the removal of the drained broker's replica, or
+// NoBroker. That replica stays until all target replicas have caught up, including one that is catching up
+// after a disk replacement.
+func (p *Planner) blockingBroker(partition image.Partition, r Drain) int32 {
 	if !slices.Contains(image.BrokersOf(partition.Removing), r.Broker) {
 		return Nobody
 	}
@@ -173,9 +173,9 @@ func (p *Planner) awaited(partition image.Partition, r Drain) int32 {
 	return Nobody
 }
 
-// fewer counts the partitions that would have fewer replicas without a broker, since no other one can take
-// its own.
-type fewer struct {
+// shortfall counts the partitions whose replication factor a drain would lower, because no other broker can
+// take their replica.
+type shortfall struct {
 	partitions int
 	topics     []string
 	single     string // a topic whose only replicas are on the broker; "" for none
@@ -184,7 +184,7 @@ type fewer struct {
 // maxNamed bounds the topics that a refusal names.
 const maxNamed = 5
 
-func (f *fewer) add(topic string, replicas int) {
+func (f *shortfall) add(topic string, replicas int) {
 	f.partitions++
 	if replicas == 1 {
 		f.single = topic
@@ -194,7 +194,7 @@ func (f *fewer) add(topic string, replicas int) {
 	}
 }
 
-func (f *fewer) refuse(r Drain) error {
+func (f *shortfall) refuse(r Drain) error {
 	if f.single != "" && r.Force {
 		return refuse(protocol.InvalidReplicationFactor, "No running broker can take the only replica of "+
 			"partitions of %s that broker %d has.", f.single, r.Broker)
@@ -204,45 +204,45 @@ func (f *fewer) refuse(r Drain) error {
 		named += fmt.Sprintf(" and %d more", more)
 	}
 	return refuse(protocol.InvalidReplicationFactor, "Without broker %d there are not enough running brokers "+
-		"for all replicas: %d partitions would have one copy less each, those of the topics %s. Nothing is "+
+		"for all replicas: %d partitions would have one replica less each, those of the topics %s. Nothing is "+
 		"lost by that, but it has to be allowed.", r.Broker, f.partitions, named)
 }
 
-// replace returns the brokers of a partition with another one in the place of one that leaves, or, if there
-// is none and that is allowed, without it.
+// replace returns the brokers of a partition with leaver replaced by another broker. If none is eligible
+// and fewer is set, it just drops leaver.
 func (l *load) replace(
 	tail *image.Image, p image.Partition, leaver int32, fewer bool,
 ) (to []int32, found bool) {
 	from := image.BrokersOf(p.Target())
 	at := slices.Index(from, leaver)
 	others := slices.Delete(slices.Clone(from), at, at+1)
-	taker, found := l.taker(from, racksOf(tail, others), p.Witness)
+	target, found := l.pickBroker(from, racksOf(tail, others), p.Witness)
 	switch {
 	case found:
 		to = slices.Clone(from)
-		to[at] = taker
+		to[at] = target
 	case fewer && len(others) > 0:
 		to = others
 	default:
 		return nil, false
 	}
 	if at == 0 {
-		l.leadFewest(to)
+		l.preferLeastLoaded(to)
 	}
 	return to, true
 }
 
-// leadFewest makes the broker that is the preferred leader of the fewest partitions that of this one, so that
-// the broker that takes over replicas does not also take over all their leaderships.
-func (l *load) leadFewest(brokers []int32) {
-	fewest := slices.MinFunc(brokers, func(a, b int32) int { return cmp.Compare(l.firsts[a], l.firsts[b]) })
+// preferLeastLoaded moves the broker with the fewest preferred leaderships to the front of brokers, so that
+// a broker that takes over replicas does not also take over all their leaderships.
+func (l *load) preferLeastLoaded(brokers []int32) {
+	fewest := slices.MinFunc(brokers, func(a, b int32) int { return cmp.Compare(l.leaders[a], l.leaders[b]) })
 	at := slices.Index(brokers, fewest)
 	brokers[0], brokers[at] = brokers[at], brokers[0]
 }
 
-// rebalance moves replicas from the brokers that have the most to those that have the fewest, and then the
-// place of the preferred leader among the replicas of each partition. Partitions that are being
-// reassigned, or have replicas on brokers that do not run, stay as they are.
+// rebalance moves replicas from the brokers that have the most to those that have the fewest, and then
+// evens out the preferred leaders. It skips partitions that are being reassigned or have a replica on a
+// broker that is down.
 func (p *Planner) rebalance(tail *image.Image) []ReassignPartitions {
 	l := p.measure(tail)
 	if len(l.brokers) == 0 {
@@ -256,18 +256,18 @@ func (p *Planner) rebalance(tail *image.Image) []ReassignPartitions {
 	return plan.moves()
 }
 
-// plan is where the partitions shall be in the end.
+// plan holds the target assignments while a rebalance is computed.
 //
-// Every step makes the difference between two brokers smaller, so there is an end.
+// Every step narrows the difference in load between two brokers, so the computation terminates.
 type plan struct {
-	tail  *image.Image
-	load  *load
-	seats []*seat
-	next  int // seat to look at first: those before it have been looked at last
+	tail       *image.Image
+	load       *load
+	placements []*placement
+	next       int // index at which roundRobin resumes
 }
 
-// seat is a partition that may move.
-type seat struct {
+// placement is the old and the planned assignment of a partition that may move.
+type placement struct {
 	topic     *image.Topic
 	partition int32
 	was, now  []int32
@@ -282,18 +282,18 @@ func newPlan(tail *image.Image, l *load) *plan {
 				return l.brokers[id] == nil
 			})
 			if movable {
-				p.seats = append(p.seats, &seat{topic, partition.Index, brokers, brokers})
+				p.placements = append(p.placements, &placement{topic, partition.Index, brokers, brokers})
 			}
 		}
 	}
 	return p
 }
 
-// moveOne moves one replica from a broker that has at least two more than the one that takes it, without
-// putting more replicas of a partition on one rack. It tells whether there was such a move.
+// moveOne moves one replica to a broker that has at least two fewer, without putting more replicas of a
+// partition on one rack. It reports whether it found such a move.
 //
-// Moves that make the leads no less even come first: a partition of one replica is led wherever it is, and
-// no other choice of leaders makes up for it later.
+// It prefers moves that do not unbalance the preferred leaders. The leadership of a single-replica
+// partition moves with the replica, and no later choice of leaders can undo that.
 func (p *plan) moveOne() bool {
 	return p.moveAny(false) || p.moveAny(true)
 }
@@ -303,12 +303,12 @@ func (p *plan) moveAny(unevenLeads bool) bool {
 	slices.SortStableFunc(ids, func(a, b int32) int {
 		return cmp.Compare(p.load.replicas[b], p.load.replicas[a])
 	})
-	for _, giver := range ids {
-		for _, taker := range slices.Backward(ids) {
-			if p.load.replicas[giver]-p.load.replicas[taker] < 2 {
+	for _, source := range ids {
+		for _, target := range slices.Backward(ids) {
+			if p.load.replicas[source]-p.load.replicas[target] < 2 {
 				break
 			}
-			if p.move(giver, taker, unevenLeads) {
+			if p.move(source, target, unevenLeads) {
 				return true
 			}
 		}
@@ -316,32 +316,32 @@ func (p *plan) moveAny(unevenLeads bool) bool {
 	return false
 }
 
-func (p *plan) move(giver, taker int32, unevenLeads bool) bool {
-	leads := unevenLeads || p.load.firsts[giver] > p.load.firsts[taker]
-	for s := range p.turn() {
-		at := slices.Index(s.now, giver)
-		if at < 0 || at == 0 && !leads || slices.Contains(s.now, taker) {
+func (p *plan) move(source, target int32, unevenLeads bool) bool {
+	leads := unevenLeads || p.load.leaders[source] > p.load.leaders[target]
+	for s := range p.roundRobin() {
+		at := slices.Index(s.now, source)
+		if at < 0 || at == 0 && !leads || slices.Contains(s.now, target) {
 			continue
 		}
 		racks := racksOf(p.tail, slices.Delete(slices.Clone(s.now), at, at+1))
-		if racks[p.load.brokers[taker].Rack] > racks[p.load.brokers[giver].Rack] {
+		if racks[p.load.brokers[target].Rack] > racks[p.load.brokers[source].Rack] {
 			continue
 		}
 		next := slices.Clone(s.now)
-		next[at] = taker
+		next[at] = target
 		p.put(s, next)
 		return true
 	}
 	return false
 }
 
-// turn visits all seats, from the one after the seat that it stopped at last: a plan of n moves does not look
-// at the first seats n times.
-func (p *plan) turn() iter.Seq[*seat] {
-	return func(yield func(*seat) bool) {
-		for range p.seats {
-			s := p.seats[p.next]
-			p.next = (p.next + 1) % len(p.seats)
+// roundRobin iterates over all placements, starting after the one at which it last stopped, so that a plan
+// of n moves does not scan the first placements n times.
+func (p *plan) roundRobin() iter.Seq[*placement] {
+	return func(yield func(*placement) bool) {
+		for range p.placements {
+			s := p.placements[p.next]
+			p.next = (p.next + 1) % len(p.placements)
 			if !yield(s) {
 				return
 			}
@@ -349,51 +349,51 @@ func (p *plan) turn() iter.Seq[*seat] {
 	}
 }
 
-// leadOne gives one partition another preferred leader among its replicas, one that has at least two fewer.
-// If there is none, brokers between the two pass the place on: each gives it away for one partition and takes
-// it for another.
+// leadOne gives one partition a new preferred leader, a replica whose broker has at least two fewer
+// leaderships. If there is no such partition it tries shiftLeaders. It reports whether it changed anything.
 func (p *plan) leadOne() bool {
-	for s := range p.turn() {
+	for s := range p.roundRobin() {
 		next := slices.Clone(s.now)
-		p.load.leadFewest(next)
-		if p.load.firsts[s.now[0]]-p.load.firsts[next[0]] >= 2 {
+		p.load.preferLeastLoaded(next)
+		if p.load.leaders[s.now[0]]-p.load.leaders[next[0]] >= 2 {
 			p.put(s, next)
 			return true
 		}
 	}
-	for _, giver := range p.load.ids() {
-		if p.passOn(giver) {
+	for _, source := range p.load.ids() {
+		if p.shiftLeaders(source) {
 			return true
 		}
 	}
 	return false
 }
 
-// passOn looks for the shortest way from a broker over seats that it leads, brokers that follow there, seats
-// that those lead and so on, to one that leads at least two fewer, and moves the lead of each seat on it.
-func (p *plan) passOn(giver int32) bool {
-	leads := make(map[int32][]*seat)
-	for _, s := range p.seats {
+// shiftLeaders searches breadth-first for a path from broker source to a broker with at least two fewer
+// preferred leaderships. Each edge is a partition, and goes from its leader to a follower. It moves the
+// leadership of every partition on the path, which leaves the counts of the brokers in between unchanged.
+func (p *plan) shiftLeaders(source int32) bool {
+	leads := make(map[int32][]*placement)
+	for _, s := range p.placements {
 		leads[s.now[0]] = append(leads[s.now[0]], s)
 	}
-	reached := map[int32]*seat{giver: nil} // by the seat that would be led next
-	for ring := []int32{giver}; len(ring) > 0; ring = ring[1:] {
+	reached := map[int32]*placement{source: nil} // broker → the partition it would lead
+	for ring := []int32{source}; len(ring) > 0; ring = ring[1:] {
 		for _, s := range leads[ring[0]] {
-			for _, taker := range s.now[1:] {
-				if _, seen := reached[taker]; seen {
+			for _, target := range s.now[1:] {
+				if _, seen := reached[target]; seen {
 					continue
 				}
-				reached[taker] = s
-				if p.load.firsts[giver]-p.load.firsts[taker] < 2 {
-					ring = append(ring, taker)
+				reached[target] = s
+				if p.load.leaders[source]-p.load.leaders[target] < 2 {
+					ring = append(ring, target)
 					continue
 				}
-				for s := reached[taker]; s != nil; s = reached[taker] {
+				for s := reached[target]; s != nil; s = reached[target] {
 					from, next := s.now[0], slices.Clone(s.now)
-					at := slices.Index(next, taker)
+					at := slices.Index(next, target)
 					next[0], next[at] = next[at], next[0]
 					p.put(s, next)
-					taker = from
+					target = from
 				}
 				return true
 			}
@@ -402,7 +402,7 @@ func (p *plan) passOn(giver int32) bool {
 	return false
 }
 
-func (p *plan) put(s *seat, brokers []int32) {
+func (p *plan) put(s *placement, brokers []int32) {
 	p.load.change(s.now, brokers)
 	s.now = brokers
 }
@@ -410,7 +410,7 @@ func (p *plan) put(s *seat, brokers []int32) {
 // moves lists the changes by topic.
 func (p *plan) moves() []ReassignPartitions {
 	var moves []ReassignPartitions
-	for _, s := range p.seats {
+	for _, s := range p.placements {
 		if slices.Equal(s.was, s.now) {
 			continue
 		}

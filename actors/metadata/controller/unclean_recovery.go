@@ -9,19 +9,21 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// succeed turns the answers of group members into a command. Time has passed since they were asked, so parts
-// that are no longer valid are skipped; the asker repeats the question if necessary:
+// forceReconfigure is the controller's step of unclean recovery: it turns recovery plans into a command.
+// Time has passed since the replica states were collected, so it skips the plans that are stale, and the
+// caller repeats its check if necessary:
 //
-//	the partition has another group, or none     somebody else was faster
-//	a broker runs that could not be asked,       it may know more than those that were
-//	or has been started since
-//	an heir is no replica any more               it has lost its disk, or has left
-func (p *Planner) succeed(tail *image.Image, r Succeed) (Plan, error) {
+//	a plan is skipped if                              because
+//	the partition has another group, or is deleted    another request came first
+//	a broker that was unreachable is running, or      its log may be more up to date than the seeds'
+//	has registered since
+//	a seed is no longer a replica                     it has lost its disk, or was removed
+func (p *Planner) forceReconfigure(tail *image.Image, r Succeed) (Plan, error) {
 	topic := tail.TopicByID(r.ID)
 	if topic == nil {
 		return Plan{}, refuse(protocol.UnknownTopicID, "This server does not host this topic ID.")
 	}
-	if !tail.Reads(successionFormat) {
+	if !tail.Reads(recoveryFormat) {
 		return Plan{}, refuse(protocol.UnsupportedVersion, "Partitions of topic %s have lost their majority. They "+
 			"go on when all brokers of the cluster run this version or a newer one.", topic.Name)
 	}
@@ -29,14 +31,14 @@ func (p *Planner) succeed(tail *image.Image, r Succeed) (Plan, error) {
 	var seen []int32
 	for _, one := range r.Partitions {
 		partition, found := topic.Partition(one.Partition)
-		spoke := slices.ContainsFunc(one.Silent, func(id int32) bool {
+		returned := slices.ContainsFunc(one.Silent, func(id int32) bool {
 			broker := tail.Broker(id)
-			return p.there(id, broker) || broker != nil && broker.Epoch > r.Version
+			return p.available(id, broker) || broker != nil && broker.Epoch > r.Version
 		})
-		if !found || spoke || slices.Contains(seen, one.Partition) {
+		if !found || returned || slices.Contains(seen, one.Partition) {
 			continue
 		}
-		if next := succession(tail, partition, one); next != nil {
+		if next := reconfiguration(tail, partition, one); next != nil {
 			command.Partitions = append(command.Partitions, next)
 			seen = append(seen, one.Partition)
 		}
@@ -49,11 +51,12 @@ func (p *Planner) succeed(tail *image.Image, r Succeed) (Plan, error) {
 	}}, nil, false)
 }
 
-// successionFormat is the format of the metadata that has successions.
-const successionFormat = 2
+// recoveryFormat is the first metadata format that has forced reconfiguration.
+const recoveryFormat = 2
 
-// succession returns the change of one partition, nil if there is none.
-func succession(tail *image.Image, p image.Partition, s Succession) *metadatapb.Reassignment {
+// reconfiguration returns the part of the command for one partition, or nil if s is stale or changes
+// nothing.
+func reconfiguration(tail *image.Image, p image.Partition, s Succession) *metadatapb.Reassignment {
 	if s.Group != p.Group {
 		return nil
 	}
@@ -70,11 +73,11 @@ func succession(tail *image.Image, p image.Partition, s Succession) *metadatapb.
 		}
 		return changed
 	}
-	for _, heir := range s.Heirs {
-		if !slices.Contains(p.Replicas, heir) || slices.Contains(s.Lost, heir) {
+	for _, seed := range s.Heirs {
+		if !slices.Contains(p.Replicas, seed) || slices.Contains(s.Lost, seed) {
 			return nil
 		}
-		next.Heirs = append(next.Heirs, uint64(heir))
+		next.Heirs = append(next.Heirs, uint64(seed))
 	}
 	changed.Brokers = registeredOf(tail, image.BrokersOf(p.Target()))
 	if len(changed.GetBrokers()) == 0 {
@@ -88,7 +91,7 @@ func registeredOf(tail *image.Image, brokers []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(brokers), func(id int32) bool { return tail.Broker(id) == nil })
 }
 
-func encodeSucceed(r Succeed) *metadatapb.SucceedRequest {
+func encodeForceReconfigure(r Succeed) *metadatapb.SucceedRequest {
 	encoded := &metadatapb.SucceedRequest{Id: r.ID[:], Version: r.Version}
 	for _, one := range r.Partitions {
 		encoded.Partitions = append(encoded.Partitions, &metadatapb.PartitionSuccession{
@@ -101,7 +104,7 @@ func encodeSucceed(r Succeed) *metadatapb.SucceedRequest {
 	return encoded
 }
 
-func decodeSucceed(encoded *metadatapb.SucceedRequest) (any, error) {
+func decodeForceReconfigure(encoded *metadatapb.SucceedRequest) (any, error) {
 	id, err := decodeID(encoded.GetId())
 	r := Succeed{ID: id, Version: encoded.GetVersion()}
 	for _, one := range encoded.GetPartitions() {

@@ -10,9 +10,9 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
-// TestCopiesAreRaised is what follows when a cluster of one has grown. Internal topics have factors of their
+// TestReplicationIsRaised is what follows when a cluster of one has grown. Internal topics have factors of their
 // own.
-func TestCopiesAreRaised(t *testing.T) {
+func TestReplicationIsRaised(t *testing.T) {
 	static := map[string]string{
 		kafkaconfig.DefaultReplicationFactor: "3", kafkaconfig.OffsetsReplication: "2", kafkaconfig.TransactionsReplication: "3",
 	}
@@ -25,7 +25,7 @@ func TestCopiesAreRaised(t *testing.T) {
 	w.do(onBrokers("moving", 1))
 	w.do(reassign("moving", 0, 2))
 	if few := controller.FewCopies(w.tail, 1, static); few != 5 {
-		t.Errorf("%d partitions have fewer copies, want 5", few)
+		t.Errorf("%d partitions have fewer replicas, want 5", few)
 	}
 	raise := func() (moved []string) {
 		moves, err := w.planner.Moves(w.tail, controller.RaiseCopies{})
@@ -39,7 +39,7 @@ func TestCopiesAreRaised(t *testing.T) {
 		return moved
 	}
 	if got := fmt.Sprint(raise()); got != "[__consumer_offsets __transaction_state one two]" {
-		t.Errorf("more copies for %s", got)
+		t.Errorf("more replicas for %s", got)
 	}
 	for name, want := range map[string]int{
 		"one": 3, "two": 3, "full": 3, "more": 4, "moving": 1, image.OffsetsTopic: 2, image.TransactionsTopic: 3,
@@ -56,12 +56,12 @@ func TestCopiesAreRaised(t *testing.T) {
 		t.Errorf("asked again: %s", got)
 	}
 	if few := controller.FewCopies(w.tail, 1, static); few != 0 {
-		t.Errorf("%d partitions have fewer copies still", few)
+		t.Errorf("%d partitions have fewer replicas still", few)
 	}
 }
 
-// TestCopiesAreRaisedAsFarAsThereAreBrokers leaves out those that do not run.
-func TestCopiesAreRaisedAsFarAsThereAreBrokers(t *testing.T) {
+// TestReplicationIsRaisedAsFarAsThereAreBrokers leaves out those that do not run.
+func TestReplicationIsRaisedAsFarAsThereAreBrokers(t *testing.T) {
 	w := newWorld(t, 3, map[string]string{kafkaconfig.DefaultReplicationFactor: "3"})
 	w.do(onBrokers("one", 1))
 	w.planner = w.planner.In(controller.Cluster{Alive: func(id int32) bool { return id != 3 }})

@@ -5,12 +5,12 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
-// RaiseCopies gives the partitions more replicas that have fewer than the configuration says, as those do
-// that were made when the cluster had fewer brokers. Nobody gets fewer.
+// RaiseReplication adds replicas to partitions that are below the configured replication factor, such as
+// those created when the cluster had fewer brokers. It never removes replicas.
 type RaiseCopies struct{}
 
-// copiesOf returns how many replicas a topic would be made with today.
-func copiesOf(layers kafkaconfig.Layers, topic string) int {
+// replicationFactor returns the replication factor with which a topic would be created now.
+func replicationFactor(layers kafkaconfig.Layers, topic string) int {
 	name := kafkaconfig.DefaultReplicationFactor
 	switch topic {
 	case image.OffsetsTopic:
@@ -21,12 +21,12 @@ func copiesOf(layers kafkaconfig.Layers, topic string) int {
 	return int(layers.BrokerInt(name))
 }
 
-// FewCopies counts the partitions that have fewer replicas than the configuration of a broker says; static is
-// what NewPlanner takes.
+// BelowReplicationFactor counts the partitions that have fewer assigned replicas than a broker's
+// configuration prescribes. static is as for NewPlanner.
 func FewCopies(i *image.Image, broker int32, static map[string]string) (partitions int) {
 	layers := kafkaconfig.LayersOf(i, broker, static, nil)
 	for topic := range i.Topics() {
-		want := copiesOf(layers, topic.Name)
+		want := replicationFactor(layers, topic.Name)
 		for _, p := range topic.Partitions {
 			if len(p.Target()) < want {
 				partitions++
@@ -36,19 +36,19 @@ func FewCopies(i *image.Image, broker int32, static map[string]string) (partitio
 	return partitions
 }
 
-// raiseCopies adds replicas on the brokers that should take them, as far as there are brokers. Partitions
-// that are being reassigned are left alone; the request can be repeated.
-func (p *Planner) raiseCopies(tail *image.Image) []ReassignPartitions {
+// raiseReplication adds replicas on the brokers that pickBroker chooses, while there are any. It skips
+// partitions that are being reassigned; the request can be repeated.
+func (p *Planner) raiseReplication(tail *image.Image) []ReassignPartitions {
 	l, layers := p.measure(tail), p.layers(tail, nil)
 	var moves []ReassignPartitions
 	for topic := range tail.Topics() {
-		move, want := ReassignPartitions{ID: topic.ID}, copiesOf(layers, topic.Name)
+		move, want := ReassignPartitions{ID: topic.ID}, replicationFactor(layers, topic.Name)
 		for _, partition := range topic.Partitions {
 			if partition.Reassigning() {
 				continue
 			}
 			from := partition.Brokers()
-			to := l.join(tail, from, want)
+			to := l.extend(tail, from, want)
 			if len(to) == len(from) {
 				continue
 			}
@@ -62,16 +62,16 @@ func (p *Planner) raiseCopies(tail *image.Image) []ReassignPartitions {
 	return moves
 }
 
-// join returns the brokers of a partition with others after them, until there are as many as wanted or none
-// is left that could take a replica.
-func (l *load) join(tail *image.Image, from []int32, want int) []int32 {
+// extend returns the brokers in from followed by further ones, until there are want brokers or no eligible
+// broker is left.
+func (l *load) extend(tail *image.Image, from []int32, want int) []int32 {
 	to := from[:len(from):len(from)]
 	for len(to) < want {
-		taker, found := l.taker(to, racksOf(tail, to), 0)
+		target, found := l.pickBroker(to, racksOf(tail, to), 0)
 		if !found {
 			break
 		}
-		to = append(to, taker)
+		to = append(to, target)
 	}
 	return to
 }

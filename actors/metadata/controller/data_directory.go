@@ -8,20 +8,20 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// checkDirectory refuses a broker that comes with another data directory than before, if accepting it would
-// lose data that only one of the two has. An empty directory may be a new disk, or the mount point of a disk
-// that is not mounted; there is no way to tell.
+// checkDirectory rejects a broker that registers with another data directory than before, if accepting it
+// would lose data that only one of the two directories has. An empty directory may be a new disk, or the
+// mount point of a disk that is not mounted; there is no way to tell.
 //
-//	known   comes with     only copies on the known one    answer
-//	a       a                                              taken
-//	a       b, empty       none                            taken: b is filled from the others
-//	a       b, empty       some                            refused: mount a, or say that it is lost
-//	b       a, with data                                   refused: a is back; go on with b, or empty a
+//	registered  comes with    sole replicas on the registered one  result
+//	a           a                                                  accepted
+//	a           b, empty      none                                 accepted: b replicates from the others
+//	a           b, empty      some                                 rejected: mount a, or declare it lost
+//	b           a, with data                                       rejected: continue with b, or empty a
 //
-// This function only counts copies. The image does not know whether a copy is complete: it may still be
-// filled, or lag behind one that is unavailable. So the replicas are asked first (Inquiry.Spares), and again
-// if another broker has registered meanwhile, since that one may have lost the data on which the answer
-// relies.
+// This function only counts replicas. The image does not know whether a replica is complete: it may still
+// be catching up, or lag behind an unavailable one. So the replica states are checked first
+// (QuorumCheck.CanReplaceDisk). That check is repeated if another broker has registered meanwhile, since
+// that broker may have lost the data on which the result relies.
 func checkDirectory(tail *image.Image, known *image.Broker, r RegisterBroker) error {
 	if known == nil || known.Directory == r.Directory {
 		return nil
@@ -29,7 +29,7 @@ func checkDirectory(tail *image.Image, known *image.Broker, r RegisterBroker) er
 	alone := onlyOn(tail, r.ID)
 	switch {
 	case r.Empty && len(alone) == 0:
-		return stillSpared(tail, r)
+		return checkStillReplaceable(tail, r)
 	case r.Empty:
 		return Needed(r.ID, alone)
 	case len(alone) > 0:
@@ -41,15 +41,15 @@ func checkDirectory(tail *image.Image, known *image.Broker, r RegisterBroker) er
 	return Replaced(r.ID, image.TopicID(known.Directory))
 }
 
-// Replaced refuses a broker that is back on a directory which another one has replaced.
+// DiskReplacedError returns the error for a broker that is back on a data directory that has been replaced.
 func Replaced(broker int32, by image.TopicID) error {
 	return refuse(protocol.InvalidRegistration, "Broker %d went on with another data directory (%s) while "+
 		"this one was away: start the broker there, or, if chronik-server cluster status knows of no partition "+
 		"without a leader, empty this one to have it filled from the others.", broker, by)
 }
 
-// Needed refuses a broker with an empty data directory, since the one that it had may have the last whole
-// copy of partitions.
+// DiskNeededError returns the error for a broker with an empty data directory whose old directory may hold
+// the last complete replica of the given partitions.
 func Needed(broker int32, partitions []string) error {
 	return refuse(protocol.InvalidRegistration, "Broker %d comes with an empty data directory, and the one "+
 		"that it had has the only copy of %s: mount its disk and start it again. If that disk is lost for "+
@@ -57,8 +57,8 @@ func Needed(broker int32, partitions []string) error {
 		broker, named(partitions), broker)
 }
 
-// Unsure puts a broker with an empty data directory off until others can say whether they have all of some
-// partitions.
+// DiskUncheckedError returns the retriable error for a broker with an empty data directory that must wait
+// until the brokers in waits have reported whether their replicas of the given partitions are complete.
 func Unsure(broker int32, partitions []string, waits []int32) error {
 	return refuse(protocol.BrokerNotAvailable, "Broker %d comes with an empty data directory, and the one that "+
 		"it had may have the only copy of %s, unless a broker has it that does not answer (%s): start that one "+
@@ -75,8 +75,9 @@ func numbersIn(brokers []int32) string {
 	return strings.Join(texts, ", ")
 }
 
-// stillSpared refuses a registration if other brokers have registered since the replicas were asked.
-func stillSpared(tail *image.Image, r RegisterBroker) error {
+// checkStillReplaceable rejects a registration if another broker has registered since the disk replacement
+// check.
+func checkStillReplaceable(tail *image.Image, r RegisterBroker) error {
 	for _, other := range tail.Brokers() {
 		if r.Spared != 0 && other.ID != r.ID && other.Epoch > r.Spared {
 			return refuse(protocol.BrokerNotAvailable, "Broker %d has registered since broker %d asked to go on "+
@@ -86,7 +87,7 @@ func stillSpared(tail *image.Image, r RegisterBroker) error {
 	return nil
 }
 
-// onlyOn returns the partitions of which no other broker has a copy.
+// onlyOn returns the partitions whose only replica is on broker.
 func onlyOn(tail *image.Image, broker int32) (alone []string) {
 	for topic := range tail.Topics() {
 		for _, p := range topic.Partitions {

@@ -10,9 +10,9 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// TestDiskIsSparedWhenTheOthersHaveEverything is the table of Inquiry.Spares: the disk of broker 1 is to be
+// TestDiskIsReplaceableWhenTheOthersHaveEverything is the table of QuorumCheck.CanReplaceDisk: the disk of broker 1 is to be
 // replaced, of a partition on 1, 2 and 3.
-func TestDiskIsSparedWhenTheOthersHaveEverything(t *testing.T) {
+func TestDiskIsReplaceableWhenTheOthersHaveEverything(t *testing.T) {
 	id := func(broker int32) image.ReplicaID { return image.NewReplicaID(broker, 1) }
 	says := func(broker int32, last uint64, voters ...int32) group.Standing {
 		s := group.Standing{Replica: uint64(id(broker)), LastTerm: 2, Last: last, Settled: true}
@@ -34,7 +34,7 @@ func TestDiskIsSparedWhenTheOthersHaveEverything(t *testing.T) {
 		back  bool  // and is there again
 	}{
 		{"two others decide", []group.Standing{says(2, 9, 1, 2, 3), says(3, 7, 1, 2, 3)}, nil, "true []", 0, false},
-		{"what the old disk said before counts no more", []group.Standing{says(1, 9, 1, 2, 3), says(2, 7, 1, 2, 3)}, nil, "false [3]", 0, false},
+		{"what the old disk reported before counts no more", []group.Standing{says(1, 9, 1, 2, 3), says(2, 7, 1, 2, 3)}, nil, "false [3]", 0, false},
 		{"one of two others is away", []group.Standing{says(2, 9, 1, 2, 3)}, nil, "false [3]", 0, false},
 		{"one of two others has a new disk", []group.Standing{says(2, 9, 1, 2, 3)}, []int32{3}, "false []", 0, false},
 		{"and the group has let its old replica go", []group.Standing{says(2, 9, 1, 2)}, []int32{3}, "true []", 0, false},
@@ -65,8 +65,8 @@ func TestDiskIsSparedWhenTheOthersHaveEverything(t *testing.T) {
 					i.Heard = append(i.Heard, group.Standing{Replica: uint64(replica)})
 				}
 			}
-			spares, waits := i.Spares(1)
-			if got := fmt.Sprint(spares, " ", waits); got != one.want {
+			safe, waits := i.Spares(1)
+			if got := fmt.Sprint(safe, " ", waits); got != one.want {
 				t.Errorf("got %s, want %s", got, one.want)
 			}
 		})

@@ -95,7 +95,7 @@ func (p *play) step() {
 			p.start(broker, [16]byte{p.directories})
 		}
 	case 9:
-		p.judge(controller.Nobody)
+		p.planRecovery(controller.Nobody)
 	case 10:
 		if p.down[broker] {
 			if moves, err := p.planner.Moves(p.tail, controller.Drain{Broker: broker, Force: true}); err == nil {
@@ -103,7 +103,7 @@ func (p *play) step() {
 					p.do(move)
 				}
 			}
-			p.judge(broker)
+			p.planRecovery(broker)
 		}
 	case 11:
 		p.submit()
@@ -119,7 +119,7 @@ func (p *play) leader() (best image.ReplicaID, found bool) {
 	return slices.MaxFunc(living, func(a, b image.ReplicaID) int { return compareLogs(p.logs[a], p.logs[b]) }), true
 }
 
-// has tells whether a replica is there with what it had.
+// has reports whether a replica is there with what it had.
 func (p *play) has(r image.ReplicaID) bool { return p.logs[r] != nil && p.alive(r.Broker()) }
 
 func compareLogs(a, b []uint64) int {
@@ -201,28 +201,28 @@ func (p *play) start(broker int32, directory [16]byte) {
 	p.do(request)
 }
 
-// judge asks everybody who can be reached.
-func (p *play) judge(forsaken int32) {
+// planRecovery asks everybody who can be reached.
+func (p *play) planRecovery(removed int32) {
 	now := p.partition()
 	i := controller.Inquiry{
-		Image: p.tail, Partition: now, Alive: p.alive, Forsaken: forsaken, Gone: p.random.IntN(2) == 0,
+		Image: p.tail, Partition: now, Alive: p.alive, Forsaken: removed, Gone: p.random.IntN(2) == 0,
 	}
 	membership := group.Membership{Index: 1, Voters: numbers(p.voters)}
 	for _, r := range now.Replicas {
 		if !p.alive(r.Broker()) {
 			continue
 		}
-		said := group.Standing{Replica: uint64(r), Settled: p.founded == 0}
+		reported := group.Standing{Replica: uint64(r), Settled: p.founded == 0}
 		if log := p.logs[r]; log != nil {
-			said.Settled = said.Settled || log[len(log)-1] > p.founded // before that another founder may know more
-			said.Memberships, said.LastTerm, said.Last = []group.Membership{membership}, log[len(log)-1], uint64(len(log))
+			reported.Settled = reported.Settled || log[len(log)-1] > p.founded // before that another initial voter may know more
+			reported.Memberships, reported.LastTerm, reported.Last = []group.Membership{membership}, log[len(log)-1], uint64(len(log))
 		}
-		i.Heard = append(i.Heard, said)
+		i.Heard = append(i.Heard, reported)
 	}
 	p.late = &controller.Succeed{
 		ID: p.tail.Topic("a").ID, Version: p.tail.Version(), Partitions: []controller.Succession{i.Judge().Succession},
 	}
-	p.word = forsaken != controller.Nobody
+	p.word = removed != controller.Nobody
 	if p.random.IntN(3) > 0 {
 		p.submit()
 	}
@@ -246,10 +246,10 @@ func (p *play) submit() {
 	before := p.logs
 	p.logs, p.voters, p.founded = map[image.ReplicaID][]uint64{}, p.partition().Founders, p.term
 	best := []uint64{1}
-	for i, heir := range request.Partitions[0].Heirs {
-		p.logs[p.voters[i]] = before[heir]
-		if i == 0 || compareLogs(before[heir], best) > 0 {
-			best = before[heir]
+	for i, seed := range request.Partitions[0].Heirs {
+		p.logs[p.voters[i]] = before[seed]
+		if i == 0 || compareLogs(before[seed], best) > 0 {
+			best = before[seed]
 		}
 	}
 	if len(request.Partitions[0].Heirs) == 0 {

@@ -8,9 +8,10 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// coordinated tells whether coordinators keep their state in a topic. The number of partitions decides which
-// of them a group or a transactional id belongs to, and their whole state is the newest record of each key.
-// So the number must not change, the topic must not be deleted, and old records must not be deleted:
+// isCoordinatorTopic reports whether coordinators keep their state in a topic. The number of partitions
+// decides which of them a group or a transactional id belongs to, and their whole state is the newest
+// record of each key. So the number must not change, the topic must not be deleted, and old records must
+// not be deleted:
 //
 //	one more partition   groups and producers move to coordinators that know nothing of them: offsets are
 //	                     gone, and a producer that was replaced writes on
@@ -18,26 +19,27 @@ import (
 //	not only compacted   offsets that did not change for the retention time of the topic are gone
 //
 // Kafka's tools refuse the first two, its brokers nothing of this.
-func coordinated(topic string) bool {
+func isCoordinatorTopic(topic string) bool {
 	return topic == image.OffsetsTopic || topic == image.TransactionsTopic
 }
 
-func undeletable(topic string) error {
+func errUndeletable(topic string) error {
 	return refuse(protocol.InvalidTopicException,
 		"Topic %s is a kafka internal topic and is not allowed to be marked for deletion.", topic)
 }
 
-// unextendable comes after all other checks of the number: coordinators ask for more partitions to find out
-// whether the topic exists.
-func unextendable(topic string) error {
+// errFixedPartitions is the error for adding partitions to a coordinator's topic. It must come after all
+// other checks of the count, because coordinators use CreatePartitions to find out whether the topic
+// exists.
+func errFixedPartitions(topic string) error {
 	return refuse(protocol.InvalidTopicException,
 		"The number of partitions for the internal topic %s cannot be changed.", topic)
 }
 
-// compacted keeps the configs of such a topic from having records deleted. They are changed in place: without
-// a policy, since Kafka's default is another, or with one that was there before, they get the right one.
-func compacted(topic string, before image.Configs, configs map[string]string) error {
-	if !coordinated(topic) {
+// enforceCompaction keeps a coordinator's topic at cleanup.policy=compact. It rejects a change to any other
+// policy. A policy that is unset (Kafka's default is delete) or unchanged is overwritten in configs.
+func enforceCompaction(topic string, before image.Configs, configs map[string]string) error {
+	if !isCoordinatorTopic(topic) {
 		return nil
 	}
 	policy, set := configs[kafkaconfig.CleanupPolicy]
