@@ -19,68 +19,69 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Options are the parts that the actor needs.
+// Options holds the dependencies and settings of the metadata actor.
 type Options struct {
 	NodeID    int32
 	Directory [16]byte         // id of the data directory
-	Endpoints []image.Endpoint // where clients reach this broker; if empty, Announce tells
+	Endpoints []image.Endpoint // where clients reach this broker; if empty, Announce sets them
 	Rack      string
-	ClusterID string            // that the data directory belongs to; "" lets a new cluster draw one
-	Features  map[string]int32  // levels that a new cluster begins with
-	First     users.Account     // who may log in to a new cluster and do everything there; no name: nobody
-	Supported features.Ranges   // levels that this broker serves
+	ClusterID string            // the data directory's cluster; if "", a new cluster generates an id
+	Features  map[string]int32  // initial feature levels of a new cluster
+	First     users.Account     // first user of a new cluster, with all permissions; optional
+	Supported features.Ranges   // feature levels that this broker supports
 	Static    map[string]string // configs of the configuration file by Kafka's names
 	FS        vfs.FS
-	Dir       string      // of the metadata snapshots
+	Dir       string      // directory of the metadata snapshots
 	Raft      kit.Address // host of the Raft groups
 	Current   *Current    // where images are published
 	Random    io.Reader   // for topic and cluster ids
 	Log       zerolog.Logger
 
-	// Needed in a cluster of several nodes; Peers is nil on a single one.
+	// The following fields are needed in a cluster of several nodes. Peers is nil on a single node.
 	Peers       Peers
 	Identity    Identity // of the data directory
-	Configured  []int32  // nodes that found the cluster together, this one among them
-	RaftAddress string   // that the other nodes reach this one at
+	Configured  []int32  // nodes that bootstrap the cluster together, including this one
+	RaftAddress string   // where the other nodes reach this one
 	Self        *link.Self
-	Replicas    kit.Address // takes Spare; zero: not available
-	// Learning returns the brokers whose replicas of a group lack data yet, as its leader says; nil: not known.
+	Replicas    kit.Address // receives CheckDiskReplacement; may be zero
+	// Learning returns the brokers whose replicas of a group are still learners, according to its leader.
+	// It may be nil.
 	Learning func(wal.GroupID) []int32
 }
 
 // Actor keeps the metadata. See the package comment for its card.
 type Actor struct {
-	options     Options
-	planner     *controller.Planner
-	core        kit.Address // of the metadata log's group
-	started     bool        // so is the group, or it will be once this node has heard from its peers
-	opened      bool        // the group is started
-	unheard     bool        // the peers have had time enough to be heard
-	ready       bool        // this replica leads and takes proposals
-	informed    bool        // the group has told this actor who leads: its status may be older
-	image       *image.Image
-	caughtUp    bool // the image had everything of the log once
-	subscribers []kit.Address
-	proposals   proposals
-	ids         producerIDs
-	membership  membership
-	forming     forming
-	told        standing           // to the peers
-	waits       string             // the published reason for waiting
-	remarked    string             // the logged one
-	differing   map[int32]bool     // peers with other nodes in their configuration
-	departing   departing          // brokers that are about to leave
-	voting      []uint64           // in the metadata log, as it said to the last of them; nil: not known
-	counting    counting           // of the votes, while one is missing
-	emptying    emptying           // the one that is to be without replicas first
-	wanted      group.Want         // that the group was told last
-	linked      raftactor.SetPeers // the last one sent to the links
-	asked       int32              // the member that was asked last for the leader's sake
-	quorums     kit.Pending[uint64, quorumAsker]
-	sweeping    bool      // a sweep is on its way
-	retrying    bool      // a flush is on its way
-	timer       kit.Timer // goes off at the earliest deadline
-	timerAt     time.Time
+	options         Options
+	planner         *controller.Planner
+	core            kit.Address // the Raft group of the metadata log
+	started         bool        // the group runs, or will once the peers have responded
+	opened          bool        // the group is started
+	peerWaitExpired bool        // the wait for the peers has timed out
+	ready           bool        // this replica leads and takes proposals
+	informed        bool        // a LeaderChanged has arrived, so a described status may be stale
+	image           *image.Image
+	caughtUp        bool // the image has caught up with the log since startup
+	subscribers     []kit.Address
+	proposals       proposals
+	ids             producerIDs
+	membership      membership
+	bootstrap       bootstrap
+	told            bootstrapStatus    // the status last sent to the peers
+	waits           string             // the published reason for waiting
+	loggedWait      string             // the reason that was logged last
+	differing       map[int32]bool     // peers that have other [[peers]] configured
+	removals        removals           // brokers that are being unregistered
+	voting          []uint64           // voters as last described for a removal; nil if unknown
+	voterPoll       voterPoll          // polls the voters while a promotion is pending
+	draining        draining           // the broker that is being drained
+	wanted          group.Want         // the target membership last sent to the group
+	linked          raftactor.SetPeers // the peer list last sent to the links
+	asked           int32              // the member last used in place of an unknown leader
+	quorums         kit.Pending[uint64, quorumCaller]
+	sweeping        bool      // the sweep timer is running
+	retrying        bool      // the flush timer is running
+	timer           kit.Timer // goes off at the earliest deadline
+	timerAt         time.Time
 }
 
 // Spec returns how to spawn the actor. It fails on options that it cannot work with.
@@ -109,17 +110,17 @@ func newActor(options Options, planner *controller.Planner) *Actor {
 		ids:        newProducerIDs(),
 		waits:      options.Current.Waits(),
 		membership: membership{endpoints: options.Endpoints},
-		forming: forming{
+		bootstrap: bootstrap{
 			node:       options.NodeID,
 			directory:  image.TopicID(options.Directory).String(),
 			configured: options.Configured,
-			peers:      make(map[int32]standing),
+			peers:      make(map[int32]bootstrapStatus),
 			met:        make(map[int32]bool),
 			members:    make(map[int32]bool),
 			before:     heard,
 		},
 		differing: make(map[int32]bool),
-		departing: make(departing),
+		removals:  make(removals),
 	}
 }
 
@@ -149,13 +150,13 @@ func (a *Actor) Receive(c *kit.Context) {
 	case Announce:
 		a.onAnnounce(c, m)
 	case Found:
-		a.onFound(c, m)
+		a.onBootstrap(c, m)
 	case applied:
 		a.onApplied(c, m)
 	case group.Proposed:
 		a.onProposed(c, m)
 	case Spared:
-		a.onSpared(c, m)
+		a.onDiskChecked(c, m)
 	case raftactor.Started:
 		a.onGroupStarted(c, m)
 	case raftactor.Described:
@@ -169,7 +170,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case group.MembersDescribed:
 		a.onMembersDescribed(c, m)
 	case group.StandingDescribed:
-		a.onStandingDescribed(c, m)
+		a.onReplicaState(c, m)
 	case group.CaughtUp:
 		a.onCaughtUp(c)
 	case link.Up:
@@ -191,30 +192,30 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Stopping:
 		a.onStopping(c)
 	default:
-		a.receiveReminder(c)
+		a.receiveTimer(c)
 	}
 }
 
-// receiveReminder takes what the actor has told itself to do later.
-func (a *Actor) receiveReminder(c *kit.Context) {
+// receiveTimer handles the actor's own timer messages.
+func (a *Actor) receiveTimer(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case tick:
 		a.onTick(c)
-	case unheard:
-		a.onUnheard(c)
+	case peerWaitExpired:
+		a.onPeerWaitExpired(c)
 	case flush:
 		a.onFlush(c)
 	case sweep:
 		a.onSweep(c)
 	case rejoin:
 		a.onRejoin(c)
-	case forsaken:
-		a.onForsaken(c)
+	case checkRegistration:
+		a.onCheckRegistration(c)
 	case leave:
 		a.onLeave(c, m)
 	case recount:
 		a.onRecount(c)
-	case remark:
-		a.onRemark(c, m)
+	case logWaitReason:
+		a.onLogWaitReason(c, m)
 	}
 }

@@ -26,7 +26,7 @@ type stage struct {
 	parent   *kittest.Probe
 	raft     *kittest.Probe
 	core     *kittest.Probe // gets what is told to the group
-	asker    *kittest.Probe
+	caller   *kittest.Probe
 	machine  *Machine
 	metadata kit.Address
 	current  *Current
@@ -48,7 +48,7 @@ func newStage(t *testing.T) *stage {
 	s.parent = kittest.NewProbe(system, "broker")
 	s.raft = kittest.NewProbe(system, "raft")
 	s.core = kittest.NewProbe(system, "core")
-	s.asker = kittest.NewProbe(system, "asker")
+	s.caller = kittest.NewProbe(system, "caller")
 	s.raft.Spawn(t, "group-meta", kit.Spec{New: func() kit.Actor { return relay{s.core.Address} }})
 	s.options = Options{
 		NodeID: 1, Directory: [16]byte{7}, Endpoints: []image.Endpoint{{Listener: "PLAINTEXT", Host: "h", Port: 1}},
@@ -109,12 +109,12 @@ func joined(t *testing.T) *stage {
 }
 
 func (s *stage) submit(token uint64, timeout time.Duration) {
-	s.metadata.Tell(Submit{Request: newTopic("a"), Timeout: timeout, ReplyTo: s.asker.Address, Token: token})
+	s.metadata.Tell(Submit{Request: newTopic("a"), Timeout: timeout, ReplyTo: s.caller.Address, Token: token})
 }
 
 func (s *stage) answer() Submitted {
 	s.t.Helper()
-	return kittest.Expect[Submitted](s.t, s.asker, time.Second)
+	return kittest.Expect[Submitted](s.t, s.caller, time.Second)
 }
 
 func TestJoiningTakesTwoSteps(t *testing.T) {
@@ -140,7 +140,7 @@ func TestFailedStepIsTriedAgainAfterAPause(t *testing.T) {
 	s.core.ExpectNone(t)
 	s.clock.Advance(rejoinMax)
 	if _, is := s.next().Request.(controller.FormCluster); !is {
-		t.Error("forming the cluster was not tried again")
+		t.Error("bootstrapping the cluster was not tried again")
 	}
 }
 
@@ -221,13 +221,13 @@ func TestDeadlineAnswersOnce(t *testing.T) {
 		t.Errorf("got %+v", answer)
 	}
 	s.commit(late)
-	s.asker.ExpectNone(t)
+	s.caller.ExpectNone(t)
 	s.clock.Advance(time.Second)
 	if answer := s.answer(); answer.Token != 2 {
 		t.Errorf("got %+v", answer)
 	}
 	s.clock.Advance(time.Hour)
-	s.asker.ExpectNone(t)
+	s.caller.ExpectNone(t)
 }
 
 func TestQueuedChangeOfThePastIsNotSent(t *testing.T) {
@@ -250,26 +250,26 @@ func TestChangesUnderWayAreBounded(t *testing.T) {
 	if answer.Token != maxProposals || protocol.CodeOf(answer.Err) != protocol.RequestTimedOut {
 		t.Errorf("got %+v", answer)
 	}
-	s.asker.ExpectNone(t)
+	s.caller.ExpectNone(t)
 }
 
 func TestProducerIDsAreRefusedWhenNoBlockComes(t *testing.T) {
 	s := joined(t)
 	for token := range uint64(3) {
-		s.metadata.Tell(AllocateProducerID{ReplyTo: s.asker.Address, Token: token})
+		s.metadata.Tell(AllocateProducerID{ReplyTo: s.caller.Address, Token: token})
 	}
 	p := s.next()
 	s.core.ExpectNone(t) // one block is asked for, whoever waits
 	p.ReplyTo.Tell(group.Proposed{Token: p.Token, Err: group.ErrLostLeadership})
 	for range 3 {
-		answer := kittest.Expect[ProducerIDAllocated](t, s.asker, time.Second)
+		answer := kittest.Expect[ProducerIDAllocated](t, s.caller, time.Second)
 		if protocol.CodeOf(answer.Err) != protocol.CoordinatorLoadInProgress {
 			t.Errorf("got %v", answer.Err)
 		}
 	}
-	s.metadata.Tell(AllocateProducerID{ReplyTo: s.asker.Address})
+	s.metadata.Tell(AllocateProducerID{ReplyTo: s.caller.Address})
 	s.commit(s.next())
-	if answer := kittest.Expect[ProducerIDAllocated](t, s.asker, time.Second); answer.Err != nil ||
+	if answer := kittest.Expect[ProducerIDAllocated](t, s.caller, time.Second); answer.Err != nil ||
 		answer.ID != 0 {
 		t.Errorf("got %+v", answer)
 	}
@@ -278,9 +278,9 @@ func TestProducerIDsAreRefusedWhenNoBlockComes(t *testing.T) {
 func TestWaitersForProducerIDsAreBounded(t *testing.T) {
 	s := joined(t)
 	for token := range uint64(maxWaitingForIDs + 1) {
-		s.metadata.Tell(AllocateProducerID{ReplyTo: s.asker.Address, Token: token})
+		s.metadata.Tell(AllocateProducerID{ReplyTo: s.caller.Address, Token: token})
 	}
-	answer := kittest.Expect[ProducerIDAllocated](t, s.asker, time.Second)
+	answer := kittest.Expect[ProducerIDAllocated](t, s.caller, time.Second)
 	if answer.Token != maxWaitingForIDs || answer.Err == nil {
 		t.Errorf("got %+v", answer)
 	}

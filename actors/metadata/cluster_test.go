@@ -130,8 +130,8 @@ func TestWipedNodeComesBackAsAnotherReplica(t *testing.T) {
 	}
 }
 
-// TestFoundersMayCrashAtAnyStep takes the power from nodes at random turns while they form a cluster.
-func TestFoundersMayCrashAtAnyStep(t *testing.T) {
+// TestInitialVotersMayCrashAtAnyStep takes the power from nodes at random turns while they form a cluster.
+func TestInitialVotersMayCrashAtAnyStep(t *testing.T) {
 	seed := seedOf(t)
 	for n := range runs(25) {
 		inCluster(t, seed+n, three, func(w *cluster) {
@@ -160,8 +160,8 @@ func TestFoundersMayCrashAtAnyStep(t *testing.T) {
 	}
 }
 
-// TestFounderMayLoseItsDiskWhileTheClusterForms is the case in which a replica could vote twice.
-func TestFounderMayLoseItsDiskWhileTheClusterForms(t *testing.T) {
+// TestInitialVoterMayLoseItsDiskDuringBootstrap is the case in which a replica could vote twice.
+func TestInitialVoterMayLoseItsDiskDuringBootstrap(t *testing.T) {
 	seed := seedOf(t)
 	for n := range runs(25) {
 		inCluster(t, seed+n, three, func(w *cluster) {
@@ -183,11 +183,11 @@ func TestFounderMayLoseItsDiskWhileTheClusterForms(t *testing.T) {
 				w.advance(100 * time.Millisecond)
 				formed = w.formed(three...)
 			}
-			ids, founders := map[string]bool{"": true}, 0
+			ids, initialVoters := map[string]bool{"": true}, 0
 			for _, m := range w.nodes {
 				ids[m.current.Image().ClusterID()] = true
 				if len(m.dir.Founders()) > 0 {
-					founders++
+					initialVoters++
 				}
 			}
 			switch {
@@ -195,18 +195,18 @@ func TestFounderMayLoseItsDiskWhileTheClusterForms(t *testing.T) {
 				t.Fatalf("seed %d: two clusters\n%s", seed+n, w.report())
 			case formed:
 				w.checkVoters(1, 2, 3)
-			case !founded || founders >= 2: // else only one is left that may vote
+			case !founded || initialVoters >= 2: // else only one is left that may vote
 				t.Fatalf("seed %d: no cluster is formed\n%s", seed+n, w.report())
 			}
-			if founded && len(again.dir.Founders()) > 0 && again.dir.Incarnation() == 1 && w.sawFounder(id) {
-				t.Fatalf("seed %d: node %d founds again after it lost its disk\n%s", seed+n, id, w.report())
+			if founded && len(again.dir.Founders()) > 0 && again.dir.Incarnation() == 1 && w.sawOldDirectory(id) {
+				t.Fatalf("seed %d: node %d bootstraps again after it lost its disk\n%s", seed+n, id, w.report())
 			}
 		})
 	}
 }
 
-// sawFounder tells whether another node has noted a directory of this one that it does not have any more.
-func (w *cluster) sawFounder(id int32) bool {
+// sawOldDirectory reports whether another node has noted a directory of this one that it does not have any more.
+func (w *cluster) sawOldDirectory(id int32) bool {
 	for _, m := range w.nodes {
 		seen := directoryOf(m.dir.Founders(), id)
 		if m.id != id && seen != "" && seen != unseen && seen != w.nodes[id].dir.ID() {
@@ -250,8 +250,8 @@ func TestNewNodeJoins(t *testing.T) {
 	})
 }
 
-// TestNodeThatNeverCameIsAStranger: nodes list it in their files, but after its removal nobody waits for it.
-func TestNodeThatNeverCameIsAStranger(t *testing.T) {
+// TestNodeThatNeverCameIsNoMember: nodes list it in their files, but after its removal nobody waits for it.
+func TestNodeThatNeverCameIsNoMember(t *testing.T) {
 	inCluster(t, seedOf(t), three, func(w *cluster) {
 		w.formThree()
 		w.configured = []int32{1, 2, 3, 4}
@@ -281,11 +281,11 @@ func TestAnyNodeTakesChangesAndSeesThem(t *testing.T) {
 			for _, id := range three {
 				m := w.nodes[id]
 				name := fmt.Sprint("via-", id)
-				m.metadata.Tell(Subscribe{Who: m.asker.Address}) // the same mailbox, so the order shows
+				m.metadata.Tell(Subscribe{Who: m.caller.Address}) // the same mailbox, so the order shows
 				token := m.ask(controller.CreateTopic{Name: name, Partitions: 2, ReplicationFactor: 3})
 				w.advance(100 * time.Millisecond)
 				known, answered := false, false
-				for _, message := range m.asker.All() {
+				for _, message := range m.caller.All() {
 					switch got := message.(type) {
 					case ImageChanged:
 						known = known || got.Image.Topic(name) != nil
@@ -319,10 +319,10 @@ func TestProducerIDsOfAllNodesDiffer(t *testing.T) {
 		for _, id := range three {
 			m := w.nodes[id]
 			for k := range uint64(1500) {
-				m.metadata.Tell(AllocateProducerID{ReplyTo: m.asker.Address, Token: k})
+				m.metadata.Tell(AllocateProducerID{ReplyTo: m.caller.Address, Token: k})
 			}
 			w.advance(100 * time.Millisecond)
-			for _, message := range m.asker.All() {
+			for _, message := range m.caller.All() {
 				answer := message.(ProducerIDAllocated)
 				if answer.Err != nil || seen[answer.ID] {
 					t.Fatalf("got %+v", answer)
@@ -346,7 +346,7 @@ func TestConfirmedChangesSurviveWhoeverFails(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, n))
 			confirmed, asked, answers := map[string]image.TopicID{}, map[uint64]int32{}, map[uint64]int{}
 			collect := func(m *member) {
-				for _, message := range m.asker.All() {
+				for _, message := range m.caller.All() {
 					got := message.(Submitted)
 					answers[got.Token]++
 					if created, is := got.Event.(image.TopicCreated); is && got.Err == nil {
@@ -451,7 +451,7 @@ func TestLostNodeIsGivenUpThroughAnyNode(t *testing.T) {
 			if err != nil || !is || planned.Partitions != 1 || len(planned.Refounded) > 0 {
 				t.Fatalf("got %+v, %v, want the one partition that the node had moved, and nothing given up", event, err)
 			}
-			event, err = via.do(succession(via.current.Image(), "a", lost))
+			event, err = via.do(forceReconfigure(via.current.Image(), "a", lost))
 			moved, is := event.(image.PartitionsReassigned)
 			if err != nil || !is || len(moved.Refounded) != 1 || len(moved.Refounded[0].Kept) > 0 {
 				t.Fatalf("got %+v, %v, want another group that begins with nothing", event, err)
@@ -468,8 +468,8 @@ func TestLostNodeIsGivenUpThroughAnyNode(t *testing.T) {
 	}
 }
 
-// succession gives up what is on one broker alone.
-func succession(i *image.Image, topic string, lost int32) controller.Succeed {
+// forceReconfigure gives up what is on one broker alone.
+func forceReconfigure(i *image.Image, topic string, lost int32) controller.Succeed {
 	request := controller.Succeed{ID: i.Topic(topic).ID, Version: i.Version()}
 	for _, p := range i.Topic(topic).Partitions {
 		if _, held := p.ReplicaOn(lost); held {
@@ -498,7 +498,7 @@ func TestRefusalsRestOnWhatIsConfirmed(t *testing.T) {
 			old.ask(request)
 		}
 		w.advance(5 * time.Second)
-		answers := old.asker.All()
+		answers := old.caller.All()
 		if len(answers) != 4 {
 			t.Errorf("%d of 4 changes were answered", len(answers))
 		}
@@ -523,9 +523,9 @@ func TestQuorumIsDescribedAnywhere(t *testing.T) {
 		w.formThree()
 		for _, id := range three {
 			m := w.nodes[id]
-			m.metadata.Tell(DescribeQuorum{ReplyTo: m.asker.Address, Token: 7})
+			m.metadata.Tell(DescribeQuorum{ReplyTo: m.caller.Address, Token: 7})
 			w.settle()
-			got := kittest.Expect[QuorumDescribed](t, m.asker, time.Second)
+			got := kittest.Expect[QuorumDescribed](t, m.caller, time.Second)
 			if got.Err != nil || got.Token != 7 || got.Quorum.Leader != m.current.Controller() ||
 				len(got.Quorum.Voters) != 3 || got.Quorum.Epoch == 0 || got.Quorum.HighWatermark == 0 {
 				t.Fatalf("node %d: got %+v", id, got)
@@ -538,8 +538,8 @@ func TestQuorumIsDescribedAnywhere(t *testing.T) {
 			}
 		}
 		m := w.start(4) // knows nobody who leads yet
-		m.metadata.Tell(DescribeQuorum{ReplyTo: m.asker.Address, Token: 8})
-		if got := kittest.Expect[QuorumDescribed](t, m.asker, time.Second); protocol.CodeOf(got.Err) !=
+		m.metadata.Tell(DescribeQuorum{ReplyTo: m.caller.Address, Token: 8})
+		if got := kittest.Expect[QuorumDescribed](t, m.caller, time.Second); protocol.CodeOf(got.Err) !=
 			protocol.NotController {
 			t.Errorf("got %+v", got)
 		}

@@ -30,7 +30,7 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
-// cluster is several metadata actors on real Raft groups, write-ahead logs and data directories, in one
+// cluster is several metadata actors on real Raft groups, WALs and data directories, in one
 // process: what the test plays are the links and the host of the groups. Time is virtual and the order of
 // everything comes from a seed. The only goroutines are those that fetch the state of another replica.
 type cluster struct {
@@ -49,7 +49,7 @@ type cluster struct {
 	first      users.Account  // of the configuration of the nodes that are started next
 }
 
-// member is one life of a node.
+// member is one run of a node.
 type member struct {
 	*cluster
 	id       int32
@@ -61,7 +61,7 @@ type member struct {
 	janitor  kit.Address
 	metadata kit.Address
 	host     *fakeHost
-	asker    *kittest.Probe
+	caller   *kittest.Probe
 	parent   *kittest.Probe
 }
 
@@ -107,7 +107,7 @@ func (w *cluster) startOn(id int32, fs *vfs.Mem) *member {
 	name := func(kind string) string { return fmt.Sprintf("%s-%d-%d", kind, id, w.lives) }
 	m := &member{cluster: w, id: id, fs: fs, dir: dir, running: true, current: NewCurrent()}
 	m.parent = kittest.NewProbe(w.world.System, name("broker"))
-	m.asker = kittest.NewProbe(w.world.System, name("asker"))
+	m.caller = kittest.NewProbe(w.world.System, name("caller"))
 	walAddress := w.world.System.Spawn(name("wal"), walactor.Spec(walactor.Config{Log: logger, WAL: log}))
 	m.janitor = w.world.System.Spawn(name("janitor"), janitor.Spec(janitor.Config{
 		Log: logger, WAL: walAddress, Space: janitor.NewSpace(fs, "data"),
@@ -277,14 +277,14 @@ func (w *cluster) report() string {
 		if m := w.nodes[id]; m != nil {
 			i := m.current.Image()
 			text += fmt.Sprintf("node %d: running %v, controller %d, cluster %q, version %d, brokers %d, replica %x, "+
-				"founders %v, wanted %+v\n", id, m.running, m.current.Controller(), i.ClusterID(), i.Version(),
+				"initial voters %v, wanted %+v\n", id, m.running, m.current.Controller(), i.ClusterID(), i.Version(),
 				len(i.Brokers()), m.host.replica, m.dir.Founders(), members(i, nil))
 		}
 	}
 	return text
 }
 
-// formed tells whether the nodes agree on one cluster with exactly these brokers.
+// formed reports whether the nodes agree on one cluster with exactly these brokers.
 func (w *cluster) formed(ids ...int32) bool {
 	first := w.nodes[ids[0]].current
 	for _, id := range ids {
@@ -501,7 +501,7 @@ func (h *fakeHost) fetch(
 // ask begins a change on a node.
 func (m *member) ask(request any) uint64 {
 	m.token++
-	m.metadata.Tell(Submit{Request: request, Timeout: 10 * time.Second, ReplyTo: m.asker.Address, Token: m.token})
+	m.metadata.Tell(Submit{Request: request, Timeout: 10 * time.Second, ReplyTo: m.caller.Address, Token: m.token})
 	return m.token
 }
 
@@ -511,7 +511,7 @@ func (m *member) do(request any) (image.Event, error) {
 	token := m.ask(request)
 	var answer *Submitted
 	m.eventually(11*time.Second, fmt.Sprintf("%T", request), func() bool {
-		for _, message := range m.asker.All() {
+		for _, message := range m.caller.All() {
 			if got, is := message.(Submitted); is && got.Token == token {
 				answer = &got
 			}

@@ -17,8 +17,8 @@ type Current struct {
 	controller atomic.Int32
 	caughtUp   atomic.Bool // the image had everything that was committed before this process began
 	waits      atomic.Pointer[string]
-	voters     atomic.Pointer[[]uint64] // of the metadata log; nil on a node without peers
-	deleted    sync.Map                 // image.TopicID of topics that went until the image had caught up
+	voters     atomic.Pointer[[]uint64] // voters of the metadata log; nil on a node without peers
+	deleted    sync.Map                 // ids of the topics deleted while the image caught up
 }
 
 // NewCurrent returns a holder of the empty image.
@@ -29,17 +29,17 @@ func NewCurrent() *Current {
 	return c
 }
 
-// Image returns the newest image. It never goes back.
+// Image returns the newest image. Its version never decreases.
 func (c *Current) Image() *image.Image { return c.image.Load() }
 
-// Deleted tells whether the metadata log deleted a topic while this node was catching up after its start. Any
-// other topic that is missing in the image may just be unknown to this node.
+// Deleted reports whether the metadata log deleted a topic while this node was catching up after its
+// start. Any other topic that is missing in the image may just be unknown to this node.
 func (c *Current) Deleted(id image.TopicID) bool {
 	_, deleted := c.deleted.Load(id)
 	return deleted
 }
 
-// noteDeleted notes which topics of an image are not in the one that comes after it.
+// noteDeleted records the topics that were deleted between two images, while the node is catching up.
 func (c *Current) noteDeleted(before, next *image.Image, events []image.Event) {
 	if c.caughtUp.Load() {
 		return
@@ -62,8 +62,8 @@ func (c *Current) noteDeleted(before, next *image.Image, events []image.Event) {
 // Controller returns the broker that leads the metadata log, or NoController.
 func (c *Current) Controller() int32 { return c.controller.Load() }
 
-// Waits says for which nodes this one waits before it can serve, and what operators can do about it; "" if it
-// waits for none.
+// WaitReason returns a text for operators that says which nodes this node waits for before it can serve,
+// and what to do about it. It is empty if the node is not waiting.
 func (c *Current) Waits() string {
 	if waits := c.waits.Load(); waits != nil {
 		return *waits

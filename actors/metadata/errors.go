@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// The answers that are about the metadata log and not about the request.
+// Errors that concern the state of the metadata log rather than the content of a request.
 var (
 	errTimedOut = &protocol.Error{
 		Code:    protocol.RequestTimedOut,
@@ -36,16 +36,16 @@ var (
 		Code:    protocol.BrokerIDNotRegistered,
 		Message: "this node was removed from the cluster; empty its data directory to let it join again",
 	}
-	errClusterKnown  = errors.New("this node belongs to a cluster or is founding one: there is nothing to found")
+	errClusterKnown  = errors.New("this node belongs to a cluster or is bootstrapping one already")
 	errNoProducerIDs = &protocol.Error{
 		Code:    protocol.CoordinatorLoadInProgress,
 		Message: "Producer ids are being allocated.",
 	}
 )
 
-// refused turns an error of the group, or of a mailbox, into the error for the asker. Errors of the
-// controller are that already.
-func refused(err error) error {
+// callerError converts an error of the Raft group or of a mailbox to the error that the caller gets. The
+// controller's errors are returned unchanged.
+func callerError(err error) error {
 	var answer *protocol.Error
 	switch {
 	case err == nil || errors.As(err, &answer):
@@ -60,7 +60,7 @@ func refused(err error) error {
 	return err
 }
 
-// notBegun tells whether a proposal certainly did not enter the log and may be tried again.
+// notBegun reports whether a proposal certainly did not enter the log and may be tried again.
 func notBegun(err error) bool {
 	var notLeader group.ErrNotLeader
 	if errors.Is(err, group.ErrLostLeadership) {

@@ -13,14 +13,14 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// maxHops limits how often a request is passed on: by the broker that got it, and by one more that knows the
-// leader better.
+// maxHops limits how often a request is forwarded: once by the broker that received it, and once more by a
+// broker that knows the leader better.
 const maxHops = 2
 
-// gateway returns the node to ask for changes while this one does not lead: the one that leads if it can be
-// reached, else a member of the cluster, which may reach it or know it: another one each time, since one that
-// was taken out of the cluster may still believe that it belongs there.
-func (a *Actor) gateway() (int32, bool) {
+// forwardTarget returns the node to forward requests to while this node is not the controller. That is the
+// controller if it is reachable, and otherwise a cluster member, which may know or reach the controller.
+// The members are tried in turn, since a removed node may still believe that it is a member.
+func (a *Actor) forwardTarget() (int32, bool) {
 	if !a.clustered() {
 		return 0, false
 	}
@@ -32,7 +32,7 @@ func (a *Actor) gateway() (int32, bool) {
 		return leader, true
 	}
 	members := slices.DeleteFunc(a.reached(), func(node int32) bool {
-		return a.forming.peers[node].state != link.Member
+		return a.bootstrap.peers[node].state != link.Member
 	})
 	if len(members) == 0 {
 		return 0, false
@@ -42,11 +42,11 @@ func (a *Actor) gateway() (int32, bool) {
 	return a.asked, true
 }
 
-// pass gives a change to another node.
-func (a *Actor) pass(c *kit.Context, one *proposal, node int32) {
+// forward sends a change to another node.
+func (a *Actor) forward(c *kit.Context, one *proposal, node int32) {
 	if _, is := one.request.(controller.RaiseCopies); is { // unknown to older versions
 		a.proposals.open.Take(one.token)
-		a.carryOut(c, one)
+		a.executePlan(c, one)
 		return
 	}
 	if err := controller.Unread(a.image, one.request); err != nil {
@@ -71,7 +71,7 @@ func (a *Actor) pass(c *kit.Context, one *proposal, node int32) {
 	})
 }
 
-// end settles a change that is still open.
+// end fails a proposal with err, if it is still open.
 func (a *Actor) end(c *kit.Context, one *proposal, err error) {
 	if _, open := a.proposals.open.Take(one.token); open {
 		a.settle(c, one, nil, err)
@@ -89,7 +89,7 @@ func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 		return // its deadline came first
 	}
 	if m.Err != nil {
-		a.onNotReturned(c, one, m.Err)
+		a.onCallFailed(c, one, m.Err)
 		return
 	}
 	outcome := &metadatapb.Outcome{}
@@ -101,24 +101,24 @@ func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
 	a.onOutcome(c, one, outcome)
 }
 
-// onNotReturned decides about a change whose outcome did not come.
-func (a *Actor) onNotReturned(c *kit.Context, one *proposal, err error) {
+// onCallFailed retries or fails a forwarded change that got no response.
+func (a *Actor) onCallFailed(c *kit.Context, one *proposal, err error) {
 	unsent := errors.Is(err, link.ErrDown) || errors.Is(err, link.ErrBusy) || errors.Is(err, kit.ErrStopped)
 	switch {
 	case unsent:
-		a.again(c, one)
+		a.retry(c, one)
 	case !one.idempotent():
 		a.settle(c, one, nil, errLostLeadership)
 	case one.purpose == forPeer:
-		a.settle(c, one, nil, errNotController) // the asker retries
+		a.settle(c, one, nil, errNotController) // the caller retries
 	default:
-		a.again(c, one)
+		a.retry(c, one)
 	}
 }
 
 func (a *Actor) onOutcome(c *kit.Context, one *proposal, outcome *metadatapb.Outcome) {
 	if outcome.GetNotBegun() {
-		a.again(c, one)
+		a.retry(c, one)
 		return
 	}
 	if code := protocol.Code(outcome.GetCode()); code != protocol.None {
@@ -131,23 +131,24 @@ func (a *Actor) onOutcome(c *kit.Context, one *proposal, outcome *metadatapb.Out
 		a.settle(c, one, nil, errLostLeadership)
 		return
 	}
-	one.arrived = &arrived{version: outcome.GetVersion(), event: event}
+	one.remoteResult = &remoteResult{version: outcome.GetVersion(), event: event}
 	joining := one.purpose == forRegistering && !a.started
-	if one.purpose == forPeer || joining || one.arrived.version <= a.image.Version() {
+	if one.purpose == forPeer || joining || one.remoteResult.version <= a.image.Version() {
 		a.settle(c, one, event, nil)
 		return
 	}
 	a.proposals.wait(one)
 }
 
-// arrive settles the changes that have reached the image here.
-func (a *Actor) arrive(c *kit.Context) {
+// settleApplied answers the forwarded changes that the local image now includes.
+func (a *Actor) settleApplied(c *kit.Context) {
 	for _, one := range a.proposals.reached(a.image.Version()) {
-		a.settle(c, one, one.arrived.event, nil)
+		a.settle(c, one, one.remoteResult.event, nil)
 	}
 }
 
-// onIncoming takes a question of another node. If this one cannot help, the other asks again.
+// onIncoming handles a request that another node has forwarded. If this node can neither propose nor
+// forward it, the response makes the sender retry.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	question := &metadatapb.Question{}
 	err := metadatapb.DecodePeer(m.Body, question)
@@ -156,7 +157,7 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 		return
 	}
 	if question.GetDescribeQuorum() != nil {
-		a.describe(c, quorumAsker{replyTo: m.ReplyTo, token: m.Token, peer: true})
+		a.describe(c, quorumCaller{replyTo: m.ReplyTo, token: m.Token, peer: true})
 		return
 	}
 	request, err := controller.DecodeRequest(question)
@@ -165,7 +166,7 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 		return
 	}
 	one := &proposal{
-		purpose: forPeer, request: request, replyTo: m.ReplyTo, askers: m.Token, hops: question.GetHops(),
+		purpose: forPeer, request: request, replyTo: m.ReplyTo, callerToken: m.Token, hops: question.GetHops(),
 		deadline: c.Now().Add(time.Duration(question.GetTimeoutMs()) * time.Millisecond),
 	}
 	leader := a.options.Current.Controller()
@@ -181,16 +182,16 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 		a.answer(c, one, nil, errNotController)
 	default:
 		a.arm(c)
-		a.pass(c, one, leader)
+		a.forward(c, one, leader)
 	}
 }
 
 // answer sends the outcome to another node. The version is that of the image here, which has the change: the
-// asker waits until its own image has that version.
+// caller waits until its own image has that version.
 func (a *Actor) answer(c *kit.Context, one *proposal, event image.Event, err error) {
 	outcome := &metadatapb.Outcome{Version: a.image.Version(), Event: image.EncodeEvent(event)}
-	if one.arrived != nil {
-		outcome.Version = one.arrived.version
+	if one.remoteResult != nil {
+		outcome.Version = one.remoteResult.version
 	}
 	if err != nil {
 		outcome.Code, outcome.NotBegun = int32(protocol.CodeOf(err)), errors.Is(err, errNotController)
@@ -203,5 +204,5 @@ func (a *Actor) answer(c *kit.Context, one *proposal, event image.Event, err err
 	if err != nil {
 		c.Log().Error().Err(err).Msg("cannot encode the outcome of a metadata change")
 	}
-	one.replyTo.Tell(link.Answer{Token: one.askers, Body: body, Err: err})
+	one.replyTo.Tell(link.Answer{Token: one.callerToken, Body: body, Err: err})
 }

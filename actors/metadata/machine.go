@@ -15,21 +15,21 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Machine is the state machine of the metadata log. It belongs to the applier's turn.
+// Machine is the state machine of the metadata log. Only the applier of the log may call it.
 type Machine struct {
 	config MachineConfig
 	image  *image.Image
 	index  uint64 // of the last command in the image
 
-	incoming *incoming // image on its way from another replica, nil for none
+	incoming *incoming // the snapshot being received, or nil
 }
 
 var _ applier.Machine = (*Machine)(nil)
 
-// MachineConfig has the parts that a Machine needs.
+// MachineConfig holds the dependencies of a Machine.
 type MachineConfig struct {
 	FS      vfs.FS
-	Dir     string // of the snapshots
+	Dir     string // directory of the snapshots
 	Planner *controller.Planner
 	Current *Current    // where images are published
 	Owner   kit.Address // gets every change; may be zero
@@ -61,13 +61,13 @@ func OpenMachine(config MachineConfig, state []byte) (*Machine, error) {
 func (m *Machine) snapshots() snapshots { return snapshots{fs: m.config.FS, dir: m.config.Dir} }
 
 // Apply implements applier.Machine. The result of a command is its image.Event. An entry that this version
-// does not understand is an error: a node that skipped it would part from the others.
+// does not understand is an error: a node that skipped it would diverge from the others.
 func (m *Machine) Apply(entries []applier.Entry) ([]any, error) {
 	results := make([]any, len(entries))
 	events := make([]image.Event, 0, len(entries))
 	for i, entry := range entries {
 		if entry.Index <= m.index {
-			continue // the image came from another replica with this change in it
+			continue // an installed snapshot already includes this entry
 		}
 		command, err := metadatapb.DecodeCommand(entry.Data)
 		if err != nil {

@@ -18,17 +18,17 @@ type Submit struct {
 }
 
 // Refuse implements kit.Refusable.
-func (m Submit) Refuse(err error) { m.ReplyTo.Tell(Submitted{Token: m.Token, Err: refused(err)}) }
+func (m Submit) Refuse(err error) { m.ReplyTo.Tell(Submitted{Token: m.Token, Err: callerError(err)}) }
 
 // Submitted answers Submit. Event is what changed, or would have changed, as package controller lists it.
-// Err has a code for protocol.CodeOf, of which only REQUEST_TIMED_OUT leaves the outcome open.
+// protocol.CodeOf gives the Kafka error code of Err. Only REQUEST_TIMED_OUT leaves the outcome unknown.
 type Submitted struct {
 	Token uint64
 	Event image.Event
 	Err   error
 }
 
-// IsReply implements kit.Reply: askers with a deadline may be gone.
+// IsReply implements kit.Reply: callers with a deadline may be gone.
 func (Submitted) IsReply() {}
 
 // Subscribe asks for an ImageChanged now and after every change. A subscriber that stops is forgotten.
@@ -39,13 +39,13 @@ type Subscribe struct {
 // ImageChanged tells a subscriber of a newer image. Images come in order and none is left out.
 type ImageChanged struct {
 	Image *image.Image
-	// Events lead from the image before to this one.
+	// Events are the changes from the previous image to this one.
 	Events []image.Event
 	// First says that the changes up to this image are not listed: it answers Subscribe, or the node has read
 	// a snapshot. The subscriber compares the whole image with its own state.
 	First bool
-	// CaughtUp says that nothing is missing that was committed before this node started. Until then a topic
-	// that is not in the image may exist all the same, so nothing may be removed for its absence.
+	// CaughtUp is true once the image has everything that was committed before this node started. Until
+	// then a topic may exist although the image lacks it, so subscribers must not delete its data.
 	CaughtUp bool
 }
 
@@ -57,7 +57,7 @@ type AllocateProducerID struct {
 
 // Refuse implements kit.Refusable.
 func (m AllocateProducerID) Refuse(err error) {
-	m.ReplyTo.Tell(ProducerIDAllocated{Token: m.Token, Err: refused(err)})
+	m.ReplyTo.Tell(ProducerIDAllocated{Token: m.Token, Err: callerError(err)})
 }
 
 // ProducerIDAllocated answers AllocateProducerID. Err is a *protocol.Error.
@@ -75,10 +75,11 @@ type Announce struct {
 	Endpoints []image.Endpoint
 }
 
-// Found founds a cluster although some configured nodes are missing, for which all others would wait. It is
-// refused once a reachable node knows of a cluster. Answered exactly once with Founding.
+// Bootstrap bootstraps a cluster without some configured nodes, for which all others would otherwise wait.
+// It is rejected if a reachable node knows of a cluster. It is answered exactly once with
+// BootstrapAccepted.
 type Found struct {
-	Without []int32 // that will not come
+	Without []int32 // the nodes that will not come
 	ReplyTo kit.Address
 	Token   uint64
 }
@@ -86,8 +87,8 @@ type Found struct {
 // Refuse implements kit.Refusable.
 func (m Found) Refuse(err error) { m.ReplyTo.Tell(Founding{Token: m.Token, Err: err}) }
 
-// Founding answers Found: the cluster is founded as soon as the other empty nodes have agreed. Err is a
-// sentence that says why not.
+// BootstrapAccepted answers Bootstrap. If Err is nil, the cluster is bootstrapped as soon as the other
+// empty nodes have agreed. Otherwise Err tells the operator why not.
 type Founding struct {
 	Token uint64
 	Err   error
@@ -96,8 +97,8 @@ type Founding struct {
 // IsReply implements kit.Reply.
 func (Founding) IsReply() {}
 
-// Spare asks Options.Replicas whether the cluster can do without the data that a broker had on its disk.
-// Answered exactly once with Spared.
+// CheckDiskReplacement asks Options.Replicas whether the cluster can do without the data on a broker's old
+// disk. It is answered exactly once with DiskReplacementChecked.
 type Spare struct {
 	Broker  int32
 	ReplyTo kit.Address
@@ -105,23 +106,26 @@ type Spare struct {
 }
 
 // Refuse implements kit.Refusable.
-func (m Spare) Refuse(err error) { m.ReplyTo.Tell(Spared{Token: m.Token, Err: err}) }
+func (m Spare) Refuse(err error) {
+	m.ReplyTo.Tell(Spared{Token: m.Token, Err: err})
+}
 
-// Spared answers Spare: it can if both lists are empty.
+// DiskReplacementChecked answers CheckDiskReplacement. The disk is safe to replace if Err is nil and Needed
+// and Unsure are empty.
 type Spared struct {
 	Token   uint64
-	Version uint64   // of the image whose partitions were asked about
+	Version uint64   // the image version when the check began
 	Needed  []string // partitions that no other broker has completely
-	Unsure  []string // partitions of which that is known only when others have answered
-	Waits   []int32  // these
+	Unsure  []string // partitions that cannot be decided until more brokers respond
+	Waits   []int32  // the brokers that must respond
 	Err     error
 }
 
 // IsReply implements kit.Reply.
 func (Spared) IsReply() {}
 
-// Removed tells the parent that this broker does not belong to the cluster any more, or cannot come to it as
-// it is. Err says what to do.
+// Removed tells the parent that this broker no longer belongs to the cluster, or cannot join it with its
+// data directory. Err tells the operator what to do.
 type Removed struct{ Err error }
 
 // applied tells the actor what its machine applied. Events has one event per command.
@@ -130,28 +134,28 @@ type applied struct {
 	events []image.Event
 }
 
-// tick makes the actor look at its deadlines.
+// tick is the timer message that expires requests.
 type tick struct{}
 
-// forsaken makes the actor look whether it has found a leader meanwhile.
-type forsaken struct{}
+// checkRegistration is the timer message that registers the broker again if it still knows no leader.
+type checkRegistration struct{}
 
-// leave makes the actor look whether a broker may leave by now.
+// leave is the timer message that checks whether a broker being unregistered has been demoted.
 type leave struct{ token uint64 }
 
-// recount makes the actor look whether all brokers have their votes by now.
+// recount is the timer message that checks whether all pending voters have been promoted.
 type recount struct{}
 
-// unheard says that the peers have had time enough to be heard.
-type unheard struct{}
+// peerWaitExpired is the timer message that ends the wait for the peers at startup.
+type peerWaitExpired struct{}
 
-// remark makes the actor look whether it still waits for the same nodes.
-type remark struct{ waits string }
+// logWaitReason is the timer message that logs why the node waits, if the reason has not changed.
+type logWaitReason struct{ waits string }
 
 // flush makes the actor send the queued changes.
 type flush struct{}
 
-// rejoin makes the actor take up joining the cluster again.
+// rejoin is the timer message that retries joining the cluster.
 type rejoin struct{}
 
 // sweep makes the actor look for delegation tokens that have expired.

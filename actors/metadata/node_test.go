@@ -21,7 +21,7 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
-// node is a metadata actor on a real Raft group, write-ahead log and janitor, all on a file system in
+// node is a metadata actor on a real Raft group, WAL and janitor, all on a file system in
 // memory and in an order that a seed decides.
 type node struct {
 	t        *testing.T
@@ -31,7 +31,7 @@ type node struct {
 	parent   *kittest.Probe
 	janitor  kit.Address
 	metadata kit.Address
-	asker    *kittest.Probe
+	caller   *kittest.Probe
 	options  Options
 	token    uint64
 }
@@ -60,7 +60,7 @@ func startNode(t *testing.T, seed uint64, fs *vfs.Mem) *node {
 		Current: n.current, Random: rand.NewChaCha8([32]byte{byte(seed)}), Log: logger,
 	}
 	n.parent = kittest.NewProbe(world.System, "broker")
-	n.asker = kittest.NewProbe(world.System, "asker")
+	n.caller = kittest.NewProbe(world.System, "caller")
 	n.spawn()
 	return n
 }
@@ -77,7 +77,7 @@ func (n *node) spawn() {
 // submit begins a change and returns its token.
 func (n *node) submit(request any) uint64 {
 	n.token++
-	n.metadata.Tell(Submit{Request: request, ReplyTo: n.asker.Address, Token: n.token})
+	n.metadata.Tell(Submit{Request: request, ReplyTo: n.caller.Address, Token: n.token})
 	return n.token
 }
 
@@ -85,7 +85,7 @@ func (n *node) submit(request any) uint64 {
 func (n *node) do(request any) (image.Event, error) {
 	n.t.Helper()
 	token := n.submit(request)
-	answer := kittest.Expect[Submitted](n.t, n.asker, time.Second)
+	answer := kittest.Expect[Submitted](n.t, n.caller, time.Second)
 	if answer.Token != token {
 		n.t.Fatalf("got an answer to %d, want one to %d", answer.Token, token)
 	}
@@ -129,7 +129,7 @@ func TestOneOfTwoTopicsOfTheSameNameWins(t *testing.T) {
 	n.submit(newTopic("a"))
 	codes := map[protocol.Code]int{}
 	for range 2 {
-		codes[protocol.CodeOf(kittest.Expect[Submitted](t, n.asker, time.Second).Err)]++
+		codes[protocol.CodeOf(kittest.Expect[Submitted](t, n.caller, time.Second).Err)]++
 	}
 	if codes[protocol.None] != 1 || codes[protocol.TopicAlreadyExists] != 1 {
 		t.Errorf("got %v", codes)
@@ -187,11 +187,11 @@ func TestSubmittedComesAfterTheChangeIsKnown(t *testing.T) {
 	seed := seedOf(t)
 	for k := range uint64(20) {
 		n := startNode(t, seed+k, vfs.NewMem())
-		n.metadata.Tell(Subscribe{Who: n.asker.Address}) // the same mailbox, so the order shows
+		n.metadata.Tell(Subscribe{Who: n.caller.Address}) // the same mailbox, so the order shows
 		n.submit(newTopic("a"))
 		n.world.Run()
 		known := false
-		for _, message := range n.asker.All() {
+		for _, message := range n.caller.All() {
 			switch m := message.(type) {
 			case ImageChanged:
 				known = known || m.Image.Topic("a") != nil
@@ -208,11 +208,11 @@ func TestProducerIDsAreUniqueAndTakenInBlocks(t *testing.T) {
 	n := startNode(t, seedOf(t), vfs.NewMem())
 	const asked = 2500
 	for k := range uint64(asked) {
-		n.metadata.Tell(AllocateProducerID{ReplyTo: n.asker.Address, Token: k})
+		n.metadata.Tell(AllocateProducerID{ReplyTo: n.caller.Address, Token: k})
 	}
 	n.world.Run()
 	seen := make(map[int64]bool)
-	for _, message := range n.asker.All() {
+	for _, message := range n.caller.All() {
 		answer := message.(ProducerIDAllocated)
 		if answer.Err != nil || seen[answer.ID] {
 			t.Fatalf("got %+v", answer)
@@ -261,10 +261,10 @@ func TestNothingConfirmedIsLostInACrash(t *testing.T) {
 			for c := range 20 {
 				n.submit(newTopic(fmt.Sprintf("t%d-%d", life, c)))
 				if rng.IntN(4) == 0 {
-					n.metadata.Tell(AllocateProducerID{ReplyTo: n.asker.Address})
+					n.metadata.Tell(AllocateProducerID{ReplyTo: n.caller.Address})
 				}
 				if rng.IntN(5) == 0 {
-					n.janitor.Tell(janitor.CheckpointNow{ReplyTo: n.asker.Address})
+					n.janitor.Tell(janitor.CheckpointNow{ReplyTo: n.caller.Address})
 				}
 				for range rng.IntN(60) {
 					n.world.Step()
@@ -301,7 +301,7 @@ func TestNothingConfirmedIsLostInACrash(t *testing.T) {
 
 // collect reads the answers that have arrived, and returns the highest producer id among them.
 func (n *node) collect(confirmed map[string]image.TopicID, highest int64) int64 {
-	for _, message := range n.asker.All() {
+	for _, message := range n.caller.All() {
 		switch m := message.(type) {
 		case Submitted:
 			if created, is := m.Event.(image.TopicCreated); is && m.Err == nil {
@@ -347,7 +347,7 @@ func TestErrorsOfTheLogHaveCodes(t *testing.T) {
 		{group.ErrBusy, protocol.RequestTimedOut},
 		{errors.New("other"), protocol.UnknownServerError},
 	} {
-		if got := protocol.CodeOf(refused(c.err)); got != c.code {
+		if got := protocol.CodeOf(callerError(c.err)); got != c.code {
 			t.Errorf("%v: got %v, want %v", c.err, got, c.code)
 		}
 	}

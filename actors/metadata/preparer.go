@@ -10,10 +10,11 @@ import (
 	"github.com/chronik-go/chronik/raftactor/applier"
 )
 
-// Preparer plans changes on the leader. It belongs to the core's turn and lives for one term.
+// Preparer validates changes on the leader. Only the core of the Raft group calls it, and it lives for one
+// term.
 //
-// Invariant: tail is the image with everything applied that has been proposed in this term. If something
-// of it does not commit, this replica no longer leads and the Preparer is gone with it.
+// Invariant: tail is the image with all proposals of this term applied. If one of them does not commit,
+// this replica has lost its leadership and the Preparer is discarded.
 type Preparer struct {
 	planner *controller.Planner
 	tail    *image.Image
@@ -24,9 +25,9 @@ var (
 	_ applier.Roster   = (*Preparer)(nil)
 )
 
-// Prepare implements applier.Preparer. Answers without a command, above all refusals, wait until a majority
-// has confirmed that this replica leads, and with it everything that the request was checked against. So no
-// answer relies on a change that may still be lost, or misses one that another leader has made.
+// Prepare implements applier.Preparer. A reply without a command, such as a rejection, waits until a quorum
+// has confirmed this leader, and with it everything that the request was checked against. So no reply
+// relies on a change that may still be lost, or misses one that another leader has made.
 func (p *Preparer) Prepare(request any) applier.Prepared {
 	plan, err := p.planner.Plan(p.tail, request)
 	if err != nil {
@@ -44,13 +45,14 @@ func (p *Preparer) Prepare(request any) applier.Prepared {
 	return applier.Prepared{Data: data}
 }
 
-// Belongs implements applier.Roster, so that no vote follows a broker's removal in the log: see departing.go.
+// Belongs implements applier.MembershipPreparer, so that a broker is not promoted once its removal is in
+// the log: see unregister.go.
 func (p *Preparer) Belongs(replica uint64) bool {
 	all := members(p.tail, nil)
 	return slices.Contains(all.Voters, replica) || slices.Contains(all.Learners, replica)
 }
 
-// PutsOut implements applier.Roster. A removal that the planner refuses puts nobody out.
+// Removes implements applier.MembershipPreparer. A removal that the planner rejects removes no replica.
 func (p *Preparer) PutsOut(request any, replica uint64) bool {
 	removal, is := request.(controller.UnregisterBroker)
 	if !is || removal.ID != image.ReplicaID(replica).Broker() {

@@ -39,7 +39,7 @@ func (p *producerIDs) take() (int64, bool) {
 	return id, true
 }
 
-// ask answers a request, keeps it, or refuses it. It tells whether a block has to be asked for.
+// ask answers, queues or rejects a request. It reports whether a new block has to be allocated.
 func (p *producerIDs) ask(m AllocateProducerID) (needBlock bool) {
 	if id, ok := p.take(); ok {
 		m.ReplyTo.Tell(ProducerIDAllocated{Token: m.Token, ID: id})
@@ -54,7 +54,7 @@ func (p *producerIDs) ask(m AllocateProducerID) (needBlock bool) {
 	return needBlock
 }
 
-// stock takes a block and answers the waiting requests. It tells whether another block is needed.
+// stock takes a block and answers the waiting requests. It reports whether another block is needed.
 func (p *producerIDs) stock(first, count int64) (needBlock bool) {
 	p.next, p.end, p.asking = first, first+count, false
 	for _, message := range p.waiting.Take() {

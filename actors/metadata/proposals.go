@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// defaultTimeout bounds a change whose asker names no bound, and those of the actor itself.
+	// defaultTimeout applies to a change whose caller sets no timeout, and to the actor's own changes.
 	defaultTimeout = 30 * time.Second
 
 	// maxProposals bounds the changes under way. One request may bring controller.MaxPartitions of them.
@@ -21,40 +21,40 @@ const (
 type purpose uint8
 
 const (
-	forAsker purpose = iota
-	forForming
+	forCaller purpose = iota
+	forBootstrap
 	forRegistering
 	forProducerIDs
-	forPeer // that asked on behalf of one of its own
-	forPlan // that this is a part of
+	forPeer // forwarded by another broker
+	forPlan // one reassignment of a plan
 	forSweeping
 )
 
-// proposal is a change under way.
+// proposal is a metadata change in progress.
 type proposal struct {
-	token    uint64
-	purpose  purpose
-	request  any
-	deadline time.Time
-	replyTo  kit.Address // of an asker
-	askers   uint64      // token of the asker, or of the plan
-	hops     uint32      // how often it has been passed on
-	asks     bool        // whether a majority follows, before it is begun: see confirmed.go
-	inquires bool        // waits for Spared: see sparing.go
-	gone     bool        // its time was up
-	needed   time.Time   // since when a broker that is to leave is needed: see departing.go
+	token       uint64
+	purpose     purpose
+	request     any
+	deadline    time.Time
+	replyTo     kit.Address // the caller
+	callerToken uint64      // token of the caller, or of the plan
+	hops        uint32      // how often it has been forwarded
+	confirming  bool        // awaits a leadership check: see confirm_leader.go
+	checksDisk  bool        // awaits DiskReplacementChecked: see disk_replacement.go
+	gone        bool        // it has timed out
+	neededSince time.Time   // since when the quorum needs the leaving broker: see unregister.go
 
-	arrived *arrived // what another broker says came of it, until the image here has it
-	parts   parts    // of a plan
+	remoteResult *remoteResult // held until the local image includes the change
+	planProgress planProgress  // of a plan
 }
 
-// arrived is the outcome of a change that was made through another broker.
-type arrived struct {
-	version uint64 // of the image that has it
+// remoteResult is the outcome of a change that was forwarded to another broker.
+type remoteResult struct {
+	version uint64 // the first image version known to include the change
 	event   image.Event
 }
 
-// idempotent tells whether a change may be asked for again although it may have been made.
+// idempotent reports whether a change may be asked for again although it may have been made.
 func (p *proposal) idempotent() bool {
 	switch p.request.(type) {
 	case controller.RegisterBroker, controller.CompleteReassignment, controller.AllocateProducerIDs,
@@ -64,36 +64,36 @@ func (p *proposal) idempotent() bool {
 	return false
 }
 
-// early tells whether a change makes no sense before a broker is registered: the cluster could not create a
-// topic, and the client would get an error.
-func (p *proposal) early() bool {
+// needsBroker reports whether a change must wait until a broker is registered. Before that the cluster
+// could not create a topic, for example, and the client would get an error.
+func (p *proposal) needsBroker() bool {
 	_, registration := p.request.(controller.RegisterBroker)
-	return (p.purpose == forAsker || p.purpose == forPeer) && !registration
+	return (p.purpose == forCaller || p.purpose == forPeer) && !registration
 }
 
-// proposals are the changes under way. It knows no actor.
+// proposals holds the changes in progress. It is independent of the actor.
 //
-//	state    event                        next
-//	queued   somebody leads               sent: to the group here, or to the broker that leads
-//	sent     not begun (no leader)        queued
-//	sent     answer of the group          gone
-//	sent     answer of another broker     arrived
-//	arrived  the image has the change     gone
-//	any      deadline                     gone; the asker is told that the time is up
+//	state      event                          next
+//	queued     a leader is known              sent, to the local group or to the controller
+//	sent       not appended (no leader)       queued
+//	sent       reply of the local group       done
+//	sent       response of another broker     committed
+//	committed  the local image includes it    done
+//	any        deadline                       done; the caller gets a timeout
 type proposals struct {
 	last   uint64
 	open   kit.Pending[uint64, *proposal]
-	queued []*proposal // oldest first; those that are gone are skipped
-	behind []*proposal // arrived, and the image does not have them yet
+	queued []*proposal // oldest first; those that have timed out are skipped
+	behind []*proposal // committed, but not yet in the local image
 }
 
-// take returns a number for something that is asked.
+// take returns a new request token.
 func (p *proposals) take() uint64 {
 	p.last++
 	return p.last
 }
 
-// add notes a change, queued. It declines past the limit.
+// add registers and queues a change. It returns false at maxProposals.
 func (p *proposals) add(one *proposal) bool {
 	if !p.hold(one) {
 		return false
@@ -102,7 +102,7 @@ func (p *proposals) add(one *proposal) bool {
 	return true
 }
 
-// hold notes a change that is sent at once.
+// hold registers a change that the caller sends at once. It returns false at maxProposals.
 func (p *proposals) hold(one *proposal) bool {
 	if p.open.Len() >= maxProposals {
 		return false
@@ -112,20 +112,21 @@ func (p *proposals) hold(one *proposal) bool {
 	return true
 }
 
-// requeue puts a change back whose proposal was not begun.
+// requeue queues a change again that did not enter the log.
 func (p *proposals) requeue(one *proposal) {
 	p.open.Add(one.token, one, one.deadline)
 	p.queued = append(p.queued, one)
 }
 
-// takeQueued returns the changes to be sent now, in order; those of askers only if wanted.
-func (p *proposals) takeQueued(askers bool) []*proposal {
+// takeQueued removes and returns the queued changes, in order. Unless hasBrokers is set, the changes that
+// need a registered broker stay queued.
+func (p *proposals) takeQueued(hasBrokers bool) []*proposal {
 	var ready []*proposal
 	kept := p.queued[:0]
 	for _, one := range p.queued {
 		switch {
 		case one.gone:
-		case one.early() && !askers:
+		case one.needsBroker() && !hasBrokers:
 			kept = append(kept, one)
 		default:
 			ready = append(ready, one)
@@ -146,11 +147,11 @@ func (p *proposals) wait(one *proposal) {
 func (p *proposals) reached(version uint64) []*proposal {
 	var ready []*proposal
 	p.behind = slices.DeleteFunc(p.behind, func(one *proposal) bool {
-		if !one.gone && one.arrived.version <= version {
+		if !one.gone && one.remoteResult.version <= version {
 			p.open.Take(one.token)
 			ready = append(ready, one)
 		}
-		return one.gone || one.arrived.version <= version
+		return one.gone || one.remoteResult.version <= version
 	})
 	return ready
 }

@@ -20,8 +20,9 @@ func (a *Actor) onTerminated(m kit.Terminated) {
 	a.subscribers = slices.DeleteFunc(a.subscribers, m.Who.Equal)
 }
 
-// onApplied passes a change on. A machine that was rebuilt from a checkpoint goes through changes that
-// have been published: those are left out, which the version tells, since every command raises it by one.
+// onApplied publishes a change to the subscribers. A machine that was rebuilt from a checkpoint replays
+// changes that have been published before. They are recognized by the image version, which every command
+// raises by one, and skipped.
 func (a *Actor) onApplied(c *kit.Context, m applied) {
 	if m.image.Version() <= a.image.Version() {
 		return
@@ -37,16 +38,16 @@ func (a *Actor) onApplied(c *kit.Context, m applied) {
 	for _, subscriber := range a.subscribers {
 		subscriber.Tell(changed)
 	}
-	a.arrive(c)
+	a.settleApplied(c)
 	a.flush(c) // changes that waited for the first broker
-	a.proclaim()
+	a.broadcastStatus()
 	wanted := a.wanted.Voters
-	if a.steer(); !slices.Equal(wanted, a.wanted.Voters) {
+	if a.syncMembers(); !slices.Equal(wanted, a.wanted.Voters) {
 		a.askVoters(c)
 	}
-	a.countVotes(c)
+	a.resetVoterPoll(c)
 	a.maybeRemoved(c)
 	a.watchTokens(c)
 	a.join(c)
-	a.explain(c)
+	a.publishWaitReason(c)
 }

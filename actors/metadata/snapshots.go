@@ -106,9 +106,10 @@ func (s snapshots) write(index uint64, i *image.Image) (checkpoint, error) {
 	return c, nil
 }
 
-// sameImage tells whether an old file holds the image that is to be written, so that it stays. The checkpoint
-// in the write-ahead log may be of that file and know its checksum. Another version of this program writes
-// the same image in other bytes, and a crash right after that would leave a file that no checkpoint names.
+// sameImage reports whether an existing snapshot file holds the image in data, in which case the file is
+// kept. The checkpoint in the WAL may refer to that file by its checksum. Another version of this program
+// may encode the same image differently, and a crash right after overwriting the file would leave the
+// checkpoint without a matching file.
 func sameImage(old, data []byte) bool {
 	restored, err := decodeImage(old)
 	if err != nil {

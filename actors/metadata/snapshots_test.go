@@ -14,7 +14,7 @@ import (
 
 // TestASnapshotThatACheckpointNamesIsNotReplaced has a node started with another version of the program, which
 // writes the same image in other bytes, and stopped after its first snapshot: the checkpoint of that did not get
-// into the write-ahead log any more.
+// into the WAL any more.
 func TestASnapshotThatACheckpointNamesIsNotReplaced(t *testing.T) {
 	fs := vfs.NewMem()
 	config := machineConfig(t, fs)

@@ -9,8 +9,8 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// retryAfter is the pause before a change is tried again that the group did not take although it said that
-// it would: it is being rebuilt, or knows more than the image does.
+// retryAfter is the delay before a change is retried that the Raft group rejected although it had reported
+// itself ready: the group is restarting, or its state is ahead of the image.
 const retryAfter = 20 * time.Millisecond
 
 func (a *Actor) onSubmit(c *kit.Context, m Submit) {
@@ -18,7 +18,9 @@ func (a *Actor) onSubmit(c *kit.Context, m Submit) {
 	if timeout <= 0 {
 		timeout = defaultTimeout
 	}
-	one := &proposal{request: m.Request, deadline: c.Now().Add(timeout), replyTo: m.ReplyTo, askers: m.Token}
+	one := &proposal{
+		request: m.Request, deadline: c.Now().Add(timeout), replyTo: m.ReplyTo, callerToken: m.Token,
+	}
 	if !a.propose(c, one) {
 		m.ReplyTo.Tell(Submitted{Token: m.Token, Err: errBusy})
 	}
@@ -45,7 +47,8 @@ func (a *Actor) onFlush(c *kit.Context) {
 	a.flush(c)
 }
 
-// flush sends the queued changes to the leader. Changes of other askers wait until this broker is registered.
+// flush sends the queued changes to the leader. On the leader, callers' changes wait until a broker is
+// registered.
 func (a *Actor) flush(c *kit.Context) {
 	if a.ready {
 		for _, one := range a.proposals.takeQueued(a.image.HasBrokers()) {
@@ -53,50 +56,50 @@ func (a *Actor) flush(c *kit.Context) {
 		}
 		return
 	}
-	if node, found := a.gateway(); found {
+	if node, found := a.forwardTarget(); found {
 		for _, one := range a.proposals.takeQueued(true) {
-			a.pass(c, one, node)
+			a.forward(c, one, node)
 		}
 	}
 }
 
-// send gives a change to the group here, which this replica leads. A plan is made of the image, so the
-// group is only asked to confirm that this is the newest one.
+// send proposes a change to the local Raft group, which this replica leads. A plan is computed from the
+// image, so for a plan the group only confirms its leadership, which proves that the image is current.
 func (a *Actor) send(c *kit.Context, one *proposal) {
-	if a.keepBack(c, one) {
+	if a.demoteFirst(c, one) {
 		return
 	}
-	if a.inquire(c, one) {
+	if a.maybeCheckDisk(c, one) {
 		return
 	}
-	request := a.emptying.spare(c, one.request)
-	one.asks = replaces(request)
-	if controller.IsPlan(request) || one.asks {
+	request := a.draining.avoidDrained(c, one.request)
+	one.confirming = replaces(request)
+	if controller.IsPlan(request) || one.confirming {
 		request = group.Confirm{}
 	}
 	a.core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: one.token})
 }
 
-// onProposed ends a change, or queues it again if it was not begun.
+// onProposed completes a change, or queues it again if it did not enter the log.
 func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 	one, open := a.proposals.open.Take(m.Token)
 	if !open {
 		return // its deadline came first
 	}
 	if m.Err != nil && notBegun(m.Err) {
-		a.again(c, one)
+		a.retry(c, one)
 		return
 	}
-	if m.Err == nil && one.asks {
-		a.begin(c, one)
+	if m.Err == nil && one.confirming {
+		a.proposeConfirmed(c, one)
 		return
 	}
 	if m.Err == nil && controller.IsPlan(one.request) {
-		a.carryOut(c, one)
+		a.executePlan(c, one)
 		return
 	}
 	event, _ := m.Result.(image.Event)
-	err := refused(m.Err)
+	err := callerError(m.Err)
 	if rejected, is := event.(image.Rejected); is && err == nil {
 		c.Log().Error().Err(rejected.Err).Msg("metadata change was rejected after it had passed the checks")
 		event, err = nil, rejected.Err
@@ -104,11 +107,11 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 	a.settle(c, one, event, err)
 }
 
-// again repeats a change that was not begun. Changes from other brokers are not repeated here, since those
-// brokers may know the leader better by then; and only the leader forms a cluster.
-func (a *Actor) again(c *kit.Context, one *proposal) {
-	a.departed(c, one.token)
-	if one.purpose == forPeer || one.purpose == forForming {
+// retry queues a change again that did not enter the log. A forwarded change fails instead, since its
+// sender may know the leader better by then. So does FormCluster, which only the leader proposes.
+func (a *Actor) retry(c *kit.Context, one *proposal) {
+	a.endRemoval(c, one.token)
+	if one.purpose == forPeer || one.purpose == forBootstrap {
 		a.settle(c, one, nil, errNotController)
 		return
 	}
@@ -119,29 +122,29 @@ func (a *Actor) again(c *kit.Context, one *proposal) {
 	}
 }
 
-// settle passes the outcome of a change to its asker.
+// settle passes the outcome of a change to its caller.
 func (a *Actor) settle(c *kit.Context, one *proposal, event image.Event, err error) {
-	a.departed(c, one.token)
+	a.endRemoval(c, one.token)
 	switch one.purpose {
-	case forAsker:
-		one.replyTo.Tell(Submitted{Token: one.askers, Event: event, Err: err})
+	case forCaller:
+		one.replyTo.Tell(Submitted{Token: one.callerToken, Event: event, Err: err})
 	case forPeer:
 		a.answer(c, one, event, err)
 	case forPlan:
 		a.onMoved(c, one, event, err)
 	case forProducerIDs:
 		a.onBlock(c, event, err)
-	case forForming, forRegistering:
+	case forBootstrap, forRegistering:
 		a.onJoined(c, one.purpose, event, err)
 	}
 }
 
-// onTick ends the changes whose time is up. If they were sent they may still be made.
+// onTick fails the requests that have timed out. Changes that were sent may still commit.
 func (a *Actor) onTick(c *kit.Context) {
 	a.timer = nil
 	for _, one := range a.proposals.expire(c.Now()) {
 		err := errTimedOut
-		if _, waits := a.departing[one.token]; waits {
+		if _, waits := a.removals[one.token]; waits {
 			err = errNeeded
 		}
 		a.settle(c, one, nil, err)

@@ -19,54 +19,55 @@ import (
 // groupName is the name of the metadata log's group.
 const groupName = "meta"
 
-// The pauses before a failed step to membership is tried again, from the first to the longest.
+// Bounds of the backoff before a failed bootstrap or registration is retried.
 const (
 	rejoinMin = 50 * time.Millisecond
 	rejoinMax = time.Second
 )
 
-// membership is how far this broker has come with joining the cluster.
+// membership is this broker's progress in registering with the cluster.
 //
-//	state         condition                          does
-//	waiting       its directory is empty             see forming
-//	joining       a peer knows a cluster             proposes RegisterBroker through it, then starts the log
-//	forming       leads, the cluster has no id       proposes FormCluster
-//	registering   the cluster has an id              proposes RegisterBroker
-//	joined        since this actor was started
+//	state          condition                       action
+//	waiting        its directory is empty          see bootstrap
+//	joining        a peer knows a cluster          sends RegisterBroker through it, then starts the log
+//	bootstrapping  leads, the cluster has no id    proposes FormCluster
+//	registering    the cluster has an id           proposes RegisterBroker
+//	joined         registered since the actor started
 type membership struct {
 	endpoints []image.Endpoint // where clients reach this broker now
-	proposed  []image.Endpoint // with the registration under way, or the last one
-	underWay  bool             // there is an open proposal for it
+	proposed  []image.Endpoint // the endpoints in the pending or last registration
+	underWay  bool             // a FormCluster or RegisterBroker is pending
 	joined    bool
-	waiting   bool // for the end of a pause
+	waiting   bool // the backoff timer is running
 	pause     time.Duration
-	why       string // the cluster does not take this broker in yet, as its controller says; "" if it may
+	why       string // why the controller does not admit this broker yet, or ""
 }
 
 // onStarted starts the metadata log, or finds it running, unless the data directory is empty and there are
-// peers to found a cluster with.
+// peers to bootstrap a cluster with.
 func (a *Actor) onStarted(c *kit.Context) {
 	a.core = a.options.Raft.Child("group-" + groupName)
 	alone := !a.clustered() || len(a.options.Configured) == 1
 	if alone {
-		if err := a.foundAlone(); err != nil {
+		if err := a.bootstrapAlone(); err != nil {
 			c.Parent().Tell(Removed{Err: err})
 			return
 		}
 	}
-	if alone || a.standing().state != link.Fresh {
+	if alone || a.bootstrapStatus().state != link.Fresh {
 		a.startLog(c)
 	}
 	if a.clustered() {
-		a.proclaim()
+		a.broadcastStatus()
 		a.options.Raft.Tell(raftactor.Subscribe{Who: c.Self()})
 	}
-	a.explain(c)
+	a.publishWaitReason(c)
 }
 
-// foundAlone notes that a node without peers has founded its cluster, before it does. Without that it would
-// take itself for new if it were cut off now and got peers, and found another one with them.
-func (a *Actor) foundAlone() error {
+// bootstrapAlone records a node without peers as the only initial voter, before it bootstraps its cluster.
+// Otherwise a node that crashed now and was restarted with peers would consider itself new, and bootstrap a
+// second cluster with them.
+func (a *Actor) bootstrapAlone() error {
 	identity := a.options.Identity
 	if identity == nil || !identity.Fresh() {
 		return nil
@@ -77,21 +78,21 @@ func (a *Actor) foundAlone() error {
 // startLog starts the replica of the metadata log, once this node has heard from its peers.
 func (a *Actor) startLog(c *kit.Context) {
 	a.started = true
-	if a.openLog(c); !a.opened && !a.insists() {
-		c.After(a.hearing(), unheard{})
+	if a.openLog(c); !a.opened && !a.requiresPeers() {
+		c.After(a.peerTimeout(), peerWaitExpired{})
 	}
 }
 
-// onUnheard starts the replica without the peers that have not spoken.
-func (a *Actor) onUnheard(c *kit.Context) {
-	a.unheard = true
+// onPeerWaitExpired starts the replica without the peers that have not responded.
+func (a *Actor) onPeerWaitExpired(c *kit.Context) {
+	a.peerWaitExpired = true
 	a.openLog(c)
 }
 
-// openLog starts the replica if it is to be started, and was not yet. The log and its machine outlive this
-// actor, so they get its address by name, which reaches the one that is built after it too.
+// openLog starts the replica of the metadata log if it is due and not running yet. The log and its machine
+// outlive this actor, so they address it by name, which also reaches its next incarnation.
 func (a *Actor) openLog(c *kit.Context) {
-	if !a.started || a.opened || !a.unheard && !a.heard() {
+	if !a.started || a.opened || !a.peerWaitExpired && !a.peersChecked() {
 		return
 	}
 	a.opened = true
@@ -124,8 +125,8 @@ func (a *Actor) openLog(c *kit.Context) {
 		},
 		ReplyTo: c.Self(),
 	})
-	a.steer()
-	a.beginCount(c)
+	a.syncMembers()
+	a.startVoterPoll(c)
 }
 
 // replica returns the Raft id of this broker in the metadata log.
@@ -137,8 +138,8 @@ func (a *Actor) replica() uint64 {
 	return uint64(image.NewReplicaID(a.options.NodeID, incarnation))
 }
 
-// voters returns the replicas that the metadata log begins with: those of the founders, or this one if it
-// was alone; nil if this broker came to a log that existed.
+// voters returns the Raft ids of the metadata log's initial voters, which is just this replica if it began
+// alone. It returns nil if this broker joined an existing log.
 func (a *Actor) voters() []uint64 {
 	identity := a.options.Identity
 	switch {
@@ -154,9 +155,9 @@ func (a *Actor) voters() []uint64 {
 	return []uint64{uint64(image.NewReplicaID(a.options.NodeID, 1))}
 }
 
-// onGroupStarted catches up with a group that was running before this actor: its leader, and messages that
-// the group sends only once and that may have come when there was no actor: that the replica has caught up,
-// or that it is offline.
+// onGroupStarted requests the status of a group that was running before this actor started. The group
+// reports its leader, having caught up, and going offline only once, and may have done so while there was
+// no actor.
 func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
 	switch {
 	case m.Err == nil:
@@ -187,7 +188,7 @@ func (a *Actor) onStatus(c *kit.Context, status raftactor.GroupStatus) {
 	}
 }
 
-// onOffline passes on that the metadata log has failed for good: without it nothing can change here.
+// onOffline tells the parent that the metadata log has failed permanently, so no metadata can change here.
 func (a *Actor) onOffline(c *kit.Context, m raftactor.Offline) {
 	a.ready = false
 	c.Parent().Tell(m)
@@ -207,32 +208,33 @@ func (a *Actor) lead(c *kit.Context, replica uint64, ready bool) {
 	}
 	a.options.Current.controller.Store(leader)
 	if leader == NoController && a.clustered() {
-		c.After(forsakenAfter, forsaken{})
+		c.After(reregisterAfter, checkRegistration{})
 	}
 	if a.ready {
 		a.catchUp()
 	}
 	a.watchTokens(c)
-	a.countVotes(c)
+	a.resetVoterPoll(c)
 	a.flush(c)
 	a.join(c)
-	a.explain(c)
+	a.publishWaitReason(c)
 }
 
-// forsakenAfter is how long a broker that knows no leader waits before it asks whether it still belongs to
-// the cluster. It is longer than an election takes.
-const forsakenAfter = 3 * time.Second
+// reregisterAfter is how long a broker that knows no leader waits before it checks whether it still belongs
+// to the cluster. It is longer than an election takes.
+const reregisterAfter = 3 * time.Second
 
-// onForsaken asks to be registered again. A broker that was removed while it ran may never hear of it: it
-// leaves the metadata log before it is told that its removal is committed. One that was not loses nothing.
-func (a *Actor) onForsaken(c *kit.Context) {
+// onCheckRegistration registers the broker again if it still knows no leader. A running broker may never
+// learn of its removal, because it can leave the metadata log before it sees the removal commit. For a
+// broker that was not removed, registering again is harmless.
+func (a *Actor) onCheckRegistration(c *kit.Context) {
 	if a.options.Current.Controller() == NoController && a.membership.joined {
 		a.membership.joined = false
 		a.join(c)
 	}
 }
 
-// catchUp tells the subscribers, once, that nothing of the log is missing in the image any more.
+// catchUp tells the subscribers, once, that the image has caught up with the log.
 func (a *Actor) catchUp() {
 	if a.caughtUp {
 		return
@@ -264,7 +266,7 @@ func (a *Actor) join(c *kit.Context) {
 	case s.underWay || s.waiting:
 	case a.started && a.image.ClusterID() == "": // brokers register only with a cluster
 		s.underWay = a.ready && a.form(c)
-	case !a.started && !a.forming.decide(a.reached()).join: // it may come to found one
+	case !a.started && !a.bootstrap.decide(a.reached()).join: // it may yet bootstrap a cluster
 	case !s.joined && len(s.endpoints) > 0:
 		s.proposed, s.underWay = s.endpoints, true
 		s.underWay = a.proposeOwn(c, forRegistering, controller.RegisterBroker{
@@ -294,7 +296,7 @@ func (a *Actor) form(c *kit.Context) bool {
 	if a.options.Identity != nil && len(a.options.Identity.Founders()) > 1 {
 		request.Founders = nodesOf(a.options.Identity.Founders())
 	}
-	return a.proposeOwn(c, forForming, request)
+	return a.proposeOwn(c, forBootstrap, request)
 }
 
 // onJoined continues after a step. A failed step is repeated after a pause: a change that timed out may still
@@ -305,7 +307,7 @@ func (a *Actor) onJoined(c *kit.Context, step purpose, event image.Event, err er
 	s.underWay, s.why = false, ""
 	registered, is := event.(image.BrokerRegistered)
 	if err == nil && is {
-		err = a.enter(c, registered.Broker)
+		err = a.recordIncarnation(c, registered.Broker)
 	}
 	refused, other := errors.AsType[*datadir.RefusedError](err)
 	switch {
@@ -338,9 +340,10 @@ func (a *Actor) maybeRemoved(c *kit.Context) {
 	}
 }
 
-// enter notes which incarnation of this broker the cluster knows. A broker whose directory was empty starts
-// its replica of the metadata log then; one that has another incarnation was unregistered while it was away.
-func (a *Actor) enter(c *kit.Context, broker *image.Broker) error {
+// recordIncarnation stores the incarnation under which the cluster has registered this broker. A broker
+// whose directory was empty then starts its replica of the metadata log. A directory that already has
+// another incarnation belongs to a broker that was unregistered while it was down.
+func (a *Actor) recordIncarnation(c *kit.Context, broker *image.Broker) error {
 	if !a.clustered() || a.options.Identity == nil {
 		return nil
 	}
@@ -349,7 +352,7 @@ func (a *Actor) enter(c *kit.Context, broker *image.Broker) error {
 	}
 	if !a.started {
 		a.startLog(c)
-		a.proclaim()
+		a.broadcastStatus()
 	}
 	return nil
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// pieces reads a source to its end.
-func pieces(t testing.TB, from *Machine) [][]byte {
+// chunks reads a source to its end.
+func chunks(t testing.TB, from *Machine) [][]byte {
 	t.Helper()
 	source, err := from.Share(nil)
 	if err != nil {
@@ -22,18 +22,18 @@ func pieces(t testing.TB, from *Machine) [][]byte {
 	defer source.Close()
 	var all [][]byte
 	for {
-		piece, err := source.Next()
+		chunk, err := source.Next()
 		if errors.Is(err, io.EOF) {
 			return all
 		}
-		if err != nil || len(piece) == 0 || len(piece) > maxPieceBytes {
-			t.Fatalf("got a piece of %d bytes, %v", len(piece), err)
+		if err != nil || len(chunk) == 0 || len(chunk) > maxChunkBytes {
+			t.Fatalf("got a chunk of %d bytes, %v", len(chunk), err)
 		}
-		all = append(all, piece)
+		all = append(all, chunk)
 	}
 }
 
-// full returns a machine whose image takes several pieces.
+// full returns a machine whose image takes several chunks.
 func full(t testing.TB) *Machine {
 	t.Helper()
 	m := open(t, machineConfig(t, vfs.NewMem()), nil)
@@ -47,19 +47,19 @@ func full(t testing.TB) *Machine {
 	return m
 }
 
-func TestSharedImageIsRestoredAndSurvives(t *testing.T) {
+func TestTransferredSnapshotIsRestoredAndSurvives(t *testing.T) {
 	from := full(t)
-	sent := pieces(t, from)
+	sent := chunks(t, from)
 	if len(sent) < 2 {
-		t.Fatalf("got %d pieces: the test proves nothing", len(sent))
+		t.Fatalf("got %d chunks: the test proves nothing", len(sent))
 	}
 	config := machineConfig(t, vfs.NewMem())
 	to := open(t, config, nil)
 	if err := to.Restore(sent[0], true); err != nil { // of a restore that ends early
 		t.Fatal(err)
 	}
-	for n, piece := range sent {
-		if err := to.Restore(piece, n == 0); err != nil {
+	for n, chunk := range sent {
+		if err := to.Restore(chunk, n == 0); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -84,8 +84,8 @@ func TestEntriesThatTheImageHasAreSkipped(t *testing.T) {
 		t.Fatal(err)
 	}
 	to := open(t, machineConfig(t, vfs.NewMem()), nil)
-	for n, piece := range pieces(t, from) {
-		if err := to.Restore(piece, n == 0); err != nil {
+	for n, chunk := range chunks(t, from) {
+		if err := to.Restore(chunk, n == 0); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -104,12 +104,12 @@ func TestEntriesThatTheImageHasAreSkipped(t *testing.T) {
 	}
 }
 
-func TestDamagedPiecesLeaveTheMachineAsItIs(t *testing.T) {
+func TestDamagedChunksLeaveTheMachineAsItIs(t *testing.T) {
 	from := open(t, machineConfig(t, vfs.NewMem()), nil)
 	if _, err := from.Apply(script(t, from, append(born(), newTopic("a"))...)); err != nil {
 		t.Fatal(err)
 	}
-	good := pieces(t, from)[0]
+	good := chunks(t, from)[0]
 	to := open(t, machineConfig(t, vfs.NewMem()), nil)
 	if _, err := to.Apply(script(t, to, born()[0])); err != nil {
 		t.Fatal(err)
@@ -131,13 +131,13 @@ func TestDamagedPiecesLeaveTheMachineAsItIs(t *testing.T) {
 		}
 	}
 	if err := to.Restore(good, false); !errors.Is(err, metadatapb.ErrCorrupt) {
-		t.Errorf("piece without a first one: %v", err)
+		t.Errorf("chunk without a first one: %v", err)
 	}
 	if err := to.Restore(good[:10], true); !errors.Is(err, errCheckpoint) {
-		t.Errorf("short piece: %v", err)
+		t.Errorf("short chunk: %v", err)
 	}
 	if err := to.Restore(append(bytes.Clone(good), 0), true); !errors.Is(err, metadatapb.ErrCorrupt) {
-		t.Errorf("long piece: %v", err)
+		t.Errorf("long chunk: %v", err)
 	}
 	if _, err := to.Restored(); !errors.Is(err, metadatapb.ErrCorrupt) {
 		t.Errorf("nothing restored: %v", err)
@@ -159,7 +159,7 @@ func TestImageThatFindsNoRoomLeavesTheMachineAsItIs(t *testing.T) {
 		return nil
 	}))
 	to := open(t, config, nil)
-	if err := to.Restore(pieces(t, from)[0], true); err != nil {
+	if err := to.Restore(chunks(t, from)[0], true); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := to.Restored(); !vfs.IsNoSpace(err) {

@@ -7,11 +7,11 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 )
 
-// sweepEvery is how often the broker that leads the metadata log removes delegation tokens that have expired.
-// Nobody can log in with them meanwhile. It costs nothing where there are no tokens.
+// sweepEvery is how often the controller removes expired delegation tokens. They cannot be used to
+// authenticate in the meantime. The timer does not run if there are no tokens.
 const sweepEvery = time.Minute
 
-// watchTokens makes sure that expired tokens are looked for, if there are tokens and this broker leads.
+// watchTokens starts the sweep timer if there are tokens and this broker is the controller.
 func (a *Actor) watchTokens(c *kit.Context) {
 	if !a.sweeping && a.ready && a.image.Tokens().Len() > 0 {
 		a.sweeping = true
@@ -22,7 +22,8 @@ func (a *Actor) watchTokens(c *kit.Context) {
 func (a *Actor) onSweep(c *kit.Context) {
 	a.sweeping = false
 	if a.ready {
-		a.proposeOwn(c, forSweeping, controller.SweepTokens{Now: c.Now().UnixMilli()}) // or a minute later
+		// Retried by the next sweep.
+		a.proposeOwn(c, forSweeping, controller.SweepTokens{Now: c.Now().UnixMilli()})
 	}
 	a.watchTokens(c)
 }

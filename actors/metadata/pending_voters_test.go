@@ -80,7 +80,7 @@ func TestNobodyStaysVoteless(t *testing.T) {
 
 var six = []int32{1, 2, 3, 4, 5, 6}
 
-// leaveSixthDue founds a cluster of six, and has the first leave while the sixth, who is to vote then, is away.
+// leaveSixthDue bootstraps a cluster of six, and has the first leave while the sixth, who is to vote then, is away.
 func (w *cluster) leaveSixthDue() {
 	for _, id := range six {
 		w.start(id)
@@ -106,7 +106,7 @@ func TestNoVoteWaitsForAnother(t *testing.T) {
 	})
 }
 
-// TestVoteThatWasTakenIsMissedEverywhere: the sixth founder had a vote at first, and is to have one again.
+// TestVoteThatWasTakenIsMissedEverywhere: the sixth initial voter had a vote at first, and is to have one again.
 func TestVoteThatWasTakenIsMissedEverywhere(t *testing.T) {
 	inCluster(t, seedOf(t), six, func(w *cluster) {
 		w.leaveSixthDue()

@@ -108,7 +108,7 @@ func TestRemovalThatTimesOutOnItsWayGivesNoVoteBack(t *testing.T) {
 			w.eventually(time.Second, "a cluster is formed", func() bool { return w.formed(1, 2) })
 			w.advance(time.Second)
 			one.metadata.Tell(Submit{
-				Request: controller.UnregisterBroker{ID: 2}, Timeout: timeout, ReplyTo: one.asker.Address, Token: 999,
+				Request: controller.UnregisterBroker{ID: 2}, Timeout: timeout, ReplyTo: one.caller.Address, Token: 999,
 			})
 			disk.run(3*time.Second, 2)
 			disk.recover()

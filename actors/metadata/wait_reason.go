@@ -10,12 +10,12 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// remarkAfter is how long a node waits for others before its log says so. Nodes that start together wait for
-// some milliseconds.
-const remarkAfter = time.Second
+// logWaitAfter is how long a node waits for others before it logs the reason. Nodes that start together
+// wait only for milliseconds.
+const logWaitAfter = time.Second
 
-// explain publishes what this node waits for, and has the log say it once if that lasts.
-func (a *Actor) explain(c *kit.Context) {
+// publishWaitReason publishes why this node waits, and logs the reason once if it persists.
+func (a *Actor) publishWaitReason(c *kit.Context) {
 	waits := a.waitsFor()
 	if waits == a.waits {
 		return
@@ -23,13 +23,13 @@ func (a *Actor) explain(c *kit.Context) {
 	a.waits = waits
 	a.options.Current.waits.Store(&waits)
 	if waits != "" {
-		c.After(remarkAfter, remark{waits})
+		c.After(logWaitAfter, logWaitReason{waits})
 	}
 }
 
-func (a *Actor) onRemark(c *kit.Context, m remark) {
-	if m.waits == a.waits && m.waits != a.remarked {
-		a.remarked = m.waits
+func (a *Actor) onLogWaitReason(c *kit.Context, m logWaitReason) {
+	if m.waits == a.waits && m.waits != a.loggedWait {
+		a.loggedWait = m.waits
 		c.Log().Info().Msg("waiting for other nodes: " + m.waits)
 	}
 }
@@ -42,17 +42,17 @@ func (a *Actor) waitsFor() string {
 	switch {
 	case a.started && !a.opened && a.listens():
 		return fmt.Sprintf("it has a port for other nodes and no [[peers]], so it listens for %v whether "+
-			"one knows of a newer directory", a.hearing())
-	case a.started && !a.opened && a.insists():
+			"one knows of a newer directory", a.peerTimeout())
+	case a.started && !a.opened && a.requiresPeers():
 		return "its data directory is a copy, and [[peers]] may know of a newer one: start them; if none " +
 			"of them has data any more, stop this node and name them to chronik-server recover --without"
 	case a.started && !a.opened:
 		return fmt.Sprintf("none of [[peers]] has answered; this node goes on without them %v after its start",
-			hearFor)
+			peerWait)
 	case a.started:
 		return a.leaderless()
 	}
-	next := a.forming.decide(a.reached())
+	next := a.bootstrap.decide(a.reached())
 	switch {
 	case next.join && a.membership.why != "":
 		return a.membership.why
@@ -68,12 +68,12 @@ func (a *Actor) waitsFor() string {
 func (a *Actor) leaderless() string {
 	var away, empty, other []int32
 	for _, broker := range a.image.Brokers() {
-		peer, told := a.forming.peers[broker.ID]
+		peer, told := a.bootstrap.peers[broker.ID]
 		switch id := broker.ID; {
 		case id == a.options.NodeID:
 		case !a.options.Peers.Alive(id):
 			away = append(away, id)
-		case !told: // its link is up again, and it has not said yet how it stands
+		case !told: // its link is up again, but its status has not arrived yet
 		case peer.state == link.Fresh:
 			empty = append(empty, id)
 		case peer.directory != image.TopicID(broker.Directory).String():
@@ -82,15 +82,16 @@ func (a *Actor) leaderless() string {
 	}
 	var parts []string
 	if len(away) > 0 {
-		parts = append(parts, fmt.Sprintf("%s not be reached: start what is missing", numbered(away, "can", "can")))
+		parts = append(parts, fmt.Sprintf("%s not be reached: start what is missing",
+			nodePhrase(away, "can", "can")))
 	}
 	if len(empty) > 0 {
 		parts = append(parts, fmt.Sprintf("%s an empty data directory: mount the disk and start again",
-			numbered(empty, "has", "have")))
+			nodePhrase(empty, "has", "have")))
 	}
 	if len(other) > 0 {
 		parts = append(parts, fmt.Sprintf("%s using another data directory than the cluster "+
-			"knows: mount the right one and start again", numbered(other, "is", "are")))
+			"knows: mount the right one and start again", nodePhrase(other, "is", "are")))
 	}
 	if len(parts) == 0 {
 		return "the cluster has no leader, though its nodes can be reached; see their status"
@@ -98,8 +99,8 @@ func (a *Actor) leaderless() string {
 	return "the cluster has no leader; " + strings.Join(parts, "; ")
 }
 
-// listed writes nodes as commands take them: "1,3".
-func listed(nodes []int32) string {
+// nodeList formats node ids as the command line takes them: "1,3".
+func nodeList(nodes []int32) string {
 	texts := make([]string, len(nodes))
 	for n, node := range nodes {
 		texts[n] = fmt.Sprint(node)
@@ -107,12 +108,12 @@ func listed(nodes []int32) string {
 	return strings.Join(texts, ",")
 }
 
-// numbered writes nodes in a sentence, with the verb that fits how many they are: "nodes 1, 2 and 3 have".
-func numbered(nodes []int32, one, more string) string {
+// nodePhrase formats node ids for a sentence, with the singular or plural verb: "nodes 1, 2 and 3 have".
+func nodePhrase(nodes []int32, one, more string) string {
 	if len(nodes) == 1 {
 		return strings.TrimSpace(fmt.Sprintf("node %d %s", nodes[0], one))
 	}
 	last := len(nodes) - 1
-	names := strings.ReplaceAll(listed(nodes[:last]), ",", ", ")
+	names := strings.ReplaceAll(nodeList(nodes[:last]), ",", ", ")
 	return strings.TrimSpace(fmt.Sprintf("nodes %s and %d %s", names, nodes[last], more))
 }

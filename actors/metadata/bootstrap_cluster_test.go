@@ -15,9 +15,9 @@ import (
 // found has a node told that others will not come, and returns what it says.
 func (m *member) found(without ...int32) error {
 	m.t.Helper()
-	m.metadata.Tell(Found{Without: without, ReplyTo: m.asker.Address, Token: 9})
+	m.metadata.Tell(Found{Without: without, ReplyTo: m.caller.Address, Token: 9})
 	m.settle()
-	return kittest.Expect[Founding](m.t, m.asker, time.Second).Err
+	return kittest.Expect[Founding](m.t, m.caller, time.Second).Err
 }
 
 // TestTwoOfThreeWaitForTheThird says whom they wait for, until somebody says that it will not come.
@@ -54,8 +54,8 @@ func TestTwoOfThreeWaitForTheThird(t *testing.T) {
 	})
 }
 
-// TestNobodyJudgesAPeerThatHasNotSpokenYet: a link that has just come up forgets what was said over the one before.
-func TestNobodyJudgesAPeerThatHasNotSpokenYet(t *testing.T) {
+// TestPeerWithoutAStatusIsNotBlamed: a link that has just come up forgets what was reported over the one before.
+func TestPeerWithoutAStatusIsNotBlamed(t *testing.T) {
 	inCluster(t, seedOf(t), three, func(w *cluster) {
 		w.formThree()
 		m := w.nodes[1]
@@ -329,9 +329,9 @@ func TestRequestsGoToAnotherMemberEachTime(t *testing.T) {
 		w.formThree()
 		m := w.nodes[1]
 		a := &Actor{options: Options{NodeID: 1, Peers: m, Current: NewCurrent()}, image: m.current.Image()}
-		a.forming.peers = map[int32]standing{2: {state: link.Member}, 3: {state: link.Member}}
+		a.bootstrap.peers = map[int32]bootstrapStatus{2: {state: link.Member}, 3: {state: link.Member}}
 		for _, want := range []int32{2, 3, 2} {
-			if got, found := a.gateway(); !found || got != want {
+			if got, found := a.forwardTarget(); !found || got != want {
 				t.Errorf("got node %d, want %d", got, want)
 			}
 		}

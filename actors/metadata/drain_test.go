@@ -12,7 +12,7 @@ import (
 
 // TestBrokersThatAreAwayAreWaitedForAWhile counts only the time in which somebody goes on asking.
 func TestBrokersThatAreAwayAreWaitedForAWhile(t *testing.T) {
-	var e emptying
+	var e draining
 	begin := time.Unix(1000, 0)
 	brokers := []*image.Broker{{ID: 1}, {ID: 2}, {ID: 3}}
 	for _, one := range []struct {
@@ -70,7 +70,7 @@ func TestBrokerThatIsEmptiedGetsNoWitness(t *testing.T) {
 		if p := topic().Partitions[0]; p.Witness != 0 || len(p.Dismissed) > 0 {
 			t.Errorf("got the witness %x, dismissed %x, want none", p.Witness, p.Dismissed)
 		}
-		w.advance(emptyingTime + time.Second)
+		w.advance(drainExpiry + time.Second)
 		do(seat)
 		if p := topic().Partitions[0]; p.Witness.Broker() != 3 {
 			t.Errorf("got the witness %x after nobody removes broker 3 any more", p.Witness)

@@ -14,7 +14,7 @@ import (
 // quorumTimeout bounds how long an answer to DescribeQuorum may take.
 const quorumTimeout = 5 * time.Second
 
-// maxQuorums bounds the questions of DescribeQuorum under way.
+// maxQuorums bounds the DescribeQuorum requests in progress.
 const maxQuorums = 1000
 
 // DescribeQuorum asks for the state of the metadata log, on any broker. Answered exactly once with
@@ -26,7 +26,7 @@ type DescribeQuorum struct {
 
 // Refuse implements kit.Refusable.
 func (m DescribeQuorum) Refuse(err error) {
-	m.ReplyTo.Tell(QuorumDescribed{Token: m.Token, Err: refused(err)})
+	m.ReplyTo.Tell(QuorumDescribed{Token: m.Token, Err: callerError(err)})
 }
 
 // QuorumDescribed answers DescribeQuorum. Err has a code for protocol.CodeOf.
@@ -51,20 +51,20 @@ type Quorum struct {
 // QuorumMember is a replica of the metadata log.
 type QuorumMember struct {
 	Node       int32
-	Directory  [16]byte  // zero if the replica's broker is not registered with it
+	Directory  [16]byte  // zero if the broker is not registered with this replica
 	End        uint64    // index of the last entry that it is known to have
-	LastFetch  time.Time // it was reachable; zero if unknown
-	CaughtUpAt time.Time // it had everything; zero if unknown
+	LastFetch  time.Time // when it was last reachable; zero if unknown
+	CaughtUpAt time.Time // when it was last caught up; zero if unknown
 }
 
-// quorumAsker is an asker of the state of the metadata log.
-type quorumAsker struct {
+// quorumCaller is the sender of a pending DescribeQuorum request.
+type quorumCaller struct {
 	replyTo kit.Address
 	token   uint64
 	peer    bool // another broker, which is answered with an Outcome
 }
 
-func (q quorumAsker) answer(quorum *metadatapb.Quorum, i *image.Image, err error) {
+func (q quorumCaller) answer(quorum *metadatapb.Quorum, i *image.Image, err error) {
 	if !q.peer {
 		described := QuorumDescribed{Token: q.token, Err: err}
 		if err == nil {
@@ -82,13 +82,13 @@ func (q quorumAsker) answer(quorum *metadatapb.Quorum, i *image.Image, err error
 }
 
 func (a *Actor) onDescribeQuorum(c *kit.Context, m DescribeQuorum) {
-	a.describe(c, quorumAsker{replyTo: m.ReplyTo, token: m.Token})
+	a.describe(c, quorumCaller{replyTo: m.ReplyTo, token: m.Token})
 }
 
-// describe asks the group here if it leads, else the broker that does. A question from another broker is not
-// passed on: that broker believed this one to be the leader.
-func (a *Actor) describe(c *kit.Context, q quorumAsker) {
-	node, found := a.gateway()
+// describe queries the local Raft group if it leads, and otherwise the controller. A request from another
+// broker is not forwarded again: that broker believed this one to be the leader.
+func (a *Actor) describe(c *kit.Context, q quorumCaller) {
+	node, found := a.forwardTarget()
 	if a.quorums.Len() >= maxQuorums || !a.ready && (q.peer || !found) {
 		q.answer(nil, a.image, errNotController)
 		return
@@ -116,7 +116,7 @@ func (a *Actor) describe(c *kit.Context, q quorumAsker) {
 func (a *Actor) onMembersDescribed(c *kit.Context, m group.MembersDescribed) {
 	q, open := a.quorums.Take(m.Token)
 	if !open {
-		a.onDeparting(c, m)
+		a.continueRemoval(c, m)
 		return
 	}
 	if m.Err != nil || !m.Leads {
@@ -133,7 +133,7 @@ func (a *Actor) onMembersDescribed(c *kit.Context, m group.MembersDescribed) {
 	q.answer(quorum, a.image, nil)
 }
 
-func (a *Actor) onQuorumReturned(q quorumAsker, m link.Returned) {
+func (a *Actor) onQuorumReturned(q quorumCaller, m link.Returned) {
 	outcome := &metadatapb.Outcome{}
 	err := m.Err
 	if err == nil {
@@ -146,7 +146,7 @@ func (a *Actor) onQuorumReturned(q quorumAsker, m link.Returned) {
 	q.answer(outcome.GetQuorum(), a.image, nil)
 }
 
-// quorumFrom adds the information of the image about the members.
+// quorumFrom converts the leader's response to a Quorum, adding the directory ids from the image.
 func quorumFrom(stored *metadatapb.Quorum, i *image.Image) Quorum {
 	quorum := Quorum{Leader: stored.GetLeader(), Epoch: stored.GetEpoch(), HighWatermark: stored.GetCommit()}
 	for _, one := range stored.GetMembers() {

@@ -5,13 +5,13 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// onStopping answers all waiting requests. Otherwise they would wait for their deadlines, and a stopping node
-// would wait for them. Changes that were sent may still be made; the others will not.
+// onStopping answers all pending requests. Otherwise they would wait for their deadlines, and delay the
+// shutdown of the node. Changes that were sent may still commit; queued ones will not.
 func (a *Actor) onStopping(c *kit.Context) {
 	failed := c.Failed()
 	giveUp := func(one *proposal, err error) {
-		asked := one.purpose == forAsker || one.purpose == forPeer
-		if asked && !isAnswered(failed, one.replyTo, one.askers) {
+		asked := one.purpose == forCaller || one.purpose == forPeer
+		if asked && !isAnswered(failed, one.replyTo, one.callerToken) {
 			a.settle(c, one, nil, err)
 		}
 	}
@@ -30,21 +30,21 @@ func (a *Actor) onStopping(c *kit.Context) {
 	a.ids.stop(failed)
 }
 
-// isAnswered tells whether an asker is the one whose message made the actor fail: kit has answered it.
+// isAnswered reports whether a request is the message that made the actor panic, which kit has answered.
 func isAnswered(failed any, replyTo kit.Address, token uint64) bool {
-	var culprit kit.Address
+	var failedCaller kit.Address
 	var number uint64
 	switch m := failed.(type) {
 	case Submit:
-		culprit, number = m.ReplyTo, m.Token
+		failedCaller, number = m.ReplyTo, m.Token
 	case AllocateProducerID:
-		culprit, number = m.ReplyTo, m.Token
+		failedCaller, number = m.ReplyTo, m.Token
 	case DescribeQuorum:
-		culprit, number = m.ReplyTo, m.Token
+		failedCaller, number = m.ReplyTo, m.Token
 	case link.Incoming:
-		culprit, number = m.ReplyTo, m.Token
+		failedCaller, number = m.ReplyTo, m.Token
 	default:
 		return false
 	}
-	return number == token && culprit.Equal(replyTo)
+	return number == token && failedCaller.Equal(replyTo)
 }

@@ -19,15 +19,15 @@ func TestWhoWaitsIsAnsweredWhenTheActorGoes(t *testing.T) {
 	s := joined(t)
 	s.submit(1, 0)
 	s.next()
-	s.metadata.Tell(AllocateProducerID{ReplyTo: s.asker.Address, Token: 2})
+	s.metadata.Tell(AllocateProducerID{ReplyTo: s.caller.Address, Token: 2})
 	s.next()
-	s.metadata.Tell(DescribeQuorum{ReplyTo: s.asker.Address, Token: 3})
+	s.metadata.Tell(DescribeQuorum{ReplyTo: s.caller.Address, Token: 3})
 	s.lead(false)
 	s.submit(4, 0)
-	s.asker.ExpectNone(t)
+	s.caller.ExpectNone(t)
 	stop(s)
 	got := map[uint64]protocol.Code{}
-	for _, message := range s.asker.All() {
+	for _, message := range s.caller.All() {
 		switch m := message.(type) {
 		case Submitted:
 			got[m.Token] = protocol.CodeOf(m.Err)
@@ -48,7 +48,7 @@ func TestWhoWaitsIsAnsweredWhenTheActorGoes(t *testing.T) {
 			t.Errorf("question %d: got %v, want %v", token, got[token], code)
 		}
 	}
-	s.asker.ExpectNone(t)
+	s.caller.ExpectNone(t)
 }
 
 // stop ends the actor as its supervisor does.
@@ -60,19 +60,19 @@ func stop(s *stage) {
 	}
 }
 
-func TestOnlyTheAskerOfTheFailedMessageIsLeftOut(t *testing.T) {
+func TestOnlyTheCallerOfTheFailedMessageIsLeftOut(t *testing.T) {
 	s := newStage(t)
-	failed := Submit{ReplyTo: s.asker.Address, Token: 5}
+	failed := Submit{ReplyTo: s.caller.Address, Token: 5}
 	for _, one := range []struct {
 		replyTo kit.Address
 		token   uint64
 		want    bool
-	}{{s.asker.Address, 5, true}, {s.asker.Address, 6, false}, {s.core.Address, 5, false}} {
+	}{{s.caller.Address, 5, true}, {s.caller.Address, 6, false}, {s.core.Address, 5, false}} {
 		if got := isAnswered(failed, one.replyTo, one.token); got != one.want {
 			t.Errorf("got %v for %v of %v", got, one.token, one.replyTo)
 		}
 	}
-	if isAnswered(nil, s.asker.Address, 5) || isAnswered(tick{}, s.asker.Address, 5) {
+	if isAnswered(nil, s.caller.Address, 5) || isAnswered(tick{}, s.caller.Address, 5) {
 		t.Error("got somebody left out of a life without failure")
 	}
 }
@@ -87,8 +87,8 @@ func TestRebuiltActorHasCaughtUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.metadata = s.parent.Spawn(t, "metadata", spec)
-	s.metadata.Tell(Subscribe{Who: s.asker.Address})
-	if got := kittest.Expect[ImageChanged](t, s.asker, time.Second); !got.First || !got.CaughtUp {
+	s.metadata.Tell(Subscribe{Who: s.caller.Address})
+	if got := kittest.Expect[ImageChanged](t, s.caller, time.Second); !got.First || !got.CaughtUp {
 		t.Errorf("got %+v, want that nothing is missing", got)
 	}
 }
@@ -96,14 +96,14 @@ func TestRebuiltActorHasCaughtUp(t *testing.T) {
 // A group tells once that nothing is missing. When that finds the actor between two lives, the next one asks.
 func TestWhatTheGroupToldBetweenTwoLivesIsAskedFor(t *testing.T) {
 	s := newStage(t)
-	s.metadata.Tell(Subscribe{Who: s.asker.Address})
-	kittest.Expect[ImageChanged](t, s.asker, time.Second)
+	s.metadata.Tell(Subscribe{Who: s.caller.Address})
+	kittest.Expect[ImageChanged](t, s.caller, time.Second)
 	s.metadata.Tell(raftactor.Started{Group: image.MetadataGroup, Err: raftactor.ErrExists})
 	kittest.Expect[raftactor.Describe](t, s.raft, time.Second)
 	described := raftactor.GroupStatus{Group: image.MetadataGroup}
 	described.CaughtUp = true
 	s.metadata.Tell(raftactor.Described{Groups: []raftactor.GroupStatus{described}})
-	if got := kittest.Expect[ImageChanged](t, s.asker, time.Second); !got.CaughtUp {
+	if got := kittest.Expect[ImageChanged](t, s.caller, time.Second); !got.CaughtUp {
 		t.Errorf("got %+v, want that nothing is missing", got)
 	}
 	gone := errors.New("the replica fails again and again")

@@ -10,28 +10,29 @@ import (
 	"github.com/chronik-go/chronik/raftactor/applier"
 )
 
-// maxPieceBytes bounds a piece of an image on its way to another replica.
-const maxPieceBytes = 1 << 20
+// maxChunkBytes bounds one chunk of a snapshot transfer.
+const maxChunkBytes = 1 << 20
 
 var _ applier.Sharer = (*Machine)(nil)
 
-// Have implements applier.Sharer. An image is small, so it is always sent whole.
+// Have implements applier.Snapshotter. An image is small, so it is always sent whole.
 func (m *Machine) Have() ([]byte, error) { return nil, nil }
 
-// Share implements applier.Sharer. The image never changes, so holding it is all there is to do now.
+// OpenSnapshot implements applier.Snapshotter. The image never changes, so holding it is all there is to
+// do now.
 func (m *Machine) Share([]byte) (applier.Source, error) {
 	return &source{image: m.image, index: m.index}, nil
 }
 
-// source reads an image as pieces: a checkpoint, and after it the content of the snapshot file that it
-// names, cut anywhere.
+// source is the sending side of a snapshot transfer. It yields an encoded checkpoint followed by the
+// content of its snapshot file, split into chunks at arbitrary positions.
 type source struct {
 	image *image.Image
 	index uint64
 	rest  []byte
 }
 
-// Next implements applier.Source.
+// Next implements applier.SnapshotSource.
 func (s *source) Next() ([]byte, error) {
 	if s.image != nil {
 		data, err := metadatapb.EncodeSnapshot(s.image.Snapshot())
@@ -44,49 +45,49 @@ func (s *source) Next() ([]byte, error) {
 	if len(s.rest) == 0 {
 		return nil, io.EOF
 	}
-	size := min(len(s.rest), maxPieceBytes)
-	piece := s.rest[:size:size]
+	size := min(len(s.rest), maxChunkBytes)
+	chunk := s.rest[:size:size]
 	s.rest = s.rest[size:]
-	return piece, nil
+	return chunk, nil
 }
 
-// Close implements applier.Source.
+// Close implements applier.SnapshotSource.
 func (s *source) Close() { s.image, s.rest = nil, nil }
 
-// incoming is an image on its way from another replica.
+// incoming is the receiving side of a snapshot transfer.
 type incoming struct {
 	checkpoint checkpoint
 	data       []byte
 }
 
-// Restore implements applier.Sharer.
-func (m *Machine) Restore(piece []byte, first bool) error {
+// Restore implements applier.Snapshotter.
+func (m *Machine) Restore(chunk []byte, first bool) error {
 	if first {
-		if len(piece) < checkpointSize {
+		if len(chunk) < checkpointSize {
 			m.incoming = nil
-			return fmt.Errorf("restore metadata: %w: piece of %d bytes", errCheckpoint, len(piece))
+			return fmt.Errorf("restore metadata: %w: chunk of %d bytes", errCheckpoint, len(chunk))
 		}
-		c, err := decodeCheckpoint(piece[:checkpointSize])
+		c, err := decodeCheckpoint(chunk[:checkpointSize])
 		if err != nil {
 			m.incoming = nil
 			return fmt.Errorf("restore metadata: %w", err)
 		}
-		m.incoming, piece = &incoming{checkpoint: c}, piece[checkpointSize:]
+		m.incoming, chunk = &incoming{checkpoint: c}, chunk[checkpointSize:]
 	}
 	if m.incoming == nil {
-		return fmt.Errorf("restore metadata: %w: the first piece is missing", metadatapb.ErrCorrupt)
+		return fmt.Errorf("restore metadata: %w: the first chunk is missing", metadatapb.ErrCorrupt)
 	}
-	size, want := uint64(len(m.incoming.data)+len(piece)), m.incoming.checkpoint.size
+	size, want := uint64(len(m.incoming.data)+len(chunk)), m.incoming.checkpoint.size
 	if size > want || want > maxSnapshotBytes {
 		m.incoming = nil
 		return fmt.Errorf("restore metadata: %w: %d bytes of %d", metadatapb.ErrCorrupt, size, want)
 	}
-	m.incoming.data = append(m.incoming.data, piece...)
+	m.incoming.data = append(m.incoming.data, chunk...)
 	return nil
 }
 
-// Restored implements applier.Sharer. The file is durable before the image is published: nothing that this
-// node has shown is taken back by a crash.
+// Restored implements applier.Snapshotter. The file is durable before the image is published: nothing that
+// this node has shown is taken back by a crash.
 func (m *Machine) Restored() ([]byte, error) {
 	arrived := m.incoming
 	m.incoming = nil

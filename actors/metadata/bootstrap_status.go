@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/storage/datadir"
 )
 
-// Peers are the links to other nodes, as far as the actor needs them; *link.Peers implements it.
+// Peers is the actor's view of the links to other nodes. *link.Peers implements it.
 type Peers interface {
 	Alive(node int32) bool
 	Hello(node int32) (link.Hello, bool)
@@ -18,46 +18,46 @@ type Peers interface {
 	Nodes() []int32
 }
 
-// Identity is the part of a data directory that says how its node came to a cluster; *datadir.Dir implements
-// it.
+// Identity is the durable record in a data directory of how its node bootstrapped or joined a cluster.
+// *datadir.Dir implements it.
 type Identity interface {
 	ID() string
 	ClusterID() string
 	Fresh() bool
 	Founders() []datadir.Founder
-	Found(founders []datadir.Founder) error
+	Found(initialVoters []datadir.Founder) error
 	Incarnation() uint32
 	SetIncarnation(incarnation uint32) error
 	Heard() []int32
 	Hear(nodes []int32) error
 }
 
-// clustered tells whether there may be other nodes.
+// clustered reports whether there may be other nodes.
 func (a *Actor) clustered() bool { return a.options.Peers != nil }
 
-// standing returns how far this node has come.
-func (a *Actor) standing() standing {
-	s := standing{
+// bootstrapStatus returns the current status of this node.
+func (a *Actor) bootstrapStatus() bootstrapStatus {
+	s := bootstrapStatus{
 		directory:  image.TopicID(a.options.Directory).String(),
 		cluster:    a.image.ClusterID(),
 		configured: a.options.Configured,
-		without:    a.forming.without,
-		hears:      a.clustered() && a.forming.hears(a.reached()),
+		without:    a.bootstrap.without,
+		hears:      a.clustered() && a.bootstrap.hears(a.reached()),
 	}
 	if s.cluster == "" {
 		s.cluster = a.options.ClusterID
 	}
 	identity := a.options.Identity
 	if identity != nil {
-		s.founders = identity.Founders()
+		s.initialVoters = identity.Founders()
 	}
 	switch {
 	case s.cluster != "":
 		s.state = link.Member
-	case len(s.founders) > 0:
+	case len(s.initialVoters) > 0:
 		s.state = link.Founded
 	case identity != nil && identity.Fresh():
-		s.state, s.heard = link.Fresh, a.forming.heard()
+		s.state, s.heard = link.Fresh, a.bootstrap.heard()
 	default:
 		s.state = link.Member
 	}
@@ -71,9 +71,9 @@ func (a *Actor) reached() []int32 {
 	})
 }
 
-// proclaim tells the peers how far this node has come, if that has changed.
-func (a *Actor) proclaim() {
-	now := a.standing()
+// broadcastStatus sends this node's bootstrap status to all peers, if it has changed.
+func (a *Actor) broadcastStatus() {
+	now := a.bootstrapStatus()
 	same := now.state == a.told.state && now.cluster == a.told.cluster && now.hears == a.told.hears &&
 		slices.Equal(now.heard, a.told.heard) && slices.Equal(now.without, a.told.without)
 	if !a.clustered() || same {
@@ -83,20 +83,20 @@ func (a *Actor) proclaim() {
 	if a.options.Self != nil {
 		hello := a.options.Self.Hello()
 		hello.State, hello.Cluster, hello.Founders = now.state, now.cluster, nil
-		for _, founder := range now.founders {
-			hello.Founders = append(hello.Founders, link.Founder(founder))
+		for _, voter := range now.initialVoters {
+			hello.Founders = append(hello.Founders, link.Founder(voter))
 		}
 		a.options.Self.Publish(hello)
 	}
 	for _, node := range a.options.Peers.Nodes() {
-		a.tellStanding(node, false)
+		a.sendStatus(node, false)
 	}
 }
 
-// tellStanding tells a peer how far this node has come. It is lost if the link is down; when it comes up,
-// both ask.
-func (a *Actor) tellStanding(node int32, asking bool) {
-	now := a.standing()
+// sendStatus sends this node's bootstrap status to a peer, and with asking requests the peer's in return.
+// The message is lost if the link is down, so both sides ask when a link comes up.
+func (a *Actor) sendStatus(node int32, asking bool) {
+	now := a.bootstrapStatus()
 	message := &metadatapb.Standing{
 		State:      metadatapb.State(now.state), // the numbers are the same
 		Directory:  now.directory,
@@ -108,9 +108,9 @@ func (a *Actor) tellStanding(node int32, asking bool) {
 		Heard:      now.heard,
 	}
 	message.Yours, message.YourIncarnation = a.known(node)
-	for _, founder := range now.founders {
+	for _, voter := range now.initialVoters {
 		message.Founders = append(message.Founders, &metadatapb.Founder{
-			Node: founder.Node, Directory: founder.Directory,
+			Node: voter.Node, Directory: voter.Directory,
 		})
 	}
 	body, err := metadatapb.EncodePeer(message)
@@ -125,35 +125,36 @@ func (a *Actor) onUp(c *kit.Context, m link.Up) {
 	if !a.clustered() {
 		return
 	}
-	delete(a.forming.peers, m.Node)
-	a.forming.met[m.Node] = true
-	a.tellStanding(m.Node, true)
-	a.proclaim()
+	delete(a.bootstrap.peers, m.Node)
+	a.bootstrap.met[m.Node] = true
+	a.sendStatus(m.Node, true)
+	a.broadcastStatus()
 	a.flush(c)
-	a.countVotes(c)
+	a.resetVoterPoll(c)
 }
 
-// onDown looks again: it was perhaps this peer that others were waited for.
+// onDown drops the status of a peer and decides again, since that peer may have been the reason for
+// waiting.
 func (a *Actor) onDown(c *kit.Context, m link.Down) {
 	if !a.clustered() {
 		return
 	}
-	delete(a.forming.peers, m.Node)
-	a.proclaim()
+	delete(a.bootstrap.peers, m.Node)
+	a.broadcastStatus()
 	a.advance(c)
 }
 
-// onGreeted hears of a cluster before the link to the node is up that belongs to it, or though there will be
-// none: a node that does not know this one yet may be started again with another configuration, and without
-// its disk.
+// onGreeted records a cluster member from its handshake, even if the link is not up yet or is refused. A
+// member that does not know this node yet may later restart with another configuration, and without its
+// disk.
 func (a *Actor) onGreeted(c *kit.Context, hello link.Hello) {
 	if !a.clustered() || a.started || hello.Cluster == "" {
 		return
 	}
-	a.forming.members[hello.Node] = true
+	a.bootstrap.members[hello.Node] = true
 	a.remember(c)
-	a.proclaim()
-	a.explain(c)
+	a.broadcastStatus()
+	a.publishWaitReason(c)
 }
 
 func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {
@@ -165,7 +166,7 @@ func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {
 	if !a.clustered() || a.replaced(c, message.GetYours(), message.GetYourIncarnation()) {
 		return
 	}
-	told := standing{
+	told := bootstrapStatus{
 		state:      link.State(message.GetState()),
 		directory:  message.GetDirectory(),
 		cluster:    message.GetClusterId(),
@@ -174,26 +175,26 @@ func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {
 		hears:      message.GetHears(),
 		heard:      message.GetHeard(),
 	}
-	for _, founder := range message.GetFounders() {
-		told.founders = append(told.founders, datadir.Founder{
-			Node: founder.GetNode(), Directory: founder.GetDirectory(),
+	for _, voter := range message.GetFounders() {
+		told.initialVoters = append(told.initialVoters, datadir.Founder{
+			Node: voter.GetNode(), Directory: voter.GetDirectory(),
 		})
 	}
-	a.forming.hear(m.From, told)
+	a.bootstrap.recordStatus(m.From, told)
 	a.openLog(c)
 	a.remember(c)
 	if message.GetAsking() {
-		a.tellStanding(m.From, false)
+		a.sendStatus(m.From, false)
 	}
-	a.proclaim()
-	a.compare(c, m.From, told)
+	a.broadcastStatus()
+	a.checkPeerConfig(c, m.From, told)
 	a.advance(c)
 	a.flush(c)
 }
 
 // remember stores the members of a cluster that this node has heard of, while it does not belong to one.
 func (a *Actor) remember(c *kit.Context) {
-	identity, heard := a.options.Identity, a.forming.heard()
+	identity, heard := a.options.Identity, a.bootstrap.heard()
 	if a.started || identity == nil || slices.Equal(identity.Heard(), heard) {
 		return
 	}
@@ -202,9 +203,9 @@ func (a *Actor) remember(c *kit.Context) {
 	}
 }
 
-// compare says, once, that two nodes that are to found a cluster do not have the same nodes in mind.
-func (a *Actor) compare(c *kit.Context, node int32, peer standing) {
-	differ := a.standing().state == link.Fresh && peer.state == link.Fresh &&
+// checkPeerConfig logs, once, that this node and a peer are about to bootstrap with different [[peers]].
+func (a *Actor) checkPeerConfig(c *kit.Context, node int32, peer bootstrapStatus) {
+	differ := a.bootstrapStatus().state == link.Fresh && peer.state == link.Fresh &&
 		!slices.Equal(peer.configured, a.options.Configured)
 	if differ && !a.differing[node] {
 		c.Log().Error().Int32("node", node).Ints32("here", a.options.Configured).Ints32("there", peer.configured).
@@ -213,38 +214,38 @@ func (a *Actor) compare(c *kit.Context, node int32, peer standing) {
 	a.differing[node] = differ
 }
 
-// advance takes the step that a node with an empty directory takes next, if there is one. While a cluster may
-// be taking it in, it founds no other.
+// advance takes the next bootstrap step of a node with an empty directory, if there is one. While a
+// registration with an existing cluster is pending, the node bootstraps no other.
 func (a *Actor) advance(c *kit.Context) {
-	defer a.explain(c)
+	defer a.publishWaitReason(c)
 	if a.started || !a.clustered() || a.membership.underWay {
 		return
 	}
-	switch next := a.forming.decide(a.reached()); {
-	case next.found != nil:
-		if err := a.options.Identity.Found(next.found); err != nil {
-			c.Log().Error().Err(err).Msg("cannot found the cluster")
+	switch next := a.bootstrap.decide(a.reached()); {
+	case next.voters != nil:
+		if err := a.options.Identity.Found(next.voters); err != nil {
+			c.Log().Error().Err(err).Msg("cannot bootstrap the cluster")
 			return
 		}
-		c.Log().Info().Ints32("nodes", nodesOf(next.found)).Msg("founding a cluster")
+		c.Log().Info().Ints32("nodes", nodesOf(next.voters)).Msg("bootstrapping a cluster")
 		a.startLog(c)
-		a.proclaim()
+		a.broadcastStatus()
 	case next.join:
 		a.join(c)
 	}
 }
 
-// onFound has the cluster begin without nodes that will not come.
-func (a *Actor) onFound(c *kit.Context, m Found) {
+// onBootstrap handles an operator's request to bootstrap the cluster without some nodes.
+func (a *Actor) onBootstrap(c *kit.Context, m Found) {
 	err := errClusterKnown
 	if a.clustered() && !a.started {
-		err = a.forming.leaveOut(m.Without, a.reached())
+		err = a.bootstrap.exclude(m.Without, a.reached())
 	}
 	m.ReplyTo.Tell(Founding{Token: m.Token, Err: err})
 	if err == nil {
-		c.Log().Info().Ints32("without", a.forming.without).
-			Msg("told to found a cluster without some of the nodes")
-		a.proclaim()
+		c.Log().Info().Ints32("without", a.bootstrap.without).
+			Msg("told to bootstrap a cluster without some of the nodes")
+		a.broadcastStatus()
 		a.advance(c)
 	}
 }

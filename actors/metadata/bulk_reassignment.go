@@ -7,45 +7,46 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// parts is how far a plan has come that is made of several changes.
-type parts struct {
-	left int // changes under way
+// planProgress tracks a request, such as Drain or Rebalance, that expands to reassignments of many topics.
+type planProgress struct {
+	left int // reassignments not yet committed
 	done image.ReassignmentsPlanned
 	err  error // of the first change that failed
 }
 
-// carryOut turns a plan into changes. The plan is answered when all of them are; it is not all or nothing,
-// and may be asked for again.
-func (a *Actor) carryOut(c *kit.Context, plan *proposal) {
+// executePlan proposes the reassignments of a plan, and answers the plan when all of them are answered. A
+// plan is not atomic, and may be repeated.
+func (a *Actor) executePlan(c *kit.Context, plan *proposal) {
 	if drain, is := plan.request.(controller.Drain); is {
-		drain.Away = a.emptying.away(c.Now(), a.image.Brokers(), a.there)
+		drain.Away = a.draining.away(c.Now(), a.image.Brokers(), a.available)
 		plan.request = drain
 	}
 	moves, err := a.planner.Moves(a.image, plan.request)
 	if err == nil {
-		a.emptying.drained(c, plan.request)
+		a.draining.noteDrain(c, plan.request)
 	}
 	if err != nil || len(moves) == 0 {
 		a.settle(c, plan, image.ReassignmentsPlanned{}, err)
 		return
 	}
-	plan.parts = parts{left: len(moves)}
+	plan.planProgress = planProgress{left: len(moves)}
 	a.proposals.open.Add(plan.token, plan, plan.deadline)
 	for _, move := range moves {
-		one := &proposal{purpose: forPlan, request: move, deadline: plan.deadline, askers: plan.token}
+		one := &proposal{purpose: forPlan, request: move, deadline: plan.deadline, callerToken: plan.token}
 		if !a.propose(c, one) {
 			a.onMoved(c, one, nil, errBusy)
 		}
 	}
 }
 
-// onMoved counts a part of a plan that is done. A topic that was deleted meanwhile needs no other place.
+// onMoved records the outcome of one reassignment of a plan. A topic that was deleted meanwhile is no
+// error.
 func (a *Actor) onMoved(c *kit.Context, one *proposal, event image.Event, err error) {
-	plan, open := a.proposals.open.Get(one.askers)
+	plan, open := a.proposals.open.Get(one.callerToken)
 	if !open {
 		return // its deadline came first
 	}
-	p := &plan.parts
+	p := &plan.planProgress
 	p.left--
 	if moved, is := event.(image.PartitionsReassigned); is && err == nil {
 		p.done.Partitions += int32(len(moved.Partitions))

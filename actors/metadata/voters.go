@@ -10,29 +10,29 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// maxVoters bounds the replicas of the metadata log that vote. More would not make it safer, and each change
-// waits for more disks.
+// maxVoters bounds the voters of the metadata log. More would not make it safer, and each change would wait
+// for more disks.
 const maxVoters = 5
 
-// members returns the members of the metadata log: every broker, the first ones as voters. Founders come
-// first, including those that have not registered yet, since they may be running. Others follow in the order
-// of their registration, so that a new broker never takes the vote of another one. Some may have to do
-// without a vote; nil: nobody has to.
+// members returns the target membership of the metadata log: the first maxVoters brokers are voters and the
+// rest are learners. The initial voters come first, including those that have not registered yet, since
+// they may be running. The others follow in the order of their registration, so that a new broker never
+// displaces a voter. Replicas for which without returns true are always learners; without may be nil.
 func members(i *image.Image, without func(image.ReplicaID) bool) group.Want {
 	type member struct {
 		replica image.ReplicaID
 		joined  uint64
 	}
 	var all []member
-	founders := i.Founders()
-	for _, id := range founders {
+	initialVoters := i.Founders()
+	for _, id := range initialVoters {
 		if i.Broker(id) == nil {
 			all = append(all, member{replica: image.NewReplicaID(id, 1)})
 		}
 	}
 	for _, broker := range i.Brokers() {
 		joined := broker.Joined
-		if slices.Contains(founders, broker.ID) {
+		if slices.Contains(initialVoters, broker.ID) {
 			joined = 0
 		}
 		all = append(all, member{broker.Replica(), joined})
@@ -54,27 +54,27 @@ func members(i *image.Image, without func(image.ReplicaID) bool) group.Want {
 	return want
 }
 
-// steer sends the group its intended members, and the links the nodes to reach, if that has changed. The
-// leading replica takes the steps; all are told, since any may lead next.
-func (a *Actor) steer() {
+// syncMembers sends the target membership to the Raft group, and the peer list to the links, if they have
+// changed. Only the leader acts on the membership, but every replica gets it, since any may lead next.
+func (a *Actor) syncMembers() {
 	if !a.clustered() || !a.started || !a.image.HasBrokers() {
 		return
 	}
-	want := a.intended()
+	want := a.targetMembers()
 	same := slices.Equal(want.Voters, a.wanted.Voters) && slices.Equal(want.Learners, a.wanted.Learners)
 	if !same {
 		a.wanted = want
 		a.core.Tell(want)
 	}
-	peers, strangers := a.reachable(), a.strangers()
-	if !slices.Equal(peers, a.linked.Peers) || !slices.Equal(strangers, a.linked.Strangers) {
-		a.linked = raftactor.SetPeers{Peers: peers, Strangers: strangers}
+	peers, nonMembers := a.peerAddresses(), a.nonMembers()
+	if !slices.Equal(peers, a.linked.Peers) || !slices.Equal(nonMembers, a.linked.Strangers) {
+		a.linked = raftactor.SetPeers{Peers: peers, Strangers: nonMembers}
 		a.options.Raft.Tell(a.linked)
 	}
 }
 
-// reachable returns the other brokers that are registered or expected, with where they are reached.
-func (a *Actor) reachable() []raftactor.Peer {
+// peerAddresses returns the other brokers that are registered or expected, with their addresses.
+func (a *Actor) peerAddresses() []raftactor.Peer {
 	var peers []raftactor.Peer
 	for _, broker := range a.image.Brokers() {
 		if broker.ID != a.options.NodeID && broker.Raft != "" {
@@ -89,9 +89,9 @@ func (a *Actor) reachable() []raftactor.Peer {
 	return peers
 }
 
-// strangers returns the nodes that are configured here and do not belong to the cluster: they were removed,
-// or have never come. One that is to join says hello by itself.
-func (a *Actor) strangers() (nodes []int32) {
+// nonMembers returns the configured nodes that do not belong to the cluster, because they were removed or
+// never joined. A node that wants to join connects by itself.
+func (a *Actor) nonMembers() (nodes []int32) {
 	for _, node := range a.options.Configured {
 		if node != a.options.NodeID && !a.image.Known(node) {
 			nodes = append(nodes, node)
@@ -100,17 +100,17 @@ func (a *Actor) strangers() (nodes []int32) {
 	return nodes
 }
 
-// onCaughtUp hears that nothing is missing here that was committed when this replica started.
+// onCaughtUp is called once this replica has applied everything that was committed when it started.
 func (a *Actor) onCaughtUp(c *kit.Context) {
 	a.askVoters(c)
 	a.catchUp()
-	a.remarkUnlisted(c)
+	a.warnUnlisted(c)
 	a.join(c)
 }
 
-// remarkUnlisted says which brokers are not in the configuration of this node. Without its disk it would not
-// wait for them before it founds a cluster.
-func (a *Actor) remarkUnlisted(c *kit.Context) {
+// warnUnlisted logs the brokers that are missing from this node's [[peers]]. If the node lost its disk, it
+// would not wait for them before it bootstraps a cluster.
+func (a *Actor) warnUnlisted(c *kit.Context) {
 	var unlisted []int32
 	for _, broker := range a.image.Brokers() {
 		if a.clustered() && !slices.Contains(a.options.Configured, broker.ID) {

@@ -63,7 +63,7 @@ func (w *cluster) removeVia(via *member, gone int32, early bool) {
 		if m := w.nodes[gone]; early && m.running && m.toldRemoved() {
 			w.crash(gone)
 		}
-		for _, message := range via.asker.All() {
+		for _, message := range via.caller.All() {
 			if got, is := message.(Submitted); is && got.Token == token {
 				if got.Err != nil {
 					w.t.Fatalf("node %d is not removed: %v\n%s", gone, got.Err, w.report())
@@ -78,7 +78,7 @@ func (w *cluster) removeVia(via *member, gone int32, early bool) {
 	}
 }
 
-// toldRemoved tells whether a node knows that it was removed, which is when it stops.
+// toldRemoved reports whether a node knows that it was removed, which is when it stops.
 func (m *member) toldRemoved() bool {
 	for _, message := range m.parent.All() {
 		if removed, is := message.(Removed); is && errors.Is(removed.Err, errRemoved) {
@@ -199,7 +199,7 @@ func TestTwoLostNodesAreRemovedAfterARecovery(t *testing.T) {
 		for _, id := range []int32{3, 2, 1} {
 			w.crash(id)
 		}
-		w.nodes[1].survive()
+		w.nodes[1].forceNewCluster()
 		w.start(1)
 		w.advance(10 * time.Second)
 		w.removeVia(w.nodes[1], 2, false)
@@ -208,8 +208,8 @@ func TestTwoLostNodesAreRemovedAfterARecovery(t *testing.T) {
 	})
 }
 
-// survive makes a stopped node the only voter, as `recover --without` does.
-func (m *member) survive() {
+// forceNewCluster makes a stopped node the only voter, as `recover --without` does.
+func (m *member) forceNewCluster() {
 	log, err := wal.Open(m.fs, "data/wal", wal.Options{FileBytes: 64 << 10, Incarnation: m.rng.Uint64})
 	if err != nil {
 		m.t.Fatal(err)

@@ -1,0 +1,103 @@
+package metadata
+
+import (
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/raftactor/group"
+)
+
+// A joining broker registers as a learner of the metadata log and is promoted to a voter later. Until then
+// the cluster tolerates fewer failures than its number of nodes suggests:
+//
+//	1                        2 (has joined)            3
+//	makes 2 a learner        has caught up, serves     is stopped, as one of three may be
+//	cannot promote 2, nor change anything else, until 3 is back
+//
+// So Current.PendingVoters lists the brokers that await promotion. Membership changes do not pass through
+// the state machine, and only a leader announces them, so this actor polls its replica while a promotion is
+// pending.
+
+// Bounds of the backoff between two polls.
+const (
+	recountMin = 10 * time.Millisecond
+	recountMax = time.Second
+)
+
+// voterPoll is the timer and backoff for polling the voters.
+type voterPoll struct {
+	timer kit.Timer // nil if no poll is scheduled
+	pause time.Duration
+}
+
+// PendingVoters returns the brokers that should be voters of the metadata log and, as far as the local
+// replica knows, have not been promoted yet.
+func (c *Current) Voteless() (brokers []int32) {
+	voters := c.voters.Load()
+	if voters == nil {
+		return nil
+	}
+	for _, replica := range members(c.Image(), nil).Voters {
+		if !slices.Contains(*voters, replica) {
+			brokers = append(brokers, image.ReplicaID(replica).Broker())
+		}
+	}
+	return brokers
+}
+
+// startVoterPoll starts polling. Until the replica responds, no broker counts as a voter, unless an earlier
+// incarnation of this actor has published the voters.
+func (a *Actor) startVoterPoll(c *kit.Context) {
+	if a.clustered() {
+		a.options.Current.voters.CompareAndSwap(nil, new([]uint64))
+		a.resetVoterPoll(c)
+	}
+}
+
+// resetVoterPoll polls at once and resets the backoff. It is called after events that may lead to a
+// promotion.
+func (a *Actor) resetVoterPoll(c *kit.Context) {
+	if a.voterPoll.timer != nil {
+		a.voterPoll.timer.Stop()
+	}
+	a.voterPoll.pause = 0
+	a.onRecount(c)
+}
+
+// onRecount polls if a promotion is pending. The next poll does not wait for the reply, which may be lost.
+func (a *Actor) onRecount(c *kit.Context) {
+	a.voterPoll.timer = nil
+	if a.awaitVotes(c) {
+		a.askVoters(c)
+	}
+}
+
+// awaitVotes schedules the next poll if a promotion is pending, and reports whether one is.
+func (a *Actor) awaitVotes(c *kit.Context) bool {
+	missing := len(a.options.Current.Voteless()) > 0
+	if s := &a.voterPoll; missing && s.timer == nil {
+		s.pause = min(max(2*s.pause, recountMin), recountMax)
+		s.timer = c.After(s.pause, recount{})
+	}
+	return missing
+}
+
+// askVoters polls once. It is also called when a broker may have been demoted unnoticed: while this node
+// was down, for a removal that was cancelled, or before another broker's departure made it a target voter
+// again.
+func (a *Actor) askVoters(c *kit.Context) {
+	if a.clustered() {
+		a.core.Tell(group.DescribeStanding{ReplyTo: c.Self()})
+	}
+}
+
+// onReplicaState publishes the voters. It ignores a joint configuration, in which the outgoing voters are
+// still needed.
+func (a *Actor) onReplicaState(c *kit.Context, m group.StandingDescribed) {
+	if all := m.Standing.Memberships; m.Err == nil && len(all) > 0 && len(all[0].Outgoing) == 0 {
+		a.options.Current.voters.Store(&all[0].Voters)
+		a.awaitVotes(c)
+	}
+}
