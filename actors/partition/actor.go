@@ -14,8 +14,8 @@ type Actor struct {
 	replica *Replica
 	options *Options
 	waiters waiters
-	known   group.LeaderChanged // the last news from the group
-	yields  bool                // its log stays
+	known   group.LeaderChanged // the last leader change that the group reported
+	keepLog bool                // the log is kept when the replica is deleted
 }
 
 // Spec returns how to spawn the actor of a replica.
@@ -58,7 +58,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
-// onStarted has the group run. If this actor was rebuilt the group runs already.
+// onStarted starts the replica's Raft group. If this actor was restarted, the group is running already.
 func (a *Actor) onStarted(c *kit.Context) {
 	replica, options := a.replica, a.options
 	a.options.Raft.Tell(raftactor.Start{
@@ -69,16 +69,17 @@ func (a *Actor) onStarted(c *kit.Context) {
 			Open: func(state []byte, rebuild bool) (applier.Machine, error) {
 				return OpenMachine(replica, options, state, rebuild)
 			},
-			Place: replica.startPlacer,
-			// By name, so that news reaches the current incarnation if this actor or its manager is rebuilt.
+			Place: replica.startDirectWriter,
+			// The address is by name, so that events reach the current incarnation after this actor or its
+			// manager restarts.
 			Events: replica.Waiters,
 		},
 		ReplyTo: c.Self(),
 	})
 }
 
-// onGroupStarted passes messages on to the group that came before it could get them. If the group was running
-// before this actor, it catches up with news that the group may have sent when there was no actor.
+// onGroupStarted sends a newly started group the target membership that arrived before it ran. If the group
+// was running before this actor, it requests the leader and membership, whose events it may have missed.
 func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
 	switch {
 	case m.Err == nil:
@@ -92,8 +93,8 @@ func (a *Actor) onGroupStarted(c *kit.Context, m raftactor.Started) {
 	}
 }
 
-// onDescribed takes over how the group stands, unless the group has told news since this actor was built: the
-// description may be older than that.
+// onDescribed applies the group's described status. It ignores the described leader if a LeaderChanged has
+// arrived since this actor started, because the description may be older.
 func (a *Actor) onDescribed(c *kit.Context, m raftactor.Described) {
 	for _, status := range m.Groups {
 		switch {
@@ -137,7 +138,7 @@ func (a *Actor) unwatch() {
 	}
 }
 
-// onSetMembers records the intended members of the group and passes them on.
+// onSetMembers records the target membership of the group and passes them on.
 func (a *Actor) onSetMembers(m SetMembers) {
 	a.replica.want.Store(&m.Want)
 	a.tellMembers()
@@ -167,8 +168,9 @@ func (a *Actor) onMembersChanged(c *kit.Context, m group.MembersChanged) {
 	}
 }
 
-// publish publishes the known leadership and reports whether it is new. If the leader has changed, the
-// waiters are woken: their clients may have to go elsewhere.
+// publish stores the current leader and ISR in the Replica, tells the manager, and reports whether they
+// have changed. A change of leader also wakes the waiting fetches, whose clients may have to go to another
+// broker.
 func (a *Actor) publish(c *kit.Context) bool {
 	before := a.replica.Leadership()
 	next := leadershipOf(a.known, a.replica.Members())
@@ -184,33 +186,33 @@ func (a *Actor) publish(c *kit.Context) bool {
 	return true
 }
 
-// onOffline says that the replica serves no more; the node works on without it.
+// onOffline marks the replica as offline. The node keeps serving its other partitions.
 func (a *Actor) onOffline(c *kit.Context, m raftactor.Offline) {
 	c.Log().Error().Err(m.Err).Str("topic", a.replica.Topic).Int32("partition", a.replica.Partition).
 		Msg("replica is offline until the node restarts")
 	a.replica.offline.Store(true)
-	a.resign(c)
+	a.clearLeader(c)
 }
 
-// onDelete makes the group forget the replica, or only stops it if another one takes over its data. Its
-// machine is closed when the answer comes.
+// onDelete stops the Raft group and removes it from the WAL, unless another replica adopts its log. The
+// state machine is closed by the time raftactor.Stopped arrives.
 func (a *Actor) onDelete(c *kit.Context, m Delete) {
-	a.yields = m.Yield
-	a.resign(c)
+	a.keepLog = m.Yield
+	a.clearLeader(c)
 	a.options.Raft.Tell(raftactor.Stop{Group: a.replica.Group, Remove: !m.Yield, ReplyTo: c.Self()})
 }
 
-// resign publishes that this replica knows no leader any more.
-func (a *Actor) resign(c *kit.Context) {
+// clearLeader publishes that this replica no longer knows a leader.
+func (a *Actor) clearLeader(c *kit.Context) {
 	a.known = group.LeaderChanged{Group: a.replica.Group, Term: uint64(a.replica.Leadership().Epoch)}
 	a.publish(c)
 }
 
-// onGroupStopped removes the files. If power fails before, the tombstone and the image are there, and the
-// next start finds a directory whose topic no longer exists.
+// onGroupStopped removes the files. If power fails before that, the tombstone and the image are durable,
+// and the next start finds the directory as a stray.
 func (a *Actor) onGroupStopped(c *kit.Context, m raftactor.Stopped) {
 	err := m.Err
-	if err == nil && !a.yields {
+	if err == nil && !a.keepLog {
 		err = a.replica.removeLog(a.options.FS)
 	}
 	c.Parent().Tell(Deleted{Replica: a.replica, Err: err})

@@ -24,11 +24,12 @@ const (
 	expireSize = commandSize + 8
 )
 
-// isCommand tells a command from a record batch: the first byte of a batch is the top byte of its base
-// offset, and no log reaches offset 0xff << 56.
+// isCommand reports whether an entry is a command rather than a record batch. The first byte of a batch is
+// the top byte of its base offset, and no log reaches offset 0xff << 56.
 func isCommand(data []byte) bool { return len(data) > 0 && data[0] == commandMark }
 
-// isKind tells a command of one kind from all else; it has its head at least.
+// isKind reports whether an entry is a command of the given kind. data must have at least commandHead
+// bytes.
 func isKind(data []byte, kind byte) bool {
 	return isCommand(data) && data[1] == commandVersion && data[2] == kind
 }
@@ -49,8 +50,8 @@ func decodeAdvanceStart(data []byte) (protocol.Offset, error) {
 	return protocol.Offset(binary.BigEndian.Uint64(data[3:])), nil
 }
 
-// encodeExpireProducers returns the entry that makes producers expire that were silent since before a time
-// (milliseconds since the epoch); at is the offset of the next record.
+// encodeExpireProducers returns the entry that expires the producers that have been idle since the time
+// before, in Unix milliseconds. at is the offset of the next record.
 func encodeExpireProducers(before int64, at protocol.Offset) []byte {
 	data := append(make([]byte, 0, expireSize), commandMark, commandVersion, kindExpireProducers)
 	data = binary.BigEndian.AppendUint64(data, uint64(before))
@@ -67,17 +68,17 @@ func decodeExpireProducers(data []byte) (before int64, at protocol.Offset, ok bo
 
 // encodeShares returns the entry that changes the state of share groups.
 func encodeShares(c *shares.Command) []byte {
-	room := 32 + len(c.Group) + 4*len(c.Batches)
-	return c.Encode(append(make([]byte, 0, room), commandMark, commandVersion, kindShares))
+	size := 32 + len(c.Group) + 4*len(c.Batches)
+	return c.Encode(append(make([]byte, 0, size), commandMark, commandVersion, kindShares))
 }
 
-// encodeRemote returns the entry that changes what the partition has in a bucket.
+// encodeRemote returns the entry that changes the partition's remote segments.
 func encodeRemote(c *partitionlog.RemoteChange) []byte {
 	return c.Encode([]byte{commandMark, commandVersion, kindRemote})
 }
 
-// isRemote tells whether an entry is such a one.
+// isRemote reports whether an entry is a command about remote segments.
 func isRemote(data []byte) bool { return len(data) > commandHead && isKind(data, kindRemote) }
 
-// isShares tells whether an entry is a command about share groups. The log has no part in these.
+// isShares reports whether an entry is a command about share groups. These commands do not touch the log.
 func isShares(data []byte) bool { return len(data) > commandHead && isKind(data, kindShares) }

@@ -12,12 +12,12 @@ import (
 // Config has the effective configs of a topic for one replica. It is immutable.
 type Config struct {
 	Log                  partitionlog.Config
-	MaxMessageBytes      int // max.message.bytes, but no more than reaches the other replicas
+	MaxMessageBytes      int // max.message.bytes, capped at what the links can replicate
 	TimestampType        batch.TimestampType
 	TimestampBeforeMaxMs int64
 	TimestampAfterMaxMs  int64
 	Compression          string // compression.type
-	CompressionLevel     int    // of that codec, see batch.Options; 0: the usual one
+	CompressionLevel     int    // see batch.Options; 0 is the codec's default
 	Compact              bool   // records need keys
 	MinInsyncReplicas    int    // for acks=all
 	Tiered               bool   // remote.storage.enable
@@ -25,7 +25,7 @@ type Config struct {
 	RestorePending       bool   // a restore is still loading records from a backup
 }
 
-// ConfigOf returns the configuration of a topic whose values are spread over these layers.
+// ConfigOf resolves the effective configuration of a topic from its config layers.
 func ConfigOf(layers kafkaconfig.Layers) *Config {
 	effective := kafkaconfig.EffectiveTopic(layers)
 	c := &Config{

@@ -23,16 +23,16 @@
 //	AppendRestored      Appended              a batch of a backup is committed at its own offset
 //	EndTransaction      EndedTransaction      the marker of a transaction is committed
 //	DeleteRecords       DeletedRecords        the log start has moved, or was there already
-//	ExpireProducers     ExpiredProducers      producers are forgotten, or there were none to forget
+//	ExpireProducers     ExpiredProducers      idle producers are expired, or there were none
 //	DescribeProducers   DescribedProducers    at once, out of the leader's table
-//	InitShares          SharesInited          a share group has begun in the partition, or anew
+//	InitShares          SharesInited          a share-partition is initialized or reset
 //	WriteShares         SharesWritten         the new states of its records are committed
 //	ReadShares          SharesRead            its state, once all that was written before is applied
-//	DeleteShares        SharesDeleted         it is forgotten, or was not there
-//	ChangeRemote        ChangedRemote         all replicas will know what is in the bucket, or left the disk
-//	SkipTo              Appended              a partition that is being restored has come closer to its end
+//	DeleteShares        SharesDeleted         its state is deleted, or did not exist
+//	ChangeRemote        ChangedRemote         the change of the remote segments is committed
+//	SkipTo              Appended              a filler batch has advanced a partition that is being restored
 //
-// # The machine
+// # The state machine
 //
 // Entries of the group are either a record batch, exactly as it will be in the segment, or a command. The
 // first byte tells them apart: a batch starts with the most significant byte of its base offset, which is
@@ -41,32 +41,36 @@
 //	batch    | 61-byte header, stamped with offset and leader epoch | records |
 //	command  | 0xff | version 1 | kind | protocol fields ... |
 //	           kind 1: new log start offset, int64 big endian
-//	           kind 2: expire producers silent since before a time, int64; offset of the next record, int64
+//	           kind 2: expire producers idle since before a time, int64; offset of the next record, int64
 //	           kind 3: about share groups, as shares.Command.Encode has it
 //	           kind 4: about remote segments, as partitionlog.RemoteChange.Encode has it
 //
-// The leader's Preparer checks sequences and transactions and assigns offsets at the tail of the log (applied
-// plus proposed). The Machine appends what is committed. Both use the same producer rules, so every replica
-// ends in the same state. When the Preparer refuses a batch because of what it knows, the refusal is sent
-// only once a majority has confirmed that it still leads. A producer that it does not know is asked to retry
-// (strangers.go).
+// The leader's Preparer checks sequence numbers and transactions, and assigns offsets at the tail of the
+// log (applied plus proposed entries). The Machine appends committed batches, so the end of the log is the
+// high watermark. Both use the same producer rules, so every replica ends in the same state. If the
+// Preparer rejects a batch because of its own state, the error is sent only after a quorum has confirmed
+// that it still leads. An unknown producer that does not start at sequence 0 has to retry once
+// (unknown_producers.go).
 //
 // The state of share groups (package shares) is a table beside the log. Its commands are numbered, so that
-// one which comes again changes nothing. Where there has never been a share group, checkpoints and copies
-// have no trace of them.
+// replaying one changes nothing. If a partition has never had a share group, its checkpoints and snapshots
+// omit the table.
 //
-// A replica that is too far behind for the entries of the group copies the missing offsets from the segments
-// of another replica (copy_restore.go), in the pieces that partitionlog defines.
+// A replica that is too far behind for the Raft log gets the missing offsets by snapshot transfer from the
+// segments of another replica (snapshot_transfer.go), in chunks that partitionlog defines.
 //
-// # Who leads
+// # Leader and ISR
 //
-// A Leadership is what some node knows at some moment. The Replica has what its own group reported, and
-// Leaders has the newest that this node knows about every partition of the cluster. Only the leader knows
-// which replicas are in sync, since it measures what its followers have acknowledged; that is never taken
-// from the configuration.
+// A Leadership is one node's view of a partition's leader, leader epoch and ISR. A Replica has the view
+// that its own Raft group has reported, and Leaders has this node's newest view of every partition of the
+// cluster. The leader shrinks and expands the ISR according to its followers' acknowledgements; the ISR is
+// never derived from the assignment. See isr.go.
 //
 // # What it does not do
 //
-// It does not parse requests and knows neither connections nor timers. Imported by actors/replicamanager, the
-// request packages and actors/conn.
+// The package does not parse requests, and has neither connections nor timers. It is imported by
+// actors/replicamanager, the request packages and actors/conn.
+//
+// The types that are reachable from local.Options keep their exported names.
+// This package is not part of the supported API.
 package partition

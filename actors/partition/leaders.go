@@ -11,52 +11,54 @@ import (
 // NoLeader is the node id that stands for "no leader known".
 const NoLeader int32 = -1
 
-// Leadership is the leader of a partition as far as this node knows. It is immutable.
+// Leadership is the leader, leader epoch and ISR of a partition as this node knows them. It is immutable.
 type Leadership struct {
 	Node  int32                // NoLeader while none is known
 	Epoch protocol.LeaderEpoch // the Raft term
-	// Ready says that the leader accepts appends. Of its own replicas a node knows that only while it leads
-	// them; of others it knows what their leaders announced.
+	// Ready is true if the leader accepts appends. A replica knows that only about itself; for a leader on
+	// another node it comes from that node's announcement.
 	Ready bool
-	// InSync are the brokers of the voting replicas that have everything committed, as the leader measured
-	// it: ascending, including the leader, nil if the leader has not reported them.
+	// InSync is the ISR: the brokers whose replicas are voters and have caught up, as measured by the
+	// leader. It is ascending and includes the leader, and is nil if the leader has not reported it. See
+	// isr.go.
 	InSync []int32
 	// Learners are the brokers whose replicas do not vote yet, ascending.
 	Learners []int32
 }
 
-// unknownLeadership is the leadership before any news.
+// unknownLeadership is the leadership of a group about which nothing has been reported.
 var unknownLeadership = &Leadership{Node: NoLeader}
 
-// Equal tells whether both say the same.
+// Equal reports whether l and other have the same leader, epoch, readiness, ISR and learners.
 func (l *Leadership) Equal(other *Leadership) bool {
 	return !l.movedFrom(other) &&
 		slices.Equal(l.InSync, other.InSync) && slices.Equal(l.Learners, other.Learners)
 }
 
-// movedFrom tells whether a client has to go elsewhere, or knows another epoch, than before.
+// movedFrom reports whether the leader, its epoch or its readiness differ from before.
 func (l *Leadership) movedFrom(before *Leadership) bool {
 	return l.Node != before.Node || l.Epoch != before.Epoch || l.Ready != before.Ready
 }
 
-// HasInSync tells whether the leader counts the replica of a broker among those that have everything.
+// HasInSync reports whether broker is in the ISR.
 func (l *Leadership) HasInSync(broker int32) bool {
 	_, found := slices.BinarySearch(l.InSync, broker)
 	return found
 }
 
-// yieldsTo tells whether next, reported by node from, is better than the known leadership. A higher epoch
-// always is, since terms only grow. Within one epoch there is one leader (Raft §5.2, election safety), and it
-// knows best. So others can only add a leader that was unknown, and only the leader itself can withdraw it.
+// supersededBy reports whether next, reported by node from, replaces the known leadership l. A higher epoch
+// always does, since terms only grow. Within one epoch there is one leader (Raft §5.2, election safety),
+// and its reports are authoritative. So other nodes can only supply a leader that was unknown, and only the
+// leader itself can withdraw its leadership.
 //
-//	epoch    said by            next            known            taken
+//	epoch    reported by        next            known            accepted
 //	higher   anyone             any             any              yes
-//	same     the leader         itself          any              yes: readiness, who is in sync
+//	same     the leader         itself          any              yes: its readiness or ISR has changed
 //	same     the leader         no leader       that leader      yes: it has stepped down
 //	same     another replica    a leader        no leader        yes
 //	same     another replica    anything else                    no
 //	lower                                                        no
-func (l *Leadership) yieldsTo(next *Leadership, from int32) bool {
+func (l *Leadership) supersededBy(next *Leadership, from int32) bool {
 	switch {
 	case next.Epoch != l.Epoch:
 		return next.Epoch > l.Epoch
@@ -68,10 +70,10 @@ func (l *Leadership) yieldsTo(next *Leadership, from int32) bool {
 	return l.Node == NoLeader
 }
 
-// Leaders has the leaders of all partitions of the cluster, including those without a replica on this node.
-// The manager writes it, from the news of local replicas and the announcements of other nodes; any goroutine
-// reads it. It is a concurrent map instead of one published value, since ten thousand partitions change their
-// leader one by one.
+// Leaders holds the Leadership of every partition of the cluster, including those without a replica on this
+// node. The replica manager writes it, from the reports of local replicas and the announcements of other
+// nodes; any goroutine may read it. It is a concurrent map instead of one published value, since ten
+// thousand partitions change their leaders one by one.
 type Leaders struct {
 	groups sync.Map // wal.GroupID → *Leadership
 	sorted sorted[wal.GroupID]
@@ -92,11 +94,12 @@ func (l *Leaders) Of(group wal.GroupID) *Leadership {
 	return unknownLeadership
 }
 
-// Learn takes over a report of node from about a group, unless the known leadership is better. It returns the
-// earlier leadership, and whether it changed. Only the manager calls it.
+// Learn stores the leadership next that node from has reported for a group, unless the stored one is newer
+// or more authoritative. It returns the previous leadership, and whether it has changed. Only the replica
+// manager calls it.
 func (l *Leaders) Learn(group wal.GroupID, next *Leadership, from int32) (before *Leadership, changed bool) {
 	before = l.Of(group)
-	if !before.yieldsTo(next, from) || next.Equal(before) {
+	if !before.supersededBy(next, from) || next.Equal(before) {
 		return before, false
 	}
 	if _, known := l.groups.Swap(group, next); !known {
@@ -112,10 +115,10 @@ func (l *Leaders) Forget(group wal.GroupID) {
 	}
 }
 
-// Each visits every group that something is known of until visit returns false, in the order of their ids.
-func (l *Leaders) Each(visit func(wal.GroupID, *Leadership) bool) {
+// Each calls yield for every known group in the order of their ids, until yield returns false.
+func (l *Leaders) Each(yield func(wal.GroupID, *Leadership) bool) {
 	for _, group := range l.sorted.get(l.byIDs) {
-		if leadership, known := l.groups.Load(group); known && !visit(group, leadership.(*Leadership)) {
+		if leadership, known := l.groups.Load(group); known && !yield(group, leadership.(*Leadership)) {
 			return
 		}
 	}
@@ -132,14 +135,14 @@ func (l *Leaders) byIDs() []wal.GroupID {
 	return all
 }
 
-// Newest returns the better of two leaderships: that of a local replica and that in the table. The replica is
-// ahead for the moment that its news takes to reach the table. Either may be missing.
+// Newest returns the more recent of the leadership in the table and that of the local replica, which is
+// ahead until its report has reached the table. node is the id of this node. l and replica may be nil.
 func (l *Leaders) Newest(group wal.GroupID, replica *Replica, node int32) *Leadership {
 	known := l.Of(group)
 	if replica == nil {
 		return known
 	}
-	if own := replica.Leadership(); known.yieldsTo(own, node) {
+	if own := replica.Leadership(); known.supersededBy(own, node) {
 		return own
 	}
 	return known

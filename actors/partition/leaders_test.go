@@ -113,7 +113,7 @@ func TestAllThatAreAssignedAreEnough(t *testing.T) {
 		asked, want      int
 	}{
 		"one copy":               {[]uint64{1}, nil, 2, 1},
-		"three copies":           {[]uint64{1, 2, 3}, nil, 2, 2},
+		"three replicas":         {[]uint64{1, 2, 3}, nil, 2, 2},
 		"fewer than asked for":   {[]uint64{1, 2, 3}, nil, 4, 3},
 		"reassigned to one":      {[]uint64{1, 2, 3}, []uint64{2}, 2, 1},
 		"came later, told since": {nil, []uint64{1, 2, 3}, 2, 2},

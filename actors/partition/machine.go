@@ -11,16 +11,17 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// Machine applies committed entries to the log of one replica. It belongs to the applier's turn.
+// Machine is the Raft state machine of one replica: it applies committed entries to the partition log. Only
+// the group's applier may call it.
 type Machine struct {
 	replica *Replica
 	log     *partitionlog.Log
 	config  *Config // the configuration of the log
 	run     []batch.Batch
-	scarce  func() bool // Options.Scarce
+	lowDisk func() bool // Options.Scarce: reports whether the disk is nearly full
 
-	shares shares.Table // the state of share groups, see shares_machine.go
-	copied copiedShares
+	shares   shares.Table // the state of share groups, see shares_machine.go
+	incoming incomingShares
 }
 
 var _ applier.Machine = (*Machine)(nil)
@@ -29,8 +30,8 @@ var _ applier.Machine = (*Machine)(nil)
 // rebuild says that this process wrote the files itself and readers may be looking at them.
 func OpenMachine(replica *Replica, options *Options, state []byte, rebuild bool) (*Machine, error) {
 	config := replica.Config()
-	// The host of the groups knows which replicas it has opened itself. A rebuilt host does not know those of
-	// its predecessor, nor whether the log belonged to a former group.
+	// The Raft host sets rebuild only for replicas that it has opened itself. It does not know what it
+	// opened before a restart, nor whether the log was open under a former group.
 	rebuild = rebuild || replica.Log() != nil || replica.Reopens && state != nil
 	how := partitionlog.Boot
 	if rebuild {
@@ -41,39 +42,40 @@ func OpenMachine(replica *Replica, options *Options, state []byte, rebuild bool)
 			return nil, fmt.Errorf("make room for %s: %w", replica.Name(), err)
 		}
 	}
-	scarce := options.Scarce
-	if scarce == nil {
-		scarce = func() bool { return false }
+	lowDisk := options.Scarce
+	if lowDisk == nil {
+		lowDisk = func() bool { return false }
 	}
 	if state != nil && !rebuild {
 		if err := options.checkPresent(replica); err != nil {
 			return nil, err
 		}
 	}
-	logState, table, err := openState(state)
+	logState, table, err := decodeState(state)
 	if err != nil {
 		return nil, fmt.Errorf("open checkpoint of %s: %w", replica.Name(), err)
 	}
 	log, err := partitionlog.Open(options.FS, replica.Dir, options.logConfig(replica, config), logState, how)
 	if err != nil {
 		err = fmt.Errorf("open log of %s: %w", replica.Name(), err)
-		if !rebuild && isForgotten(err) {
-			err = options.forgotten(replica, err)
+		if !rebuild && isDataLoss(err) {
+			err = options.dataLossError(replica, err)
 		}
 		return nil, err
 	}
 	if rebuild {
-		replica.unlead()
+		replica.clearLeadership()
 	}
 	replica.publishLog(log)
-	return &Machine{replica: replica, log: log, config: config, scarce: scarce, shares: table}, nil
+	return &Machine{replica: replica, log: log, config: config, lowDisk: lowDisk, shares: table}, nil
 }
 
-// Apply implements applier.Machine. Neighbouring batches become one write; the result of a batch is an
-// Appended or an EndedTransaction, that of a command what its request says, that of Raft's empty entry nil.
+// Apply implements applier.Machine. Consecutive batches are appended in one write. The result of a batch is
+// Appended or EndedTransaction, that of a command is listed in the package comment, and that of Raft's
+// empty entry is nil.
 //
-// Commands about share groups come first. They and the log do not depend on each other, and in between they
-// would make many small writes out of one.
+// Commands about share groups are applied first. They are independent of the log, and in their original
+// order they would split one write into many small ones.
 func (m *Machine) Apply(entries []applier.Entry) ([]any, error) {
 	if err := m.reconfigure(); err != nil {
 		return nil, err
@@ -102,23 +104,25 @@ func (m *Machine) Apply(entries []applier.Entry) ([]any, error) {
 	return results, nil
 }
 
-// applyBatches appends the batches from entries[first] up to the next other entry that concerns the log,
-// except those that a restore has brought before, and returns where that is.
+// applyBatches appends the batches from entries[first] up to the next empty entry or command that concerns
+// the log, and returns the index of that entry. It skips batches that a snapshot transfer has already
+// delivered.
 func (m *Machine) applyBatches(entries []applier.Entry, first int, results []any) (int, error) {
 	m.run = m.run[:0]
-	next, inherited := first, entries[first].Term < m.replica.FirstTerm // terms never fall
+	next, adopted := first, entries[first].Term < m.replica.FirstTerm // terms never fall
 	for ; next < len(entries) && len(entries[next].Data) > 0; next++ {
 		data := entries[next].Data
 		if isShares(data) {
 			continue
 		}
-		if isCommand(data) || inherited && next > first { // the heir of a lost group looks at each by itself
+		// Entries of a former group are checked one by one.
+		if isCommand(data) || adopted && next > first {
 			break
 		}
 		m.run = append(m.run, batch.Batch(data))
 	}
-	if inherited && m.log.Contradicts(m.run[0]) {
-		return next, nil // it was never committed, and others have taken its place
+	if adopted && m.log.Contradicts(m.run[0]) {
+		return next, nil // the batch was never committed, and others have its offsets
 	}
 	if missing := m.log.Repeat(m.run); len(missing) > 0 {
 		if err := m.log.Append(missing); err != nil {
@@ -165,7 +169,7 @@ func (m *Machine) applyCommand(data []byte) (any, error) {
 	return DeletedRecords{LowWatermark: m.log.View().Start()}, nil
 }
 
-// reconfigure hands a changed topic configuration to the log, which only this turn may touch.
+// reconfigure passes a changed topic configuration to the log, which only the applier may modify.
 func (m *Machine) reconfigure() error {
 	config := m.replica.Config()
 	if config == m.config {
@@ -175,12 +179,13 @@ func (m *Machine) reconfigure() error {
 	return m.log.Reconfigure(config.Log) // the log keeps its topic id and handles
 }
 
-// Lead implements applier.Machine: the state that the new leader's Preparer starts from.
+// Lead implements applier.Machine. It returns the new leader's Preparer, which starts from the applied
+// state.
 //
-// Even a replica whose restore was interrupted has a complete producer table by now: to be elected its log
-// had to have every committed entry, and those that the restore had skipped have been applied since. The only
-// exception is the heir of a group that has lost all replicas with more data: it makes up for the missing
-// part.
+// Even a replica whose snapshot transfer was interrupted has complete producer state by now: to be elected
+// it needed every committed entry, and those that the transfer had skipped have been applied since. The
+// only exception is a seed replica after an unclean recovery, when all replicas with more data are lost. It
+// rebuilds the missing producer state here.
 func (m *Machine) Lead(term uint64) applier.Preparer {
 	if len(m.replica.Former) > 0 && m.log.Behind() {
 		if err := m.log.FollowProducers(); err != nil {
@@ -221,12 +226,12 @@ func (m *Machine) Capture() (func() ([]byte, error), error) {
 		if err != nil {
 			return nil, err
 		}
-		return closeState(state, &table), nil
+		return encodeState(state, &table), nil
 	}, nil
 }
 
-// Checkpointed implements applier.Machine. If the log was copied into a new one, that replaces the old log
-// now, since no later entry refers to the old one.
+// Checkpointed implements applier.Machine. After a full re-replication the new log replaces the old one at
+// this point, since no later entry refers to the old one.
 func (m *Machine) Checkpointed(state []byte) {
 	m.adoptShares(state)
 	state, _ = splitState(state)
@@ -243,7 +248,7 @@ func (m *Machine) Checkpointed(state []byte) {
 }
 
 // Close implements applier.Machine. Existing readers can still use the view.
-func (m *Machine) Close() { _ = m.log.Close() } // the write-ahead log has all unsynced data
+func (m *Machine) Close() { _ = m.log.Close() } // the WAL has all unsynced data
 
 // appendTime returns the append time of a batch for the produce response.
 func appendTime(b batch.Batch) int64 {

@@ -223,7 +223,7 @@ func TestDirectoryOfADeletedTopicOfTheSameNameMakesRoom(t *testing.T) {
 }
 
 // TestJoiningReplicaDoesNotTrustWhatAnEarlierOneLeft: the partition was moved away and back, and a crash came
-// between the write-ahead log's forgetting the earlier replica and the removal of its files.
+// between the WAL's forgetting the earlier replica and the removal of its files.
 func TestJoiningReplicaDoesNotTrustWhatAnEarlierOneLeft(t *testing.T) {
 	b := newBench(t)
 	b.apply(b.propose(Append{Batch: records(3, nil), AppendTime: -1}).Data)
@@ -240,7 +240,7 @@ func TestJoiningReplicaDoesNotTrustWhatAnEarlierOneLeft(t *testing.T) {
 	b.replica = again(b.replica)
 	b.replica.Voters = []uint64{1, 2, 3}
 	if _, err := OpenMachine(b.replica, b.options, nil, false); err == nil {
-		t.Error("a founder took a log that its write-ahead log does not know, want a refusal")
+		t.Error("an initial voter took a log that its write-ahead log does not know, want a refusal")
 	}
 	b.replica.Voters = nil
 	b.open(nil, false)

@@ -8,9 +8,9 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// Append is the request of a group.Propose that appends one validated record batch: it was built here, or its
-// CRC was checked, and that is believed from then on. The leader writes offset and epoch into the batch in
-// place; the bytes belong to the replica.
+// Append is the request of a group.Propose that appends one record batch. The batch must have been built on
+// this node or have had its CRC checked, which is not repeated. The leader writes the offset and leader
+// epoch into the batch in place, so the caller gives up the bytes.
 type Append struct {
 	Batch batch.Batch
 	// AppendTime is the time that message.timestamp.type=LogAppendTime has put into the batch, in
@@ -37,7 +37,7 @@ type Appended struct {
 	BaseOffset protocol.Offset
 	AppendTime int64 // milliseconds; -1 under CreateTime
 	LogStart   protocol.Offset
-	Duplicate  bool // the batch was there already; BaseOffset is where it first went
+	Duplicate  bool // a retry; BaseOffset is that of the original batch
 }
 
 // EndTransaction is the request of a group.Propose that appends the marker which commits or aborts a
@@ -69,7 +69,7 @@ type DeletedRecords struct {
 // It proposes nothing.
 type DescribeProducers struct{}
 
-// DescribedProducers is the result of DescribeProducers: a copy that belongs to the asker.
+// DescribedProducers is the result of DescribeProducers: a copy that belongs to the caller.
 type DescribedProducers struct {
 	Producers *partitionlog.Producers
 }
@@ -92,13 +92,12 @@ type ExpiredProducers struct {
 type Wait struct {
 	Offset  protocol.Offset
 	Stable  bool
-	Known   *Leadership // as the asker knows it: a newer one wakes it at once; nil: not checked
+	Known   *Leadership // the caller's view; a different leader wakes it at once; may be nil
 	ReplyTo kit.Address
 	Token   uint64
 }
 
-// Woken answers a Wait. The offset tells it from the answer to an older one of the same token, which may
-// still be on its way.
+// Woken answers a Wait. Offset distinguishes it from a late answer to an older Wait with the same token.
 type Woken struct {
 	Token  uint64
 	Offset protocol.Offset
@@ -106,34 +105,35 @@ type Woken struct {
 
 func (w Wait) woken() Woken { return Woken{Token: w.Token, Offset: w.Offset} }
 
-// Refuse wakes the asker of a replica that is gone: it looks again and finds out.
+// Refuse wakes the caller if the replica's actor is gone. The caller then looks up the replica again.
 func (w Wait) Refuse(error) { w.ReplyTo.Tell(w.woken()) }
 
-// Unwait takes a Wait back.
+// Unwait cancels a Wait.
 type Unwait struct {
 	ReplyTo kit.Address
 	Token   uint64
 }
 
-// SetMembers says which replicas should be members of the group.
+// SetMembers sets the target membership of the Raft group.
 type SetMembers struct {
 	Want group.Want
 }
 
-// Delete removes the replica: its group gets a tombstone and its files are deleted. With Yield everything
-// stays for another replica that takes over the log. The actor stops afterwards.
+// Delete removes the replica: its Raft group gets a tombstone in the WAL and its files are deleted. With
+// Yield both are kept for the replica that adopts the log in an unclean recovery. The actor stops
+// afterwards.
 type Delete struct{ Yield bool }
 
-// Led tells the manager that the leadership of the replica has changed, or the members that its leader knows.
+// Led tells the manager that the leader, the ISR or the membership of the replica's group has changed.
 type Led struct {
 	Replica *Replica
 }
 
-// Deleted tells the manager that the replica is gone, and its files unless they were yielded.
+// Deleted tells the manager that the replica is gone. So are its files, unless Delete.Yield was set.
 type Deleted struct {
 	Replica *Replica
 	Err     error
 }
 
-// advanced says that the high watermark moved while somebody waited.
+// advanced tells the actor that the high watermark has moved while fetches were waiting.
 type advanced struct{}

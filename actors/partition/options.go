@@ -8,21 +8,21 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Options is what every replica of this node shares.
+// Options holds the dependencies that all replicas of this node share.
 type Options struct {
 	FS      vfs.FS
 	LogDir  string                    // holds the directories of all partitions
 	Handles *partitionlog.HandleCache // bounds the open files of all logs
-	Cache   *partitionlog.PartCache   // of remote segments; nil: the node has no bucket
+	Cache   *partitionlog.PartCache   // caches remote segments; nil without a bucket
 	Raft    kit.Address               // host of the Raft groups
-	Scarce  func() bool               // tells whether the disk has no room for a copy; nil: it has
-	// Deleted tells whether a topic that is not known was deleted; nil: of none. The directories of others are
-	// set aside.
+	Scarce  func() bool               // reports whether the disk is nearly full; may be nil
+	// Deleted reports whether a topic that the image lacks is known to have been deleted. The directories
+	// of other unknown topics are renamed instead of removed. If Deleted is nil, all of them are.
 	Deleted func(topicID [16]byte) bool
 	Log     zerolog.Logger
 }
 
-// SetAside keeps a log that this node does not know under another name.
+// SetAside renames the directory of an unknown partition, so that its records are kept.
 func (o *Options) SetAside(dir string, topicID [16]byte) error {
 	to, err := partitionlog.SetAside(o.FS, dir, topicID)
 	if err != nil {
@@ -37,19 +37,19 @@ func (o *Options) SetAside(dir string, topicID [16]byte) error {
 // logConfig adds the settings of the replica and the node to the configuration of a topic.
 func (o *Options) logConfig(r *Replica, c *Config) partitionlog.Config {
 	config := c.Log
-	config.TopicID, config.Handles, config.Placer = r.TopicID, o.Handles, r.placer.Load()
+	config.TopicID, config.Handles, config.Placer = r.TopicID, o.Handles, r.directWriter.Load()
 	config.Topic, config.Partition, config.Cache = r.Topic, r.Partition, o.Cache
 	return config
 }
 
-// clearPredecessor removes the rest of a log that was deleted before this one was created and that a crash
-// left behind. It belonged to an earlier topic of the same name, since the image has only one topic of a
-// name, or to an earlier replica of this partition on this node. The latter is certain only for a replica
-// that joins its group, since that begins empty. If a replica founds its group and finds a log, the
-// write-ahead log has been lost; opening the log reports that.
+// clearPredecessor clears the directory of a new replica, if a crash interrupted the deletion of an earlier
+// log there. That log belonged to an earlier topic of the same name, or to an earlier replica of this
+// partition on this node. The latter is certain only for a replica that joins an existing group, since it
+// starts empty. If an initial voter finds a log of its own topic, the WAL has been lost, and opening the
+// log reports that.
 func (o *Options) clearPredecessor(r *Replica) error {
-	if placer := r.placer.Load(); placer != nil && placer.Loaded() {
-		return nil // the write-ahead log refers to its files
+	if directWriter := r.directWriter.Load(); directWriter != nil && directWriter.Loaded() {
+		return nil // the WAL refers to its files
 	}
 	id, err := partitionlog.TopicIDOf(o.FS, r.Dir)
 	if vfs.IsNoSpace(err) {
@@ -58,7 +58,7 @@ func (o *Options) clearPredecessor(r *Replica) error {
 	if err != nil {
 		return nil // nothing there, or nothing that names a topic: opening it decides
 	}
-	if founds := len(r.Voters) > 0; founds && id == r.TopicID {
+	if initialVoter := len(r.Voters) > 0; initialVoter && id == r.TopicID {
 		return nil
 	}
 	if id != r.TopicID && (o.Deleted == nil || !o.Deleted(id)) {

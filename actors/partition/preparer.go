@@ -12,23 +12,23 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Preparer checks the requests that the leader is about to propose, and assigns their offsets. It knows the
-// tail of the log: everything applied plus everything proposed since, in order. It belongs to the core's turn
-// and lives for one term of leadership.
+// Preparer validates the requests that the leader is about to propose, and assigns their offsets. It tracks
+// the tail of the log: everything applied plus everything proposed since, in order. Only the core of the
+// Raft group calls it, and it lives for one term of leadership.
 //
-// Invariant: next is the offset that the following batch gets, provided that everything proposed before
-// commits, and if something does not, this replica no longer leads and the Preparer is gone with it.
+// Invariant: next is the offset that the following batch gets, provided that all earlier proposals commit.
+// If one does not, this replica has lost its leadership and the Preparer is discarded.
 type Preparer struct {
-	epoch     protocol.LeaderEpoch
-	next      protocol.Offset
-	start     protocol.Offset
-	producers *partitionlog.Producers
-	known     *transactions // the published state of producers
-	strangers strangers
-	swept     protocol.Offset // of the next record, when producers expired last or this term began
-	shares    shares.Tail
-	remote    remoteTail
-	config    func() *Config // of the topic, as of now
+	epoch            protocol.LeaderEpoch
+	next             protocol.Offset
+	start            protocol.Offset
+	producers        *partitionlog.Producers
+	known            *transactions // the published state of producers
+	unknownProducers unknownProducers
+	swept            protocol.Offset // next at the last producer expiry, or when the term began
+	shares           shares.Tail
+	remote           remoteTail
+	config           func() *Config // returns the current topic configuration
 }
 
 var _ applier.Preparer = (*Preparer)(nil)
@@ -62,8 +62,8 @@ func (p *Preparer) Prepare(request any) applier.Prepared {
 	}
 }
 
-// prepareAppend assigns offsets to a batch, or answers a duplicate with the offset of the original and its
-// largest timestamp, whoever set that, as Kafka does. The answer to a duplicate waits until the original is
+// prepareAppend assigns offsets to a batch. As in Kafka, a duplicate is answered with the offset and the
+// largest timestamp of the original, whatever the timestamp type. That answer waits until the original is
 // committed.
 func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 	if r.Epoch != 0 && r.Epoch != p.epoch {
@@ -87,23 +87,23 @@ func (p *Preparer) prepareAppend(r Append) applier.Prepared {
 		return refuse(err)
 	}
 	if b.BaseSequence() > 0 && !p.producers.Wrote(b.ProducerID()) {
-		if err := p.strangers.meet(b); err != nil {
+		if err := p.unknownProducers.check(b); err != nil {
 			return applier.Prepared{Err: err}
 		}
 	}
-	p.strangers.forget(b)
+	p.unknownProducers.forget(b)
 	if b.IsTransactional() {
 		p.known.begun(b.ProducerID(), b.ProducerEpoch())
 	}
 	return p.stamp(b)
 }
 
-// refuse refuses a batch that does not fit the state that the leader knows. A leader that was cut off knows
-// less than the next one: a batch that follows newer ones looks like a gap to it, but is none.
+// refuse rejects a request that conflicts with the leader's state, once a quorum has confirmed the leader.
+// A deposed leader lacks the batches that its successor has appended, and would see a sequence gap where
+// there is none.
 func refuse(err error) applier.Prepared { return applier.Prepared{Err: err, Confirm: true} }
 
-// admit lets a transactional batch pass that is part of a transaction that has begun here, or that may begin
-// one.
+// admit accepts a transactional batch if its transaction is open in this partition, or has been verified.
 func (p *Preparer) admit(r Append) error {
 	id, epoch := r.Batch.ProducerID(), r.Batch.ProducerEpoch()
 	switch {
@@ -115,9 +115,9 @@ func (p *Preparer) admit(r Append) error {
 	return p.known.admit(r.Batch, r.Verification, p.producers.Wrote(id))
 }
 
-// stamp writes offset and leader epoch into a batch. These fields are before the bytes that the batch's own
-// checksum covers. That checksum was verified, or computed, before the batch came here, so the log need not
-// sum these bytes again.
+// stamp writes the offset and leader epoch into a batch. The batch's CRC does not cover these fields. It
+// was verified or computed before the batch came here, so the WAL reuses it instead of summing the bytes
+// again.
 func (p *Preparer) stamp(b batch.Batch) applier.Prepared {
 	b.Stamp(p.next, p.epoch)
 	p.producers.Update(b)
@@ -125,8 +125,8 @@ func (p *Preparer) stamp(b batch.Batch) applier.Prepared {
 	return applier.Prepared{Data: b, Sum: wal.Sum{Bytes: uint32(b.Summed()), CRC: b.CRC()}}
 }
 
-// prepareEndTransaction composes the marker. It is written whether a transaction is open here or not: that of
-// a partition to which nothing was written ends too, and a marker may come twice.
+// prepareEndTransaction builds the transaction marker. The marker is written even if no transaction is open
+// here, because the transaction may have written nothing to this partition, or the marker may be a retry.
 func (p *Preparer) prepareEndTransaction(r EndTransaction) applier.Prepared {
 	if err := p.producers.CheckMarker(r.TransactionMarker); err != nil {
 		return refuse(err)
@@ -157,8 +157,9 @@ func (p *Preparer) prepareDeleteRecords(r DeleteRecords) applier.Prepared {
 	return applier.Prepared{Data: encodeAdvanceStart(wanted)}
 }
 
-// prepareExpireProducers forgets the producers here too, since new batches are checked against this state. It
-// spares producers that have written since the last time, and with them all of the same age.
+// prepareExpireProducers also expires the producers in the Preparer's own state, against which new batches
+// are checked. It keeps the producers that have written since the last expiry, and all others of the same
+// age.
 func (p *Preparer) prepareExpireProducers(r ExpireProducers) applier.Prepared {
 	before := p.producers.Silent(r.Before, p.swept)
 	p.swept = p.next

@@ -11,9 +11,10 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// ChangeRemote is the request of a group.Propose that changes what the partition has in a bucket. The leader
-// numbers the change. It is refused with group.ErrNotLeader in any other epoch than the one whose log the
-// asker has looked at, and with ErrOvertaken if it does not fit any more.
+// ChangeRemote is the request of a group.Propose that changes the remote segments of the partition
+// (KIP-405). The leader numbers the change. Epoch is the leader epoch in which the caller read the log; in
+// any other epoch the request fails with group.ErrNotLeader. It fails with ErrOvertaken if it no longer
+// applies to the log.
 type ChangeRemote struct {
 	Change partitionlog.RemoteChange
 	Epoch  protocol.LeaderEpoch
@@ -28,12 +29,13 @@ type SkipTo struct {
 // ChangedRemote is the result of ChangeRemote, and of a SkipTo that had nothing to do.
 type ChangedRemote struct{}
 
-// ErrOvertaken refuses a ChangeRemote after another change, or a new log start, that its asker did not know.
-// The asker looks at the log again.
+// ErrOvertaken is returned for a ChangeRemote that conflicts with another change or a new log start offset.
+// The caller should read the state of the log again.
 var ErrOvertaken = errors.New("the log has changed meanwhile")
 
-// Restoring reports whether a restore has yet to bring back records of the partition. It serves no client
-// until then: readers would pass over their offsets, and writers take them. view is the replica's.
+// Restoring reports whether a restore from a backup has yet to bring back records of the partition. The
+// partition serves no clients until then: consumers would skip those offsets, and producers would reuse
+// them. view must be the replica's view.
 func (r *Replica) Restoring(view *partitionlog.View) bool {
 	return r.Config().RestorePending || r.Adopting(view)
 }
@@ -52,7 +54,7 @@ func (r *Replica) Origin() partitionlog.Origin {
 type remoteTail struct {
 	number  uint64
 	version uint64
-	end     protocol.Offset // of the uploaded records
+	end     protocol.Offset // end offset of the uploaded records
 	local   protocol.Offset // below which replicas may delete their local records
 }
 
@@ -68,7 +70,7 @@ func (p *Preparer) adopting() bool {
 	return p.remote.number == 0 && p.config != nil && p.config().Restored != ""
 }
 
-// errRestoring has clients ask again.
+// errRestoring is a retriable error for clients.
 var errRestoring = protocol.Errorf(protocol.NotLeaderOrFollower, "the partition is being restored")
 
 // errNotRestoring refuses the records of a backup once clients may use the partition.

@@ -14,37 +14,37 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
-// Replica is the handle of one partition replica: its identity, the addresses for messages, and an always
-// current view of its readable records. Any goroutine may use it; only the replica's actor and its machine
-// change it.
+// Replica is the handle of one partition replica: its identity, its actors' addresses, and a current view
+// of its committed records. Any goroutine may use it; only the replica's actor and its state machine change
+// it.
 type Replica struct {
 	Topic     string
 	TopicID   image.TopicID
 	Partition int32
 	Group     wal.GroupID
 	ID        uint64        // Raft's id of this replica
-	Voters    []uint64      // replicas that a new group begins with; nil joins one that exists
+	Voters    []uint64      // initial voters of a new group; nil to join an existing one
 	Preferred uint64        // replica that should lead a new group first; 0: any
-	FirstTerm uint64        // that a new group begins in
-	Former    []wal.GroupID // groups whose place this one takes, the newest first
+	FirstTerm uint64        // the term in which a new group starts
+	Former    []wal.GroupID // groups replaced by unclean recovery, the newest first
 	Reopens   bool          // a replica of a former group has had the log open in this process
 	Dir       string        // directory of the log
-	Core      kit.Address   // of the Raft group: takes group.Propose
-	Waiters   kit.Address   // of the replica's actor: takes Wait and Unwait
+	Core      kit.Address   // the Raft group, which receives group.Propose
+	Waiters   kit.Address   // the replica's actor, which receives Wait and Unwait
 
-	log        atomic.Pointer[partitionlog.Log]
-	placer     atomic.Pointer[partitionlog.Placer]
-	leadership atomic.Pointer[Leadership]
-	members    atomic.Pointer[group.MembersChanged]
-	want       atomic.Pointer[group.Want]
-	config     atomic.Pointer[Config]
-	watched    atomic.Bool
-	offline    atomic.Bool
+	log          atomic.Pointer[partitionlog.Log]
+	directWriter atomic.Pointer[partitionlog.Placer]
+	leadership   atomic.Pointer[Leadership]
+	members      atomic.Pointer[group.MembersChanged]
+	want         atomic.Pointer[group.Want]
+	config       atomic.Pointer[Config]
+	watched      atomic.Bool
+	offline      atomic.Bool
 
 	transactions transactions
 
-	traffic atomic.Pointer[Traffic] // of all replicas here; nil until the replica is in the table
-	counts  atomic.Pointer[counts]  // where this one counts, see Traffic; nil before its first record
+	traffic atomic.Pointer[Traffic] // the node's counters; nil until the replica is in the table
+	counts  atomic.Pointer[counts]  // this replica's counters; nil before its first record
 }
 
 // NewReplica returns the handle of a replica whose log is not open yet. The caller sets the other fields
@@ -59,8 +59,8 @@ func NewReplica(topic string, id image.TopicID, partition int32, group wal.Group
 // Name returns "<topic>-<index>", the name of its directory and of its Raft group.
 func (r *Replica) Name() string { return r.Topic + "-" + strconv.Itoa(int(r.Partition)) }
 
-// Succeeds tells whether the replica takes over the log of another one of the same partition on this node: it
-// founds the group that takes the place of the other one's.
+// Succeeds reports whether r adopts the log of other, an earlier replica of the partition on this node. It
+// does if r is an initial voter of a group that has replaced other's group in an unclean recovery.
 func (r *Replica) Succeeds(other *Replica) bool {
 	return len(r.Voters) > 0 && slices.Contains(r.Former, other.Group)
 }
@@ -81,9 +81,8 @@ func (r *Replica) Log() *partitionlog.Log { return r.log.Load() }
 // Leadership returns the leader, as this replica knows it.
 func (r *Replica) Leadership() *Leadership { return r.leadership.Load() }
 
-// InSync returns how many replicas are known to have everything that is committed, 0 where this node does not
-// lead. The leader counts itself; a follower counts once its progress has been measured, never because it is
-// configured.
+// InSync returns the size of the ISR, or 0 if this replica is not the ready leader. The leader counts
+// itself. A follower counts once the leader has measured its progress, never just because it is assigned.
 func (r *Replica) InSync() int {
 	leadership := r.Leadership()
 	if !leadership.Ready {
@@ -92,8 +91,8 @@ func (r *Replica) InSync() int {
 	return max(1, len(leadership.InSync))
 }
 
-// MinInSync returns how many replicas have to be in sync for an append with acks=all: min.insync.replicas, or
-// the number of assigned replicas if that is smaller.
+// MinInSync returns the ISR size that an append with acks=all requires: min.insync.replicas, or the number
+// of assigned replicas if that is smaller.
 func (r *Replica) MinInSync() int {
 	assigned := len(group.WithoutWitnesses(r.Voters))
 	if want := r.Want(); want != nil && len(want.Voters) > 0 {
@@ -105,8 +104,8 @@ func (r *Replica) MinInSync() int {
 	return min(r.Config().MinInsyncReplicas, assigned)
 }
 
-// Majority returns how many replicas certainly have an append when it is committed. A witness may have been
-// among the voters, and has no copy.
+// Majority returns how many replicas are certain to store a committed record. That is the size of the
+// quorum minus the witnesses, which vote but store no records.
 func (r *Replica) Majority() int {
 	voters := r.Voters
 	if members := r.Members(); members != nil {
@@ -115,14 +114,14 @@ func (r *Replica) Majority() int {
 	return len(voters)/2 + 1 - (len(voters) - len(group.WithoutWitnesses(voters)))
 }
 
-// Members returns what this replica last knew of the members of its group while it led, nil if it never did.
-// It is current if its term is the epoch of the Leadership.
+// Members returns the membership that this replica last reported as leader, or nil if it has never led. The
+// membership is current if its term equals the epoch of the Leadership.
 func (r *Replica) Members() *group.MembersChanged { return r.members.Load() }
 
-// Want returns the intended members that the group got last, nil if there were none.
+// Want returns the target membership that was last sent to the Raft group, or nil.
 func (r *Replica) Want() *group.Want { return r.want.Load() }
 
-// Offline tells that the replica was given up until the node is started again.
+// Offline reports whether the replica has failed and stays offline until the node restarts.
 func (r *Replica) Offline() bool { return r.offline.Load() }
 
 // Config returns the effective topic configuration.
@@ -136,22 +135,23 @@ func (r *Replica) publishLog(log *partitionlog.Log) { r.log.Store(log) }
 
 var _ walactor.Beginner = (*partitionlog.Placer)(nil)
 
-// startPlacer begins to follow the write-ahead log, for the log that is opened next.
-func (r *Replica) startPlacer(loaded []wal.Entry) walactor.Placer {
-	placer := partitionlog.NewPlacer(loaded, isShares)
-	r.placer.Store(placer)
-	return placer
+// startDirectWriter creates the placer, which writes batches directly to the segments of the log that is
+// opened next.
+func (r *Replica) startDirectWriter(loaded []wal.Entry) walactor.Placer {
+	directWriter := partitionlog.NewPlacer(loaded, isShares)
+	r.directWriter.Store(directWriter)
+	return directWriter
 }
 
-// unlead is called by a machine that was rebuilt from its last checkpoint and is about to show a shorter log
-// than readers have seen. Its group has reported that it does not lead, and will report when it leads again
-// and everything has been applied. But the replica's actor may be late, or may have been rebuilt itself and
-// have missed that. Meanwhile a reader that was further would be told that its offset does not exist, and
-// start over.
+// clearLeadership is called by a state machine that was rebuilt from its last checkpoint, and is about to
+// publish a shorter log than readers have seen. Its group has reported the loss of leadership, and will
+// report when it leads again and has applied everything. But the replica's actor may not have processed
+// that report yet, or may have missed it in a restart. Meanwhile a consumer beyond the shorter log would
+// get OFFSET_OUT_OF_RANGE and reset its position.
 //
-// Readers get the view first and the leadership after that, so a reader that finds the shorter view finds no
+// Readers load the view first and the leadership second, so a reader that sees the shorter view sees no
 // leader.
-func (r *Replica) unlead() {
+func (r *Replica) clearLeadership() {
 	before := r.leadership.Load()
 	for before.Ready && !r.leadership.CompareAndSwap(before, &Leadership{Node: NoLeader, Epoch: before.Epoch}) {
 		before = r.leadership.Load()

@@ -56,8 +56,8 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// closeState returns the state for a checkpoint.
-func closeState(log partitionlog.State, table *shares.Table) []byte {
+// encodeState returns the state for a checkpoint.
+func encodeState(log partitionlog.State, table *shares.Table) []byte {
 	if table.Number() == 0 {
 		return log
 	}
@@ -71,7 +71,8 @@ func seal(data []byte) []byte {
 	return binary.BigEndian.AppendUint32(data, crc32.Checksum(data, castagnoli))
 }
 
-// unseal returns what is between version and checksum; false if data are nothing that seal has made.
+// unseal returns the bytes between the version and the checksum, or false if the mark, version or checksum
+// is wrong.
 func unseal(data []byte) ([]byte, bool) {
 	n := len(data) - 4
 	if n < 2 || data[0] != sealMark || data[1] != sealVersion ||
@@ -94,8 +95,8 @@ func splitState(state []byte) (log partitionlog.State, table []byte) {
 	return body[n : n+int(size) : n+int(size)], body[n+int(size):]
 }
 
-// openState returns what a machine begins with.
-func openState(state []byte) (partitionlog.State, shares.Table, error) {
+// decodeState decodes a checkpoint into the state of the log and the table of share groups.
+func decodeState(state []byte) (partitionlog.State, shares.Table, error) {
 	log, encoded := splitState(state)
 	if encoded == nil {
 		return log, shares.Table{}, nil

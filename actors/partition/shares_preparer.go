@@ -7,8 +7,8 @@ import (
 )
 
 // prepareShares checks a request about share groups against everything proposed so far and turns it into a
-// command. Only InitShares makes the first command of a partition, and who sends it sees to it that every
-// broker of the cluster knows such commands (features.ShareVersion).
+// command. The first such command of a partition always comes from InitShares, whose sender must make sure
+// that every broker knows these commands (features.ShareVersion).
 func (p *Preparer) prepareShares(request any) applier.Prepared {
 	switch r := request.(type) {
 	case InitShares:
@@ -23,8 +23,8 @@ func (p *Preparer) prepareShares(request any) applier.Prepared {
 	case DeleteShares:
 		return proposeShares(p.shares.Delete(r.Group), nil, SharesDeleted{})
 	}
-	// The machine answers a question when it comes to it in the log: then it knows all that was written
-	// before, and a majority has followed this leader up to there.
+	// A read goes through the Raft log. When the state machine reaches it, all earlier writes are applied,
+	// and a quorum has confirmed this leader up to that entry.
 	name := request.(ReadShares).Group
 	if !p.shares.Knows(name) {
 		return proposeShares(nil, nil, SharesRead{Epoch: p.epoch})

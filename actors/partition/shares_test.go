@@ -16,7 +16,7 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// accepted returns the request of a worker that has accepted one record.
+// accepted returns the request of a share consumer that has accepted one record.
 func accepted(at protocol.Offset) WriteShares {
 	return WriteShares{Group: "workers", StateEpoch: 1, Epoch: 5, Start: -1, Batches: []shares.Batch{
 		{First: at, Last: at, State: shares.Acknowledged, Deliveries: 1},
@@ -36,7 +36,7 @@ func (b *bench) do(request any) any {
 	return b.apply(p.Data)
 }
 
-// readShares returns what the machine knows of the workers, nil for nothing.
+// readShares returns what the machine knows of the share group, nil for nothing.
 func (b *bench) readShares() *shares.State { return b.machine.shares.Read("workers") }
 
 // capture returns a state for a restart.
@@ -159,7 +159,7 @@ func TestShareGroupsSurviveARestartAtAnyPoint(t *testing.T) {
 	}
 }
 
-// TestACopyBringsTheShareGroups to a replica that was away, in few and in many pieces. They count from the
+// TestACopyBringsTheShareGroups to a replica that was away, in few and in many chunks. They count from the
 // checkpoint on; a copy that is given up before changes nothing.
 func TestACopyBringsTheShareGroups(t *testing.T) {
 	leader, follower := newBench(t), newBench(t)
@@ -177,17 +177,17 @@ func TestACopyBringsTheShareGroups(t *testing.T) {
 	leader.do(Append{Batch: records(3, nil), AppendTime: -1})
 	want := leader.readShares()
 
-	follower.restore(leader.copyPieces(follower.have()))
+	follower.restore(leader.snapshotChunks(follower.have()))
 	if got := follower.readShares(); !reflect.DeepEqual(got, before) {
 		t.Errorf("got %+v before the checkpoint, want %+v", got, before)
 	}
-	pieces := leader.copyPieces(follower.have())
-	for i, piece := range pieces[:len(pieces)-1] { // given up
-		if err := follower.machine.Restore(piece, i == 0); err != nil {
+	chunks := leader.snapshotChunks(follower.have())
+	for i, chunk := range chunks[:len(chunks)-1] { // given up
+		if err := follower.machine.Restore(chunk, i == 0); err != nil {
 			t.Fatal(err)
 		}
 	}
-	state := follower.restore(pieces)
+	state := follower.restore(chunks)
 	follower.machine.Checkpointed(state)
 	follower.apply(missed)
 	if got := follower.readShares(); !reflect.DeepEqual(got, want) {
@@ -210,69 +210,69 @@ func TestACopyBringsTheShareGroups(t *testing.T) {
 func TestDamagedShareGroupsOfACopyAreRefused(t *testing.T) {
 	leader, follower := newBench(t), newBench(t)
 	leader.do(InitShares{Group: "workers", StateEpoch: 1, Start: 0})
-	pieces := leader.copyPieces(nil)
-	last := len(pieces) - 1
-	for i, piece := range pieces[:last] {
-		if err := follower.machine.Restore(piece, i == 0); err != nil {
+	chunks := leader.snapshotChunks(nil)
+	last := len(chunks) - 1
+	for i, chunk := range chunks[:last] {
+		if err := follower.machine.Restore(chunk, i == 0); err != nil {
 			t.Fatal(err)
 		}
 	}
-	damaged := append([]byte(nil), pieces[last]...)
+	damaged := append([]byte(nil), chunks[last]...)
 	damaged[4] ^= 1
 	if err := follower.machine.Restore(damaged, false); !errors.Is(err, partitionlog.ErrSource) {
 		t.Errorf("got %v, want a refusal", err)
 	}
-	half := seal(append([]byte{sealMark, sealVersion, 0}, pieces[last][3:7]...))
+	half := seal(append([]byte{sealMark, sealVersion, 0}, chunks[last][3:7]...))
 	if err := follower.machine.Restore(half, false); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := follower.machine.Restored(); !errors.Is(err, partitionlog.ErrSource) {
-		t.Errorf("got %v without the last piece, want a refusal", err)
+		t.Errorf("got %v without the last chunk, want a refusal", err)
 	}
-	follower.machine.Checkpointed(follower.restore(pieces))
+	follower.machine.Checkpointed(follower.restore(chunks))
 	if got := follower.readShares(); got == nil {
 		t.Error("got nothing from a whole copy")
 	}
 }
 
-// TestAnHeirKeepsTheShareGroups: a group has lost its majority in the middle of a copy. The heir goes on with what its
+// TestASeedKeepsTheShareGroups: a group has lost its majority in the middle of a copy. The seed goes on with what its
 // own log says of the records, which may be older than the records themselves.
-func TestAnHeirKeepsTheShareGroups(t *testing.T) {
-	leader, heir := newBench(t), newBench(t)
+func TestASeedKeepsTheShareGroups(t *testing.T) {
+	leader, seed := newBench(t), newBench(t)
 	for _, request := range []any{
 		Append{Batch: records(20, nil), AppendTime: -1}, InitShares{Group: "workers", StateEpoch: 1}, accepted(1),
 	} {
 		data := leader.propose(request).Data
 		leader.apply(data)
-		heir.apply(data)
+		seed.apply(data)
 	}
-	inherited := leader.propose(accepted(2)).Data // in the log of the heir, and not applied yet
-	leader.apply(inherited)
+	adopted := leader.propose(accepted(2)).Data // in the log of the seed, and not applied yet
+	leader.apply(adopted)
 	leader.do(accepted(3)) // nobody else has that
 	leader.do(Append{Batch: records(5, nil), AppendTime: -1})
-	for i, piece := range leader.copyPieces(heir.have())[:2] { // the header and the records
-		if err := heir.machine.Restore(piece, i == 0); err != nil {
+	for i, chunk := range leader.snapshotChunks(seed.have())[:2] { // the header and the records
+		if err := seed.machine.Restore(chunk, i == 0); err != nil {
 			t.Fatal(err)
 		}
 	}
-	heir.replica.Former, heir.replica.FirstTerm = []wal.GroupID{6}, 100
-	if _, err := heir.machine.Apply([]applier.Entry{{Term: 5, Index: 4, Data: inherited}, {Term: 101, Index: 5}}); err != nil {
+	seed.replica.Former, seed.replica.FirstTerm = []wal.GroupID{6}, 100
+	if _, err := seed.machine.Apply([]applier.Entry{{Term: 5, Index: 4, Data: adopted}, {Term: 101, Index: 5}}); err != nil {
 		t.Fatal(err)
 	}
-	heir.preparer = heir.machine.Lead(101)
+	seed.preparer = seed.machine.Lead(101)
 	next := accepted(4)
 	next.Epoch = 101
-	heir.do(next)
+	seed.do(next)
 	want := []shares.Batch{
 		{First: 1, Last: 2, State: shares.Acknowledged, Deliveries: 1},
 		{First: 4, Last: 4, State: shares.Acknowledged, Deliveries: 1},
 	}
-	if got := heir.readShares().Batches; !reflect.DeepEqual(got, want) {
+	if got := seed.readShares().Batches; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 
-// TestWithoutShareGroupsNothingChanges: older programs read checkpoints and copies of partitions that never had
+// TestWithoutShareGroupsNothingChanges: older programs read checkpoints and snapshots of partitions that never had
 // any.
 func TestWithoutShareGroupsNothingChanges(t *testing.T) {
 	b := newBench(t)
@@ -280,9 +280,9 @@ func TestWithoutShareGroupsNothingChanges(t *testing.T) {
 	if state := b.capture(); state[0] == sealMark {
 		t.Errorf("got checkpoint % x, want that of the log", state)
 	}
-	for _, piece := range b.copyPieces(nil) {
-		if isSharesPiece(piece) {
-			t.Errorf("got piece % x, want none of share groups", piece)
+	for _, chunk := range b.snapshotChunks(nil) {
+		if isSharesChunk(chunk) {
+			t.Errorf("got chunk % x, want none of share groups", chunk)
 		}
 	}
 }
@@ -319,7 +319,7 @@ func TestShareCommandsAndBatchesGetTheirOwnResults(t *testing.T) {
 	}
 }
 
-// TestBytesOfShareGroupsStayReadable has a command, a checkpoint and a piece as they were first written. Whoever
+// TestBytesOfShareGroupsStayReadable has a command, a checkpoint and a chunk as they were first written. Whoever
 // changes their form raises its version, and goes on reading these.
 func TestBytesOfShareGroupsStayReadable(t *testing.T) {
 	b := newBench(t)
@@ -339,13 +339,13 @@ func TestBytesOfShareGroupsStayReadable(t *testing.T) {
 	if got := b.readShares(); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v from the commands, want %+v", got, want)
 	}
-	_, table, err := openState(written(writtenCheckpoint))
+	_, table, err := decodeState(written(writtenCheckpoint))
 	if err != nil || !reflect.DeepEqual(table.Read("workers"), want) {
 		t.Errorf("got %+v, %v from the checkpoint, want %+v", table.Read("workers"), err, want)
 	}
-	var copied copiedShares
-	if err := copied.take(written(writtenPiece)); err != nil || !reflect.DeepEqual(copied.table.Read("workers"), want) {
-		t.Errorf("got %+v, %v from the piece, want %+v", copied.table, err, want)
+	var incoming incomingShares
+	if err := incoming.take(written(writtenChunk)); err != nil || !reflect.DeepEqual(incoming.table.Read("workers"), want) {
+		t.Errorf("got %+v, %v from the chunk, want %+v", incoming.table, err, want)
 	}
 }
 
@@ -354,7 +354,7 @@ const (
 	writtenWrite      = "ff0103020207776f726b657273030203010a040010"
 	writtenCheckpoint = "ff011a010000000000000000000000000000000001010000008b315d85" +
 		"020107776f726b65727302030203010a040010668d045b"
-	writtenPiece = "ff0101020107776f726b65727302030203010a040010c2df2490"
+	writtenChunk = "ff0101020107776f726b65727302030203010a040010c2df2490"
 )
 
 // BenchmarkApply compares what one record costs that is appended with one that is accepted.

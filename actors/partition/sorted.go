@@ -10,13 +10,13 @@ type sorted[T any] struct {
 	kept    atomic.Pointer[ordered[T]]
 }
 
-// ordered is immutable.
+// ordered is an immutable sorted list of the entries.
 type ordered[T any] struct {
-	changes uint64 // when it was built
+	changes uint64 // the map's change count when the list was built
 	all     []T
 }
 
-// changed comes after each change of the map.
+// changed must be called after each change of the map.
 func (s *sorted[T]) changed() { s.changes.Add(1) }
 
 // get returns the kept entries, or the result of build, which reads the map. If the map changes meanwhile,

@@ -27,9 +27,9 @@ func (t *Topic) Replica(partition int32) *Replica {
 	return t.Replicas[partition]
 }
 
-// Table finds replicas on this node by topic name or id. The manager actor writes it; any goroutine
-// reads it. Two concurrent maps instead of one published value: ten thousand topics that are created one
-// by one would copy a published map ten thousand times.
+// Table finds the replicas on this node by topic name or id. The replica manager writes it; any goroutine
+// may read it. It uses two concurrent maps instead of one published value, because creating ten thousand
+// topics one by one would copy a published map ten thousand times.
 type Table struct {
 	byName sync.Map // string → *Topic
 	byID   sync.Map // image.TopicID → *Topic
@@ -45,8 +45,8 @@ func NewTable() *Table {
 	return &Table{traffic: new(Traffic), witnesses: map[image.TopicID]map[int32]*Witness{}}
 }
 
-// Meter shows in a registry what clients write to the replicas and read from them. A node that is built again
-// in the same process goes on counting. It comes before the first Put.
+// Meter registers the per-topic traffic metrics of the replicas. A node that is restarted in the same
+// process keeps its counters. Meter must be called before the first Put.
 func (t *Table) Meter(registerer prometheus.Registerer) {
 	t.traffic = kit.Registered(registerer, t.traffic)
 }
@@ -75,7 +75,7 @@ func (t *Table) LookupID(id image.TopicID, partition int32) *Replica {
 	return t.TopicByID(id).Replica(partition)
 }
 
-// Put publishes a topic, replacing what stood under its name and id. Only the manager calls it.
+// Put publishes a topic, replacing any entry with its name or id. Only the replica manager calls it.
 func (t *Table) Put(topic *Topic) {
 	for _, replica := range topic.Replicas {
 		if replica != nil {
@@ -96,10 +96,10 @@ func (t *Table) Drop(topic *Topic) {
 	t.sorted.changed()
 }
 
-// Each visits every topic until visit returns false, in the order of their names.
-func (t *Table) Each(visit func(*Topic) bool) {
+// Each calls yield for every topic in the order of their names, until yield returns false.
+func (t *Table) Each(yield func(*Topic) bool) {
 	for _, topic := range t.sorted.get(t.byNames) {
-		if !visit(topic) {
+		if !yield(topic) {
 			return
 		}
 	}

@@ -18,7 +18,7 @@ func names(table *Table) (all []string) {
 	return all
 }
 
-func TestTableIsVisitedInOrderAsItIs(t *testing.T) {
+func TestTableIteratesInOrderAsItIs(t *testing.T) {
 	table := NewTable()
 	put := func(name string, id byte) *Topic {
 		topic := &Topic{Name: name, ID: image.TopicID{id}}
@@ -72,7 +72,7 @@ func TestConcurrentLookupsKeepNothingOld(t *testing.T) {
 	readers.Wait()
 }
 
-func TestLeadersAreVisitedInOrderAsTheyAre(t *testing.T) {
+func TestLeadersIterateInOrderAsTheyAre(t *testing.T) {
 	leaders := NewLeaders()
 	visited := func() (all []wal.GroupID) {
 		leaders.Each(func(id wal.GroupID, l *Leadership) bool {

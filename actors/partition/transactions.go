@@ -9,13 +9,14 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// Verification is the permission to begin a transaction in a partition, once the coordinator has said that
-// the partition is part of it (KIP-890). It is good until the transaction has begun here or a marker came.
+// Verification permits a producer to begin a transaction in a partition, once the transaction coordinator
+// has confirmed that the partition belongs to the transaction (KIP-890). It is valid until the
+// transaction's first batch or a marker is appended.
 type Verification struct {
 	confirmed atomic.Int32 // epoch of the producer + 1; 0: not yet
 }
 
-// Confirm notes that the coordinator has said yes for an epoch of the producer. Any goroutine may call it.
+// Confirm records the coordinator's confirmation for a producer epoch. Any goroutine may call it.
 func (v *Verification) Confirm(epoch int16) {
 	for {
 		known := v.confirmed.Load()
@@ -25,41 +26,41 @@ func (v *Verification) Confirm(epoch int16) {
 	}
 }
 
-// Confirmed tells whether the coordinator has said yes for this epoch of the producer.
+// Confirmed reports whether the coordinator has confirmed the transaction for this producer epoch.
 func (v *Verification) Confirmed(epoch int16) bool { return v.confirmed.Load() == int32(epoch)+1 }
 
-// transactions has the state of transactions at a leader that others than the group need: which are open at
-// the tail of its log, and which are being verified. The leader's Preparer updates it; any goroutine reads
-// it.
+// transactions is the part of a leader's transaction state that is needed outside the Raft group: which
+// transactions are open at the tail of the log, and which are being verified. The leader's Preparer updates
+// it; any goroutine may read it.
 //
-// Without verification a record that arrives after the end of its transaction would begin a transaction that
-// the coordinator does not know and that nobody would ever end. So before the first record of a transaction
-// the coordinator is asked whether the partition belongs to it:
+// Without verification, a batch that arrives after the end of its transaction would open a hanging
+// transaction, which the coordinator does not know and never ends. So before the first batch of a
+// transaction the coordinator is asked whether the partition belongs to it:
 //
-//  1. a Verification is noted here
-//  2. the coordinator answers that the transaction is going on and that the partition belongs to it, which
-//     confirms the Verification
-//  3. the append comes with the Verification
+//  1. A Verification is recorded here.
+//  2. The coordinator responds that the transaction is ongoing and includes the partition, which
+//     confirms the Verification.
+//  3. The append carries the Verification.
 //
-// If a marker is written between 1 and 3 it takes the Verification away, and the append is refused. A marker
-// that was written before 1 belongs to an earlier transaction, since the coordinator answered after it.
+// A marker written between 1 and 3 revokes the Verification, and the append is rejected. A marker written
+// before 1 belongs to an earlier transaction, since the coordinator responded after it.
 //
-// In the second generation the marker of an earlier transaction may come between 1 and 2: the producer has
-// its next epoch as soon as the end is decided, and the coordinator answers once the markers are written.
-// Such a marker takes nothing away. It carries the epoch that the next transaction has, while the one that
-// would end that transaction has a later epoch.
+// With transaction.version 2 the marker of an earlier transaction may arrive between 1 and 2: the producer
+// gets its next epoch as soon as the outcome is decided, and the coordinator responds once the markers are
+// written. Such a marker revokes nothing. It carries the epoch of the next transaction, whereas the marker
+// that ends that transaction has a higher epoch.
 type transactions struct {
 	open      sync.Map // producer id → epoch
-	began     bool     // the map was used; for the leader's turns alone
+	began     bool     // open has been used; accessed only on the leader's behalf
 	verifying sync.Map // producer id → *verifying
 	count     atomic.Int64
 }
 
-// verifying is immutable: the next batch replaces it.
+// verifying is the state of one pending verification. It is immutable: the next batch replaces it.
 type verifying struct {
 	verification *Verification
 	epoch        int16
-	lowest       int32 // of the first sequence numbers of the batches with this epoch
+	lowest       int32 // the lowest base sequence of the batches with this epoch
 	first        bool  // the first batch of an epoch must have sequence 0, see Verify
 	since        int64 // milliseconds since the epoch
 }
@@ -80,8 +81,8 @@ func (r *Replica) Verify(producer int64, epoch int16, sequence int32, first bool
 ) (*Verification, error) {
 	t := &r.transactions
 	for {
-		// The leader notes a transaction as open and then forgets its verification. Whoever looked in that
-		// order could miss both, and would ask the coordinator again.
+		// The leader marks a transaction as open and then drops its verification. A reader that looked in
+		// the same order could miss both, and would ask the coordinator again.
 		before, known := t.verifying.Load(producer)
 		if seen, open := t.open.Load(producer); open {
 			switch seen := seen.(int16); {
@@ -93,7 +94,7 @@ func (r *Replica) Verify(producer int64, epoch int16, sequence int32, first bool
 			}
 		}
 		if !known {
-			if !t.room(now) {
+			if !t.makeSpace(now) {
 				return nil, protocol.Errorf(protocol.NotEnoughReplicas, "too many transactions begin at once")
 			}
 			fresh := &verifying{&Verification{}, epoch, sequence, first, now}
@@ -120,8 +121,9 @@ func (v *verifying) with(epoch int16, sequence int32, now int64) *verifying {
 	return &next
 }
 
-// room tells whether one more verification may be noted, and makes room if that is possible.
-func (t *transactions) room(now int64) bool {
+// makeSpace reports whether one more verification can be recorded. At the limit it first drops the expired
+// ones.
+func (t *transactions) makeSpace(now int64) bool {
 	if t.count.Load() < maxVerifications {
 		return true
 	}
@@ -183,13 +185,15 @@ func (t *transactions) forget(id int64) {
 	}
 }
 
-// admit tells whether a transactional batch may begin a transaction, by the rules of Kafka's UnifiedLog and
-// ProducerAppendInfo. wrote says that the producer's earlier batches are known. Kafka then still checks the
-// sequences that were seen while verifying, and so refuses a batch that follows a late repetition.
+// admit returns nil if a transactional batch may begin a transaction, by the rules of Kafka's UnifiedLog
+// and ProducerAppendInfo. wrote is true if the producer's earlier batches are known. In that case Kafka,
+// unlike this method, still checks the sequences seen during verification, and so rejects a batch that
+// follows a late retry.
 //
-// A batch can overtake the one before it while both are being verified. Kafka calls that out of order, which
-// some clients take for lost data; here they are asked to come again. Unlike the batch of a stranger it is
-// not taken when it does: the one before it may be waiting for the coordinator still.
+// A batch can overtake its predecessor while both are being verified. Kafka answers
+// OUT_OF_ORDER_SEQUENCE_NUMBER, which some clients treat as data loss, so the error here is retriable. In
+// contrast to unknownProducers, the retry is not accepted either, because the predecessor may still be
+// waiting for the coordinator.
 func (t *transactions) admit(b batch.Batch, with *Verification, wrote bool) error {
 	known, _ := t.verifying.Load(b.ProducerID())
 	v, _ := known.(*verifying)

@@ -16,8 +16,8 @@ type Witness struct {
 	ID        image.ReplicaID
 }
 
-// Name returns the name of the Raft group. It bears the number of the group, as a topic that was deleted may
-// come back under its name before the old witness has gone.
+// Name returns the name of the Raft group. It includes the group id, because a deleted topic may be
+// recreated under the same name before its old witness has stopped.
 func (w *Witness) Name() string {
 	return fmt.Sprintf("%s-%d-witness-%d", w.Topic, w.Partition, w.Group)
 }

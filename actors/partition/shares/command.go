@@ -12,23 +12,23 @@ type Kind uint8
 
 // The kinds of commands.
 const (
-	Init   Kind = 1 // a group begins, or begins anew
-	Write  Kind = 2 // records have other states, or the group has come further
-	Delete Kind = 3 // a group is forgotten
-	Read   Kind = 4 // changes nothing: who reads that in the log has read all that was written before
+	Init   Kind = 1 // initializes or resets the state of a group
+	Write  Kind = 2 // changes record states or advances the start offset
+	Delete Kind = 3 // deletes the state of a group
+	Read   Kind = 4 // changes nothing; orders a read after all earlier writes
 )
 
-// Command is what the log of a partition says of its share groups.
+// Command is an entry of a partition's Raft log that concerns its share groups.
 type Command struct {
 	Number  uint64 // counts the commands that change something, from 1; 0 for Read
 	Kind    Kind
 	Group   string
 	Epoch   int32           // Init: state epoch
-	Start   protocol.Offset // Init, Write; -1: none, or the one there is
+	Start   protocol.Offset // Init, Write: start offset; -1 for none or unchanged
 	Batches []Batch         // Write: changed ones, ascending without overlaps
 }
 
-// ErrFormat says that data are not what this program writes: those of a newer one, or damaged.
+// ErrFormat is returned for data that is corrupt or was written by a newer version.
 var ErrFormat = errors.New("unknown format of the state of share groups")
 
 // Encode appends the command to data:
@@ -69,7 +69,7 @@ func Decode(data []byte) (*Command, error) {
 	default:
 		d.failed = true
 	}
-	if d.failed || len(d.data) > 0 || !sound(c.Batches, 0) || (c.Number == 0) != (c.Kind == Read) {
+	if d.failed || len(d.data) > 0 || !validBatches(c.Batches, 0) || (c.Number == 0) != (c.Kind == Read) {
 		return nil, ErrFormat
 	}
 	return c, nil

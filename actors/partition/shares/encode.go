@@ -42,7 +42,7 @@ func DecodeTable(data []byte) (Table, error) {
 	for range n {
 		name := d.string()
 		g := &group{State: State{Epoch: d.epoch(), Start: d.offset() - 1, Batches: d.batches()}}
-		if d.failed || !sound(g.Batches, g.Start) {
+		if d.failed || !validBatches(g.Batches, g.Start) {
 			return Table{}, ErrFormat
 		}
 		t.groups[name] = g
@@ -53,7 +53,7 @@ func DecodeTable(data []byte) (Table, error) {
 	return t, nil
 }
 
-// decoder takes bytes apart and remembers whether one was missing or wrong.
+// decoder reads values from the front of data, and records whether any was missing or invalid.
 type decoder struct {
 	data   []byte
 	failed bool

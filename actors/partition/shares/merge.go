@@ -7,9 +7,9 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// merged returns batches with changes laid over them: what changes says of an offset wins, and neighbours
-// with the same state and count become one. Both are ascending without overlaps. The array of batches is used
-// again. Only the part that changes lie in is touched, since a worker changes a few offsets of thousands.
+// merged returns batches overwritten with changes, and coalesces neighbours that have the same state and
+// delivery count. Both inputs are ascending without overlaps. The array of batches is reused. Only the
+// range that changes covers is touched, since a share consumer changes a few offsets among thousands.
 func merged(batches, changes []Batch) []Batch {
 	if len(changes) == 0 {
 		return batches
@@ -21,7 +21,7 @@ func merged(batches, changes []Batch) []Batch {
 	return slices.Replace(batches, from, to, overlay(batches[from:to], changes, few[:0])...)
 }
 
-// overlay appends to out what merged makes of a part. It changes old, which is about to be replaced.
+// overlay appends old, overwritten with changes, to out. It modifies old, which is about to be replaced.
 func overlay(old, changes, out []Batch) []Batch {
 	for _, b := range changes {
 		for len(old) > 0 && old[0].First < b.First {
@@ -59,7 +59,7 @@ func join(batches []Batch, b Batch) []Batch {
 	return append(batches, b)
 }
 
-// from returns the batches without what lies below an offset. It may change the first that stays.
+// from drops the offsets below start from batches, in place.
 func from(batches []Batch, start protocol.Offset) []Batch {
 	n := 0
 	for n < len(batches) && batches[n].Last < start {
@@ -74,8 +74,8 @@ func from(batches []Batch, start protocol.Offset) []Batch {
 	return batches
 }
 
-// sound tells whether batches are what a State may have from an offset on.
-func sound(batches []Batch, start protocol.Offset) bool {
+// validBatches reports whether batches are valid for a State with the given start offset.
+func validBatches(batches []Batch, start protocol.Offset) bool {
 	next := max(start, 0)
 	for _, b := range batches {
 		if b.First < next || b.Last < b.First || b.Deliveries < 0 {

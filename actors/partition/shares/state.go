@@ -2,19 +2,19 @@ package shares
 
 import "github.com/chronik-go/chronik/protocol"
 
-// RecordState says what became of a record in a group. The values are Kafka's.
+// RecordState is the delivery state of a record in a share group. The values are Kafka's.
 type RecordState int8
 
 // The states of records.
 const (
-	Available    RecordState = 0 // to be handed out
-	Acquired     RecordState = 1 // held by a worker; only the leader's memory has it
+	Available    RecordState = 0 // can be acquired
+	Acquired     RecordState = 1 // locked by a share consumer; kept only in the leader's memory
 	Acknowledged RecordState = 2 // accepted
-	Archiving    RecordState = 3 // on its way to the dead-letter topic
-	Archived     RecordState = 4 // given up
+	Archiving    RecordState = 3 // being written to the dead-letter queue
+	Archived     RecordState = 4 // will not be delivered again
 )
 
-// Final tells whether a record in this state is never handed out again.
+// Final reports whether a record in this state is never delivered again.
 func (s RecordState) Final() bool { return s >= Acknowledged }
 
 // Batch is a run of offsets with the same state and the same number of deliveries.
@@ -24,13 +24,14 @@ type Batch struct {
 	Deliveries  int16
 }
 
-// State is the state of one group in the partition. It is immutable.
+// State is the durable state of one share-partition. It is immutable.
 type State struct {
-	Epoch int32 // state epoch: grows whenever the group begins anew here
-	// Start is the share-partition start offset: what lies below it is done. -1: the group has none yet.
+	Epoch int32 // the state epoch, which grows whenever the state is reset
+	// Start is the share-partition start offset: all records below it are complete. It is -1 until it is
+	// set.
 	Start protocol.Offset
-	// Batches are ascending, do not overlap, and none is below Start. Records that are in none were never
-	// handed out, or not back yet.
+	// Batches are ascending, do not overlap, and none is below Start. A record in no batch has never been
+	// delivered, or its first delivery is not settled yet.
 	Batches []Batch
 }
 

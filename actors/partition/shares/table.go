@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// Table is the state of all share groups of a partition. Every replica has the same one at the same place of
-// the log. It has one owner. The zero value is that of a partition without share groups, and costs nothing.
+// Table is the state of all share groups of a partition. It is the same on every replica at the same Raft
+// index. It is not safe for concurrent use. The zero value is an empty table and allocates nothing.
 type Table struct {
 	number uint64 // of the last command applied
 	groups map[string]*group
 }
 
-// group is the state of one group. Its batches are changed in place, unless somebody else has seen them.
+// group is the state of one share group. Its batches are copied on write if Read or Clone has shared them.
 type group struct {
 	State
 	seen bool
@@ -36,7 +36,7 @@ func (t *Table) Read(name string) *State {
 	return &state
 }
 
-// Clone returns a copy that stays as it is.
+// Clone returns a copy that later commands do not affect.
 func (t *Table) Clone() Table {
 	same := Table{number: t.number, groups: maps.Clone(t.groups)}
 	for name, g := range t.groups {
@@ -47,8 +47,8 @@ func (t *Table) Clone() Table {
 	return same
 }
 
-// Apply changes the table by a committed command. One that it has seen already changes nothing: after a
-// restart, or behind a copy, commands come again.
+// Apply applies a committed command. It ignores a command that it has already applied, since commands are
+// replayed after a restart or a snapshot transfer.
 func (t *Table) Apply(c *Command) {
 	if c.Number <= t.number {
 		return
@@ -70,7 +70,7 @@ func (t *Table) Apply(c *Command) {
 	}
 }
 
-// write takes over a new start and changed batches.
+// write applies a Write command.
 func (g *group) write(c *Command) {
 	if g.seen {
 		g.Batches, g.seen = slices.Clone(g.Batches), false
@@ -78,6 +78,6 @@ func (g *group) write(c *Command) {
 	g.Start = max(g.Start, c.Start)
 	g.Batches = from(merged(g.Batches, c.Batches), g.Start)
 	if len(g.Batches) == 0 {
-		g.Batches = nil // an idle group keeps no room
+		g.Batches = nil // an idle group holds no memory
 	}
 }

@@ -173,8 +173,8 @@ func TestNoGroupsTakeNoRoom(t *testing.T) {
 	}
 }
 
-// TestRecordsInFlightTakeFewBytes has the worst case, in which no two neighbours are the same.
-func TestRecordsInFlightTakeFewBytes(t *testing.T) {
+// TestRecordStatesTakeFewBytes has the worst case, in which no two neighbours are the same.
+func TestRecordStatesTakeFewBytes(t *testing.T) {
 	const inFlight = 2000
 	var table Table
 	tail := table.Tail()

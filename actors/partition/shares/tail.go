@@ -10,13 +10,14 @@ type Tail struct {
 	epochs map[string]int32
 }
 
-// Bounds. A group has far fewer batches by itself: it hands out no more records than it may.
+// Limits on the state. A group normally has far fewer batches, since it can acquire only a bounded number
+// of records.
 const (
-	maxGroups  = 10_000 // of a partition
+	maxGroups  = 10_000 // per partition
 	maxBatches = 100_000
 )
 
-// Tail returns the tail of a log at whose end the table is.
+// Tail returns the Tail with which a new leader starts when it has applied everything up to t.
 func (t *Table) Tail() Tail {
 	tail := Tail{number: t.number}
 	for name, g := range t.groups {
@@ -32,11 +33,11 @@ func (t *Tail) set(name string, epoch int32) {
 	t.epochs[name] = epoch
 }
 
-// Knows tells whether a group is initialized.
+// Knows reports whether a group is initialized.
 func (t *Tail) Knows(name string) bool { _, known := t.epochs[name]; return known }
 
-// Init returns the command that begins a group with a state epoch and a start offset, nil if that is the
-// repetition of an earlier one.
+// Init returns the command that initializes a group with a state epoch and a start offset, or nil for a
+// retry.
 func (t *Tail) Init(name string, epoch int32, start protocol.Offset) (*Command, error) {
 	known, is := t.epochs[name]
 	switch {
@@ -62,13 +63,13 @@ func (t *Tail) Write(name string, epoch int32, start protocol.Offset, changes []
 		return nil, protocol.Errorf(protocol.InvalidRequest, "share group %q is not initialized here", name)
 	case epoch < known:
 		return nil, fenced(epoch, known)
-	case start < -1 || len(changes) > maxBatches || !sound(changes, 0):
+	case start < -1 || len(changes) > maxBatches || !validBatches(changes, 0):
 		return nil, protocol.Errorf(protocol.InvalidRequest, "the batches of share group %q are none", name)
 	}
 	return t.numbered(Command{Kind: Write, Group: name, Start: start, Batches: changes}), nil
 }
 
-// Delete returns the command that forgets a group, nil if there is none.
+// Delete returns the command that deletes a group, or nil if the group is not initialized.
 func (t *Tail) Delete(name string) *Command {
 	if !t.Knows(name) {
 		return nil

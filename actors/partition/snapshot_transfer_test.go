@@ -12,24 +12,24 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// copyPieces returns what brings a machine with have to the state of b's.
-func (b *bench) copyPieces(have []byte) [][]byte {
+// snapshotChunks returns what brings a machine with have to the state of b's.
+func (b *bench) snapshotChunks(have []byte) [][]byte {
 	b.t.Helper()
 	source, err := b.machine.Share(have)
 	if err != nil {
 		b.t.Fatal(err)
 	}
 	defer source.Close()
-	var pieces [][]byte
+	var chunks [][]byte
 	for {
-		piece, err := source.Next()
+		chunk, err := source.Next()
 		if errors.Is(err, io.EOF) {
-			return pieces
+			return chunks
 		}
 		if err != nil {
 			b.t.Fatal(err)
 		}
-		pieces = append(pieces, piece)
+		chunks = append(chunks, chunk)
 	}
 }
 
@@ -43,11 +43,11 @@ func (b *bench) have() []byte {
 	return have
 }
 
-// restore brings b's machine the pieces and returns the state for the checkpoint.
-func (b *bench) restore(pieces [][]byte) []byte {
+// restore brings b's machine the chunks and returns the state for the checkpoint.
+func (b *bench) restore(chunks [][]byte) []byte {
 	b.t.Helper()
-	for i, piece := range pieces {
-		if err := b.machine.Restore(piece, i == 0); err != nil {
+	for i, chunk := range chunks {
+		if err := b.machine.Restore(chunk, i == 0); err != nil {
 			b.t.Fatal(err)
 		}
 	}
@@ -86,7 +86,7 @@ func TestFreshReplicaGetsWhatIsThereAndSkipsItsEntries(t *testing.T) {
 	leader, follower := newBench(t), newBench(t)
 	entries := leader.lead(10)
 	leader.apply(leader.propose(DeleteRecords{Offset: 5}).Data)
-	state := follower.restore(leader.copyPieces(follower.have()))
+	state := follower.restore(leader.snapshotChunks(follower.have()))
 	follower.wantLog(5, 20)
 	entries = append(entries[8:], leader.lead(2)...)
 	results := []any{}
@@ -124,9 +124,9 @@ func TestCommandsOfAStateThatWasPassedChangeNothing(t *testing.T) {
 		after = append(after, data)
 		after = append(after, leader.lead(2)...)
 	}
-	pieces := leader.copyPieces(follower.have())
-	for i, piece := range pieces[:len(pieces)-1] { // all but the producers
-		if err := follower.machine.Restore(piece, i == 0); err != nil {
+	chunks := leader.snapshotChunks(follower.have())
+	for i, chunk := range chunks[:len(chunks)-1] { // all but the producers
+		if err := follower.machine.Restore(chunk, i == 0); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -150,45 +150,45 @@ func TestCommandsOfAStateThatWasPassedChangeNothing(t *testing.T) {
 func TestUnusableSourceLeavesTheMachineAsItIs(t *testing.T) {
 	leader, follower := newBench(t), newBench(t)
 	leader.lead(3)
-	pieces := leader.copyPieces(nil)
-	pieces[1][40] ^= 1
-	if err := follower.machine.Restore(pieces[0], true); err != nil {
+	chunks := leader.snapshotChunks(nil)
+	chunks[1][40] ^= 1
+	if err := follower.machine.Restore(chunks[0], true); err != nil {
 		t.Fatal(err)
 	}
-	if err := follower.machine.Restore(pieces[1], false); !errors.Is(err, partitionlog.ErrSource) {
+	if err := follower.machine.Restore(chunks[1], false); !errors.Is(err, partitionlog.ErrSource) {
 		t.Fatalf("got %v, want a refusal", err)
 	}
 	if _, err := follower.machine.Restored(); !errors.Is(err, partitionlog.ErrSource) {
 		t.Fatalf("got %v, want a refusal", err)
 	}
-	follower.restore(leader.copyPieces(follower.have()))
+	follower.restore(leader.snapshotChunks(follower.have()))
 	follower.wantLog(0, 6)
 }
 
 // TestARestoreWaitsForRoomOnTheDisk: it goes on with what it has.
 func TestARestoreWaitsForRoomOnTheDisk(t *testing.T) {
 	leader, follower := newBench(t), newBench(t)
-	scarce := false
-	follower.options.Scarce = func() bool { return scarce }
+	lowDisk := false
+	follower.options.Scarce = func() bool { return lowDisk }
 	follower.open(nil, false)
 	leader.lead(3)
-	for i, piece := range leader.copyPieces(nil)[:2] { // all but the producers
-		if err := follower.machine.Restore(piece, i == 0); err != nil {
+	for i, chunk := range leader.snapshotChunks(nil)[:2] { // all but the producers
+		if err := follower.machine.Restore(chunk, i == 0); err != nil {
 			t.Fatal(err)
 		}
 	}
 	leader.lead(3)
-	pieces := leader.copyPieces(follower.have())
-	scarce = true
-	if err := follower.machine.Restore(pieces[0], true); !errors.Is(err, errScarce) {
-		t.Errorf("got %v for a piece, want a refusal", err)
+	chunks := leader.snapshotChunks(follower.have())
+	lowDisk = true
+	if err := follower.machine.Restore(chunks[0], true); !errors.Is(err, errLowDisk) {
+		t.Errorf("got %v for a chunk, want a refusal", err)
 	}
-	if _, err := follower.machine.Have(); !errors.Is(err, errScarce) {
+	if _, err := follower.machine.Have(); !errors.Is(err, errLowDisk) {
 		t.Errorf("got %v, want a refusal before anything is sent", err)
 	}
 	follower.wantLog(0, 6)
-	scarce = false
-	follower.restore(pieces)
+	lowDisk = false
+	follower.restore(chunks)
 	follower.wantLog(0, 12)
 }
 
@@ -210,13 +210,13 @@ func TestMachineThatCannotWriteEndsDuringARestore(t *testing.T) {
 		}
 	}()
 	fail = true
-	follower.restore(leader.copyPieces(nil))
+	follower.restore(leader.snapshotChunks(nil))
 }
 
 var _ applier.Source = (*partitionlog.Source)(nil)
 
 // TestALogThatIsCopiedAnewTakesTheNextEntries has a replica that was away while a tombstone came and went.
-// When its new log is in the write-ahead log, entries go there.
+// When its new log is in the WAL, entries go there.
 func TestALogThatIsCopiedAnewTakesTheNextEntries(t *testing.T) {
 	leader, follower := newBench(t), newBench(t)
 	config := &Config{Log: partitionlog.Config{
@@ -243,7 +243,7 @@ func TestALogThatIsCopiedAnewTakesTheNextEntries(t *testing.T) {
 		}
 	}
 	before := follower.replica.View()
-	state := follower.restore(leader.copyPieces(follower.have()))
+	state := follower.restore(leader.snapshotChunks(follower.have()))
 	if follower.replica.View().End() != before.End() {
 		t.Error("the new log is there before it is in the write-ahead log")
 	}

@@ -57,19 +57,19 @@ func TestUnknownProducerWithItsNextEpochIsNoOther(t *testing.T) {
 	}
 }
 
-// TestStrangersAreBounded: whoever makes up producers does not take memory for each, and keeps nobody out.
-func TestStrangersAreBounded(t *testing.T) {
-	var s strangers
-	for id := range int64(2*maxStrangers + 5) {
-		if err := s.meet(records(1, &batch.Producer{ID: id, Sequence: 1})); err == nil {
+// TestUnknownProducersAreBounded: whoever makes up producers does not take memory for each, and keeps nobody out.
+func TestUnknownProducersAreBounded(t *testing.T) {
+	var s unknownProducers
+	for id := range int64(2*maxUnknownProducers + 5) {
+		if err := s.check(records(1, &batch.Producer{ID: id, Sequence: 1})); err == nil {
 			t.Fatalf("producer %d was taken at its first try", id)
 		}
 	}
-	if len(s) > maxStrangers {
-		t.Errorf("got %d strangers, want at most %d", len(s), maxStrangers)
+	if len(s) > maxUnknownProducers {
+		t.Errorf("got %d unknown producers, want at most %d", len(s), maxUnknownProducers)
 	}
 	one := records(1, &batch.Producer{ID: 1, Sequence: 1})
-	if s.meet(one) == nil || s.meet(one) != nil {
-		t.Error("a stranger was not taken at its second try")
+	if s.check(one) == nil || s.check(one) != nil {
+		t.Error("an unknown producer was not taken at its second try")
 	}
 }

@@ -52,12 +52,12 @@ func TestWaitersAreWokenInTheOrderTheyCame(t *testing.T) {
 				t.Fatalf("step %d: woke %v, want %v", step, woken, want)
 			}
 		}
-		if w.empty() != (len(model) == 0) || len(w.line) > 2*len(model)+spareWaiters+1 {
-			t.Fatalf("step %d: got a line of %d for %d waiters", step, len(w.line), len(model))
+		if w.empty() != (len(model) == 0) || len(w.queue) > 2*len(model)+slackWaiters+1 {
+			t.Fatalf("step %d: got a line of %d for %d waiters", step, len(w.queue), len(model))
 		}
 	}
 	w.wakeAll()
-	if !w.empty() || w.line != nil {
+	if !w.empty() || w.queue != nil {
 		t.Error("got waiters after all were woken")
 	}
 }

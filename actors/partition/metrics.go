@@ -11,13 +11,12 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// Traffic counts what comes into the topics on this node and what consumers read from them. Prometheus keeps
-// a series for each topic that it is shown, for weeks, so a cluster of 100,000 topics must not show them all:
-// the first mostTopics of a node that have records written or read get series of their own, until they are
-// deleted, and all others share one.
+// Traffic counts the bytes and records that are produced to and fetched from the topics on this node.
+// Prometheus keeps each series for weeks, so the cardinality is bounded: the first maxTopicSeries topics
+// with traffic on a node get their own series until they are deleted, and all others share one.
 //
-// A replica looks its counters up once. They do not go down while the topic exists, whatever becomes of its
-// replicas: Prometheus takes a counter that falls for one that began anew, and would count everything twice.
+// A replica looks its counters up once. They never decrease while the topic exists, whatever happens to its
+// replicas: Prometheus takes a decrease for a counter reset, and would count everything twice.
 type Traffic struct {
 	topics sync.Map // name → *topicCounts
 	count  atomic.Int64
@@ -25,17 +24,17 @@ type Traffic struct {
 }
 
 const (
-	// mostTopics is how many topics have series of their own.
-	mostTopics = 1000
+	// maxTopicSeries is how many topics have series of their own.
+	maxTopicSeries = 1000
 	// otherTopics stands for the others; no topic can have such a name.
 	otherTopics = "(other topics)"
 )
 
-// topicCounts are the counters of a topic. Its partitions are spread over them, so that processors which
-// serve different partitions do not wait for each other.
+// topicCounts holds the counters of a topic. They are sharded by partition, so that CPUs that serve
+// different partitions do not contend.
 type topicCounts [8]counts
 
-// counts fill a line of a processor's cache.
+// counts is one shard of the counters, padded to a CPU cache line.
 type counts struct {
 	bytesIn, recordsIn, bytesOut, recordsOut atomic.Int64
 
@@ -47,7 +46,7 @@ func (t *Traffic) of(topic string) *topicCounts {
 	if found, known := t.topics.Load(topic); known {
 		return found.(*topicCounts)
 	}
-	if t.count.Add(1) > mostTopics {
+	if t.count.Add(1) > maxTopicSeries {
 		t.count.Add(-1)
 		return &t.others
 	}
@@ -58,14 +57,14 @@ func (t *Traffic) of(topic string) *topicCounts {
 	return found.(*topicCounts)
 }
 
-// forget makes room for another topic.
+// forget drops the series of a deleted topic.
 func (t *Traffic) forget(topic string) {
 	if _, known := t.topics.LoadAndDelete(topic); known {
 		t.count.Add(-1)
 	}
 }
 
-// counters returns where the replica counts, nil while it is not in the table of its node.
+// counters returns the replica's shard of counters, or nil while the replica is not in its node's table.
 func (r *Replica) counters() *counts {
 	if found := r.counts.Load(); found != nil {
 		return found
@@ -80,7 +79,7 @@ func (r *Replica) counters() *counts {
 	return found
 }
 
-// received counts batches that were appended, on the leader alone: the other replicas get the same.
+// received counts appended batches. Only the leader counts, since the followers append the same batches.
 func (r *Replica) received(batches []batch.Batch) {
 	if !r.Leadership().Ready {
 		return
@@ -98,8 +97,8 @@ func (r *Replica) received(batches []batch.Batch) {
 	}
 }
 
-// Sent counts a region of the log that goes to a consumer who has asked for the records from an offset on. A
-// record that compaction has removed counts as well: nobody looks into what is sent.
+// Sent counts a region of the log that is sent to a consumer whose fetch offset is from. Records are
+// counted by offset without parsing the batches, so those that compaction has removed count too.
 func (r *Replica) Sent(region partitionlog.Region, from protocol.Offset) {
 	to, view := r.counters(), r.View()
 	if to == nil || view == nil || region.Length == 0 {

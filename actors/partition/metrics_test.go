@@ -71,15 +71,15 @@ func TestSeriesOfTopicsAreBounded(t *testing.T) {
 		return topic
 	}
 	var first *Topic
-	for i := range mostTopics + 50 {
+	for i := range maxTopicSeries + 50 {
 		if topic := write(fmt.Sprint(i), i); first == nil {
 			first = topic
 		}
 	}
 	got := shown(t, registry)
-	if len(got) != 2*(mostTopics+1) || got["chronik_topic_records_in_total "+otherTopics] != 50 {
+	if len(got) != 2*(maxTopicSeries+1) || got["chronik_topic_records_in_total "+otherTopics] != 50 {
 		t.Errorf("got %d series, want two for %d topics each, and %v others, want 50",
-			len(got), mostTopics, got["chronik_topic_records_in_total "+otherTopics])
+			len(got), maxTopicSeries, got["chronik_topic_records_in_total "+otherTopics])
 	}
 	table.Drop(first)
 	write("new", 2000)

@@ -1,0 +1,90 @@
+package partition
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/chronik-go/chronik/raftactor/applier"
+	"github.com/chronik-go/chronik/storage/partitionlog"
+)
+
+// Snapshot transfer brings a replica up to date that is too far behind for the Raft log. The snapshot of a
+// partition is a range of offsets. The records that the replica has are committed and therefore correct, so
+// only the missing ones are sent, directly from the leader's segments to the replica's. During and after
+// the transfer the log may be ahead of the entries passed to Apply, which recognizes those by their
+// offsets. Commands need no such care: a log start offset that is already further ahead stays where it is.
+//
+// If compaction has removed more than a range of offsets can express, the whole log is re-replicated into a
+// new one, which replaces the old one when its checkpoint is durable (Machine.Checkpointed).
+//
+// The state of share groups, if there is any, follows the chunks of the log (shares_snapshot.go).
+
+var _ applier.Sharer = (*Machine)(nil)
+
+// errLowDisk rejects a snapshot transfer while the disk is nearly full. The leader keeps retrying. The
+// records received so far are kept, and the next transfer continues after them.
+var errLowDisk = errors.New("disk is nearly full")
+
+// Have implements applier.Snapshotter.
+func (m *Machine) Have() ([]byte, error) {
+	if m.lowDisk() {
+		return nil, errLowDisk
+	}
+	return m.log.Have(), nil
+}
+
+// OpenSnapshot implements applier.Snapshotter.
+func (m *Machine) Share(have []byte) (applier.Source, error) {
+	source, err := m.log.Share(have)
+	if err != nil {
+		return nil, fmt.Errorf("open snapshot of %s: %w", m.replica.Name(), err)
+	}
+	return m.withShares(source), nil
+}
+
+// Restore implements applier.Snapshotter. Readers see the copied records at once, since they are committed.
+func (m *Machine) Restore(chunk []byte, first bool) error {
+	if m.lowDisk() {
+		return errLowDisk
+	}
+	if err := m.reconfigure(); err != nil {
+		return m.snapshotError(err)
+	}
+	if first {
+		m.incoming = incomingShares{}
+	}
+	if isSharesChunk(chunk) {
+		return m.snapshotError(m.incoming.take(chunk))
+	}
+	if err := m.log.Restore(chunk, first); err != nil {
+		return m.snapshotError(err)
+	}
+	m.replica.wake()
+	return nil
+}
+
+// Restored implements applier.Snapshotter.
+func (m *Machine) Restored() ([]byte, error) {
+	if err := m.incoming.complete(); err != nil {
+		return nil, m.snapshotError(err)
+	}
+	state, err := m.log.Restored()
+	if err != nil {
+		return nil, m.snapshotError(err)
+	}
+	return m.restoredShares(state), nil
+}
+
+// snapshotError returns err if the snapshot source is at fault, since another transfer may succeed. After
+// any other error the state machine cannot continue, so it panics, as the applier does when Apply fails.
+// The replica is then rebuilt from its last checkpoint.
+func (m *Machine) snapshotError(err error) error {
+	if err == nil {
+		return nil
+	}
+	err = fmt.Errorf("restore %s: %w", m.replica.Name(), err)
+	if !errors.Is(err, partitionlog.ErrSource) {
+		panic(err)
+	}
+	return err
+}
