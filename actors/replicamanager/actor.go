@@ -17,43 +17,45 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Options are the parts that the manager needs.
+// Options holds the dependencies and settings of the replica manager.
 type Options struct {
 	NodeID int32
-	// Directory is the id of the data directory. If the registration of this node names another one, the node
-	// hosts nothing: the image is from before it lost its disk, or another node has the same id. Zero is not
-	// checked.
+	// Directory is the id of this node's data directory. If the node's registration names another
+	// directory, the node hosts no replicas: either the image predates the loss of its disk, or another
+	// node uses the same node id. The zero value disables the check.
 	Directory [16]byte
 	Table     *partition.Table
 	Leaders   *partition.Leaders
 	Metadata  kit.Address
-	Peers     Peers // nil: there are none
+	Peers     Peers // nil on a node without peers
 	Partition *partition.Options
-	// Known are the groups that the write-ahead log knew when the process started.
+	// Known lists the Raft groups that were in the WAL when the process started.
 	Known []wal.GroupID
 	// Configure derives the effective configuration of a topic from the image.
 	Configure func(*image.Image, *image.Topic) *partition.Config
-	// Moved gets a Moved for each partition of the cluster; may be zero.
+	// Moved receives a Moved message whenever any partition of the cluster changes leader. It may be zero.
 	Moved kit.Address
 	// RetentionInterval is the time between two retention sweeps.
 	RetentionInterval time.Duration
-	// ProducerExpiration returns how long a silent producer is remembered; nil: DefaultProducerExpiration.
+	// ProducerExpiration returns how long the state of an idle producer is kept
+	// (producer.id.expiration.ms). If it is nil, DefaultProducerExpiration applies.
 	ProducerExpiration func() time.Duration
-	// BalanceInterval is the time between two looks at whether the preferred replicas lead; 0 for
+	// BalanceInterval is the time between two rounds of preferred leader election. Zero means
 	// DefaultBalanceInterval.
 	BalanceInterval time.Duration
-	// Cleaner says how logs are compacted; nil: not at all. The manager fills in the table.
+	// Cleaner configures log compaction, which nil disables. The manager sets its Table field.
 	Cleaner *cleaner.Options
 	Log     zerolog.Logger
 }
 
-// DefaultProducerExpiration is Kafka's.
+// DefaultProducerExpiration is Kafka's default for producer.id.expiration.ms.
 const DefaultProducerExpiration = 24 * time.Hour
 
 // DefaultBalanceInterval gives a node that has come back time to catch up before it leads again.
 const DefaultBalanceInterval = 10 * time.Second
 
-// Peers are the links to other nodes, as far as the manager needs them.
+// Peers is the manager's view of the links to other nodes. Leaving reports whether a node has announced its
+// controlled shutdown.
 type Peers interface {
 	Alive(node int32) bool
 	Leaving(node int32) bool
@@ -64,28 +66,28 @@ type Peers interface {
 
 // Actor is the manager. See the package comment for its card.
 type Actor struct {
-	options   Options
-	image     *image.Image // nil until it has everything that was committed before the start
-	behind    bool         // images were left out, so the next one is compared as a whole
-	names     map[string]*hosted
-	postponed map[string]*hosted             // wait for the child of that name to leave
-	followed  map[image.TopicID]*image.Topic // the topics that the table was last updated for
-	cleared   bool                           // unused directories have been looked for
-	strays    map[wal.GroupID]stray
-	awaiting  awaiting
+	options       Options
+	image         *image.Image // nil until the metadata log has caught up after startup
+	behind        bool         // images were skipped, so the next one is reconciled in full
+	names         map[string]*hosted
+	postponed     map[string]*hosted             // replicas waiting for the child of the same name to stop
+	followed      map[image.TopicID]*image.Topic // the topics that the table was last updated for
+	cleared       bool                           // the scan for stray directories has run
+	strays        map[wal.GroupID]stray
+	leaderWaiters leaderWaiters
 
-	spots      map[wal.GroupID]*spot
-	exchanges  map[int32]map[wal.GroupID]struct{} // by node: the groups in its current exchange
-	news       map[wal.GroupID]struct{}           // to be announced
-	doubting   bool                               // doubt is on its way
-	doubtAfter time.Duration                      // how long it takes this time
-	completing map[wal.GroupID]controller.CompleteReassignment
-	questions  questions
+	tracked      map[wal.GroupID]*trackedPartition
+	fullSyncs    map[int32]map[wal.GroupID]struct{} // by node: groups in its full sync so far
+	unannounced  map[wal.GroupID]struct{}           // groups whose leadership is yet to be announced
+	refreshing   bool                               // the refreshLeaders timer is running
+	refreshAfter time.Duration                      // current backoff of that timer
+	completing   map[wal.GroupID]controller.CompleteReassignment
+	transfers    pendingTransfers
 
-	successions successions
-	witnesses   witnesses
-	cleaner     kit.Spec
-	cleaning    kit.Restarts // of the cleaner
+	recovery  recovery
+	witnesses witnesses
+	cleaner   kit.Spec
+	cleaning  kit.Restarts // restart backoff of the cleaner
 }
 
 // Spec returns how to spawn the manager.
@@ -108,13 +110,13 @@ func Spec(options Options) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
 			return &Actor{
-				cleaner: cleaning, cleaning: cleanerRepairs,
+				cleaner: cleaning, cleaning: cleanerRestarts,
 				options: options, names: map[string]*hosted{}, postponed: map[string]*hosted{},
 				followed: map[image.TopicID]*image.Topic{}, strays: map[wal.GroupID]stray{},
-				spots: map[wal.GroupID]*spot{}, exchanges: map[int32]map[wal.GroupID]struct{}{},
-				news:        map[wal.GroupID]struct{}{},
+				tracked: map[wal.GroupID]*trackedPartition{}, fullSyncs: map[int32]map[wal.GroupID]struct{}{},
+				unannounced: map[wal.GroupID]struct{}{},
 				completing:  map[wal.GroupID]controller.CompleteReassignment{},
-				successions: newSuccessions(), witnesses: newWitnesses(),
+				recovery:    newRecovery(), witnesses: newWitnesses(),
 			}
 		},
 		Log: &options.Log,
@@ -163,7 +165,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
-// receiveCluster handles what only a cluster of several nodes has.
+// receiveCluster handles the messages that occur only in a cluster of several nodes.
 func (a *Actor) receiveCluster(c *kit.Context, message any) {
 	switch m := message.(type) {
 	case link.Up:
@@ -174,16 +176,16 @@ func (a *Actor) receiveCluster(c *kit.Context, message any) {
 		a.onNoticed(c, m)
 	case announce:
 		a.onAnnounce()
-	case doubt:
-		a.onDoubt(c)
+	case refreshLeaders:
+		a.onRefreshLeaders(c)
 	case metadata.Submitted:
 		a.onCompleted(c, m)
 	case complete:
 		a.onComplete(c, m)
 	case balance:
 		a.onBalance(c)
-	case seat:
-		a.onSeat(c)
+	case checkWitnesses:
+		a.onCheckWitnesses(c)
 	case raftactor.Started:
 		a.onWitnessStarted(c, m)
 	case raftactor.Described:
@@ -191,19 +193,19 @@ func (a *Actor) receiveCluster(c *kit.Context, message any) {
 	case raftactor.Offline:
 		a.onWitnessOffline(c, m)
 	case Handover:
-		a.onHandover(c, m)
+		a.onTransferLeadership(c, m)
 	case link.Incoming:
 		a.onIncoming(c, m)
 	case Forsake:
-		a.onForsake(c, m)
+		a.onForceRemove(c, m)
 	case metadata.Spare:
-		a.onSpare(c, m)
-	case examine:
-		a.onExamine(c)
+		a.onCheckDiskReplacement(c, m)
+	case checkQuorumLoss:
+		a.onCheckQuorumLoss(c)
 	case group.StandingDescribed:
-		a.onStanding(c, m)
-	case gathered:
-		a.onGathered(c, m)
+		a.onReplicaState(c, m)
+	case stateDeadline:
+		a.finishQuery(c, m)
 	case group.Transferred:
 		a.onTransferred(m)
 	case link.Returned:

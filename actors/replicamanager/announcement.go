@@ -10,24 +10,24 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// announcement tells the other nodes which partitions this one leads, or no longer leads. Its layout is drawn
-// in the package comment.
+// announcement tells the other nodes which partitions this node leads, with their ISR, and which it no
+// longer leads. Its layout is drawn in the package comment.
 type announcement struct {
-	// first and last mark the beginning and the end of an exchange, in which a node lists all partitions that
-	// it leads. Announcements between two exchanges have only the changes.
+	// first and last mark the beginning and the end of a full sync, in which a node lists all partitions
+	// that it leads. Announcements between two full syncs carry only changes.
 	first, last bool
-	// ask requests an exchange in return: earlier announcements of the other node may not have arrived.
+	// ask requests a full sync in return, because earlier announcements of the receiver may have been lost.
 	ask     bool
 	changes []leadershipChange
 }
 
-// leadershipChange is the change of one group.
+// leadershipChange is the new leadership state of one Raft group.
 type leadershipChange struct {
 	group  wal.GroupID
 	epoch  protocol.LeaderEpoch
-	leads  bool    // the sender leads and accepts appends; else it has stepped down in that epoch
-	inSync []int32 // brokers, ascending; with leads only
-	learns []int32 // the same
+	leads  bool    // true: the sender accepts appends; false: it stepped down in that epoch
+	inSync []int32 // the ISR as ascending broker ids; only if leads is set
+	learns []int32 // the learners, in the same form
 }
 
 const (
@@ -44,11 +44,11 @@ const (
 	maxChanges = 4096
 	maxMembers = 64
 
-	// leastChange is the least number of bytes that a change takes.
-	leastChange = 3
+	// minChangeBytes is the smallest size of an encoded change.
+	minChangeBytes = 3
 )
 
-// errAnnouncement says that bytes are no announcement of a version that is known here.
+// errAnnouncement is returned for an announcement that is malformed or has an unknown version.
 var errAnnouncement = errors.New("cannot decode an announcement of leaders")
 
 // encode returns the announcement in bytes.
@@ -92,8 +92,8 @@ func appendBrokers(b []byte, brokers []int32) []byte {
 	return b
 }
 
-// decodeAnnouncement reads an announcement. It takes no more memory than the bytes are worth, and refuses
-// what encode would not have written.
+// decodeAnnouncement parses an announcement. It allocates memory only in proportion to len(data), and
+// rejects any input that encode would not have produced.
 func decodeAnnouncement(data []byte) (*announcement, error) {
 	if len(data) < 3 || data[0] != announcementVersion || data[1]&^(flagFirst|flagLast|flagAsk) != 0 {
 		return nil, errAnnouncement
@@ -101,7 +101,7 @@ func decodeAnnouncement(data []byte) (*announcement, error) {
 	d := decoder{rest: data[2:]}
 	a := &announcement{first: data[1]&flagFirst != 0, last: data[1]&flagLast != 0, ask: data[1]&flagAsk != 0}
 	count := d.number(maxChanges)
-	if count*leastChange > uint64(len(d.rest)) {
+	if count*minChangeBytes > uint64(len(d.rest)) {
 		return nil, errAnnouncement
 	}
 	a.changes = make([]leadershipChange, count)
@@ -120,7 +120,7 @@ type decoder struct {
 	failed bool
 }
 
-// number reads one that is at most the limit, in the fewest bytes that it takes.
+// number reads a uvarint, which must be at most limit and in its shortest encoding.
 func (d *decoder) number(limit uint64) uint64 {
 	value, size := binary.Uvarint(d.rest)
 	if d.failed || size <= 0 || value > limit || size > 1 && d.rest[size-1] == 0 {
@@ -172,7 +172,7 @@ func (d *decoder) brokers() []int32 {
 	return brokers
 }
 
-// leadership returns the change as the node that told it means it.
+// leadership converts a change that node from has announced to a partition.Leadership.
 func (c *leadershipChange) leadership(from int32) *partition.Leadership {
 	if !c.leads {
 		return &partition.Leadership{Node: partition.NoLeader, Epoch: c.epoch}
@@ -182,8 +182,8 @@ func (c *leadershipChange) leadership(from int32) *partition.Leadership {
 	}
 }
 
-// changeOf returns the announcement about a group, or false if this node has no news about it: it does not
-// lead, or is not ready to.
+// changeOf returns the change to announce for a group. It returns false if there is nothing to announce,
+// because another node leads the group or this node is not yet ready to accept appends.
 func changeOf(group wal.GroupID, l *partition.Leadership, node int32) (leadershipChange, bool) {
 	switch {
 	case l.Node == node && l.Ready:
@@ -194,14 +194,15 @@ func changeOf(group wal.GroupID, l *partition.Leadership, node int32) (leadershi
 	return leadershipChange{}, false
 }
 
-// encodeAll splits changes into announcements. An exchange has at least one, which may be empty.
-func encodeAll(changes []leadershipChange, exchange bool) [][]byte {
+// encodeAll splits changes into announcements. A full sync has at least one announcement, which may be
+// empty.
+func encodeAll(changes []leadershipChange, fullSync bool) [][]byte {
 	var all [][]byte
-	for first := true; first && exchange || len(changes) > 0; first = false {
+	for first := true; first && fullSync || len(changes) > 0; first = false {
 		n := min(len(changes), maxChanges)
-		a := announcement{first: exchange && first, changes: changes[:n]}
+		a := announcement{first: fullSync && first, changes: changes[:n]}
 		changes = changes[n:]
-		a.last = exchange && len(changes) == 0
+		a.last = fullSync && len(changes) == 0
 		all = append(all, a.encode())
 	}
 	return all

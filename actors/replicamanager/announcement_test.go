@@ -41,7 +41,7 @@ func golden(t *testing.T, name string, got []byte) {
 
 func TestAnnouncementsKeepTheirForm(t *testing.T) {
 	golden(t, "announcement_v1", announced.encode())
-	golden(t, "handover_v1", handover{group: 300, to: 2<<32 | 1<<16 | 3}.encode())
+	golden(t, "handover_v1", transferRequest{group: 300, to: 2<<32 | 1<<16 | 3}.encode())
 }
 
 func TestAnnouncementsAreReadAsTheyWereWritten(t *testing.T) {
@@ -53,8 +53,8 @@ func TestAnnouncementsAreReadAsTheyWereWritten(t *testing.T) {
 			t.Fatalf("got %+v, %v, want %+v", got, err, a)
 		}
 	}
-	want := handover{group: 9, to: math.MaxUint64}
-	if got, err := decodeHandover(want.encode()); err != nil || got != want {
+	want := transferRequest{group: 9, to: math.MaxUint64}
+	if got, err := decodeTransferRequest(want.encode()); err != nil || got != want {
 		t.Fatalf("got %+v, %v, want %+v", got, err, want)
 	}
 }
@@ -75,7 +75,7 @@ func TestAnnouncementOfANewerVersionIsRefused(t *testing.T) {
 			t.Errorf("%s: got %+v, want an error", name, got)
 		}
 	}
-	if _, err := decodeHandover([]byte{1, 2, 0, 0}); err == nil {
+	if _, err := decodeTransferRequest([]byte{1, 2, 0, 0}); err == nil {
 		t.Error("got no error for an unknown call")
 	}
 }
@@ -85,8 +85,8 @@ func TestManyChangesAreSplit(t *testing.T) {
 	for i := range changes {
 		changes[i] = leadershipChange{group: wal.GroupID(i + 2), epoch: 1}
 	}
-	for _, exchange := range []bool{true, false} {
-		all := encodeAll(changes, exchange)
+	for _, fullSync := range []bool{true, false} {
+		all := encodeAll(changes, fullSync)
 		if len(all) != 3 {
 			t.Fatalf("got %d announcements, want 3", len(all))
 		}
@@ -96,7 +96,7 @@ func TestManyChangesAreSplit(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if a.first != (exchange && i == 0) || a.last != (exchange && i == 2) {
+			if a.first != (fullSync && i == 0) || a.last != (fullSync && i == 2) {
 				t.Fatalf("announcement %d: got first %v, last %v", i, a.first, a.last)
 			}
 			got = append(got, a.changes...)
@@ -106,7 +106,7 @@ func TestManyChangesAreSplit(t *testing.T) {
 		}
 	}
 	if all := encodeAll(nil, true); len(all) != 1 {
-		t.Fatalf("got %d announcements of an exchange without changes, want 1", len(all))
+		t.Fatalf("got %d announcements of a full sync without changes, want 1", len(all))
 	}
 	if all := encodeAll(nil, false); len(all) != 0 {
 		t.Fatalf("got %d announcements of no change, want none", len(all))

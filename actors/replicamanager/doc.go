@@ -1,84 +1,101 @@
-// Package replicamanager manages the partition replicas of this node and knows the leaders of all partitions
-// of the cluster.
+// Package replicamanager starts and deletes the partition replicas of this node, and tracks the leader and
+// ISR of every partition of the cluster. It also drives reassignment, preferred leader election, retention
+// and unclean recovery.
 //
 //	actor     partitions
 //	parent    broker
 //	children  partition-<topic>-<index>, cleaner
-//	owns      the tables of replicas and of leaders; who waits for leaders; the retention sweep; the news of
-//	          leaders for other nodes; leadership transfers; the ends of reassignments
+//	owns      the tables of replicas and of leaders; requests that wait for leaders; the retention sweep;
+//	          leader announcements; leadership transfers; reassignment completion; quorum-loss checks
 //	on panic  stopped with its children; the broker builds a new one, which reads the image again and
 //	          finds its groups running
-//	loses     requests that wait for leaders, for a leadership transfer, or for partitions without a majority:
-//	          they are answered, and repeated; since when nodes have been silent
+//	loses     requests that wait for leaders, a leadership transfer or a quorum-loss check: they are
+//	          answered, and their callers retry; the times since which nodes have been unreachable
 //	mailbox   one by one
 //	blocks    on disk at its start, while it looks for unused directories
-//	receives  metadata.ImageChanged, metadata.Submitted, metadata.Spare, AwaitLeaders, Handover, Forsake,
-//	          partition.Led, partition.Deleted, sweep, Retain, group.Proposed, group.Transferred,
-//	          group.StandingDescribed, raftactor.Stopped, raftactor.Started, raftactor.Described,
-//	          raftactor.Offline (of witnesses), rebuild, clean, resubscribe, announce, doubt, balance, seat,
-//	          complete, examine, gathered, link.Up, link.Down, link.Noticed, link.Incoming, link.Returned
-//	sends     LeadersReady, Moved, Forsaken, metadata.Spared, partition.SetMembers, partition.Delete,
-//	          group.Propose (retention, expiry, Confirm), group.Transfer, group.DescribeStanding,
-//	          raftactor.Start, raftactor.Stop, raftactor.Describe (witnesses); metadata.Submit; link.Notice,
-//	          link.Call, link.Answer
+//	receives  metadata.ImageChanged, metadata.Submitted, metadata.CheckDiskReplacement, AwaitLeaders,
+//	          TransferLeadership, ForceRemove, partition.Led, partition.Deleted, sweep, Retain, group.Proposed,
+//	          group.Transferred, group.ReplicaDescribed, raftactor.Stopped, raftactor.Started,
+//	          raftactor.Described, raftactor.Offline (of witnesses), rebuild, clean, resubscribe, announce,
+//	          refreshLeaders, balance, checkWitnesses, complete, checkQuorumLoss, stateDeadline, link.Up,
+//	          link.Down, link.Noticed, link.Incoming, link.Returned
+//	sends     LeadersReady, Moved, ForceRemoved, metadata.DiskReplacementChecked, partition.SetMembers,
+//	          partition.Delete, group.Propose (retention, expiry, Confirm), group.Transfer,
+//	          group.DescribeReplica, raftactor.Start, raftactor.Stop, raftactor.Describe (witnesses);
+//	          metadata.Submit; link.Notice, link.Call, link.Answer
 //
-// The image says which replicas this node should have. The manager compares the topics of the image with its
-// table, starts missing replicas and deletes superfluous ones. A topic that is deleted and created again uses
-// the same directory name, and so does a partition that comes back to this node with another replica id; the
-// new replica waits until the old one is gone.
+// The metadata image assigns replicas to this node. The manager compares the image with its table, starts
+// missing replicas and deletes those that are no longer assigned. A topic that is deleted and recreated
+// uses the same directory name, and so does a partition that returns to this node with another replica id.
+// The new replica waits until the old one is gone.
 //
 // # Reassignment
 //
-// The image says which replicas a partition is to have (Target). Every replica passes that on to its group
-// (group.Want), and the one that leads takes the steps. New replicas start when the image lists them. Old
-// ones are deleted when the image has dropped them, which happens after the leader has told the controller
-// that the group has its new members. Before it tells, a majority of them confirms that it still leads.
+// The image has the target replicas of each partition (KIP-455). Every replica passes them to its Raft
+// group in a group.Want, and the leader makes the membership changes. New replicas start when the image
+// lists them. When the group has its target membership, the leader has a quorum confirm its leadership and
+// reports the completion to the controller. The image then drops the old replicas, and their nodes delete
+// them.
 //
-// Neither Want nor that report names the image that it comes from. So a report that is held up while the
-// same move is ordered and called off again is taken for the later one, and a leader whose image lags works
-// towards older members. Either can have voters deleted.
+// Neither group.Want nor the completion report carries an image version. So a report that is delayed while
+// the same reassignment is started and cancelled again is mistaken for the later one, and a leader whose
+// image lags works towards an older target. Either can cause voters to be deleted.
 //
-//	image                  this node                 group                     next
-//	lists a new replica    it starts, no members yet learner, then voter       the leader says: completed
-//	target without ours    it goes on serving        replaces and drops ours   the leader says: completed
-//	dropped ours           it is deleted             is without it
-//	names another group    it stops, and another     founded by what is left    the others join, as above
-//	                       one takes over its log    of the old one
+//	image                 the local replica          Raft group               next
+//	lists a new replica   starts without members     learner, then voter      the leader reports completion
+//	target without ours   keeps serving              replaces our replica     the leader reports completion
+//	has dropped ours      is deleted                 no longer has it
+//	names a new group     stops; if it is a seed,    starts with the seeds    the others join, as above
+//	                      a new one adopts its log   as initial voters
 //
-// The last row is for a group that has lost its majority for good. The node that examines such a group is one
-// that has a replica without a leader of which some members are gone, or one that is asked to do without a
-// broker (Forsake). It asks all replicas that can be reached for their state (group.Standing), decides what
-// follows (controller.Inquiry), and tells the controller:
+// # Unclean recovery
 //
-//	asker                     nodes with replicas          controller                 image
-//	groups ... ─────────────► who votes, how far the
-//	                          log reaches
-//	judges ◄──────────────────
-//	controller.Succeed ──────────────────────────────────► does it hold still? ─────► another group, founded by
-//	                                                                                   those who are named
+// The last row is a forced reconfiguration, for a partition that has permanently lost its quorum. A node
+// collects the states of the reachable replicas, chooses the most up-to-date ones as seeds (the initial
+// voters, which keep their logs), and asks the controller for a new Raft group. That is automatic if no
+// acknowledged record can be lost. Otherwise it takes a ForceRemove, which "chronik-server cluster
+// remove-node ID --force" sends. unclean_recovery.go lists the steps.
+//
+// # ISR
+//
+// The Raft leader of a partition shrinks and expands the ISR by itself, without the controller: see
+// raftactor/group/isr.go for the rules and actors/partition/isr.go for the effects. The manager receives
+// each change as partition.Led and announces it, so that every broker can answer Metadata requests.
+//
+// # Controlled shutdown
+//
+// Unlike in Kafka, the controller takes no part in a controlled shutdown. The broker
+// (actors/broker/stop.go) asks the Raft host to transfer its leaderships to other nodes
+// (raftactor/controlled_shutdown.go), and stops this manager only after that. The managers announce the new
+// leaders like any others, and their preferred leader election skips a node that is shutting down
+// (Peers.Leaving). Once the restarted node is back in the ISR, preferred leader election returns its
+// leaderships.
 //
 // # Announcements
 //
-// Nodes tell each other which partitions they lead. Changes go to every reachable node a few milliseconds
-// after they happen. The full list goes, as an exchange, to a node whose link has just come up and to one
-// that asks for it, which a node does after its start or when it has not known the leader of a partition for
-// a while. A partition that is not mentioned in an exchange is no longer led by the sender. Announcements are
-// sent as link.Notice and stay in order; numbers are uvarints in their shortest form, brokers ascend.
+// Nodes tell each other which partitions they lead, and with which ISR. Changes go to every reachable node
+// after a few milliseconds. A full sync, which lists all partitions that the sender leads, goes to a node
+// whose link has just come up or that requests one. A node requests one after its start, and when it has
+// not known the leader of a partition for a while. Announcements are sent as link.Notice and stay in order.
+// In the layouts below, numbers are uvarints in their shortest form, and lists of brokers are ascending.
 //
 //	announcement  | version 1 | flags | count (at most 4096) | changes ... |
-//	              flags: bit 0 first of an exchange, bit 1 last of it, bit 2 asks for one
-//	change        | group | epoch | 1 | brokers in sync | brokers that learn |   the sender leads
+//	              flags: bit 0 first of a full sync, bit 1 last of it, bit 2 asks for one
+//	change        | group | epoch | 1 | brokers in ISR  | learner brokers    |   the sender leads
 //	              | group | epoch | 0 |                                          it led and stepped down
 //	brokers       | count (at most 64) | ids ... |
-//	handover      | version 1 | kind 1 | group | replica |     a link.Call: transfer leadership to replica
-//	inquiry       | version 1 | kind 2 | count (at most 1000) | groups ... |       a link.Call, answered with:
-//	standings     | version 1 | count | standings ... |        of the replicas that could answer
-//	standing      | group | replica | flags | last term | last index | checkpoint | count | memberships ... |
-//	              flags: bit 0 leads, bit 1 copies, bit 2 is a witness, bit 3 is settled
-//	membership    | index | voters | voters before | learners |   each: | count (at most 64) | ids ... |
+//	transfer      | version 1 | kind 1 | group | replica |     a link.Call: transfer leadership to replica
+//	state request | version 1 | kind 2 | count (at most 1000) | groups ... |       a link.Call, answered with:
+//	response      | version 1 | count | states ... |           of the replicas that could answer
+//	state         | group | replica | flags | last term | last index | checkpoint | count | memberships ... |
+//	              flags: bit 0 leads, bit 1 is installing a snapshot, bit 2 is a witness,
+//	              bit 3 is group.ReplicaState.HasFormerLog
+//	membership    | index | voters | outgoing voters | learners |   each: | count (at most 64) | ids ... |
 //
 // # What it does not do
 //
-// It does not decide where replicas are placed, and records do not pass through it. Imported by actors/broker
-// and the request packages.
+// The manager does not place replicas, and records do not pass through it. The package is imported by
+// actors/broker and the request packages.
+//
+// This package is not part of the supported API.
 package replicamanager

@@ -12,19 +12,19 @@ import (
 
 // hosted is the state of one replica on this node.
 type hosted struct {
-	replica *partition.Replica
-	child   kit.Address // zero while an older actor of the same name is still leaving
-	want    group.Want  // intended members of its group; no voters: the founders
-	leaving bool
-	yields  bool // its data goes to the replica that replaces it
-	repairs kit.Restarts
+	replica  *partition.Replica
+	child    kit.Address // zero while an older actor of the same name is stopping
+	want     group.Want  // target membership of the group; if empty, the initial voters
+	leaving  bool
+	keepLog  bool // the log is kept for the replica that replaces this one
+	restarts kit.Restarts
 }
 
-// host brings the replicas of a topic on this node in line with the image. Replicas that are in the table
-// keep their handle, since connections and a running group use it. A replica with another id is another
-// replica: the old one is deleted with its data, and the new one gets everything from the others.
+// host creates and deletes the local replicas of a topic to match the image. Replicas that are already in
+// the table keep their handle, since connections and a running group use it. If the replica id has changed,
+// the old replica is deleted with its data, and the new one replicates the whole log from the others.
 func (a *Actor) host(c *kit.Context, topic *image.Topic) {
-	a.tendWitnesses(c, topic.ID, topic)
+	a.reconcileWitnesses(c, topic.ID, topic)
 	known := a.options.Table.TopicByID(topic.ID)
 	next := &partition.Topic{Name: topic.Name, ID: topic.ID}
 	next.Replicas = make([]*partition.Replica, len(topic.Partitions))
@@ -38,7 +38,7 @@ func (a *Actor) host(c *kit.Context, topic *image.Topic) {
 		case !mine || here && old != nil && old.Group == p.Group && old.ID == uint64(id):
 			next.Replicas[p.Index] = old
 			continue
-		case here && a.witnessStays(topic.ID, p): // until that has gone
+		case here && a.witnessStays(topic.ID, p): // no replica until the local witness has stopped
 		case here:
 			fresh := a.newReplica(c, topic, p, id, config)
 			fresh.Reopens = old != nil && old.Log() != nil && fresh.Succeeds(old)
@@ -50,25 +50,25 @@ func (a *Actor) host(c *kit.Context, topic *image.Topic) {
 	}
 	a.options.Table.Put(next)
 	reconfigure(next, config)
-	a.count(c, topic)
+	a.trackTopic(c, topic)
 	for _, replica := range gone {
 		a.retire(c, replica)
 	}
 	for i, replica := range next.Replicas {
 		if replica != nil && mine {
-			a.enroll(c, topic.Partitions[i], replica)
+			a.ensureHosted(c, topic.Partitions[i], replica)
 		}
 	}
 }
 
-// registered tells whether the image knows this node with the data directory that it has.
+// registered reports whether the image knows this node with the data directory that it has.
 func (a *Actor) registered() bool {
 	broker := a.image.Broker(a.options.NodeID)
 	return a.options.Directory == [16]byte{} || broker != nil && broker.Directory == a.options.Directory
 }
 
-// newReplica returns the handle of a new replica. If its group began with it, it knows the other founders; if
-// it comes later, it knows no other member.
+// newReplica returns the handle of a new replica. An initial voter of the group is given the list of all
+// initial voters. A replica that is added later starts without knowing any member.
 func (a *Actor) newReplica(c *kit.Context, topic *image.Topic, p image.Partition, id image.ReplicaID,
 	config *partition.Config,
 ) *partition.Replica {
@@ -76,7 +76,7 @@ func (a *Actor) newReplica(c *kit.Context, topic *image.Topic, p image.Partition
 	replica.ID = uint64(id)
 	replica.Former, replica.FirstTerm = p.Former, p.FirstTerm()
 	if id.Founder() {
-		replica.Voters, replica.Preferred = numbers(p.Founders), uint64(p.Preferred())
+		replica.Voters, replica.Preferred = raftIDs(p.Founders), uint64(p.Preferred())
 	}
 	replica.Dir = filepath.Join(a.options.Partition.LogDir, replica.Name())
 	replica.Core = a.options.Partition.Raft.Child("group-" + replica.Name())
@@ -84,8 +84,8 @@ func (a *Actor) newReplica(c *kit.Context, topic *image.Topic, p image.Partition
 	return replica
 }
 
-// byName returns the address of the current manager. The handle of a replica, and the group that sends its
-// news there, outlive this incarnation, whose own address would be dead after a rebuild.
+// byName returns an address that resolves to whichever incarnation of the manager is running. Replica
+// handles and Raft groups outlive this incarnation, whose own address is dead after a restart.
 func byName(c *kit.Context) kit.Address {
 	if parent := c.Parent(); !parent.IsZero() {
 		return parent.Child(c.Self().Name())
@@ -93,15 +93,15 @@ func byName(c *kit.Context) kit.Address {
 	return c.Self() // an actor at the top is not rebuilt
 }
 
-// enroll makes sure that a replica is hosted and that its group knows its intended members.
-func (a *Actor) enroll(c *kit.Context, p image.Partition, replica *partition.Replica) {
-	want := wanted(p)
-	if asFounded(p) && replica.Want() == nil && !lacksVoters(p, replica.Members()) {
+// ensureHosted starts the actor of a replica if necessary, and sends the Raft group its target membership.
+func (a *Actor) ensureHosted(c *kit.Context, p image.Partition, replica *partition.Replica) {
+	want := targetMembers(p)
+	if hasInitialVoters(p) && replica.Want() == nil && !lacksVoters(p, replica.Members()) {
 		want = group.Want{}
 	}
 	one := a.hosting(replica)
 	if one == nil {
-		a.start(c, &hosted{replica: replica, want: want, repairs: partitionRepairs})
+		a.start(c, &hosted{replica: replica, want: want, restarts: partitionRestarts})
 		return
 	}
 	changed := !sameWant(one.want, want)
@@ -109,7 +109,8 @@ func (a *Actor) enroll(c *kit.Context, p image.Partition, replica *partition.Rep
 		one.want = want
 		one.child.Tell(partition.SetMembers{Want: want})
 	}
-	// The members may be there already. They are if a move has begun and was called off since the last image.
+	// The group may have the target membership already, if a reassignment was started and cancelled since
+	// the last image.
 	if changed || p.Reassigning() {
 		a.maybeComplete(c, replica)
 	}
@@ -126,8 +127,8 @@ func (a *Actor) hosting(replica *partition.Replica) *hosted {
 	return nil
 }
 
-// start spawns the actor of a replica, or leaves it waiting until an older one of the same name has gone:
-// both use the same directory.
+// start spawns the actor of a replica. If an older actor of the same name still runs, the start is
+// postponed until it has stopped, because both use the same directory.
 func (a *Actor) start(c *kit.Context, one *hosted) {
 	name := childName(one.replica.Topic, one.replica.Partition)
 	if older := a.names[name]; older != nil {
@@ -142,7 +143,7 @@ func (a *Actor) start(c *kit.Context, one *hosted) {
 func (a *Actor) spawn(c *kit.Context, name string, one *hosted) {
 	one.child = c.Spawn(name, partition.Spec(one.replica, a.options.Partition))
 	if one.leaving {
-		one.child.Tell(partition.Delete{Yield: one.yields})
+		one.child.Tell(partition.Delete{Yield: one.keepLog})
 		return
 	}
 	if len(one.want.Voters) > 0 {
@@ -152,8 +153,8 @@ func (a *Actor) spawn(c *kit.Context, name string, one *hosted) {
 
 // remove deletes the replicas of a topic that is gone and takes it out of the tables at once.
 func (a *Actor) remove(c *kit.Context, id image.TopicID) {
-	a.discount(id)
-	a.tendWitnesses(c, id, nil)
+	a.untrackTopic(id)
+	a.reconcileWitnesses(c, id, nil)
 	topic := a.options.Table.TopicByID(id)
 	if topic == nil {
 		return
@@ -166,28 +167,29 @@ func (a *Actor) remove(c *kit.Context, id image.TopicID) {
 	}
 }
 
-// retire deletes a replica that does not belong here any more, except for data that another one takes over.
-// An earlier incarnation of this actor may have hosted it; then it gets an actor for the deletion.
+// retire deletes a replica that is no longer assigned to this node. Its log is kept if the replica of a new
+// Raft group adopts it. A replica hosted by an earlier incarnation of the manager gets an actor just for
+// the deletion.
 func (a *Actor) retire(c *kit.Context, replica *partition.Replica) {
 	name := childName(replica.Topic, replica.Partition)
 	next := a.options.Table.LookupID(replica.TopicID, replica.Partition)
-	yields := next != nil && next.Succeeds(replica)
+	keepLog := next != nil && next.Succeeds(replica)
 	if one := a.postponed[name]; one != nil && one.replica == replica {
 		delete(a.postponed, name)
-		if older := a.names[name]; older.yields && !yields { // its data is not taken over any more
-			older.yields = false
+		if older := a.names[name]; older.keepLog && !keepLog { // no replica will adopt its log now
+			older.keepLog = false
 			older.child.Tell(partition.Delete{})
 		}
 		return
 	}
 	one := a.names[name]
 	if one == nil {
-		a.start(c, &hosted{replica: replica, leaving: true, yields: yields, repairs: partitionRepairs})
+		a.start(c, &hosted{replica: replica, leaving: true, keepLog: keepLog, restarts: partitionRestarts})
 	} else if one.replica == replica && !one.leaving {
-		one.leaving, one.yields = true, yields
-		one.child.Tell(partition.Delete{Yield: yields})
+		one.leaving, one.keepLog = true, keepLog
+		one.child.Tell(partition.Delete{Yield: keepLog})
 	}
-	a.resigned(c, replica)
+	a.withdrawLeadership(c, replica)
 }
 
 // configure publishes the effective configuration of a topic to its replicas.
@@ -205,8 +207,8 @@ func reconfigure(topic *partition.Topic, config *partition.Config) {
 	}
 }
 
-// onTerminated makes room for a replica that waited for the name, repairs a child that failed, or
-// subscribes again when the metadata actor was rebuilt.
+// onTerminated starts a replica that waited for the name of the stopped child, restarts a child that
+// failed, or subscribes again if the metadata actor has stopped.
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	if m.Who.Equal(a.options.Metadata) {
 		c.After(resubscribeAfter, resubscribe{})
@@ -229,15 +231,15 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 		return
 	}
 	if !one.leaving {
-		a.repair(c, one)
+		a.restart(c, one)
 	} else if topic := a.image.TopicByID(one.replica.TopicID); topic != nil {
-		a.tendWitnesses(c, topic.ID, topic)
+		a.reconcileWitnesses(c, topic.ID, topic)
 	}
 }
 
-// repair builds the actor of a replica again; the group has gone on without it.
-func (a *Actor) repair(c *kit.Context, one *hosted) {
-	wait, ok := one.repairs.Failed(c.Now())
+// restart schedules the restart of a replica's failed actor. The Raft group keeps running meanwhile.
+func (a *Actor) restart(c *kit.Context, one *hosted) {
+	wait, ok := one.restarts.Failed(c.Now())
 	if !ok {
 		c.Log().Error().Str("topic", one.replica.Topic).Int32("partition", one.replica.Partition).
 			Msg("replica keeps failing and is given up; fetches no longer wait for it")
@@ -247,7 +249,8 @@ func (a *Actor) repair(c *kit.Context, one *hosted) {
 	c.After(wait, rebuild{one})
 }
 
-// onRebuild spawns a repaired replica after its wait, or finishes a deletion that came meanwhile.
+// onRebuild respawns the actor of a replica after its backoff. If the replica was deleted meanwhile, the
+// new actor completes the deletion.
 func (a *Actor) onRebuild(c *kit.Context, m rebuild) {
 	name := childName(m.one.replica.Topic, m.one.replica.Partition)
 	if a.names[name] == m.one {
@@ -255,7 +258,7 @@ func (a *Actor) onRebuild(c *kit.Context, m rebuild) {
 	}
 }
 
-// onDeleted reports what could not be removed; the actor of the replica stops by itself.
+// onDeleted logs a failure to remove a replica's files. The actor of the replica stops by itself.
 func (a *Actor) onDeleted(c *kit.Context, m partition.Deleted) {
 	if m.Err != nil {
 		c.Log().Warn().Err(m.Err).Str("topic", m.Replica.Topic).Int32("partition", m.Replica.Partition).
@@ -263,9 +266,9 @@ func (a *Actor) onDeleted(c *kit.Context, m partition.Deleted) {
 	}
 }
 
-// partitionRepairs paces the repair of a replica's actor.
-var partitionRepairs = kit.Restarts{
-	Limit: 5, Within: repairWindow, Min: repairLeast, Max: repairMost,
+// partitionRestarts is the restart backoff of a replica's actor.
+var partitionRestarts = kit.Restarts{
+	Limit: 5, Within: restartWindow, Min: restartMin, Max: restartMax,
 }
 
 func childName(topic string, index int32) string { return fmt.Sprintf("partition-%s-%d", topic, index) }

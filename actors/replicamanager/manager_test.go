@@ -37,15 +37,15 @@ func TestNothingFollowsFromAnImageThatMayMissSomething(t *testing.T) {
 	}
 }
 
-func TestFoundersKnowEachOtherAndNewcomersNobody(t *testing.T) {
+func TestInitialVotersKnowEachOtherAndNewcomersNobody(t *testing.T) {
 	w := newWorld(t)
 	w.begin(true)
 	w.change(topicOf("a", topic(1), 1, 2, 3), topicOf("b", topic(2), 2, 3, 4))
 	p := w.partition(topic(1))
 	spec := w.raft.specs[p.Group]
-	if spec.Replica != uint64(p.Replicas[0]) || !slices.Equal(spec.Voters, numbers(p.Replicas)) ||
+	if spec.Replica != uint64(p.Replicas[0]) || !slices.Equal(spec.Voters, raftIDs(p.Replicas)) ||
 		spec.Preferred != uint64(p.Replicas[0]) {
-		t.Fatalf("got %+v, want a founder", spec)
+		t.Fatalf("got %+v, want an initial voter", spec)
 	}
 	if len(w.raft.specs) != 1 {
 		t.Fatalf("%d groups run, want that of topic a", len(w.raft.specs))
@@ -60,7 +60,7 @@ func TestFoundersKnowEachOtherAndNewcomersNobody(t *testing.T) {
 		t.Fatalf("got %+v, want a replica that joins", spec)
 	}
 	want, _ := last[group.Want](w, "b-0")
-	if !slices.Equal(want.Voters, numbers(p.Target())) || want.Preferred != uint64(p.Preferred()) {
+	if !slices.Equal(want.Voters, raftIDs(p.Target())) || want.Preferred != uint64(p.Preferred()) {
 		t.Fatalf("the group is told %+v, want %v", want, p.Target())
 	}
 }
@@ -72,7 +72,7 @@ func TestReplicaGoesWhenTheImageHasDroppedIt(t *testing.T) {
 	p := w.partition(topic(1))
 	w.change(reassign(topic(1), 2, 3))
 	want, _ := last[group.Want](w, "a-0")
-	if !slices.Equal(want.Voters, numbers(w.partition(topic(1)).Target())) {
+	if !slices.Equal(want.Voters, raftIDs(w.partition(topic(1)).Target())) {
 		t.Fatalf("got %+v", want)
 	}
 	if len(w.raft.removed) != 0 || w.table.Lookup("a", 0) == nil {
@@ -156,7 +156,7 @@ func TestLeadersThatWereNotHeardOfAreAskedFor(t *testing.T) {
 	w.announced(2)
 	asked := 0
 	for range 40 {
-		w.clock.Advance(doubtLeast)
+		w.clock.Advance(refreshMin)
 		for _, a := range w.announced(2) {
 			if !a.ask {
 				t.Fatalf("got %+v, want a question", a)
@@ -170,20 +170,20 @@ func TestLeadersThatWereNotHeardOfAreAskedFor(t *testing.T) {
 	id := w.partition(topic(1)).Group
 	leads := []leadershipChange{{group: id, epoch: 4, leads: true, inSync: []int32{2}}}
 	w.hear(2, announcement{first: true, last: true, changes: leads})
-	w.clock.Advance(doubtMost)
+	w.clock.Advance(refreshMax)
 	w.announced(2)
-	w.clock.Advance(10 * doubtMost)
+	w.clock.Advance(10 * refreshMax)
 	if got := w.announced(2); len(got) != 0 {
 		t.Errorf("got %+v though every partition has a leader", got)
 	}
 	w.hear(2, announcement{ask: true})
 	got := w.announced(2)
 	if len(got) != 1 || !got[0].first || !got[0].last || len(got[0].changes) != 1 {
-		t.Errorf("a question was answered by %+v, want an exchange", got)
+		t.Errorf("a question was answered by %+v, want a full sync", got)
 	}
 }
 
-func TestExchangeTakesBackWhatItDoesNotMention(t *testing.T) {
+func TestFullSyncWithdrawsWhatItDoesNotList(t *testing.T) {
 	w := newWorld(t)
 	w.begin(true)
 	w.change(topicOf("a", topic(1), 2), topicOf("b", topic(2), 2), topicOf("c", topic(3), 3))
@@ -195,7 +195,7 @@ func TestExchangeTakesBackWhatItDoesNotMention(t *testing.T) {
 	w.hear(3, announcement{changes: []leadershipChange{leads(c)}})
 	w.hear(2, announcement{first: true, changes: []leadershipChange{leads(b)}})
 	if w.leaders.Of(a).Node != 2 {
-		t.Fatal("taken back before the exchange was over")
+		t.Fatal("taken back before the full sync was over")
 	}
 	w.hear(2, announcement{last: true})
 	for id, want := range map[wal.GroupID]int32{a: partition.NoLeader, b: 2, c: 3} {
@@ -215,22 +215,22 @@ func TestLeadersOnOtherNodesAreWaitedFor(t *testing.T) {
 	w.change(topicOf("a", topic(1), 2))
 	id := w.partition(topic(1)).Group
 	wait := func(token uint64) {
-		w.manager.Tell(AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: w.asker.Address, Token: token})
+		w.manager.Tell(AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: w.caller.Address, Token: token})
 	}
 	wait(1)
-	w.asker.ExpectNone(t)
+	w.caller.ExpectNone(t)
 	w.down[2] = true
 	w.hear(2, announcement{changes: []leadershipChange{{group: id, epoch: 4, leads: true, inSync: []int32{2}}}})
-	w.asker.ExpectNone(t)
+	w.caller.ExpectNone(t)
 	delete(w.down, 2)
 	w.manager.Tell(link.Up{Node: 2})
-	if got := kittest.Expect[LeadersReady](t, w.asker, time.Second); got.Token != 1 {
+	if got := kittest.Expect[LeadersReady](t, w.caller, time.Second); got.Token != 1 {
 		t.Fatalf("got %+v", got)
 	}
 	w.down[2] = true
 	w.manager.Tell(link.Down{Node: 2, Err: errors.New("gone")})
 	wait(2)
-	w.asker.ExpectNone(t)
+	w.caller.ExpectNone(t)
 }
 
 // Who waits for leaders may know an older image than the manager, or a newer one: a topic that is gone has no
@@ -238,12 +238,12 @@ func TestLeadersOnOtherNodesAreWaitedFor(t *testing.T) {
 func TestTopicsThatAreGoneAreNotWaitedForAndThoseToComeAre(t *testing.T) {
 	w := newWorld(t)
 	wait := func(token uint64, id image.TopicID, last wal.GroupID) {
-		ask := AwaitLeaders{Topics: []image.TopicID{id}, Last: last, ReplyTo: w.asker.Address, Token: token}
+		ask := AwaitLeaders{Topics: []image.TopicID{id}, Last: last, ReplyTo: w.caller.Address, Token: token}
 		w.manager.Tell(ask)
 	}
 	answered := func(token uint64, why string) {
 		t.Helper()
-		if got := kittest.Expect[LeadersReady](t, w.asker, time.Second); got.Token != token {
+		if got := kittest.Expect[LeadersReady](t, w.caller, time.Second); got.Token != token {
 			t.Errorf("got %+v, want the answer to %d: %s", got, token, why)
 		}
 	}
@@ -251,7 +251,7 @@ func TestTopicsThatAreGoneAreNotWaitedForAndThoseToComeAre(t *testing.T) {
 	wait(1, topic(1), first)
 	w.apply(topicOf("a", topic(1), 2))
 	w.apply(remove(topic(1)))
-	w.asker.ExpectNone(t)
+	w.caller.ExpectNone(t)
 	w.begin(true)
 	answered(1, "the first image is of after its end")
 	wait(2, topic(1), first)
@@ -261,7 +261,7 @@ func TestTopicsThatAreGoneAreNotWaitedForAndThoseToComeAre(t *testing.T) {
 	wait(4, topic(3), next+1)
 	w.change(topicOf("b", topic(2), 2), topicOf("c", topic(3), 2), remove(topic(3)))
 	answered(4, "it came and went with one image")
-	w.asker.ExpectNone(t)
+	w.caller.ExpectNone(t)
 	w.hear(2, announcement{changes: []leadershipChange{{group: next, epoch: 4, leads: true, inSync: []int32{2}}}})
 	answered(3, "it has a leader now")
 }
@@ -274,8 +274,8 @@ func TestAnnouncementsNeedNoImage(t *testing.T) {
 	w.hear(2, announcement{changes: []leadershipChange{{group: id, epoch: 4, leads: true, inSync: []int32{2}}}})
 	w.clock.Advance(DefaultBalanceInterval)
 	w.change(topicOf("a", topic(1), 2))
-	w.manager.Tell(AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: w.asker.Address, Token: 1})
-	kittest.Expect[LeadersReady](t, w.asker, time.Second)
+	w.manager.Tell(AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: w.caller.Address, Token: 1})
+	kittest.Expect[LeadersReady](t, w.caller, time.Second)
 	w.remove(topic(1))
 	if w.leaders.Of(id).Node != partition.NoLeader {
 		t.Error("the leader of a partition that is gone is known")
@@ -323,14 +323,14 @@ func TestReassignmentIsCompleteOnlyWithExactlyItsMembers(t *testing.T) {
 		m    group.MembersChanged
 		want bool
 	}{
-		"as wanted":         {p, leads, group.MembersChanged{Term: 5, Voters: numbers(p.Target())}, true},
-		"one has not left":  {p, leads, group.MembersChanged{Term: 5, Voters: numbers(p.Replicas)}, false},
-		"one has not come":  {p, leads, group.MembersChanged{Term: 5, Voters: numbers(p.Target()[:1])}, false},
-		"between two":       {p, leads, group.MembersChanged{Term: 5, Voters: numbers(p.Target()), Changing: true}, false},
-		"of another term":   {p, leads, group.MembersChanged{Term: 4, Voters: numbers(p.Target())}, false},
-		"one still learns":  {p, leads, group.MembersChanged{Term: 5, Voters: numbers(p.Target()), Learners: []uint64{9}}, false},
-		"does not lead":     {p, partition.Leadership{Node: 2, Epoch: 5}, group.MembersChanged{Term: 5, Voters: numbers(p.Target())}, false},
-		"nothing to change": {image.Partition{Replicas: p.Target()}, leads, group.MembersChanged{Term: 5, Voters: numbers(p.Target())}, false},
+		"as wanted":         {p, leads, group.MembersChanged{Term: 5, Voters: raftIDs(p.Target())}, true},
+		"one has not left":  {p, leads, group.MembersChanged{Term: 5, Voters: raftIDs(p.Replicas)}, false},
+		"one has not come":  {p, leads, group.MembersChanged{Term: 5, Voters: raftIDs(p.Target()[:1])}, false},
+		"between two":       {p, leads, group.MembersChanged{Term: 5, Voters: raftIDs(p.Target()), Changing: true}, false},
+		"of another term":   {p, leads, group.MembersChanged{Term: 4, Voters: raftIDs(p.Target())}, false},
+		"one still learns":  {p, leads, group.MembersChanged{Term: 5, Voters: raftIDs(p.Target()), Learners: []uint64{9}}, false},
+		"does not lead":     {p, partition.Leadership{Node: 2, Epoch: 5}, group.MembersChanged{Term: 5, Voters: raftIDs(p.Target())}, false},
+		"nothing to change": {image.Partition{Replicas: p.Target()}, leads, group.MembersChanged{Term: 5, Voters: raftIDs(p.Target())}, false},
 	} {
 		if got := reassigned(test.p, &test.l, &test.m); got != test.want {
 			t.Errorf("%s: got %v", name, got)
@@ -366,14 +366,14 @@ func TestLeadershipGoesBackToThePreferredReplica(t *testing.T) {
 	delete(w.leaving, 2)
 	w.clock.Advance(DefaultBalanceInterval)
 	if got, told := last[group.Transfer](w, "a-0"); !told || got.To != uint64(p.Preferred()) {
-		t.Fatalf("got %+v, want a handover to %v", got, p.Preferred())
+		t.Fatalf("got %+v, want a leadership transfer to %v", got, p.Preferred())
 	}
 	if got, told := last[group.Transfer](w, "b-0"); told {
 		t.Fatalf("got %+v from the preferred replica", got)
 	}
 }
 
-func TestHandoversGoToWhoeverLeads(t *testing.T) {
+func TestTransfersGoToTheLeader(t *testing.T) {
 	w := newWorld(t)
 	w.begin(true)
 	w.change(topicOf("a", topic(1), 1, 2))
@@ -381,12 +381,12 @@ func TestHandoversGoToWhoeverLeads(t *testing.T) {
 	mine, _ := p.ReplicaOn(self)
 	ask := func(token uint64) {
 		w.manager.Tell(Handover{
-			Group: p.Group, To: 77, Timeout: time.Second, ReplyTo: w.asker.Address, Token: token,
+			Group: p.Group, To: 77, Timeout: time.Second, ReplyTo: w.caller.Address, Token: token,
 		})
 	}
 	answer := func(token uint64, want error) {
 		t.Helper()
-		got := kittest.Expect[group.Transferred](t, w.asker, time.Second)
+		got := kittest.Expect[group.Transferred](t, w.caller, time.Second)
 		if got.Token != token || !errors.Is(got.Err, want) || (got.Err == nil) != (want == nil) {
 			t.Fatalf("got %+v, want token %d and %v", got, token, want)
 		}
@@ -399,12 +399,12 @@ func TestHandoversGoToWhoeverLeads(t *testing.T) {
 	transfer.ReplyTo.Tell(group.Transferred{Token: transfer.Token, Err: group.ErrNoTransfer})
 	answer(2, group.ErrNoTransfer)
 	transfer.ReplyTo.Tell(group.Transferred{Token: transfer.Token}) // a second answer finds nobody
-	w.asker.ExpectNone(t)
+	w.caller.ExpectNone(t)
 
 	w.hear(2, announcement{changes: []leadershipChange{{group: p.Group, epoch: 6, leads: true, inSync: []int32{2}}}})
 	ask(3)
 	call := kittest.Expect[link.Call](t, w.links[2], time.Second)
-	if got, err := decodeHandover(call.Body); err != nil || got != (handover{p.Group, 77}) || call.Timeout != time.Second {
+	if got, err := decodeTransferRequest(call.Body); err != nil || got != (transferRequest{p.Group, 77}) || call.Timeout != time.Second {
 		t.Fatalf("got %+v, %v", got, err)
 	}
 	call.ReplyTo.Tell(link.Returned{Token: call.Token, Err: link.ErrTimeout})
@@ -414,34 +414,34 @@ func TestHandoversGoToWhoeverLeads(t *testing.T) {
 	answer(4, group.ErrNotLeader{})
 }
 
-func TestHandoversOfOtherNodesAreServed(t *testing.T) {
+func TestTransfersOfOtherNodesAreServed(t *testing.T) {
 	w := newWorld(t)
 	w.begin(true)
 	w.change(topicOf("a", topic(1), 1, 2))
 	p := w.partition(topic(1))
 	ask := func(token uint64, body []byte) {
-		w.manager.Tell(link.Incoming{From: 2, Service: link.ServiceLeaders, Body: body, ReplyTo: w.asker.Address, Token: token})
+		w.manager.Tell(link.Incoming{From: 2, Service: link.ServiceLeaders, Body: body, ReplyTo: w.caller.Address, Token: token})
 	}
 	ask(1, []byte{2})
-	if got := kittest.Expect[link.Answer](t, w.asker, time.Second); got.Token != 1 || got.Err == nil {
+	if got := kittest.Expect[link.Answer](t, w.caller, time.Second); got.Token != 1 || got.Err == nil {
 		t.Fatalf("got %+v to what cannot be read", got)
 	}
-	ask(2, handover{p.Group + 50, 77}.encode())
-	if got := kittest.Expect[link.Answer](t, w.asker, time.Second); got.Token != 2 || got.Err == nil {
+	ask(2, transferRequest{p.Group + 50, 77}.encode())
+	if got := kittest.Expect[link.Answer](t, w.caller, time.Second); got.Token != 2 || got.Err == nil {
 		t.Fatalf("got %+v about a group that is not here", got)
 	}
-	ask(3, handover{p.Group, 77}.encode())
+	ask(3, transferRequest{p.Group, 77}.encode())
 	transfer, _ := last[group.Transfer](w, "a-0")
 	if transfer.To != 77 {
 		t.Fatalf("got %+v", transfer)
 	}
 	transfer.ReplyTo.Tell(group.Transferred{Token: transfer.Token})
-	if got := kittest.Expect[link.Answer](t, w.asker, time.Second); got.Token != 3 || got.Err != nil {
+	if got := kittest.Expect[link.Answer](t, w.caller, time.Second); got.Token != 3 || got.Err != nil {
 		t.Fatalf("got %+v", got)
 	}
 }
 
-// Whoever waits for leaders or for a handover hears of it when the manager goes, and does not have to wait
+// Whoever waits for leaders or for a leadership transfer hears of it when the manager goes, and does not have to wait
 // for his own deadline.
 func TestWhoWaitsIsAnsweredWhenTheManagerGoes(t *testing.T) {
 	w := newWorld(t)
@@ -451,31 +451,31 @@ func TestWhoWaitsIsAnsweredWhenTheManagerGoes(t *testing.T) {
 	mine, _ := w.partition(topic(1)).ReplicaOn(self)
 	id := w.partition(topic(1)).Group
 	w.lead(topic(1), mine, 5, false)
-	w.manager.Tell(AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: w.asker.Address, Token: 7})
-	w.manager.Tell(Handover{Group: id, To: 2, ReplyTo: w.asker.Address, Token: 8})
-	w.manager.Tell(link.Incoming{From: 2, Body: handover{id, 2}.encode(), ReplyTo: peer.Address, Token: 9})
-	w.asker.ExpectNone(t)
+	w.manager.Tell(AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: w.caller.Address, Token: 7})
+	w.manager.Tell(Handover{Group: id, To: 2, ReplyTo: w.caller.Address, Token: 8})
+	w.manager.Tell(link.Incoming{From: 2, Body: transferRequest{id, 2}.encode(), ReplyTo: peer.Address, Token: 9})
+	w.caller.ExpectNone(t)
 	w.system.Stop(w.manager)
-	if got := kittest.Expect[LeadersReady](t, w.asker, time.Second); got.Token != 7 {
+	if got := kittest.Expect[LeadersReady](t, w.caller, time.Second); got.Token != 7 {
 		t.Errorf("got %+v", got)
 	}
-	if got := kittest.Expect[group.Transferred](t, w.asker, time.Second); got.Token != 8 ||
+	if got := kittest.Expect[group.Transferred](t, w.caller, time.Second); got.Token != 8 ||
 		!errors.Is(got.Err, kit.ErrStopped) {
 		t.Errorf("got %+v, want that the manager has stopped", got)
 	}
 	if got := kittest.Expect[link.Answer](t, peer, time.Second); got.Token != 9 || got.Err == nil {
 		t.Errorf("got %+v, want that the manager has stopped", got)
 	}
-	w.asker.ExpectNone(t)
+	w.caller.ExpectNone(t)
 }
 
 // The message at which an actor fails is refused already: it is not answered once more.
 func TestWhoseMessageFailedIsNotAnsweredTwice(t *testing.T) {
 	system, _ := kittest.NewInline(t)
-	probe := kittest.NewProbe(system, "asker")
+	probe := kittest.NewProbe(system, "caller")
 	first := AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: probe.Address, Token: 1}
 	second := AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: probe.Address, Token: 2}
-	var a awaiting
+	var a leaderWaiters
 	a.topicAdded(topic(1), 1)
 	a.add(first)
 	a.add(second)
@@ -484,9 +484,9 @@ func TestWhoseMessageFailedIsNotAnsweredTwice(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 	probe.ExpectNone(t)
-	var q questions
+	var q pendingTransfers
 	for token := range uint64(2) {
-		q.add(question{group: 5, replyTo: probe.Address, token: token})
+		q.add(pendingTransfer{group: 5, replyTo: probe.Address, token: token})
 	}
 	q.stop(Handover{Group: 5, ReplyTo: probe.Address, Token: 1})
 	if got := kittest.Expect[group.Transferred](t, probe, time.Second); got.Token != 0 {
@@ -519,12 +519,12 @@ func TestNewsOfGroupsReachTheRebuiltManager(t *testing.T) {
 	if l := w.leaders.Of(replica.Group); l.Node != self || l.Epoch != 7 || !l.Ready {
 		t.Errorf("got %+v, want this node in epoch 7", l)
 	}
-	replica.Waiters.Tell(partition.Wait{Offset: 1 << 40, ReplyTo: w.asker.Address})
-	w.asker.ExpectNone(t) // somebody keeps it
+	replica.Waiters.Tell(partition.Wait{Offset: 1 << 40, ReplyTo: w.caller.Address})
+	w.caller.ExpectNone(t) // somebody keeps it
 }
 
-// TestFounderTakesOverTheLogOfTheFormerGroup: the others of the group are lost, and with them its majority.
-func TestFounderTakesOverTheLogOfTheFormerGroup(t *testing.T) {
+// TestSeedAdoptsTheLogOfTheFormerGroup: the others of the group are lost, and with them its majority.
+func TestSeedAdoptsTheLogOfTheFormerGroup(t *testing.T) {
 	w := newWorld(t)
 	w.begin(true)
 	w.change(topicOf("a", topic(1), 1, 2))
@@ -535,7 +535,7 @@ func TestFounderTakesOverTheLogOfTheFormerGroup(t *testing.T) {
 	spec := w.raft.specs[after.Group]
 	if !slices.Equal(spec.Voters, []uint64{uint64(after.Replicas[0])}) || !slices.Equal(spec.Former, after.Former) ||
 		spec.Term != after.FirstTerm() {
-		t.Fatalf("got %+v, want the founder of another group", spec)
+		t.Fatalf("got %+v, want the initial voter of another group", spec)
 	}
 	if _, runs := w.raft.specs[before.Group]; runs || len(w.raft.removed) != 0 {
 		t.Fatalf("the former group runs: %t; removed: %v, want its log kept", runs, w.raft.removed)
@@ -543,9 +543,9 @@ func TestFounderTakesOverTheLogOfTheFormerGroup(t *testing.T) {
 	if l := w.leaders.Of(before.Group); l.Node != partition.NoLeader {
 		t.Errorf("node %d leads a group that is gone", l.Node)
 	}
-	w.asker.All()
-	w.manager.Tell(AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: w.asker.Address, Token: 1})
-	w.asker.ExpectNone(t)
+	w.caller.All()
+	w.manager.Tell(AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: w.caller.Address, Token: 1})
+	w.caller.ExpectNone(t)
 	w.lead(topic(1), after.Replicas[0], after.FirstTerm()+1, true)
-	kittest.Expect[LeadersReady](t, w.asker, time.Second)
+	kittest.Expect[LeadersReady](t, w.caller, time.Second)
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// AwaitLeaders asks for one LeadersReady as soon as every partition of the topics has a ready leader.
-// The asker owns the deadline. A topic that is deleted meanwhile no longer counts. One that the manager does
-// not know is to come, unless the manager has an image in which the group Last was there: then it has come
-// and gone.
+// AwaitLeaders asks for one LeadersReady as soon as every partition of the topics has a ready leader. The
+// caller enforces its own deadline. A topic that is deleted meanwhile no longer counts. The manager waits
+// for a topic that it does not know, unless its image has already allocated the group Last, which means
+// that the topic was created and deleted.
 type AwaitLeaders struct {
 	Topics  []image.TopicID
 	Last    wal.GroupID // the newest group of these topics, or a newer one
@@ -21,7 +21,8 @@ type AwaitLeaders struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable: the asker is told at once and reports what it finds.
+// Refuse implements kit.Refusable. It sends LeadersReady at once, and the caller reports the leaders it
+// finds.
 func (a AwaitLeaders) Refuse(error) { a.ReplyTo.Tell(LeadersReady{Token: a.Token}) }
 
 // LeadersReady answers AwaitLeaders.
@@ -29,11 +30,11 @@ type LeadersReady struct {
 	Token uint64
 }
 
-// Handover asks to transfer the leadership of a group to a voting replica, wherever the group is led now.
-// Answered with group.Transferred.
+// TransferLeadership asks to transfer the leadership of a Raft group to a voter, whichever node leads the
+// group now. It is answered with group.Transferred.
 type Handover struct {
 	Group   wal.GroupID
-	To      uint64 // the replica
+	To      uint64 // Raft id of the new leader
 	Timeout time.Duration
 	ReplyTo kit.Address
 	Token   uint64
@@ -44,11 +45,13 @@ func (h Handover) Refuse(err error) {
 	h.ReplyTo.Tell(group.Transferred{Group: h.Group, Token: h.Token, Err: err})
 }
 
-// Forsake gives up a broker that is to leave and does not answer. The members of the groups that it has
-// replicas of are asked for their state. Groups with a majority go on by themselves. Of the others, those
-// that lose nothing get another group at once; the rest wait for the broker until it has been silent for
-// Silence, and then go on with the remaining data. A broker that answers keeps everything. Answered with
-// Forsaken; the request can be repeated until the broker has no replicas.
+// ForceRemove force-removes a dead broker from its partitions, by unclean recovery where necessary. The
+// manager collects the replica states of every Raft group that has a replica or witness on the broker.
+// Groups that still have a quorum need no help. A partition without a quorum gets a new group at once if no
+// acknowledged record is lost. Otherwise it waits until the broker has been unreachable for Silence, and
+// then continues with the remaining data. A broker that is reachable keeps its replicas.
+//
+// The request is answered with ForceRemoved, and can be repeated until the broker has no replicas.
 type Forsake struct {
 	Broker  int32
 	Silence time.Duration
@@ -59,19 +62,19 @@ type Forsake struct {
 // Refuse implements kit.Refusable.
 func (f Forsake) Refuse(err error) { f.ReplyTo.Tell(Forsaken{Token: f.Token, Err: err}) }
 
-// Forsaken answers Forsake.
+// ForceRemoved answers ForceRemove.
 type Forsaken struct {
 	Token     uint64
-	Silent    time.Duration     // for how long the broker has not answered; 0: it does
-	Refounded []image.Refounded // partitions that got another group just now
+	Silent    time.Duration     // how long the broker has been unreachable; 0 if reachable
+	Refounded []image.Refounded // partitions that this request gave a new Raft group
 	Waiting   []Waiting
-	Err       error // of the last change that could not be made
+	Err       error // the last error from the controller
 }
 
 // IsReply implements kit.Reply.
 func (Forsaken) IsReply() {}
 
-// Waiting is a partition that cannot go on before some brokers have answered.
+// BlockedPartition is a partition that cannot recover until the brokers in For have responded.
 type Waiting struct {
 	Topic     string
 	Partition int32
@@ -84,28 +87,28 @@ type Retain struct{}
 // sweep is the manager's own tick for retention.
 type sweep struct{}
 
-// rebuild is the end of the wait before a failed child is built again.
+// rebuild is the timer message that restarts a failed child after its backoff.
 type rebuild struct{ one *hosted }
 
-// announce is the end of the pause in which news for other nodes gather.
+// announce is the timer message that sends the batched leadership changes to the other nodes.
 type announce struct{}
 
-// doubt looks whether partitions are still without a leader.
-type doubt struct{}
+// refreshLeaders is the timer message that requests full syncs if partitions are still leaderless.
+type refreshLeaders struct{}
 
-// balance is the manager's own tick for preferred leaders.
+// balance is the tick for preferred leader election.
 type balance struct{}
 
-// complete is the end of the wait before the end of a reassignment is told again.
+// complete is the timer message that retries reporting a completed reassignment.
 type complete struct{ group wal.GroupID }
 
-// examine looks at the partitions without leaders some of whose members may be gone.
-type examine struct{}
+// checkQuorumLoss is the timer message that starts a quorum-loss check of the leaderless partitions.
+type checkQuorumLoss struct{}
 
-// gathered is the deadline for the answers of replicas.
-type gathered struct{ number uint64 }
+// stateDeadline is the timer message that ends a stateQuery whose replicas have not all responded.
+type stateDeadline struct{ number uint64 }
 
-// resubscribe is the end of the wait for a new metadata actor.
+// resubscribe is the timer message that subscribes to a restarted metadata actor.
 type resubscribe struct{}
 
 // Moved tells Options.Moved that a partition is led by another node, in another epoch, or is ready now.

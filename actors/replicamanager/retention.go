@@ -6,11 +6,10 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// onRetain proposes a new log start for every replica that leads and has more data than its retention allows.
-// It also makes those that know producers forget the ones that were silent for too long
-// (producer.id.expiration.ms). Followers do the same when the proposal commits, so replicas never differ in
-// their data. A check costs a few loads per replica, and no message if there is nothing to remove and no
-// producer.
+// onRetain proposes a new log start offset for every local leader that has more data than its retention
+// allows. It also proposes to expire idle producers (producer.id.expiration.ms). Followers apply both when
+// the proposals commit, so replicas never differ in their data. The check costs a few atomic loads per
+// replica, and sends no message if there is nothing to delete and no producer state.
 func (a *Actor) onRetain(c *kit.Context) {
 	now := c.Now().UnixMilli()
 	silent := now - a.options.ProducerExpiration().Milliseconds()
@@ -22,7 +21,8 @@ func (a *Actor) onRetain(c *kit.Context) {
 	})
 }
 
-// retain looks at one replica. Producers that were silent since a time are forgotten.
+// retain applies retention to one replica, and expires the producers that have been idle since the time
+// silent. Both times are Unix milliseconds.
 func (a *Actor) retain(c *kit.Context, replica *partition.Replica, now, silent int64) {
 	if replica == nil || !replica.Leadership().Ready {
 		return
@@ -43,7 +43,7 @@ func (a *Actor) retain(c *kit.Context, replica *partition.Replica, now, silent i
 	replica.Core.Tell(group.Propose{Request: partition.DeleteRecords{Offset: start}, ReplyTo: c.Self()})
 }
 
-// onRetained notes a refusal; the next sweep looks again.
+// onRetained logs a rejected proposal. The next sweep retries it.
 func (a *Actor) onRetained(c *kit.Context, m group.Proposed) {
 	if m.Err != nil {
 		c.Log().Debug().Err(m.Err).Msg("retention could not advance the log start or expire producers")

@@ -19,14 +19,16 @@ type stray struct {
 	id  image.TopicID
 }
 
-// clearStrays deals with directories of partitions that do not belong here. Those of topics that were deleted
-// while this node was down, and of partitions that went to other nodes, are removed. What this node does not
-// know at all is set aside: it may be the node that has forgotten, and the records may be the last there are.
-// It runs once per process, when the image has everything of the metadata log, and only touches a directory
-// whose partition.metadata names its topic: anything else is not ours.
+// clearStrays cleans up stray partition directories. It removes those of topics that were deleted, and of
+// partitions that were reassigned, while this node was down. The directory of an unknown topic is only
+// renamed: the node's metadata may be what is wrong, and the directory may hold the last copy of the
+// records.
+//
+// It runs once per process, when the image has caught up with the metadata log. It touches only directories
+// whose partition.metadata file names a topic id, since any other directory is not ours.
 func (a *Actor) clearStrays(c *kit.Context) {
 	if a.image.ClusterID() == "" {
-		return // without a cluster the image has no topicss
+		return // without a cluster the image has no topics
 	}
 	a.forgetGroups()
 	options := a.options.Partition
@@ -60,7 +62,7 @@ func (a *Actor) clearStrays(c *kit.Context) {
 	}
 }
 
-// forgetGroups removes groups from the write-ahead log whose topics were deleted, or whose partitions went to
+// forgetGroups removes groups from the WAL whose topics were deleted, or whose partitions went to
 // other nodes, while this node was down. Otherwise their entries would keep old files of the log for ever.
 func (a *Actor) forgetGroups() {
 	if !a.registered() {
@@ -85,8 +87,8 @@ func (a *Actor) forgetGroups() {
 	}
 }
 
-// forgetStray has the write-ahead log forget the group of a partition that went to other nodes, before its
-// directory goes: should this node get a replica of it again, that one begins with nothing.
+// forgetStray removes the group of a reassigned partition from the WAL before its directory is deleted, so
+// that a later replica of the partition on this node starts empty.
 func (a *Actor) forgetStray(c *kit.Context, topic *image.Topic, index int32, one stray) {
 	p, exists := topic.Partition(index)
 	_, here := p.ReplicaOn(a.options.NodeID)
@@ -104,7 +106,7 @@ func (a *Actor) forgetStray(c *kit.Context, topic *image.Topic, index int32, one
 	a.options.Partition.Raft.Tell(raftactor.Stop{Group: p.Group, Remove: true, ReplyTo: c.Self()})
 }
 
-// onStrayForgotten removes the directory of a group that the write-ahead log has forgotten. If the partition
+// onStrayForgotten removes the directory of a group that the WAL has forgotten. If the partition
 // came back to this node meanwhile, its new replica has the directory now.
 func (a *Actor) onStrayForgotten(c *kit.Context, m raftactor.Stopped) {
 	one, asked := a.strays[m.Group]

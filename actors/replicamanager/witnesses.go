@@ -28,52 +28,52 @@ import (
 // first of them asks the controller for the missing ones.
 
 const (
-	// seatAfter collects changes before topics are checked for missing witnesses.
-	seatAfter = 100 * time.Millisecond
-	// seatTime is how long the controller has to answer.
-	seatTime = 5 * time.Second
-	// replaceAfter is the pause between two replacements of witnesses of a group that have failed.
+	// witnessCheckDelay batches changes before topics are checked for missing witnesses.
+	witnessCheckDelay = 100 * time.Millisecond
+	// assignTimeout is how long the controller has to answer.
+	assignTimeout = 5 * time.Second
+	// replaceAfter is the least time between two replacements of a group's failed witness.
 	replaceAfter = 10 * time.Minute
-	// seatToken marks the answers to questions of this file.
-	seatToken = 1 << 62
+	// witnessToken marks the controller's replies to controller.AssignWitnesses.
+	witnessToken = 1 << 62
 )
 
-// seat is a look at which witnesses are missing.
-type seat struct{}
+// checkWitnesses is the timer message that checks for missing, released and failed witnesses.
+type checkWitnesses struct{}
 
-// witnesses is the manager's state of the witnesses on this node. The table lists them, since they may
-// outlive their manager, while their host may not.
+// witnesses is the manager's state about the local witnesses. The witnesses themselves are listed in
+// partition.Table, because they keep running when the manager restarts, though not when the Raft host does.
 type witnesses struct {
-	begun    map[wal.GroupID]struct{} // the host was asked to start them
-	stopping map[wal.GroupID]ending   // and those to stop
-	failed   map[wal.GroupID]failure
-	looking  bool // at what runs
-	seating  bool // a look at missing ones is on its way
+	begun      map[wal.GroupID]struct{}        // witnesses that the Raft host was asked to start
+	stopping   map[wal.GroupID]stoppingWitness // witnesses that it was asked to stop
+	failed     map[wal.GroupID]witnessFailure
+	describing bool // a raftactor.Describe is pending
+	scheduled  bool // the checkWitnesses timer is running
 }
 
-// ending is a witness that is being stopped.
-type ending struct {
+// stoppingWitness is a witness that is being stopped.
+type stoppingWitness struct {
 	topic  image.TopicID
-	forget bool // the write-ahead log forgets it
+	forget bool // also remove it from the WAL
 }
 
-// failure is the last witness of a group here that has failed for good. The one that comes after it may fail
-// for the same reason, so that it is left to stand for a while before it is replaced too.
-type failure struct {
+// witnessFailure records the last local witness of a group that failed permanently. Its replacement may
+// fail for the same reason, so the next replacement waits for replaceAfter.
+type witnessFailure struct {
 	replica image.ReplicaID
-	due     time.Time // to be replaced
+	due     time.Time // when the witness is to be replaced
 }
 
 func newWitnesses() witnesses {
 	return witnesses{
-		begun: map[wal.GroupID]struct{}{}, stopping: map[wal.GroupID]ending{},
-		failed: map[wal.GroupID]failure{},
+		begun: map[wal.GroupID]struct{}{}, stopping: map[wal.GroupID]stoppingWitness{},
+		failed: map[wal.GroupID]witnessFailure{},
 	}
 }
 
-// begins tells whether a witness has to be started. One that the table lists has been, by an earlier manager,
-// and may have ended since, along with the host of all groups.
-func (w *witnesses) begins(listed *partition.Witness, p image.Partition, wanted image.ReplicaID) bool {
+// needsStart reports whether a witness has to be started. A witness that an earlier manager listed in the
+// table is started again, because it may have stopped since, together with the Raft host.
+func (w *witnesses) needsStart(listed *partition.Witness, p image.Partition, wanted image.ReplicaID) bool {
 	if listed == nil {
 		return true
 	}
@@ -81,8 +81,9 @@ func (w *witnesses) begins(listed *partition.Witness, p image.Partition, wanted 
 	return !begun && listed.Group == p.Group && listed.ID == wanted
 }
 
-// tendWitnesses makes the witnesses of a topic on this node be those that the image says; nil: it is gone.
-func (a *Actor) tendWitnesses(c *kit.Context, id image.TopicID, topic *image.Topic) {
+// reconcileWitnesses starts and stops the local witnesses of a topic to match the image. topic is nil if it
+// has been deleted.
+func (a *Actor) reconcileWitnesses(c *kit.Context, id image.TopicID, topic *image.Topic) {
 	if topic != nil && !a.registered() {
 		return
 	}
@@ -102,13 +103,14 @@ func (a *Actor) tendWitnesses(c *kit.Context, id image.TopicID, topic *image.Top
 	}
 	for _, p := range topic.Partitions {
 		wanted, is := p.WitnessOn(a.options.NodeID)
-		if is && a.witnesses.begins(here[p.Index], p, wanted) && a.names[childName(topic.Name, p.Index)] == nil {
+		if is && a.witnesses.needsStart(here[p.Index], p, wanted) &&
+			a.names[childName(topic.Name, p.Index)] == nil {
 			a.startWitness(c, topic, p, wanted)
 		}
 	}
 }
 
-// witnessStays tells whether a replica has to wait for a witness of its partition on this node to leave.
+// witnessStays reports whether a replica has to wait for a witness of its partition on this node to leave.
 func (a *Actor) witnessStays(topic image.TopicID, p image.Partition) bool {
 	one := a.options.Table.Witnesses(topic)[p.Index]
 	return one != nil && one.Group == p.Group
@@ -123,22 +125,23 @@ func (a *Actor) startWitness(c *kit.Context, topic *image.Topic, p image.Partiti
 		Open: group.OpenWitness, Events: byName(c),
 	}
 	if id.Founder() {
-		spec.Voters = numbers(p.Founders)
+		spec.Voters = raftIDs(p.Founders)
 	}
 	a.options.Partition.Raft.Tell(raftactor.Start{Spec: spec, ReplyTo: byName(c)})
 }
 
-// stopWitness is asked for again by a manager that has been rebuilt, which may have missed the answer. Only
-// of a witness that the image does not know any more may the log forget anything: it has voted.
+// stopWitness stops a local witness, and with forget also removes it from the WAL. A witness has voted, so
+// forget may be set only if the image no longer lists the witness. A restarted manager repeats the request,
+// since it may have missed the reply.
 func (a *Actor) stopWitness(c *kit.Context, topic image.TopicID, one *partition.Witness, forget bool) {
 	if before, asked := a.witnesses.stopping[one.Group]; asked && (before.forget || !forget) {
 		return
 	}
-	a.witnesses.stopping[one.Group] = ending{topic, forget}
+	a.witnesses.stopping[one.Group] = stoppingWitness{topic, forget}
 	a.options.Partition.Raft.Tell(raftactor.Stop{Group: one.Group, Remove: forget, ReplyTo: byName(c)})
 }
 
-// onWitnessStopped makes room for the successor of a witness, and tells whether the message was about one.
+// onWitnessStopped starts whatever waited for a witness to stop, and reports whether m was about a witness.
 func (a *Actor) onWitnessStopped(c *kit.Context, m raftactor.Stopped) bool {
 	ended, is := a.witnesses.stopping[m.Group]
 	if !is {
@@ -175,18 +178,19 @@ func (a *Actor) onWitnessStarted(c *kit.Context, m raftactor.Started) {
 	case !errors.Is(m.Err, raftactor.ErrExists):
 		c.Log().Warn().Err(m.Err).Uint64("group", uint64(m.Group)).Msg("cannot start witness")
 		a.dropWitness(topic, one.Partition, one.Group)
-	case !a.witnesses.looking:
-		a.witnesses.looking = true
+	case !a.witnesses.describing:
+		a.witnesses.describing = true
 		a.options.Partition.Raft.Tell(raftactor.Describe{ReplyTo: c.Self()})
 	}
 }
 
-// onWitnessesDescribed checks what runs in place of a witness. It may be a replica that has left the
-// partition and whose manager failed before it was deleted: then nothing else would stop it. Its log is left
-// to the witness, which recognizes it: this description is from the past, and the witness itself may run by
-// now. Or a witness may have failed for good when there was no manager to hear of it.
+// onWitnessesDescribed checks which replica actually runs in the group of each local witness. It may be a
+// removed replica that a failed manager never deleted, which nothing else would stop. That replica is
+// stopped but left in the WAL, where the witness recognizes it: the description may be stale, and the
+// witness itself may be running by now. The description also reveals witnesses that failed permanently
+// while no manager was running.
 func (a *Actor) onWitnessesDescribed(c *kit.Context, m raftactor.Described) {
-	a.witnesses.looking = false
+	a.witnesses.describing = false
 	for _, status := range m.Groups {
 		topic, one := a.witnessOf(status.Group)
 		switch {
@@ -199,7 +203,7 @@ func (a *Actor) onWitnessesDescribed(c *kit.Context, m raftactor.Described) {
 	}
 }
 
-// onWitnessOffline has a witness replaced that is not rebuilt any more.
+// onWitnessOffline schedules the replacement of a witness that the Raft host no longer restarts.
 func (a *Actor) onWitnessOffline(c *kit.Context, m raftactor.Offline) {
 	_, one := a.witnessOf(m.Group)
 	before := a.witnesses.failed[m.Group]
@@ -212,27 +216,28 @@ func (a *Actor) onWitnessOffline(c *kit.Context, m raftactor.Offline) {
 	if next := before.due.Add(replaceAfter); before.replica != 0 && next.After(due) {
 		due = next
 	}
-	a.witnesses.failed[m.Group] = failure{one.ID, due}
-	a.seatSoon(c) // as from time to time, if that is too early
+	a.witnesses.failed[m.Group] = witnessFailure{one.ID, due}
+	a.scheduleWitnessCheck(c) // if it is not due yet, a periodic check replaces it
 }
 
-// seatSoon looks for missing witnesses in a moment.
-func (a *Actor) seatSoon(c *kit.Context) {
-	if a.options.Peers != nil && !a.witnesses.seating {
-		a.witnesses.seating = true
-		c.After(seatAfter, seat{})
+// scheduleWitnessCheck starts the checkWitnesses timer, unless it is running.
+func (a *Actor) scheduleWitnessCheck(c *kit.Context) {
+	if a.options.Peers != nil && !a.witnesses.scheduled {
+		a.witnesses.scheduled = true
+		c.After(witnessCheckDelay, checkWitnesses{})
 	}
 }
 
-// onSeat asks the controller for the missing witnesses of topics that are led here, and reports witnesses
-// that groups have released, and those here that have failed.
-func (a *Actor) onSeat(c *kit.Context) {
-	a.witnesses.seating = false
+// onCheckWitnesses asks the controller to assign the missing witnesses of topics that this node is
+// responsible for. It also reports witnesses that groups have removed, and local witnesses that have
+// failed.
+func (a *Actor) onCheckWitnesses(c *kit.Context) {
+	a.witnesses.scheduled = false
 	if a.image == nil || !controller.WitnessesAllowed(a.image) {
 		return
 	}
 	for topic := range a.image.Topics() {
-		a.tendWitnesses(c, topic.ID, topic)
+		a.reconcileWitnesses(c, topic.ID, topic)
 		request := controller.SeatWitnesses{ID: topic.ID, Avoid: controller.Nobody}
 		lacks := false
 		for _, p := range topic.Partitions {
@@ -247,16 +252,16 @@ func (a *Actor) onSeat(c *kit.Context) {
 				})
 			}
 		}
-		if len(request.Left) == 0 && !(lacks && a.speaksFor(topic)) {
+		if len(request.Left) == 0 && !(lacks && a.responsibleFor(topic)) {
 			continue
 		}
 		a.options.Metadata.Tell(metadata.Submit{
-			Request: request, Timeout: seatTime, ReplyTo: c.Self(), Token: seatToken,
+			Request: request, Timeout: assignTimeout, ReplyTo: c.Self(), Token: witnessToken,
 		})
 	}
 }
 
-// lacksWitness tells whether a partition should have a witness and there is a node for it.
+// lacksWitness reports whether a partition should have a witness and there is a node for it.
 func (a *Actor) lacksWitness(p image.Partition) bool {
 	gone := p.Witness != 0 && a.image.Broker(p.Witness.Broker()) == nil
 	if gone {
@@ -269,8 +274,7 @@ func (a *Actor) lacksWitness(p image.Partition) bool {
 	})
 }
 
-// leftWitnesses returns the dismissed witnesses that are no members any more, as the leader on this node
-// knows.
+// leftWitnesses returns the dismissed witnesses that the local leader has removed from its group.
 func (a *Actor) leftWitnesses(topic *image.Topic, p image.Partition) (left []image.ReplicaID) {
 	if len(p.Dismissed) == 0 {
 		return nil
@@ -291,8 +295,9 @@ func (a *Actor) leftWitnesses(topic *image.Topic, p image.Partition) (left []ima
 	return left
 }
 
-// speaksFor tells whether this node leads the first partition of a topic that is led at all.
-func (a *Actor) speaksFor(topic *image.Topic) bool {
+// responsibleFor reports whether this node leads the first partition of topic that has a leader. That node
+// requests the topic's missing witnesses.
+func (a *Actor) responsibleFor(topic *image.Topic) bool {
 	for _, p := range topic.Partitions {
 		if l := a.options.Leaders.Of(p.Group); a.served(l) {
 			return l.Node == a.options.NodeID
@@ -303,7 +308,7 @@ func (a *Actor) speaksFor(topic *image.Topic) bool {
 
 // witnessOf returns the witness of a group on this node, nil if there is none.
 func (a *Actor) witnessOf(id wal.GroupID) (image.TopicID, *partition.Witness) {
-	if at := a.spots[id]; at != nil {
+	if at := a.tracked[id]; at != nil {
 		if one := a.options.Table.Witnesses(at.topic)[at.index]; one != nil && one.Group == id {
 			return at.topic, one
 		}

@@ -36,7 +36,7 @@ func seatOf(change *metadatapb.Seat) *metadatapb.Command {
 }
 
 func left(p image.Partition) *metadatapb.Command {
-	return seatOf(&metadatapb.Seat{Left: numbers(p.Dismissed)})
+	return seatOf(&metadatapb.Seat{Left: raftIDs(p.Dismissed)})
 }
 
 // upgrade registers all brokers as those that know what witnesses are.
@@ -70,11 +70,11 @@ func (w *world) witness(p image.Partition, want image.ReplicaID) raftactor.Spec 
 	return spec
 }
 
-func TestWitnessThatFoundsItsGroupKnowsTheOthers(t *testing.T) {
+func TestWitnessThatIsAnInitialVoterKnowsTheOthers(t *testing.T) {
 	w := newWorld(t)
 	w.begin(true)
 	p := w.witnessed()
-	if spec := w.witness(p, p.Witness); !slices.Equal(spec.Voters, numbers(p.Founders)) {
+	if spec := w.witness(p, p.Witness); !slices.Equal(spec.Voters, raftIDs(p.Founders)) {
 		t.Errorf("got the voters %x, want %x", spec.Voters, p.Founders)
 	}
 	if w.table.Lookup("a", 0) != nil {
@@ -154,23 +154,23 @@ func TestWitnessTakesThePlaceOfAReplicaThatNobodyDeleted(t *testing.T) {
 	w.change(seatOf(&metadatapb.Seat{Broker: new(self)}))
 	p := w.partition(topic(1))
 	w.witness(p, p.Witness)
-	stranger := raftactor.GroupStatus{Group: id, Replica: 99}
-	w.manager.Tell(raftactor.Described{Groups: []raftactor.GroupStatus{stranger}}) // is told late
+	removed := raftactor.GroupStatus{Group: id, Replica: 99}
+	w.manager.Tell(raftactor.Described{Groups: []raftactor.GroupStatus{removed}}) // is told late
 	w.witness(p, p.Witness)
 	if len(w.raft.removed) > 0 {
 		t.Errorf("the log has forgotten groups %d, and maybe a vote of the witness", w.raft.removed)
 	}
 }
 
-// TestGroupThatIsFoundedAnewGetsAnotherWitness: the one before knows the log of a group that is gone.
-func TestGroupThatIsFoundedAnewGetsAnotherWitness(t *testing.T) {
+// TestRecoveredGroupGetsAnotherWitness: the one before knows the log of a group that is gone.
+func TestRecoveredGroupGetsAnotherWitness(t *testing.T) {
 	w := newWorld(t)
 	w.upgrade()
 	w.begin(true)
 	before := w.witnessed()
 	anew := reassign(topic(1), 3, 4)
 	anew.GetReassignPartitions().Partitions[0].Succession = &metadatapb.Succession{
-		Group: uint64(before.Group), Found: true, Heirs: numbers(before.Replicas[1:]),
+		Group: uint64(before.Group), Found: true, Heirs: raftIDs(before.Replicas[1:]),
 	}
 	w.change(anew)
 	if _, runs := w.raft.specs[before.Group]; runs || !slices.Equal(w.raft.removed, []wal.GroupID{before.Group}) {
@@ -205,7 +205,7 @@ func TestWitnessOfALostDiskIsAnotherOne(t *testing.T) {
 // seats returns what the controller was asked for.
 func (w *world) seats() controller.SeatWitnesses {
 	w.Helper()
-	w.clock.Advance(seatAfter)
+	w.clock.Advance(witnessCheckDelay)
 	request, is := kittest.Expect[metadata.Submit](w, w.metadata, time.Second).Request.(controller.SeatWitnesses)
 	if !is || request.ID != topic(1) || request.Avoid != controller.Nobody {
 		w.Fatalf("got %+v", request)
@@ -281,7 +281,7 @@ func TestWitnessIsAskedWhatBecomesOfItsGroup(t *testing.T) {
 	w := newWorld(t)
 	w.begin(true)
 	p := w.witnessed()
-	w.manager.Tell(Forsake{Broker: 2, Silence: time.Second, ReplyTo: w.asker.Address, Token: 7})
+	w.manager.Tell(Forsake{Broker: 2, Silence: time.Second, ReplyTo: w.caller.Address, Token: 7})
 	name := fmt.Sprintf("a-0-witness-%d", p.Group)
 	if _, asked := last[group.DescribeStanding](w, name); !asked {
 		t.Errorf("it was not; told were %v", w.raft.told)

@@ -36,7 +36,7 @@ type world struct {
 	down     map[int32]bool
 	leaving  map[int32]bool
 	emptied  map[int32]bool // runs on another directory than the image knows
-	asker    *kittest.Probe
+	caller   *kittest.Probe
 	broker   *kittest.Probe // the parent of the manager
 	options  Options
 	leaders  *partition.Leaders
@@ -50,7 +50,7 @@ func newWorld(t *testing.T) *world {
 	w := &world{
 		T: t, system: system, clock: clock, image: image.New(), down: map[int32]bool{}, leaving: map[int32]bool{},
 		emptied:  map[int32]bool{},
-		metadata: kittest.NewProbe(system, "metadata"), asker: kittest.NewProbe(system, "asker"), broker: kittest.NewProbe(system, "broker"),
+		metadata: kittest.NewProbe(system, "metadata"), caller: kittest.NewProbe(system, "caller"), broker: kittest.NewProbe(system, "broker"),
 		links: map[int32]*kittest.Probe{}, leaders: partition.NewLeaders(), table: partition.NewTable(),
 		fs: vfs.NewMem(),
 	}
@@ -157,7 +157,7 @@ func remove(id image.TopicID) *metadatapb.Command {
 func (w *world) complete(id image.TopicID) *metadatapb.Command {
 	p, _ := w.image.TopicByID(id).Partition(0)
 	return &metadatapb.Command{Kind: &metadatapb.Command_CompleteReassignment{
-		CompleteReassignment: &metadatapb.CompleteReassignment{Id: id[:], Target: numbers(p.Target())},
+		CompleteReassignment: &metadatapb.CompleteReassignment{Id: id[:], Target: raftIDs(p.Target())},
 	}}
 }
 
@@ -211,7 +211,7 @@ func (w *world) members(id image.TopicID, term uint64, voters ...image.ReplicaID
 	w.Helper()
 	p := w.partition(id)
 	w.raft.specs[p.Group].Events.Tell(group.MembersChanged{
-		Group: p.Group, Term: term, Voters: numbers(voters), InSync: numbers(voters),
+		Group: p.Group, Term: term, Voters: raftIDs(voters), InSync: raftIDs(voters),
 	})
 }
 

@@ -34,7 +34,7 @@ func (w *world) completion(t *testing.T) metadata.Submit {
 	return submit
 }
 
-// The group never hears of a move that is called off within one image, so no news of it will come.
+// The group never hears of a move that is cancelled within one image, so no news of it will come.
 func TestMoveThatIsCalledOffAtOnceIsCompleted(t *testing.T) {
 	w, submit := moved(t)
 	w.change(w.complete(topic(1)))
@@ -72,7 +72,7 @@ func TestDeposedLeaderCompletesNoMove(t *testing.T) {
 	w.completion(t)
 }
 
-// The group has put two replicas out, that is called off, and the node starts anew. The image shows nothing of it.
+// The group has put two replicas out, that is cancelled, and the node starts anew. The image shows nothing of it.
 func TestReplicasComeBackWhenTheirLeavingWasCalledOffLate(t *testing.T) {
 	w := newWorld(t)
 	w.apply(topicOf("a", topic(1), 1, 2, 3))
@@ -85,7 +85,7 @@ func TestReplicasComeBackWhenTheirLeavingWasCalledOffLate(t *testing.T) {
 		t.Errorf("got %+v, want no message to a group of which nothing is known", want)
 	}
 	w.members(topic(1), 5, p.Replicas[0])
-	if want, _ := last[group.Want](w, "a-0"); !slices.Equal(want.Voters, numbers(p.Replicas)) {
+	if want, _ := last[group.Want](w, "a-0"); !slices.Equal(want.Voters, raftIDs(p.Replicas)) {
 		t.Errorf("got the voters %x, want %x", want.Voters, p.Replicas)
 	}
 }

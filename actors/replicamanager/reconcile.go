@@ -10,14 +10,14 @@ import (
 	"github.com/chronik-go/chronik/raftactor"
 )
 
-// Times of the repair of replicas.
+// The backoff for restarting the actor of a replica.
 const (
-	repairWindow = 30 * time.Second
-	repairLeast  = 10 * time.Millisecond
-	repairMost   = time.Second
+	restartWindow = 30 * time.Second
+	restartMin    = 10 * time.Millisecond
+	restartMax    = time.Second
 
-	// resubscribeAfter is long enough for the broker to have built a new metadata actor; if it has not, the
-	// watch tells at once and the manager tries again.
+	// resubscribeAfter is long enough for the broker to restart the metadata actor. If the actor is still
+	// missing then, the watch reports that at once and the manager tries again.
 	resubscribeAfter = 100 * time.Millisecond
 )
 
@@ -35,8 +35,8 @@ func (a *Actor) onStarted(c *kit.Context) {
 // onResubscribe asks the rebuilt metadata actor for the image.
 func (a *Actor) onResubscribe(c *kit.Context) { a.subscribe(c) }
 
-// subscribe watches the metadata actor and asks it for the image. In the other order one that is built in
-// between would be watched, and would not know of this actor.
+// subscribe watches the metadata actor and then subscribes to the image. In the opposite order, a metadata
+// actor restarted between the two steps would be watched but would not have the subscription.
 func (a *Actor) subscribe(c *kit.Context) {
 	c.Watch(a.options.Metadata)
 	a.options.Metadata.Tell(metadata.Subscribe{Who: c.Self()})
@@ -56,7 +56,7 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 		a.behind = true
 		return
 	}
-	a.seatSoon(c)
+	a.scheduleWitnessCheck(c)
 	whole := a.image == nil || a.behind || m.First
 	a.image, a.behind = m.Image, false
 	if whole {
@@ -72,7 +72,8 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	}
 }
 
-// reconcile compares the whole image with the replicas here: after a start of this actor, events are missing.
+// reconcile compares the whole image with the local replicas. It is used when events have been missed, as
+// after a start of this actor.
 func (a *Actor) reconcile(c *kit.Context) {
 	gone := make(map[image.TopicID]struct{})
 	a.options.Table.Each(func(topic *partition.Topic) bool {
@@ -91,7 +92,7 @@ func (a *Actor) reconcile(c *kit.Context) {
 	for topic := range a.image.Topics() {
 		a.host(c, topic)
 	}
-	a.awaiting.seen(a.image)
+	a.leaderWaiters.seen(a.image)
 }
 
 // onEvent finds the topics that an event concerns. Their current state is in the image, which may be newer.
@@ -118,8 +119,9 @@ func (a *Actor) onEvent(c *kit.Context, event image.Event) {
 	}
 }
 
-// onBrokerRegistered follows the topics in which a broker that lost its disk has new replicas now. If it is
-// this node, the image only now says what it may host.
+// onBrokerRegistered reconciles the topics in which a broker that lost its disk has got new replica ids. If
+// this node has registered with a new directory, it reconciles everything, because it could host nothing
+// until now.
 func (a *Actor) onBrokerRegistered(c *kit.Context, e image.BrokerRegistered) {
 	if e.Broker.ID == a.options.NodeID && (e.Previous == nil || e.Previous.Directory != e.Broker.Directory) {
 		a.reconcile(c)
@@ -129,7 +131,7 @@ func (a *Actor) onBrokerRegistered(c *kit.Context, e image.BrokerRegistered) {
 		a.follow(c, topic.ID)
 	}
 	if len(e.Topics) > 0 {
-		a.examineSoon(c) // it may have taken a majority with it
+		a.scheduleQuorumCheck(c) // the lost disk may have cost partitions their quorum
 	}
 }
 

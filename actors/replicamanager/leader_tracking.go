@@ -11,26 +11,26 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// announceAfter is how long news of leaders gather before they go to the other nodes: when a node fails,
-// thousands of groups elect in the same few milliseconds.
+// announceAfter is how long leader and ISR changes are batched before they are announced: when a node
+// fails, thousands of groups elect leaders within a few milliseconds.
 const announceAfter = 2 * time.Millisecond
 
-// Bounds of the time after which the others are asked for the leaders of partitions that seem to have none.
+// Bounds of the backoff after which the other nodes are asked for the leaders of leaderless partitions.
 const (
-	doubtLeast = 250 * time.Millisecond
-	doubtMost  = 10 * time.Second
+	refreshMin = 250 * time.Millisecond
+	refreshMax = 10 * time.Second
 )
 
-// spot is where a group belongs in the image.
-type spot struct {
+// trackedPartition identifies the partition that a Raft group replicates.
+type trackedPartition struct {
 	topic image.TopicID
 	index int32
-	ready bool // as last counted
+	ready bool // whether it was last counted as having a ready leader
 }
 
-// count takes up the partitions of a topic that are new, or have another group now. Their leaders may have
-// been announced already.
-func (a *Actor) count(c *kit.Context, topic *image.Topic) {
+// trackTopic starts tracking the leaders of a topic's partitions that are new or have a new Raft group.
+// Their leaders may have been announced already.
+func (a *Actor) trackTopic(c *kit.Context, topic *image.Topic) {
 	before := a.followed[topic.ID]
 	a.followed[topic.ID] = topic
 	unready := 0
@@ -40,13 +40,13 @@ func (a *Actor) count(c *kit.Context, topic *image.Topic) {
 			continue
 		}
 		if known {
-			if !a.spots[old.Group].ready {
+			if !a.tracked[old.Group].ready {
 				unready--
 			}
 			a.forget(old.Group)
 		}
-		one := &spot{topic: topic.ID, index: p.Index, ready: a.served(a.options.Leaders.Of(p.Group))}
-		a.spots[p.Group] = one
+		one := &trackedPartition{topic: topic.ID, index: p.Index, ready: a.served(a.options.Leaders.Of(p.Group))}
+		a.tracked[p.Group] = one
 		if !one.ready {
 			unready++
 		}
@@ -54,50 +54,50 @@ func (a *Actor) count(c *kit.Context, topic *image.Topic) {
 			a.tellMoved(p.Group, known)
 		}
 	}
-	a.awaiting.topicAdded(topic.ID, unready)
+	a.leaderWaiters.topicAdded(topic.ID, unready)
 	if unready > 0 {
-		a.doubtSoon(c)
+		a.scheduleRefresh(c)
 	}
 }
 
-// onAwaitLeaders ignores partitions that are gone already: the asker knew an older image.
+// onAwaitLeaders registers the request, without topics that were deleted since the caller read its image.
 func (a *Actor) onAwaitLeaders(m AwaitLeaders) {
 	if a.image != nil && m.Last < a.image.NextGroup() {
 		m.Topics = slices.DeleteFunc(slices.Clone(m.Topics), func(id image.TopicID) bool {
 			return a.image.TopicByID(id) == nil
 		})
 	}
-	a.awaiting.add(m)
+	a.leaderWaiters.add(m)
 }
 
-// discount forgets the partitions of a topic that is gone.
-func (a *Actor) discount(id image.TopicID) {
+// untrackTopic stops tracking the partitions of a deleted topic.
+func (a *Actor) untrackTopic(id image.TopicID) {
 	topic := a.followed[id]
-	if topic == nil { // it has come and gone between two images; somebody may wait for it
-		a.awaiting.topicRemoved(id)
+	if topic == nil { // created and deleted between two images; a request may wait for it
+		a.leaderWaiters.topicRemoved(id)
 		return
 	}
 	delete(a.followed, id)
 	for _, p := range topic.Partitions {
 		a.forget(p.Group)
 	}
-	a.awaiting.topicRemoved(id)
+	a.leaderWaiters.topicRemoved(id)
 }
 
 // forget drops the leadership of a group that does not belong to a partition any more.
 func (a *Actor) forget(id wal.GroupID) {
-	delete(a.spots, id)
-	delete(a.news, id)
+	delete(a.tracked, id)
+	delete(a.unannounced, id)
 	a.options.Leaders.Forget(id)
 }
 
-// sweepLeaders drops the leaderships of groups whose partitions are gone: news may come late.
+// sweepLeaders drops the leaderships of deleted partitions, which late announcements may have added again.
 func (a *Actor) sweepLeaders() {
 	if a.image == nil {
 		return
 	}
 	a.options.Leaders.Each(func(id wal.GroupID, _ *partition.Leadership) bool {
-		if a.spots[id] == nil && id < a.image.NextGroup() {
+		if a.tracked[id] == nil && id < a.image.NextGroup() {
 			a.options.Leaders.Forget(id)
 		}
 		return true
@@ -106,13 +106,15 @@ func (a *Actor) sweepLeaders() {
 
 // local returns the replica of a group on this node, nil if there is none.
 func (a *Actor) local(id wal.GroupID) *partition.Replica {
-	if one := a.spots[id]; one != nil {
+	if one := a.tracked[id]; one != nil {
 		return a.options.Table.LookupID(one.topic, one.index)
 	}
 	return nil
 }
 
-// onLed takes over the news of a replica on this node.
+// onLed handles a change of leader, ISR or membership that a local replica reports. When the leader shrinks
+// or expands the ISR, this is where the new ISR enters the table of leaders and is queued for announcement
+// to the other nodes. The controller takes no part.
 func (a *Actor) onLed(c *kit.Context, m partition.Led) {
 	one := a.hosting(m.Replica)
 	if one == nil || one.leaving {
@@ -121,20 +123,22 @@ func (a *Actor) onLed(c *kit.Context, m partition.Led) {
 	a.learn(c, m.Replica.Group, m.Replica.Leadership(), a.options.NodeID)
 	p, found := a.image.TopicByID(m.Replica.TopicID).Partition(m.Replica.Partition)
 	if found && len(one.want.Voters) == 0 && lacksVoters(p, m.Replica.Members()) {
-		a.enroll(c, p, m.Replica)
+		a.ensureHosted(c, p, m.Replica)
 	}
 	a.maybeComplete(c, m.Replica)
 }
 
-// resigned withdraws the news of a replica that leaves this node.
-func (a *Actor) resigned(c *kit.Context, replica *partition.Replica) {
+// withdrawLeadership records that this node no longer leads the partition of a replica that is being
+// deleted.
+func (a *Actor) withdrawLeadership(c *kit.Context, replica *partition.Replica) {
 	if l := a.options.Leaders.Of(replica.Group); l.Node == a.options.NodeID {
 		none := &partition.Leadership{Node: partition.NoLeader, Epoch: l.Epoch}
 		a.learn(c, replica.Group, none, a.options.NodeID)
 	}
 }
 
-// learn takes over the news of a node about a group, and announces it if that is this node.
+// learn stores the leader and ISR that node from reports for a group, unless the table has newer
+// information. A change of this node's own leadership is queued for announcement.
 func (a *Actor) learn(c *kit.Context, id wal.GroupID, next *partition.Leadership, from int32) {
 	before, changed := a.options.Leaders.Learn(id, next, from)
 	if !changed {
@@ -148,15 +152,15 @@ func (a *Actor) learn(c *kit.Context, id wal.GroupID, next *partition.Leadership
 	if !mine || a.options.Peers == nil {
 		return
 	}
-	if len(a.news) == 0 {
+	if len(a.unannounced) == 0 {
 		c.After(announceAfter, announce{})
 	}
-	a.news[id] = struct{}{}
+	a.unannounced[id] = struct{}{}
 }
 
 // tellMoved publishes the current leader of a partition.
 func (a *Actor) tellMoved(id wal.GroupID, l *partition.Leadership) {
-	one := a.spots[id]
+	one := a.tracked[id]
 	if one == nil || a.options.Moved.IsZero() {
 		return
 	}
@@ -167,37 +171,38 @@ func (a *Actor) tellMoved(id wal.GroupID, l *partition.Leadership) {
 
 // recount updates the waiting requests when a partition gets or loses its leader.
 func (a *Actor) recount(c *kit.Context, id wal.GroupID, l *partition.Leadership) {
-	one := a.spots[id]
+	one := a.tracked[id]
 	if one == nil {
 		return
 	}
 	was := one.ready
 	one.ready = a.served(l)
-	a.awaiting.led(one.topic, was, one.ready)
+	a.leaderWaiters.led(one.topic, was, one.ready)
 	if !one.ready {
-		a.doubtSoon(c)
+		a.scheduleRefresh(c)
 	}
 }
 
-// served tells whether a partition has a leader that accepts appends and can be reached.
+// served reports whether a partition has a leader that accepts appends and can be reached.
 func (a *Actor) served(l *partition.Leadership) bool { return l.Ready && a.alive(l.Node) }
 
 func (a *Actor) alive(node int32) bool {
 	return node == a.options.NodeID || a.options.Peers != nil && a.options.Peers.Alive(node)
 }
 
-// stays tells whether another node can be reached and is not about to stop.
-func (a *Actor) stays(node int32) bool { return a.alive(node) && !a.options.Peers.Leaving(node) }
+// canLead reports whether another node is reachable and not in a controlled shutdown. Preferred leader
+// election must not move leadership back to a node that is transferring its leaderships away.
+func (a *Actor) canLead(node int32) bool { return a.alive(node) && !a.options.Peers.Leaving(node) }
 
-// onAnnounce sends the news that have gathered to all nodes. One that is down gets everything when it is up.
+// onAnnounce sends the batched changes to all nodes. A node that is down gets a full sync when it is back.
 func (a *Actor) onAnnounce() {
-	changes := make([]leadershipChange, 0, len(a.news))
-	for id := range kit.InOrder(a.news) {
+	changes := make([]leadershipChange, 0, len(a.unannounced))
+	for id := range kit.InOrder(a.unannounced) {
 		if change, tell := changeOf(id, a.options.Leaders.Of(id), a.options.NodeID); tell {
 			changes = append(changes, change)
 		}
 	}
-	clear(a.news)
+	clear(a.unannounced)
 	for _, body := range encodeAll(changes, false) {
 		for _, node := range a.options.Peers.Nodes() {
 			a.options.Peers.Link(node).Tell(link.Notice{Service: link.ServiceLeaders, Body: body})
@@ -209,8 +214,8 @@ func (a *Actor) onAnnounce() {
 // arrived, and asks for its list, since the node may have sent that before this manager existed.
 func (a *Actor) onUp(c *kit.Context, m link.Up) {
 	a.noteLink(c, m.Node, true)
-	a.exchange(m.Node)
-	a.ask(m.Node)
+	a.sendFullSync(m.Node)
+	a.requestFullSync(m.Node)
 	a.recountLed(c, m.Node)
 }
 
@@ -219,8 +224,8 @@ func (a *Actor) onDown(c *kit.Context, m link.Down) {
 	a.recountLed(c, m.Node)
 }
 
-// exchange tells a node of all partitions that are led here.
-func (a *Actor) exchange(node int32) {
+// sendFullSync sends a node the list of all partitions that this node leads.
+func (a *Actor) sendFullSync(node int32) {
 	var changes []leadershipChange
 	a.options.Leaders.Each(func(id wal.GroupID, l *partition.Leadership) bool {
 		if change, tell := changeOf(id, l, a.options.NodeID); tell && change.leads {
@@ -233,42 +238,44 @@ func (a *Actor) exchange(node int32) {
 	}
 }
 
-// ask asks a node for an exchange.
-func (a *Actor) ask(node int32) {
-	question := announcement{ask: true}
-	a.options.Peers.Link(node).Tell(link.Notice{Service: link.ServiceLeaders, Body: question.encode()})
+// requestFullSync asks a node for the list of all partitions that it leads.
+func (a *Actor) requestFullSync(node int32) {
+	request := announcement{ask: true}
+	a.options.Peers.Link(node).Tell(link.Notice{Service: link.ServiceLeaders, Body: request.encode()})
 }
 
-// doubtSoon has the others asked if a partition is still without a leader after a while. Announcements are
-// not acknowledged, and one that was lost would otherwise be missed until the leadership changes again.
-func (a *Actor) doubtSoon(c *kit.Context) {
-	if a.options.Peers == nil || a.doubting {
+// scheduleRefresh arranges for a full sync from all nodes if a partition is still leaderless after a
+// backoff. Announcements are not acknowledged, so a lost one would otherwise go unnoticed until the
+// leadership changes again.
+func (a *Actor) scheduleRefresh(c *kit.Context) {
+	if a.options.Peers == nil || a.refreshing {
 		return
 	}
-	a.doubting = true
-	c.After(a.patience(), doubt{})
+	a.refreshing = true
+	c.After(a.nextBackoff(), refreshLeaders{})
 }
 
-// patience grows from doubtLeast to doubtMost while there is no news.
-func (a *Actor) patience() time.Duration {
-	a.doubtAfter = min(max(2*a.doubtAfter, doubtLeast), doubtMost)
-	return a.doubtAfter
+// nextBackoff doubles the refresh backoff, from refreshMin up to refreshMax, and returns it.
+func (a *Actor) nextBackoff() time.Duration {
+	a.refreshAfter = min(max(2*a.refreshAfter, refreshMin), refreshMax)
+	return a.refreshAfter
 }
 
-func (a *Actor) onDoubt(c *kit.Context) {
-	a.doubting = false
-	if !a.awaiting.any() {
-		a.doubtAfter = 0
+func (a *Actor) onRefreshLeaders(c *kit.Context) {
+	a.refreshing = false
+	if !a.leaderWaiters.any() {
+		a.refreshAfter = 0
 		return
 	}
 	for _, node := range a.options.Peers.Nodes() {
-		a.ask(node)
+		a.requestFullSync(node)
 	}
-	a.examineSoon(c)
-	a.doubtSoon(c)
+	a.scheduleQuorumCheck(c)
+	a.scheduleRefresh(c)
 }
 
-// recountLed counts the partitions that a node leads again: it has gone, or come back.
+// recountLed updates the readiness of the partitions that a node leads, after its link went down or came
+// up.
 func (a *Actor) recountLed(c *kit.Context, node int32) {
 	a.options.Leaders.Each(func(id wal.GroupID, l *partition.Leadership) bool {
 		if l.Node == node {
@@ -278,31 +285,31 @@ func (a *Actor) recountLed(c *kit.Context, node int32) {
 	})
 }
 
-// onNoticed takes over an announcement of another node. At the end of an exchange, partitions that the node
-// did not mention are no longer led by it: it has been away, or stopped, without an announcement.
+// onNoticed applies an announcement from another node. At the end of a full sync, the sender no longer
+// leads any partition that it did not list: it lost those while it was disconnected or stopped.
 func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {
-	news, err := decodeAnnouncement(m.Body)
+	received, err := decodeAnnouncement(m.Body)
 	if err != nil {
 		c.Log().Warn().Err(err).Int32("peer", m.From).Msg("cannot decode an announcement from another node")
 		return
 	}
-	if news.ask {
-		a.exchange(m.From)
+	if received.ask {
+		a.sendFullSync(m.From)
 	}
-	if news.first {
-		a.exchanges[m.From] = make(map[wal.GroupID]struct{}, len(news.changes))
+	if received.first {
+		a.fullSyncs[m.From] = make(map[wal.GroupID]struct{}, len(received.changes))
 	}
-	exchange := a.exchanges[m.From]
-	for i := range news.changes {
-		change := &news.changes[i]
-		if exchange != nil {
-			exchange[change.group] = struct{}{}
+	fullSync := a.fullSyncs[m.From]
+	for i := range received.changes {
+		change := &received.changes[i]
+		if fullSync != nil {
+			fullSync[change.group] = struct{}{}
 		}
 		a.learn(c, change.group, change.leadership(m.From), m.From)
 	}
-	if news.last && exchange != nil {
-		delete(a.exchanges, m.From)
-		a.dropUnmentioned(c, m.From, exchange)
+	if received.last && fullSync != nil {
+		delete(a.fullSyncs, m.From)
+		a.dropUnmentioned(c, m.From, fullSync)
 	}
 }
 

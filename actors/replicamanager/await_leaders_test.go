@@ -10,11 +10,11 @@ import (
 
 func topic(n byte) image.TopicID { return image.TopicID{15: 200 + n} }
 
-// asker returns a probe and a function that tells which tokens were answered so far.
-func asker(t *testing.T) (*kittest.Probe, func(token uint64)) {
+// caller returns a probe and a function that tells which tokens were answered so far.
+func caller(t *testing.T) (*kittest.Probe, func(token uint64)) {
 	system := kit.NewSystem(kit.SystemConfig{})
 	t.Cleanup(system.Shutdown)
-	probe := kittest.NewProbe(system, "asker")
+	probe := kittest.NewProbe(system, "caller")
 	return probe, func(token uint64) {
 		t.Helper()
 		if got := kittest.Expect[LeadersReady](t, probe, kittest.Deadline); got.Token != token {
@@ -24,8 +24,8 @@ func asker(t *testing.T) (*kittest.Probe, func(token uint64)) {
 }
 
 func TestLeadersAreReadyWhenTheLastPartitionOfTheLastTopicIs(t *testing.T) {
-	probe, answered := asker(t)
-	var a awaiting
+	probe, answered := caller(t)
+	var a leaderWaiters
 	a.topicAdded(topic(1), 2)
 	a.add(AwaitLeaders{Topics: []image.TopicID{topic(1), topic(2)}, ReplyTo: probe.Address, Token: 7})
 	a.led(topic(1), false, true)
@@ -40,8 +40,8 @@ func TestLeadersAreReadyWhenTheLastPartitionOfTheLastTopicIs(t *testing.T) {
 }
 
 func TestWhatIsReadyIsAnsweredAtOnce(t *testing.T) {
-	probe, answered := asker(t)
-	var a awaiting
+	probe, answered := caller(t)
+	var a leaderWaiters
 	a.topicAdded(topic(1), 1)
 	a.led(topic(1), false, true)
 	a.add(AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: probe.Address, Token: 8})
@@ -49,8 +49,8 @@ func TestWhatIsReadyIsAnsweredAtOnce(t *testing.T) {
 }
 
 func TestDeletedTopicIsNotWaitedFor(t *testing.T) {
-	probe, answered := asker(t)
-	var a awaiting
+	probe, answered := caller(t)
+	var a leaderWaiters
 	a.topicAdded(topic(1), 1)
 	a.add(AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: probe.Address, Token: 9})
 	a.topicRemoved(topic(1))
@@ -58,8 +58,8 @@ func TestDeletedTopicIsNotWaitedFor(t *testing.T) {
 }
 
 func TestMorePartitionsAreWaitedForToo(t *testing.T) {
-	probe, answered := asker(t)
-	var a awaiting
+	probe, answered := caller(t)
+	var a leaderWaiters
 	a.topicAdded(topic(1), 1)
 	a.led(topic(1), false, true)
 	a.topicAdded(topic(1), 2)

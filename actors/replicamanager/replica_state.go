@@ -9,31 +9,31 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// What nodes ask each other about the members of groups, and answer. The layouts are drawn in the package
+// The request and response with which nodes exchange replica states. The layouts are drawn in the package
 // comment.
 
 const (
-	callStandings    = 2
-	standingsVersion = 1
+	callStates    = 2
+	statesVersion = 1
 
-	// maxInquired bounds the groups of one question.
-	maxInquired = 1000
+	// maxStateGroups bounds the groups in one request.
+	maxStateGroups = 1000
 	// maxMemberships limits the memberships that one replica reports: raft has only one change in progress,
 	// and has to apply it before the next.
 	maxMemberships = 16
 )
 
 const (
-	flagStandingLeads = 1 << iota
-	flagStandingCopying
-	flagStandingWitness
-	flagStandingSettled
+	flagStateLeads = 1 << iota
+	flagStateSnapshot
+	flagStateWitness
+	flagStateFormerLog
 )
 
-var errStandings = errors.New("cannot decode an answer about group members: sent by a newer version")
+var errStates = errors.New("cannot decode an answer about group members: sent by a newer version")
 
-func encodeInquiry(groups []wal.GroupID) []byte {
-	b := []byte{callVersion, callStandings}
+func encodeStateRequest(groups []wal.GroupID) []byte {
+	b := []byte{callVersion, callStates}
 	b = binary.AppendUvarint(b, uint64(len(groups)))
 	for _, id := range groups {
 		b = binary.AppendUvarint(b, uint64(id))
@@ -41,17 +41,17 @@ func encodeInquiry(groups []wal.GroupID) []byte {
 	return b
 }
 
-// isInquiry tells whether a call asks for standings.
-func isInquiry(data []byte) bool {
-	return len(data) >= 2 && data[0] == callVersion && data[1] == callStandings
+// isStateRequest reports whether the body of a call is a request for replica states.
+func isStateRequest(data []byte) bool {
+	return len(data) >= 2 && data[0] == callVersion && data[1] == callStates
 }
 
-func decodeInquiry(data []byte) ([]wal.GroupID, error) {
-	if !isInquiry(data) {
+func decodeStateRequest(data []byte) ([]wal.GroupID, error) {
+	if !isStateRequest(data) {
 		return nil, errCall
 	}
 	d := decoder{rest: data[2:]}
-	count := d.number(maxInquired)
+	count := d.number(maxStateGroups)
 	if count > uint64(len(d.rest)) {
 		return nil, errCall
 	}
@@ -65,25 +65,25 @@ func decodeInquiry(data []byte) ([]wal.GroupID, error) {
 	return groups, nil
 }
 
-// told is what one replica has answered.
-type told struct {
-	group    wal.GroupID
-	standing group.Standing
+// groupState is the state that one replica of a Raft group has reported.
+type groupState struct {
+	group        wal.GroupID
+	replicaState group.Standing
 }
 
-func encodeStandings(all []told) []byte {
-	b := []byte{standingsVersion}
+func encodeStates(all []groupState) []byte {
+	b := []byte{statesVersion}
 	b = binary.AppendUvarint(b, uint64(len(all)))
 	for _, one := range all {
-		b = appendStanding(b, one)
+		b = appendState(b, one)
 	}
 	return b
 }
 
-func appendStanding(b []byte, one told) []byte {
-	s := &one.standing
-	flags := flagOf(s.Leads, flagStandingLeads) | flagOf(s.Copying, flagStandingCopying) |
-		flagOf(s.Witness, flagStandingWitness) | flagOf(s.Settled, flagStandingSettled)
+func appendState(b []byte, one groupState) []byte {
+	s := &one.replicaState
+	flags := flagOf(s.Leads, flagStateLeads) | flagOf(s.Copying, flagStateSnapshot) |
+		flagOf(s.Witness, flagStateWitness) | flagOf(s.Settled, flagStateFormerLog)
 	b = binary.AppendUvarint(b, uint64(one.group))
 	b = append(binary.AppendUvarint(b, s.Replica), flags)
 	for _, number := range []uint64{s.LastTerm, s.Last, s.Checkpoint, uint64(len(s.Memberships))} {
@@ -108,33 +108,33 @@ func flagOf(set bool, flag byte) byte {
 	return 0
 }
 
-func decodeStandings(data []byte) ([]told, error) {
-	if len(data) == 0 || data[0] != standingsVersion {
-		return nil, errStandings
+func decodeStates(data []byte) ([]groupState, error) {
+	if len(data) == 0 || data[0] != statesVersion {
+		return nil, errStates
 	}
 	d := decoder{rest: data[1:]}
-	count := d.number(maxInquired)
+	count := d.number(maxStateGroups)
 	if count > uint64(len(d.rest)) {
-		return nil, errStandings
+		return nil, errStates
 	}
-	all := make([]told, count)
+	all := make([]groupState, count)
 	for i := range all {
-		all[i] = d.standing()
+		all[i] = d.replicaState()
 	}
 	if d.failed || len(d.rest) > 0 {
-		return nil, errStandings
+		return nil, errStates
 	}
 	return all, nil
 }
 
-func (d *decoder) standing() (one told) {
+func (d *decoder) replicaState() (one groupState) {
 	one.group = wal.GroupID(d.number(math.MaxUint64))
-	s := &one.standing
+	s := &one.replicaState
 	s.Replica = d.number(math.MaxUint64)
 	flags := d.byte()
-	s.Leads, s.Copying = flags&flagStandingLeads != 0, flags&flagStandingCopying != 0
-	s.Witness, s.Settled = flags&flagStandingWitness != 0, flags&flagStandingSettled != 0
-	d.failed = d.failed || flags >= flagStandingSettled<<1
+	s.Leads, s.Copying = flags&flagStateLeads != 0, flags&flagStateSnapshot != 0
+	s.Witness, s.Settled = flags&flagStateWitness != 0, flags&flagStateFormerLog != 0
+	d.failed = d.failed || flags >= flagStateFormerLog<<1
 	s.LastTerm, s.Last = d.number(math.MaxUint64), d.number(math.MaxUint64)
 	s.Checkpoint = d.number(math.MaxUint64)
 	for range d.number(maxMemberships) {
@@ -145,7 +145,7 @@ func (d *decoder) standing() (one told) {
 	return one
 }
 
-// replicas reads ids in ascending order; none are nil.
+// replicas reads ids in ascending order. It returns nil for an empty list.
 func (d *decoder) replicas() (ids []uint64) {
 	for i := range d.number(maxMembers) {
 		ids = append(ids, d.number(math.MaxUint64))

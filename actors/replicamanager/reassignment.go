@@ -13,26 +13,28 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// completeAfter is the pause before the controller is told again of the end of a reassignment.
+// completeAfter is the delay before the completion of a reassignment is reported to the controller again.
 const completeAfter = time.Second
 
-// confirmToken marks the answers of groups that were asked whether this node leads. The rest is the group.
+// confirmToken is the token bit that marks the reply to a group.Confirm. The other bits are the group id.
 const confirmToken = 1 << 63
 
-// wanted returns the intended members of a partition's group. Replicas that leave are not among them: the
-// group always adds the new ones first and removes the old ones after that.
-func wanted(p image.Partition) group.Want {
-	return group.Want{Voters: numbers(p.Voters()), Preferred: uint64(p.Preferred())}
+// targetMembers returns the target membership of a partition's Raft group. It omits the replicas being
+// removed: the group always adds the new replicas before it removes the old ones.
+func targetMembers(p image.Partition) group.Want {
+	return group.Want{Voters: raftIDs(p.Voters()), Preferred: uint64(p.Preferred())}
 }
 
-// asFounded tells whether a partition has the replicas that it was created with, and never had others. As a
-// rule its group has them as members, so that there is nothing to tell ten thousand groups at every start.
-func asFounded(p image.Partition) bool {
+// hasInitialVoters reports whether a partition has the replicas that it was created with, and never had
+// others. Its group normally has exactly those members, which saves sending a target membership to ten
+// thousand groups at every start.
+func hasInitialVoters(p image.Partition) bool {
 	return p.NextAddition <= 1 && slices.Equal(p.Founders, p.Voters())
 }
 
-// lacksVoters tells whether a group that is led here has fewer voters than it began with. One that is as
-// founded has, if replicas were to leave and that was called off after the group had put them out.
+// lacksVoters reports whether a group that this node leads has fewer voters than it began with. That can be
+// true despite hasInitialVoters, if a reassignment was cancelled after the group had already removed
+// replicas.
 func lacksVoters(p image.Partition, m *group.MembersChanged) bool {
 	return m != nil && len(m.Voters) < len(p.Founders)
 }
@@ -41,8 +43,8 @@ func sameWant(a, b group.Want) bool {
 	return a.Preferred == b.Preferred && slices.Equal(a.Voters, b.Voters)
 }
 
-// numbers returns replica ids as Raft has them.
-func numbers(replicas []image.ReplicaID) []uint64 {
+// raftIDs converts replica ids to Raft node ids.
+func raftIDs(replicas []image.ReplicaID) []uint64 {
 	ids := make([]uint64, 0, len(replicas))
 	for _, replica := range replicas {
 		ids = append(ids, uint64(replica))
@@ -50,8 +52,8 @@ func numbers(replicas []image.ReplicaID) []uint64 {
 	return ids
 }
 
-// reassigned tells whether the group of a partition has exactly the members that its reassignment aims at, as
-// the leader on this node knows.
+// reassigned reports whether the group of a partition has exactly the members that its reassignment aims
+// at, as the leader on this node knows.
 func reassigned(p image.Partition, l *partition.Leadership, m *group.MembersChanged) bool {
 	if !p.Reassigning() || !l.Ready || m == nil || m.Term != uint64(l.Epoch) {
 		return false
@@ -59,21 +61,22 @@ func reassigned(p image.Partition, l *partition.Leadership, m *group.MembersChan
 	if m.Changing || len(group.WithoutWitnesses(m.Learners)) > 0 {
 		return false
 	}
-	target := slices.Sorted(slices.Values(numbers(p.Target())))
+	target := slices.Sorted(slices.Values(raftIDs(p.Target())))
 	return slices.Equal(slices.Sorted(slices.Values(group.WithoutWitnesses(m.Voters))), target)
 }
 
-// maybeComplete begins to tell the controller that a reassignment is complete. The leader of the group
-// repeats that until the image shows it, so neither a change of the controller nor one of the leader leaves
-// it open for ever.
+// maybeComplete starts reporting to the controller that a reassignment is complete. The group's leader
+// repeats the report until the image reflects it, so the reassignment completes even if the controller or
+// the leader changes.
 //
-// The replicas that leave are deleted then, so the group has to confirm first that this node still leads. A
-// leader that was deposed and does not know it has the members from before a move. If that move is called
-// off, they are the ones that are wanted, while the group may have only the others by now.
+// Completion deletes the removed replicas, so a quorum must first confirm that this node still leads. A
+// deposed leader that has not noticed still sees the membership from before a reassignment. If that
+// reassignment is cancelled, the stale membership equals the target, although the group may consist only of
+// the other replicas by now.
 func (a *Actor) maybeComplete(c *kit.Context, replica *partition.Replica) {
 	p, found := a.image.TopicByID(replica.TopicID).Partition(replica.Partition)
 	if len(p.Dismissed) > 0 {
-		a.seatSoon(c)
+		a.scheduleWitnessCheck(c)
 	}
 	l := replica.Leadership()
 	if _, told := a.completing[p.Group]; told || !found || !reassigned(p, l, replica.Members()) {
@@ -97,14 +100,14 @@ func (a *Actor) onConfirmed(c *kit.Context, m group.Proposed) {
 	a.options.Metadata.Tell(metadata.Submit{Request: a.completing[id], ReplyTo: c.Self(), Token: uint64(id)})
 }
 
-// onCompleted looks again after a while if the controller did not note the end of a reassignment, or if the
-// next one has ended meanwhile.
+// onCompleted handles the controller's replies. For a reassignment, it schedules another check if the
+// controller did not record the completion, or if the next reassignment has finished meanwhile.
 func (a *Actor) onCompleted(c *kit.Context, m metadata.Submitted) {
-	if m.Token&succeedToken != 0 {
-		a.onSucceeded(c, m)
+	if m.Token&recoveryToken != 0 {
+		a.onReconfigured(c, m)
 		return
 	}
-	if m.Token == seatToken {
+	if m.Token == witnessToken {
 		return // the next check finds the rest
 	}
 	id := wal.GroupID(m.Token)
@@ -118,7 +121,8 @@ func (a *Actor) onCompleted(c *kit.Context, m metadata.Submitted) {
 	c.After(completeAfter, complete{group: id})
 }
 
-// ended tells whether a group that is led here has ended a reassignment that the image still shows.
+// ended reports whether a group that this node leads has finished a reassignment that the image still
+// shows.
 func (a *Actor) ended(id wal.GroupID) bool {
 	replica := a.local(id)
 	if replica == nil {
@@ -135,18 +139,19 @@ func (a *Actor) onComplete(c *kit.Context, m complete) {
 	}
 }
 
-// maxHandovers bounds the leaderships that one look hands over, so that the clients of a node which comes
-// back do not all have to look for their leaders at once.
-const maxHandovers = 100
+// maxBalanceTransfers bounds the leadership transfers of one round of preferred leader election, so that
+// clients do not all have to find new leaders at once when a node comes back.
+const maxBalanceTransfers = 100
 
-// onBalance hands leaderships to the preferred replicas of their partitions, where those can take them.
+// onBalance runs one round of preferred leader election: it transfers the leadership of partitions to their
+// preferred replicas, where those are eligible.
 func (a *Actor) onBalance(c *kit.Context) {
 	a.sweepLeaders()
-	a.seatSoon(c)
+	a.scheduleWitnessCheck(c)
 	if a.image == nil {
 		return
 	}
-	left := maxHandovers
+	left := maxBalanceTransfers
 	a.options.Table.Each(func(topic *partition.Topic) bool {
 		current := a.image.TopicByID(topic.ID)
 		for _, replica := range topic.Replicas {
@@ -154,7 +159,7 @@ func (a *Actor) onBalance(c *kit.Context) {
 				continue
 			}
 			p, found := current.Partition(replica.Partition)
-			if found && left > 0 && prefersAnother(p, replica, a.options.NodeID, a.stays) {
+			if found && left > 0 && prefersAnother(p, replica, a.options.NodeID, a.canLead) {
 				left--
 				replica.Core.Tell(group.Transfer{To: uint64(p.Preferred()), ReplyTo: c.Self()})
 			}
@@ -163,13 +168,15 @@ func (a *Actor) onBalance(c *kit.Context) {
 	})
 }
 
-// prefersAnother tells whether this node leads a partition whose preferred replica is elsewhere and could
-// lead: it votes, has everything, and its node stays.
-func prefersAnother(p image.Partition, replica *partition.Replica, node int32, stays func(int32) bool) bool {
+// prefersAnother reports whether this node leads a partition whose preferred replica is on another node and
+// eligible: it is a voter, it is in the ISR, and its node is not shutting down.
+func prefersAnother(
+	p image.Partition, replica *partition.Replica, node int32, canLead func(int32) bool,
+) bool {
 	l, members, preferred := replica.Leadership(), replica.Members(), p.Preferred()
 	broker := preferred.Broker()
 	if !l.Ready || broker == node || members == nil {
 		return false
 	}
-	return l.HasInSync(broker) && stays(broker) && slices.Contains(members.Voters, uint64(preferred))
+	return l.HasInSync(broker) && canLead(broker) && slices.Contains(members.Voters, uint64(preferred))
 }

@@ -18,11 +18,11 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// standing is what a replica says whose group has these voters.
-func standing(replica image.ReplicaID, voters ...image.ReplicaID) group.Standing {
+// replicaState is what a replica says whose group has these voters.
+func replicaState(replica image.ReplicaID, voters ...image.ReplicaID) group.Standing {
 	return group.Standing{
 		Replica: uint64(replica), LastTerm: 3, Last: 9, Settled: true,
-		Memberships: []group.Membership{{Index: 1, Voters: numbers(voters)}},
+		Memberships: []group.Membership{{Index: 1, Voters: raftIDs(voters)}},
 	}
 }
 
@@ -37,11 +37,11 @@ func (w *world) say(id wal.GroupID, s group.Standing) {
 	asked.ReplyTo.Tell(group.StandingDescribed{Token: asked.Token, Group: id, Standing: s})
 }
 
-// inquired returns the question that a node was asked.
-func (w *world) inquired(node int32) link.Call {
+// stateRequest returns the question that a node was asked.
+func (w *world) stateRequest(node int32) link.Call {
 	w.Helper()
 	for _, message := range w.links[node].All() {
-		if call, is := message.(link.Call); is && isInquiry(call.Body) {
+		if call, is := message.(link.Call); is && isStateRequest(call.Body) {
 			return call
 		}
 	}
@@ -49,8 +49,8 @@ func (w *world) inquired(node int32) link.Call {
 	return link.Call{}
 }
 
-// succession returns what the controller was asked for.
-func (w *world) succession() (metadata.Submit, controller.Succession) {
+// reconfiguration returns what the controller was asked for.
+func (w *world) reconfiguration() (metadata.Submit, controller.Succession) {
 	w.Helper()
 	submit := kittest.Expect[metadata.Submit](w, w.metadata, time.Second)
 	request, is := submit.Request.(controller.Succeed)
@@ -60,7 +60,7 @@ func (w *world) succession() (metadata.Submit, controller.Succession) {
 	return submit, request.Partitions[0]
 }
 
-// TestTheOtherOneOfTwoGoesOnWhenADiskIsReplaced: the survivor has everything, and alone it is no majority.
+// TestTheOtherOneOfTwoGoesOnWhenADiskIsReplaced: the other replica has everything, and alone it is no majority.
 func TestTheOtherOneOfTwoGoesOnWhenADiskIsReplaced(t *testing.T) {
 	w := newWorld(t)
 	w.begin(true)
@@ -68,18 +68,18 @@ func TestTheOtherOneOfTwoGoesOnWhenADiskIsReplaced(t *testing.T) {
 	before := w.partition(topic(1))
 	w.metadata.All()
 	w.change(register(2, 99))
-	w.clock.Advance(examineAfter)
-	call := w.inquired(2)
-	groups, err := decodeInquiry(call.Body)
+	w.clock.Advance(quorumCheckDelay)
+	call := w.stateRequest(2)
+	groups, err := decodeStateRequest(call.Body)
 	if err != nil || !slices.Equal(groups, []wal.GroupID{before.Group}) {
 		t.Fatalf("asked about %v, %v", groups, err)
 	}
 	fresh, _ := w.partition(topic(1)).ReplicaOn(2)
-	w.say(before.Group, standing(before.Replicas[0], before.Replicas...))
+	w.say(before.Group, replicaState(before.Replicas[0], before.Replicas...))
 	w.metadata.ExpectNone(t)
-	knowsNothing := []told{{before.Group, group.Standing{Replica: uint64(fresh)}}}
-	call.ReplyTo.Tell(link.Returned{Token: call.Token, Body: encodeStandings(knowsNothing)})
-	submit, got := w.succession()
+	knowsNothing := []groupState{{before.Group, group.Standing{Replica: uint64(fresh)}}}
+	call.ReplyTo.Tell(link.Returned{Token: call.Token, Body: encodeStates(knowsNothing)})
+	submit, got := w.reconfiguration()
 	if got.Group != before.Group || !got.Found || !slices.Equal(got.Heirs, before.Replicas[:1]) || len(got.Silent) > 0 {
 		t.Errorf("got %+v", got)
 	}
@@ -95,36 +95,36 @@ func TestNothingFollowsFromTheSilenceOfOneOfTwo(t *testing.T) {
 	p := w.partition(topic(1))
 	w.metadata.All()
 	w.down[3] = true
-	w.clock.Advance(doubtMost)
-	w.say(p.Group, standing(p.Replicas[0], p.Replicas...))
+	w.clock.Advance(refreshMax)
+	w.say(p.Group, replicaState(p.Replicas[0], p.Replicas...))
 	w.metadata.ExpectNone(t)
 }
 
-// TestBrokerIsForsakenOnlyWhenItStaysSilent gives up a broker that has the only replica of a partition.
-func TestBrokerIsForsakenOnlyWhenItStaysSilent(t *testing.T) {
+// TestBrokerIsForceRemovedOnlyWhenItStaysUnreachable gives up a broker that has the only replica of a partition.
+func TestBrokerIsForceRemovedOnlyWhenItStaysUnreachable(t *testing.T) {
 	w := newWorld(t)
 	w.begin(true)
 	w.change(topicOf("a", topic(1), 3), reassign(topic(1), 1))
 	p := w.partition(topic(1))
 	w.metadata.All()
-	forsake := func() {
-		w.manager.Tell(Forsake{Broker: 3, Silence: 10 * time.Second, ReplyTo: w.asker.Address, Token: 7})
+	forceRemove := func() {
+		w.manager.Tell(Forsake{Broker: 3, Silence: 10 * time.Second, ReplyTo: w.caller.Address, Token: 7})
 		if !w.down[3] {
-			call := w.inquired(3)
-			body := encodeStandings([]told{{p.Group, standing(p.Removing[0], p.Removing...)}})
+			call := w.stateRequest(3)
+			body := encodeStates([]groupState{{p.Group, replicaState(p.Removing[0], p.Removing...)}})
 			call.ReplyTo.Tell(link.Returned{Token: call.Token, Body: body})
 		}
 		w.say(p.Group, group.Standing{Replica: uint64(p.Replicas[0])})
 	}
-	forsake()
-	if got := kittest.Expect[Forsaken](t, w.asker, time.Second); got.Silent != 0 || len(got.Waiting) > 0 || got.Token != 7 {
+	forceRemove()
+	if got := kittest.Expect[Forsaken](t, w.caller, time.Second); got.Silent != 0 || len(got.Waiting) > 0 || got.Token != 7 {
 		t.Errorf("got %+v of a broker that answers", got)
 	}
 	w.down[3] = true
 	w.manager.Tell(link.Down{Node: 3})
 	w.clock.Advance(9 * time.Second)
-	forsake()
-	got := kittest.Expect[Forsaken](t, w.asker, time.Second)
+	forceRemove()
+	got := kittest.Expect[Forsaken](t, w.caller, time.Second)
 	if got.Silent != 9*time.Second || len(got.Waiting) != 1 || !slices.Equal(got.Waiting[0].For, []int32{3}) {
 		t.Errorf("got %+v, want the partition to wait", got)
 	}
@@ -135,13 +135,13 @@ func TestBrokerIsForsakenOnlyWhenItStaysSilent(t *testing.T) {
 	w.down[3] = true
 	w.manager.Tell(link.Down{Node: 3})
 	w.clock.Advance(9 * time.Second)
-	forsake()
-	kittest.Expect[Forsaken](t, w.asker, time.Second)
+	forceRemove()
+	kittest.Expect[Forsaken](t, w.caller, time.Second)
 	w.metadata.ExpectNone(t)
 
 	w.clock.Advance(time.Second)
-	forsake()
-	submit, s := w.succession()
+	forceRemove()
+	submit, s := w.reconfiguration()
 	if !s.Found || len(s.Heirs) > 0 || !slices.Equal(s.Silent, []int32{3}) || !slices.Equal(s.Lost, p.Removing) {
 		t.Errorf("got %+v, want a group that begins with nothing", s)
 	}
@@ -149,7 +149,7 @@ func TestBrokerIsForsakenOnlyWhenItStaysSilent(t *testing.T) {
 	submit.ReplyTo.Tell(metadata.Submitted{
 		Token: submit.Token, Event: image.PartitionsReassigned{Refounded: []image.Refounded{anew}},
 	})
-	if got := kittest.Expect[Forsaken](t, w.asker, time.Second); len(got.Refounded) != 1 || got.Err != nil {
+	if got := kittest.Expect[Forsaken](t, w.caller, time.Second); len(got.Refounded) != 1 || got.Err != nil {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -163,17 +163,17 @@ func TestBrokerOnAnotherDirectoryIsSilent(t *testing.T) {
 	p := w.partition(topic(1))
 	w.metadata.All()
 	w.emptied[3] = true
-	forsake := func() {
-		w.manager.Tell(Forsake{Broker: 3, Silence: 10 * time.Second, ReplyTo: w.asker.Address, Token: 7})
+	forceRemove := func() {
+		w.manager.Tell(Forsake{Broker: 3, Silence: 10 * time.Second, ReplyTo: w.caller.Address, Token: 7})
 		w.say(p.Group, group.Standing{Replica: uint64(p.Replicas[0])})
 	}
-	forsake()
-	if got := kittest.Expect[Forsaken](t, w.asker, time.Second); got.Silent == 0 || len(got.Waiting) != 1 {
+	forceRemove()
+	if got := kittest.Expect[Forsaken](t, w.caller, time.Second); got.Silent == 0 || len(got.Waiting) != 1 {
 		t.Errorf("got %+v, want the partition to wait", got)
 	}
 	w.clock.Advance(10 * time.Second)
-	forsake()
-	if _, s := w.succession(); !s.Found || !slices.Equal(s.Silent, []int32{3}) || !slices.Equal(s.Lost, p.Removing) {
+	forceRemove()
+	if _, s := w.reconfiguration(); !s.Found || !slices.Equal(s.Silent, []int32{3}) || !slices.Equal(s.Lost, p.Removing) {
 		t.Errorf("got %+v, want a group that begins with nothing", s)
 	}
 }
@@ -187,35 +187,35 @@ func TestNodesAnswerWhatTheirReplicasKnow(t *testing.T) {
 	peer := kittest.NewProbe(w.system, "peer")
 	for _, answers := range []bool{true, false} {
 		w.manager.Tell(link.Incoming{
-			From: 2, Body: encodeInquiry([]wal.GroupID{p.Group, 99}), ReplyTo: peer.Address, Token: 4,
+			From: 2, Body: encodeStateRequest([]wal.GroupID{p.Group, 99}), ReplyTo: peer.Address, Token: 4,
 		})
-		want := []told{}
+		want := []groupState{}
 		if answers {
-			want = append(want, told{p.Group, standing(p.Replicas[0], p.Replicas...)})
-			w.say(p.Group, want[0].standing)
+			want = append(want, groupState{p.Group, replicaState(p.Replicas[0], p.Replicas...)})
+			w.say(p.Group, want[0].replicaState)
 		} else {
 			peer.ExpectNone(t)
-			w.clock.Advance(standingTime)
+			w.clock.Advance(stateTimeout)
 		}
 		answer := kittest.Expect[link.Answer](t, peer, time.Second)
-		if got, err := decodeStandings(answer.Body); err != nil || !reflect.DeepEqual(got, want) || answer.Token != 4 {
+		if got, err := decodeStates(answer.Body); err != nil || !reflect.DeepEqual(got, want) || answer.Token != 4 {
 			t.Errorf("got %+v, %v, want %+v", got, err, want)
 		}
 	}
 }
 
-// TestWhoAsksWhatBecomesOfPartitionsIsAnsweredWhenTheManagerGoes, an asker here and another node.
+// TestWhoAsksWhatBecomesOfPartitionsIsAnsweredWhenTheManagerGoes, a caller here and another node.
 func TestWhoAsksWhatBecomesOfPartitionsIsAnsweredWhenTheManagerGoes(t *testing.T) {
 	w := newWorld(t)
 	w.begin(true)
 	w.change(topicOf("a", topic(1), 1, 2))
 	peer := kittest.NewProbe(w.system, "peer")
-	w.manager.Tell(Forsake{Broker: 2, Silence: time.Second, ReplyTo: w.asker.Address, Token: 7})
+	w.manager.Tell(Forsake{Broker: 2, Silence: time.Second, ReplyTo: w.caller.Address, Token: 7})
 	w.manager.Tell(link.Incoming{
-		From: 2, Body: encodeInquiry([]wal.GroupID{w.partition(topic(1)).Group}), ReplyTo: peer.Address, Token: 4,
+		From: 2, Body: encodeStateRequest([]wal.GroupID{w.partition(topic(1)).Group}), ReplyTo: peer.Address, Token: 4,
 	})
 	w.system.Stop(w.manager)
-	if got := kittest.Expect[Forsaken](t, w.asker, time.Second); got.Token != 7 || !errors.Is(got.Err, kit.ErrStopped) {
+	if got := kittest.Expect[Forsaken](t, w.caller, time.Second); got.Token != 7 || !errors.Is(got.Err, kit.ErrStopped) {
 		t.Errorf("got %+v", got)
 	}
 	if got := kittest.Expect[link.Answer](t, peer, time.Second); got.Token != 4 || got.Err == nil {
@@ -223,18 +223,18 @@ func TestWhoAsksWhatBecomesOfPartitionsIsAnsweredWhenTheManagerGoes(t *testing.T
 	}
 }
 
-func FuzzStandings(f *testing.F) {
-	two := standing(1, 1, 2)
+func FuzzReplicaStates(f *testing.F) {
+	two := replicaState(1, 1, 2)
 	two.Memberships = append(two.Memberships, group.Membership{Index: 7, Voters: []uint64{3}, Outgoing: []uint64{1, 2}, Learners: []uint64{4}})
 	two.Leads, two.Copying, two.Witness = true, true, true
-	f.Add(encodeStandings([]told{{5, two}, {6, group.Standing{Replica: 9}}}))
-	f.Add(encodeInquiry([]wal.GroupID{1, 300}))
+	f.Add(encodeStates([]groupState{{5, two}, {6, group.Standing{Replica: 9}}}))
+	f.Add(encodeStateRequest([]wal.GroupID{1, 300}))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if all, err := decodeStandings(data); err == nil && !bytes.Equal(encodeStandings(all), data) {
-			t.Fatalf("%x is read like %x", data, encodeStandings(all))
+		if all, err := decodeStates(data); err == nil && !bytes.Equal(encodeStates(all), data) {
+			t.Fatalf("%x is read like %x", data, encodeStates(all))
 		}
-		if groups, err := decodeInquiry(data); err == nil && !bytes.Equal(encodeInquiry(groups), data) {
-			t.Fatalf("%x is read like %x", data, encodeInquiry(groups))
+		if groups, err := decodeStateRequest(data); err == nil && !bytes.Equal(encodeStateRequest(groups), data) {
+			t.Fatalf("%x is read like %x", data, encodeStateRequest(groups))
 		}
 	})
 }
@@ -243,33 +243,33 @@ func FuzzStandings(f *testing.F) {
 // lost it.
 func TestOthersAreAskedWhatADiskHad(t *testing.T) {
 	w := newWorld(t)
-	w.manager.Tell(metadata.Spare{Broker: 2, ReplyTo: w.asker.Address, Token: 6})
-	if got := kittest.Expect[metadata.Spared](t, w.asker, time.Second); got.Token != 6 || got.Err == nil {
+	w.manager.Tell(metadata.Spare{Broker: 2, ReplyTo: w.caller.Address, Token: 6})
+	if got := kittest.Expect[metadata.Spared](t, w.caller, time.Second); got.Token != 6 || got.Err == nil {
 		t.Errorf("got %+v of a manager that knows no cluster", got)
 	}
 	w.begin(true)
 	w.change(topicOf("a", topic(1), 1, 2, 3), topicOf("b", topic(2), 4))
 	p := w.partition(topic(1))
-	ask := func(others ...told) metadata.Spared {
+	ask := func(others ...groupState) metadata.Spared {
 		t.Helper()
 		for _, probe := range w.links {
 			probe.All()
 		}
-		w.manager.Tell(metadata.Spare{Broker: 2, ReplyTo: w.asker.Address, Token: 7})
-		w.say(p.Group, standing(p.Replicas[0], p.Replicas...))
-		call := w.inquired(3)
-		call.ReplyTo.Tell(link.Returned{Token: call.Token, Body: encodeStandings(others)})
+		w.manager.Tell(metadata.Spare{Broker: 2, ReplyTo: w.caller.Address, Token: 7})
+		w.say(p.Group, replicaState(p.Replicas[0], p.Replicas...))
+		call := w.stateRequest(3)
+		call.ReplyTo.Tell(link.Returned{Token: call.Token, Body: encodeStates(others)})
 		for _, message := range w.links[2].All() {
 			t.Errorf("broker 2 was told %T", message)
 		}
-		return kittest.Expect[metadata.Spared](t, w.asker, time.Second)
+		return kittest.Expect[metadata.Spared](t, w.caller, time.Second)
 	}
 	got := ask()
 	if !slices.Equal(got.Unsure, []string{"a-0"}) || !slices.Equal(got.Waits, []int32{3}) || len(got.Needed) > 0 {
 		t.Errorf("got %+v without an answer of broker 3", got)
 	}
-	got = ask(told{p.Group, standing(p.Replicas[2], p.Replicas...)})
+	got = ask(groupState{p.Group, replicaState(p.Replicas[2], p.Replicas...)})
 	if got.Token != 7 || got.Version != w.image.Version() || len(got.Unsure)+len(got.Needed) > 0 || got.Err != nil {
-		t.Errorf("got %+v, want broker 2 to be spared", got)
+		t.Errorf("got %+v, want the disk of broker 2 to be replaceable", got)
 	}
 }

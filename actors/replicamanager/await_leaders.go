@@ -1,0 +1,133 @@
+package replicamanager
+
+import (
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// maxLeaderWaiters limits the requests that wait for leaders. Further ones are answered at once with the
+// current state.
+const maxLeaderWaiters = 10_000
+
+// leaderWaiter is one AwaitLeaders request, with the topics that still lack a leader.
+type leaderWaiter struct {
+	missing map[image.TopicID]struct{}
+	last    wal.GroupID // an image that knows this group has, or had, all the topics
+	replyTo kit.Address
+	token   uint64
+}
+
+// leaderWaiters holds the AwaitLeaders requests that have not been answered. It is independent of the
+// actor.
+//
+// unready counts, for every topic, the partitions without a ready leader on any node, so that a change of
+// one partition costs the same whether its topic has one partition or ten thousand.
+type leaderWaiters struct {
+	unready map[image.TopicID]int
+	list    []*leaderWaiter
+}
+
+// topicAdded records new partitions of a topic, of which unready have no leader yet.
+func (a *leaderWaiters) topicAdded(id image.TopicID, unready int) {
+	if a.unready == nil {
+		a.unready = make(map[image.TopicID]int)
+	}
+	a.unready[id] += unready
+	a.settle(id)
+}
+
+// topicRemoved forgets a topic, so that no request waits for it any more.
+func (a *leaderWaiters) topicRemoved(id image.TopicID) {
+	delete(a.unready, id)
+	a.settled(id)
+}
+
+// led records that one partition of a topic has gained or lost its ready leader.
+func (a *leaderWaiters) led(id image.TopicID, wasReady, ready bool) {
+	if _, known := a.unready[id]; !known || wasReady == ready {
+		return
+	}
+	if ready {
+		a.unready[id]--
+	} else {
+		a.unready[id]++
+	}
+	a.settle(id)
+}
+
+// any reports whether some partition has no ready leader.
+func (a *leaderWaiters) any() bool {
+	for _, count := range a.unready {
+		if count > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// add registers a request, or answers it at once if all its topics have leaders.
+func (a *leaderWaiters) add(m AwaitLeaders) {
+	one := &leaderWaiter{
+		missing: make(map[image.TopicID]struct{}, len(m.Topics)), last: m.Last, replyTo: m.ReplyTo, token: m.Token,
+	}
+	for _, id := range m.Topics {
+		if count, known := a.unready[id]; !known || count > 0 {
+			one.missing[id] = struct{}{}
+		}
+	}
+	if len(one.missing) == 0 || len(a.list) >= maxLeaderWaiters {
+		m.ReplyTo.Tell(LeadersReady{Token: m.Token})
+		return
+	}
+	a.list = append(a.list, one)
+}
+
+// seen stops waiting for topics that image i shows to have been deleted. It is called after a full
+// reconciliation, when no event will report those deletions.
+func (a *leaderWaiters) seen(i *image.Image) {
+	var gone []image.TopicID
+	for _, one := range a.list {
+		for id := range one.missing {
+			if one.last < i.NextGroup() && i.TopicByID(id) == nil {
+				gone = append(gone, id)
+			}
+		}
+	}
+	for _, id := range gone {
+		a.settled(id)
+	}
+}
+
+// stop answers all waiting requests, except the one that made the manager panic, which kit has answered.
+func (a *leaderWaiters) stop(failed any) {
+	failedRequest, _ := failed.(AwaitLeaders)
+	for _, one := range a.list {
+		if one.token != failedRequest.Token || !one.replyTo.Equal(failedRequest.ReplyTo) {
+			one.replyTo.Tell(LeadersReady{Token: one.token})
+		}
+	}
+	a.list = nil
+}
+
+// settle takes a topic off the waiting requests if all its partitions have leaders, and answers the
+// requests that wait for nothing else.
+func (a *leaderWaiters) settle(id image.TopicID) {
+	if count, known := a.unready[id]; known && count == 0 {
+		a.settled(id)
+	}
+}
+
+func (a *leaderWaiters) settled(id image.TopicID) {
+	kept := a.list[:0]
+	for _, one := range a.list {
+		delete(one.missing, id)
+		if len(one.missing) > 0 {
+			kept = append(kept, one)
+			continue
+		}
+		one.replyTo.Tell(LeadersReady{Token: one.token})
+	}
+	clear(a.list[len(kept):])
+	a.list = kept
+}

@@ -1,0 +1,159 @@
+package replicamanager
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// maxTransfers bounds the leadership transfers that have been forwarded and not yet answered.
+const maxTransfers = 10_000
+
+var errTooMany = errors.New("too many leadership transfers are in progress")
+
+// pendingTransfer is a leadership transfer that has been forwarded to the local Raft group or to the node
+// that leads the group.
+//
+// These transfers are the ones that ElectLeaders requests. The transfers of a controlled shutdown do not
+// pass through the manager: see "Controlled shutdown" in the package comment.
+type pendingTransfer struct {
+	group   wal.GroupID
+	replyTo kit.Address
+	token   uint64
+	peer    bool // the request came from another node
+}
+
+// pendingTransfers holds the unanswered leadership transfers by token. Each is answered once, by the group
+// or node to which it was forwarded. It is independent of the actor.
+type pendingTransfers struct {
+	open map[uint64]pendingTransfer
+	last uint64
+}
+
+// add registers a transfer and returns the token to forward it with. It returns false at maxTransfers.
+func (q *pendingTransfers) add(one pendingTransfer) (uint64, bool) {
+	if len(q.open) >= maxTransfers {
+		return 0, false
+	}
+	if q.open == nil {
+		q.open = make(map[uint64]pendingTransfer)
+	}
+	q.last++
+	q.open[q.last] = one
+	return q.last, true
+}
+
+// answer relays the result of a transfer to its caller. It ignores an unknown token.
+func (q *pendingTransfers) answer(token uint64, err error) {
+	one, open := q.open[token]
+	if !open {
+		return
+	}
+	delete(q.open, token)
+	one.answer(err)
+}
+
+// stop fails all pending transfers, except the one that made the manager panic, which kit has answered.
+func (q *pendingTransfers) stop(failed any) {
+	for _, one := range q.open {
+		if !one.isOf(failed) {
+			one.answer(fmt.Errorf("transfer leadership of group %d: %w", one.group, kit.ErrStopped))
+		}
+	}
+	q.open = nil
+}
+
+// isOf reports whether message is the request that started this transfer.
+func (q *pendingTransfer) isOf(message any) bool {
+	switch m := message.(type) {
+	case Handover:
+		return !q.peer && m.Token == q.token && m.ReplyTo.Equal(q.replyTo)
+	case link.Incoming:
+		return q.peer && m.Token == q.token && m.ReplyTo.Equal(q.replyTo)
+	}
+	return false
+}
+
+func (q *pendingTransfer) answer(err error) {
+	if q.peer {
+		q.replyTo.Tell(link.Answer{Token: q.token, Err: err})
+		return
+	}
+	q.replyTo.Tell(group.Transferred{Group: q.group, Token: q.token, Err: err})
+}
+
+// onTransferLeadership forwards the request to the local Raft group if this node leads it, and otherwise to
+// the leader's node.
+func (a *Actor) onTransferLeadership(c *kit.Context, m Handover) {
+	one := pendingTransfer{group: m.Group, replyTo: m.ReplyTo, token: m.Token}
+	l := a.options.Leaders.Of(m.Group)
+	if l.Node == a.options.NodeID {
+		a.transfer(c, one, m.To)
+		return
+	}
+	if l.Node == partition.NoLeader || !a.alive(l.Node) {
+		one.answer(fmt.Errorf("leader of group %d is unknown: %w", m.Group, group.ErrNotLeader{}))
+		return
+	}
+	token, ok := a.transfers.add(one)
+	if !ok {
+		one.answer(errTooMany)
+		return
+	}
+	a.options.Peers.Link(l.Node).Tell(link.Call{
+		Node: l.Node, Service: link.ServiceLeaders, Body: transferRequest{m.Group, m.To}.encode(),
+		Timeout: m.Timeout, ReplyTo: c.Self(), Token: token,
+	})
+}
+
+// transfer asks the local Raft group to transfer its leadership to replica to (Raft thesis §3.10).
+func (a *Actor) transfer(c *kit.Context, one pendingTransfer, to uint64) {
+	replica := a.local(one.group)
+	if replica == nil {
+		one.answer(group.ErrNotLeader{})
+		return
+	}
+	token, ok := a.transfers.add(one)
+	if !ok {
+		one.answer(errTooMany)
+		return
+	}
+	replica.Core.Tell(group.Transfer{To: to, ReplyTo: c.Self(), Token: token})
+}
+
+// onIncoming handles a call from another node: a leadership transfer or a request for replica states.
+func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
+	if isStateRequest(m.Body) {
+		a.onStateRequest(c, m)
+		return
+	}
+	one := pendingTransfer{replyTo: m.ReplyTo, token: m.Token, peer: true}
+	h, err := decodeTransferRequest(m.Body)
+	if err != nil {
+		one.answer(err)
+		return
+	}
+	one.group = h.group
+	a.transfer(c, one, h.to)
+}
+
+// onStopping answers all requests that wait for this manager. Otherwise they would wait for their deadlines,
+// and a stopping node would wait for them.
+func (a *Actor) onStopping(c *kit.Context) {
+	a.leaderWaiters.stop(c.Failed())
+	a.transfers.stop(c.Failed())
+	a.stopRecovery(c.Failed())
+}
+
+func (a *Actor) onTransferred(m group.Transferred) { a.transfers.answer(m.Token, m.Err) }
+
+func (a *Actor) onReturned(c *kit.Context, m link.Returned) {
+	if !a.onStateResponse(c, m) {
+		a.transfers.answer(m.Token, m.Err)
+	}
+}

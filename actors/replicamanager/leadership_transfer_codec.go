@@ -1,0 +1,41 @@
+package replicamanager
+
+import (
+	"encoding/binary"
+	"errors"
+	"math"
+
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// transferRequest asks another node to transfer the leadership of a group to a replica. Its layout is drawn
+// in the package comment.
+type transferRequest struct {
+	group wal.GroupID
+	to    uint64
+}
+
+const (
+	callVersion  = 1
+	callTransfer = 1
+)
+
+var errCall = errors.New("cannot decode a call about leaders: sent by a newer version")
+
+func (h transferRequest) encode() []byte {
+	b := []byte{callVersion, callTransfer}
+	b = binary.AppendUvarint(b, uint64(h.group))
+	return binary.AppendUvarint(b, h.to)
+}
+
+func decodeTransferRequest(data []byte) (transferRequest, error) {
+	if len(data) < 2 || data[0] != callVersion || data[1] != callTransfer {
+		return transferRequest{}, errCall
+	}
+	d := decoder{rest: data[2:]}
+	h := transferRequest{group: wal.GroupID(d.number(math.MaxUint64)), to: d.number(math.MaxUint64)}
+	if d.failed || len(d.rest) > 0 {
+		return transferRequest{}, errCall
+	}
+	return h, nil
+}

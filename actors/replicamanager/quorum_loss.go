@@ -1,0 +1,143 @@
+package replicamanager
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// quorumCheck is one quorum-loss check. It collects the replica states of some partitions and decides
+// whether they need unclean recovery (see unclean_recovery.go), or whether a broker's disk is safe to
+// replace. It is independent of the actor.
+//
+//	state       waits for                                  ends when
+//	collecting  the nodes that host the replicas           each has responded or timed out → decided
+//	decided     the controller, if it was sent a request   it has responded or timed out → removed
+type quorumCheck struct {
+	number     uint64
+	version    uint64 // the image version when the check began
+	partitions []checkedPartition
+	states     map[wal.GroupID][]group.Standing
+
+	pendingNodes  int // requests to nodes that have not reported their replica states
+	pendingTopics int // topics whose reconfiguration the controller has not answered
+
+	forceRemove *Forsake        // the request that started the check, if any
+	diskCheck   *metadata.Spare // likewise; both are nil if this node started the check
+	answer      Forsaken
+	decided     bool
+	// needOperator lists the partitions that recover only if an operator accepts data loss. Their For field
+	// names the brokers that the operator can force-remove to do so.
+	needOperator []Waiting
+}
+
+// checkedPartition is a partition under a quorum-loss check, as it was when the check began.
+type checkedPartition struct {
+	topic     image.TopicID
+	partition image.Partition
+}
+
+func (i *quorumCheck) addStates(all []groupState) {
+	for _, one := range all {
+		i.states[one.group] = append(i.states[one.group], one.replicaState)
+	}
+}
+
+// groupsOn returns the checked Raft groups that have a replica or witness on broker.
+func (i *quorumCheck) groupsOn(broker int32) (groups []wal.GroupID) {
+	for _, one := range i.partitions {
+		_, replica := one.partition.ReplicaOn(broker)
+		if _, witness := one.partition.WitnessOn(broker); replica || witness {
+			groups = append(groups, one.partition.Group)
+		}
+	}
+	return groups
+}
+
+// brokers returns the brokers to query, which host a replica or witness of a checked partition, ascending.
+func (i *quorumCheck) brokers() (brokers []int32) {
+	for _, one := range i.partitions {
+		brokers = append(brokers, one.partition.Brokers()...)
+		brokers = append(brokers, image.BrokersOf(one.partition.Witnesses())...)
+	}
+	slices.Sort(brokers)
+	return slices.DeleteFunc(slices.Compact(brokers), func(id int32) bool {
+		return i.diskCheck != nil && id == i.diskCheck.Broker // its new disk is empty
+	})
+}
+
+// decide turns the collected replica states into requests for the controller, one for each topic. current
+// is the newest image; partitions whose group has changed since the check began are skipped. gone is true
+// if the force-removed broker has been unreachable for ForceRemove.Silence.
+func (i *quorumCheck) decide(
+	current *image.Image, alive func(int32) bool, gone bool,
+) []controller.Succeed {
+	var requests []controller.Succeed
+	forceRemoved := controller.Nobody
+	if i.forceRemove != nil {
+		forceRemoved = i.forceRemove.Broker
+	}
+	for _, one := range i.partitions {
+		topic := current.TopicByID(one.topic)
+		p, found := topic.Partition(one.partition.Index)
+		if !found || p.Group != one.partition.Group {
+			continue
+		}
+		check := controller.Inquiry{
+			Image: current, Partition: p, Heard: i.states[p.Group], Alive: alive,
+			Forsaken: forceRemoved, Gone: gone,
+		}
+		s := check.Judge()
+		if len(s.Waits) > 0 {
+			i.answer.Waiting = append(i.answer.Waiting,
+				Waiting{Topic: topic.Name, Partition: p.Index, For: s.Waits})
+		}
+		if s.Undecided {
+			i.needOperator = append(i.needOperator,
+				Waiting{Topic: topic.Name, Partition: p.Index, For: p.Brokers()})
+		}
+		if !s.Found && len(s.Lost) == 0 {
+			continue
+		}
+		if n := len(requests); n == 0 || requests[n-1].ID != one.topic {
+			requests = append(requests, controller.Succeed{ID: one.topic, Version: i.version})
+		}
+		last := &requests[len(requests)-1]
+		last.Partitions = append(last.Partitions, s.Succession)
+	}
+	return requests
+}
+
+// diskCheckResult decides whether the other brokers have all acknowledged records that were on the disk
+// being replaced. current is the newest image.
+func (i *quorumCheck) diskCheckResult(
+	current *image.Image, alive func(int32) bool,
+) metadata.Spared {
+	answer := metadata.Spared{Token: i.diskCheck.Token, Version: i.version}
+	for _, one := range i.partitions {
+		topic := current.TopicByID(one.topic)
+		p, found := topic.Partition(one.partition.Index)
+		if !found {
+			continue
+		}
+		check := controller.Inquiry{Image: current, Partition: p, Heard: i.states[p.Group], Alive: alive}
+		replaceable, waits := check.Spares(i.diskCheck.Broker)
+		name := fmt.Sprintf("%s-%d", topic.Name, p.Index)
+		switch {
+		case replaceable:
+		case len(waits) == 0:
+			answer.Needed = append(answer.Needed, name)
+		default:
+			answer.Unsure = append(answer.Unsure, name)
+			answer.Waits = append(answer.Waits, waits...)
+		}
+	}
+	slices.Sort(answer.Waits)
+	answer.Waits = slices.Compact(answer.Waits)
+	return answer
+}

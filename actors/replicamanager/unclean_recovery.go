@@ -1,0 +1,419 @@
+package replicamanager
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// Unclean recovery brings back a partition whose Raft group has permanently lost its quorum, by a forced
+// reconfiguration: the partition gets a new group, seeded with the best remaining log. It takes the place
+// of Kafka's unclean leader election, which Raft never performs.
+//
+// A group without a quorum cannot report that, and the image does not know the actual voters. So the
+// manager runs a quorum-loss check, either for a leaderless local replica whose partition no longer has its
+// initial voters, or on ForceRemove:
+//
+//	1. This file collects the replica state (last index and term, membership) from all reachable replicas.
+//	2. controller.QuorumCheck plans the recovery, by the rules in raftactor/group/recovery_plan.go.
+//	3. The controller rechecks the resulting controller.ForceReconfigure and commits it to the metadata log.
+//	4. The image gives the partition a new group (metadata/image/unclean_recovery.go).
+//	5. The seed replicas restart in that group with their logs (hosting.go, and
+//	   raftactor/group/recovery_adopt_log.go). The other replicas join it empty.
+//
+// Recovery is automatic only if no acknowledged record can be lost. Otherwise the partition stays offline
+// until an operator force-removes a broker. Several nodes may check a partition at once. The first request
+// wins, since the others name a group that has been replaced by then.
+
+const (
+	// quorumCheckDelay gives the groups time to elect leaders and to change their membership after a broker
+	// has come back with a new disk.
+	quorumCheckDelay = time.Second
+	// stateTimeout is how long local replicas have to report their state. A call to another node gets twice
+	// as long.
+	stateTimeout = time.Second
+	// reconfigureTimeout is how long the controller has to commit a forced reconfiguration.
+	reconfigureTimeout = 5 * time.Second
+	// maxChecks bounds the quorum-loss checks in progress, and likewise the state queries.
+	maxChecks = 100
+)
+
+var (
+	errTooManyChecks = errors.New("too many quorum-loss checks are in progress")
+	errNoCluster     = errors.New("this node does not know the cluster yet")
+)
+
+// stateQuery collects the states of local replicas for a quorum-loss check of this node or of another one.
+type stateQuery struct {
+	pending     int
+	all         []groupState
+	peer        *link.Incoming // the call to answer; nil for a check of this node
+	quorumCheck uint64
+}
+
+// recovery holds the quorum-loss checks and state queries in progress. Their numbers are never reused.
+type recovery struct {
+	last           uint64
+	checks         map[uint64]*quorumCheck
+	queries        map[uint64]*stateQuery
+	calls          map[uint64]uint64 // token of a call → number of its check
+	downSince      map[int32]time.Time
+	needOperator   map[string]struct{} // partitions already logged as needing an operator
+	checkScheduled bool
+}
+
+func newRecovery() recovery {
+	return recovery{
+		checks: map[uint64]*quorumCheck{}, queries: map[uint64]*stateQuery{}, calls: map[uint64]uint64{},
+		downSince: map[int32]time.Time{}, needOperator: map[string]struct{}{},
+	}
+}
+
+// recoveryToken is the token bit that marks replies to the requests of this file, from the controller and
+// from other nodes. Their other replies never have it.
+const recoveryToken = 1 << 63
+
+// onForceRemove starts a quorum-loss check of the partitions that have a replica or witness on the broker.
+func (a *Actor) onForceRemove(c *kit.Context, m Forsake) {
+	switch {
+	case a.image == nil || a.options.Peers == nil:
+		m.Refuse(errNoCluster)
+		return
+	case len(a.recovery.checks) >= maxChecks:
+		m.Refuse(errTooManyChecks)
+		return
+	}
+	partitions := slices.Concat(a.heldBy(m.Broker), a.witnessedBy(m.Broker))
+	a.startCheck(c, &quorumCheck{partitions: partitions, forceRemove: &m})
+}
+
+// onCheckDiskReplacement starts checking whether other brokers have all the data of a broker's old disk.
+func (a *Actor) onCheckDiskReplacement(c *kit.Context, m metadata.Spare) {
+	switch {
+	case a.image == nil || a.options.Peers == nil:
+		m.Refuse(errNoCluster)
+	case len(a.recovery.checks) >= maxChecks:
+		m.Refuse(errTooManyChecks)
+	default:
+		a.startCheck(c, &quorumCheck{partitions: a.heldBy(m.Broker), diskCheck: &m})
+	}
+}
+
+// heldBy returns the partitions that a broker has a replica of.
+func (a *Actor) heldBy(broker int32) (partitions []checkedPartition) {
+	for topic := range a.image.Topics() {
+		for _, p := range topic.Partitions {
+			if _, held := p.ReplicaOn(broker); held {
+				partitions = append(partitions, checkedPartition{topic.ID, p})
+			}
+		}
+	}
+	return partitions
+}
+
+// witnessedBy returns the partitions of which a broker hosts only the witness. They are checked too,
+// because each of two lost brokers may host the witness that the partitions of the other one wait for.
+func (a *Actor) witnessedBy(broker int32) (partitions []checkedPartition) {
+	for topic := range a.image.Topics() {
+		for _, p := range topic.Partitions {
+			_, held := p.ReplicaOn(broker)
+			if _, witness := p.WitnessOn(broker); witness && !held {
+				partitions = append(partitions, checkedPartition{topic.ID, p})
+			}
+		}
+	}
+	return partitions
+}
+
+// scheduleQuorumCheck starts the checkQuorumLoss timer, unless it is running.
+func (a *Actor) scheduleQuorumCheck(c *kit.Context) {
+	if a.options.Peers != nil && !a.recovery.checkScheduled {
+		a.recovery.checkScheduled = true
+		c.After(quorumCheckDelay, checkQuorumLoss{})
+	}
+}
+
+// onCheckQuorumLoss starts a check of the leaderless partitions that have a local replica and no longer
+// have their initial voters. Only those can have lost a disk, since a new disk changes the replica ids.
+func (a *Actor) onCheckQuorumLoss(c *kit.Context) {
+	a.recovery.checkScheduled = false
+	if a.image == nil {
+		return
+	}
+	if len(a.recovery.checks) > 0 {
+		a.scheduleQuorumCheck(c)
+		return
+	}
+	var partitions []checkedPartition
+	for id, one := range kit.InOrder(a.tracked) {
+		if one.ready {
+			continue
+		}
+		p, found := a.image.TopicByID(one.topic).Partition(one.index)
+		if _, here := p.ReplicaOn(a.options.NodeID); found && here && p.Group == id && !hasInitialVoters(p) {
+			partitions = append(partitions, checkedPartition{one.topic, p})
+		}
+	}
+	if len(partitions) == 0 {
+		clear(a.recovery.needOperator)
+		return
+	}
+	a.startCheck(c, &quorumCheck{partitions: partitions})
+}
+
+// startCheck requests replica states from all reachable nodes that host the partitions of a check.
+func (a *Actor) startCheck(c *kit.Context, one *quorumCheck) {
+	s := &a.recovery
+	s.last++
+	one.number, one.version = s.last, a.image.Version()
+	// Released below, once all requests are sent.
+	one.states, one.pendingNodes = map[wal.GroupID][]group.Standing{}, 1
+	s.checks[one.number] = one
+	for _, node := range one.brokers() {
+		for groups := range slices.Chunk(one.groupsOn(node), maxStateGroups) {
+			a.requestStates(c, one, node, groups)
+		}
+	}
+	a.recordStates(c, one.number, nil)
+}
+
+// requestStates asks a node for the state of its replicas of some groups, if it can be reached.
+func (a *Actor) requestStates(c *kit.Context, one *quorumCheck, node int32, groups []wal.GroupID) {
+	switch {
+	case node == a.options.NodeID:
+		one.pendingNodes++
+		a.queryLocal(c, groups, &stateQuery{quorumCheck: one.number})
+	case a.available(node):
+		one.pendingNodes++
+		a.recovery.last++
+		token := recoveryToken | a.recovery.last
+		a.recovery.calls[token] = one.number
+		a.options.Peers.Link(node).Tell(link.Call{
+			Node: node, Service: link.ServiceLeaders, Body: encodeStateRequest(groups),
+			Timeout: 2 * stateTimeout, ReplyTo: c.Self(), Token: token,
+		})
+	}
+}
+
+// queryLocal requests the states of the local replicas and witnesses of groups.
+func (a *Actor) queryLocal(c *kit.Context, groups []wal.GroupID, g *stateQuery) {
+	s := &a.recovery
+	s.last++
+	number := s.last
+	g.pending = 1
+	s.queries[number] = g
+	for _, id := range groups {
+		core := a.witnessCore(id)
+		if replica := a.local(id); replica != nil && replica.Group == id {
+			core = replica.Core
+		}
+		if !core.IsZero() {
+			g.pending++
+			core.Tell(group.DescribeStanding{ReplyTo: c.Self(), Token: number})
+		}
+	}
+	c.After(stateTimeout, stateDeadline{number})
+	a.onReplicaState(c, group.StandingDescribed{Token: number, Err: errNothing})
+}
+
+// errNothing marks the empty reply with which queryLocal releases its own count in stateQuery.pending.
+var errNothing = errors.New("no answer")
+
+// onReplicaState handles the state that a local replica reports.
+func (a *Actor) onReplicaState(c *kit.Context, m group.StandingDescribed) {
+	g := a.recovery.queries[m.Token]
+	if g == nil {
+		return // the query has timed out
+	}
+	if m.Err == nil {
+		g.all = append(g.all, groupState{m.Group, m.Standing})
+	}
+	if g.pending--; g.pending == 0 {
+		a.finishQuery(c, stateDeadline{m.Token})
+	}
+}
+
+// finishQuery delivers the states of the local replicas, once all have responded or the deadline has
+// passed.
+func (a *Actor) finishQuery(c *kit.Context, m stateDeadline) {
+	g := a.recovery.queries[m.number]
+	if g == nil {
+		return
+	}
+	delete(a.recovery.queries, m.number)
+	if g.peer != nil {
+		g.peer.ReplyTo.Tell(link.Answer{Token: g.peer.Token, Body: encodeStates(g.all)})
+		return
+	}
+	a.recordStates(c, g.quorumCheck, g.all)
+}
+
+// onStateRequest handles another node's request for the states of local replicas.
+func (a *Actor) onStateRequest(c *kit.Context, m link.Incoming) {
+	groups, err := decodeStateRequest(m.Body)
+	if err != nil || len(a.recovery.queries) >= maxChecks {
+		m.Refuse(errors.Join(err, errTooManyChecks))
+		return
+	}
+	a.queryLocal(c, groups, &stateQuery{peer: &m})
+}
+
+// onStateResponse handles another node's response, and reports whether the call belonged to a quorum-loss
+// check. If the call failed, perhaps because the node runs an older version, the states of its replicas
+// stay unknown.
+func (a *Actor) onStateResponse(c *kit.Context, m link.Returned) bool {
+	number, is := a.recovery.calls[m.Token]
+	if !is {
+		return false
+	}
+	delete(a.recovery.calls, m.Token)
+	var all []groupState
+	if m.Err == nil {
+		var err error
+		if all, err = decodeStates(m.Body); err != nil {
+			c.Log().Warn().Err(err).Msg("cannot decode an answer from another node")
+		}
+	}
+	a.recordStates(c, number, all)
+	return true
+}
+
+// recordStates adds one response to a check. After the last response it decides the check, and submits any
+// forced reconfigurations to the controller.
+func (a *Actor) recordStates(c *kit.Context, number uint64, all []groupState) {
+	one := a.recovery.checks[number]
+	if one == nil || one.decided {
+		return
+	}
+	one.addStates(all)
+	if one.pendingNodes--; one.pendingNodes > 0 {
+		return
+	}
+	one.decided = true
+	if one.diskCheck != nil {
+		delete(a.recovery.checks, number)
+		one.diskCheck.ReplyTo.Tell(one.diskCheckResult(a.image, a.available))
+		return
+	}
+	gone := false
+	if m := one.forceRemove; m != nil {
+		one.answer.Token, one.answer.Silent = m.Token, a.unavailableFor(c, m.Broker)
+		gone = one.answer.Silent >= m.Silence && one.answer.Silent > 0
+	}
+	requests := one.decide(a.image, a.available, gone)
+	a.logNeedOperator(c, one.needOperator)
+	one.pendingTopics = len(requests)
+	for _, request := range requests {
+		a.options.Metadata.Tell(metadata.Submit{
+			Request: request, Timeout: reconfigureTimeout, ReplyTo: c.Self(), Token: recoveryToken | number,
+		})
+	}
+	if one.pendingTopics == 0 {
+		a.finishCheck(one)
+	}
+}
+
+// logNeedOperator logs, once for each partition, that recovery may lose records and needs an operator.
+func (a *Actor) logNeedOperator(c *kit.Context, needOperator []Waiting) {
+	for _, one := range needOperator {
+		name := fmt.Sprintf("%s-%d", one.Topic, one.Partition)
+		if _, logged := a.recovery.needOperator[name]; logged {
+			continue
+		}
+		a.recovery.needOperator[name] = struct{}{}
+		c.Log().Error().Str("topic", one.Topic).Int32("partition", one.Partition).Ints32("nodes", one.For).
+			Msg("partition has lost the disks of most replicas; the rest may lack acknowledged records. To continue " +
+				"with those, remove a node that has a new disk: chronik-server cluster remove-node ID --force")
+	}
+}
+
+// onReconfigured handles the controller's reply to a controller.ForceReconfigure.
+func (a *Actor) onReconfigured(c *kit.Context, m metadata.Submitted) {
+	one := a.recovery.checks[m.Token&^recoveryToken]
+	if one == nil {
+		return
+	}
+	if event, is := m.Event.(image.PartitionsReassigned); is && m.Err == nil {
+		one.answer.Refounded = append(one.answer.Refounded, event.Refounded...)
+		for _, anew := range event.Refounded {
+			c.Log().Warn().Str("topic", anew.Topic).Int32("partition", anew.Partition).Ints32("kept", anew.Kept).
+				Msg("partition lost its majority for good; it continues with the records that these nodes have")
+		}
+	}
+	if m.Err != nil {
+		c.Log().Warn().Err(m.Err).Msg("partitions without a majority cannot continue yet")
+		one.answer.Err = m.Err
+	}
+	if one.pendingTopics--; one.pendingTopics == 0 {
+		a.finishCheck(one)
+	}
+}
+
+func (a *Actor) finishCheck(one *quorumCheck) {
+	delete(a.recovery.checks, one.number)
+	if one.forceRemove != nil {
+		one.forceRemove.ReplyTo.Tell(one.answer)
+	}
+}
+
+// noteLink records since when a node has been unreachable.
+func (a *Actor) noteLink(c *kit.Context, node int32, up bool) {
+	if up {
+		delete(a.recovery.downSince, node)
+	} else {
+		a.recovery.downSince[node] = c.Now()
+	}
+}
+
+// available reports whether a node is reachable and runs on its registered data directory. A node on
+// another directory has lost its disk or has not mounted it, so its replicas are unavailable.
+func (a *Actor) available(node int32) bool {
+	known := a.image.Broker(node)
+	if node == a.options.NodeID || !a.alive(node) || known == nil {
+		return a.alive(node)
+	}
+	hello, up := a.options.Peers.Hello(node)
+	return !up || hello.Directory == image.TopicID(known.Directory).String()
+}
+
+// unavailableFor returns how long a node is known to have been unavailable, or 0 if it is available.
+func (a *Actor) unavailableFor(c *kit.Context, node int32) time.Duration {
+	if a.available(node) {
+		return 0
+	}
+	since, noted := a.recovery.downSince[node]
+	if !noted { // not seen since this actor started
+		since = c.Now()
+		a.recovery.downSince[node] = since
+	}
+	return max(c.Now().Sub(since), time.Nanosecond)
+}
+
+// stopRecovery fails all requests that wait for a check or a state query, except the one that made the
+// manager panic, which kit has answered.
+func (a *Actor) stopRecovery(failed any) {
+	asked, _ := failed.(Forsake)
+	peer, _ := failed.(link.Incoming)
+	diskCheck, _ := failed.(metadata.Spare)
+	for _, one := range a.recovery.checks {
+		if m := one.diskCheck; m != nil && !(m.Token == diskCheck.Token && m.ReplyTo.Equal(diskCheck.ReplyTo)) {
+			m.Refuse(kit.ErrStopped)
+		}
+		if m := one.forceRemove; m != nil && !(m.Token == asked.Token && m.ReplyTo.Equal(asked.ReplyTo)) {
+			m.Refuse(kit.ErrStopped)
+		}
+	}
+	for _, g := range a.recovery.queries {
+		if m := g.peer; m != nil && !(m.Token == peer.Token && m.ReplyTo.Equal(peer.ReplyTo)) {
+			m.Refuse(kit.ErrStopped)
+		}
+	}
+}
