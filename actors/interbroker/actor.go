@@ -14,13 +14,14 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// Limits of open requests.
+// Limits on pending outgoing and incoming requests.
 const (
 	maxOpen   = 10_000
 	maxServed = 4_000
 )
 
-// answerMargin is how much longer than its link a question waits: the link says more about what happened.
+// answerMargin is added to the timeout of a request, so that the link times out first with its more
+// specific error.
 const answerMargin = 100 * time.Millisecond
 
 // Links are the links to the other nodes.
@@ -28,53 +29,53 @@ type Links interface {
 	Link(node int32) kit.Address
 }
 
-// Options are the actors and functions that the actor works with.
+// Options holds the dependencies of the actor.
 type Options struct {
 	NodeID int32
 	Links  Links                // nil: there are no other nodes
-	Serves func(key int16) bool // whether Handle knows an API
+	Serves func(key int16) bool // reports whether Handle supports an API key
 	Handle Handle
 	Log    zerolog.Logger
 }
 
-// Handle begins to answer a request of a broker. It returns the response, or work whose actor gets the
-// response to answer.
+// Handle starts serving a request from a broker. It returns either the response, or a Work whose actor
+// passes the response to answer later.
 type Handle func(from int32, r *protocol.Request, answer func(kmsg.Response)) (kmsg.Response, Work)
 
 // Work continues a request that could not be answered at once.
 type Work struct {
 	Spec  kit.Spec
-	Begun func(actor kit.Address) // called when the actor is there; may be nil
+	Begun func(actor kit.Address) // called once the actor is spawned; may be nil
 }
 
-// Actor asks other brokers and answers them. See the package comment for its card.
+// Actor sends requests to other brokers and serves theirs. See the package comment for its card.
 type Actor struct {
 	options Options
-	open    kit.Pending[uint64, question]
-	served  map[uint64]serving
-	last    uint64    // number of a question or of a request that is served
-	expiry  time.Time // when expire comes, zero: it does not
-	timer   kit.Timer // that brings it; nil before the first
+	open    kit.Pending[uint64, outgoing]
+	served  map[uint64]incoming
+	last    uint64    // the last number given to an outgoing or incoming request
+	expiry  time.Time // when the expire timer fires; zero if it is not running
+	timer   kit.Timer // the expire timer; nil before its first use
 }
 
-// question is a request of an actor on this node.
-type question struct {
+// outgoing is a pending request of an actor on this node.
+type outgoing struct {
 	number uint64
 	ask    Ask
 }
 
-// serving is a request that this node answers: to another node, or to itself.
-type serving struct {
+// incoming is a request that this node is serving, for another node or for itself.
+type incoming struct {
 	replyTo kit.Address
 	token   uint64
 	header  protocol.Header
-	own     bool // asked by this node
+	own     bool // sent by this node
 }
 
 // Spec returns how to spawn the actor.
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
-		New: func() kit.Actor { return &Actor{options: options, served: map[uint64]serving{}} },
+		New: func() kit.Actor { return &Actor{options: options, served: map[uint64]incoming{}} },
 		Log: &options.Log,
 	}
 }
@@ -101,7 +102,7 @@ func (a *Actor) Receive(c *kit.Context) {
 
 var errUnserved = errors.New("API or version is not supported")
 
-// onAsk asks another node, or this one.
+// onAsk sends a request to another node, or serves it if it is addressed to this one.
 func (a *Actor) onAsk(c *kit.Context, m Ask) {
 	if m.Timeout <= 0 {
 		m.Timeout = link.DefaultTimeout
@@ -118,11 +119,11 @@ func (a *Actor) onAsk(c *kit.Context, m Ask) {
 		return
 	}
 	a.last++
-	a.open.Add(a.last, question{a.last, m}, c.Now().Add(m.Timeout+answerMargin))
-	a.watch(c)
+	a.open.Add(a.last, outgoing{a.last, m}, c.Now().Add(m.Timeout+answerMargin))
+	a.armTimer(c)
 	if m.Node == a.options.NodeID {
 		header := protocol.Header{Key: m.Request.Key(), Version: m.Request.GetVersion()}
-		one := serving{replyTo: c.Self(), token: a.last, header: header, own: true}
+		one := incoming{replyTo: c.Self(), token: a.last, header: header, own: true}
 		a.serve(c, one, a.options.NodeID, &protocol.Request{Header: header, Body: m.Request})
 		return
 	}
@@ -132,7 +133,7 @@ func (a *Actor) onAsk(c *kit.Context, m Ask) {
 	})
 }
 
-// onReturned answers a question with the answer of another node.
+// onReturned relays the response of another node to the caller.
 func (a *Actor) onReturned(m link.Returned) {
 	one, open := a.open.Take(m.Token)
 	if !open {
@@ -146,11 +147,11 @@ func (a *Actor) onReturned(m link.Returned) {
 	one.answer(response, err)
 }
 
-func (q *question) answer(response kmsg.Response, err error) {
+func (q *outgoing) answer(response kmsg.Response, err error) {
 	q.ask.ReplyTo.Tell(Answered{Token: q.ask.Token, Response: response, Err: err})
 }
 
-// onIncoming begins to answer another node.
+// onIncoming starts serving a request from another node.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	r, err := protocol.ParseRequest(m.Body)
 	switch {
@@ -164,11 +165,11 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 		m.Refuse(err)
 		return
 	}
-	a.serve(c, serving{replyTo: m.ReplyTo, token: m.Token, header: r.Header}, m.From, r)
+	a.serve(c, incoming{replyTo: m.ReplyTo, token: m.Token, header: r.Header}, m.From, r)
 }
 
-// serve begins to answer a request.
-func (a *Actor) serve(c *kit.Context, one serving, from int32, r *protocol.Request) {
+// serve passes a request to Options.Handle, and spawns a child if the response takes time.
+func (a *Actor) serve(c *kit.Context, one incoming, from int32, r *protocol.Request) {
 	a.last++
 	number, self := a.last, c.Self()
 	response, work := a.options.Handle(from, r, func(response kmsg.Response) {
@@ -193,7 +194,7 @@ func (a *Actor) onHandled(m Handled) { a.finish(m.Number, m.Response, nil) }
 
 var errFailed = errors.New("the request could not be answered")
 
-// onChildFailed answers in the place of a child that panicked.
+// onChildFailed fails the request of a child that panicked.
 func (a *Actor) onChildFailed(m kit.ChildFailed) {
 	number, err := strconv.ParseUint(strings.TrimPrefix(m.Who.Name(), callPrefix), 10, 64)
 	if err == nil {
@@ -201,7 +202,7 @@ func (a *Actor) onChildFailed(m kit.ChildFailed) {
 	}
 }
 
-// finish answers a request that took time, unless that has happened.
+// finish responds to a request that a child was serving, unless it has been answered already.
 func (a *Actor) finish(number uint64, response kmsg.Response, err error) {
 	one, waits := a.served[number]
 	if !waits {
@@ -211,7 +212,7 @@ func (a *Actor) finish(number uint64, response kmsg.Response, err error) {
 	a.reply(one, response, err)
 }
 
-func (a *Actor) reply(one serving, response kmsg.Response, err error) {
+func (a *Actor) reply(one incoming, response kmsg.Response, err error) {
 	if one.own {
 		if asked, open := a.open.Take(one.token); open {
 			if err == nil {
@@ -228,9 +229,9 @@ func (a *Actor) reply(one serving, response kmsg.Response, err error) {
 	one.replyTo.Tell(answer)
 }
 
-// watch arms the timer for the first deadline. An expire that comes too early, or without need, does no harm,
-// as long as there is only one timer: each would arm another.
-func (a *Actor) watch(c *kit.Context) {
+// armTimer sets the timer to the earliest deadline. An early or needless expire is harmless as long as
+// there is only one timer: with several, each would arm another.
+func (a *Actor) armTimer(c *kit.Context) {
 	next := a.open.Next()
 	if a.open.Len() == 0 || (!a.expiry.IsZero() && !next.Before(a.expiry)) {
 		return
@@ -247,7 +248,7 @@ func (a *Actor) onExpire(c *kit.Context) {
 		one.ask.Refuse(link.ErrTimeout)
 	}
 	a.expiry = time.Time{}
-	a.watch(c)
+	a.armTimer(c)
 }
 
 // onStopping answers all open requests.

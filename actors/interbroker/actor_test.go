@@ -19,7 +19,7 @@ import (
 type world struct {
 	system *kit.System
 	clock  *kittest.Clock
-	asker  *kittest.Probe
+	caller *kittest.Probe
 	node   map[int32]kit.Address
 	wires  map[int32]kit.Address // links by the node they lead to
 	work   map[int32]kit.Address // what the last request of a node became that takes time
@@ -30,10 +30,10 @@ type world struct {
 // Link implements interbroker.Links.
 func (w *world) Link(node int32) kit.Address { return w.wires[node] }
 
-// done makes a worker answer.
+// done makes a child answer.
 type done struct{}
 
-// fail makes a worker panic.
+// fail makes a child panic.
 type fail struct{}
 
 // handle answers FindCoordinator with the node it runs on: at once, or, for the key "later", when told.
@@ -50,7 +50,7 @@ func (w *world) handle(node int32) interbroker.Handle {
 				answer(response)
 				c.Stop(c.Self())
 			case fail:
-				panic("a worker fails")
+				panic("a child fails")
 			}
 		})
 		return nil, interbroker.Work{
@@ -64,7 +64,7 @@ func newWorld(t *testing.T) *world {
 	t.Helper()
 	system, clock := kittest.NewInline(t)
 	w := &world{
-		system: system, clock: clock, asker: kittest.NewProbe(system, "asker"),
+		system: system, clock: clock, caller: kittest.NewProbe(system, "caller"),
 		node: map[int32]kit.Address{}, wires: map[int32]kit.Address{}, work: map[int32]kit.Address{},
 	}
 	for _, node := range []int32{1, 2} {
@@ -105,12 +105,12 @@ func (w *world) ask(to int32, key string, version int16) {
 	r := kmsg.NewPtrFindCoordinatorRequest()
 	r.CoordinatorKey = key
 	r.SetVersion(version)
-	w.node[1].Tell(interbroker.Ask{Node: to, Request: r, Timeout: time.Second, ReplyTo: w.asker.Address, Token: 5})
+	w.node[1].Tell(interbroker.Ask{Node: to, Request: r, Timeout: time.Second, ReplyTo: w.caller.Address, Token: 5})
 }
 
 func (w *world) answered(t *testing.T) interbroker.Answered {
 	t.Helper()
-	m := kittest.Expect[interbroker.Answered](t, w.asker, time.Second)
+	m := kittest.Expect[interbroker.Answered](t, w.caller, time.Second)
 	if m.Token != 5 {
 		t.Errorf("got token %d, want 5", m.Token)
 	}
@@ -127,7 +127,7 @@ func (w *world) wantFrom(t *testing.T, node int32, version int16) {
 	if got.NodeID != node || got.Port != 1 || got.Version != version {
 		t.Errorf("got %+v, want the answer of node %d to node 1 in version %d", got, node, version)
 	}
-	w.asker.ExpectNone(t)
+	w.caller.ExpectNone(t)
 }
 
 func TestAnyBrokerIsAskedInTheSameWay(t *testing.T) {
@@ -137,7 +137,7 @@ func TestAnyBrokerIsAskedInTheSameWay(t *testing.T) {
 			w.ask(node, "now", version)
 			w.wantFrom(t, node, version)
 			w.ask(node, "later", version)
-			w.asker.ExpectNone(t)
+			w.caller.ExpectNone(t)
 			w.work[node].Tell(done{})
 			w.wantFrom(t, node, version)
 			if over := w.calls > 0; over != (node == 2) {
@@ -155,7 +155,7 @@ func TestFailedWorkIsAnswered(t *testing.T) {
 		if m := w.answered(t); m.Err == nil {
 			t.Errorf("got %+v of node %d, want an error", m.Response, node)
 		}
-		w.asker.ExpectNone(t)
+		w.caller.ExpectNone(t)
 	}
 }
 
@@ -165,7 +165,7 @@ func TestAskingTakesNoLongerThanItMay(t *testing.T) {
 		w.lost = true
 		w.ask(node, "later", 3)
 		w.clock.Advance(time.Second)
-		w.asker.ExpectNone(t)
+		w.caller.ExpectNone(t)
 		w.clock.Advance(time.Second)
 		if m := w.answered(t); !errors.Is(m.Err, link.ErrTimeout) {
 			t.Errorf("got %v, want %v", m.Err, link.ErrTimeout)
@@ -173,7 +173,7 @@ func TestAskingTakesNoLongerThanItMay(t *testing.T) {
 		if node == 1 {
 			w.work[1].Tell(done{}) // too late
 		}
-		w.asker.ExpectNone(t)
+		w.caller.ExpectNone(t)
 	}
 }
 
@@ -184,7 +184,7 @@ func TestQuestionsShareATimer(t *testing.T) {
 	ask := func(key string, timeout time.Duration) {
 		r := kmsg.NewPtrFindCoordinatorRequest()
 		r.CoordinatorKey = key
-		w.node[1].Tell(interbroker.Ask{Node: 1, Request: r, Timeout: timeout, ReplyTo: w.asker.Address})
+		w.node[1].Tell(interbroker.Ask{Node: 1, Request: r, Timeout: timeout, ReplyTo: w.caller.Address})
 	}
 	ask("later", 10*time.Second)
 	for range 100 {
@@ -211,7 +211,7 @@ func TestWhatCannotBeAskedIsRefused(t *testing.T) {
 	}
 	r := kmsg.NewPtrFetchRequest()
 	r.Version = 12
-	w.node[1].Tell(interbroker.Ask{Node: 1, Request: r, ReplyTo: w.asker.Address, Token: 5})
+	w.node[1].Tell(interbroker.Ask{Node: 1, Request: r, ReplyTo: w.caller.Address, Token: 5})
 	if m := w.answered(t); m.Err == nil {
 		t.Error("an API that is not served between brokers was answered")
 	}
@@ -236,6 +236,6 @@ func TestWhatIsUnderWayIsAnsweredAtTheEnd(t *testing.T) {
 		if m := w.answered(t); m.Err == nil {
 			t.Errorf("got %+v of node %d, want an error", m.Response, node)
 		}
-		w.asker.ExpectNone(t)
+		w.caller.ExpectNone(t)
 	}
 }

@@ -26,11 +26,13 @@
 //
 // # Bounds
 //
-//	what                       bound        what happens there
-//	unanswered requests        maxOpen       link.ErrBusy
-//	requests of other brokers  maxServed    the same, to the other broker
-//	time of a request          its own      link.ErrTimeout
+//	quantity                   limit        error at the limit
+//	pending outgoing requests  maxOpen      link.ErrBusy
+//	requests of other brokers  maxServed    link.ErrBusy, to the other broker
+//	duration of a request      Ask.Timeout  link.ErrTimeout
 //
-// It knows no API, repeats no request and does not find out which broker to ask. Imported by packages that
-// ask other brokers, and by actors/broker.
+// The package does not interpret or retry requests, and does not choose the broker to send them to. It is
+// imported by the packages that send inter-broker requests, and by actors/broker.
+//
+// This package is not part of the supported API.
 package interbroker

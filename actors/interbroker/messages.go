@@ -8,11 +8,11 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// Ask has a broker answer a Kafka request. It is answered with Answered, exactly once and within Timeout. The
-// asker must not change the request any more.
+// Ask sends a Kafka request to a broker. It is answered with Answered, exactly once and within Timeout. The
+// caller must not modify the request afterwards.
 type Ask struct {
 	Node    int32
-	Request kmsg.Request  // its version is set
+	Request kmsg.Request  // with its version set
 	Timeout time.Duration // 0: link.DefaultTimeout
 	ReplyTo kit.Address
 	Token   uint64
@@ -21,8 +21,8 @@ type Ask struct {
 // Refuse implements kit.Refusable.
 func (m Ask) Refuse(err error) { m.ReplyTo.Tell(Answered{Token: m.Token, Err: err}) }
 
-// Answered answers Ask. Without a response Err is an error of package link, or kit.ErrStopped. Unless it is
-// link.ErrDown or link.ErrBusy, it is unknown whether the other broker has done what it was asked.
+// Answered answers Ask. If there is no response, Err is an error of package link, or kit.ErrStopped. Unless
+// it is link.ErrDown or link.ErrBusy, the other broker may have executed the request.
 type Answered struct {
 	Token    uint64
 	Response kmsg.Response // belongs to the receiver
@@ -32,7 +32,7 @@ type Answered struct {
 // IsReply implements kit.Reply.
 func (Answered) IsReply() {}
 
-// Handled brings the answer of this node to a request that was begun with Options.Handle.
+// Handled carries the response to a request that Options.Handle did not answer at once.
 type Handled struct {
 	Number   uint64
 	Response kmsg.Response
@@ -41,5 +41,5 @@ type Handled struct {
 // IsReply implements kit.Reply.
 func (Handled) IsReply() {}
 
-// expire is the time to look which questions have waited long enough.
+// expire is the timer message that fails the requests whose deadline has passed.
 type expire struct{}
