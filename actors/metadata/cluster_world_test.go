@@ -442,7 +442,7 @@ func (h *fakeHost) begin(c *kit.Context, m raftactor.Start) {
 		Group: m.Group, Name: m.Name, Replica: m.Replica, Voters: m.Voters, Incarnation: 1, Open: m.Open,
 		Events: h.events(m.Events), WAL: h.wal, Janitor: h.janitor, Links: kit.AddressFor("links", h.send),
 		Status: new(group.Status), NodeOf: func(replica uint64) int32 { return int32(replica >> 32) },
-		Alive: h.Alive, Fetch: h.fetch, Line: c.Self(), Tails: group.NewTailBudget(1 << 20),
+		Alive: h.Alive, Fetch: h.fetch, Admission: c.Self(), Tails: group.NewTailBudget(1 << 20),
 		Wanted: wanted,
 	}))
 	m.ReplyTo.Tell(raftactor.Started{Group: m.Group, Core: h.core, Token: m.Token})
