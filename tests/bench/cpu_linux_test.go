@@ -27,7 +27,7 @@ func TestCPUIsTheProcessOwnClock(t *testing.T) {
 	}
 }
 
-func TestCPUOfNobody(t *testing.T) {
+func TestCPUOfUnknownProcess(t *testing.T) {
 	const beyond = 1 << 23 // process ids end at 1 << 22
 	if got, err := CPU(beyond); err == nil {
 		t.Fatalf("got %v of a process that cannot exist, want an error", got)

@@ -12,7 +12,7 @@ import (
 // times as much: a MiB written to a file took 1.3 ms of CPU instead of 0.36. Whoever is measured first would
 // pay for it.
 func TouchMemory(most int64) error {
-	free, err := named("/proc/meminfo", "MemFree:", 1<<10)
+	free, err := readField("/proc/meminfo", "MemFree:", 1<<10)
 	if err != nil {
 		return err
 	}
@@ -37,9 +37,9 @@ func TouchCache(dir string, bytes int64) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, file.Close(), os.Remove(file.Name())) }()
-	piece := make([]byte, 1<<20)
-	for ; bytes > 0; bytes -= int64(len(piece)) {
-		if _, err := file.Write(piece); err != nil {
+	chunk := make([]byte, 1<<20)
+	for ; bytes > 0; bytes -= int64(len(chunk)) {
+		if _, err := file.Write(chunk); err != nil {
 			return err
 		}
 	}

@@ -8,10 +8,10 @@ import (
 )
 
 // RSS returns the resident memory of a process in bytes.
-func RSS(pid int) (int64, error) { return named(of(pid, "status"), "VmRSS:", 1<<10) }
+func RSS(pid int) (int64, error) { return readField(procPath(pid, "status"), "VmRSS:", 1<<10) }
 
 // PeakRSS returns the most that it was since the process began or since ResetPeak.
-func PeakRSS(pid int) (int64, error) { return named(of(pid, "status"), "VmHWM:", 1<<10) }
+func PeakRSS(pid int) (int64, error) { return readField(procPath(pid, "status"), "VmHWM:", 1<<10) }
 
 // ResetPeak makes PeakRSS begin anew.
 func ResetPeak(pid int) error {
@@ -19,12 +19,12 @@ func ResetPeak(pid int) error {
 }
 
 // Written returns the bytes that a process has made the system write to disks.
-func Written(pid int) (int64, error) { return named(of(pid, "io"), "write_bytes:", 1) }
+func Written(pid int) (int64, error) { return readField(procPath(pid, "io"), "write_bytes:", 1) }
 
-func of(pid int, file string) string { return fmt.Sprintf("/proc/%d/%s", pid, file) }
+func procPath(pid int, file string) string { return fmt.Sprintf("/proc/%d/%s", pid, file) }
 
-// named reads a number of a file by the word before it.
-func named(file, name string, unit int64) (int64, error) {
+// readField reads a number of a file by the word before it.
+func readField(file, name string, unit int64) (int64, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return 0, err

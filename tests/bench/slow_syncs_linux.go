@@ -20,16 +20,16 @@ import (
 // The reports must be asked for by the process itself. So the driver's own program is started under another
 // name, asks, hands the descriptor with the reports to the driver, and becomes the process that was wanted.
 
-// slowed is the name under which a driver's program does that.
-const slowed = "slowed-syncs"
+// trampolineName is the name under which a driver's program does that.
+const trampolineName = "slowed-syncs"
 
 // Start starts a command each of whose syncs takes longer by a time, if that is not 0. The program that calls
-// it has to begin with BecomeSlowed. An msync is not delayed, and neither are writes that sync by themselves.
-func Start(command *exec.Cmd, longer time.Duration) error {
-	if longer == 0 {
+// it has to begin with MaybeExecDelayed. An msync is not delayed, and neither are writes that sync by themselves.
+func Start(command *exec.Cmd, delay time.Duration) error {
+	if delay == 0 {
 		return command.Start()
 	}
-	return startHeld(command, func(resume func()) { time.AfterFunc(longer, resume) })
+	return startHeld(command, func(resume func()) { time.AfterFunc(delay, resume) })
 }
 
 // startHeld starts a command each of whose syncs waits until the function that hold was given for it is
@@ -48,34 +48,34 @@ func startHeld(command *exec.Cmd, hold func(resume func())) error {
 	}
 	defer unix.Close(pair[0])
 	theirs := os.NewFile(uintptr(pair[1]), "reports")
-	command.Args = append([]string{slowed, command.Path}, command.Args...)
+	command.Args = append([]string{trampolineName, command.Path}, command.Args...)
 	command.Path, command.ExtraFiles = self, []*os.File{theirs}
 	err = command.Start()
 	_ = theirs.Close() // the child has its own, whose end shows only when this one is closed
 	if err != nil {
 		return err
 	}
-	reports, err := receiveFile(pair[0])
+	notifications, err := receiveFile(pair[0])
 	if err != nil {
 		_ = command.Process.Kill() // it may have ended by itself
 		_ = command.Wait()         // it has said on its own output why
 		return fmt.Errorf("slow down the syncs of %s: %w", command.Args[1], err)
 	}
-	if err := unix.SetNonblock(reports, true); err != nil { // or the poller would not take it
+	if err := unix.SetNonblock(notifications, true); err != nil { // or the poller would not take it
 		return fmt.Errorf("reports of syncs: %w", err)
 	}
-	go delaySyncs(os.NewFile(uintptr(reports), "reports"), hold)
+	go delaySyncs(os.NewFile(uintptr(notifications), "reports"), hold)
 	return nil
 }
 
 // receiveFile takes a descriptor that the other end of a socket sends.
 func receiveFile(socket int) (int, error) {
-	room := make([]byte, unix.CmsgSpace(4))
-	_, n, _, _, err := unix.Recvmsg(socket, make([]byte, 1), room, unix.MSG_CMSG_CLOEXEC)
+	oob := make([]byte, unix.CmsgSpace(4))
+	_, n, _, _, err := unix.Recvmsg(socket, make([]byte, 1), oob, unix.MSG_CMSG_CLOEXEC)
 	if err != nil {
 		return 0, err
 	}
-	messages, err := unix.ParseSocketControlMessage(room[:n])
+	messages, err := unix.ParseSocketControlMessage(oob[:n])
 	if err != nil {
 		return 0, err
 	}
@@ -89,8 +89,8 @@ func receiveFile(socket int) (int, error) {
 	return files[0], nil
 }
 
-// report is struct seccomp_notif: a system call that waits.
-type report struct {
+// notification is struct seccomp_notif: a system call that waits.
+type notification struct {
 	ID         uint64
 	PID, Flags uint32
 	Call       struct {
@@ -101,8 +101,8 @@ type report struct {
 	}
 }
 
-// answer is struct seccomp_notif_resp.
-type answer struct {
+// notificationResponse is struct seccomp_notif_resp.
+type notificationResponse struct {
 	ID    uint64
 	Value int64
 	Error int32
@@ -111,11 +111,11 @@ type answer struct {
 
 // delaySyncs passes each reported call to hold, until no process is left that could make one. It
 // waits by way of the runtime's poller: a goroutine that stays in a system call may hold up timers for 10 ms.
-func delaySyncs(reports *os.File, hold func(resume func())) {
-	defer reports.Close()
-	raw, err := reports.SyscallConn()
+func delaySyncs(notifications *os.File, hold func(resume func())) {
+	defer notifications.Close()
+	raw, err := notifications.SyscallConn()
 	for err == nil {
-		var r report
+		var r notification
 		ended := false
 		err = raw.Read(func(file uintptr) (done bool) {
 			done, ended = r.take(int(file))
@@ -126,8 +126,8 @@ func delaySyncs(reports *os.File, hold func(resume func())) {
 		}
 		hold(func() { // until then the disk is busy
 			_ = raw.Control(func(file uintptr) { // closed only if nobody waits any more
-				control(int(file), unix.SECCOMP_IOCTL_NOTIF_SEND,
-					unsafe.Pointer(&answer{ID: r.ID, Flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}))
+				ioctl(int(file), unix.SECCOMP_IOCTL_NOTIF_SEND,
+					unsafe.Pointer(&notificationResponse{ID: r.ID, Flags: unix.SECCOMP_USER_NOTIF_FLAG_CONTINUE}))
 			})
 		})
 	}
@@ -135,7 +135,7 @@ func delaySyncs(reports *os.File, hold func(resume func())) {
 }
 
 // take reads the next report. It is not done if there is none yet, and has ended if none can come.
-func (r *report) take(file int) (done, ended bool) {
+func (r *notification) take(file int) (done, ended bool) {
 	ready := []unix.PollFd{{Fd: int32(file), Events: unix.POLLIN}}
 	for {
 		n, err := unix.Poll(ready, 0)
@@ -145,44 +145,44 @@ func (r *report) take(file int) (done, ended bool) {
 			return true, true
 		case n == 0:
 			return false, false
-		case control(file, unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(r)) == 0:
+		case ioctl(file, unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(r)) == 0:
 			return true, false
 		default: // its thread was killed or interrupted meanwhile
-			*r = report{}
+			*r = notification{}
 		}
 	}
 }
 
-func control(file int, request uint, argument unsafe.Pointer) unix.Errno {
+func ioctl(file int, request uint, argument unsafe.Pointer) unix.Errno {
 	_, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(file), uintptr(request), uintptr(argument))
 	return errno
 }
 
-// BecomeSlowed returns at once, unless Start has started the program to become another one: then never.
-func BecomeSlowed() {
-	if os.Args[0] != slowed {
+// MaybeExecDelayed returns at once, unless Start has started the program to become another one: then never.
+func MaybeExecDelayed() {
+	if os.Args[0] != trampolineName {
 		return
 	}
-	fmt.Fprintln(os.Stderr, "slow syncs:", becomeSlowed(os.Args[1], os.Args[2:]))
+	fmt.Fprintln(os.Stderr, "slow syncs:", execWithFilter(os.Args[1], os.Args[2:]))
 	os.Exit(1)
 }
 
-func becomeSlowed(program string, args []string) error {
-	const socket = 3              // the first of the command's ExtraFiles
-	runtime.LockOSThread()        // the filter is this thread's, and the new program inherits it
-	reports, err := reportSyncs() // closed by exec
+func execWithFilter(program string, args []string) error {
+	const socket = 3                          // the first of the command's ExtraFiles
+	runtime.LockOSThread()                    // the filter is this thread's, and the new program inherits it
+	notifications, err := installSyncFilter() // closed by exec
 	if err != nil {
 		return err
 	}
-	if err := unix.Sendmsg(socket, []byte{0}, unix.UnixRights(reports), nil, 0); err != nil {
+	if err := unix.Sendmsg(socket, []byte{0}, unix.UnixRights(notifications), nil, 0); err != nil {
 		return fmt.Errorf("hand over the reports: %w", err)
 	}
 	unix.CloseOnExec(socket)
 	return unix.Exec(program, args, os.Environ())
 }
 
-// reportSyncs asks the kernel for a report of each sync that this thread or its heirs begin.
-func reportSyncs() (int, error) {
+// installSyncFilter asks the kernel for a report of each sync that this thread or its heirs begin.
+func installSyncFilter() (int, error) {
 	const equal = unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K
 	filter := []unix.SockFilter{
 		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, K: 0}, // the number of the system call

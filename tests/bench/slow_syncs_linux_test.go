@@ -12,7 +12,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	BecomeSlowed()
+	MaybeExecDelayed()
 	os.Exit(m.Run())
 }
 
@@ -28,23 +28,23 @@ func shell(t *testing.T, script string) *exec.Cmd {
 	return command
 }
 
-func slowly(t *testing.T, longer time.Duration, script string) *exec.Cmd {
+func slowly(t *testing.T, delay time.Duration, script string) *exec.Cmd {
 	t.Helper()
 	command := shell(t, script)
-	if err := Start(command, longer); err != nil {
+	if err := Start(command, delay); err != nil {
 		t.Fatal(err)
 	}
 	return command
 }
 
 func TestSyncsTakeLonger(t *testing.T) {
-	const longer = 300 * time.Millisecond
+	const delay = 300 * time.Millisecond
 	begun := time.Now()
-	if err := slowly(t, longer, "sync -d $0").Wait(); err != nil {
+	if err := slowly(t, delay, "sync -d $0").Wait(); err != nil {
 		t.Fatal(err)
 	}
-	if took := time.Since(begun); took < longer {
-		t.Errorf("got a sync within %v, want at least %v", took, longer)
+	if took := time.Since(begun); took < delay {
+		t.Errorf("got a sync within %v, want at least %v", took, delay)
 	}
 }
 

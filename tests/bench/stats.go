@@ -21,12 +21,12 @@ func Percentile(values []float64, share float64) float64 {
 }
 
 // Summarize makes a Small out of the time that each request took.
-func Summarize(took []time.Duration, elapsed time.Duration) Small {
+func Summarize(took []time.Duration, elapsed time.Duration) RoundTrips {
 	microseconds := make([]float64, len(took))
 	for i, one := range took {
 		microseconds[i] = float64(one.Nanoseconds()) / 1e3
 	}
-	return Small{
+	return RoundTrips{
 		Requests: len(took), Seconds: elapsed.Seconds(),
 		P50: Median(microseconds), P99: Percentile(microseconds, 0.99),
 	}

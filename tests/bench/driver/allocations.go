@@ -32,12 +32,12 @@ func allocations(ctx context.Context, b *bench) error {
 	}
 	var produced, fetched []float64
 	for range b.sizes.rounds {
-		count, err := node.allocations(ctx, func() (stats.Small, error) { return b.small(ctx, node.addr, 1) })
+		count, err := node.allocations(ctx, func() (stats.RoundTrips, error) { return b.small(ctx, node.addr, 1) })
 		if err != nil {
 			return err
 		}
 		produced = append(produced, count)
-		count, err = node.allocations(ctx, func() (result stats.Small, err error) {
+		count, err = node.allocations(ctx, func() (result stats.RoundTrips, err error) {
 			err = ask(ctx, &result, b.programs.load,
 				"poll", "-broker", node.addr, "-topic", smallTopic, "-for", b.sizes.small)
 			return result, err
@@ -53,9 +53,9 @@ func allocations(ctx context.Context, b *bench) error {
 }
 
 // allocations returns how many there were per request of a run, without those of looking.
-func (n *node) allocations(ctx context.Context, run func() (stats.Small, error)) (float64, error) {
+func (n *node) allocations(ctx context.Context, run func() (stats.RoundTrips, error)) (float64, error) {
 	var counts [3]float64
-	var done stats.Small
+	var done stats.RoundTrips
 	for i := range counts {
 		if i == 2 {
 			var err error

@@ -45,7 +45,7 @@ func consuming(ctx context.Context, b *bench) error {
 
 // consume reads the topic from its start some times, each time as a new consumer.
 func (s *side) consume(ctx context.Context, b *bench, topic string, passes int) error {
-	return s.measure(passes*b.sizes.streamMiB, func(moved *stats.Moved) error {
+	return s.measure(passes*b.sizes.streamMiB, func(moved *stats.Throughput) error {
 		return ask(ctx, moved, b.programs.load, "consume", "-broker", s.addr, "-topic", topic,
 			"-partitions", streamPartitions, "-mib", b.sizes.streamMiB, "-passes", passes)
 	})

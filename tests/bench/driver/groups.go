@@ -203,7 +203,7 @@ func (b *bench) oneAndMany(ctx context.Context, what, name, many string) error {
 	var single, rates, costs []float64
 	for range b.sizes.rounds {
 		for _, connections := range []int{1, smallWriters} {
-			var result stats.Small
+			var result stats.RoundTrips
 			cpu, err := spent(node.pid(), func() error {
 				return ask(ctx, &result, b.programs.load, what, "-broker", node.addr, "-topic", groupTopic,
 					"-partitions", groupPartitions, "-connections", connections, "-for", b.sizes.small)

@@ -75,7 +75,7 @@ func heldConnections(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	var held stats.Held
+	var held stats.IdleCount
 	holder, err := b.spawn(&held, b.programs.load, "hold", "-broker", node.addr, "-connections",
 		fmt.Sprint(b.sizes.connections))
 	if err != nil {

@@ -37,7 +37,7 @@ func latencies(ctx context.Context, b *bench) error {
 	physics, broker := &writers{addr: floor.addr, pid: floor.pid()}, &writers{addr: node.addr, pid: node.pid()}
 	var syncs, beyond []float64
 	each := func() error {
-		var sync stats.Small
+		var sync stats.RoundTrips
 		err := ask(ctx, &sync, b.programs.floor, "sync", "-dir", b.dir, "-bytes", smallWrite,
 			"-for", b.sizes.small)
 		syncs = append(syncs, sync.P50)
@@ -118,7 +118,7 @@ func (w *writers) measure(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	var many stats.Small
+	var many stats.RoundTrips
 	cpu, err := spent(w.pid, func() (err error) {
 		many, err = b.small(ctx, w.addr, smallWriters)
 		return err
@@ -133,8 +133,8 @@ func (w *writers) measure(ctx context.Context, b *bench) error {
 }
 
 // small sends small produce requests, one in flight on each connection.
-func (b *bench) small(ctx context.Context, addr string, connections int) (stats.Small, error) {
-	var result stats.Small
+func (b *bench) small(ctx context.Context, addr string, connections int) (stats.RoundTrips, error) {
+	var result stats.RoundTrips
 	err := ask(ctx, &result, b.programs.load, "small", "-broker", addr, "-topic", smallTopic,
 		"-partitions", smallPartitions, "-connections", connections, "-for", b.sizes.small)
 	return result, err

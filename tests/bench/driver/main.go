@@ -56,7 +56,7 @@ type bench struct {
 }
 
 func main() {
-	stats.BecomeSlowed()
+	stats.MaybeExecDelayed()
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer cancel()
 	if err := run(ctx, os.Args[1:]); err != nil {

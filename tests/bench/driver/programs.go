@@ -103,7 +103,7 @@ func (b *bench) startServing(program string, args ...string) (*child, error) {
 	if err != nil {
 		return nil, err
 	}
-	var served stats.Served
+	var served stats.Listening
 	c, err := b.spawn(&served, program, append(args, "-dir", dir)...)
 	if err != nil {
 		return nil, err

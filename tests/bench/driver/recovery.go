@@ -58,7 +58,7 @@ func recoveries(ctx context.Context, b *bench) error {
 }
 
 func (b *bench) fill(ctx context.Context, n *node, size int) error {
-	var moved stats.Moved
+	var moved stats.Throughput
 	return ask(ctx, &moved, b.programs.load, "produce", "-broker", n.addr, "-topic", recoveryTopic, "-mib", size,
 		"-record", recoveryRecord)
 }

@@ -104,14 +104,14 @@ func (s *side) produce(ctx context.Context, b *bench, topic string, mib int) err
 		}
 		defer deleteTopic(ctx, s.addr, topic)
 	}
-	return s.measure(mib, func(moved *stats.Moved) error {
+	return s.measure(mib, func(moved *stats.Throughput) error {
 		return ask(ctx, moved, b.programs.load, "produce", "-broker", s.addr, "-topic", topic, "-mib", mib,
 			"-record", streamRecord)
 	})
 }
 
-func (s *side) measure(mib int, run func(*stats.Moved) error) error {
-	var moved stats.Moved
+func (s *side) measure(mib int, run func(*stats.Throughput) error) error {
+	var moved stats.Throughput
 	took, err := spent(s.pid, func() error {
 		if err := run(&moved); err != nil {
 			return err

@@ -38,8 +38,8 @@ func (c *client) control(r *protocol.Request) error {
 	return c.answer(r.Header, response)
 }
 
-// unserved answers a newer ApiVersions the way that makes a client ask again in a version that is served.
-func (c *client) unserved(header protocol.Header) error {
+// unsupportedVersion answers a newer ApiVersions the way that makes a client ask again in a version that is served.
+func (c *client) unsupportedVersion(header protocol.Header) error {
 	response := kmsg.NewPtrApiVersionsResponse()
 	response.ErrorCode = int16(protocol.UnsupportedVersion)
 	c.versions(response)

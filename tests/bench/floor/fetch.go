@@ -14,8 +14,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// piece is a part of a fetch response: some bytes, then a range of a file.
-type piece struct {
+// chunk is a part of a fetch response: some bytes, then a range of a file.
+type chunk struct {
 	head       []byte
 	file       *os.File
 	at, length int64
@@ -23,7 +23,7 @@ type piece struct {
 
 // fetch sends what there is, or an empty answer after the time that the client allows for.
 func (c *client) fetch(header protocol.Header, body *kmsg.FetchRequest) error {
-	pieces, found := c.pieces(header, body)
+	chunks, found := c.chunks(header, body)
 	if !found {
 		timer := time.NewTimer(time.Duration(body.MaxWaitMillis) * time.Millisecond)
 		defer timer.Stop()
@@ -31,23 +31,23 @@ func (c *client) fetch(header protocol.Header, body *kmsg.FetchRequest) error {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for i := range pieces {
-		if _, err := c.socket.Write(pieces[i].head); err != nil {
+	for i := range chunks {
+		if _, err := c.socket.Write(chunks[i].head); err != nil {
 			return err
 		}
-		if err := c.send(&pieces[i]); err != nil {
+		if err := c.send(&chunks[i]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// pieces lays out a response of version 11 by hand, so that the records can come from the files:
+// chunks lays out a response of version 11 by hand, so that the records can come from the files:
 //
 //	throttle int32 | error int16 | session int32 | count int32 | topic string | count int32 |
 //	partition int32 | error int16 | high watermark int64 | last stable int64 | start int64 |
 //	aborted, none int32 | preferred replica int32 | length int32 | records |
-func (c *client) pieces(header protocol.Header, body *kmsg.FetchRequest) (pieces []piece, found bool) {
+func (c *client) chunks(header protocol.Header, body *kmsg.FetchRequest) (chunks []chunk, found bool) {
 	big := binary.BigEndian
 	head := protocol.AppendResponseHeader(make([]byte, 4), header, false)[:8]
 	head = append(head, make([]byte, 10)...)
@@ -68,19 +68,19 @@ func (c *client) pieces(header protocol.Header, body *kmsg.FetchRequest) (pieces
 			head = big.AppendUint64(head, 0)
 			head = append(head, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff)
 			head = big.AppendUint32(head, uint32(length))
-			pieces = append(pieces, piece{head: head, file: p.file, at: at, length: length})
+			chunks = append(chunks, chunk{head: head, file: p.file, at: at, length: length})
 			total += int64(len(head)) + length
 			head = nil
 		}
 	}
-	if len(pieces) > 0 {
-		big.PutUint32(pieces[0].head, uint32(total-4))
+	if len(chunks) > 0 {
+		big.PutUint32(chunks[0].head, uint32(total-4))
 	}
-	return pieces, found
+	return chunks, found
 }
 
 // send is the bare loop: sendfile until the range is on its way, waiting only when the socket is full.
-func (c *client) send(p *piece) error {
+func (c *client) send(p *chunk) error {
 	fd := int(p.file.Fd())
 	for p.length > 0 {
 		var n int

@@ -121,5 +121,5 @@ func syncs(dir string, size int, duration time.Duration) error {
 			at = 0
 		}
 	}
-	return bench.Say(bench.Summarize(took, last.Sub(begun)))
+	return bench.Print(bench.Summarize(took, last.Sub(begun)))
 }

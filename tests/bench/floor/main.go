@@ -56,7 +56,7 @@ func serve(dir, bind string) error {
 	failed := make(chan error, 1)
 	go func() { failed <- (&committer{log: log, queue: s.commits}).run() }()
 	go s.accept(listener)
-	if err := bench.Say(bench.Served{Addr: listener.Addr().String()}); err != nil {
+	if err := bench.Print(bench.Listening{Addr: listener.Addr().String()}); err != nil {
 		return err
 	}
 	go func() {

@@ -37,7 +37,7 @@ func (s *server) accept(listener net.Listener) {
 		if err != nil {
 			return
 		}
-		c := &client{server: s, socket: socket, raw: raw, spare: make(chan []byte, maxQueued)}
+		c := &client{server: s, socket: socket, raw: raw, free: make(chan []byte, maxQueued)}
 		go c.run()
 	}
 }
@@ -47,7 +47,7 @@ type client struct {
 	server *server
 	socket net.Conn
 	raw    syscall.RawConn
-	spare  chan []byte // buffers to read into
+	free   chan []byte // buffers to read into
 	mu     sync.Mutex  // one answer at a time
 }
 
@@ -72,8 +72,8 @@ func (c *client) next() error {
 		return err
 	}
 	r, err := protocol.ParseRequest(frame)
-	if unserved, ok := errors.AsType[*protocol.UnsupportedVersionError](err); ok {
-		return c.unserved(unserved.Header)
+	if unsupportedVersion, ok := errors.AsType[*protocol.UnsupportedVersionError](err); ok {
+		return c.unsupportedVersion(unsupportedVersion.Header)
 	}
 	if err != nil {
 		return err
@@ -103,9 +103,9 @@ func (c *client) read() ([]byte, error) {
 // buffer returns one that was used before if there is one of the size.
 func (c *client) buffer(size int) []byte {
 	select {
-	case spare := <-c.spare:
-		if cap(spare) >= size {
-			return spare[:size]
+	case free := <-c.free:
+		if cap(free) >= size {
+			return free[:size]
 		}
 	default:
 	}
@@ -114,7 +114,7 @@ func (c *client) buffer(size int) []byte {
 
 func (c *client) recycle(frame []byte) {
 	select {
-	case c.spare <- frame:
+	case c.free <- frame:
 	default:
 	}
 }

@@ -13,9 +13,9 @@ import (
 const (
 	commitVersion      = 8 // the last but one that names topics; its answers are flexible
 	coordinatorVersion = 4
-	// lookEvery is how often a coordinator that loads is asked again.
-	lookEvery = 5 * time.Millisecond
-	patience  = time.Minute
+	// pollInterval is how often a coordinator that loads is asked again.
+	pollInterval = 5 * time.Millisecond
+	patience     = time.Minute
 )
 
 // commit keeps one offset commit in flight on each connection, each for a group of its own that has no
@@ -31,7 +31,7 @@ func commit(t task) (any, error) {
 		}
 		defer sockets[i].close()
 		group := fmt.Sprintf("bench-%d", i)
-		if err := coordinated(sockets[i], group); err != nil {
+		if err := awaitCoordinator(sockets[i], group); err != nil {
 			return nil, err
 		}
 		frames[i] = commitFrame(group, t.topic, i%t.partitions)
@@ -42,40 +42,40 @@ func commit(t task) (any, error) {
 	if t.connections == 1 {
 		return oneByOne(sockets[0], frames[0], t.duration)
 	}
-	return together(sockets, frames, t.duration)
+	return multiplex(sockets, frames, t.duration)
 }
 
-// coordinated asks until the group has a coordinator.
-func coordinated(s *socket, group string) error {
+// awaitCoordinator asks until the group has a coordinator.
+func awaitCoordinator(s *socket, group string) error {
 	r := kmsg.NewPtrFindCoordinatorRequest()
 	r.Version, r.CoordinatorKeys = coordinatorVersion, []string{group}
-	return until(s, frameOf(r), func(reply []byte) (int16, error) {
-		answer := kmsg.NewPtrFindCoordinatorResponse()
-		answer.Version = coordinatorVersion
-		if err := answer.ReadFrom(reply); err != nil {
+	return retry(s, frameOf(r), func(reply []byte) (int16, error) {
+		response := kmsg.NewPtrFindCoordinatorResponse()
+		response.Version = coordinatorVersion
+		if err := response.ReadFrom(reply); err != nil {
 			return 0, fmt.Errorf("find coordinator: %w", err)
 		}
-		return answer.Coordinators[0].ErrorCode, nil
+		return response.Coordinators[0].ErrorCode, nil
 	})
 }
 
 func committed(s *socket, frame []byte) error {
-	return until(s, frame, func(reply []byte) (int16, error) {
-		answer := kmsg.NewPtrOffsetCommitResponse()
-		answer.Version = commitVersion
-		if err := answer.ReadFrom(reply); err != nil {
+	return retry(s, frame, func(reply []byte) (int16, error) {
+		response := kmsg.NewPtrOffsetCommitResponse()
+		response.Version = commitVersion
+		if err := response.ReadFrom(reply); err != nil {
 			return 0, fmt.Errorf("offset commit: %w", err)
 		}
-		return answer.Topics[0].Partitions[0].ErrorCode, nil
+		return response.Topics[0].Partitions[0].ErrorCode, nil
 	})
 }
 
-// until repeats a request until its answer carries no error.
-func until(s *socket, frame []byte, code func(reply []byte) (int16, error)) error {
-	look := time.NewTicker(lookEvery)
+// retry repeats a request until its answer carries no error.
+func retry(s *socket, frame []byte, code func(reply []byte) (int16, error)) error {
+	look := time.NewTicker(pollInterval)
 	defer look.Stop()
 	for begun := time.Now(); ; <-look.C {
-		reply, err := s.ask(frame)
+		reply, err := s.roundTrip(frame)
 		if err != nil {
 			return err
 		}

@@ -66,7 +66,7 @@ func flood(t task) (any, error) {
 	values := t.values()
 	var acked atomic.Int64
 	var failed atomic.Pointer[error]
-	heard := func(_ *kgo.Record, err error) {
+	received := func(_ *kgo.Record, err error) {
 		if err != nil {
 			failed.Store(&err)
 			return
@@ -75,7 +75,7 @@ func flood(t task) (any, error) {
 	}
 	begun := time.Now()
 	for i := 0; time.Since(begun) < t.duration; i++ {
-		client.Produce(ctx, &kgo.Record{Value: values[i%len(values)]}, heard)
+		client.Produce(ctx, &kgo.Record{Value: values[i%len(values)]}, received)
 	}
 	if err := client.Flush(ctx); err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func flood(t task) (any, error) {
 	if err := failed.Load(); err != nil {
 		return nil, fmt.Errorf("produce: %w", *err)
 	}
-	return bench.Moved{
+	return bench.Throughput{
 		Records: acked.Load(), Bytes: acked.Load() * int64(t.record), Seconds: time.Since(begun).Seconds(),
 	}, nil
 }

@@ -32,7 +32,7 @@ func groups(t task) (any, error) {
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	return bench.Moved{Records: records.Load(), Bytes: moved.Load(), Seconds: time.Since(begun).Seconds()}, nil
+	return bench.Throughput{Records: records.Load(), Bytes: moved.Load(), Seconds: time.Since(begun).Seconds()}, nil
 }
 
 // member reads until it has as much as was produced.
@@ -67,7 +67,7 @@ func tail(t task) (any, error) {
 	defer consumer.Close()
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	var read bench.Moved
+	var read bench.Throughput
 	var readErr error
 	done := make(chan struct{})
 	begun := time.Now()

@@ -85,5 +85,5 @@ func run(args []string) error {
 	if err != nil || result == nil {
 		return err
 	}
-	return bench.Say(result)
+	return bench.Print(result)
 }

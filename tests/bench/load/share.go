@@ -15,22 +15,22 @@ import (
 	"github.com/chronik-go/chronik/tests/bench"
 )
 
-// crew is the workers of a share group, each of which acknowledges what it gets and waits for the answer.
-type crew struct {
-	workers []*worker
-	done    atomic.Int64 // records that are acknowledged
-	mu      sync.Mutex
-	settled []settled
+// shareGroup is the workers of a share group, each of which acknowledges what it gets and waits for the answer.
+type shareGroup struct {
+	consumers  []*shareConsumer
+	done       atomic.Int64 // records that are acknowledged
+	mu         sync.Mutex
+	ackedBatch []ackedBatch
 }
 
-// settled is records that were acknowledged together.
-type settled struct {
-	handed
+// ackedBatch is records that were acknowledged together.
+type ackedBatch struct {
+	acquiredRange
 	at time.Time
 }
 
-// place is where a record is.
-type place struct {
+// recordID is where a record is.
+type recordID struct {
 	partition int32
 	offset    int64
 }
@@ -39,7 +39,7 @@ type place struct {
 // fixed rate. What is counted for a record is the time from when it was due until its acknowledgement was
 // answered.
 func share(t task) (any, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), t.duration+paceLead+deadline)
+	ctx, cancel := context.WithTimeout(context.Background(), t.duration+paceWarmUp+deadline)
 	defer cancel()
 	t.spread = true
 	options, err := t.producer()
@@ -51,58 +51,58 @@ func share(t task) (any, error) {
 		return nil, err
 	}
 	defer producer.Close()
-	c, err := t.crew(ctx, producer)
+	c, err := t.shareGroup(ctx, producer)
 	if err != nil {
 		return nil, err
 	}
 	defer c.close()
 	// The first time is not counted: a broker creates topics and reads state, and workers get the memory for
 	// what they receive.
-	result := bench.Shared{Records: t.mib << 20 / t.record}
-	if _, err := t.through(ctx, producer, c, result.Records); err != nil {
+	result := bench.ShareResult{Records: t.mib << 20 / t.record}
+	if _, err := t.drainBacklog(ctx, producer, c, result.Records); err != nil {
 		return nil, err
 	}
-	if result.Seconds, err = t.through(ctx, producer, c, result.Records); err != nil {
+	if result.Seconds, err = t.drainBacklog(ctx, producer, c, result.Records); err != nil {
 		return nil, err
 	}
 	result.Failed, result.Latency, err = t.paced(ctx, producer, c)
 	return result, err
 }
 
-// crew creates the group and the sessions of its workers, all on one broker.
-func (t task) crew(ctx context.Context, client *kgo.Client) (*crew, error) {
-	at, err := t.whereabouts(ctx, client)
+// shareGroup creates the group and the sessions of its workers, all on one broker.
+func (t task) shareGroup(ctx context.Context, client *kgo.Client) (*shareGroup, error) {
+	at, err := t.topicMetadata(ctx, client)
 	if err != nil {
 		return nil, err
 	}
-	if err := shareFrom(ctx, client, t.topic, t.topic, t.partitions); err != nil {
+	if err := createShareGroup(ctx, client, t.topic, t.topic, t.partitions); err != nil {
 		return nil, err
 	}
-	c := &crew{}
+	c := &shareGroup{}
 	all := make([]int32, t.partitions)
 	for p := range all {
 		all[p] = int32(p)
 	}
 	for range t.connections {
-		one, err := newWorker(at.leaders[0], t.topic, at.topic, all)
+		one, err := newShareConsumer(at.leaders[0], t.topic, at.topic, all)
 		if err != nil {
 			c.close()
 			return nil, err
 		}
-		c.workers = append(c.workers, one)
+		c.consumers = append(c.consumers, one)
 	}
 	return c, nil
 }
 
-func (c *crew) close() {
-	for _, one := range c.workers {
+func (c *shareGroup) close() {
+	for _, one := range c.consumers {
 		_ = one.Close() // it has all answers
 	}
 }
 
-// through writes records, and has the workers begin when they are there. It returns how many seconds it took
+// drainBacklog writes records, and has the workers begin when they are there. It returns how many seconds it took
 // until the last one was acknowledged.
-func (t task) through(ctx context.Context, producer *kgo.Client, c *crew, count int) (float64, error) {
+func (t task) drainBacklog(ctx context.Context, producer *kgo.Client, c *shareGroup, count int) (float64, error) {
 	random, records := randomValues(t.record), make([]*kgo.Record, count)
 	for i := range records {
 		records[i] = &kgo.Record{Value: random[i%len(random)]}
@@ -115,7 +115,7 @@ func (t task) through(ctx context.Context, producer *kgo.Client, c *crew, count 
 		return 0, err
 	}
 	last := begun
-	for _, one := range c.settled {
+	for _, one := range c.ackedBatch {
 		if one.at.After(last) {
 			last = one.at
 		}
@@ -124,11 +124,11 @@ func (t task) through(ctx context.Context, producer *kgo.Client, c *crew, count 
 }
 
 // work has all workers at work until so many records are acknowledged.
-func (c *crew) work(ctx context.Context, until int64) error {
-	errs := make([]error, len(c.workers))
+func (c *shareGroup) work(ctx context.Context, until int64) error {
+	errs := make([]error, len(c.consumers))
 	var all sync.WaitGroup
-	c.settled = c.settled[:0]
-	for i, one := range c.workers {
+	c.ackedBatch = c.ackedBatch[:0]
+	for i, one := range c.consumers {
 		all.Go(func() {
 			for c.done.Load() < until && errs[i] == nil {
 				if errs[i] = ctx.Err(); errs[i] == nil {
@@ -142,7 +142,7 @@ func (c *crew) work(ctx context.Context, until int64) error {
 }
 
 // step is one fetch of a worker, and its acknowledgement.
-func (c *crew) step(w *worker) error {
+func (c *shareGroup) step(w *shareConsumer) error {
 	all, err := w.fetch()
 	if err != nil || len(all) == 0 {
 		return err
@@ -155,23 +155,23 @@ func (c *crew) step(w *worker) error {
 	defer c.mu.Unlock()
 	for _, one := range all {
 		c.done.Add(one.last - one.first + 1)
-		c.settled = append(c.settled, settled{one, now})
+		c.ackedBatch = append(c.ackedBatch, ackedBatch{one, now})
 	}
 	return nil
 }
 
 // paced sends records at a fixed rate to workers that are waiting for them.
-func (t task) paced(ctx context.Context, producer *kgo.Client, c *crew) (int, bench.Latency, error) {
-	total := int(t.rate * (t.duration + paceLead).Seconds())
+func (t task) paced(ctx context.Context, producer *kgo.Client, c *shareGroup) (int, bench.Latency, error) {
+	total := int(t.rate * (t.duration + paceWarmUp).Seconds())
 	ended := make(chan error, 1)
 	go func() { ended <- c.work(ctx, c.done.Load()+int64(total)) }()
 	var mu sync.Mutex
-	dues := make(map[place]time.Duration, total)
+	dues := make(map[recordID]time.Duration, total)
 	begun := time.Now()
 	failed, err := t.send(ctx, producer, begun, total, func(r *kgo.Record) {
 		mu.Lock()
 		defer mu.Unlock()
-		dues[place{r.Partition, r.Offset}] = dueOf(r)
+		dues[recordID{r.Partition, r.Offset}] = dueOf(r)
 	})
 	if err != nil || failed > 0 {
 		return failed, bench.Latency{}, err
@@ -180,9 +180,9 @@ func (t task) paced(ctx context.Context, producer *kgo.Client, c *crew) (int, be
 		return 0, bench.Latency{}, err
 	}
 	took := make([]time.Duration, 0, total)
-	for _, one := range c.settled {
+	for _, one := range c.ackedBatch {
 		for offset := one.first; offset <= one.last; offset++ {
-			if due := dues[place{one.partition, offset}]; due >= paceLead {
+			if due := dues[recordID{one.partition, offset}]; due >= paceWarmUp {
 				took = append(took, one.at.Sub(begun)-due)
 			}
 		}

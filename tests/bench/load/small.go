@@ -27,14 +27,14 @@ func small(t task) (any, error) {
 		}
 		defer sockets[i].close()
 		frames[i] = produceFrame(t.topic, i%t.partitions)
-		if err := until(sockets[i], frames[i], produced); err != nil { // a new topic may not be served at once
+		if err := retry(sockets[i], frames[i], produceErrorCode); err != nil { // a new topic may not be served at once
 			return nil, err
 		}
 	}
 	if t.connections == 1 {
 		return oneByOne(sockets[0], frames[0], t.duration)
 	}
-	return together(sockets, frames, t.duration)
+	return multiplex(sockets, frames, t.duration)
 }
 
 // oneByOne repeats one request.
@@ -43,7 +43,7 @@ func oneByOne(s *socket, frame []byte, duration time.Duration) (any, error) {
 	begun := time.Now()
 	last := begun
 	for last.Sub(begun) < duration {
-		if _, err := s.ask(frame); err != nil {
+		if _, err := s.roundTrip(frame); err != nil {
 			return nil, err
 		}
 		now := time.Now()
@@ -53,8 +53,8 @@ func oneByOne(s *socket, frame []byte, duration time.Duration) (any, error) {
 	return bench.Summarize(took, last.Sub(begun)), nil
 }
 
-// together repeats a request on each of many sockets, all driven by this one thread.
-func together(sockets []*socket, frames [][]byte, duration time.Duration) (any, error) {
+// multiplex repeats a request on each of many sockets, all driven by this one thread.
+func multiplex(sockets []*socket, frames [][]byte, duration time.Duration) (any, error) {
 	poll, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
 		return nil, fmt.Errorf("epoll: %w", err)
@@ -130,12 +130,12 @@ func hold(t task) (any, error) {
 			return nil, err
 		}
 		defer s.close()
-		if _, err := s.ask(frame); err != nil {
+		if _, err := s.roundTrip(frame); err != nil {
 			return nil, err
 		}
 		s.reply = nil
 	}
-	if err := bench.Say(bench.Held{Connections: t.connections}); err != nil {
+	if err := bench.Print(bench.IdleCount{Connections: t.connections}); err != nil {
 		return nil, err
 	}
 	_, err := io.Copy(io.Discard, os.Stdin)

@@ -72,8 +72,8 @@ func (s *socket) receive() ([]byte, error) {
 	return s.reply[4:got], nil
 }
 
-// ask sends one frame and returns the reply.
-func (s *socket) ask(frame []byte) ([]byte, error) {
+// roundTrip sends one frame and returns the reply.
+func (s *socket) roundTrip(frame []byte) ([]byte, error) {
 	if err := s.send(frame); err != nil {
 		return nil, err
 	}
@@ -108,8 +108,8 @@ func produceFrame(topic string, partition int) []byte {
 	return frameOf(r)
 }
 
-// produced returns the error code in a reply to a produceFrame, without its correlation id and tags.
-func produced(reply []byte) (int16, error) {
+// produceErrorCode returns the error code in a reply to a produceFrame, without its correlation id and tags.
+func produceErrorCode(reply []byte) (int16, error) {
 	r := kmsg.NewPtrProduceResponse()
 	r.Version = produceVersion
 	if err := r.ReadFrom(reply); err != nil {

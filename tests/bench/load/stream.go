@@ -47,7 +47,7 @@ func produce(t task) (any, error) {
 	if err := failed.Load(); err != nil {
 		return nil, fmt.Errorf("produce: %w", *err)
 	}
-	return bench.Moved{Records: total, Bytes: total * int64(t.record), Seconds: time.Since(begun).Seconds()}, nil
+	return bench.Throughput{Records: total, Bytes: total * int64(t.record), Seconds: time.Since(begun).Seconds()}, nil
 }
 
 // randomValues returns some values to send again and again; making each anew would measure the generator.
@@ -68,7 +68,7 @@ func randomValues(size int) [][]byte {
 func consume(t task) (any, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), deadline)
 	defer cancel()
-	moved, begun := bench.Moved{}, time.Now()
+	moved, begun := bench.Throughput{}, time.Now()
 	for range t.passes {
 		if err := consumeOnce(ctx, t, &moved); err != nil {
 			return nil, err
@@ -78,7 +78,7 @@ func consume(t task) (any, error) {
 	return moved, nil
 }
 
-func consumeOnce(ctx context.Context, t task, moved *bench.Moved) error {
+func consumeOnce(ctx context.Context, t task, moved *bench.Throughput) error {
 	client, err := t.client(t.fromStart())
 	if err != nil {
 		return err

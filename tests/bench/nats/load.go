@@ -192,7 +192,7 @@ func (t task) send(js nats.JetStreamContext, begun time.Time, total int) error {
 // first tries until a stream was made and a record in it acknowledged, and says when that was.
 func first(t task) (any, error) {
 	begun := time.Now()
-	if err := say(acked{begun.UnixNano()}); err != nil {
+	if err := printResult(acked{begun.UnixNano()}); err != nil {
 		return nil, err
 	}
 	t.replicas = 1

@@ -55,10 +55,10 @@ func run(args []string) error {
 	if err != nil || result == nil {
 		return err
 	}
-	return say(result)
+	return printResult(result)
 }
 
-func say(result any) error { return json.NewEncoder(os.Stdout).Encode(result) }
+func printResult(result any) error { return json.NewEncoder(os.Stdout).Encode(result) }
 
 // connect opens a connection and a JetStream context with so many publishes under way at most.
 func (t task) connect(pending int) (*nats.Conn, nats.JetStreamContext, error) {

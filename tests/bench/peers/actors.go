@@ -20,8 +20,8 @@ import (
 // kind of actor, from profiles, and by the share of its kind's messages that the busiest one handles. Waiting
 // for the disk is not counted: the log waits once for all who wait for it.
 
-// crew is the actors of one kind on the first node, in the second of a run in which the node worked most.
-type crew struct {
+// kindUsage is the actors of one kind on the first node, in the second of a run in which the node worked most.
+type kindUsage struct {
 	Scenario string  `json:"scenario"`
 	Kind     string  `json:"kind"`
 	Cores    float64 `json:"cores"`   // that they used, with what they started
@@ -31,14 +31,14 @@ type crew struct {
 	Unit     string  `json:"unit"`
 }
 
-// watched runs a scenario and looks at Chronik's actors meanwhile, if that is wanted.
-func (b *bench) watched(ctx context.Context, sc *scenario, s *system) (figures, error) {
+// runProfiled runs a scenario and looks at Chronik's actors meanwhile, if that is wanted.
+func (b *bench) runProfiled(ctx context.Context, sc *scenario, s *system) (figures, error) {
 	if !b.actors || s.name != chronikName {
 		return sc.run(ctx, b, s)
 	}
 	watching, stop := context.WithCancel(ctx)
 	defer stop()
-	seen := make(chan []crew, 1)
+	seen := make(chan []kindUsage, 1)
 	go func() { seen <- watch(watching, s.http[0]) }()
 	got, err := sc.run(ctx, b, s)
 	stop()
@@ -46,44 +46,44 @@ func (b *bench) watched(ctx context.Context, sc *scenario, s *system) (figures, 
 	if err != nil {
 		return nil, err
 	}
-	first := sc.lines[0]
-	b.crews = slices.DeleteFunc(b.crews, func(c crew) bool { return c.Scenario == sc.name })
+	first := sc.metrics[0]
+	b.kinds = slices.DeleteFunc(b.kinds, func(c kindUsage) bool { return c.Scenario == sc.name })
 	for _, c := range busiest {
 		c.Scenario = sc.name
-		if c.Own > 0 && first.more {
+		if c.Own > 0 && first.higherIsBetter {
 			c.Limit, c.Unit = got[first.figure]/c.Own, first.unit
 		}
-		b.crews = append(b.crews, c)
+		b.kinds = append(b.kinds, c)
 	}
 	return got, nil
 }
 
 // watch looks at a node second by second until the context ends, and returns the busiest one. A node that
 // does not serve yet, or was killed, is asked again.
-func watch(ctx context.Context, address string) (busiest []crew) {
-	cores := func(crews []crew) (sum float64) {
-		for _, c := range crews {
+func watch(ctx context.Context, address string) (busiest []kindUsage) {
+	cores := func(kinds []kindUsage) (sum float64) {
+		for _, c := range kinds {
 			sum += c.Cores
 		}
 		return sum
 	}
 	for {
-		var crews []crew
-		err := until(ctx, "look at actors", func(ctx context.Context) (err error) {
-			crews, err = look(ctx, address)
+		var kinds []kindUsage
+		err := retry(ctx, "look at actors", func(ctx context.Context) (err error) {
+			kinds, err = sampleActors(ctx, address)
 			return err
 		})
 		if err != nil {
 			return busiest
 		}
-		if cores(crews) > cores(busiest) {
-			busiest = crews
+		if cores(kinds) > cores(busiest) {
+			busiest = kinds
 		}
 	}
 }
 
-// look takes a profile of a second, and counts the messages that actors handle meanwhile.
-func look(ctx context.Context, address string) ([]crew, error) {
+// sampleActors takes a profile of a second, and counts the messages that actors handle meanwhile.
+func sampleActors(ctx context.Context, address string) ([]kindUsage, error) {
 	const span = time.Second
 	var before, after admin.Tree
 	var times map[string]time.Duration
@@ -101,7 +101,7 @@ func look(ctx context.Context, address string) ([]crew, error) {
 	if err == nil {
 		err = get(ctx, "http://"+address+"/admin/tree", tree(&after))
 	}
-	return crewsOf(times, span, workersOf(&before), workersOf(&after)), err
+	return usageByKind(times, span, flattenTree(&before), flattenTree(&after)), err
 }
 
 func get(ctx context.Context, url string, read func(io.Reader) error) error {
@@ -120,33 +120,33 @@ func get(ctx context.Context, url string, read func(io.Reader) error) error {
 	return read(response.Body)
 }
 
-// worker is one actor and how many messages it has handled in its life.
-type worker struct {
+// actorStats is one actor and how many messages it has handled in its life.
+type actorStats struct {
 	kind    string
 	handled uint64
 	age     time.Duration
 }
 
-// workersOf returns the actors of a node by their path.
-func workersOf(tree *admin.Tree) map[string]worker {
-	workers := map[string]worker{}
+// flattenTree returns the actors of a node by their path.
+func flattenTree(tree *admin.Tree) map[string]actorStats {
+	actorsByPath := map[string]actorStats{}
 	var add func(above string, actors []admin.Actor)
 	add = func(above string, actors []admin.Actor) {
 		for i := range actors {
 			path := above + actors[i].Name
-			workers[path] = worker{
+			actorsByPath[path] = actorStats{
 				actors[i].Kind, actors[i].Handled, time.Duration(actors[i].AgeSeconds * float64(time.Second)),
 			}
 			add(path+"/", actors[i].Children)
 		}
 	}
 	add("", tree.Actors)
-	return workers
+	return actorsByPath
 }
 
-// crewsOf brings both together, the kind of the busiest actor first. Time that belongs to no actor is that of
+// usageByKind brings both together, the kind of the busiest actor first. Time that belongs to no actor is that of
 // the collector and of the runtime.
-func crewsOf(times map[string]time.Duration, span time.Duration, before, after map[string]worker) []crew {
+func usageByKind(times map[string]time.Duration, span time.Duration, before, after map[string]actorStats) []kindUsage {
 	all := map[string]uint64{}
 	busiest := map[string]string{} // path by kind
 	most := map[string]uint64{}
@@ -159,28 +159,28 @@ func crewsOf(times map[string]time.Duration, span time.Duration, before, after m
 			busiest[now.kind], most[now.kind] = path, now.handled
 		}
 	}
-	var crews []crew
+	var kinds []kindUsage
 	for kind, took := range times {
-		c := crew{Kind: cmp.Or(kind, "none"), Cores: took.Seconds() / span.Seconds(), Busiest: busiest[kind]}
+		c := kindUsage{Kind: cmp.Or(kind, "none"), Cores: took.Seconds() / span.Seconds(), Busiest: busiest[kind]}
 		if all[kind] > 0 {
 			c.Own = c.Cores * float64(most[kind]) / float64(all[kind])
 		}
-		crews = append(crews, c)
+		kinds = append(kinds, c)
 	}
-	slices.SortFunc(crews, func(a, b crew) int {
+	slices.SortFunc(kinds, func(a, b kindUsage) int {
 		return cmp.Or(cmp.Compare(b.Own, a.Own), cmp.Compare(b.Cores, a.Cores), cmp.Compare(a.Kind, b.Kind))
 	})
-	return crews
+	return kinds
 }
 
-// printCrews writes a line for each kind that used a hundredth of a core at least.
-func printCrews(w io.Writer, crews []crew) {
-	if len(crews) == 0 {
+// printActorUsage writes a line for each kind that used a hundredth of a core at least.
+func printActorUsage(w io.Writer, kinds []kindUsage) {
+	if len(kinds) == 0 {
 		return
 	}
 	fmt.Fprint(w, "\n| scenario | kind of actor | cores | busiest | cores | a whole core at |\n|",
 		" --- | --- | --- | --- | --- | --- |\n")
-	for _, c := range crews {
+	for _, c := range kinds {
 		if c.Cores < 0.01 {
 			continue
 		}

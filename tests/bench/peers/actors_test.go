@@ -21,19 +21,19 @@ func TestBusiestActorOfEachKind(t *testing.T) {
 		}}}}
 	}
 	times := map[string]time.Duration{"wal": time.Second, "group": 2 * time.Second, "write": time.Second, "": 1}
-	crews := crewsOf(times, 2*time.Second,
-		workersOf(tree(10, 100, 100, "write-1")), workersOf(tree(20, 400, 200, "write-2")))
-	want := []crew{
+	kinds := usageByKind(times, 2*time.Second,
+		flattenTree(tree(10, 100, 100, "write-1")), flattenTree(tree(20, 400, 200, "write-2")))
+	want := []kindUsage{
 		{Kind: "group", Cores: 1, Busiest: "broker/group-1", Own: 0.75},
 		{Kind: "wal", Cores: 0.5, Busiest: "broker/wal", Own: 0.5},
 		{Kind: "write", Cores: 0.5},
 	}
-	if len(crews) != len(want)+1 || crews[len(want)].Kind != "none" {
-		t.Fatalf("got %+v, want %+v and the rest", crews, want)
+	if len(kinds) != len(want)+1 || kinds[len(want)].Kind != "none" {
+		t.Fatalf("got %+v, want %+v and the rest", kinds, want)
 	}
 	for i, c := range want {
-		if crews[i] != c {
-			t.Errorf("got %+v, want %+v", crews[i], c)
+		if kinds[i] != c {
+			t.Errorf("got %+v, want %+v", kinds[i], c)
 		}
 	}
 }

@@ -40,25 +40,25 @@ func (b *bench) bundle(ctx context.Context, dir string) error {
 		return err
 	}
 	b.dir = dir
-	if err := b.gather(ctx); err != nil {
+	if err := b.buildPrograms(ctx); err != nil {
 		return err
 	}
 	if _, err := b.build(ctx, ".", "./tests/bench/peers", driverName); err != nil {
 		return err
 	}
-	copies := map[string]string{serverName: b.programs.server}
+	files := map[string]string{serverName: b.programs.server}
 	if b.kafka.classpath != "" { // the tools of its clients come with it
-		copies[filepath.Join(kafkaFolder, loggingName)] = filepath.Join(b.kafka.dir, loggingName)
+		files[filepath.Join(kafkaFolder, loggingName)] = filepath.Join(b.kafka.dir, loggingName)
 		for _, jar := range filepath.SplitList(b.kafka.classpath) {
-			copies[filepath.Join(kafkaFolder, filepath.Base(jar))] = jar
+			files[filepath.Join(kafkaFolder, filepath.Base(jar))] = jar
 		}
 		if err := b.findLibrdkafka(ctx, dir); err != nil {
 			fmt.Fprintln(os.Stderr, "the bundle goes without this tool:", err)
 		} else {
-			copies[librdkafkaName] = b.programs.librdkafka
+			files[librdkafkaName] = b.programs.librdkafka
 		}
 	}
-	for to, from := range copies {
+	for to, from := range files {
 		if err := copyFile(filepath.Join(dir, to), from); err != nil {
 			return err
 		}

@@ -41,7 +41,7 @@ func (b *bench) chronik(name, program string, nodes int) ([]*system, error) {
 		return nil, err
 	}
 	kafka, raft, http := free[:nodes], free[nodes:2*nodes], free[2*nodes:3*nodes]
-	s.addrs, s.secure, s.http = kafka, free[3*nodes:], http
+	s.addrs, s.tlsAddrs, s.http = kafka, free[3*nodes:], http
 	for i := range nodes {
 		dir, err := b.folder(s.name)
 		if err != nil {
@@ -56,7 +56,7 @@ func (b *bench) chronik(name, program string, nodes int) ([]*system, error) {
 		if b.profile || b.actors {
 			config.WriteString("[admin]\npprof = true\n")
 		}
-		fmt.Fprintf(&config, "[[listeners]]\nname = \"secure\"\nbind = %q\n", s.secure[i])
+		fmt.Fprintf(&config, "[[listeners]]\nname = \"secure\"\nbind = %q\n", s.tlsAddrs[i])
 		fmt.Fprintf(&config, "tls.cert = %q\n", b.certificate)
 		for j := 0; nodes > 1 && j < nodes; j++ {
 			fmt.Fprintf(&config, "[[peers]]\nid = %d\nkafka = %q\nraft = %q\n", j+1, kafka[j], raft[j])

@@ -16,7 +16,7 @@ type goal struct {
 	scenario string
 	figure   string
 	system   string // the figure is a multiple of this one's in the same round,
-	than     string // or of Chronik's own in another scenario, or neither
+	baseline string // or of Chronik's own in another scenario, or neither
 	bound    float64
 }
 
@@ -62,21 +62,21 @@ var goals = []goal{
 
 // hasGoal tells whether a goal rests on a scenario.
 func hasGoal(scenario string) bool {
-	return slices.ContainsFunc(goals, func(g goal) bool { return g.scenario == scenario || g.than == scenario })
+	return slices.ContainsFunc(goals, func(g goal) bool { return g.scenario == scenario || g.baseline == scenario })
 }
 
-// reached is a goal beside what was measured.
-type reached struct {
-	What    string  `json:"what"`
-	Now     spread  `json:"now"`
-	Goal    float64 `json:"goal"`
-	More    bool    `json:"more_is_better"`
-	Reached bool    `json:"reached"`
+// goalResult is a goal beside what was measured.
+type goalResult struct {
+	What           string  `json:"what"`
+	Now            spread  `json:"now"`
+	Goal           float64 `json:"goal"`
+	HigherIsBetter bool    `json:"more_is_better"`
+	Reached        bool    `json:"reached"`
 }
 
-// judge compares the rows with the goals. Those of which nothing was measured are left out.
-func judge(rows []row) []reached {
-	var all []reached
+// evaluateGoals compares the rows with the goals. Those of which nothing was measured are left out.
+func evaluateGoals(rows []row) []goalResult {
+	var all []goalResult
 	for i := range goals {
 		g := &goals[i]
 		r := find(rows, g.scenario, g.figure)
@@ -84,7 +84,7 @@ func judge(rows []row) []reached {
 			continue
 		}
 		if now, measured := g.now(r, rows); measured {
-			all = append(all, reached{g.what, now, g.bound, r.More, r.within(now.Median, g.bound)})
+			all = append(all, goalResult{g.what, now, g.bound, r.HigherIsBetter, r.within(now.Median, g.bound)})
 		}
 	}
 	return all
@@ -105,8 +105,8 @@ func (g *goal) now(r *row, rows []row) (now spread, measured bool) {
 		return ratio.spread, measured
 	}
 	unit := 1.0
-	if g.than != "" {
-		other := find(rows, g.than, g.figure)
+	if g.baseline != "" {
+		other := find(rows, g.baseline, g.figure)
 		if other == nil {
 			return spread{}, false
 		}
@@ -121,14 +121,14 @@ func (g *goal) now(r *row, rows []row) (now spread, measured bool) {
 }
 
 // printGoals writes a line for each.
-func printGoals(w io.Writer, all []reached) {
+func printGoals(w io.Writer, all []goalResult) {
 	if len(all) == 0 {
 		return
 	}
 	fmt.Fprint(w, "\n| goal | now | wanted | |\n| --- | --- | --- | --- |\n")
 	for _, one := range all {
 		sign, word := "≤", "missed"
-		if one.More {
+		if one.HigherIsBetter {
 			sign = "≥"
 		}
 		if one.Reached {

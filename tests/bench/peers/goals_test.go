@@ -13,7 +13,7 @@ func TestGoalsAreAboutWhatIsMeasured(t *testing.T) {
 	reports := func(name, figure string) *scenario {
 		for i := range scenarios {
 			sc := &scenarios[i]
-			if sc.name == name && slices.ContainsFunc(sc.lines, func(l line) bool { return l.figure == figure }) {
+			if sc.name == name && slices.ContainsFunc(sc.metrics, func(l metric) bool { return l.figure == figure }) {
 				return sc
 			}
 		}
@@ -24,16 +24,16 @@ func TestGoalsAreAboutWhatIsMeasured(t *testing.T) {
 		switch {
 		case sc == nil:
 			t.Errorf("%s: nobody reports %s of %s", g.what, g.figure, g.scenario)
-		case g.system != "" && !sc.takes(&system{name: g.system}):
+		case g.system != "" && !sc.includes(&system{name: g.system}):
 			t.Errorf("%s: %s takes no part in %s", g.what, g.system, g.scenario)
-		case g.than != "" && reports(g.than, g.figure) == nil:
-			t.Errorf("%s: nobody reports %s of %s", g.what, g.figure, g.than)
+		case g.baseline != "" && reports(g.baseline, g.figure) == nil:
+			t.Errorf("%s: nobody reports %s of %s", g.what, g.figure, g.baseline)
 		}
 	}
 }
 
 // The three kinds of goals: beside another system, beside another scenario, and a figure as it is.
-func TestGoalsAreJudged(t *testing.T) {
+func TestGoalsAreEvaluated(t *testing.T) {
 	was := goals
 	defer func() { goals = was }()
 	goals = []goal{
@@ -46,13 +46,13 @@ func TestGoalsAreJudged(t *testing.T) {
 		return map[string][]float64{chronikName: {chronik}, kafkaName: {kafka}}
 	}
 	rows := []row{
-		{Scenario: "many", Figure: "rate", More: true, Runs: runs(30, 20),
+		{Scenario: "many", Figure: "rate", HigherIsBetter: true, Runs: runs(30, 20),
 			Ratios: map[string]ratio{kafkaName: {spread: spread{1.5, 1.5, 1.5}}}},
 		{Scenario: "many", Figure: "cost", Runs: runs(4, 1)},
 		{Scenario: "few", Figure: "cost", Runs: runs(2, 1)},
 	}
 	var text strings.Builder
-	printGoals(&text, judge(rows))
+	printGoals(&text, evaluateGoals(rows))
 	for _, want := range []string{
 		"| rate / Kafka's | 1.50 | ≥ 2 | missed |", "| cost / that of few | 2 | ≤ 3 | reached |",
 		"| cost | 4 | ≤ 4 | reached |",

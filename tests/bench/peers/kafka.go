@@ -31,7 +31,7 @@ func makeKafka(ctx context.Context, b *bench, nodes int) ([]*system, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.addrs, s.secure = free[:nodes], free[2*nodes:]
+	s.addrs, s.tlsAddrs = free[:nodes], free[2*nodes:]
 	controllers := free[nodes : 2*nodes]
 	voters := make([]string, nodes)
 	for i, address := range controllers {
@@ -46,8 +46,8 @@ func makeKafka(ctx context.Context, b *bench, nodes int) ([]*system, error) {
 			"process.roles=broker,controller",
 			fmt.Sprint("node.id=", i+1),
 			"controller.quorum.voters=" + strings.Join(voters, ","),
-			fmt.Sprintf("listeners=PLAINTEXT://%s,SSL://%s,CONTROLLER://%s", s.addrs[i], s.secure[i], controllers[i]),
-			fmt.Sprintf("advertised.listeners=PLAINTEXT://%s,SSL://%s", s.addrs[i], s.secure[i]),
+			fmt.Sprintf("listeners=PLAINTEXT://%s,SSL://%s,CONTROLLER://%s", s.addrs[i], s.tlsAddrs[i], controllers[i]),
+			fmt.Sprintf("advertised.listeners=PLAINTEXT://%s,SSL://%s", s.addrs[i], s.tlsAddrs[i]),
 			"ssl.keystore.type=PEM",
 			"ssl.keystore.location=" + b.certificate,
 			"controller.listener.names=CONTROLLER",

@@ -36,20 +36,20 @@ type bench struct {
 	short    bool
 	memory   bool // the folder may lie in memory
 
-	on   bed    // where it is now
-	data string // folder for the files of its nodes
+	on   testbed // where it is now
+	data string  // folder for the files of its nodes
 
 	topics  int                // made so far
 	peaks   map[string]float64 // most records of paceRecord bytes per second, by system
 	reading map[string]string  // the topic that consumers read, by system
 	rows    []row
-	crews   []crew
+	kinds   []kindUsage
 
 	failures []failure
 }
 
 func main() {
-	stats.BecomeSlowed()
+	stats.MaybeExecDelayed()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := run(ctx, os.Args[1:])
 	stop()
@@ -118,16 +118,16 @@ func (b *bench) measure(ctx context.Context, folder string, chosen []*scenario) 
 	}
 	if !b.short && b.warm > 0 {
 		// As a rule what was freed last is used again first, so this much does for a flood.
-		if err := stats.TouchMemory(int64(2 * b.duration.Seconds() * fastest)); err != nil {
+		if err := stats.TouchMemory(int64(2 * b.duration.Seconds() * maxBytesPerSecond)); err != nil {
 			return err
 		}
 	}
-	for _, on := range beds {
-		if err = b.bed(ctx, on, chosen); err != nil {
+	for _, on := range testbeds {
+		if err = b.runTestbed(ctx, on, chosen); err != nil {
 			break
 		}
 	}
-	return errors.Join(err, b.conclude())
+	return errors.Join(err, b.report())
 }
 
 // list prints what there is.
@@ -160,21 +160,21 @@ func choose(names string) ([]*scenario, error) {
 	return chosen, nil
 }
 
-// conclude prints everything there is, also of a run that was interrupted. It fails when the short form saw a
+// report prints everything there is, also of a run that was interrupted. It fails when the short form saw a
 // regression.
-func (b *bench) conclude() error {
+func (b *bench) report() error {
 	printTable(os.Stdout, b.rows, b.systems)
 	printFailures(os.Stdout, b.failures)
-	printCrews(os.Stdout, b.crews)
-	judged := judge(b.rows)
-	printGoals(os.Stdout, judged)
+	printActorUsage(os.Stdout, b.kinds)
+	evaluated := evaluateGoals(b.rows)
+	printGoals(os.Stdout, evaluated)
 	machine, err := describeMachine()
 	if err != nil {
 		return err
 	}
 	r := result{
 		Machine: machine, Versions: b.versions(), Rounds: b.rounds, Seconds: b.duration.Seconds(), Rows: b.rows,
-		Goals: judged, Actors: b.crews, Failures: b.failures,
+		Goals: evaluated, Actors: b.kinds, Failures: b.failures,
 	}
 	fmt.Println()
 	if err := r.print(os.Stdout); err != nil {

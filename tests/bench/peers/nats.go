@@ -18,7 +18,7 @@ const (
 
 // makeNATS prepares nodes of NATS with JetStream on files. Its interval is how often it syncs them.
 func makeNATS(_ context.Context, b *bench, nodes int, name, interval string) ([]*system, error) {
-	s := &system{name: name, client: b.programs.natsLoad, replicas: nodes, foreign: true}
+	s := &system{name: name, client: b.programs.natsLoad, replicas: nodes, isNATS: true}
 	free, err := addresses(2 * nodes)
 	if err != nil {
 		return nil, err

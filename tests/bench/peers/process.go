@@ -19,12 +19,12 @@ import (
 
 // process is a broker that can be started again on the same addresses and data.
 type process struct {
-	program string
-	args    []string
-	env     []string
-	log     string        // its output, of all its lives
-	slower  time.Duration // by which each of its syncs is to take longer
-	command *exec.Cmd
+	program   string
+	args      []string
+	env       []string
+	log       string        // its output, of all its lives
+	syncDelay time.Duration // by which each of its syncs is to take longer
+	command   *exec.Cmd
 }
 
 func (p *process) start() error {
@@ -42,7 +42,7 @@ func (p *process) start() error {
 	if _, err := p.command.StdinPipe(); err != nil {
 		return err
 	}
-	return stats.Start(p.command, p.slower)
+	return stats.Start(p.command, p.syncDelay)
 }
 
 func (p *process) pid() int { return p.command.Process.Pid }
@@ -86,9 +86,9 @@ func usageOf(processes []*process) (usage, error) {
 	return sum, nil
 }
 
-// spent runs f and returns what the processes used until they came to rest: what a broker does after the last
+// usageDuring runs f and returns what the processes used until they came to rest: what a broker does after the last
 // answer, such as a checkpoint, belongs to the run.
-func spent(processes []*process, f func() (client time.Duration, err error)) (usage, error) {
+func usageDuring(processes []*process, f func() (client time.Duration, err error)) (usage, error) {
 	for _, p := range processes {
 		if err := stats.ResetPeak(p.pid()); err != nil {
 			return usage{}, err
@@ -114,18 +114,18 @@ func spent(processes []*process, f func() (client time.Duration, err error)) (us
 
 const (
 	// Processes are quiet when they spend less than a tenth of a core for so long; loudest bounds the wait.
-	quietFor = 200 * time.Millisecond
-	loudest  = 3 * time.Second
+	quietPeriod  = 200 * time.Millisecond
+	maxQuietWait = 3 * time.Second
 )
 
 func awaitQuiet(processes []*process) error {
-	look := time.NewTicker(quietFor)
-	defer look.Stop()
+	ticker := time.NewTicker(quietPeriod)
+	defer ticker.Stop()
 	before, err := usageOf(processes)
-	for begun := time.Now(); err == nil && time.Since(begun) < loudest; {
-		<-look.C
+	for begun := time.Now(); err == nil && time.Since(begun) < maxQuietWait; {
+		<-ticker.C
 		var now usage
-		if now, err = usageOf(processes); now.cpu-before.cpu <= quietFor/10 {
+		if now, err = usageOf(processes); now.cpu-before.cpu <= quietPeriod/10 {
 			break
 		}
 		before = now
@@ -137,11 +137,11 @@ func awaitQuiet(processes []*process) error {
 type client struct {
 	command *exec.Cmd
 	stdin   io.WriteCloser
-	lines   *bufio.Reader
+	stdout  *bufio.Reader
 }
 
 func spawn(program string, args ...any) (*client, error) {
-	c := &client{command: exec.Command(program, words(args)...)}
+	c := &client{command: exec.Command(program, toStrings(args)...)}
 	c.command.Stderr = os.Stderr
 	c.command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	var err error
@@ -152,15 +152,15 @@ func spawn(program string, args ...any) (*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.lines = bufio.NewReader(stdout)
+	c.stdout = bufio.NewReader(stdout)
 	return c, c.command.Start()
 }
 
-// hear reads the next line into said.
-func (c *client) hear(said any) error {
-	text, err := c.lines.ReadBytes('\n')
+// readResult reads the next line into said.
+func (c *client) readResult(output any) error {
+	text, err := c.stdout.ReadBytes('\n')
 	if err == nil {
-		err = json.Unmarshal(text, said)
+		err = json.Unmarshal(text, output)
 	}
 	if err != nil {
 		return fmt.Errorf("%v: %w", c.command.Args[1:], err)
@@ -173,27 +173,27 @@ func (c *client) stop() {
 	_ = c.command.Wait()         // nobody asks any more
 }
 
-// ask runs a load program to its end and reads what it says.
-func ask(ctx context.Context, said any, program string, args ...any) error {
-	_, err := load(ctx, said, program, args...)
+// runClient runs a load program to its end and reads what it says.
+func runClient(ctx context.Context, output any, program string, args ...any) error {
+	_, err := runClientTimed(ctx, output, program, args...)
 	return err
 }
 
 // load is ask that also returns the CPU time of the program.
-func load(ctx context.Context, said any, program string, args ...any) (time.Duration, error) {
-	command := exec.CommandContext(ctx, program, words(args)...)
+func runClientTimed(ctx context.Context, output any, program string, args ...any) (time.Duration, error) {
+	command := exec.CommandContext(ctx, program, toStrings(args)...)
 	command.Stderr = os.Stderr
 	text, err := command.Output()
-	if err == nil && said != nil {
-		err = json.Unmarshal(text, said)
+	if err == nil && output != nil {
+		err = json.Unmarshal(text, output)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("%s %v: %w", filepath.Base(program), words(args), err)
+		return 0, fmt.Errorf("%s %v: %w", filepath.Base(program), toStrings(args), err)
 	}
 	return command.ProcessState.UserTime() + command.ProcessState.SystemTime(), nil
 }
 
-func words(args []any) []string {
+func toStrings(args []any) []string {
 	all := make([]string, len(args))
 	for i, arg := range args {
 		all[i] = fmt.Sprint(arg)

@@ -17,9 +17,9 @@ import (
 
 const (
 	mib = 1 << 20
-	// longer is how many times as long as others a long flood lasts. In a short one a broker may leave
+	// longRunFactor is how many times as long as others a long flood lasts. In a short one a broker may leave
 	// everything in the page cache; in 30 s the disk has to keep up.
-	longer = 10
+	longRunFactor = 10
 )
 
 // flood is a producer that sends as much as the broker takes.
@@ -28,7 +28,7 @@ type flood struct {
 	acks, compression  string
 	spread             bool // records go to all partitions in turn, as keys would have it
 	batch              int  // most bytes in a batch; 0: as many as the client likes
-	stretch            int  // how many times as long as others it lasts; 0: once
+	durationFactor     int  // how many times as long as others it lasts; 0: once
 }
 
 func (f flood) String() string {
@@ -40,28 +40,28 @@ func (f flood) String() string {
 	if f.batch > 0 {
 		text += fmt.Sprintf(", at most %d B in a batch", f.batch)
 	}
-	if f.stretch > 1 {
-		text += fmt.Sprintf(", %d times as long", f.stretch)
+	if f.durationFactor > 1 {
+		text += fmt.Sprintf(", %d times as long", f.durationFactor)
 	}
 	return text
 }
 
-func (f flood) words(s *system, topic string, b *bench) []any {
-	return append(s.reach(), "-topic", topic, "-record", f.record, "-partitions", f.partitions, "-acks", f.acks,
+func (f flood) args(s *system, topic string, b *bench) []any {
+	return append(s.connectArgs(), "-topic", topic, "-record", f.record, "-partitions", f.partitions, "-acks", f.acks,
 		"-compression", f.compression, fmt.Sprint("-spread=", f.spread), "-batch", f.batch,
-		"-for", b.duration*time.Duration(max(f.stretch, 1)))
+		"-for", b.duration*time.Duration(max(f.durationFactor, 1)))
 }
 
 func (f flood) run(ctx context.Context, b *bench, s *system) (figures, error) {
 	return b.onTopic(ctx, s, f.partitions, func(topic string) (figures, error) {
-		if err := b.useMemory(); err != nil {
+		if err := b.prefaultPageCache(); err != nil {
 			return nil, err
 		}
-		var moved stats.Moved
-		used, err := spent(s.nodes, func() (time.Duration, error) {
-			return load(ctx, &moved, s.client, append([]any{"flood"}, f.words(s, topic, b)...)...)
+		var moved stats.Throughput
+		used, err := usageDuring(s.nodes, func() (time.Duration, error) {
+			return runClientTimed(ctx, &moved, s.client, append([]any{"flood"}, f.args(s, topic, b)...)...)
 		})
-		got := flow(moved, used)
+		got := throughput(moved, used)
 		got[diskBytes] = float64(used.written) / float64(moved.Bytes)
 		if f.record == paceRecord {
 			b.peaks[s.name] = max(b.peaks[s.name], got["records/s"])
@@ -70,18 +70,18 @@ func (f flood) run(ctx context.Context, b *bench, s *system) (figures, error) {
 	})
 }
 
-// useMemory has as much memory as a short flood fills with files be in use just before it. On a host that
+// prefaultPageCache has as much memory as a short flood fills with files be in use just before it. On a host that
 // takes back what is free, whoever comes after a pause pays for each page, and whoever comes right after
 // another one's files were deleted does not. That can be half of a broker's processor time.
-func (b *bench) useMemory() error {
+func (b *bench) prefaultPageCache() error {
 	if b.short || b.warm == 0 {
 		return nil
 	}
-	return stats.TouchCache(b.data, int64(b.duration.Seconds()*fastest))
+	return stats.TouchCache(b.data, int64(b.duration.Seconds()*maxBytesPerSecond))
 }
 
-// flow are the figures of bytes that went through a broker.
-func flow(moved stats.Moved, used usage) figures {
+// throughput are the figures of bytes that went through a broker.
+func throughput(moved stats.Throughput, used usage) figures {
 	return figures{
 		"throughput": float64(moved.Bytes) / mib / moved.Seconds,
 		"records/s":  float64(moved.Records) / moved.Seconds,
@@ -133,14 +133,14 @@ func (b *bench) settle(s *system) error {
 }
 
 // readFixture fills a topic for consumers.
-func readFixture(ctx context.Context, b *bench, s *system) (undo, error) {
+func readFixture(ctx context.Context, b *bench, s *system) (cleanupFunc, error) {
 	topic := b.nextTopic()
 	if err := s.createTopic(ctx, topic, readPartitions); err != nil {
 		return nil, err
 	}
 	b.reading[s.name] = topic
-	var moved stats.Moved
-	err := ask(ctx, &moved, s.client, "produce", "-broker", s.seeds(), "-topic", topic, "-mib", b.readMiB,
+	var moved stats.Throughput
+	err := runClient(ctx, &moved, s.client, "produce", "-broker", s.seeds(), "-topic", topic, "-mib", b.readMiB,
 		"-record", 1024)
 	if err != nil {
 		return nil, err
@@ -155,13 +155,13 @@ const (
 
 // read runs one of the reading commands on the filled topic.
 func (b *bench) read(ctx context.Context, s *system, command string, args ...any) (figures, error) {
-	var moved stats.Moved
-	used, err := spent(s.nodes, func() (time.Duration, error) {
-		words := append([]any{command}, s.reach()...)
-		words = append(words, "-topic", b.reading[s.name], "-partitions", readPartitions, "-mib", b.readMiB)
-		return load(ctx, &moved, s.client, append(words, args...)...)
+	var moved stats.Throughput
+	used, err := usageDuring(s.nodes, func() (time.Duration, error) {
+		all := append([]any{command}, s.connectArgs()...)
+		all = append(all, "-topic", b.reading[s.name], "-partitions", readPartitions, "-mib", b.readMiB)
+		return runClientTimed(ctx, &moved, s.client, append(all, args...)...)
 	})
-	return flow(moved, used), err
+	return throughput(moved, used), err
 }
 
 func consume(ctx context.Context, b *bench, s *system) (figures, error) {
@@ -202,10 +202,10 @@ func evict(dir string) error {
 
 func consumeTail(ctx context.Context, b *bench, s *system) (figures, error) {
 	return b.onTopic(ctx, s, readPartitions, func(topic string) (figures, error) {
-		var moved stats.Moved
-		used, err := spent(s.nodes, func() (time.Duration, error) {
-			return load(ctx, &moved, s.client, append([]any{"tail"}, base.words(s, topic, b)...)...)
+		var moved stats.Throughput
+		used, err := usageDuring(s.nodes, func() (time.Duration, error) {
+			return runClientTimed(ctx, &moved, s.client, append([]any{"tail"}, base.args(s, topic, b)...)...)
 		})
-		return flow(moved, used), err
+		return throughput(moved, used), err
 	})
 }

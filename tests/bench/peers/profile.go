@@ -28,7 +28,7 @@ func timeByKind(profile io.Reader) (map[string]time.Duration, error) {
 	if err != nil {
 		return nil, err
 	}
-	const samples, words = 2, 6
+	const samples, stringTable = 2, 6
 	times := map[string]time.Duration{}
 	for _, text := range whole.parts[samples] {
 		sample, err := parse(text)
@@ -40,7 +40,7 @@ func timeByKind(profile io.Reader) (map[string]time.Duration, error) {
 		if len(count) != 2 {
 			return nil, fmt.Errorf("profile: got %d values in a sample, want 2", len(count))
 		}
-		kind, err := actorOf(sample.parts[labels], whole.parts[words])
+		kind, err := actorOf(sample.parts[labels], whole.parts[stringTable])
 		if err != nil {
 			return nil, err
 		}
@@ -50,7 +50,7 @@ func timeByKind(profile io.Reader) (map[string]time.Duration, error) {
 }
 
 // actorOf finds the kind of actor among the labels of a sample, which are pairs of words.
-func actorOf(labels, words [][]byte) (string, error) {
+func actorOf(labels, stringTable [][]byte) (string, error) {
 	const key, value = 1, 2
 	for _, text := range labels {
 		label, err := parse(text)
@@ -58,11 +58,11 @@ func actorOf(labels, words [][]byte) (string, error) {
 			return "", err
 		}
 		pair := append(label.numbers[key], label.numbers[value]...)
-		if len(pair) != 2 || max(pair[0], pair[1]) >= uint64(len(words)) {
-			return "", fmt.Errorf("profile: got a label %v, want two of %d words", pair, len(words))
+		if len(pair) != 2 || max(pair[0], pair[1]) >= uint64(len(stringTable)) {
+			return "", fmt.Errorf("profile: got a label %v, want two of %d words", pair, len(stringTable))
 		}
-		if string(words[pair[0]]) == "actor" {
-			return string(words[pair[1]]), nil
+		if string(stringTable[pair[0]]) == "actor" {
+			return string(stringTable[pair[1]]), nil
 		}
 	}
 	return "", nil

@@ -14,7 +14,7 @@ import (
 )
 
 // What a profile of Go's runtime says under the label "actor" is found, and nothing else is taken for it.
-func TestProfilesTellWhoseTurnItWas(t *testing.T) {
+func TestProfileAttributesCPUToActorKinds(t *testing.T) {
 	var profile bytes.Buffer
 	if err := pprof.StartCPUProfile(&profile); err != nil {
 		t.Fatal(err)

@@ -41,12 +41,12 @@ func (b *bench) prepare(ctx context.Context) error {
 	if b.certificate, err = certificate(dir); err != nil {
 		return err
 	}
-	return b.gather(ctx)
+	return b.buildPrograms(ctx)
 }
 
-// gather builds and fetches the programs of the systems that take part.
-func (b *bench) gather(ctx context.Context) (err error) {
-	takes := func(prefix string) bool {
+// buildPrograms builds and fetches the programs of the systems that take part.
+func (b *bench) buildPrograms(ctx context.Context) (err error) {
+	includes := func(prefix string) bool {
 		return slices.ContainsFunc(b.systems, func(name string) bool { return strings.HasPrefix(name, prefix) })
 	}
 	if b.programs.server == "" {
@@ -57,12 +57,12 @@ func (b *bench) gather(ctx context.Context) (err error) {
 	if b.programs.load, err = b.program(ctx, ".", "./tests/bench/load", "load"); err != nil {
 		return err
 	}
-	if takes(floorName) {
+	if includes(floorName) {
 		if b.programs.floor, err = b.program(ctx, ".", "./tests/bench/floor", floorName); err != nil {
 			return err
 		}
 	}
-	if takes("nats") {
+	if includes("nats") {
 		if b.programs.nats, err = b.program(ctx, natsModule, natsServer, "nats-server"); err != nil {
 			return err
 		}
@@ -70,7 +70,7 @@ func (b *bench) gather(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if takes(kafkaName) {
+	if includes(kafkaName) {
 		if b.from != "" {
 			b.kafka, err = bundledKafka(b.from)
 		} else {

@@ -34,18 +34,18 @@ func (s spread) String() string {
 // ratio is Chronik's figure as a multiple of another system's in the same round.
 type ratio struct {
 	spread
-	gross float64 // beyond it the short form fails
+	limit float64 // beyond it the short form fails
 }
 
 // row is one figure of all systems.
 type row struct {
-	Scenario string               `json:"scenario"`
-	About    string               `json:"about"`
-	Figure   string               `json:"figure"`
-	Unit     string               `json:"unit"`
-	More     bool                 `json:"more_is_better"`
-	Runs     map[string][]float64 `json:"runs"`
-	Ratios   map[string]ratio     `json:"ratios"`
+	Scenario       string               `json:"scenario"`
+	About          string               `json:"about"`
+	Figure         string               `json:"figure"`
+	Unit           string               `json:"unit"`
+	HigherIsBetter bool                 `json:"more_is_better"`
+	Runs           map[string][]float64 `json:"runs"`
+	Ratios         map[string]ratio     `json:"ratios"`
 }
 
 // failure says why a system has no figures of a scenario, or not of all rounds.
@@ -58,9 +58,9 @@ type failure struct {
 // rowsOf makes the rows of a scenario out of the figures of its runs.
 func rowsOf(sc *scenario, runs map[string][]figures) []row {
 	var rows []row
-	for _, l := range sc.lines {
+	for _, l := range sc.metrics {
 		r := row{
-			Scenario: sc.name, About: sc.about, Figure: l.figure, Unit: l.unit, More: l.more,
+			Scenario: sc.name, About: sc.about, Figure: l.figure, Unit: l.unit, HigherIsBetter: l.higherIsBetter,
 			Runs: map[string][]float64{}, Ratios: map[string]ratio{},
 		}
 		for name, all := range runs {
@@ -79,7 +79,7 @@ func rowsOf(sc *scenario, runs map[string][]figures) []row {
 			if name == chronikName || len(ratios) == 0 {
 				continue
 			}
-			r.Ratios[name] = ratio{spreadOf(ratios), l.gross[name]}
+			r.Ratios[name] = ratio{spreadOf(ratios), l.limits[name]}
 		}
 		rows = append(rows, r)
 	}
@@ -88,7 +88,7 @@ func rowsOf(sc *scenario, runs map[string][]figures) []row {
 
 // within says whether a ratio is on the right side of a bound.
 func (r *row) within(value, bound float64) bool {
-	if r.More {
+	if r.HigherIsBetter {
 		return value >= bound
 	}
 	return value <= bound
@@ -100,9 +100,9 @@ func regressions(rows []row) []string {
 	for i := range rows {
 		r := &rows[i]
 		for name, ratio := range r.Ratios {
-			if ratio.gross != 0 && !r.within(ratio.Median, ratio.gross) {
+			if ratio.limit != 0 && !r.within(ratio.Median, ratio.limit) {
 				all = append(all, fmt.Sprintf("%s: %s is %s times that of %s, the bound is %g",
-					r.Scenario, r.Figure, digits(ratio.Median), name, ratio.gross))
+					r.Scenario, r.Figure, digits(ratio.Median), name, ratio.limit))
 			}
 		}
 	}
@@ -170,8 +170,8 @@ type result struct {
 	Rounds   int               `json:"rounds"`
 	Seconds  float64           `json:"seconds_per_run"`
 	Rows     []row             `json:"rows"`
-	Goals    []reached         `json:"goals"`
-	Actors   []crew            `json:"actors,omitempty"`
+	Goals    []goalResult      `json:"goals"`
+	Actors   []kindUsage       `json:"actors,omitempty"`
 	Failures []failure         `json:"failures,omitempty"`
 }
 

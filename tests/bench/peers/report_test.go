@@ -10,8 +10,8 @@ import (
 
 // A ratio is taken round by round, so that a slow minute of the machine is in both of its sides.
 func TestRatiosAreOfTheSameRound(t *testing.T) {
-	sc := &scenario{name: "produce", lines: []line{
-		{figure: "throughput", more: true, gross: against{floorName: 0.5}},
+	sc := &scenario{name: "produce", metrics: []metric{
+		{figure: "throughput", higherIsBetter: true, limits: bySystem{floorName: 0.5}},
 	}}
 	runs := func(values ...float64) []figures {
 		var all []figures
@@ -47,7 +47,7 @@ func TestScenariosHaveNamesOfTheirOwn(t *testing.T) {
 	seen := map[string]bool{}
 	for i := range scenarios {
 		sc := &scenarios[i]
-		if seen[sc.name] || sc.name == "" || sc.about == "" || len(sc.lines) == 0 || sc.run == nil {
+		if seen[sc.name] || sc.name == "" || sc.about == "" || len(sc.metrics) == 0 || sc.run == nil {
 			t.Errorf("scenario %q is taken, empty or incomplete", sc.name)
 		}
 		seen[sc.name] = true
@@ -64,8 +64,8 @@ func TestScenariosHaveNamesOfTheirOwn(t *testing.T) {
 // The words of the performance tools, each as its program says them.
 func TestToolsAreUnderstood(t *testing.T) {
 	for _, c := range []struct {
-		name, said string
-		want       []string
+		name, output string
+		want         []string
 	}{
 		{
 			"ProducerPerformance",
@@ -95,7 +95,7 @@ func TestToolsAreUnderstood(t *testing.T) {
 			"ProducerPerformance": javaSent, "ConsumerPerformance": javaRead, "EndToEndLatency": javaLatency,
 			"rdkafka_performance": librdkafkaRate,
 		}[c.name]
-		found := pattern.FindAllStringSubmatch(c.said, -1)
+		found := pattern.FindAllStringSubmatch(c.output, -1)
 		if len(found) == 0 || !slices.Equal(found[len(found)-1][1:], c.want) {
 			t.Errorf("%s: got %q, want %q", c.name, found, c.want)
 		}

@@ -17,10 +17,10 @@ import (
 )
 
 const (
-	// patience bounds every wait for a broker that is not measured.
-	patience = 2 * time.Minute
-	// lookAgain is the pause between two looks at something that is not measured.
-	lookAgain = 20 * time.Millisecond
+	// waitTimeout bounds every wait for a broker that is not measured.
+	waitTimeout = 2 * time.Minute
+	// pollInterval is the pause between two looks at something that is not measured.
+	pollInterval = 20 * time.Millisecond
 )
 
 // system is one of those compared, with the nodes that run now. Two systems can be one set of nodes with
@@ -29,13 +29,13 @@ type system struct {
 	name     string
 	nodes    []*process
 	addrs    []string
-	secure   []string          // the same with TLS
+	tlsAddrs []string          // the same with TLS
 	http     []string          // of Chronik's pages about itself
 	ca       string            // the certificate to trust; clients use TLS then
 	client   string            // the program that puts load on it
 	configs  map[string]string // of each topic
 	replicas int
-	foreign  bool // speaks another protocol than Kafka's; its client makes the topics too
+	isNATS   bool // speaks another protocol than Kafka's; its client makes the topics too
 }
 
 // maker prepares nodes with fresh data and does not start them.
@@ -72,16 +72,16 @@ func (b *bench) folder(name string) (string, error) { return os.MkdirTemp(b.data
 
 func (s *system) seeds() string { return strings.Join(s.addrs, ",") }
 
-// reach returns the words that tell the load program how to connect.
-func (s *system) reach() []any {
+// connectArgs returns the words that tell the load program how to connect.
+func (s *system) connectArgs() []any {
 	if s.ca != "" {
-		return []any{"-broker", strings.Join(s.secure, ","), "-ca", s.ca}
+		return []any{"-broker", strings.Join(s.tlsAddrs, ","), "-ca", s.ca}
 	}
 	return []any{"-broker", s.seeds()}
 }
 
-// shares says whether two systems are the same processes.
-func (s *system) shares(other *system) bool { return s.nodes[0] == other.nodes[0] }
+// sameNodes says whether two systems are the same processes.
+func (s *system) sameNodes(other *system) bool { return s.nodes[0] == other.nodes[0] }
 
 func (s *system) start() error {
 	for _, node := range s.nodes {
@@ -95,8 +95,8 @@ func (s *system) start() error {
 	return nil
 }
 
-// end kills the nodes and frees their disk.
-func (s *system) end() error {
+// destroy kills the nodes and frees their disk.
+func (s *system) destroy() error {
 	var errs []error
 	for _, node := range s.nodes {
 		node.kill()
@@ -105,19 +105,19 @@ func (s *system) end() error {
 	return errors.Join(errs...)
 }
 
-// until asks again until there is no error.
-func until(ctx context.Context, what string, f func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// retry asks again until there is no error.
+func retry(ctx context.Context, what string, f func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
-	look := time.NewTicker(lookAgain)
-	defer look.Stop()
+	ticker := time.NewTicker(pollInterval)
+	defer ticker.Stop()
 	for {
 		err := f(ctx)
 		if err == nil {
 			return nil
 		}
 		select {
-		case <-look.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return fmt.Errorf("%s: %w", what, err)
 		}
@@ -127,8 +127,8 @@ func until(ctx context.Context, what string, f func(context.Context) error) erro
 // request runs one request against a system that speaks Kafka's protocol.
 func request[R kmsg.Response](ctx context.Context, s *system, r kmsg.Request) (R, error) {
 	var none R
-	client, err := kgo.NewClient(kgo.SeedBrokers(s.addrs...), kgo.RetryTimeout(patience),
-		kgo.MetadataMinAge(lookAgain))
+	client, err := kgo.NewClient(kgo.SeedBrokers(s.addrs...), kgo.RetryTimeout(waitTimeout),
+		kgo.MetadataMinAge(pollInterval))
 	if err != nil {
 		return none, err
 	}
@@ -146,9 +146,9 @@ const maxCreated = 5000
 
 // createTopic makes a topic and returns when all its replicas are in sync.
 func (s *system) createTopic(ctx context.Context, name string, partitions int) error {
-	if s.foreign {
-		return until(ctx, "create "+name, func(ctx context.Context) error {
-			return ask(ctx, nil, s.client, "create", "-broker", s.seeds(), "-topic", name, "-replicas", s.replicas)
+	if s.isNATS {
+		return retry(ctx, "create "+name, func(ctx context.Context) error {
+			return runClient(ctx, nil, s.client, "create", "-broker", s.seeds(), "-topic", name, "-replicas", s.replicas)
 		})
 	}
 	r := kmsg.NewPtrCreateTopicsRequest()
@@ -160,8 +160,8 @@ func (s *system) createTopic(ctx context.Context, name string, partitions int) e
 		config.Name, config.Value = key, &value
 		topic.Configs = append(topic.Configs, config)
 	}
-	r.Topics, r.TimeoutMillis = append(r.Topics, topic), int32(patience/time.Millisecond)
-	err := until(ctx, fmt.Sprintf("%s: create %s", s.name, name), func(ctx context.Context) error {
+	r.Topics, r.TimeoutMillis = append(r.Topics, topic), int32(waitTimeout/time.Millisecond)
+	err := retry(ctx, fmt.Sprintf("%s: create %s", s.name, name), func(ctx context.Context) error {
 		created, err := request[*kmsg.CreateTopicsResponse](ctx, s, r)
 		const exists = 36
 		if err == nil && created.Topics[0].ErrorCode != 0 && created.Topics[0].ErrorCode != exists {
@@ -186,9 +186,9 @@ func (s *system) grow(ctx context.Context, name string, partitions int) error {
 	r := kmsg.NewPtrCreatePartitionsRequest()
 	topic := kmsg.NewCreatePartitionsRequestTopic()
 	topic.Topic, topic.Count = name, int32(partitions)
-	r.Topics, r.TimeoutMillis = append(r.Topics, topic), int32(patience/time.Millisecond)
+	r.Topics, r.TimeoutMillis = append(r.Topics, topic), int32(waitTimeout/time.Millisecond)
 	what := fmt.Sprintf("%s: %d partitions of %s", s.name, partitions, name)
-	return until(ctx, what, func(ctx context.Context) error {
+	return retry(ctx, what, func(ctx context.Context) error {
 		grown, err := request[*kmsg.CreatePartitionsResponse](ctx, s, r)
 		const already = 37 // it has as many: an answer was lost
 		if err == nil && grown.Topics[0].ErrorCode != 0 && grown.Topics[0].ErrorCode != already {
@@ -199,8 +199,8 @@ func (s *system) grow(ctx context.Context, name string, partitions int) error {
 }
 
 func (s *system) deleteTopic(ctx context.Context, name string) error {
-	if s.foreign {
-		return ask(ctx, nil, s.client, "delete", "-broker", s.seeds(), "-topic", name)
+	if s.isNATS {
+		return runClient(ctx, nil, s.client, "delete", "-broker", s.seeds(), "-topic", name)
 	}
 	r := kmsg.NewPtrDeleteTopicsRequest()
 	topic := kmsg.NewDeleteTopicsRequestTopic()
@@ -233,7 +233,7 @@ func (s *system) describe(ctx context.Context, topic string) (
 
 // awaitReplicas looks until each partition of a topic has a leader and all its replicas in sync.
 func (s *system) awaitReplicas(ctx context.Context, topic string, partitions int) error {
-	return until(ctx, fmt.Sprintf("%s: replicas of %s", s.name, topic), func(ctx context.Context) error {
+	return retry(ctx, fmt.Sprintf("%s: replicas of %s", s.name, topic), func(ctx context.Context) error {
 		_, all, err := s.describe(ctx, topic)
 		if err != nil {
 			return err
@@ -253,7 +253,7 @@ func (s *system) awaitReplicas(ctx context.Context, topic string, partitions int
 
 // leader returns which node leads partition 0 of a topic, by its place among the nodes.
 func (s *system) leader(ctx context.Context, topic string) (int, error) {
-	if s.foreign {
+	if s.isNATS {
 		return 0, nil
 	}
 	metadata, all, err := s.describe(ctx, topic)

@@ -22,58 +22,58 @@ import (
 
 // tlsScenarios are the base cases on encrypted listeners.
 func tlsScenarios() []scenario {
-	lines := []line{
-		{figure: "throughput", unit: "MiB/s", more: true}, {figure: "broker CPU", unit: "ms/MiB"},
+	metrics := []metric{
+		{figure: "throughput", unit: "MiB/s", higherIsBetter: true}, {figure: "broker CPU", unit: "ms/MiB"},
 		{figure: "client CPU", unit: "ms/MiB"}, {figure: "peak RSS", unit: "MiB"},
 	}
 	produces, consumes := overTLS(base.run), overTLS(consume)
 	return []scenario{
 		{
-			name: "produce-tls", about: base.String() + ", over TLS", on: single, lines: lines,
-			fixture: ripe(nil, produces), run: produces,
+			name: "produce-tls", about: base.String() + ", over TLS", on: single, metrics: metrics,
+			fixture: warmedUp(nil, produces), run: produces,
 		},
 		{
-			name: "consume-tls", about: "all records from the start, over TLS", on: single, lines: lines,
-			fixture: ripe(readFixture, consumes), run: consumes,
+			name: "consume-tls", about: "all records from the start, over TLS", on: single, metrics: metrics,
+			fixture: warmedUp(readFixture, consumes), run: consumes,
 		},
 	}
 }
 
-// A system is ripe when a run costs more than ripeAt of what the one before did, or after mostUnripe of them.
+// A system is ripe when a run costs more than warmRatio of what the one before did, or after maxWarmUpRuns of them.
 const (
-	ripeAt     = 0.9
-	mostUnripe = 8
+	warmRatio     = 0.9
+	maxWarmUpRuns = 8
 )
 
-// ripe makes a fixture, if there is one, and then has a system do the same runs as later, until they get no
+// warmedUp makes a fixture, if there is one, and then has a system do the same runs as later, until they get no
 // cheaper. Java compiles its ciphers while they are in use: a byte of Kafka's first run cost four to eight
 // times as much as later ones, and a median of three rounds told more about the compiler than about Kafka.
-func ripe(first fixture, same runs) fixture {
-	return func(ctx context.Context, b *bench, s *system) (away undo, err error) {
+func warmedUp(first fixture, same runFunc) fixture {
+	return func(ctx context.Context, b *bench, s *system) (cleanUp cleanupFunc, err error) {
 		if first != nil {
-			if away, err = first(ctx, b, s); err != nil {
+			if cleanUp, err = first(ctx, b, s); err != nil {
 				return nil, err
 			}
 		}
 		before := math.Inf(1)
-		for range mostUnripe {
+		for range maxWarmUpRuns {
 			got, err := same(ctx, b, s)
 			if err != nil {
 				return nil, err
 			}
 			cost := got["broker CPU"]
 			fmt.Fprintf(os.Stderr, "%s gets warm over TLS: %s ms/MiB\n", s.name, digits(cost))
-			if cost > ripeAt*before {
+			if cost > warmRatio*before {
 				break
 			}
 			before = cost
 		}
-		return away, nil
+		return cleanUp, nil
 	}
 }
 
 // overTLS has the clients of a scenario use the encrypted listeners.
-func overTLS(plain runs) runs {
+func overTLS(plain runFunc) runFunc {
 	return func(ctx context.Context, b *bench, s *system) (figures, error) {
 		encrypted := *s
 		encrypted.ca = b.certificate

@@ -18,20 +18,20 @@ import (
 )
 
 const (
-	// tryEvery is the pause between two tries at a broker that does not serve yet.
-	tryEvery = time.Millisecond
-	// triesFor bounds the wait for a broker that starts.
-	triesFor = 2 * time.Minute
+	// retryInterval is the pause between two tries at a broker that does not serve yet.
+	retryInterval = time.Millisecond
+	// startTimeout bounds the wait for a broker that starts.
+	startTimeout = 2 * time.Minute
 )
 
 // first tries until a broker has made a topic and acknowledged a record in it, and says when that was.
 func first(t task) (any, error) {
 	// Whoever starts the broker does so when this one looks.
-	err := bench.Say(bench.Acked{UnixNano: time.Now().UnixNano()})
+	err := bench.Print(bench.Acked{UnixNano: time.Now().UnixNano()})
 	if err != nil {
 		return nil, err
 	}
-	for begun := time.Now(); time.Since(begun) < triesFor; time.Sleep(tryEvery) {
+	for begun := time.Now(); time.Since(begun) < startTimeout; time.Sleep(retryInterval) {
 		var s *socket
 		if s, err = dial(t.broker); err != nil {
 			continue
@@ -42,19 +42,19 @@ func first(t task) (any, error) {
 			return bench.Acked{UnixNano: time.Now().UnixNano()}, nil
 		}
 	}
-	return nil, fmt.Errorf("no write was served within %s: %w", triesFor, err)
+	return nil, fmt.Errorf("no write was served within %s: %w", startTimeout, err)
 }
 
 // firstWrite makes the topic and writes into it, both as often as it takes. A broken connection ends it.
 func firstWrite(s *socket, topic string, begun time.Time) error {
 	create := kmsg.NewPtrCreateTopicsRequest()
-	create.Version, create.TimeoutMillis = 5, int32(triesFor/time.Millisecond)
+	create.Version, create.TimeoutMillis = 5, int32(startTimeout/time.Millisecond)
 	wanted := kmsg.NewCreateTopicsRequestTopic()
 	wanted.Topic, wanted.NumPartitions, wanted.ReplicationFactor = topic, 1, 1
 	create.Topics = append(create.Topics, wanted)
 	frame, code := frameOf(create), protocol.UnknownServerError
 	for code != protocol.None && code != protocol.TopicAlreadyExists {
-		reply, err := s.ask(frame)
+		reply, err := s.roundTrip(frame)
 		if err != nil {
 			return err
 		}
@@ -63,34 +63,34 @@ func firstWrite(s *socket, topic string, begun time.Time) error {
 			return err
 		}
 		code = protocol.Code(response.Topics[0].ErrorCode)
-		if time.Since(begun) > triesFor {
+		if time.Since(begun) > startTimeout {
 			return fmt.Errorf("create topic: %s", code)
 		}
 	}
 	write := produceFrame(topic, 0)
 	for {
-		reply, err := s.ask(write)
+		reply, err := s.roundTrip(write)
 		if err != nil {
 			return err
 		}
-		code, err := produced(reply[5:]) // correlation id, no tags
+		code, err := produceErrorCode(reply[5:]) // correlation id, no tags
 		if err == nil && code != 0 {
 			err = fmt.Errorf("produce: error code %d", code)
 		}
-		if err == nil || time.Since(begun) > triesFor {
+		if err == nil || time.Since(begun) > startTimeout {
 			return err
 		}
-		time.Sleep(tryEvery)
+		time.Sleep(retryInterval)
 	}
 }
 
 const (
-	// probeAgain is how soon a client that lost its leader looks for the next one.
-	probeAgain = 10 * time.Millisecond
-	// probeGives is how long it waits for an answer.
-	probeGives = time.Second
-	// probeWarm is how many records it writes before it says so.
-	probeWarm = 200
+	// probeBackoff is how soon a client that lost its leader looks for the next one.
+	probeBackoff = 10 * time.Millisecond
+	// probeTimeout is how long it waits for an answer.
+	probeTimeout = time.Second
+	// probeWarmUpRecords is how many records it writes before it says so.
+	probeWarmUpRecords = 200
 )
 
 // probe writes one record after another and says so after the first ones. When a line comes on standard
@@ -98,9 +98,9 @@ const (
 // acknowledged, and says when that was. What was answered before the kill and read after it does not count.
 func probe(t task) (any, error) {
 	client, err := t.client(kgo.DefaultProduceTopic(t.topic),
-		kgo.MetadataMinAge(probeAgain), kgo.ProducerLinger(0), kgo.DialTimeout(probeGives),
-		kgo.RetryBackoffFn(func(int) time.Duration { return probeAgain }),
-		kgo.ProduceRequestTimeout(probeGives), kgo.RequestTimeoutOverhead(probeGives))
+		kgo.MetadataMinAge(probeBackoff), kgo.ProducerLinger(0), kgo.DialTimeout(probeTimeout),
+		kgo.RetryBackoffFn(func(int) time.Duration { return probeBackoff }),
+		kgo.ProduceRequestTimeout(probeTimeout), kgo.RequestTimeoutOverhead(probeTimeout))
 	if err != nil {
 		return nil, err
 	}
@@ -121,8 +121,8 @@ func probe(t task) (any, error) {
 		if after {
 			return acked, nil
 		}
-		if count == probeWarm {
-			if err := bench.Say(acked); err != nil {
+		if count == probeWarmUpRecords {
+			if err := bench.Print(acked); err != nil {
 				return nil, err
 			}
 		}

@@ -17,26 +17,26 @@ import (
 	"github.com/chronik-go/chronik/tests/bench"
 )
 
-// whereabouts says where a topic is.
-type whereabouts struct {
+// topicMetadata says where a topic is.
+type topicMetadata struct {
 	topic   [16]byte
 	leaders []string // addresses, by partition
 }
 
-func (t task) whereabouts(ctx context.Context, client *kgo.Client) (whereabouts, error) {
+func (t task) topicMetadata(ctx context.Context, client *kgo.Client) (topicMetadata, error) {
 	r := kmsg.NewPtrMetadataRequest()
 	asked := kmsg.NewMetadataRequestTopic()
 	asked.Topic = &t.topic
 	r.Topics = append(r.Topics, asked)
 	metadata, err := r.RequestWith(ctx, client)
 	if err != nil {
-		return whereabouts{}, err
+		return topicMetadata{}, err
 	}
 	topic := metadata.Topics[0]
 	if err := kerr.ErrorForCode(topic.ErrorCode); err != nil {
-		return whereabouts{}, fmt.Errorf("%s: %w", t.topic, err)
+		return topicMetadata{}, fmt.Errorf("%s: %w", t.topic, err)
 	}
-	at := whereabouts{topic: topic.TopicID, leaders: make([]string, len(topic.Partitions))}
+	at := topicMetadata{topic: topic.TopicID, leaders: make([]string, len(topic.Partitions))}
 	for _, p := range topic.Partitions {
 		for _, broker := range metadata.Brokers {
 			if broker.NodeID == p.Leader {
@@ -58,7 +58,7 @@ func state(t task) (any, error) {
 		return nil, err
 	}
 	defer client.Close()
-	at, err := t.whereabouts(ctx, client)
+	at, err := t.topicMetadata(ctx, client)
 	if err != nil {
 		return nil, err
 	}
@@ -71,10 +71,10 @@ func state(t task) (any, error) {
 		return nil, err
 	}
 	defer there.Close()
-	if err := shareFrom(ctx, client, t.topic, t.topic, 1); err != nil {
+	if err := createShareGroup(ctx, client, t.topic, t.topic, 1); err != nil {
 		return nil, err
 	}
-	w, err := newWorker(at.leaders[0], t.topic, at.topic, []int32{0})
+	w, err := newShareConsumer(at.leaders[0], t.topic, at.topic, []int32{0})
 	if err != nil {
 		return nil, err
 	}
@@ -93,10 +93,10 @@ func state(t task) (any, error) {
 const stateRecords = 100_000
 
 // compare takes turns between the two until the time is over.
-func (w *worker) compare(there *line, frame []byte, duration time.Duration) (any, error) {
+func (w *shareConsumer) compare(there *frameConn, frame []byte, duration time.Duration) (any, error) {
 	var own, other []time.Duration
 	empty := frameOf(kmsg.NewPtrApiVersionsRequest())
-	var hand []handed
+	var hand []acquiredRange
 	for begun := time.Now(); time.Since(begun) < duration; {
 		if len(hand) == 0 {
 			var err error
@@ -107,24 +107,24 @@ func (w *worker) compare(there *line, frame []byte, duration time.Duration) (any
 		}
 		one := &hand[0]
 		before := time.Now()
-		if err := w.acknowledge([]handed{{one.partition, one.first, one.first}}); err != nil {
+		if err := w.acknowledge([]acquiredRange{{one.partition, one.first, one.first}}); err != nil {
 			return nil, err
 		}
 		between := time.Now()
-		if _, err := w.ask(empty); err != nil {
+		if _, err := w.roundTrip(empty); err != nil {
 			return nil, err
 		}
-		reply, err := there.ask(frame)
+		reply, err := there.roundTrip(frame)
 		if err != nil {
 			return nil, err
 		}
 		own, other = append(own, between.Sub(before)), append(other, time.Since(between))
-		if code, err := produced(reply[5:]); err != nil || code != 0 {
+		if code, err := produceErrorCode(reply[5:]); err != nil || code != 0 {
 			return nil, fmt.Errorf("produce: error code %d: %w", code, err)
 		}
 		if one.first++; one.first > one.last {
 			hand = hand[1:]
 		}
 	}
-	return bench.Settled{Here: bench.Spread(own), There: bench.Spread(other)}, nil
+	return bench.ShareStateResult{Local: bench.Spread(own), Remote: bench.Spread(other)}, nil
 }

@@ -6,20 +6,20 @@ import (
 	"os"
 )
 
-// Served is what the floor says on its first line.
-type Served struct {
+// Listening is what the floor says on its first line.
+type Listening struct {
 	Addr string `json:"addr"`
 }
 
-// Moved is what the client says at the end of producing or consuming.
-type Moved struct {
+// Throughput is what the client says at the end of producing or consuming.
+type Throughput struct {
 	Records int64   `json:"records"`
 	Bytes   int64   `json:"bytes"` // of record values
 	Seconds float64 `json:"seconds"`
 }
 
-// Small is what the client says after sending small requests, and the floor after syncing.
-type Small struct {
+// RoundTrips is what the client says after sending small requests, and the floor after syncing.
+type RoundTrips struct {
 	Requests int     `json:"requests"`
 	Seconds  float64 `json:"seconds"`
 	P50      float64 `json:"p50_us"`
@@ -27,27 +27,27 @@ type Small struct {
 }
 
 // Rate returns the requests per second.
-func (s Small) Rate() float64 { return float64(s.Requests) / s.Seconds }
+func (s RoundTrips) Rate() float64 { return float64(s.Requests) / s.Seconds }
 
-// Held is what the client says when all its idle connections are open.
-type Held struct {
+// IdleCount is what the client says when all its idle connections are open.
+type IdleCount struct {
 	Connections int `json:"connections"`
 }
 
-// Shared is what the client says after records went through a share group, as fast as they could and at a
+// ShareResult is what the client says after records went through a share group, as fast as they could and at a
 // fixed rate.
-type Shared struct {
+type ShareResult struct {
 	Records int     `json:"records"`
 	Seconds float64 `json:"seconds"` // from the first one sent to the last one acknowledged by a worker
 	Failed  int     `json:"failed"`  // refused by the broker
 	Latency Latency `json:"latency"` // from when a record was due until its acknowledgement was answered
 }
 
-// Settled is what the client says after acknowledging one record of a share group after the other, and after
+// ShareStateResult is what the client says after acknowledging one record of a share group after the other, and after
 // the same with the state of records in a partition that another node leads.
-type Settled struct {
-	Here  Latency `json:"here"`
-	There Latency `json:"there"`
+type ShareStateResult struct {
+	Local  Latency `json:"here"`
+	Remote Latency `json:"there"`
 }
 
 // Latency is a spread of times.
@@ -58,8 +58,8 @@ type Latency struct {
 	Max  float64 `json:"max_us"`
 }
 
-// Paced is what the client says after sending at a fixed rate and receiving.
-type Paced struct {
+// FixedRateResult is what the client says after sending at a fixed rate and receiving.
+type FixedRateResult struct {
 	Sent    int     `json:"sent"`
 	Lost    int     `json:"lost"`   // not received within the time
 	Failed  int     `json:"failed"` // refused by the broker
@@ -72,8 +72,8 @@ type Acked struct {
 	UnixNano int64 `json:"unix_nano"`
 }
 
-// Say prints one result as a line of JSON.
-func Say(result any) error {
+// Print prints one result as a line of JSON.
+func Print(result any) error {
 	line, err := json.Marshal(result)
 	if err != nil {
 		return err

@@ -24,7 +24,7 @@ func (b *bench) start(ctx context.Context, chosen []*scenario) ([]*system, error
 		}
 		for _, s := range made {
 			if slices.Contains(b.systems, s.name) && slices.ContainsFunc(chosen, func(sc *scenario) bool {
-				return sc.takes(s)
+				return sc.includes(s)
 			}) {
 				systems = append(systems, s)
 			}
@@ -39,23 +39,23 @@ func (b *bench) start(ctx context.Context, chosen []*scenario) ([]*system, error
 }
 
 // bed starts all systems and runs the scenarios that want such a bed. Where there is none they are left out.
-func (b *bench) bed(ctx context.Context, on bed, chosen []*scenario) error {
+func (b *bench) runTestbed(ctx context.Context, on testbed, chosen []*scenario) error {
 	chosen = slices.DeleteFunc(slices.Clone(chosen), func(sc *scenario) bool { return sc.on != on })
 	if len(chosen) == 0 {
 		return nil
 	}
-	away, err := b.furnish(on)
+	cleanUp, err := b.setUp(on)
 	if err != nil {
 		for _, sc := range chosen {
 			fmt.Fprintf(os.Stderr, "%s is left out: %v\n", sc.name, err)
 		}
 		return nil
 	}
-	defer away()
+	defer cleanUp()
 	systems, err := b.start(ctx, chosen)
 	defer func() {
 		for _, s := range systems {
-			_ = s.end() // the folder goes as a whole
+			_ = s.destroy() // the folder goes as a whole
 		}
 	}()
 	if err != nil {
@@ -66,15 +66,15 @@ func (b *bench) bed(ctx context.Context, on bed, chosen []*scenario) error {
 		if !sc.cold && !warm {
 			warm = true
 			for i, s := range systems {
-				if slices.ContainsFunc(systems[:i], s.shares) {
+				if slices.ContainsFunc(systems[:i], s.sameNodes) {
 					continue
 				}
 				if err := b.warmUp(ctx, s); err != nil {
-					return b.explain(s, err)
+					return b.withLogs(s, err)
 				}
 			}
 		}
-		if err := b.scenario(ctx, sc, systems); err != nil {
+		if err := b.runScenario(ctx, sc, systems); err != nil {
 			return err
 		}
 	}
@@ -105,23 +105,23 @@ func (b *bench) roundsOf(sc *scenario) int {
 
 // scenario runs one on each system in turn, so often as there are rounds. One of the others that cannot do
 // it, or not in the time that there is, is left out of the rest of the scenario, and the table says so.
-func (b *bench) scenario(ctx context.Context, sc *scenario, running []*system) error {
+func (b *bench) runScenario(ctx context.Context, sc *scenario, running []*system) error {
 	if sc.needs != nil {
 		if err := sc.needs(ctx, b); err != nil {
 			fmt.Fprintf(os.Stderr, "%s is left out: %v\n", sc.name, err)
 			return nil
 		}
 	}
-	systems := slices.DeleteFunc(slices.Clone(running), func(s *system) bool { return !sc.takes(s) })
-	fixtures := map[*system]undo{}
+	systems := slices.DeleteFunc(slices.Clone(running), func(s *system) bool { return !sc.includes(s) })
+	fixtures := map[*system]cleanupFunc{}
 	if sc.fixture != nil {
 		for _, s := range slices.Clone(systems) {
-			away, err := bounded(ctx, func(ctx context.Context) (undo, error) {
+			cleanUp, err := withRunTimeout(ctx, func(ctx context.Context) (cleanupFunc, error) {
 				return sc.fixture(ctx, b, s)
 			})
 			if err == nil {
-				fixtures[s] = away
-			} else if systems, err = b.leaveOut(ctx, sc, s, err, systems, running); err != nil {
+				fixtures[s] = cleanUp
+			} else if systems, err = b.skipSystem(ctx, sc, s, err, systems, running); err != nil {
 				return err
 			}
 		}
@@ -131,33 +131,33 @@ func (b *bench) scenario(ctx context.Context, sc *scenario, running []*system) e
 	for round := range b.roundsOf(sc) {
 		for _, s := range slices.Clone(systems) {
 			begun := time.Now()
-			got, err := bounded(ctx, func(ctx context.Context) (figures, error) { return b.watched(ctx, sc, s) })
+			got, err := withRunTimeout(ctx, func(ctx context.Context) (figures, error) { return b.runProfiled(ctx, sc, s) })
 			if err != nil {
-				if systems, err = b.leaveOut(ctx, sc, s, err, systems, running); err != nil {
+				if systems, err = b.skipSystem(ctx, sc, s, err, systems, running); err != nil {
 					return err
 				}
 				continue
 			}
 			runs[s.name] = append(runs[s.name], got)
-			first := sc.lines[0]
+			first := sc.metrics[0]
 			fmt.Fprintf(os.Stderr, "%s %d %s: %s %s %s, in %.0f s\n", sc.name, round+1, s.name, first.figure,
 				digits(got[first.figure]), first.unit, time.Since(begun).Seconds())
 		}
 	}
 	var errs []error
 	for _, s := range systems {
-		if away := fixtures[s]; away != nil {
-			errs = append(errs, away(ctx))
+		if cleanUp := fixtures[s]; cleanUp != nil {
+			errs = append(errs, cleanUp(ctx))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// longest bounds one run of a scenario, and what makes its fixture.
-const longest = 5 * time.Minute
+// runTimeout bounds one run of a scenario, and what makes its fixture.
+const runTimeout = 5 * time.Minute
 
-func bounded[T any](ctx context.Context, f func(context.Context) (T, error)) (T, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, longest, fmt.Errorf("it took longer than %v", longest))
+func withRunTimeout[T any](ctx context.Context, f func(context.Context) (T, error)) (T, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, runTimeout, fmt.Errorf("it took longer than %v", runTimeout))
 	defer cancel()
 	got, err := f(ctx)
 	if err != nil && ctx.Err() != nil {
@@ -166,29 +166,29 @@ func bounded[T any](ctx context.Context, f func(context.Context) (T, error)) (T,
 	return got, err
 }
 
-// leaveOut notes that one of the others has failed, and starts it anew for the scenarios that come. It
+// skipSystem notes that one of the others has failed, and starts it anew for the scenarios that come. It
 // returns those that go on with this one. An error of our own, or of the floor, ends the run.
-func (b *bench) leaveOut(
+func (b *bench) skipSystem(
 	ctx context.Context, sc *scenario, s *system, err error, systems, running []*system,
 ) ([]*system, error) {
 	if ctx.Err() != nil || s.name == chronikName || s.name == floorName {
-		return nil, b.explain(s, fmt.Errorf("%s: %w", sc.name, err))
+		return nil, b.withLogs(s, fmt.Errorf("%s: %w", sc.name, err))
 	}
 	fmt.Fprintf(os.Stderr, "%s %s: left out: %v\n", sc.name, s.name, err)
 	b.failures = append(b.failures, failure{Scenario: sc.name, System: s.name, Why: err.Error()})
-	if err := b.startAnew(ctx, sc, s, running); err != nil {
-		return nil, b.explain(s, err)
+	if err := b.recreate(ctx, sc, s, running); err != nil {
+		return nil, b.withLogs(s, err)
 	}
 	return slices.DeleteFunc(slices.Clone(systems), func(one *system) bool { return one == s }), nil
 }
 
-// startAnew replaces the nodes of a system, and of those that are the same nodes, by new ones.
-func (b *bench) startAnew(ctx context.Context, sc *scenario, s *system, running []*system) error {
+// recreate replaces the nodes of a system, and of those that are the same nodes, by new ones.
+func (b *bench) recreate(ctx context.Context, sc *scenario, s *system, running []*system) error {
 	fresh, err := b.make(ctx, makerOf(s.name))
 	if err != nil {
 		return err
 	}
-	_ = s.end() // the folder goes as a whole
+	_ = s.destroy() // the folder goes as a whole
 	for _, one := range fresh {
 		for _, old := range running {
 			if old.name == one.name {
@@ -202,8 +202,8 @@ func (b *bench) startAnew(ctx context.Context, sc *scenario, s *system, running 
 	return b.warmUp(ctx, fresh[0])
 }
 
-// explain adds the end of the logs of a system's nodes to an error.
-func (b *bench) explain(s *system, err error) error {
+// withLogs adds the end of the logs of a system's nodes to an error.
+func (b *bench) withLogs(s *system, err error) error {
 	const most = 2000
 	for _, node := range s.nodes {
 		text, readErr := os.ReadFile(node.log)

@@ -19,31 +19,31 @@ import (
 // officialScenarios repeat the base cases with two other clients' own performance tools, so that nothing
 // rests on one client: Kafka's, from the jars that the broker comes from, and librdkafka's.
 func officialScenarios() []scenario {
-	flow := []line{
-		{figure: "throughput", unit: "MiB/s", more: true}, {figure: "broker CPU", unit: "ms/MiB"},
+	throughput := []metric{
+		{figure: "throughput", unit: "MiB/s", higherIsBetter: true}, {figure: "broker CPU", unit: "ms/MiB"},
 		{figure: "peak RSS", unit: "MiB"},
 	}
 	return []scenario{
 		{
 			name: "produce-1k-java", about: "ProducerPerformance, 1024 B records, acks=all, 6 partitions", on: single,
-			lines: flow, others: []string{flushName}, run: produceJava, needs: kafkaJars,
+			metrics: throughput, others: []string{flushName}, run: produceJava, needs: kafkaJars,
 		},
 		{
-			name: "consume-java", about: "ConsumerPerformance, all records from the start", on: single, lines: flow,
+			name: "consume-java", about: "ConsumerPerformance, all records from the start", on: single, metrics: throughput,
 			fixture: readFixture, run: consumeJava, needs: kafkaJars,
 		},
 		{
 			name: "latency-java", about: "EndToEndLatency, one acks=all record of 100 B at a time", on: single,
 			others: []string{flushName}, run: latencyJava, needs: kafkaJars,
-			lines: []line{{figure: "p50", unit: "ms"}, {figure: "p99", unit: "ms"}, {figure: "p99.9", unit: "ms"}},
+			metrics: []metric{{figure: "p50", unit: "ms"}, {figure: "p99", unit: "ms"}, {figure: "p99.9", unit: "ms"}},
 		},
 		{
 			name: "produce-1k-librdkafka", about: "rdkafka_performance, 1024 B records, acks=all, 6 partitions",
-			on: single, lines: flow, others: []string{flushName}, run: produceLibrdkafka, needs: librdkafka,
+			on: single, metrics: throughput, others: []string{flushName}, run: produceLibrdkafka, needs: librdkafka,
 		},
 		{
 			name: "consume-librdkafka", about: "rdkafka_performance, all records from the start", on: single,
-			lines: flow, fixture: readFixture, run: consumeLibrdkafka, needs: librdkafka,
+			metrics: throughput, fixture: readFixture, run: consumeLibrdkafka, needs: librdkafka,
 		},
 	}
 }
@@ -71,7 +71,7 @@ func librdkafka(ctx context.Context, b *bench) error {
 
 // tool runs a performance tool and returns the numbers of the last line that the pattern finds.
 func tool(ctx context.Context, pattern *regexp.Regexp, program string, args ...any) ([]float64, error) {
-	text, err := exec.CommandContext(ctx, program, words(args)...).CombinedOutput()
+	text, err := exec.CommandContext(ctx, program, toStrings(args)...).CombinedOutput()
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w\n%s", program, err, text)
 	}
@@ -98,12 +98,12 @@ func (b *bench) javaTool(class string, args ...any) []any {
 // officialRecords are as many as the readers read: a fixed number, since these tools know no duration.
 func (b *bench) officialRecords() int { return b.readMiB * mib / officialRecord }
 
-// moves runs a tool that moves officialRecords. The pattern finds the records per second.
-func (b *bench) moves(ctx context.Context, s *system, pattern *regexp.Regexp, program string, args ...any) (
+// runThroughputTool runs a tool that moves officialRecords. The pattern finds the records per second.
+func (b *bench) runThroughputTool(ctx context.Context, s *system, pattern *regexp.Regexp, program string, args ...any) (
 	figures, error,
 ) {
 	var numbers []float64
-	used, err := spent(s.nodes, func() (_ time.Duration, err error) {
+	used, err := usageDuring(s.nodes, func() (_ time.Duration, err error) {
 		numbers, err = tool(ctx, pattern, program, args...)
 		return 0, err
 	})
@@ -111,7 +111,7 @@ func (b *bench) moves(ctx context.Context, s *system, pattern *regexp.Regexp, pr
 		return nil, err
 	}
 	records := int64(b.officialRecords())
-	return flow(stats.Moved{
+	return throughput(stats.Throughput{
 		Records: records, Bytes: records * officialRecord, Seconds: float64(records) / numbers[0],
 	}, used), nil
 }
@@ -120,7 +120,7 @@ var javaSent = regexp.MustCompile(`records sent, ([0-9.]+) records/sec`)
 
 func produceJava(ctx context.Context, b *bench, s *system) (figures, error) {
 	return b.onTopic(ctx, s, officialPartitions, func(topic string) (figures, error) {
-		return b.moves(ctx, s, javaSent, "java", b.javaTool("ProducerPerformance", "--topic", topic,
+		return b.runThroughputTool(ctx, s, javaSent, "java", b.javaTool("ProducerPerformance", "--topic", topic,
 			"--num-records", b.officialRecords(), "--record-size", officialRecord, "--throughput", -1,
 			"--bootstrap-server", s.seeds())...)
 	})
@@ -130,7 +130,7 @@ func produceJava(ctx context.Context, b *bench, s *system) (figures, error) {
 var javaRead = regexp.MustCompile(`(?m)^[0-9][^,]*(?:,[^,]*){8}, *([0-9.]+)\s*$`)
 
 func consumeJava(ctx context.Context, b *bench, s *system) (figures, error) {
-	return b.moves(ctx, s, javaRead, "java", b.javaTool("ConsumerPerformance", "--topic", b.reading[s.name],
+	return b.runThroughputTool(ctx, s, javaRead, "java", b.javaTool("ConsumerPerformance", "--topic", b.reading[s.name],
 		"--num-records", b.officialRecords(), "--bootstrap-server", s.seeds(), "--timeout", 60_000,
 		"--group", "java-"+b.nextTopic())...)
 }
@@ -154,7 +154,7 @@ var librdkafkaRate = regexp.MustCompile(`ms: ([0-9]+) msgs/s`)
 
 func produceLibrdkafka(ctx context.Context, b *bench, s *system) (figures, error) {
 	return b.onTopic(ctx, s, officialPartitions, func(topic string) (figures, error) {
-		return b.moves(ctx, s, librdkafkaRate, b.programs.librdkafka, "-P", "-t", topic, "-b", s.seeds(),
+		return b.runThroughputTool(ctx, s, librdkafkaRate, b.programs.librdkafka, "-P", "-t", topic, "-b", s.seeds(),
 			"-s", officialRecord, "-c", b.officialRecords(), "-a", -1)
 	})
 }
@@ -166,5 +166,5 @@ func consumeLibrdkafka(ctx context.Context, b *bench, s *system) (figures, error
 	for partition := range readPartitions {
 		args = append(args, "-p", partition)
 	}
-	return b.moves(ctx, s, librdkafkaRate, b.programs.librdkafka, args...)
+	return b.runThroughputTool(ctx, s, librdkafkaRate, b.programs.librdkafka, args...)
 }

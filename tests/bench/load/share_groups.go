@@ -24,15 +24,15 @@ func shares(t task) (any, error) {
 	}
 	defer client.Close()
 	for i := range t.groups {
-		if err := shareFrom(ctx, client, fmt.Sprintf("%s-%d", t.topic, i), t.topic, t.partitions); err != nil {
+		if err := createShareGroup(ctx, client, fmt.Sprintf("%s-%d", t.topic, i), t.topic, t.partitions); err != nil {
 			return nil, fmt.Errorf("share group %d: %w", i, err)
 		}
 	}
-	return bench.Held{}, nil
+	return bench.IdleCount{}, nil
 }
 
-// shareFrom creates a share group that begins at the start of a topic. The coordinator may have to begin too.
-func shareFrom(ctx context.Context, client *kgo.Client, group, topic string, partitions int) error {
+// createShareGroup creates a share group that begins at the start of a topic. The coordinator may have to begin too.
+func createShareGroup(ctx context.Context, client *kgo.Client, group, topic string, partitions int) error {
 	r := kmsg.NewPtrAlterShareGroupOffsetsRequest()
 	r.GroupID = group
 	asked := kmsg.NewAlterShareGroupOffsetsRequestTopic()
@@ -43,7 +43,7 @@ func shareFrom(ctx context.Context, client *kgo.Client, group, topic string, par
 		asked.Partitions = append(asked.Partitions, partition)
 	}
 	r.Topics = append(r.Topics, asked)
-	look := time.NewTicker(lookEvery)
+	look := time.NewTicker(pollInterval)
 	defer look.Stop()
 	for {
 		err := altered(ctx, client, r)

@@ -18,46 +18,46 @@ import (
 
 const (
 	shareVersion = 1
-	// handedAtOnce is as many records as one partition has in flight by default, in either system: the broker
+	// maxAcquired is as many records as one partition has in flight by default, in either system: the broker
 	// decides how many a worker gets.
-	handedAtOnce = 2000
-	handedBytes  = 50 << 20
-	// handedAfter is how long a worker waits for records before it looks whether there is more to do.
-	handedAfter = 100 * time.Millisecond
+	maxAcquired = 2000
+	handedBytes = 50 << 20
+	// shareFetchMaxWait is how long a worker waits for records before it looks whether there is more to do.
+	shareFetchMaxWait = 100 * time.Millisecond
 )
 
-// worker is a member of a share group as far as the leaders of partitions know it: a share session, on a
+// shareConsumer is a member of a share group as far as the leaders of partitions know it: a share session, on a
 // socket of its own. It fetches, acknowledges, and fetches again. Client libraries send acknowledgements
 // along with the next fetch instead, whose answer brokers may hold back until there are records: that would
 // measure for how long a worker has nothing to do.
-type worker struct {
-	*line
+type shareConsumer struct {
+	*frameConn
 	group, member string
 	topic         [16]byte
 	partitions    []int32 // that are led there
 	epoch         int32
 }
 
-// handed is neighbouring records that a worker has in hand.
-type handed struct {
+// acquiredRange is neighbouring records that a worker has in hand.
+type acquiredRange struct {
 	partition   int32
 	first, last int64
 }
 
-// line is a connection that sends one frame and reads one reply at a time. Unlike a socket it leaves a thread
+// frameConn is a connection that sends one frame and reads one reply at a time. Unlike a socket it leaves a thread
 // free while it waits: many of them wait here, beside a producer.
-type line struct {
+type frameConn struct {
 	net.Conn
 	reply []byte
 }
 
-func connect(address string) (*line, error) {
+func connect(address string) (*frameConn, error) {
 	conn, err := net.Dial("tcp", address)
-	return &line{Conn: conn}, err
+	return &frameConn{Conn: conn}, err
 }
 
-// ask sends a frame and returns the reply without its length; it is valid until the next call.
-func (l *line) ask(frame []byte) ([]byte, error) {
+// roundTrip sends a frame and returns the reply without its length; it is valid until the next call.
+func (l *frameConn) roundTrip(frame []byte) ([]byte, error) {
 	if _, err := l.Write(frame); err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func (l *line) ask(frame []byte) ([]byte, error) {
 	return l.reply, nil
 }
 
-func newWorker(address, group string, topic [16]byte, partitions []int32) (*worker, error) {
+func newShareConsumer(address, group string, topic [16]byte, partitions []int32) (*shareConsumer, error) {
 	l, err := connect(address)
 	if err != nil {
 		return nil, err
@@ -83,15 +83,15 @@ func newWorker(address, group string, topic [16]byte, partitions []int32) (*work
 		id[i] = byte(rand.Uint32())
 	}
 	member := base64.RawURLEncoding.EncodeToString(id[:])
-	return &worker{line: l, group: group, member: member, topic: topic, partitions: partitions}, nil
+	return &shareConsumer{frameConn: l, group: group, member: member, topic: topic, partitions: partitions}, nil
 }
 
 // fetch returns what the worker gets; nothing after a while without records.
-func (w *worker) fetch() ([]handed, error) {
+func (w *shareConsumer) fetch() ([]acquiredRange, error) {
 	r := kmsg.NewPtrShareFetchRequest()
 	r.Version, r.GroupID, r.MemberID, r.ShareSessionEpoch = shareVersion, &w.group, &w.member, w.epoch
-	r.MaxWaitMillis, r.MinBytes, r.MaxBytes = int32(handedAfter/time.Millisecond), 1, handedBytes
-	r.MaxRecords, r.BatchSize = handedAtOnce, handedAtOnce
+	r.MaxWaitMillis, r.MinBytes, r.MaxBytes = int32(shareFetchMaxWait/time.Millisecond), 1, handedBytes
+	r.MaxRecords, r.BatchSize = maxAcquired, maxAcquired
 	if w.epoch == 0 {
 		topic := kmsg.ShareFetchRequestTopic{TopicID: w.topic}
 		for _, p := range w.partitions {
@@ -100,27 +100,27 @@ func (w *worker) fetch() ([]handed, error) {
 		r.Topics = append(r.Topics, topic)
 	}
 	w.epoch++
-	reply, err := w.ask(frameOf(r))
+	reply, err := w.roundTrip(frameOf(r))
 	if err != nil {
 		return nil, err
 	}
-	answer := kmsg.NewPtrShareFetchResponse()
-	answer.Version = shareVersion
-	if err := answer.ReadFrom(reply[5:]); err != nil { // correlation id, no tags
+	response := kmsg.NewPtrShareFetchResponse()
+	response.Version = shareVersion
+	if err := response.ReadFrom(reply[5:]); err != nil { // correlation id, no tags
 		return nil, fmt.Errorf("share fetch: %w", err)
 	}
-	if err := kerr.ErrorForCode(answer.ErrorCode); err != nil {
+	if err := kerr.ErrorForCode(response.ErrorCode); err != nil {
 		return nil, fmt.Errorf("share fetch: %w", err)
 	}
-	var all []handed
-	for _, topic := range answer.Topics {
+	var all []acquiredRange
+	for _, topic := range response.Topics {
 		for _, p := range topic.Partitions {
 			// A partition that has just been created may not be served at once.
 			if err := kerr.ErrorForCode(p.ErrorCode); err != nil && !kerr.IsRetriable(err) {
 				return nil, fmt.Errorf("share fetch, partition %d: %w", p.Partition, err)
 			}
 			for _, one := range p.AcquiredRecords {
-				all = append(all, handed{p.Partition, one.FirstOffset, one.LastOffset})
+				all = append(all, acquiredRange{p.Partition, one.FirstOffset, one.LastOffset})
 			}
 		}
 	}
@@ -128,7 +128,7 @@ func (w *worker) fetch() ([]handed, error) {
 }
 
 // acknowledge accepts records and returns when the broker has answered that this counts.
-func (w *worker) acknowledge(all []handed) error {
+func (w *shareConsumer) acknowledge(all []acquiredRange) error {
 	r := kmsg.NewPtrShareAcknowledgeRequest()
 	r.Version, r.GroupID, r.MemberID, r.ShareSessionEpoch = shareVersion, &w.group, &w.member, w.epoch
 	w.epoch++
@@ -146,17 +146,17 @@ func (w *worker) acknowledge(all []handed) error {
 			})
 	}
 	r.Topics = append(r.Topics, topic)
-	reply, err := w.ask(frameOf(r))
+	reply, err := w.roundTrip(frameOf(r))
 	if err != nil {
 		return err
 	}
-	answer := kmsg.NewPtrShareAcknowledgeResponse()
-	answer.Version = shareVersion
-	if err := answer.ReadFrom(reply[5:]); err != nil {
+	response := kmsg.NewPtrShareAcknowledgeResponse()
+	response.Version = shareVersion
+	if err := response.ReadFrom(reply[5:]); err != nil {
 		return fmt.Errorf("share acknowledge: %w", err)
 	}
-	code := answer.ErrorCode
-	for _, topic := range answer.Topics {
+	code := response.ErrorCode
+	for _, topic := range response.Topics {
 		for _, p := range topic.Partitions {
 			code = max(code, p.ErrorCode)
 		}

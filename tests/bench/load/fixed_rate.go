@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// paceLead is how long a pace goes before it counts.
-	paceLead = 2 * time.Second
+	// paceWarmUp is how long a pace goes before it counts.
+	paceWarmUp = 2 * time.Second
 	// paceGrace is how long the last records may take to arrive.
 	paceGrace = 20 * time.Second
 	// paceStep is the longest that the sender sleeps; records that became due meanwhile are sent together.
@@ -27,7 +27,7 @@ const (
 // What is counted for a record is the time from when it was due until it was received, so that a stall shows
 // in each record that it delays.
 func pace(t task) (any, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), t.duration+paceLead+deadline)
+	ctx, cancel := context.WithTimeout(context.Background(), t.duration+paceWarmUp+deadline)
 	defer cancel()
 	options, err := t.producer()
 	if err != nil {
@@ -47,21 +47,21 @@ func pace(t task) (any, error) {
 	if err := producer.Ping(ctx); err != nil {
 		return nil, err
 	}
-	total := int(t.rate * (t.duration + paceLead).Seconds())
+	total := int(t.rate * (t.duration + paceWarmUp).Seconds())
 	begun := time.Now()
-	heard := make(chan heardPace, 1)
-	go func() { heard <- hear(ctx, consumer, begun, total) }()
+	received := make(chan receiveStats, 1)
+	go func() { received <- receive(ctx, consumer, begun, total) }()
 	failures, err := t.send(ctx, producer, begun, total, func(*kgo.Record) {})
 	if err != nil {
 		return nil, err
 	}
 	timer := time.AfterFunc(paceGrace, cancel)
 	defer timer.Stop()
-	got := <-heard
+	got := <-received
 	if got.err != nil {
 		return nil, got.err
 	}
-	return bench.Paced{
+	return bench.FixedRateResult{
 		Sent: total, Lost: total - got.records, Failed: failures,
 		Seconds: t.duration.Seconds(), Latency: bench.Spread(got.took),
 	}, nil
@@ -108,15 +108,15 @@ func (t task) send(
 	return int(failed.Load()), nil
 }
 
-type heardPace struct {
+type receiveStats struct {
 	took    []time.Duration // of what was due after the lead
 	records int
 	err     error
 }
 
-// hear receives until all records have come or the context ends.
-func hear(ctx context.Context, client *kgo.Client, begun time.Time, total int) heardPace {
-	got := heardPace{took: make([]time.Duration, 0, total)}
+// receive receives until all records have come or the context ends.
+func receive(ctx context.Context, client *kgo.Client, begun time.Time, total int) receiveStats {
+	got := receiveStats{took: make([]time.Duration, 0, total)}
 	for got.records < total && ctx.Err() == nil {
 		fetches := client.PollFetches(ctx)
 		for _, e := range fetches.Errors() {
@@ -128,7 +128,7 @@ func hear(ctx context.Context, client *kgo.Client, begun time.Time, total int) h
 		now := time.Since(begun)
 		fetches.EachRecord(func(r *kgo.Record) {
 			got.records++
-			if due := dueOf(r); due >= paceLead {
+			if due := dueOf(r); due >= paceWarmUp {
 				got.took = append(got.took, now-due)
 			}
 		})

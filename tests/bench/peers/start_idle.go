@@ -14,7 +14,7 @@ import (
 var startScenario = scenario{
 	name: "start", about: "start of the process on an empty directory to the first acknowledged write",
 	on: single, cold: true, others: []string{"nats", "nats-always"}, run: start,
-	lines: []line{{figure: "time", unit: "ms"}},
+	metrics: []metric{{figure: "time", unit: "ms"}},
 }
 
 func start(ctx context.Context, b *bench, s *system) (figures, error) {
@@ -22,19 +22,19 @@ func start(ctx context.Context, b *bench, s *system) (figures, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer fresh[0].end()
+	defer fresh[0].destroy()
 	return startOne(fresh[0])
 }
 
 func startOne(s *system) (figures, error) {
 	// The client looks already when the broker begins, so that its own start is not counted.
-	beside, err := spawn(s.client, "first", "-broker", s.seeds(), "-topic", "first")
+	background, err := spawn(s.client, "first", "-broker", s.seeds(), "-topic", "first")
 	if err != nil {
 		return nil, err
 	}
-	defer beside.stop()
-	var looks stats.Acked
-	if err := beside.hear(&looks); err != nil {
+	defer background.stop()
+	var polling stats.Acked
+	if err := background.readResult(&polling); err != nil {
 		return nil, err
 	}
 	begun := time.Now()
@@ -42,7 +42,7 @@ func startOne(s *system) (figures, error) {
 		return nil, err
 	}
 	var acked stats.Acked
-	if err := beside.hear(&acked); err != nil {
+	if err := background.readResult(&acked); err != nil {
 		return nil, err
 	}
 	return figures{"time": time.Unix(0, acked.UnixNano).Sub(begun).Seconds() * 1e3}, nil
@@ -51,14 +51,14 @@ func startOne(s *system) (figures, error) {
 // idleScenarios look at nodes that hold partitions and do nothing.
 func idleScenarios() []scenario {
 	var all []scenario
-	for _, partitions := range []int{1, 1000, crowd} {
+	for _, partitions := range []int{1, 1000, maxPartitions} {
 		var others []string
 		if partitions == 1 {
 			others = []string{"nats", "nats-always"}
 		}
 		all = append(all, scenario{
-			name: fmt.Sprintf("idle-%d", partitions), on: holding(partitions), cold: true, others: others,
-			lines:   []line{{figure: "CPU", unit: "% of a core"}, {figure: "RSS", unit: "MiB"}},
+			name: fmt.Sprintf("idle-%d", partitions), on: testbedFor(partitions), cold: true, others: others,
+			metrics: []metric{{figure: "CPU", unit: "% of a core"}, {figure: "RSS", unit: "MiB"}},
 			about:   fmt.Sprintf("a node that holds %d empty partitions", partitions),
 			fixture: idleFixture(partitions), run: idle,
 		})
@@ -66,8 +66,8 @@ func idleScenarios() []scenario {
 	return all
 }
 
-func idleFixture(partitions int) func(context.Context, *bench, *system) (undo, error) {
-	return func(ctx context.Context, b *bench, s *system) (undo, error) {
+func idleFixture(partitions int) func(context.Context, *bench, *system) (cleanupFunc, error) {
+	return func(ctx context.Context, b *bench, s *system) (cleanupFunc, error) {
 		topic := b.nextTopic()
 		if err := s.createTopic(ctx, topic, partitions); err != nil {
 			return nil, err

@@ -18,8 +18,8 @@ func serial(connections, partitions int) func(context.Context, *bench, *system) 
 			if err != nil {
 				return nil, err
 			}
-			var small stats.Small
-			err = ask(ctx, &small, s.client, "small", "-broker", s.addrs[leader], "-topic", topic,
+			var small stats.RoundTrips
+			err = runClient(ctx, &small, s.client, "small", "-broker", s.addrs[leader], "-topic", topic,
 				"-partitions", partitions, "-connections", connections, "-for", b.duration/2)
 			return figures{"rate": small.Rate(), "p50": small.P50, "p99": small.P99}, err
 		})
@@ -35,14 +35,14 @@ const (
 func pace(rate float64) func(context.Context, *bench, *system) (figures, error) {
 	return func(ctx context.Context, b *bench, s *system) (figures, error) {
 		return b.onTopic(ctx, s, pacePartitions, func(topic string) (figures, error) {
-			var paced stats.Paced
-			err := ask(ctx, &paced, s.client, b.paceWords(s, topic, rate, pacePartitions)...)
+			var paced stats.FixedRateResult
+			err := runClient(ctx, &paced, s.client, b.paceArgs(s, topic, rate, pacePartitions)...)
 			return latencies(paced), err
 		})
 	}
 }
 
-func (b *bench) paceWords(s *system, topic string, rate float64, partitions int) []any {
+func (b *bench) paceArgs(s *system, topic string, rate float64, partitions int) []any {
 	return []any{
 		"pace", "-broker", s.seeds(), "-topic", topic, "-rate", rate, "-record", paceRecord,
 		"-partitions", partitions, "-for", b.paced(),
@@ -52,7 +52,7 @@ func (b *bench) paceWords(s *system, topic string, rate float64, partitions int)
 // paced is how long records flow at a fixed rate: longer than in a flood, for the sake of the rare slow ones.
 func (b *bench) paced() time.Duration { return 4 * b.duration }
 
-func latencies(paced stats.Paced) figures {
+func latencies(paced stats.FixedRateResult) figures {
 	l := paced.Latency
 	return figures{
 		"p50": l.P50 / 1e3, "p99": l.P99 / 1e3, "p99.9": l.P999 / 1e3, "max": l.Max / 1e3,
@@ -78,11 +78,11 @@ func paceRestart(ctx context.Context, b *bench, s *system) (figures, error) {
 		if err != nil {
 			return nil, err
 		}
-		beside, err := spawn(s.client, b.paceWords(s, topic, restartRate, 1)...)
+		background, err := spawn(s.client, b.paceArgs(s, topic, restartRate, 1)...)
 		if err != nil {
 			return nil, err
 		}
-		defer beside.stop()
+		defer background.stop()
 		select {
 		case <-time.After(b.paced() / 2): // into the run, which begins to count after its lead
 		case <-ctx.Done():
@@ -93,8 +93,8 @@ func paceRestart(ctx context.Context, b *bench, s *system) (figures, error) {
 		if err := follower.start(); err != nil {
 			return nil, err
 		}
-		var paced stats.Paced
-		if err := beside.hear(&paced); err != nil {
+		var paced stats.FixedRateResult
+		if err := background.readResult(&paced); err != nil {
 			return nil, err
 		}
 		return latencies(paced), s.awaitReplicas(ctx, topic, 1)
@@ -108,21 +108,21 @@ func failover(ctx context.Context, b *bench, s *system) (figures, error) {
 		if err != nil {
 			return nil, err
 		}
-		beside, err := spawn(s.client, "probe", "-broker", s.seeds(), "-topic", topic)
+		background, err := spawn(s.client, "probe", "-broker", s.seeds(), "-topic", topic)
 		if err != nil {
 			return nil, err
 		}
-		defer beside.stop()
+		defer background.stop()
 		var acked stats.Acked
-		if err := beside.hear(&acked); err != nil {
+		if err := background.readResult(&acked); err != nil {
 			return nil, err
 		}
 		killed := time.Now()
 		s.nodes[leader].kill()
-		if _, err := fmt.Fprintln(beside.stdin); err != nil {
+		if _, err := fmt.Fprintln(background.stdin); err != nil {
 			return nil, err
 		}
-		if err := beside.hear(&acked); err != nil {
+		if err := background.readResult(&acked); err != nil {
 			return nil, err
 		}
 		if err := s.nodes[leader].start(); err != nil {

@@ -24,8 +24,8 @@ func TestSystemThatFailsIsLeftOut(t *testing.T) {
 	own, other := &system{name: chronikName}, &system{name: kafkaName}
 	asked, undone := map[string]int{}, map[string]int{}
 	sc := &scenario{
-		name: "hard", on: single, cold: true, lines: []line{{figure: "rate", more: true}},
-		fixture: func(_ context.Context, _ *bench, s *system) (undo, error) {
+		name: "hard", on: single, cold: true, metrics: []metric{{figure: "rate", higherIsBetter: true}},
+		fixture: func(_ context.Context, _ *bench, s *system) (cleanupFunc, error) {
 			return func(ctx context.Context) error { undone[s.name]++; return ctx.Err() }, nil
 		},
 		run: func(_ context.Context, _ *bench, s *system) (figures, error) {
@@ -36,7 +36,7 @@ func TestSystemThatFailsIsLeftOut(t *testing.T) {
 		},
 	}
 	b := &bench{rounds: 3, peaks: map[string]float64{}}
-	if err := b.scenario(t.Context(), sc, []*system{own, other}); err != nil {
+	if err := b.runScenario(t.Context(), sc, []*system{own, other}); err != nil {
 		t.Fatal(err)
 	}
 	if asked[chronikName] != 3 || asked[kafkaName] != 2 {
@@ -62,11 +62,11 @@ func TestSystemThatFailsIsLeftOut(t *testing.T) {
 func TestFailureOfChronikIsNotLeftOut(t *testing.T) {
 	broken := errors.New("broken")
 	sc := &scenario{
-		name: "hard", on: single, lines: []line{{figure: "rate"}},
+		name: "hard", on: single, metrics: []metric{{figure: "rate"}},
 		run: func(context.Context, *bench, *system) (figures, error) { return nil, broken },
 	}
 	b := &bench{rounds: 1}
-	if err := b.scenario(t.Context(), sc, []*system{{name: chronikName}}); !errors.Is(err, broken) {
+	if err := b.runScenario(t.Context(), sc, []*system{{name: chronikName}}); !errors.Is(err, broken) {
 		t.Errorf("got %v, want %v", err, broken)
 	}
 }
