@@ -83,7 +83,7 @@ func TestSupervisorRepairsEveryKind(t *testing.T) {
 		expectSpeed(t, results)
 		text.WriteString(results.text(seen))
 	}
-	publish(t, text.String())
+	t.Log("\n" + text.String())
 }
 
 // runLane injects the share of the crashes that falls to one of the clusters of a size, and judges its history.

@@ -1,19 +1,14 @@
 package chaos
 
 import (
-	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"sync"
-	"testing"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
 )
-
-var update = flag.Bool("update", false, "write the table into README.md")
 
 // table gathers what the crashes of each kind led to, in clusters of one size.
 type table struct {
@@ -239,25 +234,4 @@ func span(times []time.Duration) string {
 	}
 	short := func(d time.Duration) string { return fmt.Sprintf("%d ms", d.Milliseconds()) }
 	return short(middle(times)) + ", " + short(slices.Max(times))
-}
-
-// publish logs the tables, and writes them into the README if it is told to.
-func publish(t *testing.T, text string) {
-	t.Log("\n" + text)
-	if !*update || t.Failed() {
-		return
-	}
-	const begin, end = "<!-- table -->\n", "<!-- /table -->\n"
-	readme, err := os.ReadFile("README.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, rest, found := strings.Cut(string(readme), begin)
-	_, after, closed := strings.Cut(rest, end)
-	if !found || !closed {
-		t.Fatal("README.md has no place for the table")
-	}
-	if err := os.WriteFile("README.md", []byte(before+begin+text+end+after), 0o644); err != nil {
-		t.Fatal(err)
-	}
 }
