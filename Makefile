@@ -4,7 +4,7 @@ SHELL       := bash
 .DEFAULT_GOAL := help
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test test-changed lint unit race faults processes seeds report fuzz interop imports console \
-        answers-record bench bench-peers bench-short measure sim soak dist packages
+        answers-record bench bench-peers bench-publish bench-short measure sim soak dist packages
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache.
@@ -112,8 +112,12 @@ console: ## use the console in Chromium, on a cluster of three
 answers-record: ## ask Apache Kafka what tests/answers compares with; needs Java and Maven
 	go test -count=1 -timeout 30m ./tests/answers -record
 
-bench: ## measure the broker against a physical floor and print the table
-	go run ./tests/bench/driver $(BENCH)
+bench: ## measure the broker alone and beside a minimal program (the floor); needs only Go
+	go run ./tests/bench/peers -scenarios broker -systems chronik,floor -for 2s $(BENCH)
+
+bench-publish: ## measure for docs/performance.md and the README, and rewrite their tables; 20 minutes at most
+	go run ./tests/bench/peers -scenarios published -rounds 3 -timeout 20m -json docs/performance.json
+	go test -count=1 ./tests/bench/tables -update
 
 bench-peers: ## measure beside Apache Kafka and NATS JetStream; needs Java, Maven and an hour
 	go run ./tests/bench/peers $(BENCH_PEERS)

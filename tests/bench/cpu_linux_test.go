@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// What a process is said to have spent is what it knows of itself.
+// CPU agrees with the process's own accounting.
 func TestCPUIsTheProcessOwnClock(t *testing.T) {
 	own := func() time.Duration {
 		var now unix.Timespec

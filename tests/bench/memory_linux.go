@@ -7,10 +7,9 @@ import (
 	"syscall"
 )
 
-// TouchMemory uses free memory of the machine once: nearly all, or so many bytes if that is less. A virtual
-// machine gets its memory from the host page by page as it is first used, and until then a page costs several
-// times as much: a MiB written to a file took 1.3 ms of CPU instead of 0.36. Whoever is measured first would
-// pay for it.
+// TouchMemory prefaults 90 % of the free memory, up to most bytes. A hypervisor backs a page only on its
+// first use, which makes a write to the page cache several times as expensive. Without prefaulting, the
+// system that is measured first would pay for that.
 func TouchMemory(most int64) error {
 	free, err := readField("/proc/meminfo", "MemFree:", 1<<10)
 	if err != nil {
@@ -28,9 +27,9 @@ func TouchMemory(most int64) error {
 	return syscall.Munmap(memory)
 }
 
-// TouchCache does so for what is written to files next: it writes so many bytes to one and removes it before
-// the disk gets them. Some hosts take back within seconds what is free. Then a MiB written to a file takes up
-// to 3 ms of CPU instead of 0.25, whoever writes it. TouchMemory right before did not change that.
+// TouchCache prefaults the page cache: it writes a file of the given size in dir and removes it before
+// writeback. Some hypervisors reclaim free pages within seconds, after which writing a MiB costs up to 3 ms
+// of CPU instead of 0.25 ms. TouchMemory does not prevent that.
 func TouchCache(dir string, bytes int64) (err error) {
 	file, err := os.CreateTemp(dir, "touch-")
 	if err != nil {

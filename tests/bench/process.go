@@ -10,10 +10,10 @@ import (
 // RSS returns the resident memory of a process in bytes.
 func RSS(pid int) (int64, error) { return readField(procPath(pid, "status"), "VmRSS:", 1<<10) }
 
-// PeakRSS returns the most that it was since the process began or since ResetPeak.
+// PeakRSS returns the highest RSS of a process, in bytes, since its start or since ResetPeak.
 func PeakRSS(pid int) (int64, error) { return readField(procPath(pid, "status"), "VmHWM:", 1<<10) }
 
-// ResetPeak makes PeakRSS begin anew.
+// ResetPeak resets the peak RSS of a process to its current RSS.
 func ResetPeak(pid int) error {
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)
 }
@@ -23,7 +23,7 @@ func Written(pid int) (int64, error) { return readField(procPath(pid, "io"), "wr
 
 func procPath(pid int, file string) string { return fmt.Sprintf("/proc/%d/%s", pid, file) }
 
-// readField reads a number of a file by the word before it.
+// readField returns the number that follows name in a /proc file, multiplied by unit.
 func readField(file, name string, unit int64) (int64, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {

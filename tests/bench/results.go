@@ -6,19 +6,19 @@ import (
 	"os"
 )
 
-// Listening is what the floor says on its first line.
+// Listening is the first line that the floor prints.
 type Listening struct {
 	Addr string `json:"addr"`
 }
 
-// Throughput is what the client says at the end of producing or consuming.
+// Throughput is the result of producing or consuming.
 type Throughput struct {
 	Records int64   `json:"records"`
 	Bytes   int64   `json:"bytes"` // of record values
 	Seconds float64 `json:"seconds"`
 }
 
-// RoundTrips is what the client says after sending small requests, and the floor after syncing.
+// RoundTrips is the result of a run of small requests, or of the floor's fdatasync calls.
 type RoundTrips struct {
 	Requests int     `json:"requests"`
 	Seconds  float64 `json:"seconds"`
@@ -29,28 +29,27 @@ type RoundTrips struct {
 // Rate returns the requests per second.
 func (s RoundTrips) Rate() float64 { return float64(s.Requests) / s.Seconds }
 
-// IdleCount is what the client says when all its idle connections are open.
+// IdleCount is the number of idle connections or share groups that the client has created.
 type IdleCount struct {
 	Connections int `json:"connections"`
 }
 
-// ShareResult is what the client says after records went through a share group, as fast as they could and at a
-// fixed rate.
+// ShareResult is the result of consuming through a share group: first a backlog, then at a fixed rate.
 type ShareResult struct {
 	Records int     `json:"records"`
-	Seconds float64 `json:"seconds"` // from the first one sent to the last one acknowledged by a worker
+	Seconds float64 `json:"seconds"` // until the whole backlog was acknowledged
 	Failed  int     `json:"failed"`  // refused by the broker
 	Latency Latency `json:"latency"` // from when a record was due until its acknowledgement was answered
 }
 
-// ShareStateResult is what the client says after acknowledging one record of a share group after the other, and after
-// the same with the state of records in a partition that another node leads.
+// ShareStateResult compares the latency of a share acknowledgement (Local) with an estimate of what it would
+// be if another node held the share-partition's state (Remote).
 type ShareStateResult struct {
 	Local  Latency `json:"here"`
 	Remote Latency `json:"there"`
 }
 
-// Latency is a spread of times.
+// Latency holds the percentiles of a latency distribution, in microseconds.
 type Latency struct {
 	P50  float64 `json:"p50_us"`
 	P99  float64 `json:"p99_us"`
@@ -58,7 +57,7 @@ type Latency struct {
 	Max  float64 `json:"max_us"`
 }
 
-// FixedRateResult is what the client says after sending at a fixed rate and receiving.
+// FixedRateResult is the result of producing at a fixed rate while consuming.
 type FixedRateResult struct {
 	Sent    int     `json:"sent"`
 	Lost    int     `json:"lost"`   // not received within the time
@@ -67,7 +66,7 @@ type FixedRateResult struct {
 	Latency Latency `json:"latency"` // from when a record was due until it was received
 }
 
-// Acked is what the client says when a record has been acknowledged, or when it begins to look.
+// Acked is the time at which a record was acknowledged, or at which the client began to poll the broker.
 type Acked struct {
 	UnixNano int64 `json:"unix_nano"`
 }

@@ -11,20 +11,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A disk that takes longer to sync is made by the kernel, the same for every system, in whatever language it
-// is written: seccomp_unotify(2) reports each fsync and fdatasync of a process before it begins, and the
-// process waits until it may go on. Nothing else of it is touched, and its files are the real ones. A file
-// system of our own in between would add its cost to every read and write, and FUSE lets nobody write to a
-// file that is being synced.
+// This file simulates a slow disk in the same way for a program in any language. seccomp_unotify(2) notifies
+// the harness of each fsync and fdatasync, and the calling thread waits until the harness resumes it. A FUSE
+// file system would add cost to every read and write, and blocks writes to a file during its fsync.
 //
-// The reports must be asked for by the process itself. So the driver's own program is started under another
-// name, asks, hands the descriptor with the reports to the driver, and becomes the process that was wanted.
+// A process must install the seccomp filter itself. So the harness starts its own binary as a trampoline,
+// which installs the filter, passes the notification descriptor back, and execs the real program.
 
-// trampolineName is the name under which a driver's program does that.
+// trampolineName is the argv[0] that makes the harness's binary act as the trampoline.
 const trampolineName = "slowed-syncs"
 
-// Start starts a command each of whose syncs takes longer by a time, if that is not 0. The program that calls
-// it has to begin with MaybeExecDelayed. An msync is not delayed, and neither are writes that sync by themselves.
+// Start starts command, and delays each of its fsync and fdatasync calls by delay. The calling program must
+// begin with MaybeExecDelayed. Neither msync nor O_SYNC writes are delayed.
 func Start(command *exec.Cmd, delay time.Duration) error {
 	if delay == 0 {
 		return command.Start()
@@ -32,8 +30,7 @@ func Start(command *exec.Cmd, delay time.Duration) error {
 	return startHeld(command, func(resume func()) { time.AfterFunc(delay, resume) })
 }
 
-// startHeld starts a command each of whose syncs waits until the function that hold was given for it is
-// called.
+// startHeld starts command and calls hold for each of its fsyncs, which blocks until resume is called.
 func startHeld(command *exec.Cmd, hold func(resume func())) error {
 	if _, err := exec.LookPath(command.Path); err != nil {
 		return err
@@ -58,7 +55,7 @@ func startHeld(command *exec.Cmd, hold func(resume func())) error {
 	notifications, err := receiveFile(pair[0])
 	if err != nil {
 		_ = command.Process.Kill() // it may have ended by itself
-		_ = command.Wait()         // it has said on its own output why
+		_ = command.Wait()         // its own output has the reason
 		return fmt.Errorf("slow down the syncs of %s: %w", command.Args[1], err)
 	}
 	if err := unix.SetNonblock(notifications, true); err != nil { // or the poller would not take it
@@ -134,7 +131,8 @@ func delaySyncs(notifications *os.File, hold func(resume func())) {
 	fmt.Fprintln(os.Stderr, "slow syncs:", err)
 }
 
-// take reads the next report. It is not done if there is none yet, and has ended if none can come.
+// take reads the next notification. done is false if there is none yet, and ended is true if no more can
+// come.
 func (r *notification) take(file int) (done, ended bool) {
 	ready := []unix.PollFd{{Fd: int32(file), Events: unix.POLLIN}}
 	for {
@@ -158,7 +156,8 @@ func ioctl(file int, request uint, argument unsafe.Pointer) unix.Errno {
 	return errno
 }
 
-// MaybeExecDelayed returns at once, unless Start has started the program to become another one: then never.
+// MaybeExecDelayed execs the real program if Start launched this process as the trampoline. Otherwise it
+// returns at once.
 func MaybeExecDelayed() {
 	if os.Args[0] != trampolineName {
 		return
@@ -181,7 +180,8 @@ func execWithFilter(program string, args []string) error {
 	return unix.Exec(program, args, os.Environ())
 }
 
-// installSyncFilter asks the kernel for a report of each sync that this thread or its heirs begin.
+// installSyncFilter installs the seccomp filter for this thread and its descendants, and returns the
+// notification descriptor.
 func installSyncFilter() (int, error) {
 	const equal = unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K
 	filter := []unix.SockFilter{

@@ -1,14 +1,16 @@
 package bench
 
 import (
+	"fmt"
 	"slices"
 	"time"
 )
 
-// Median returns the middle of the values, which stay in their order; 0 of none.
+// Median returns the median of values, or 0 if there are none. It does not reorder values.
 func Median(values []float64) float64 { return Percentile(values, 0.5) }
 
-// Percentile returns the value below which a share of the values lies; 0 of none.
+// Percentile returns the interpolated quantile of values for a share from 0 to 1, or 0 if there are no
+// values.
 func Percentile(values []float64, share float64) float64 {
 	if len(values) == 0 {
 		return 0
@@ -20,7 +22,7 @@ func Percentile(values []float64, share float64) float64 {
 	return sorted[low] + (at-float64(low))*(sorted[high]-sorted[low])
 }
 
-// Summarize makes a Small out of the time that each request took.
+// Summarize computes RoundTrips from the latency of each request.
 func Summarize(took []time.Duration, elapsed time.Duration) RoundTrips {
 	microseconds := make([]float64, len(took))
 	for i, one := range took {
@@ -32,7 +34,7 @@ func Summarize(took []time.Duration, elapsed time.Duration) RoundTrips {
 	}
 }
 
-// Spread makes a Latency out of the time that each record took.
+// Spread computes the percentiles of the latencies in took.
 func Spread(took []time.Duration) Latency {
 	sorted := slices.Clone(took)
 	slices.Sort(sorted)
@@ -43,4 +45,17 @@ func Spread(took []time.Duration) Latency {
 		return float64(sorted[int(share*float64(len(sorted)-1))].Nanoseconds()) / 1e3
 	}
 	return Latency{P50: at(0.5), P99: at(0.99), P999: at(0.999), Max: at(1)}
+}
+
+// Digits formats value with three significant digits, or two below 1. It keeps all digits before the point.
+func Digits(value float64) string {
+	switch {
+	case value >= 100 || value == float64(int64(value)):
+		return fmt.Sprintf("%.0f", value)
+	case value >= 10:
+		return fmt.Sprintf("%.1f", value)
+	case value >= 1:
+		return fmt.Sprintf("%.2f", value)
+	}
+	return fmt.Sprintf("%.2g", value)
 }

@@ -150,30 +150,9 @@ func sources(t *testing.T, folder string) string {
 	return b.String()
 }
 
-// The first page stays short, and its figures are those of the page about performance.
-func TestTheREADMEIsShortAndRight(t *testing.T) {
-	readme, performance := read(t, "README.md"), read(t, "docs/performance.md")
-	performance = strings.ReplaceAll(performance, " †", "") // which run a row is of
-	if lines := strings.Count(readme, "\n"); lines > 130 {
+// The first page stays short. Package tests/bench/tables checks its figures.
+func TestTheREADMEIsShort(t *testing.T) {
+	if lines := strings.Count(read(t, "README.md"), "\n"); lines > 130 {
 		t.Errorf("README.md has %d lines, 130 at most: move what is for look-up to docs/", lines)
-	}
-	_, table, found := strings.Cut(readme, "| measure | Chronik | Apache Kafka 4.4 |\n")
-	if !found {
-		t.Fatal("README.md has no table of figures")
-	}
-	rows := 0
-	for line := range strings.Lines(table) {
-		if !strings.HasPrefix(line, "| ") {
-			break
-		}
-		if strings.HasPrefix(line, "| ---") {
-			continue
-		}
-		if rows++; !strings.Contains(performance, "\n"+strings.TrimSpace(line)) {
-			t.Errorf("docs/performance.md does not have this row of README.md: %s", line)
-		}
-	}
-	if rows != 5 {
-		t.Errorf("got %d figures in README.md, want 5", rows)
 	}
 }

@@ -14,7 +14,7 @@ import (
 // hand.
 const fetchVersion = 11
 
-// control answers what a client asks around producing and fetching.
+// control serves the requests other than Produce and Fetch.
 func (c *client) control(r *protocol.Request) error {
 	response := r.Body.ResponseKind()
 	switch body := r.Body.(type) {
@@ -38,7 +38,8 @@ func (c *client) control(r *protocol.Request) error {
 	return c.answer(r.Header, response)
 }
 
-// unsupportedVersion answers a newer ApiVersions the way that makes a client ask again in a version that is served.
+// unsupportedVersion responds to a newer ApiVersions request so that the client retries with a supported
+// version.
 func (c *client) unsupportedVersion(header protocol.Header) error {
 	response := kmsg.NewPtrApiVersionsResponse()
 	response.ErrorCode = int16(protocol.UnsupportedVersion)
@@ -89,7 +90,7 @@ func (c *client) metadata(request *kmsg.MetadataRequest, response *kmsg.Metadata
 	}
 }
 
-// listOffsets answers every question with the start.
+// listOffsets returns the log start offset for every query.
 func (c *client) listOffsets(request *kmsg.ListOffsetsRequest, response *kmsg.ListOffsetsResponse) {
 	for _, asked := range request.Topics {
 		one := kmsg.NewListOffsetsResponseTopic()

@@ -1,11 +1,22 @@
 //go:build linux
 
 // Command floor does the unavoidable work of a broker for the bytes of Kafka requests, and nothing else.
-// Package bench explains what it does and why that is a fair measure.
+// Its cost is the baseline for the broker's.
 //
 //	floor serve -dir DIR [-bind ADDR]    serve produce and fetch, on a free port, until standard input ends
 //	floor sync -dir DIR -bytes N -for T  write N bytes to a preallocated file and fdatasync, again and again
 //
-// It is no broker: nothing survives its end, only one connection at a time may write, and its answers to
-// anything but produce and fetch are the minimum that franz-go needs. Only the driver runs it.
+// For Produce it reads into reused buffers and checks the CRC-32C of each batch once. It writes all queued
+// batches to one of four preallocated log files with one vectored write, calls fdatasync, and then writes
+// each partition's batches to its segment. It has no index, producer state, Raft log or checkpoint, and never
+// fsyncs a segment. For Fetch it makes one write of the header and one sendfile per partition, from the
+// goroutine that read the request.
+//
+// It speaks just enough of the Kafka protocol for franz-go, and decodes requests with the broker's code. So
+// both get requests of the same sizes and concurrency. Replaying recorded frames instead would impose one
+// server's pace on the other.
+//
+// It is not a broker: it recovers nothing after a restart. Only tests/bench/peers runs it.
+//
+// This package is not part of the supported API.
 package main

@@ -21,7 +21,7 @@ type chunk struct {
 	at, length int64
 }
 
-// fetch sends what there is, or an empty answer after the time that the client allows for.
+// fetch sends the available records, or an empty response after the request's maximum wait.
 func (c *client) fetch(header protocol.Header, body *kmsg.FetchRequest) error {
 	chunks, found := c.chunks(header, body)
 	if !found {

@@ -41,7 +41,7 @@ func run(args []string) error {
 	return fmt.Errorf("got %s, want serve or sync", args[0])
 }
 
-// serve runs until standard input ends, which it does when the driver does.
+// serve runs until standard input ends, which it does when the harness does.
 func serve(dir, bind string) error {
 	log, err := openLog(dir)
 	if err != nil {

@@ -34,7 +34,7 @@ type write struct {
 	answer    *kmsg.ProduceResponseTopicPartition
 }
 
-// produce checks a request and queues it. The frame is the committer's from then on.
+// produce validates a request and queues it. The committer then owns frame.
 func (c *client) produce(r *protocol.Request, frame []byte) error {
 	body := r.Body.(*kmsg.ProduceRequest)
 	one := commit{client: c, header: r.Header, frame: frame, response: kmsg.NewPtrProduceResponse()}
@@ -104,7 +104,7 @@ func (l *committer) answer() {
 	}
 }
 
-// gather takes everything that waits.
+// gather collects the queued requests into one group commit.
 func (l *committer) gather(first commit) {
 	l.group = append(make([]commit, 0, cap(l.group)), first)
 	for bytes := len(first.frame); bytes < maxGroup; {
@@ -140,7 +140,7 @@ func (l *committer) commit() error {
 	return nil
 }
 
-// segments writes what each partition got with one call.
+// segments writes each partition's pending batches with one system call.
 func (l *committer) segments() error {
 	l.touched = l.touched[:0]
 	for i := range l.group {

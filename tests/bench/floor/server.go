@@ -17,7 +17,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// server holds the topics and leads to the committer.
+// server holds the topics and the committer's queue.
 type server struct {
 	dir     string
 	at      *net.TCPAddr
@@ -100,7 +100,7 @@ func (c *client) read() ([]byte, error) {
 	return frame, err
 }
 
-// buffer returns one that was used before if there is one of the size.
+// buffer returns a buffer of the size, a recycled one if possible.
 func (c *client) buffer(size int) []byte {
 	select {
 	case free := <-c.free:

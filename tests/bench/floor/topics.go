@@ -59,7 +59,7 @@ func (s *server) remove(name string) {
 		return
 	}
 	for _, p := range t.partitions {
-		_ = os.Remove(p.file.Name()) // the driver removes the whole folder anyway
+		_ = os.Remove(p.file.Name()) // the harness removes the whole folder anyway
 		_ = p.file.Close()           // nobody uses it any more
 	}
 }
@@ -100,7 +100,7 @@ func (p *partition) flush() error {
 	return nil
 }
 
-// read returns the piece of the file from the batch that holds an offset on, and the end offset.
+// read returns the file range that begins with the batch containing offset, and the log end offset.
 func (p *partition) read(offset, most int64) (at, length, end int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// client connects to the brokers: with TLS if there is a file with whom to trust.
+// client returns a franz-go client, which uses TLS if -ca is set.
 func (t task) client(options ...kgo.Opt) (*kgo.Client, error) {
 	options = append(options, kgo.SeedBrokers(strings.Split(t.broker, ",")...))
 	if t.ca != "" {

@@ -45,7 +45,7 @@ func commit(t task) (any, error) {
 	return multiplex(sockets, frames, t.duration)
 }
 
-// awaitCoordinator asks until the group has a coordinator.
+// awaitCoordinator repeats FindCoordinator until the group has a coordinator.
 func awaitCoordinator(s *socket, group string) error {
 	r := kmsg.NewPtrFindCoordinatorRequest()
 	r.Version, r.CoordinatorKeys = coordinatorVersion, []string{group}

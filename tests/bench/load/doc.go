@@ -6,13 +6,13 @@
 //	load produce -broker ADDR -topic T -mib N -record BYTES   franz-go, acks=all, with its default settings
 //	load consume -broker ADDR -topic T -partitions P -mib N -passes R
 //	    franz-go, from the start of each partition, R times, each time as a new consumer
-//	load small -broker ADDR -topic T -partitions P -connections C -seconds S
+//	load small -broker ADDR -topic T -partitions P -connections C -for D
 //	    one small record in flight on each of C sockets, acks=all
-//	load commit -broker ADDR -topic T -partitions P -connections C -seconds S
+//	load commit -broker ADDR -topic T -partitions P -connections C -for D
 //	    one offset commit in flight on each of C sockets, each for a group of its own
-//	load transact -broker ADDR -topic T -partitions P -connections C -seconds S
+//	load transact -broker ADDR -topic T -partitions P -connections C -for D
 //	    franz-go, one transaction with one small record in flight for each of C producers
-//	load poll -broker ADDR -topic T -seconds S                fetches of one small record, one after another
+//	load poll -broker ADDR -topic T -for D                    fetches of one small record, one after another
 //	load flood -broker ADDRS -topic T -record BYTES -acks all|1 -compression none|lz4 [-spread] -for D
 //	    franz-go, as much as the broker takes, for a time
 //	load tail ...                                             the same, read at the same time
@@ -23,12 +23,14 @@
 //	load probe -broker ADDRS -topic T                         one record after another until one is
 //	    acknowledged that was sent after a line came on standard input
 //	load share -broker ADDRS -topic T -partitions P -connections W -record BYTES -mib N -rate R -for D
-//	    N MiB through a share group of W workers, then R records a second: the time until one is acknowledged
+//	    N MiB through a share group of W consumers, then R records a second: the time until one is acknowledged
 //	load state -broker ADDRS -topic T -for D
 //	    one acknowledgement of a share group after the other, each beside a record for another node
 //	load shares -broker ADDR -topic T -groups G               creates G share groups that nobody uses
 //	load hold -broker ADDR -connections C                     C idle connections until standard input ends
 //
-// With -ca FILE those that use franz-go speak TLS. It measures only time; the driver measures what the
-// broker uses. Only the driver runs it.
+// With -ca FILE, the commands that use franz-go connect with TLS. The program measures only time.
+// tests/bench/peers runs it and measures the broker's CPU and memory.
+//
+// This package is not part of the supported API.
 package main

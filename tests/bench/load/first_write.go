@@ -24,9 +24,9 @@ const (
 	startTimeout = 2 * time.Minute
 )
 
-// first tries until a broker has made a topic and acknowledged a record in it, and says when that was.
+// first retries until the broker has created a topic and acknowledged a record, and returns that time.
 func first(t task) (any, error) {
-	// Whoever starts the broker does so when this one looks.
+	// The harness starts the broker when it has read this line.
 	err := bench.Print(bench.Acked{UnixNano: time.Now().UnixNano()})
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func first(t task) (any, error) {
 	return nil, fmt.Errorf("no write was served within %s: %w", startTimeout, err)
 }
 
-// firstWrite makes the topic and writes into it, both as often as it takes. A broken connection ends it.
+// firstWrite creates the topic and produces to it, retrying both. It fails if the connection breaks.
 func firstWrite(s *socket, topic string, begun time.Time) error {
 	create := kmsg.NewPtrCreateTopicsRequest()
 	create.Version, create.TimeoutMillis = 5, int32(startTimeout/time.Millisecond)
@@ -85,17 +85,17 @@ func firstWrite(s *socket, topic string, begun time.Time) error {
 }
 
 const (
-	// probeBackoff is how soon a client that lost its leader looks for the next one.
+	// probeBackoff is the pause before a client that has lost its leader tries again.
 	probeBackoff = 10 * time.Millisecond
-	// probeTimeout is how long it waits for an answer.
+	// probeTimeout is how long the client waits for a response.
 	probeTimeout = time.Second
-	// probeWarmUpRecords is how many records it writes before it says so.
+	// probeWarmUpRecords is the number of records that probe writes before it reports that it is ready.
 	probeWarmUpRecords = 200
 )
 
-// probe writes one record after another and says so after the first ones. When a line comes on standard
-// input, which tells that a leader has been killed, it goes on until a record that it sent after that is
-// acknowledged, and says when that was. What was answered before the kill and read after it does not count.
+// probe writes one record at a time. A line on standard input signals that the leader has been killed. probe
+// returns the time at which the first record sent after that signal was acknowledged, so a response from
+// before the kill cannot count.
 func probe(t task) (any, error) {
 	client, err := t.client(kgo.DefaultProduceTopic(t.topic),
 		kgo.MetadataMinAge(probeBackoff), kgo.ProducerLinger(0), kgo.DialTimeout(probeTimeout),

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// paceWarmUp is how long a pace goes before it counts.
+	// paceWarmUp is the initial part of a run whose latencies are discarded.
 	paceWarmUp = 2 * time.Second
 	// paceGrace is how long the last records may take to arrive.
 	paceGrace = 20 * time.Second
@@ -23,9 +23,8 @@ const (
 	paceStep = time.Millisecond
 )
 
-// pace sends records at fixed times, whatever becomes of those before, and receives them in the same process.
-// What is counted for a record is the time from when it was due until it was received, so that a stall shows
-// in each record that it delays.
+// pace produces on a fixed schedule (open loop) and consumes in the same process. A record's latency counts
+// from its scheduled time, so a stall shows in every record that it delays.
 func pace(t task) (any, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), t.duration+paceWarmUp+deadline)
 	defer cancel()
@@ -76,8 +75,8 @@ func (t task) fromStart() kgo.Opt {
 	return kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{t.topic: from})
 }
 
-// send writes into each record when it was due, and returns how many were refused once all are answered. It
-// tells of the others.
+// send produces records that contain their scheduled time, and passes the acknowledged ones to the callback.
+// It waits for all responses and returns the number of failed records.
 func (t task) send(
 	ctx context.Context, client *kgo.Client, begun time.Time, total int, written func(*kgo.Record),
 ) (int, error) {
@@ -109,7 +108,7 @@ func (t task) send(
 }
 
 type receiveStats struct {
-	took    []time.Duration // of what was due after the lead
+	took    []time.Duration // of what was due after the warm-up
 	records int
 	err     error
 }
@@ -136,5 +135,5 @@ func receive(ctx context.Context, client *kgo.Client, begun time.Time, total int
 	return got
 }
 
-// dueOf returns when a record was due that send has sent.
+// dueOf returns the scheduled time that send wrote into r.
 func dueOf(r *kgo.Record) time.Duration { return time.Duration(binary.BigEndian.Uint64(r.Value)) }

@@ -13,13 +13,13 @@ import (
 	"github.com/chronik-go/chronik/tests/bench"
 )
 
-// A flood keeps so much in the client's hands that the broker never waits for it.
+// A flood buffers enough records that the broker never waits for the client.
 const (
 	floodBytes   = 64 << 20
 	floodRecords = 1 << 20
 )
 
-// producer returns the options that the command line asks of a producer. All else is as the client has it.
+// producer returns the producer options that the flags select. All others keep franz-go's defaults.
 func (t task) producer() ([]kgo.Opt, error) {
 	options := []kgo.Opt{kgo.DefaultProduceTopic(t.topic)}
 	switch t.acks {
@@ -46,7 +46,8 @@ func (t task) producer() ([]kgo.Opt, error) {
 	return options, nil
 }
 
-// flood produces as fast as the broker takes it, for a time, and waits for what is under way.
+// flood produces as fast as the broker accepts for the task's duration, and waits for the outstanding
+// records.
 func flood(t task) (any, error) {
 	options, err := t.producer()
 	if err != nil {
@@ -88,7 +89,7 @@ func flood(t task) (any, error) {
 	}, nil
 }
 
-// values are the contents to send. What is to be compressed shrinks to about half; else it is random.
+// values returns the record values. They are random, or compressible to about half if compression is on.
 func (t task) values() [][]byte {
 	values := randomValues(t.record)
 	if t.compression == "none" {

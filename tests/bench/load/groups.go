@@ -32,7 +32,9 @@ func groups(t task) (any, error) {
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	return bench.Throughput{Records: records.Load(), Bytes: moved.Load(), Seconds: time.Since(begun).Seconds()}, nil
+	return bench.Throughput{
+		Records: records.Load(), Bytes: moved.Load(), Seconds: time.Since(begun).Seconds(),
+	}, nil
 }
 
 // member reads until it has as much as was produced.

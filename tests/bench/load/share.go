@@ -15,7 +15,7 @@ import (
 	"github.com/chronik-go/chronik/tests/bench"
 )
 
-// shareGroup is the workers of a share group, each of which acknowledges what it gets and waits for the answer.
+// shareGroup is a set of share consumers, each of which acknowledges its records and waits for the response.
 type shareGroup struct {
 	consumers  []*shareConsumer
 	done       atomic.Int64 // records that are acknowledged
@@ -23,21 +23,20 @@ type shareGroup struct {
 	ackedBatch []ackedBatch
 }
 
-// ackedBatch is records that were acknowledged together.
+// ackedBatch holds records that were acknowledged in one request.
 type ackedBatch struct {
 	acquiredRange
 	at time.Time
 }
 
-// recordID is where a record is.
+// recordID identifies a record by partition and offset.
 type recordID struct {
 	partition int32
 	offset    int64
 }
 
-// share sends records through a share group that begins with a topic: first as many as it takes, then at a
-// fixed rate. What is counted for a record is the time from when it was due until its acknowledgement was
-// answered.
+// share consumes a new topic through a share group: first a backlog, then records at a fixed rate. A record's
+// latency counts from its scheduled time until the response to its acknowledgement.
 func share(t task) (any, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), t.duration+paceWarmUp+deadline)
 	defer cancel()
@@ -56,7 +55,7 @@ func share(t task) (any, error) {
 		return nil, err
 	}
 	defer c.close()
-	// The first time is not counted: a broker creates topics and reads state, and workers get the memory for
+	// The first time is not counted: a broker creates topics and reads state, and consumers get the memory for
 	// what they receive.
 	result := bench.ShareResult{Records: t.mib << 20 / t.record}
 	if _, err := t.drainBacklog(ctx, producer, c, result.Records); err != nil {
@@ -69,7 +68,7 @@ func share(t task) (any, error) {
 	return result, err
 }
 
-// shareGroup creates the group and the sessions of its workers, all on one broker.
+// shareGroup creates the group and the sessions of its consumers, all on one broker.
 func (t task) shareGroup(ctx context.Context, client *kgo.Client) (*shareGroup, error) {
 	at, err := t.topicMetadata(ctx, client)
 	if err != nil {
@@ -100,9 +99,11 @@ func (c *shareGroup) close() {
 	}
 }
 
-// drainBacklog writes records, and has the workers begin when they are there. It returns how many seconds it took
-// until the last one was acknowledged.
-func (t task) drainBacklog(ctx context.Context, producer *kgo.Client, c *shareGroup, count int) (float64, error) {
+// drainBacklog produces count records and then starts the consumers. It returns the seconds until they have
+// acknowledged all of them.
+func (t task) drainBacklog(
+	ctx context.Context, producer *kgo.Client, c *shareGroup, count int,
+) (float64, error) {
 	random, records := randomValues(t.record), make([]*kgo.Record, count)
 	for i := range records {
 		records[i] = &kgo.Record{Value: random[i%len(random)]}
@@ -123,7 +124,7 @@ func (t task) drainBacklog(ctx context.Context, producer *kgo.Client, c *shareGr
 	return last.Sub(begun).Seconds(), nil
 }
 
-// work has all workers at work until so many records are acknowledged.
+// work runs all consumers until the number of acknowledged records reaches until.
 func (c *shareGroup) work(ctx context.Context, until int64) error {
 	errs := make([]error, len(c.consumers))
 	var all sync.WaitGroup
@@ -141,7 +142,7 @@ func (c *shareGroup) work(ctx context.Context, until int64) error {
 	return errors.Join(errs...)
 }
 
-// step is one fetch of a worker, and its acknowledgement.
+// step is one fetch of a consumer, and its acknowledgement.
 func (c *shareGroup) step(w *shareConsumer) error {
 	all, err := w.fetch()
 	if err != nil || len(all) == 0 {
@@ -160,7 +161,7 @@ func (c *shareGroup) step(w *shareConsumer) error {
 	return nil
 }
 
-// paced sends records at a fixed rate to workers that are waiting for them.
+// paced sends records at a fixed rate to consumers that are waiting for them.
 func (t task) paced(ctx context.Context, producer *kgo.Client, c *shareGroup) (int, bench.Latency, error) {
 	total := int(t.rate * (t.duration + paceWarmUp).Seconds())
 	ended := make(chan error, 1)

@@ -18,18 +18,17 @@ import (
 
 const (
 	shareVersion = 1
-	// maxAcquired is as many records as one partition has in flight by default, in either system: the broker
-	// decides how many a worker gets.
+	// maxAcquired is the default limit of acquired records per share-partition in both systems, so the broker
+	// decides how many records a consumer gets.
 	maxAcquired = 2000
 	handedBytes = 50 << 20
-	// shareFetchMaxWait is how long a worker waits for records before it looks whether there is more to do.
+	// shareFetchMaxWait is the maximum wait of a ShareFetch request.
 	shareFetchMaxWait = 100 * time.Millisecond
 )
 
-// shareConsumer is a member of a share group as far as the leaders of partitions know it: a share session, on a
-// socket of its own. It fetches, acknowledges, and fetches again. Client libraries send acknowledgements
-// along with the next fetch instead, whose answer brokers may hold back until there are records: that would
-// measure for how long a worker has nothing to do.
+// shareConsumer is one share session on its own connection. It alternates between ShareFetch and
+// ShareAcknowledge. Client libraries send acknowledgements with the next fetch instead, but a broker may hold
+// that response until there are records, which would measure the consumer's idle time.
 type shareConsumer struct {
 	*frameConn
 	group, member string
@@ -38,14 +37,14 @@ type shareConsumer struct {
 	epoch         int32
 }
 
-// acquiredRange is neighbouring records that a worker has in hand.
+// acquiredRange is a range of offsets that a share consumer has acquired.
 type acquiredRange struct {
 	partition   int32
 	first, last int64
 }
 
-// frameConn is a connection that sends one frame and reads one reply at a time. Unlike a socket it leaves a thread
-// free while it waits: many of them wait here, beside a producer.
+// frameConn sends one frame and reads one response at a time. Unlike socket it does not block a thread,
+// because many of them wait in one process with a producer.
 type frameConn struct {
 	net.Conn
 	reply []byte
@@ -86,7 +85,7 @@ func newShareConsumer(address, group string, topic [16]byte, partitions []int32)
 	return &shareConsumer{frameConn: l, group: group, member: member, topic: topic, partitions: partitions}, nil
 }
 
-// fetch returns what the worker gets; nothing after a while without records.
+// fetch returns the acquired records, or none after shareFetchMaxWait.
 func (w *shareConsumer) fetch() ([]acquiredRange, error) {
 	r := kmsg.NewPtrShareFetchRequest()
 	r.Version, r.GroupID, r.MemberID, r.ShareSessionEpoch = shareVersion, &w.group, &w.member, w.epoch
@@ -127,7 +126,7 @@ func (w *shareConsumer) fetch() ([]acquiredRange, error) {
 	return all, nil
 }
 
-// acknowledge accepts records and returns when the broker has answered that this counts.
+// acknowledge accepts the records and waits for the broker's response.
 func (w *shareConsumer) acknowledge(all []acquiredRange) error {
 	r := kmsg.NewPtrShareAcknowledgeRequest()
 	r.Version, r.GroupID, r.MemberID, r.ShareSessionEpoch = shareVersion, &w.group, &w.member, w.epoch

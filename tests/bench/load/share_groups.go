@@ -24,14 +24,15 @@ func shares(t task) (any, error) {
 	}
 	defer client.Close()
 	for i := range t.groups {
-		if err := createShareGroup(ctx, client, fmt.Sprintf("%s-%d", t.topic, i), t.topic, t.partitions); err != nil {
+		err := createShareGroup(ctx, client, fmt.Sprintf("%s-%d", t.topic, i), t.topic, t.partitions)
+		if err != nil {
 			return nil, fmt.Errorf("share group %d: %w", i, err)
 		}
 	}
 	return bench.IdleCount{}, nil
 }
 
-// createShareGroup creates a share group that begins at the start of a topic. The coordinator may have to begin too.
+// createShareGroup creates a share group at the start of a topic. It retries while the coordinator loads.
 func createShareGroup(ctx context.Context, client *kgo.Client, group, topic string, partitions int) error {
 	r := kmsg.NewPtrAlterShareGroupOffsetsRequest()
 	r.GroupID = group

@@ -17,7 +17,7 @@ import (
 	"github.com/chronik-go/chronik/tests/bench"
 )
 
-// topicMetadata says where a topic is.
+// topicMetadata holds the id and the partition leaders of a topic.
 type topicMetadata struct {
 	topic   [16]byte
 	leaders []string // addresses, by partition
@@ -47,9 +47,9 @@ func (t task) topicMetadata(ctx context.Context, client *kgo.Client) (topicMetad
 	return at, nil
 }
 
-// state acknowledges one record of a share group after the other. After each it does what it would take if
-// the state of records were in a topic of its own, whose partition another node leads: a request to the
-// leader of the records that needs no log, and a small acks=all record for the other node.
+// state acknowledges one record of a share group at a time. After each it simulates a design with a separate
+// state topic led by another node: one request to the partition leader that writes nothing, and one small
+// acks=all record to the other node.
 func state(t task) (any, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), t.duration+deadline)
 	defer cancel()
@@ -92,7 +92,7 @@ func state(t task) (any, error) {
 // stateRecords is more than can be acknowledged one by one in a run.
 const stateRecords = 100_000
 
-// compare takes turns between the two until the time is over.
+// compare alternates between the real and the simulated acknowledgement for duration.
 func (w *shareConsumer) compare(there *frameConn, frame []byte, duration time.Duration) (any, error) {
 	var own, other []time.Duration
 	empty := frameOf(kmsg.NewPtrApiVersionsRequest())

@@ -27,7 +27,8 @@ func small(t task) (any, error) {
 		}
 		defer sockets[i].close()
 		frames[i] = produceFrame(t.topic, i%t.partitions)
-		if err := retry(sockets[i], frames[i], produceErrorCode); err != nil { // a new topic may not be served at once
+		// A new topic may not be served at once.
+		if err := retry(sockets[i], frames[i], produceErrorCode); err != nil {
 			return nil, err
 		}
 	}
@@ -119,7 +120,7 @@ func poll(t task) (any, error) {
 	return oneByOne(s, frameOf(r), t.duration)
 }
 
-// hold opens connections that have made themselves known, as clients do, and are idle then.
+// hold opens connections, sends one request on each, and keeps them idle until standard input ends.
 func hold(t task) (any, error) {
 	hello := kmsg.NewPtrApiVersionsRequest()
 	hello.Version, hello.ClientSoftwareName, hello.ClientSoftwareVersion = 3, "bench", "1"

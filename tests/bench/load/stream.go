@@ -47,7 +47,9 @@ func produce(t task) (any, error) {
 	if err := failed.Load(); err != nil {
 		return nil, fmt.Errorf("produce: %w", *err)
 	}
-	return bench.Throughput{Records: total, Bytes: total * int64(t.record), Seconds: time.Since(begun).Seconds()}, nil
+	return bench.Throughput{
+		Records: total, Bytes: total * int64(t.record), Seconds: time.Since(begun).Seconds(),
+	}, nil
 }
 
 // randomValues returns some values to send again and again; making each anew would measure the generator.
@@ -63,8 +65,7 @@ func randomValues(size int) [][]byte {
 	return values
 }
 
-// consume reads all partitions from their start until it has had as much as was produced, and that several
-// times.
+// consume reads the produced data from the start of all partitions, once for each pass.
 func consume(t task) (any, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), deadline)
 	defer cancel()

@@ -10,4 +10,6 @@
 //	benchnats first -broker ADDR -topic T                 tries until a first record is acknowledged
 //
 // Only tests/bench/peers runs it.
+//
+// This package is not part of the supported API.
 package main

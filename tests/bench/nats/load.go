@@ -12,7 +12,7 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// What the driver reads; the names are those of tests/bench.
+// These results have the same JSON form as those of package tests/bench.
 type (
 	moved struct {
 		Records int64   `json:"records"`
@@ -189,7 +189,7 @@ func (t task) send(js nats.JetStreamContext, begun time.Time, total int) error {
 	return nil
 }
 
-// first tries until a stream was made and a record in it acknowledged, and says when that was.
+// first retries until a stream is created and a record is acknowledged, and returns that time.
 func first(t task) (any, error) {
 	begun := time.Now()
 	if err := printResult(acked{begun.UnixNano()}); err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// task is what the command line asks for. Flags of the other load program that mean nothing here are taken.
+// task holds the flags. Flags of tests/bench/load that do not apply to NATS are accepted and ignored.
 type task struct {
 	broker, topic    string
 	record, replicas int
@@ -60,7 +60,7 @@ func run(args []string) error {
 
 func printResult(result any) error { return json.NewEncoder(os.Stdout).Encode(result) }
 
-// connect opens a connection and a JetStream context with so many publishes under way at most.
+// connect opens a connection, and a JetStream context that allows pending unacknowledged publishes.
 func (t task) connect(pending int) (*nats.Conn, nats.JetStreamContext, error) {
 	conn, err := nats.Connect("nats://" + strings.ReplaceAll(t.broker, ",", ",nats://"))
 	if err != nil {

@@ -13,14 +13,14 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/admin"
+	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
-// An actor does one thing after the other, so it can use one core and no more, whatever the machine has.
-// Which one would be the first to need all of it shows on two cores already: by the processor time of each
-// kind of actor, from profiles, and by the share of its kind's messages that the busiest one handles. Waiting
-// for the disk is not counted: the log waits once for all who wait for it.
+// An actor handles one message at a time, so it can use at most one core. Even a small machine shows which
+// actor would saturate first: profiles give the CPU time of each kind of actor, and message counts give the
+// busiest actor's part of it. Disk waits are not counted, because all writers share the WAL's fsync.
 
-// kindUsage is the actors of one kind on the first node, in the second of a run in which the node worked most.
+// kindUsage is the CPU use of one kind of actor on the first node, in the busiest second of a run.
 type kindUsage struct {
 	Scenario string  `json:"scenario"`
 	Kind     string  `json:"kind"`
@@ -31,9 +31,9 @@ type kindUsage struct {
 	Unit     string  `json:"unit"`
 }
 
-// runProfiled runs a scenario and looks at Chronik's actors meanwhile, if that is wanted.
+// runProfiled runs a scenario once. With -actors it profiles Chronik's actors meanwhile.
 func (b *bench) runProfiled(ctx context.Context, sc *scenario, s *system) (figures, error) {
-	if !b.actors || s.name != chronikName {
+	if !b.actors || sc.on.dedicated || s.name != chronikName {
 		return sc.run(ctx, b, s)
 	}
 	watching, stop := context.WithCancel(ctx)
@@ -58,8 +58,8 @@ func (b *bench) runProfiled(ctx context.Context, sc *scenario, s *system) (figur
 	return got, nil
 }
 
-// watch looks at a node second by second until the context ends, and returns the busiest one. A node that
-// does not serve yet, or was killed, is asked again.
+// watch samples a node every second until ctx ends, and returns the busiest sample. It retries while the node
+// is down.
 func watch(ctx context.Context, address string) (busiest []kindUsage) {
 	cores := func(kinds []kindUsage) (sum float64) {
 		for _, c := range kinds {
@@ -120,7 +120,7 @@ func get(ctx context.Context, url string, read func(io.Reader) error) error {
 	return read(response.Body)
 }
 
-// actorStats is one actor and how many messages it has handled in its life.
+// actorStats holds an actor's kind, age and number of handled messages.
 type actorStats struct {
 	kind    string
 	handled uint64
@@ -144,9 +144,11 @@ func flattenTree(tree *admin.Tree) map[string]actorStats {
 	return actorsByPath
 }
 
-// usageByKind brings both together, the kind of the busiest actor first. Time that belongs to no actor is that of
-// the collector and of the runtime.
-func usageByKind(times map[string]time.Duration, span time.Duration, before, after map[string]actorStats) []kindUsage {
+// usageByKind combines CPU times with message counts, and sorts the kind of the busiest actor first. Time
+// outside actors belongs to the garbage collector and the runtime.
+func usageByKind(
+	times map[string]time.Duration, span time.Duration, before, after map[string]actorStats,
+) []kindUsage {
 	all := map[string]uint64{}
 	busiest := map[string]string{} // path by kind
 	most := map[string]uint64{}
@@ -186,12 +188,12 @@ func printActorUsage(w io.Writer, kinds []kindUsage) {
 		}
 		own, limit := "", ""
 		if c.Own > 0 {
-			own = digits(c.Own)
+			own = stats.Digits(c.Own)
 		}
 		if c.Limit > 0 {
-			limit = digits(c.Limit) + " " + c.Unit
+			limit = stats.Digits(c.Limit) + " " + c.Unit
 		}
-		fmt.Fprintf(w, "| %s | %s | %s | %s | %s | %s |\n", c.Scenario, c.Kind, digits(c.Cores), c.Busiest, own,
-			limit)
+		fmt.Fprintf(w, "| %s | %s | %s | %s | %s | %s |\n", c.Scenario, c.Kind, stats.Digits(c.Cores),
+			c.Busiest, own, limit)
 	}
 }

@@ -43,7 +43,7 @@ func (b *bench) bundle(ctx context.Context, dir string) error {
 	if err := b.buildPrograms(ctx); err != nil {
 		return err
 	}
-	if _, err := b.build(ctx, ".", "./tests/bench/peers", driverName); err != nil {
+	if _, err := b.build(ctx, ".", "./tests/bench/peers", harnessName); err != nil {
 		return err
 	}
 	files := map[string]string{serverName: b.programs.server}
@@ -63,7 +63,7 @@ func (b *bench) bundle(ctx context.Context, dir string) error {
 			return err
 		}
 	}
-	script := fmt.Sprintf(startScript, driverName, strings.Join(b.systems, ","))
+	script := fmt.Sprintf(startScript, harnessName, strings.Join(b.systems, ","))
 	if err := os.WriteFile(filepath.Join(dir, "run"), []byte(script), 0o755); err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/tests/node"
 )
 
-// addresses returns so many that nobody listens on.
+// addresses returns count free loopback addresses.
 func addresses(count int) ([]string, error) {
 	all := make([]string, count)
 	for i := range all {
@@ -28,7 +28,7 @@ func makeChronik(_ context.Context, b *bench, nodes int) ([]*system, error) {
 	return b.chronik(chronikName, b.programs.server, nodes)
 }
 
-// makeBefore prepares the same with the binary that -before names.
+// makeBefore prepares Chronik nodes with the binary that -before names.
 func makeBefore(_ context.Context, b *bench, nodes int) ([]*system, error) {
 	return b.chronik(beforeName, b.programs.before, nodes)
 }
@@ -75,7 +75,7 @@ func (b *bench) chronik(name, program string, nodes int) ([]*system, error) {
 	return []*system{s}, nil
 }
 
-// makeFloor prepares the program that does only what physics demands, for one node.
+// makeFloor prepares the floor, which exists only as a single node.
 func makeFloor(_ context.Context, b *bench, nodes int) ([]*system, error) {
 	if nodes > 1 {
 		return nil, nil

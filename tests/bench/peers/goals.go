@@ -10,7 +10,7 @@ import (
 	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
-// goal bounds a figure of Chronik's, from below or from above as the figure's line says.
+// goal is a target for one of Chronik's figures: a lower bound if higher is better, otherwise an upper bound.
 type goal struct {
 	what     string // for people
 	scenario string
@@ -20,7 +20,8 @@ type goal struct {
 	bound    float64
 }
 
-// goals in the order in which they are told.
+// goals lists the goals in the order of the report. The allocation counts are what the code needs plus a
+// small margin, so a change that exceeds them needs a reason.
 var goals = []goal{
 	{"6 partitions, runs of 3 s: throughput / Kafka's", "produce-1k", "throughput", kafkaName, "", 1},
 	{"6 partitions, runs of 30 s: throughput / Kafka's", "produce-1k-long", "throughput", kafkaName, "", 1},
@@ -47,34 +48,61 @@ var goals = []goal{
 	{"start to the first write: time / Kafka's", "start", "time", kafkaName, "", 0.05},
 	{"idle: memory / Kafka's", "idle-1", "RSS", kafkaName, "", 0.1},
 	{"idle, 1,000 partitions: CPU / Kafka's", "idle-1000", "CPU", kafkaName, "", 0.2},
-	{"share group of 1 worker: rate / Kafka's", "share-1", "rate", kafkaName, "", 2},
+	{"share group of 1 consumer: rate / Kafka's", "share-1", "rate", kafkaName, "", 2},
 	{"the same, p99 from due to acknowledged", "share-1", "p99", kafkaName, "", 0.3},
-	{"share group of 10 workers: rate / Kafka's", "share-10", "rate", kafkaName, "", 2},
+	{"share group of 10 consumers: rate / Kafka's", "share-10", "rate", kafkaName, "", 2},
 	{"the same, p99 from due to acknowledged", "share-10", "p99", kafkaName, "", 0.3},
-	{"share group of 100 workers: rate / Kafka's", "share-100", "rate", kafkaName, "", 2},
+	{"share group of 100 consumers: rate / Kafka's", "share-100", "rate", kafkaName, "", 2},
 	{"the same, p99 from due to acknowledged", "share-100", "p99", kafkaName, "", 0.3},
 	{"1,000 idle share groups: % of a core", "share-idle", "CPU", "", "", 1},
 	{"consume: broker CPU / Kafka's", "consume", "broker CPU", kafkaName, "", 0.4},
 	{"consume: broker CPU / the floor's", "consume", "broker CPU", floorName, "", 1.3},
 	{"produce over TLS: broker CPU / Kafka's", "produce-tls", "broker CPU", kafkaName, "", 0.5},
 	{"consume over TLS: broker CPU / Kafka's", "consume-tls", "broker CPU", kafkaName, "", 0.5},
+	{"produce: broker CPU / the floor's", "produce-1k", "broker CPU", floorName, "", 1.6},
+	{"one produce request: µs beyond an fdatasync", "group-commit", "p50 beyond fdatasync", "", "", 150},
+	{"64 connections' rate / one connection's", "group-commit", "speedup", "", "", 20},
+	{"the same, each fsync 1 ms longer", "group-commit-slow", "speedup", "", "", 20},
+	{"allocations per small produce request", "allocations", "per produce", "", "", 125},
+	{"allocations per small fetch request", "allocations", "per fetch", "", "", 30},
+	{"start to the first response: ms", "first-request", "time", "", "", 200},
+	{"empty node: MiB", "memory-connections", "empty node", "", "", 40},
+	{"idle connection: KiB", "memory-connections", "per connection", "", "", 25},
+	{"10,000 idle partitions: % of a core", "memory-partitions", "CPU", "", "", 1},
+	{"10,000 idle partitions: MiB", "memory-partitions", "RSS", "", "", 150},
+	{"idle group: KiB", "memory-groups", "per group", "", "", 8},
+	{"recovery of 8 GiB / of 1 GiB", "recovery", "time ratio", "", "", 1.3},
+	{"coordinator failover: ms", "coordinator-failover", "time", "", "", 1500},
+	{"produce p99 during a compaction / without", "compaction-latency", "p99 ratio", "", "", 1.2},
+	{"10 x the members: time to join", "growth-members", "time ratio", "", "", maxGrowth},
+	{"10 x the groups: ListGroups", "growth-groups", "time ratio", "", "", maxGrowth},
+	{"10 x the keys: compaction time", "growth-keys", "time ratio", "", "", maxGrowth},
+	{"10 x the keys: bytes moved", "growth-keys", "moved ratio", "", "", maxGrowth},
+	{"10 x the partitions: shutdown", "growth-partitions", "shutdown ratio", "", "", maxGrowth},
+	{"10 x the partitions: start", "growth-partitions", "start ratio", "", "", maxGrowth},
+	{"10 x the partitions: recovery", "growth-partitions", "start after kill ratio", "", "", maxGrowth},
 }
 
-// hasGoal tells whether a goal rests on a scenario.
+// hasGoal reports whether a goal depends on the scenario.
 func hasGoal(scenario string) bool {
-	return slices.ContainsFunc(goals, func(g goal) bool { return g.scenario == scenario || g.baseline == scenario })
+	return slices.ContainsFunc(goals, func(g goal) bool {
+		return g.scenario == scenario || g.baseline == scenario
+	})
 }
 
-// goalResult is a goal beside what was measured.
+// goalResult is a goal with its measured value.
 type goalResult struct {
 	What           string  `json:"what"`
+	Scenario       string  `json:"scenario"`
+	Figure         string  `json:"figure"`
+	System         string  `json:"system,omitempty"`
 	Now            spread  `json:"now"`
 	Goal           float64 `json:"goal"`
 	HigherIsBetter bool    `json:"more_is_better"`
 	Reached        bool    `json:"reached"`
 }
 
-// evaluateGoals compares the rows with the goals. Those of which nothing was measured are left out.
+// evaluateGoals compares the rows with the goals. It omits goals that were not measured.
 func evaluateGoals(rows []row) []goalResult {
 	var all []goalResult
 	for i := range goals {
@@ -84,7 +112,10 @@ func evaluateGoals(rows []row) []goalResult {
 			continue
 		}
 		if now, measured := g.now(r, rows); measured {
-			all = append(all, goalResult{g.what, now, g.bound, r.HigherIsBetter, r.within(now.Median, g.bound)})
+			all = append(all, goalResult{
+				What: g.what, Scenario: g.scenario, Figure: g.figure, System: g.system,
+				Now: now, Goal: g.bound, HigherIsBetter: r.HigherIsBetter, Reached: r.within(now.Median, g.bound),
+			})
 		}
 	}
 	return all
@@ -98,7 +129,7 @@ func find(rows []row, scenario, figure string) *row {
 	return &rows[at]
 }
 
-// now returns the figure that a goal is about, which is in r or made of it.
+// now returns the measured value that g bounds: the figure in r, or a ratio of it.
 func (g *goal) now(r *row, rows []row) (now spread, measured bool) {
 	if g.system != "" {
 		ratio, measured := r.Ratios[g.system]
@@ -120,7 +151,7 @@ func (g *goal) now(r *row, rows []row) (now spread, measured bool) {
 	return spread{now.Median / unit, now.Low / unit, now.High / unit}, true
 }
 
-// printGoals writes a line for each.
+// printGoals writes the goals as a Markdown table.
 func printGoals(w io.Writer, all []goalResult) {
 	if len(all) == 0 {
 		return

@@ -49,7 +49,7 @@ func (b *bench) paceArgs(s *system, topic string, rate float64, partitions int) 
 	}
 }
 
-// paced is how long records flow at a fixed rate: longer than in a flood, for the sake of the rare slow ones.
+// paced returns the duration of a fixed-rate run. It is longer than a flood, to sample the tail latency.
 func (b *bench) paced() time.Duration { return 4 * b.duration }
 
 func latencies(paced stats.FixedRateResult) figures {
@@ -84,7 +84,7 @@ func paceRestart(ctx context.Context, b *bench, s *system) (figures, error) {
 		}
 		defer background.stop()
 		select {
-		case <-time.After(b.paced() / 2): // into the run, which begins to count after its lead
+		case <-time.After(b.paced() / 2): // into the run, which begins to count after its warm-up
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}

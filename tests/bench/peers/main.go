@@ -17,26 +17,30 @@ import (
 	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
-// bench is one run of the driver.
+// bench holds the options and the results of one invocation of the harness.
 type bench struct {
 	dir      string // of this run, removed at the end
 	from     string // a bundle with all programs; empty: they are built
 	programs programs
-	// certificate is a file with the one that all brokers use for TLS, and its key.
+	// certificate is the PEM file with the TLS certificate and key of all brokers.
 	certificate string
 	kafka       kafkaFiles
 
+	args     []string // the command line
+	jsonFile string
+	revision string // Git commit of the server, if it was built here
+	sizes    sizes
 	systems  []string // that take part
 	rounds   int
 	duration time.Duration // of one run
 	readMiB  int
 	warm     time.Duration
 	profile  bool
-	actors   bool // tell which worked most
+	actors   bool // report the CPU use of actors
 	short    bool
 	memory   bool // the folder may lie in memory
 
-	on   testbed // where it is now
+	on   testbed // the current testbed
 	data string  // folder for the files of its nodes
 
 	topics  int                // made so far
@@ -60,31 +64,39 @@ func main() {
 }
 
 func run(ctx context.Context, args []string) error {
-	b := &bench{peaks: map[string]float64{}, reading: map[string]string{}}
+	b := &bench{args: args, sizes: fullSizes, peaks: map[string]float64{}, reading: map[string]string{}}
 	var wanted, systems, folder, bundle string
 	flags := flag.NewFlagSet("bench-peers", flag.ContinueOnError)
-	flags.StringVar(&wanted, "scenarios", "", "scenarios, with commas between; all if empty; "+
-		"goals: those that have one; list prints them")
-	flags.StringVar(&systems, "systems", "chronik,kafka,kafka-flush,nats,nats-always,floor", "who takes part")
+	flags.StringVar(&wanted, "scenarios", "peers", "comma-separated names, glob patterns, or the sets "+
+		"peers, broker, goals and published; list prints the names")
+	flags.StringVar(&systems, "systems", "chronik,kafka,kafka-flush,nats,nats-always,floor", "systems to run")
 	flags.IntVar(&b.rounds, "rounds", 5, "alternating runs of a scenario; without a goal at most three")
 	flags.DurationVar(&b.duration, "for", 3*time.Second, "length of one run; at a fixed rate four times as long")
 	flags.IntVar(&b.readMiB, "mib", 1024, "MiB that consumers read")
 	flags.DurationVar(&b.warm, "warm", 5*time.Second, "load on each system before it is measured; 0: none")
 	flags.BoolVar(&b.profile, "pprof", false, "let Chronik serve profiles and print where")
-	flags.BoolVar(&b.actors, "actors", false, "tell which actors worked most; best with -for 10s")
+	flags.BoolVar(&b.actors, "actors", false, "report the CPU use of each kind of actor; best with -for 10s")
 	flags.BoolVar(&b.short, "short", false, "one node beside the floor; fails on gross regressions")
 	flags.StringVar(&b.programs.server, "server", "", "take this chronik-server and do not build one")
-	flags.StringVar(&b.programs.before, "before", "", "a chronik-server that takes part too, as before")
+	flags.StringVar(&b.programs.before, "before", "", "a second chronik-server, reported as before")
 	flags.StringVar(&bundle, "bundle", "", "only gather here what a machine without Go and Maven needs")
 	flags.StringVar(&b.from, "from", "", "take all programs from such a bundle")
 	flags.StringVar(&folder, "dir", "tests/bench/results", "folder on the disk to measure")
 	flags.BoolVar(&b.memory, "memory", false, "let -dir lie in memory, to see what is left without a disk")
+	flags.StringVar(&b.jsonFile, "json", "", "write the results to this file, and not to standard output")
+	small := flags.Bool("small", false, "use little data on dedicated nodes, to check that the scenarios work")
+	timeout := flags.Duration("timeout", 24*time.Hour, "stop after this time and report what was measured")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
 	if wanted == "list" {
-		list(os.Stdout)
+		printScenarios(os.Stdout)
 		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, *timeout)
+	defer cancel()
+	if *small {
+		b.sizes = smallSizes
 	}
 	if b.short {
 		wanted, systems = "produce-1k,consume,serial", "chronik,floor"
@@ -104,7 +116,7 @@ func run(ctx context.Context, args []string) error {
 	return b.measure(ctx, folder, chosen)
 }
 
-// measure runs scenarios with their files in a folder, and prints what there is to tell.
+// measure runs the chosen scenarios with their files in folder, and reports the results.
 func (b *bench) measure(ctx context.Context, folder string, chosen []*scenario) (err error) {
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return err
@@ -117,7 +129,7 @@ func (b *bench) measure(ctx context.Context, folder string, chosen []*scenario) 
 		return err
 	}
 	if !b.short && b.warm > 0 {
-		// As a rule what was freed last is used again first, so this much does for a flood.
+		// The kernel usually reuses the pages that were freed last, so this is enough for a flood.
 		if err := stats.TouchMemory(int64(2 * b.duration.Seconds() * maxBytesPerSecond)); err != nil {
 			return err
 		}
@@ -130,38 +142,7 @@ func (b *bench) measure(ctx context.Context, folder string, chosen []*scenario) 
 	return errors.Join(err, b.report())
 }
 
-// list prints what there is.
-func list(w *os.File) {
-	for i := range scenarios {
-		fmt.Fprintf(w, "%-20s nodes: %d  %s\n", scenarios[i].name, scenarios[i].on.nodes, scenarios[i].about)
-	}
-}
-
-// choose returns the scenarios of these names, in the order in which they run.
-func choose(names string) ([]*scenario, error) {
-	var chosen []*scenario
-	wanted := map[string]bool{}
-	for _, name := range strings.Split(names, ",") {
-		wanted[name] = name != ""
-	}
-	withGoal := wanted["goals"]
-	delete(wanted, "goals")
-	for i := range scenarios {
-		if names == "" || wanted[scenarios[i].name] || withGoal && hasGoal(scenarios[i].name) {
-			chosen = append(chosen, &scenarios[i])
-			delete(wanted, scenarios[i].name)
-		}
-	}
-	for name, left := range wanted {
-		if left {
-			return nil, fmt.Errorf("there is no scenario %s; -scenarios list prints them", name)
-		}
-	}
-	return chosen, nil
-}
-
-// report prints everything there is, also of a run that was interrupted. It fails when the short form saw a
-// regression.
+// report prints the results, also of an interrupted run. With -short it fails if there is a regression.
 func (b *bench) report() error {
 	printTable(os.Stdout, b.rows, b.systems)
 	printFailures(os.Stdout, b.failures)
@@ -173,11 +154,13 @@ func (b *bench) report() error {
 		return err
 	}
 	r := result{
+		Command: "go run ./tests/bench/peers " + strings.Join(b.args, " "),
+		Date:    time.Now().UTC().Format(time.DateOnly),
 		Machine: machine, Versions: b.versions(), Rounds: b.rounds, Seconds: b.duration.Seconds(), Rows: b.rows,
 		Goals: evaluated, Actors: b.kinds, Failures: b.failures,
 	}
 	fmt.Println()
-	if err := r.print(os.Stdout); err != nil {
+	if err := r.write(b.jsonFile); err != nil {
 		return err
 	}
 	if worse := regressions(b.rows); b.short && len(worse) > 0 {

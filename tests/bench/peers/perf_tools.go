@@ -29,8 +29,8 @@ func officialScenarios() []scenario {
 			metrics: throughput, others: []string{flushName}, run: produceJava, needs: kafkaJars,
 		},
 		{
-			name: "consume-java", about: "ConsumerPerformance, all records from the start", on: single, metrics: throughput,
-			fixture: readFixture, run: consumeJava, needs: kafkaJars,
+			name: "consume-java", about: "ConsumerPerformance, all records from the start", on: single,
+			metrics: throughput, fixture: readFixture, run: consumeJava, needs: kafkaJars,
 		},
 		{
 			name: "latency-java", about: "EndToEndLatency, one acks=all record of 100 B at a time", on: single,
@@ -56,7 +56,7 @@ const (
 	smallRecord    = 100
 )
 
-// kafkaJars says why there are no tools of Kafka's; nil if there are.
+// kafkaJars returns an error if Kafka's tools are not available.
 func kafkaJars(_ context.Context, b *bench) error {
 	if b.kafka.classpath == "" {
 		return fmt.Errorf("the jars of Kafka are fetched only when it takes part")
@@ -64,7 +64,7 @@ func kafkaJars(_ context.Context, b *bench) error {
 	return nil
 }
 
-// librdkafka says why there is no performance tool of librdkafka's; nil if there is, or if it could be built.
+// librdkafka returns an error if rdkafka_performance is not installed and cannot be built.
 func librdkafka(ctx context.Context, b *bench) error {
 	return b.findLibrdkafka(ctx, cmp.Or(b.from, filepath.Dir(b.dir)))
 }
@@ -77,7 +77,7 @@ func tool(ctx context.Context, pattern *regexp.Regexp, program string, args ...a
 	}
 	found := pattern.FindAllStringSubmatch(string(text), -1)
 	if len(found) == 0 {
-		return nil, fmt.Errorf("%s said nothing like %s:\n%s", program, pattern, text)
+		return nil, fmt.Errorf("%s printed nothing like %s:\n%s", program, pattern, text)
 	}
 	var numbers []float64
 	for _, word := range found[len(found)-1][1:] {
@@ -95,13 +95,13 @@ func (b *bench) javaTool(class string, args ...any) []any {
 	return append([]any{"-Xmx512M", "-cp", b.kafka.classpath, "org.apache.kafka.tools." + class}, args...)
 }
 
-// officialRecords are as many as the readers read: a fixed number, since these tools know no duration.
+// officialRecords returns the number of records for the tools, which take a count and no duration.
 func (b *bench) officialRecords() int { return b.readMiB * mib / officialRecord }
 
 // runThroughputTool runs a tool that moves officialRecords. The pattern finds the records per second.
-func (b *bench) runThroughputTool(ctx context.Context, s *system, pattern *regexp.Regexp, program string, args ...any) (
-	figures, error,
-) {
+func (b *bench) runThroughputTool(
+	ctx context.Context, s *system, pattern *regexp.Regexp, program string, args ...any,
+) (figures, error) {
 	var numbers []float64
 	used, err := usageDuring(s.nodes, func() (_ time.Duration, err error) {
 		numbers, err = tool(ctx, pattern, program, args...)
@@ -130,9 +130,9 @@ func produceJava(ctx context.Context, b *bench, s *system) (figures, error) {
 var javaRead = regexp.MustCompile(`(?m)^[0-9][^,]*(?:,[^,]*){8}, *([0-9.]+)\s*$`)
 
 func consumeJava(ctx context.Context, b *bench, s *system) (figures, error) {
-	return b.runThroughputTool(ctx, s, javaRead, "java", b.javaTool("ConsumerPerformance", "--topic", b.reading[s.name],
-		"--num-records", b.officialRecords(), "--bootstrap-server", s.seeds(), "--timeout", 60_000,
-		"--group", "java-"+b.nextTopic())...)
+	return b.runThroughputTool(ctx, s, javaRead, "java", b.javaTool("ConsumerPerformance",
+		"--topic", b.reading[s.name], "--num-records", b.officialRecords(), "--bootstrap-server", s.seeds(),
+		"--timeout", 60_000, "--group", "java-"+b.nextTopic())...)
 }
 
 var javaLatency = regexp.MustCompile(`50th = ([0-9.]+), 99th = ([0-9.]+), 99.9th = ([0-9.]+)`)
@@ -149,13 +149,13 @@ func latencyJava(ctx context.Context, b *bench, s *system) (figures, error) {
 	})
 }
 
-// librdkafkaRate finds the records per second in what librdkafka's tool says, of which the last counts.
+// librdkafkaRate matches the records per second in the tool's output. The last match counts.
 var librdkafkaRate = regexp.MustCompile(`ms: ([0-9]+) msgs/s`)
 
 func produceLibrdkafka(ctx context.Context, b *bench, s *system) (figures, error) {
 	return b.onTopic(ctx, s, officialPartitions, func(topic string) (figures, error) {
-		return b.runThroughputTool(ctx, s, librdkafkaRate, b.programs.librdkafka, "-P", "-t", topic, "-b", s.seeds(),
-			"-s", officialRecord, "-c", b.officialRecords(), "-a", -1)
+		return b.runThroughputTool(ctx, s, librdkafkaRate, b.programs.librdkafka, "-P", "-t", topic,
+			"-b", s.seeds(), "-s", officialRecord, "-c", b.officialRecords(), "-a", -1)
 	})
 }
 

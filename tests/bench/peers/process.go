@@ -22,8 +22,8 @@ type process struct {
 	program   string
 	args      []string
 	env       []string
-	log       string        // its output, of all its lives
-	syncDelay time.Duration // by which each of its syncs is to take longer
+	log       string        // file with its output, across restarts
+	syncDelay time.Duration // added to each fsync
 	command   *exec.Cmd
 }
 
@@ -36,9 +36,9 @@ func (p *process) start() error {
 	p.command = exec.Command(p.program, p.args...)
 	p.command.Env = append(os.Environ(), p.env...)
 	p.command.Stdout, p.command.Stderr = output, output
-	// It ends with the driver, whatever ends the driver.
+	// The process must not outlive the harness.
 	p.command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	// The floor lives until this ends, which it does with the process or with the driver.
+	// The floor exits when its standard input closes.
 	if _, err := p.command.StdinPipe(); err != nil {
 		return err
 	}
@@ -54,6 +54,14 @@ func (p *process) kill() {
 	}
 	_ = p.command.Process.Kill() // it may have ended by itself
 	_ = p.command.Wait()         // with the signal as its error
+}
+
+// stop shuts the process down with SIGTERM and waits for it.
+func (p *process) stop() error {
+	if err := p.command.Process.Signal(syscall.SIGTERM); err != nil {
+		return err
+	}
+	return p.command.Wait()
 }
 
 // usage is what the operating system has counted for some processes.
@@ -86,8 +94,8 @@ func usageOf(processes []*process) (usage, error) {
 	return sum, nil
 }
 
-// usageDuring runs f and returns what the processes used until they came to rest: what a broker does after the last
-// answer, such as a checkpoint, belongs to the run.
+// usageDuring runs f and returns what the processes used until they were idle again. Work after the last
+// response, such as a checkpoint, belongs to the run.
 func usageDuring(processes []*process, f func() (client time.Duration, err error)) (usage, error) {
 	for _, p := range processes {
 		if err := stats.ResetPeak(p.pid()); err != nil {
@@ -113,7 +121,7 @@ func usageDuring(processes []*process, f func() (client time.Duration, err error
 }
 
 const (
-	// Processes are quiet when they spend less than a tenth of a core for so long; loudest bounds the wait.
+	// Processes are quiet when they use less than a tenth of a core for quietPeriod.
 	quietPeriod  = 200 * time.Millisecond
 	maxQuietWait = 3 * time.Second
 )
@@ -133,7 +141,7 @@ func awaitQuiet(processes []*process) error {
 	return err
 }
 
-// client is a load program that runs beside the driver and says a line of JSON now and then.
+// client is a load program that runs in the background and prints lines of JSON.
 type client struct {
 	command *exec.Cmd
 	stdin   io.WriteCloser
@@ -156,7 +164,7 @@ func spawn(program string, args ...any) (*client, error) {
 	return c, c.command.Start()
 }
 
-// readResult reads the next line into said.
+// readResult decodes the client's next line into output.
 func (c *client) readResult(output any) error {
 	text, err := c.stdout.ReadBytes('\n')
 	if err == nil {
@@ -170,16 +178,16 @@ func (c *client) readResult(output any) error {
 
 func (c *client) stop() {
 	_ = c.command.Process.Kill() // it may have ended by itself
-	_ = c.command.Wait()         // nobody asks any more
+	_ = c.command.Wait()         // the exit status does not matter
 }
 
-// runClient runs a load program to its end and reads what it says.
+// runClient runs a load program to completion, and decodes its result into output unless that is nil.
 func runClient(ctx context.Context, output any, program string, args ...any) error {
 	_, err := runClientTimed(ctx, output, program, args...)
 	return err
 }
 
-// load is ask that also returns the CPU time of the program.
+// runClientTimed is like runClient, and also returns the program's CPU time.
 func runClientTimed(ctx context.Context, output any, program string, args ...any) (time.Duration, error) {
 	command := exec.CommandContext(ctx, program, toStrings(args)...)
 	command.Stderr = os.Stderr

@@ -17,8 +17,8 @@ import (
 
 const (
 	mib = 1 << 20
-	// longRunFactor is how many times as long as others a long flood lasts. In a short one a broker may leave
-	// everything in the page cache; in 30 s the disk has to keep up.
+	// longRunFactor multiplies the duration of a long flood. A short flood may fit into the page cache; in a
+	// long one the disk has to keep up.
 	longRunFactor = 10
 )
 
@@ -47,8 +47,8 @@ func (f flood) String() string {
 }
 
 func (f flood) args(s *system, topic string, b *bench) []any {
-	return append(s.connectArgs(), "-topic", topic, "-record", f.record, "-partitions", f.partitions, "-acks", f.acks,
-		"-compression", f.compression, fmt.Sprint("-spread=", f.spread), "-batch", f.batch,
+	return append(s.connectArgs(), "-topic", topic, "-record", f.record, "-partitions", f.partitions,
+		"-acks", f.acks, "-compression", f.compression, fmt.Sprint("-spread=", f.spread), "-batch", f.batch,
 		"-for", b.duration*time.Duration(max(f.durationFactor, 1)))
 }
 
@@ -70,9 +70,9 @@ func (f flood) run(ctx context.Context, b *bench, s *system) (figures, error) {
 	})
 }
 
-// prefaultPageCache has as much memory as a short flood fills with files be in use just before it. On a host that
-// takes back what is free, whoever comes after a pause pays for each page, and whoever comes right after
-// another one's files were deleted does not. That can be half of a broker's processor time.
+// prefaultPageCache touches as much page cache as a short flood fills. If the hypervisor reclaims free pages,
+// faulting them in can be half of a broker's CPU time, and a system that runs right after another's files
+// were deleted would not pay it.
 func (b *bench) prefaultPageCache() error {
 	if b.short || b.warm == 0 {
 		return nil
@@ -80,7 +80,7 @@ func (b *bench) prefaultPageCache() error {
 	return stats.TouchCache(b.data, int64(b.duration.Seconds()*maxBytesPerSecond))
 }
 
-// throughput are the figures of bytes that went through a broker.
+// throughput computes the figures of a run that moved bytes through a broker.
 func throughput(moved stats.Throughput, used usage) figures {
 	return figures{
 		"throughput": float64(moved.Bytes) / mib / moved.Seconds,

@@ -11,10 +11,9 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// timeByKind reads a CPU profile and returns the processor time by the kind of actor whose turn it was, which
-// package kit has the runtime note in each sample; "" has the rest. The format is profile.proto of
-// github.com/google/pprof. This takes six of its fields, and for those its library would become a dependency
-// of the broker's module.
+// timeByKind reads a CPU profile and returns the CPU time for each value of the label "actor", which package
+// kit sets. The key "" has the unlabelled time. It decodes six fields of pprof's profile.proto by hand, so
+// that github.com/google/pprof does not become a dependency of the broker's module.
 func timeByKind(profile io.Reader) (map[string]time.Duration, error) {
 	plain, err := gzip.NewReader(profile)
 	if err != nil {
@@ -49,7 +48,7 @@ func timeByKind(profile io.Reader) (map[string]time.Duration, error) {
 	return times, nil
 }
 
-// actorOf finds the kind of actor among the labels of a sample, which are pairs of words.
+// actorOf returns the value of a sample's label "actor". A label is a pair of indexes into stringTable.
 func actorOf(labels, stringTable [][]byte) (string, error) {
 	const key, value = 1, 2
 	for _, text := range labels {
@@ -68,7 +67,7 @@ func actorOf(labels, stringTable [][]byte) (string, error) {
 	return "", nil
 }
 
-// fields are those of a message by their number.
+// fields holds the fields of a protobuf message by field number.
 type fields struct {
 	numbers map[protowire.Number][]uint64
 	parts   map[protowire.Number][][]byte

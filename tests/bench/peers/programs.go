@@ -22,7 +22,7 @@ type programs struct{ server, before, load, floor, nats, natsLoad, librdkafka st
 // Names of programs in a bundle.
 const (
 	serverName     = "chronik-server"
-	driverName     = "peers"
+	harnessName    = "peers"
 	librdkafkaName = "rdkafka_performance"
 )
 
@@ -53,6 +53,10 @@ func (b *bench) buildPrograms(ctx context.Context) (err error) {
 		if b.programs.server, err = b.program(ctx, ".", "./cmd/chronik-server", serverName); err != nil {
 			return err
 		}
+		if b.from == "" {
+			commit, _ := exec.Command("git", "describe", "--always", "--dirty").Output() // empty outside a checkout
+			b.revision = string(bytes.TrimSpace(commit))
+		}
 	}
 	if b.programs.load, err = b.program(ctx, ".", "./tests/bench/load", "load"); err != nil {
 		return err
@@ -80,7 +84,7 @@ func (b *bench) buildPrograms(ctx context.Context) (err error) {
 	return err
 }
 
-// program returns one that is in the bundle, or builds it.
+// program returns the path of a binary from the bundle, or builds the binary if there is no bundle.
 func (b *bench) program(ctx context.Context, module, source, name string) (string, error) {
 	if b.from == "" {
 		return b.build(ctx, module, source, name)
@@ -126,7 +130,7 @@ func (b *bench) build(ctx context.Context, module, source, name string) (string,
 	return output, nil
 }
 
-// onDisk refuses a folder that is memory: an fsync would cost nothing there.
+// onDisk returns an error if dir is on tmpfs, where an fsync costs nothing.
 func onDisk(dir string) error {
 	var stat unix.Statfs_t
 	if err := unix.Statfs(dir, &stat); err != nil {
@@ -138,9 +142,9 @@ func onDisk(dir string) error {
 	return nil
 }
 
-// versions of what was measured.
+// versions returns the versions of the measured software.
 func (b *bench) versions() map[string]string {
-	versions := map[string]string{"go": runtime.Version()}
+	versions := map[string]string{"go": runtime.Version(), chronikName: b.revision}
 	if b.kafka.version != "" {
 		versions["kafka"] = b.kafka.version
 		versions["java"] = firstLine("java", "-version")
@@ -151,14 +155,14 @@ func (b *bench) versions() map[string]string {
 	return versions
 }
 
-// firstLine is what a program says first; empty if it says nothing.
+// firstLine returns the first line of a program's output.
 func firstLine(program string, args ...string) string {
 	text, _ := exec.Command(program, args...).CombinedOutput() // told for information
 	line, _, _ := bytes.Cut(text, []byte("\n"))
 	return string(line)
 }
 
-// describeMachine says where it was measured, without naming the machine.
+// describeMachine returns the hardware and the kernel version, without the host name.
 func describeMachine() (map[string]string, error) {
 	var name unix.Utsname
 	if err := unix.Uname(&name); err != nil {

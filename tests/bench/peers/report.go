@@ -6,29 +6,30 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 
 	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
-// spread is what several rounds gave.
+// spread is the median and the range of several rounds.
 type spread struct {
 	Median float64 `json:"median"`
 	Low    float64 `json:"low"`
 	High   float64 `json:"high"`
 }
 
-// spreadOf wants at least one value.
+// spreadOf requires at least one value.
 func spreadOf(values []float64) spread {
 	return spread{stats.Median(values), slices.Min(values), slices.Max(values)}
 }
 
 func (s spread) String() string {
 	if s.Low == s.High {
-		return digits(s.Median)
+		return stats.Digits(s.Median)
 	}
-	return fmt.Sprintf("%s (%s to %s)", digits(s.Median), digits(s.Low), digits(s.High))
+	return fmt.Sprintf("%s (%s to %s)", stats.Digits(s.Median), stats.Digits(s.Low), stats.Digits(s.High))
 }
 
 // ratio is Chronik's figure as a multiple of another system's in the same round.
@@ -86,7 +87,7 @@ func rowsOf(sc *scenario, runs map[string][]figures) []row {
 	return rows
 }
 
-// within says whether a ratio is on the right side of a bound.
+// within reports whether value meets bound.
 func (r *row) within(value, bound float64) bool {
 	if r.HigherIsBetter {
 		return value >= bound
@@ -102,7 +103,7 @@ func regressions(rows []row) []string {
 		for name, ratio := range r.Ratios {
 			if ratio.limit != 0 && !r.within(ratio.Median, ratio.limit) {
 				all = append(all, fmt.Sprintf("%s: %s is %s times that of %s, the bound is %g",
-					r.Scenario, r.Figure, digits(ratio.Median), name, ratio.limit))
+					r.Scenario, r.Figure, stats.Digits(ratio.Median), name, ratio.limit))
 			}
 		}
 	}
@@ -126,7 +127,7 @@ func printTable(w io.Writer, rows []row, systems []string) {
 	}
 }
 
-// printFailures writes who could not do what, a line each.
+// printFailures writes one line for each failure.
 func printFailures(w io.Writer, failures []failure) {
 	for _, f := range failures {
 		why, _, _ := strings.Cut(f.Why, "\n")
@@ -134,7 +135,7 @@ func printFailures(w io.Writer, failures []failure) {
 	}
 }
 
-// cell is the median of a system, and how Chronik's compares.
+// cell formats the median of a system, and Chronik's ratio to it.
 func (r *row) cell(name string) string {
 	values := r.Runs[name]
 	if len(values) == 0 {
@@ -143,28 +144,17 @@ func (r *row) cell(name string) string {
 	if name == chronikName {
 		return fmt.Sprintf("**%s**", spreadOf(values))
 	}
-	median := digits(stats.Median(values))
+	median := stats.Digits(stats.Median(values))
 	if ratio, ok := r.Ratios[name]; ok {
 		return fmt.Sprintf("%s: x %s", median, ratio)
 	}
 	return median
 }
 
-// digits shows three of them, and all before the point.
-func digits(value float64) string {
-	switch {
-	case value >= 100 || value == float64(int64(value)):
-		return fmt.Sprintf("%.0f", value)
-	case value >= 10:
-		return fmt.Sprintf("%.1f", value)
-	case value >= 1:
-		return fmt.Sprintf("%.2f", value)
-	}
-	return fmt.Sprintf("%.2g", value)
-}
-
-// result is all of it for programs.
+// result is the JSON output of the harness.
 type result struct {
+	Command  string            `json:"command"`
+	Date     string            `json:"date"`
 	Machine  map[string]string `json:"machine"`
 	Versions map[string]string `json:"versions"`
 	Rounds   int               `json:"rounds"`
@@ -175,4 +165,14 @@ type result struct {
 	Failures []failure         `json:"failures,omitempty"`
 }
 
-func (r *result) print(w io.Writer) error { return json.NewEncoder(w).Encode(r) }
+// write writes indented JSON to the file, or one line of JSON to standard output if file is empty.
+func (r *result) write(file string) error {
+	if file == "" {
+		return stats.Print(r)
+	}
+	text, err := json.MarshalIndent(r, "", " ")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, append(text, '\n'), 0o644)
+}

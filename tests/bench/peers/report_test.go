@@ -101,3 +101,17 @@ func TestToolsAreUnderstood(t *testing.T) {
 		}
 	}
 }
+
+func TestPublishedScenariosExistAndSupportTheirSystems(t *testing.T) {
+	for name, systems := range published {
+		chosen, err := choose(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, other := range systems {
+			if !chosen[0].includes(&system{name: other}) {
+				t.Errorf("%s cannot run %s", other, name)
+			}
+		}
+	}
+}

@@ -9,9 +9,11 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
-// start starts the systems that take part on the bed. It returns them also with an error.
+// start starts the systems that the chosen scenarios need. It returns them even with an error, for cleanup.
 func (b *bench) start(ctx context.Context, chosen []*scenario) ([]*system, error) {
 	var systems []*system
 	for _, one := range makers {
@@ -30,6 +32,9 @@ func (b *bench) start(ctx context.Context, chosen []*scenario) ([]*system, error
 			}
 		}
 	}
+	if b.on.dedicated {
+		return systems, nil
+	}
 	for _, s := range systems {
 		if err := s.start(); err != nil {
 			return systems, err
@@ -38,7 +43,8 @@ func (b *bench) start(ctx context.Context, chosen []*scenario) ([]*system, error
 	return systems, nil
 }
 
-// bed starts all systems and runs the scenarios that want such a bed. Where there is none they are left out.
+// runTestbed runs those of the chosen scenarios that use the testbed. It skips them if this machine cannot
+// provide it.
 func (b *bench) runTestbed(ctx context.Context, on testbed, chosen []*scenario) error {
 	chosen = slices.DeleteFunc(slices.Clone(chosen), func(sc *scenario) bool { return sc.on != on })
 	if len(chosen) == 0 {
@@ -81,8 +87,7 @@ func (b *bench) runTestbed(ctx context.Context, on testbed, chosen []*scenario) 
 	return nil
 }
 
-// warmUp puts load on a system that is not counted: what is compiled while it runs is compiled then, and logs
-// are at the point where they recycle their files.
+// warmUp runs an unmeasured flood, so that the JVM has compiled its hot paths and the WAL recycles its files.
 func (b *bench) warmUp(ctx context.Context, s *system) error {
 	if b.warm == 0 {
 		return nil
@@ -94,8 +99,11 @@ func (b *bench) warmUp(ctx context.Context, s *system) error {
 	return err
 }
 
-// roundsOf is how often a scenario runs. The median of three does for one that has no goal.
+// roundsOf returns the number of rounds of sc. Three are enough for a scenario without a goal.
 func (b *bench) roundsOf(sc *scenario) int {
+	if sc.once {
+		return 1
+	}
 	most := 3
 	if !sc.long && slices.ContainsFunc(goals, func(g goal) bool { return g.scenario == sc.name }) {
 		most = b.rounds
@@ -103,8 +111,7 @@ func (b *bench) roundsOf(sc *scenario) int {
 	return min(b.rounds, most)
 }
 
-// scenario runs one on each system in turn, so often as there are rounds. One of the others that cannot do
-// it, or not in the time that there is, is left out of the rest of the scenario, and the table says so.
+// runScenario runs sc on each system in turn, in every round. A system that fails is handled by skipSystem.
 func (b *bench) runScenario(ctx context.Context, sc *scenario, running []*system) error {
 	if sc.needs != nil {
 		if err := sc.needs(ctx, b); err != nil {
@@ -131,7 +138,9 @@ func (b *bench) runScenario(ctx context.Context, sc *scenario, running []*system
 	for round := range b.roundsOf(sc) {
 		for _, s := range slices.Clone(systems) {
 			begun := time.Now()
-			got, err := withRunTimeout(ctx, func(ctx context.Context) (figures, error) { return b.runProfiled(ctx, sc, s) })
+			got, err := withRunTimeout(ctx, func(ctx context.Context) (figures, error) {
+				return b.runProfiled(ctx, sc, s)
+			})
 			if err != nil {
 				if systems, err = b.skipSystem(ctx, sc, s, err, systems, running); err != nil {
 					return err
@@ -141,7 +150,7 @@ func (b *bench) runScenario(ctx context.Context, sc *scenario, running []*system
 			runs[s.name] = append(runs[s.name], got)
 			first := sc.metrics[0]
 			fmt.Fprintf(os.Stderr, "%s %d %s: %s %s %s, in %.0f s\n", sc.name, round+1, s.name, first.figure,
-				digits(got[first.figure]), first.unit, time.Since(begun).Seconds())
+				stats.Digits(got[first.figure]), first.unit, time.Since(begun).Seconds())
 		}
 	}
 	var errs []error
@@ -153,7 +162,7 @@ func (b *bench) runScenario(ctx context.Context, sc *scenario, running []*system
 	return errors.Join(errs...)
 }
 
-// runTimeout bounds one run of a scenario, and what makes its fixture.
+// runTimeout bounds one run of a scenario, and the creation of its fixture.
 const runTimeout = 5 * time.Minute
 
 func withRunTimeout[T any](ctx context.Context, f func(context.Context) (T, error)) (T, error) {
@@ -166,8 +175,8 @@ func withRunTimeout[T any](ctx context.Context, f func(context.Context) (T, erro
 	return got, err
 }
 
-// skipSystem notes that one of the others has failed, and starts it anew for the scenarios that come. It
-// returns those that go on with this one. An error of our own, or of the floor, ends the run.
+// skipSystem records that s has failed, and recreates it for the following scenarios. It returns the systems
+// that continue with sc. A failure of Chronik or of the floor ends the whole benchmark.
 func (b *bench) skipSystem(
 	ctx context.Context, sc *scenario, s *system, err error, systems, running []*system,
 ) ([]*system, error) {
@@ -182,7 +191,7 @@ func (b *bench) skipSystem(
 	return slices.DeleteFunc(slices.Clone(systems), func(one *system) bool { return one == s }), nil
 }
 
-// recreate replaces the nodes of a system, and of those that are the same nodes, by new ones.
+// recreate replaces the nodes of s, and of the systems that share them, with new ones.
 func (b *bench) recreate(ctx context.Context, sc *scenario, s *system, running []*system) error {
 	fresh, err := b.make(ctx, makerOf(s.name))
 	if err != nil {

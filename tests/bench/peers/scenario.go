@@ -8,33 +8,37 @@ import (
 	"slices"
 )
 
-// figures are what one run gave, by name.
+// figures are the values that one run measured, by name.
 type figures map[string]float64
 
-// metric is one figure of a scenario as it is reported.
+// metric describes one figure that a scenario reports.
 type metric struct {
 	figure         string
 	unit           string
-	higherIsBetter bool               // more is better
-	limits         map[string]float64 // bounds of Chronik's figure as a multiple of others'; the short form fails beyond
+	higherIsBetter bool
+	limits         map[string]float64 // bounds on the ratio to each system, beyond which -short fails
 }
 
-// scenario is something that every system does in turn.
+// scenario is a workload that the systems run in turn.
 type scenario struct {
 	name    string
 	about   string
 	on      testbed
 	metrics []metric
-	// others are the systems that take part beside Chronik and Kafka: those that can do the same.
+	// others are the systems that run the scenario in addition to Chronik and Kafka.
 	others []string
 	// cold scenarios come before the systems have been warmed up.
 	cold bool
-	// fixture, if set, makes what all rounds use, once for each system; it returns what takes it away.
+	// fixture, if set, creates the state that all rounds use, once for each system.
 	fixture fixture
 	run     runFunc
 	// long scenarios run three times at most.
 	long bool
-	// needs, if set, says why the scenario cannot run here: it is left out then, with a word.
+	// once limits the scenario to one round.
+	once bool
+	// withoutKafka excludes Kafka.
+	withoutKafka bool
+	// needs, if set, returns an error if the scenario cannot run here. The scenario is then skipped.
 	needs func(ctx context.Context, b *bench) error
 }
 
@@ -43,24 +47,27 @@ type (
 	runFunc func(ctx context.Context, b *bench, s *system) (figures, error)
 )
 
-// cleanupFunc takes away what a fixture has made.
+// cleanupFunc removes what a fixture has created.
 type cleanupFunc func(context.Context) error
 
 func (sc *scenario) includes(s *system) bool {
-	always := []string{chronikName, beforeName, kafkaName}
-	return slices.Contains(always, s.name) || slices.Contains(sc.others, s.name)
+	if s.name == kafkaName {
+		return !sc.withoutKafka
+	}
+	return s.name == chronikName || s.name == beforeName || slices.Contains(sc.others, s.name)
 }
 
 const (
 	chronikName = "chronik"
-	beforeName  = "before" // another build of it, to see what a change has brought
+	beforeName  = "before" // a second build of Chronik
 	kafkaName   = "kafka"
 	flushName   = "kafka-flush"
+	natsName    = "nats"
 	floorName   = "floor"
 )
 
-// Beyond these the short form fails. On two cores that thirty other processes were using too, the medians of
-// five short forms were 0.38 to 1.25 times the floor's rates, and 0.67 to 2.53 times its costs.
+// -short fails beyond these ratios to the floor. They allow for a busy machine: on two cores shared with
+// thirty other processes, rates fall to about 0.4 times the floor's and costs rise to about 2.5 times.
 const (
 	minRateRatio = 0.15
 	maxCostRatio = 4
@@ -70,7 +77,7 @@ const (
 type bySystem = map[string]float64
 
 var (
-	flushAndNATS = []string{flushName, "nats", "nats-always"}
+	flushAndNATS = []string{flushName, natsName, "nats-always"}
 	everyone     = append(flushAndNATS[:len(flushAndNATS):len(flushAndNATS)], floorName)
 )
 
@@ -99,7 +106,7 @@ var latencyMetrics = []metric{
 // scenarios in the order in which they run.
 var scenarios = slices.Concat(idleScenarios(), []scenario{startScenario}, produceScenarios(),
 	readScenarios(), tlsScenarios(), paceScenarios(), shareScenarios(), officialScenarios(), clusterScenarios(),
-	slowScenarios())
+	slowScenarios(), groupCommitScenarios(), dedicatedScenarios())
 
 // base is the case that the other floods differ from in one thing.
 var base = flood{record: 1024, partitions: 6, acks: "all", compression: "none"}
@@ -108,7 +115,9 @@ var base = flood{record: 1024, partitions: 6, acks: "all", compression: "none"}
 func produceScenarios() []scenario {
 	with := func(change func(*flood)) flood { f := base; change(&f); return f }
 	of := func(name string, f flood, others ...string) scenario {
-		return scenario{name: name, about: f.String(), on: single, metrics: produceMetrics, others: others, run: f.run}
+		return scenario{
+			name: name, about: f.String(), on: single, metrics: produceMetrics, others: others, run: f.run,
+		}
 	}
 	long := of("produce-1k-long", with(func(f *flood) { f.durationFactor = longRunFactor }))
 	long.long, long.needs = true, checkSpaceForLongRun
@@ -158,7 +167,7 @@ func readScenarios() []scenario {
 	}
 }
 
-// paceScenarios are about time on one node.
+// paceScenarios measure latency on one node.
 func paceScenarios() []scenario {
 	return []scenario{
 		{
@@ -180,7 +189,7 @@ func paceScenarios() []scenario {
 	}
 }
 
-// slowScenarios show what waiting together for the disk gains where waiting costs something.
+// slowScenarios measure group commit on a disk with slow fsyncs.
 func slowScenarios() []scenario {
 	var all []scenario
 	for _, connections := range []int{64, 1000} {
@@ -200,8 +209,8 @@ func clusterScenarios() []scenario {
 	wide.partitions, wide.spread, wide.durationFactor = 1000, true, longRunFactor
 	return []scenario{
 		{
-			name: "produce-1k-rf3", about: base.String(), on: threeNodes, metrics: produceMetrics, others: flushAndNATS,
-			run: base.run,
+			name: "produce-1k-rf3", about: base.String(), on: threeNodes, metrics: produceMetrics,
+			others: flushAndNATS, run: base.run,
 		},
 		{
 			name: "produce-p1000-rf3", about: wide.String(), on: threeNodes, metrics: produceMetrics, run: wide.run,

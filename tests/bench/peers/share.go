@@ -22,7 +22,7 @@ func shareScenarios() []scenario {
 	for _, consumers := range []int{1, 10, 100} {
 		all = append(all, scenario{
 			name: fmt.Sprintf("share-%d", consumers), on: single, run: shareGroup(consumers), long: true,
-			about: fmt.Sprintf("1 KiB records through a share group of %d workers: %d MiB that wait, then "+
+			about: fmt.Sprintf("1 KiB records through a share group of %d consumers: %d MiB that wait, then "+
 				"%d a second, from due to acknowledged", consumers, shareMiB, shareRate),
 			metrics: []metric{
 				{figure: "rate", unit: "records/s", higherIsBetter: true}, {figure: "broker CPU", unit: "ms/MiB"},
@@ -64,7 +64,7 @@ func shareGroup(consumers int) runFunc {
 	}
 }
 
-// shareState shows what it gains that the state of records is in the log of their own partition.
+// shareState measures the gain from storing a share-partition's state in the partition's own log.
 func shareState(ctx context.Context, b *bench, s *system) (figures, error) {
 	return b.onTopic(ctx, s, pacePartitions, func(topic string) (figures, error) {
 		var output stats.ShareStateResult

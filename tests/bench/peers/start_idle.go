@@ -10,10 +10,10 @@ import (
 	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
-// startScenario starts a node on an empty directory, formatted where a system wants that.
+// startScenario starts a node on an empty directory. Formatting Kafka's directory is not timed.
 var startScenario = scenario{
 	name: "start", about: "start of the process on an empty directory to the first acknowledged write",
-	on: single, cold: true, others: []string{"nats", "nats-always"}, run: start,
+	on: single, cold: true, others: []string{natsName, "nats-always"}, run: start,
 	metrics: []metric{{figure: "time", unit: "ms"}},
 }
 
@@ -27,7 +27,7 @@ func start(ctx context.Context, b *bench, s *system) (figures, error) {
 }
 
 func startOne(s *system) (figures, error) {
-	// The client looks already when the broker begins, so that its own start is not counted.
+	// The client is already polling when the broker starts, so the client's own start is not timed.
 	background, err := spawn(s.client, "first", "-broker", s.seeds(), "-topic", "first")
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func idleScenarios() []scenario {
 	for _, partitions := range []int{1, 1000, maxPartitions} {
 		var others []string
 		if partitions == 1 {
-			others = []string{"nats", "nats-always"}
+			others = []string{natsName, "nats-always"}
 		}
 		all = append(all, scenario{
 			name: fmt.Sprintf("idle-%d", partitions), on: testbedFor(partitions), cold: true, others: others,
@@ -77,15 +77,18 @@ func idleFixture(partitions int) func(context.Context, *bench, *system) (cleanup
 }
 
 func idle(ctx context.Context, b *bench, s *system) (figures, error) {
+	return idleFor(ctx, s, b.duration)
+}
+
+// idleFor measures the CPU use of the nodes over a duration, and the largest RSS at its end.
+func idleFor(ctx context.Context, s *system, duration time.Duration) (figures, error) {
 	before, err := usageOf(s.nodes)
 	if err != nil {
 		return nil, err
 	}
 	begun := time.Now()
-	select {
-	case <-time.After(b.duration):
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	if err := sleep(ctx, duration); err != nil {
+		return nil, err
 	}
 	after, err := usageOf(s.nodes)
 	if err != nil {

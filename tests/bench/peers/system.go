@@ -19,18 +19,17 @@ import (
 const (
 	// waitTimeout bounds every wait for a broker that is not measured.
 	waitTimeout = 2 * time.Minute
-	// pollInterval is the pause between two looks at something that is not measured.
+	// pollInterval is the pause between two attempts of an operation that is not measured.
 	pollInterval = 20 * time.Millisecond
 )
 
-// system is one of those compared, with the nodes that run now. Two systems can be one set of nodes with
-// other settings of their topics.
+// system is a broker under test, with its nodes. Two systems can share nodes and differ in topic configs.
 type system struct {
 	name     string
 	nodes    []*process
 	addrs    []string
 	tlsAddrs []string          // the same with TLS
-	http     []string          // of Chronik's pages about itself
+	http     []string          // of Chronik's admin API and metrics
 	ca       string            // the certificate to trust; clients use TLS then
 	client   string            // the program that puts load on it
 	configs  map[string]string // of each topic
@@ -49,8 +48,8 @@ var makers = []struct {
 	{[]string{chronikName}, makeChronik},
 	{[]string{beforeName}, makeBefore},
 	{[]string{"kafka", "kafka-flush"}, makeKafka},
-	{[]string{"nats"}, func(ctx context.Context, b *bench, nodes int) ([]*system, error) {
-		return makeNATS(ctx, b, nodes, "nats", "2m")
+	{[]string{natsName}, func(ctx context.Context, b *bench, nodes int) ([]*system, error) {
+		return makeNATS(ctx, b, nodes, natsName, "2m")
 	}},
 	{[]string{"nats-always"}, func(ctx context.Context, b *bench, nodes int) ([]*system, error) {
 		return makeNATS(ctx, b, nodes, "nats-always", "always")
@@ -67,12 +66,12 @@ func makerOf(name string) maker {
 	panic("BUG: nobody makes " + name)
 }
 
-// folder makes a new one for the data and the log of a node.
+// folder creates a directory for the data and the log of a node.
 func (b *bench) folder(name string) (string, error) { return os.MkdirTemp(b.data, name+"-") }
 
 func (s *system) seeds() string { return strings.Join(s.addrs, ",") }
 
-// connectArgs returns the words that tell the load program how to connect.
+// connectArgs returns the load program's flags for connecting to s.
 func (s *system) connectArgs() []any {
 	if s.ca != "" {
 		return []any{"-broker", strings.Join(s.tlsAddrs, ","), "-ca", s.ca}
@@ -80,7 +79,7 @@ func (s *system) connectArgs() []any {
 	return []any{"-broker", s.seeds()}
 }
 
-// sameNodes says whether two systems are the same processes.
+// sameNodes reports whether s and other are the same processes.
 func (s *system) sameNodes(other *system) bool { return s.nodes[0] == other.nodes[0] }
 
 func (s *system) start() error {
@@ -105,7 +104,7 @@ func (s *system) destroy() error {
 	return errors.Join(errs...)
 }
 
-// retry asks again until there is no error.
+// retry calls f until it succeeds, for waitTimeout at most.
 func retry(ctx context.Context, what string, f func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, waitTimeout)
 	defer cancel()
@@ -148,7 +147,8 @@ const maxCreated = 5000
 func (s *system) createTopic(ctx context.Context, name string, partitions int) error {
 	if s.isNATS {
 		return retry(ctx, "create "+name, func(ctx context.Context) error {
-			return runClient(ctx, nil, s.client, "create", "-broker", s.seeds(), "-topic", name, "-replicas", s.replicas)
+			return runClient(ctx, nil, s.client, "create", "-broker", s.seeds(), "-topic", name,
+				"-replicas", s.replicas)
 		})
 	}
 	r := kmsg.NewPtrCreateTopicsRequest()
@@ -190,7 +190,7 @@ func (s *system) grow(ctx context.Context, name string, partitions int) error {
 	what := fmt.Sprintf("%s: %d partitions of %s", s.name, partitions, name)
 	return retry(ctx, what, func(ctx context.Context) error {
 		grown, err := request[*kmsg.CreatePartitionsResponse](ctx, s, r)
-		const already = 37 // it has as many: an answer was lost
+		const already = 37 // INVALID_PARTITIONS: an earlier attempt succeeded
 		if err == nil && grown.Topics[0].ErrorCode != 0 && grown.Topics[0].ErrorCode != already {
 			err = fmt.Errorf("error code %d", grown.Topics[0].ErrorCode)
 		}
@@ -231,7 +231,7 @@ func (s *system) describe(ctx context.Context, topic string) (
 	return metadata, metadata.Topics[0].Partitions, nil
 }
 
-// awaitReplicas looks until each partition of a topic has a leader and all its replicas in sync.
+// awaitReplicas waits until each partition of topic has a leader and a full ISR.
 func (s *system) awaitReplicas(ctx context.Context, topic string, partitions int) error {
 	return retry(ctx, fmt.Sprintf("%s: replicas of %s", s.name, topic), func(ctx context.Context) error {
 		_, all, err := s.describe(ctx, topic)
@@ -251,7 +251,7 @@ func (s *system) awaitReplicas(ctx context.Context, topic string, partitions int
 	})
 }
 
-// leader returns which node leads partition 0 of a topic, by its place among the nodes.
+// leader returns the index in s.nodes of the leader of partition 0 of topic.
 func (s *system) leader(ctx context.Context, topic string) (int, error) {
 	if s.isNATS {
 		return 0, nil

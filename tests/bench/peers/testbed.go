@@ -14,33 +14,38 @@ import (
 	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
-// testbed is what scenarios run on: systems that were started together, and their disk.
+// testbed is the environment of a scenario: systems that are started together, and their kind of disk.
 type testbed struct {
 	nodes int
-	// syncDelay is by how much each sync takes longer than the machine's disk does.
+	// syncDelay is added to each fsync.
 	syncDelay time.Duration
-	// memory has the files, and no disk.
+	// memory puts the files on tmpfs.
 	memory bool
-	// manyPartitions beds see ten thousand partitions, which keep Kafka busy for minutes after they are gone.
+	// manyPartitions isolates scenarios with 10,000 partitions, whose deletion keeps Kafka busy for minutes.
 	manyPartitions bool
+	// dedicated means that no shared nodes run: each scenario starts its own.
+	dedicated bool
 }
 
 var (
 	single     = testbed{nodes: 1}
 	threeNodes = testbed{nodes: 3}
-	// slowDisk syncs as slowly as those that clouds rent out.
+	// slowDisk has about the fsync latency of cloud block storage.
 	slowDisk       = testbed{nodes: 1, syncDelay: 2 * time.Millisecond}
 	inMemory       = testbed{nodes: 1, memory: true}
 	manyPartitions = testbed{nodes: 1, manyPartitions: true}
+	dedicated      = testbed{nodes: 1, dedicated: true}
+	// consumerSSD has about the fsync latency of an SSD without power-loss protection.
+	consumerSSD = testbed{nodes: 1, syncDelay: time.Millisecond}
 )
 
-// testbeds in their order.
-var testbeds = []testbed{single, threeNodes, slowDisk, inMemory, manyPartitions}
+// testbeds lists the testbeds in the order in which they run.
+var testbeds = []testbed{single, threeNodes, slowDisk, consumerSSD, inMemory, manyPartitions, dedicated}
 
-// maxPartitions is how many partitions make a bed a crowded one.
+// maxPartitions is the partition count of the largest scenarios.
 const maxPartitions = 10_000
 
-// testbedFor is the bed of one node for so many partitions.
+// testbedFor returns the single-node testbed for a partition count.
 func testbedFor(partitions int) testbed {
 	if partitions >= maxPartitions {
 		return manyPartitions
@@ -48,7 +53,7 @@ func testbedFor(partitions int) testbed {
 	return single
 }
 
-// setUp goes to a bed and returns how to leave it, or says why this machine has no such bed.
+// setUp makes on the current testbed. It fails if this machine cannot provide it.
 func (b *bench) setUp(on testbed) (cleanUp func(), err error) {
 	b.on, b.data, cleanUp = on, b.dir, func() {}
 	switch {
@@ -73,11 +78,11 @@ const (
 	maxBytesPerSecond = 600 * mib
 )
 
-// checkFreeSpace says whether there is less of it than a scenario needs.
+// checkFreeSpace returns an error if dir has fewer than bytes free.
 func checkFreeSpace(dir string, bytes int64) error {
 	var stat unix.Statfs_t
 	if err := unix.Statfs(dir, &stat); err != nil {
-		return fmt.Errorf("room in %s: %w", dir, err)
+		return fmt.Errorf("free space in %s: %w", dir, err)
 	}
 	if free := int64(stat.Bavail) * stat.Bsize; free < bytes {
 		return fmt.Errorf("there are %d MiB free in %s, and it needs %d", free/mib, dir, bytes/mib)
@@ -85,12 +90,12 @@ func checkFreeSpace(dir string, bytes int64) error {
 	return nil
 }
 
-// checkSpaceForLongRun says whether the disk is too small for what a long flood leaves on it.
+// checkSpaceForLongRun returns an error if the disk cannot hold a long flood.
 func checkSpaceForLongRun(_ context.Context, b *bench) error {
 	return checkFreeSpace(b.data, int64(longRunFactor*b.duration.Seconds()*maxBytesPerSecond))
 }
 
-// checkSyncDelay says why syncs cannot be slowed down here; nil if they can.
+// checkSyncDelay returns an error if this kernel does not let the harness delay fsyncs.
 func (b *bench) checkSyncDelay() error {
 	command := exec.Command(b.programs.load)
 	if err := stats.Start(command, slowDisk.syncDelay); err != nil {
@@ -100,7 +105,7 @@ func (b *bench) checkSyncDelay() error {
 	return nil
 }
 
-// make prepares the nodes of a system for the bed.
+// make prepares the nodes of a system for the current testbed.
 func (b *bench) make(ctx context.Context, of maker) ([]*system, error) {
 	made, err := of(ctx, b, b.on.nodes)
 	for _, s := range made {

@@ -18,6 +18,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	stats "github.com/chronik-go/chronik/tests/bench"
 )
 
 // tlsScenarios are the base cases on encrypted listeners.
@@ -39,15 +41,15 @@ func tlsScenarios() []scenario {
 	}
 }
 
-// A system is ripe when a run costs more than warmRatio of what the one before did, or after maxWarmUpRuns of them.
+// A system is warm when a run costs more than warmRatio times the previous run, or after maxWarmUpRuns.
 const (
 	warmRatio     = 0.9
 	maxWarmUpRuns = 8
 )
 
-// warmedUp makes a fixture, if there is one, and then has a system do the same runs as later, until they get no
-// cheaper. Java compiles its ciphers while they are in use: a byte of Kafka's first run cost four to eight
-// times as much as later ones, and a median of three rounds told more about the compiler than about Kafka.
+// warmedUp returns a fixture that calls first, if set, and then repeats the run until its cost stops falling.
+// The JVM compiles its ciphers during use, so Kafka's first run costs four to eight times as much as later
+// ones.
 func warmedUp(first fixture, same runFunc) fixture {
 	return func(ctx context.Context, b *bench, s *system) (cleanUp cleanupFunc, err error) {
 		if first != nil {
@@ -62,7 +64,7 @@ func warmedUp(first fixture, same runFunc) fixture {
 				return nil, err
 			}
 			cost := got["broker CPU"]
-			fmt.Fprintf(os.Stderr, "%s gets warm over TLS: %s ms/MiB\n", s.name, digits(cost))
+			fmt.Fprintf(os.Stderr, "%s gets warm over TLS: %s ms/MiB\n", s.name, stats.Digits(cost))
 			if cost > warmRatio*before {
 				break
 			}
@@ -81,7 +83,7 @@ func overTLS(plain runFunc) runFunc {
 	}
 }
 
-// certificate makes one for loopback that is its own authority, and returns the file that has it and its key.
+// certificate creates a self-signed certificate for loopback, and returns the PEM file with it and its key.
 func certificate(dir string) (string, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
