@@ -29,6 +29,9 @@ const heapShare = 0.6
 // grow again every second, and each page that is returned to the system comes back with a page fault that
 // costs more than receiving its bytes. A larger GC percentage would help producers as well, but would also
 // multiply the memory of a node with many partitions.
+//
+// Allowing only 32 MiB of garbage beyond the heap that holds pointers would save a loaded cluster a third of
+// its memory, but costs about 5 % in both throughput and CPU time.
 const (
 	ballastBytes = 64 << 20
 	ballastShare = 8 // of the limit

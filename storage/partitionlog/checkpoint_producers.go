@@ -37,6 +37,9 @@ import (
 //
 // Kafka keeps the last batch only and so forgets the other four with every restart. With the appendix a
 // restarted replica answers duplicates as before.
+//
+// Storing small producer tables in the WAL instead would save a checkpoint two fsyncs, but a node could then
+// not be downgraded to a version that expects this file.
 const (
 	snapshotVersion         = 1
 	snapshotHeaderSize      = 10

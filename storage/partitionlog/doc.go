@@ -118,10 +118,9 @@
 //	view     | what readers see, to the high watermark |
 //	segment  | appended .............................. | gap | direct | direct | gap | direct | left over
 //
-// Segments would be simpler if they held only committed batches, but then each record would be written twice;
-// tests/bench/README.md has the cost. The benefits of that simple rule are kept: reads need no coordination,
-// nothing that was ever visible is truncated or overwritten, and closed segments contain exactly the
-// committed batches.
+// Segments would be simpler if they held only committed batches, but then each record would be written twice,
+// as small batches are. The benefits of that simple rule are kept: reads need no coordination, nothing that
+// was ever visible is truncated or overwritten, and closed segments contain exactly the committed batches.
 //
 // A gap is reserved for batches that the WAL stores inline; they are written when they are appended. The
 // consequences:

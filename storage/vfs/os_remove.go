@@ -19,6 +19,9 @@ const (
 // a file in the call that drops the last reference to it, so Remover keeps a large file open while it unlinks
 // the name, and closes it on another goroutine. If the process ends first, the kernel closes the file; after
 // a power loss it is freed when the disk is mounted. The zero value is ready for use.
+//
+// On ext4 mounted with discard, freeing a segment can still stall all fsyncs of the disk for about 40 ms.
+// Truncating the file in steps does not help, because a small discard often takes as long.
 type Remover struct {
 	freeing atomic.Int32
 	busy    sync.RWMutex // read-locked once for each file that is being freed
