@@ -147,6 +147,16 @@
 // start, a command or a segment roll they are not, and batches are stored inline until the owner has caught
 // up.
 //
+// # Rejected ways to write segments
+//
+// Each of these saves CPU time in a produce benchmark, at a price:
+//
+//   - Preallocating segments with fallocate saves about 7 % with 100 partitions. An idle partition would keep
+//     disk space that no file size shows.
+//   - Buffering committed batches up to 64 KiB saves about 30 % with 1,000 partitions. It takes 1.7 times the
+//     memory, and every consumer at the log end would force the write anyway.
+//   - O_DIRECT saves about 0.15 ms per MiB. Consumers would read from the disk instead of the page cache.
+//
 // # Tiered storage and remote fetch
 //
 // The older part of a log may be in a bucket (KIP-405). A table lists the remote segments (remote_table.go).
