@@ -17,7 +17,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// Options say what the listener serves and where. Any goroutine may call the functions.
+// Options configures the HTTP listener. Its functions must be safe for concurrent use.
 type Options struct {
 	Address  string      // HOST:PORT; port 0 takes a free one
 	TLS      *tls.Config // nil: plain HTTP
@@ -37,24 +37,24 @@ type Options struct {
 	Cluster func() ClusterStatus // nil: nothing is known of other nodes
 	Clients func() []Client      // open connections; nil: they are not shown
 	Recent  func() []byte        // the last lines of the log; nil: they are not shown
-	// Change carries out an AddNode, a RemoveNode or a Rebalance, on whichever node does that, and returns
-	// when it is done. The error is ErrUnderWay if the change goes on, or says why it is not possible. The
-	// same change may be requested again. Nil: changes are not served.
+	// Change performs an AddNode, RemoveNode, Rebalance, AddReplicas or Bootstrap, on whichever node is
+	// responsible. It returns ErrUnderWay if the change continues in the background, or the reason why it is
+	// not possible. The same change may be requested again. If Change is nil, its routes are not served.
 	Change func(ctx context.Context, change any) error
-	// Job begins a Backup, a ListBackups or a Restore, or looks for a JobNumber, and does not wait for the job.
-	// The error says why there is none, or why it has failed. Nil: there are no such calls.
+	// Job starts a job such as a Backup or a Restore, or looks up a JobNumber, and does not wait for the job.
+	// The error says why there is no job, or why it has failed. If Job is nil, its routes are not served.
 	Job func(ctx context.Context, request any) (Job, error)
-	// Note is told who has asked for a change and what became of it. Nil: nobody is told.
+	// Note records the caller and the outcome of a change in the audit log. It may be nil.
 	Note func(by Asker, change any, err error)
-	// Link returns the link to another node, whose pages are shown too; nil: there are no others.
+	// Link returns the peer link over which requests are relayed to a node. It is nil if there are no peers.
 	Link func(node int32) kit.Address
-	// Pages answers browsers: every path that has no route. Nil: there are no pages.
+	// Pages is the console, which serves every path that has no route. It may be nil.
 	Pages http.Handler
 	// Tree returns the live actors and the time; nil: they are not shown.
 	Tree func() ([]kit.Node, time.Time)
-	// Faults are armed and listed by calls; nil: there are no such calls.
+	// Faults is the fault injector behind /admin/faults. If it is nil, those routes are not served.
 	Faults *kit.Faults
-	// Clock is set wrong by calls; nil: there is no such call.
+	// Clock is the clock that /admin/clock shifts. If it is nil, that route is not served.
 	Clock *kit.SetClock
 	// Listen opens the address; nil: TCP.
 	Listen func(ctx context.Context, network, address string) (net.Listener, error)
@@ -62,21 +62,21 @@ type Options struct {
 	Log    zerolog.Logger
 }
 
-// Spec returns how to make the admin actor.
+// Spec returns the specification for spawning the admin actor.
 func Spec(options Options) kit.Spec {
 	return kit.Spec{New: func() kit.Actor { return newServer(options) }, Log: &options.Log}
 }
 
 // server is the actor.
 type server struct {
-	options  Options
-	handler  http.Handler  // of the route table, without the console
-	listener net.Listener  // nil while nothing is open; kept from the first moment on: no failure leaks it
-	http     *http.Server  // nil until it serves
-	opening  int           // counts openings, so that the end of an earlier one is told apart
-	asked    chan struct{} // has a place for each page that another node waits for
-	relaying chan struct{} // has a place for each of them that is being made
-	restarts kit.Restarts
+	options    Options
+	handler    http.Handler  // of the route table, without the console
+	listener   net.Listener  // nil while nothing is open; kept from the first moment on: no failure leaks it
+	http       *http.Server  // nil until it serves
+	generation int           // numbers the listeners, so that the end of an earlier one is ignored
+	queued     chan struct{} // semaphore for the relayed requests that are queued or running
+	relaying   chan struct{} // semaphore for the relayed requests that are running
+	restarts   kit.Restarts
 }
 
 func newServer(options Options) *server {
@@ -86,7 +86,7 @@ func newServer(options Options) *server {
 	return &server{
 		options: options,
 		handler: newHandler(options),
-		asked:   make(chan struct{}, mostAsked), relaying: make(chan struct{}, mostRelayed),
+		queued:  make(chan struct{}, maxQueuedRelays), relaying: make(chan struct{}, maxRunningRelays),
 		restarts: kit.Restarts{Limit: 5, Within: time.Minute, Min: 50 * time.Millisecond, Max: 5 * time.Second},
 	}
 }
@@ -107,8 +107,8 @@ func (s *server) Receive(c *kit.Context) {
 	}
 }
 
-// open listens and leaves the accepting to a goroutine of its own. An address that cannot be listened on
-// is no passing thing: the owner hears of it and nothing is tried again.
+// open binds the address and starts the server goroutine. A failure to bind is taken as permanent: the owner
+// gets Failed, and there is no retry.
 func (s *server) open(c *kit.Context) {
 	listener, err := s.options.Listen(context.Background(), "tcp", s.options.Address)
 	if err != nil {
@@ -116,18 +116,18 @@ func (s *server) open(c *kit.Context) {
 		return
 	}
 	s.listener = listener
-	s.opening++
+	s.generation++
 	s.http = newHTTPServer(withPages(s.handler, s.options.Access.requireTLS(s.options.Pages)), c.Log())
 	base := context.WithValue(context.Background(), bindHostKey{}, s.options.BindHost)
 	s.http.BaseContext = func(net.Listener) context.Context { return base }
-	door := bound(listener)
-	s.http.ConnState = door.note
-	go serve(s.http, encrypted(door, s.options.TLS), c.Self(), s.opening)
+	limited := bound(listener)
+	s.http.ConnState = limited.trackState
+	go serve(s.http, encrypted(limited, s.options.TLS), c.Self(), s.generation)
 	s.options.Owner.Tell(Opened{Addr: listener.Addr()})
 }
 
 func (s *server) onServed(c *kit.Context, m served) {
-	if m.opening != s.opening || errors.Is(m.err, http.ErrServerClosed) {
+	if m.generation != s.generation || errors.Is(m.err, http.ErrServerClosed) {
 		return
 	}
 	s.close(c)

@@ -119,7 +119,7 @@ func TestAFullDiskKeepsNoConsumersOut(t *testing.T) {
 }
 
 // TestTheNextNodeWaitsForMissedRecords: a node that has just started is not ready, for those who ask so, before its
-// copies have what they missed. After that they may lag as they like.
+// replicas have what they missed. After that they may lag as they like.
 func TestTheNextNodeWaitsForMissedRecords(t *testing.T) {
 	behind := PartitionStatus{Leader: 1, Replicas: []int32{1, 7}, InSync: []int32{1}}
 	others := PartitionStatus{Leader: 7, Replicas: []int32{1, 7}, InSync: []int32{7}}
@@ -139,7 +139,7 @@ func TestTheNextNodeWaitsForMissedRecords(t *testing.T) {
 		want      int
 	}{
 		{"its leader may not be known yet", 1, []PartitionStatus{offline}, http.StatusServiceUnavailable},
-		{"a copy is behind", 100, []PartitionStatus{others, behind}, http.StatusServiceUnavailable},
+		{"a replica is behind", 100, []PartitionStatus{others, behind}, http.StatusServiceUnavailable},
 		{"another node is behind, and nobody can tell of the rest", 100, []PartitionStatus{others, offline}, http.StatusOK},
 		{"it has caught up once", 200, []PartitionStatus{behind}, http.StatusOK},
 	} {
@@ -274,10 +274,10 @@ func TestAServerThatEndsIsOpenedAgain(t *testing.T) {
 	o := options()
 	o.Owner = owner.Address
 	admin := system.Spawn("admin", Spec(o))
-	for opening := 1; opening <= 6; opening++ {
+	for generation := 1; generation <= 6; generation++ {
 		kittest.Expect[Opened](t, owner, patience)
-		admin.Tell(served{opening: opening - 1, err: io.ErrUnexpectedEOF}) // of an earlier opening: no matter
-		admin.Tell(served{opening: opening, err: io.ErrUnexpectedEOF})
+		admin.Tell(served{generation: generation - 1, err: io.ErrUnexpectedEOF}) // of an earlier opening: no matter
+		admin.Tell(served{generation: generation, err: io.ErrUnexpectedEOF})
 	}
 	if failed := kittest.Expect[Failed](t, owner, patience); !errors.Is(failed.Err, io.ErrUnexpectedEOF) {
 		t.Errorf("got %v", failed.Err)
@@ -291,10 +291,10 @@ func TestQuietConnectionsKeepNobodyOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	door := bound(inner)
-	server := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), ConnState: door.note}
+	limited := bound(inner)
+	server := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), ConnState: limited.trackState}
 	done := make(chan error, 1)
-	go func() { done <- server.Serve(door) }()
+	go func() { done <- server.Serve(limited) }()
 	defer func() { _ = server.Close(); <-done }()
 	ask := func() net.Conn {
 		client, err := net.Dial("tcp", inner.Addr().String())
@@ -311,7 +311,7 @@ func TestQuietConnectionsKeepNobodyOut(t *testing.T) {
 		}
 		return client
 	}
-	for range 2 * connections {
+	for range 2 * maxConnections {
 		ask()
 		silent, err := net.Dial("tcp", inner.Addr().String())
 		if err != nil {
@@ -329,7 +329,7 @@ func TestConnectionsAreBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 		b := bound(inner)
-		for range connections {
+		for range maxConnections {
 			b.slots <- struct{}{}
 		}
 		accepted := make(chan error, 1)

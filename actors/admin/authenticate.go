@@ -56,7 +56,7 @@ const (
 type caller struct {
 	request.Client
 	source source
-	// trusted exempts the caller from ACLs: it has the API key, is local, or is about to found the cluster.
+	// trusted exempts the caller from ACLs: it has the API key, is local, or is bootstrapping the cluster.
 	trusted bool
 	// optional keeps a refusal out of the audit log; see Optional.
 	optional bool
@@ -76,7 +76,7 @@ type Asker struct {
 	User string // such as "User:ann"; empty for the API key and for local callers
 }
 
-func askerOf(r *http.Request) Asker {
+func auditCaller(r *http.Request) Asker {
 	who := callerOf(r)
 	return Asker{Host: who.Host, User: who.Principal}
 }
@@ -136,13 +136,13 @@ func (a *Access) logIn(r *http.Request, who caller, bootstrap bool) (caller, *re
 	if mechanism == "" {
 		return who, failedLogin("HTTP", "the header Authorization is neither valid Basic nor Bearer", "")
 	}
-	book := a.Logins
+	authenticator := a.Logins
 	if mechanism == login.Plain && !a.hasMetadata() {
-		if book = a.FirstUser; book == nil || !bootstrap {
+		if authenticator = a.FirstUser; authenticator == nil || !bootstrap {
 			return who, noMetadata
 		}
 	}
-	exchange, err := book.Begin(mechanism)
+	exchange, err := authenticator.Begin(mechanism)
 	if err != nil {
 		return who, failedLogin(mechanism, "this node does not accept "+mechanism+" logins", "")
 	}
@@ -155,7 +155,7 @@ func (a *Access) logIn(r *http.Request, who caller, bootstrap bool) (caller, *re
 	exchange.From, _ = netip.ParseAddr(who.Host)
 	_, identity, _ := exchange.Step(r.Context(), []byte(message)) // Refusal has the error, also of a token
 	if identity != nil {
-		who.Principal, who.Groups, who.trusted = identity.Principal, identity.Groups, book == a.FirstUser
+		who.Principal, who.Groups, who.trusted = identity.Principal, identity.Groups, authenticator == a.FirstUser
 		return who, nil
 	}
 	failure := exchange.Refusal()
@@ -189,7 +189,7 @@ func (a *Access) hasMetadata() bool { return a.Env.Image().ClusterID() != "" }
 
 // maxPendingLogins bounds the requests of one host in the login queue; further ones get 503. Each holds a
 // connection, so a host that guesses passwords could otherwise lock out the probes.
-const maxPendingLogins = connections / 4
+const maxPendingLogins = maxConnections / 4
 
 const tooManyLogins = "the login cannot be checked at the moment; try again"
 

@@ -17,7 +17,7 @@ import (
 type refusal struct {
 	status    int
 	answer    string // for the caller; it never reveals whether a user exists
-	reason    string // for the audit log, if that may know more than the answer
+	reason    string // for the audit log, if that may know more than the response
 	mechanism string // of the login that has failed; empty if none has
 }
 
@@ -37,7 +37,7 @@ var (
 	}
 	noMetadata = &refusal{
 		status: http.StatusServiceUnavailable,
-		answer: "the node knows no users and ACLs yet; use admin.api_key, or, for the status and the founding " +
+		answer: "the node knows no users and ACLs yet; use admin.api_key, or, for the status and the bootstrap " +
 			"of a new cluster, access.first_user",
 	}
 	staleMetadata = &refusal{

@@ -42,40 +42,40 @@ type Restore struct {
 	Until  time.Time `json:"until,omitzero"` // leave out later records of Topics
 }
 
-// JobNumber asks how far a job is.
+// JobNumber requests the progress of the job with this id.
 type JobNumber uint64
 
-// Job is the answer to the requests above, which may take longer than a call can wait. While it is under
-// way, GET /admin/jobs/<id> at the same node tells more.
+// Job is the response to a backup or restore request, which may run longer than an HTTP request can wait.
+// While the job runs, GET /admin/jobs/<id> on the same node reports its progress.
 type Job struct {
 	Changed        // Message says what the job does at the moment, or why it has failed
 	ID      string `json:"id,omitempty"`
-	Done    int    `json:"done,omitempty"` // of so many things in what it does at the moment
+	Done    int    `json:"done,omitempty"` // progress of the current phase, out of Total
 	Total   int    `json:"total,omitempty"`
 	Result  any    `json:"result,omitempty"` // see actors/backup/jobs
 }
 
 func writeBackup(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		o.Note(askerOf(r), Backup{}, o.answerJob(w, r, Backup{}))
+		o.Note(auditCaller(r), Backup{}, o.respondWithJob(w, r, Backup{}))
 	}
 }
 
 func listBackups(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		_ = o.answerJob(w, r, ListBackups{}) // the answer has the error
+		_ = o.respondWithJob(w, r, ListBackups{}) // the response has the error
 	}
 }
 
 func verifyBackup(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		_ = o.answerJob(w, r, VerifyBackup{Backup: r.URL.Query().Get("backup")}) // the answer has the error
+		_ = o.respondWithJob(w, r, VerifyBackup{Backup: r.URL.Query().Get("backup")}) // the response has the error
 	}
 }
 
 func listOrphans(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		_ = o.answerJob(w, r, ListOrphans{}) // the answer has the error
+		_ = o.respondWithJob(w, r, ListOrphans{}) // the response has the error
 	}
 }
 
@@ -87,14 +87,14 @@ func removeOrphans(o Options) http.HandlerFunc {
 		case request.Digest == "":
 			writeJSON(w, http.StatusBadRequest, Changed{Message: "digest: is missing"})
 		default:
-			o.Note(askerOf(r), request, o.answerJob(w, r, request))
+			o.Note(auditCaller(r), request, o.respondWithJob(w, r, request))
 		}
 	}
 }
 
-// mistake returns what is wrong with a request for the route of single topics, or for that of the cluster.
+// validate returns what is wrong with a request for the route of single topics, or for that of the cluster.
 // The routes differ so that an older node, which knows no Topics, never restores the cluster in their place.
-func (r *Restore) mistake(topics bool) string {
+func (r *Restore) validate(topics bool) string {
 	switch {
 	case topics && len(r.Topics) == 0:
 		return "topics: is missing"
@@ -113,12 +113,12 @@ func restore(o Options) http.HandlerFunc {
 		if !read(w, r, &request) {
 			return
 		}
-		if mistake := request.mistake(strings.HasSuffix(r.Pattern, "/topics")); mistake != "" {
-			writeJSON(w, http.StatusBadRequest, Changed{Message: mistake})
+		if problem := request.validate(strings.HasSuffix(r.Pattern, "/topics")); problem != "" {
+			writeJSON(w, http.StatusBadRequest, Changed{Message: problem})
 			return
 		}
-		if err := o.answerJob(w, r, request); !request.DryRun {
-			o.Note(askerOf(r), request, err)
+		if err := o.respondWithJob(w, r, request); !request.DryRun {
+			o.Note(auditCaller(r), request, err)
 		}
 	}
 }
@@ -130,14 +130,14 @@ func describeJob(o Options) http.HandlerFunc {
 			writeJSON(w, http.StatusBadRequest, Changed{Message: "that is not the id of a job"})
 			return
 		}
-		_ = o.answerJob(w, r, JobNumber(number)) // the answer has the error
+		_ = o.respondWithJob(w, r, JobNumber(number)) // the response has the error
 	}
 }
 
-// answerJob passes a request on and says how far its job is. It returns why there is none, or why it has
-// failed.
-func (o *Options) answerJob(w http.ResponseWriter, r *http.Request, request any) error {
-	ctx, cancel := context.WithTimeout(r.Context(), changeTime)
+// respondWithJob passes a request to Options.Job, writes the job's state as the response, and returns the
+// error of Options.Job.
+func (o *Options) respondWithJob(w http.ResponseWriter, r *http.Request, request any) error {
+	ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
 	defer cancel()
 	job, err := o.Job(ctx, request)
 	switch job.Success = true; {

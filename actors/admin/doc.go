@@ -5,14 +5,14 @@
 //	children  none
 //	owns      the HTTP listener and its server goroutine
 //	on panic  stopped and rebuilt by the broker with growing back-off; clients of Kafka notice nothing
-//	loses     HTTP requests under way
+//	loses     HTTP requests in flight
 //	mailbox   one by one
 //	blocks    no; requests are answered on the server's own goroutines from immutable values and counters,
 //	          and only logins and changes wait there, for 20 s at most
 //	receives  link.Incoming, served, reopen (private)
 //	sends     Opened or Failed to Options.Owner; link.Call, link.Answer
 //
-// # What is served
+// # Routes
 //
 // routes.go has the table of all routes, each with its permission; docs/admin-api.md shows it. With the
 // parameter node, a GET or a change that the table marks is relayed: GET /admin/tree?node=3 goes over the
@@ -24,15 +24,15 @@
 //	POST /admin/rebalance     spreads replicas and leaders evenly
 //	POST /admin/raise-copies  adds replicas to partitions that have fewer than replication_factor
 //	POST /admin/clients/kill  {"user": "ann"} closes connections, and answers with them; see KillClients
-//	POST /admin/found         {"without": [3]} founds a new cluster although some of its nodes are missing
+//	POST /admin/found         {"without": [3]} bootstraps a new cluster although some of its nodes are missing
 //
-// Backups and restores are jobs of the node that is asked. The answer is a Job: 202 with its id while it
-// runs, then 200 with its result, or 409.
+// Backups and restores are jobs of the node that receives the request. The response is a Job: 202 with its id
+// while it runs, then 200 with its result, or 409.
 //
 //	POST /admin/backup        writes a backup to the bucket
 //	GET /admin/backups        reads and lists the backups
 //	POST /admin/restore       {"from": "s3://bucket/prefix", "backup": "1-00000042", "dry_run": true}
-//	GET /admin/jobs/<id>      how far one of these is
+//	GET /admin/jobs/<id>      the progress of a job
 //
 // Paths without a route are left to Options.Pages, the console, which has its own logins. At / browsers get
 // that, and programs a list of the routes.
@@ -47,11 +47,11 @@
 //	DELETE /admin/faults      disarms all and ends their stalls
 //	POST /admin/clock         {"jump_ms": 5400000} sets the clock of all actors forward, a negative one back
 //
-// Any node of the cluster accepts these calls. The answer is {"success": true, "message": "..."}, with status
-// 200 when it is done, 202 when it is still going on, 400 for a malformed request, 409 when it is not
+// Any node of the cluster accepts these requests. The response is {"success": true, "message": "..."}, with
+// status 200 when it is done, 202 when it is still going on, 400 for a malformed request, 409 when it is not
 // possible (the message says why), and 504 when there was no answer in time.
 //
-// # Who may call
+// # Authentication and authorization
 //
 //	a request from   is authenticated by                       and authorized by
 //	the listener     API key, password, token or certificate   the table and the ACLs
@@ -63,6 +63,7 @@
 //
 // # What it does not do
 //
-// It knows no Kafka protocol and asks no actor but the links to other nodes: what it shows and changes comes
-// from functions that any goroutine may call. Imported by actors/broker and cmd.
+// The package does not speak the Kafka protocol and sends requests to no actor but the peer links. Its data
+// and its changes come from the functions in Options. The broker, the console, the admin client (the packages
+// below client) and the command line import it. This package is not part of the supported API.
 package admin

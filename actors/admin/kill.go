@@ -69,10 +69,10 @@ func killClients(o Options) http.HandlerFunc {
 			writeJSON(w, http.StatusBadRequest, Changed{Message: err.Error()})
 			return
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), changeTime)
+		ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
 		defer cancel()
 		closed, err := o.Kill(ctx, selection)
-		o.Note(askerOf(r), selection, err)
+		o.Note(auditCaller(r), selection, err)
 		if err != nil {
 			writeJSON(w, http.StatusGatewayTimeout, Changed{Message: err.Error()})
 			return

@@ -7,17 +7,17 @@ import (
 	"syscall"
 )
 
-// Opened says that HTTP is served.
+// Opened tells the owner that the HTTP listener accepts connections at Addr.
 type Opened struct{ Addr net.Addr }
 
-// Failed says that HTTP is not served any more, or never was, and that admin has given up. The node can do
-// without; at the start it is better refused.
+// Failed tells the owner that the listener could not be opened, or has failed too often, and that the actor
+// has given up. A running node can do without the listener; a starting node should refuse to start.
 type Failed struct{ Err error }
 
-// served says that the server goroutine of one opening has ended.
+// served reports that the server goroutine of one generation of the listener has ended.
 type served struct {
-	opening int
-	err     error
+	generation int
+	err        error
 }
 
 // reopen is due after a back-off.

@@ -11,13 +11,13 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// mostScrapes is how many pages of metrics of each sort are made at a time; further scrapers get 503.
-const mostScrapes = 4
+// maxScrapes limits the concurrent scrapes of each metrics handler. Further scrapers get 503.
+const maxScrapes = 4
 
 // nodeMetrics serves the metrics of the node. Its series of topics need the same permission as kafkaMetrics:
 // a scraper without a login gets all the others. Credentials that fail are refused, so that it shows.
 func nodeMetrics(options Options) http.HandlerFunc {
-	limits := promhttp.HandlerOpts{MaxRequestsInFlight: mostScrapes}
+	limits := promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}
 	all := promhttp.HandlerFor(options.Gatherer, limits)
 	anonymous := promhttp.HandlerFor(withoutTopics(options.Gatherer), limits)
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -57,11 +57,11 @@ func kafkaMetrics(options Options) http.HandlerFunc {
 	if err != nil {
 		panic("BUG: got options that gzhttp refuses: " + err.Error())
 	}
-	places := make(chan struct{}, mostScrapes)
+	slots := make(chan struct{}, maxScrapes)
 	return compressed(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
-		case places <- struct{}{}:
-			defer func() { <-places }()
+		case slots <- struct{}{}:
+			defer func() { <-slots }()
 		default:
 			http.Error(w, "too many scrapes at a time; try again later", http.StatusServiceUnavailable)
 			return

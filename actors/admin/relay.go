@@ -16,21 +16,20 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// Each node passes questions on: GET /admin/clients?node=3 shows what node 3 has at /admin/clients, whose own
-// listener may be open to its machine only. Question and answer are HTTP/1.1 and go over the link between the
-// nodes.
+// Every node relays requests: GET /admin/clients?node=3 returns /admin/clients of node 3, whose own listener
+// may be reachable only from its machine. Request and response travel as HTTP/1.1 over the peer link.
 
 const (
-	// nodeParameter names the node whose page is wanted.
+	// nodeParameter names the node that is to serve a request.
 	nodeParameter = "node"
-	// NodeHeader says which node an answer is from, if the call has named one. A version that does not know the
+	// NodeHeader says which node a response is from, if the call has named one. A version that does not know the
 	// parameter answers for itself, without the header.
 	NodeHeader = "X-Chronik-Node"
 
-	relayTime   = 25 * time.Second // below replyTime, so that a silent node can be told
-	mostRelayed = 4                // pages for other nodes that are made at the same time
-	mostAsked   = 64               // those included that wait for their turn
-	pageBytes   = 32 << 20         // a larger page is not passed on
+	relayTimeout     = 25 * time.Second // below writeTimeout, so that the timeout can still be reported
+	maxRunningRelays = 4                // requests of other nodes that are served concurrently
+	maxQueuedRelays  = 64               // such requests, running or waiting
+	maxRelayedBytes  = 32 << 20         // a larger response is refused
 )
 
 // These headers name the caller of a relayed request, for the audit log. They are read only from peer links.
@@ -52,12 +51,12 @@ func (o *Options) relay(w http.ResponseWriter, r *http.Request, local http.Handl
 		local(w, r)
 		return
 	}
-	question, err := relayedRequest(w, r)
+	request, err := relayedRequest(w, r)
 	if err != nil {
 		http.Error(w, "cannot relay the request: "+err.Error(), http.StatusBadRequest)
 		return
 	}
-	answer, err := o.askNode(r.Context(), int32(id), question)
+	answer, err := o.callPeer(r.Context(), int32(id), request)
 	if err != nil {
 		text := fmt.Sprintf("node %d does not answer: %v", id, err)
 		if strings.Contains(err.Error(), refusedByOldNode) {
@@ -109,18 +108,18 @@ func relayedCaller(r *http.Request) caller {
 	return who
 }
 
-// askNode sends a request over the link to another node.
-func (o *Options) askNode(ctx context.Context, node int32, question *http.Request) (*http.Response, error) {
+// callPeer sends a request over the link to another node.
+func (o *Options) callPeer(ctx context.Context, node int32, request *http.Request) (*http.Response, error) {
 	if o.Link == nil {
 		return nil, fmt.Errorf("this node knows no others")
 	}
 	var body bytes.Buffer
-	if err := question.Write(&body); err != nil {
+	if err := request.Write(&body); err != nil {
 		return nil, err
 	}
 	answers := make(chan link.Returned, 1)
 	o.Link(node).Tell(link.Call{
-		Node: node, Service: link.ServicePages, Body: body.Bytes(), Timeout: relayTime,
+		Node: node, Service: link.ServicePages, Body: body.Bytes(), Timeout: relayTimeout,
 		ReplyTo: kit.AddressFor("page", func(m any) { answers <- m.(link.Returned) }),
 	})
 	select {
@@ -128,39 +127,40 @@ func (o *Options) askNode(ctx context.Context, node int32, question *http.Reques
 		if m.Err != nil {
 			return nil, m.Err
 		}
-		return http.ReadResponse(bufio.NewReader(bytes.NewReader(m.Body)), question)
+		return http.ReadResponse(bufio.NewReader(bytes.NewReader(m.Body)), request)
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
-// onIncoming has a page made for another node.
+// onIncoming serves a request that another node has relayed, or refuses it if the queue is full.
 func (s *server) onIncoming(m link.Incoming) {
 	select {
-	case s.asked <- struct{}{}:
-		go s.show(m)
+	case s.queued <- struct{}{}:
+		go s.serveRelayed(m)
 	default:
 		m.Refuse(link.ErrBusy)
 	}
 }
 
-// page is an answer that goes to another node.
-type page struct {
+// bufferedResponse is an http.ResponseWriter that collects a response for another node or for the console.
+type bufferedResponse struct {
 	header http.Header
 	status int
 	body   bytes.Buffer
 	cut    bool // it was too large
 }
 
-func (p *page) Header() http.Header    { return p.header }
-func (p *page) WriteHeader(status int) { p.status = status }
+func (p *bufferedResponse) Header() http.Header    { return p.header }
+func (p *bufferedResponse) WriteHeader(status int) { p.status = status }
 
-func (p *page) Write(more []byte) (int, error) {
-	if p.body.Len()+len(more) > pageBytes {
+func (p *bufferedResponse) Write(more []byte) (int, error) {
+	if p.body.Len()+len(more) > maxRelayedBytes {
 		p.cut = true
-		return 0, errLargePage
+		return 0, errResponseTooLarge
 	}
 	return p.body.Write(more)
 }
 
-var errLargePage = fmt.Errorf("the page has more than %d MiB: ask the node itself", pageBytes>>20)
+var errResponseTooLarge = fmt.Errorf("the page has more than %d MiB: ask the node itself",
+	maxRelayedBytes>>20)

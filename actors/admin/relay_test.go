@@ -67,7 +67,7 @@ func TestPagesOfOtherNodesAreShown(t *testing.T) {
 		}
 		from := w.Header().Get(NodeHeader)
 		if one.status == http.StatusOK && !strings.HasSuffix(one.path, "node="+from) {
-			t.Errorf("%s: the answer is said to be from node %q", one.path, from)
+			t.Errorf("%s: the answer claims to be from node %q", one.path, from)
 		}
 	}
 }
@@ -79,7 +79,7 @@ func TestChangesAreNotPassedOn(t *testing.T) {
 	s, answers := newServer(o), make(chan link.Answer, 1)
 	s.onIncoming(link.Incoming{
 		Body: []byte("POST /admin/rebalance HTTP/1.1\r\nHost: node\r\n\r\n"), Timeout: time.Minute,
-		ReplyTo: kit.AddressFor("asker", func(m any) { answers <- m.(link.Answer) }),
+		ReplyTo: kit.AddressFor("caller", func(m any) { answers <- m.(link.Answer) }),
 	})
 	if got := <-answers; !strings.HasPrefix(string(got.Body), "HTTP/1.1 405") {
 		t.Errorf("got %s, %v", got.Body, got.Err)
@@ -111,31 +111,31 @@ func TestProgramsInsideReachOtherNodes(t *testing.T) {
 // A node makes a few pages for others at a time; more of them wait, up to a bound. It refuses one that is too
 // large to be passed on.
 func TestPagesForOthersAreBounded(t *testing.T) {
-	large := &page{header: http.Header{}}
-	if _, err := large.Write(make([]byte, pageBytes)); err != nil || large.cut {
-		t.Errorf("a page of %d bytes: %v", pageBytes, err)
+	large := &bufferedResponse{header: http.Header{}}
+	if _, err := large.Write(make([]byte, maxRelayedBytes)); err != nil || large.cut {
+		t.Errorf("a page of %d bytes: %v", maxRelayedBytes, err)
 	}
 	if _, err := large.Write([]byte("x")); err == nil || !large.cut {
 		t.Error("a larger one is taken")
 	}
 	s := newServer(options())
-	for range mostRelayed {
+	for range maxRunningRelays {
 		s.relaying <- struct{}{}
 	}
-	answers := make(chan link.Answer, mostAsked+1)
-	for range mostAsked + 1 {
+	answers := make(chan link.Answer, maxQueuedRelays+1)
+	for range maxQueuedRelays + 1 {
 		s.onIncoming(link.Incoming{
 			Body: []byte("GET /admin/status HTTP/1.1\r\nHost: node\r\n\r\n"), Timeout: time.Minute,
-			ReplyTo: kit.AddressFor("asker", func(m any) { answers <- m.(link.Answer) }),
+			ReplyTo: kit.AddressFor("caller", func(m any) { answers <- m.(link.Answer) }),
 		})
 	}
 	if got := <-answers; !errors.Is(got.Err, link.ErrBusy) || len(answers) > 0 {
 		t.Errorf("got %v and %d more, want one refusal: %v", got.Err, len(answers), link.ErrBusy)
 	}
-	for range mostRelayed {
+	for range maxRunningRelays {
 		<-s.relaying
 	}
-	for range mostAsked {
+	for range maxQueuedRelays {
 		if got := <-answers; got.Err != nil {
 			t.Errorf("got %v for a page that has waited", got.Err)
 		}
@@ -146,7 +146,7 @@ func TestAMarkedChangeIsRelayedWithItsBodyAndCaller(t *testing.T) {
 	routes := []Route{route("POST /admin/echo", alterCluster, func(o Options) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
 			body, _ := io.ReadAll(r.Body)
-			fmt.Fprintf(w, "%d %v %s key=%s.", o.Status().NodeID, askerOf(r), body, r.Header.Get(APIKeyHeader))
+			fmt.Fprintf(w, "%d %v %s key=%s.", o.Status().NodeID, auditCaller(r), body, r.Header.Get(APIKeyHeader))
 		}
 	}, "").relayed()}
 	other := options()

@@ -58,7 +58,7 @@ func (r Route) when(enabled func(Options) bool) Route { r.enabled = enabled; ret
 // relayed without this mark.
 func (r Route) relayed() Route { r.relay = true; return r }
 
-// forBootstrap marks a route that operators need before the cluster is founded; see Access.FirstUser.
+// forBootstrap marks a route that operators need before the cluster is bootstrapped; see Access.FirstUser.
 func (r Route) forBootstrap() Route { r.bootstrap = true; return r }
 
 // Table returns all routes, including those that a node serves only with certain settings.
@@ -86,8 +86,8 @@ var table = []Route{
 	route("POST /admin/add-node", alterCluster, addNode, "`cluster add-node`").when(hasChanges),
 	route("POST /admin/remove-node", alterCluster, removeNode, "`cluster remove-node`").when(hasChanges),
 	route("POST /admin/rebalance", alterCluster, rebalance, "`cluster rebalance`").when(hasChanges),
-	route("POST /admin/raise-copies", alterCluster, raiseCopies, "`cluster raise-copies`").when(hasChanges),
-	route("POST /admin/found", alterCluster, found, "`cluster found`").when(hasChanges).forBootstrap(),
+	route("POST /admin/raise-copies", alterCluster, addReplicas, "`cluster raise-copies`").when(hasChanges),
+	route("POST /admin/found", alterCluster, bootstrapCluster, "`cluster found`").when(hasChanges).forBootstrap(),
 
 	// Jobs that only read need Alter too: they cause requests to the bucket, and all results share one route.
 	route("POST /admin/backup", alterCluster, writeBackup, "`backup`, as a job").when(hasJobs),

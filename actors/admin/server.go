@@ -20,25 +20,26 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// Bounds of one HTTP client. Profiles run longer than replyTime; net/http/pprof extends it for itself.
+// Bounds of one HTTP client. Profiles run longer than writeTimeout; net/http/pprof extends it for itself.
 const (
-	headerTime  = 5 * time.Second
-	requestTime = 10 * time.Second
-	replyTime   = 30 * time.Second
-	idleTime    = 2 * time.Minute
-	headerBytes = 64 << 10 // an OAuth token with hundreds of groups fits
-	// connections at once. A further one replaces the connection that has been silent for longest, so that a
-	// client that keeps many open does not lock out the probes. Scrapers and probes need a handful.
-	connections = 128
+	headerTimeout = 5 * time.Second
+	readTimeout   = 10 * time.Second
+	writeTimeout  = 30 * time.Second
+	idleTimeout   = 2 * time.Minute
+	headerBytes   = 64 << 10 // an OAuth token with hundreds of groups fits
+	// maxConnections limits the open connections. A further one evicts the connection that has been idle
+	// longest, so that a client that keeps many open cannot lock out the probes. Scrapers and probes need
+	// only a handful.
+	maxConnections = 128
 )
 
 func newHTTPServer(handler http.Handler, logger *zerolog.Logger) *http.Server {
 	return &http.Server{
 		Handler:           handler,
-		ReadHeaderTimeout: headerTime,
-		ReadTimeout:       requestTime,
-		WriteTimeout:      replyTime,
-		IdleTimeout:       idleTime,
+		ReadHeaderTimeout: headerTimeout,
+		ReadTimeout:       readTimeout,
+		WriteTimeout:      writeTimeout,
+		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    headerBytes,
 		// Mistakes of clients are logged at debug level only.
 		ErrorLog: log.New(debugWriter{logger}, "", 0),
@@ -46,17 +47,17 @@ func newHTTPServer(handler http.Handler, logger *zerolog.Logger) *http.Server {
 }
 
 // serve accepts until the server is closed.
-func serve(server *http.Server, listener net.Listener, self kit.Address, opening int) {
+func serve(server *http.Server, listener net.Listener, self kit.Address, generation int) {
 	defer func() {
 		if reason := recover(); reason != nil {
-			self.Tell(served{opening: opening, err: fmt.Errorf("panic: %v", reason)})
+			self.Tell(served{generation: generation, err: fmt.Errorf("panic: %v", reason)})
 		}
 	}()
-	self.Tell(served{opening: opening, err: server.Serve(listener)})
+	self.Tell(served{generation: generation, err: server.Serve(listener)})
 }
 
 // encrypted puts TLS over the connections of a listener; nil leaves them as they are. The handshake is made
-// when the server first reads, on a goroutine of the connection, within headerTime.
+// when the server first reads, on a goroutine of the connection, within headerTimeout.
 func encrypted(listener net.Listener, config *tls.Config) net.Listener {
 	if config == nil {
 		return listener
@@ -64,20 +65,21 @@ func encrypted(listener net.Listener, config *tls.Config) net.Listener {
 	return tls.NewListener(listener, config)
 }
 
-// show makes a page for another node and sends it there.
-func (s *server) show(m link.Incoming) {
-	defer func() { <-s.asked }()
+// serveRelayed serves a request that another node has relayed, and sends the response back. It runs on its
+// own goroutine.
+func (s *server) serveRelayed(m link.Incoming) {
+	defer func() { <-s.queued }()
 	defer func() {
 		if reason := recover(); reason != nil {
 			m.Refuse(fmt.Errorf("panic: %v", reason))
 		}
 	}()
-	question, err := http.ReadRequest(bufio.NewReader(bytes.NewReader(m.Body)))
+	request, err := http.ReadRequest(bufio.NewReader(bytes.NewReader(m.Body)))
 	if err != nil {
 		m.Refuse(err)
 		return
 	}
-	ctx := context.WithValue(context.Background(), callerKey{}, relayedCaller(question))
+	ctx := context.WithValue(context.Background(), callerKey{}, relayedCaller(request))
 	ctx, cancel := context.WithTimeout(ctx, m.Timeout)
 	defer cancel()
 	select {
@@ -87,10 +89,10 @@ func (s *server) show(m link.Incoming) {
 		m.Refuse(link.ErrBusy)
 		return
 	}
-	shown := &page{header: http.Header{}, status: http.StatusOK}
-	s.handler.ServeHTTP(shown, question.WithContext(ctx))
+	shown := &bufferedResponse{header: http.Header{}, status: http.StatusOK}
+	s.handler.ServeHTTP(shown, request.WithContext(ctx))
 	if shown.cut {
-		m.Refuse(errLargePage)
+		m.Refuse(errResponseTooLarge)
 		return
 	}
 	answer := http.Response{
@@ -119,15 +121,15 @@ type boundedListener struct {
 	closed chan struct{}
 	once   sync.Once
 
-	mu    sync.Mutex
-	quiet []net.Conn // no request of theirs is being answered; the one that has been so longest comes first
-	wants bool       // a client waits for the next one that falls quiet
+	mu           sync.Mutex
+	idle         []net.Conn // connections without a running request, the longest idle first
+	evictPending bool       // a new client waits for the next connection that becomes idle
 }
 
 func bound(listener net.Listener) *boundedListener {
 	return &boundedListener{
 		Listener: listener,
-		slots:    make(chan struct{}, connections),
+		slots:    make(chan struct{}, maxConnections),
 		closed:   make(chan struct{}),
 	}
 }
@@ -139,12 +141,12 @@ func (b *boundedListener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	if len(b.slots) == cap(b.slots) {
-		b.makeRoom()
+		b.evictIdle()
 	}
 	select {
 	case b.slots <- struct{}{}:
 		b.mu.Lock()
-		b.wants = false
+		b.evictPending = false
 		b.mu.Unlock()
 		return &slotConn{Conn: conn, free: func() { <-b.slots }}, nil
 	case <-b.closed:
@@ -153,33 +155,33 @@ func (b *boundedListener) Accept() (net.Conn, error) {
 	}
 }
 
-// note tracks which connections are idle. It is the ConnState hook of the server.
-func (b *boundedListener) note(conn net.Conn, state http.ConnState) {
+// trackState tracks which connections are idle. It is the ConnState hook of the server.
+func (b *boundedListener) trackState(conn net.Conn, state http.ConnState) {
 	b.mu.Lock()
-	b.quiet = slices.DeleteFunc(b.quiet, func(one net.Conn) bool { return one == conn })
+	b.idle = slices.DeleteFunc(b.idle, func(one net.Conn) bool { return one == conn })
 	if state == http.StateNew || state == http.StateIdle {
-		b.quiet = append(b.quiet, conn)
+		b.idle = append(b.idle, conn)
 	}
-	wanted := b.wants
+	wanted := b.evictPending
 	b.mu.Unlock()
 	if wanted {
-		b.makeRoom()
+		b.evictIdle()
 	}
 }
 
-// makeRoom closes the connection that has been quiet for the longest time, now or as soon as there is one.
-func (b *boundedListener) makeRoom() {
+// evictIdle closes the connection that has been idle longest, now or as soon as there is one.
+func (b *boundedListener) evictIdle() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.wants = len(b.quiet) == 0
-	if !b.wants {
-		_ = underTLS(b.quiet[0]).Close() // its client comes again if it wants something
-		b.quiet = b.quiet[1:]
+	b.evictPending = len(b.idle) == 0
+	if !b.evictPending {
+		_ = underTLS(b.idle[0]).Close() // its client comes again if it wants something
+		b.idle = b.idle[1:]
 	}
 }
 
-// underTLS returns the connection below. Closing an encrypted one says farewell first, and waits for a client
-// that does not read.
+// underTLS returns the raw connection. Closing a TLS connection sends close_notify first, which blocks if the
+// client does not read.
 func underTLS(conn net.Conn) net.Conn {
 	if encrypted, ok := conn.(*tls.Conn); ok {
 		return encrypted.NetConn()

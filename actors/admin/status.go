@@ -16,7 +16,7 @@ type Status struct {
 	Kafka         string  `json:"kafka"` // the address that clients are told
 	Brokers       int     `json:"brokers"`
 	Controller    int32   `json:"controller"` // node that leads the metadata, -1 while unknown
-	Elections     int     `json:"elections"`  // leaders that partitions have got in the last hour
+	Elections     int     `json:"elections"`  // partition leader elections in the last hour
 	Topics        int     `json:"topics"`
 	Partitions    int     `json:"partitions"`               // of all topics
 	Replicas      int     `json:"replicas"`                 // on this node
@@ -63,7 +63,7 @@ type Traffic struct {
 	BytesOut int64 `json:"bytes_out"`
 	Requests int64 `json:"requests"`
 	Writes   int64 `json:"writes"` // produce requests that were answered
-	// WritingSeconds is how long those have taken, together.
+	// WritingSeconds is the total latency of those produce requests.
 	WritingSeconds float64 `json:"writing_seconds"`
 }
 
@@ -90,7 +90,7 @@ type ClusterStatus struct {
 	UnderReplicated int          `json:"under_replicated"`
 	OfflineCount    int          `json:"offline"`     // partitions that have no leader
 	Reassigning     int          `json:"reassigning"` // partitions whose replicas are being moved
-	FewCopies       int          `json:"few_copies"`  // partitions with fewer replicas than the configuration says
+	FewCopies       int          `json:"few_copies"`  // partitions below the configured replication factor
 	// Unsettled are partitions that are offline, under-replicated or being moved, up to MostUnsettled.
 	Unsettled []PartitionStatus `json:"unsettled"`
 }
@@ -110,7 +110,7 @@ type NodeStatus struct {
 	Leaders    int    `json:"leaders"`   // partitions that it leads
 	Replicas   int    `json:"replicas"`  // of partitions that are assigned to it
 	Witnesses  int    `json:"witnesses"` // of partitions with two replicas elsewhere
-	// Voteless says that it has joined, and still waits for its vote on the metadata.
+	// Voteless is set for a node that has registered but is not yet a voter of the metadata quorum.
 	Voteless bool `json:"voteless,omitempty"`
 }
 
@@ -140,11 +140,11 @@ type PartitionStatus struct {
 	Removing  []int32 `json:"removing,omitempty"`
 }
 
-// Healthy tells whether there is nothing that someone should look at.
+// Healthy reports whether the status has no problems. Warnings do not count.
 func (s *Status) Healthy() bool { return len(s.Problems) == 0 }
 
-// findProblems returns a sentence for each thing that someone should look at. A partition that is being moved
-// is none.
+// findProblems returns one sentence for each condition that needs an operator's attention. A reassignment in
+// progress is not a problem.
 func (s *Status) findProblems() []string {
 	found := []string{} // an empty list in JSON, not null
 	add := func(format string, values ...any) { found = append(found, fmt.Sprintf(format, values...)) }

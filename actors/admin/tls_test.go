@@ -53,12 +53,12 @@ func TestQuietEncryptedConnectionsKeepNobodyOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	config, trusting := serverTLS(t)
-	door := bound(inner)
-	server := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), ConnState: door.note}
+	limited := bound(inner)
+	server := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), ConnState: limited.trackState}
 	done := make(chan error, 1)
-	go func() { done <- server.Serve(encrypted(door, config)) }()
+	go func() { done <- server.Serve(encrypted(limited, config)) }()
 	defer func() { _ = server.Close(); <-done }()
-	for range connections {
+	for range maxConnections {
 		silent, err := net.Dial("tcp", inner.Addr().String())
 		if err != nil {
 			t.Fatal(err)

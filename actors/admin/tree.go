@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// Actor is one actor in the answer to GET /admin/tree.
+// Actor is one actor in the response to GET /admin/tree.
 type Actor struct {
 	Name       string  `json:"name"`
 	Kind       string  `json:"kind"`
@@ -18,7 +18,7 @@ type Actor struct {
 	Handled    uint64  `json:"handled"`    // messages since it was spawned
 	PerSecond  float64 `json:"per_second"` // messages, over the last second or more
 	AgeSeconds float64 `json:"age_seconds"`
-	Holding    string  `json:"holding,omitempty"` // type of the message in hand
+	Holding    string  `json:"holding,omitempty"` // type of the message being handled
 	HeldMillis int64   `json:"held_ms,omitempty"`
 	Failures   int     `json:"failures,omitempty"` // of this name, since its parent lives
 	Restarts   int     `json:"restarts,omitempty"`
@@ -27,7 +27,7 @@ type Actor struct {
 	Children   []Actor `json:"children,omitempty"`
 }
 
-// Tree is the answer to GET /admin/tree.
+// Tree is the response to GET /admin/tree.
 type Tree struct {
 	NodeID int32   `json:"node_id"`
 	Actors []Actor `json:"actors"`
@@ -37,7 +37,7 @@ func adminTree(options Options) http.HandlerFunc {
 	rates := &rates{}
 	return func(w http.ResponseWriter, r *http.Request) {
 		nodes, now := options.Tree()
-		before := rates.turn(nodes, now)
+		before := rates.rotate(nodes, now)
 		tree := Tree{NodeID: options.Status().NodeID, Actors: actorsOf(nodes, now, before)}
 		if callerOf(r).source != fromConsole {
 			writeJSON(w, http.StatusOK, tree)
@@ -68,25 +68,25 @@ func actorsOf(nodes []kit.Node, now time.Time, before *sample) []Actor {
 }
 
 // rates remembers the message counts of earlier requests, so that a request can report messages per second.
-// It costs nothing while nobody asks. Two simultaneous askers may get rates over different time spans, both
+// It costs nothing while nobody asks. Two concurrent callers may get rates over different time spans, both
 // correct.
 type rates struct {
 	base, next atomic.Pointer[sample]
 }
 
-// sample is one look. It is immutable.
+// sample holds the message counts of all actors at one time. It is immutable.
 type sample struct {
 	at      time.Time
 	handled map[uint64]uint64 // by the number of the incarnation
 }
 
-// leastSpan is how far back a look compares at least.
-const leastSpan = time.Second
+// minSampleInterval is the shortest interval over which a rate is computed.
+const minSampleInterval = time.Second
 
-// turn notes a look and returns the one to compare with, nil if there is none.
-func (r *rates) turn(nodes []kit.Node, now time.Time) *sample {
+// rotate records a new sample if one is due, and returns the sample to compare with, or nil.
+func (r *rates) rotate(nodes []kit.Node, now time.Time) *sample {
 	next := r.next.Load()
-	if next != nil && now.Sub(next.at) < leastSpan {
+	if next != nil && now.Sub(next.at) < minSampleInterval {
 		return r.base.Load()
 	}
 	current := &sample{at: now, handled: make(map[uint64]uint64)}

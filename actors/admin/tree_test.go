@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// TestRatesAreOverTheTimeSinceTheLastLook: the first look tells the average of the actor's life.
+// TestRatesAreOverTheTimeSinceTheLastLook: the first look tells the average of the actor's lifetime.
 func TestRatesAreOverTheTimeSinceTheLastLook(t *testing.T) {
 	begun := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
 	now, handled := begun.Add(10*time.Second), uint64(100)

@@ -14,14 +14,14 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// Options are what the actor works with.
+// Options configures the console actor.
 type Options struct {
 	NodeID int32
 	Shared *conn.Shared
 	Log    zerolog.Logger
 }
 
-// Actor serves connections of people. See the package comment for its card.
+// Actor serves the in-memory Kafka connections of console users. See the package comment for its card.
 type Actor struct {
 	options  Options
 	spawned  uint64
@@ -29,19 +29,19 @@ type Actor struct {
 	searches searches
 }
 
-// end names a connection of a person on another node.
+// end identifies a tunnelled connection by the node that opened it and its number there.
 type end struct {
 	node   int32
 	number uint64
 }
 
-// mostTunnels bounds the connections from other nodes.
-const mostTunnels = 1000
+// maxTunnels bounds the connections from other nodes.
+const maxTunnels = 1000
 
 var (
-	errCrowded = errors.New("too many people look at the console")
-	errOutrun  = errors.New("a request came before the answer to the one before it")
-	errEnded   = errors.New("the connection has ended; connect again")
+	errTooManyTunnels = errors.New("too many people look at the console")
+	errPipelined      = errors.New("a request came before the answer to the one before it")
+	errEnded          = errors.New("the connection has ended; connect again")
 )
 
 // Spec returns how to spawn the actor.
@@ -56,7 +56,7 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case Enter:
-		a.enter(c, m.Who, m.Socket)
+		a.serveConn(c, m.Who, m.Socket)
 	case link.Incoming:
 		a.onIncoming(c, m)
 	case link.Noticed:
@@ -72,50 +72,51 @@ func (a *Actor) Receive(c *kit.Context) {
 	}
 }
 
-// enter serves a socket as a listener does, except that the principal is known.
-func (a *Actor) enter(c *kit.Context, who Person, socket net.Conn) {
+// serveConn spawns a connection actor for socket, as a listener does, but with a principal that is already
+// authenticated.
+func (a *Actor) serveConn(c *kit.Context, who Person, socket net.Conn) {
 	a.spawned++
 	number := strconv.FormatUint(a.spawned, 10)
 	log := c.Log().With().Str("conn", number).Str("peer", who.Address).Logger()
-	door := &conn.Door{Name: image.Inside, Principal: who.Principal, Groups: who.Groups}
-	c.Spawn("conn-"+number, conn.Spec(a.options.Shared, socket, door, &log))
+	listener := &conn.Door{Name: image.Inside, Principal: who.Principal, Groups: who.Groups}
+	c.Spawn("conn-"+number, conn.Spec(a.options.Shared, socket, listener, &log))
 }
 
-// onIncoming has a request of a person on another node answered.
+// onIncoming serves a Kafka request or a search that another node relays for a console user.
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
-	asked, err := parseCall(m.Body)
+	request, err := parseCall(m.Body)
 	if err != nil {
 		m.Refuse(err)
 		return
 	}
-	if asked.kind == searchCall {
-		a.onSearchCall(c, m, asked)
+	if request.kind == searchCall {
+		a.onSearchCall(c, m, request)
 		return
 	}
-	from := end{m.From, asked.number}
+	from := end{m.From, request.number}
 	one := a.tunnels[from]
 	if one == nil {
-		if len(a.tunnels) >= mostTunnels {
-			m.Refuse(errCrowded)
+		if len(a.tunnels) >= maxTunnels {
+			m.Refuse(errTooManyTunnels)
 			return
 		}
-		ours, theirs := memnet.Pipe(asked.who.Address, Address(a.options.NodeID))
+		ours, theirs := memnet.Pipe(request.who.Address, Address(a.options.NodeID))
 		one = newTunnel(from, ours, c.Self())
 		a.tunnels[from] = one
-		a.enter(c, asked.who, theirs)
+		a.serveConn(c, request.who, theirs)
 		go one.run()
 	}
 	select {
-	case one.calls <- tunnelled{asked.body, m}:
+	case one.calls <- tunnelled{request.body, m}:
 	default:
-		m.Refuse(errOutrun)
+		m.Refuse(errPipelined)
 	}
 }
 
-// onNoticed ends a connection whose other side has ended. Its goroutine says when it is done.
+// onNoticed closes a tunnel whose remote end has closed. The tunnel's goroutine then sends tunnelEnded.
 func (a *Actor) onNoticed(m link.Noticed) {
-	asked, err := parseCall(m.Body)
-	if one := a.tunnels[end{m.From, asked.number}]; err == nil && asked.kind == endNotice && one != nil {
+	request, err := parseCall(m.Body)
+	if one := a.tunnels[end{m.From, request.number}]; err == nil && request.kind == endNotice && one != nil {
 		one.end()
 	}
 }

@@ -23,7 +23,7 @@ const (
 	callVersion          = 2
 )
 
-// call is what one node asks of another for a person.
+// call is a message that one node sends to another on behalf of a console user.
 type call struct {
 	kind   byte
 	number uint64 // of the connection
@@ -76,7 +76,7 @@ func parseCall(b []byte) (call, error) {
 		}
 	}
 	if c.who.Principal == "" && c.kind != endNotice {
-		return call{}, errors.New("the call of a console does not say who asks") // nobody is the broker itself
+		return call{}, errors.New("the call of a console does not say who asks") // "" would be a broker
 	}
 	c.body = rest
 	return c, nil

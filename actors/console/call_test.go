@@ -34,7 +34,7 @@ func FuzzCall(f *testing.F) {
 	})
 }
 
-// TestFramesHaveABound: an answer that says it is larger than people may get takes no memory.
+// TestFramesHaveABound: a response that says it is larger than people may get takes no memory.
 func TestFramesHaveABound(t *testing.T) {
 	if _, err := readFrame(bytes.NewReader([]byte{0x7f, 0xff, 0xff, 0xff})); err == nil {
 		t.Error("got no error for 2 GiB")

@@ -20,17 +20,19 @@ import (
 
 // Bounds of connections to other nodes.
 const (
-	mostBytes  = 32 << 20
-	answerTime = 40 * time.Second // longer than any request may take
+	maxFrameBytes   = 32 << 20
+	responseTimeout = 40 * time.Second // longer than any request may take
 )
 
-// Address returns what Dial knows a node by: node-3:1.
+// Address returns the pseudo-address under which Host.Dial reaches a node, such as node-3:1.
 func Address(node int32) string {
 	at := image.InsideOf(node)
 	return net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port)))
 }
 
-// Dial connects a person to a node, for kgo.Dialer. The address is one of Address.
+// Dial opens an in-memory Kafka connection to a node, authenticated as who. The address must come from
+// Address or from a Metadata response on such a connection. Dial is meant for kgo.Dialer. Connections to
+// other nodes are tunnelled over the peer links.
 func (h *Host) Dial(_ context.Context, who Person, address string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
@@ -97,8 +99,8 @@ func (r *relay) run() {
 		if err != nil {
 			return
 		}
-		asked := call{kind: kafkaCall, number: r.number, who: r.who, body: frame}
-		answer, err := ask(context.Background(), r.link, r.node, &asked)
+		request := call{kind: kafkaCall, number: r.number, who: r.who, body: frame}
+		answer, err := callPeer(context.Background(), r.link, r.node, &request)
 		if errors.Is(err, errNodeTooOld) {
 			r.refusal.Store(&err)
 		}
@@ -108,11 +110,12 @@ func (r *relay) run() {
 	}
 }
 
-// ask sends a call over a link and waits for its answer, which comes in any case.
-func ask(ctx context.Context, to kit.Address, node int32, asked *call) ([]byte, error) {
+// callPeer sends a call over a peer link and waits for the response. The link always responds, with an error
+// if need be.
+func callPeer(ctx context.Context, to kit.Address, node int32, request *call) ([]byte, error) {
 	returned := make(chan link.Returned, 1)
 	to.Tell(link.Call{
-		Node: node, Service: link.ServiceConsole, Body: asked.encode(), Timeout: answerTime,
+		Node: node, Service: link.ServiceConsole, Body: request.encode(), Timeout: responseTimeout,
 		ReplyTo: kit.AddressFor("console", func(message any) {
 			if m, is := message.(link.Returned); is {
 				returned <- m
@@ -130,15 +133,15 @@ func ask(ctx context.Context, to kit.Address, node int32, asked *call) ([]byte, 
 	}
 }
 
-// readFrame reads a request or an answer of Kafka without its length.
+// readFrame reads a Kafka request or response and strips its length prefix.
 func readFrame(from io.Reader) ([]byte, error) {
 	var prefix [4]byte
 	if _, err := io.ReadFull(from, prefix[:]); err != nil {
 		return nil, err
 	}
 	size := binary.BigEndian.Uint32(prefix[:])
-	if size > mostBytes {
-		return nil, fmt.Errorf("%d bytes in one piece are more than people get over a link", size)
+	if size > maxFrameBytes {
+		return nil, fmt.Errorf("%d bytes in one frame are more than the console relays over a link", size)
 	}
 	frame := make([]byte, size)
 	_, err := io.ReadFull(from, frame)

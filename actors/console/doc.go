@@ -1,46 +1,45 @@
-// Package console lets people who look at the console act as clients of Kafka, each as who has logged in. It
-// has the way in; the pages are in package pages below it.
+// Package console connects the users of the web console to the cluster as Kafka clients, each with their own
+// principal. The HTML pages are in package pages.
 //
 //	actor     console
 //	parent    broker
-//	children  conn-<n>, one for each connection of a person to this node
+//	children  conn-<n>, one for each connection of a console user to this node
 //	          search-<n>, one for each step of a search for records
-//	owns      those connections, and the ends of those that people have from other nodes
-//	on panic  rebuilt by the broker; connections of people end, and their pages ask again
-//	loses     requests of people that are under way
+//	owns      those connections, and the tunnels from the consoles of other nodes
+//	on panic  rebuilt by the broker; the connections close, and the pages retry
+//	loses     requests of console users that are in flight
 //	mailbox   one by one
 //	blocks    never
 //	receives  Enter, Search, link.Incoming, link.Noticed, tunnelEnded
-//	sends     link.Answer; search.Found when too many search
+//	sends     link.Answer; search.Found when the search queue is full
 //
-// # One way in
+// # Connections
 //
-// A page gets what it shows, and does what it does, by an ordinary Kafka client (franz-go) in this process.
-// Its connections have no port: Host.Dial returns one end of a connection in memory, and the other end is
-// served by the actor that serves sockets, package conn. So permissions, quotas, the memory that requests may
-// take, the audit and the order of answers are those of every client, and nothing is checked a second time.
-// The principal is given with the connection, like that of a certificate. Therefore it does not matter what
-// the listeners want: logins, TLS or certificates.
+// A page reads and changes the cluster through an ordinary Kafka client (franz-go) in this process. Host.Dial
+// returns one end of an in-memory connection, and the connection actor of package conn serves the other end.
+// ACLs, quotas, memory limits, auditing and response ordering are therefore those of any client, and are not
+// implemented twice. The principal comes with the connection, as with a client certificate, so the SASL and
+// TLS settings of the listeners do not matter.
 //
 //	page ── franz-go ──┬─ Dial, this node ────────────────────────────► conn-<n>
 //	                   └─ Dial, another ─► relay ─ link.Call ─► tunnel ─► conn-<n> there
 //
-// Addresses of listeners may not be reachable from here, or want a password that nobody keeps. So clients of
-// the listener image.Inside are told names such as node-3:1, which only Dial understands, and requests to
-// other nodes go over the links, which nodes have anyway and trust. A relay sends one request at a time and
-// waits for the answer: that keeps the order, and franz-go has further connections for what may take long.
+// The listeners of other nodes may be unreachable from here, or require a password that the console does not
+// keep. Clients of the listener image.Inside therefore get pseudo-addresses such as node-3:1, which only Dial
+// understands, and their requests to other nodes travel over the trusted peer links. A relay has one request
+// in flight at a time, which preserves the order. franz-go uses separate connections for requests that may
+// take long.
 //
-// Host.Routes asks the HTTP listener of every node for its status, tree and changes, see package admin. Its
-// route table decides what the person may do.
+// Host.Routes reaches the admin API of every node (package admin), whose route table authorizes the user.
 //
-// # Who somebody is
+// # Authentication
 //
-// LogIn checks a password as SASL/PLAIN does, in the same queue, and keeps none. A login holds while the user
-// has the same password: Entry.Seal changes with it, also on other nodes. SignOn completes a single sign-on,
-// which holds until the ID token expires. Without logins on any listener, single sign-on and ACLs there is
-// nothing to log in to: Host.Open is true, and pages are for this machine only.
+// LogIn verifies a password as SASL/PLAIN does, in the same queue, and does not keep it. A login is valid
+// until the password changes on any node, which Entry.Seal detects. SignOn completes an OIDC single sign-on,
+// which is valid until the ID token expires. If no listener authenticates and there is neither single sign-on
+// nor ACLs, Host.Open is true and the pages serve only local browsers.
 //
-// # Over the link
+// # Wire format between nodes
 //
 //	call    version 1 | kind | number of the connection, 8 bytes | principal | address | body
 //	        version 2 has the person's groups before the body: a text for each, then an empty text
@@ -48,16 +47,18 @@
 //	        2  the connection has ended (a notice)
 //	        3  a step of a search: search.Query and search.Found as JSON
 //
-// Texts have their length before them, as a varint.
+// Each text is prefixed with its length as a varint.
 //
 // # Bounds
 //
-//	what                              bound          what happens there
-//	a request, an answer              mostBytes      the connection ends
-//	time for an answer                answerTime     the same
-//	a connection without requests     idleTime       the other node ends it
-//	connections from other nodes      mostTunnels    further ones are refused
-//	steps of searches at once         mostSearches   up to mostWaiting wait, further ones are refused
+//	what                           bound             at the bound
+//	a request or a response        maxFrameBytes     the connection is closed
+//	the wait for a response        responseTimeout   the connection is closed
+//	a tunnel without requests      idleTimeout       the serving node closes it
+//	tunnels from other nodes       maxTunnels        further ones are refused
+//	concurrent search steps        maxSearches       up to maxWaiting wait, further ones are refused
 //
-// It knows no pages and no APIs, and keeps no sessions. Imported by actors/broker and pages.
+// The package has no pages and keeps no sessions. It is imported by actors/broker and pages. Host, Pages and
+// the types that they expose are supported, because broker.Options.Pages uses them. The rest of this package
+// is not part of the supported API.
 package console

@@ -23,15 +23,16 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Host is what pages get of the node that serves them. It is built once; any goroutine may use it.
+// Host gives the console's pages access to the node that serves them. The broker builds it once and passes it
+// to broker.Options.Pages. It is safe for concurrent use.
 type Host struct {
 	NodeID int32
-	Open   bool // nobody logs in anywhere: pages are for this machine only, and act as Nobody
+	Open   bool // There is no authentication, so pages serve only local browsers, as Nobody.
 	TLS    bool // pages are served over HTTPS
 	Tests  bool // faults can be injected: see admin.faults
 	Actor  kit.Address
 	Links  Links        // to the other nodes; nil: there are none
-	Here   http.Handler // the routes of this node's HTTP listener, which passes on what is for others
+	Here   http.Handler // This node's admin routes, which relay requests for other nodes.
 	Logins *login.Book  // checks passwords by PLAIN
 	OAuth  *login.OAuth // has the providers for single sign-on; nil without a token issuer
 	URL    string       // the origin at which browsers reach the pages behind a proxy, or empty
@@ -39,27 +40,27 @@ type Host struct {
 	Log    zerolog.Logger
 }
 
-// Links are the links to the other nodes.
+// Links provides the address of the peer link to each other node.
 type Links interface {
 	Link(node int32) kit.Address
 }
 
-// Pages answer browsers.
+// Pages is the HTTP handler of a console. The broker calls Close when the node stops.
 type Pages interface {
 	http.Handler
 	Close() // when the node stops
 }
 
-// Nobody is the principal of people where nobody logs in.
+// Nobody is the principal of console users on a cluster without authentication.
 const Nobody = request.Anonymous
 
-// clientID is the client id of people, in quotas, the audit and lists of clients.
+// clientID is the console's client id in quotas, the audit log and client lists.
 const clientID = "console"
 
-// Entry is a login that went well.
+// Entry is the result of a successful login.
 type Entry struct {
 	Principal string
-	Until     time.Time // zero: as long as the seal holds
+	Until     time.Time // The expiry. If it is zero, the login is valid as long as Seal is current.
 	Seal      Seal
 
 	SSO       bool       // A provider has authenticated the person, so the seal does not count.
@@ -67,11 +68,12 @@ type Entry struct {
 	LogoutURL string     // ends the session at the provider; empty if there is no such address
 }
 
-// Seal stands for the password of a user. It changes with it and does not tell it.
+// Seal is a fingerprint of a user's SCRAM credentials. It changes with the password and does not reveal it.
 type Seal [sha256.Size]byte
 
-// LogIn finds out whether a password is that of a user. It may wait for its turn: wrong ones cost time. The
-// error is a *login.Error, whose text is for the person.
+// LogIn verifies a password as SASL/PLAIN does, and records the outcome in the audit log. The argument from
+// is the browser's HOST:PORT. The call may wait in the authentication queue. The error is a *login.Error,
+// whose text can be shown to the user.
 func (h *Host) LogIn(ctx context.Context, user, password, from string) (Entry, error) {
 	exchange, err := h.Logins.Begin(login.Plain)
 	if err != nil {
@@ -91,7 +93,7 @@ func (h *Host) LogIn(ctx context.Context, user, password, from string) (Entry, e
 	return Entry{Principal: who.Principal, Until: who.Until, Seal: seal}, nil
 }
 
-// Seal returns that of a user as of now. That of a user who has gone is the zero Seal.
+// Seal returns the current fingerprint of a principal's credentials, or the zero Seal if there are none.
 func (h *Host) Seal(principal string) Seal {
 	user, sum, some := strings.TrimPrefix(principal, "User:"), sha256.New(), false
 	for _, mechanism := range users.Mechanisms() {
@@ -107,7 +109,7 @@ func (h *Host) Seal(principal string) Seal {
 	return Seal(sum.Sum(nil))
 }
 
-// Routes returns how to ask the HTTP listener of a node, see admin.Inside.
+// Routes returns a transport to the admin API of a node. Its requests are authorized as who.
 func (h *Host) Routes(who Person, node int32) http.RoundTripper {
 	return admin.Inside(h.Here, node, who.Principal, who.Groups, who.Address)
 }
@@ -118,7 +120,7 @@ func (h *Host) May(who Person, operation acl.Operation, on acl.Resource) bool {
 	return h.Env.May(client, operation, on)
 }
 
-// HasUsers tells whether anybody has a password.
+// HasUsers reports whether any user has a SCRAM credential.
 func (h *Host) HasUsers() bool { return h.Env.Image().Users().Len() > 0 }
 
 // HTTPS reports whether browsers reach the pages over TLS, of the node or of a proxy.

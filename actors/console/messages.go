@@ -8,14 +8,14 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
-// Person is who acts.
+// Person is an authenticated console user.
 type Person struct {
 	Principal string     // by Kafka's type and name: User:ann
 	Address   string     // HOST:PORT of the browser, which ACLs may name
 	Groups    acl.Groups // from the claim of the token with which the person has signed on
 }
 
-// Enter has the actor serve a connection to this node.
+// Enter asks the actor to serve Socket as a Kafka connection that is authenticated as Who.
 type Enter struct {
 	Who    Person
 	Socket net.Conn

@@ -13,11 +13,11 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// Bounds of the steps of searches on one node, see package search. A step takes less than a second, so who
-// waits has a turn while a page still waits.
+// Limits on the running and queued search steps of one node. A step usually takes less than a second, so a
+// queued step runs before its page times out.
 const (
-	mostSearches = 2
-	mostWaiting  = 30
+	maxSearches = 2
+	maxWaiting  = 30
 )
 
 var errSearches = errors.New("too many people search at once; try again in a moment")
@@ -32,9 +32,9 @@ const searchKind = "search-"
 
 func (a *Actor) onSearch(c *kit.Context, m Search) {
 	switch {
-	case a.searches.running < mostSearches:
+	case a.searches.running < maxSearches:
 		a.search(c, m)
-	case len(a.searches.waiting) < mostWaiting:
+	case len(a.searches.waiting) < maxWaiting:
 		a.searches.waiting = append(a.searches.waiting, m)
 	default:
 		m.Refuse(errSearches)
@@ -45,12 +45,12 @@ func (a *Actor) onSearch(c *kit.Context, m Search) {
 func (a *Actor) search(c *kit.Context, m Search) {
 	a.searches.running++
 	ours, theirs := memnet.Pipe(m.Who.Address, Address(a.options.NodeID))
-	a.enter(c, m.Who, theirs)
+	a.serveConn(c, m.Who, theirs)
 	step := search.Spec(ours, m.Query, m.ReplyTo, a.options.Shared.Metrics.Answered, &a.options.Log)
 	c.Spawn(searchKind+strconv.FormatUint(a.spawned, 10), step)
 }
 
-// onTerminated gives the turn of a step that has ended to the next one.
+// onTerminated starts the next queued step when a step has ended.
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	if !strings.HasPrefix(m.Who.Name(), searchKind) {
 		return
@@ -63,7 +63,7 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	}
 }
 
-// refuse answers those who wait.
+// refuse fails all queued steps.
 func (s *searches) refuse() {
 	for _, one := range s.waiting {
 		one.Refuse(kit.ErrStopped)
@@ -71,14 +71,14 @@ func (s *searches) refuse() {
 	s.waiting = nil
 }
 
-// onSearchCall has the search of a person on another node answered.
-func (a *Actor) onSearchCall(c *kit.Context, m link.Incoming, asked call) {
+// onSearchCall runs a search step for a console user on another node.
+func (a *Actor) onSearchCall(c *kit.Context, m link.Incoming, request call) {
 	var query search.Query
-	if err := json.Unmarshal(asked.body, &query); err != nil {
+	if err := json.Unmarshal(request.body, &query); err != nil {
 		m.Refuse(err)
 		return
 	}
-	a.onSearch(c, Search{Who: asked.who, Query: query, ReplyTo: kit.AddressFor("search", func(message any) {
+	a.onSearch(c, Search{Who: request.who, Query: query, ReplyTo: kit.AddressFor("search", func(message any) {
 		found, is := message.(search.Found)
 		if !is {
 			return
@@ -92,8 +92,8 @@ func (a *Actor) onSearchCall(c *kit.Context, m link.Incoming, asked call) {
 	})})
 }
 
-// Search has a node look for records that it leads, for a person: one step, which takes less than a second or
-// so. The query is not to be used afterwards.
+// Search runs one step of a search on node, which should lead the query's partitions, with the permissions of
+// who. A step usually takes less than a second. The caller must not use query afterwards.
 func (h *Host) Search(ctx context.Context, who Person, node int32, query search.Query) (search.Found, error) {
 	var found search.Found
 	if node != h.NodeID {
@@ -104,7 +104,7 @@ func (h *Host) Search(ctx context.Context, who Person, node int32, query search.
 		if err != nil {
 			return found, err
 		}
-		body, err = ask(ctx, h.Links.Link(node), node, &call{kind: searchCall, who: who, body: body})
+		body, err = callPeer(ctx, h.Links.Link(node), node, &call{kind: searchCall, who: who, body: body})
 		if err == nil {
 			err = json.Unmarshal(body, &found)
 		}

@@ -98,7 +98,7 @@ func things() search.Query {
 	return search.Query{Topic: "things", Most: 10, Cut: 10, Parts: []search.Part{{Until: 1}}}
 }
 
-// TestManySearchesTakeTurns: however many people search at once, few steps run, and everybody has an answer:
+// TestManySearchesTakeTurns: however many people search at once, few steps run, and everybody has a response:
 // the records, or that there are too many.
 func TestManySearchesTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -129,8 +129,8 @@ func TestManySearchesTakeTurns(t *testing.T) {
 	})
 }
 
-// TestASearchOutlivesItsAsker by one step only: who has gone leaves nothing behind, and the next one is served.
-func TestASearchOutlivesItsAsker(t *testing.T) {
+// TestASearchOutlivesItsCaller by one step only: who has gone leaves nothing behind, and the next one is served.
+func TestASearchOutlivesItsCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var live counter
 		host := start(t, live.note)

@@ -10,9 +10,9 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// idleTime is how long a connection of a person on another node may be without requests. Its relay says when
-// it ends, unless that node has ended itself.
-const idleTime = 2 * time.Minute
+// idleTimeout is how long a tunnel may go without requests. The relay announces the end of a connection, so
+// this matters only if the relay's node has stopped.
+const idleTimeout = 2 * time.Minute
 
 // tunnel is this node's end of a connection from another one.
 type tunnel struct {
@@ -29,7 +29,7 @@ func newTunnel(from end, socket net.Conn, to kit.Address) *tunnel {
 	}
 }
 
-// end has the goroutine end, also one that waits for a request.
+// end stops the tunnel's goroutine, even while it waits for a request.
 func (t *tunnel) end() {
 	_ = t.socket.Close() // a second time does no harm
 	select {
@@ -38,7 +38,7 @@ func (t *tunnel) end() {
 	}
 }
 
-// tunnelled is a request that waits for its answer.
+// tunnelled is a request that waits for its response.
 type tunnelled struct {
 	frame []byte
 	call  link.Incoming
@@ -53,22 +53,22 @@ func (t *tunnel) refuse() {
 	}
 }
 
-// run passes one request after the other to the connection, and its answers back.
+// run passes one request after the other to the connection, and its responses back.
 func (t *tunnel) run() {
 	defer func() {
 		_ = recover() // the connection ends, and who asks connects again
 		_ = t.socket.Close()
 		t.to.Tell(tunnelEnded{t.from})
 	}()
-	idle := time.NewTimer(idleTime)
+	idle := time.NewTimer(idleTimeout)
 	defer idle.Stop()
 	for {
 		select {
 		case one := <-t.calls:
-			if !t.answer(one) {
+			if !t.roundTrip(one) {
 				return
 			}
-			idle.Reset(idleTime)
+			idle.Reset(idleTimeout)
 		case <-idle.C:
 			return
 		case <-t.over:
@@ -77,17 +77,17 @@ func (t *tunnel) run() {
 	}
 }
 
-// answer returns false when the connection has ended.
-func (t *tunnel) answer(one tunnelled) bool {
-	err := errors.Join(t.socket.SetDeadline(time.Now().Add(answerTime)), writeFrame(t.socket, one.frame))
-	var answer []byte
+// roundTrip forwards one request and its response. It reports whether the connection is still usable.
+func (t *tunnel) roundTrip(one tunnelled) bool {
+	err := errors.Join(t.socket.SetDeadline(time.Now().Add(responseTimeout)), writeFrame(t.socket, one.frame))
+	var response []byte
 	if err == nil {
-		answer, err = readFrame(t.socket)
+		response, err = readFrame(t.socket)
 	}
 	if err != nil {
 		one.call.Refuse(fmt.Errorf("%w: %w", errEnded, err))
 		return false
 	}
-	one.call.ReplyTo.Tell(link.Answer{Token: one.call.Token, Body: answer})
+	one.call.ReplyTo.Tell(link.Answer{Token: one.call.Token, Body: response})
 	return true
 }

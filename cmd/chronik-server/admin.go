@@ -17,7 +17,7 @@ type adminCommand interface {
 	Run(context.Context, *nodeapi.Client, *show.Printer) error
 }
 
-// nodeFlags returns the flags of a command that asks a node, and the value of its --config.
+// nodeFlags returns the connection flags of an adminCommand, and the value of its --config.
 func (line *commandLine) nodeFlags(command string) (*session.NodeFlags, *string) {
 	switch group, _, _ := strings.Cut(command, " "); group {
 	case "tree":
@@ -28,8 +28,8 @@ func (line *commandLine) nodeFlags(command string) (*session.NodeFlags, *string)
 	return &line.Cluster.NodeFlags, line.Cluster.Config
 }
 
-// ask runs a command that asks a node and returns the exit status.
-func ask(p process, line *commandLine, name string, command adminCommand) int {
+// runAdminCommand connects to the node, runs the command and returns the exit status.
+func runAdminCommand(p process, line *commandLine, name string, command adminCommand) int {
 	ctx, cancel := untilSignal(p)
 	defer cancel()
 	world := session.World{Context: ctx, Environ: p.environ, Stdin: p.stdin, Stdout: p.stdout, Stderr: p.stderr}
@@ -45,7 +45,7 @@ func ask(p process, line *commandLine, name string, command adminCommand) int {
 	if err = command.Run(ctx, node, world.NewPrinter(false)); err == nil {
 		return exitOK
 	}
-	if complain(p, err); ops.IsMisuse(err) {
+	if printError(p, err); ops.IsMisuse(err) {
 		return exitUsage
 	}
 	return exitFailed
@@ -59,11 +59,11 @@ func recoverNode(p process, line *commandLine) int {
 		return exitUsage
 	}
 	if _, there := storedNode(settings.DataDir); !there {
-		complain(p, fmt.Errorf("%s contains no data of a node", settings.DataDir))
+		printError(p, fmt.Errorf("%s contains no data of a node", settings.DataDir))
 		return exitFailed
 	}
 	if err := line.Recover.Run(&settings, p.stdout); err != nil {
-		complain(p, err)
+		printError(p, err)
 		return exitFailed
 	}
 	return exitOK

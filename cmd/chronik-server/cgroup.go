@@ -20,7 +20,9 @@ type hierarchy struct {
 	limits     []string // files with a bound in bytes
 }
 
-// Beyond memory.high a process is not killed, but slowed down until it hardly moves.
+// hierarchies lists the limit files of cgroup v2 and v1. memory.high counts, because above it the kernel
+// throttles a process until it hardly runs. That is why this file is not replaced by the automemlimit
+// library, which reads only memory.max under cgroup v2.
 var hierarchies = []hierarchy{
 	{"cgroup2", "", []string{"memory.max", "memory.high"}},
 	{"cgroup", "memory", []string{"memory.limit_in_bytes"}},

@@ -222,7 +222,7 @@ func TestRebalanceEndsWhenNothingIsBeingMoved(t *testing.T) {
 	expect(t, o.stdout.String(), "1 partitions are being moved\nbalanced\n")
 }
 
-func TestWhatTheClusterRefusesIsSaid(t *testing.T) {
+func TestWhatTheClusterRefusesIsReported(t *testing.T) {
 	file := fakeCluster{change: func(any) error { return errors.New("node 4 is not registered") }}.serve(t)
 	for name, test := range map[string]struct {
 		environ, args []string

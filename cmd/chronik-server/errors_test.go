@@ -20,7 +20,7 @@ import (
 // What a cluster or a file says in an error cannot drive the terminal, and lines stay lines.
 func TestErrorsAreSafeToLookAt(t *testing.T) {
 	var out bytes.Buffer
-	complain(process{stderr: &out}, errors.New("one: \x1b]0;title\a\ntwo"))
+	printError(process{stderr: &out}, errors.New("one: \x1b]0;title\a\ntwo"))
 	if want := "chronik-server: one: \\x1b]0;title\\a\ntwo\n"; out.String() != want {
 		t.Errorf("got %q, want %q", out.String(), want)
 	}
@@ -37,10 +37,10 @@ func TestErrorsAreSafeToLookAt(t *testing.T) {
 func TestACommandThatHangsIsLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		signals, end := make(chan os.Signal, 2), make(chan struct{})
-		status := untilToldTwice(process{signals: signals}, func(ctx context.Context) int {
+		status := runInterruptibly(process{signals: signals}, func(ctx context.Context) int {
 			signals <- syscall.SIGINT
 			<-ctx.Done()
-			time.Sleep(2 * sameMoment)
+			time.Sleep(2 * signalDebounce)
 			signals <- syscall.SIGINT
 			<-end
 			return exitOK
@@ -62,8 +62,8 @@ func TestErrorsAndTheLogHideTheSecretsOfURLs(t *testing.T) {
 		{"config", "check", address}, {"topic", "list", "--server", address},
 	} {
 		o := runWith(failing, nil, nil, args...)
-		if said := o.stdout.String() + o.stderr.String(); strings.Contains(said, "hush") || !strings.Contains(said, "xxxxx@") {
-			t.Errorf("%q: got %s", args, said)
+		if output := o.stdout.String() + o.stderr.String(); strings.Contains(output, "hush") || !strings.Contains(output, "xxxxx@") {
+			t.Errorf("%q: got %s", args, output)
 		}
 	}
 }

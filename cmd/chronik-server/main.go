@@ -1,5 +1,5 @@
-// The runtime asks once a second whether the container has got other processors. For a node at rest that
-// is a good part of its cost; one that is given more takes them when it is started again.
+// By default the runtime checks once a second whether the container's CPU limit has changed, which is a good
+// part of the cost of an idle node. With this setting, a new limit takes effect at the next start.
 //go:debug updatemaxprocs=0
 
 // Some company CAs issue negative serial numbers. Kafka accepts them, and package tls does only with this.
@@ -50,25 +50,25 @@ type commandLine struct {
 	Topic  topics.Command   `cmd:"" help:"List, show, create, change and delete topics."`
 	Group  groups.Command   `cmd:"" help:"List, show, move and delete consumer groups."`
 	Client clients.Command  `cmd:"" help:"List connected clients."`
-	Debug  bundle.Command   `cmd:"" help:"Help to find out what is wrong."`
+	Debug  bundle.Command   `cmd:"" help:"Collect diagnostic information."`
 	User   access.Users     `cmd:"" help:"List, create, change and delete users."`
-	ACL    access.ACLs      `cmd:"" name:"acl" help:"Say who may do what."`
+	ACL    access.ACLs      `cmd:"" name:"acl" help:"List, add, remove and explain ACLs."`
 	Role   access.Roles     `cmd:"" help:"List, add and remove the members of roles, which ACLs name as Group:NAME."`
-	Quota  access.Quotas    `cmd:"" help:"Limit how much users, clients and addresses may take."`
+	Quota  access.Quotas    `cmd:"" help:"List, set and delete the quotas of users, clients and addresses."`
 	Config settings.Command `cmd:"" help:"Show the settings of a node, or check a configuration."`
 	Read   records.Read     `cmd:"" help:"Print records of topics."`
 	Write  records.Write    `cmd:"" help:"Write records to a topic, from standard input or a file."`
 	Import imports.Command  `cmd:"" help:"Copy topics with their offsets, configs, permissions and groups from a running Kafka cluster."`
 	Ping   measure.Ping     `cmd:"" help:"Write a record and read it back, and print how long that takes."`
-	Bench  measure.Bench    `cmd:"" help:"Measure how much can be written and read, and how fast it is answered."`
+	Bench  measure.Bench    `cmd:"" help:"Measure produce and consume throughput and latency."`
 
 	Cluster    cluster.Command    `cmd:"" help:"Show a cluster or change its nodes."`
 	Backup     backup.Backup      `cmd:"" help:"Write a backup to the bucket now, list or verify the backups, or find orphaned objects."`
 	Restore    backup.Restore     `cmd:"" help:"Rebuild a lost cluster from its bucket, or bring single topics back."`
-	Recover    cluster.Recover    `cmd:"" help:"Make a stopped node the only voter when most nodes are lost for good."`
+	Recover    cluster.Recover    `cmd:"" help:"Make a stopped node the only voter after the metadata quorum is lost for good."`
 	Tree       cluster.Tree       `cmd:"" help:"Show the live tree of actors of a node."`
 	Fault      cluster.Fault      `cmd:"" help:"Make actors of a test node fail, or change its clock."`
-	Completion completion.Command `cmd:"" help:"Print what makes a shell complete commands and names."`
+	Completion completion.Command `cmd:"" help:"Print a shell completion script."`
 	Version    versionCommand     `cmd:"" help:"Print the version and build of this program."`
 }
 
@@ -122,7 +122,7 @@ func run(p process) int {
 	case exited >= 0: // --help was served
 		return exited
 	case err != nil:
-		complain(p, err)
+		printError(p, err)
 		fmt.Fprintln(p.stderr, "Run chronik-server --help for the commands.")
 		return exitUsage
 	case parsed.Command() == "version":
@@ -136,7 +136,7 @@ func run(p process) int {
 		return recoverNode(p, &line)
 	}
 	if command, ok := parsed.Selected().Target.Addr().Interface().(adminCommand); ok {
-		return ask(p, &line, parsed.Command(), command)
+		return runAdminCommand(p, &line, parsed.Command(), command)
 	}
 	return start(p, &line)
 }
@@ -173,8 +173,8 @@ func (line *commandLine) settings(environ []string, asking bool) (config.Config,
 	return config.Load(source)
 }
 
-// complain prints an error. It may have text of a cluster or a node, which must not drive the terminal.
-func complain(p process, err error) {
+// printError writes err to standard error, with secrets redacted and control characters escaped.
+func printError(p process, err error) {
 	fmt.Fprintf(p.stderr, "chronik-server: %s\n", show.Lines(redact.Text(err.Error())))
 }
 

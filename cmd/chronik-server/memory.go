@@ -37,10 +37,9 @@ const (
 	ballastShare = 8 // of the limit
 )
 
-// The framework's table of actors has 1,024 parts to keep processors out of each other's way, and each part
-// is a map that is cut in 32 for the same reason, so that nearly every actor has a map of its own. Once is
-// enough. The library has a variable for that, which is for a program to set before any map is made, and not
-// for a package that is a part of other programs.
+// protoactor-go's process registry has 1,024 shards to avoid lock contention, and each is a concurrent map
+// with 32 shards of its own, so that nearly every actor gets its own map. One level is enough. The variable
+// is global and must be set before any map is created, so the program sets it and not a library package.
 func init() { cmap.SHARD_COUNT = 1 }
 
 // ballast is kept here for the life of the process.
@@ -60,7 +59,7 @@ func boundMemory(m config.Memory, environ []string) config.Size {
 		size = min(size, limit/ballastShare)
 	}
 	ballast = make([]byte, size)
-	startPace(int(m.GCPercent), int64(size))
+	startGCPacer(int(m.GCPercent), int64(size))
 	return limit
 }
 

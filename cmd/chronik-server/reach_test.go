@@ -18,12 +18,12 @@ import (
 
 // TestCommandsReachANodeWithTLS asks nodes with and without TLS by configurations that fit them, or do not.
 func TestCommandsReachANodeWithTLS(t *testing.T) {
-	dir, ca, stranger := t.TempDir(), authority.New(t, "Example"), authority.New(t, "Elsewhere")
+	dir, ca, otherCA := t.TempDir(), authority.New(t, "Example"), authority.New(t, "Elsewhere")
 	wish := authority.Wish{Hosts: []string{"node.example"}}
 	cert, key := ca.Issue(wish).Write(t, dir, "node")
-	foreign, _ := stranger.Issue(wish).Write(t, dir, "foreign")
+	otherCert, _ := otherCA.Issue(wish).Write(t, dir, "otherCert")
 	authorities := authority.File(t, dir, "ca.pem", ca.PEM())
-	strangers := authority.File(t, dir, "strangers.pem", stranger.PEM())
+	otherCAFile := authority.File(t, dir, "otherCAFile.pem", otherCA.PEM())
 	own := fmt.Sprintf("admin.tls = {cert = %q, key = %q}\n", cert, key)
 	for _, one := range []struct {
 		about  string
@@ -35,10 +35,10 @@ func TestCommandsReachANodeWithTLS(t *testing.T) {
 		{"neither", certs.Files{}, "", ""},
 		{"the node only", certs.Files{Cert: cert, Key: key}, "", "speaks HTTPS, but this configuration has no admin.tls.cert"},
 		{"the command only", certs.Files{}, own, "speaks plain HTTP, but this configuration has admin.tls.cert"},
-		{"another certificate", certs.Files{Cert: cert, Key: key}, fmt.Sprintf("admin.tls.cert = %q\n", foreign), "has to fit the node"},
-		{"the CA of the peers", certs.Files{Cert: cert, Key: key}, fmt.Sprintf("admin.tls.cert = %q\npeer_tls = {cert = %q, key = %q, ca = %q}\n", foreign, cert, key, authorities), ""},
+		{"another certificate", certs.Files{Cert: cert, Key: key}, fmt.Sprintf("admin.tls.cert = %q\n", otherCert), "has to fit the node"},
+		{"the CA of the peers", certs.Files{Cert: cert, Key: key}, fmt.Sprintf("admin.tls.cert = %q\npeer_tls = {cert = %q, key = %q, ca = %q}\n", otherCert, cert, key, authorities), ""},
 		{"client certificates", certs.Files{Cert: cert, Key: key, CA: authorities, Clients: "required"}, own, ""},
-		{"client certificates of others", certs.Files{Cert: cert, Key: key, CA: strangers, Clients: "required"}, own, "refuses the certificate of this command"},
+		{"client certificates of others", certs.Files{Cert: cert, Key: key, CA: otherCAFile, Clients: "required"}, own, "refuses the certificate of this command"},
 	} {
 		node := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if sent := r.Header.Get(admin.APIKeyHeader) == testKey; sent == (r.URL.Path == "/readyz") {

@@ -31,7 +31,7 @@ func sessionFlags(parsed *kong.Context) *session.Flags {
 
 // inSession runs a command of package commands and returns the exit status.
 func inSession(p process, parsed *kong.Context, flags *session.Flags) int {
-	return untilToldTwice(p, func(ctx context.Context) int {
+	return runInterruptibly(p, func(ctx context.Context) int {
 		err := session.Run(session.World{
 			Context: ctx, Environ: p.environ, Stdin: p.stdin, Stdout: p.stdout, Stderr: p.stderr,
 		}, flags, func(s *session.Session) error { return parsed.Run(s) })
@@ -41,7 +41,7 @@ func inSession(p process, parsed *kong.Context, flags *session.Flags) int {
 		case ctx.Err() != nil && errors.Is(err, context.Canceled):
 			return exitFailed // who ended it knows why
 		}
-		complain(p, ops.Explain(err))
+		printError(p, ops.Explain(err))
 		if ops.IsMisuse(err) {
 			return exitUsage
 		}
@@ -49,14 +49,15 @@ func inSession(p process, parsed *kong.Context, flags *session.Flags) int {
 	})
 }
 
-// untilToldTwice runs a command, whose context ends at the first signal, and returns its status. A second one
-// does not wait for the command: it may be taking leave of a cluster that does not answer.
-func untilToldTwice(p process, command func(context.Context) int) int {
+// runInterruptibly runs a command and returns its exit status. The first signal cancels the command's
+// context. A second signal returns at once, since the command may be stuck disconnecting from an unresponsive
+// cluster.
+func runInterruptibly(p process, command func(context.Context) int) int {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	listening, deaf := context.WithCancel(context.Background())
-	defer deaf()
-	signals := wishes(listening, p.signals)
+	listening, stopListening := context.WithCancel(context.Background())
+	defer stopListening()
+	signals := debounceSignals(listening, p.signals)
 	done := make(chan int, 1)
 	go func() { done <- command(ctx) }()
 	for {

@@ -40,7 +40,7 @@ func startBroker(recent *recentLog) starter {
 	}
 }
 
-// stopSignals delivers SIGTERM and SIGINT; the room for two keeps the second, impatient one.
+// stopSignals delivers SIGTERM and SIGINT. The channel buffers two, so that a second signal is not lost.
 func stopSignals() <-chan os.Signal {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
@@ -67,16 +67,16 @@ func start(p process, line *commandLine) int {
 	}
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
-	listening, deaf := context.WithCancel(context.Background())
-	defer deaf()
-	p.signals = wishes(listening, p.signals)
-	go collectAtRest(ctx.Done())
-	running, told, err := startUnlessTold(ctx, cancel, p, settings, log)
+	listening, stopListening := context.WithCancel(context.Background())
+	defer stopListening()
+	p.signals = debounceSignals(listening, p.signals)
+	go collectWhenIdle(ctx.Done())
+	running, signalled, err := startInterruptibly(ctx, cancel, p, settings, log)
 	if err != nil {
 		log.Error().Err(err).Msg("chronik could not start")
 		return exitFailed
 	}
-	if told {
+	if signalled {
 		return stop(p, running, settings.Limits.DrainTime, log)
 	}
 	log.Info().Str("kafka", running.Addr()).Str("advertised", settings.Advertise.Kafka).
@@ -84,11 +84,12 @@ func start(p process, line *commandLine) int {
 	return serve(p, running, settings.Limits.DrainTime, log)
 }
 
-// startUnlessTold starts the node. A signal meanwhile cancels the start, which can take long when much log
-// is replayed; told is true if the node came up all the same. A second signal does not wait for it.
-func startUnlessTold(
+// startInterruptibly starts the node. A signal cancels the start, which can take long while the WAL is
+// replayed; signalled is then true, and the node may have come up all the same. A second signal returns at
+// once.
+func startInterruptibly(
 	ctx context.Context, cancel context.CancelCauseFunc, p process, settings config.Config, log zerolog.Logger,
-) (running node, told bool, err error) {
+) (running node, signalled bool, err error) {
 	type started struct {
 		node node
 		err  error
@@ -114,12 +115,12 @@ func startUnlessTold(
 	return nil, true, context.Cause(ctx)
 }
 
-// sameMoment is how long after a signal others are taken for the same wish: a terminal, a service manager and
-// a shell may all pass one on.
-const sameMoment = time.Second
+// signalDebounce is how long after a signal further signals count as duplicates: a terminal, a service
+// manager and a shell may all forward the same one.
+const signalDebounce = time.Second
 
-// wishes passes signals on until ctx ends, those of one moment once.
-func wishes(ctx context.Context, signals <-chan os.Signal) <-chan os.Signal {
+// debounceSignals forwards signals without their duplicates until ctx ends.
+func debounceSignals(ctx context.Context, signals <-chan os.Signal) <-chan os.Signal {
 	passed := make(chan os.Signal, 2)
 	go func() {
 		var last time.Time
@@ -128,7 +129,7 @@ func wishes(ctx context.Context, signals <-chan os.Signal) <-chan os.Signal {
 			case <-ctx.Done():
 				return
 			case sig := <-signals:
-				if now := time.Now(); now.Sub(last) >= sameMoment {
+				if now := time.Now(); now.Sub(last) >= signalDebounce {
 					last = now
 					passed <- sig
 				}

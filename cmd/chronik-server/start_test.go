@@ -100,14 +100,14 @@ func TestASignalStopsTheNodeInOrder(t *testing.T) {
 
 // TestASecondSignalEndsAtOnce: but not one of the same moment, since a terminal and a shell may both pass one on.
 func TestASecondSignalEndsAtOnce(t *testing.T) {
-	for pause, want := range map[time.Duration]int{0: exitOK, 2 * sameMoment: exitFailed} {
+	for pause, want := range map[time.Duration]int{0: exitOK, 2 * signalDebounce: exitFailed} {
 		synctest.Test(t, func(t *testing.T) {
 			fake, signals := newFakeNode(), make(chan os.Signal, 2)
 			fake.onServe = func() { signals <- syscall.SIGTERM }
 			fake.onStop = func(context.Context) error {
 				time.Sleep(pause)
 				signals <- syscall.SIGINT
-				time.Sleep(sameMoment / 2) // it stops in the end
+				time.Sleep(signalDebounce / 2) // it stops in the end
 				return nil
 			}
 			start := func(context.Context, config.Config, zerolog.Logger) (node, error) { return fake, nil }
@@ -116,7 +116,7 @@ func TestASecondSignalEndsAtOnce(t *testing.T) {
 			if o.status != want || atOnce != (want == exitFailed) {
 				t.Errorf("after %v: status %d: %s", pause, o.status, o.stderr.String())
 			}
-			time.Sleep(sameMoment)
+			time.Sleep(signalDebounce)
 		})
 	}
 }

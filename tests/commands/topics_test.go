@@ -47,7 +47,7 @@ func committed(t *testing.T, group, topic string) {
 func TestATopicFromBeginningToEnd(t *testing.T) {
 	t.Parallel()
 	made := chronik(t, "topic", "create", "day-orders", "retention.ms=7d", "cleanup.policy=compact,delete", "-p", "2").succeeds(t)
-	if want := "day-orders created with 2 partitions and 1 copy\n"; made != want {
+	if want := "day-orders created with 2 partitions and 1 replica\n"; made != want {
 		t.Errorf("got %q, want %q", made, want)
 	}
 	chronik(t, "topic", "create", "day-orders", "day-bills").fails(t, 1, "day-orders", "already exists", "TOPIC_ALREADY_EXISTS")
@@ -72,7 +72,7 @@ func TestATopicFromBeginningToEnd(t *testing.T) {
 		t.Errorf("got %+v", listed)
 	}
 	shown := chronik(t, "topic", "show", "day-orders").succeeds(t)
-	for _, want := range []string{"2 partitions with 1 copy, 100 records", "; ok", "read by day-readers", "PARTITION",
+	for _, want := range []string{"2 partitions with 1 replica, 100 records", "; ok", "read by day-readers", "PARTITION",
 		"cleanup.policy", "compact,delete", "604800000 (7d 0h)"} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("got %s, want %q in it", shown, want)

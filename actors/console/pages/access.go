@@ -38,7 +38,7 @@ func (p *person) Role() bool { return strings.HasPrefix(p.Name, acl.GroupPrefix)
 // Lines are what the person may do and may not, in words.
 func (p *person) Lines() []access.Line { return access.Lines(p.Rules) }
 
-// Few are the first of them, for a list.
+// Few returns the first few Lines, for the list of users.
 func (p *person) Few() []access.Line { return p.Lines()[:min(len(p.Lines()), fewLines)] }
 
 // More is how many the list leaves out.
@@ -49,37 +49,37 @@ const (
 	everybody = "*"
 )
 
-// rulesKept says how this cluster takes its users and ACLs.
-type rulesKept struct {
+// securityMode says whether the cluster authenticates clients and enforces ACLs.
+type securityMode struct {
 	NoLogins bool // nobody has to say who they are
 	NoRules  bool // everybody may do everything, and there are no ACLs
 }
 
-func (v *visit) rulesKept() rulesKept {
-	return rulesKept{NoLogins: v.host.Open, NoRules: !v.host.Env.Settings.Access.Enforced}
+func (v *pageRequest) securityMode() securityMode {
+	return securityMode{NoLogins: v.host.Open, NoRules: !v.host.Env.Settings.Access.Enforced}
 }
 
 type accessShown struct {
-	rulesKept
+	securityMode
 	List list[*person]
 }
 
-func showAccess(v *visit) (any, error) {
+func showAccess(v *pageRequest) (any, error) {
 	people, err := v.everyPerson()
 	if err != nil {
 		return nil, err
 	}
-	return &accessShown{v.rulesKept(), listOf(v, people, func(p *person) string { return p.Name })}, nil
+	return &accessShown{v.securityMode(), listOf(v, people, func(p *person) string { return p.Name })}, nil
 }
 
 // everyPerson joins users, ACLs and memberships, by name.
-func (v *visit) everyPerson() ([]*person, error) {
+func (v *pageRequest) everyPerson() ([]*person, error) {
 	var users []userRow
 	if err := v.run(&access.ListUsers{}, &users); err != nil {
 		return nil, err
 	}
 	var rules []access.Rule
-	if !v.rulesKept().NoRules { // else the cluster refuses to list them
+	if !v.securityMode().NoRules { // else the cluster refuses to list them
 		if err := v.run(&access.ListACLs{}, &rules); err != nil {
 			return nil, err
 		}
@@ -100,7 +100,7 @@ func (v *visit) everyPerson() ([]*person, error) {
 	}
 	// Listing the ACLs has needed the same permission as listing members. These come from this node, because
 	// during an upgrade a request could reach a node that knows no roles.
-	if !v.rulesKept().NoRules {
+	if !v.securityMode().NoRules {
 		for one := range v.host.Env.Image().ACLs().Members() {
 			user, role := of(access.NameOf(one.Principal)), of(acl.GroupPrefix+one.Group)
 			user.Related, role.Related = append(user.Related, role.Name), append(role.Related, user.Name)
@@ -114,7 +114,7 @@ func (v *visit) everyPerson() ([]*person, error) {
 }
 
 // passwordTyped returns a new password and takes it out of the form, so that no page can show it.
-func (v *visit) passwordTyped() (string, error) {
+func (v *pageRequest) passwordTyped() (string, error) {
 	first, second := v.form.Get("password"), v.form.Get("repeated")
 	v.form.Del("password")
 	v.form.Del("repeated")
@@ -127,7 +127,7 @@ func (v *visit) passwordTyped() (string, error) {
 	return first, nil
 }
 
-func createUser(v *visit) (said, to string, err error) {
+func createUser(v *pageRequest) (flash, to string, err error) {
 	password, err := v.passwordTyped()
 	if err != nil {
 		return "", "", err
@@ -146,8 +146,8 @@ func createUser(v *visit) (said, to string, err error) {
 	if err := v.run(&access.SetUser{Name: name, Password: password}, nil); err != nil {
 		return "", "", err
 	}
-	v.settle(func() bool { return v.hasPassword(name) })
-	if v.rulesKept().NoRules {
+	v.awaitMetadata(func() bool { return v.hasPassword(name) })
+	if v.securityMode().NoRules {
 		return "User " + name + " was made and may do everything, like everybody.", personPath(name), nil
 	}
 	return "User " + name + " was made. Say below what this user may do.", personPath(name), nil

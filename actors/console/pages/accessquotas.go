@@ -30,7 +30,7 @@ type quotasShown struct {
 	List list[quotaShown]
 }
 
-func (v *visit) quotas() ([]quotaShown, error) {
+func (v *pageRequest) quotas() ([]quotaShown, error) {
 	var found []access.Quota
 	if err := v.run(&access.ListQuotas{}, &found); err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func (v *visit) quotas() ([]quotaShown, error) {
 }
 
 // showQuotas fills the form with what the address says, so that other pages can lead to it.
-func showQuotas(v *visit) (any, error) {
+func showQuotas(v *pageRequest) (any, error) {
 	all, err := v.quotas()
 	if err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func showQuotas(v *visit) (any, error) {
 }
 
 // quotaOf returns whom the form is about, in the words of the command.
-func (v *visit) quotaOf() ([]string, error) {
+func (v *pageRequest) quotaOf() ([]string, error) {
 	var words []string
 	for _, kind := range quotaKinds {
 		switch name := v.form.Get(kind); name {
@@ -89,7 +89,7 @@ func (v *visit) quotaOf() ([]string, error) {
 }
 
 // quotaNow returns the quota that the form is about, nil if there is none.
-func (v *visit) quotaNow() (*quotaShown, error) {
+func (v *pageRequest) quotaNow() (*quotaShown, error) {
 	all, err := v.quotas()
 	if err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func (v *visit) quotaNow() (*quotaShown, error) {
 	return &all[at], nil
 }
 
-func (v *visit) quotaTyped() (*access.SetQuota, error) {
+func (v *pageRequest) quotaTyped() (*access.SetQuota, error) {
 	of, err := v.quotaOf()
 	return &access.SetQuota{
 		Of: of, Write: v.form.Get("write"), Read: v.form.Get("read"), CPU: v.form.Get("cpu"),
@@ -111,7 +111,7 @@ func (v *visit) quotaTyped() (*access.SetQuota, error) {
 	}, err
 }
 
-func planQuota(v *visit) (*plan, error) {
+func planQuota(v *pageRequest) (*plan, error) {
 	change, err := v.quotaTyped()
 	if err != nil {
 		return nil, err
@@ -149,7 +149,7 @@ func typedQuota(err error) error {
 	return misuse("%s", text)
 }
 
-func setQuota(v *visit) (said, to string, err error) {
+func setQuota(v *pageRequest) (flash, to string, err error) {
 	change, err := v.quotaTyped()
 	if err != nil {
 		return "", "", err
@@ -158,11 +158,11 @@ func setQuota(v *visit) (said, to string, err error) {
 		return "", "", err
 	}
 	says, err := change.Plan()
-	v.settle(func() bool { return true }) // the list may come from a node that hears of it a moment later
+	v.awaitMetadata(func() bool { return true }) // the list may come from a node that hears of it a moment later
 	return sentence(errorText(says)) + ".", "/access/quotas", err
 }
 
-func planQuotaDeletion(v *visit) (*plan, error) {
+func planQuotaDeletion(v *pageRequest) (*plan, error) {
 	now, err := v.quotaNow()
 	switch {
 	case err != nil:
@@ -178,7 +178,7 @@ func planQuotaDeletion(v *visit) (*plan, error) {
 	}, nil
 }
 
-func deleteQuota(v *visit) (said, to string, err error) {
+func deleteQuota(v *pageRequest) (flash, to string, err error) {
 	of, err := v.quotaOf()
 	if err != nil {
 		return "", "", err
@@ -186,6 +186,6 @@ func deleteQuota(v *visit) (said, to string, err error) {
 	if err := v.run(&access.DeleteQuota{Of: of, Yes: true}, nil); err != nil {
 		return "", "", err
 	}
-	v.settle(func() bool { return true })
+	v.awaitMetadata(func() bool { return true })
 	return "The quota was deleted.", "/access/quotas", nil
 }

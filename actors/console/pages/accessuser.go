@@ -27,7 +27,7 @@ func init() {
 func personPath(name string) string { return "/access/users/" + url.PathEscape(name) }
 
 type personShown struct {
-	rulesKept
+	securityMode
 	person
 	Everybody, Self bool
 	List            list[access.Line]
@@ -54,7 +54,7 @@ func (p *personShown) Key(line access.Line) (string, error) {
 }
 
 // person returns what is known of the one whose page this is. Nothing is known of a new one.
-func (v *visit) person() (*person, error) {
+func (v *pageRequest) person() (*person, error) {
 	name := v.value("user")
 	all, err := v.everyPerson()
 	if err != nil {
@@ -66,12 +66,12 @@ func (v *visit) person() (*person, error) {
 	return &person{Name: name}, nil
 }
 
-func showPerson(v *visit) (any, error) {
+func showPerson(v *pageRequest) (any, error) {
 	p, err := v.person()
 	if err != nil {
 		return nil, err
 	}
-	shown := &personShown{rulesKept: v.rulesKept(), person: *p, Everybody: p.Name == everybody}
+	shown := &personShown{securityMode: v.securityMode(), person: *p, Everybody: p.Name == everybody}
 	shown.List = listOf(v, p.Lines(), func(line access.Line) string { return line.On })
 	shown.Self = !v.host.Open && access.NameOf(v.who.Principal) == p.Name
 	v.title = p.Name
@@ -93,14 +93,14 @@ func showPerson(v *visit) (any, error) {
 }
 
 // userName returns the name with which the user of this page logs in: see access.NameOf.
-func (v *visit) userName() string {
+func (v *pageRequest) userName() string {
 	if rest, typed := strings.CutPrefix(v.value("user"), acl.UserPrefix+acl.GroupPrefix); typed {
 		return acl.GroupPrefix + rest
 	}
 	return v.value("user")
 }
 
-func (v *visit) hasPassword(name string) bool {
+func (v *pageRequest) hasPassword(name string) bool {
 	for _, mechanism := range users.Mechanisms() {
 		if _, has := v.host.Env.Image().Users().Find(name, mechanism); has {
 			return true
@@ -109,7 +109,7 @@ func (v *visit) hasPassword(name string) bool {
 	return false
 }
 
-func changePassword(v *visit) (said, to string, err error) {
+func changePassword(v *pageRequest) (flash, to string, err error) {
 	password, err := v.passwordTyped()
 	if err != nil {
 		return "", "", err
@@ -127,9 +127,9 @@ func changePassword(v *visit) (said, to string, err error) {
 	return "User " + name + " has the new password.", "", nil
 }
 
-func planUserDeletion(v *visit) (*plan, error) {
+func planUserDeletion(v *pageRequest) (*plan, error) {
 	name := v.userName()
-	if err := v.mayRule(); err != nil {
+	if err := v.requireAlter(); err != nil {
 		return nil, err
 	}
 	if err := v.run(&access.ListUsers{Names: []string{name}}, nil); err != nil {
@@ -143,21 +143,21 @@ func planUserDeletion(v *visit) (*plan, error) {
 			"Permissions, roles and quotas stay, and count for a new user of the same name.",
 		},
 	}
-	p.warn(v.shutOut(v.host.Env.Image().ACLs(), name))
+	p.warn(v.checkLockout(v.host.Env.Image().ACLs(), name))
 	return p, nil
 }
 
-func deleteUser(v *visit) (said, to string, err error) {
+func deleteUser(v *pageRequest) (flash, to string, err error) {
 	name := v.userName()
 	if err := v.run(&access.DeleteUsers{Names: []string{name}, Yes: true}, nil); err != nil {
 		return "", "", err
 	}
-	v.settle(func() bool { return !v.hasPassword(name) })
+	v.awaitMetadata(func() bool { return !v.hasPassword(name) })
 	return "User " + name + " was deleted.", "/access", nil
 }
 
 // rule is what the form says, and whether it is denied.
-func (v *visit) rule() (one access.Purpose, deny bool) {
+func (v *pageRequest) rule() (one access.Purpose, deny bool) {
 	lines := func(field string) (names []string) {
 		for line := range strings.Lines(v.form.Get(field)) {
 			if line = strings.TrimSpace(line); line != "" {
@@ -172,8 +172,8 @@ func (v *visit) rule() (one access.Purpose, deny bool) {
 	}, v.form.Get("may") == "not"
 }
 
-func planRule(v *visit) (*plan, error) {
-	if err := v.mayRule(); err != nil {
+func planRule(v *pageRequest) (*plan, error) {
+	if err := v.requireAlter(); err != nil {
 		return nil, err
 	}
 	one, deny := v.rule()
@@ -191,7 +191,7 @@ func planRule(v *visit) (*plan, error) {
 	for _, rule := range rules {
 		after = after.With(rule.Binding())
 	}
-	p.warn(v.shutOut(after, ""))
+	p.warn(v.checkLockout(after, ""))
 	return p, nil
 }
 
@@ -204,7 +204,7 @@ func typedRule(err error) error {
 	return misuse("%s", text)
 }
 
-func addRule(v *visit) (said, to string, err error) {
+func addRule(v *pageRequest) (flash, to string, err error) {
 	one, deny := v.rule()
 	says, rules, err := one.Plan(deny)
 	if err != nil {
@@ -217,20 +217,21 @@ func addRule(v *visit) (said, to string, err error) {
 	if err := v.run(change, nil); err != nil {
 		return "", "", err
 	}
-	v.settle(func() bool { return v.haveRules(rules, true) })
+	v.awaitMetadata(func() bool { return v.haveRules(rules, true) })
 	return says + ".", v.onward(), nil
 }
 
-// onward is the page after a change: another one for who may not see this one any more.
-func (v *visit) onward() string {
-	if v.mayRule() != nil {
+// onward returns the redirect after an ACL change: the overview if the user has lost ALTER on the cluster,
+// and otherwise "" for the same page.
+func (v *pageRequest) onward() string {
+	if v.requireAlter() != nil {
 		return "/"
 	}
 	return ""
 }
 
 // chosen returns the ACLs of the line whose button was clicked, as far as there are such still.
-func (v *visit) chosen() ([]access.Rule, error) {
+func (v *pageRequest) chosen() ([]access.Rule, error) {
 	var wanted []access.Rule
 	text, err := url.QueryUnescape(v.form.Get("rules"))
 	if err == nil {
@@ -250,8 +251,8 @@ func (v *visit) chosen() ([]access.Rule, error) {
 	return found, nil
 }
 
-func planRuleRemoval(v *visit) (*plan, error) {
-	if err := v.mayRule(); err != nil {
+func planRuleRemoval(v *pageRequest) (*plan, error) {
+	if err := v.requireAlter(); err != nil {
 		return nil, err
 	}
 	rules, err := v.chosen()
@@ -269,11 +270,11 @@ func planRuleRemoval(v *visit) (*plan, error) {
 	for _, rule := range rules {
 		after = after.Without(rule.Binding())
 	}
-	p.warn(v.shutOut(after, ""))
+	p.warn(v.checkLockout(after, ""))
 	return p, nil
 }
 
-func removeRules(v *visit) (said, to string, err error) {
+func removeRules(v *pageRequest) (flash, to string, err error) {
 	rules, err := v.chosen()
 	if err != nil {
 		return "", "", err
@@ -281,6 +282,6 @@ func removeRules(v *visit) (said, to string, err error) {
 	if err := v.run(&access.RemoveRules{Rules: rules}, nil); err != nil {
 		return "", "", err
 	}
-	v.settle(func() bool { return v.haveRules(rules, false) })
+	v.awaitMetadata(func() bool { return v.haveRules(rules, false) })
 	return "It was removed.", v.onward(), nil
 }

@@ -22,7 +22,7 @@ func browse(t *testing.T, base string) *browser {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &browser{t: t, base: base, Client: &http.Client{Jar: jar, Timeout: patience}}
+	return &browser{t: t, base: base, Client: &http.Client{Jar: jar, Timeout: requestTimeout}}
 }
 
 // as logs somebody in.

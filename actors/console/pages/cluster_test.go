@@ -24,8 +24,8 @@ import (
 	"github.com/chronik-go/chronik/tests/console/stage"
 )
 
-// patience is the deadline against hangs.
-const patience = 2 * time.Minute
+// requestTimeout is the deadline against hangs.
+const requestTimeout = 2 * time.Minute
 
 // cluster is three nodes with their consoles, in memory and in the virtual time of testing/synctest. Pages leave
 // out what does not answer within a second or two, so in real time their content depends on the speed of the machine.
@@ -52,7 +52,7 @@ func withLogins(t *testing.T, test func(*testing.T, *cluster)) {
 
 func startCluster(t *testing.T, logins bool, changes ...func(*broker.Options)) *cluster {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), requestTimeout)
 	t.Cleanup(cancel)
 	c := &cluster{t: t, ctx: ctx, logins: logins, network: memnet.New()}
 	var peers []config.Peer

@@ -1,58 +1,51 @@
-// Package pages is the console: what people see of a node and its cluster in a browser, and change there.
+// Package pages is the web console, in which users inspect and change a cluster from a browser.
 //
-// # How a page comes about
+// # Structure
 //
-// A page is one Go file and one template. It shows what a command of chronik-server prints with --json, and
-// its forms run commands: what those compute and say is not written a second time. The commands run in this
-// process, with a client that acts as the person who looks (see package console).
+// A page is one Go file and one template. It runs operations of the admin client (actors/admin/client), which
+// the command line uses too, and renders their JSON output. The operations run in this process, with a Kafka
+// client that is authenticated as the console user (see package console).
 //
-//	file          has
-//	site.go       the way of a request: headers, who it is, which page
-//	door.go       who may look; login and logout
-//	sso.go        single sign-on; sso_state.go binds it to a browser
-//	sessions.go   who has logged in
-//	people.go     the Kafka clients of people, closed when they look away
-//	page.go       what a page and an action are; forms that show first what will happen
-//	visit.go      what a page can ask: run a command, a Kafka client, a node
-//	live.go       pages that go on while somebody looks
-//	traces.go     values of the last minutes, for rates and curves
-//	render.go     templates and their functions
-//	table.go      long lists: search and pages, on the server
-//	overview.go, topics.go, topic.go, …   one page each, with a template of the same name
+//	site.go          routing and security headers
+//	login.go         authentication, login and logout
+//	sso.go           OIDC single sign-on; sso_state.go binds it to a browser
+//	sessions.go      login sessions
+//	client_pool.go   the users' Kafka clients
+//	page.go          pages, actions and their confirmation
+//	request.go       what a page can call: operations, a Kafka client, the admin API
+//	live.go          live updates with server-sent events
+//	history.go       recent samples, for rates and sparklines
+//	render.go        templates
+//	pagination.go    server-side search and paging of long lists
 //
-// Templates have two parts. "live" is what the cluster says; it is made anew while somebody looks. "fixed"
-// has the forms, which nothing disturbs.
+// A template has two parts. "live" shows the state of the cluster, and is rendered again while the page is
+// open. "fixed" has the forms, which updates do not disturb.
 //
-// # Who may look
+// # Security
 //
-// People log in with the name and the password that they have for Kafka. A session is a random number in a
-// cookie that no script can read (HttpOnly, SameSite=Strict, Secure over HTTPS). This node keeps its hash,
-// who it is, and the seal of the password, nothing else: a session ends with the password, after sessionIdle
-// without a look, after sessionTime, and when the node restarts. There are mostSessions at most; the one that
-// was not used for longest makes room.
+// Users log in with their Kafka name and password. A session is a random value in a cookie (HttpOnly,
+// SameSite=Strict, and Secure over HTTPS). The node keeps only the value's hash, the principal and a
+// fingerprint of the credentials. A session ends when the password changes, after sessionIdle without a
+// request, after sessionTime, and when the node restarts. Beyond maxSessions, the least recently used session
+// is evicted. A session from single sign-on has the token's groups in place of the fingerprint, and expires
+// with the token.
 //
-// A session from single sign-on has the groups of the token in place of the seal, and ends with the token.
+// On a cluster without authentication, the console serves only local browsers. The peer address must be
+// loopback, the Host header must name this machine (against DNS rebinding), and no proxy may have forwarded
+// the request.
 //
-// Where nobody logs in anywhere, the console is for browsers on this machine only: the address must be
-// loopback, the Host one of its names, so that no page of the world outside can point its own name here, and
-// no proxy may stand before it, since that speaks for anybody.
+// Against CSRF, forms are accepted only from the console's own origin (Sec-Fetch-Site or Origin). Against
+// XSS, the Content-Security-Policy allows only the console's own files, pages have no inline script or style,
+// and scripts create markup through one Trusted Types policy. Templates escape untrusted text, and control
+// characters and bidirectional marks are made visible.
 //
-// Forms are taken only from pages of this console: browsers say where a form stands (Sec-Fetch-Site, or
-// Origin), and the cookie does not travel with others. Pages name their own files only in the
-// Content-Security-Policy, no script or style stands in a page, and scripts make markup from one place only
-// (Trusted Types).
+// # Cost
 //
-// Text of others is text: templates escape it for the place where it stands, and marks that would change the
-// direction of writing, or do not show, are written out before a page leaves.
+// An unused console costs nothing: idle clients are closed and nothing is refreshed. Browsers with the same
+// page and identity share one renderer, which sends only a part that has changed. All renderers together
+// pause pauseFactor times as long as they work, so the pages of a large cluster update less often. A hidden
+// tab gets no updates. An action is an ordinary request with a deadline, so pages need no actor. A search
+// runs in steps, as actors below console on the partition leaders.
 //
-// # What it costs
-//
-// Nothing while nobody looks: clients close, and nothing is kept up to date. All who look at the same
-// thing with the same rights share one renderer, which sends a part only if it has changed. All renderers
-// together pause restTimes as long as they have worked, so that pages of a large cluster change less
-// often. A hidden tab does not look. An action is an ordinary request with a deadline; pages have no actor
-// of their own, since nothing of theirs outlives a look. What runs for longer in another node, such as a
-// search, runs there as an actor below console, and ends when nobody asks for its results.
-//
-// It is imported by cmd and by tests.
+// cmd/chronik-server passes New as broker.Options.Pages. This package is not part of the supported API.
 package pages

@@ -37,7 +37,7 @@ type groupShown struct {
 	List                    list[positionRow]
 }
 
-// Mood is that of the list of groups.
+// Mood returns the CSS class for the group's state.
 func (g *groupShown) Mood() string { return groupRow{State: g.State}.Mood() }
 
 type memberRow struct {
@@ -71,12 +71,12 @@ type positionRow struct {
 const (
 	// groupAges is how many partitions of a group a page reads a record of, to find out how old it is.
 	groupAges = 500
-	// mostMembers bounds the members that are shown.
-	mostMembers = 100
+	// maxMembers bounds the members that are shown.
+	maxMembers = 100
 )
 
 // group asks for a group by exactly this name. Commands take it for a pattern when no group has it.
-func (v *visit) group() (*groupShown, error) {
+func (v *pageRequest) group() (*groupShown, error) {
 	name := v.value("group")
 	v.title = name
 	var found []*groupShown
@@ -90,7 +90,7 @@ func (v *visit) group() (*groupShown, error) {
 	return nil, err
 }
 
-func showGroup(v *visit) (any, error) {
+func showGroup(v *pageRequest) (any, error) {
 	g, err := v.group()
 	if err != nil {
 		return nil, err
@@ -101,7 +101,7 @@ func showGroup(v *visit) (any, error) {
 	if g.Behind != nil {
 		g.BehindBefore = v.curve("time behind of "+g.Name, *g.Behind)
 	}
-	g.Hidden = max(0, len(g.Members)-mostMembers)
+	g.Hidden = max(0, len(g.Members)-maxMembers)
 	g.Members = g.Members[:len(g.Members)-g.Hidden]
 	g.List = listOf(v, g.Positions, func(one positionRow) string { return one.Topic })
 	for i := range g.List.Rows {

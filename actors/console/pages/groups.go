@@ -43,7 +43,7 @@ type groupsShown struct {
 const listAges = 4 * rowsOfPage
 
 // showGroups lists all names, which is cheap, and asks for the rest of those that are shown.
-func showGroups(v *visit) (any, error) {
+func showGroups(v *pageRequest) (any, error) {
 	names, err := v.groupNames()
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func showGroups(v *visit) (any, error) {
 }
 
 // groupNames returns the groups that the person may see, as far as nodes answer.
-func (v *visit) groupNames() ([]string, error) {
+func (v *pageRequest) groupNames() ([]string, error) {
 	admin, err := v.admin()
 	if err != nil {
 		return nil, err

@@ -12,53 +12,55 @@ import (
 
 // Bounds of live pages.
 const (
-	// mostFollowers leaves connections of the HTTP listener to those who scrape, probe and click.
-	mostFollowers = 64
-	// restTimes is how many times longer than they have worked all renderers together pause, each up to
-	// longestRest.
-	restTimes   = 60
-	longestRest = 90 * time.Second
-	// aliveEvery is how often a page hears something although nothing has changed.
-	aliveEvery = 10 * time.Second
-	sendTime   = 10 * time.Second
+	// maxSubscribers limits the event streams, so that the HTTP listener keeps connections free for scrapers,
+	// probes and page loads.
+	maxSubscribers = 64
+	// pauseFactor is the ratio of pause to work for all renderers together. No pause exceeds maxPause.
+	pauseFactor = 60
+	maxPause    = 90 * time.Second
+	// keepAliveInterval is the interval of the keep-alive events.
+	keepAliveInterval = 10 * time.Second
+	sendTime          = 10 * time.Second
 )
 
-// audience are those who look at pages right now.
-type audience struct {
+// liveUpdates pushes the live parts of pages to browsers as server-sent events.
+type liveUpdates struct {
 	site *site
 
 	mu    sync.Mutex
-	shows map[showingKey]*showing
+	shows map[rendererKey]*renderer
 	count int
 }
 
-// showingKey identifies a page as seen with certain rights.
-type showingKey struct {
+// rendererKey identifies a page as seen with certain rights.
+type rendererKey struct {
 	who identity
 	uri string
 }
 
-// showing is a page that somebody looks at. All who see the same share it.
-type showing struct {
-	last      []byte
-	followers map[chan []byte]bool
-	end       context.CancelFunc
+// renderer renders one page repeatedly for all subscribers with the same identity and URL.
+type renderer struct {
+	last        []byte
+	subscribers map[chan []byte]bool
+	end         context.CancelFunc
 }
 
-func newAudience(s *site) *audience { return &audience{site: s, shows: make(map[showingKey]*showing)} }
+func newLiveUpdates(s *site) *liveUpdates {
+	return &liveUpdates{site: s, shows: make(map[rendererKey]*renderer)}
+}
 
 func wantsEvents(r *http.Request) bool {
 	return strings.Contains(r.Header.Get("Accept"), "text/event-stream")
 }
 
 // follow sends the live part of a page whenever it has changed, until the browser leaves or its login ends.
-func (a *audience) follow(w http.ResponseWriter, r *http.Request, one *page) {
+func (a *liveUpdates) follow(w http.ResponseWriter, r *http.Request, one *page) {
 	if one.every == 0 {
 		w.WriteHeader(http.StatusNoContent) // a browser does not ask again
 		return
 	}
-	v := a.site.visit(a.site.ctx, r)
-	key := showingKey{identityOf(v.who), r.URL.RequestURI()}
+	v := a.site.pageRequest(a.site.ctx, r)
+	key := rendererKey{identityOf(v.who), r.URL.RequestURI()}
 	changes := make(chan []byte, 1)
 	if !a.join(key, changes, one, v) {
 		http.Error(w, "too many pages are followed at once", http.StatusServiceUnavailable)
@@ -69,7 +71,7 @@ func (a *audience) follow(w http.ResponseWriter, r *http.Request, one *page) {
 	if out.begin() != nil {
 		return
 	}
-	alive := time.NewTicker(aliveEvery)
+	alive := time.NewTicker(keepAliveInterval)
 	defer alive.Stop()
 	for {
 		event, part := "alive", []byte(nil)
@@ -82,7 +84,7 @@ func (a *audience) follow(w http.ResponseWriter, r *http.Request, one *page) {
 		case <-a.site.ctx.Done():
 			return
 		}
-		if _, in := a.site.whoIs(r); !in { // Nothing is sent after the end of the session.
+		if _, in := a.site.authenticate(r); !in { // Nothing is sent after the end of the session.
 			_ = out.send("gone", nil) // the page finds out by itself otherwise
 			return
 		}
@@ -92,17 +94,18 @@ func (a *audience) follow(w http.ResponseWriter, r *http.Request, one *page) {
 	}
 }
 
-// join adds a follower, and begins the show for the first one.
-func (a *audience) join(key showingKey, changes chan []byte, one *page, v *visit) bool {
+// join adds a subscriber, and starts the renderer for the first one. It returns false if there are too many
+// subscribers.
+func (a *liveUpdates) join(key rendererKey, changes chan []byte, one *page, v *pageRequest) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.count >= mostFollowers {
+	if a.count >= maxSubscribers {
 		return false
 	}
 	a.count++
 	running := a.shows[key]
 	if running == nil {
-		running = &showing{followers: make(map[chan []byte]bool)}
+		running = &renderer{subscribers: make(map[chan []byte]bool)}
 		v.ctx, running.end = context.WithCancel(a.site.ctx)
 		a.shows[key] = running
 		go a.run(running, one, v)
@@ -110,24 +113,24 @@ func (a *audience) join(key showingKey, changes chan []byte, one *page, v *visit
 	if running.last != nil {
 		changes <- running.last
 	}
-	running.followers[changes] = true
+	running.subscribers[changes] = true
 	return true
 }
 
-func (a *audience) leave(key showingKey, changes chan []byte) {
+func (a *liveUpdates) leave(key rendererKey, changes chan []byte) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.count--
 	running := a.shows[key]
-	delete(running.followers, changes)
-	if len(running.followers) == 0 {
+	delete(running.subscribers, changes)
+	if len(running.subscribers) == 0 {
 		running.end()
 		delete(a.shows, key)
 	}
 }
 
-// run makes the live part again and again while somebody looks.
-func (a *audience) run(running *showing, one *page, v *visit) {
+// run renders the live part periodically until the last subscriber has left.
+func (a *liveUpdates) run(running *renderer, one *page, v *pageRequest) {
 	pause := one.every
 	for {
 		select {
@@ -137,29 +140,29 @@ func (a *audience) run(running *showing, one *page, v *visit) {
 		}
 		begun := time.Now()
 		part := a.site.part(one, v)
-		pause = max(one.every, min(restTimes*time.Since(begun)*a.running(), longestRest))
+		pause = max(one.every, min(pauseFactor*time.Since(begun)*a.running(), maxPause))
 		if v.ctx.Err() == nil {
-			a.tell(running, part)
+			a.publish(running, part)
 		}
 	}
 }
 
 // running returns how many renderers there are.
-func (a *audience) running() time.Duration {
+func (a *liveUpdates) running() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return time.Duration(max(1, len(a.shows)))
 }
 
-// tell passes a change on. Who has not taken the one before gets only this one.
-func (a *audience) tell(running *showing, part []byte) {
+// publish sends a changed part to all subscribers, replacing any part that they have not yet taken.
+func (a *liveUpdates) publish(running *renderer, part []byte) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if bytes.Equal(part, running.last) {
 		return
 	}
 	running.last = part
-	for changes := range running.followers {
+	for changes := range running.subscribers {
 		select {
 		case <-changes:
 		default:
@@ -169,15 +172,15 @@ func (a *audience) tell(running *showing, part []byte) {
 }
 
 // part makes the live part of a page, or says why there is none.
-func (s *site) part(one *page, from *visit) (part []byte) {
+func (s *site) part(one *page, from *pageRequest) (part []byte) {
 	defer func() {
 		if reason := recover(); reason != nil {
-			s.complain(one.name, fmt.Errorf("%v", reason))
+			s.logFailure(one.name, fmt.Errorf("%v", reason))
 			part = s.fragment("problem", &frame{Data: "This page has failed; the log of the node says why."})
 		}
 	}()
 	v := *from
-	ctx, cancel := context.WithTimeout(from.ctx, patience)
+	ctx, cancel := context.WithTimeout(from.ctx, requestTimeout)
 	defer cancel()
 	v.ctx, v.notes = ctx, nil
 	data, err := one.show(&v)

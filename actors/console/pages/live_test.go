@@ -20,28 +20,28 @@ func (patient) SetWriteDeadline(time.Time) error { return nil }
 func TestFollowersShareWhatTheyAreSent(t *testing.T) {
 	answer := patient{httptest.NewRecorder()}
 	out := stream{w: answer, control: http.NewResponseController(answer)}
-	room := []byte("a\nb.")
-	if err := out.send("live", room[:3]); err != nil {
+	buffer := []byte("a\nb.")
+	if err := out.send("live", buffer[:3]); err != nil {
 		t.Fatal(err)
 	}
 	if got := answer.Body.String(); got != "event: live\ndata: a\ndata: b\n\n" {
 		t.Errorf("got %q", got)
 	}
-	if string(room) != "a\nb." {
-		t.Errorf("got %q, want that the bytes behind the part stay", room)
+	if string(buffer) != "a\nb." {
+		t.Errorf("got %q, want that the bytes behind the part stay", buffer)
 	}
 }
 
 // TestANodeThatAnswersAgainIsNoTraffic: what it has counted since it began was not read in the last seconds.
 func TestANodeThatAnswersAgainIsNoTraffic(t *testing.T) {
-	v := &visit{site: &site{traces: newTraces()}}
+	v := &pageRequest{site: &site{history: newHistory()}}
 	one, other := &admin.Status{}, &admin.Status{}
 	one.Traffic.BytesIn, other.Traffic.BytesIn = 1000, 1_000_000_000
 	both := map[int32]*admin.Status{1: one, 2: other}
 	for i, statuses := range []map[int32]*admin.Status{both, {1: one}, both, both} {
-		for _, trace := range v.traces.all {
-			for at := range trace.points {
-				trace.points[at].at = trace.points[at].at.Add(-2 * time.Second)
+		for _, series := range v.history.all {
+			for at := range series.points {
+				series.points[at].at = series.points[at].at.Add(-2 * time.Second)
 			}
 		}
 		o := &overview{}

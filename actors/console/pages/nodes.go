@@ -16,7 +16,7 @@ func init() {
 			"add":     {plan: planAddition, do: addNode},
 			"remove":  {plan: planRemoval, do: removeNode},
 			"balance": {plan: planBalance, do: balance},
-			"raise":   {plan: planRaise, do: raiseCopies},
+			"raise":   {plan: planAddReplicas, do: addReplicas},
 		},
 	})
 }
@@ -26,7 +26,7 @@ type nodesShown struct {
 	Nodes    []nodeShown
 	Links    []linksFrom
 	Moves    moves
-	Few      int    // partitions with fewer copies than they should have
+	Few      int    // partitions with fewer replicas than they should have
 	Versions string // a sentence, if there are several
 	Peers    string // for the configuration of a node that is expected
 }
@@ -51,13 +51,13 @@ type linkCell struct {
 	Expected bool // the other node has not joined yet
 }
 
-// Up tells whether the link works.
+// Up reports whether the link works.
 func (l linkCell) Up() bool { return l.State == admin.LinkUp }
 
 // RTT is the time of a round trip in seconds.
 func (l linkCell) RTT() float64 { return l.RTTMillis / 1000 }
 
-func showNodes(v *visit) (any, error) {
+func showNodes(v *pageRequest) (any, error) {
 	own, err := v.node(v.host.NodeID).Status(v.ctx)
 	if err != nil {
 		return nil, err
@@ -123,8 +123,8 @@ func differing(versions map[string][]string) string {
 	return "Nodes run different versions: " + strings.Join(parts, "; ") + "."
 }
 
-// mostNamed is how many partitions a sentence names.
-const mostNamed = 5
+// maxNamed is how many partitions a sentence names.
+const maxNamed = 5
 
 // lacks returns a sentence for each thing that a node does not have and should.
 func lacks(own *admin.Status, node *nodeRow) (found []string) {
@@ -136,8 +136,8 @@ func lacks(own *admin.Status, node *nodeRow) (found []string) {
 		}
 	}
 	if len(behind) > 0 {
-		text := "Its copies are behind: " + strings.Join(behind[:min(len(behind), mostNamed)], ", ")
-		if more := len(behind) - mostNamed; more > 0 {
+		text := "Its replicas are behind: " + strings.Join(behind[:min(len(behind), maxNamed)], ", ")
+		if more := len(behind) - maxNamed; more > 0 {
 			text += fmt.Sprintf(" and %d more", more)
 		}
 		found = append(found, text)
@@ -150,7 +150,7 @@ func lacks(own *admin.Status, node *nodeRow) (found []string) {
 		found = append(found, sentence(errorText(status.NotReady)))
 	}
 	if status.Offline > 0 {
-		given := plural(status.Offline, "copy was given up", "copies were given up")
+		given := plural(status.Offline, "replica was given up", "replicas were given up")
 		found = append(found, given+"; its log says why")
 	}
 	if status.BucketProblem != "" {

@@ -12,8 +12,8 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
 )
 
-// change has the cluster make a change of its nodes, which takes the right to alter it.
-func (v *visit) change(name string, request any) (admin.Changed, error) {
+// change sends a membership or placement change to the admin API. It needs ALTER on the cluster.
+func (v *pageRequest) change(name string, request any) (admin.Changed, error) {
 	changed, err := v.node(v.host.NodeID).Change(v.ctx, name, request)
 	var refused *nodeapi.RefusedError
 	if errors.As(err, &refused) && refused.Code < http.StatusInternalServerError && !isForbidden(err) {
@@ -26,14 +26,14 @@ func (v *visit) change(name string, request any) (admin.Changed, error) {
 func answered(changed admin.Changed) string { return sentence(errorText(changed.Message)) + "." }
 
 // addition reads the form for a new node.
-func (v *visit) addition() (admin.AddNode, error) {
+func (v *pageRequest) addition() (admin.AddNode, error) {
 	id, err := v.nodeInForm()
 	return admin.AddNode{
 		ID: id, Kafka: strings.TrimSpace(v.form.Get("kafka")), Raft: strings.TrimSpace(v.form.Get("raft")),
 	}, err
 }
 
-func (v *visit) nodeInForm() (int32, error) {
+func (v *pageRequest) nodeInForm() (int32, error) {
 	text := strings.TrimSpace(v.form.Get("node"))
 	id, err := strconv.ParseInt(text, 10, 32)
 	if err != nil || id < 0 {
@@ -42,7 +42,7 @@ func (v *visit) nodeInForm() (int32, error) {
 	return int32(id), nil
 }
 
-func planAddition(v *visit) (*plan, error) {
+func planAddition(v *pageRequest) (*plan, error) {
 	node, err := v.addition()
 	if err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func planAddition(v *visit) (*plan, error) {
 	}, nil
 }
 
-func addNode(v *visit) (said, to string, err error) {
+func addNode(v *pageRequest) (flash, to string, err error) {
 	node, err := v.addition()
 	if err != nil {
 		return "", "", err
@@ -67,55 +67,55 @@ func addNode(v *visit) (said, to string, err error) {
 	return answered(changed), "", err
 }
 
-func planBalance(v *visit) (*plan, error) {
+func planBalance(v *pageRequest) (*plan, error) {
 	status, err := v.node(v.host.NodeID).Status(v.ctx)
 	if err != nil {
 		return nil, err
 	}
 	p := &plan{Title: "Balance the nodes?", Button: "Balance"}
-	copies, leaders, count := 0, 0, 0
+	replicas, leaders, count := 0, 0, 0
 	for _, one := range status.Nodes {
 		if one.Registered {
-			copies, leaders, count = copies+one.Replicas, leaders+one.Leaders, count+1
+			replicas, leaders, count = replicas+one.Replicas, leaders+one.Leaders, count+1
 			p.Sentences = append(p.Sentences, fmt.Sprintf("Node %d has %s and leads %d.", one.ID,
-				plural(one.Replicas, "copy", "copies"), one.Leaders))
+				plural(one.Replicas, "replica", "replicas"), one.Leaders))
 		}
 	}
 	p.Sentences = append(p.Sentences,
-		fmt.Sprintf("Each will have about %d and lead about %d.", copies/max(count, 1), leaders/max(count, 1)),
+		fmt.Sprintf("Each will have about %d and lead about %d.", replicas/max(count, 1), leaders/max(count, 1)),
 		"What has to move is copied in the background. Clients go on meanwhile.",
 	)
 	return p, nil
 }
 
-func balance(v *visit) (said, to string, err error) {
+func balance(v *pageRequest) (flash, to string, err error) {
 	changed, err := v.change("rebalance", admin.Rebalance{})
 	return answered(changed), "", err
 }
 
-func planRaise(v *visit) (*plan, error) {
+func planAddReplicas(v *pageRequest) (*plan, error) {
 	status, err := v.node(v.host.NodeID).Status(v.ctx)
 	if err != nil {
 		return nil, err
 	}
 	return &plan{
-		Title: "Add the missing copies?", Button: "Add copies",
+		Title: "Add the missing replicas?", Button: "Add replicas",
 		Sentences: []string{
 			plural(status.FewCopies, "partition has", "partitions have") +
-				" fewer copies than replication_factor says.",
-			"Their records are copied in the background, and take room on the disks of more nodes.",
+				" fewer replicas than replication_factor says.",
+			"Their records are copied in the background, and take space on the disks of more nodes.",
 		},
 	}, nil
 }
 
-func raiseCopies(v *visit) (said, to string, err error) {
+func addReplicas(v *pageRequest) (flash, to string, err error) {
 	changed, err := v.change("raise-copies", admin.RaiseCopies{})
 	return answered(changed), "", err
 }
 
 // removal reads the form for a node that leaves. What is lost with it can be given up only if it does not
 // answer.
-func (v *visit) removal() (admin.RemoveNode, *admin.NodeStatus, error) {
+func (v *pageRequest) removal() (admin.RemoveNode, *admin.NodeStatus, error) {
 	request := admin.RemoveNode{FewerCopies: v.form.Has("fewer"), Force: v.form.Has("lost")}
 	var err error
 	if request.ID, err = v.nodeInForm(); err != nil {
@@ -139,7 +139,7 @@ func (v *visit) removal() (admin.RemoveNode, *admin.NodeStatus, error) {
 	return request, nil, misuse("There is no node %d.", request.ID)
 }
 
-func planRemoval(v *visit) (*plan, error) {
+func planRemoval(v *pageRequest) (*plan, error) {
 	request, node, err := v.removal()
 	if err != nil {
 		return nil, err
@@ -151,13 +151,14 @@ func planRemoval(v *visit) (*plan, error) {
 		add("It has never joined. The others expect it no longer.")
 		return p, nil
 	case node.Alive:
-		add(plural(node.Replicas, "copy moves", "copies move") + " to other nodes first. Clients go on meanwhile.")
+		add(plural(node.Replicas, "replica moves", "replicas move") +
+			" to other nodes first. Clients go on meanwhile.")
 	default:
-		add("It does not answer. Its " + plural(node.Replicas, "copy is", "copies are") +
+		add("It does not answer. Its " + plural(node.Replicas, "replica is", "replicas are") +
 			" made again on other nodes, from those that are left.")
 	}
 	if request.FewerCopies {
-		add("Partitions go on with one copy less where no other node can take it.")
+		add("Partitions go on with one replica less where no other node can take it.")
 	}
 	if request.Force {
 		add("Records that only this node has are lost for good, once it has been silent for a minute.")
@@ -170,7 +171,7 @@ func planRemoval(v *visit) (*plan, error) {
 	return p, nil
 }
 
-func removeNode(v *visit) (said, to string, err error) {
+func removeNode(v *pageRequest) (flash, to string, err error) {
 	request, node, err := v.removal()
 	if err != nil {
 		return "", "", err
@@ -183,7 +184,7 @@ func removeNode(v *visit) (said, to string, err error) {
 		return "", "", err
 	}
 	if changed.UnderWay {
-		v.removals.goOn(v.site, v.node(v.host.NodeID), request, cmp.Or(changed.Message, "under way"))
+		v.removals.drive(v.site, v.node(v.host.NodeID), request, cmp.Or(changed.Message, "under way"))
 		return fmt.Sprintf("Node %d is being removed.", node.ID), "", nil
 	}
 	return answered(changed), "", nil

@@ -13,19 +13,20 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
 )
 
-// removals are the nodes that are leaving. A removal goes on for as long as somebody asks for it again; the
-// command does that, and here it is done for the person, who may look away. If this node restarts meanwhile,
-// the person removes the node once more: nothing that was moved is moved again.
+// removals tracks the nodes that are being decommissioned. A removal advances only while its request is
+// repeated. The command line does that itself; the console does it in the background, so that the user can
+// leave the page. If this node restarts, the user has to start the removal again, and replicas that have
+// moved stay where they are.
 type removals struct {
 	mu      sync.Mutex
 	leaving map[int32]*removal
 }
 
-// removal is how far one of them is.
+// removal is the state of one node's removal.
 type removal struct {
-	said  string
-	ended time.Time // when it was given up; zero while it goes on
-	stop  context.CancelFunc
+	progress string
+	ended    time.Time // when it was given up; zero while it goes on
+	stop     context.CancelFunc
 }
 
 const (
@@ -42,11 +43,11 @@ func (r *removals) of(node int32) string {
 	if one == nil || !one.ended.IsZero() && time.Since(one.ended) > removalShown {
 		return ""
 	}
-	return strings.TrimPrefix(one.said, admin.ErrUnderWay.Error()+": ")
+	return strings.TrimPrefix(one.progress, admin.ErrUnderWay.Error()+": ")
 }
 
 // begin takes the place of an earlier removal of the same node.
-func (r *removals) begin(node int32, said string, stop context.CancelFunc) *removal {
+func (r *removals) begin(node int32, progress string, stop context.CancelFunc) *removal {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if before := r.leaving[node]; before != nil {
@@ -55,34 +56,34 @@ func (r *removals) begin(node int32, said string, stop context.CancelFunc) *remo
 	if r.leaving == nil {
 		r.leaving = make(map[int32]*removal)
 	}
-	one := &removal{said: said, stop: stop}
+	one := &removal{progress: progress, stop: stop}
 	r.leaving[node] = one
 	return one
 }
 
-// tell changes what is said about a removal.
+// tell updates the progress message of a removal.
 func (r *removals) tell(one *removal, text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	one.said = text
+	one.progress = text
 }
 
 // giveUp says why a removal does not go on.
 func (r *removals) giveUp(one *removal, text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	one.said, one.ended = text, time.Now()
+	one.progress, one.ended = text, time.Now()
 }
 
-// goOn asks for a removal again until it is done or impossible.
-func (r *removals) goOn(s *site, node *nodeapi.Client, request admin.RemoveNode, said string) {
+// drive repeats the request in the background until the removal is complete, is refused or times out.
+func (r *removals) drive(s *site, node *nodeapi.Client, request admin.RemoveNode, progress string) {
 	ctx, stop := context.WithTimeout(s.ctx, removalTime)
-	one := r.begin(request.ID, said, stop)
+	one := r.begin(request.ID, progress, stop)
 	go func() {
 		defer stop()
 		defer func() {
 			if reason := recover(); reason != nil {
-				s.complain("nodes", fmt.Errorf("removal: %v", reason))
+				s.logFailure("nodes", fmt.Errorf("removal: %v", reason))
 			}
 		}()
 		for {

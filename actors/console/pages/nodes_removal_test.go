@@ -11,10 +11,10 @@ func TestARemovalTakesThePlaceOfTheOneBefore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var r removals
 		stopped := false
-		first := r.begin(3, "2 copies left", func() { stopped = true })
-		second := r.begin(3, "1 copy left", func() {})
+		first := r.begin(3, "2 replicas left", func() { stopped = true })
+		second := r.begin(3, "1 replica left", func() {})
 		r.giveUp(first, "its removal rests")
-		if got := r.of(3); !stopped || got != "1 copy left" {
+		if got := r.of(3); !stopped || got != "1 replica left" {
 			t.Errorf("got %q, the first one stopped: %t", got, stopped)
 		}
 		r.giveUp(second, "its removal has stopped")

@@ -48,7 +48,7 @@ type nodeRow struct {
 // statusTime bounds the wait for a node: what a page shows of the others does not need it.
 const statusTime = 1500 * time.Millisecond
 
-func showOverview(v *visit) (any, error) {
+func showOverview(v *pageRequest) (any, error) {
 	own, err := v.node(v.host.NodeID).Status(v.ctx)
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func nodeRows(own admin.Status, statuses map[int32]*admin.Status) (rows []nodeRo
 }
 
 // statuses asks all nodes at once. Those that do not answer in time are missing.
-func (v *visit) statuses(own admin.Status) map[int32]*admin.Status {
+func (v *pageRequest) statuses(own admin.Status) map[int32]*admin.Status {
 	ctx, cancel := context.WithTimeout(v.ctx, statusTime)
 	defer cancel()
 	var mu sync.Mutex
@@ -108,9 +108,9 @@ func (v *visit) statuses(own admin.Status) map[int32]*admin.Status {
 	return found
 }
 
-// count adds up the traffic of the nodes that answer. Each set of nodes has its own totals: all that a node
-// has counted would else seem to be the traffic of the moment in which it answers again.
-func (o *overview) count(v *visit, statuses map[int32]*admin.Status) {
+// count sums the traffic of the nodes that respond. Each set of nodes has its own series. Otherwise the whole
+// counter of a node that responds again would appear as a spike.
+func (o *overview) count(v *pageRequest, statuses map[int32]*admin.Status) {
 	var in, out, requests, connections int64
 	for _, one := range statuses {
 		in, out, requests = in+one.Traffic.BytesIn, out+one.Traffic.BytesOut, requests+one.Traffic.Requests
@@ -124,8 +124,8 @@ func (o *overview) count(v *visit, statuses map[int32]*admin.Status) {
 	o.time(v, statuses, of)
 }
 
-// time finds out how long writes take now. Without any there is nothing to tell.
-func (o *overview) time(v *visit, statuses map[int32]*admin.Status, of string) {
+// time computes the recent mean produce latency, which stays nil without produce requests.
+func (o *overview) time(v *pageRequest, statuses map[int32]*admin.Status, of string) {
 	var writes, micros int64
 	for _, one := range statuses {
 		writes, micros = writes+one.Traffic.Writes, micros+int64(one.Traffic.WritingSeconds*1e6)

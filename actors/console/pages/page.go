@@ -19,33 +19,33 @@ type page struct {
 	title string
 	place int           // in the navigation, from the left; 0: other pages lead here
 	every time.Duration // how often the live part is made anew while somebody looks; 0: once
-	show  func(*visit) (any, error)
-	does  map[string]action                       // by the value of the field "do" of its forms
-	send  func(*visit, http.ResponseWriter) error // in place of show: a file, for scripts and to keep
+	show  func(*pageRequest) (any, error)
+	does  map[string]action                             // by the value of the field "do" of its forms
+	send  func(*pageRequest, http.ResponseWriter) error // in place of show: a file, for scripts and to keep
 
 	fallback string // the page for people who may not see this one; "": they are told so
 }
 
 // action is what a form does.
 type action struct {
-	// plan says what will happen. It is shown first, and the action is done when the person agrees. Nil: at
-	// once.
-	plan func(*visit) (*plan, error)
-	// do does it. It returns what to say, and the page to go on with; "" is the one with the form.
-	do func(*visit) (said, to string, err error)
+	// plan describes the effect, which the user must confirm. If plan is nil, the action runs at once.
+	plan func(*pageRequest) (*plan, error)
+	// do performs the action. It returns a flash message and the redirect, which is "" for the page with the
+	// form.
+	do func(*pageRequest) (flash, to string, err error)
 }
 
-// plan is what will happen.
+// plan is the content of a confirmation page.
 type plan struct {
 	Title     string   // a question: "Delete topic orders?"
 	Sentences []string // what will be, one each
-	Word      string   // to be typed by who means it, for what cannot be undone; "": a click will do
+	Word      string   // what the user must type to confirm; "" if a click is enough
 	Button    string   // what the button says: "Delete"
 	Head      []string // of a table with each change, if there are many
 	Rows      [][]string
 	Texts     int // how many columns of it are text; those at their right are numbers
-	// Seen stands for what the plan begins with. If that is another when the person agrees, because somebody
-	// else has acted or the form was sent twice, the new plan is shown. "": it does not matter.
+	// Seen is a fingerprint of the state on which the plan is based. If it differs at the confirmation,
+	// because of a concurrent change or a form sent twice, the new plan is shown instead. It may be empty.
 	Seen string
 }
 
@@ -58,26 +58,26 @@ func add(one page) {
 	slices.SortStableFunc(known, func(a, b *page) int { return cmp.Compare(a.place, b.place) })
 }
 
-// look answers GET: with the page, or with its changes.
-func (s *site) look(one *page) http.HandlerFunc {
+// handleGet serves a page, or the event stream of its live part.
+func (s *site) handleGet(one *page) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if wantsEvents(r) {
-			s.audience.follow(w, r, one)
+			s.liveUpdates.follow(w, r, one)
 			return
 		}
-		ctx, cancel := context.WithTimeout(r.Context(), patience)
+		ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 		defer cancel()
 		if one.fallback != "" {
 			ctx = admin.Optional(ctx)
 		}
-		v := s.visit(ctx, r)
+		v := s.pageRequest(ctx, r)
 		if one.send != nil {
 			if err := one.send(v, w); err != nil {
 				v.fail(w, err)
 			}
 			return
 		}
-		said := v.said(w, r)
+		flash := v.flash(w, r)
 		data, err := one.show(v)
 		if one.fallback != "" && isForbidden(err) {
 			http.Redirect(w, r, one.fallback, http.StatusSeeOther)
@@ -88,19 +88,19 @@ func (s *site) look(one *page) http.HandlerFunc {
 			return
 		}
 		f := v.frame(one, data)
-		if said != "" {
-			f.Messages = append([]message{{Kind: "good", Text: said}}, f.Messages...)
+		if flash != "" {
+			f.Messages = append([]message{{Kind: "good", Text: flash}}, f.Messages...)
 		}
 		s.render(w, http.StatusOK, one.name, f)
 	}
 }
 
-// act answers POST: it shows what will happen, or does it.
-func (s *site) act(one *page) http.HandlerFunc {
+// handlePost shows the confirmation page of an action, or performs the action.
+func (s *site) handlePost(one *page) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(r.Context(), patience)
+		ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 		defer cancel()
-		v := s.visit(ctx, r)
+		v := s.pageRequest(ctx, r)
 		if err := r.ParseForm(); err != nil {
 			v.fail(w, notFound("The form is too large or broken: %v", err))
 			return
@@ -124,19 +124,20 @@ func (s *site) act(one *page) http.HandlerFunc {
 		if does.plan != nil && !v.agreed(w, one, does, agreed) {
 			return
 		}
-		said, to, err := does.do(v)
+		flash, to, err := does.do(v)
 		if err != nil {
 			v.again(w, one, err)
 			return
 		}
-		v.people.renew(v.who)
-		say(w, said)
+		v.clientPool.renew(v.who)
+		setFlash(w, flash)
 		http.Redirect(w, r, cmp.Or(to, r.URL.RequestURI()), http.StatusSeeOther)
 	}
 }
 
-// agreed tells whether the person has seen what will happen and wants it; else it shows that.
-func (v *visit) agreed(w http.ResponseWriter, one *page, does action, clicked bool) bool {
+// agreed reports whether the user has confirmed the current plan. If not, it has written the confirmation
+// page or an error.
+func (v *pageRequest) agreed(w http.ResponseWriter, one *page, does action, clicked bool) bool {
 	planned, err := does.plan(v)
 	if err != nil {
 		v.again(w, one, err)
@@ -163,7 +164,7 @@ func (v *visit) agreed(w http.ResponseWriter, one *page, does action, clicked bo
 }
 
 // again shows the page with an error above it, and what was typed in its forms.
-func (v *visit) again(w http.ResponseWriter, one *page, problem error) {
+func (v *pageRequest) again(w http.ResponseWriter, one *page, problem error) {
 	data, err := one.show(v)
 	if err != nil {
 		v.fail(w, problem)
@@ -180,7 +181,7 @@ func (v *visit) again(w http.ResponseWriter, one *page, problem error) {
 }
 
 // fail shows an error in place of a page.
-func (v *visit) fail(w http.ResponseWriter, err error) {
+func (v *pageRequest) fail(w http.ResponseWriter, err error) {
 	status := statusOf(err)
 	title := map[int]string{
 		http.StatusNotFound: "Not found", http.StatusForbidden: "Not allowed",
@@ -195,25 +196,25 @@ func (s *site) problem(w http.ResponseWriter, status int, title, text string) {
 	s.render(w, status, "problem", &frame{Title: title, Node: s.host.NodeID, Data: text})
 }
 
-const saidCookie = "chronik-said"
+const flashCookie = "chronik-flash"
 
-// say has the next page tell what was done.
-func say(w http.ResponseWriter, text string) {
+// setFlash stores a message that the next page shows once.
+func setFlash(w http.ResponseWriter, text string) {
 	if text != "" {
 		http.SetCookie(w, &http.Cookie{
-			Name: saidCookie, Value: url.QueryEscape(text), Path: "/", MaxAge: 30, HttpOnly: true,
+			Name: flashCookie, Value: url.QueryEscape(text), Path: "/", MaxAge: 30, HttpOnly: true,
 			SameSite: http.SameSiteStrictMode,
 		})
 	}
 }
 
-// said returns what the last action has left to tell, once.
-func (v *visit) said(w http.ResponseWriter, r *http.Request) string {
-	cookie, err := r.Cookie(saidCookie)
+// flash returns the message of the last action and clears it.
+func (v *pageRequest) flash(w http.ResponseWriter, r *http.Request) string {
+	cookie, err := r.Cookie(flashCookie)
 	if err != nil {
 		return ""
 	}
-	http.SetCookie(w, &http.Cookie{Name: saidCookie, Path: "/", MaxAge: -1})
+	http.SetCookie(w, &http.Cookie{Name: flashCookie, Path: "/", MaxAge: -1})
 	text, _ := url.QueryUnescape(cookie.Value) // a broken one says nothing
 	return text
 }

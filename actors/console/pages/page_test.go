@@ -49,8 +49,8 @@ func TestWhatAPageSaysStays(t *testing.T) {
 		c.create("orders", 1)
 		b := c.browse(1)
 		status, text := b.post("/topics", "do", "create", "name", "no name", "configs", "a=1\r\nb=2")
-		said, _, _ := strings.Cut(text, `<div id="live">`)
-		if status == http.StatusOK || !strings.Contains(said, "cannot be the name of a topic") {
+		flash, _, _ := strings.Cut(text, `<div id="live">`)
+		if status == http.StatusOK || !strings.Contains(flash, "cannot be the name of a topic") {
 			t.Errorf("got %d %s, want the reason above the live part", status, text)
 		}
 		if !strings.Contains(text, ">a=1\nb=2</textarea>") {
@@ -62,8 +62,8 @@ func TestWhatAPageSaysStays(t *testing.T) {
 	})
 }
 
-// TestStrangersCostLittle: a login is short, and programs that only ask whether somebody is there are answered.
-func TestStrangersCostLittle(t *testing.T) {
+// TestAnonymousRequestsCostLittle: a login is short, and programs that only ask whether somebody is there are answered.
+func TestAnonymousRequestsCostLittle(t *testing.T) {
 	withLogins(t, func(t *testing.T, c *cluster) {
 		b := c.browse(1)
 		if status, _ := b.post("/login", "user", strings.Repeat("a", 100<<10), "password", "x"); status != http.StatusBadRequest {

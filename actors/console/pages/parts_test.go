@@ -33,7 +33,7 @@ func TestALongListIsSearchedAndCut(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		l := listOf(&visit{path: "/topics", query: query}, all, func(name string) string { return name })
+		l := listOf(&pageRequest{path: "/topics", query: query}, all, func(name string) string { return name })
 		first := ""
 		if len(l.Rows) > 0 {
 			first = l.Rows[0]
@@ -46,13 +46,13 @@ func TestALongListIsSearchedAndCut(t *testing.T) {
 
 // TestRatesAreMadeOfTwoLooks: one look tells no rate, and a counter that begins anew is no negative one.
 func TestRatesAreMadeOfTwoLooks(t *testing.T) {
-	v := &visit{site: &site{traces: newTraces()}}
+	v := &pageRequest{site: &site{history: newHistory()}}
 	total := int64(100)
 	if now, _ := v.rate("x", &total); now != nil {
 		t.Errorf("got %v after one look", *now)
 	}
 	for _, test := range []struct{ total, want int64 }{{160, 30}, {0, 0}} {
-		points := v.traces.all["x"].points
+		points := v.history.all["x"].points
 		points[len(points)-1].at = time.Now().Add(-2 * time.Second)
 		now, _ := v.rate("x", &test.total)
 		if now == nil || int64(*now+0.5) != test.want {
@@ -61,13 +61,13 @@ func TestRatesAreMadeOfTwoLooks(t *testing.T) {
 	}
 }
 
-// TestSessionsAreBoundedAndEnd: the one that was not used for longest makes room, and none lasts for ever.
+// TestSessionsAreBoundedAndEnd: the one that was not used for longest is evicted, and none lasts for ever.
 func TestSessionsAreBoundedAndEnd(t *testing.T) {
 	now := time.Unix(0, 0)
-	s := &sessions{host: &console.Host{}, now: func() time.Time { return now }, live: make(map[[32]byte]*guest)}
+	s := &sessions{host: &console.Host{}, now: func() time.Time { return now }, live: make(map[[32]byte]*loginSession)}
 	first := s.open(console.Entry{}).Value
 	second := s.open(console.Entry{}).Value
-	for i := range mostSessions - 2 {
+	for i := range maxSessions - 2 {
 		now = now.Add(time.Millisecond)
 		s.open(console.Entry{})
 		if i == 0 {
@@ -75,8 +75,8 @@ func TestSessionsAreBoundedAndEnd(t *testing.T) {
 		}
 	}
 	s.open(console.Entry{})
-	if len(s.live) != mostSessions || s.live[key(second)] != nil || s.live[key(first)] == nil {
-		t.Errorf("got %d sessions, want %d without the second", len(s.live), mostSessions)
+	if len(s.live) != maxSessions || s.live[key(second)] != nil || s.live[key(first)] == nil {
+		t.Errorf("got %d sessions, want %d without the second", len(s.live), maxSessions)
 	}
 	now = now.Add(sessionIdle + time.Second)
 	if _, in := s.find(first); in || s.live[key(first)] != nil {

@@ -7,29 +7,29 @@ import (
 	"time"
 )
 
-// watch remembers since when there are problems, as long as somebody looks now and then.
-type watch struct {
+// problemTracker remembers when each current problem was first shown.
+type problemTracker struct {
 	mu    sync.Mutex
 	since map[string]time.Time
 }
 
 // since returns the problems, each once, with the time when they were first seen.
-func (v *visit) since(texts []string) []problem {
+func (v *pageRequest) since(texts []string) []problem {
 	slices.Sort(texts)
 	texts = slices.Compact(texts)
-	v.watch.mu.Lock()
-	defer v.watch.mu.Unlock()
+	v.problemTracker.mu.Lock()
+	defer v.problemTracker.mu.Unlock()
 	now, still := time.Now(), map[string]time.Time{}
 	problems := make([]problem, len(texts))
 	for i, text := range texts {
-		begun, known := v.watch.since[text]
+		begun, known := v.problemTracker.since[text]
 		if !known {
 			begun = now
 		}
 		still[text] = begun
 		problems[i] = problem{Text: sentence(errorText(text)), Advice: advice(text), Since: begun}
 	}
-	v.watch.since = still
+	v.problemTracker.since = still
 	return problems
 }
 
@@ -43,10 +43,10 @@ var advised = []struct{ words, advice string }{
 	{"has not joined", "Start the node with the same list of peers as the others."},
 	{"has no vote", "It gets one when it has caught up and most others run. Stop no node before that."},
 	{"the link to node", "Nodes need the ports of bind.raft of all others; a firewall may be in the way."},
-	{"have no leader", "Their copies are on nodes that are gone: start those."},
-	{"under-replicated", "Records are safe on the copies that are left, and copied when all nodes are back."},
+	{"have no leader", "Their replicas are on nodes that are gone: start those."},
+	{"under-replicated", "Records are safe on the replicas that are left, and copied when all nodes are back."},
 	{"takes no records", "Free space on its disk, or give topics a shorter retention."},
-	{"were given up", "Their data on this node is damaged. Its log says which; other copies serve them."},
+	{"were given up", "Their data on this node is damaged. Its log says which; other replicas serve them."},
 	{"the metadata has no leader", "More than half of the nodes have to run."},
 }
 

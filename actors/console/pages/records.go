@@ -44,7 +44,7 @@ type recordsAsked struct{ From, Partition, Key, Value, Header string }
 // previewBytes is what a list has of a key or a value.
 const previewBytes = 400
 
-func showRecords(v *visit) (any, error) {
+func showRecords(v *pageRequest) (any, error) {
 	name := strings.TrimSpace(v.query.Get("topic"))
 	if name == "" {
 		names, err := v.topicNames()
@@ -69,7 +69,7 @@ func showRecords(v *visit) (any, error) {
 }
 
 // find fills the rows.
-func (r *recordsShown) find(v *visit, topic kadm.TopicDetail) error {
+func (r *recordsShown) find(v *pageRequest, topic kadm.TopicDetail) error {
 	from, err := placeOf(r.Asked.From, time.Now())
 	if err != nil {
 		return err
@@ -81,16 +81,16 @@ func (r *recordsShown) find(v *visit, topic kadm.TopicDetail) error {
 	if _, err := query.Filter.Compile(); err != nil {
 		return misuse("The filter does not work: %v", err)
 	}
-	way, err := parseTrail(v.query.Get("at"))
+	cursor, err := parseCursor(v.query.Get("at"))
 	if err != nil {
 		return err
 	}
-	if way == nil {
-		if way, err = v.begin(topic, from, r.Asked.Partition); err != nil {
+	if cursor == nil {
+		if cursor, err = v.begin(topic, from, r.Asked.Partition); err != nil {
 			return err
 		}
 	}
-	query.Parts = way.parts
+	query.Parts = cursor.parts
 	found, hits, err := v.find(query, topic)
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func (r *recordsShown) find(v *visit, topic kadm.TopicDetail) error {
 	for i := range hits {
 		r.Rows = append(r.Rows, rowOf(r.Topic, &hits[i]))
 	}
-	r.goOn(v, way, found, from.kind == atLive)
+	r.paginate(v, cursor, found, from.kind == atLive)
 	if from.kind == atLive {
 		slices.Reverse(r.Rows) // the newest is on top
 	}
@@ -106,19 +106,19 @@ func (r *recordsShown) find(v *visit, topic kadm.TopicDetail) error {
 	return nil
 }
 
-// goOn says where the next part is, and how far the search has come.
-func (r *recordsShown) goOn(v *visit, way *trail, found search.Found, live bool) {
-	before := way.left()
-	way.parts = slices.DeleteFunc(found.Parts, func(one search.Part) bool { return one.From >= one.Until })
+// drive sets the address of the next step and the progress of the search.
+func (r *recordsShown) paginate(v *pageRequest, cursor *searchCursor, found search.Found, live bool) {
+	before := cursor.left()
+	cursor.parts = slices.DeleteFunc(found.Parts, func(one search.Part) bool { return one.From >= one.Until })
 	r.Wait = found.Wait
 	if !live {
-		r.Share = fmt.Sprintf("%.1f %%", 100*(1-float64(way.left())/float64(max(way.total, 1))))
+		r.Share = fmt.Sprintf("%.1f %%", 100*(1-float64(cursor.left())/float64(max(cursor.total, 1))))
 	}
-	if len(way.parts) == 0 {
+	if len(cursor.parts) == 0 {
 		return
 	}
-	text, kept := way.encode()
-	if kept < len(way.parts) {
+	text, kept := cursor.encode()
+	if kept < len(cursor.parts) {
 		v.note("A search in so many partitions goes on in " + strconv.Itoa(kept) +
 			" of them only. Name a partition to search the others.")
 	}
@@ -133,7 +133,7 @@ func (r *recordsShown) goOn(v *visit, way *trail, found search.Found, live bool)
 		r.Runs, r.Wait = "live", max(r.Wait, liveWait)
 	case !r.Asked.filter().Any():
 		r.Runs = "search"
-		if way.left() == before {
+		if cursor.left() == before {
 			r.Wait = max(r.Wait, stuckWait)
 		}
 	}
@@ -198,7 +198,9 @@ func placeOf(text string, now time.Time) (recordsPlace, error) {
 }
 
 // begin returns the ranges of a new search.
-func (v *visit) begin(topic kadm.TopicDetail, from recordsPlace, partition string) (*trail, error) {
+func (v *pageRequest) begin(
+	topic kadm.TopicDetail, from recordsPlace, partition string,
+) (*searchCursor, error) {
 	only := int64(-1)
 	if partition = strings.TrimSpace(partition); partition != "" {
 		number, err := strconv.ParseInt(partition, 10, 32)
@@ -220,7 +222,7 @@ func (v *visit) begin(topic kadm.TopicDetail, from recordsPlace, partition strin
 	if err := cmp.Or(err1, err2, err3); err != nil && min(len(starts), len(ends), len(firsts)) == 0 {
 		return nil, err // else some nodes have answered
 	}
-	way := &trail{}
+	cursor := &searchCursor{}
 	for _, one := range topic.Partitions.Sorted() {
 		number := one.Partition
 		if only >= 0 && int64(number) != only {
@@ -242,8 +244,8 @@ func (v *visit) begin(topic kadm.TopicDetail, from recordsPlace, partition strin
 		case atTime:
 			part.From = min(max(start.Offset, first.Offset), end.Offset)
 		}
-		way.parts = append(way.parts, part)
+		cursor.parts = append(cursor.parts, part)
 	}
-	way.total = way.left()
-	return way, nil
+	cursor.total = cursor.left()
+	return cursor, nil
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // topicDetail returns the partitions of a topic with their leaders.
-func (v *visit) topicDetail(name string) (kadm.TopicDetail, error) {
+func (v *pageRequest) topicDetail(name string) (kadm.TopicDetail, error) {
 	if err := checkTopic(name); err != nil {
 		return kadm.TopicDetail{}, err
 	}
@@ -45,7 +45,7 @@ func notForYou(topic string) error {
 
 // find has the nodes that lead the partitions look for records, all at once, for one step. What a node does
 // not answer for is left as it was, and found later.
-func (v *visit) find(query search.Query, topic kadm.TopicDetail) (search.Found, []search.Hit, error) {
+func (v *pageRequest) find(query search.Query, topic kadm.TopicDetail) (search.Found, []search.Hit, error) {
 	byLeader := map[int32][]search.Part{}
 	var all search.Found
 	for _, part := range query.Parts {
@@ -94,7 +94,7 @@ func (v *visit) find(query search.Query, topic kadm.TopicDetail) (search.Found, 
 
 // settleParts deals with what could not be read: a leader that has moved is found by the next step, and what
 // has expired is left out.
-func (v *visit) settleParts(topic string, parts []search.Part) error {
+func (v *pageRequest) settleParts(topic string, parts []search.Part) error {
 	unread := map[int16][]string{} // partitions by error code
 	for i := range parts {
 		one := &parts[i]

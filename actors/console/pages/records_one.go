@@ -28,14 +28,14 @@ type recordShown struct {
 // wholeBytes is what comes of a key or a value that is wanted whole.
 const wholeBytes = 8 << 20
 
-func showRecord(v *visit) (any, error) {
+func showRecord(v *pageRequest) (any, error) {
 	name := v.value("topic")
 	partition, err1 := strconv.ParseInt(v.value("partition"), 10, 32)
 	offset, err2 := strconv.ParseInt(v.value("offset"), 10, 64)
 	if err1 != nil || err2 != nil || partition < 0 || offset < 0 {
 		return nil, notFound("There is no page %s.", v.path)
 	}
-	hits, err := v.whole(name, []spot{{int32(partition), offset}})
+	hits, err := v.whole(name, []recordID{{int32(partition), offset}})
 	if err != nil {
 		return nil, err
 	}
@@ -56,14 +56,14 @@ func showRecord(v *visit) (any, error) {
 	return shown, nil
 }
 
-// spot is where one record is.
-type spot struct {
+// recordID is where one record is.
+type recordID struct {
 	partition int32
 	offset    int64
 }
 
 // whole reads single records with all they have. Those that are gone are missing.
-func (v *visit) whole(name string, places []spot) ([]search.Hit, error) {
+func (v *pageRequest) whole(name string, places []recordID) ([]search.Hit, error) {
 	topic, err := v.topicDetail(name)
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func (v *visit) whole(name string, places []spot) ([]search.Hit, error) {
 		for i := range more {
 			size += len(more[i].Key.Data) + len(more[i].Value.Data)
 		}
-		if hits = append(hits, more...); size > mostLines {
+		if hits = append(hits, more...); size > maxLines {
 			return nil, misuse("These records have more than a page takes at once: "+
 				"chronik-server read --json %s writes all of them.", name)
 		}
@@ -109,8 +109,8 @@ func (v *visit) whole(name string, places []spot) ([]search.Hit, error) {
 
 // Bounds of records as JSON.
 const (
-	mostLines  = 32 << 20
-	mostPlaces = 500
+	maxLines     = 32 << 20
+	maxRecordIDs = 500
 )
 
 // linesOf returns the address of records as JSON: at=0.17,0.18 names them by partition and offset.
@@ -123,17 +123,17 @@ func linesOf(topic string, rows []recordRow) string {
 }
 
 // sendLines sends records as lines of JSON, which chronik-server write --json takes.
-func sendLines(v *visit, w http.ResponseWriter) error {
+func sendLines(v *pageRequest, w http.ResponseWriter) error {
 	name := v.query.Get("topic")
-	var places []spot
+	var places []recordID
 	for text := range strings.SplitSeq(v.query.Get("at"), ",") {
 		partition, offset, _ := strings.Cut(text, ".")
 		number, err1 := strconv.ParseInt(partition, 10, 32)
 		at, err2 := strconv.ParseInt(offset, 10, 64)
-		if err1 != nil || err2 != nil || at < 0 || len(places) == mostPlaces {
-			return misuse("The address names no records, or more than %d.", mostPlaces)
+		if err1 != nil || err2 != nil || at < 0 || len(places) == maxRecordIDs {
+			return misuse("The address names no records, or more than %d.", maxRecordIDs)
 		}
-		places = append(places, spot{int32(number), at})
+		places = append(places, recordID{int32(number), at})
 	}
 	hits, err := v.whole(name, places)
 	if err != nil {

@@ -33,8 +33,8 @@ func TestASearchGoesOnWhereTheLeaderIs(t *testing.T) {
 		c.kill(3)
 		seen := map[string]bool{}
 		for c.ctx.Err() == nil {
-			for _, piece := range strings.Split(text, `<tr data-at="`)[1:] {
-				at, _, _ := strings.Cut(piece, `"`)
+			for _, fragment := range strings.Split(text, `<tr data-at="`)[1:] {
+				at, _, _ := strings.Cut(fragment, `"`)
 				if seen[at] {
 					t.Errorf("record %s comes twice", at)
 				}

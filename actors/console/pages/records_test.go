@@ -24,8 +24,8 @@ func TestTheNewestRecordsAreOnTop(t *testing.T) {
 		}
 		seen := map[string]bool{}
 		for pages := 0; ; pages++ {
-			for _, piece := range strings.Split(text, `<tr data-at="`)[1:] {
-				at, _, _ := strings.Cut(piece, `"`)
+			for _, fragment := range strings.Split(text, `<tr data-at="`)[1:] {
+				at, _, _ := strings.Cut(fragment, `"`)
 				if seen[at] {
 					t.Fatalf("record %s comes twice", at)
 				}
@@ -165,8 +165,8 @@ func TestBytesAreShownAsBytes(t *testing.T) {
 			t.Errorf("got %d bytes: %.9000s", len(text), text)
 		}
 		pages := map[string]bool{}
-		for _, piece := range strings.Split(text, `class="n"><a href="`)[1:] {
-			link, _, _ := strings.Cut(piece, `"`)
+		for _, fragment := range strings.Split(text, `class="n"><a href="`)[1:] {
+			link, _, _ := strings.Cut(fragment, `"`)
 			_, one := b.get(link)
 			for _, want := range []string{"lamp|", "JSON, 13 B", "the beginning of 971.7 KiB"} {
 				pages[want] = pages[want] || strings.Contains(one, want)

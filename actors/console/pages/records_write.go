@@ -23,7 +23,7 @@ type headerWritten struct {
 
 // writeRecord writes what the form has. A blank key is none and a blank value an empty one, unless the boxes
 // beside them say otherwise.
-func writeRecord(v *visit) (said, to string, err error) {
+func writeRecord(v *pageRequest) (flash, to string, err error) {
 	record := recordWritten{Headers: []headerWritten{}}
 	if key := typed(v.form.Get("key")); key != "" || v.form.Has("empty") {
 		record.Key = &key
@@ -61,7 +61,7 @@ func writeRecord(v *visit) (said, to string, err error) {
 }
 
 // writeLines writes records that were copied as JSON.
-func writeLines(v *visit) (said, to string, err error) {
+func writeLines(v *pageRequest) (flash, to string, err error) {
 	text := typed(v.form.Get("lines"))
 	if strings.TrimSpace(text) == "" {
 		return "", "", misuse("There is nothing to write: paste records as JSON, one a line.")
@@ -73,7 +73,7 @@ func writeLines(v *visit) (said, to string, err error) {
 func typed(text string) string { return strings.ReplaceAll(text, "\r\n", "\n") }
 
 // write has the command write take lines of JSON.
-func (v *visit) write(lines string) (said, to string, err error) {
+func (v *pageRequest) write(lines string) (flash, to string, err error) {
 	topic, err := v.topicDetail(v.query.Get("topic")) // the command would make one that is missing
 	if err != nil {
 		return "", "", err

@@ -35,11 +35,11 @@ type entry struct {
 	Here        bool
 }
 
-// message is said above a page. Its kind is good, bad or note.
+// message is shown above a page. Its kind is good, bad or note.
 type message struct{ Kind, Text string }
 
 // frame puts the data of a page together with what is the same on all.
-func (v *visit) frame(one *page, data any) *frame {
+func (v *pageRequest) frame(one *page, data any) *frame {
 	f := &frame{Title: one.title, Node: v.host.NodeID, Live: one.every > 0, Form: v.form, Data: data}
 	if v.title != "" {
 		f.Title = v.title
@@ -83,7 +83,7 @@ func parseTemplates() map[string]*template.Template {
 func (s *site) render(w http.ResponseWriter, status int, name string, f *frame) {
 	page, err := execute(name, "page", f)
 	if err != nil {
-		s.complain(name, err)
+		s.logFailure(name, err)
 		http.Error(w, "This page has failed; the log of the node says why.", http.StatusInternalServerError)
 		return
 	}
@@ -96,12 +96,12 @@ func (s *site) render(w http.ResponseWriter, status int, name string, f *frame) 
 func (s *site) fragment(name string, f *frame) []byte {
 	part, err := execute(name, "whole-live", f)
 	if err != nil {
-		s.complain(name, err)
+		s.logFailure(name, err)
 	}
 	return part
 }
 
-func (s *site) complain(page string, err error) {
+func (s *site) logFailure(page string, err error) {
 	s.host.Log.Error().Err(err).Str("page", page).Msg("page of the console failed")
 }
 
@@ -112,23 +112,22 @@ func execute(name, block string, f *frame) ([]byte, error) {
 	}
 	var out bytes.Buffer
 	err := one.ExecuteTemplate(&out, block, f)
-	return inert(out.Bytes()), err
+	return escapeControls(out.Bytes()), err
 }
 
-// inert writes out in a page what does not show or changes the direction of writing. Templates have none of
-// it, so it comes from others. In addresses and in the field "again" such characters are encoded, and stay
-// what they are.
-func inert(page []byte) []byte {
-	strange := func(r rune) bool {
+// escapeControls makes control characters and bidirectional marks in a page visible. The templates have none,
+// so they come from untrusted text. URLs and the field "again" are percent-encoded, and so are not affected.
+func escapeControls(page []byte) []byte {
+	isControl := func(r rune) bool {
 		return r == utf8.RuneError || r != '\n' && r != '\t' && (unicode.IsControl(r) || unicode.Is(unicode.Cf, r))
 	}
-	if !bytes.ContainsFunc(page, strange) {
+	if !bytes.ContainsFunc(page, isControl) {
 		return page
 	}
 	return []byte(show.Lines(string(page)))
 }
 
-// sentence makes an error of a command ready for people: they read it in a page, not at a prompt.
+// sentence formats an error for a page: redacted and capitalized.
 func sentence(err error) string {
 	if errors.Is(err, kgo.ErrClientClosed) {
 		return "The node is stopping."

@@ -13,22 +13,22 @@ import (
 
 // Bounds of sessions.
 const (
-	mostSessions = 1000
-	sessionIdle  = 12 * time.Hour
-	sessionTime  = 7 * 24 * time.Hour
+	maxSessions = 1000
+	sessionIdle = 12 * time.Hour
+	sessionTime = 7 * 24 * time.Hour
 )
 
-// sessions are the people who have logged in to this node.
+// sessions holds the login sessions of this node.
 type sessions struct {
 	host   *console.Host
 	cookie string // its name; nodes on one machine share the cookies of a browser
 	now    func() time.Time
 
 	mu   sync.Mutex
-	live map[[sha256.Size]byte]*guest // by the hash of the cookie's value
+	live map[[sha256.Size]byte]*loginSession // by the hash of the cookie's value
 }
 
-type guest struct {
+type loginSession struct {
 	console.Entry
 	begun, used time.Time
 }
@@ -36,7 +36,7 @@ type guest struct {
 func newSessions(host *console.Host) *sessions {
 	return &sessions{
 		host: host, cookie: fmt.Sprintf("chronik-%d", host.NodeID), now: time.Now,
-		live: make(map[[sha256.Size]byte]*guest),
+		live: make(map[[sha256.Size]byte]*loginSession),
 	}
 }
 
@@ -44,19 +44,19 @@ func newSessions(host *console.Host) *sessions {
 func (s *sessions) open(entry console.Entry) *http.Cookie {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.live) >= mostSessions {
-		s.makeRoom()
+	if len(s.live) >= maxSessions {
+		s.evictOldest()
 	}
 	value, now := rand.Text(), s.now()
-	s.live[key(value)] = &guest{Entry: entry, begun: now, used: now}
+	s.live[key(value)] = &loginSession{Entry: entry, begun: now, used: now}
 	return &http.Cookie{
 		Name: s.cookie, Value: value, Path: "/", HttpOnly: true, SameSite: http.SameSiteStrictMode,
 		Secure: s.host.HTTPS(),
 	}
 }
 
-// makeRoom ends the session that was not used for longest. The lock is held.
-func (s *sessions) makeRoom() {
+// evictOldest ends the least recently used session. The caller holds the lock.
+func (s *sessions) evictOldest() {
 	var oldest [sha256.Size]byte
 	var used time.Time
 	for key, one := range s.live {
@@ -96,5 +96,5 @@ func (s *sessions) close(value string) (logoutURL string) {
 	return logoutURL
 }
 
-// key is what a session is found by: who reads the memory of the node has no cookie yet.
+// key hashes a cookie's value, so that the session table does not contain usable cookies.
 func key(value string) [sha256.Size]byte { return sha256.Sum256([]byte(value)) }

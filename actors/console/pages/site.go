@@ -10,30 +10,30 @@ import (
 
 // site is the console of one node.
 type site struct {
-	host     *console.Host
-	ctx      context.Context // ends with the node
-	end      context.CancelFunc
-	sessions *sessions
-	states   stateCipher
-	people   *people
-	audience *audience
-	traces   *traces
-	watch    watch
-	removals removals
-	pages    *http.ServeMux
-	all      http.Handler
+	host           *console.Host
+	ctx            context.Context // ends with the node
+	end            context.CancelFunc
+	sessions       *sessions
+	states         stateCipher
+	clientPool     *clientPool
+	liveUpdates    *liveUpdates
+	history        *history
+	problemTracker problemTracker
+	removals       removals
+	pages          *http.ServeMux
+	all            http.Handler
 }
 
-// New returns the console of a node: see broker.Options.
+// New returns the web console of a node. Pass it as broker.Options.Pages.
 func New(host *console.Host) console.Pages {
-	s := &site{host: host, sessions: newSessions(host), traces: newTraces(), pages: http.NewServeMux()}
+	s := &site{host: host, sessions: newSessions(host), history: newHistory(), pages: http.NewServeMux()}
 	s.ctx, s.end = context.WithCancel(context.Background())
 	s.states = newStateCipher()
-	s.people = newPeople(host)
-	s.audience = newAudience(s)
+	s.clientPool = newClientPool(host)
+	s.liveUpdates = newLiveUpdates(s)
 	for _, one := range known {
-		s.pages.HandleFunc("GET "+one.path, s.look(one))
-		s.pages.HandleFunc("POST "+one.path, s.act(one))
+		s.pages.HandleFunc("GET "+one.path, s.handleGet(one))
+		s.pages.HandleFunc("POST "+one.path, s.handlePost(one))
 	}
 	s.pages.HandleFunc("/", s.missing)
 
@@ -43,7 +43,7 @@ func New(host *console.Host) console.Pages {
 	public.HandleFunc("POST /login", s.logIn)
 	public.HandleFunc("POST /logout", s.logOut)
 	s.handleSignOns(public)
-	public.HandleFunc("/", s.enter)
+	public.HandleFunc("/", s.requireLogin)
 	protection := http.NewCrossOriginProtection()
 	if host.URL != "" { // A proxy may replace the Host header, which the Origin of a form is compared with.
 		if err := protection.AddTrustedOrigin(host.URL); err != nil {
@@ -54,28 +54,28 @@ func New(host *console.Host) console.Pages {
 	return s
 }
 
-// Close ends what goes on for people.
+// Close stops the live updates and background removals, and closes the Kafka clients.
 func (s *site) Close() {
 	s.end()
-	s.people.close()
+	s.clientPool.close()
 }
 
-// mostForm is what a form can send: a record, and what belongs to it.
-const mostForm = 2 << 20
+// maxForm is what a form can send: a record, and what belongs to it.
+const maxForm = 2 << 20
 
 // ServeHTTP implements http.Handler.
 func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	protect(w.Header())
+	setSecurityHeaders(w.Header())
 	if problem := s.refusal(r); problem != "" {
 		s.problem(w, http.StatusForbidden, "The console is closed here", problem)
 		return
 	}
-	r.Body = http.MaxBytesReader(w, r.Body, mostForm)
+	r.Body = http.MaxBytesReader(w, r.Body, maxForm)
 	s.all.ServeHTTP(w, r)
 }
 
-// protect tells browsers what a page may do: show what this node serves, and nothing else.
-func protect(header http.Header) {
+// setSecurityHeaders restricts a page to the resources of this node, and forbids framing and caching.
+func setSecurityHeaders(header http.Header) {
 	header.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; script-src 'self'; "+
 		"img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; "+
 		"require-trusted-types-for 'script'; trusted-types chronik")
@@ -87,23 +87,23 @@ func protect(header http.Header) {
 	header.Set("Cache-Control", "no-store")
 }
 
-// patience bounds how long a page waits for the cluster, below the time that the HTTP listener gives it.
-const patience = 20 * time.Second
+// requestTimeout limits how long a page waits for the cluster. It is below the HTTP listener's write timeout.
+const requestTimeout = 20 * time.Second
 
-// visitor is the key of who asks in the context of a request.
-type visitor struct{}
+// userKey is the context key of the authenticated console.Person.
+type userKey struct{}
 
-// enter passes on those who have logged in.
-func (s *site) enter(w http.ResponseWriter, r *http.Request) {
-	who, ok := s.whoIs(r)
+// requireLogin passes authenticated requests to the pages, and redirects the others to the login page.
+func (s *site) requireLogin(w http.ResponseWriter, r *http.Request) {
+	who, ok := s.authenticate(r)
 	if !ok {
-		s.toLogin(w, r)
+		s.redirectToLogin(w, r)
 		return
 	}
-	s.pages.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), visitor{}, who)))
+	s.pages.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), userKey{}, who)))
 }
 
 func (s *site) missing(w http.ResponseWriter, r *http.Request) {
-	v := s.visit(r.Context(), r)
+	v := s.pageRequest(r.Context(), r)
 	v.fail(w, notFound("There is no page %s.", r.URL.Path))
 }

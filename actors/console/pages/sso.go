@@ -27,7 +27,7 @@ type providerLink struct{ Name, URL string }
 func (s *site) providerLinks(returnTo string) []providerLink {
 	var links []providerLink
 	for _, provider := range s.host.OAuth.SSO() {
-		address := s.host.URL + signOnPath(provider) + "?to=" + url.QueryEscape(wayBack(returnTo))
+		address := s.host.URL + signOnPath(provider) + "?to=" + url.QueryEscape(safeRedirect(returnTo))
 		links = append(links, providerLink{provider.Name(), address})
 	}
 	return links
@@ -44,7 +44,7 @@ func (s *site) handleSignOns(mux *http.ServeMux) {
 
 func (s *site) withProvider(handle func(http.ResponseWriter, *http.Request, *login.SSO)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		ctx, cancel := context.WithTimeout(r.Context(), patience)
+		ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 		defer cancel()
 		for _, provider := range s.host.OAuth.SSO() {
 			if provider.Name() == r.PathValue("provider") {
@@ -60,7 +60,7 @@ func (s *site) withProvider(handle func(http.ResponseWriter, *http.Request, *log
 func (s *site) beginSignOn(w http.ResponseWriter, r *http.Request, provider *login.SSO) {
 	pending := pendingSignOn{
 		AuthRequest: login.NewAuthRequest(s.origin(r) + signOnPath(provider) + "/callback"),
-		ReturnTo:    wayBack(r.URL.Query().Get("to")), Expires: time.Now().Add(signOnTime).Unix(),
+		ReturnTo:    safeRedirect(r.URL.Query().Get("to")), Expires: time.Now().Add(signOnTime).Unix(),
 	}
 	if len(pending.ReturnTo) > maxReturnBytes {
 		pending.ReturnTo = "/"
@@ -85,7 +85,7 @@ func (s *site) finishSignOn(w http.ResponseWriter, r *http.Request, provider *lo
 	if err != nil {
 		s.host.RecordFailedSignOn(provider, admin.ClientAddress(r), err)
 		const problem = "This sign-on was not begun in this browser, or it took too long. Log in again."
-		s.entrance(w, r, http.StatusBadRequest, entrance{Problem: problem})
+		s.loginPage(w, r, http.StatusBadRequest, loginPage{Problem: problem})
 		return
 	}
 	entry, err := s.host.SignOn(r.Context(), provider, console.SSOResponse{
@@ -105,7 +105,7 @@ func (s *site) showFailedSignOn(w http.ResponseWriter, r *http.Request, returnTo
 	if refused, ok := errors.AsType[*login.Error](err); ok && refused.Busy {
 		status, problem = http.StatusServiceUnavailable, "The provider is not available; try again."
 	}
-	s.entrance(w, r, status, entrance{To: returnTo, Problem: problem + " The log of the node says why."})
+	s.loginPage(w, r, status, loginPage{To: returnTo, Problem: problem + " The log of the node says why."})
 }
 
 // signOnCookie returns the cookie that binds a state to a browser, with the request's value if it has one.

@@ -64,7 +64,7 @@ func (c configRow) DefaultMeaning() string {
 	return topics.Readable(c.Key, *c.Default)
 }
 
-// AnySet tells whether a config is set for the topic.
+// AnySet reports whether a config is set for the topic.
 func (t *topicShown) AnySet() bool {
 	return slices.ContainsFunc(t.Configs, func(one configRow) bool { return one.Set })
 }
@@ -78,10 +78,10 @@ type groupRow struct {
 	Behind  *float64 `json:"lag_seconds"`
 }
 
-// mostReaders bounds the groups whose lag a topic shows.
-const mostReaders = 20
+// maxReaders bounds the groups whose lag a topic shows.
+const maxReaders = 20
 
-func (v *visit) topic() (*topicShown, error) {
+func (v *pageRequest) topic() (*topicShown, error) {
 	name := v.value("topic")
 	if err := checkTopic(name); err != nil {
 		return nil, err
@@ -98,13 +98,13 @@ func (v *visit) topic() (*topicShown, error) {
 	return nil, err
 }
 
-// settle waits a moment for this node to hear of a change that another one has made, so that the next page
-// shows it.
-func (v *visit) settle(done func() bool) {
+// awaitMetadata polls done for up to settleTime, so that the next page shows a change that has yet to reach
+// this node's metadata.
+func (v *pageRequest) awaitMetadata(done func() bool) {
 	ctx, cancel := context.WithTimeout(v.ctx, settleTime)
 	defer cancel()
 	for {
-		v.people.renew(v.who)
+		v.clientPool.renew(v.who)
 		if done() {
 			return
 		}
@@ -118,7 +118,7 @@ func (v *visit) settle(done func() bool) {
 
 const settleTime = 2 * time.Second
 
-func showTopic(v *visit) (any, error) {
+func showTopic(v *pageRequest) (any, error) {
 	t, err := v.topic()
 	if err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func showTopic(v *visit) (any, error) {
 	t.List = listOf(v, t.Details, func(partitionRow) string { return "" })
 	t.PerSecond, t.Before = v.rate("records of "+t.Name, t.Records)
 	var names []string
-	for _, one := range t.Groups[:min(len(t.Groups), mostReaders)] {
+	for _, one := range t.Groups[:min(len(t.Groups), maxReaders)] {
 		names = append(names, one.Group)
 	}
 	if len(names) > 0 {
@@ -137,7 +137,7 @@ func showTopic(v *visit) (any, error) {
 	return t, nil
 }
 
-func setConfig(v *visit) (said, to string, err error) {
+func setConfig(v *pageRequest) (flash, to string, err error) {
 	name, key, value := v.value("topic"), v.form.Get("key"), v.form.Get("value")
 	if err := checkTopic(name); err != nil {
 		return "", "", err
@@ -155,7 +155,7 @@ func setConfig(v *visit) (said, to string, err error) {
 	return key + " is " + value + " now.", "", nil
 }
 
-func planPartitions(v *visit) (*plan, error) {
+func planPartitions(v *pageRequest) (*plan, error) {
 	wanted, err := v.number("partitions", 32)
 	if err != nil {
 		return nil, err
@@ -178,7 +178,7 @@ func planPartitions(v *visit) (*plan, error) {
 	}, nil
 }
 
-func addPartitions(v *visit) (said, to string, err error) {
+func addPartitions(v *pageRequest) (flash, to string, err error) {
 	wanted, err := v.number("partitions", 32)
 	if err != nil {
 		return "", "", err
@@ -187,7 +187,7 @@ func addPartitions(v *visit) (said, to string, err error) {
 	return "There are " + plural(int(wanted), "partition", "partitions") + " now.", "", err
 }
 
-func planDeletion(v *visit) (*plan, error) {
+func planDeletion(v *pageRequest) (*plan, error) {
 	t, err := v.topic()
 	if err != nil {
 		return nil, err
@@ -204,7 +204,7 @@ func planDeletion(v *visit) (*plan, error) {
 	return p, nil
 }
 
-func deleteTopic(v *visit) (said, to string, err error) {
+func deleteTopic(v *pageRequest) (flash, to string, err error) {
 	name := v.value("topic")
 	if err := checkTopic(name); err != nil {
 		return "", "", err
@@ -215,7 +215,7 @@ func deleteTopic(v *visit) (said, to string, err error) {
 	if err := v.run(&topics.Delete{Topics: []string{name}, Yes: true}, nil); err != nil {
 		return "", "", err
 	}
-	v.settle(func() bool {
+	v.awaitMetadata(func() bool {
 		names, err := v.topicNames()
 		return err != nil || !slices.Contains(names, name)
 	})

@@ -27,7 +27,7 @@ func init() {
 type topicRow struct {
 	Name       string `json:"name"`
 	Partitions int    `json:"partitions"`
-	Copies     int    `json:"copies"`
+	Replicas   int    `json:"copies"`
 	Records    *int64 `json:"records"`
 	Bytes      *int64 `json:"bytes"`
 	DiskBytes  *int64 `json:"disk_bytes"`
@@ -64,7 +64,7 @@ type topicsShown struct {
 }
 
 // showTopics lists all names, which is cheap, and asks for the rest of those that are shown.
-func showTopics(v *visit) (any, error) {
+func showTopics(v *pageRequest) (any, error) {
 	names, err := v.topicNames()
 	if err != nil {
 		return nil, err
@@ -91,8 +91,8 @@ type topicName struct {
 
 // topicNames returns the topics that the person may see, without the cluster's own unless they are searched
 // for.
-func (v *visit) topicNames() ([]string, error) {
-	one, err := v.people.client(v.who)
+func (v *pageRequest) topicNames() ([]string, error) {
+	one, err := v.clientPool.client(v.who)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (v *visit) topicNames() ([]string, error) {
 func (c *client) listTopics(ctx context.Context) ([]topicName, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.asked) < fresh {
+	if time.Since(c.asked) < metadataTTL {
 		return c.topics, nil
 	}
 	request := kmsg.NewPtrMetadataRequest() // without topics it is about all
@@ -135,13 +135,13 @@ func (c *client) listTopics(ctx context.Context) ([]topicName, error) {
 	return found, nil
 }
 
-func createTopic(v *visit) (said, to string, err error) {
+func createTopic(v *pageRequest) (flash, to string, err error) {
 	name := strings.TrimSpace(v.form.Get("name"))
 	if err := checkTopic(name); err != nil {
 		return "", "", err
 	}
 	partitions, err1 := v.number("partitions", 32)
-	copies, err2 := v.number("copies", 16)
+	replicas, err2 := v.number("copies", 16)
 	if err := cmp.Or(err1, err2); err != nil {
 		return "", "", err
 	}
@@ -153,7 +153,7 @@ func createTopic(v *visit) (said, to string, err error) {
 			words = append(words, line)
 		}
 	}
-	create := &topics.Create{Words: words, Partitions: int32(partitions), Copies: int16(copies)}
+	create := &topics.Create{Words: words, Partitions: int32(partitions), Replicas: int16(replicas)}
 	if err := v.run(create, nil); err != nil {
 		return "", "", err
 	}
@@ -161,7 +161,7 @@ func createTopic(v *visit) (said, to string, err error) {
 }
 
 // number reads a number of a form; -1, which is Kafka's word for the usual, if nothing was typed.
-func (v *visit) number(field string, bits int) (int64, error) {
+func (v *pageRequest) number(field string, bits int) (int64, error) {
 	text := strings.TrimSpace(v.form.Get(field))
 	if text == "" {
 		return -1, nil

@@ -17,10 +17,10 @@ func init() {
 type treeShown struct {
 	Node   int32
 	Nodes  []nodeTab
-	Rows   []twig
+	Rows   []treeRow
 	Sums   totals
 	Before []float64 // messages each second
-	Failed []twig    // the newest failures
+	Failed []treeRow // the newest failures
 }
 
 // nodeTab leads to the tree of a node.
@@ -29,10 +29,10 @@ type nodeTab struct {
 	Alive bool
 }
 
-// mostFailures is how many failures are listed.
-const mostFailures = 8
+// maxFailures is how many failures are listed.
+const maxFailures = 8
 
-func showTree(v *visit) (any, error) {
+func showTree(v *pageRequest) (any, error) {
 	node, err := v.nodeOf(v.query.Get("node"))
 	if err != nil {
 		return nil, err
@@ -60,13 +60,13 @@ func showTree(v *visit) (any, error) {
 	}
 	drawn := drawTree(&tree, time.Now())
 	shown.Rows, shown.Sums = drawn.rows, drawn.sums
-	shown.Failed = drawn.fails[:min(len(drawn.fails), mostFailures)]
+	shown.Failed = drawn.fails[:min(len(drawn.fails), maxFailures)]
 	shown.Before = v.curve("messages of node "+joined(node, ""), drawn.sums.PerSecond)
 	return shown, nil
 }
 
-// nodeOf reads which node is meant, this one if nothing is said.
-func (v *visit) nodeOf(text string) (int32, error) {
+// nodeOf reads which node is meant, this one if text is empty.
+func (v *pageRequest) nodeOf(text string) (int32, error) {
 	if text = strings.TrimSpace(text); text == "" {
 		return v.host.NodeID, nil
 	}

@@ -22,25 +22,25 @@ func init() {
 
 // actorShown is one actor, as it lives and as its source describes it.
 type actorShown struct {
-	twig
+	treeRow
 	Node     int32
-	Above    []twig // the way to it
-	Gone     bool   // it has ended; if it has failed, its parent is about to build it again
+	Above    []treeRow // the way to it
+	Gone     bool      // it has ended; if it has failed, its parent is about to build it again
 	Card     *card
 	Before   []float64 // messages each second
 	Children list[*admin.Actor]
-	Rows     []twig // of the children that are shown
-	Tests    bool   // it can be made to fail, on this node or on its own
-	Here     bool   // it is on the node that shows the page
+	Rows     []treeRow // of the children that are shown
+	Tests    bool      // it can be made to fail, on this node or on its own
+	Here     bool      // it is on the node that shows the page
 	Armed    []admin.ArmedFault
 }
 
-// Healed tells whether an actor was built again after it had failed.
+// Healed reports whether an actor was built again after it had failed.
 func (a *actorShown) Healed() bool {
 	return a.Restarts > 0 && a.State != "failed" && a.State != "stopping"
 }
 
-func showActor(v *visit) (any, error) {
+func showActor(v *pageRequest) (any, error) {
 	shown, err := v.actor()
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func showActor(v *visit) (any, error) {
 }
 
 // actor finds the actor that the address names, with what is below it.
-func (v *visit) actor() (*actorShown, error) {
+func (v *pageRequest) actor() (*actorShown, error) {
 	node, err := v.nodeOf(v.value("node"))
 	if err != nil {
 		return nil, err
@@ -84,11 +84,11 @@ func (v *visit) actor() (*actorShown, error) {
 	v.title = found.Name
 	d := &drawing{node: node, now: time.Now()}
 	shown := &actorShown{
-		twig: d.single(found, strings.TrimSuffix(path.Dir(at), "."), strings.TrimSuffix(path.Dir(kinds), ".")),
-		Node: node, Gone: gone, Card: sources().cardOf(kinds),
+		treeRow: d.single(found, strings.TrimSuffix(path.Dir(at), "."), strings.TrimSuffix(path.Dir(kinds), ".")),
+		Node:    node, Gone: gone, Card: sources().cardOf(kinds),
 	}
 	for above := path.Dir(at); above != "."; above = path.Dir(above) {
-		shown.Above = append([]twig{{Name: path.Base(above), Link: linkTo(node, above)}}, shown.Above...)
+		shown.Above = append([]treeRow{{Name: path.Base(above), Link: linkTo(node, above)}}, shown.Above...)
 	}
 	children := make([]*admin.Actor, len(found.Children))
 	for i := range found.Children {
@@ -99,7 +99,7 @@ func (v *visit) actor() (*actorShown, error) {
 	for _, child := range shown.Children.Rows {
 		one := d.single(child, at, kinds)
 		if one.Role == role {
-			one.Role = "" // said above
+			one.Role = "" // the row above has it
 		} else {
 			role = one.Role
 		}
@@ -117,7 +117,7 @@ const (
 // failures are what a person can have an actor do, by the field "how".
 var failures = map[string]struct {
 	admin.Fault
-	said string
+	flash string
 }{
 	"once":  {admin.Fault{Times: 1}, "It fails at its next message."},
 	"often": {admin.Fault{Times: 3}, "It fails at each of its next three messages."},
@@ -127,7 +127,7 @@ var failures = map[string]struct {
 }
 
 // planFailure says what the source of the actor says about its failure.
-func planFailure(v *visit) (*plan, error) {
+func planFailure(v *pageRequest) (*plan, error) {
 	if _, known := failures[v.form.Get("how")]; !known {
 		return nil, misuse("%q is no way to fail", v.form.Get("how"))
 	}
@@ -137,7 +137,7 @@ func planFailure(v *visit) (*plan, error) {
 	}
 	p := &plan{
 		Title: "Make " + shown.Name + " fail?", Button: "Make it fail",
-		Sentences: []string{failures[v.form.Get("how")].said},
+		Sentences: []string{failures[v.form.Get("how")].flash},
 	}
 	if v.form.Get("how") == "stall" {
 		p.Title, p.Button = "Have "+shown.Name+" stand still?", "Have it stand still"
@@ -155,7 +155,7 @@ func planFailure(v *visit) (*plan, error) {
 	return p, nil
 }
 
-func makeFail(v *visit) (said, to string, err error) {
+func makeFail(v *pageRequest) (flash, to string, err error) {
 	shown, err := v.actor()
 	if err != nil {
 		return "", "", err
@@ -172,10 +172,10 @@ func makeFail(v *visit) (said, to string, err error) {
 	fault := how.Fault
 	fault.Path = shown.Path
 	_, err = v.node(shown.Node).Do(v.ctx, http.MethodPost, faultsPath, fault)
-	return how.said, "", err
+	return how.flash, "", err
 }
 
-func disarm(v *visit) (said, to string, err error) {
+func disarm(v *pageRequest) (flash, to string, err error) {
 	changed, err := v.node(v.host.NodeID).Do(v.ctx, http.MethodDelete, faultsPath, nil)
 	return cmp.Or(changed.Message, "No fault is armed") + ".", "", err
 }

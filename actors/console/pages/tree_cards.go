@@ -43,15 +43,15 @@ func (c *card) Line(key string) string {
 	return ""
 }
 
-// knowledge is what the sources say about actors. They are a part of the program, so it is always about the
+// actorDocs is what the sources say about actors. They are a part of the program, so it is always about the
 // version that runs.
-type knowledge struct {
+type actorDocs struct {
 	cards []*card
 	roles map[string]string // what an actor is for, by the kinds on the way to it: broker/raft/group
 }
 
-var sources = sync.OnceValue(func() *knowledge {
-	k := &knowledge{}
+var sources = sync.OnceValue(func() *actorDocs {
+	k := &actorDocs{}
 	for folder, files := range map[string]embed.FS{
 		"actors": actors.Docs, "raftactor": raftactor.Docs, "storage": storage.Docs,
 	} {
@@ -81,7 +81,7 @@ var sources = sync.OnceValue(func() *knowledge {
 
 // cardOf returns the card of an actor, nil if its package has none for it. Kinds are those on the way to it:
 // some names, such as coordinator, are those of several kinds, which have different parents.
-func (k *knowledge) cardOf(kinds string) *card {
+func (k *actorDocs) cardOf(kinds string) *card {
 	var found *card
 	for _, one := range k.cards {
 		if one.kind != path.Base(kinds) {
@@ -110,7 +110,7 @@ func commentOf(source string) string {
 // readCard finds the card in the comment of a package: lines of a key, at least two blanks, and a text, which
 // lines that begin with blanks continue. It returns nil if there is none.
 func readCard(comment string) *card {
-	c, said, last := &card{}, map[string]string{}, ""
+	c, fields, last := &card{}, map[string]string{}, ""
 	for line := range strings.Lines(comment) {
 		line, inCard := strings.CutPrefix(strings.TrimRight(line, "\n"), "\t")
 		key, text, _ := strings.Cut(line, "  ")
@@ -119,16 +119,16 @@ func readCard(comment string) *card {
 		case !inCard:
 			last = ""
 		case key == "actor", key == "name", isCardKey(key):
-			if last = key; said[key] == "" {
-				said[key] = strings.TrimSpace(text)
+			if last = key; fields[key] == "" {
+				fields[key] = strings.TrimSpace(text)
 			}
 		case last != "" && strings.HasPrefix(line, " "):
-			said[last] += " " + strings.TrimSpace(line)
+			fields[last] += " " + strings.TrimSpace(line)
 		default:
 			last = ""
 		}
 	}
-	c.kind, c.parent = kindOf(cmp.Or(said["actor"], said["name"])), kindOf(said["parent"])
+	c.kind, c.parent = kindOf(cmp.Or(fields["actor"], fields["name"])), kindOf(fields["parent"])
 	if c.kind == "" || c.parent == "" {
 		return nil
 	}
@@ -136,7 +136,7 @@ func readCard(comment string) *card {
 	about, _, _ := strings.Cut(strings.ReplaceAll(first, "\n", " "), ". ")
 	c.About = strings.TrimSuffix(strings.TrimSpace(about), ".") + "."
 	for _, key := range cardKeys {
-		if text := said[strings.ToLower(key)]; text != "" {
+		if text := fields[strings.ToLower(key)]; text != "" {
 			c.Lines = append(c.Lines, cardLine{key, text})
 		}
 	}

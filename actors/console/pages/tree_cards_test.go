@@ -43,7 +43,7 @@ func TestEveryActorOfTheDrawingHasItsCard(t *testing.T) {
 
 // TestThousandsOfActorsAreAFewRows: connections are counted, and so is what they have below them.
 func TestThousandsOfActorsAreAFewRows(t *testing.T) {
-	d := drawTree(crowded(), time.Now())
+	d := drawTree(largeTree(), time.Now())
 	var text strings.Builder
 	for _, one := range d.rows {
 		fmt.Fprintf(&text, "%s%s ×%d %.0f/s %d waiting %s\n", one.Branch, one.Name, one.Count, one.PerSecond, one.Waiting,
@@ -62,8 +62,8 @@ func TestThousandsOfActorsAreAFewRows(t *testing.T) {
 	}
 }
 
-// crowded is the tree of a node with 5,000 connections.
-func crowded() *admin.Tree {
+// largeTree is the tree of a node with 5,000 connections.
+func largeTree() *admin.Tree {
 	listener := admin.Actor{Name: "listener-kafka", Kind: "listener", State: "idle"}
 	for i := range 5000 {
 		listener.Children = append(listener.Children, admin.Actor{
@@ -76,9 +76,9 @@ func crowded() *admin.Tree {
 	}}}
 }
 
-// BenchmarkCrowdedTree is what a look at 10,000 actors costs the node that shows the page.
-func BenchmarkCrowdedTree(b *testing.B) {
-	text, err := json.Marshal(crowded())
+// BenchmarkLargeTree is what a look at 10,000 actors costs the node that shows the page.
+func BenchmarkLargeTree(b *testing.B) {
+	text, err := json.Marshal(largeTree())
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/chronik-go/chronik/actors/admin"
 )
 
-// twig is a row of the drawn tree: an actor, or many of one kind.
-type twig struct {
+// treeRow is a row of the supervision tree: one actor, or many of one kind.
+type treeRow struct {
 	Branch  string // the lines that lead to it, as in actors/doc.go
 	Name    string
 	Path    string // broker/raft; "" for many
@@ -21,7 +21,7 @@ type twig struct {
 	Count   int    // how many actors the row is about
 	State   string
 	Mood    string
-	Holding string // the message in hand, if it has been there for long
+	Holding string // the message being handled, if that takes long
 	Waiting int
 	// PerSecond are messages that it has handled, or all of them together.
 	PerSecond float64
@@ -33,17 +33,17 @@ type twig struct {
 }
 
 const (
-	// mostTwins is how many siblings of one kind are drawn each. More of them share a row, so that a thousand
+	// maxSiblings is how many siblings of one kind are drawn each. More of them share a row, so that a thousand
 	// connections are a number and no thousand rows.
-	mostTwins = 5
+	maxSiblings = 5
 	// freshTime is how long a failure stands out.
 	freshTime = 15 * time.Second
-	// longHold is how long a message is in hand before it is worth telling.
+	// longHold is how long an actor must have been handling one message for the tree to show it.
 	longHold = 500 * time.Millisecond
 )
 
 // Pace is how fast the dot of an actor beats, from 0 for one that rests to 5.
-func (t twig) Pace() int {
+func (t treeRow) Pace() int {
 	pace := 0
 	for _, limit := range []float64{0.05, 1, 10, 100, 1000} {
 		if t.PerSecond >= limit {
@@ -57,9 +57,9 @@ func (t twig) Pace() int {
 type drawing struct {
 	node  int32
 	now   time.Time
-	rows  []twig
+	rows  []treeRow
 	sums  totals
-	fails []twig // that have a failure behind them
+	fails []treeRow // that have a failure behind them
 }
 
 // totals are about all actors of a node.
@@ -72,23 +72,23 @@ type totals struct {
 func drawTree(tree *admin.Tree, now time.Time) *drawing {
 	d := &drawing{node: tree.NodeID, now: now}
 	for i := range tree.Actors {
-		d.draw(&limb{actors: []*admin.Actor{&tree.Actors[i]}}, "", "")
+		d.draw(&actorGroup{actors: []*admin.Actor{&tree.Actors[i]}}, "", "")
 		d.sum(&tree.Actors[i], tree.Actors[i].Name)
 	}
-	slices.SortStableFunc(d.fails, func(a, b twig) int { return b.FailedAt.Compare(a.FailedAt) })
+	slices.SortStableFunc(d.fails, func(a, b treeRow) int { return b.FailedAt.Compare(a.FailedAt) })
 	return d
 }
 
-// limb is what a row stands for.
-type limb struct {
+// actorGroup holds the actors that share a row.
+type actorGroup struct {
 	actors []*admin.Actor // of one kind
 	above  string         // path of the parent, "" if they have several
 	kinds  string         // on the way to the parent
 }
 
-// draw makes the row of a limb and those below it. The first prefix is for its own line, the second for the
-// others.
-func (d *drawing) draw(l *limb, own, others string) {
+// draw adds the row of a group and the rows below it. The prefix own is for the group's line, and others for
+// the lines below.
+func (d *drawing) draw(l *actorGroup, own, others string) {
 	one := d.row(l)
 	one.Branch = own
 	d.rows = append(d.rows, one)
@@ -102,8 +102,8 @@ func (d *drawing) draw(l *limb, own, others string) {
 	}
 }
 
-// children returns what grows out of a limb: few actors of a kind one by one, many together.
-func (l *limb) children(at string) (below []*limb) {
+// children groups the children of l: a few actors of a kind get a row each, and many share one.
+func (l *actorGroup) children(at string) (below []*actorGroup) {
 	kinds := path.Join(l.kinds, l.actors[0].Kind)
 	var order []string
 	found := map[string][]*admin.Actor{}
@@ -118,25 +118,25 @@ func (l *limb) children(at string) (below []*limb) {
 	}
 	for _, kind := range order {
 		same := found[kind]
-		if at == "" || len(same) > mostTwins {
-			below = append(below, &limb{actors: same, above: at, kinds: kinds})
+		if at == "" || len(same) > maxSiblings {
+			below = append(below, &actorGroup{actors: same, above: at, kinds: kinds})
 			continue
 		}
 		for _, one := range same {
-			below = append(below, &limb{actors: []*admin.Actor{one}, above: at, kinds: kinds})
+			below = append(below, &actorGroup{actors: []*admin.Actor{one}, above: at, kinds: kinds})
 		}
 	}
 	return below
 }
 
-// row sums up the actors of a limb. An actor below many that share a row is counted, even if it is the only
+// row sums up the actors of a group. An actor below many that share a row is counted, even if it is the only
 // one.
-func (d *drawing) row(l *limb) twig {
+func (d *drawing) row(l *actorGroup) treeRow {
 	first := l.actors[0]
 	if len(l.actors) == 1 && (l.above != "" || l.kinds == "") {
 		return d.single(first, l.above, l.kinds)
 	}
-	t := twig{Name: first.Kind, Count: len(l.actors), Role: sources().roles[path.Join(l.kinds, first.Kind)]}
+	t := treeRow{Name: first.Kind, Count: len(l.actors), Role: sources().roles[path.Join(l.kinds, first.Kind)]}
 	if l.above != "" {
 		t.Link = linkTo(d.node, l.above) + "?q=" + url.QueryEscape(first.Kind+"-")
 	}
@@ -160,8 +160,8 @@ func (d *drawing) row(l *limb) twig {
 }
 
 // single is the row of one actor.
-func (d *drawing) single(a *admin.Actor, above, kinds string) twig {
-	t := twig{
+func (d *drawing) single(a *admin.Actor, above, kinds string) treeRow {
+	t := treeRow{
 		Name: a.Name, Path: path.Join(above, a.Name), Count: 1, State: a.State, Waiting: a.Waiting,
 		PerSecond: a.PerSecond, Age: &a.AgeSeconds, Restarts: a.Restarts, Failure: firstLine(a.Failure),
 		FailedAt: failedAt(a), Role: sources().roles[path.Join(kinds, a.Kind)],
@@ -181,7 +181,7 @@ func (d *drawing) sum(a *admin.Actor, at string) {
 	d.sums.Waiting, d.sums.Restarts = d.sums.Waiting+a.Waiting, d.sums.Restarts+a.Restarts
 	d.sums.PerSecond += a.PerSecond
 	if a.Failures > 0 {
-		d.fails = append(d.fails, twig{
+		d.fails = append(d.fails, treeRow{
 			Name: a.Name, Path: at, Link: linkTo(d.node, at), Failure: firstLine(a.Failure), FailedAt: failedAt(a),
 			Restarts: a.Restarts, Fresh: d.now.Sub(failedAt(a)) < freshTime,
 		})

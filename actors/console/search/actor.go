@@ -15,13 +15,14 @@ import (
 type Actor struct {
 	socket  net.Conn
 	query   Query
-	replyTo kit.Address // zero when the asker has its answer
-	// requests returns how many the node has answered, to anybody.
+	replyTo kit.Address // zero once the caller has its reply
+	// requests returns the number of Kafka requests that the node has served.
 	requests func() int64
 }
 
-// Spec returns how to spawn the actor. The socket leads to this node and belongs to the actor; the answer is
-// Found. While the node answers many requests, of which requests returns the number, the step goes slowly.
+// Spec returns the specification of an actor that runs query and sends Found to replyTo. The actor owns
+// socket, a Kafka connection to this node. The function requests returns the number of requests that the node
+// has served; the step slows down while that number grows quickly.
 func Spec(
 	socket net.Conn, query Query, replyTo kit.Address, requests func() int64, log *zerolog.Logger,
 ) kit.Spec {
@@ -46,13 +47,15 @@ func (a *Actor) Receive(c *kit.Context) {
 
 func (a *Actor) onStarted(c *kit.Context) {
 	a.query.Parts = slices.Clone(a.query.Parts) // the step writes how far it has come into them
-	wants, err := a.query.check()
+	matches, err := a.query.check()
 	if err != nil {
 		a.answer(Found{Err: err})
 		c.Stop(c.Self())
 		return
 	}
-	one := &step{socket: a.socket, query: a.query, wants: wants, to: c.Self(), pace: newPace(a.requests)}
+	one := &step{
+		socket: a.socket, query: a.query, matches: matches, to: c.Self(), cpuThrottle: newCPUThrottle(a.requests),
+	}
 	go one.run()
 }
 
@@ -66,14 +69,14 @@ func (a *Actor) answer(found Found) {
 
 // Bounds of a query.
 const (
-	mostHits  = 1000
-	mostParts = 100_000
-	mostCut   = 8 << 20
+	maxHits  = 1000
+	maxParts = 100_000
+	maxCut   = 8 << 20
 )
 
-// check refuses what no page asks for, and returns what tells whether a record is wanted.
+// check validates the query and compiles its filter.
 func (q *Query) check() (func(*kgo.Record) bool, error) {
-	if q.Most < 1 || q.Most > mostHits || q.Cut < 0 || q.Cut > mostCut || len(q.Parts) > mostParts {
+	if q.Most < 1 || q.Most > maxHits || q.Cut < 0 || q.Cut > maxCut || len(q.Parts) > maxParts {
 		return nil, fmt.Errorf("a search for %d records in %d ranges with %d bytes of each is not possible",
 			q.Most, len(q.Parts), q.Cut)
 	}

@@ -1,50 +1,50 @@
-// Package search looks through partitions that this node leads, for a person at the console: a filter runs
-// where the records are, and only what fits it crosses the network.
+// Package search scans the partitions that this node leads for a console user. The filter runs where the
+// records are, so only matching records cross the network.
 //
 //	actor     search-<n>
 //	parent    console
 //	children  none
 //	owns      one step of a search, and the connection that it reads through
-//	on panic  stopped; the asker is told, and asks again from where it was
+//	on panic  stopped; the caller gets an error and repeats the step
 //	loses     the step: what it has found is found again
 //	mailbox   one by one
 //	blocks    never
 //	receives  stepped
-//	sends     Found to the asker
+//	sends     Found to the caller
 //
-// # A search is a row of steps
+// # Steps
 //
-// The asker has the ranges of offsets that are left (Part). Each Query has a node look through some of them
-// for a moment, and Found says what is left then, and which records fit. So a search goes on wherever the
-// leader of a partition is by now, a node that restarts loses nothing, and when nobody asks any more, nothing
-// runs: there is no search to stop or to forget.
+// The caller keeps the offset ranges that remain (Part). Each Query makes a node scan some of them for a
+// short time, and Found returns the matches and the ranges that still remain. A search therefore follows
+// leader changes and survives restarts, and there is nothing to cancel when the caller stops sending queries.
 //
-// # Rights and quotas
+// # ACLs and quotas
 //
-// It reads by ordinary fetch requests through a connection of the person, which package console opens. So the
-// person finds what they may read, and their quota holds the search back.
+// A step sends ordinary Fetch requests over a connection that package console opens for the user, so the
+// user's ACLs and quotas apply.
 //
-// # Others do not notice
+// # CPU throttling
 //
-// A step works for a tenth of a millisecond and pauses nineteen times as long, also within a batch and within
-// an answer (pace.go). So it takes a twentieth of a core at most, and less when others are busy, since then
-// it takes longer itself; and who needs a processor meanwhile has it at once. It is a fifth while hardly
-// anybody else sends requests, and for the first look at each part, since somebody waits for the page. How
-// many steps run at once is bounded by package console.
+// A step works for 100 µs and then pauses nineteen times as long, even within a batch or a response
+// (pace.go). It thus uses at most 5 % of a CPU, and never holds one for long. The limit is 20 % while the
+// node is nearly idle, and during the first pass over the ranges, for which a user waits. Package console
+// limits the number of concurrent steps.
 //
 //	what                           bound        what happens there
-//	time of a step                 stepTime     it ends; the asker goes on from there
+//	time of a step                 stepTime     it ends; the caller goes on from there
 //	the same before all parts      firstTime    the same; what is found is not the newest of all then
 //	have been looked at once
-//	bytes of what is found         mostKept     the same
+//	bytes of what is found         maxKept      the same
 //	bytes of a key or a value      Query.Cut    only the beginning comes, with the size of the whole
-//	memory for a batch             one record   see open.go; protocol/batch bounds what it decompresses to
+//	memory for a batch             one record   see batches.go; protocol/batch bounds what it decompresses to
 //
 // # Backwards
 //
-// Kafka reads forwards. To find the newest first, a window before the end is read, then the one before it;
-// its width follows from the size of what was there. What a fetch brings begins with a whole batch, and all
-// of it counts, so that no batch is opened twice.
+// Fetch reads only forwards. To find the newest records first, a step reads a window before the end, then the
+// window before that, and adapts the width to the record sizes that it has seen. A response begins with a
+// whole batch, and the window is extended to include it, so that no batch is decoded twice.
 //
-// It knows no leaders and no pages. Imported by actors/console, pages, and commands for the Filter.
+// The package does not locate leaders. The console, its pages and chronik-server read import it. Query, Found
+// and the types of their fields are supported, because console.Host.Search uses them. The rest of this
+// package is not part of the supported API.
 package search

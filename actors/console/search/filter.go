@@ -9,18 +9,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Filter says which records are wanted. Each text may be an expression between slashes, which has to fit a
-// part. Nil stands for any.
+// Filter selects records by key, value and headers. A text between slashes is a regular expression, which may
+// match any part. A nil field matches all records.
 type Filter struct {
 	Key     *string  `json:"key,omitempty"`     // the whole key
 	Value   *string  `json:"value,omitempty"`   // a part of the value
 	Headers []string `json:"headers,omitempty"` // NAME or NAME=TEXT, all of them
 }
 
-// Any tells whether all records are wanted.
+// Any reports whether the filter is empty, and so matches all records.
 func (f Filter) Any() bool { return f.Key == nil && f.Value == nil && len(f.Headers) == 0 }
 
-// Compile returns what tells whether a record is wanted. Its error begins with the name of the field.
+// Compile returns a predicate that reports whether a record matches. The error for an invalid regular
+// expression begins with the name of the field.
 func (f Filter) Compile() (func(*kgo.Record) bool, error) {
 	var all []func(*kgo.Record) bool
 	if f.Key != nil {
@@ -62,8 +63,8 @@ func (f Filter) Compile() (func(*kgo.Record) bool, error) {
 	}, nil
 }
 
-// pattern returns what tells whether bytes fit a text, or an expression between slashes. Go's expressions
-// take time in proportion to what they look at, whatever they are.
+// pattern returns a matcher for a literal text or a regular expression between slashes. Go's regular
+// expressions run in linear time, so untrusted ones are safe.
 func pattern(field, text string, plain func(have, want []byte) bool) (func([]byte) bool, error) {
 	if len(text) < 2 || text[0] != '/' || text[len(text)-1] != '/' {
 		want := []byte(text)

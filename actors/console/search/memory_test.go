@@ -22,7 +22,7 @@ func TestASmallBatchTakesLittleMemory(t *testing.T) {
 			query := Query{Topic: "things", Newest: newest, Most: 10, Parts: []Part{{Until: int64(b.NextOffset())}}}
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
-			found := logs{{b}}.look(t, query)
+			found := logs{{b}}.scan(t, query)
 			runtime.ReadMemStats(&after)
 			if took := after.TotalAlloc - before.TotalAlloc; took > 64<<20 || len(found.Parts[0].Hits) != 10 {
 				t.Errorf("newest first %t: a batch of %d KiB took %d MiB for %d records, want 10 and at most 64 MiB", newest,

@@ -1,39 +1,40 @@
 package search
 
-// Query asks for one step of a search. It is JSON between nodes.
+// Query describes one step of a search. It is sent between nodes as JSON.
 type Query struct {
 	Topic  string `json:"topic"`
-	Parts  []Part `json:"parts"`  // what is left to look through
-	Newest bool   `json:"newest"` // begin at the ends of the ranges
+	Parts  []Part `json:"parts"`  // The offset ranges that remain to be searched.
+	Newest bool   `json:"newest"` // Search backwards from the ends of the ranges.
 	Filter Filter `json:"filter"`
-	Most   int    `json:"most"` // records to find
-	Cut    int    `json:"cut"`  // bytes that come of a key, a value or a header
+	Most   int    `json:"most"` // The maximum number of records to return.
+	Cut    int    `json:"cut"`  // Keys, values and headers are truncated to this many bytes.
 }
 
-// Part is a range of offsets of a partition, from From up to, but not with, Until.
+// Part is the offset range [From, Until) of one partition.
 type Part struct {
 	Partition int32 `json:"partition"`
 	From      int64 `json:"from"`
 	Until     int64 `json:"until"`
-	Hits      []Hit `json:"hits,omitempty"`    // in an answer, in the order of the search
-	Problem   int16 `json:"problem,omitempty"` // in an answer: Kafka's code if the range could not be read
+	Hits      []Hit `json:"hits,omitempty"`    // in a response, in the order of the search
+	Problem   int16 `json:"problem,omitempty"` // in a response: Kafka's code if the range could not be read
 
-	width  int64 // of the next window, when the newest come first
-	rested bool  // there is nothing more at the moment
+	width   int64 // of the next window, when the newest come first
+	drained bool  // there is nothing more at the moment
 }
 
-// Found answers a Query. Without Err its parts are those of the query, and say what is left.
+// Found is the reply to a Query. If Err is nil, Parts has the query's ranges, reduced to what remains to be
+// searched, with their hits.
 type Found struct {
 	Parts []Part `json:"parts"`
-	Bytes int64  `json:"bytes"`          // that were looked through
-	Wait  int64  `json:"wait,omitempty"` // milliseconds for which the person's quota wants nothing more read
+	Bytes int64  `json:"bytes"`          // The size of the fetched batches.
+	Wait  int64  `json:"wait,omitempty"` // The throttle time of the user's quota, in milliseconds.
 	Err   error  `json:"-"`
 }
 
 // IsReply implements kit.Reply: a browser may have gone.
 func (Found) IsReply() {}
 
-// Hit is a record that fits.
+// Hit is a record that matches the filter.
 type Hit struct {
 	Partition int32    `json:"partition"`
 	Offset    int64    `json:"offset"`
@@ -50,13 +51,13 @@ type Header struct {
 	Value Bytes  `json:"value"`
 }
 
-// Bytes are the first bytes of something. Data is nil for null.
+// Bytes is a key or a value that may have been truncated. Data is nil for null.
 type Bytes struct {
 	Data []byte `json:"data"`
 	Size int    `json:"size"` // of the whole
 }
 
-// Whole tells whether nothing was cut off.
+// Whole reports whether Data is complete.
 func (b Bytes) Whole() bool { return len(b.Data) == b.Size }
 
 // stepped says that the step is over.

@@ -1,8 +1,8 @@
 package search
 
-// Order returns what was found in all parts in the order of time, at most so many, without changing the order
-// within a part. What there is no room for is taken out of its part, whose range has it again: the next step
-// finds it.
+// Order merges the hits of all parts by timestamp, keeping the order within each part, and returns the first
+// most of them. It removes the other hits from their parts and extends those ranges again, so that the next
+// step finds them.
 func Order(parts []Part, most int, newest bool) []Hit {
 	var ordered []Hit
 	taken := make([]int, len(parts))

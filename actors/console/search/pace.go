@@ -4,52 +4,52 @@ import "time"
 
 // How a search pauses.
 const (
-	busyTurn  = 100 * time.Microsecond // of work without a pause, about
-	busyRest  = 19                     // times as long as the turn a pause takes
-	quietTurn = time.Millisecond       // the same while nobody else wants much: the system cannot sleep for less
-	quietRest = 4                      // also for the first look at each part, while somebody waits for the page
-	mostRest  = 100 * time.Millisecond
+	busySlice       = 100 * time.Microsecond // the approximate work between two pauses
+	busyPauseFactor = 19                     // a pause is this many times as long as the slice
+	idleSlice       = time.Millisecond       // on an idle node; the system cannot sleep for less
+	idlePauseFactor = 4                      // also for the first pass, for which a user waits
+	maxPause        = 100 * time.Millisecond
 
-	lookEvery = 100 * time.Millisecond
-	fewOthers = 10 // requests in that time; consumers that wait for records ask twice a second
+	loadCheckInterval = 100 * time.Millisecond
+	fewOthers         = 10 // requests in that time; consumers that wait for records ask twice a second
 )
 
-// pace keeps a search from holding a processor for long. Whoever wants one meanwhile waits for the rest of a
-// turn, so turns are much shorter than a request takes: a batch of 1 MiB takes ten of them. Pauses follow
-// from the time that a turn has taken, so they are longer when there is more to do for others.
-type pace struct {
-	requests func() int64 // that the node has answered, to anybody
-	hurried  bool         // somebody waits for the page
+// cpuThrottle keeps a search from holding a CPU for long. Other goroutines may have to wait for the rest of a
+// time slice, so slices are much shorter than a request takes: a batch of 1 MiB needs ten. Pauses are
+// proportional to the measured length of the slice, so they grow when the node is busy.
+type cpuThrottle struct {
+	requests func() int64 // the number of requests that the node has served
+	urgent   bool         // somebody waits for the page
 
 	woken  time.Time
-	looked time.Time // at the requests
-	seen   int64     // of them
-	own    int64     // since then
+	looked time.Time // when requests was last called
+	seen   int64     // its result then
+	own    int64     // the search's own requests since then
 	busy   bool
 }
 
-func newPace(requests func() int64) pace {
+func newCPUThrottle(requests func() int64) cpuThrottle {
 	now := time.Now()
-	return pace{requests: requests, woken: now, looked: now, seen: requests(), busy: true}
+	return cpuThrottle{requests: requests, woken: now, looked: now, seen: requests(), busy: true}
 }
 
-// breathe pauses if the turn is over.
-func (p *pace) breathe() {
+// maybePause sleeps if the time slice is used up.
+func (p *cpuThrottle) maybePause() {
 	now := time.Now()
-	if now.Sub(p.looked) >= lookEvery {
+	if now.Sub(p.looked) >= loadCheckInterval {
 		all := p.requests()
 		p.busy = all-p.seen-p.own > fewOthers
 		p.looked, p.seen, p.own = now, all, 0
 	}
-	turn, rest := busyTurn, time.Duration(busyRest)
+	turn, rest := busySlice, time.Duration(busyPauseFactor)
 	if !p.busy {
-		turn = quietTurn
+		turn = idleSlice
 	}
-	if !p.busy || p.hurried {
-		rest = quietRest
+	if !p.busy || p.urgent {
+		rest = idlePauseFactor
 	}
 	if worked := now.Sub(p.woken); worked >= turn {
-		time.Sleep(min(mostRest, rest*worked))
+		time.Sleep(min(maxPause, rest*worked))
 		p.woken = time.Now()
 	}
 }

@@ -17,15 +17,15 @@ import (
 func TestPausesFollowWhatOthersWant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		requests := int64(0)
-		p := newPace(func() int64 { return requests })
+		p := newCPUThrottle(func() int64 { return requests })
 		rests := func(others int64) time.Duration {
 			var rest time.Duration
-			for end := time.Now().Add(3 * lookEvery); time.Now().Before(end); {
+			for end := time.Now().Add(3 * loadCheckInterval); time.Now().Before(end); {
 				requests += 10*others + 1
 				p.own++
-				time.Sleep(quietTurn) // stands for work
+				time.Sleep(idleSlice) // stands for work
 				worked := time.Now()
-				p.breathe()
+				p.maybePause()
 				rest = time.Since(worked)
 			}
 			return rest
@@ -33,7 +33,7 @@ func TestPausesFollowWhatOthersWant(t *testing.T) {
 		for _, test := range []struct {
 			others int64
 			want   time.Duration
-		}{{1, busyRest * quietTurn}, {0, quietRest * quietTurn}, {1, busyRest * quietTurn}} {
+		}{{1, busyPauseFactor * idleSlice}, {0, idlePauseFactor * idleSlice}, {1, busyPauseFactor * idleSlice}} {
 			if got := rests(test.others); got != test.want {
 				t.Errorf("with %d0 requests of others each time: got a pause of %v, want %v", test.others, got, test.want)
 			}
@@ -41,42 +41,42 @@ func TestPausesFollowWhatOthersWant(t *testing.T) {
 	})
 }
 
-// slow is a connection on which each piece of an answer costs some time.
+// slow is a connection on which each chunk of a response costs some time.
 type slow struct{ net.Conn }
 
-const slowPiece = 2 * busyTurn
+const slowChunk = 2 * busySlice
 
 func (s slow) Write(all []byte) (written int, err error) {
 	for written < len(all) && err == nil {
-		time.Sleep(slowPiece)
+		time.Sleep(slowChunk)
 		n := 0
-		n, err = s.Conn.Write(all[written:min(len(all), written+pieceBytes)])
+		n, err = s.Conn.Write(all[written:min(len(all), written+readChunkBytes)])
 		written += n
 	}
 	return written, err
 }
 
 // TestALargeBatchIsReadLittleByLittle: a batch comes whole, however large it is, and the search pauses between
-// its pieces, not only before the next one.
+// its chunks, not only before the next one.
 func TestALargeBatchIsReadLittleByLittle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const pieces = 16
-		large := batch.Build(batch.Options{}, batch.Record{Value: make([]byte, pieces*pieceBytes)})
+		const chunks = 16
+		large := batch.Build(batch.Options{}, batch.Record{Value: make([]byte, chunks*readChunkBytes)})
 		ours, theirs := memnet.Pipe("person:1", "node-1:1")
 		defer ours.Close()
 		go logs{{large}}.serve(slow{theirs})
 		s := &step{
-			socket: ours, begun: time.Now(), pace: newPace(noRequests),
-			wants: func(*kgo.Record) bool { return true },
-			query: Query{Topic: "things", Most: 1, Cut: 1, Parts: []Part{{Until: 1}}},
+			socket: ours, begun: time.Now(), cpuThrottle: newCPUThrottle(noRequests),
+			matches: func(*kgo.Record) bool { return true },
+			query:   Query{Topic: "things", Most: 1, Cut: 1, Parts: []Part{{Until: 1}}},
 		}
 		begun := time.Now()
 		if err := s.search(); err != nil || len(s.query.Parts[0].Hits) != 1 {
 			t.Fatalf("got %+v, %v, want one record", s.query.Parts, err)
 		}
-		// The node gets the next piece ready during a pause, so some cost the search nothing.
-		if took, least := time.Since(begun), pieces/2*(quietRest*slowPiece); took < least {
-			t.Errorf("a batch of %d pieces took %v, want pauses between them, and at least %v", pieces, took, least)
+		// The node gets the next chunk ready during a pause, so some cost the search nothing.
+		if took, least := time.Since(begun), chunks/2*(idlePauseFactor*slowChunk); took < least {
+			t.Errorf("a batch of %d chunks took %v, want pauses between them, and at least %v", chunks, took, least)
 		}
 	})
 }

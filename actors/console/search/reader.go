@@ -17,28 +17,28 @@ import (
 
 // Bounds of a step.
 const (
-	stepTime   = 700 * time.Millisecond
-	firstTime  = 5 * time.Second
-	answerTime = 10 * time.Second // for each piece of an answer
-	mostKept   = 8 << 20
-	mostAnswer = 100 << 20 // a batch comes whole, however large it is
-	pieceBytes = 64 << 10  // of an answer that are read at once
+	stepTime         = 700 * time.Millisecond
+	firstTime        = 5 * time.Second
+	readTimeout      = 10 * time.Second // for each chunk of a response
+	maxKept          = 8 << 20
+	maxResponseBytes = 100 << 20 // a batch comes whole, however large it is
+	readChunkBytes   = 64 << 10  // of a response that are read at once
 )
 
 // step is one step of a search, on a goroutine of its own.
 type step struct {
-	socket net.Conn
-	query  Query
-	wants  func(*kgo.Record) bool
-	to     kit.Address
+	socket  net.Conn
+	query   Query
+	matches func(*kgo.Record) bool
+	to      kit.Address
 
-	pace   pace
-	begun  time.Time
-	wait   int64 // see Found
-	bytes  int64
-	kept   int
-	number int32
-	buffer []byte // of the last answer
+	cpuThrottle cpuThrottle
+	begun       time.Time
+	wait        int64 // see Found
+	bytes       int64
+	kept        int
+	number      int32
+	buffer      []byte // of the last response
 }
 
 // run ends when the time of the step is over, when enough is found, or with the connection.
@@ -51,30 +51,30 @@ func (s *step) run() {
 	s.begun = time.Now()
 	err := s.search()
 	if err == nil {
-		_ = Order(s.query.Parts, s.query.Most, s.query.Newest) // leaves in the parts what the answer has
+		_ = Order(s.query.Parts, s.query.Most, s.query.Newest) // leaves in the parts what the response has
 	}
 	s.to.Tell(stepped{Found{Parts: s.query.Parts, Bytes: s.bytes, Wait: s.wait, Err: err}})
 }
 
-// search looks at one part after the other, a little at each, again and again.
+// search scans the ranges round-robin, one chunk or window at a time.
 func (s *step) search() error {
-	look := s.forward
+	scan := s.forward
 	if s.query.Newest {
-		look = s.backward
+		scan = s.backward
 	}
 	for first := true; ; first = false {
-		s.pace.hurried = first
+		s.cpuThrottle.urgent = first
 		hits, left := 0, false
 		for i := range s.query.Parts {
 			one := &s.query.Parts[i]
-			if !one.over(s.query.Most) {
-				if s.spent(first) {
+			if !one.done(s.query.Most) {
+				if s.exhausted(first) {
 					return nil
 				}
 				if one.width == 0 {
 					one.width = int64(s.query.Most)
 				}
-				if err := look(one); err != nil {
+				if err := scan(one); err != nil {
 					return err
 				}
 				left = true
@@ -87,14 +87,14 @@ func (s *step) search() error {
 	}
 }
 
-// spent tells whether the step has to end. The first look at each part has more time, so that the newest of
-// all are found.
-func (s *step) spent(first bool) bool {
+// exhausted reports whether the step has used up its time, memory or quota. The first pass over the ranges
+// gets more time, so that the newest records of all partitions are found.
+func (s *step) exhausted(first bool) bool {
 	most := stepTime
 	if first {
 		most = firstTime
 	}
-	return s.kept > mostKept || s.wait > 0 || time.Since(s.begun) > most
+	return s.kept > maxKept || s.wait > 0 || time.Since(s.begun) > most
 }
 
 // chunk is what one fetch has brought.
@@ -104,18 +104,18 @@ type chunk struct {
 	size  int
 }
 
-// fetch reads from an offset on and visits the records, those of the first batch from floor on, see open. A
-// refusal is noted in the part.
-func (s *step) fetch(p *Part, at, floor int64, size int32, visit func(*kgo.Record) bool) (chunk, error) {
-	s.pace.breathe()
-	answer, err := s.ask(s.request(p.Partition, at, size))
+// fetch reads from offset at, and calls yield for the records from offset floor on. It stores a Kafka error
+// code in p.Problem.
+func (s *step) fetch(p *Part, at, floor int64, size int32, yield func(*kgo.Record) bool) (chunk, error) {
+	s.cpuThrottle.maybePause()
+	answer, err := s.roundTrip(s.request(p.Partition, at, size))
 	if err != nil {
 		return chunk{}, fmt.Errorf("read %s-%d from offset %d: %w", s.query.Topic, p.Partition, at, err)
 	}
 	s.wait = int64(answer.ThrottleMillis)
 	if len(answer.Topics) == 0 || len(answer.Topics[0].Partitions) == 0 { // so Kafka answers who is over a quota
 		p.Problem = answer.ErrorCode
-		p.rested = true
+		p.drained = true
 		return chunk{next: at}, nil
 	}
 	one := &answer.Topics[0].Partitions[0]
@@ -132,7 +132,7 @@ func (s *step) fetch(p *Part, at, floor int64, size int32, visit func(*kgo.Recor
 		return got, nil
 	}
 	got.first = int64(binary.BigEndian.Uint64(one.RecordBatches))
-	if got.next, err = s.open(one, floor, visit); err == nil && got.next <= at {
+	if got.next, err = s.scanBatches(one, floor, yield); err == nil && got.next <= at {
 		err = errors.New("the answer has no whole batch")
 	}
 	if err != nil {
@@ -159,15 +159,15 @@ func (s *step) request(partition int32, at int64, size int32) *kmsg.FetchRequest
 
 var formatter = kmsg.NewRequestFormatter(kmsg.FormatterClientID("console"))
 
-// headBytes stand in front of the body of an answer: the correlation id and no tagged fields.
+// headBytes stand in front of the body of a response: the correlation id and no tagged fields.
 const headBytes = 4 + 1
 
-// ask sends a request and reads its answer, which holds until the next one.
-func (s *step) ask(req *kmsg.FetchRequest) (*kmsg.FetchResponse, error) {
+// roundTrip sends a request and reads its response, which is valid until the next call.
+func (s *step) roundTrip(req *kmsg.FetchRequest) (*kmsg.FetchResponse, error) {
 	s.number++
-	s.pace.own++
+	s.cpuThrottle.own++
 	held := time.Duration(s.wait) * time.Millisecond // the connection reads nothing for so long
-	if err := s.socket.SetDeadline(time.Now().Add(answerTime + held)); err != nil {
+	if err := s.socket.SetDeadline(time.Now().Add(readTimeout + held)); err != nil {
 		return nil, err
 	}
 	if _, err := s.socket.Write(formatter.AppendRequest(nil, req, s.number)); err != nil {
@@ -178,7 +178,7 @@ func (s *step) ask(req *kmsg.FetchRequest) (*kmsg.FetchResponse, error) {
 		return nil, err
 	}
 	size := int(binary.BigEndian.Uint32(prefix[:]))
-	if size < headBytes || size > mostAnswer {
+	if size < headBytes || size > maxResponseBytes {
 		return nil, fmt.Errorf("an answer of %d bytes is not possible", size)
 	}
 	if cap(s.buffer) < size {
@@ -196,13 +196,13 @@ func (s *step) ask(req *kmsg.FetchRequest) (*kmsg.FetchResponse, error) {
 // receive fills a frame, with pauses. They hold the node back as well, which sends no more than is read.
 func (s *step) receive(frame []byte) error {
 	for len(frame) > 0 {
-		part := frame[:min(len(frame), pieceBytes)]
+		part := frame[:min(len(frame), readChunkBytes)]
 		if _, err := io.ReadFull(s.socket, part); err != nil {
 			return err
 		}
 		frame = frame[len(part):]
-		s.pace.breathe()
-		if err := s.socket.SetDeadline(time.Now().Add(answerTime)); err != nil {
+		s.cpuThrottle.maybePause()
+		if err := s.socket.SetDeadline(time.Now().Add(readTimeout)); err != nil {
 			return err
 		}
 	}

@@ -122,16 +122,16 @@ func randomLogs(random *rand.Rand) (l logs, lamps []string) {
 
 func noRequests() int64 { return 0 }
 
-// look runs one step, in a system of its own: the name of a search is free once it has ended, which is after it answers.
-func (l logs) look(t *testing.T, query Query) Found {
+// scan runs one step, in a system of its own: the name of a search is free once it has ended, which is after it answers.
+func (l logs) scan(t *testing.T, query Query) Found {
 	t.Helper()
 	system := kit.NewSystem(kit.SystemConfig{})
 	defer system.Shutdown()
 	ours, theirs := memnet.Pipe("person:1", "node-1:1")
 	go l.serve(theirs)
 	answer := make(chan Found, 1)
-	asker := kit.AddressFor("asker", func(m any) { answer <- m.(Found) })
-	system.Spawn("search-1", Spec(ours, query, asker, noRequests, nil))
+	caller := kit.AddressFor("caller", func(m any) { answer <- m.(Found) })
+	system.Spawn("search-1", Spec(ours, query, caller, noRequests, nil))
 	select {
 	case found := <-answer:
 		if found.Err != nil {
@@ -144,7 +144,7 @@ func (l logs) look(t *testing.T, query Query) Found {
 	}
 }
 
-// TestEachRecordIsFoundOnce: whatever the batches look like, in whatever pieces one asks, and from whichever
+// TestEachRecordIsFoundOnce: whatever the batches look like, in whatever chunks one asks, and from whichever
 // end, a search finds all records that fit, each once, and those of a partition in their order.
 func TestEachRecordIsFoundOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -163,7 +163,7 @@ func TestAQuotaOnlyDelaysASearch(t *testing.T) {
 
 func TestAnEmptyAnswerOnlyDelaysASearch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		emptyOneIn = mostFetches + 1
+		emptyOneIn = maxFetches + 1
 		defer func() { emptyOneIn = 0 }()
 		findAll(t, 10)
 	})
@@ -192,7 +192,7 @@ func findAll(t *testing.T, times int) {
 			if steps > 10_000 {
 				t.Fatalf("the search does not end: %+v", query.Parts)
 			}
-			answer := l.look(t, query)
+			answer := l.scan(t, query)
 			for _, hit := range Order(answer.Parts, query.Most, query.Newest) {
 				before, some := last[hit.Partition]
 				if some && (hit.Offset > before) == query.Newest {
@@ -224,7 +224,7 @@ func TestWhoAsksIsAnswered(t *testing.T) {
 		system := kit.NewSystem(kit.SystemConfig{})
 		defer system.Shutdown()
 		answers := make(chan Found, 1)
-		asker := kit.AddressFor("asker", func(m any) { answers <- m.(Found) })
+		caller := kit.AddressFor("caller", func(m any) { answers <- m.(Found) })
 		query := Query{Topic: "things", Most: 1, Parts: []Part{{Until: 10}}}
 		broken := "/(/"
 		for name, test := range map[string]struct {
@@ -252,7 +252,7 @@ func TestWhoAsksIsAnswered(t *testing.T) {
 		} {
 			ours, theirs := memnet.Pipe("person:1", "node-1:1")
 			test.upset(theirs, func() kit.Address {
-				return system.Spawn("search-"+strings.ReplaceAll(name, " ", "."), Spec(ours, test.query, asker, noRequests, nil))
+				return system.Spawn("search-"+strings.ReplaceAll(name, " ", "."), Spec(ours, test.query, caller, noRequests, nil))
 			})
 			select {
 			case found := <-answers:
@@ -282,7 +282,7 @@ func TestABatchTakesLittleMemory(t *testing.T) {
 				Parts: []Part{{Until: int64(len(records))}}}
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
-			found := logs{{small}}.look(t, query)
+			found := logs{{small}}.scan(t, query)
 			runtime.ReadMemStats(&after)
 			if taken := after.TotalAlloc - before.TotalAlloc; taken > 16<<20 || found.Parts[0].From < found.Parts[0].Until {
 				t.Errorf("newest first %t: a batch of %d bytes took %d, and left %+v", newest, len(small), taken, found.Parts)
@@ -314,7 +314,7 @@ func TestAbortedRecordsAreNotFound(t *testing.T) {
 	aborted.ProducerID = 7
 	answer.AbortedTransactions = append(answer.AbortedTransactions, aborted)
 	var values []string
-	next, err := new(step).open(&answer, 0, func(record *kgo.Record) bool {
+	next, err := new(step).scanBatches(&answer, 0, func(record *kgo.Record) bool {
 		values = append(values, string(record.Value))
 		return true
 	})

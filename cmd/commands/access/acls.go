@@ -9,7 +9,7 @@ import (
 type ACLs struct {
 	session.Flags
 
-	List    ListACLs   `cmd:"" help:"List who may do what."`
+	List    ListACLs   `cmd:"" help:"List ACLs."`
 	Allow   Allow      `cmd:"" help:"Allow something, such as: acl allow ann read orders --group billing."`
 	Deny    Deny       `cmd:"" help:"Deny something, whatever else allows it."`
 	Remove  RemoveACLs `cmd:"" help:"Remove what was allowed or denied, given in the same words, or all of a user."`
@@ -18,7 +18,7 @@ type ACLs struct {
 
 // ListACLs is chronik-server acl list.
 type ListACLs struct {
-	Who string `arg:"" optional:"" name:"who" help:"Only what is said of this user or Group:NAME; '*' is everybody (default all)."`
+	Who string `arg:"" optional:"" name:"who" help:"Only the ACLs of this user or Group:NAME; '*' is everybody (default all)."`
 	On  string `name:"on" placeholder:"NAME" help:"Only what counts for this topic, group:NAME, transaction:NAME, token:NAME, user:NAME or cluster."`
 }
 
@@ -53,12 +53,12 @@ func (c *Deny) Run(s *session.Session) error {
 
 // RemoveACLs is chronik-server acl remove.
 type RemoveACLs struct {
-	Who          string   `arg:"" name:"who" help:"Name of a user, Group:NAME for a role, '*' for what is said of everybody."`
+	Who          string   `arg:"" name:"who" help:"Name of a user, Group:NAME for a role, '*' for the ACLs of everybody."`
 	What         string   `arg:"" optional:"" name:"what" help:"As it was allowed or denied (default all)."`
 	Names        []string `arg:"" optional:"" name:"on" help:"As they were named."`
 	Groups       []string `name:"group" sep:"none" placeholder:"NAME" help:"With read: the consumer group."`
 	Transactions []string `name:"transaction" sep:"none" placeholder:"ID" help:"With write: the transactional id."`
-	Hosts        []string `name:"host" placeholder:"IP" help:"Only what is said of clients from there (default any)."`
+	Hosts        []string `name:"host" placeholder:"IP" help:"Only the ACLs for this address (default any)."`
 	Yes          bool     `name:"yes" short:"y" help:"Do not ask."`
 }
 

@@ -27,7 +27,7 @@ type SetQuota struct {
 	Of          []string `arg:"" name:"of" help:"user=NAME, client=ID, both, or ip=ADDRESS; user, client or ip alone stands for all that have no quota of their own."`
 	Write       string   `name:"write" placeholder:"SIZE" help:"Bytes a second to write, such as 10MB; unlimited removes a limit, here and below."`
 	Read        string   `name:"read" placeholder:"SIZE" help:"Bytes a second to read."`
-	CPU         string   `name:"cpu" placeholder:"PERCENT" help:"Processor time for requests, in percent of one processor."`
+	CPU         string   `name:"cpu" placeholder:"PERCENT" help:"CPU time for requests, in percent of one CPU."`
 	Changes     string   `name:"changes" placeholder:"N" help:"Partitions a second to create or delete."`
 	Connections string   `name:"connections" placeholder:"N" help:"New connections a second, for addresses."`
 }

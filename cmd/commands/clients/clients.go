@@ -34,9 +34,9 @@ type List struct {
 	Node     *int32 `name:"node" placeholder:"ID" help:"Only connections to this node."`
 }
 
-// rateTime is how long is measured. It is short enough to wait for, and long enough for a client that polls
-// every half second.
-const rateTime = time.Second
+// rateInterval is the time between the two samples. It is short enough to wait for, and long enough for a
+// client that polls every half second.
+const rateInterval = time.Second
 
 // client is what is printed about a connection.
 type client struct {
@@ -61,28 +61,28 @@ func (l *List) Run(s *session.Session) error {
 	for _, id := range down {
 		s.Note("node %d is down, or cannot be reached by the others", id)
 	}
-	before := askAll(s.Context, nodes, listClients)
+	before := queryAll(s.Context, nodes, listClients)
 	select {
 	case <-s.Context.Done():
 		return s.Context.Err()
-	case <-time.After(rateTime):
+	case <-time.After(rateInterval):
 	}
-	now := askAll(s.Context, nodes, listClients)
+	now := queryAll(s.Context, nodes, listClients)
 	if err := s.Context.Err(); err != nil {
 		return err
 	}
-	found, silent := []client{}, []error(nil)
+	found, failures := []client{}, []error(nil)
 	for i, node := range nodes {
 		if err := cmp.Or(before[i].err, now[i].err); err != nil {
-			silent = append(silent, fmt.Errorf("the clients of node %d are not known: %w", node.ID(), err))
+			failures = append(failures, fmt.Errorf("the clients of node %d are not known: %w", node.ID(), err))
 			continue
 		}
 		found = append(found, compare(before[i].answer, now[i].answer, now[i].at.Sub(before[i].at))...)
 	}
-	if len(silent) == len(nodes) {
-		return silent[0]
+	if len(failures) == len(nodes) {
+		return failures[0]
 	}
-	for _, err := range silent {
+	for _, err := range failures {
 		s.Note("%v", err)
 	}
 	found = l.choose(found)
@@ -120,30 +120,30 @@ func selectNodes(s *session.Session, only *int32) (nodes []*nodeapi.Client, down
 	return nodes, nil, nil
 }
 
-// look is what a node says about its connections at one moment.
-type look struct {
+// sample is one node's list of connections at one time.
+type sample struct {
 	answer admin.Clients
 	at     time.Time
 	err    error
 }
 
-// askAll asks all nodes at once.
-func askAll(ctx context.Context, nodes []*nodeapi.Client,
+// queryAll asks all nodes at once.
+func queryAll(ctx context.Context, nodes []*nodeapi.Client,
 	ask func(context.Context, *nodeapi.Client) (admin.Clients, error),
-) []look {
+) []sample {
 	const atOnce = 16
-	looks := make([]look, len(nodes))
+	samples := make([]sample, len(nodes))
 	var work errgroup.Group
 	work.SetLimit(atOnce)
 	for i, node := range nodes {
 		work.Go(func() error {
 			answer, err := ask(ctx, node)
-			looks[i] = look{answer, time.Now(), err}
+			samples[i] = sample{answer, time.Now(), err}
 			return nil
 		})
 	}
 	_ = work.Wait() // nothing in it fails
-	return looks
+	return samples
 }
 
 func listClients(ctx context.Context, node *nodeapi.Client) (admin.Clients, error) {
@@ -155,8 +155,8 @@ func listClients(ctx context.Context, node *nodeapi.Client) (admin.Clients, erro
 	return answer, err
 }
 
-// compare adds rates. A connection is known by its address: no other has the same at the same time, and one
-// that came later was opened later.
+// compare computes the rates between two samples. A connection is identified by its address and opening time,
+// since a later connection may reuse the address.
 func compare(before, now admin.Clients, passed time.Duration) []client {
 	type key struct {
 		address string

@@ -1,3 +1,3 @@
-// Package clients shows who is connected to the nodes of a cluster, and closes connections.
-// Imported by cmd.
+// Package clients implements chronik-server client, which lists and closes the Kafka connections of all nodes
+// through the admin API. This package is not part of the supported API.
 package clients

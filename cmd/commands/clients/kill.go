@@ -43,9 +43,10 @@ func (k *Kill) Run(s *session.Session) error {
 	for _, id := range down {
 		failures = append(failures, fmt.Errorf(remain, id, errors.New("the other nodes cannot reach it")))
 	}
-	answers := askAll(s.Context, nodes, func(ctx context.Context, node *nodeapi.Client) (admin.Clients, error) {
+	kill := func(ctx context.Context, node *nodeapi.Client) (admin.Clients, error) {
 		return node.KillClients(ctx, selection)
-	})
+	}
+	answers := queryAll(s.Context, nodes, kill)
 	closed := []killed{}
 	for i, one := range answers {
 		if one.err != nil {

@@ -11,19 +11,19 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
-// Command talks to the HTTP listener of the node whose configuration it is given.
+// Command is chronik-server cluster. Its subcommands call the admin API of one node.
 type Command struct {
 	session.NodeFlags
 
 	Config *string `short:"c" name:"config" placeholder:"FILE" help:"Configuration of the node to ask, which can be any node of the cluster ($CHRONIK_CONFIG)."`
 
-	Status     statusCommand     `cmd:"" help:"Print nodes, links and partitions; the exit status is 1 if something is wrong."`
-	Ready      readyCommand      `cmd:"" help:"Check that this node serves clients, whatever the others do; the exit status is 1 if it does not."`
-	AddNode    addNodeCommand    `cmd:"" name:"add-node" help:"Announce a new node before it is started."`
-	RemoveNode removeNodeCommand `cmd:"" name:"remove-node" help:"Move a node's replicas to the other nodes and remove it."`
-	Found      foundCommand      `cmd:"" help:"Found a new cluster although some of its nodes are missing."`
-	Rebalance  rebalanceCommand  `cmd:"" help:"Spread replicas and leaders evenly over the nodes."`
-	Raise      raiseCommand      `cmd:"" name:"raise-copies" help:"Add copies to partitions that have fewer than replication_factor, including internal topics."`
+	Status      statusCommand      `cmd:"" help:"Print nodes, links and partitions; the exit status is 1 if something is wrong."`
+	Ready       readyCommand       `cmd:"" help:"Check that this node serves clients, whatever the others do; the exit status is 1 if it does not."`
+	AddNode     addNodeCommand     `cmd:"" name:"add-node" help:"Announce a new node before it is started."`
+	RemoveNode  removeNodeCommand  `cmd:"" name:"remove-node" help:"Move a node's replicas to the other nodes and remove it."`
+	Bootstrap   bootstrapCommand   `cmd:"" name:"found" help:"Bootstrap a new cluster although some of its nodes are missing."`
+	Rebalance   rebalanceCommand   `cmd:"" help:"Spread replicas and leaders evenly over the nodes."`
+	AddReplicas addReplicasCommand `cmd:"" name:"raise-copies" help:"Add replicas to partitions that have fewer than replication_factor, including internal topics."`
 }
 
 type statusCommand struct {
@@ -31,10 +31,10 @@ type statusCommand struct {
 }
 
 type readyCommand struct {
-	Copies  bool `name:"copies" help:"And that it has got the records that it missed while it was down: the next node can be restarted then."`
-	Healthy bool `name:"healthy" help:"And that cluster status finds nothing wrong but differing settings. This needs no credentials."`
+	Replicas bool `name:"copies" help:"Also require that this node's replicas have caught up. Use it between the steps of a rolling restart."`
+	Healthy  bool `name:"healthy" help:"Also require that cluster status finds no problem other than differing settings. This needs no credentials."`
 
-	Wait time.Duration `name:"wait" placeholder:"TIME" help:"Wait until it does, for at most this long."`
+	Wait time.Duration `name:"wait" placeholder:"TIME" help:"Wait until the node is ready, for at most this long."`
 }
 
 type addNodeCommand struct {
@@ -47,11 +47,11 @@ type addNodeCommand struct {
 type removeNodeCommand struct {
 	ID     int32         `arg:"" name:"id" help:"Id of the node."`
 	Force  bool          `name:"force" help:"Give up data that only this node has, once it has not answered for the time of --within. For a node that will not come back."`
-	Fewer  bool          `name:"fewer-copies" help:"Allow partitions to have fewer copies if no other node can take one. No data is lost."`
+	Fewer  bool          `name:"fewer-copies" help:"Allow partitions to have fewer replicas if no other node can take one. No data is lost."`
 	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
 }
 
-type foundCommand struct {
+type bootstrapCommand struct {
 	Without []int32 `name:"without" required:"" placeholder:"ID,..." help:"Missing nodes. They can join later, unless they have the data of another cluster."`
 }
 
@@ -59,17 +59,17 @@ type rebalanceCommand struct {
 	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
 }
 
-type raiseCommand struct {
+type addReplicasCommand struct {
 	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
 }
 
-// How often a node is asked again. A start takes less than a second, a move of replicas far longer.
+// Polling intervals. A node starts in less than a second, and a reassignment takes far longer.
 const (
 	statusEvery = 50 * time.Millisecond
 	changeEvery = 500 * time.Millisecond
 
-	// silenceSlack is how much longer than --within a forced removal is seen to: a node is given up only when it
-	// has been silent for that long, and then the rest has to be done.
+	// silenceSlack is how much longer than --within a forced removal is awaited. The node must first have
+	// been unreachable for that whole time, and the removal comes after that.
 	silenceSlack = 5 * time.Second
 )
 
@@ -96,35 +96,35 @@ func (s *statusCommand) Run(ctx context.Context, node *nodeapi.Client, out *show
 	return nil
 }
 
-// Run asks for this node alone: a supervisor that restarts it must not do so for the sake of its neighbours,
-// nor for a full disk, with which it goes on to serve consumers.
+// Run checks only this node. A supervisor must not restart a node because other nodes are down, or because of
+// a full disk, with which it still serves consumers.
 func (r *readyCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	said, err := r.check(ctx, node)
+	message, err := r.check(ctx, node)
 	if r.Wait > 0 {
 		waiting, cancel := context.WithTimeout(ctx, r.Wait)
 		defer cancel()
 		for err != nil && pause(waiting, statusEvery) {
-			said, err = r.check(ctx, node)
+			message, err = r.check(ctx, node)
 		}
 	}
 	if err == nil {
-		say(out, "%s", said)
+		printLine(out, "%s", message)
 	}
 	return err
 }
 
-func (r *readyCommand) check(ctx context.Context, node *nodeapi.Client) (said string, err error) {
-	if said, err = node.Ready(ctx, r.Copies); err == nil && r.Healthy {
+func (r *readyCommand) check(ctx context.Context, node *nodeapi.Client) (message string, err error) {
+	if message, err = node.Ready(ctx, r.Replicas); err == nil && r.Healthy {
 		err = node.Healthy(ctx)
 	}
-	return said, err
+	return message, err
 }
 
 func (a *addNodeCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
 	request := admin.AddNode{ID: a.ID, Kafka: a.Kafka, WAL: a.WAL, Raft: a.Raft}
 	changed, err := node.Change(ctx, "add-node", request)
 	if err == nil {
-		say(out, "%s", changed.Message)
+		printLine(out, "%s", changed.Message)
 	}
 	return err
 }
@@ -138,15 +138,15 @@ func (r *removeNodeCommand) Run(ctx context.Context, node *nodeapi.Client, out *
 	}
 	waiting, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	said := ""
+	message := ""
 	for {
 		changed, err := node.Change(ctx, "remove-node", request)
 		if err != nil {
 			return err
 		}
-		if changed.Message != said {
-			said = changed.Message
-			say(out, "%s", said)
+		if changed.Message != message {
+			message = changed.Message
+			printLine(out, "%s", message)
 		}
 		if !changed.UnderWay {
 			return nil
@@ -158,10 +158,10 @@ func (r *removeNodeCommand) Run(ctx context.Context, node *nodeapi.Client, out *
 	}
 }
 
-func (f *foundCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
+func (f *bootstrapCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
 	changed, err := node.Change(ctx, "found", admin.Found{Without: f.Without})
 	if err == nil {
-		say(out, "%s", changed.Message)
+		printLine(out, "%s", changed.Message)
 	}
 	return err
 }
@@ -171,22 +171,22 @@ func (r *rebalanceCommand) Run(ctx context.Context, node *nodeapi.Client, out *s
 	if err != nil {
 		return err
 	}
-	say(out, "%s", changed.Message)
-	return awaitMoves(ctx, node, out, r.Within, "balanced")
+	printLine(out, "%s", changed.Message)
+	return awaitReassignments(ctx, node, out, r.Within, "balanced")
 }
 
-func (r *raiseCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
+func (r *addReplicasCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
 	changed, err := node.Change(ctx, "raise-copies", admin.RaiseCopies{})
 	if err != nil {
 		return err
 	}
-	say(out, "%s", changed.Message)
-	return awaitMoves(ctx, node, out, r.Within, "copied")
+	printLine(out, "%s", changed.Message)
+	return awaitReassignments(ctx, node, out, r.Within, "copied")
 }
 
-// awaitMoves waits until nothing is being moved any more, and says so. Balanced is not safe: if partitions
-// have fewer copies than they should, it says that too.
-func awaitMoves(
+// awaitReassignments polls until no reassignment is left, and prints done. It also reports partitions below
+// the configured replication factor, since a balanced cluster may still have them.
+func awaitReassignments(
 	ctx context.Context, node *nodeapi.Client, out *show.Printer, within time.Duration, done string,
 ) error {
 	waiting, cancel := context.WithTimeout(ctx, within)
@@ -199,12 +199,12 @@ func awaitMoves(
 			return fmt.Errorf("the moves go on, but cannot be watched: %w", err)
 		case err != nil: // the node may be restarting; the rebalancing goes on
 		case status.Reassigning == 0:
-			say(out, "%s", done)
-			printFewCopies(out, &status)
+			printLine(out, "%s", done)
+			printFewReplicas(out, &status)
 			return nil
 		case status.Reassigning != left:
 			left = status.Reassigning
-			say(out, "%d partitions are being moved", left)
+			printLine(out, "%d partitions are being moved", left)
 		}
 		if !pause(waiting, changeEvery) {
 			return fmt.Errorf("%d partitions are still being moved; that goes on in the background", max(left, 0))
@@ -212,9 +212,9 @@ func awaitMoves(
 	}
 }
 
-// say prints a line. Text of a node in it cannot drive the terminal; a reader that has gone wants nothing
-// more.
-func say(out *show.Printer, format string, values ...any) {
+// printLine prints a line with control characters escaped. It ignores write errors, which mean that the
+// reader has gone.
+func printLine(out *show.Printer, format string, values ...any) {
 	_ = out.Line("%s", show.Lines(fmt.Sprintf(format, values...)))
 }
 

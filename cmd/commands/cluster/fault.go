@@ -84,7 +84,7 @@ func changeFaults(
 	if err != nil {
 		return faultRefusal(err)
 	}
-	say(out, "%s", changed.Message)
+	printLine(out, "%s", changed.Message)
 	return nil
 }
 

@@ -15,8 +15,9 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Recover makes a node the only voter of the metadata, when most voters are lost for good. No running
-// node can do that, since every change needs a majority.
+// Recover is chronik-server recover. It makes a stopped node the only voter of the metadata quorum after a
+// majority of the voters is permanently lost. A running node cannot do that, since every membership change
+// needs a quorum.
 type Recover struct {
 	Config  *string `short:"c" name:"config" placeholder:"FILE" help:"Configuration of this node ($CHRONIK_CONFIG)."`
 	Without []int32 `name:"without" required:"" placeholder:"ID,..." help:"All other nodes that vote on the cluster's metadata. Those that are not lost rejoin by themselves."`
@@ -41,12 +42,12 @@ func (r *Recover) Run(settings *config.Config, out io.Writer) (err error) {
 		return errors.New("this node does not belong to a cluster yet")
 	}
 	replica := image.NewReplicaID(settings.NodeID, max(stopped.Dir.Incarnation(), 1))
-	survivor, err := group.NewSurvivor(state, uint64(replica))
+	forced, err := group.NewSurvivor(state, uint64(replica))
 	if err != nil {
 		return err
 	}
-	others := make([]int32, len(survivor.Others))
-	for i, id := range survivor.Others {
+	others := make([]int32, len(forced.Others))
+	for i, id := range forced.Others {
 		others[i] = image.ReplicaID(id).Broker()
 	}
 	copied := stopped.Dir.Copied()
@@ -61,7 +62,7 @@ func (r *Recover) Run(settings *config.Config, out io.Writer) (err error) {
 			return err
 		}
 	}
-	if err := stopped.WAL.Append([]wal.Update{survivor.Update}); err != nil {
+	if err := stopped.WAL.Append([]wal.Update{forced.Update}); err != nil {
 		return err
 	}
 	if err := stopped.WAL.Sync(); err != nil {
@@ -75,7 +76,8 @@ func (r *Recover) Run(settings *config.Config, out io.Writer) (err error) {
 	return nil
 }
 
-// adopt lets a copy in which the node votes alone go on, though its peers might know of a later time.
+// adopt accepts a copied data directory in which the node is the only voter, although its peers may have
+// newer state.
 func adopt(dir *datadir.Dir, out io.Writer) error {
 	if err := dir.Adopt(); err != nil {
 		return err

@@ -18,24 +18,24 @@ func printStatus(out *show.Printer, s *admin.Status) {
 		cluster = "not formed yet"
 	}
 	up := time.Duration(s.UptimeSeconds * float64(time.Second)).Round(time.Second)
-	say(out, "cluster %s, controller %s, as node %d sees it (up %s)\n",
+	printLine(out, "cluster %s, controller %s, as node %d sees it (up %s)\n",
 		cluster, nodeName(s.Controller), s.NodeID, up)
 	printNodes(out, s)
 	printLinks(out, s)
-	say(out, "%d topics, %d partitions: %d without a leader, %d under-replicated, %d being moved\n",
+	printLine(out, "%d topics, %d partitions: %d without a leader, %d under-replicated, %d being moved\n",
 		s.Topics, s.Partitions, s.OfflineCount, s.UnderReplicated, s.Reassigning)
 	printPartitions(out, s.Unsettled)
 	if s.Strays > 0 {
-		say(out, "%d directories of partitions that node %d does not know are kept in its topics "+
+		printLine(out, "%d directories of partitions that node %d does not know are kept in its topics "+
 			"directory, as *-stray\n", s.Strays, s.NodeID)
 	}
-	printFewCopies(out, s)
+	printFewReplicas(out, s)
 	printBackup(out, s.Backup)
 	for _, warning := range s.Warnings {
-		say(out, "warning: %s", show.Text(warning))
+		printLine(out, "warning: %s", show.Text(warning))
 	}
 	if s.Healthy() {
-		say(out, "healthy")
+		printLine(out, "healthy")
 		return
 	}
 	for _, problem := range s.Problems {
@@ -43,11 +43,11 @@ func printStatus(out *show.Printer, s *admin.Status) {
 	}
 }
 
-// printFewCopies reports partitions with few copies, which is no error: a topic can be created with fewer
-// copies than others.
-func printFewCopies(out *show.Printer, s *admin.Status) {
+// printFewReplicas reports partitions below the configured replication factor. That is not a problem, since a
+// topic may be created with fewer replicas.
+func printFewReplicas(out *show.Printer, s *admin.Status) {
 	if s.FewCopies > 0 {
-		say(out, "%d partitions have fewer copies than replication_factor says; "+
+		printLine(out, "%d partitions have fewer replicas than replication_factor says; "+
 			"chronik-server cluster raise-copies adds what is missing", s.FewCopies)
 	}
 }
@@ -58,12 +58,12 @@ func printBackup(out *show.Printer, b *admin.BackupStatus) {
 	case b == nil:
 		return
 	case b.Name == "":
-		say(out, "no backup is known yet")
+		printLine(out, "no backup is known yet")
 	default:
-		say(out, "the last backup is %s, of %s", show.Text(b.Name), show.Ago(b.Time))
+		printLine(out, "the last backup is %s, of %s", show.Text(b.Name), show.Ago(b.Time))
 	}
 	for _, line := range show.Coverage(b.NewestRecord, b.Uncovered, b.UncoveredCount) {
-		say(out, "%s", line)
+		printLine(out, "%s", line)
 	}
 }
 
@@ -127,7 +127,7 @@ func printPartitions(out *show.Printer, unsettled []admin.PartitionStatus) {
 	}
 	end(out, table)
 	if len(unsettled) >= admin.MostUnsettled {
-		say(out, "only the first %d are shown\n", admin.MostUnsettled)
+		printLine(out, "only the first %d are shown\n", admin.MostUnsettled)
 	}
 }
 
@@ -160,8 +160,8 @@ func list(ids []int32) string {
 
 // end writes a table with an empty line behind it.
 func end(out *show.Printer, table *show.Table) {
-	_ = table.End() // see say
-	say(out, "")
+	_ = table.End() // see printLine
+	printLine(out, "")
 }
 
 // orDash shows that there is nothing in a column, for people and for programs that count words.

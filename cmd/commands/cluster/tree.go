@@ -52,8 +52,8 @@ func (t *Tree) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer)
 	}
 }
 
-// most is how many actors of one kind are drawn side by side before the rest is summed up.
-const most = 5
+// maxSiblings is how many actors of one kind are drawn side by side before the rest is summed up.
+const maxSiblings = 5
 
 // drawing writes a tree line by line.
 type drawing struct {
@@ -110,20 +110,20 @@ func (o *others) states() string {
 func (d drawing) choose(children []admin.Actor) (shown []*admin.Actor, rest []*others) {
 	drawn, left := map[string]int{}, map[string]int{}
 	for i := range children {
-		if loud(&children[i]) {
+		if isActive(&children[i]) {
 			left[children[i].Kind]++
 		}
 	}
 	sums := map[string]*others{}
 	for i := range children {
 		a := &children[i]
-		room := most - drawn[a.Kind]
-		if loud(a) {
+		free := maxSiblings - drawn[a.Kind]
+		if isActive(a) {
 			left[a.Kind]--
 		} else {
-			room -= left[a.Kind]
+			free -= left[a.Kind]
 		}
-		if d.all || room > 0 {
+		if d.all || free > 0 {
 			drawn[a.Kind]++
 			shown = append(shown, a)
 			continue
@@ -145,8 +145,8 @@ func (d drawing) choose(children []admin.Actor) (shown []*admin.Actor, rest []*o
 	return shown, rest
 }
 
-// loud tells whether an actor is busy or has failed.
-func loud(a *admin.Actor) bool { return a.State != "idle" || a.Waiting > 0 || a.Failures > 0 }
+// isActive reports whether an actor is busy or has failed.
+func isActive(a *admin.Actor) bool { return a.State != "idle" || a.Waiting > 0 || a.Failures > 0 }
 
 func rate(perSecond float64) string {
 	switch {

@@ -14,10 +14,10 @@ import (
 type Command struct {
 	session.Flags
 
-	List   List   `cmd:"" help:"List groups with their members and how far they are behind. --json: name, type, state, members, topics, lag, lag_seconds (of the oldest record that is not read)."`
-	Show   Show   `cmd:"" help:"Show the members and positions of groups. --json: a list of groups with members and partitions; what is not known is null."`
-	Seek   Seek   `cmd:"" help:"Move the positions of a group that has no members: shown first, done with --yes."`
-	Delete Delete `cmd:"" help:"Delete groups with their positions: shown first, done with --yes."`
+	List   List   `cmd:"" help:"List groups with their members and their lag. --json: name, type, state, members, topics, lag, lag_seconds (of the oldest record that is not read)."`
+	Show   Show   `cmd:"" help:"Show the members and offsets of groups. --json: a list of groups with members and partitions; what is not known is null."`
+	Seek   Seek   `cmd:"" help:"Reset the offsets of a group that has no members: shown first, done with --yes."`
+	Delete Delete `cmd:"" help:"Delete groups with their offsets: shown first, done with --yes."`
 }
 
 // List is chronik-server group list.
@@ -44,7 +44,7 @@ func (c *Show) Run(s *session.Session) error {
 type Seek struct {
 	Group string   `arg:"" help:"Group to move. With --topic it may be a new one."`
 	To    Place    `name:"to" xor:"place" required:"" placeholder:"PLACE" help:"start, end, an offset, +100 or -100 records from where it is, or a time: 2h (ago), 2026-12-24 or 2026-12-24T10:30."`
-	Like  string   `name:"like" xor:"place" required:"" placeholder:"GROUP" help:"To where this group is."`
+	Like  string   `name:"like" xor:"place" required:"" placeholder:"GROUP" help:"Copy the offsets of this group."`
 	Topic []string `name:"topic" short:"t" sep:"none" placeholder:"TOPIC[:PARTITIONS]" help:"Only in this topic, such as orders or orders:0-3,7; may be repeated (default all topics of the group)."`
 	Yes   bool     `name:"yes" short:"y" help:"Move it without a question."`
 }

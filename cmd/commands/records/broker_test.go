@@ -79,23 +79,23 @@ func TestReadEndsWhereRecordsAreLost(t *testing.T) {
 func TestAMemberWaitsForItsShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &member{
-			session: session.New(session.World{Stdout: io.Discard, Stderr: io.Discard}, new(session.Flags)),
-			mine:    make(map[slot]bool),
+			session:  session.New(session.World{Stdout: io.Discard, Stderr: io.Discard}, new(session.Flags)),
+			assigned: make(map[topicPartition]bool),
 		}
 		share := m.given(true)
 		for _, begin := range []func(){func() {}, func() { m.given(false)(t.Context(), nil, nil) }} {
 			begin()
-			time.Sleep(2 * aloneFor)
-			if over, err := m.over(false, 2*aloneFor); over || err != nil {
-				t.Errorf("while the group shares out its partitions: got %t, %v", over, err)
+			time.Sleep(2 * unassignedTimeout)
+			if finished, err := m.finished(false, 2*unassignedTimeout); finished || err != nil {
+				t.Errorf("while the group shares out its partitions: got %t, %v", finished, err)
 			}
 			share(t.Context(), nil, nil)
-			if over, err := m.over(false, 2*aloneFor); over || err != nil {
-				t.Errorf("at once after that: got %t, %v", over, err)
+			if finished, err := m.finished(false, 2*unassignedTimeout); finished || err != nil {
+				t.Errorf("at once after that: got %t, %v", finished, err)
 			}
-			time.Sleep(2 * aloneFor)
-			if over, err := m.over(false, 2*aloneFor); !over || err != nil {
-				t.Errorf("later: got %t, %v, want the end", over, err)
+			time.Sleep(2 * unassignedTimeout)
+			if finished, err := m.finished(false, 2*unassignedTimeout); !finished || err != nil {
+				t.Errorf("later: got %t, %v, want the end", finished, err)
 			}
 		}
 	})
@@ -106,18 +106,18 @@ func TestAMemberWaitsForItsShare(t *testing.T) {
 func TestACommitWaitsAsLongAsTheCommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		command, end := context.WithCancel(t.Context())
-		ctx, cancel := outliving(command)
+		ctx, cancel := withGracePeriod(command)
 		defer cancel()
 		time.Sleep(time.Hour)
 		if ctx.Err() != nil {
 			t.Error("the commit was given up while the command went on")
 		}
 		end()
-		time.Sleep(goodbyeFor / 2)
+		time.Sleep(gracePeriod / 2)
 		if ctx.Err() != nil {
 			t.Error("the commit was given up at once when the command was ended")
 		}
-		time.Sleep(goodbyeFor)
+		time.Sleep(gracePeriod)
 		if ctx.Err() == nil {
 			t.Error("the commit keeps a command that was ended")
 		}
@@ -136,13 +136,13 @@ func TestAMemberComesBack(t *testing.T) {
 		}
 		m := &member{
 			session:  session.New(session.World{Context: ctx, Stdout: io.Discard, Stderr: io.Discard}, new(session.Flags)),
-			position: make(map[slot]int64),
+			position: make(map[topicPartition]int64),
 		}
 		out := &output{out: bufio.NewWriter(io.Discard), shape: printed{append: records.AppendLine}}
 		read := func() {
 			for records := []*kgo.Record(nil); len(records) == 0; {
 				var err error
-				if records, err = newPoller(client).poll(ctx, quiet); err == nil {
+				if records, err = newPoller(client).poll(ctx, pollTimeout); err == nil {
 					err = m.print(client, records, true, out)
 				}
 				if err != nil {

@@ -7,9 +7,9 @@ import (
 	"github.com/chronik-go/chronik/actors/console/search"
 )
 
-// filter returns what tells whether the flags want a record. The console has the same filter.
+// filter compiles --key, --value and --header into a predicate. The console uses the same filter.
 func (r *Read) filter() (func(*kgo.Record) bool, error) {
-	wants, err := search.Filter{Key: r.WithKey, Value: r.WithValue, Headers: r.WithHeads}.Compile()
+	wants, err := search.Filter{Key: r.WithKey, Value: r.WithValue, Headers: r.WithHeaders}.Compile()
 	if err != nil {
 		return nil, ops.Misuse("--%v", err)
 	}

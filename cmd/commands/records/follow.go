@@ -9,10 +9,10 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
-// lookEvery is how often partitions are looked for that a topic has got meanwhile.
-const lookEvery = 10 * time.Second
+// metadataInterval is how often --follow checks for new partitions.
+const metadataInterval = 10 * time.Second
 
-// follow prints what comes behind the ranges, as it arrives, until the command is ended.
+// follow prints the records after the ranges as they arrive, until the command is interrupted.
 func (r *Read) follow(s *session.Session, source *source, parts []*partition, out *output) error {
 	client, err := s.Client(append(consuming(), r.isolation(), kgo.ConsumePartitions(offsets(parts)))...)
 	if err != nil {
@@ -20,7 +20,7 @@ func (r *Read) follow(s *session.Session, source *source, parts []*partition, ou
 	}
 	known, consumer := offsets(parts), newPoller(client)
 	for looked := time.Now(); !out.full(); {
-		records, err := consumer.poll(s.Context, lookEvery)
+		records, err := consumer.poll(s.Context, metadataInterval)
 		if err != nil {
 			return err
 		}
@@ -32,7 +32,7 @@ func (r *Read) follow(s *session.Session, source *source, parts []*partition, ou
 		if err := out.flush(); err != nil {
 			return err
 		}
-		if len(r.Partitions) == 0 && time.Since(looked) >= lookEvery {
+		if len(r.Partitions) == 0 && time.Since(looked) >= metadataInterval {
 			looked = time.Now()
 			source.addNew(s.Context, client, known)
 		}

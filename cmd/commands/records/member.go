@@ -16,13 +16,13 @@ import (
 )
 
 const (
-	quiet      = time.Second      // without records, a member asks whether there is anything left
-	aloneFor   = 10 * time.Second // without partitions, it leaves them to the other members
-	goodbyeFor = 5 * time.Second  // for the last commit of a command that was ended
+	pollTimeout       = time.Second      // after an empty poll, the member checks whether it is done
+	unassignedTimeout = 10 * time.Second // a member without an assignment exits after this time
+	gracePeriod       = 5 * time.Second  // for the last commit after an interrupt
 )
 
-// slot is a partition as a key.
-type slot struct {
+// topicPartition identifies a partition.
+type topicPartition struct {
 	topic  string
 	number int32
 }
@@ -33,19 +33,19 @@ type member struct {
 	source   *source
 	group    string
 	topics   []string
-	final    map[slot]int64 // the last record there was at the start; none for an empty partition
-	position map[slot]int64 // where the group goes on
-	probed   time.Time      // when probe last ended
+	final    map[topicPartition]int64 // the last record there was at the start; none for an empty partition
+	position map[topicPartition]int64 // where the group goes on
+	probed   time.Time                // when probe last ended
 
-	mu      sync.Mutex
-	mine    map[slot]bool // given by the group
-	settled time.Time     // when it last shared out the partitions; zero while it does that
+	mu       sync.Mutex
+	assigned map[topicPartition]bool // given by the group
+	settled  time.Time               // when the last rebalance ended; zero during a rebalance
 }
 
-// asMember prints what the group has not read, and commits it once it was printed: what is cut off in between
-// is printed again.
+// asMember consumes as a member of the group, and commits offsets after the records are printed. Delivery is
+// at least once.
 func (r *Read) asMember(
-	s *session.Session, source *source, parts []*partition, from place, out *output,
+	s *session.Session, source *source, parts []*partition, from boundary, out *output,
 ) error {
 	begin := kgo.NewOffset().AtStart() // for partitions without a position, and not for an expired one
 	switch from.kind {
@@ -59,7 +59,8 @@ func (r *Read) asMember(
 	}
 	m := &member{
 		session: s, source: source, group: r.Group, topics: topicsOf(parts),
-		final: map[slot]int64{}, position: map[slot]int64{}, mine: map[slot]bool{},
+		final: map[topicPartition]int64{}, position: map[topicPartition]int64{},
+		assigned: map[topicPartition]bool{},
 	}
 	if !r.Follow {
 		if err := m.findEnd(parts, from); err != nil {
@@ -78,7 +79,7 @@ func (r *Read) asMember(
 	defer client.AllowRebalance() // or leaving the group would wait for it
 	consumer := newPoller(client)
 	for last := time.Now(); !out.full(); client.AllowRebalance() {
-		records, err := consumer.poll(s.Context, quiet)
+		records, err := consumer.poll(s.Context, pollTimeout)
 		if err != nil {
 			return err
 		}
@@ -91,28 +92,28 @@ func (r *Read) asMember(
 		if r.Follow {
 			continue
 		}
-		if over, err := m.over(len(records) == 0, time.Since(last)); over || err != nil {
+		if finished, err := m.finished(len(records) == 0, time.Since(last)); finished || err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// given notes which partitions the group gives to this member or takes from it. It is told of an empty share
-// too.
-func (m *member) given(mine bool) func(context.Context, *kgo.Client, map[string][]int32) {
+// given returns the rebalance callback for assigned or for revoked partitions. It is also called for an empty
+// assignment.
+func (m *member) given(assigned bool) func(context.Context, *kgo.Client, map[string][]int32) {
 	return func(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		if m.settled = (time.Time{}); mine {
+		if m.settled = (time.Time{}); assigned {
 			m.settled = time.Now()
 		}
 		for topic, numbers := range partitions {
 			for _, number := range numbers {
-				if mine {
-					m.mine[slot{topic, number}] = true
+				if assigned {
+					m.assigned[topicPartition{topic, number}] = true
 				} else {
-					delete(m.mine, slot{topic, number})
+					delete(m.assigned, topicPartition{topic, number})
 				}
 			}
 		}
@@ -120,9 +121,9 @@ func (m *member) given(mine bool) func(context.Context, *kgo.Client, map[string]
 }
 
 // findEnd notes the last record of each partition, and where the group begins if it has no position.
-func (m *member) findEnd(parts []*partition, from place) error {
+func (m *member) findEnd(parts []*partition, from boundary) error {
 	ctx := m.session.Context
-	if err := m.source.limit(ctx, parts, place{kind: atStart}, place{}); err != nil {
+	if err := m.source.limit(ctx, parts, boundary{kind: atStart}, boundary{}); err != nil {
 		return err
 	}
 	for _, part := range parts {
@@ -137,20 +138,20 @@ func (m *member) findEnd(parts []*partition, from place) error {
 			if record == nil {
 				break
 			}
-			m.final[slot{part.topic, part.number}] = record.Offset
+			m.final[topicPartition{part.topic, part.number}] = record.Offset
 		}
 	}
-	if err := m.source.limit(ctx, parts, from, place{}); err != nil {
+	if err := m.source.limit(ctx, parts, from, boundary{}); err != nil {
 		return err
 	}
 	for _, part := range parts {
-		m.position[slot{part.topic, part.number}] = part.next
+		m.position[topicPartition{part.topic, part.number}] = part.next
 	}
-	return m.ask()
+	return m.refreshOffsets()
 }
 
-// ask notes the positions of the group. Other members move them too.
-func (m *member) ask() error {
+// refreshOffsets fetches the group's committed offsets, which other members advance too.
+func (m *member) refreshOffsets() error {
 	committed, err := m.source.admin.FetchOffsetsForTopics(m.session.Context, m.group, m.topics...)
 	if err != nil {
 		return err
@@ -160,12 +161,12 @@ func (m *member) ask() error {
 			return one.Err
 		}
 		if one.At >= 0 {
-			m.position[slot{one.Topic, one.Partition}] = one.At
+			m.position[topicPartition{one.Topic, one.Partition}] = one.At
 		}
 	}
 	starts, _ := m.source.admin.ListStartOffsets(m.session.Context, m.topics...) // who is silent is asked again
 	starts.Each(func(one kadm.ListedOffset) {
-		if at := (slot{one.Topic, one.Partition}); one.Err == nil {
+		if at := (topicPartition{one.Topic, one.Partition}); one.Err == nil {
 			m.position[at] = max(m.position[at], one.Offset) // nobody will read what has expired
 		}
 	})
@@ -176,7 +177,7 @@ func (m *member) ask() error {
 func (m *member) print(client *kgo.Client, records []*kgo.Record, follow bool, out *output) error {
 	var printed []*kgo.Record
 	for _, record := range records {
-		at := slot{record.Topic, record.Partition}
+		at := topicPartition{record.Topic, record.Partition}
 		if out.full() {
 			break
 		}
@@ -197,7 +198,7 @@ func (m *member) print(client *kgo.Client, records []*kgo.Record, follow bool, o
 		return err
 	}
 	err := m.commit(client, printed)
-	if follow && expelled(err) {
+	if follow && isFenced(err) {
 		m.session.Note("group %s went on without this reader for a while: some records may come again",
 			show.Text(m.group))
 		return nil
@@ -205,45 +206,45 @@ func (m *member) print(client *kgo.Client, records []*kgo.Record, follow bool, o
 	return err
 }
 
-// commit notes that records were printed. It waits while the group shares out its partitions, which can take
-// long if a member has ended without a word.
+// commit commits the offsets of printed records. It waits for a rebalance, which can take long if a member
+// has died without leaving the group.
 func (m *member) commit(client *kgo.Client, printed []*kgo.Record) error {
-	ctx, cancel := outliving(m.session.Context)
+	ctx, cancel := withGracePeriod(m.session.Context)
 	defer cancel()
 	return client.CommitRecords(ctx, printed...)
 }
 
-// outliving returns a context that ends a little after another one.
-func outliving(command context.Context) (context.Context, context.CancelFunc) {
+// withGracePeriod returns a context that ends gracePeriod after command does.
+func withGracePeriod(command context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(command))
-	stop := context.AfterFunc(command, func() { time.AfterFunc(goodbyeFor, cancel) })
+	stop := context.AfterFunc(command, func() { time.AfterFunc(gracePeriod, cancel) })
 	return ctx, func() {
 		stop()
 		cancel()
 	}
 }
 
-// over tells whether this member has read all it was given.
-func (m *member) over(idle bool, since time.Duration) (bool, error) {
+// finished reports whether this member has read all of its assigned ranges.
+func (m *member) finished(idle bool, since time.Duration) (bool, error) {
 	if idle {
-		if err := m.ask(); err != nil {
+		if err := m.refreshOffsets(); err != nil {
 			return false, err
 		}
 	}
 	m.mu.Lock()
-	mine, settled := slices.Collect(maps.Keys(m.mine)), m.settled
+	assigned, settled := slices.Collect(maps.Keys(m.assigned)), m.settled
 	m.mu.Unlock()
-	if len(mine) == 0 {
+	if len(assigned) == 0 {
 		// A group that waits for a member which has ended without a word lets nobody in for a while.
-		others := !settled.IsZero() && min(since, time.Since(settled)) > aloneFor
+		others := !settled.IsZero() && min(since, time.Since(settled)) > unassignedTimeout
 		if others {
 			m.session.Note("the other members of group %s read all partitions", show.Text(m.group))
 		}
 		return others, nil
 	}
-	for _, one := range mine {
+	for _, one := range assigned {
 		if final, there := m.final[one]; there && m.position[one] <= final {
-			if since > mostSilent && time.Since(m.probed) > since/2 {
+			if since > stallTimeout && time.Since(m.probed) > since/2 {
 				return false, m.probe(one)
 			}
 			return false, nil
@@ -254,7 +255,7 @@ func (m *member) over(idle bool, since time.Duration) (bool, error) {
 
 // probe reads the next record of a partition from which the consumer gets none, and returns the cause if that
 // fails too. The consumer does not report a leader that it cannot reach.
-func (m *member) probe(at slot) error {
+func (m *member) probe(at topicPartition) error {
 	ctx, cancel := context.WithCancel(m.session.Context)
 	defer cancel()
 	parts, err := m.source.find(ctx, []string{at.topic}, []int32{at.number})

@@ -10,9 +10,9 @@ import (
 // merged delivers the records of several partitions in order of time. Of the records that are next in their
 // partitions it takes the oldest, so that a wrong time cannot change the order within a partition.
 type merged struct {
-	streams ripe      // those with a record
-	opening []*stream // those that have not been looked at
-	taken   bool      // the first stream has given its record, and was not asked for the next
+	streams streamHeap // those with a record
+	opening []*stream  // those that have not been looked at
+	taken   bool       // the first stream has given its record, and was not asked for the next
 	from    *partition
 	passed  func(offsets int64) // told how far the positions move; may be nil
 }
@@ -72,20 +72,20 @@ func (m *merged) next(ctx context.Context) (*kgo.Record, error) {
 	return record, nil
 }
 
-// ripe is a heap of streams by the time of their next records.
-type ripe []*stream
+// streamHeap orders streams by the timestamp of their next record.
+type streamHeap []*stream
 
-func (r ripe) Len() int      { return len(r) }
-func (r ripe) Swap(i, j int) { r[i], r[j] = r[j], r[i] }
-func (r ripe) Less(i, j int) bool {
+func (r streamHeap) Len() int      { return len(r) }
+func (r streamHeap) Swap(i, j int) { r[i], r[j] = r[j], r[i] }
+func (r streamHeap) Less(i, j int) bool {
 	a, b := r[i].records[0], r[j].records[0]
 	if order := a.Timestamp.Compare(b.Timestamp); order != 0 {
 		return order < 0
 	}
 	return r[i].rank < r[j].rank
 }
-func (r *ripe) Push(one any) { *r = append(*r, one.(*stream)) }
-func (r *ripe) Pop() any {
+func (r *streamHeap) Push(one any) { *r = append(*r, one.(*stream)) }
+func (r *streamHeap) Pop() any {
 	last := (*r)[len(*r)-1]
 	*r = (*r)[:len(*r)-1]
 	return last

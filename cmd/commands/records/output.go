@@ -39,7 +39,7 @@ func (r *Read) printer(s *session.Session) (*output, error) {
 	}, err
 }
 
-// full tells whether as many records were printed as were asked for.
+// full reports whether as many records were printed as were asked for.
 func (o *output) full() bool { return o.most > 0 && o.count >= o.most }
 
 // take prints a record if it is wanted.

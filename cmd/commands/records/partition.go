@@ -14,7 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
 )
 
-// source is a cluster as the place of records.
+// source reads records from a cluster.
 type source struct {
 	client    *kgo.Client
 	admin     *kadm.Client // the same, for questions
@@ -63,8 +63,8 @@ func (s *source) find(ctx context.Context, topics []string, wanted []int32) ([]*
 	return parts, nil
 }
 
-// limit sets the ranges. An offset that is gone or not there yet stands for the nearest that is.
-func (s *source) limit(ctx context.Context, parts []*partition, from, to place) error {
+// limit sets the offset range of each partition. Offsets outside the log are clamped to it.
+func (s *source) limit(ctx context.Context, parts []*partition, from, to boundary) error {
 	topics := topicsOf(parts)
 	first, err := s.admin.ListStartOffsets(ctx, topics...)
 	if err != nil {
@@ -100,8 +100,8 @@ func (s *source) limit(ctx context.Context, parts []*partition, from, to place) 
 	return nil
 }
 
-// locate returns how a place is found in each partition between its start and its end.
-func (s *source) locate(ctx context.Context, topics []string, where place) (
+// locate returns a function that resolves a boundary to an offset in a partition.
+func (s *source) locate(ctx context.Context, topics []string, where boundary) (
 	func(part *partition, usual, end int64) (int64, error), error,
 ) {
 	if where.kind == atTime {

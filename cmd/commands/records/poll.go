@@ -16,24 +16,24 @@ import (
 // retry for ever and say nothing.
 type poller struct {
 	client  *kgo.Client
-	failing map[slot]failures
+	failing map[topicPartition]failures
 }
 
 // failures has the times of the first and the last of a partition's consecutive errors.
 type failures struct{ first, last time.Time }
 
 func newPoller(client *kgo.Client) *poller {
-	return &poller{client: client, failing: map[slot]failures{}}
+	return &poller{client: client, failing: map[topicPartition]failures{}}
 }
 
-// poll waits for records, at most for a time. Errors that the consumer gets over are none.
+// poll waits up to most for records. It ignores the errors from which the consumer recovers.
 func (p *poller) poll(ctx context.Context, most time.Duration) ([]*kgo.Record, error) {
 	waiting, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
 	fetched := p.client.PollFetches(waiting)
 	fetched.EachPartition(func(part kgo.FetchTopicPartition) {
 		if len(part.Records) > 0 {
-			delete(p.failing, slot{part.Topic, part.Partition})
+			delete(p.failing, topicPartition{part.Topic, part.Partition})
 		}
 	})
 	retried := false
@@ -49,7 +49,7 @@ func (p *poller) poll(ctx context.Context, most time.Duration) ([]*kgo.Record, e
 		}
 	}
 	if retried && fetched.NumRecords() == 0 { // The consumer does not back off after errors that it passes on.
-		return nil, ops.Sleep(ctx, retryEvery)
+		return nil, ops.Sleep(ctx, retryBackoff)
 	}
 	return fetched.Records(), ctx.Err()
 }
@@ -61,14 +61,14 @@ func (p *poller) persists(problem kgo.FetchError) bool {
 		!errors.Is(err, kerr.UnknownTopicID) {
 		return false
 	}
-	at, now := slot{problem.Topic, problem.Partition}, time.Now()
+	at, now := topicPartition{problem.Topic, problem.Partition}, time.Now()
 	run := p.failing[at]
-	if now.Sub(run.last) > patience {
+	if now.Sub(run.last) > retryTimeout {
 		run.first = now
 	}
 	run.last = now
 	p.failing[at] = run
-	return now.Sub(run.first) > patience
+	return now.Sub(run.first) > retryTimeout
 }
 
 // withHint adds to a storage error where to find its cause, which Kafka's protocol does not carry.
@@ -79,17 +79,17 @@ func withHint(err error) error {
 	return err
 }
 
-// rejoins tells whether an error only says that the consumer is out of its group for a moment.
+// rejoins reports whether an error only says that the consumer is out of its group for a moment.
 func rejoins(err error) bool {
 	if _, out := errors.AsType[*kgo.ErrGroupSession](err); !out {
 		return false
 	}
 	code, answered := errors.AsType[*kerr.Error](err)
-	return !answered || code.Retriable || expelled(err)
+	return !answered || code.Retriable || isFenced(err)
 }
 
-// expelled tells whether the group has gone on without a member that was silent for long, as after a night's
-// sleep of its machine.
-func expelled(err error) bool {
+// isFenced reports whether the coordinator has removed the member from the group, as after its machine was
+// suspended.
+func isFenced(err error) bool {
 	return errors.Is(err, kerr.UnknownMemberID) || errors.Is(err, kerr.IllegalGeneration)
 }

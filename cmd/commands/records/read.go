@@ -29,10 +29,10 @@ type Read struct {
 	Group       string   `short:"g" name:"group" placeholder:"NAME" help:"Read as a member of this group: from where it is, and noting what was printed. --from is for partitions that the group has not read."`
 	Uncommitted bool     `name:"uncommitted" help:"Read records of open and aborted transactions too."`
 
-	Count     int64    `short:"n" name:"count" placeholder:"N" help:"End after N records were printed."`
-	WithKey   *string  `name:"key" placeholder:"TEXT" help:"Print only records with this key; /TEXT/ is a regular expression that fits a part of it."`
-	WithValue *string  `name:"value" placeholder:"TEXT" help:"Print only records whose value contains this text or fits /TEXT/."`
-	WithHeads []string `name:"header" sep:"none" placeholder:"NAME[=TEXT]" help:"Print only records with this header; /TEXT/ is a regular expression."`
+	Count       int64    `short:"n" name:"count" placeholder:"N" help:"End after N records were printed."`
+	WithKey     *string  `name:"key" placeholder:"TEXT" help:"Print only records with this key; /TEXT/ is a regular expression that fits a part of it."`
+	WithValue   *string  `name:"value" placeholder:"TEXT" help:"Print only records whose value contains this text or fits /TEXT/."`
+	WithHeaders []string `name:"header" sep:"none" placeholder:"NAME[=TEXT]" help:"Print only records with this header; /TEXT/ is a regular expression."`
 }
 
 // Help is printed by read --help.
@@ -72,7 +72,7 @@ func (r *Read) Run(s *session.Session) error {
 }
 
 // places checks what was asked for.
-func (r *Read) places(now time.Time) (from, to place, err error) {
+func (r *Read) places(now time.Time) (from, to boundary, err error) {
 	switch {
 	case r.Last != nil && *r.Last < 0 || r.Count < 0:
 		return from, to, ops.Misuse("--last and --count want a number of records")
@@ -82,16 +82,16 @@ func (r *Read) places(now time.Time) (from, to place, err error) {
 		return from, to, ops.Misuse("a group decides what is read: leave out --to, --last and --partition; " +
 			"group seek moves its positions")
 	}
-	if from, err = placeOf("--from", r.From, now); err != nil {
+	if from, err = parseBoundary("--from", r.From, now); err != nil {
 		return from, to, err
 	}
-	to, err = placeOf("--to", r.To, now)
+	to, err = parseBoundary("--to", r.To, now)
 	return from, to, err
 }
 
 // ranges prints what is there, in order of time, and then what comes if that was asked for.
 func (r *Read) ranges(
-	s *session.Session, source *source, parts []*partition, from, to place, out *output,
+	s *session.Session, source *source, parts []*partition, from, to boundary, out *output,
 ) error {
 	ctx, cancel := context.WithCancel(s.Context)
 	defer cancel() // ends the streams if the output is full before

@@ -13,7 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
 )
 
-// Bounds of what is read ahead: all partitions share readAhead, but each gets a useful piece.
+// Bounds of what is read ahead: all partitions share readAhead, but each gets a useful amount.
 const (
 	readAhead     = 32 << 20
 	chunksAhead   = 3 // one is looked at, one waits, one is under way
@@ -21,12 +21,12 @@ const (
 	largestChunk  = 4 << 20
 )
 
-// Bounds of the patience with a cluster that moves leaders or restarts nodes.
+// Timeouts that let a read outlast leader changes and restarts.
 const (
-	patience   = 30 * time.Second
-	retryEvery = 200 * time.Millisecond
-	longPoll   = time.Second // for one answer, if a node does not have yet what another has promised
-	mostSilent = time.Minute // for all of them; then the records are gone
+	retryTimeout = 30 * time.Second
+	retryBackoff = 200 * time.Millisecond
+	longPoll     = time.Second // for one answer, if a node does not have yet what another has promised
+	stallTimeout = time.Minute // for all of them; then the records are gone
 )
 
 // fetchesPerLeader is below the 16 fetches that a node lets wait on one connection. Beyond those it answers
@@ -79,7 +79,7 @@ type stream struct {
 	source *source
 	limit  *fetchLimit
 	part   partition // this and the rest are owned by the goroutine that fetches
-	moved  time.Time // when the cluster last had something to send, or said why not
+	moved  time.Time // when the cluster last had something to send, or throttled the client
 	size   int32
 	unpack kgo.Decompressor
 }
@@ -143,11 +143,11 @@ func (s *stream) advance(ctx context.Context) (records []*kgo.Record, err error)
 	}
 	defer func() { s.limit.release(err) }()
 	before := s.part.next
-	for s.moved = time.Now(); time.Since(s.moved) < mostSilent; {
+	for s.moved = time.Now(); time.Since(s.moved) < stallTimeout; {
 		if records, err = s.fetch(ctx); err != nil || s.part.next > before {
 			return records, err
 		}
-		if err := ops.Sleep(ctx, retryEvery); err != nil {
+		if err := ops.Sleep(ctx, retryBackoff); err != nil {
 			return nil, err
 		}
 	}
@@ -159,14 +159,14 @@ func (s *stream) advance(ctx context.Context) (records []*kgo.Record, err error)
 // tries again while the cluster may recover.
 func (s *stream) fetch(ctx context.Context) ([]*kgo.Record, error) {
 	for began := time.Now(); ; {
-		records, err := s.ask(ctx)
+		records, err := s.fetchOnce(ctx)
 		if err == nil || ctx.Err() != nil {
 			return records, err
 		}
-		if !passing(err) || time.Since(began) > patience {
+		if !isRetriable(err) || time.Since(began) > retryTimeout {
 			return nil, fmt.Errorf("read %s from offset %d: %w", &s.part, s.part.next, withHint(err))
 		}
-		if err := ops.Sleep(ctx, retryEvery); err != nil {
+		if err := ops.Sleep(ctx, retryBackoff); err != nil {
 			return nil, err
 		}
 		s.findLeader(ctx)
@@ -176,8 +176,8 @@ func (s *stream) fetch(ctx context.Context) ([]*kgo.Record, error) {
 // errDamaged is part of the error for records that cannot be read, however often one asks.
 var errDamaged = errors.New("damaged records")
 
-// passing tells whether an error can go away by itself.
-func passing(err error) bool {
+// isRetriable reports whether a fetch may succeed when it is repeated.
+func isRetriable(err error) bool {
 	_, answered := errors.AsType[*kerr.Error](err)
 	if errors.Is(err, errDamaged) {
 		return false
@@ -196,7 +196,7 @@ func (s *stream) findLeader(ctx context.Context) {
 	}
 }
 
-func (s *stream) ask(ctx context.Context) ([]*kgo.Record, error) {
+func (s *stream) fetchOnce(ctx context.Context) ([]*kgo.Record, error) {
 	answer, err := s.request().RequestWith(ctx, s.source.client.Broker(int(s.part.leader)))
 	if err != nil {
 		return nil, err
@@ -235,7 +235,7 @@ func (s *stream) isolation() int8 {
 	return 0
 }
 
-// open takes the records out of an answer.
+// open decodes the records of a Fetch response and advances the position.
 func (s *stream) open(ctx context.Context, answer *kmsg.FetchResponseTopicPartition) ([]*kgo.Record, error) {
 	switch err := kerr.ErrorForCode(answer.ErrorCode); {
 	case errors.Is(err, kerr.OffsetOutOfRange):

@@ -22,7 +22,7 @@ type Write struct {
 
 	FixedKey     *string  `name:"key" placeholder:"TEXT" xor:"key" help:"Key of all records."`
 	KeySeparator *string  `name:"key-separator" placeholder:"TEXT" xor:"key" help:"Each line has a key before this text and the value behind it; \\t is a tab."`
-	Heads        []string `name:"header" sep:"none" placeholder:"NAME=TEXT" help:"Give this header to all records."`
+	Headers      []string `name:"header" sep:"none" placeholder:"NAME=TEXT" help:"Give this header to all records."`
 	Tombstones   bool     `name:"tombstones" help:"A line without a value deletes what has its key."`
 	Whole        bool     `name:"whole" help:"The whole input is one record, byte for byte."`
 	Partition    *int32   `short:"p" name:"partition" placeholder:"N" help:"Write to this partition (default by key, and where JSON names one, to that)."`
@@ -52,7 +52,7 @@ func (w *Write) Run(s *session.Session) error {
 	defer file.Close()
 	write := records.Write{
 		Topic: w.Topic, Input: file, InputBytes: size, JSON: w.JSON, Whole: w.Whole, FixedKey: w.FixedKey,
-		Heads: w.Heads, Tombstones: w.Tombstones, Partition: w.Partition, ByKey: w.ByKey,
+		Headers: w.Headers, Tombstones: w.Tombstones, Partition: w.Partition, ByKey: w.ByKey,
 		Compression: w.Compression,
 	}
 	if w.KeySeparator != nil {
@@ -74,7 +74,7 @@ func (w *Write) check() error {
 	case w.Partition != nil && w.ByKey:
 		return ops.Misuse("--partition and --by-key both choose the partition: give one of them")
 	}
-	for _, header := range w.Heads {
+	for _, header := range w.Headers {
 		if name, _, found := strings.Cut(header, "="); !found || name == "" {
 			return ops.Misuse("--header: %q is not NAME=TEXT", header)
 		}

@@ -23,7 +23,7 @@ type dialFunc = func(ctx context.Context, network, address string) (net.Conn, er
 
 // dialer returns how to connect to any node of the cluster.
 func (t *target) dialer() (dialFunc, error) {
-	plain := &net.Dialer{Timeout: dialTime}
+	plain := &net.Dialer{Timeout: dialTimeout}
 	settings, err := t.encryption()
 	if err != nil || settings == nil {
 		return plain.DialContext, err
@@ -38,13 +38,13 @@ func (t *target) dialer() (dialFunc, error) {
 	}, nil
 }
 
-// encryption returns the settings for each host, or nil for plain TCP. A listener that is known by the
-// node's own configuration is trusted by its files; all others as usual.
+// encryption returns a function that builds the TLS configuration for a host, or nil for plain TCP. A
+// listener from the node's own configuration is verified with the certificate files named there.
 func (t *target) encryption() (func(host string) *tls.Config, error) {
 	if t.Key != "" && t.Cert == "" {
 		return nil, ops.Misuse("--cert-key is the key of a certificate: name that with --cert")
 	}
-	if !t.TLS && (t.door == nil || !t.door.Encrypted()) {
+	if !t.TLS && (t.listener == nil || !t.listener.Encrypted()) {
 		return nil, nil
 	}
 	settings := &tls.Config{MinVersion: tls.VersionTLS12}
@@ -63,7 +63,7 @@ func (t *target) encryption() (func(host string) *tls.Config, error) {
 		settings.Certificates = []tls.Certificate{pair}
 	}
 	return func(host string) *tls.Config {
-		if t.door != nil && t.door.Encrypted() && t.CA == "" {
+		if t.listener != nil && t.listener.Encrypted() && t.CA == "" {
 			return t.listenerTLS(host, settings.Certificates)
 		}
 		one := settings.Clone()
@@ -75,7 +75,7 @@ func (t *target) encryption() (func(host string) *tls.Config, error) {
 // listenerTLS verifies a host by the node's configuration. The CA of the peer links counts too, since the
 // nodes trust it with all data. The certificates, if any, are presented in place of the node's own.
 func (t *target) listenerTLS(host string, certificates []tls.Certificate) *tls.Config {
-	files := certs.Files{Cert: t.door.TLS.Cert, Key: t.door.TLS.Key, CA: t.door.TLS.CA}
+	files := certs.Files{Cert: t.listener.TLS.Cert, Key: t.listener.TLS.Key, CA: t.listener.TLS.CA}
 	settings := certs.Client(files, host, t.settings.PeerTLS.CA)
 	if len(certificates) > 0 {
 		settings.Certificates, settings.GetClientCertificate = certificates, nil
@@ -83,8 +83,8 @@ func (t *target) listenerTLS(host string, certificates []tls.Certificate) *tls.C
 	return settings
 }
 
-// unreached says what to do about a cluster that does not answer.
-func (t *target) unreached(err error) error {
+// explainConnectError adds advice to a connection, TLS or SASL error.
+func (t *target) explainConnectError(err error) error {
 	servers := strings.Join(t.Server, ", ")
 	var unknown x509.UnknownAuthorityError
 	var record tls.RecordHeaderError
@@ -125,7 +125,7 @@ func (t *target) unreached(err error) error {
 	return fmt.Errorf("%s does not answer: %w", servers, err)
 }
 
-// inQuotes tells whether a password may have been meant without its first and last character: docker
+// inQuotes reports whether a password may have been meant without its first and last character: docker
 // --env-file passes on the quotes that a shell takes away.
 func inQuotes(password string) bool {
 	last := len(password) - 1

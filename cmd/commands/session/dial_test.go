@@ -8,7 +8,7 @@ import (
 )
 
 func TestARefusedTokenNamesNoUser(t *testing.T) {
-	if err := new(target).unreached(kerr.SaslAuthenticationFailed); !strings.Contains(err.Error(), "accept the token") {
+	if err := new(target).explainConnectError(kerr.SaslAuthenticationFailed); !strings.Contains(err.Error(), "accept the token") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -1,9 +1,10 @@
-// Package session tells commands where the cluster is and who asks, and connects them.
+// Package session resolves the cluster address and the credentials of a command, connects to the cluster, and
+// prompts the user at the terminal.
 //
-// Where comes from the first of: --server, --profile or --config on the command line; CHRONIK_SERVER,
-// CHRONIK_PROFILE or CHRONIK_CONFIG in the environment; the profile that the file of profiles names as the
-// usual one; 127.0.0.1:9092. Who and how (user, TLS) comes with it, and each of its parts can be given on
-// the command line or in the environment instead. The password of a profile is only for its own user.
+// The cluster is selected by the first of: --server, --profile or --config on the command line;
+// CHRONIK_SERVER, CHRONIK_PROFILE or CHRONIK_CONFIG in the environment; the default profile; 127.0.0.1:9092.
+// The SASL and TLS settings come from the same source, and flags or environment variables override them one
+// by one. The password of a profile is used only for that profile's user.
 //
 // The file of profiles is ~/.config/chronik/profiles.toml ($CHRONIK_PROFILES):
 //
@@ -18,5 +19,5 @@
 //
 // A password is never taken from the command line, where everybody on the machine can read it.
 //
-// Imported by commands and cmd.
+// Only packages under cmd import it. This package is not part of the supported API.
 package session

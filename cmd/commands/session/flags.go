@@ -1,6 +1,6 @@
 package session
 
-// Flags say where the cluster is and who asks. Each group of commands embeds them.
+// Flags select the cluster and the credentials. Each group of commands embeds them.
 type Flags struct {
 	Config       *string  `short:"c" name:"config" group:"where" placeholder:"FILE" help:"Ask the node that has this configuration ($CHRONIK_CONFIG)."`
 	Server       []string `short:"s" name:"server" group:"where" placeholder:"HOST:PORT" help:"Ask this cluster; any of its nodes will do ($CHRONIK_SERVER, default 127.0.0.1:9092)."`
@@ -19,11 +19,11 @@ type Flags struct {
 // Group is the name of the group of these flags.
 const Group = "where"
 
-// Where makes the flags of a command findable by the program.
+// Where returns f. The program uses it to find the Flags that a command embeds.
 func (f *Flags) Where() *Flags { return f }
 
-// places returns how often the command line says where the cluster is.
-func (f *Flags) places() int {
+// clusterFlagCount returns how many of --config, --server and --profile are given.
+func (f *Flags) clusterFlagCount() int {
 	count := 0
 	for _, given := range []bool{f.Config != nil, len(f.Server) > 0, f.Profile != nil} {
 		if given {

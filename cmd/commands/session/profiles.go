@@ -48,8 +48,8 @@ type profiles struct {
 	Profile map[string]Profile `toml:"profile"`
 }
 
-// largestFile bounds what ReadSmall reads, so that a wrong path to something large is noticed at once.
-const largestFile = 1 << 20
+// maxFileBytes bounds what ReadSmall reads, so that a wrong path to something large is noticed at once.
+const maxFileBytes = 1 << 20
 
 // readProfiles returns no profiles if there is no file and none was asked for.
 func readProfiles(environ []string) (found profiles, path string, err error) {
@@ -74,14 +74,14 @@ func readProfiles(environ []string) (found profiles, path string, err error) {
 		return profiles{}, path, ops.Misuse("%s", tomlProblem(path, err))
 	}
 	for name, one := range found.Profile {
-		one.lookBeside(filepath.Dir(path), environ)
+		one.resolvePaths(filepath.Dir(path), environ)
 		found.Profile[name] = one
 	}
 	return found, path, nil
 }
 
-// lookBeside makes the paths of a profile relative to the folder of its file.
-func (p *Profile) lookBeside(folder string, environ []string) {
+// resolvePaths resolves the relative paths of a profile against the directory of its file.
+func (p *Profile) resolvePaths(folder string, environ []string) {
 	for _, file := range []*string{&p.PasswordFile, &p.CA, &p.Cert, &p.Key} {
 		if *file = config.FilePath(*file, environ); *file != "" && !filepath.IsAbs(*file) {
 			*file = filepath.Join(folder, *file)
@@ -117,7 +117,8 @@ func (p *profiles) named(name, path string) (Profile, error) {
 	if len(names) == 0 {
 		return Profile{}, ops.Misuse("there is no profile %q: %s has none", name, path)
 	}
-	return Profile{}, ops.Misuse("there is no profile %q in %s; it has %s", name, path, strings.Join(names, ", "))
+	return Profile{}, ops.Misuse("there is no profile %q in %s; it has %s",
+		name, path, strings.Join(names, ", "))
 }
 
 // ReadSmall reads a file that people write: a configuration, profiles, a password. One that is too large for
@@ -128,9 +129,9 @@ func ReadSmall(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, largestFile+1))
-	if err == nil && len(text) > largestFile {
-		err = fmt.Errorf("%s has more than %s; this cannot be the right file", path, show.Bytes(largestFile))
+	text, err := io.ReadAll(io.LimitReader(file, maxFileBytes+1))
+	if err == nil && len(text) > maxFileBytes {
+		err = fmt.Errorf("%s has more than %s; this cannot be the right file", path, show.Bytes(maxFileBytes))
 	}
 	return text, err
 }

@@ -22,11 +22,11 @@ import (
 
 // Bounds of what a command waits for, so that none waits for ever.
 const (
-	dialTime  = 5 * time.Second
-	retryTime = 30 * time.Second // for one request, with all its repetitions
+	dialTimeout  = 5 * time.Second
+	retryTimeout = 30 * time.Second // for one request, with all its repetitions
 )
 
-// World is the process around a command, replaced by tests.
+// World is the process environment of a command. Tests replace it.
 type World struct {
 	Context context.Context // ends when the process is told to stop
 	Environ []string
@@ -34,10 +34,9 @@ type World struct {
 	Stdout  io.Writer
 	Stderr  io.Writer
 
-	// Connect and Ask take the place of the flags in a program that runs commands itself, such as a node for
-	// its console: they return a client of Kafka, and one of a node's HTTP listener. Nil: the flags say where.
-	// What they return is closed by whoever has set them. Decide takes the place of the person at the terminal:
-	// it gets the question of Confirm, and its error ends the command.
+	// Connect and Ask, if they are not nil, replace the flags: they return a Kafka client and a client of the
+	// admin API, which the session does not close. Decide replaces the prompt of Confirm, and its error ends
+	// the command.
 	Connect func(more ...kgo.Opt) (*kgo.Client, error)
 	Ask     func() (*nodeapi.Client, error)
 	Decide  func(question string) error
@@ -45,16 +44,16 @@ type World struct {
 	abort context.CancelCauseFunc // It ends Context, and is nil outside of Run.
 }
 
-// Session is what a command works with. The world is its process.
+// Session gives a command its output and its connections to the cluster.
 type Session struct {
 	World
 	*show.Printer // for standard output
 
-	flags  *Flags
-	target *target          // nil until it is needed
-	ways   []sasl.Mechanism // to log in that are left to try; nil until the first client
-	admin  *kadm.Client
-	open   []*kgo.Client
+	flags      *Flags
+	target     *target          // nil until it is needed
+	candidates []sasl.Mechanism // the SASL mechanisms left to try; nil until the first client
+	admin      *kadm.Client
+	open       []*kgo.Client
 
 	prompting sync.Mutex // the clients of several nodes may need the password at the same time
 }
@@ -80,7 +79,7 @@ func (s *Session) Close() {
 	s.open = nil
 }
 
-// Admin returns the client for questions and changes, the same at each call.
+// Admin returns a client for admin requests. All calls return the same client.
 func (s *Session) Admin() (*kadm.Client, error) {
 	if s.admin == nil {
 		client, err := s.Client()
@@ -92,8 +91,8 @@ func (s *Session) Admin() (*kadm.Client, error) {
 	return s.admin, nil
 }
 
-// Client returns a new client, with further options such as the topics to consume. The cluster has answered
-// it.
+// Client returns a new Kafka client with additional options, such as the topics to consume. The client has
+// connected and authenticated. Close closes it.
 func (s *Session) Client(more ...kgo.Opt) (*kgo.Client, error) {
 	if s.abort != nil {
 		more = append(slices.Clip(more), kgo.WithHooks(&loginWatch{abort: s.abort, since: map[int32]time.Time{}}))
@@ -109,16 +108,17 @@ func (s *Session) Client(more ...kgo.Opt) (*kgo.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.ways == nil {
-		if s.ways, err = s.logins(); err != nil {
+	if s.candidates == nil {
+		if s.candidates, err = s.saslMechanisms(); err != nil {
 			return nil, err
 		}
 	}
 	var refused error // of a password: it says more than that the server lacks the next way
 	for {
-		// One way at a time: the library tries a second one on the connection that servers close after the first.
-		way := kgo.SASL(s.ways[:min(len(s.ways), 1)]...)
-		client, err := s.connect(append([]kgo.Opt{kgo.Dialer(dial), way}, more...))
+		// Offer one mechanism at a time: franz-go would try the next on the connection that the broker has
+		// just closed.
+		candidate := kgo.SASL(s.candidates[:min(len(s.candidates), 1)]...)
+		client, err := s.connect(append([]kgo.Opt{kgo.Dialer(dial), candidate}, more...))
 		switch {
 		case err == nil:
 			s.open = append(s.open, client)
@@ -126,12 +126,12 @@ func (s *Session) Client(more ...kgo.Opt) (*kgo.Client, error) {
 		case errors.Is(err, kerr.SaslAuthenticationFailed): // a user may have a password for one way only
 			refused = err
 		case !errors.Is(err, kerr.UnsupportedSaslMechanism):
-			return nil, target.unreached(err)
+			return nil, target.explainConnectError(err)
 		}
-		if len(s.ways) < 2 {
-			return nil, target.unreached(cmp.Or(refused, err))
+		if len(s.candidates) < 2 {
+			return nil, target.explainConnectError(cmp.Or(refused, err))
 		}
-		s.ways = s.ways[1:]
+		s.candidates = s.candidates[1:]
 	}
 }
 
@@ -139,7 +139,7 @@ func (s *Session) Client(more ...kgo.Opt) (*kgo.Client, error) {
 func (s *Session) connect(options []kgo.Opt) (*kgo.Client, error) {
 	client, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(s.target.Server...), kgo.ClientID("chronik"),
-		kgo.RetryTimeout(retryTime), kgo.RecordDeliveryTimeout(retryTime),
+		kgo.RetryTimeout(retryTimeout), kgo.RecordDeliveryTimeout(retryTimeout),
 	}, options...)...)
 	if err != nil {
 		return nil, err
@@ -151,8 +151,8 @@ func (s *Session) connect(options []kgo.Opt) (*kgo.Client, error) {
 	return client, nil
 }
 
-// Settings returns the configuration of the node that the command was told to ask, and what it was read from;
-// nil if it was told in another way where the cluster is.
+// Settings returns the node configuration that selects the cluster, and its source. Both are nil if the
+// cluster was selected by address or by profile.
 func (s *Session) Settings() (*config.Config, *config.Source, error) {
 	target, err := s.where()
 	if err != nil {
@@ -166,7 +166,7 @@ func (s *Session) Progress(what string, total int64, unit func(int64) string) *s
 	return s.Ops().Progress(what, total, unit)
 }
 
-// Note tells a person something beside the answer. Errors in it may have text of the cluster.
+// Note writes a remark to standard error, with secrets redacted and control characters escaped.
 func (s *Session) Note(format string, values ...any) {
 	s.Ops().Note(format, values...)
 }
@@ -182,7 +182,7 @@ func (s *Session) where() (*target, error) {
 	return s.target, nil
 }
 
-// Interrupted tells whether an error only says that the person has ended the command.
+// Interrupted reports whether err only means that the user has interrupted the command.
 func (s *Session) Interrupted(err error) bool {
 	return s.Context.Err() != nil && errors.Is(err, context.Canceled)
 }

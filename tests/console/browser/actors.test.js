@@ -66,15 +66,15 @@ test("an actor that is made to fail heals while one looks", async (t) => {
   await page.getByRole("region", { name: "Failures" }).getByRole("link", { name: "group-payments-0" }).waitFor();
 });
 
-test("a node leaves when its copies have moved, and loses none by accident", async (t) => {
+test("a node leaves when its replicas have moved, and loses none by accident", async (t) => {
   const page = await visit(t, "/nodes");
   await page.getByLabel("Node", { exact: true }).selectOption("3");
   await page.getByRole("button", { name: "Remove…" }).click();
-  await page.getByText("copies move to other nodes first").waitFor();
+  await page.getByText("replicas move to other nodes first").waitFor();
   await page.getByRole("button", { name: "Remove" }).click();
   await page.getByText("Nothing is lost by that, but it has to be allowed.").waitFor();
 
-  await page.getByLabel("Go on with fewer copies").check();
+  await page.getByLabel("Go on with fewer replicas").check();
   await page.getByRole("button", { name: "Remove…" }).click();
   await page.getByRole("button", { name: "Remove" }).click();
   await page.getByText("Node 3 is being removed.").waitFor();

@@ -90,11 +90,11 @@ func TestEntitiesOfQuotas(t *testing.T) {
 
 // Who names a group but not what was allowed with it does not lose all permissions of the user.
 func TestRemovingNeedsToKnowWhat(t *testing.T) {
-	for _, half := range []RemoveACLs{
+	for _, partialFailure := range []RemoveACLs{
 		{Who: "ann", Groups: []string{"billing"}}, {Who: "ann", Transactions: []string{"tx"}},
 	} {
-		if _, err := half.wanted(); !ops.IsMisuse(err) {
-			t.Errorf("%+v: got %v, want a misuse", half, err)
+		if _, err := partialFailure.wanted(); !ops.IsMisuse(err) {
+			t.Errorf("%+v: got %v, want a misuse", partialFailure, err)
 		}
 	}
 	if _, err := (&RemoveACLs{Who: "ann"}).wanted(); err != nil {

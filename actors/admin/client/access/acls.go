@@ -13,7 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
-// find returns the rules that a filter of Kafka picks, in order.
+// find returns the ACLs that match a DescribeACLs filter, sorted.
 func find(s *ops.Session, client *kgo.Client, filter *kmsg.DescribeACLsRequest) ([]rule, error) {
 	answer, err := filter.RequestWith(s.Context, client)
 	if err != nil {
@@ -144,7 +144,7 @@ func (p *Purpose) add(s *ops.Session, permission kmsg.ACLPermissionType) error {
 	if err != nil {
 		return err
 	}
-	if err := each(rules, len(answer.Results), func(i int) error {
+	if err := joinResults(rules, len(answer.Results), func(i int) error {
 		return refused(answer.Results[i].ErrorCode, answer.Results[i].ErrorMessage)
 	}); err != nil {
 		return err
@@ -155,16 +155,17 @@ func (p *Purpose) add(s *ops.Session, permission kmsg.ACLPermissionType) error {
 	return s.Line("%s", p.sentence(permission))
 }
 
-// each returns the errors of the answers to rules. Those that are the same for all are said once.
-func each(rules []rule, answers int, problem func(int) error) error {
+// joinResults joins the errors of a response that has one result for each rule. Identical errors are reported
+// once.
+func joinResults(rules []rule, answers int, problem func(int) error) error {
 	if answers != len(rules) {
 		return fmt.Errorf("the cluster gave %d answers to %d questions", answers, len(rules))
 	}
 	var problems []error
-	said := map[string]bool{}
+	reported := map[string]bool{}
 	for i, one := range rules {
-		if err := problem(i); err != nil && !said[err.Error()] {
-			said[err.Error()] = true
+		if err := problem(i); err != nil && !reported[err.Error()] {
+			reported[err.Error()] = true
 			problems = append(problems, fmt.Errorf("%s: %w", show.Text(one.resource().String()), err))
 		}
 	}

@@ -29,7 +29,7 @@ type explained struct {
 	Rule *rule `json:"rule"` // nil unless an ACL decides
 }
 
-// Run prints the decision and its reason. A refusal is an answer, and no error.
+// Run prints the decision and its reason. A denial is a result, not an error.
 func (e *Explain) Run(s *ops.Session) error {
 	asked, err := e.request()
 	if err != nil {
@@ -67,7 +67,7 @@ func (e *Explain) request() (*acl.ExplainRequest, error) {
 		return nil, err
 	}
 	on := grants[0].on
-	if on.Pattern != kmsg.ACLResourcePatternTypeLiteral || on.Name == anything {
+	if on.Pattern != kmsg.ACLResourcePatternTypeLiteral || on.Name == wildcard {
 		return nil, ops.Misuse("%s stands for many resources, and a decision is about one", quoted(e.On))
 	}
 	asked := &acl.ExplainRequest{
@@ -83,12 +83,12 @@ func (e *Explain) request() (*acl.ExplainRequest, error) {
 }
 
 func (e *explained) lines() []string {
-	verdict := "denied: %s may not %s %s"
+	format := "denied: %s may not %s %s"
 	if e.Allowed {
-		verdict = "allowed: %s may %s %s"
+		format = "allowed: %s may %s %s"
 	}
 	on := resource{e.Type, e.Name, kmsg.ACLResourcePatternTypeLiteral}
-	lines := []string{fmt.Sprintf(verdict, who(e.Principal), verbOf(e.Operation), on), e.cause()}
+	lines := []string{fmt.Sprintf(format, who(e.Principal), verbOf(e.Operation), on), e.cause()}
 	if len(e.Groups) > 0 {
 		lines = append(lines, "roles: "+strings.Join(e.Groups, ", "))
 	}

@@ -21,7 +21,7 @@ type Line struct {
 	Rules  []Rule // that say so
 }
 
-// Lines returns the lines for ACLs that are in order, as acl list has them.
+// Lines groups sorted ACLs into one Line for each principal, resource, host and permission type.
 func Lines(rules []Rule) []Line {
 	var lines []Line
 	for from := 0; from < len(rules); {
@@ -34,7 +34,7 @@ func Lines(rules []Rule) []Line {
 			May: strings.Join(operations, ", "), On: first.resource().String(), From: first.Host,
 			Rules: rules[from:next],
 		}
-		if one.From == anything {
+		if one.From == wildcard {
 			one.From = "anywhere"
 		}
 		if first.Binding().CheckUsable() != nil {
@@ -50,7 +50,8 @@ func alike(a, b rule) bool {
 	return a == b
 }
 
-// Plan says what Allow would do, or Deny, without doing it: in a sentence, and with the ACLs for it.
+// Plan returns a description and the ACLs that Allow, or Deny if deny is set, would create. It sends no
+// request.
 func (p *Purpose) Plan(deny bool) (sentence string, rules []Rule, err error) {
 	permission := kmsg.ACLPermissionTypeAllow
 	if deny {
@@ -62,7 +63,7 @@ func (p *Purpose) Plan(deny bool) (sentence string, rules []Rule, err error) {
 	return p.sentence(permission), rules, nil
 }
 
-// RemoveRules removes exactly some ACLs. No command line has it: it is for pages, which have them at hand.
+// RemoveRules deletes exactly the given ACLs. Only the console uses it.
 type RemoveRules struct{ Rules []Rule }
 
 // Run removes them.

@@ -27,7 +27,7 @@ func NameOf(principal string) string {
 
 // who names a principal for people.
 func who(principal string) string {
-	if principal == userPrefix+anything {
+	if principal == userPrefix+wildcard {
 		return "everybody"
 	}
 	return NameOf(principal)

@@ -10,7 +10,8 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
-// Purpose says who may do what, in the words of a command line.
+// Purpose describes a permission in the user's terms, such as "ann may read orders". It expands to one or
+// more ACLs.
 type Purpose struct {
 	Who          string   // A user, Group:NAME for a role, or * for everybody.
 	What         string   // "read", "write", "group", "admin" or a Kafka operation.
@@ -34,7 +35,8 @@ type grant struct {
 	on        resource
 }
 
-// grants returns the operations that a purpose takes. Read and write include to see that a resource is there.
+// grants returns the operations and resources that the purpose needs. READ and WRITE imply DESCRIBE, which is
+// therefore left out.
 func (p *Purpose) grants() ([]grant, error) {
 	operation, kind := kmsg.ACLOperation(0), kmsg.ACLResourceTypeTopic
 	switch what := strings.ToLower(strings.TrimSpace(p.What)); what {
@@ -74,7 +76,7 @@ func readOrWrite(operation kmsg.ACLOperation) bool {
 	return operation == kmsg.ACLOperationRead || operation == kmsg.ACLOperationWrite
 }
 
-// withOthers adds what a consumer needs besides topics, and a producer.
+// withOthers adds the grants on consumer groups and transactional ids.
 func (p *Purpose) withOthers(all []grant, operation kmsg.ACLOperation) ([]grant, error) {
 	for _, other := range []struct {
 		flag, purpose string
@@ -106,7 +108,7 @@ func (p *Purpose) everything() ([]grant, error) {
 	}
 	all := []grant{{kmsg.ACLOperationAll, cluster}}
 	for _, known := range kinds {
-		every := resource{known.of, anything, kmsg.ACLResourcePatternTypeLiteral}
+		every := resource{known.of, wildcard, kmsg.ACLResourcePatternTypeLiteral}
 		all = append(all, grant{kmsg.ACLOperationAll, every})
 	}
 	return all, nil
@@ -133,7 +135,7 @@ func (p *Purpose) rules(permission kmsg.ACLPermissionType) ([]rule, error) {
 	}
 	hosts := p.Hosts
 	if len(hosts) == 0 {
-		hosts = []string{anything}
+		hosts = []string{wildcard}
 	}
 	var rules []rule
 	for _, one := range grants {

@@ -16,7 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 )
 
-// quota is what is printed about one.
+// quota holds the limits of one quota entity.
 type quota struct {
 	Entity []entityPart       `json:"entity"`
 	Limits map[string]float64 `json:"limits"` // by Kafka's names
@@ -97,7 +97,8 @@ func printQuotas(s *ops.Session, quotas []quota) error {
 	return table.End()
 }
 
-// quotasOf returns the quotas of an entity: strictly, or of all that it is a part of. No entity means all.
+// quotasOf returns the quotas of exactly this entity if strict is set, and otherwise of all entities that
+// include it. An empty entity matches all.
 func quotasOf(
 	s *ops.Session, client *kadm.Client, entity kadm.ClientQuotaEntity, strict bool,
 ) ([]quota, error) {
@@ -162,7 +163,7 @@ type SetQuota struct {
 	Connections string   // connection_creation_rate
 }
 
-// entry is what the cluster is asked for.
+// entry builds the entry of the AlterClientQuotas request.
 func (q *SetQuota) entry() (entry kadm.AlterClientQuotaEntry, err error) {
 	if entry.Entity, err = entityOf(q.Of); err != nil {
 		return entry, err

@@ -95,7 +95,7 @@ func remove(s *ops.Session, client *kgo.Client, rules []rule) error {
 	if err != nil {
 		return err
 	}
-	return each(rules, len(answer.Results), func(i int) error {
+	return joinResults(rules, len(answer.Results), func(i int) error {
 		result := answer.Results[i]
 		if err := refused(result.ErrorCode, result.ErrorMessage); err != nil {
 			return err

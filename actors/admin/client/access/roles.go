@@ -61,7 +61,7 @@ func findMembers(s *ops.Session, client *kgo.Client, filter acl.Member) ([]acl.M
 // checkNotRole refuses a name without a type that is known as a role and not as a user. A failed lookup is no
 // error, since the broker may have no roles.
 func checkNotRole(s *ops.Session, client *kgo.Client, name string) error {
-	if name == principalOf(name) || name == anything ||
+	if name == principalOf(name) || name == wildcard ||
 		s.Lacks(kmsg.ACLOperationDescribe, acl.Resource{Type: cluster.Type, Name: cluster.Name}) {
 		return nil
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
-// anything stands for every host, every user behind "User:", and every resource of a type.
-const anything = "*"
+// wildcard matches every host, every user after "User:", and every resource of a type.
+const wildcard = "*"
 
 // rule is one ACL, in Kafka's terms.
 type rule struct {
@@ -61,11 +61,11 @@ var cluster = resource{kmsg.ACLResourceTypeCluster, "kafka-cluster", kmsg.ACLRes
 
 // named returns a resource of a type; a star at the end of the name stands for all that begin so.
 func named(of kmsg.ACLResourceType, name string) (resource, error) {
-	prefix, starred := strings.CutSuffix(name, anything)
+	prefix, starred := strings.CutSuffix(name, wildcard)
 	switch {
 	case name == "":
 		return resource{}, ops.Misuse("a name is empty")
-	case strings.Contains(prefix, anything) && of == kmsg.ACLResourceTypeTopic:
+	case strings.Contains(prefix, wildcard) && of == kmsg.ACLResourceTypeTopic:
 		return resource{}, ops.Misuse("%s: a star can only be the last character, for all names that begin so",
 			quoted(name))
 	case starred && prefix != "":
@@ -82,7 +82,7 @@ func resourceOf(word string) (resource, error) {
 	kind, name, found := strings.Cut(word, ":")
 	for _, known := range kinds {
 		if found && strings.EqualFold(kind, known.word) {
-			if known.of == kmsg.ACLResourceTypeUser && name != anything {
+			if known.of == kmsg.ACLResourceTypeUser && name != wildcard {
 				name = userPrefix + strings.TrimPrefix(name, userPrefix)
 			}
 			return named(known.of, name)
@@ -97,8 +97,8 @@ func (r resource) String() string {
 		switch {
 		case known.of != r.Type:
 		case r.Pattern == kmsg.ACLResourcePatternTypePrefixed:
-			return known.many + " " + r.Name + anything
-		case r.Name == anything:
+			return known.many + " " + r.Name + wildcard
+		case r.Name == wildcard:
 			return "all " + known.many
 		default:
 			return known.word + " " + strings.TrimPrefix(r.Name, userPrefix)

@@ -15,7 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 )
 
-// user is what is printed about one.
+// user describes a user's SCRAM credentials.
 type user struct {
 	Name        string       `json:"name"`
 	Credentials []credential `json:"credentials"`
@@ -103,7 +103,7 @@ type SetUser struct {
 	ReadPassword func() (string, error)
 }
 
-// Run sets the password for each mechanism: a user with two passwords would be a riddle.
+// Run sets or deletes the credential of every mechanism, so that a user never keeps two different passwords.
 func (u *SetUser) Run(s *ops.Session) error {
 	only := strings.ToUpper(strings.TrimSpace(u.Only))
 	if only != "" && only != kadm.ScramSha256.String() && only != kadm.ScramSha512.String() {
@@ -112,7 +112,7 @@ func (u *SetUser) Run(s *ops.Session) error {
 	if err := cmp.Or(checkLength(u.Name), ops.CheckLineEnds(u.Name)); err != nil {
 		return err
 	}
-	client, err := s.Admin() // before the question: who cannot log in need not think of a password
+	client, err := s.Admin() // Connect first, so that nobody types a password in vain.
 	if err != nil {
 		return err
 	}
@@ -129,7 +129,7 @@ func (u *SetUser) Run(s *ops.Session) error {
 	for _, mechanism := range changeOrder(ownCredential(s, client, u.Name), only) {
 		if only != "" && only != mechanism.String() {
 			if err := dropCredential(s, client, u.Name, mechanism); err != nil {
-				return u.half(result, err)
+				return u.partialFailure(result, err)
 			}
 			continue
 		}
@@ -138,9 +138,9 @@ func (u *SetUser) Run(s *ops.Session) error {
 			return err
 		}
 		if err := alteredUser(client.AlterUserSCRAMs(s.Context, nil, []kadm.UpsertSCRAM{one})); err != nil {
-			return u.half(result, err)
+			return u.partialFailure(result, err)
 		}
-		result.Credentials = append(result.Credentials, credential{mechanism.String(), rounds})
+		result.Credentials = append(result.Credentials, credential{mechanism.String(), scramIterations})
 	}
 	slices.SortFunc(result.Credentials, func(a, b credential) int {
 		return cmp.Compare(a.Mechanism, b.Mechanism)
@@ -177,8 +177,8 @@ func changeOrder(login, kept string) []kadm.ScramMechanism {
 	return []kadm.ScramMechanism{sha256, sha512}
 }
 
-// half says what was changed before an error.
-func (u *SetUser) half(so user, err error) error {
+// partialFailure wraps err with the mechanisms that already have the new password.
+func (u *SetUser) partialFailure(so user, err error) error {
 	if len(so.Credentials) == 0 {
 		return fmt.Errorf("user %s: %w", quoted(u.Name), err)
 	}
@@ -207,7 +207,7 @@ func alteredUser(answers kadm.AlteredUserSCRAMs, err error) error {
 	return errors.New("the cluster did not say whether it was done")
 }
 
-// DeleteUsers takes users their passwords.
+// DeleteUsers deletes all SCRAM credentials of users.
 type DeleteUsers struct {
 	Names []string
 	Yes   bool // Skip the confirmation.

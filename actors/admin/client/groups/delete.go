@@ -8,13 +8,13 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
-// Delete forgets groups.
+// Delete deletes groups with their committed offsets.
 type Delete struct {
 	Group []string // Names, or patterns with * and ?.
 	Yes   bool     // Skip the confirmation.
 }
 
-// loss is what is forgotten with a group in one topic.
+// loss describes the committed offsets in one topic that are deleted with a group.
 type loss struct {
 	Group     string `json:"group"`
 	Topic     string `json:"topic"`

@@ -23,38 +23,40 @@ func (c *cluster) describe(groups []*group) error {
 	classic := append(names[classicType], names[""]...)
 	if len(classic) > 0 {
 		found, err := c.admin.DescribeGroups(c.ctx, classic...)
-		if err := c.partly(err); err != nil {
+		if err := c.toleratePartial(err); err != nil {
 			return err
 		}
 		for _, one := range found {
-			byName[one.Group].become(one.State, one.Protocol, one.Coordinator, classicMembers(one.Members), one.Err, c)
+			members := classicMembers(one.Members)
+			byName[one.Group].applyDescription(one.State, one.Protocol, one.Coordinator, members, one.Err, c)
 		}
 	}
 	if len(names[consumerType]) > 0 {
 		found, err := c.admin.DescribeConsumerGroups(c.ctx, names[consumerType]...)
-		if err := c.partly(err); err != nil {
+		if err := c.toleratePartial(err); err != nil {
 			return err
 		}
 		for _, one := range found {
 			members := consumerMembers(one.Members)
-			byName[one.Group].become(one.State, one.AssignorName, one.Coordinator, members, one.Err, c)
+			byName[one.Group].applyDescription(one.State, one.AssignorName, one.Coordinator, members, one.Err, c)
 		}
 	}
 	if len(names[shareType]) > 0 {
 		found, err := c.admin.DescribeShareGroups(c.ctx, names[shareType]...)
-		if err := c.partly(err); err != nil {
+		if err := c.toleratePartial(err); err != nil {
 			return err
 		}
 		for _, one := range found {
 			members := shareMembers(one.Members)
-			byName[one.GroupID].become(one.GroupState, one.Assignor, one.Coordinator, members, one.Err, c)
+			byName[one.GroupID].applyDescription(one.GroupState, one.Assignor, one.Coordinator, members, one.Err, c)
 		}
 	}
 	return nil
 }
 
-// partly tells the person about nodes that did not answer, and returns the error if none did.
-func (c *cluster) partly(err error) error {
+// toleratePartial turns the failure of some nodes into a note. It returns err if all nodes have failed, or if
+// err is of another kind.
+func (c *cluster) toleratePartial(err error) error {
 	shards, some := errors.AsType[*kadm.ShardErrors](err)
 	if err == nil || !some || shards.AllFailed {
 		return err
@@ -63,9 +65,9 @@ func (c *cluster) partly(err error) error {
 	return nil
 }
 
-// become takes what the coordinator says. A group that was deleted since the list was made keeps what that
-// has.
-func (g *group) become(
+// applyDescription stores the coordinator's description. A group that was deleted since it was listed keeps
+// the listed values.
+func (g *group) applyDescription(
 	state, assignor string, coordinator kadm.BrokerDetail, members []member, err error, c *cluster,
 ) {
 	if err != nil {
@@ -97,7 +99,7 @@ func consumerMembers(found []kadm.ConsumerGroupMember) []member {
 	for i, one := range found {
 		members[i] = member{
 			ID: one.MemberID, Instance: valueOr(one.InstanceID, ""), Client: one.ClientID, Host: host(one.ClientHost),
-			Partitions: own(one.Assignment),
+			Partitions: sortedAssignment(one.Assignment),
 		}
 	}
 	return members
@@ -107,7 +109,8 @@ func shareMembers(found []kadm.ShareGroupMember) []member {
 	members := make([]member, len(found))
 	for i, one := range found {
 		members[i] = member{
-			ID: one.MemberID, Client: one.ClientID, Host: host(one.ClientHost), Partitions: own(one.Assignment),
+			ID: one.MemberID, Client: one.ClientID, Host: host(one.ClientHost),
+			Partitions: sortedAssignment(one.Assignment),
 		}
 	}
 	return members

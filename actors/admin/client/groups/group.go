@@ -9,14 +9,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// Types of groups, as clusters name them. It is empty if the cluster is older than the difference.
+// Group types, as ListGroups reports them. Older brokers report none.
 const (
 	classicType  = "classic"
 	consumerType = "consumer"
 	shareType    = "share"
 )
 
-// group is what is printed about one. What is not known is nil.
+// group is the description of a group. Unknown values are nil.
 type group struct {
 	Name        string      `json:"name"`
 	Type        string      `json:"type"`
@@ -40,7 +40,7 @@ type member struct {
 	Partitions map[string][]int32 `json:"partitions"` // by topic
 }
 
-// position is where a group is in a partition, and who reads it.
+// position holds a group's committed offset and lag in one partition, and the member that it is assigned to.
 type position struct {
 	Topic     string   `json:"topic"`
 	Partition int32    `json:"partition"`
@@ -64,8 +64,8 @@ func (m *member) name() string {
 	return m.ID
 }
 
-// own turns a set of partitions into what is printed.
-func own(set kadm.TopicsSet) map[string][]int32 {
+// sortedAssignment converts an assignment to sorted partition numbers by topic.
+func sortedAssignment(set kadm.TopicsSet) map[string][]int32 {
 	partitions := make(map[string][]int32, len(set))
 	for topic, numbers := range set {
 		for number := range numbers {
@@ -76,7 +76,7 @@ func own(set kadm.TopicsSet) map[string][]int32 {
 	return partitions
 }
 
-// Ranges writes partitions as people do: 0-3,7.
+// Ranges formats sorted partition numbers as ranges: 0-3,7.
 func Ranges(sorted []int32) string {
 	var parts []string
 	for first := 0; first < len(sorted); {

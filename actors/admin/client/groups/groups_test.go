@@ -20,7 +20,7 @@ func TestTargets(t *testing.T) {
 		"start": {kind: toStart}, " Earliest ": {kind: toStart}, "END": {kind: toEnd},
 		"0": {kind: toOffset}, "12": {kind: toOffset, number: 12},
 		"+5": {kind: byRecords, number: 5}, "-5": {kind: byRecords, number: -5},
-		"2h": {kind: toMoment, moment: now.Add(-2 * time.Hour)},
+		"2h": {kind: toTimestamp, moment: now.Add(-2 * time.Hour)},
 	} {
 		if got, err := parseTarget(text, now); err != nil || got != want {
 			t.Errorf("%q: got %+v, %v, want %+v", text, got, err, want)
@@ -35,12 +35,12 @@ func TestTargets(t *testing.T) {
 
 // Partitions are read and written as ranges.
 func TestPartitionsAsRanges(t *testing.T) {
-	got, err := parseChoice("orders:0-2, 7")
+	got, err := parseSelection("orders:0-2, 7")
 	if err != nil || got.topic != "orders" || len(got.partitions) != 4 || !got.partitions[7] {
 		t.Errorf("got %+v, %v", got, err)
 	}
 	for _, text := range []string{"", ":1", "a:", "a:x", "a:2-1", "a:-1", "a:0-9999999", "a:99999999999"} {
-		if got, err := parseChoice(text); err == nil {
+		if got, err := parseSelection(text); err == nil {
 			t.Errorf("%q: got %+v, want an error", text, got)
 		}
 	}
@@ -78,7 +78,7 @@ func FuzzSeek(f *testing.F) {
 		if err != nil && !ops.IsMisuse(err) || err == nil && to.kind == toOffset && to.number < 0 {
 			t.Errorf("--to %q: got %+v, %v", text, to, err)
 		}
-		chosen, err := parseChoice(text)
+		chosen, err := parseSelection(text)
 		if err != nil && !ops.IsMisuse(err) || err == nil && chosen.topic == "" {
 			t.Errorf("--topic %q: got %q, %v", text, chosen.topic, err)
 		}
@@ -99,7 +99,7 @@ func TestUnknownLagIsNotNone(t *testing.T) {
 	}
 }
 
-// A group whose coordinator moves while the nodes are asked is in the answers of two of them, and listed once.
+// A group whose coordinator moves while the nodes are asked is in the responses of two of them, and listed once.
 func TestAGroupThatMovesIsListedOnce(t *testing.T) {
 	answer := func(node int32, names ...string) kgo.ResponseShard {
 		listed := kmsg.NewPtrListGroupsResponse()

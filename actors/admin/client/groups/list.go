@@ -16,7 +16,7 @@ const (
 // List prints one line for each group.
 type List struct {
 	Group []string // Names, or patterns with * and ?.
-	Ages  int      // The limit on partitions whose time lag is measured. 0 means mostAges.
+	Ages  int      // The limit on partitions whose time lag is measured. 0 means maxAges.
 }
 
 // summary is what is printed about a group in a list.
@@ -69,7 +69,7 @@ func read(s *ops.Session, patterns []string, ages int) ([]*group, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.age(groups, ages); err != nil {
+	if err := c.measureTimeLag(groups, ages); err != nil {
 		return nil, err
 	}
 	for _, one := range groups {

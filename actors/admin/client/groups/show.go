@@ -13,7 +13,7 @@ import (
 // Show prints all about some groups.
 type Show struct {
 	Group []string // Names, or patterns with * and ?.
-	Ages  int      // The limit on partitions whose time lag is measured. 0 means mostAges.
+	Ages  int      // The limit on partitions whose time lag is measured. 0 means maxAges.
 }
 
 // Run shows the groups.

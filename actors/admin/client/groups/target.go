@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
 )
 
-// target says where positions go. Its zero value is no place.
+// target says to where offsets are reset. Its zero value is invalid.
 type target struct {
 	kind   targetKind
 	number int64     // an offset, or how far to move
@@ -23,12 +23,12 @@ const (
 	toStart
 	toEnd
 	toOffset
-	toMoment
+	toTimestamp
 	byRecords
 	likeGroup
 )
 
-// parseTarget reads what people type after --to.
+// parseTarget parses Seek.To.
 func parseTarget(text string, now time.Time) (target, error) {
 	text = strings.TrimSpace(text)
 	switch strings.ToLower(text) {
@@ -48,28 +48,28 @@ func parseTarget(text string, now time.Time) (target, error) {
 		return target{}, ops.Misuse("--to: %q is no place; write start, end, an offset, +100 or -100 records "+
 			"from where the group is, or a time: %s", text, ops.MomentHelp)
 	}
-	return target{kind: toMoment, moment: moment}, nil
+	return target{kind: toTimestamp, moment: moment}, nil
 }
 
-// choice is what people type after --topic.
-type choice struct {
+// selection is a parsed element of Seek.Topic.
+type selection struct {
 	topic      string
 	partitions map[int32]bool // nil: all
 }
 
-// mostPartitions bounds what a range can ask for.
-const mostPartitions = 1 << 20
+// maxPartitions bounds what a range can ask for.
+const maxPartitions = 1 << 20
 
-// parseChoice reads "orders", "orders:3" and "orders:0-3,7". Names of topics have no colon.
-func parseChoice(text string) (choice, error) {
+// parseSelection reads "orders", "orders:3" and "orders:0-3,7". Names of topics have no colon.
+func parseSelection(text string) (selection, error) {
 	topic, list, some := strings.Cut(strings.TrimSpace(text), ":")
 	if topic == "" {
-		return choice{}, ops.Misuse("--topic: %q names no topic", text)
+		return selection{}, ops.Misuse("--topic: %q names no topic", text)
 	}
 	if !some {
-		return choice{topic: topic}, nil
+		return selection{topic: topic}, nil
 	}
-	chosen := choice{topic, make(map[int32]bool)}
+	chosen := selection{topic, make(map[int32]bool)}
 	for part := range strings.SplitSeq(list, ",") {
 		from, to, isRange := strings.Cut(strings.TrimSpace(part), "-")
 		first, err := strconv.ParseInt(from, 10, 32)
@@ -77,8 +77,8 @@ func parseChoice(text string) (choice, error) {
 		if err == nil && isRange {
 			last, err = strconv.ParseInt(to, 10, 32)
 		}
-		if err != nil || first < 0 || last < first || last-first >= mostPartitions {
-			return choice{}, ops.Misuse("--topic: %q is no partition of %s; write %s:0-3,7", part, topic, topic)
+		if err != nil || first < 0 || last < first || last-first >= maxPartitions {
+			return selection{}, ops.Misuse("--topic: %q is no partition of %s; write %s:0-3,7", part, topic, topic)
 		}
 		for ; first <= last; first++ {
 			chosen.partitions[int32(first)] = true

@@ -20,24 +20,24 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 )
 
-// Bounds of one call. A change waits on the other side for up to 20 s.
+// Limits of one request. The node itself waits up to 20 s for a change.
 const (
-	AskTime     = 5 * time.Second
-	changeTime  = 30 * time.Second
-	AnswerBytes = 16 << 20 // more of an answer is not read
+	AskTime       = 5 * time.Second
+	changeTimeout = 30 * time.Second
+	AnswerBytes   = 16 << 20 // more of a response is not read
 )
 
-// Client asks the HTTP listener of one node.
+// Client calls the admin API of one node.
 type Client struct {
 	id   int32
-	of   *int32 // the node that is meant, if this one only passes on what is asked
+	of   *int32 // the node to which requests are relayed; nil if they are not
 	base string // "http://127.0.0.1:10001"
 	key  string
 	http *http.Client
 	tls  *tls.Config // nil: plain HTTP
 
-	login       *login // nil: there is no password or token
-	keyWithheld bool   // There is an API key, but it would cross the network unencrypted.
+	login      *login // nil: there is no password or token
+	keyOmitted bool   // There is an API key, but it would cross the network unencrypted.
 }
 
 // New takes address and key from the node's own configuration. The files moreCAs name further trusted CAs.
@@ -70,7 +70,7 @@ func At(base, key string, encryption *tls.Config) *Client {
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 	if key != "" && !isConfidential(base) {
-		client.key, client.keyWithheld = "", true
+		client.key, client.keyOmitted = "", true
 	}
 	return client
 }
@@ -98,13 +98,13 @@ func (a *Client) name() string {
 	return fmt.Sprintf("node %d", a.id)
 }
 
-// Over returns a client for a node that is reached in another way than by its address.
-func Over(way http.RoundTripper, node int32) *Client {
-	return &Client{id: node, base: fmt.Sprintf("http://node-%d", node), http: &http.Client{Transport: way}}
+// Over returns a client that reaches a node through transport, as the console does within its process.
+func Over(transport http.RoundTripper, node int32) *Client {
+	return &Client{id: node, base: fmt.Sprintf("http://node-%d", node), http: &http.Client{Transport: transport}}
 }
 
-// Dialable turns the address that a node listens on into one to connect to from this machine. The key is the
-// setting that has it.
+// Dialable converts a bind address to an address that this machine can connect to. The argument key names the
+// setting in errors.
 func Dialable(key, bound string) (string, error) {
 	if bound == config.Off {
 		return "", errors.New(key + " is off in this configuration, so the node takes no commands")
@@ -131,11 +131,12 @@ func (a *Client) Status(ctx context.Context) (admin.Status, error) {
 	return status, a.Read(ctx, "/admin/status", &status)
 }
 
-// Ready asks whether the node serves clients. With a full disk it does, since consumers are clients, and says
-// so; the error has its reason if it does not. With copies it has to have caught up with the others, too.
-func (a *Client) Ready(ctx context.Context, copies bool) (said string, err error) {
+// Ready returns the node's readiness message, or an error with the reason why it does not serve clients. A
+// node with a full disk is ready, since it serves consumers. If replicas is set, the node's replicas must
+// also have caught up.
+func (a *Client) Ready(ctx context.Context, replicas bool) (message string, err error) {
 	path := "/readyz?exclude=disk"
-	if copies {
+	if replicas {
 		path += "&include=copies"
 	}
 	code, body, err := a.probe().Call(ctx, AskTime, http.MethodGet, path, nil)
@@ -166,7 +167,7 @@ func (a *Client) Tree(ctx context.Context) (admin.Tree, error) {
 	return tree, a.Read(ctx, "/admin/tree", &tree)
 }
 
-// Read asks for a value that the node has as JSON.
+// Read sends a GET request for path and decodes the JSON response.
 func (a *Client) Read(ctx context.Context, path string, into any) error {
 	return a.callJSON(ctx, AskTime, http.MethodGet, path, nil, into)
 }
@@ -174,7 +175,7 @@ func (a *Client) Read(ctx context.Context, path string, into any) error {
 // KillClients closes the selected connections of the node, and returns them.
 func (a *Client) KillClients(ctx context.Context, selection admin.KillClients) (admin.Clients, error) {
 	var closed admin.Clients
-	err := a.callJSON(ctx, changeTime, http.MethodPost, "/admin/clients/kill", selection, &closed)
+	err := a.callJSON(ctx, changeTimeout, http.MethodPost, "/admin/clients/kill", selection, &closed)
 	return closed, err
 }
 
@@ -198,7 +199,7 @@ func (a *Client) callJSON(
 	return nil
 }
 
-// RefusedError is the answer of a node that does not do what it was asked for, and says why.
+// RefusedError is a response with an error status, and the node's reason.
 type RefusedError struct {
 	Code int // HTTP status
 	text string
@@ -211,10 +212,10 @@ func (a *Client) Change(ctx context.Context, name string, request any) (admin.Ch
 	return a.Do(ctx, http.MethodPost, "/admin/"+name, request)
 }
 
-// Do asks for any change.
+// Do sends a request whose response is an admin.Changed. A status other than 200 or 202 is a *RefusedError.
 func (a *Client) Do(ctx context.Context, method, path string, request any) (admin.Changed, error) {
 	var changed admin.Changed
-	code, body, err := a.Call(ctx, changeTime, method, path, request)
+	code, body, err := a.Call(ctx, changeTimeout, method, path, request)
 	switch {
 	case err != nil:
 		return changed, err
@@ -227,11 +228,11 @@ func (a *Client) Do(ctx context.Context, method, path string, request any) (admi
 	return changed, nil
 }
 
-// Job begins a backup or a restore, or asks how far it is. The result of one that is finished is decoded into
-// result. The error says why it is not possible, or has failed.
+// Job starts a backup or restore job, or polls its progress. The result of a finished job is decoded into
+// result. The error says why the job was refused or has failed.
 func (a *Client) Job(ctx context.Context, method, path string, request, result any) (admin.Job, error) {
 	job := admin.Job{Result: result}
-	code, body, err := a.Call(ctx, changeTime, method, path, request)
+	code, body, err := a.Call(ctx, changeTimeout, method, path, request)
 	switch {
 	case err != nil:
 		return job, err
@@ -247,7 +248,7 @@ func (a *Client) Job(ctx context.Context, method, path string, request, result a
 	return job, nil
 }
 
-// Call sends a request and returns the status and the body of the answer. Of the statuses, only 401 and 403
+// Call sends a request and returns the status and the body of the response. Of the statuses, only 401 and 403
 // are errors.
 func (a *Client) Call(
 	ctx context.Context, within time.Duration, method, path string, content any,
@@ -276,7 +277,8 @@ type reply struct {
 func (a *Client) send(
 	ctx context.Context, method, path string, content []byte, authorization string,
 ) (reply, error) {
-	request, err := http.NewRequestWithContext(ctx, method, a.base+a.page(path), bytes.NewReader(content))
+	address := a.base + a.withNodeParameter(path)
+	request, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(content))
 	if err != nil {
 		return reply{}, err
 	}
@@ -288,7 +290,7 @@ func (a *Client) send(
 	}
 	response, err := a.http.Do(request)
 	if err != nil {
-		return reply{}, a.unreached(err)
+		return reply{}, a.explainTransportError(err)
 	}
 	defer func() { _ = response.Body.Close() }() // it was read, or the call failed
 	body, err := io.ReadAll(io.LimitReader(response.Body, AnswerBytes))
@@ -313,8 +315,8 @@ func (a *Client) send(
 // wantsHTTPS is what net/http answers a request without TLS where it expects some.
 const wantsHTTPS = "HTTP request to an HTTPS server"
 
-// unreached explains why there is no answer.
-func (a *Client) unreached(err error) error {
+// explainTransportError adds advice to the error of a request that got no response.
+func (a *Client) explainTransportError(err error) error {
 	switch {
 	case errors.As(err, new(x509.HostnameError)):
 		return fmt.Errorf("the certificate of %s is for another host; use one of its names in the admin URL: %w",
@@ -338,7 +340,7 @@ func (a *Client) unreached(err error) error {
 	return fmt.Errorf("%s does not answer; is it running? %w", a.name(), err)
 }
 
-// undecodable is the error for an answer that is not what a node sends.
+// undecodable is the error for a response that is not what a node sends.
 func undecodable(base string, err error) error {
 	return fmt.Errorf("cannot decode the answer from %s; is it a chronik node of this version? %w", base, err)
 }

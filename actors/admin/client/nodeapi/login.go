@@ -27,7 +27,7 @@ func (a *Client) LogIn(authorization func() (string, error), preemptive bool) {
 }
 
 // isConfidential reports whether requests to a URL are encrypted or stay on this machine. It does not resolve
-// names, since the answer could be another when the connection is made.
+// names, since DNS could return another address when the connection is made.
 func isConfidential(base string) bool {
 	at, err := url.Parse(base)
 	if err != nil {
@@ -71,15 +71,15 @@ func (a *Client) withLogin(send func(authorization string) (reply, error)) (got 
 func (a *Client) advice(got reply) string {
 	takesLogins := got.header.Get("WWW-Authenticate") != ""
 	lacksACL := strings.Contains(string(got.body), "lacks the permission")
-	withheld := " was not sent, because " + a.base + " is plain HTTP and no IP address of this machine: " +
+	notSent := " was not sent, because " + a.base + " is plain HTTP and no IP address of this machine: " +
 		"set admin.tls.cert on the node, or run the command there"
 	switch {
-	case a.keyWithheld:
-		return "; the API key" + withheld
+	case a.keyOmitted:
+		return "; the API key" + notSent
 	case takesLogins && a.login == nil:
 		return "; log in with --user NAME, or with --mechanism OAUTHBEARER and a token as the password"
 	case takesLogins && a.login.insecure:
-		return "; the password" + withheld
+		return "; the password" + notSent
 	case !takesLogins && got.code == http.StatusUnauthorized:
 		return "; give the node's configuration with -c FILE, or set CHRONIK_ADMIN_API_KEY"
 	case lacksACL && a.login == nil && a.tls != nil:

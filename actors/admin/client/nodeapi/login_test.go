@@ -43,8 +43,8 @@ func TestAPasswordNeverCrossesTheNetworkUnencrypted(t *testing.T) {
 			client.LogIn(func() (string, error) { prompts++; return "Basic x", nil }, preemptive)
 			for range 2 {
 				_, err := client.Status(t.Context())
-				withheld := IsDenied(err) && strings.Contains(err.Error(), "was not sent") && prompts == 0
-				if want && (err != nil || prompts != 1) || !want && !withheld {
+				notSent := IsDenied(err) && strings.Contains(err.Error(), "was not sent") && prompts == 0
+				if want && (err != nil || prompts != 1) || !want && !notSent {
 					t.Errorf("%s: got %v after %d prompts, want a login: %v", base, err, prompts, want)
 				}
 			}

@@ -13,15 +13,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// MisuseError is the error for a wrong command line, which ends the program with status 2.
+// MisuseError reports invalid input from the user. The command line exits with status 2 for it, and the
+// console responds with 400.
 type MisuseError struct{ text string }
 
 func (m *MisuseError) Error() string { return m.text }
 
-// Misuse returns an error that says what is wrong with the command line.
+// Misuse formats a *MisuseError.
 func Misuse(format string, values ...any) error { return &MisuseError{fmt.Sprintf(format, values...)} }
 
-// IsMisuse tells whether an error is about the command line.
+// IsMisuse reports whether err wraps a *MisuseError.
 func IsMisuse(err error) bool {
 	_, is := errors.AsType[*MisuseError](err)
 	return is
@@ -38,8 +39,8 @@ func CheckLineEnds(names ...string) error {
 	return nil
 }
 
-// Explain adds to an error of the cluster what to do about it. The program calls it for each error that it
-// prints.
+// Explain wraps a common Kafka or network error with advice on how to fix it. It returns other errors, and
+// nil, unchanged.
 func Explain(err error) error {
 	var connecting *net.OpError
 	var call *url.Error // of the HTTP listener, whose address is not from the cluster

@@ -17,8 +17,8 @@ type refusedError struct {
 func (r *refusedError) Error() string { return r.text }
 func (r *refusedError) Unwrap() error { return r.code }
 
-// Refused returns the error for a code of the cluster and the sentence that came with it, if there was one:
-// that says more than the general words of the code. It is nil if the code is.
+// Refused combines a Kafka error code with the error message of the same response, which is more specific
+// than the code's description. The result wraps code, and is nil if code is nil.
 func Refused(code error, sentence string) error {
 	if code == nil || sentence == "" {
 		return code

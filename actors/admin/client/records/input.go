@@ -23,8 +23,8 @@ type input struct {
 
 const buffered = 256 << 10
 
-// mark is what some editors write at the beginning of a file. It is no part of the text.
-var mark = []byte("\ufeff")
+// byteOrderMark is written by some editors at the start of a file. It is not part of the text.
+var byteOrderMark = []byte("\ufeff")
 
 func newInput(in io.Reader, most int, parse func([]byte) (*kgo.Record, error)) *input {
 	return &input{in: bufio.NewReaderSize(in, buffered), most: most, parse: parse}
@@ -54,7 +54,7 @@ func inUTF8(in *bufio.Reader) *bufio.Reader {
 	if len(first) == 0 || first[0] < 0xfe {
 		return in
 	}
-	if mark, _ := in.Peek(2); string(mark) != "\xff\xfe" && string(mark) != "\xfe\xff" {
+	if start, _ := in.Peek(2); string(start) != "\xff\xfe" && string(start) != "\xfe\xff" {
 		return in
 	}
 	decoder := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder()
@@ -69,11 +69,11 @@ func (i *input) line() ([]byte, error) {
 	i.number++
 	var line []byte
 	for {
-		piece, err := i.in.ReadSlice('\n')
+		chunk, err := i.in.ReadSlice('\n')
 		if i.number == 1 && line == nil {
-			piece = bytes.TrimPrefix(piece, mark)
+			chunk = bytes.TrimPrefix(chunk, byteOrderMark)
 		}
-		line = append(line, piece...)
+		line = append(line, chunk...)
 		switch {
 		case len(line) > i.most+len("\r\n"):
 			return nil, fmt.Errorf("line %d: it has more than the %s that the topic takes (max.message.bytes)",

@@ -14,11 +14,11 @@ import (
 
 // line is what a line of JSON can have. Offset and topic say where the record was; it gets others now.
 type line struct {
-	Topic     string   `json:"topic"`
-	Partition *int32   `json:"partition"`
-	Offset    int64    `json:"offset"`
-	Time      moment   `json:"time"`
-	Headers   []header `json:"headers"`
+	Topic     string    `json:"topic"`
+	Partition *int32    `json:"partition"`
+	Offset    int64     `json:"offset"`
+	Time      timestamp `json:"time"`
+	Headers   []header  `json:"headers"`
 
 	Key         text    `json:"key"`
 	KeyBase64   encoded `json:"key_base64"`
@@ -69,10 +69,10 @@ func (e *encoded) UnmarshalJSON(source []byte) error {
 	return err
 }
 
-// moment is a time in RFC 3339 or in milliseconds since 1970. Null is none.
-type moment struct{ time.Time }
+// timestamp is a time in RFC 3339 or in Unix milliseconds. Null leaves it zero.
+type timestamp struct{ time.Time }
 
-func (m *moment) UnmarshalJSON(source []byte) error {
+func (m *timestamp) UnmarshalJSON(source []byte) error {
 	var milliseconds int64
 	if source[0] != '"' {
 		err := json.Unmarshal(source, &milliseconds)
@@ -84,8 +84,9 @@ func (m *moment) UnmarshalJSON(source []byte) error {
 	return m.Time.UnmarshalJSON(source)
 }
 
-// lines reads records from lines of JSON, up to the first that is broken: quickly if a line is as usual, else
-// with a decoder. One decoder serves for all: a new one for each line would cost more than the line.
+// lines parses records from JSON lines, with fastParser where possible and otherwise with encoding/json. It
+// must not be used after an error. The decoder is reused, because creating one costs more than decoding a
+// line.
 type lines struct {
 	decoder *json.Decoder
 	source  bytes.Reader
@@ -107,7 +108,7 @@ func (l *lines) parse(source []byte) (*kgo.Record, error) {
 	}
 	source = bytes.TrimSpace(source)
 	var one line
-	if new(quick).parse(source, &one) {
+	if new(fastParser).parse(source, &one) {
 		return one.record()
 	}
 	one = line{}

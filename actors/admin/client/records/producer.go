@@ -21,9 +21,9 @@ import (
 const bufferedBytes = 64 << 20
 
 const (
-	patience   = 30 * time.Second       // A write fails after this long without progress.
-	retryEvery = 200 * time.Millisecond // The pause between metadata requests for a new topic.
-	goodbyeFor = 5 * time.Second        // The wait for records in flight after a failure or an interrupt.
+	stallTimeout = 30 * time.Second       // A write fails after this long without progress.
+	retryBackoff = 200 * time.Millisecond // The pause between metadata requests for a new topic.
+	gracePeriod  = 5 * time.Second        // The wait for records in flight after a failure or an interrupt.
 )
 
 // producer sends records and counts what was acknowledged.
@@ -34,7 +34,7 @@ type producer struct {
 	topic    string
 	progress *show.Progress // nil if a person types
 	failed   chan struct{}  // closed at the first failure
-	held     *held
+	throttle *throttle
 
 	sending sync.Mutex
 	stopped bool // guarded by sending
@@ -45,7 +45,7 @@ type producer struct {
 	err     error // the first failure
 }
 
-// span is what was written to one partition. Others write too, so that there may be gaps.
+// span is the offset range written to one partition. It may include records of other producers.
 type span struct {
 	Partition int32 `json:"partition"`
 	Records   int64 `json:"records"`
@@ -54,18 +54,18 @@ type span struct {
 }
 
 func newProducer(s *ops.Session, to *target, codec kgo.CompressionCodec) (*producer, error) {
-	held := new(held)
+	throttle := new(throttle)
 	client, err := s.Client(
-		kgo.WithHooks(held),
+		kgo.WithHooks(throttle),
 		kgo.DefaultProduceTopic(to.topic),
 		kgo.RecordDeliveryTimeout(0), // it counts from the time of the record, which can be years ago
-		kgo.RecordPartitioner(byChoice{kgo.StickyKeyPartitioner(nil)}),
+		kgo.RecordPartitioner(explicitPartitioner{kgo.StickyKeyPartitioner(nil)}),
 		kgo.ProducerBatchCompression(codec), kgo.ProducerBatchMaxBytesFn(to.batchBytes),
-		kgo.MaxBufferedBytes(max(bufferedBytes, 2*to.largest)),
+		kgo.MaxBufferedBytes(max(bufferedBytes, 2*to.maxMessageBytes)),
 	)
 	alive, giveUp := context.WithCancel(context.WithoutCancel(s.Context))
 	return &producer{
-		client: client, alive: alive, giveUp: giveUp, held: held,
+		client: client, alive: alive, giveUp: giveUp, throttle: throttle,
 		topic: to.topic, failed: make(chan struct{}), written: map[int32]*span{},
 	}, err
 }
@@ -103,29 +103,30 @@ func (p *producer) writeAll(ctx context.Context, next func() (*kgo.Record, error
 	return err
 }
 
-// wait returns when all is written or nothing more should be. What is under way then has a little time left.
+// wait returns when the input is written, a record has failed, ctx has ended or the write has stalled. After
+// a failure or an interrupt, the records in flight get gracePeriod to complete.
 func (p *producer) wait(ctx context.Context, read <-chan error) error {
-	look := time.NewTicker(patience)
-	defer look.Stop()
+	ticker := time.NewTicker(stallTimeout)
+	defer ticker.Stop()
 	moved := time.Now() // when something was acknowledged, or the cluster stopped to hold us back
 	for before := int64(-1); ; {
 		select {
 		case err := <-read:
 			return err
 		case <-p.failed:
-			time.AfterFunc(goodbyeFor, p.giveUp)
+			time.AfterFunc(gracePeriod, p.giveUp)
 			return nil
 		case <-ctx.Done():
-			time.AfterFunc(goodbyeFor, p.giveUp)
+			time.AfterFunc(gracePeriod, p.giveUp)
 			return ctx.Err()
-		case <-look.C:
+		case <-ticker.C:
 			if count := p.acknowledged(); count != before {
 				before, moved = count, time.Now()
 			}
-			if until := p.held.until(); until.After(moved) {
+			if until := p.throttle.until(); until.After(moved) {
 				moved = until
 			}
-			if time.Since(moved) >= patience && p.client.BufferedProduceRecords() > 0 {
+			if time.Since(moved) >= stallTimeout && p.client.BufferedProduceRecords() > 0 {
 				p.giveUp()
 				return kgo.ErrRecordTimeout
 			}
@@ -133,16 +134,16 @@ func (p *producer) wait(ctx context.Context, read <-chan error) error {
 	}
 }
 
-// held notes how long the cluster makes a client wait that writes more than its quota lets it. That can be
-// minutes for one batch.
-type held struct{ end atomic.Int64 }
+// throttle records until when the brokers throttle the client for exceeding its quota, which can be minutes
+// for one batch.
+type throttle struct{ end atomic.Int64 }
 
 // OnBrokerThrottle implements kgo.HookBrokerThrottle.
-func (h *held) OnBrokerThrottle(_ kgo.BrokerMetadata, length time.Duration, _ bool) {
+func (h *throttle) OnBrokerThrottle(_ kgo.BrokerMetadata, length time.Duration, _ bool) {
 	h.end.Store(max(h.end.Load(), time.Now().Add(length).UnixNano()))
 }
 
-func (h *held) until() time.Time { return time.Unix(0, h.end.Load()) }
+func (h *throttle) until() time.Time { return time.Unix(0, h.end.Load()) }
 
 func (p *producer) acknowledged() int64 {
 	p.mu.Lock()
@@ -167,12 +168,12 @@ func (p *producer) send(record *kgo.Record) bool {
 	p.sending.Lock()
 	defer p.sending.Unlock()
 	if !p.stopped {
-		p.client.Produce(p.alive, record, p.answered)
+		p.client.Produce(p.alive, record, p.onProduced)
 	}
 	return !p.stopped
 }
 
-func (p *producer) answered(record *kgo.Record, err error) {
+func (p *producer) onProduced(record *kgo.Record, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if err != nil {
@@ -197,7 +198,7 @@ func (p *producer) answered(record *kgo.Record, err error) {
 
 // report says what was written.
 func (p *producer) report(s *ops.Session) error {
-	p.mu.Lock() // an answer may still come to what was given up
+	p.mu.Lock() // a response may still come to what was given up
 	defer p.mu.Unlock()
 	spans := []*span{}
 	for _, number := range slices.Sorted(maps.Keys(p.written)) {
@@ -239,20 +240,20 @@ func records(count int64) string {
 // anyPartition is the partition of a record that goes by its key.
 const anyPartition = -1
 
-// byChoice sends records to the partition that they name, and the others by their keys.
-type byChoice struct{ kgo.Partitioner }
+// explicitPartitioner sends a record to the partition that it names, and partitions the other records by key.
+type explicitPartitioner struct{ kgo.Partitioner }
 
-func (b byChoice) ForTopic(topic string) kgo.TopicPartitioner {
-	return choice{b.Partitioner.ForTopic(topic)}
+func (b explicitPartitioner) ForTopic(topic string) kgo.TopicPartitioner {
+	return explicitTopicPartitioner{b.Partitioner.ForTopic(topic)}
 }
 
-type choice struct{ kgo.TopicPartitioner }
+type explicitTopicPartitioner struct{ kgo.TopicPartitioner }
 
-func (c choice) RequiresConsistency(record *kgo.Record) bool {
+func (c explicitTopicPartitioner) RequiresConsistency(record *kgo.Record) bool {
 	return record.Partition != anyPartition || c.TopicPartitioner.RequiresConsistency(record)
 }
 
-func (c choice) Partition(record *kgo.Record, count int) int {
+func (c explicitTopicPartitioner) Partition(record *kgo.Record, count int) int {
 	if record.Partition != anyPartition {
 		return int(record.Partition)
 	}
@@ -260,7 +261,7 @@ func (c choice) Partition(record *kgo.Record, count int) int {
 }
 
 // OnNewBatch lets records without a key go to another partition with each batch.
-func (c choice) OnNewBatch() {
+func (c explicitTopicPartitioner) OnNewBatch() {
 	if sticky, is := c.TopicPartitioner.(kgo.TopicPartitionerOnNewBatch); is {
 		sticky.OnNewBatch()
 	}

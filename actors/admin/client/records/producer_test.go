@@ -27,12 +27,12 @@ func TestAWriteWaitsForItsQuota(t *testing.T) {
 		if err != nil || len(answers) != 1 || answers[0].Err != nil {
 			t.Fatal(answers, err)
 		}
-		held := new(held)
+		throttle := new(throttle)
 		alive, giveUp := context.WithCancel(ctx)
 		p := &producer{
-			client: b.Client(t, kgo.DefaultProduceTopic("orders"), kgo.WithHooks(held), kgo.RecordDeliveryTimeout(0),
+			client: b.Client(t, kgo.DefaultProduceTopic("orders"), kgo.WithHooks(throttle), kgo.RecordDeliveryTimeout(0),
 				kgo.ProducerBatchCompression(kgo.NoCompression())),
-			alive: alive, giveUp: giveUp, held: held, topic: "orders", failed: make(chan struct{}), written: map[int32]*span{},
+			alive: alive, giveUp: giveUp, throttle: throttle, topic: "orders", failed: make(chan struct{}), written: map[int32]*span{},
 		}
 		left := 3
 		err = p.writeAll(ctx, func() (*kgo.Record, error) {
@@ -45,6 +45,6 @@ func TestAWriteWaitsForItsQuota(t *testing.T) {
 		if err != nil || p.count != 3 {
 			t.Errorf("got %v after %d records, want all 3", err, p.count)
 		}
-		time.Sleep(time.Until(held.until())) // the broker looks at the connection again, and sees it closed
+		time.Sleep(time.Until(throttle.until())) // the broker looks at the connection again, and sees it closed
 	})
 }

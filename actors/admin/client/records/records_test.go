@@ -92,8 +92,8 @@ func FuzzParseLine(f *testing.F) {
 	})
 }
 
-// FuzzQuick: what is read quickly means what the decoder finds in it.
-func FuzzQuick(f *testing.F) {
+// FuzzFastParser: what is read quickly means what the decoder finds in it.
+func FuzzFastParser(f *testing.F) {
 	for _, text := range []string{
 		`{"topic":"a","partition":1,"offset":7,"time":"2026-12-24T10:00:00.001Z","key":"k","value":"v","headers":[]}`,
 		`{"value":"{\"a\":\"b\\n\"}", "headers": [{"key":"a","value":null},{"key_base64":"/w==","value_base64":""}]}`,
@@ -105,7 +105,7 @@ func FuzzQuick(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		text = bytes.TrimSpace(text)
 		var fast, slow line
-		if !utf8.Valid(text) || !new(quick).parse(bytes.Clone(text), &fast) {
+		if !utf8.Valid(text) || !new(fastParser).parse(bytes.Clone(text), &fast) {
 			return
 		}
 		if err := newLines().decode(text, &slow); err != nil {
@@ -177,7 +177,7 @@ func FuzzInput(f *testing.F) {
 
 // What a topic does not take is told in numbers that differ, however close they are.
 func TestTooLargeByAByte(t *testing.T) {
-	to := &target{topic: "orders", largest: 1 << 20}
+	to := &target{topic: "orders", maxMessageBytes: 1 << 20}
 	record := &kgo.Record{Value: make([]byte, 1<<20-100)}
 	for to.check(record) == nil {
 		record.Value = append(record.Value, 0)

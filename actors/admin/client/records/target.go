@@ -18,19 +18,19 @@ import (
 
 // target is the topic that is written to.
 type target struct {
-	topic      string
-	partitions int
-	largest    int // bytes of a batch with one record
+	topic           string
+	partitions      int
+	maxMessageBytes int // bytes of a batch with one record
 }
 
 const (
-	usualLargest = 1<<20 + 12 // max.message.bytes unless somebody has changed it
-	mostLargest  = 64 << 20   // memory that one record may take here
+	defaultMaxMessageBytes = 1<<20 + 12 // max.message.bytes unless somebody has changed it
+	maxRecordBytes         = 64 << 20   // memory that one record may take here
 
 	createdWithin = 3 * time.Second // a topic that the cluster creates when it is asked for
 )
 
-// openTarget finds a topic. One that does not exist is created if the cluster does that for its clients.
+// openTarget looks up a topic. A missing topic is created if the cluster allows automatic topic creation.
 func openTarget(s *ops.Session, topic string) (*target, error) {
 	client, err := s.Client()
 	if err != nil {
@@ -47,7 +47,7 @@ func openTarget(s *ops.Session, topic string) (*target, error) {
 			if created {
 				s.Note("topic %s is new; the cluster has made it", show.Text(topic))
 			}
-			return &target{topic, len(found[topic].Partitions), largest(s, admin, topic)}, nil
+			return &target{topic, len(found[topic].Partitions), maxMessageBytes(s, admin, topic)}, nil
 		}
 		missing := problem == nil || errors.Is(problem, kerr.UnknownTopicOrPartition)
 		if !missing && !errors.Is(problem, kerr.LeaderNotAvailable) {
@@ -56,11 +56,11 @@ func openTarget(s *ops.Session, topic string) (*target, error) {
 		if missing && time.Since(began) > createdWithin {
 			return nil, fmt.Errorf("there is no topic %q: chronik-server topic create makes one", topic)
 		}
-		if time.Since(began) > patience {
+		if time.Since(began) > stallTimeout {
 			return nil, fmt.Errorf("topic %q: %w", topic, problem)
 		}
 		if created {
-			if err := ops.Sleep(s.Context, retryEvery); err != nil {
+			if err := ops.Sleep(s.Context, retryBackoff); err != nil {
 				return nil, err
 			}
 			continue
@@ -77,33 +77,33 @@ func openTarget(s *ops.Session, topic string) (*target, error) {
 	}
 }
 
-// largest returns how large a batch may be. Who may not ask gets the usual answer.
-func largest(s *ops.Session, admin *kadm.Client, topic string) int {
+// maxMessageBytes returns the topic's max.message.bytes, or Kafka's default if the config cannot be read.
+func maxMessageBytes(s *ops.Session, admin *kadm.Client, topic string) int {
 	found, err := admin.DescribeTopicConfigs(s.Context, topic)
 	if err != nil {
-		return usualLargest
+		return defaultMaxMessageBytes
 	}
 	settings, err := found.On(topic, nil)
 	if err != nil || settings.Err != nil {
-		return usualLargest
+		return defaultMaxMessageBytes
 	}
 	for _, one := range settings.Configs {
 		if one.Key == "max.message.bytes" && one.Value != nil {
 			if bytes, err := strconv.Atoi(*one.Value); err == nil && bytes > 0 {
-				return min(bytes, mostLargest)
+				return min(bytes, maxRecordBytes)
 			}
 		}
 	}
-	return usualLargest
+	return defaultMaxMessageBytes
 }
 
-// batchBytes bounds the batches of a topic. The client asks for the usual ones too, under no name, and takes
-// no small number for that.
+// batchBytes returns the batch size limit for a topic. franz-go also calls it with an empty name for the
+// default, which must not be small.
 func (t *target) batchBytes(topic string) int32 {
 	if topic == t.topic {
-		return int32(t.largest)
+		return int32(t.maxMessageBytes)
 	}
-	return usualLargest
+	return defaultMaxMessageBytes
 }
 
 // check refuses a record that the topic does not take.
@@ -114,9 +114,9 @@ func (t *target) check(record *kgo.Record) error {
 	for _, header := range record.Headers {
 		body += length(len(header.Key)) + length(len(header.Value))
 	}
-	if size := batchHeader + length(body); size > t.largest {
+	if size := batchHeader + length(body); size > t.maxMessageBytes {
 		return fmt.Errorf("the record has %s bytes, and topic %q takes at most %s (max.message.bytes)",
-			show.Count(int64(size)), t.topic, show.Count(int64(t.largest)))
+			show.Count(int64(size)), t.topic, show.Count(int64(t.maxMessageBytes)))
 	}
 	return nil
 }

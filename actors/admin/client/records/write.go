@@ -23,7 +23,7 @@ type Write struct {
 	Whole        bool     // The whole input is one record.
 	FixedKey     *string  // The key of all records.
 	KeySeparator *string  // Each line has a key before this text.
-	Heads        []string // Headers for all records, as NAME=TEXT.
+	Headers      []string // Headers for all records, as NAME=TEXT.
 	Tombstones   bool     // An empty value becomes null.
 	Partition    *int32   // The partition of all records.
 	ByKey        bool     // Ignore the partitions that JSON lines name.
@@ -67,7 +67,7 @@ func (w *Write) records(file io.Reader, to *target) (func() (*kgo.Record, error)
 	if w.Partition != nil {
 		fixed.Partition = *w.Partition
 	}
-	for _, header := range w.Heads {
+	for _, header := range w.Headers {
 		name, text, _ := strings.Cut(header, "=")
 		fixed.Headers = append(fixed.Headers, kgo.RecordHeader{Key: name, Value: []byte(text)})
 	}
@@ -76,11 +76,11 @@ func (w *Write) records(file io.Reader, to *target) (func() (*kgo.Record, error)
 		return wholeFile(file, fixed, to), nil
 	case w.JSON:
 		lines := newLines()
-		return newInput(file, jsonFactor*to.largest, func(line []byte) (*kgo.Record, error) {
+		return newInput(file, jsonFactor*to.maxMessageBytes, func(line []byte) (*kgo.Record, error) {
 			return w.fromJSON(lines, line, &fixed, to)
 		}).next, nil
 	}
-	return newInput(file, to.largest, func(line []byte) (*kgo.Record, error) {
+	return newInput(file, to.maxMessageBytes, func(line []byte) (*kgo.Record, error) {
 		record, err := w.fromText(line, fixed)
 		if err != nil {
 			return nil, err
@@ -136,12 +136,12 @@ func wholeFile(file io.Reader, record kgo.Record, to *target) func() (*kgo.Recor
 		}
 		done = true
 		var err error
-		if record.Value, err = io.ReadAll(io.LimitReader(file, int64(to.largest)+1)); err != nil {
+		if record.Value, err = io.ReadAll(io.LimitReader(file, int64(to.maxMessageBytes)+1)); err != nil {
 			return nil, err
 		}
-		if len(record.Value) > to.largest {
+		if len(record.Value) > to.maxMessageBytes {
 			return nil, fmt.Errorf("the input has more than the %s that topic %q takes (max.message.bytes)",
-				show.Bytes(int64(to.largest)), to.topic)
+				show.Bytes(int64(to.maxMessageBytes)), to.topic)
 		}
 		return &record, to.check(&record)
 	}

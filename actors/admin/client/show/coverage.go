@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// mostUncovered bounds the names in the sentence of Coverage.
-const mostUncovered = 20
+// maxUncovered bounds the names in the sentence of Coverage.
+const maxUncovered = 20
 
 // Coverage returns the lines that say how old the newest record in a backup is, which is the zero time if it
 // has none, and which topics it does not cover. names may be only the first of count topics.
@@ -18,7 +18,7 @@ func Coverage(newest time.Time, names []string, count int) (lines []string) {
 	if count == 0 {
 		return append(lines, "all topics are covered")
 	}
-	names = names[:min(len(names), mostUncovered)]
+	names = names[:min(len(names), maxUncovered)]
 	text := Text(strings.Join(names, ", "))
 	if count > len(names) {
 		text += fmt.Sprintf(" and %d more", count-len(names))

@@ -7,9 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// AppendJSON appends text as a JSON string. What could drive a terminal is escaped, so that the document is
-// safe to look at and still means exactly the text. Bytes that are no UTF-8 become U+FFFD, as JSON has no
-// others: who needs them encodes them before.
+// AppendJSON appends text as a JSON string. It escapes the characters that a terminal would interpret, so the
+// output is safe to display and still decodes to text. Invalid UTF-8 becomes U+FFFD; a caller that needs such
+// bytes must encode them first.
 func AppendJSON(b []byte, text string) []byte {
 	b = append(b, '"')
 	for len(text) > 0 {
@@ -25,7 +25,7 @@ func AppendJSON(b []byte, text string) []byte {
 			b = append(b, `\r`...)
 		case r >= ' ' && r < utf8.RuneSelf-1:
 			b = append(b, byte(r))
-		case acts(r):
+		case isControl(r):
 			b = appendUnits(b, r)
 		default:
 			b = utf8.AppendRune(b, r)
@@ -35,10 +35,10 @@ func AppendJSON(b []byte, text string) []byte {
 	return append(b, '"')
 }
 
-// inert escapes in a document what encoding/json leaves as it is although a terminal acts on it: DEL, the
-// control characters above it, and marks that change the direction of writing. They stand only in texts.
-func inert(document []byte) []byte {
-	drives := func(r rune) bool { return r > '~' && acts(r) }
+// escapeControls escapes the characters that encoding/json leaves alone but a terminal interprets: DEL, the
+// C1 controls and bidirectional formatting marks. In a JSON document they occur only inside strings.
+func escapeControls(document []byte) []byte {
+	drives := func(r rune) bool { return r > '~' && isControl(r) }
 	if !bytes.ContainsFunc(document, drives) {
 		return document
 	}
@@ -53,7 +53,7 @@ func inert(document []byte) []byte {
 	return safe
 }
 
-// appendUnits writes a character as JSON escapes, of which those beyond the first 65536 need two.
+// appendUnits appends r as a JSON escape, or as a surrogate pair if r is above U+FFFF.
 func appendUnits(b []byte, r rune) []byte {
 	if high, low := utf16.EncodeRune(r); high != utf8.RuneError {
 		return fmt.Appendf(b, `\u%04x\u%04x`, high, low)

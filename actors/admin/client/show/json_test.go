@@ -34,7 +34,7 @@ func TestValuesAreSafeAndExact(t *testing.T) {
 	if err := NewPrinter(&out, true, false).Value(want); err != nil {
 		t.Fatal(err)
 	}
-	if strings.ContainsFunc(out.String(), func(r rune) bool { return r != '\n' && acts(r) }) {
+	if strings.ContainsFunc(out.String(), func(r rune) bool { return r != '\n' && isControl(r) }) {
 		t.Errorf("got %q", out.String())
 	}
 	var back map[string]string

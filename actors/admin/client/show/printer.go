@@ -15,9 +15,9 @@ type Terminal interface {
 	Columns() int
 }
 
-// Printer writes the answer of a command to standard output.
+// Printer writes the result of an operation or a command.
 type Printer struct {
-	JSON bool // the answer is for a program
+	JSON bool // Results are to be printed with Value.
 
 	out      io.Writer
 	terminal bool
@@ -25,7 +25,8 @@ type Printer struct {
 	width    func() int
 }
 
-// NewPrinter writes to out. Without colours a terminal gets none, as with NO_COLOR.
+// NewPrinter returns a printer that writes to out. It uses colours only if colours is set, out is a Terminal
+// and the output is not JSON.
 func NewPrinter(out io.Writer, asJSON, colours bool) *Printer {
 	p := &Printer{JSON: asJSON, out: out, width: func() int { return 0 }}
 	if terminal, ok := out.(Terminal); ok {
@@ -34,10 +35,10 @@ func NewPrinter(out io.Writer, asJSON, colours bool) *Printer {
 	return p
 }
 
-// Terminal tells whether a person is looking.
+// Terminal reports whether the output goes to a terminal.
 func (p *Printer) Terminal() bool { return p.terminal }
 
-// Value writes a value as one JSON document, which is safe to look at too.
+// Value writes value as one indented JSON document, with terminal control characters escaped.
 func (p *Printer) Value(value any) error {
 	var document bytes.Buffer
 	encoder := json.NewEncoder(&document)
@@ -46,11 +47,11 @@ func (p *Printer) Value(value any) error {
 	if err := encoder.Encode(value); err != nil {
 		return err
 	}
-	_, err := p.out.Write(inert(document.Bytes()))
+	_, err := p.out.Write(escapeControls(document.Bytes()))
 	return err
 }
 
-// Line writes one line of text for people. Text of others goes through Text before.
+// Line writes one formatted line. The caller must pass untrusted values through Text.
 func (p *Printer) Line(format string, values ...any) error {
 	_, err := fmt.Fprintf(p.out, format+"\n", values...)
 	return err
@@ -67,10 +68,10 @@ const (
 	plain  = "\x1b[0m"
 )
 
-// Bad marks what needs attention.
+// Bad colours text as an error.
 func (p *Printer) Bad(text string) string { return p.paint(red, text) }
 
-// Odd marks what is worth a look.
+// Odd colours text as a warning.
 func (p *Printer) Odd(text string) string { return p.paint(yellow, text) }
 
 // Title marks a heading.

@@ -14,9 +14,8 @@ const (
 	progressEvery = 200 * time.Millisecond
 )
 
-// Progress tells a person at a terminal how far a long task is: how much is done, at what rate, and how much
-// time is left. It writes one line that it replaces, to standard error, and nothing where that is a file.
-// Any goroutine may call Add.
+// Progress shows the amount done, the rate and the remaining time of a long task on one line of a Terminal.
+// It writes nothing to other writers. Add is safe for concurrent use.
 type Progress struct {
 	what  string
 	total int64 // 0: unknown
@@ -24,7 +23,7 @@ type Progress struct {
 	done  atomic.Int64
 	began time.Time
 
-	out   io.Writer // nil: nobody looks
+	out   io.Writer // nil unless the output is a terminal
 	width func() int
 	end   chan struct{}
 	ended sync.WaitGroup
@@ -64,7 +63,7 @@ func (p *Progress) draw() {
 			return
 		case now := <-tick.C:
 			if passed := now.Sub(p.began); passed >= progressAfter {
-				fmt.Fprint(p.out, eraseLine+Cut(p.line(passed), max(p.width()-1, leastColumn)))
+				fmt.Fprint(p.out, eraseLine+Cut(p.line(passed), max(p.width()-1, minColumnWidth)))
 				drawn = true
 			}
 		}

@@ -9,11 +9,11 @@ import (
 // gap is between two columns.
 const gap = 2
 
-// leastColumn is how narrow a column may become to make a table fit the terminal.
-const leastColumn = 12
+// minColumnWidth is how narrow a column may become to make a table fit the terminal.
+const minColumnWidth = 12
 
-// Table collects rows and writes them in columns. Numbers stand at the right of theirs. On a terminal that is
-// too narrow the widest columns are cut; elsewhere nothing is.
+// Table collects rows and writes them in aligned columns, with numbers right-aligned. On a terminal that is
+// too narrow, the widest columns are truncated. Other output is never truncated.
 type Table struct {
 	printer *Printer
 	titles  []string
@@ -59,7 +59,7 @@ func cellOf(value any) Cell {
 	return Cell{text: Text(fmt.Sprint(value))}
 }
 
-// Right returns a cell that stands at the right of its column: a size or a time.
+// Right returns a right-aligned cell, for a formatted size or duration.
 func Right(text string) Cell { return Cell{text: Text(text), number: true} }
 
 // End writes the table.
@@ -111,18 +111,18 @@ func (t *Table) widths() []int {
 		}
 		total += widths[i] + gap
 	}
-	room := t.printer.width()
-	if room == 0 {
+	available := t.printer.width()
+	if available == 0 {
 		return widths
 	}
-	for ; total > room; total-- {
+	for ; total > available; total-- {
 		widest := 0
 		for i := range widths {
 			if widths[i] > widths[widest] {
 				widest = i
 			}
 		}
-		if widths[widest] <= leastColumn {
+		if widths[widest] <= minColumnWidth {
 			break // it stays too wide: the terminal wraps it
 		}
 		widths[widest]--

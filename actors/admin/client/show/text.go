@@ -18,7 +18,7 @@ func Text(text string) string { return escape(text, "") }
 func Lines(text string) string { return escape(text, "\n\t") }
 
 func escape(text, allowed string) string {
-	if harmless(text, allowed) {
+	if isPrintable(text, allowed) {
 		return text
 	}
 	var b strings.Builder
@@ -27,7 +27,7 @@ func escape(text, allowed string) string {
 		switch {
 		case r == utf8.RuneError && size == 1:
 			fmt.Fprintf(&b, `\x%02x`, text[0])
-		case acts(r) && !strings.ContainsRune(allowed, r):
+		case isControl(r) && !strings.ContainsRune(allowed, r):
 			quoted := fmt.Sprintf("%+q", r)
 			b.WriteString(quoted[1 : len(quoted)-1])
 		default:
@@ -38,18 +38,18 @@ func escape(text, allowed string) string {
 	return b.String()
 }
 
-func harmless(text, allowed string) bool {
+func isPrintable(text, allowed string) bool {
 	for _, r := range text {
-		if r == utf8.RuneError || acts(r) && !strings.ContainsRune(allowed, r) {
+		if r == utf8.RuneError || isControl(r) && !strings.ContainsRune(allowed, r) {
 			return false
 		}
 	}
 	return true
 }
 
-// acts tells whether a terminal does something other than to draw the character. Joiners and variation
-// selectors are left alone: they belong to emoji and to several scripts.
-func acts(r rune) bool {
+// isControl reports whether a terminal interprets r instead of drawing it. Joiners and variation selectors do
+// not count, because emoji and several scripts need them.
+func isControl(r rune) bool {
 	const joiner, nonJoiner = '\u200d', '\u200c'
 	return unicode.IsControl(r) || unicode.Is(unicode.Zl, r) || unicode.Is(unicode.Zp, r) ||
 		unicode.Is(unicode.Cf, r) && r != joiner && r != nonJoiner
@@ -58,7 +58,7 @@ func acts(r rune) bool {
 // Width returns how many columns of a terminal the text takes.
 func Width(text string) int { return uniseg.StringWidth(text) }
 
-// Cut returns text that takes at most so many columns; one that was cut ends with an ellipsis.
+// Cut truncates text to the given display width. A truncated text ends with an ellipsis.
 func Cut(text string, columns int) string {
 	if columns < 1 {
 		return ""

@@ -19,7 +19,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
-// hidden stands for the value of a config that the cluster keeps to itself.
+// hidden stands for the value of a sensitive config, which brokers do not return.
 const hidden = "(hidden)"
 
 // setting is what is printed about one config of a topic.
@@ -90,7 +90,7 @@ func setOn(settings []setting) map[string]string {
 	return found
 }
 
-// Readable adds to a number what it means: "604800000 (7d 0h)".
+// Readable appends the meaning of a duration or size to a config value: "604800000 (7d 0h)".
 func Readable(key, value string) string {
 	number, err := strconv.ParseInt(value, 10, 64)
 	isTime, isSize := strings.HasSuffix(key, ".ms"), strings.HasSuffix(key, ".bytes")
@@ -107,8 +107,8 @@ func Readable(key, value string) string {
 	return value
 }
 
-// inKafkasUnits turns 7d and 1GiB into the numbers that such configs take. All else stays, and the cluster
-// judges it.
+// inKafkasUnits converts values such as 7d and 1GiB to milliseconds and bytes. Other values are left for the
+// broker to validate.
 func inKafkasUnits(key, value string) string {
 	if _, err := strconv.ParseInt(value, 10, 64); err == nil {
 		return value
@@ -129,7 +129,8 @@ func inKafkasUnits(key, value string) string {
 	return value
 }
 
-// split parts the words of a command line into topics and configs: no name of a topic has an equals sign.
+// split separates arguments into topic names and KEY=VALUE configs. A topic name cannot contain an equals
+// sign.
 func split(words []string) (names []string, configs map[string]string, err error) {
 	configs = map[string]string{}
 	for _, word := range words {
@@ -141,11 +142,11 @@ func split(words []string) (names []string, configs map[string]string, err error
 			continue
 		}
 		key, value = strings.ToLower(strings.TrimSpace(key)), strings.TrimSpace(value)
-		if _, twice := configs[key]; twice || key == "" {
+		if _, takeSamples := configs[key]; takeSamples || key == "" {
 			return nil, nil, ops.Misuse("%s: a config is KEY=VALUE, and each is given once", quoted(word))
 		}
-		if len(key) > longestText || len(value) > longestText {
-			return nil, nil, ops.Misuse("%s is too long: a config has %d bytes at most", quoted(word), longestText)
+		if len(key) > maxStringBytes || len(value) > maxStringBytes {
+			return nil, nil, ops.Misuse("%s is too long: a config has %d bytes at most", quoted(word), maxStringBytes)
 		}
 		configs[key] = inKafkasUnits(key, value)
 	}

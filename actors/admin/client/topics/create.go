@@ -14,7 +14,7 @@ import (
 type Create struct {
 	Words      []string // Topics, and configs as KEY=VALUE.
 	Partitions int32    // -1 means the cluster's default.
-	Copies     int16    // -1 means the cluster's default.
+	Replicas   int16    // -1 means the cluster's default.
 	Missing    bool     // A topic that exists already is not an error.
 }
 
@@ -23,10 +23,10 @@ type created struct {
 	Name       string `json:"name"`
 	Created    bool   `json:"created"` // false: it was there, with --if-missing
 	Partitions int32  `json:"partitions,omitempty"`
-	Copies     int16  `json:"copies,omitempty"`
+	Replicas   int16  `json:"copies,omitempty"`
 }
 
-// Run creates the topics that can be, and reports all others.
+// Run creates as many of the topics as possible, and returns the errors of the others.
 func (c *Create) Run(s *ops.Session) error {
 	names, configs, err := split(c.Words)
 	if err != nil {
@@ -37,8 +37,8 @@ func (c *Create) Run(s *ops.Session) error {
 			return ops.Misuse("%s is a pattern; a new topic needs a name", quoted(name))
 		}
 	}
-	if c.Partitions == 0 || c.Partitions < -1 || c.Copies == 0 || c.Copies < -1 {
-		return ops.Misuse("a topic has at least one partition and one copy")
+	if c.Partitions == 0 || c.Partitions < -1 || c.Replicas == 0 || c.Replicas < -1 {
+		return ops.Misuse("a topic has at least one partition and one replica")
 	}
 	client, err := s.Admin()
 	if err != nil {
@@ -48,7 +48,7 @@ func (c *Create) Run(s *ops.Session) error {
 	for key, value := range configs {
 		values[key] = &value
 	}
-	answers, err := client.CreateTopics(s.Context, c.Partitions, c.Copies, values, names...)
+	answers, err := client.CreateTopics(s.Context, c.Partitions, c.Replicas, values, names...)
 	if err != nil {
 		return err
 	}
@@ -89,5 +89,5 @@ func (c *created) sentence() string {
 		return c.Name + " created"
 	}
 	return fmt.Sprintf("%s created with %s and %s", c.Name,
-		counted(int(c.Partitions), "partition", "partitions"), counted(int(c.Copies), "copy", "copies"))
+		counted(int(c.Partitions), "partition", "partitions"), counted(int(c.Replicas), "replica", "replicas"))
 }

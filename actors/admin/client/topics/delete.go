@@ -16,8 +16,8 @@ type Delete struct {
 	Yes    bool     // Skip the confirmation.
 }
 
-// doomed is what is printed about a topic that is to be deleted.
-type doomed struct {
+// deletion describes a topic that is about to be deleted.
+type deletion struct {
 	topic
 	Groups  []reader `json:"groups"`                    // null: the user may not see them
 	AtLeast bool     `json:"groups_at_least,omitempty"` // some groups could not be asked
@@ -31,28 +31,28 @@ func (d *Delete) Run(s *ops.Session) error {
 	if err != nil {
 		return err
 	}
-	found, err := pick(s.Context, client, d.Topics, false)
+	found, err := matchTopics(s.Context, client, d.Topics, false)
 	if err != nil {
 		return err
 	}
-	now, err := lookAt(s, client, found)
+	now, err := takeSample(s, client, found)
 	if err != nil {
 		return err
 	}
 	names := namesOf(found)
-	groups, err := readersOf(s, client, names)
+	groups, err := consumersOf(s, client, names)
 	if err != nil {
 		return err
 	}
-	topics, described := make([]doomed, len(found)), describeAll(found, nil, now)
+	topics, described := make([]deletion, len(found)), describeAll(found, nil, now)
 	for i, one := range described {
-		topics[i] = doomed{topic: one, readBy: groups.names(one.Name)}
+		topics[i] = deletion{topic: one, readBy: groups.names(one.Name)}
 		topics[i].Groups, topics[i].AtLeast = groups.in(one.Name)
 	}
 	if !s.JSON {
 		now.noteUnknown(s, found, described)
 		groups.noteGaps(s)
-		if err := printDoomed(s, topics); err != nil {
+		if err := printDeletions(s, topics); err != nil {
 			return err
 		}
 	}
@@ -67,8 +67,8 @@ func (d *Delete) Run(s *ops.Session) error {
 	return report(s, topics, answers)
 }
 
-func report(s *ops.Session, topics []doomed, answers kadm.DeleteTopicResponses) error {
-	deleted, problems := []doomed{}, []error(nil)
+func report(s *ops.Session, topics []deletion, answers kadm.DeleteTopicResponses) error {
+	deleted, problems := []deletion{}, []error(nil)
 	for _, one := range topics {
 		answer, answered := answers[one.Name]
 		switch err := ops.Refused(answer.Err, answer.ErrMessage); {
@@ -90,7 +90,7 @@ func report(s *ops.Session, topics []doomed, answers kadm.DeleteTopicResponses) 
 	return errors.Join(problems...)
 }
 
-func printDoomed(s *ops.Session, topics []doomed) error {
+func printDeletions(s *ops.Session, topics []deletion) error {
 	table := s.Table("TOPIC", "PARTITIONS", "RECORDS", "SIZE", "READ BY")
 	for _, one := range topics {
 		table.Row(one.Name, one.Partitions, countCell(one.Records), bytesCell(one.Bytes),

@@ -18,17 +18,17 @@ type List struct {
 	By       string   // The sort order: "name", "size" or "records".
 }
 
-// Run lists the topics. Sizes are those of one copy.
+// Run lists the topics. Sizes are those of one replica.
 func (l *List) Run(s *ops.Session) error {
 	client, err := s.Admin()
 	if err != nil {
 		return err
 	}
-	found, err := pick(s.Context, client, l.Topics, l.Internal)
+	found, err := matchTopics(s.Context, client, l.Topics, l.Internal)
 	if err != nil {
 		return err
 	}
-	before, now, err := twice(s, client, found, l.Rate)
+	before, now, err := takeSamples(s, client, found, l.Rate)
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (l *List) sort(topics []topic) {
 }
 
 func (l *List) print(s *ops.Session, topics []topic) error {
-	titles := []string{"TOPIC", "PARTITIONS", "COPIES", "RECORDS", "SIZE"}
+	titles := []string{"TOPIC", "PARTITIONS", "REPLICAS", "RECORDS", "SIZE"}
 	if l.Rate {
 		titles = append(titles, "RECORDS/S", "BYTES/S")
 	}
@@ -75,7 +75,7 @@ func (l *List) print(s *ops.Session, topics []topic) error {
 	}
 	table := s.Table(titles...)
 	for _, one := range topics {
-		row := []any{one.Name, one.Partitions, one.Copies, countCell(one.Records), bytesCell(one.Bytes)}
+		row := []any{one.Name, one.Partitions, one.Replicas, countCell(one.Records), bytesCell(one.Bytes)}
 		if l.Rate {
 			row = append(row, rateCell(one.Rate.Records, show.Count), rateCell(one.Rate.Bytes, show.Bytes))
 		}

@@ -10,14 +10,14 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
-// promptTime is how long offsets may take before the topics are checked for an unfinished restore.
-const promptTime = 2 * time.Second
+// offsetsTimeout is how long offsets may take before the topics are checked for an unfinished restore.
+const offsetsTimeout = 2 * time.Second
 
 // listOffsets asks for the ends and starts of topics. A topic that is being restored refuses that like one
 // whose leader is changing, and the client would ask again for half a minute. So after a slow answer it looks
 // for such topics, and leaves them out.
-func (l *look) listOffsets(ctx context.Context, client *kadm.Client, names []string) (err error) {
-	prompt, cancel := context.WithTimeout(ctx, promptTime)
+func (l *sample) listOffsets(ctx context.Context, client *kadm.Client, names []string) (err error) {
+	prompt, cancel := context.WithTimeout(ctx, offsetsTimeout)
 	defer cancel()
 	if l.ends, err = client.ListEndOffsets(prompt, names...); prompt.Err() != nil {
 		l.ends, l.restoring = nil, restoringAmong(ctx, client, names)

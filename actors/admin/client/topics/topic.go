@@ -11,18 +11,18 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
-// topic is what is printed about one. What is unknown is nil, and null in JSON.
+// topic is the summary of a topic. Unknown values are nil, and null in JSON.
 type topic struct {
 	Name       string `json:"name"`
 	ID         string `json:"id"`
 	Internal   bool   `json:"internal"`
 	Partitions int    `json:"partitions"`
-	Copies     int    `json:"copies"`
+	Replicas   int    `json:"copies"`
 	Records    *int64 `json:"records"`    // between start and end; transactions and compaction leave fewer
-	Bytes      *int64 `json:"bytes"`      // of one copy
-	DiskBytes  *int64 `json:"disk_bytes"` // of all copies
+	Bytes      *int64 `json:"bytes"`      // of one replica
+	DiskBytes  *int64 `json:"disk_bytes"` // of all replicas
 	Leaderless int    `json:"partitions_without_leader"`
-	Behind     int    `json:"partitions_behind"`   // with fewer copies in sync than they should have
+	Behind     int    `json:"partitions_behind"`   // whose ISR is smaller than their replica set
 	Restoring  bool   `json:"restoring,omitempty"` // it is closed to clients until its restore is complete
 	Rate       *rate  `json:"rate,omitempty"`
 
@@ -51,8 +51,8 @@ func (p *partition) records() *int64 {
 	return &count
 }
 
-// describe puts together what is known about a topic. Without an earlier look there is no rate.
-func describe(one *kadm.TopicDetail, before, now *look) topic {
+// describe puts together what is known about a topic. Without an earlier sample there is no rate.
+func describe(one *kadm.TopicDetail, before, now *sample) topic {
 	t := topic{
 		Name: one.Topic, ID: base64.RawURLEncoding.EncodeToString(one.ID[:]), Internal: one.IsInternal,
 		Partitions: len(one.Partitions), Restoring: now.restoring[one.Topic],
@@ -64,7 +64,7 @@ func describe(one *kadm.TopicDetail, before, now *look) topic {
 			Start: offset(now.starts, one.Topic, detail.Partition), End: offset(now.ends, one.Topic, detail.Partition),
 			Bytes: now.size(detail.Leader, one.Topic, detail.Partition),
 		}
-		t.Copies = max(t.Copies, len(p.Replicas))
+		t.Replicas = max(t.Replicas, len(p.Replicas))
 		if p.Leader < 0 {
 			t.Leaderless++
 		} else if len(p.InSync) < len(p.Replicas) {
@@ -84,7 +84,7 @@ func describe(one *kadm.TopicDetail, before, now *look) topic {
 }
 
 // describeAll describes topics, in order.
-func describeAll(topics []kadm.TopicDetail, before, now *look) []topic {
+func describeAll(topics []kadm.TopicDetail, before, now *sample) []topic {
 	described := make([]topic, len(topics))
 	for i := range topics {
 		described[i] = describe(&topics[i], before, now)

@@ -12,7 +12,7 @@ import (
 
 // Times and sizes may be typed with units, and are shown with them; all else stays as it is.
 func TestConfigsHaveUnitsForPeople(t *testing.T) {
-	for _, test := range []struct{ key, typed, sent, shown string }{
+	for _, test := range []struct{ key, typed, sent, topicDetails string }{
 		{"retention.ms", "7d", "604800000", "604800000 (7d 0h)"},
 		{"retention.ms", "unlimited", "-1", "-1 (unlimited)"},
 		{"retention.bytes", "1GiB", "1073741824", "1073741824 (1.0 GiB)"},
@@ -22,8 +22,8 @@ func TestConfigsHaveUnitsForPeople(t *testing.T) {
 		{"retention.ms", "soon", "soon", "soon"},
 	} {
 		sent := inKafkasUnits(test.key, test.typed)
-		if sent != test.sent || Readable(test.key, sent) != test.shown {
-			t.Errorf("%s=%s: got %s and %s, want %s and %s", test.key, test.typed, sent, Readable(test.key, sent), test.sent, test.shown)
+		if sent != test.sent || Readable(test.key, sent) != test.topicDetails {
+			t.Errorf("%s=%s: got %s and %s, want %s and %s", test.key, test.typed, sent, Readable(test.key, sent), test.sent, test.topicDetails)
 		}
 	}
 }
@@ -41,11 +41,11 @@ func TestNothingUnknownIsCounted(t *testing.T) {
 		}
 		return listed
 	}
-	got := describe(&topic, nil, &look{starts: offsets(0), ends: offsets(10)})
+	got := describe(&topic, nil, &sample{starts: offsets(0), ends: offsets(10)})
 	if got.Records != nil || got.Bytes != nil || got.Leaderless != 1 || got.Behind != 1 || got.state() != "1 without leader" {
 		t.Errorf("got %+v", got)
 	}
-	if got := describe(&topic, nil, &look{starts: offsets(1, 2), ends: offsets(10, 20)}); *got.Records != 27 {
+	if got := describe(&topic, nil, &sample{starts: offsets(1, 2), ends: offsets(10, 20)}); *got.Records != 27 {
 		t.Errorf("got %d records, want 27", *got.Records)
 	}
 	ten, five := int64(10), int64(5)
@@ -57,14 +57,14 @@ func TestNothingUnknownIsCounted(t *testing.T) {
 	}
 }
 
-// What is unknown has a reason, which is said once for all topics that it concerns.
+// What is unknown has a reason, which is reported once for all topics that it concerns.
 func TestUnknownsHaveReasons(t *testing.T) {
 	topic := func(leader int32) *kadm.TopicDetail {
 		return &kadm.TopicDetail{Topic: "a", Partitions: kadm.PartitionDetails{0: {Leader: leader}}}
 	}
 	listed := func(err error) kadm.ListedOffsets { return kadm.ListedOffsets{"a": {0: {Topic: "a", Err: err}}} }
-	down := &look{silent: []kadm.ShardError{{Err: errors.New("refused"), Broker: kadm.BrokerDetail{NodeID: 3}}}}
-	broken := &look{
+	down := &sample{shardErrors: []kadm.ShardError{{Err: errors.New("refused"), Broker: kadm.BrokerDetail{NodeID: 3}}}}
+	broken := &sample{
 		starts: listed(nil), ends: listed(kerr.KafkaStorageError),
 		sizes: kadm.DescribedAllLogDirs{3: {"/data": {Err: kerr.KafkaStorageError}}},
 	}

@@ -7,7 +7,7 @@ const silence = 15_000;
 /** Keeps the live part of the page up to date while somebody looks at it. */
 export function follow() {
   const part = /** @type {HTMLElement} */ (document.getElementById("live"));
-  const pulse = /** @type {HTMLElement} */ (document.getElementById("pulse"));
+  const offline = /** @type {HTMLElement} */ (document.getElementById("offline"));
   /** @type {EventSource | undefined} */
   let source;
   let heard = Date.now();
@@ -15,7 +15,7 @@ export function follow() {
 
   const hear = () => {
     heard = Date.now();
-    pulse.hidden = true;
+    offline.hidden = true;
   };
 
   const open = () => {
@@ -32,8 +32,8 @@ export function follow() {
 
   const check = () => {
     if (Date.now() - heard > silence || source?.readyState === EventSource.CONNECTING) {
-      pulse.textContent = "no answer from the node";
-      pulse.hidden = false;
+      offline.textContent = "no answer from the node";
+      offline.hidden = false;
     }
     if (source?.readyState === EventSource.CLOSED) open();
   };

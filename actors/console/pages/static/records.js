@@ -6,7 +6,7 @@ import { showTimes } from "./times.js";
 const enough = 50;
 const most = 1000;
 /** Records that are asked for at once as JSON. */
-const piece = 200;
+const batchSize = 200;
 
 /** @param {string} id */
 const part = (id) => document.getElementById(id);
@@ -111,8 +111,8 @@ async function lines() {
   const rows = [...document.querySelectorAll("#found > tr")].map((row) => /** @type {HTMLElement} */ (row).dataset.at);
   const all = rows.length > 0 ? rows : (address.searchParams.get("at") ?? "").split(",");
   let text = "";
-  for (let i = 0; i < all.length; i += piece) {
-    address.searchParams.set("at", all.slice(i, i + piece).join(","));
+  for (let i = 0; i < all.length; i += batchSize) {
+    address.searchParams.set("at", all.slice(i, i + batchSize).join(","));
     const answer = await fetch(address);
     if (!answer.ok) throw new Error(`the node answers ${answer.status}`);
     text += await answer.text();

@@ -1,0 +1,170 @@
+package pages
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/chronik-go/chronik/actors/admin/client/nodeapi"
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
+	"github.com/chronik-go/chronik/actors/admin/client/show"
+	"github.com/chronik-go/chronik/actors/console"
+	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+)
+
+// pageRequest is one page load or form submission. Its methods act with the permissions of the user.
+type pageRequest struct {
+	*site
+	ctx   context.Context
+	who   console.Person
+	path  string // of the page
+	query url.Values
+	form  url.Values // of an action; empty for a GET
+	value func(name string) string
+	title string   // set by the page if it has a better one than its name
+	notes []string // what the page should say beside its answer
+}
+
+func (s *site) pageRequest(ctx context.Context, r *http.Request) *pageRequest {
+	who, _ := r.Context().Value(userKey{}).(console.Person)
+	return &pageRequest{
+		site: s, ctx: ctx, who: who, path: r.URL.Path, query: r.URL.Query(), form: url.Values{}, value: r.PathValue,
+	}
+}
+
+// run runs an operation of the admin client and decodes its JSON output, if any, into into, which may be nil.
+// The error can be shown to the user.
+func (v *pageRequest) run(one ops.Operation, into any) error { return v.runConfirmed(one, into, nil) }
+
+// runConfirmed is like run, for an operation that asks for confirmation. It calls sure with the question, and
+// an error from sure ends the operation. The output up to that point is still decoded.
+func (v *pageRequest) runConfirmed(one ops.Operation, into any, sure func(question string) error) error {
+	var out, notes bytes.Buffer
+	var extra []*kgo.Client
+	s := &ops.Session{
+		Context: v.ctx, Printer: show.NewPrinter(&out, true, false), Notes: &notes,
+		Confirm: func(yes bool, question string) error {
+			switch {
+			case yes:
+				return nil
+			case sure == nil:
+				return misuse("nothing was changed: this needs a confirmation")
+			}
+			return sure(question)
+		},
+		Client: func(more ...kgo.Opt) (*kgo.Client, error) {
+			if len(more) == 0 {
+				return v.client()
+			}
+			client, err := v.clientPool.connect(v.who, more...)
+			if err == nil {
+				extra = append(extra, client)
+			}
+			return client, err
+		},
+		LoginOf: func(string) string { return "" }, // The console's connections do not use SASL.
+		May:     func(operation acl.Operation, on acl.Resource) bool { return v.host.May(v.who, operation, on) },
+	}
+	err := one.Run(s)
+	for _, client := range extra {
+		client.Close()
+	}
+	for note := range strings.Lines(notes.String()) {
+		v.note(strings.TrimSpace(note))
+	}
+	if into != nil && out.Len() > 0 { // also when the command was stopped at its question
+		err = cmp.Or(err, json.Unmarshal(out.Bytes(), into))
+	}
+	return ops.Explain(err)
+}
+
+// note says something above the page, once.
+func (v *pageRequest) note(text string) {
+	for _, existing := range v.notes {
+		if existing == text {
+			return
+		}
+	}
+	v.notes = append(v.notes, text)
+}
+
+// client returns a Kafka client, which must not be closed.
+func (v *pageRequest) client() (*kgo.Client, error) {
+	one, err := v.clientPool.client(v.who)
+	if err != nil {
+		return nil, err
+	}
+	return one.Client, nil
+}
+
+// admin returns the user's client, wrapped for admin requests.
+func (v *pageRequest) admin() (*kadm.Client, error) {
+	client, err := v.client()
+	if err != nil {
+		return nil, err
+	}
+	return kadm.NewClient(client), nil
+}
+
+// node returns a client for the HTTP listener of a node. The route table checks the person's permissions.
+func (v *pageRequest) node(id int32) *nodeapi.Client {
+	return nodeapi.Over(v.host.Routes(v.who, id), id)
+}
+
+// requireAlter returns an error unless the user has ALTER on the cluster.
+func (v *pageRequest) requireAlter() error {
+	client, err := v.client()
+	if err != nil {
+		return err
+	}
+	return checkAlterCluster(v.ctx, client)
+}
+
+// misuse is the error for what was typed in a form.
+func misuse(format string, values ...any) error { return ops.Misuse(format, values...) }
+
+// missingError says that there is no such thing.
+type missingError struct{ text string }
+
+func (m *missingError) Error() string { return m.text }
+
+func notFound(format string, values ...any) error {
+	return &missingError{fmt.Sprintf(format, values...)}
+}
+
+// statusOf returns the HTTP status for an error of a page.
+func statusOf(err error) int {
+	var missing *missingError
+	switch {
+	case errors.As(err, &missing), errors.Is(err, kerr.UnknownTopicOrPartition),
+		errors.Is(err, kerr.GroupIDNotFound):
+		return http.StatusNotFound
+	case isForbidden(err):
+		return http.StatusForbidden
+	case ops.IsMisuse(err):
+		return http.StatusBadRequest
+	}
+	return http.StatusServiceUnavailable
+}
+
+func isForbidden(err error) bool {
+	for _, code := range []error{
+		kerr.TopicAuthorizationFailed, kerr.GroupAuthorizationFailed, kerr.ClusterAuthorizationFailed,
+		kerr.TransactionalIDAuthorizationFailed, kerr.DelegationTokenAuthorizationFailed,
+	} {
+		if errors.Is(err, code) {
+			return true
+		}
+	}
+	return nodeapi.IsDenied(err)
+}

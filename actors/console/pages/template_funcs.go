@@ -1,0 +1,130 @@
+package pages
+
+import (
+	"fmt"
+	"html/template"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/admin/client/show"
+)
+
+// functions are those of templates. Numbers may be pointers; what is unknown is shown as a dash.
+var functions = template.FuncMap{
+	"bytes":  func(n any) string { return number(n, func(f float64) string { return show.Bytes(int64(f)) }) },
+	"count":  func(n any) string { return number(n, func(f float64) string { return show.Count(int64(f)) }) },
+	"rate":   func(n any) string { return number(n, rateText) },
+	"length": func(n any) string { return number(n, lengthText) },
+	"time":   timeElement,
+	"spark":  spark,
+	"path":   url.PathEscape,
+	"plural": plural,
+	"join":   func(values any, by string) string { return joined(values, by) },
+	"full":   full,
+	"there":  there,
+	"soon":   func(at time.Time) bool { return time.Until(at) < soon },
+}
+
+// soon is how long before its end a certificate stands out.
+const soon = 30 * 24 * time.Hour
+
+const unknown = "–"
+
+// number writes a number with a unit, a dash if it is nil.
+func number(n any, text func(float64) string) string {
+	switch n := n.(type) {
+	case nil:
+	case int:
+		return text(float64(n))
+	case int32:
+		return text(float64(n))
+	case int64:
+		return text(float64(n))
+	case uint64:
+		return text(float64(n))
+	case float64:
+		return text(n)
+	case *int64:
+		if n != nil {
+			return text(float64(*n))
+		}
+	case *float64:
+		if n != nil {
+			return text(*n)
+		}
+	default:
+		panic(fmt.Sprintf("BUG: got a %T, want a number", n))
+	}
+	return unknown
+}
+
+func rateText(perSecond float64) string {
+	if perSecond > 0 && perSecond < 10 {
+		return fmt.Sprintf("%.1f", perSecond)
+	}
+	return show.Count(int64(perSecond))
+}
+
+// lengthText writes a length of time that is given in seconds.
+func lengthText(seconds float64) string {
+	return show.Time(time.Duration(seconds * float64(time.Second)))
+}
+
+// there reports whether a page of this name is registered, so that templates can link to it.
+func there(name string) bool {
+	return slices.ContainsFunc(known, func(one *page) bool { return one.name == name })
+}
+
+func plural(n int, one, more string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return show.Count(int64(n)) + " " + more
+}
+
+func joined(values any, by string) string {
+	text := strings.Trim(fmt.Sprint(values), "[]")
+	return strings.ReplaceAll(text, " ", by)
+}
+
+// timeElement shows a point in time, in the zone of who reads it once the script has seen it.
+func timeElement(at time.Time) template.HTML {
+	if at.IsZero() {
+		return unknown
+	}
+	at = at.UTC()
+	return template.HTML(fmt.Sprintf(`<time datetime="%s">%s</time>`,
+		at.Format(time.RFC3339Nano), at.Format("2006-01-02 15:04:05 UTC"))) // it has digits and such only
+}
+
+// full returns how much of something is used, from 0 to 100, for the element meter.
+func full(free, total int64) int64 {
+	if total <= 0 {
+		return 0
+	}
+	return min(100, max(0, int64(float64(total-free)/float64(total)*100)))
+}
+
+// spark draws the values of the last minutes as a small curve, from 0 to the largest.
+func spark(values []float64) template.HTML {
+	const width, height = 120, 28
+	if len(values) < 2 {
+		return ""
+	}
+	top := 0.0
+	for _, value := range values {
+		top = max(top, value)
+	}
+	if top == 0 {
+		top = 1
+	}
+	var points strings.Builder
+	for i, value := range values {
+		x := float64(i) / float64(len(values)-1) * width
+		fmt.Fprintf(&points, "%.1f,%.1f ", x, height-1-value/top*(height-2))
+	}
+	return template.HTML(fmt.Sprintf(`<svg class="spark" viewBox="0 0 %d %d" preserveAspectRatio="none" `+
+		`aria-hidden="true"><polyline points="%s"/></svg>`, width, height, strings.TrimSpace(points.String())))
+}

@@ -1,0 +1,154 @@
+package search
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Limits of one scan of a partition.
+const (
+	chunkBytes = 128 << 10
+	smallChunk = 64 << 10
+	fewOffsets = 100 // of which a small chunk is enough
+	maxFetches = 8   // for one window
+	widest     = 1 << 40
+)
+
+// Headers of a record come up to twice Query.Cut and fewBytes, all together.
+const (
+	fewBytes    = 1000
+	headerBytes = 64 // that one takes beside its texts
+)
+
+// done reports whether this step has nothing more to do in the range.
+func (p *Part) done(most int) bool {
+	return p.From >= p.Until || p.Problem != 0 || p.drained || len(p.Hits) >= most
+}
+
+// forward reads one chunk at the beginning of a range.
+func (s *step) forward(p *Part) error {
+	full := false
+	got, err := s.fetch(p, p.From, p.From, chunkFor(p.Until-p.From), func(record *kgo.Record) bool {
+		if record.Offset >= p.Until {
+			return false
+		}
+		if s.matches(record) {
+			p.Hits = append(p.Hits, s.keep(record))
+		}
+		p.From = record.Offset + 1
+		full = len(p.Hits) == s.query.Most
+		return !full
+	})
+	switch {
+	case err != nil || p.Problem != 0 || p.drained || full:
+		return err
+	case got.size > 0:
+		p.From = min(max(p.From, got.next), p.Until)
+	default:
+		p.drained = true
+	}
+	return nil
+}
+
+// backward scans a window at the end of a range, in offset order. If the window needs too many fetches, it is
+// abandoned for a narrower one, because its beginning alone does not have the newest records.
+func (s *step) backward(p *Part) error {
+	low := max(p.From, p.Until-p.width)
+	found := last{most: s.query.Most - len(p.Hits)}
+	size := 0
+	for at, floor, fetches := low, p.From, 1; at < p.Until; fetches++ {
+		got, err := s.fetch(p, at, floor, chunkFor(p.width), func(record *kgo.Record) bool {
+			if record.Offset < p.Until && s.matches(record) {
+				found.add(s.keep(record))
+			}
+			return record.Offset < p.Until
+		})
+		if err != nil || p.Problem != 0 || p.drained {
+			return err
+		}
+		if got.size == 0 {
+			break // at is the last stable offset, or beyond it
+		}
+		if fetches == 1 {
+			low = max(p.From, min(low, got.first))
+		}
+		size, at = size+got.size, max(at, got.next)
+		floor = at
+		switch {
+		case at >= p.Until || p.width == 1:
+		case s.wait > 0:
+			p.width = 1 // the last batch alone, or a tight quota would end each step before the window ends
+			return s.backward(p)
+		case fetches == maxFetches:
+			p.width = max(1, min(p.width, at-low)/2)
+			return nil
+		}
+	}
+	p.width = min(widest, max(1, chunkBytes*(p.Until-low)/int64(max(size, 1))))
+	hits, all := found.hits()
+	if p.Until = low; !all {
+		p.Until = hits[0].Offset // the others are found when these have been shown
+	}
+	slices.Reverse(hits)
+	p.Hits = append(p.Hits, hits...)
+	return nil
+}
+
+// last keeps the last hits of many.
+type last struct {
+	most    int
+	some    []Hit
+	dropped bool
+}
+
+func (l *last) add(one Hit) {
+	if len(l.some) == 2*l.most {
+		l.drop()
+	}
+	l.some = append(l.some, one)
+}
+
+func (l *last) drop() {
+	l.some = append(l.some[:0], l.some[len(l.some)-l.most:]...)
+	l.dropped = true
+}
+
+// hits returns them, and whether that is all there were.
+func (l *last) hits() (hits []Hit, all bool) {
+	if len(l.some) > l.most {
+		l.drop()
+	}
+	return l.some, !l.dropped
+}
+
+// chunkFor returns how much to read at a time of so many offsets.
+func chunkFor(offsets int64) int32 {
+	if offsets <= fewOffsets {
+		return smallChunk
+	}
+	return chunkBytes
+}
+
+// keep copies a record into a Hit, truncated to Query.Cut.
+func (s *step) keep(record *kgo.Record) Hit {
+	cut := func(whole []byte) Bytes {
+		part := bytes.Clone(whole[:min(len(whole), s.query.Cut)])
+		s.kept += len(part)
+		return Bytes{Data: part, Size: len(whole)}
+	}
+	hit := Hit{
+		Partition: record.Partition, Offset: record.Offset, Time: record.Timestamp.UnixMilli(),
+		Key: cut(record.Key), Value: cut(record.Value),
+	}
+	most := s.kept + 2*s.query.Cut + fewBytes
+	for _, one := range record.Headers {
+		if hit.Short = s.kept > most; hit.Short {
+			break
+		}
+		s.kept += headerBytes
+		hit.Headers = append(hit.Headers, Header{Key: string(cut([]byte(one.Key)).Data), Value: cut(one.Value)})
+	}
+	return hit
+}

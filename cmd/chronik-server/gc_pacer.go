@@ -1,0 +1,76 @@
+package main
+
+import (
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+)
+
+// gcPacer adjusts the GC percentage. In the steady state it is the configured percentage of the live heap,
+// ballast included. While the live heap grows slowly, as when ten thousand partitions are created, it is
+// lower: garbage from that phase lies between long-lived objects, and the fragmented pages are never returned
+// to the system. Fast growth comes from requests, which are short-lived. GOMEMLIMIT cannot replace this,
+// since it acts only near the limit.
+//
+//	state    garbage              left when
+//	growing  20 % of live heap    the heap has not grown by an eighth in four collections, or two of
+//	                              them came within burstInterval → steady
+//	steady   the percentage       the live heap exceeds its peak by an eighth → growing
+type gcPacer struct {
+	percent int   // as configured
+	ballast int64 // bytes that count as living and are not
+	growing bool
+	most    int64 // the live bytes when growth was last seen
+	since   int   // collections since then
+	last    time.Time
+
+	live []metrics.Sample
+	set  func(percent int)
+}
+
+const (
+	growingPercent  = 20
+	minGarbageBytes = 8 << 20 // is worth a collection
+	growth          = 8       // one part in so many
+	steadyAfter     = 4       // collections
+	burstInterval   = 20 * time.Millisecond
+)
+
+// startGCPacer begins to follow the collector. It lasts as long as the process.
+func startGCPacer(percent int, ballast int64) {
+	p := &gcPacer{
+		percent: percent, ballast: ballast, live: []metrics.Sample{{Name: "/gc/heap/live:bytes"}},
+		set: func(percent int) { debug.SetGCPercent(percent) },
+	}
+	p.collected(0, time.Now())
+	p.follow()
+}
+
+// follow arranges for collected to be called after each garbage collection, through the cleanup of an
+// unreachable object.
+func (p *gcPacer) follow() {
+	mark := new(*gcPacer) // a pointer, so that it is not put in one block with other small things
+	runtime.AddCleanup(mark, func(p *gcPacer) {
+		metrics.Read(p.live)
+		p.collected(int64(p.live[0].Value.Uint64())-p.ballast, time.Now())
+		p.follow()
+	}, p)
+}
+
+// collected is told how many bytes have survived a collection.
+func (p *gcPacer) collected(live int64, now time.Time) {
+	first, was := p.last.IsZero(), p.growing
+	if p.since++; first || live > p.most+p.most/growth {
+		p.most, p.since = live, 0
+	}
+	p.growing = p.since < steadyAfter && (first || now.Sub(p.last) > burstInterval)
+	p.last = now
+	switch {
+	case p.growing:
+		garbage := max(live*growingPercent/100, minGarbageBytes)
+		p.set(int(min(100*garbage/max(live+p.ballast, 1), int64(p.percent)))) // of the ballast, too
+	case was || first:
+		p.set(p.percent)
+	}
+}

@@ -1,0 +1,55 @@
+package main
+
+import (
+	"runtime/debug"
+	"runtime/metrics"
+	"time"
+)
+
+const (
+	// idleCheckInterval is how often the allocation counter is read.
+	idleCheckInterval = 5 * time.Second
+	// idleAllocBytes is how much an idle node may allocate between two checks: for scraped metrics and waiting
+	// fetches.
+	idleAllocBytes = 1 << 20
+	// minReclaimBytes is how much must have been allocated for a collection to be worth it.
+	minReclaimBytes = 8 << 20
+)
+
+// collectWhenIdle returns the garbage of a burst to the system once the burst is over. The runtime would keep
+// it for two minutes and then release it gradually, whatever GOMEMLIMIT is, so a node that has just created
+// ten thousand partitions or served ten thousand clients would appear twice its size.
+func collectWhenIdle(end <-chan struct{}) {
+	ticker := time.NewTicker(idleCheckInterval)
+	defer ticker.Stop()
+	allocated := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
+	var watch idleDetector
+	for {
+		select {
+		case <-end:
+			return
+		case <-ticker.C:
+		}
+		metrics.Read(allocated)
+		if watch.shouldCollect(allocated[0].Value.Uint64()) {
+			debug.FreeOSMemory()
+		}
+	}
+}
+
+// idleDetector detects the end of a burst of allocations.
+type idleDetector struct {
+	seen      uint64 // bytes allocated since the start, at the last check
+	collected uint64 // and at the last collection
+}
+
+// shouldCollect takes the total of allocated bytes, and reports whether to collect now.
+func (w *idleDetector) shouldCollect(allocated uint64) bool {
+	idle := allocated-w.seen < idleAllocBytes
+	w.seen = allocated
+	if !idle || allocated-w.collected < minReclaimBytes {
+		return false
+	}
+	w.collected = allocated
+	return true
+}
