@@ -15,8 +15,8 @@ import (
 
 // badToken says why a token is refused.
 type badToken struct {
-	status string // for the client: of RFC 7628, section 3.2.2
-	scope  string // that would do
+	status string // the error code for the client (RFC 7628, section 3.2.2)
+	scope  string // the required scope
 	cause  string // for the log
 }
 
@@ -73,7 +73,7 @@ func (i *tokenIssuer) checkAccessToken(token *parsedToken, now time.Time) (owner
 	return owner, err
 }
 
-// expiry returns the end of a login with a token that has passed checkTimes.
+// expiry returns when the session ends for a token that has passed checkTimes.
 func (i *tokenIssuer) expiry(claims jwt.Claims, now time.Time) time.Time {
 	until := claims.Expiry.Time()
 	if now.Before(until) {
@@ -111,7 +111,7 @@ func (i *tokenIssuer) checkTimes(claims jwt.Claims, now time.Time) error {
 	return err
 }
 
-// checkScope refuses tokens that do not allow what is needed. The claim is a text with spaces (RFC 8693)
+// checkScope rejects a token that lacks a required scope. The claim is a space-separated string (RFC 8693)
 // or a list.
 func (i *tokenIssuer) checkScope(claim json.RawMessage, subject string) error {
 	var scopes []string

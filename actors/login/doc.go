@@ -1,20 +1,32 @@
-// Package login finds out who a client is, by the SASL mechanisms that Kafka clients have.
+// Package login implements the server side of SASL authentication, with the mechanisms PLAIN, SCRAM-SHA-256,
+// SCRAM-SHA-512 and OAUTHBEARER, and OpenID Connect single sign-on for the console.
 //
-// A Book serves one listener. Begin opens an Exchange for one client, whose Step takes each message of
-// the client and returns the answer, until there is an Identity or an error. It knows no sockets and no
-// Kafka requests; actors/conn carries the messages. Users and their credentials come from the newest
-// image of the cluster.
+// Each SASL listener has an Authenticator. When a client selects a mechanism with SaslHandshake,
+// Authenticator.Begin starts an Exchange. Exchange.Step then takes the payload of each SaslAuthenticate
+// request and returns the payload of the response, until it yields an Identity or an Error. The package
+// knows neither sockets nor Kafka requests: actors/conn/sasl_authenticator.go has that side, including
+// re-authentication (KIP-368). Client certificates are handled by actors/certs.
 //
-// OAuth holds the issuers of tokens. It checks the access tokens of OAUTHBEARER, and has an SSO for each
-// issuer at which the console is a client. Both derive the principal and the groups by the same rules.
+//	mechanism      file                  the client's secret is checked against
+//	PLAIN          sasl_plain.go         the user's SCRAM credential
+//	SCRAM-SHA-*    sasl_scram.go         the SCRAM credential of the user, or of a delegation token
+//	OAUTHBEARER    sasl_oauthbearer.go   the JWKS of the token's issuer
 //
-// Rules that hold for all mechanisms:
+// SCRAM credentials and delegation tokens come from the latest metadata image. OAuth holds the trusted token
+// issuers. It validates the access tokens of OAUTHBEARER, and has an SSO for each issuer at which the
+// console is registered as a client. Both derive the principal and the groups by the same rules.
 //
-//   - What a stranger can see does not depend on whether a user exists: neither the words, nor the number
-//     of messages, nor the salt, nor the work that is done before the answer.
-//   - An Error has two texts: one for the client, which says nothing that it does not know, and one for the
-//     log, which says who and why. Neither holds a password, a key or a token.
-//   - What clients can make a node compute is bounded by one Queue, in which no address holds up others.
-//     That goes for the TLS handshake before a login, too: see Book.AwaitHandshake.
-//   - Step may take long: it derives keys and waits for its turn. No actor that others wait for may call it.
+// These rules hold for all mechanisms:
+//
+//   - A client cannot find out whether a user exists. An unknown user gets a decoy credential, so neither
+//     the error text, nor the number of messages, nor the salt, nor the work before the response tells.
+//   - An Error has two texts: a generic one for the client, and one for the log that names the user and the
+//     cause. Neither contains a password, a key or a token.
+//   - One Queue per node limits the CPU time that unauthenticated clients can use, and shares it fairly among
+//     their addresses. It also limits the TLS handshakes before SASL: see Authenticator.AwaitHandshake.
+//   - Exchange.Step may block, to derive keys or to wait in the Queue. An actor that others depend on must
+//     not call it.
+//
+// The types that the supported packages expose through console.Host keep their names. Apart from that, this
+// package is not part of the supported API.
 package login

@@ -13,20 +13,20 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
-// fuzzBook has one user, whose key no message can prove to have.
-func fuzzBook(f *testing.F) *Book {
+// fuzzAuthenticator has one user, whose key no message can prove to have.
+func fuzzAuthenticator(f *testing.F) *Authenticator {
 	here := newTown()
 	here.add(f, "ann", "secret", users.SHA256)
 	here.addToken(f, "id-1", "aG1hYw==", "User:ann", time.Now().Add(time.Hour))
-	return here.book()
+	return here.authenticator()
 }
 
 func FuzzScram(f *testing.F) {
-	book := fuzzBook(f)
+	authenticator := fuzzAuthenticator(f)
 	f.Add([]byte("n,,n=ann,r=nonce"), []byte("c=biws,r=nonce,p=AAAA"))
 	f.Add([]byte("n,a=ann,n=ann,r=nonce,tokenauth=true"), []byte("c=biws,r=nonce,x=1,p=AAAA"))
 	f.Fuzz(func(t *testing.T, first, last []byte) {
-		exchange := begin(t, book, ScramSHA256)
+		exchange := begin(t, authenticator, ScramSHA256)
 		reply, who, err := exchange.Step(context.Background(), first)
 		if err != nil {
 			refused(t, who, err)
@@ -43,9 +43,9 @@ func FuzzPlain(f *testing.F) {
 	f.Add([]byte("\x00ann\x00secret"))
 	f.Add([]byte("ann\x00ann\x00"))
 	f.Fuzz(func(t *testing.T, message []byte) {
-		acts, user, password, err := parsePlain(message)
-		if err == nil && acts+"\x00"+user+"\x00"+password != string(message) {
-			t.Errorf("%q became %q, %q, %q", message, acts, user, password)
+		authzID, user, password, err := parsePlain(message)
+		if err == nil && authzID+"\x00"+user+"\x00"+password != string(message) {
+			t.Errorf("%q became %q, %q, %q", message, authzID, user, password)
 		}
 	})
 }

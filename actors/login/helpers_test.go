@@ -57,11 +57,11 @@ func (o *town) token(id string, m users.Mechanism) (Token, bool) {
 	return token, ok && m == users.SHA256
 }
 
-func (o *town) book() *Book {
+func (o *town) authenticator() *Authenticator {
 	return New(Options{Mechanisms: Known(), Find: o.find, Token: o.token})
 }
 
-func begin(t testing.TB, b *Book, mechanism string) *Exchange {
+func begin(t testing.TB, b *Authenticator, mechanism string) *Exchange {
 	t.Helper()
 	exchange, err := b.Begin(mechanism)
 	if err != nil {

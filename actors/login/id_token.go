@@ -13,7 +13,7 @@ import (
 )
 
 // VerifySignature implements oidc.KeySet, so that ID tokens are verified with the same keys as access tokens.
-func (k *keyring) VerifySignature(ctx context.Context, token string) ([]byte, error) {
+func (k *jwksCache) VerifySignature(ctx context.Context, token string) ([]byte, error) {
 	signed, err := jwt.ParseSigned(token, algorithms)
 	if err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func (s *SSO) verifyIDToken(ctx context.Context, token, nonce string) (*parsedTo
 	switch {
 	case token == "":
 		return nil, errors.New("the provider sent no ID token")
-	case len(token) > longestBearer:
+	case len(token) > maxBearerBytes:
 		return nil, errors.New("an ID token that is too long")
 	}
 	parsed, err := parseToken(token)

@@ -113,7 +113,7 @@ func (i *issuer) open(t testing.TB) *OAuth {
 	return oauth
 }
 
-func bookOf(oauth *OAuth) *Book {
+func authenticatorOf(oauth *OAuth) *Authenticator {
 	return New(Options{Mechanisms: []string{OAuthBearer}, Find: newTown().find, OAuth: oauth})
 }
 

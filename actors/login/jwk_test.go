@@ -51,9 +51,9 @@ func chainOf(key crypto.Signer) []string {
 	return []string{base64.StdEncoding.EncodeToString(der)}
 }
 
-func keyringOf(jwks []byte, remote bool, log zerolog.Logger) *keyring {
+func jwksCacheOf(jwks []byte, remote bool, log zerolog.Logger) *jwksCache {
 	read := func(context.Context) (keySet, error) { return parseKeys(jwks, remote) }
-	return newKeyring(read, OAuthOptions{Log: log})
+	return newJWKSCache(read, OAuthOptions{Log: log})
 }
 
 func TestKeysThatKafkaAcceptsVerifyTokens(t *testing.T) {
@@ -86,10 +86,10 @@ func TestKeysThatKafkaAcceptsVerifyTokens(t *testing.T) {
 		key := keys[algorithm]
 		token := must(parseToken(sign(t, jose.JSONWebKey{Key: key, KeyID: "odd"}, algorithm, claimsOf(nil))))
 		for name, changes := range cases {
-			ring := keyringOf(jwksOf(entryOf(t, key, changes)), false, zerolog.Nop())
-			if err := ring.renew(t.Context()); err != nil {
+			cache := jwksCacheOf(jwksOf(entryOf(t, key, changes)), false, zerolog.Nop())
+			if err := cache.renew(t.Context()); err != nil {
 				t.Errorf("%s: %v", name, err)
-			} else if err := ring.verify(token.signed); err != nil {
+			} else if err := cache.verify(token.signed); err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
@@ -117,9 +117,9 @@ func TestADroppedKeyIsNamedOnceWithItsReason(t *testing.T) {
 		"member e has the wrong": entryOf(t, newRSA(), members{"e": 65537}),
 	} {
 		var log bytes.Buffer
-		ring := keyringOf(jwksOf(entry, good), true, zerolog.New(&log))
+		cache := jwksCacheOf(jwksOf(entry, good), true, zerolog.New(&log))
 		for range 2 {
-			if err := ring.renew(t.Context()); err != nil {
+			if err := cache.renew(t.Context()); err != nil {
 				t.Fatalf("%s: %v", reason, err)
 			}
 		}
@@ -127,7 +127,7 @@ func TestADroppedKeyIsNamedOnceWithItsReason(t *testing.T) {
 		if strings.Count(text, `"kid":"odd"`) != 1 || !strings.Contains(text, reason) || strings.Contains(text, "hush") {
 			t.Errorf("%s: the log is %s", reason, text)
 		}
-		if err := ring.verify(token.signed); err == nil || !strings.Contains(err.Error(), reason) {
+		if err := cache.verify(token.signed); err == nil || !strings.Contains(err.Error(), reason) {
 			t.Errorf("%s: a token of that key gets %v", reason, err)
 		}
 		if _, err := parseKeys(jwksOf(entry), true); err == nil || !strings.Contains(err.Error(), reason) {

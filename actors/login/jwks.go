@@ -15,11 +15,11 @@ import (
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
-// maxDroppedKeys bounds the dropped keys of one JWKS that are remembered and logged.
+// maxDroppedKeys bounds the dropped keys of one JWKS that are kept and logged.
 const maxDroppedKeys = 100
 
-// algorithms are those that tokens may be signed with. Only asymmetric ones: with the others, everybody
-// who can check a token can also make one.
+// algorithms lists the accepted signature algorithms. All are asymmetric, because whoever can verify a
+// symmetric signature can also forge one.
 var algorithms = []jose.SignatureAlgorithm{
 	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512,
 	jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
@@ -92,22 +92,22 @@ func parseKeys(data []byte, remote bool) (keySet, error) {
 type keySource func(context.Context) (keySet, error)
 
 // sourceOf returns how to read the JWKS in a file or at a URL, and whether that needs the network.
-func sourceOf(place string, client *http.Client) (read keySource, remote bool, err error) {
-	if parseHTTPURL(place) != nil {
-		return func(ctx context.Context) (keySet, error) { return fetchKeys(ctx, client, place) }, true, nil
+func sourceOf(location string, client *http.Client) (read keySource, remote bool, err error) {
+	if parseHTTPURL(location) != nil {
+		return func(ctx context.Context) (keySet, error) { return fetchKeys(ctx, client, location) }, true, nil
 	}
-	if isHTTP(place) {
+	if isHTTP(location) {
 		return nil, false, errors.New("the URL cannot be read; in a name or password % is written as %25, " +
 			"/ as %2F and @ as %40")
 	}
-	name := strings.TrimPrefix(place, "file://") // as Kafka writes it
+	name := strings.TrimPrefix(location, "file://") // as Kafka writes it
 	return func(context.Context) (keySet, error) { return readKeys(name) }, false, nil
 }
 
-// isHTTP reports whether a place is meant as an http or https URL, be it well-formed or not.
-func isHTTP(place string) bool {
-	place = strings.ToLower(place)
-	return strings.HasPrefix(place, "http:") || strings.HasPrefix(place, "https:")
+// isHTTP reports whether a JWKS location is meant as an http or https URL, be it well-formed or not.
+func isHTTP(location string) bool {
+	location = strings.ToLower(location)
+	return strings.HasPrefix(location, "http:") || strings.HasPrefix(location, "https:")
 }
 
 func readKeys(name string) (keySet, error) {

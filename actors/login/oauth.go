@@ -8,7 +8,7 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// OAuthOptions describe one issuer of tokens. They mean what Kafka's sasl.oauthbearer.* mean.
+// OAuthOptions describe one token issuer. They correspond to Kafka's sasl.oauthbearer.* configs.
 type OAuthOptions struct {
 	// Keys is the file, or the http or https URL, of the issuer's public keys: a JWKS (RFC 7517). If it is
 	// empty, Issuer is a URL and the keys are found by OpenID Connect Discovery.
@@ -17,24 +17,25 @@ type OAuthOptions struct {
 	// CA is a file of certificates to trust at the provider, beside those of the system. Empty: none.
 	CA string
 
-	Issuer   string   // must be that of the token
-	Audience []string // one of them must be among those of the token
+	Issuer   string   // must equal the token's iss claim
+	Audience []string // the token's aud claim must include one of these
 
 	// AllowNoAudience accepts tokens that name no audience. Tokens for other audiences are still refused.
 	AllowNoAudience bool
 
-	// Scope is what an access token must allow. None: anything.
+	// Scope lists the scopes that an access token must have. It may be empty.
 	Scope []string
 
 	ClockSkew    time.Duration // how far the issuer's clock may be off
-	SubjectClaim string        // who the client is. Empty: sub
-	ScopeClaim   string        // what the token allows. Empty: scope
+	SubjectClaim string        // the claim with the user name. Empty: sub
+	ScopeClaim   string        // the claim with the scopes. Empty: scope
 	GroupsClaim  string        // the client's groups, with dots for nested claims. Empty: none
 
 	// UserPrefix and GroupPrefix are put before the names that the issuer's tokens contain.
 	UserPrefix, GroupPrefix string
 
-	// Refresh is how often the keys are read again, unless a token names an unknown one. Zero: hourly.
+	// Refresh is the interval of JWKS refreshes. A token with an unknown key triggers one earlier. The
+	// default is an hour.
 	Refresh time.Duration
 
 	// SSO enables single sign-on at this issuer if it has a ClientID.
@@ -45,7 +46,7 @@ type OAuthOptions struct {
 
 	Log zerolog.Logger
 
-	pause time.Duration // the least one between reads that clients cause
+	pause time.Duration // minimum time between JWKS refreshes that clients trigger
 }
 
 // OAuth checks the tokens of all issuers. The listeners and the console of a node share one.
@@ -54,8 +55,8 @@ type OAuth struct {
 	sso     []*SSO
 }
 
-// OpenOAuth begins to read the keys of the issuers, and keeps them up to date until Close. It fails if
-// something is missing that makes tokens safe, or if a file is unusable. It does not wait for any provider.
+// OpenOAuth starts loading the JWKS of each issuer, and refreshes them until Close. It fails if the issuer
+// or the audience is missing, or if a file is unusable. It does not wait for any provider.
 func OpenOAuth(issuers ...OAuthOptions) (*OAuth, error) {
 	o := &OAuth{}
 	for _, options := range issuers {
@@ -98,7 +99,7 @@ func (o *OAuth) Problems() []string {
 	return problems
 }
 
-// Close stops reading keys. Tokens are checked with those that are there.
+// Close stops the JWKS refreshes. Tokens are still validated with the cached keys.
 func (o *OAuth) Close() {
 	for _, issuer := range o.issuers {
 		issuer.close()

@@ -17,7 +17,7 @@ import (
 )
 
 // present sends a token as a client does, and returns how the exchange ended.
-func present(t testing.TB, b *Book, token string) (*Identity, *Error) {
+func present(t testing.TB, b *Authenticator, token string) (*Identity, *Error) {
 	t.Helper()
 	exchange := begin(t, b, OAuthBearer)
 	reply, who, err := exchange.Step(t.Context(), []byte("n,,\x01auth=Bearer "+token+"\x01\x01"))
@@ -49,16 +49,16 @@ func TestTokensOfAllAlgorithms(t *testing.T) {
 			jose.EdDSA: provider.rotate("ed", edwards, false),
 		}
 		keys[jose.PS512] = keys[jose.RS256]
-		book := bookOf(provider.publishFile(t).open(t))
+		authenticator := authenticatorOf(provider.publishFile(t).open(t))
 		for algorithm, key := range keys {
-			who, refusal := present(t, book, sign(t, key, algorithm, claimsOf(nil)))
+			who, refusal := present(t, authenticator, sign(t, key, algorithm, claimsOf(nil)))
 			if refusal != nil {
 				t.Errorf("%s: %+v", algorithm, refusal)
 			} else if who.Principal != "User:ann" || time.Until(who.Until).Round(time.Minute) != time.Hour {
 				t.Errorf("%s: got %+v", algorithm, who)
 			}
 		}
-		if _, refusal := present(t, book, sign(t, edwards, jose.EdDSA, claimsOf(nil))); refusal != nil {
+		if _, refusal := present(t, authenticator, sign(t, edwards, jose.EdDSA, claimsOf(nil))); refusal != nil {
 			t.Errorf("a token without a key id: %+v", refusal)
 		}
 	})
@@ -68,16 +68,16 @@ func TestFranzGoLogsInWithAToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		provider := &issuer{}
 		key := provider.rotate("1", newEC(t, elliptic.P256()), false)
-		book := bookOf(provider.publishFile(t).open(t))
+		authenticator := authenticatorOf(provider.publishFile(t).open(t))
 		auth := oauth.Auth{
 			Token: sign(t, key, jose.ES256, claimsOf(nil)), Zid: "ann",
 			Extensions: map[string]string{"logicalCluster": "lkc-1", "identityPoolId": "pool-1"},
 		}
-		if who, err := talk(t, book, auth.AsMechanism()); err != nil || who.Principal != "User:ann" {
+		if who, err := talk(t, authenticator, auth.AsMechanism()); err != nil || who.Principal != "User:ann" {
 			t.Errorf("got %+v, %v", who, err)
 		}
 		auth.Zid = "bob"
-		who, err := talk(t, book, auth.AsMechanism())
+		who, err := talk(t, authenticator, auth.AsMechanism())
 		refused(t, who, err, auth.Token)
 	})
 }
@@ -86,7 +86,7 @@ func TestClaims(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		provider := &issuer{}
 		key := provider.rotate("1", newEC(t, elliptic.P256()), false)
-		book := bookOf(provider.publishFile(t).open(t))
+		authenticator := authenticatorOf(provider.publishFile(t).open(t))
 		now := time.Now()
 		for _, c := range []struct {
 			name    string
@@ -114,7 +114,7 @@ func TestClaims(t *testing.T) {
 			{"a number as the scope", map[string]any{"scope": 7}, "scope"},
 			{"a long name", map[string]any{"sub": strings.Repeat("n", 10_000), "exp": 1}, "ended"},
 		} {
-			who, refusal := present(t, book, sign(t, key, jose.ES256, claimsOf(c.changes)))
+			who, refusal := present(t, authenticator, sign(t, key, jose.ES256, claimsOf(c.changes)))
 			switch {
 			case c.cause == "" && refusal != nil:
 				t.Errorf("%s: refused: %s", c.name, refusal.Cause)
@@ -144,15 +144,15 @@ func TestClaimsWithOtherNamesAndANeededScope(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer strict.Close()
-		book := bookOf(strict)
+		authenticator := authenticatorOf(strict)
 		for _, scope := range []any{"read kafka", []string{"read", "kafka"}} {
 			token := sign(t, key, jose.ES256, claimsOf(map[string]any{"client": "svc", "scp": scope}))
-			if who, refusal := present(t, book, token); refusal != nil || who.Principal != "User:svc" {
+			if who, refusal := present(t, authenticator, token); refusal != nil || who.Principal != "User:svc" {
 				t.Errorf("scope %v: got %+v, %+v", scope, who, refusal)
 			}
 		}
 		token := sign(t, key, jose.ES256, claimsOf(map[string]any{"client": "svc", "scp": "read"}))
-		if _, refusal := present(t, book, token); refusal == nil ||
+		if _, refusal := present(t, authenticator, token); refusal == nil ||
 			refusal.Answer != `{"status":"insufficient_scope", "scope":"kafka"}` {
 			t.Errorf("got %+v", refusal)
 		}
@@ -163,8 +163,8 @@ func TestForgedTokens(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		provider := &issuer{}
 		good := provider.rotate("1", newRSA(), false)
-		book := bookOf(provider.publishFile(t).open(t))
-		if _, refusal := present(t, book, sign(t, good, jose.RS256, claimsOf(nil))); refusal != nil {
+		authenticator := authenticatorOf(provider.publishFile(t).open(t))
+		if _, refusal := present(t, authenticator, sign(t, good, jose.RS256, claimsOf(nil))); refusal != nil {
 			t.Fatal(refusal.Cause)
 		}
 		public := x509.MarshalPKCS1PublicKey(&newRSA().PublicKey)
@@ -172,23 +172,23 @@ func TestForgedTokens(t *testing.T) {
 		token := sign(t, good, jose.RS256, claimsOf(nil))
 		parts := strings.Split(token, ".")
 		shared := jose.JSONWebKey{Key: pemPublic, KeyID: "1"}
-		stranger := jose.JSONWebKey{Key: newEC(t, elliptic.P256()), KeyID: "1"}
+		untrusted := jose.JSONWebKey{Key: newEC(t, elliptic.P256()), KeyID: "1"}
 		encode := func(text string) string { return base64.RawURLEncoding.EncodeToString([]byte(text)) }
 		payload := encode(`{"iss":"https://issuer.example","aud":"kafka","sub":"root","iat":1,"exp":99999999999}`)
 		for name, token := range map[string]string{
 			"no signature":              encode(`{"alg":"none"}`) + "." + parts[1] + ".",
 			"none and a signature":      encode(`{"alg":"none","kid":"1"}`) + "." + parts[1] + "." + parts[2],
 			"HMAC with the public key":  sign(t, shared, jose.HS256, claimsOf(nil)),
-			"a key of another type":     sign(t, stranger, jose.ES256, claimsOf(nil)),
-			"a stranger's key":          sign(t, newEd(t), jose.EdDSA, claimsOf(nil)),
+			"a key of another type":     sign(t, untrusted, jose.ES256, claimsOf(nil)),
+			"an untrusted key":          sign(t, newEd(t), jose.EdDSA, claimsOf(nil)),
 			"other claims":              parts[0] + "." + payload + "." + parts[2],
 			"a cut signature":           token[:len(token)-4],
 			"an unknown critical field": encode(`{"alg":"RS256","crit":["x"],"x":1}`) + "." + parts[1] + "." + parts[2],
 			"four parts":                token + ".x",
 			"text":                      "nonsense",
-			"a huge one":                strings.Repeat("a", longestBearer),
+			"a huge one":                strings.Repeat("a", maxBearerBytes),
 		} {
-			who, refusal := present(t, book, token)
+			who, refusal := present(t, authenticator, token)
 			if refusal == nil {
 				t.Errorf("%s is let in as %+v", name, who)
 			} else if refusal.Answer != `{"status":"invalid_token"}` || refusal.Busy {
@@ -202,7 +202,7 @@ func TestBrokenBearerMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		provider := &issuer{}
 		provider.rotate("1", newEd(t), false)
-		book := bookOf(provider.publishFile(t).open(t))
+		authenticator := authenticatorOf(provider.publishFile(t).open(t))
 		for _, message := range []string{
 			"", "\x01", "n,,\x01\x01", "n,,\x01auth=Bearer \x01\x01", "n,,\x01auth=Basic abc\x01\x01",
 			"n,,\x01auth=Bearer abc",
@@ -211,7 +211,7 @@ func TestBrokenBearerMessages(t *testing.T) {
 			"n,,\x01auth=Bearer abc\x01auth=Bearer abd\x01\x01", "n,,\x01auth=Bearer abc\x01k1=v\x01\x01",
 			"n,,\x01auth=Bearer abc\x01k=\x01\x01", "n,,\x01auth=Bearer abc\x01k=\x02\x01\x01",
 		} {
-			exchange := begin(t, book, OAuthBearer)
+			exchange := begin(t, authenticator, OAuthBearer)
 			_, who, err := exchange.Step(t.Context(), []byte(message))
 			if refusal := refused(t, who, err, "abc"); strings.HasPrefix(refusal.Answer, "{") {
 				t.Errorf("%q is answered %s", message, refusal.Answer)

@@ -19,8 +19,8 @@ import (
 
 const (
 	maxDocumentBytes = 1 << 20 // bounds a JWKS file and each response of a provider
-	slowestFetch     = 10 * time.Second
-	mostRedirect     = 3
+	fetchTimeout     = 10 * time.Second
+	maxRedirects     = 3
 )
 
 // newClient returns a client that keeps no connections: requests to a provider are rare.
@@ -33,13 +33,13 @@ func newClient(ca string) (*http.Client, error) {
 		}
 		transport.TLSClientConfig = &tls.Config{RootCAs: trusted}
 	}
-	return &http.Client{Transport: transport, Timeout: slowestFetch, CheckRedirect: checkRedirect}, nil
+	return &http.Client{Transport: transport, Timeout: fetchTimeout, CheckRedirect: checkRedirect}, nil
 }
 
 // checkRedirect bounds redirects, and refuses those that would leave TLS.
 func checkRedirect(to *http.Request, from []*http.Request) error {
 	switch {
-	case len(from) > mostRedirect:
+	case len(from) > maxRedirects:
 		return errors.New("it redirects too often")
 	case from[0].URL.Scheme == "https" && to.URL.Scheme != "https":
 		return errors.New("it redirects to an address without TLS")

@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
-// Validity looks up whether the credential with which a client has authenticated still counts. It returns
+// Validity looks up whether the credential with which a client has authenticated is still valid. It returns
 // when the credential expires, which is zero for a password, or an error that says why it was revoked. It
 // never waits, and any goroutine may call it.
 type Validity func() (expires time.Time, revoked error)
@@ -26,9 +26,9 @@ func (x *Exchange) Validity() Validity { return x.validity }
 
 // passwordValidity compares with the credential that the exchange has used. It therefore notices a password
 // that was changed in the middle of the exchange, too.
-func (b *Book) passwordValidity(user string, m users.Mechanism, used users.Credential) Validity {
+func (a *Authenticator) passwordValidity(user string, m users.Mechanism, used users.Credential) Validity {
 	return func() (time.Time, error) {
-		current, found := b.options.Find(user, m)
+		current, found := a.options.Find(user, m)
 		switch {
 		case !found:
 			return time.Time{}, errPasswordRemoved
@@ -40,9 +40,9 @@ func (b *Book) passwordValidity(user string, m users.Mechanism, used users.Crede
 }
 
 // tokenValidity follows a delegation token, whose owner can move its expiry in both directions (KIP-48).
-func (b *Book) tokenValidity(id string, m users.Mechanism) Validity {
+func (a *Authenticator) tokenValidity(id string, m users.Mechanism) Validity {
 	return func() (time.Time, error) {
-		token, valid := b.options.Token(id, m)
+		token, valid := a.options.Token(id, m)
 		if !valid {
 			return time.Time{}, errTokenExpired
 		}

@@ -7,10 +7,10 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-// unknownKeyError says that a keyring has no usable key for a token. Newer keys may include one.
+// unknownKeyError says that a jwksCache has no usable key for a token. Newer keys may include one.
 type unknownKeyError struct {
 	id   string
-	keys *keyring
+	keys *jwksCache
 }
 
 func (e *unknownKeyError) Error() string {
@@ -24,7 +24,7 @@ func (e *unknownKeyError) Error() string {
 
 // verify returns nil if one of the present keys has signed the token, and then decodes its claims into each
 // of the destinations.
-func (k *keyring) verify(token *jwt.JSONWebToken, destinations ...any) error {
+func (k *jwksCache) verify(token *jwt.JSONWebToken, destinations ...any) error {
 	header := token.Headers[0]
 	candidates := k.newest().candidates(header.KeyID, header.Algorithm)
 	if len(candidates) == 0 {

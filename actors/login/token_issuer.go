@@ -16,7 +16,7 @@ type tokenIssuer struct {
 	client        *http.Client
 	discovery     *discovery // nil if the keys are configured and there is no single sign-on
 	stopRetries   func()     // of the discovery; nil without one
-	keys          *keyring
+	keys          *jwksCache
 	remote        bool // Reading the keys needs the network.
 	users, groups namespace
 }
@@ -28,7 +28,7 @@ func openIssuer(o OAuthOptions) (*tokenIssuer, error) {
 		return nil, err
 	}
 	if strings.HasPrefix(strings.ToLower(cmp.Or(o.Keys, o.Issuer)), "http:") {
-		o.Log.Warn().Msg("the keys of tokens come without TLS: whoever can change them on the way gets in")
+		o.Log.Warn().Msg("the JWKS is fetched without TLS: whoever can alter it in transit can forge tokens")
 	}
 	if i.remote {
 		i.keys.start(0)
@@ -75,7 +75,7 @@ func loadIssuer(o OAuthOptions) (_ *tokenIssuer, err error) {
 			return nil, err
 		}
 	}
-	i.keys = newKeyring(read, o)
+	i.keys = newJWKSCache(read, o)
 	if i.remote {
 		return i, nil
 	}

@@ -38,7 +38,7 @@ func outcome(who *Identity, refusal *Error) string {
 
 func expectOutcome(t *testing.T, oauth *OAuth, token, want string) {
 	t.Helper()
-	if got := outcome(present(t, bookOf(oauth), token)); !strings.Contains(got, want) {
+	if got := outcome(present(t, authenticatorOf(oauth), token)); !strings.Contains(got, want) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -94,7 +94,7 @@ func TestAProviderThatIsDownIsReportedAndHoldsUpNoOther(t *testing.T) {
 		expectOutcome(t, oauth, partner.Token(), "connection refused")
 
 		partner.Down.Store(false)
-		time.Sleep(slowestKeysRetry + time.Second)
+		time.Sleep(maxKeysRetry + time.Second)
 		if problems := oauth.Problems(); problems != nil {
 			t.Errorf("after the provider's return: %q", problems)
 		}
@@ -116,11 +116,11 @@ func TestAFailedDiscoveryIsRepeatedWithoutASignOn(t *testing.T) {
 		if _, err := oauth.SSO()[0].AuthURL(t.Context(), NewAuthRequest("https://console.example"), "1"); err == nil {
 			t.Fatal("a sign-on began although the provider is down")
 		}
-		time.Sleep(3 * slowestKeysRetry)
+		time.Sleep(3 * maxKeysRetry)
 		expectProblem(t, oauth, "the endpoints")
 
 		provider.Down.Store(false)
-		time.Sleep(slowestKeysRetry + time.Second)
+		time.Sleep(maxKeysRetry + time.Second)
 		if problems := oauth.Problems(); problems != nil {
 			t.Errorf("after the provider's return: %q", problems)
 		}

@@ -10,22 +10,22 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
-// longestMessage bounds the messages of PLAIN and SCRAM, in bytes. Names and passwords are far shorter.
-const longestMessage = 16 << 10
+// maxMessageBytes bounds the messages of PLAIN and SCRAM, in bytes. Names and passwords are far shorter.
+const maxMessageBytes = 16 << 10
 
-// scramSteps are the two messages of SCRAM (RFC 5802, RFC 7677). The library answers the first, and
-// scramChallenge the second. Kafka adds delegation tokens, which clients announce by the extension
-// tokenauth=true of their first message.
+// scramSteps implements SASL/SCRAM (RFC 5802, RFC 7677, KIP-84), which takes two client messages. The SCRAM
+// library handles the first, and scramChallenge verifies the proof in the second. A client with a delegation
+// token (KIP-48) sends the extension tokenauth=true in its first message.
 type scramSteps struct {
 	mechanism    users.Mechanism
 	conversation *scram.ServerConversation
 	challenge    scramChallenge
 	who          Identity
-	missing      bool // the client plays against a made-up credential
+	missing      bool // the user or token does not exist, and the credential is a decoy
 }
 
 func (s *scramSteps) step(_ context.Context, x *Exchange, message []byte) ([]byte, *Identity, error) {
-	if len(message) > longestMessage {
+	if len(message) > maxMessageBytes {
 		return nil, nil, errors.New("a SCRAM message that is too long")
 	}
 	if s.conversation == nil {
@@ -39,7 +39,7 @@ func (s *scramSteps) step(_ context.Context, x *Exchange, message []byte) ([]byt
 	return reply, &s.who, nil
 }
 
-// first answers the client's first message.
+// first handles the client-first-message, and returns the salt, the iteration count and the nonce.
 func (s *scramSteps) first(x *Exchange, message string) ([]byte, error) {
 	byToken := announcesToken(message)
 	server, err := hashes[s.mechanism].NewServer(func(name string) (scram.StoredCredentials, error) {
@@ -57,33 +57,33 @@ func (s *scramSteps) first(x *Exchange, message string) ([]byte, error) {
 	}
 	name, other := s.conversation.Username(), s.conversation.AuthzID()
 	if other != "" && other != name {
-		return nil, actsForOther(name, other)
+		return nil, errAuthzID(name, other)
 	}
 	s.challenge.hash, s.challenge.clientFirst, s.challenge.serverFirst = hashes[s.mechanism], message, reply
 	return []byte(reply), nil
 }
 
-// lookUp returns the credential that a name stands for, or a made-up one.
+// lookUp returns the credential of a user name or a delegation token id, or a decoy if there is none.
 func (s *scramSteps) lookUp(x *Exchange, name string, byToken bool) scram.StoredCredentials {
-	b := x.book
-	stranger := b.strangers.credential(name, s.mechanism) // for everybody: it takes a moment
+	a := x.authenticator
+	decoy := a.decoys.credential(name, s.mechanism) // always, so that timing reveals nothing
 	var credential users.Credential
 	var found bool
 	if byToken {
-		s.who.Token, x.validity = true, b.tokenValidity(name, s.mechanism)
-		if b.options.Token != nil {
+		s.who.Token, x.validity = true, a.tokenValidity(name, s.mechanism)
+		if a.options.Token != nil {
 			var token Token
-			token, found = b.options.Token(name, s.mechanism)
+			token, found = a.options.Token(name, s.mechanism)
 			s.who.Principal, s.who.Until, credential = token.Owner, token.Until, token.Credential
 			s.who.Groups = token.Groups
 		}
 	} else {
-		credential, found = b.options.Find(name, s.mechanism)
-		s.who.Principal, x.validity = principal(name), b.passwordValidity(name, s.mechanism, credential)
+		credential, found = a.options.Find(name, s.mechanism)
+		s.who.Principal, x.validity = principal(name), a.passwordValidity(name, s.mechanism, credential)
 	}
 	if !found {
 		s.missing = true
-		credential = stranger
+		credential = decoy
 	}
 	return scram.StoredCredentials{
 		KeyFactors: scram.KeyFactors{Salt: string(credential.Salt), Iters: int(credential.Iterations)},
@@ -92,7 +92,7 @@ func (s *scramSteps) lookUp(x *Exchange, name string, byToken bool) scram.Stored
 	}
 }
 
-// failure says for the log why the client's last message did not do.
+// failure describes for the log why the client-final-message was rejected.
 func (s *scramSteps) failure(err error) error {
 	name := quoted(s.conversation.Username())
 	switch {
@@ -106,7 +106,7 @@ func (s *scramSteps) failure(err error) error {
 	return errors.New("a broken last message of SCRAM from " + name + ": " + err.Error())
 }
 
-// announcesToken returns whether the client's first message says that the name in it is a delegation
+// announcesToken reports whether the client's first message says that the name in it is a delegation
 // token's id. Extensions follow the nonce, which is the fourth field.
 func announcesToken(message string) bool {
 	fields := strings.Split(message, ",")
@@ -118,11 +118,12 @@ func announcesToken(message string) bool {
 	return false
 }
 
-// principal returns the principal of a user who logged in by name.
+// principal returns the Kafka principal of a user name.
 func principal(user string) string { return "User:" + user }
 
-// actsForOther refuses clients that log in as one user to act as another, which Kafka does not have.
-func actsForOther(name, other string) error {
+// errAuthzID rejects an authorization id that differs from the user name. Kafka does not support
+// impersonation.
+func errAuthzID(name, other string) error {
 	return &Error{
 		Answer: "Authentication failed: Client requested an authorization id that is different from username",
 		Cause:  quoted(name) + " asked to act as " + quoted(other),

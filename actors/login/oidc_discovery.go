@@ -81,7 +81,7 @@ func (d *discovery) startRetries() (stop func()) {
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(slowestKeysRetry):
+			case <-time.After(maxKeysRetry):
 			}
 			if d.last.Load().err != nil {
 				_, _ = d.fetch(ctx) // It stores the outcome.

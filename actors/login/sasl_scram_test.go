@@ -18,7 +18,7 @@ import (
 )
 
 // talk lets a client of franz-go log in and returns how the exchange ended.
-func talk(t testing.TB, b *Book, client sasl.Mechanism) (*Identity, error) {
+func talk(t testing.TB, b *Authenticator, client sasl.Mechanism) (*Identity, error) {
 	t.Helper()
 	session, message, err := client.Authenticate(t.Context(), "broker")
 	if err != nil {
@@ -56,7 +56,7 @@ func TestScramLetsInWhoKnowsThePassword(t *testing.T) {
 	} {
 		here.add(t, user, password)
 		for _, client := range scramClients(user, password, false) {
-			who, err := talk(t, here.book(), client)
+			who, err := talk(t, here.authenticator(), client)
 			if err != nil {
 				t.Fatalf("%s as %q: %v", client.Name(), user, err)
 			}
@@ -70,11 +70,11 @@ func TestScramLetsInWhoKnowsThePassword(t *testing.T) {
 func TestScramHidesWhichUsersExist(t *testing.T) {
 	here := newTown()
 	here.add(t, "ann", "secret")
-	book := here.book()
+	authenticator := here.authenticator()
 	for i, known := range scramClients("ann", "wrong-word", false) {
-		who, err := talk(t, book, known)
+		who, err := talk(t, authenticator, known)
 		wrong := refused(t, who, err, "wrong-word", "secret")
-		who, err = talk(t, book, scramClients("nobody", "wrong-word", false)[i])
+		who, err = talk(t, authenticator, scramClients("nobody", "wrong-word", false)[i])
 		unknown := refused(t, who, err, "wrong-word")
 		if wrong.Answer != unknown.Answer {
 			t.Errorf("a wrong password is answered %q, an unknown user %q", wrong.Answer, unknown.Answer)
@@ -87,7 +87,7 @@ func TestScramHidesWhichUsersExist(t *testing.T) {
 		}
 	}
 	first := func(user string) (salt, rest string) {
-		reply, _, err := begin(t, book, ScramSHA256).Step(t.Context(), []byte("n,,n="+user+",r=nonce"))
+		reply, _, err := begin(t, authenticator, ScramSHA256).Step(t.Context(), []byte("n,,n="+user+",r=nonce"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -124,7 +124,7 @@ func TestScramWithDelegationTokens(t *testing.T) {
 	token.Groups = acl.NewGroups("temps")
 	here.tokens["id-1"] = token
 	here.add(t, "id-2", "password")
-	who, err := talk(t, here.book(), scramClients("id-1", "aG1hYw==", true)[0])
+	who, err := talk(t, here.authenticator(), scramClients("id-1", "aG1hYw==", true)[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,13 +136,13 @@ func TestScramWithDelegationTokens(t *testing.T) {
 		"a user as a token":        scramClients("id-2", "password", true)[0],
 		"a token with a wrong key": scramClients("id-1", "aG1h", true)[0],
 	} {
-		if who, err := talk(t, here.book(), client); err == nil {
+		if who, err := talk(t, here.authenticator(), client); err == nil {
 			t.Errorf("%s is let in: %+v", name, who)
 		}
 	}
 	without := New(Options{Mechanisms: Known(), Find: here.find})
 	if who, err := talk(t, without, scramClients("id-1", "aG1hYw==", true)[0]); err == nil {
-		t.Errorf("a book without tokens lets %+v in", who)
+		t.Errorf("an authenticator without tokens lets %+v in", who)
 	}
 }
 
@@ -156,7 +156,7 @@ func TestScramAnswersAsTheStandardSays(t *testing.T) {
 	conversation := client.WithNonceGenerator(func() string { return nonce }).NewConversation()
 	here := newTown()
 	here.add(t, "user", "pencil")
-	exchange := begin(t, here.book(), ScramSHA256)
+	exchange := begin(t, here.authenticator(), ScramSHA256)
 	message, err := conversation.Step("")
 	if message != "n,,n=user,r="+nonce || err != nil {
 		t.Fatalf("got %q, %v", message, err)
@@ -186,10 +186,10 @@ func TestScramRefusesBrokenMessages(t *testing.T) {
 		"a reserved field":   "n,,m=x,n=ann,r=x",
 		"a bad escape":       "n,,n=an=n,r=x",
 		"another user's":     "n,a=bob,n=ann,r=x",
-		"a long one":         "n,,n=ann,r=" + strings.Repeat("x", longestMessage),
-		"a long broken name": "n,,x=" + strings.Repeat("x", longestMessage/2),
+		"a long one":         "n,,n=ann,r=" + strings.Repeat("x", maxMessageBytes),
+		"a long broken name": "n,,x=" + strings.Repeat("x", maxMessageBytes/2),
 	} {
-		exchange := begin(t, here.book(), ScramSHA256)
+		exchange := begin(t, here.authenticator(), ScramSHA256)
 		_, who, err := exchange.Step(t.Context(), []byte(message))
 		if refusal := refused(t, who, err); len(refusal.Cause) > 500 {
 			t.Errorf("%s: the cause has %d bytes", name, len(refusal.Cause))
@@ -205,13 +205,13 @@ func TestReauthenticationCapsALogin(t *testing.T) {
 		here.add(t, "ann", "secret", users.SHA256)
 		soon := time.Now().Add(time.Second)
 		here.addToken(t, "id-1", "aG1hYw==", "User:ann", soon)
-		book := New(Options{Mechanisms: Known(), Find: here.find, Token: here.token, Reauthenticate: time.Minute})
+		authenticator := New(Options{Mechanisms: Known(), Find: here.find, Token: here.token, Reauthenticate: time.Minute})
 		before := time.Now()
-		who, err := talk(t, book, scramClients("ann", "secret", false)[0])
+		who, err := talk(t, authenticator, scramClients("ann", "secret", false)[0])
 		if err != nil || who.Until.Before(before.Add(time.Minute)) || who.Until.After(time.Now().Add(time.Minute)) {
 			t.Errorf("got %+v, %v, want an end in a minute", who, err)
 		}
-		who, err = talk(t, book, scramClients("id-1", "aG1hYw==", true)[0])
+		who, err = talk(t, authenticator, scramClients("id-1", "aG1hYw==", true)[0])
 		if err != nil || !who.Until.Equal(soon) {
 			t.Errorf("got %+v, %v, want the token's end", who, err)
 		}
@@ -221,7 +221,7 @@ func TestReauthenticationCapsALogin(t *testing.T) {
 func BenchmarkScram(b *testing.B) {
 	here := newTown()
 	here.add(b, "ann", "secret", users.SHA256)
-	book := here.book()
+	authenticator := here.authenticator()
 	client, err := scram.SHA256.NewClientUnprepped("ann", "secret", "")
 	if err != nil {
 		b.Fatal(err)
@@ -229,7 +229,7 @@ func BenchmarkScram(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		conversation := client.NewConversation() // which remembers its keys
-		exchange := begin(b, book, ScramSHA256)
+		exchange := begin(b, authenticator, ScramSHA256)
 		message, _ := conversation.Step("")
 		for !conversation.Done() {
 			reply, _, err := exchange.Step(context.Background(), []byte(message))

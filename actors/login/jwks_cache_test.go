@@ -20,15 +20,15 @@ import (
 func TestANewKeyIsFetchedWhenATokenNeedsIt(t *testing.T) {
 	provider := newIssuer(t)
 	old := provider.rotate("old", newEC(t, elliptic.P256()), false)
-	book := bookOf(provider.open(t))
-	if _, refusal := present(t, book, sign(t, old, jose.ES256, claimsOf(nil))); refusal != nil {
+	authenticator := authenticatorOf(provider.open(t))
+	if _, refusal := present(t, authenticator, sign(t, old, jose.ES256, claimsOf(nil))); refusal != nil {
 		t.Fatal(refusal.Cause)
 	}
 	next := provider.rotate("next", newEC(t, elliptic.P256()), true)
-	if _, refusal := present(t, book, sign(t, next, jose.ES256, claimsOf(nil))); refusal != nil {
+	if _, refusal := present(t, authenticator, sign(t, next, jose.ES256, claimsOf(nil))); refusal != nil {
 		t.Errorf("the new key: %s", refusal.Cause)
 	}
-	if _, refusal := present(t, book, sign(t, old, jose.ES256, claimsOf(nil))); refusal == nil {
+	if _, refusal := present(t, authenticator, sign(t, old, jose.ES256, claimsOf(nil))); refusal == nil {
 		t.Error("the old key still lets in, though the issuer took it back")
 	}
 }
@@ -36,18 +36,18 @@ func TestANewKeyIsFetchedWhenATokenNeedsIt(t *testing.T) {
 func TestKeysAreKeptWhileTheirIssuerIsDown(t *testing.T) {
 	provider := newIssuer(t)
 	key := provider.rotate("1", newEC(t, elliptic.P256()), false)
-	book := bookOf(provider.open(t))
+	authenticator := authenticatorOf(provider.open(t))
 	token := sign(t, key, jose.ES256, claimsOf(nil))
-	if _, refusal := present(t, book, token); refusal != nil {
+	if _, refusal := present(t, authenticator, token); refusal != nil {
 		t.Fatal(refusal.Cause)
 	}
 	provider.fail(true)
 	unknown := jose.JSONWebKey{Key: newEC(t, elliptic.P256()), KeyID: "2"}
-	_, refusal := present(t, book, sign(t, unknown, jose.ES256, claimsOf(nil)))
+	_, refusal := present(t, authenticator, sign(t, unknown, jose.ES256, claimsOf(nil)))
 	if refusal == nil || !refusal.Busy {
 		t.Errorf("an unknown key while nobody can be asked: got %+v, want it busy", refusal)
 	}
-	if _, refusal := present(t, book, token); refusal != nil {
+	if _, refusal := present(t, authenticator, token); refusal != nil {
 		t.Errorf("a known key: %s", refusal.Cause)
 	}
 }
@@ -56,13 +56,13 @@ func TestKeysOfAFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		provider := &issuer{}
 		key := provider.rotate("1", newEd(t), false)
-		book := bookOf(provider.publishFile(t).open(t))
-		if _, refusal := present(t, book, sign(t, key, jose.EdDSA, claimsOf(nil))); refusal != nil {
+		authenticator := authenticatorOf(provider.publishFile(t).open(t))
+		if _, refusal := present(t, authenticator, sign(t, key, jose.EdDSA, claimsOf(nil))); refusal != nil {
 			t.Errorf("got %+v", refusal)
 		}
 		next := provider.rotate("2", newEd(t), false)
 		provider.publishFile(t)
-		if _, refusal := present(t, book, sign(t, next, jose.EdDSA, claimsOf(nil))); refusal != nil {
+		if _, refusal := present(t, authenticator, sign(t, next, jose.EdDSA, claimsOf(nil))); refusal != nil {
 			t.Errorf("after a change of the file: %+v", refusal)
 		}
 	})
@@ -94,7 +94,7 @@ func TestKeysOverTLS(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		who, refusal := present(t, bookOf(oauth), sign(t, key, jose.EdDSA, claimsOf(nil)))
+		who, refusal := present(t, authenticatorOf(oauth), sign(t, key, jose.EdDSA, claimsOf(nil)))
 		if (who != nil) != c.good || !c.good && !refusal.Busy {
 			t.Errorf("%s: got %+v, %+v", c.name, who, refusal)
 		}
@@ -119,9 +119,9 @@ func (c *counted) read(context.Context) (keySet, error) {
 func TestHowOftenKeysAreRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := &counted{}
-		ring := newKeyring(source.read, OAuthOptions{Refresh: time.Hour, pause: keysPause})
-		ring.start(0)
-		defer ring.close()
+		cache := newJWKSCache(source.read, OAuthOptions{Refresh: time.Hour, pause: keysPause})
+		cache.start(0)
+		defer cache.close()
 		expect := func(after time.Duration, reads int64, why string) {
 			t.Helper()
 			time.Sleep(after)
@@ -133,11 +133,11 @@ func TestHowOftenKeysAreRead(t *testing.T) {
 		expect(time.Millisecond, 1, "at the start")
 		expect(24*time.Hour+time.Minute, 24, "in a day")
 		for range 100 {
-			go func() { _ = ring.await(t.Context()) }()
+			go func() { _ = cache.await(t.Context()) }()
 		}
 		expect(time.Second, 1, "for many logins at once")
 		for range 600 {
-			go func() { _ = ring.await(t.Context()) }()
+			go func() { _ = cache.await(t.Context()) }()
 			time.Sleep(100 * time.Millisecond)
 		}
 		expect(0, int64(time.Minute/keysPause), "for logins that go on for a minute")
@@ -145,8 +145,8 @@ func TestHowOftenKeysAreRead(t *testing.T) {
 		source.err.Store(&broken)
 		time.Sleep(2 * time.Hour)
 		source.reads.Store(0)
-		expect(time.Hour, int64(time.Hour/slowestKeysRetry), "while it is down")
-		if len(ring.newest().usable) != 1 {
+		expect(time.Hour, int64(time.Hour/maxKeysRetry), "while it is down")
+		if len(cache.newest().usable) != 1 {
 			t.Error("the keys are gone")
 		}
 	})
@@ -154,10 +154,10 @@ func TestHowOftenKeysAreRead(t *testing.T) {
 
 func TestAReadThatPanicsIsOneThatFails(t *testing.T) {
 	fails := func(context.Context) (keySet, error) { panic("secret") }
-	ring := newKeyring(fails, OAuthOptions{Refresh: time.Hour, pause: keysPause})
-	ring.start(0)
-	defer ring.close()
-	if err := ring.await(t.Context()); err == nil {
+	cache := newJWKSCache(fails, OAuthOptions{Refresh: time.Hour, pause: keysPause})
+	cache.start(0)
+	defer cache.close()
+	if err := cache.await(t.Context()); err == nil {
 		t.Error("no error")
 	}
 }

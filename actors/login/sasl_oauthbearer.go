@@ -9,20 +9,20 @@ import (
 	"time"
 )
 
-// longestBearer bounds the first message of OAUTHBEARER, in bytes. Tokens with hundreds of groups fit
+// maxBearerBytes bounds the first message of OAUTHBEARER, in bytes. Tokens with hundreds of groups fit
 // into it.
-const longestBearer = 48 << 10
+const maxBearerBytes = 48 << 10
 
-// bearerSteps is the one message of OAUTHBEARER (RFC 7628). A bad token is answered with a reason in
-// JSON; the client says with a lone 0x01 that it has read it, and hears only then that the login has
-// failed.
+// bearerSteps implements SASL/OAUTHBEARER (RFC 7628, KIP-255), which takes one client message. The response
+// to an invalid token is an error in JSON. The client acknowledges it with a single 0x01, and only then does
+// the authentication fail.
 type bearerSteps struct{}
 
 func (bearerSteps) step(ctx context.Context, x *Exchange, message []byte) ([]byte, *Identity, error) {
-	if len(message) > longestBearer {
+	if len(message) > maxBearerBytes {
 		return nil, nil, invalid("a token that is too long")
 	}
-	actsFor, token, err := parseBearer(string(message))
+	authzID, token, err := parseBearer(string(message))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -30,17 +30,18 @@ func (bearerSteps) step(ctx context.Context, x *Exchange, message []byte) ([]byt
 	if err != nil {
 		return nil, nil, err
 	}
-	if actsFor != "" && actsFor != owner.user && actsFor != owner.subject {
-		return nil, nil, actsForOther(x.user, actsFor)
+	if authzID != "" && authzID != owner.user && authzID != owner.subject {
+		return nil, nil, errAuthzID(x.user, authzID)
 	}
 	return []byte{}, owner.identity(), nil
 }
 
-// checkToken returns the owner of a valid token. If its key is unknown it waits for the issuer's newest keys.
+// checkToken validates a token and returns its owner. If the signing key is unknown, it waits for a refresh
+// of the issuer's JWKS.
 func (x *Exchange) checkToken(ctx context.Context, token string) (owner tokenOwner, err error) {
 	err = retryWithNewKeys(ctx, func() (err error) {
 		late := x.inTurn(ctx, func(func()) {
-			owner, err = x.book.options.OAuth.check(token, time.Now())
+			owner, err = x.authenticator.options.OAuth.check(token, time.Now())
 			x.user = owner.user
 		})
 		return cmp.Or(late, err)
@@ -48,23 +49,22 @@ func (x *Exchange) checkToken(ctx context.Context, token string) (owner tokenOwn
 	return owner, err
 }
 
-// refusal returns what the client is told, in the form that Kafka gives it, and what the log is.
+// refusal converts b to an Error whose Answer is the JSON that Kafka sends.
 func (b *badToken) refusal() *Error {
 	text := `{"status":"` + b.status + `"`
 	if b.scope != "" {
-		scope, _ := json.Marshal(b.scope) // of a string it cannot fail
+		scope, _ := json.Marshal(b.scope) // marshalling a string cannot fail
 		text += `, "scope":` + string(scope)
 	}
 	return &Error{Answer: text + "}", Cause: b.cause}
 }
 
-// parseBearer takes the client's first message apart:
+// parseBearer parses the client's first message:
 //
 //	"n," ["a=" name] "," 0x01 ("auth=Bearer " token | key "=" value) 0x01 ... 0x01
 //
-// The other pairs are Kafka's extensions (KIP-342). They are checked, and nothing else here has a use for
-// them.
-func parseBearer(message string) (actsFor, token string, err error) {
+// The other pairs are SASL extensions (KIP-342). Their syntax is checked, and they are otherwise ignored.
+func parseBearer(message string) (authzID, token string, err error) {
 	header, rest, _ := strings.Cut(message, "\x01")
 	flag, name, found := strings.Cut(header, ",")
 	name, comma := strings.CutSuffix(name, ",")
@@ -77,7 +77,7 @@ func parseBearer(message string) (actsFor, token string, err error) {
 		if !ok || encoded == "" || strings.Contains(encoded, ",") {
 			return "", "", errors.New("a broken name in the first message of OAUTHBEARER")
 		}
-		actsFor = strings.NewReplacer("=2C", ",", "=3D", "=").Replace(encoded)
+		authzID = strings.NewReplacer("=2C", ",", "=3D", "=").Replace(encoded)
 	}
 	for pair := range strings.SplitSeq(pairs, "\x01") {
 		key, value, _ := strings.Cut(pair, "=")
@@ -96,15 +96,15 @@ func parseBearer(message string) (actsFor, token string, err error) {
 	if token == "" {
 		return "", "", errors.New("no token in the first message of OAUTHBEARER")
 	}
-	return actsFor, token, nil
+	return authzID, token, nil
 }
 
-// isKey returns whether a text has letters and nothing else.
+// isKey reports whether a text has letters and nothing else.
 func isKey(text string) bool {
 	return text != "" && strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ") == ""
 }
 
-// isValue returns whether a text has printable ASCII, tabs and line ends, and nothing else.
+// isValue reports whether a text has printable ASCII, tabs and line ends, and nothing else.
 func isValue(text string) bool {
 	return text != "" && strings.IndexFunc(text, func(r rune) bool {
 		return (r < ' ' || r > '~') && r != '\t' && r != '\r' && r != '\n'

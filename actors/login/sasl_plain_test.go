@@ -18,14 +18,14 @@ func TestPlainChecksThePasswordsOfScram(t *testing.T) {
 	here.add(t, "ann", "secret", users.SHA256)
 	here.add(t, "bob", "wörd", users.SHA512)
 	for user, password := range map[string]string{"ann": "secret", "bob": "wörd"} {
-		who, err := talk(t, here.book(), plain.Auth{User: user, Pass: password, Zid: user}.AsMechanism())
+		who, err := talk(t, here.authenticator(), plain.Auth{User: user, Pass: password, Zid: user}.AsMechanism())
 		if err != nil || *who != (Identity{Principal: "User:" + user}) {
 			t.Errorf("%s: got %+v, %v", user, who, err)
 		}
 	}
 	answers := map[string]bool{}
 	for _, user := range []string{"ann", "bob", "nobody"} {
-		who, err := talk(t, here.book(), plain.Auth{User: user, Pass: "wrong-word"}.AsMechanism())
+		who, err := talk(t, here.authenticator(), plain.Auth{User: user, Pass: "wrong-word"}.AsMechanism())
 		refusal := refused(t, who, err, "wrong-word")
 		answers[refusal.Answer] = true
 		if refusal.User != user {
@@ -52,7 +52,7 @@ func TestAWrongPasswordCostsTheSameForEverybody(t *testing.T) {
 	costs := map[string][]string{}
 	for _, user := range []string{"ann", "bob", "eve", "nobody"} {
 		clear(made)
-		_, who, err := begin(t, here.book(), Plain).Step(t.Context(), []byte("\x00"+user+"\x00wrong-word"))
+		_, who, err := begin(t, here.authenticator(), Plain).Step(t.Context(), []byte("\x00"+user+"\x00wrong-word"))
 		refused(t, who, err, "wrong-word")
 		cost := fmt.Sprint(made)
 		costs[cost] = append(costs[cost], user)
@@ -68,7 +68,7 @@ func TestPlainRefusesBrokenMessages(t *testing.T) {
 	for _, message := range []string{
 		"", "ann", "\x00ann", "\x00ann\x00secret\x00", "\x00\x00secret", "\x00ann\x00", "bob\x00ann\x00secret",
 	} {
-		_, who, err := begin(t, here.book(), Plain).Step(t.Context(), []byte(message))
+		_, who, err := begin(t, here.authenticator(), Plain).Step(t.Context(), []byte(message))
 		refused(t, who, err, "secret")
 	}
 }
@@ -78,7 +78,7 @@ func TestPlainIsBusyWhenItsTurnDoesNotCome(t *testing.T) {
 	here.add(t, "ann", "secret", users.SHA256)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, who, err := begin(t, here.book(), Plain).Step(ctx, []byte("\x00ann\x00secret"))
+	_, who, err := begin(t, here.authenticator(), Plain).Step(ctx, []byte("\x00ann\x00secret"))
 	if !refused(t, who, err, "secret").Busy {
 		t.Errorf("got %+v, want it busy", err)
 	}
@@ -93,9 +93,9 @@ func TestAClientThatHasLeftCostsNothing(t *testing.T) {
 		defer func() { hashes[mechanism] = make }()
 		hashes[mechanism] = func() hash.Hash { made++; return make() }
 	}
-	book := here.book()
+	authenticator := here.authenticator()
 	for left, want := range map[bool]bool{true: true, false: false} {
-		exchange := begin(t, book, Plain)
+		exchange := begin(t, authenticator, Plain)
 		exchange.Left = func() bool { return left }
 		made = 0
 		_, who, err := exchange.Step(t.Context(), []byte("\x00ann\x00wrong-word"))
@@ -109,12 +109,12 @@ func TestAClientThatHasLeftCostsNothing(t *testing.T) {
 }
 
 func TestAMechanismThatIsNotOffered(t *testing.T) {
-	book := New(Options{Mechanisms: []string{ScramSHA512, "GSSAPI"}, Find: newTown().find})
-	if got := book.Mechanisms(); len(got) != 1 || got[0] != ScramSHA512 {
+	authenticator := New(Options{Mechanisms: []string{ScramSHA512, "GSSAPI"}, Find: newTown().find})
+	if got := authenticator.Mechanisms(); len(got) != 1 || got[0] != ScramSHA512 {
 		t.Errorf("offers %v", got)
 	}
 	for _, mechanism := range []string{Plain, "GSSAPI", ""} {
-		_, err := book.Begin(mechanism)
+		_, err := authenticator.Begin(mechanism)
 		refused(t, nil, err)
 	}
 }

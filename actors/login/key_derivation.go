@@ -12,8 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
-// Iterations is how often a password is hashed unless its owner says otherwise: Kafka's own number, and
-// its least.
+// Iterations is the default PBKDF2 iteration count of a SCRAM credential. It is Kafka's default and minimum.
 const Iterations = 4096
 
 var hashes = map[users.Mechanism]scram.HashGeneratorFcn{
@@ -21,25 +20,25 @@ var hashes = map[users.Mechanism]scram.HashGeneratorFcn{
 	users.SHA512: scram.SHA512,
 }
 
-// NewCredential returns what a cluster keeps of a new password, with a salt of its own. It takes a
-// millisecond or more.
+// NewCredential derives the SCRAM credential that the cluster stores for a password, with a random salt. It
+// takes a millisecond or more.
 func NewCredential(password string, m users.Mechanism) (users.Credential, error) {
 	random := make([]byte, 32)
 	_, _ = rand.Read(random) // crypto/rand ends the process rather than return an error
 	return derive(password, saltOf(random), Iterations, m)
 }
 
-// saltOf turns random bytes into a salt that looks like those of Kafka's tools, which make 130 bits into
-// text. If made-up salts looked different, they would tell which users exist.
+// saltOf formats random bytes like the salts of Kafka's tools: 130 bits in base 36. Decoy salts that looked
+// different would reveal which users exist.
 func saltOf(random []byte) []byte {
 	number := new(big.Int).SetBytes(random)
 	return []byte(number.Rsh(number, uint(8*len(random)-130)).Text(36))
 }
 
-// storedKey derives from a password what a credential has as its StoredKey (RFC 5802, section 3). The library
-// does the same in one go, by crypto/pbkdf2, and has a processor to itself for milliseconds. Here rest is
-// called every few microseconds, so that a login can let others go first.
-func storedKey(password string, salt []byte, iterations int32, m users.Mechanism, rest func()) []byte {
+// storedKey derives the SCRAM StoredKey of a password (RFC 5802, section 3). It implements PBKDF2 itself,
+// because crypto/pbkdf2 would occupy a CPU for milliseconds. This loop calls yield every few microseconds,
+// so that other goroutines can run.
+func storedKey(password string, salt []byte, iterations int32, m users.Mechanism, yield func()) []byte {
 	const stride = 16 // iterations, of about a microsecond
 	function := hmac.New(hashes[m], []byte(password))
 	function.Write(salt)
@@ -52,7 +51,7 @@ func storedKey(password string, salt []byte, iterations int32, m users.Mechanism
 		last = function.Sum(last[:0])
 		subtle.XORBytes(salted, salted, last)
 		if n%stride == 0 {
-			rest()
+			yield()
 		}
 	}
 	client := hmac.New(hashes[m], salted)
@@ -63,7 +62,7 @@ func storedKey(password string, salt []byte, iterations int32, m users.Mechanism
 }
 
 func derive(password string, salt []byte, iterations int32, m users.Mechanism) (users.Credential, error) {
-	client, err := hashes[m].NewClientUnprepped("", password, "") // Kafka takes passwords as they are, too
+	client, err := hashes[m].NewClientUnprepped("", password, "") // no SASLprep, as in Kafka
 	if err != nil {
 		return users.Credential{}, err
 	}

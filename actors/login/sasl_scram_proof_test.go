@@ -44,7 +44,7 @@ func TestScramAcceptsExactlyTwoFormsOfTheNonce(t *testing.T) {
 		previous := ""
 		for _, c := range cases {
 			t.Run(mechanism.String()+"/"+c.name, func(t *testing.T) {
-				exchange := begin(t, here.book(), mechanism.String())
+				exchange := begin(t, here.authenticator(), mechanism.String())
 				serverFirst, _, err := exchange.Step(t.Context(), []byte("n,,"+firstBare))
 				if err != nil {
 					t.Fatal(err)

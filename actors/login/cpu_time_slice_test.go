@@ -16,15 +16,15 @@ import (
 func TestALoginGetsItsShareOfABusyNode(t *testing.T) {
 	const step = 10 * time.Microsecond
 	for waited, want := range map[time.Duration]time.Duration{
-		0: slice, 10 * time.Millisecond: time.Millisecond, time.Minute: longestSlice,
+		0: minSlice, 10 * time.Millisecond: time.Millisecond, time.Minute: maxSlice,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s := shift{queue: newTestQueue(), waited: waited}
+			s := timeSlicer{queue: newTestQueue(), waited: waited}
 			s.begin()
 			defer s.end()
 			for s.used == 0 && time.Since(s.began) < time.Second {
 				time.Sleep(step)
-				s.rest()
+				s.yield()
 			}
 			if s.used != want {
 				t.Errorf("after a wait of %v it computed for %v, want %v", waited, s.used, want)
@@ -48,10 +48,10 @@ func TestALoginNotesHowLongOthersHaveComputed(t *testing.T) {
 			}
 		}
 	})
-	s := shift{queue: NewQueue()}
+	s := timeSlicer{queue: NewQueue()}
 	s.begin()
 	defer s.end()
-	for begun := time.Now(); s.waited < turn; s.rest() {
+	for begun := time.Now(); s.waited < turn; s.yield() {
 		if time.Since(begun) > kittest.Deadline {
 			t.Fatalf("got a wait of %v, want at least the %v of the other goroutine", s.waited, turn)
 		}

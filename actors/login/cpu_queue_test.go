@@ -14,7 +14,7 @@ const work = time.Millisecond
 // newTestQueue returns that of a machine with two cores, where sleep is work.
 func newTestQueue() *Queue {
 	q, began := NewQueue(), time.Now()
-	q.places, q.rate, q.clock = 1, 0.2, func() time.Duration { return time.Since(began) }
+	q.concurrency, q.rate, q.clock = 1, 0.2, func() time.Duration { return time.Since(began) }
 	return q
 }
 
@@ -54,8 +54,8 @@ func TestLoginsUseNoMoreThanTheirShare(t *testing.T) {
 		time.Sleep(time.Second) // for those that compute
 		q.mu.Lock()
 		defer q.mu.Unlock()
-		if q.waiting != 0 || q.running != 0 || len(q.lines) != 0 || len(q.order) != 0 {
-			t.Errorf("after the end %d wait, %d run, %d lines", q.waiting, q.running, len(q.lines))
+		if q.waiting != 0 || q.running != 0 || len(q.queues) != 0 || len(q.order) != 0 {
+			t.Errorf("after the end %d wait, %d run, %d lines", q.waiting, q.running, len(q.queues))
 		}
 	})
 }
@@ -87,7 +87,7 @@ func TestOneAddressDoesNotFillTheQueueForOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newTestQueue()
 		ctx, cancel := context.WithCancel(t.Context())
-		for range mostWaiting + 5 {
+		for range maxWaiting + 5 {
 			go q.do(ctx, netip.MustParseAddr("10.0.0.1"), func(func()) { time.Sleep(work) })
 		}
 		synctest.Wait()
@@ -102,9 +102,9 @@ func TestOneAddressDoesNotFillTheQueueForOthers(t *testing.T) {
 func TestAQueueThatIsFullTurnsAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := NewQueue()
-		q.places = 0
+		q.concurrency = 0
 		var away atomic.Int64
-		for range mostWaiting + 5 {
+		for range maxWaiting + 5 {
 			go func() {
 				if !q.do(t.Context(), netip.Addr{}, func(func()) {}) {
 					away.Add(1)
@@ -115,9 +115,9 @@ func TestAQueueThatIsFullTurnsAway(t *testing.T) {
 		if away.Load() != 5 {
 			t.Errorf("%d were turned away at once, want 5", away.Load())
 		}
-		time.Sleep(patience)
+		time.Sleep(maxWait)
 		synctest.Wait()
-		if away.Load() != mostWaiting+5 {
+		if away.Load() != maxWaiting+5 {
 			t.Errorf("%d gave up, want all", away.Load())
 		}
 	})
@@ -128,18 +128,18 @@ func TestALongLoginLetsOthersGoFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q, began := newTestQueue(), time.Now()
 		const long = burst + 100*time.Millisecond
-		q.do(t.Context(), netip.Addr{}, func(rest func()) {
-			for range long / (slice / 10) {
-				time.Sleep(slice / 10)
-				rest()
+		q.do(t.Context(), netip.Addr{}, func(yield func()) {
+			for range long / (minSlice / 10) {
+				time.Sleep(minSlice / 10)
+				yield()
 			}
 		})
 		// What exceeds the burst takes five times as long as it computes.
 		if took := time.Since(began); took < 480*time.Millisecond || took > 550*time.Millisecond {
 			t.Errorf("it took %v, want half a second", took)
 		}
-		if q.saved < -2*slice {
-			t.Errorf("%v more were used than allowed", -q.saved)
+		if q.balance < -2*minSlice {
+			t.Errorf("%v more were used than allowed", -q.balance)
 		}
 	})
 }
@@ -164,7 +164,7 @@ func TestWhoWouldWaitTooLongIsTurnedAway(t *testing.T) {
 			}
 		}
 		flood()
-		time.Sleep(2 * patience) // the first thousand had to find out
+		time.Sleep(2 * maxWait) // the first thousand had to find out
 		done.Store(0)
 		away.Store(0)
 		flood()
@@ -175,7 +175,7 @@ func TestWhoWouldWaitTooLongIsTurnedAway(t *testing.T) {
 		if !q.do(ctx, netip.MustParseAddr("10.0.0.2"), func(func()) {}) {
 			t.Error("another address was turned away")
 		}
-		time.Sleep(patience + time.Second)
+		time.Sleep(maxWait + time.Second)
 		if done.Load() < 150 {
 			t.Errorf("%d had their turn", done.Load())
 		}

@@ -8,20 +8,20 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
-// strangers makes up credentials for names that nobody has, so that clients cannot tell them from others.
-// For a name they are always the same.
-type strangers struct {
-	own    []byte // of this process
+// decoys derives fake SCRAM credentials for unknown users, to prevent user enumeration. The same name always
+// gets the same credential, as a real user would.
+type decoys struct {
+	own    []byte // a random key, used if shared returns none
 	shared func() []byte
 }
 
-func newStrangers(shared func() []byte) strangers {
+func newDecoys(shared func() []byte) decoys {
 	own := make([]byte, sha512.Size)
 	_, _ = rand.Read(own) // crypto/rand ends the process rather than return an error
-	return strangers{own: own, shared: shared}
+	return decoys{own: own, shared: shared}
 }
 
-func (s strangers) credential(name string, m users.Mechanism) users.Credential {
+func (s decoys) credential(name string, m users.Mechanism) users.Credential {
 	size := hashes[m]().Size()
 	return users.Credential{
 		Salt:       saltOf(s.derive("salt", name, m)),
@@ -31,8 +31,8 @@ func (s strangers) credential(name string, m users.Mechanism) users.Credential {
 	}
 }
 
-// derive returns 64 bytes that nobody can guess who does not have the secret.
-func (s strangers) derive(purpose, name string, m users.Mechanism) []byte {
+// derive returns 64 bytes that are unpredictable without the secret.
+func (s decoys) derive(purpose, name string, m users.Mechanism) []byte {
 	secret := s.own
 	if s.shared != nil {
 		if shared := s.shared(); len(shared) > 0 {

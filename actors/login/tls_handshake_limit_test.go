@@ -10,16 +10,16 @@ import (
 	"time"
 )
 
-// newTestBook returns that of a machine with two cores.
-func newTestBook() *Book {
+// newTestAuthenticator returns that of a machine with two cores.
+func newTestAuthenticator() *Authenticator {
 	b := New(Options{})
 	q := b.options.Queue.handshakes
-	q.places, q.rate = 1, 0.2
+	q.concurrency, q.rate = 1, 0.2
 	return b
 }
 
 // flood begins 500 handshakes a second, none of which leads to a login, until ctx ends.
-func flood(ctx context.Context, b *Book, from netip.Addr, made *atomic.Int64) {
+func flood(ctx context.Context, b *Authenticator, from netip.Addr, made *atomic.Int64) {
 	for ctx.Err() == nil {
 		go func() {
 			if _, ok := b.AwaitHandshake(ctx, from); ok {
@@ -32,7 +32,7 @@ func flood(ctx context.Context, b *Book, from netip.Addr, made *atomic.Int64) {
 
 func TestHandshakesWithoutALoginUseNoMoreThanTheirShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b, made := newTestBook(), new(atomic.Int64)
+		b, made := newTestAuthenticator(), new(atomic.Int64)
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		defer cancel()
 		var all sync.WaitGroup
@@ -55,17 +55,17 @@ func TestHandshakesWithoutALoginUseNoMoreThanTheirShare(t *testing.T) {
 func TestClientsThatLogInDoNotWaitForTheShare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const clients, login = 1500, 5 * time.Millisecond
-		b, begun := newTestBook(), time.Now()
+		b, begun := newTestAuthenticator(), time.Now()
 		var all sync.WaitGroup
 		for range clients {
 			all.Go(func() {
-				repay, ok := b.AwaitHandshake(t.Context(), netip.MustParseAddr("10.0.0.1"))
+				refund, ok := b.AwaitHandshake(t.Context(), netip.MustParseAddr("10.0.0.1"))
 				if !ok {
 					t.Error("a client was turned away")
 					return
 				}
 				time.Sleep(login)
-				repay()
+				refund()
 			})
 		}
 		all.Wait()
@@ -78,7 +78,7 @@ func TestClientsThatLogInDoNotWaitForTheShare(t *testing.T) {
 // Who would wait in vain holds a connection and its memory meanwhile.
 func TestAFloodOfHandshakesIsTurnedAwayAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newTestBook()
+		b := newTestAuthenticator()
 		ctx, cancel := context.WithTimeout(t.Context(), 9*time.Second)
 		defer cancel()
 		var all sync.WaitGroup
@@ -87,7 +87,7 @@ func TestAFloodOfHandshakesIsTurnedAwayAtOnce(t *testing.T) {
 		q := b.options.Queue.handshakes
 		q.mu.Lock()
 		if q.waiting > 1010 {
-			t.Errorf("%d wait, want only the thousand whose turn comes within %v", q.waiting, patience)
+			t.Errorf("%d wait, want only the thousand whose turn comes within %v", q.waiting, maxWait)
 		}
 		q.mu.Unlock()
 		all.Wait()

@@ -9,21 +9,21 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
-// plainSteps is the one message of PLAIN (RFC 4616). The password is checked against what is stored for
-// SCRAM, since nothing else is: against SCRAM-SHA-256 if the user has that, which costs least, else
-// SCRAM-SHA-512. A wrong password costs the work of both, whoever it is for.
+// plainSteps implements SASL/PLAIN (RFC 4616), which takes one client message. The cluster stores no
+// plaintext passwords, so the password is checked against the user's SCRAM credential: the cheaper
+// SCRAM-SHA-256 if it exists, and otherwise SCRAM-SHA-512. A wrong password always costs the work of both.
 type plainSteps struct{}
 
 func (plainSteps) step(ctx context.Context, x *Exchange, message []byte) ([]byte, *Identity, error) {
-	acts, user, password, err := parsePlain(message)
+	authzID, user, password, err := parsePlain(message)
 	x.user = user
 	if err != nil {
 		return nil, nil, err
 	}
-	if acts != "" && acts != user {
-		return nil, nil, actsForOther(user, acts)
+	if authzID != "" && authzID != user {
+		return nil, nil, errAuthzID(user, authzID)
 	}
-	credential, mechanism, found := x.book.findAny(user)
+	credential, mechanism, found := x.authenticator.findAny(user)
 	same, err := x.matches(ctx, password, credential, mechanism)
 	switch {
 	case err != nil:
@@ -33,41 +33,42 @@ func (plainSteps) step(ctx context.Context, x *Exchange, message []byte) ([]byte
 	case !same:
 		return nil, nil, wrongPlain("wrong password of " + quoted(user))
 	}
-	x.validity = x.book.passwordValidity(user, mechanism, credential)
+	x.validity = x.authenticator.passwordValidity(user, mechanism, credential)
 	return []byte{}, &Identity{Principal: principal(user)}, nil
 }
 
-// findAny returns the credential to check a password against, a made-up one if there is no such user.
-func (b *Book) findAny(user string) (users.Credential, users.Mechanism, bool) {
-	stranger := b.strangers.credential(user, users.SHA256) // for everybody: it takes a moment
+// findAny returns the credential to check a password against, or a decoy if the user does not exist.
+func (a *Authenticator) findAny(user string) (users.Credential, users.Mechanism, bool) {
+	decoy := a.decoys.credential(user, users.SHA256) // always, so that timing reveals nothing
 	for _, mechanism := range []users.Mechanism{users.SHA256, users.SHA512} {
-		if credential, ok := b.options.Find(user, mechanism); ok {
+		if credential, ok := a.options.Find(user, mechanism); ok {
 			return credential, mechanism, true
 		}
 	}
-	return stranger, users.SHA256, false
+	return decoy, users.SHA256, false
 }
 
-// matches returns whether a credential was made of a password.
+// matches reports whether credential c was derived from password.
 func (x *Exchange) matches(
 	ctx context.Context, password string, c users.Credential, m users.Mechanism,
 ) (same bool, err error) {
-	if x.book.remembered.has(password, c) {
+	if x.authenticator.credentialCache.has(password, c) {
 		return true, nil
 	}
-	err = x.inTurn(ctx, func(rest func()) {
-		if x.book.remembered.has(password, c) { // by another client with the same password
+	err = x.inTurn(ctx, func(yield func()) {
+		if x.authenticator.credentialCache.has(password, c) { // another client has added it meanwhile
 			same = true
 			return
 		}
-		derived := storedKey(password, c.Salt, c.Iterations, m, rest)
+		derived := storedKey(password, c.Salt, c.Iterations, m, yield)
 		same = subtle.ConstantTimeCompare(derived, c.StoredKey) == 1
 		if !same {
-			storedKey(password, c.Salt, Iterations, otherThan(m), rest) // else the time would tell who has which
+			// Otherwise the timing would reveal which mechanism the user has.
+			storedKey(password, c.Salt, Iterations, otherThan(m), yield)
 		}
 	})
 	if same {
-		x.book.remembered.add(password, c)
+		x.authenticator.credentialCache.add(password, c)
 	}
 	return same, err
 }
@@ -79,9 +80,9 @@ func otherThan(m users.Mechanism) users.Mechanism {
 	return users.SHA256
 }
 
-// parsePlain takes the message apart: [authzid] NUL authcid NUL passwd.
-func parsePlain(message []byte) (acts, user, password string, err error) {
-	if len(message) > longestMessage {
+// parsePlain parses the message: [authzid] NUL authcid NUL passwd.
+func parsePlain(message []byte) (authzID, user, password string, err error) {
+	if len(message) > maxMessageBytes {
 		return "", "", "", errors.New("a PLAIN message that is too long")
 	}
 	parts := strings.Split(string(message), "\x00")

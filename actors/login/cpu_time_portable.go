@@ -6,5 +6,5 @@ import "time"
 
 var started = time.Now()
 
-// threadTime returns something that grows at least as fast as the processor time of the calling thread.
+// threadTime returns the elapsed time, as an upper bound on the CPU time of the calling thread.
 func threadTime() time.Duration { return time.Since(started) }
