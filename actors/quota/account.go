@@ -6,46 +6,47 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
 )
 
-// Account is what one connection uses of one quota. It remembers the limit and the meter, so that a request
-// looks neither up. One goroutine uses it at a time. The zero value holds nobody to anything.
+// Account is one connection's handle on one quota. It caches the limit and the meter, so that a request
+// looks up neither. It is not safe for concurrent use. The zero value imposes no limit.
 type Account struct {
-	book  *Book
-	key   quotas.Key
-	set   *quotas.Set // that the rest was found in
-	who   Who
-	limit quotas.Limit // without a value: none
-	meter *meter
+	manager *Manager
+	key     quotas.Key
+	set     *quotas.Set // the quotas from which the fields below were cached
+	who     Who
+	limit   quotas.Limit // its Value is 0 if there is no limit
+	meter   *meter
 }
 
-// Account returns a new one.
-func (b *Book) Account(k quotas.Key) Account { return Account{book: b, key: k} }
+// Account returns a new account for the quota k.
+func (q *Manager) Account(k quotas.Key) Account { return Account{manager: q, key: k} }
 
-// Use counts an amount, and returns how long the client has to wait until it may use more.
+// Use charges amount to the client's quota, and returns the throttle time.
 func (a *Account) Use(who Who, amount float64) time.Duration {
 	for a.limited(who) {
-		b := a.book
-		if over, ok := a.meter.charge(b.time(), cost(amount, a.limit.Value), b.rules[a.key].credit); ok {
-			return b.delay(a.key, over)
+		q := a.manager
+		if over, ok := a.meter.charge(q.time(), cost(amount, a.limit.Value), q.rules[a.key].burst); ok {
+			return q.delay(a.key, over)
 		}
 		a.set = nil // the meter is gone
 	}
 	return 0
 }
 
-// Try is Use if the client need not wait already; else it counts nothing.
+// Try charges amount and returns 0, unless the client is throttled already. In that case it charges nothing
+// and returns the throttle time.
 func (a *Account) Try(who Who, amount float64) time.Duration {
 	for a.limited(who) {
-		b := a.book
-		if over, ok := a.meter.try(b.time(), cost(amount, a.limit.Value), b.rules[a.key].credit); ok {
-			return b.delay(a.key, over)
+		q := a.manager
+		if over, ok := a.meter.try(q.time(), cost(amount, a.limit.Value), q.rules[a.key].burst); ok {
+			return q.delay(a.key, over)
 		}
 		a.set = nil
 	}
 	return 0
 }
 
-// Left returns how much the client may use before it has to wait, or at least what a tenth of the credit
-// allows, and how long it has to wait already. limited is false if there is no limit.
+// Left returns how much the client may use before it is throttled, but at least a tenth of the burst, and
+// its current throttle time. limited is false if no quota applies.
 func (a *Account) Left(who Who) (amount float64, wait time.Duration, limited bool) {
 	for a.limited(who) {
 		paid := a.meter.paid.Load()
@@ -53,20 +54,21 @@ func (a *Account) Left(who Who) (amount float64, wait time.Duration, limited boo
 			a.set = nil
 			continue
 		}
-		credit := a.book.rules[a.key].credit
-		left := credit - min(max(0, time.Duration(paid)-a.book.time()), credit+maxDebt)
-		return max(credit/10, left).Seconds() * a.limit.Value, a.book.delay(a.key, -left), true
+		burst := a.manager.rules[a.key].burst
+		left := burst - min(max(0, time.Duration(paid)-a.manager.time()), burst+maxDebt)
+		return max(burst/10, left).Seconds() * a.limit.Value, a.manager.delay(a.key, -left), true
 	}
 	return 0, 0, false
 }
 
-// limited tells whether a limit holds for a client, and finds it if that may have changed.
+// limited reports whether a quota applies to the client. It refreshes the cached limit and meter if
+// necessary.
 func (a *Account) limited(who Who) bool {
-	if a.book == nil {
+	if a.manager == nil {
 		return false
 	}
 	for {
-		set := a.book.limits().set
+		set := a.manager.limits().set
 		if !set.Has(a.key) {
 			return false
 		}
@@ -77,6 +79,6 @@ func (a *Account) limited(who Who) bool {
 		if a.limit.Value == 0 || a.meter != nil {
 			return a.meter != nil
 		}
-		a.meter = a.book.table.meter(set, entry{a.limit.Whose, a.key}, a.book.time())
+		a.meter = a.manager.table.meter(set, entry{a.limit.Whose, a.key}, a.manager.time())
 	}
 }

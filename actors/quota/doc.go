@@ -1,17 +1,16 @@
-// Package quota measures what clients use, and says how long they have to wait for more.
+// Package quota implements Kafka's client quotas: it measures usage and computes throttle times.
 //
-// Limits come from actors/metadata/image/quotas. All connections of a node share one Book, and in it one
-// meter for each entity that has a limit: the clients of a user, or those with a client id, share what they
-// may have.
+// Limits come from actors/metadata/image/quotas. All connections of a node share one Manager, which has one
+// meter for each entity that has a limit: the clients of a user, or those with a client id, share one quota.
 //
 // # How it is measured
 //
-// A meter is a single number: the time at which everything that was used is paid for, at the rate of the
-// limit. Using 5 MB of 10 MB/s moves it by half a second. Nobody waits until that is more than the credit
-// of the quota ahead of now; what is beyond is the delay. It is a token bucket without a clock of its own,
-// and any number of goroutines use it with one atomic operation.
+// A meter is a token bucket that is stored as a single number, as in the generic cell rate algorithm (GCRA):
+// the time at which all past usage is paid for at the quota's rate. Using 5 MB of 10 MB/s moves it by half a
+// second. That time may be ahead of now by the quota's burst, and any excess is the throttle time. A meter
+// needs no timer, and goroutines update it with one atomic operation.
 //
-//	quota                       credit                          delay
+//	quota                       burst                           throttle time
 //	producer_byte_rate          a window                        until it is paid for
 //	consumer_byte_rate          a window                        until it is paid for
 //	request_percentage          a window                        the same, at most a window
@@ -19,11 +18,11 @@
 //	connection_creation_rate    all full windows, 10 of them    the same, at most a window
 //
 // A window is Kafka's quota.window.size.seconds, one second, and their number quota.window.num. Mutations
-// are measured by a token bucket in Kafka too (KIP-599), with this credit. For bytes and processor time
-// Kafka takes the average over all windows, and forgets a window at a time: a client that begins to write
-// as fast as it can gets what ten seconds allow at once, then next to nothing for ten seconds, and so on,
-// which is a tenth more than the limit in the long run and disturbs everybody else. Here it gets a second's
-// worth and then the rate.
+// are measured by a token bucket in Kafka too (KIP-599), with this burst. For bytes and CPU time Kafka
+// takes the average over all windows, and forgets a window at a time: a client that begins to write as fast
+// as it can gets what ten seconds allow at once, then next to nothing for ten seconds, and so on, which is a
+// tenth more than the limit in the long run and disturbs everybody else. Here it gets a second's worth and
+// then the rate.
 //
 // # When a limit changes
 //
@@ -35,9 +34,14 @@
 //
 // # Bounds
 //
-// A meter that is paid for says as much as none, so it goes when room is needed. A client that invents client
-// ids leaves nothing behind by that. Past maxMeters that are in use, newcomers share one meter for each key.
+// A meter without debt is equivalent to a new one, so it is evicted when the table needs room. A client that
+// invents client ids therefore leaks no memory. Beyond maxMeters active meters, further entities share one
+// meter for each key.
 //
-// While no limit of a key is set, asking for it costs a look at the image. It keeps no connection waiting and
-// knows no request; actors/conn and actors/request/api do. Imported by those and by actors/broker.
+// While no limit of a key is set, a check costs one lookup in the metadata image. The package does not
+// enforce throttle times; actors/conn and actors/request/api do. It is imported by those and by
+// actors/broker.
+//
+// The types that the supported packages expose through request.Env keep their names. Apart from that, this
+// package is not part of the supported API.
 package quota

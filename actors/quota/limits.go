@@ -14,31 +14,31 @@ type limits struct {
 
 // Refresh puts changed quotas into effect, and wakes those who wait on Changed. Every use of a quota does the
 // same, but a node whose clients are all muted has no such use.
-func (b *Book) Refresh() { b.limits() }
+func (q *Manager) Refresh() { q.limits() }
 
 // Changed returns a channel that is closed at the next change of any quota.
-func (b *Book) Changed() <-chan struct{} { return b.limits().replaced }
+func (q *Manager) Changed() <-chan struct{} { return q.limits().replaced }
 
-// Wait returns how long a client has to wait by the quotas that are in effect now.
-func (b *Book) Wait(k quotas.Key, who Who) time.Duration {
-	account := b.Account(k)
+// Wait returns a client's throttle time under the current quotas.
+func (q *Manager) Wait(k quotas.Key, who Who) time.Duration {
+	account := q.Account(k)
 	_, wait, _ := account.Left(who)
 	return wait
 }
 
 // limits returns the newest quotas, after it has converted the meters to them.
-func (b *Book) limits() *limits {
-	t := b.table
-	if current := t.limits.Load(); current.set == b.read() {
+func (q *Manager) limits() *limits {
+	t := q.table
+	if current := t.limits.Load(); current.set == q.read() {
 		return current
 	}
 	t.mutex.Lock()
 	defer t.mutex.Unlock()
-	old, set := t.limits.Load(), b.read() // Read under the mutex, so that an older set never follows a newer.
+	old, set := t.limits.Load(), q.read() // Read under the mutex, so that an older set never follows a newer.
 	if old.set == set {
 		return old
 	}
-	t.convert(set, b.time())
+	t.convert(set, q.time())
 	next := &limits{set: set, replaced: make(chan struct{})}
 	t.limits.Store(next)
 	close(old.replaced)
@@ -49,7 +49,7 @@ func (b *Book) limits() *limits {
 // about to charge at the old rate finds its meter gone, and looks the limit up again. The caller holds the
 // mutex.
 func (t *table) convert(set *quotas.Set, now time.Duration) {
-	t.sweep(now)
+	t.evictIdle(now)
 	for of, m := range t.meters {
 		switch rate := of.rateIn(set); rate {
 		case m.rate:
@@ -60,18 +60,18 @@ func (t *table) convert(set *quotas.Set, now time.Duration) {
 			t.meters[of] = m.successor(now, rate)
 		}
 	}
-	for k, shared := range t.others { // Their debts were charged at many rates, and cannot be converted.
+	for k, shared := range t.overflow { // Their debts were charged at many rates, and cannot be converted.
 		shared.paid.Store(gone)
-		t.others[k] = new(meter)
+		t.overflow[k] = new(meter)
 	}
 }
 
 // rateIn returns the limit of the clients that share the entry's meter, or 0 if there is none. That limit is
 // set for the entity itself, or with defaults in the place of its names, in the order of quotas.Set.Limit.
 func (e entry) rateIn(set *quotas.Set) float64 {
-	for _, user := range withDefault(e.whose.User) {
-		for _, clientID := range withDefault(e.whose.ClientID) {
-			for _, ip := range withDefault(e.whose.IP) {
+	for _, user := range withDefault(e.entity.User) {
+		for _, clientID := range withDefault(e.entity.ClientID) {
+			for _, ip := range withDefault(e.entity.IP) {
 				if rate, found := set.Of(quotas.Entity{User: user, ClientID: clientID, IP: ip}).Of(e.key); found {
 					return rate
 				}

@@ -41,7 +41,7 @@ func TestDebtFollowsAChangedLimit(t *testing.T) {
 				w.set.Store(w.set.Load().Without(one.entity, k).With(one.entity, k, one.rate))
 				w.Refresh()
 			}
-			want := w.delay(k, c.debt-w.rules[k].credit)
+			want := w.delay(k, c.debt-w.rules[k].burst)
 			if old, fresh := open.Use(ann, 0), w.Wait(k, ann); old != want || fresh != want {
 				t.Errorf("%s, %s: an open connection waits %v, a new one %v; want %v", name, k, old, fresh, want)
 			}

@@ -8,13 +8,13 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
 )
 
-// metrics are those of one key.
+// metrics are the counters of one quota key.
 type metrics struct {
 	throttled prometheus.Counter
 	seconds   prometheus.Counter
 }
 
-func (b *Book) register(registry prometheus.Registerer) {
+func (q *Manager) register(registry prometheus.Registerer) {
 	const namespace, quota = "chronik", "quota"
 	throttled := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: namespace, Name: "throttled_total",
@@ -25,17 +25,17 @@ func (b *Book) register(registry prometheus.Registerer) {
 	}, []string{quota})
 	for k := range keys {
 		name := k.String()
-		b.metrics[k] = metrics{throttled.WithLabelValues(name), seconds.WithLabelValues(name)}
+		q.metrics[k] = metrics{throttled.WithLabelValues(name), seconds.WithLabelValues(name)}
 	}
 	if registry != nil {
 		registry.MustRegister(throttled, seconds, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Namespace: namespace, Name: "quota_meters", Help: "Users, client ids and hosts whose use is measured.",
-		}, func() float64 { return float64(b.table.len()) }))
+		}, func() float64 { return float64(q.table.len()) }))
 	}
 }
 
-// Throttled counts that a client is held for some time.
-func (b *Book) Throttled(k quotas.Key, wait time.Duration) {
-	b.metrics[k].throttled.Inc()
-	b.metrics[k].seconds.Add(wait.Seconds())
+// Throttled records in the metrics that a client was throttled for wait.
+func (q *Manager) Throttled(k quotas.Key, wait time.Duration) {
+	q.metrics[k].throttled.Inc()
+	q.metrics[k].seconds.Add(wait.Seconds())
 }

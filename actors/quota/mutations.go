@@ -7,24 +7,26 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Mutations counts the partitions that one request makes or deletes (KIP-599).
+// Mutations charges the partitions that one request creates or deletes to controller_mutation_rate
+// (KIP-599).
 type Mutations struct {
 	account Account
 	who     Who
 	strict  bool
-	until   time.Duration // since the Book began, when the client may go on
+	until   time.Duration // when the throttling ends, as a result of Manager.time
 }
 
-// Mutations returns the count of a request, nil if there are no such quotas. A strict one refuses what comes
-// after the quota is used up; else everything is done, and the client has to wait afterwards.
-func (b *Book) Mutations(who Who, strict bool) *Mutations {
-	if !b.Has(quotas.ControllerMutationRate) {
+// Mutations returns the mutation quota of one request, or nil if no such quota is set. A strict quota
+// rejects mutations once it is exhausted. A permissive quota accepts them all, and throttles the client
+// afterwards.
+func (q *Manager) Mutations(who Who, strict bool) *Mutations {
+	if !q.Has(quotas.ControllerMutationRate) {
 		return nil
 	}
-	return &Mutations{account: b.Account(quotas.ControllerMutationRate), who: who, strict: strict}
+	return &Mutations{account: q.Account(quotas.ControllerMutationRate), who: who, strict: strict}
 }
 
-// Take counts some partitions, or returns THROTTLING_QUOTA_EXCEEDED.
+// Take charges a number of partitions, or returns THROTTLING_QUOTA_EXCEEDED.
 func (m *Mutations) Take(partitions int) error {
 	use := m.account.Use
 	if m.strict {
@@ -34,17 +36,17 @@ func (m *Mutations) Take(partitions int) error {
 	if wait == 0 {
 		return nil
 	}
-	m.until = max(m.until, m.account.book.time()+wait)
+	m.until = max(m.until, m.account.manager.time()+wait)
 	if m.strict {
 		return exceeded
 	}
 	return nil
 }
 
-// Wait returns how long the client has to wait before it sends another request.
-func (m *Mutations) Wait() time.Duration { return max(0, m.until-m.account.book.time()) }
+// Wait returns the throttle time for the response.
+func (m *Mutations) Wait() time.Duration { return max(0, m.until-m.account.manager.time()) }
 
-// exceeded has Kafka's words.
+// exceeded has Kafka's error message.
 var exceeded = &protocol.Error{
 	Code: protocol.ThrottlingQuotaExceeded, Message: "The throttling quota has been exceeded.",
 }

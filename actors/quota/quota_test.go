@@ -16,9 +16,9 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// world is a Book with a clock and limits that a test sets.
+// world is a Manager with a clock and limits that a test sets.
 type world struct {
-	*Book
+	*Manager
 	clock atomic.Int64
 	set   atomic.Pointer[quotas.Set]
 }
@@ -28,7 +28,7 @@ var start = time.Unix(1e9, 0)
 func newWorld() *world {
 	w := &world{}
 	now := func() time.Time { return start.Add(time.Duration(w.clock.Load())) }
-	w.Book = New(w.set.Load, Options{Now: now, Metrics: prometheus.NewRegistry()})
+	w.Manager = New(w.set.Load, Options{Now: now, Metrics: prometheus.NewRegistry()})
 	return w
 }
 
@@ -222,7 +222,7 @@ func TestConcurrentUsersShareAMeter(t *testing.T) {
 				a.Use(ann, 1)
 				if g == 0 && i%100 == 0 {
 					w.table.mutex.Lock()
-					w.table.sweep(0)
+					w.table.evictIdle(0)
 					w.table.mutex.Unlock()
 				}
 			}
@@ -250,8 +250,8 @@ func TestAClockThatIsSetBackHoldsNobodyForever(t *testing.T) {
 	}
 }
 
-func TestNobodyIsHeldWithoutABook(t *testing.T) {
-	var b *Book
+func TestNilManagerThrottlesNobody(t *testing.T) {
+	var b *Manager
 	a := b.Account(quotas.ProducerByteRate)
 	if b.Has(0) || a.Use(ann, 1e9) != 0 || b.Connect("::1") != 0 || b.Mutations(ann, true) != nil {
 		t.Error("somebody is held")
@@ -286,7 +286,7 @@ func BenchmarkUse(b *testing.B) {
 			a.Use(Who{"ann", fmt.Sprint(i)}, 1000)
 		}
 	})
-	b.Run("shared by all processors", func(b *testing.B) {
+	b.Run("shared by all CPUs", func(b *testing.B) {
 		w := newWorld()
 		w.limit(everyUser, quotas.ProducerByteRate, 1e12)
 		b.RunParallel(func(p *testing.PB) {

@@ -1,0 +1,6 @@
+package quota
+
+// Book is an alias of Manager.
+//
+// Deprecated: Use Manager.
+type Book = Manager
