@@ -10,7 +10,7 @@ import (
 
 // NeedsPasswords reports whether every Kafka listener admits only users whose passwords the cluster stores.
 func (c *Config) NeedsPasswords() bool {
-	return !slices.ContainsFunc(c.Doors(), func(one Listener) bool {
+	return !slices.ContainsFunc(c.KafkaListeners(), func(one Listener) bool {
 		return len(one.SASL) == 0 || slices.Contains(one.SASL, OAuthBearer)
 	})
 }

@@ -3,15 +3,17 @@ package config
 import "slices"
 
 // HasLogins reports whether the identity of a client matters: a listener authenticates its clients, the
-// console has single sign-on, or ACLs are enforced. The console and the admin routes then take logins.
+// console has single sign-on, or ACLs are enforced. The console and the admin routes then accept
+// credentials.
 func (c *Config) HasLogins() bool {
 	if slices.ContainsFunc(c.TokenIssuers(), func(one OAuth) bool { return one.ClientID != "" }) {
 		return true
 	}
-	return c.Access.ACLs || slices.ContainsFunc(c.Listeners, func(one Listener) bool { return one.Closed() })
+	return c.Access.ACLs || slices.ContainsFunc(c.Listeners, func(l Listener) bool { return l.RequiresAuth() })
 }
 
-// AdminWarnings returns a sentence if logins are on and the HTTP listener still trusts local callers.
+// AdminWarnings returns a warning if clients must authenticate but local callers of the admin routes need
+// not.
 func (c *Config) AdminWarnings() []string {
 	if !c.HasLogins() || c.Bind.Metrics == Off || c.Admin.RequireLogin || c.Admin.APIKey != "" {
 		return nil

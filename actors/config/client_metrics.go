@@ -9,11 +9,11 @@ import (
 	"golang.org/x/net/http/httpguts"
 )
 
-// ClientMetrics is about what clients report of themselves (KIP-714).
+// ClientMetrics is the table [client_metrics]. It configures the forwarding of client telemetry (KIP-714).
 type ClientMetrics struct {
-	Endpoint string `toml:"endpoint" help:"URL of an OpenTelemetry collector that the reports are forwarded to, such as http://collector:4318; empty: they are only added up at /metrics"`
-	Headers  string `toml:"headers" is:"secret" help:"HTTP headers for the collector: NAME=VALUE,NAME=VALUE with percent-encoded values, as in OTEL_EXPORTER_OTLP_HEADERS"`
-	CA       string `toml:"ca" is:"path" help:"PEM file with the CA of the collector's certificate, if this machine does not know it"`
+	Endpoint string `toml:"endpoint" help:"URL of an OpenTelemetry collector that client metrics (KIP-714) are forwarded to, such as http://collector:4318; empty: they are only aggregated at /metrics"`
+	Headers  string `toml:"headers" is:"secret" help:"HTTP headers for the OpenTelemetry collector: NAME=VALUE,NAME=VALUE with percent-encoded values, as in OTEL_EXPORTER_OTLP_HEADERS"`
+	CA       string `toml:"ca" is:"path" help:"PEM file with the CA of the OpenTelemetry collector's certificate, trusted in addition to the system's CAs"`
 }
 
 // ParseHeaders returns the headers for the collector. Its errors do not quote the setting, which is secret.

@@ -16,18 +16,20 @@ const (
 	defaultKafkaPort = "9092"
 	defaultWALPort   = "9291"
 	defaultRaftPort  = "5001"
-	// metricsPortBase and the node id make the port of the HTTP listener, so that several nodes on one
-	// machine do not meet.
+	// metricsPortBase plus the node id is the default port of the HTTP listener, so that several nodes on
+	// one machine do not collide.
 	metricsPortBase = 10000
 )
 
-// Off is the address of a listener that is not wanted.
+// Off is the value of Bind.Kafka or Bind.Metrics that disables the listener.
 const Off = "off"
 
-// Complete fills in the values that depend on other settings and validates the configuration. Afterwards
-// Advertise.Kafka and the addresses of peers and listeners are HOST:PORT; Bind.Kafka and Bind.Metrics are
-// too, or Off; Bind.Raft and Advertise.Raft are too or empty for a node that no other can join. An advertised
-// port of 0 means the port that the listener really got. A second call changes nothing.
+// Complete fills in the defaults that depend on other settings, and validates the configuration. notes are
+// warnings for the log. The error is an *Error that lists the problems. A second call changes nothing.
+//
+// Afterwards the addresses in use have the form HOST:PORT. Bind.Kafka and Bind.Metrics may also be Off, and
+// Bind.Raft and Advertise.Raft are empty on a standalone node. An advertised port of 0 stands for the port
+// that the listener is bound to.
 func (c *Config) Complete() (notes []string, err error) {
 	var found problems
 	if !c.Enabled {
@@ -51,11 +53,11 @@ func (c *Config) Complete() (notes []string, err error) {
 	for _, reason := range c.Access.UnusableSuperUsers() {
 		notes = append(notes, "access.super_users "+reason)
 	}
-	return slices.Concat(notes, c.pairs(), c.openToNodes(), c.AdminWarnings()), nil
+	return slices.Concat(notes, c.overlappingLimits(), c.peerAuthWarnings(), c.AdminWarnings()), nil
 }
 
-// openToNodes returns a note if strangers can connect as nodes.
-func (c *Config) openToNodes() []string {
+// peerAuthWarnings returns a warning if the peer listener accepts unauthenticated peers.
+func (c *Config) peerAuthWarnings() []string {
 	host, _, _ := net.SplitHostPort(c.Bind.Raft)
 	address, _ := netip.ParseAddr(host)
 	if c.Bind.Raft == "" || address.IsLoopback() || c.PeerTLS != (PeerTLS{}) {
@@ -66,13 +68,13 @@ func (c *Config) openToNodes() []string {
 		return []string{"anybody who reaches the port for nodes can act as one: set peer_secret on all nodes, " +
 			"or [peer_tls]"}
 	case known.IsOpen():
-		return []string{"peer_secret has the word none: nodes without a secret, and strangers, can still " +
+		return []string{"peer_secret has the word none: nodes without a secret, and anybody else, can still " +
 			"connect; remove it when all nodes have the secret"}
 	}
 	return nil
 }
 
-// leaveCluster turns the configuration of a cluster's node into that of a node by itself.
+// leaveCluster turns the configuration of a cluster member into that of a standalone node.
 func (c *Config) leaveCluster() (notes []string) {
 	if len(c.Peers) > 1 && (c.ReplicationFactor > 1 || c.MinInsyncReplicas > 1) {
 		c.ReplicationFactor, c.MinInsyncReplicas = 1, 1
@@ -87,24 +89,25 @@ func (c *Config) leaveCluster() (notes []string) {
 
 // Values of settings that follow from the number of nodes.
 const (
-	usualReplication = 3
-	usualInsync      = 2 // with that many copies: one may fail and nothing acknowledged is on one disk alone
+	defaultReplication = 3
+	// With three replicas one may fail, and every acknowledged record is still on two disks.
+	defaultMinISR = 2
 )
 
 func (c *Config) completeReplication() {
 	if c.ReplicationFactor == 0 {
-		c.ReplicationFactor = int16(min(usualReplication, max(1, len(c.Peers))))
+		c.ReplicationFactor = int16(min(defaultReplication, max(1, len(c.Peers))))
 	}
 	if c.Groups.OffsetsReplication == 0 {
-		c.Groups.OffsetsReplication = int32(min(usualReplication, max(1, len(c.Peers))))
+		c.Groups.OffsetsReplication = int32(min(defaultReplication, max(1, len(c.Peers))))
 	}
 	if c.Transactions.StateReplication == 0 {
-		c.Transactions.StateReplication = int32(min(usualReplication, max(1, len(c.Peers))))
+		c.Transactions.StateReplication = int32(min(defaultReplication, max(1, len(c.Peers))))
 	}
 	if c.MinInsyncReplicas == 0 {
 		c.MinInsyncReplicas = 1
-		if c.ReplicationFactor >= usualReplication {
-			c.MinInsyncReplicas = usualInsync
+		if c.ReplicationFactor >= defaultReplication {
+			c.MinInsyncReplicas = defaultMinISR
 		}
 	}
 }
@@ -209,7 +212,7 @@ func wildcard(host string) bool {
 	return host == "" || err == nil && address.IsUnspecified()
 }
 
-// reachable is the host to tell others when host is listened on and nothing else is known.
+// reachable returns the default advertised host of a listener that is bound to host.
 func reachable(host string) string {
 	if wildcard(host) {
 		return "localhost"
@@ -217,7 +220,7 @@ func reachable(host string) string {
 	return host
 }
 
-// portOf returns the port of a HOST:PORT, and without one the other.
+// portOf returns the port of a HOST:PORT, or other if address has no port.
 func portOf(address, other string) string {
 	if _, port, err := net.SplitHostPort(address); err == nil {
 		return port
@@ -252,10 +255,10 @@ func hostPort(text, host, port string) (string, error) {
 	return net.JoinHostPort(host, strconv.FormatUint(number, 10)), nil
 }
 
-// longestName is the longest name that DNS knows.
-const longestName = 253
+// maxHostLength is the longest name that DNS knows.
+const maxHostLength = 253
 
-// validHost tells whether text is an IP address or could be the name of a host.
+// validHost reports whether text is an IP address or could be the name of a host.
 func validHost(text string) bool {
 	if _, err := netip.ParseAddr(text); err == nil {
 		return true
@@ -266,5 +269,5 @@ func validHost(text string) bool {
 			return false
 		}
 	}
-	return text != "" && len(text) <= longestName
+	return text != "" && len(text) <= maxHostLength
 }

@@ -1,16 +1,16 @@
-// Package config holds every setting of a node. One Go struct has them all; its field tags carry the key in
-// the file, the default, the environment variables, the flag and the help text. The table in
-// docs/configuration.md is generated from it.
+// Package config defines, loads and validates the settings of a node. The struct Config has all of them. Its
+// field tags give the TOML key, the default, the environment variables, the flag and the help text of each
+// setting. The table in docs/configuration.md is generated from these tags.
 //
-// A value comes from, in rising precedence: its default, the TOML file, the environment, the command line.
-// The last three go through one setter, so a size or a duration is written the same way everywhere. An
-// unknown key is an error that names the line and the nearest known key; so is a value that does not parse.
-// Validation collects all problems, so that a file can be corrected in one go.
+// A program that embeds a node starts from Default and sets fields. chronik-server calls Load, which takes
+// each value from, in rising precedence, the default, the TOML file, the environment and the command line.
+// Sizes and durations have the same syntax in all sources. An unknown key is an error that names the line
+// and the nearest known key, and a value that does not parse is an error too. Validation collects all
+// problems, so that a file can be corrected in one go.
 //
-// It does not hold topic configs: those are in the metadata log, and the settings here are only their
-// defaults. It does not read files or the environment itself (the program passes bytes and strings), and
-// settings do not change while the node runs.
+// Topic configs are stored in the metadata log; the settings here are only their defaults. Settings do not
+// change while the node runs. The package reads neither files nor the environment: the caller passes both in
+// a Source.
 //
-// It is pure. Of Chronik it imports only the parsers of the peers' secret and of a bucket's URL. Imported by
-// cmd, actors/broker and tests.
+// This package is part of the supported API.
 package config

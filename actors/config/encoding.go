@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// decodeText returns a file as TOML wants it: UTF-8 without a mark, lines that end with \n. Editors of
-// Windows save with a mark, PowerShell writes UTF-16.
+// decodeText converts a file to what TOML requires: UTF-8 without a byte order mark (BOM), with lines that
+// end in \n. Windows editors add a BOM, and PowerShell writes UTF-16.
 func decodeText(text []byte) ([]byte, error) {
 	text, err := fromUTF16(text)
 	if err != nil {
@@ -30,8 +30,8 @@ func decodeText(text []byte) ([]byte, error) {
 	return text, nil
 }
 
-// fromUTF16 decodes UTF-16, with a mark or without one: every second byte of such a file is zero, and TOML
-// has none.
+// fromUTF16 decodes text if it is UTF-16. Without a BOM it recognizes UTF-16 by a zero byte, which TOML
+// never contains.
 func fromUTF16(text []byte) ([]byte, error) {
 	var order binary.ByteOrder
 	switch {
@@ -65,9 +65,9 @@ func firstInvalid(text []byte) int {
 	return -1
 }
 
-// strangeCharacter names a character that a word processor or a web page has put into a line and that is no
-// TOML; empty if there is none.
-func strangeCharacter(line string) string {
+// describeTypographic describes the first typographic quote or special space in line, as word processors and
+// web pages insert them. It returns "" if there is none.
+func describeTypographic(line string) string {
 	for _, r := range line {
 		switch {
 		case strings.ContainsRune("“”„«»‘’‚", r):

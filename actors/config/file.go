@@ -31,7 +31,7 @@ func (f *tomlFile) apply(text []byte) {
 	if err := toml.Unmarshal(text, &map[string]any{}); err != nil {
 		origin, line := f.syntaxOrigin(err, text)
 		reason := strings.TrimPrefix(err.Error(), "toml: ")
-		if cause := strangeCharacter(line); cause != "" {
+		if cause := describeTypographic(line); cause != "" {
 			reason = cause
 		}
 		f.problems.add(origin, "", reason)
@@ -124,8 +124,8 @@ func (f *tomlFile) leaf(key string, node *unstable.Node) {
 	}
 }
 
-// fits tells which TOML types a kind of setting takes: a size may be a number of bytes or a text with a
-// unit, a duration always has one.
+// fits reports whether a kind of setting accepts a TOML type. A size is a number of bytes or a string with a
+// unit. A duration is always a string.
 func fits(kind string, value unstable.Kind) bool {
 	switch kind {
 	case "switch":
@@ -166,7 +166,7 @@ func keyOf(node *unstable.Node) string {
 
 func lastPart(key string) string { return key[strings.LastIndexByte(key, '.')+1:] }
 
-// isTable tells whether some setting's key lies below name.
+// isTable reports whether some setting's key lies below name.
 func isTable(name string) bool {
 	for _, s := range settings {
 		if strings.HasPrefix(s.Key, name+".") {

@@ -12,38 +12,47 @@ const listenersKey = "listeners"
 // DefaultListener is the name of the listener of bind.kafka.
 const DefaultListener = "kafka"
 
-// adminListener is how metrics call the HTTP listener.
+// adminListener is the name of the HTTP listener in metrics.
 const adminListener = "admin"
 
-// mostListeners bounds the list; a longer one is a mistake.
-const mostListeners = 100
+// maxListeners bounds the list; a longer one is a mistake.
+const maxListeners = 100
 
-// Listener is an address for clients with a security of its own. Complete writes the addresses as HOST:PORT.
+// Listener is an entry of [[listeners]]: a Kafka listener with a unique Name, a Bind address, and its own
+// TLS and SASL settings. Config.Complete normalizes the addresses to HOST:PORT.
 type Listener struct {
-	Name      string      `toml:"name"`
-	Bind      string      `toml:"bind"`
-	Advertise string      `toml:"advertise"` // what clients of this listener are told
+	Name string `toml:"name"`
+	Bind string `toml:"bind"`
+	// Advertise is the address that is advertised to the clients of this listener.
+	Advertise string      `toml:"advertise"`
 	TLS       ListenerTLS `toml:"tls"`
-	SASL      []string    `toml:"sasl"` // mechanisms; none: nobody logs in
+	// SASL lists the enabled SASL mechanisms. If it is empty, the listener does not use SASL.
+	SASL []string `toml:"sasl"`
 }
 
-// ListenerTLS encrypts a listener. The zero value is plain TCP.
+// ListenerTLS enables TLS on a Kafka listener, with the certificate in the PEM file Cert. The zero value
+// means plain TCP.
 type ListenerTLS struct {
-	Cert    string `toml:"cert"`
-	Key     string `toml:"key"`     // "": it is in Cert
-	Clients string `toml:"clients"` // certificates of clients: none, requested or required
-	CA      string `toml:"ca"`      // that signs them
-	Names   string `toml:"names"`   // from certificate to principal (ssl.principal.mapping.rules)
+	Cert string `toml:"cert"`
+	// Key is the PEM file with the private key. If it is empty, the key is read from Cert.
+	Key string `toml:"key"`
+	// Clients says whether clients need a certificate: none (the default), requested or required.
+	Clients string `toml:"clients"`
+	// CA is the PEM file with the CAs that sign client certificates.
+	CA string `toml:"ca"`
+	// Names has the rules that map a client certificate to a principal (ssl.principal.mapping.rules).
+	Names string `toml:"names"`
 }
 
-// Whether clients have certificates.
+// The values of ListenerTLS.Clients and AdminTLS.Clients, as in Kafka's ssl.client.auth: a client
+// certificate is not asked for, optional, or mandatory.
 const (
 	NoCertificates       = "none"
 	CertificatesWelcome  = "requested"
 	CertificatesRequired = "required"
 )
 
-// Mechanisms that clients can log in with.
+// The SASL mechanisms that Listener.SASL can list.
 const (
 	Plain       = "PLAIN"
 	ScramSHA256 = "SCRAM-SHA-256"
@@ -53,10 +62,10 @@ const (
 
 var mechanisms = []string{Plain, ScramSHA256, ScramSHA512, OAuthBearer}
 
-// Encrypted tells whether the listener speaks TLS.
+// Encrypted reports whether the listener uses TLS.
 func (l *Listener) Encrypted() bool { return l.TLS.Cert != "" }
 
-// Protocol returns the name that Kafka has for the security of the listener.
+// Protocol returns the listener's Kafka security protocol: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL.
 func (l *Listener) Protocol() string {
 	switch {
 	case l.Encrypted() && len(l.SASL) > 0:
@@ -69,11 +78,14 @@ func (l *Listener) Protocol() string {
 	return "PLAINTEXT"
 }
 
-// Closed tells whether every client has to say who it is.
-func (l *Listener) Closed() bool { return len(l.SASL) > 0 || l.TLS.Clients == CertificatesRequired }
+// RequiresAuth reports whether every client must authenticate, by SASL or with a client certificate.
+func (l *Listener) RequiresAuth() bool {
+	return len(l.SASL) > 0 || l.TLS.Clients == CertificatesRequired
+}
 
-// Doors returns all listeners for clients: the one of bind.kafka, if there is one, and [[listeners]].
-func (c *Config) Doors() []Listener {
+// KafkaListeners returns all Kafka listeners: the listener of bind.kafka unless it is Off, followed by the
+// entries of [[listeners]].
+func (c *Config) KafkaListeners() []Listener {
 	if c.Bind.Kafka == Off {
 		return c.Listeners
 	}
@@ -81,8 +93,8 @@ func (c *Config) Doors() []Listener {
 	return append([]Listener{first}, c.Listeners...)
 }
 
-// completeListeners fills in and checks [[listeners]]. Who lists some gets only those, unless bind.kafka is
-// given too: nobody who thinks of security should have an open port beside them.
+// completeListeners fills in and validates [[listeners]]. If there are any, bind.kafka defaults to off, so
+// that a secured node does not also open an unauthenticated port by accident.
 func (c *Config) completeListeners(found *problems) (notes []string) {
 	if len(c.Listeners) == 0 {
 		if c.Bind.Kafka == Off {
@@ -90,9 +102,9 @@ func (c *Config) completeListeners(found *problems) (notes []string) {
 		}
 		return nil
 	}
-	if len(c.Listeners) > mostListeners {
+	if len(c.Listeners) > maxListeners {
 		found.add("", listenersKey,
-			fmt.Sprintf("%d are listed; at most %d can be", len(c.Listeners), mostListeners))
+			fmt.Sprintf("%d are listed; at most %d can be", len(c.Listeners), maxListeners))
 		return nil
 	}
 	if c.Bind.Kafka == "" {
@@ -129,7 +141,7 @@ func (c *Config) completeListeners(found *problems) (notes []string) {
 		}
 		addresses[l.Bind] = l.Name
 		l.completeTLS(inEntry)
-		notes = append(notes, l.completeLogins(c.acceptsAccessTokens(), inEntry)...)
+		notes = append(notes, l.completeSASL(c.acceptsAccessTokens(), inEntry)...)
 	}
 	return notes
 }
@@ -199,7 +211,7 @@ func checkTLS(cert, ca, clients string, wrong func(key, reason string)) {
 	}
 }
 
-func (l *Listener) completeLogins(hasIssuer bool, wrong func(key, reason string)) (notes []string) {
+func (l *Listener) completeSASL(hasIssuer bool, wrong func(key, reason string)) (notes []string) {
 	given := l.SASL
 	l.SASL = nil
 	for _, mechanism := range given {

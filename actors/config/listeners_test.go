@@ -41,7 +41,7 @@ func TestListeners(t *testing.T) {
 		},
 		{Name: "inside", Bind: "127.0.0.1:9095", Advertise: "127.0.0.1:9095", SASL: []string{ScramSHA256, ScramSHA512}},
 	}
-	if got := c.Doors(); !reflect.DeepEqual(got, want) {
+	if got := c.KafkaListeners(); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 	for i, protocol := range []string{"PLAINTEXT", "SASL_SSL", "SASL_PLAINTEXT"} {
@@ -68,8 +68,8 @@ func TestKeysOfTokensAreAFileOrAURL(t *testing.T) {
 // TestListedListenersReplaceTheDefault: nobody who lists a safe one expects an open one beside it.
 func TestListedListenersReplaceTheDefault(t *testing.T) {
 	c, _, err := loadText("listeners = [{name = \"safe\", bind = \"[::1]:9094\", sasl = [\"PLAIN\"]}]")
-	if err != nil || len(c.Doors()) != 1 || c.Advertise.Kafka != "[::1]:9094" {
-		t.Errorf("got %+v, advertised as %s, %v", c.Doors(), c.Advertise.Kafka, err)
+	if err != nil || len(c.KafkaListeners()) != 1 || c.Advertise.Kafka != "[::1]:9094" {
+		t.Errorf("got %+v, advertised as %s, %v", c.KafkaListeners(), c.Advertise.Kafka, err)
 	}
 }
 
@@ -113,10 +113,10 @@ func TestPasswordsInTheClearAreNoted(t *testing.T) {
 func TestListenersAdvertiseWhatClientsCanReach(t *testing.T) {
 	text := "[advertise]\nkafka = \"public\"\n[[listeners]]\nname = \"safe\"\nbind = \":9094\"\n"
 	c, notes, err := loadText(text)
-	said := strings.Join(notes, "\n")
+	joined := strings.Join(notes, "\n")
 	if err != nil || c.Listeners[0].Advertise != "localhost:9094" ||
-		!strings.Contains(said, "clients of listener safe are told localhost") ||
-		!strings.Contains(said, "advertise.kafka has no effect") {
+		!strings.Contains(joined, "clients of listener safe are told localhost") ||
+		!strings.Contains(joined, "advertise.kafka has no effect") {
 		t.Errorf("alone: got %+v, %q, %v", c.Listeners, notes, err)
 	}
 	c, notes, err = loadText(text + "[[peers]]\nid = 1\nkafka = \"a.example:9092\"")

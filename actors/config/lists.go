@@ -9,7 +9,7 @@ import (
 	"github.com/pelletier/go-toml/v2/unstable"
 )
 
-// lists are the tables that stand in a file once for each of their entries, with what a new entry begins as.
+// lists maps the name of each TOML array of tables to the initial value of a new entry.
 var lists = map[string]any{
 	peersKey:     Peer{ID: noID},
 	listenersKey: Listener{},

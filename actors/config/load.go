@@ -12,20 +12,25 @@ import (
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
-// Source is everything a configuration is made from.
+// Source holds the inputs of Load: a TOML file, the environment and command-line flags.
 type Source struct {
-	Path    string            // name of the file, for messages; empty without a file
-	Text    []byte            // its content
-	Environ []string          // "NAME=value", as os.Environ gives them
-	Flags   map[string]string // key to value, only flags that were given
+	// Path is the name of the file, for error messages. If it is empty, Text is ignored.
+	Path string
+	// Text is the content of the file.
+	Text []byte
+	// Environ is the environment as "NAME=value" strings, as os.Environ returns it.
+	Environ []string
+	// Flags maps the key of a setting to its value, for the flags that were given.
+	Flags map[string]string
 
-	// StoredNode returns the id of the node that a data directory belongs to; false if it is empty. It
-	// decides which entry of [[peers]] a node without a configured id is. May be nil.
+	// StoredNode returns the node id that is stored in a data directory, or false if there is none. Load
+	// uses it to pick the node's entry of [[peers]] when node_id is not set. It may be nil.
 	StoredNode func(dataDir string) (id int32, found bool)
-	// Asking says that the configuration is read to ask a node, not to be one, so that it may leave open which.
+	// Asking is set by a client tool that loads the configuration only to connect to a node. node_id may
+	// then be missing even if [[peers]] lists several nodes.
 	Asking bool
 
-	origins origins // filled if it is there
+	origins origins // filled in unless it is nil
 }
 
 // pathVariable names the configuration file in the environment. The program reads it before Load.
@@ -33,25 +38,25 @@ const pathVariable = "CHRONIK_CONFIG"
 
 const peersVariable = "CHRONIK_CLUSTER_PEERS"
 
-// askingVariables are those of the commands that ask a cluster, which the environment of a node may have too.
-var askingVariables = []string{
+// cliVariables are the environment variables of the CLI. A node ignores them without a warning.
+var cliVariables = []string{
 	"CHRONIK_SERVER", "CHRONIK_PROFILE", "CHRONIK_PROFILES", "CHRONIK_USER", "CHRONIK_PASSWORD",
 }
 
-// mostBytes is the largest configuration file, so that a wrong path to something large is noticed at once.
-const mostBytes = 1 << 20
+// maxFileBytes is the largest configuration file, so that a wrong path to something large is noticed at once.
+const maxFileBytes = 1 << 20
 
-// Load merges the sources over the defaults and returns the resolved configuration. Notes are sentences
-// worth a log line each, such as the address that clients are told when none was configured. The error,
-// if any, is *Error and lists every problem.
+// Load applies the file, the environment and the flags over the defaults, in that order, and returns the
+// completed configuration. The strings are warnings for the log, for example that localhost is advertised
+// because no address was configured. The error, if any, is an *Error that lists the problems.
 func Load(source Source) (Config, []string, error) {
 	c := Default()
 	c.NodeID = notGiven
 	var found problems
 	switch {
 	case source.Path == "":
-	case len(source.Text) > mostBytes:
-		reason := fmt.Sprintf("has %d bytes; a configuration has at most %d", len(source.Text), mostBytes)
+	case len(source.Text) > maxFileBytes:
+		reason := fmt.Sprintf("has %d bytes; a configuration has at most %d", len(source.Text), maxFileBytes)
 		found.add(source.Path, "", reason)
 	default:
 		file := tomlFile{name: source.Path, config: &c, problems: &found, origins: source.origins}
@@ -86,7 +91,7 @@ func applyEnviron(c *Config, environ []string, origins origins, found *problems)
 			values[name] = value
 		}
 	}
-	known := append([]string{pathVariable, peersVariable}, askingVariables...)
+	known := append([]string{pathVariable, peersVariable}, cliVariables...)
 	for _, s := range settings {
 		known = append(known, s.Env...)
 		for _, name := range s.Env {
@@ -112,10 +117,10 @@ func applyEnviron(c *Config, environ []string, origins origins, found *problems)
 	for i := range c.Listeners {
 		known = append(known, c.Listeners[i].advertiseVariable())
 	}
-	return slips(values, known)
+	return unknownVariables(values, known)
 }
 
-func slips(values map[string]string, known []string) []string {
+func unknownVariables(values map[string]string, known []string) []string {
 	var notes []string
 	for name := range values {
 		if slices.Contains(known, name) || isOfKubernetes(name) {
@@ -131,8 +136,8 @@ func slips(values map[string]string, known []string) []string {
 	return notes
 }
 
-// isOfKubernetes tells whether a name may be one of those that each container gets for each service: one
-// called chronik makes CHRONIK_SERVICE_HOST and CHRONIK_PORT_9092_TCP.
+// isOfKubernetes reports whether name looks like a variable that Kubernetes injects for a Service. A Service
+// called chronik yields CHRONIK_SERVICE_HOST and CHRONIK_PORT_9092_TCP.
 func isOfKubernetes(name string) bool {
 	return strings.Contains(name, "_SERVICE_") || strings.Contains(name+"_", "_PORT_")
 }
@@ -217,26 +222,31 @@ func (c *Config) expandPaths(home string, found *problems) {
 	}
 }
 
-// Path returns the file that the environment names, or an empty string.
+// Path returns the configuration file that CHRONIK_CONFIG names in environ, cleaned by FilePath, or "" if
+// the variable is not set.
 func Path(environ []string) string { return FilePath(variable(environ, pathVariable), environ) }
 
-// FilePath returns the path of a configuration file as it was meant: see DataDirAsWritten, and ~ is the home
-// directory.
+// FilePath cleans the path of a configuration file. It strips surrounding blanks, invisible characters and
+// quotes, and expands a leading ~ to the HOME of environ.
 func FilePath(text string, environ []string) string {
 	text = clean(text)
 	if path, err := expandPath(text, variable(environ, "HOME")); err == nil {
 		return path
 	}
-	return text // which is not found, under its own name
+	return text // opening it fails with an error that shows this name
 }
 
-// Problem is one thing that is wrong with a configuration.
+// Problem is one error in a configuration. Reason describes it for an operator.
 type Problem struct {
-	Origin string // "chronik.toml:12", "environment CHRONIK_BIND", "--bind" or empty
-	Key    string // may be empty where the text is no TOML
+	// Origin is the source of the wrong value, such as "chronik.toml:12", "environment CHRONIK_BIND" or
+	// "--bind". It may be empty.
+	Origin string
+	// Key is the key of the setting. It is empty for a problem of the whole file, such as a syntax error.
+	Key    string
 	Reason string
 }
 
+// String formats the problem as "origin: key: reason", without the parts that are empty.
 func (p Problem) String() string {
 	var parts []string
 	for _, part := range []string{p.Origin, p.Key} {
@@ -249,10 +259,10 @@ func (p Problem) String() string {
 
 type problems []Problem
 
-// mostProblems is how many are worth reporting; a file with more is not a configuration.
-const mostProblems = 50
+// maxProblems is how many are worth reporting; a file with more is not a configuration.
+const maxProblems = 50
 
-func (p *problems) full() bool { return len(*p) >= mostProblems }
+func (p *problems) full() bool { return len(*p) >= maxProblems }
 
 func (p *problems) add(origin, key, reason string) {
 	if p.full() {
@@ -261,7 +271,8 @@ func (p *problems) add(origin, key, reason string) {
 	*p = append(*p, Problem{Origin: origin, Key: redact.Text(key), Reason: redact.Text(reason)})
 }
 
-// Error is a configuration that cannot be used.
+// Error is the error that Load and Config.Complete return for an invalid configuration. It lists the
+// problems that were found.
 type Error struct{ Problems []Problem }
 
 // Error returns one line for each problem.

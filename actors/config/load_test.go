@@ -144,7 +144,7 @@ func TestNonsenseIsRefusedInNoTime(t *testing.T) {
 		begun := time.Now()
 		_, _, err := Load(Source{Path: "f", Text: []byte(text)})
 		var problems *Error
-		if !errors.As(err, &problems) || len(problems.Problems) > mostProblems {
+		if !errors.As(err, &problems) || len(problems.Problems) > maxProblems {
 			t.Errorf("%s: got %.300v", name, err)
 		}
 		if took := time.Since(begun); took > kittest.Deadline { // quadratic work takes many minutes

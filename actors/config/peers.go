@@ -9,8 +9,8 @@ import (
 
 const peersKey = "peers"
 
-// mostPeers bounds the list of nodes; a longer one is a mistake.
-const mostPeers = 1000
+// maxPeers bounds the list of nodes; a longer one is a mistake.
+const maxPeers = 1000
 
 // noID is the id of an entry in a file until its key id is read.
 const noID = -1
@@ -30,8 +30,8 @@ func (c *Config) completePeers(found *problems) {
 	if len(c.Peers) == 0 {
 		return
 	}
-	if len(c.Peers) > mostPeers {
-		found.add("", peersKey, fmt.Sprintf("%d nodes are listed; at most %d can be", len(c.Peers), mostPeers))
+	if len(c.Peers) > maxPeers {
+		found.add("", peersKey, fmt.Sprintf("%d nodes are listed; at most %d can be", len(c.Peers), maxPeers))
 		return
 	}
 	c.Peers = slices.Clone(c.Peers) // the caller's stay as they are

@@ -77,8 +77,8 @@ func TestHowManyCopiesThereAreByDefault(t *testing.T) {
 	two := strings.Join(strings.Split(three, "[[peers]]")[:3], "[[peers]]")
 	five := three + "[[peers]]\nid = 4\nkafka = 'd'\nraft = 'd'\n[[peers]]\nid = 5\nkafka = 'e'\nraft = 'e'\n"
 	for _, test := range []struct {
-		text           string
-		copies, insync int16
+		text             string
+		replicas, insync int16
 	}{
 		{"", 1, 1}, {two, 2, 1}, {three, 3, 2}, {five, 3, 2},
 		{"replication_factor = 1\n" + three, 1, 1},
@@ -87,9 +87,9 @@ func TestHowManyCopiesThereAreByDefault(t *testing.T) {
 		{"min_insync_replicas = 3\n" + three, 3, 3},
 	} {
 		c, _ := load(t, "node_id = 1\n"+test.text, nil, nil)
-		if c.ReplicationFactor != test.copies || c.MinInsyncReplicas != test.insync {
-			t.Errorf("%.40q with %d nodes: %d copies, %d in sync, want %d, %d", test.text, len(c.Peers),
-				c.ReplicationFactor, c.MinInsyncReplicas, test.copies, test.insync)
+		if c.ReplicationFactor != test.replicas || c.MinInsyncReplicas != test.insync {
+			t.Errorf("%.40q with %d nodes: %d replicas, %d in sync, want %d, %d", test.text, len(c.Peers),
+				c.ReplicationFactor, c.MinInsyncReplicas, test.replicas, test.insync)
 		}
 	}
 }
@@ -135,27 +135,27 @@ func TestAClusterThatCannotWorkIsRefused(t *testing.T) {
 	entry := func(lines string) string { return "[[peers]]\n" + lines + "\n" }
 	first, second := entry("id = 1\nkafka = 'a:1'\nraft = 'a:2'"), "id = 2\nkafka = 'b:1'\nraft = 'b:2'"
 	for name, test := range map[string]struct{ text, want string }{
-		"foreign node id":  {"node_id = 7\n" + three, "node_id: 7 is not among the ids of the peers: 1, 2, 3"},
-		"copies":           {"replication_factor = 4\n" + three, "replication_factor: 4 is more than the number of nodes, 3"},
-		"in sync":          {"min_insync_replicas = 4\n" + three, "min_insync_replicas: 4 is more than replication_factor, 3"},
-		"in sync of fewer": {"replication_factor = 1\nmin_insync_replicas = 2\n" + three, "min_insync_replicas: 2 is more than replication_factor, 1"},
-		"negative copies":  {"replication_factor = -1\n" + three, "replication_factor: -1 is not between 1 and 32767"},
-		"same id":          {first + entry("id = 1\nkafka = 'b:1'\nraft = 'b:2'"), "peers.id: 1 is the id of two entries"},
-		"no id":            {first + entry("kafka = 'b:1'\nraft = 'b:2'"), "peers.id: entry 2 has no id; give it a unique number, 0 or more"},
-		"same kafka":       {first + entry("id = 2\nkafka = 'A:1'\nraft = 'b:2'"), "peers.kafka: node 2: A:1 is the kafka address of node 1 too"},
-		"same raft":        {first + entry("id = 2\nkafka = 'b:1'\nraft = 'a:2'"), "peers.raft: node 2: a:2 is the raft address of node 1 too"},
-		"same wal":         {first + entry(second+"\nwal = 'a:2'"), "peers.wal: node 2: a:2 is the raft address of node 1 too"},
-		"one of all":       {first + entry("id = 2\nkafka = 'b:1'\nraft = 'b:1'"), "peers.raft: node 2: b:1 is the kafka address of node 2 too"},
-		"no raft":          {first + entry("id = 2\nkafka = 'b:1'"), "peers.raft: node 2: is missing; give the HOST:PORT that others connect to"},
-		"no kafka":         {first + entry("id = 2\nraft = 'b:1'"), "peers.kafka: node 2: is missing; give the HOST:PORT that others connect to"},
-		"wildcard":         {first + entry("id = 2\nkafka = 'b:1'\nraft = '0.0.0.0:1'"), "peers.raft: node 2: 0.0.0.0 is an address to listen on; others need one they can connect to"},
-		"no host":          {first + entry("id = 2\nkafka = ':9093'\nraft = 'b:1'"), "peers.kafka: node 2: \":9093\" has no host; others need one they can connect to"},
-		"any port":         {first + entry("id = 2\nkafka = 'b:1'\nraft = 'b:0'"), "peers.raft: node 2: port 0 picks any free port, which the other nodes cannot know"},
-		"bad address":      {first + entry("id = 2\nkafka = 'b:1:2'\nraft = 'b:1'"), "peers.kafka: node 2: \"b:1:2\" is not HOST, HOST:PORT or :PORT"},
-		"wildcard told":    {"advertise.raft = '::'\n" + three, "advertise.raft: :: is an address to listen on; others need one they can connect to"},
-		"bad raft address": {"bind.raft = 'a b'\n" + three, "bind.raft: \"a b\" is not HOST, HOST:PORT or :PORT"},
-		"large batches":    {"limits.peer_queue = '1MiB'\nlog.max_message_bytes = '2MiB'\n" + three, "log.max_message_bytes: 2MiB is more than limits.peer_queue, 1MiB"},
-		"too many":         {strings.Repeat("[[peers]]\n", 1001), "peers: 1001 nodes are listed; at most 1000 can be"},
+		"unknown node id":   {"node_id = 7\n" + three, "node_id: 7 is not among the ids of the peers: 1, 2, 3"},
+		"replicas":          {"replication_factor = 4\n" + three, "replication_factor: 4 is more than the number of nodes, 3"},
+		"in sync":           {"min_insync_replicas = 4\n" + three, "min_insync_replicas: 4 is more than replication_factor, 3"},
+		"in sync of fewer":  {"replication_factor = 1\nmin_insync_replicas = 2\n" + three, "min_insync_replicas: 2 is more than replication_factor, 1"},
+		"negative replicas": {"replication_factor = -1\n" + three, "replication_factor: -1 is not between 1 and 32767"},
+		"same id":           {first + entry("id = 1\nkafka = 'b:1'\nraft = 'b:2'"), "peers.id: 1 is the id of two entries"},
+		"no id":             {first + entry("kafka = 'b:1'\nraft = 'b:2'"), "peers.id: entry 2 has no id; give it a unique number, 0 or more"},
+		"same kafka":        {first + entry("id = 2\nkafka = 'A:1'\nraft = 'b:2'"), "peers.kafka: node 2: A:1 is the kafka address of node 1 too"},
+		"same raft":         {first + entry("id = 2\nkafka = 'b:1'\nraft = 'a:2'"), "peers.raft: node 2: a:2 is the raft address of node 1 too"},
+		"same wal":          {first + entry(second+"\nwal = 'a:2'"), "peers.wal: node 2: a:2 is the raft address of node 1 too"},
+		"one of all":        {first + entry("id = 2\nkafka = 'b:1'\nraft = 'b:1'"), "peers.raft: node 2: b:1 is the kafka address of node 2 too"},
+		"no raft":           {first + entry("id = 2\nkafka = 'b:1'"), "peers.raft: node 2: is missing; give the HOST:PORT that others connect to"},
+		"no kafka":          {first + entry("id = 2\nraft = 'b:1'"), "peers.kafka: node 2: is missing; give the HOST:PORT that others connect to"},
+		"wildcard":          {first + entry("id = 2\nkafka = 'b:1'\nraft = '0.0.0.0:1'"), "peers.raft: node 2: 0.0.0.0 is an address to listen on; others need one they can connect to"},
+		"no host":           {first + entry("id = 2\nkafka = ':9093'\nraft = 'b:1'"), "peers.kafka: node 2: \":9093\" has no host; others need one they can connect to"},
+		"any port":          {first + entry("id = 2\nkafka = 'b:1'\nraft = 'b:0'"), "peers.raft: node 2: port 0 picks any free port, which the other nodes cannot know"},
+		"bad address":       {first + entry("id = 2\nkafka = 'b:1:2'\nraft = 'b:1'"), "peers.kafka: node 2: \"b:1:2\" is not HOST, HOST:PORT or :PORT"},
+		"wildcard told":     {"advertise.raft = '::'\n" + three, "advertise.raft: :: is an address to listen on; others need one they can connect to"},
+		"bad raft address":  {"bind.raft = 'a b'\n" + three, "bind.raft: \"a b\" is not HOST, HOST:PORT or :PORT"},
+		"large batches":     {"limits.peer_queue = '1MiB'\nlog.max_message_bytes = '2MiB'\n" + three, "log.max_message_bytes: 2MiB is more than limits.peer_queue, 1MiB"},
+		"too many":          {strings.Repeat("[[peers]]\n", 1001), "peers: 1001 nodes are listed; at most 1000 can be"},
 	} {
 		text := test.text
 		if !strings.Contains(text, "node_id") {

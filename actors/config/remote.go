@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/storage/bucket"
 )
 
-// smallestCache holds the parts that a few readers are at, and those that are read ahead for them.
+// smallestCache is enough for the chunks that a few consumers are reading, and for their read-ahead.
 const smallestCache = 32 << 20
 
 // remote checks [remote]. No reason quotes a URL, which may have a password.
@@ -86,8 +86,8 @@ func (r *Remote) folder() (string, bool) {
 	return address.Path, true
 }
 
-// inside tells whether a path is a folder or below it, by their names: a mount that hangs must not hold the
-// start, so links are not followed.
+// inside reports whether path is folder or lies below it. It compares names and follows no symlinks, so that
+// a hanging mount cannot block startup.
 func inside(path, folder string) bool {
 	path, pathErr := filepath.Abs(path)
 	folder, folderErr := filepath.Abs(folder)

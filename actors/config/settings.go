@@ -10,14 +10,20 @@ import (
 	"unicode"
 )
 
-// Setting describes one key: a row of the reference.
+// Setting describes one configuration key, with its help text. It is a row of the table that Reference
+// returns.
 type Setting struct {
-	Key     string   // "log.segment_bytes"
-	Kind    string   // "text", "number", "switch", "size" or "duration"
-	Default string   // as written in the tag; a sentence where the default is computed
-	Env     []string // names in the environment; the first is the one to use
-	Flag    string   // "--bind", or empty
-	Help    string
+	// Key is the dotted TOML key, such as "log.segment_bytes".
+	Key string
+	// Kind is the type of the value: "text", "number", "switch", "size" or "duration".
+	Kind string
+	// Default is the default value, or a description of it if it depends on other settings.
+	Default string
+	// Env lists the environment variables that set the value, the preferred one first.
+	Env []string
+	// Flag is the command-line flag that sets the value, such as "--bind", or empty.
+	Flag string
+	Help string
 
 	path     []int // of the field, for reflect
 	isPath   bool  // the text names a file or a folder
@@ -27,7 +33,8 @@ type Setting struct {
 // settings is filled once from the type; nothing changes it afterwards.
 var settings = describe(reflect.TypeFor[Config](), nil, "")
 
-// Settings returns every key in the order of the struct.
+// Settings describes every configuration key outside the lists such as [[peers]], in the order of the fields
+// of Config.
 func Settings() []Setting { return append([]Setting(nil), settings...) }
 
 var (
@@ -83,7 +90,7 @@ func kindOf(t reflect.Type) string {
 	return "number"
 }
 
-// computed tells whether the default is a sentence about how the value is found, not a value.
+// computed reports whether the default is a sentence about how the value is found, not a value.
 func (s Setting) computed() bool { return strings.Contains(s.Default, " ") }
 
 // find returns the setting with a key.
@@ -160,8 +167,8 @@ func setField(field reflect.Value, kind, text string) error {
 	return nil
 }
 
-// Default returns the configuration of an empty file, environment and command line. Values that follow from
-// others, such as the number of copies from the number of nodes, are zero until Complete.
+// Default returns the default configuration, which is that of a standalone node. Values that depend on other
+// settings, such as the replication factor and the addresses, stay zero until Config.Complete.
 func Default() Config {
 	var c Config
 	for _, s := range settings {

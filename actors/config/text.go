@@ -32,7 +32,7 @@ func invisible(r rune) bool {
 	return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) || unicode.IsControl(r)
 }
 
-// check returns what makes a clean text useless.
+// check rejects a value that has a control character or an unbalanced quote.
 func check(text string) error {
 	for _, r := range text {
 		if unicode.IsControl(r) {
@@ -47,8 +47,8 @@ func check(text string) error {
 	return nil
 }
 
-// expandPath returns the path that is meant by one that a shell would have changed. A folder that really has
-// such a name is written with ./ before it.
+// expandPath expands a leading ~ to home, and rejects other prefixes that only a shell would expand. A
+// directory that really has such a name can be written with a leading ./.
 func expandPath(text, home string) (string, error) {
 	literal := fmt.Sprintf("write the whole path, or ./%s for a folder of that name", text)
 	switch {
@@ -67,8 +67,8 @@ func expandPath(text, home string) (string, error) {
 	return text, nil
 }
 
-// variable returns a value of the environment, clean, under a name that may have something invisible before
-// it: the mark that Windows puts at the start of an env file.
+// variable returns the cleaned value of an environment variable. It ignores invisible characters around the
+// name, such as the BOM that Windows puts at the start of an env file.
 func variable(environ []string, name string) string {
 	for _, pair := range environ {
 		if key, value, found := strings.Cut(pair, "="); found && trim(key) == name {
@@ -78,6 +78,6 @@ func variable(environ []string, name string) string {
 	return ""
 }
 
-// Variable returns a value of the environment as it was meant: without the blanks and quotes around it that
-// files with variables leave, and "" if it is not set.
+// Variable returns the value of the variable name in environ, or "" if it is not set. It strips the
+// surrounding blanks and quotes that env files often leave in a value.
 func Variable(environ []string, name string) string { return variable(environ, name) }

@@ -12,8 +12,8 @@ import (
 
 var logLevels = []string{"trace", "debug", "info", "warn", "error"}
 
-// shortestSilence leaves a node that lives the time to say so twice.
-const shortestSilence = 300 * time.Millisecond
+// minPeerSilence is the minimum of limits.peer_silence. It leaves a live node the time for two heartbeats.
+const minPeerSilence = 300 * time.Millisecond
 
 // Sizes below these leave no room to work.
 const (
@@ -162,7 +162,7 @@ func (v validator) access(a *Access) {
 	case strings.ContainsAny(name[:1], "\"'"): // of an env file: the user could not be renamed
 		v.found.add("", "access.first_user", "begins with a quote; leave out the quotes around NAME:PASSWORD")
 	}
-	if a.Reauthenticate == 0 { // in programs that set the whole of Access, as they could before there was this
+	if a.Reauthenticate == 0 { // a program has built Access without this field
 		a.Reauthenticate = Unlimited
 	}
 	v.duration("access.reauthenticate", a.Reauthenticate, time.Second, true)
@@ -196,7 +196,7 @@ func (v validator) limits(c *Config) {
 	v.duration("limits.hold_time", l.HoldTime, 10*time.Millisecond, true)
 	v.duration("limits.drain_time", l.DrainTime, 0, false)
 	v.size("limits.peer_queue", l.PeerQueue, smallestQueue, math.MaxInt64)
-	v.duration("limits.peer_silence", l.PeerSilence, shortestSilence, false)
+	v.duration("limits.peer_silence", l.PeerSilence, minPeerSilence, false)
 	v.size("limits.catchup_rate", l.CatchupRate, smallestQueue, math.MaxInt64)
 	v.number("limits.catchups", int64(l.Catchups), 1, 1000)
 	if c.Bind.Raft != "" { // a batch that never fits the queue would never reach the other replicas

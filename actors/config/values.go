@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// Size is a number of bytes. Unlimited stands for no bound.
+// Size is a number of bytes, or Unlimited.
 type Size int64
 
-// Unlimited is the size and the duration without a limit, -1 as in Kafka.
+// Unlimited is the value of a Size or a duration that means no limit. It is -1, as in Kafka.
 const Unlimited = -1
 
 const unlimitedWord = "unlimited"
@@ -24,7 +24,8 @@ var sizeUnits = []struct {
 	{"KB", 1e3}, {"MB", 1e6}, {"GB", 1e9}, {"TB", 1e12}, {"B", 1},
 }
 
-// ParseSize reads "1048576", "64MiB", "1.5GiB", "10MB" or "unlimited".
+// ParseSize parses a size such as "1048576", "64MiB", "1.5GiB" or "10MB". For "unlimited" and "-1" it
+// returns Unlimited.
 func ParseSize(text string) (Size, error) {
 	text = strings.TrimSpace(text)
 	if text == unlimitedWord || text == "-1" {
@@ -50,7 +51,8 @@ func ParseSize(text string) (Size, error) {
 	return Size(part * float64(unit)), nil
 }
 
-// String writes the size in the largest binary unit that divides it.
+// String formats the size in the largest binary unit that divides it, such as "64MiB". ParseSize accepts the
+// result.
 func (s Size) String() string {
 	if s == Unlimited {
 		return unlimitedWord
@@ -67,7 +69,8 @@ func (s Size) String() string {
 
 const day = 24 * time.Hour
 
-// ParseDuration reads Go's notation ("90s", "1h30m"), whole days ("7d") and "unlimited".
+// ParseDuration parses a duration in Go's notation ("90s", "1h30m") or in whole days ("7d"). For "unlimited"
+// and "-1" it returns Unlimited. Other negative durations are an error.
 func ParseDuration(text string) (time.Duration, error) {
 	text = strings.TrimSpace(text)
 	if text == unlimitedWord || text == "-1" {

@@ -2,16 +2,16 @@ package config
 
 import "fmt"
 
-// LargestBatch is the largest record batch that goes from node to node, and so the largest that a topic takes
-// whatever max.message.bytes says. A test of actors/broker compares it with theirs.
+// LargestBatch is the size of the largest record batch that can be replicated between nodes. No topic
+// accepts a larger batch, whatever max.message.bytes says.
 const LargestBatch Size = 120 << 20
 
-// groupRecord is the largest size of what a group stores with an offset, apart from the client's text.
+// groupRecord bounds the size of an offset commit record, without the client's metadata.
 const groupRecord = 1 << 10
 
-// pairs returns notes about settings that limit the same thing, where the smaller one counts. validate
-// refuses those that leave no room to work.
-func (c *Config) pairs() []string {
+// overlappingLimits returns a warning for each limit that a smaller, related limit makes ineffective.
+// validate rejects the combinations that cannot work at all.
+func (c *Config) overlappingLimits() []string {
 	var notes []string
 	note := func(larger string, value Size, smaller string, limit Size, effect string) {
 		if value > limit {

@@ -9,18 +9,22 @@ import (
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
-// Value is a setting in force. An entry of a list such as [[peers]] is one value, and their keys are alike.
+// Value is the effective value of the setting Key. Each entry of a list such as [[peers]] is one Value,
+// whose Key is the name of the list.
 type Value struct {
-	Key    string
-	Text   string // as it can stand in a file, without quotes; of a secret only whether it is set
-	Origin string // "chronik.toml:12", "environment CHRONIK_BIND", "--bind"; empty: the default
+	Key string
+	// Text is the value as a file would have it, without quotes. For a secret it is "(set)" or empty.
+	Text string
+	// Origin is the source of the value, such as "chronik.toml:12", "environment CHRONIK_BIND" or "--bind".
+	// It is empty for a default.
+	Origin string
 }
 
 // secretSet stands for the text of a secret.
 const secretSet = "(set)"
 
-// InForce is Load for people: it returns each setting with where it comes from, in the order of Settings and
-// then the lists.
+// InForce loads a configuration like Load, and returns the effective value and the origin of each setting,
+// for display. The values are in the order of Settings, followed by the entries of the lists.
 func InForce(source Source) (values []Value, notes []string, err error) {
 	source.origins = origins{}
 	c, notes, err := Load(source)
@@ -40,7 +44,7 @@ func InForce(source Source) (values []Value, notes []string, err error) {
 	return values, notes, nil
 }
 
-// origins says which source gave a setting last, by key. Without a map nothing is kept.
+// origins maps a key to the source that set it last. A nil map records nothing.
 type origins map[string]string
 
 func (o origins) add(key, origin string) {
@@ -52,7 +56,7 @@ func (o origins) add(key, origin string) {
 // entryKey is the key of one entry of a list.
 func entryKey(list string, index int) string { return fmt.Sprintf("%s.%d", list, index) }
 
-// text writes a value as people would.
+// text formats a value for display, with secrets redacted.
 func (s Setting) text(value reflect.Value) string {
 	switch {
 	case s.isSecret && value.String() != "":
