@@ -22,11 +22,11 @@ import (
 var asPeer = certs.Options{Listener: "peers", Peer: true, Hosts: server.Hosts, HasPeers: true}
 
 // issue returns a file with a key, its certificate and further certificates.
-func issue(ca *authority.Authority, wish authority.Wish, chain ...*authority.Authority) []byte {
-	if wish.Hosts == nil {
-		wish.Hosts = server.Hosts
+func issue(ca *authority.Authority, request authority.Wish, chain ...*authority.Authority) []byte {
+	if request.Hosts == nil {
+		request.Hosts = server.Hosts
 	}
-	pair := ca.Issue(wish)
+	pair := ca.Issue(request)
 	text := slices.Concat(pair.Key, pair.Cert)
 	for _, one := range chain {
 		text = append(text, one.PEM()...)
@@ -93,10 +93,10 @@ func TestDefectsAtTheStartAndInARenewal(t *testing.T) {
 			{admin, issue(ca, servers, ca), "warning", "commands and probes cannot present"},
 		} {
 			dir := t.TempDir()
-			keeper := openWith(t, install(t, dir, good, root.PEM()), one.options)
-			before := presented(keeper)
+			reloader := openWith(t, install(t, dir, good, root.PEM()), one.options)
+			before := presented(reloader)
 			files := install(t, dir, one.file, root.PEM())
-			if got := keeper.Status().Refused; !strings.Contains(got, one.want) || !presented(keeper).Equal(before) {
+			if got := reloader.Status().Refused; !strings.Contains(got, one.want) || !presented(reloader).Equal(before) {
 				t.Errorf("case %d: got the refusal %q, want %q and the earlier certificate", i, got, one.want)
 			}
 			got := map[string][]string{}
@@ -110,10 +110,10 @@ func TestDefectsAtTheStartAndInARenewal(t *testing.T) {
 				t.Errorf("case %d: a start gives %q, want the %s %q", i, got, one.start, one.want)
 			}
 			install(t, dir, issue(ca, server, ca), root.PEM())
-			if got := keeper.Status().Refused; got != "" || presented(keeper).Equal(before) {
+			if got := reloader.Status().Refused; got != "" || presented(reloader).Equal(before) {
 				t.Errorf("case %d: a good renewal is not taken: %s", i, got)
 			}
-			keeper.Close()
+			reloader.Close()
 		}
 	})
 }
@@ -122,17 +122,17 @@ func TestRenewalsThatAListenerTakes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, ca, public := t.TempDir(), authority.New(t, "Root"), authority.New(t, "Public")
 		past := authority.Wish{End: time.Now().Add(-time.Minute)}
-		keeper := openWith(t, install(t, dir, issue(ca, past), ca.PEM()), certs.Options{Hosts: []string{"never.named"}})
+		reloader := openWith(t, install(t, dir, issue(ca, past), ca.PEM()), certs.Options{Hosts: []string{"never.named"}})
 		for i, file := range [][]byte{
 			issue(ca, authority.Wish{Begin: time.Now().Add(time.Minute)}),
 			issue(ca, authority.Wish{Begin: time.Now().Add(3 * time.Minute)}),
 			issue(public, authority.Wish{Usages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}),
 			issue(ca, server, public.Reissue(ca, past)),
 		} {
-			before := presented(keeper)
+			before := presented(reloader)
 			install(t, dir, file, ca.PEM())
 			time.Sleep(2 * time.Minute)
-			if got := keeper.Status(); got.Refused != "" || got.Problems != nil || presented(keeper).Equal(before) {
+			if got := reloader.Status(); got.Refused != "" || got.Problems != nil || presented(reloader).Equal(before) {
 				t.Errorf("renewal %d: got %+v", i, got)
 			}
 		}
@@ -151,7 +151,7 @@ func TestNodesConnectAtEveryStepOfACARotation(t *testing.T) {
 			for i, dir := range dirs {
 				install(t, dir, files[0], files[1])
 				client, _ := nodes[i].Server().GetConfigForClient(nil)
-				if _, err := greet(t, nodes[1-i], client.Clone()); err != nil || nodes[i].Status().Refused != "" {
+				if _, err := roundTrip(t, nodes[1-i], client.Clone()); err != nil || nodes[i].Status().Refused != "" {
 					t.Errorf("step %d, node %d: got %v and %+v", step, i, err, nodes[i].Status())
 				}
 			}
@@ -164,10 +164,10 @@ func TestTheSuccessorOfAnIntermediateTakesOverInTime(t *testing.T) {
 		root, change := authority.New(t, "Root"), time.Now().Add(time.Minute)
 		ca := root.Below("Between")
 		file := issue(ca, server, root.Reissue(ca, authority.Wish{End: change}), root.Reissue(ca, authority.Wish{Begin: change}))
-		keeper := open(t, certs.Files{Cert: authority.File(t, t.TempDir(), "node.pem", file)}, io.Discard)
+		reloader := open(t, certs.Files{Cert: authority.File(t, t.TempDir(), "node.pem", file)}, io.Discard)
 		for _, want := range []time.Time{change, time.Now().AddDate(1, 0, 0)} {
-			_, err := greet(t, keeper, &tls.Config{RootCAs: root.Pool()})
-			if got := keeper.Status(); err != nil || got.Problems != nil || !got.Expiries[0].Ends.Equal(want) {
+			_, err := roundTrip(t, reloader, &tls.Config{RootCAs: root.Pool()})
+			if got := reloader.Status(); err != nil || got.Problems != nil || !got.Expiries[0].Ends.Equal(want) {
 				t.Errorf("got %v and %+v, want a chain that lasts until %v", err, got, want)
 			}
 			time.Sleep(2 * time.Minute)
@@ -190,25 +190,25 @@ func TestTheExpiryOfCAsIsWatched(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer bucket.Close()
-		keeper := openWith(t, files, certs.Options{Listener: "outside", Metrics: metrics})
-		want := []float64{float64(presented(keeper).NotAfter.Unix()), float64(end.Unix()), float64(end.Unix())}
+		reloader := openWith(t, files, certs.Options{Listener: "outside", Metrics: metrics})
+		want := []float64{float64(presented(reloader).NotAfter.Unix()), float64(end.Unix()), float64(end.Unix())}
 		if got := ends(t, registry); !slices.Equal(got, want) {
 			t.Errorf("the metric has %v, want %v", got, want)
 		}
-		for _, got := range []certs.Status{bucket.Status(), keeper.Status()} {
+		for _, got := range []certs.Status{bucket.Status(), reloader.Status()} {
 			if got.Problems != nil || len(got.Warnings) != 2 || !mentions(got.Warnings, "(CN=Short) expires soon") {
 				t.Errorf("before the expiry: got %+v", got)
 			}
 		}
 		time.Sleep(6 * time.Minute)
-		for _, got := range []certs.Status{bucket.Status(), keeper.Status()} {
+		for _, got := range []certs.Status{bucket.Status(), reloader.Status()} {
 			if got.Problems != nil || !mentions(got.Warnings, "(CN=Short) has expired") {
 				t.Errorf("after the expiry: got %+v", got)
 			}
 		}
 		install(t, dir, issue(root, server), root.PEM())
-		if keeper.Status().Warnings != nil || !mentions(bucket.Status().Warnings, "restart the node") {
-			t.Errorf("with a new file: got %+v and %+v", keeper.Status(), bucket.Status())
+		if reloader.Status().Warnings != nil || !mentions(bucket.Status().Warnings, "restart the node") {
+			t.Errorf("with a new file: got %+v and %+v", reloader.Status(), bucket.Status())
 		}
 	})
 }
@@ -221,7 +221,7 @@ func TestNodesThatTrustOnlyEachOthersCAConnectAndRenew(t *testing.T) {
 		other := openWith(t, install(t, t.TempDir(), issue(west, server), east.PEM()), asPeer)
 		for _, when := range []string{"at the start", "after a late renewal"} {
 			client, _ := one.Server().GetConfigForClient(nil)
-			if _, err := greet(t, other, client.Clone()); err != nil || one.Status().Problems != nil {
+			if _, err := roundTrip(t, other, client.Clone()); err != nil || one.Status().Problems != nil {
 				t.Errorf("%s: got %v and %+v", when, err, one.Status())
 			}
 			time.Sleep(2 * time.Minute)
@@ -235,8 +235,8 @@ func TestSelfSignedNodesNeedNotListThemselves(t *testing.T) {
 		own := authority.SelfSigned(t, server)
 		for host, clean := range map[string]bool{"other.example": true, "server.example": false} {
 			listed := authority.SelfSigned(t, authority.Wish{Hosts: []string{host}})
-			keeper := openWith(t, install(t, t.TempDir(), slices.Concat(own.Cert, own.Key), listed.Cert), asPeer)
-			if got := keeper.Status().Warnings; (got == nil) != clean {
+			reloader := openWith(t, install(t, t.TempDir(), slices.Concat(own.Cert, own.Key), listed.Cert), asPeer)
+			if got := reloader.Status().Warnings; (got == nil) != clean {
 				t.Errorf("with another certificate for %s in the CA file: got %q", host, got)
 			}
 		}

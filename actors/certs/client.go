@@ -11,26 +11,26 @@ import (
 	"github.com/chronik-go/chronik/internal/pemfile"
 )
 
-// ErrStranger is wrapped by the error of a connection to a server that Client does not trust.
+// ErrUntrustedServer is wrapped by the error of a connection to a server that Client does not trust.
 var ErrStranger = errors.New("the server cannot be trusted")
 
-// Client returns the configuration for a program that connects to a server of which it has the same files,
-// such as a command on the server's own machine. The server is trusted when
+// Client returns the TLS configuration for a program that has the server's own certificate files, such as
+// the CLI on the server's machine. The files are read at each handshake.
 //
-//   - its certificate is the one in the file, whoever signed it, and whatever names and age it has;
-//   - or an authority signed it that is in the files, in the files moreCAs or that the machine trusts, and it
-//     is for the host, or for a name that the certificate in the file is for too: commands connect to
-//     127.0.0.1, which is in none.
+// The server is trusted if it presents the certificate in files.Cert, whatever its issuer, names and dates
+// are. It is also trusted if its certificate is signed by a CA from files, moreCAs or the system, and is
+// valid for host or for a name of the certificate in files.Cert. Those names count because commands connect
+// to 127.0.0.1, which certificates rarely name.
 //
-// To a server that wants a certificate it shows the one in the file, if that is of an authority that the
-// server names. The files are read when they are needed.
+// If the server requests a client certificate, the client presents files.Cert, provided that the server
+// accepts its CA.
 func Client(files Files, host string, moreCAs ...string) *tls.Config {
 	c := client{files, host, append([]string{files.CA}, moreCAs...)}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12, ServerName: host,
 		InsecureSkipVerify:   true, // verify does it, with more ways to be trusted
 		VerifyConnection:     c.verify,
-		GetClientCertificate: c.introduce,
+		GetClientCertificate: c.clientCertificate,
 	}
 }
 
@@ -41,9 +41,9 @@ type client struct {
 }
 
 func (c client) verify(state tls.ConnectionState) error {
-	shown := state.PeerCertificates[0] // package tls refuses a server without one
+	presented := state.PeerCertificates[0] // package tls refuses a server without one
 	own, ownErr := certificatesOf(c.files.Cert)
-	if len(own) > 0 && isIn(shown, own) {
+	if len(own) > 0 && isIn(presented, own) {
 		return nil
 	}
 	var authorities []*x509.Certificate
@@ -59,32 +59,32 @@ func (c client) verify(state tls.ConnectionState) error {
 			}
 		}
 		return fmt.Errorf("%w: it shows a certificate (%s) that is not the one in %s, and %w",
-			ErrStranger, pemfile.Describe(shown), c.files.Cert, err)
+			ErrStranger, pemfile.Describe(presented), c.files.Cert, err)
 	}
-	if c.isFor(shown, own) {
+	if c.isFor(presented, own) {
 		return nil
 	}
 	return fmt.Errorf("%w: it shows a certificate for %s, not for %s", ErrStranger,
-		strings.Join(namesOf(shown), ", "), c.host)
+		strings.Join(namesOf(presented), ", "), c.host)
 }
 
-func (c client) verifyChain(shown, trusted []*x509.Certificate) error {
+func (c client) verifyChain(presented, trusted []*x509.Certificate) error {
 	roots := pemfile.SystemPool()
 	for _, one := range trusted {
 		roots.AddCert(one)
 	}
-	_, err := shown[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: poolOf(shown[1:])})
+	_, err := presented[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: poolOf(presented[1:])})
 	return err
 }
 
-// isFor tells whether a certificate is for the host or for the server whose certificates are in the file.
-func (c client) isFor(shown *x509.Certificate, own []*x509.Certificate) bool {
+// isFor reports whether a certificate is for the host or for the server whose certificates are in the file.
+func (c client) isFor(presented *x509.Certificate, own []*x509.Certificate) bool {
 	names := []string{c.host}
 	for _, one := range own {
 		names = append(names, namesOf(one)...)
 	}
 	for _, name := range names {
-		if shown.VerifyHostname(name) == nil {
+		if presented.VerifyHostname(name) == nil {
 			return true
 		}
 	}
@@ -99,10 +99,10 @@ func namesOf(one *x509.Certificate) []string {
 	return names
 }
 
-// introduce returns the certificate to show; an empty one shows none.
-func (c client) introduce(wish *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+// clientCertificate returns the certificate to present, or an empty one to present none.
+func (c client) clientCertificate(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
 	pair, err := pemfile.LoadKeyPair(c.files.Cert, c.files.Key)
-	if err != nil || !pemfile.ValidAt(pair.Leaf, time.Now()) || wish.SupportsCertificate(&pair) != nil {
+	if err != nil || !pemfile.ValidAt(pair.Leaf, time.Now()) || request.SupportsCertificate(&pair) != nil {
 		return &tls.Certificate{}, nil
 	}
 	return &pair, nil

@@ -13,14 +13,14 @@ import (
 
 // TestWhomACommandTrusts has a server with one certificate, and commands whose files differ from the server's.
 func TestWhomACommandTrusts(t *testing.T) {
-	dir, ca, stranger := t.TempDir(), authority.New(t, "Example"), authority.New(t, "Elsewhere")
+	dir, ca, otherCA := t.TempDir(), authority.New(t, "Example"), authority.New(t, "Elsewhere")
 	serving := ca.Issue(server)
 	cert, key := serving.Write(t, dir, "serving")
 	renewed, _ := ca.Issue(server).Write(t, dir, "renewed")
 	other, _ := ca.Issue(authority.Wish{Hosts: []string{"other.example"}}).Write(t, dir, "other")
-	foreign, _ := stranger.Issue(server).Write(t, dir, "foreign")
+	otherCert, _ := otherCA.Issue(server).Write(t, dir, "untrusted")
 	authorities := authority.File(t, dir, "ca.pem", ca.PEM())
-	keeper := open(t, certs.Files{Cert: cert, Key: key}, io.Discard)
+	reloader := open(t, certs.Files{Cert: cert, Key: key}, io.Discard)
 	for _, one := range []struct {
 		about string
 		files certs.Files
@@ -32,10 +32,10 @@ func TestWhomACommandTrusts(t *testing.T) {
 		{"only the authority, by name", certs.Files{CA: authorities}, "server.example", ""},
 		{"only the authority, by address", certs.Files{CA: authorities}, "127.0.0.1", "for server.example, not for 127.0.0.1"},
 		{"another server's", certs.Files{Cert: other, CA: authorities}, "127.0.0.1", "for server.example, not for"},
-		{"another authority's", certs.Files{Cert: foreign}, "server.example", "that is not the one in " + foreign},
+		{"another authority's", certs.Files{Cert: otherCert}, "server.example", "that is not the one in " + otherCert},
 		{"nothing", certs.Files{Cert: filepath.Join(dir, "gone.pem")}, "server.example", "gone.pem does not exist"},
 	} {
-		_, err := greet(t, keeper, certs.Client(one.files, one.host))
+		_, err := roundTrip(t, reloader, certs.Client(one.files, one.host))
 		switch {
 		case one.want == "" && err != nil:
 			t.Errorf("%s: %v", one.about, err)
@@ -46,14 +46,14 @@ func TestWhomACommandTrusts(t *testing.T) {
 }
 
 func TestACommandShowsTheCertificateOfTheNode(t *testing.T) {
-	dir, ca, stranger := t.TempDir(), authority.New(t, "Example"), authority.New(t, "Elsewhere")
+	dir, ca, otherCA := t.TempDir(), authority.New(t, "Example"), authority.New(t, "Elsewhere")
 	cert, key := ca.Issue(server).Write(t, dir, "server")
 	files := certs.Files{Cert: cert, Key: key, CA: authority.File(t, dir, "ca.pem", ca.PEM()), Clients: "required"}
-	if _, err := greet(t, open(t, files, io.Discard), certs.Client(files, "127.0.0.1")); err != nil {
+	if _, err := roundTrip(t, open(t, files, io.Discard), certs.Client(files, "127.0.0.1")); err != nil {
 		t.Error(err)
 	}
-	files.CA, files.Clients = authority.File(t, dir, "elsewhere.pem", stranger.PEM()), "requested"
-	if _, err := greet(t, open(t, files, io.Discard), certs.Client(files, "127.0.0.1")); err != nil {
+	files.CA, files.Clients = authority.File(t, dir, "elsewhere.pem", otherCA.PEM()), "requested"
+	if _, err := roundTrip(t, open(t, files, io.Discard), certs.Client(files, "127.0.0.1")); err != nil {
 		t.Errorf("it showed a certificate that the server does not take: %v", err)
 	}
 }

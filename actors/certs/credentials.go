@@ -31,7 +31,8 @@ func load(set fileSet, options *Options, now time.Time) (*credentials, error) {
 		MinVersion: tls.VersionTLS12, ClientAuth: set.auth,
 		// A resumed session skips the check of the client's certificate, though the authorities may have changed.
 		SessionTicketsDisabled: set.auth != tls.NoClientCert,
-		// Small records at the beginning would let a page show sooner; each costs as much as a large one.
+		// Small initial records only help browsers to render sooner, and each costs as much as a large
+		// record.
 		DynamicRecordSizingDisabled: true,
 	}}
 	if c.all, err = set.cert.Certificates(); err != nil {

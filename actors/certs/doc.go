@@ -1,48 +1,45 @@
-// Package certs keeps the certificates of listeners and of the links between nodes up to date, and names who
-// a certificate belongs to.
+// Package certs loads, validates and hot-reloads the TLS certificates of listeners and of the links between
+// nodes, and maps client certificates to principals. Open returns a Reloader, whose method Server gives the
+// configuration for tls.Server.
 //
-//	files := certs.Files{Cert: "server.pem", Key: "server.key"}
-//	keeper, err := certs.Open(files, certs.Options{Listener: "outside"})
-//	conn := tls.Server(socket, keeper.Server())
+// # Reloading
 //
-// # Files that change
+// A Reloader reads its files when a client connects, but at most once a second. It also reads them every ten
+// seconds, so that unusable files are reported before they affect a client. New connections get the new
+// certificate, and open connections are not disturbed.
 //
-// A Keeper looks at its files when a client connects, but not more than once a second, and every ten
-// seconds anyway, so that files which cannot be used are reported before a client suffers. New connections
-// get the new certificate; open ones go on.
+//	the files are                              the Reloader
+//	unchanged                                  does nothing
+//	changed and usable                         switches to them, and logs that
+//	written a moment ago                       checks again soon: the key may still be missing
+//	half replaced, malformed, missing, or      keeps the earlier files, and logs the reason once
+//	have a new defect
 //
-//	the files are                              the Keeper
-//	as before                                  does nothing
-//	new and usable                             takes them, and says so
-//	written a moment ago                       looks again soon: the key may still be missing
-//	unusable: half of an exchange, a typo,     keeps the earlier ones and says why, once
-//	gone, or with a new defect
+// The Reloader compares contents, not modification times: tools that renew certificates copy, link and
+// rename files, and some preserve the time of the original.
 //
-// It compares contents, not times: tools that renew certificates copy, link and rename files, and some of
-// them keep the time of the original.
+// # Validation
 //
-// # Checks
+// Before files are used, their dates, key usages and host names are checked, and they are tried in an
+// in-memory handshake. Changed files are refused for any defect that the files in use do not have. At
+// startup there are no earlier files, so Open fails only for a defect that the node cannot work with, and
+// reports the others in the Status. docs/tls.md has the table.
 //
-// Files are checked before they are used: for dates, usages and names, and by a handshake in memory. Changed
-// files are refused for any defect that the files in use do not have. At the start there are no earlier
-// files, and a defect is an error of Open only if the node cannot work with it. The others are a part of the
-// Status. docs/tls.md has the table.
+// MonitorCAs reports the expiry of a CA file that belongs to no listener. Client configures a program that
+// has the server's own files, and so can trust its certificate without a CA.
 //
-// MonitorCAs reports the expiry of a CA file that belongs to no listener.
+// # Principals
 //
-// Client is the other side for programs that have the files of the server: they trust its certificate
-// without an authority.
+// A PrincipalMapper maps the subject of a client certificate to a principal, with the syntax of Kafka's
+// ssl.principal.mapping.rules. Without rules the principal is the distinguished name as Java formats it (RFC
+// 2253), such as User:CN=ann,OU=sales,O=Example. The tests compare both with the output of Java and of
+// Kafka's own mapper.
 //
-// # Names
+// # Scope
 //
-// Names turns the name in a client's certificate into a principal as Kafka does, with the syntax of
-// ssl.principal.mapping.rules. Without rules a client is called what Java calls it: its distinguished name
-// in the notation of RFC 2253, such as User:CN=ann,OU=sales,O=Example. The tests compare both with answers
-// of Java and of Kafka's own mapper.
+// The package has no actor: a handshake needs the certificate on the connection's goroutine, and the only
+// state is the latest usable set of files. The package does not obtain or renew certificates. It is imported
+// by actors/broker, internal/tlsfiles and cmd.
 //
-// # What it does not do
-//
-// It is no actor: certificates are needed in the middle of a handshake, on the goroutine of a connection, and
-// the only state is the newest usable set of files, which anybody may read. It does not fetch or renew
-// certificates. Imported by actors/broker, actors/conn, internal/tlsfiles, cmd and commands.
+// This package is not part of the supported API.
 package certs

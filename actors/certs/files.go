@@ -12,9 +12,9 @@ import (
 
 // Files are the PEM files of a listener, and whether its clients need certificates.
 type Files struct {
-	Cert    string // the certificate, and those between it and its authority, in any order
-	Key     string // its key; empty: it is in Cert
-	CA      string // authorities that sign the certificates of clients; may be empty if Clients is "none"
+	Cert    string // the certificate and its intermediates, in any order
+	Key     string // the private key; empty: it is in Cert
+	CA      string // the CAs of client certificates; may be empty if Clients is "none"
 	Clients string // "none", "requested" or "required", as in Kafka's ssl.client.auth; empty: "none"
 }
 

@@ -28,8 +28,8 @@ func (c *credentials) trialConfigs(options *Options) (server, client *tls.Config
 	}
 	client.InsecureSkipVerify = true // The function below verifies all but the name, which nameError does.
 	client.VerifyConnection = func(state tls.ConnectionState) error {
-		shown := state.PeerCertificates
-		_, err := shown[0].Verify(x509.VerifyOptions{Roots: client.RootCAs, Intermediates: poolOf(shown[1:])})
+		chain := state.PeerCertificates
+		_, err := chain[0].Verify(x509.VerifyOptions{Roots: client.RootCAs, Intermediates: poolOf(chain[1:])})
 		return err
 	}
 	return server, client

@@ -71,7 +71,7 @@ func (m *Monitor) Close() {
 	}
 }
 
-// start calls examine every lookAnyway, on a goroutine of the timer.
+// start calls examine every idlePollInterval, on a goroutine of the timer.
 func (m *Monitor) start(examine func()) {
 	m.timer = time.AfterFunc(math.MaxInt64, func() {
 		defer func() {
@@ -83,10 +83,10 @@ func (m *Monitor) start(examine func()) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		if !m.closed {
-			m.timer.Reset(lookAnyway)
+			m.timer.Reset(idlePollInterval)
 		}
 	})
-	m.timer.Reset(lookAnyway) // The function uses m.timer, so it must not run before that is set.
+	m.timer.Reset(idlePollInterval) // The function uses m.timer, so it must not run before that is set.
 }
 
 // publish replaces the status, and logs what is new in it.

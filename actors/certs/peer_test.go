@@ -38,7 +38,7 @@ func TestNodesFollowTheFilesOfTheirLinks(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			return meet(t, sides[1], client)
+			return roundTripWith(t, sides[1], client)
 		}
 		first, err := connect()
 		if err != nil {
@@ -52,23 +52,23 @@ func TestNodesFollowTheFilesOfTheirLinks(t *testing.T) {
 			if err != nil {
 				t.Fatalf("with changed files: %v\n%s", err, log.String())
 			}
-			shown := conn.ConnectionState().PeerCertificates[0].SerialNumber.String()
-			if seen[shown] {
+			presented := conn.ConnectionState().PeerCertificates[0].SerialNumber.String()
+			if seen[presented] {
 				t.Error("the certificate is the one from before")
 			}
-			seen[shown] = true
+			seen[presented] = true
 		}
 		if err := echo(first); err != nil {
 			t.Errorf("the connection from before: %v", err)
 		}
-		stranger := authority.New(t, "Stranger")
+		otherCA := authority.New(t, "Other")
 		for what, client := range map[string]*tls.Config{
 			"no certificate": {RootCAs: ca.Pool()},
-			"a stranger":     {RootCAs: ca.Pool(), Certificates: []tls.Certificate{stranger.Issue(node).TLS(t)}},
+			"another CA":     {RootCAs: ca.Pool(), Certificates: []tls.Certificate{otherCA.Issue(node).TLS(t)}},
 			"old TLS": {RootCAs: ca.Pool(), Certificates: []tls.Certificate{ca.Issue(node).TLS(t)},
 				MaxVersion: tls.VersionTLS12},
 		} {
-			if _, err := meet(t, sides[1], client); err == nil {
+			if _, err := roundTripWith(t, sides[1], client); err == nil {
 				t.Errorf("%s came in", what)
 			}
 		}

@@ -11,4 +11,6 @@
 //
 // A secret in the host or the path of a URL cannot be recognised. Records never pass through this package.
 // It imports nothing of Chronik, and every package may import it.
+//
+// This package is not part of the supported API.
 package redact

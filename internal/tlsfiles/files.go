@@ -54,7 +54,7 @@ func adminHosts(c *config.Config) (hosts []string) {
 	default:
 		hosts = append(hosts, bound)
 	}
-	for _, one := range c.Doors() {
+	for _, one := range c.KafkaListeners() {
 		hosts = appendHost(hosts, one.Advertise)
 	}
 	return append(hosts, Peers(c).Options.Hosts...)

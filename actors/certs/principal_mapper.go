@@ -10,13 +10,14 @@ import (
 // Anonymous is the principal of a client without a certificate.
 const Anonymous = "User:ANONYMOUS"
 
-// Names turns the names in certificates into principals. A nil one takes them as they are.
+// PrincipalMapper maps certificate subjects to principals. A nil PrincipalMapper uses the distinguished name
+// unchanged.
 type Names struct{ rules []rule }
 
-// ParseNames reads rules in the syntax of Kafka's ssl.principal.mapping.rules: DEFAULT takes the
-// distinguished name as it is, and RULE:pattern/replacement/ replaces it if the pattern fits all of it; an
-// L or U at the end makes the result lower or upper case. Commas separate the rules, of which the first
-// that fits counts. A slash in a rule is written \/. Without any rule, the text is taken for DEFAULT.
+// ParsePrincipalRules parses rules in the syntax of Kafka's ssl.principal.mapping.rules: DEFAULT takes the
+// distinguished name as it is, and RULE:pattern/replacement/ replaces it if the pattern matches all of it;
+// an L or U at the end makes the result lower or upper case. Commas separate the rules, of which the first
+// that matches applies. A slash in a rule is written \/. An empty text means DEFAULT.
 func ParseNames(text string) (*Names, error) {
 	names := &Names{}
 	for rest := strings.TrimSpace(text); rest != ""; {
@@ -58,7 +59,7 @@ func parseRule(text string) (*rule, string, error) {
 		return nil, "", err
 	}
 	if rest != "" && (rest[0] == 'L' || rest[0] == 'U') {
-		one.letters, rest = rest[0], rest[1:]
+		one.letterCase, rest = rest[0], rest[1:]
 	}
 	after, rest, _ := strings.Cut(rest, ",")
 	if after = strings.TrimSpace(after); after != "" {
@@ -80,8 +81,8 @@ func cutSlash(text string) (before, after string, found bool) {
 	return text, "", false
 }
 
-// Principal returns who the client with this certificate is, such as "User:ann"; Anonymous for nil. An error
-// means that the client must not get in: no rule fits its name.
+// Principal returns the principal of a client certificate, such as "User:ann", or Anonymous for nil. After
+// an error, for example when no rule matches, the client must be rejected.
 func (n *Names) Principal(certificate *x509.Certificate) (string, error) {
 	if certificate == nil {
 		return Anonymous, nil

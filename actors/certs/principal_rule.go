@@ -11,17 +11,17 @@ import (
 	"golang.org/x/text/language"
 )
 
-// rule is one of the Names. The zero value is DEFAULT.
+// rule is one principal mapping rule. The zero value is DEFAULT.
 type rule struct {
-	whole       *regexp.Regexp // the pattern, if it fits a whole name
-	inside      *regexp.Regexp // the pattern as it stands
-	atEnd       *regexp.Regexp // a text up to where the pattern fits for the last time
-	replacement []piece
-	letters     byte // 'L' or 'U': the case of the result; 0: as it is
+	whole       *regexp.Regexp // the pattern, anchored at both ends
+	inside      *regexp.Regexp // the pattern, unanchored
+	atEnd       *regexp.Regexp // captures the text before the last match that reaches the end
+	replacement []replacementPart
+	letterCase  byte // 'L' or 'U': the case of the result; 0: as it is
 }
 
-// piece of a replacement is a text or, if that is empty, a group of the pattern.
-type piece struct {
+// replacementPart is a literal text or, if that is empty, a reference to a capture group.
+type replacementPart struct {
 	text  string
 	group int
 }
@@ -40,7 +40,7 @@ func newRule(pattern, replacement string) (*rule, error) {
 		return nil, fmt.Errorf("the pattern %q cannot be used: %s; "+
 			"what looks ahead or behind, or refers back to a group, is not supported", pattern, reason)
 	}
-	pieces, err := parseReplacement(replacement, inside)
+	parts, err := parseReplacement(replacement, inside)
 	if err != nil {
 		return nil, err
 	}
@@ -55,14 +55,14 @@ func newRule(pattern, replacement string) (*rule, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the pattern %q is too complicated", inside)
 	}
-	return &rule{whole: whole, inside: inside, atEnd: atEnd, replacement: pieces}, nil
+	return &rule{whole: whole, inside: inside, atEnd: atEnd, replacement: parts}, nil
 }
 
 // parseReplacement reads text with references such as $1 and ${name}. A backslash takes away the meaning of
 // the next character. A number takes as many digits as there are groups for; without any, Kafka takes it for
 // text.
-func parseReplacement(text string, pattern *regexp.Regexp) ([]piece, error) {
-	var pieces []piece
+func parseReplacement(text string, pattern *regexp.Regexp) ([]replacementPart, error) {
+	var parts []replacementPart
 	groups := pattern.NumSubexp()
 	for i := 0; i < len(text); i++ {
 		switch {
@@ -70,19 +70,19 @@ func parseReplacement(text string, pattern *regexp.Regexp) ([]piece, error) {
 			if i++; i == len(text) {
 				return nil, fmt.Errorf("the replacement %q ends with a backslash", text)
 			}
-			pieces = append(pieces, piece{text: text[i : i+1]})
+			parts = append(parts, replacementPart{text: text[i : i+1]})
 		case text[i] != '$':
-			pieces = append(pieces, piece{text: text[i : i+1]})
+			parts = append(parts, replacementPart{text: text[i : i+1]})
 		case i+1 < len(text) && isDigit(text[i+1]):
 			group, length := reference(text[i+1:], groups)
 			switch {
 			case group <= groups:
-				pieces = append(pieces, piece{group: group})
+				parts = append(parts, replacementPart{group: group})
 				i += length
 			case groups == 0:
 				return nil, fmt.Errorf("the replacement %q refers to a group, but the pattern has none", text)
 			default:
-				pieces = append(pieces, piece{text: "$"})
+				parts = append(parts, replacementPart{text: "$"})
 			}
 		default:
 			name, _, closed := strings.Cut(strings.TrimPrefix(text[i:], "${"), "}")
@@ -90,11 +90,11 @@ func parseReplacement(text string, pattern *regexp.Regexp) ([]piece, error) {
 			if !closed || group < 0 {
 				return nil, fmt.Errorf("the replacement %q has a $ without a group; write \\$ for the character", text)
 			}
-			pieces = append(pieces, piece{group: group})
+			parts = append(parts, replacementPart{group: group})
 			i += len("${") + len(name)
 		}
 	}
-	return pieces, nil
+	return parts, nil
 }
 
 func isDigit(c byte) bool { return '0' <= c && c <= '9' }
@@ -109,9 +109,9 @@ func reference(digits string, groups int) (group, length int) {
 	return group, length
 }
 
-// apply returns the result if the rule fits the name. As Kafka does, it first asks whether the pattern fits
-// all of the name, and then replaces each place where it fits: .* fits twice, the second time the nothing at
-// the end.
+// apply returns the mapped name if the rule matches. Like Kafka, it first checks that the pattern matches
+// the whole name, and then replaces every match. So .* is replaced twice, the second time for the empty
+// string at the end.
 func (r *rule) apply(name string) (string, bool) {
 	if r.whole == nil {
 		return name, true
@@ -147,7 +147,7 @@ func (r *rule) replace(b *strings.Builder, name string, at []int) {
 
 // inCase changes the case by the rules of Unicode, where ß has two letters in upper case.
 func (r *rule) inCase(name string) string {
-	switch r.letters {
+	switch r.letterCase {
 	case 'L':
 		return cases.Lower(language.English).String(name)
 	case 'U':

@@ -25,14 +25,14 @@ import (
 // server is the wish for a server's certificate.
 var server = authority.Wish{Subject: pkix.Name{CommonName: "server"}, Hosts: []string{"server.example"}}
 
-// greet makes one connection, sends a few bytes there and back, and returns the error of the client.
-func greet(t *testing.T, keeper *certs.Keeper, client *tls.Config) (*tls.Conn, error) {
+// roundTrip makes one connection, sends a few bytes there and back, and returns the error of the client.
+func roundTrip(t *testing.T, reloader *certs.Keeper, client *tls.Config) (*tls.Conn, error) {
 	t.Helper()
-	return meet(t, keeper.Server(), client)
+	return roundTripWith(t, reloader.Server(), client)
 }
 
-// meet is greet for any server.
-func meet(t *testing.T, server, client *tls.Config) (*tls.Conn, error) {
+// roundTripWith is greet for any server.
+func roundTripWith(t *testing.T, server, client *tls.Config) (*tls.Conn, error) {
 	t.Helper()
 	network := memnet.New() // with buffers: over a net.Pipe both sides may write at once, for ever
 	listener, err := network.Listen(t.Context(), "tcp", "server.example:9094")
@@ -77,12 +77,12 @@ func open(t *testing.T, files certs.Files, log io.Writer) *certs.Keeper {
 
 func openWith(t *testing.T, files certs.Files, options certs.Options) *certs.Keeper {
 	t.Helper()
-	keeper, err := certs.Open(files, options)
+	reloader, err := certs.Open(files, options)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(keeper.Close)
-	return keeper
+	t.Cleanup(reloader.Close)
+	return reloader
 }
 
 // TestExchangedCertificatesDisturbNobody: 200 times the authority, the certificate and the key change, in this order,
@@ -92,15 +92,15 @@ func TestExchangedCertificatesDisturbNobody(t *testing.T) {
 		dir, ca := t.TempDir(), authority.New(t, "Example")
 		cert, key := ca.Issue(server).Write(t, dir, "server")
 		var log lines
-		keeper := open(t, certs.Files{Cert: cert, Key: key}, &log)
+		reloader := open(t, certs.Files{Cert: cert, Key: key}, &log)
 		client := func() *tls.Config { return &tls.Config{RootCAs: ca.Pool()} }
-		first, err := greet(t, keeper, client())
+		first, err := roundTrip(t, reloader, client())
 		if err != nil {
 			t.Fatal(err)
 		}
 		seen := map[string]bool{}
 		connect := func() {
-			conn, err := greet(t, keeper, client())
+			conn, err := roundTrip(t, reloader, client())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -132,7 +132,7 @@ func TestABrokenPairLeavesTheOldOneInUseAndIsReportedOnce(t *testing.T) {
 		good := ca.Issue(server)
 		cert, key := good.Write(t, dir, "server")
 		var log lines
-		keeper := open(t, certs.Files{Cert: cert, Key: key}, &log)
+		reloader := open(t, certs.Files{Cert: cert, Key: key}, &log)
 		expired := server
 		expired.Begin, expired.End = time.Now().Add(-time.Hour), time.Now().Add(-time.Minute)
 		for what, text := range map[string][]byte{
@@ -148,7 +148,7 @@ func TestABrokenPairLeavesTheOldOneInUseAndIsReportedOnce(t *testing.T) {
 			if lines := log.String(); strings.Count(lines, "\n") != 1 || !strings.Contains(lines, what) {
 				t.Errorf("got these lines, want one with %q:\n%s", what, lines)
 			}
-			conn, err := greet(t, keeper, &tls.Config{RootCAs: ca.Pool()})
+			conn, err := roundTrip(t, reloader, &tls.Config{RootCAs: ca.Pool()})
 			if err != nil {
 				t.Errorf("%s: %v", what, err)
 			}
@@ -168,20 +168,20 @@ func TestABrokenPairLeavesTheOldOneInUseAndIsReportedOnce(t *testing.T) {
 // TestTheEndOfACertificateIsAnnounced uses one that lives for six hours: the line comes in the last hour.
 func TestTheEndOfACertificateIsAnnounced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		wish := server
-		wish.Begin, wish.End = time.Now(), time.Now().Add(6*time.Hour)
-		pair := authority.New(t, "Example").Issue(wish)
+		request := server
+		request.Begin, request.End = time.Now(), time.Now().Add(6*time.Hour)
+		pair := authority.New(t, "Example").Issue(request)
 		cert, key := pair.Write(t, t.TempDir(), "server")
 		var log lines
 		registry := prometheus.NewRegistry()
-		keeper, err := certs.Open(certs.Files{Cert: cert, Key: key}, certs.Options{
+		reloader, err := certs.Open(certs.Files{Cert: cert, Key: key}, certs.Options{
 			Listener: "outside", Log: zerolog.New(&log), Metrics: certs.NewMetrics(registry),
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := ends(t, registry); !slices.Equal(got, []float64{float64(wish.End.Unix())}) {
-			t.Errorf("the metric says %v, want %d", got, wish.End.Unix())
+		if got := ends(t, registry); !slices.Equal(got, []float64{float64(request.End.Unix())}) {
+			t.Errorf("the metric says %v, want %d", got, request.End.Unix())
 		}
 		for _, step := range []struct {
 			after time.Duration
@@ -196,7 +196,7 @@ func TestTheEndOfACertificateIsAnnounced(t *testing.T) {
 				t.Errorf("%s later: got %q, want %q", step.after, lines, step.want)
 			}
 		}
-		keeper.Close()
+		reloader.Close()
 		if got := ends(t, registry); len(got) > 0 {
 			t.Errorf("got the metric of a listener that is gone: %v", got)
 		}
@@ -223,13 +223,13 @@ func ends(t *testing.T, registry *prometheus.Registry) []float64 {
 }
 
 func TestClientCertificates(t *testing.T) {
-	dir, ca, stranger := t.TempDir(), authority.New(t, "Example"), authority.New(t, "Elsewhere")
+	dir, ca, otherCA := t.TempDir(), authority.New(t, "Example"), authority.New(t, "Elsewhere")
 	cert, key := ca.Issue(server).Write(t, dir, "server")
 	authorities := authority.File(t, dir, "ca.pem", ca.PEM())
 	ann := authority.Wish{Subject: pkix.Name{CommonName: "ann"}}
 	old := authority.Wish{Subject: ann.Subject, End: time.Now().Add(-time.Minute)}
 	clients := map[string][]tls.Certificate{
-		"none": nil, "ours": {ca.Issue(ann).TLS(t)}, "another authority's": {stranger.Issue(ann).TLS(t)},
+		"none": nil, "ours": {ca.Issue(ann).TLS(t)}, "another authority's": {otherCA.Issue(ann).TLS(t)},
 		"expired": {ca.Issue(old).TLS(t)},
 	}
 	for _, mode := range []struct {
@@ -240,20 +240,20 @@ func TestClientCertificates(t *testing.T) {
 		{"requested", []string{"none", "ours"}},
 		{"required", []string{"ours"}},
 	} {
-		keeper := open(t, certs.Files{Cert: cert, Key: key, CA: authorities, Clients: mode.clients}, io.Discard)
-		for name, shown := range clients {
+		reloader := open(t, certs.Files{Cert: cert, Key: key, CA: authorities, Clients: mode.clients}, io.Discard)
+		for name, presented := range clients {
 			for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 				config := &tls.Config{
 					RootCAs: ca.Pool(), MinVersion: version, MaxVersion: version,
 					// Shown even when it is of an authority that the server does not name.
 					GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-						if shown == nil {
+						if presented == nil {
 							return &tls.Certificate{}, nil
 						}
-						return &shown[0], nil
+						return &presented[0], nil
 					},
 				}
-				_, err := greet(t, keeper, config)
+				_, err := roundTrip(t, reloader, config)
 				if got, want := err == nil, strings.Contains(strings.Join(mode.lets, ";")+";", name+";"); got != want {
 					t.Errorf("clients = %s, certificate %s, %s: got %v, want it let in: %t",
 						mode.clients, name, tls.VersionName(version), err, want)
@@ -266,9 +266,9 @@ func TestClientCertificates(t *testing.T) {
 func TestOldVersionsOfTLSAreRefused(t *testing.T) {
 	ca := authority.New(t, "Example")
 	cert, key := ca.Issue(server).Write(t, t.TempDir(), "server")
-	keeper := open(t, certs.Files{Cert: cert, Key: key}, io.Discard)
+	reloader := open(t, certs.Files{Cert: cert, Key: key}, io.Discard)
 	old := &tls.Config{RootCAs: ca.Pool(), MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}
-	if _, err := greet(t, keeper, old); err == nil {
+	if _, err := roundTrip(t, reloader, old); err == nil {
 		t.Error("TLS 1.1 was accepted")
 	}
 }
@@ -278,17 +278,17 @@ func TestChangedAuthoritiesCountForNewConnections(t *testing.T) {
 		dir, ca, next := t.TempDir(), authority.New(t, "Example"), authority.New(t, "Next")
 		cert, key := ca.Issue(server).Write(t, dir, "server")
 		authorities := authority.File(t, dir, "ca.pem", ca.PEM())
-		keeper := open(t, certs.Files{Cert: cert, Key: key, CA: authorities, Clients: "required"}, io.Discard)
+		reloader := open(t, certs.Files{Cert: cert, Key: key, CA: authorities, Clients: "required"}, io.Discard)
 		config := &tls.Config{
 			RootCAs: ca.Pool(), Certificates: []tls.Certificate{ca.Issue(authority.Wish{}).TLS(t)},
 			ClientSessionCache: tls.NewLRUClientSessionCache(0),
 		}
-		if _, err := greet(t, keeper, config); err != nil {
+		if _, err := roundTrip(t, reloader, config); err != nil {
 			t.Fatal(err)
 		}
 		authority.File(t, dir, "ca.pem", next.PEM())
 		time.Sleep(2 * time.Second)
-		if _, err := greet(t, keeper, config); err == nil {
+		if _, err := roundTrip(t, reloader, config); err == nil {
 			t.Error("a client of an authority that was struck out got in")
 		}
 	})
@@ -321,15 +321,15 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 		if files[1] != nil {
 			use.Key = authority.File(t, dir, "server.key", files[1])
 		}
-		keeper, err := certs.Open(use, certs.Options{})
+		reloader, err := certs.Open(use, certs.Options{})
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if _, err := greet(t, keeper, &tls.Config{RootCAs: root.Pool()}); err != nil {
+		if _, err := roundTrip(t, reloader, &tls.Config{RootCAs: root.Pool()}); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		keeper.Close()
+		reloader.Close()
 	}
 }
 

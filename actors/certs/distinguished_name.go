@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// attributeSET is one part of a name: mostly a single attribute. The end of its name tells encoding/asn1 that
-// it is a set.
+// attributeSET is a relative distinguished name (RDN), usually of one attribute. The suffix SET makes
+// encoding/asn1 treat it as a set.
 type attributeSET []attribute
 
 type attribute struct {
@@ -24,8 +24,8 @@ var keywords = map[string]string{
 }
 
 // distinguishedName returns an encoded name as Java's X500Principal.getName prints it: by RFC 2253, the last
-// part first. The ToString of crypto/x509/pkix differs in the order of attributes and in escapes, and a
-// permission is given to one spelling.
+// part first. The ToString of crypto/x509/pkix differs in the order of attributes and in escapes, and an ACL
+// matches only one spelling.
 func distinguishedName(der []byte) (string, error) {
 	var parts []attributeSET
 	if rest, err := asn1.Unmarshal(der, &parts); err != nil || len(rest) > 0 {
@@ -58,7 +58,8 @@ func (a attribute) text() string {
 
 const tagUniversalString = 28
 
-// escape protects what has a meaning in a name. Java reads the bytes of all kinds of text as UTF-8.
+// escape escapes the special characters of an attribute value. Like Java, it reads every ASN.1 string type
+// as UTF-8.
 func escape(value []byte) string {
 	text := string([]rune(string(value)))
 	const blanks = " \r" // escaped at both ends

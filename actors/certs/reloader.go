@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// lookEvery is how often the files are read at most, however many clients connect.
-	lookEvery = time.Second
-	// lookAnyway is how often they are read without clients.
-	lookAnyway = 10 * time.Second
-	// settled is the age from which on a file counts as complete. Certificate and key are written one after the
-	// other, and a chain of certificates is often put together piece by piece.
+	// minPollInterval is the minimum time between two reads of the files, however many clients connect.
+	minPollInterval = time.Second
+	// idlePollInterval is how often the files are read while no client connects.
+	idlePollInterval = 10 * time.Second
+	// settled is the age at which a changed file counts as complete. Certificate and key are written one
+	// after the other, and a chain is often assembled in several writes.
 	settled = 200 * time.Millisecond
 )
 
-// Options say whose certificates they are. The zero value works.
+// Options describe the listener that uses the certificates. The zero value is usable.
 type Options struct {
 	Listener string // its name, in logs and metrics
 	Log      zerolog.Logger
@@ -42,7 +42,8 @@ type Options struct {
 	Strict bool
 }
 
-// Keeper has the newest usable certificate of a listener. Any goroutine may use it.
+// Reloader holds the latest usable certificate of a listener, and reloads it when its files change. It is
+// safe for concurrent use.
 type Keeper struct {
 	*Monitor
 
@@ -50,10 +51,10 @@ type Keeper struct {
 	options Options
 	server  *tls.Config
 	current atomic.Pointer[credentials] // for new connections
-	born    time.Time                   // the times below count from here: the machine's clock may be set back
-	next    atomic.Int64                // when to look again
+	opened  time.Time                   // the monotonic origin of next; the wall clock may be set back
+	next    atomic.Int64                // when to poll again
 
-	looking   sync.Mutex   // held while somebody looks; nobody waits for it
+	polling   sync.Mutex   // held during a poll; only taken with TryLock
 	candidate *credentials // the changed files, kept so that refused ones are not checked every second
 	refused   string       // why the changed files are not in use
 }
@@ -61,12 +62,12 @@ type Keeper struct {
 // Open reads and checks the files. The error names the file and what is wrong with it. Defects that need not
 // keep a node from starting are in the Status.
 func Open(files Files, options Options) (*Keeper, error) {
-	k := &Keeper{Monitor: newMonitor(&options), files: files, options: options, born: time.Now()}
+	k := &Keeper{Monitor: newMonitor(&options), files: files, options: options, opened: time.Now()}
 	set, err := files.read()
 	if err != nil {
 		return nil, err
 	}
-	first, err := load(set, &options, k.born)
+	first, err := load(set, &options, k.opened)
 	if err == nil {
 		err = first.startError()
 	}
@@ -76,7 +77,7 @@ func Open(files Files, options Options) (*Keeper, error) {
 	k.server = &tls.Config{MinVersion: first.config.MinVersion, GetConfigForClient: k.forClient}
 	k.current.Store(first)
 	k.report()
-	k.start(k.look)
+	k.start(k.poll)
 	return k, nil
 }
 
@@ -87,22 +88,22 @@ func (k *Keeper) Server() *tls.Config { return k.server }
 
 // forClient is called in each handshake.
 func (k *Keeper) forClient(*tls.ClientHelloInfo) (*tls.Config, error) {
-	k.look()
+	k.poll()
 	return k.current.Load().config, nil
 }
 
-// look reads the files if it is time to. One goroutine does it while the others go on with what is there, so
-// that a file system that does not answer delays one client and not all.
-func (k *Keeper) look() {
-	now := time.Since(k.born)
-	if int64(now) < k.next.Load() || !k.looking.TryLock() {
+// poll reads the files if that is due. One goroutine polls while the others use the current certificate, so
+// a hanging file system delays only one client.
+func (k *Keeper) poll() {
+	now := time.Since(k.opened)
+	if int64(now) < k.next.Load() || !k.polling.TryLock() {
 		return
 	}
-	defer k.looking.Unlock()
+	defer k.polling.Unlock()
 	if int64(now) < k.next.Load() {
-		return // somebody has looked between the two lines above
+		return // another goroutine has polled meanwhile
 	}
-	k.next.Store(int64(now + lookEvery))
+	k.next.Store(int64(now + minPollInterval))
 	k.reloadIfOutdated()
 	k.refresh(now)
 	k.report()
@@ -126,7 +127,7 @@ func (k *Keeper) reloadIfOutdated() {
 	k.current.Store(again)
 }
 
-// refresh takes changed files if they can be used. Else all stays as it is.
+// refresh switches to changed files if they are usable, and otherwise records why they are not.
 func (k *Keeper) refresh(now time.Duration) {
 	set, err := k.files.read()
 	switch age := time.Since(set.modified()); {
@@ -147,7 +148,7 @@ func (k *Keeper) refresh(now time.Duration) {
 	}
 }
 
-// renew makes changed files those of new connections, or returns why not.
+// renew validates changed files and puts them into use for new connections.
 func (k *Keeper) renew(set fileSet) error {
 	if now := time.Now(); k.candidate == nil || !set.equal(&k.candidate.files) || k.candidate.outdated(now) {
 		candidate, err := load(set, &k.options, now)
@@ -171,7 +172,7 @@ func (k *Keeper) renew(set fileSet) error {
 
 func (k *Keeper) report() {
 	current := k.current.Load()
-	status := current.status(&k.options, k.born, time.Now())
+	status := current.status(&k.options, k.opened, time.Now())
 	status.Refused = k.refused
 	k.publish(status)
 }
