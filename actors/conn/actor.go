@@ -17,37 +17,38 @@ import (
 	"github.com/chronik-go/chronik/actors/request/share"
 )
 
-// Shared is what all connections of a broker have in common. It is built once and never changes.
+// Shared is the state that all connections of a broker share. Its fields are set once.
 type Shared struct {
 	Env      *request.Env
-	Budget   *kit.Budget // memory for requests that are not answered
+	Budget   *kit.Budget // memory for outstanding requests
 	Sessions *fetch.Sessions
 	Workers  share.Sessions // of share groups
 	Metrics  *Metrics
 	Settings Settings
 
-	once       sync.Once
-	spare      *kit.Budget // for one more request, see memory
-	large      *kit.Budget // for large requests except Produce, and large answers
-	largeSpare *kit.Budget
-	strange    *kit.Budget // for large requests before the login
-	login      *kit.Budget // for one more of them
+	once         sync.Once
+	spare        *kit.Budget // reserve for one more request; see memory
+	large        *kit.Budget // for large requests except Produce, and large answers
+	largeSpare   *kit.Budget
+	preAuth      *kit.Budget // for large requests before authentication
+	preAuthSpare *kit.Budget // reserve for one more of those
 }
 
-// largePart is the part of the memory for requests that large ones may take beside it.
+// largePart is the divisor of Shared.Budget that gives the additional budget for large requests and
+// responses.
 const largePart = 2
 
-// strangePart is the part beside it for those who have not logged in.
-const strangePart = 16
+// preAuthPart is the divisor of Shared.Budget that gives the additional budget for unauthenticated clients.
+const preAuthPart = 16
 
-// open creates what depends on the settings, for the first connection.
+// open creates the additional budgets when the first connection arrives.
 func (s *Shared) open(settings *Settings) {
 	s.once.Do(func() {
 		s.spare = kit.NewBudget(int64(settings.MaxRequestBytes))
 		s.large = kit.NewBudget(max(s.Budget.Total()/largePart, 1))
 		s.largeSpare = kit.NewBudget(int64(settings.MaxRequestBytes))
-		s.strange = kit.NewBudget(max(s.Budget.Total()/strangePart, maxLoginBytes))
-		s.login = kit.NewBudget(maxLoginBytes)
+		s.preAuth = kit.NewBudget(max(s.Budget.Total()/preAuthPart, maxLoginBytes))
+		s.preAuthSpare = kit.NewBudget(maxLoginBytes)
 	})
 }
 
@@ -55,47 +56,47 @@ func (s *Shared) open(settings *Settings) {
 type Actor struct {
 	shared   *Shared
 	settings Settings
-	door     *Door
-	accepted net.Conn // of the network
+	config   *Door
+	accepted net.Conn // the raw socket
 	socket   net.Conn // the same, or the TLS connection over it
 	writer   *writer
 	client   request.Client
 	validity login.Validity // of the SASL credential; nil without one
-	visit    *visit
+	stats    *stats
 	throttle *throttle
 
 	stop    context.Context // done when the connection closes: the reader waits no more
 	end     context.CancelFunc
 	credits chan struct{} // one for each request in flight
-	share   *kit.Budget   // what this connection may hold of the broker's budget
+	share   *kit.Budget   // this connection's limit within the broker's budget
 
-	phase    phase
-	slots    slots
-	produces []queuedProduce // produce requests whose appends are not proposed yet, see produce.go
-	parked   []received      // requests that wait until replies have left, oldest first
-	ready    []reply         // in order, that were not given to the writer
-	queued   int64           // memory of all replies that have not been sent
-	writing  bool            // a flush is under way
-	reading  bool            // the reader is at work
-	replied  bool            // a reply has left
-	fetching int             // fetches whose replies have not left
-	begun    [kinds]int      // requests that are being answered, see order.go
-	fetcher  kit.Address     // child that answers fetches, zero until the first
-	sharer   kit.Address     // child that answers share requests, the same
-	spawned  uint64          // children so far, for their names
-	timer    kit.Timer       // of draining and lingering
-	refusal  kit.Timer       // of a late answer, see greet
-	expiry   kit.Timer       // of the client's token
-	farewell string          // why a connection that ends in peace does so
+	phase        phase
+	slots        slots
+	produces     []queuedProduce // produce requests whose appends are not proposed yet, see produce.go
+	parked       []received      // requests that were read but may not begin yet, oldest first
+	ready        []reply         // replies in request order that the writer does not have yet
+	queued       int64           // memory of all replies that have not been sent
+	writing      bool            // a flush is under way
+	reading      bool            // the reader goroutine is running
+	replied      bool            // at least one reply was written
+	fetching     int             // fetches whose replies have not been sent
+	begun        [kinds]int      // requests in progress, by kind; see pipelining.go
+	fetcher      kit.Address     // child that answers fetches, zero until the first
+	shareFetcher kit.Address     // child that answers share requests, zero until the first
+	spawned      uint64          // children so far, for their names
+	timer        kit.Timer       // deadline of draining and lingering
+	refusal      kit.Timer       // delays a failed authentication; see respondSASL
+	expiry       kit.Timer       // of the client's token
+	closeReason  string          // the reason to count after a graceful close
 }
 
-// phase is how far the end of a connection has come.
+// phase is the lifecycle state of a connection.
 //
 //	phase      event                            next
 //	serving    end of stream, Drain             draining
 //	draining   last reply sent                  lingering
 //	lingering  end of stream                    closed
-//	any        error, patience ended            closed
+//	any        error, close deadline            closed
 //	closed     reader and writer are done       the actor stops
 type phase uint8
 
@@ -106,14 +107,15 @@ const (
 	closed
 )
 
-// maxBatch bounds how many messages one turn takes; the replies of a turn leave in one write.
+// maxBatch bounds the messages that the actor handles in one batch. The replies of a batch are sent in one
+// write.
 const maxBatch = 128
 
-// Spec returns how to spawn the actor of an accepted socket, which belongs to it from then on.
-func Spec(shared *Shared, socket net.Conn, door *Door, log *zerolog.Logger) kit.Spec {
+// Spec returns the kit.Spec of the actor of an accepted socket, which belongs to it from then on.
+func Spec(shared *Shared, socket net.Conn, config *Door, log *zerolog.Logger) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
-			a := newActor(shared, socket, door)
+			a := newActor(shared, socket, config)
 			return meteredActor{a, a.throttle}
 		},
 		Mailbox: kit.Batched(maxBatch),
@@ -121,20 +123,21 @@ func Spec(shared *Shared, socket net.Conn, door *Door, log *zerolog.Logger) kit.
 	}
 }
 
-func newActor(shared *Shared, socket net.Conn, door *Door) *Actor {
+func newActor(shared *Shared, socket net.Conn, config *Door) *Actor {
 	settings := shared.Settings.withDefaults()
 	shared.open(&settings)
 	boundSocket(socket, settings.SocketBytes)
 	accepted := socket
-	if door.TLS != nil {
-		socket = secure(accepted, door.TLS)
+	if config.TLS != nil {
+		socket = secure(accepted, config.TLS)
 	}
 	a := &Actor{
-		shared: shared, settings: settings, door: door, accepted: accepted, socket: socket, farewell: endedDrained,
-		writer: newWriter(socket, settings.MaxWriteStall, shared),
+		shared: shared, settings: settings, config: config, accepted: accepted, socket: socket,
+		closeReason: endedDrained,
+		writer:      newWriter(socket, settings.MaxWriteStall, shared),
 		client: request.Client{
-			Host: HostOf(socket.RemoteAddr()), Listener: door.Name,
-			Principal: cmp.Or(door.Principal, request.Anonymous), Groups: door.Groups,
+			Host: HostOf(socket.RemoteAddr()), Listener: config.Name,
+			Principal: cmp.Or(config.Principal, request.Anonymous), Groups: config.Groups,
 		},
 		credits: make(chan struct{}, settings.MaxInFlight),
 		share:   kit.NewBudget(settings.MaxHeldBytes),
@@ -186,8 +189,8 @@ func (a *Actor) onBatch(c *kit.Context, messages []any) {
 		if whole {
 			return
 		}
-		if culprit, ok := messages[handled].(received); ok {
-			culprit.Refuse(kit.ErrStopped)
+		if failed, ok := messages[handled].(received); ok {
+			failed.Refuse(kit.ErrStopped)
 		}
 		for _, message := range messages[handled+1:] {
 			if m, ok := message.(kit.Refusable); ok {
@@ -206,8 +209,8 @@ func (a *Actor) on(c *kit.Context, message any) {
 	switch m := message.(type) {
 	case received:
 		a.onReceived(c, m)
-	case identified:
-		a.onIdentified(c, m)
+	case authenticated:
+		a.onAuthenticated(c, m)
 	case CheckCredential:
 		a.checkCredential(c)
 	case kill:
@@ -226,13 +229,13 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onFlushed(c, m)
 	case readEnded:
 		a.onReadEnded(c, m)
-	case gaveUp:
-		a.noteRefusal(c, m.way, m.refusal)
-	case refused:
-		a.onRefused(c, m)
+	case authAbandoned:
+		a.logAuthFailure(c, m.mechanism, m.refusal)
+	case authFailed:
+		a.onAuthFailed(c, m)
 	case Drain:
 		a.drain(c, m.Within)
-	case patienceEnded:
+	case closeDeadline:
 		a.close(c, endedDrained, nil)
 	}
 }
@@ -240,19 +243,19 @@ func (a *Actor) on(c *kit.Context, message any) {
 // onStarted starts the reader, which is the connection's only goroutine while it is idle.
 func (a *Actor) onStarted(c *kit.Context) {
 	a.shared.Metrics.open.Add(1)
-	a.appear(c)
+	a.registerStats(c)
 	r := &reader{
 		socket: a.socket, to: c.Self(), credits: a.credits, stop: a.stop,
 		memory: a.memoryOf(a.shared.Budget, a.shared.spare), large: a.memoryOf(a.shared.large, a.shared.largeSpare),
-		strange:  a.memoryOf(a.shared.strange, a.shared.login),
-		settings: &a.settings, metrics: a.shared.Metrics, env: a.shared.Env, throttle: a.throttle, door: a.door,
+		preAuth:  a.memoryOf(a.shared.preAuth, a.shared.preAuthSpare),
+		settings: &a.settings, metrics: a.shared.Metrics, env: a.shared.Env, throttle: a.throttle, config: a.config,
 	}
 	a.reading = true
 	a.start(r.run)
 }
 
-// runner is a socket that runs the goroutines of its connection itself. Simulated ones do, so that nothing
-// happens at a moment that no seed decides.
+// runner is a socket that schedules the goroutines of its connection. Simulated sockets implement it, to
+// keep a simulation deterministic.
 type runner interface{ Run(func()) }
 
 // start starts a goroutine.
@@ -271,8 +274,7 @@ func (a *Actor) memoryOf(broker, spare *kit.Budget) memory {
 	}
 }
 
-// spawn makes a child for a request. A client is free to use one correlation id again and again, so the
-// name also counts.
+// spawn starts a child for a request. Its name includes a counter, since clients may reuse correlation ids.
 func (a *Actor) spawn(c *kit.Context, kind string, correlation int32, spec kit.Spec) kit.Address {
 	a.spawned++
 	name := make([]byte, 0, 32)

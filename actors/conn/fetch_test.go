@@ -240,7 +240,7 @@ func TestUnknownTopicDoesNotEndTheWaitOfOthers(t *testing.T) {
 	})
 }
 
-// A partition that is named twice is read once, from where it was said last.
+// A partition that is named twice is read once, from the offset of its last entry.
 func TestAPartitionThatIsNamedTwiceIsAnsweredOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := serve(t, vfs.NewMem(), conn.Settings{})
@@ -393,19 +393,19 @@ func TestQuietPartitionsCostNoMessages(t *testing.T) {
 			c.fetch(r)
 			return s.Doors["orders-7"].Waits.Load() >= 2
 		})
-		for name, door := range s.Doors {
+		for name, counter := range s.Doors {
 			want := int64(1)
 			if name == "orders-7" {
 				want = 2
 			}
-			if got := door.Waits.Load(); got != want {
+			if got := counter.Waits.Load(); got != want {
 				t.Errorf("%s was asked %d times, want %d", name, got, want)
 			}
 		}
 		_ = c.Close()
 		s.Eventually(func() bool {
-			for _, door := range s.Doors {
-				if door.Unwaits.Load() != 1 {
+			for _, counter := range s.Doors {
+				if counter.Unwaits.Load() != 1 {
 					return false
 				}
 			}

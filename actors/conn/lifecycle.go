@@ -15,8 +15,8 @@ import (
 // the kernel reset the connection if the client has sent anything more, and throw away replies on their way.
 const lingerTime = time.Second
 
-// proceed does what has become possible after each turn: it sends replies, begins parked requests, and closes
-// a connection that has nothing left to do.
+// proceed runs after each batch of messages: it sends replies, begins parked requests, and closes a
+// connection that has nothing left to do.
 func (a *Actor) proceed(c *kit.Context) {
 	if a.phase == closed {
 		a.maybeStop(c)
@@ -31,7 +31,7 @@ func (a *Actor) proceed(c *kit.Context) {
 	}
 	if len(a.parked) > 0 && a.fetching > 0 { // requests that were read hold memory
 		a.fetcher.Tell(fetch.Hurry{})
-		a.sharer.Tell(fetch.Hurry{})
+		a.shareFetcher.Tell(fetch.Hurry{})
 	}
 	if a.phase == draining && a.idle() {
 		a.linger(c)
@@ -57,12 +57,12 @@ func (a *Actor) unpark(c *kit.Context) {
 	}
 }
 
-// idle tells whether every request that was taken has its reply on the wire.
+// idle reports whether the replies to all accepted requests have been sent.
 func (a *Actor) idle() bool {
 	return a.slots.count() == 0 && len(a.parked) == 0 && len(a.ready) == 0 && !a.writing
 }
 
-// collect takes the replies whose turn it is.
+// collect moves the replies that are next in request order from their slots to a.ready.
 func (a *Actor) collect() {
 	for {
 		one, ok := a.slots.take()
@@ -73,11 +73,11 @@ func (a *Actor) collect() {
 	}
 }
 
-// left lets the reader continue when replies have been sent. A connection with unsent replies is not idle.
-func (a *Actor) left(l load) {
+// markSent accounts for replies that have been sent, and returns their credits to the reader.
+func (a *Actor) markSent(l load) {
 	a.queued -= l.bytes
 	a.fetching -= l.fetches
-	a.visit.bytesOut.Add(l.sent)
+	a.stats.bytesOut.Add(l.sent)
 	for range l.replies {
 		<-a.credits
 	}
@@ -90,13 +90,13 @@ func (a *Actor) maybeFlush(c *kit.Context) {
 	}
 	a.replied = true
 	before := loadOf(a.ready...)
-	rest, err := a.writer.now(a.ready)
+	rest, err := a.writer.tryWrite(a.ready)
 	if err != nil {
 		a.close(c, endedByWrite, err)
 		return
 	}
 	if len(rest) == 0 {
-		a.left(before)
+		a.markSent(before)
 		clear(a.ready)
 		a.ready = a.ready[:0]
 		return
@@ -109,7 +109,7 @@ func (a *Actor) maybeFlush(c *kit.Context) {
 
 func (a *Actor) onFlushed(c *kit.Context, m flushed) {
 	a.writing = false
-	a.left(m.load)
+	a.markSent(m.load)
 	if m.err != nil {
 		a.close(c, endedByWrite, m.err)
 	}
@@ -131,15 +131,15 @@ func (a *Actor) onReadEnded(c *kit.Context, m readEnded) {
 
 // reasonOf says under which reason a read error is counted.
 func reasonOf(err error) string {
-	var stranger *strangerError
+	var notKafka *notKafkaError
 	switch {
 	case errors.Is(err, errInsecure):
 		return endedTLS
-	case errors.Is(err, errSessionOver):
+	case errors.Is(err, errSessionExpired):
 		return endedSession
-	case errors.Is(err, errTooOften):
-		return endedTooOften
-	case errors.As(err, &stranger):
+	case errors.Is(err, errConnectionRate):
+		return endedRate
+	case errors.As(err, &notKafka):
 		return endedGarbage
 	case errors.Is(err, errNoMemory):
 		return endedNoMemory
@@ -151,7 +151,8 @@ func reasonOf(err error) string {
 	return endedByClient
 }
 
-// drain stops beginning requests. Requests that wait for data are answered with the data there is.
+// drain begins a graceful close. Further requests are dropped, and waiting fetches return the data that is
+// available.
 func (a *Actor) drain(c *kit.Context, within time.Duration) {
 	if a.phase != serving {
 		return
@@ -159,11 +160,11 @@ func (a *Actor) drain(c *kit.Context, within time.Duration) {
 	a.phase = draining
 	a.throttle.end()
 	a.fetcher.Tell(fetch.Finish{})
-	a.sharer.Tell(fetch.Finish{})
-	a.timer = c.After(within, patienceEnded{})
+	a.shareFetcher.Tell(fetch.Finish{})
+	a.timer = c.After(within, closeDeadline{})
 }
 
-// linger shuts our side and waits for the client to close its own.
+// linger half-closes the connection and waits for the client to close its side.
 func (a *Actor) linger(c *kit.Context) {
 	if !a.replied {
 		Reset(a.accepted)
@@ -177,12 +178,12 @@ func (a *Actor) linger(c *kit.Context) {
 	}
 	a.phase = lingering
 	a.timer.Stop()
-	a.timer = c.After(lingerTime, patienceEnded{})
+	a.timer = c.After(lingerTime, closeDeadline{})
 }
 
-// Reset makes the close of a socket a reset of the connection. A client takes an end of the stream in place
-// of its first reply for a sign that it speaks another protocol than the broker, and some give up; after a
-// reset they come again. Nothing is lost: there is no reply on its way.
+// Reset makes the next Close of a socket send a TCP RST. A client that reads EOF in place of its first
+// response assumes a protocol mismatch, and some clients then give up; after a reset they reconnect. The
+// caller must have no response in transit, since a reset would discard it.
 func Reset(socket net.Conn) {
 	if tcp, ok := socket.(interface{ SetLinger(seconds int) error }); ok {
 		_ = tcp.SetLinger(0) // it fails only on a socket that is closed
@@ -196,11 +197,11 @@ func (a *Actor) close(c *kit.Context, reason string, err error) {
 	}
 	a.phase = closed
 	if reason == endedDrained {
-		reason = a.farewell
+		reason = a.closeReason
 	}
 	a.shared.Metrics.ended.WithLabelValues(reason).Inc()
 	c.Log().Debug().Err(err).Str("reason", reason).Msg("connection closed")
-	if isComplaint(reason, err) {
+	if worthLogging(reason, err) {
 		a.shared.Metrics.Complain(c.Log(), reason, err)
 	}
 	for _, child := range c.Children() {
@@ -242,10 +243,10 @@ func (a *Actor) maybeStop(c *kit.Context) {
 	}
 }
 
-// onStopping also comes when the actor has failed or was stopped from above, in any state.
+// onStopping also runs when the actor has panicked or its parent stops it, in any phase.
 func (a *Actor) onStopping() {
 	a.shared.Metrics.open.Add(-1)
-	a.shared.Metrics.visits.Delete(a.visit)
+	a.shared.Metrics.conns.Delete(a.stats)
 	if a.phase != closed {
 		a.phase = closed
 		a.shared.Metrics.ended.WithLabelValues(endedByFailure).Inc()

@@ -15,21 +15,21 @@ var errNoMemory = errors.New("no memory for the rest of a request")
 // spareAfter is how long a half-read request waits for the broker's budget before it asks for the spare.
 const spareAfter = 250 * time.Millisecond
 
-// memory is where a reader takes the memory for requests from.
+// memory is the set of budgets from which a reader reserves memory for requests.
 //
-// A large request gets its memory in steps, so two half-read requests may wait for what the other one holds.
-// That would last until both are given up, and producers with large requests would run into it whenever they
-// are too many for the budget. So there is a spare, the size of one request, beside the budget: one half-read
-// request at a time is completed with it, is answered, and also frees its part of the budget.
+// A large request reserves its memory in steps, so two half-read requests can deadlock, each waiting for
+// what the other holds, until both time out. Producers with large requests would hit this whenever they
+// exceed the budget together. So there is a spare budget of the size of one request. One half-read request
+// at a time completes with it, and then also frees its part of the main budget.
 //
-// There are two of these for all connections. Large requests that are no Produce and large answers have their
-// own one, so that clients that ask for much wait only for each other, and producers wait for none of them.
+// Large responses and large requests other than Produce use a separate pair of budgets. Clients that ask for
+// much data therefore wait only for each other, and never delay producers.
 type memory struct {
 	broker  *kit.Budget // of all connections
 	own     *kit.Budget // of this connection
 	spare   *kit.Budget // taken whole
 	stop    context.Context
-	longest time.Duration // that a half-read request waits
+	longest time.Duration // the maximum wait of a half-read request
 	metrics *Metrics
 }
 
@@ -40,10 +40,11 @@ type cost struct {
 	broker int64
 	own    int64
 	spare  bool
-	answer *cost // of the memory for large ones; nil if that is small
+	answer *cost // the reservation for a large response, or nil
 }
 
-// begin takes the first n bytes of a request, and waits for them with empty hands as long as it takes.
+// begin reserves the first n bytes of a request. It waits without a timeout, since it holds none of the
+// broker's budget yet.
 func (m *memory) begin(n int) (*cost, error) {
 	c := &cost{from: m}
 	bytes := int64(n)
@@ -90,7 +91,7 @@ func (c *cost) grow(n int) error {
 func (c *cost) growLate(until context.Context, bytes int64) error {
 	either, cancel := context.WithCancel(until)
 	defer cancel()
-	spared := beside(func() bool {
+	spared := concurrently(func() bool {
 		defer cancel()
 		return c.from.awaitSpare(either)
 	})
@@ -109,19 +110,19 @@ func (c *cost) growLate(until context.Context, bytes int64) error {
 	return nil
 }
 
-// awaitSpare tells whether it has taken the spare.
+// awaitSpare reports whether it has taken the spare.
 func (m *memory) awaitSpare(until context.Context) bool {
-	patience := time.NewTimer(spareAfter)
-	defer patience.Stop()
+	timeout := time.NewTimer(spareAfter)
+	defer timeout.Stop()
 	select {
-	case <-patience.C:
+	case <-timeout.C:
 		return m.spare.Acquire(until, m.spare.Total()) == nil
 	case <-until.Done():
 		return false
 	}
 }
 
-// wait takes bytes of a budget and counts the time that takes.
+// wait acquires bytes from a budget, and records the wait in the metrics.
 func (m *memory) wait(budget *kit.Budget, until context.Context, bytes int64) error {
 	m.metrics.budgetWaits.Inc()
 	begun := time.Now()
@@ -130,11 +131,11 @@ func (m *memory) wait(budget *kit.Budget, until context.Context, bytes int64) er
 	return err
 }
 
-// small is the size up to which answers, and requests that are no Produce, do not count as large.
+// small is the size up to which responses, and requests other than Produce, do not count as large.
 const small = 64 << 10
 
-// expect reserves the memory for an answer before it is built. An answer that needs more than the whole
-// budget gets all of it, and is alone then.
+// expect reserves the memory for a response before it is built. A response that needs more than the whole
+// budget gets all of it, and so runs alone.
 func (c *cost) expect(bytes int64, large *memory) error {
 	if bytes <= small {
 		return nil
@@ -146,8 +147,8 @@ func (c *cost) expect(bytes int64, large *memory) error {
 	return c.grow(int(min(bytes, large.broker.Total()-c.broker)))
 }
 
-// keep lets a large answer that is complete hold its memory until it has been sent, and returns how much that
-// is. The rest is still to be released.
+// keep transfers the reservation of a large, encoded response to the caller, who holds it until the response
+// is sent. It returns the number of bytes transferred. The rest of c must still be released.
 func (c *cost) keep(bytes int64, large *kit.Budget) (kept int64) {
 	if c.answer != nil {
 		c = c.answer
@@ -159,7 +160,7 @@ func (c *cost) keep(bytes int64, large *kit.Budget) (kept int64) {
 	return kept
 }
 
-// release gives everything back, once.
+// release returns all reserved memory. It is idempotent.
 func (c *cost) release() {
 	if c.answer != nil {
 		c.answer.release()

@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Drain asks a connection to take no further request, to answer those that have arrived, and to close: at
-// the latest after Within. The connection answers by ending.
+// Drain asks a connection to accept no further request, to respond to its outstanding requests, and to
+// close, at the latest after Within. It has no reply; the actor terminates.
 type Drain struct {
 	Within time.Duration
 }
@@ -26,34 +26,35 @@ type received struct {
 	bytes   int64             // of its frame
 	cost    *cost
 
-	greeting *greeting // nil unless the gate has taken it
+	sasl *saslResponse // nil unless the saslAuthenticator has handled the request
 }
 
-// greeting is what the gate makes of a request.
-type greeting struct {
-	answer  []byte        // whole; nil: none
-	refusal error         // why the connection closes then
-	way     string        // the mechanism of a login that is over; "" if none is
-	took    time.Duration // since the request has arrived
+// saslResponse is the part of a saslResult that the actor needs in order to respond.
+type saslResponse struct {
+	answer    []byte        // the encoded response; nil: none
+	refusal   error         // if set, the connection closes after the response
+	mechanism string        // set if the authentication has succeeded or failed
+	took      time.Duration // since the request has arrived
 }
 
-// identified says who the client is, before its first request or its next login is answered.
-type identified struct {
-	who      login.Identity
-	validity login.Validity // nil for a certificate
-	way      string         // the mechanism, or certificateWay
+// authenticated carries the client's identity. It arrives before the final SASL response and before any
+// request that uses the identity.
+type authenticated struct {
+	who       login.Identity
+	validity  login.Validity // nil for a certificate
+	mechanism string         // the mechanism, or sslMechanism
 }
 
-// gaveUp says that a client has left, whose login was to be refused.
-type gaveUp struct {
-	way     string
-	refusal error
+// authAbandoned says that a client has disconnected in the middle of a failing authentication.
+type authAbandoned struct {
+	mechanism string
+	refusal   error
 }
 
-// refused says that it is time to turn a client away, whose last request has this slot.
-type refused struct {
-	slot     uint64
-	greeting *greeting
+// authFailed says that failedAuthDelay has passed for the request in slot.
+type authFailed struct {
+	slot uint64
+	sasl *saslResponse
 }
 
 // Refuse gives the memory back when the connection is gone.
@@ -70,5 +71,5 @@ type flushed struct {
 	err  error
 }
 
-// patienceEnded says that a draining or lingering connection has had its time.
-type patienceEnded struct{}
+// closeDeadline is the deadline of a draining or lingering connection.
+type closeDeadline struct{}

@@ -20,7 +20,7 @@ import (
 type Metrics struct {
 	open              atomic.Int64
 	answers           atomic.Int64
-	visits            sync.Map // *visit of each open connection → nil
+	conns             sync.Map // *stats of each open connection → nil
 	bytesIn, bytesOut prometheus.Counter
 	budgetWaits       prometheus.Counter
 	budgetWaitSeconds prometheus.Counter
@@ -30,33 +30,33 @@ type Metrics struct {
 	refused           *prometheus.CounterVec
 	handshakes        *prometheus.CounterVec
 	logins            *prometheus.CounterVec
-	complaints        complaints
+	logSamplers       logSamplers
 }
 
-// Why sockets never become connections, as the metric names it.
+// The values of the label reason of chronik_connections_refused_total.
 const (
 	RefusedTotal  = "total"  // too many connections
 	RefusedHost   = "host"   // too many of one client host, or the broker drains
 	RefusedAccept = "accept" // accepting failed
 )
 
-// Why connections end, as the metric names it.
+// The values of the label reason of chronik_connections_ended_total.
 const (
 	endedByClient   = "client"    // it closed the connection
 	endedIdle       = "idle"      // no request for a long time, or one that stalled
-	endedGarbage    = "garbage"   // not Kafka, or a request that lies about itself
+	endedGarbage    = "garbage"   // not Kafka, or a malformed request
 	endedVersion    = "version"   // an API or version that is not served
 	endedByWrite    = "write"     // replies could not be sent
 	endedByRequest  = "request"   // a produce with acks=0 failed, or a request could not be answered
-	endedDrained    = "drained"   // the broker closed it in peace
+	endedDrained    = "drained"   // the broker closed it gracefully
 	endedByFailure  = "failure"   // the actor failed
 	endedNoMemory   = "no_memory" // a half-read request got no memory in time
-	endedTLS        = "tls"       // no TLS handshake, or a certificate that does not do
-	endedLogin      = "login"     // a login failed, or a request came before it
-	endedSession    = "session"   // a login has ended and was not renewed
+	endedTLS        = "tls"       // the TLS handshake failed, or the certificate was rejected
+	endedLogin      = "login"     // SASL authentication failed, or a request came before it
+	endedSession    = "session"   // the SASL session expired without re-authentication
 	endedRevoked    = "revoked"   // the credential was revoked or has expired
 	endedKilled     = "killed"    // an administrator closed it
-	endedTooOften   = "rate"      // a host opens connections too fast
+	endedRate       = "rate"      // a host opens connections too fast
 	latencyName     = "request_duration_seconds"
 	metricNamespace = "chronik"
 )
@@ -93,8 +93,8 @@ func NewMetrics(registry prometheus.Registerer, sessions *fetch.Sessions, budget
 		logins: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: metricNamespace, Name: "logins_total", Help: "Logins of clients by mechanism and result.",
 		}, []string{"listener", "mechanism", "result"}),
-		seconds:    observers(latency),
-		complaints: newComplaints(),
+		seconds:     observers(latency),
+		logSamplers: newLogSamplers(),
 	}
 	if registry != nil {
 		registry.MustRegister(m.bytesIn, m.bytesOut, m.budgetWaits, m.budgetWaitSeconds,
@@ -142,15 +142,15 @@ func (m *Metrics) answered(key int16, took time.Duration) {
 	}
 }
 
-// Results of handshakes and logins, as the metrics name them.
+// The values of the label result, for TLS handshakes and SASL authentications.
 const (
 	resultDone   = "done"
 	resultFailed = "failed"
-	resultBusy   = "busy" // nobody had time for the handshake, or to check the password
+	resultBusy   = "busy" // rejected unchecked, because of overload
 )
 
-// shakenHands counts a TLS handshake.
-func (m *Metrics) shakenHands(listener string, err error) {
+// countHandshake counts a TLS handshake.
+func (m *Metrics) countHandshake(listener string, err error) {
 	result := resultDone
 	if err != nil {
 		result = resultFailed
@@ -161,8 +161,8 @@ func (m *Metrics) shakenHands(listener string, err error) {
 	m.handshakes.WithLabelValues(listener, result).Inc()
 }
 
-// loggedIn counts a login that is over.
-func (m *Metrics) loggedIn(listener, mechanism string, err error) {
+// countAuth counts a SASL authentication that has succeeded or failed.
+func (m *Metrics) countAuth(listener, mechanism string, err error) {
 	result := resultDone
 	if err != nil {
 		result = resultFailed

@@ -19,7 +19,7 @@ import (
 //	waiting    it is the first               verifying, or gone when nothing has to be verified
 //	verifying  produce.Verified, produce.Done    gone, and the next one is the first
 //
-// There are no more than requests in flight.
+// Settings.MaxInFlight bounds the queue.
 type queuedProduce struct {
 	number    uint64 // of the slot
 	child     kit.Address
@@ -66,9 +66,9 @@ func (a *Actor) beginProduce(c *kit.Context, h *queuedProduce) (verifying bool) 
 		return false // the connection has closed
 	}
 	gather, proposals := produce.Begin(a.shared.Env, a.client, p.request)
-	patience := produce.Patience(p.request, a.shared.Env.Settings.ProduceTimeout)
+	timeout := produce.Patience(p.request, a.shared.Env.Settings.ProduceTimeout)
 	if waited := c.Now().Sub(p.since); waited > 0 {
-		if patience -= waited; patience <= 0 {
+		if timeout -= waited; timeout <= 0 {
 			gather.Expire()
 		}
 	}
@@ -77,7 +77,7 @@ func (a *Actor) beginProduce(c *kit.Context, h *queuedProduce) (verifying bool) 
 		return false
 	}
 	verifying = gather.Unverified()
-	h.child = a.spawn(c, "write", p.request.CorrelationID, produce.Spec(h.number, gather, patience, c.Log()))
+	h.child = a.spawn(c, "write", p.request.CorrelationID, produce.Spec(h.number, gather, timeout, c.Log()))
 	p.child = h.child
 	h.proposals = proposals
 	if !verifying {
@@ -111,8 +111,7 @@ func (a *Actor) isFirstHeld(slot uint64) bool {
 	return len(a.produces) > 0 && a.produces[0].number == slot
 }
 
-// onWritten takes the answer of a write actor. If that did not get as far as to have its appends proposed,
-// they are not.
+// onWritten handles the result of a write actor. Appends that still awaited verification are never proposed.
 func (a *Actor) onWritten(c *kit.Context, m produce.Done) {
 	a.written(c, m)
 	if a.isFirstHeld(m.Slot) {
@@ -134,12 +133,12 @@ func (a *Actor) written(c *kit.Context, m produce.Done) {
 	}
 	a.fill(m.Slot, reply{})
 	if m.Failed {
-		a.close(c, endedByRequest, untold(m.Response))
+		a.close(c, endedByRequest, firstError(m.Response))
 	}
 }
 
-// untold returns the first error that a produce request with acks=0 would have been answered with.
-func untold(r *kmsg.ProduceResponse) error {
+// firstError returns the first error that a produce request with acks=0 would have been answered with.
+func firstError(r *kmsg.ProduceResponse) error {
 	for i := range r.Topics {
 		for j := range r.Topics[i].Partitions {
 			p, message := &r.Topics[i].Partitions[j], ""
@@ -147,12 +146,12 @@ func untold(r *kmsg.ProduceResponse) error {
 				message = ": " + *p.ErrorMessage
 			}
 			if code := protocol.Code(p.ErrorCode); code != protocol.None {
-				return fmt.Errorf("%w for partition %d of topic %q with %v%s", errNobodyToTell, p.Partition,
+				return fmt.Errorf("%w for partition %d of topic %q with %v%s", errAcksZeroFailed, p.Partition,
 					r.Topics[i].Topic, code, message)
 			}
 		}
 	}
-	return errNobodyToTell
+	return errAcksZeroFailed
 }
 
-var errNobodyToTell = errors.New("a produce request with acks=0 failed")
+var errAcksZeroFailed = errors.New("a produce request with acks=0 failed")

@@ -28,9 +28,11 @@ const (
 	// firstStep is the memory that a client gets for a request of any size before it has sent a byte of it.
 	// Ten thousand clients that announce requests and send nothing hold 40 MiB of the budget by that.
 	firstStep = 4 << 10
-	// maxTrust is the memory that a client gets at once after it has sent as much before.
+	// maxTrust bounds the memory that a request gets in one step because its client has sent a request of
+	// that size before.
 	maxTrust = 16 << 20
-	// readStep is how much must arrive within MaxStall: a large request over a slow line makes progress.
+	// readStep is how many bytes must arrive within MaxStall, so that a large request on a slow network does
+	// not time out.
 	readStep = 1 << 20
 	// growth is by how much the buffer of a large request grows whenever it is full.
 	growth = 4
@@ -45,21 +47,21 @@ const (
 // once, up to maxTrust, so that normal producers cause no copying. A client that sends less than readStep of
 // a longer request within MaxStall is disconnected.
 type reader struct {
-	socket   net.Conn
-	to       kit.Address
-	memory   memory
-	large    memory          // for large requests that are no Produce, and for large answers
-	strange  memory          // for large requests before the login
-	credits  chan struct{}   // filled by one per request in flight
-	stop     context.Context // done when the connection closes
-	settings *Settings
-	metrics  *Metrics
-	env      *request.Env
-	throttle *throttle
-	door     *Door
-	gate     gate
-	until    time.Time // when the client must have come in; zero: it has
-	refused  bool      // the client was turned away
+	socket     net.Conn
+	to         kit.Address
+	memory     memory
+	large      memory          // for large requests other than Produce, and for large responses
+	preAuth    memory          // for large requests before authentication
+	credits    chan struct{}   // filled by one per request in flight
+	stop       context.Context // done when the connection closes
+	settings   *Settings
+	metrics    *Metrics
+	env        *request.Env
+	throttle   *throttle
+	config     *Door
+	sasl       saslAuthenticator
+	until      time.Time // the deadline for TLS and SASL; zero once they are complete
+	authFailed bool      // the authentication has failed
 
 	head      [headSize]byte
 	from, end int // head[from:end] has arrived and was not used
@@ -67,7 +69,7 @@ type reader struct {
 	deadline  time.Time
 }
 
-// run reads until the connection ends and says why.
+// run reads until the connection ends, and then sends readEnded.
 func (r *reader) run() {
 	defer func() {
 		if reason := recover(); reason != nil {
@@ -81,10 +83,10 @@ func (r *reader) read() error {
 	if err := r.throttle.admit(); err != nil {
 		return err
 	}
-	if err := r.enter(); err != nil {
+	if err := r.setUp(); err != nil {
 		return err
 	}
-	for !r.refused {
+	for !r.authFailed {
 		select {
 		case r.credits <- struct{}{}:
 		case <-r.stop.Done():
@@ -92,28 +94,29 @@ func (r *reader) read() error {
 		}
 		if err := r.next(); err != nil {
 			<-r.credits
-			if way, refusal := r.gate.unheard(); refusal != nil {
-				r.metrics.loggedIn(r.door.Name, way, refusal)
-				r.to.Tell(gaveUp{way: way, refusal: refusal})
+			if mechanism, refusal := r.sasl.pendingFailure(); refusal != nil {
+				r.metrics.countAuth(r.config.Name, mechanism, refusal)
+				r.to.Tell(authAbandoned{mechanism: mechanism, refusal: refusal})
 			}
 			return err
 		}
 	}
-	return r.ignore()
+	return r.discardInput()
 }
 
-// enter makes the TLS handshake if the listener has one. From here on the client has MaxLogin to come in.
-func (r *reader) enter() error {
-	r.gate = newGate(r.door.Logins, r.socket.RemoteAddr(), time.Now)
-	s, encrypted := r.socket.(*secured)
-	if r.gate.state != inside {
+// setUp starts the MaxLogin deadline for TLS and SASL, and performs the TLS handshake if the listener has
+// TLS.
+func (r *reader) setUp() error {
+	r.sasl = newSASLAuthenticator(r.config.Logins, r.socket.RemoteAddr(), time.Now)
+	s, encrypted := r.socket.(*tlsConn)
+	if r.sasl.state != saslComplete {
 		raw := descriptor(r.socket)
 		if encrypted {
-			raw = s.wire.raw
+			raw = s.transport.raw
 		}
-		r.gate.left = func() bool { return hasLeft(raw) }
+		r.sasl.left = func() bool { return peerClosed(raw) }
 	}
-	if encrypted || r.gate.state != inside {
+	if encrypted || r.sasl.state != saslComplete {
 		r.until = time.Now().Add(r.settings.MaxLogin)
 	}
 	if encrypted {
@@ -121,65 +124,67 @@ func (r *reader) enter() error {
 			return err
 		}
 	}
-	if r.gate.state == inside {
+	if r.sasl.state == saslComplete {
 		r.until = time.Time{}
 	}
 	return nil
 }
 
-// secure makes the TLS handshake. If there are no logins, the certificate says who the client is.
-func (r *reader) secure(s *secured) error {
+// secure performs the TLS handshake. On a listener without SASL, the client certificate determines the
+// principal.
+func (r *reader) secure(s *tlsConn) error {
 	if err := s.SetDeadline(r.until); err != nil {
 		return err
 	}
-	err := r.gate.awaitHandshake(r.stop)
+	err := r.sasl.awaitHandshake(r.stop)
 	if err == nil {
 		err = s.Handshake()
 	}
-	r.metrics.shakenHands(r.door.Name, err)
+	r.metrics.countHandshake(r.config.Name, err)
 	if err != nil {
-		if !s.wire.answered {
-			r.gate.maybeRepay()
+		if !s.transport.answered {
+			r.sasl.maybeRefund()
 		}
 		if errors.Is(err, errTooManyHandshakes) {
-			Reset(s.wire.Conn)
+			Reset(s.transport.Conn)
 		}
 		if bad, is := errors.AsType[*tls.CertificateVerificationError](err); is {
-			r.noteCertificate(bad.UnverifiedCertificates[0], bad.Err)
+			r.auditBadCertificate(bad.UnverifiedCertificates[0], bad.Err)
 		}
-		return insecure(err)
+		return explainTLSError(err)
 	}
-	if err := s.SetDeadline(time.Time{}); err != nil || r.door.Owner == nil || r.door.Logins != nil {
+	err = s.SetDeadline(time.Time{})
+	if err != nil || r.config.Owner == nil || r.config.Logins != nil {
 		return err
 	}
 	var shown *x509.Certificate
 	if all := s.ConnectionState().PeerCertificates; len(all) > 0 {
 		shown = all[0]
 	}
-	principal, err := r.door.Owner(shown)
+	principal, err := r.config.Owner(shown)
 	if err != nil {
-		r.noteCertificate(shown, err)
+		r.auditBadCertificate(shown, err)
 		return fmt.Errorf("%w: %w", errInsecure, err)
 	}
 	r.throttle.identify(principal)
-	r.to.Tell(identified{who: login.Identity{Principal: principal}, way: certificateWay})
+	r.to.Tell(authenticated{who: login.Identity{Principal: principal}, mechanism: sslMechanism})
 	return nil
 }
 
-// noteCertificate records that a client was turned away for its certificate, by the name in that.
-func (r *reader) noteCertificate(shown *x509.Certificate, reason error) {
-	client := request.Client{Host: HostOf(r.socket.RemoteAddr()), Listener: r.door.Name}
-	if r.door.Owner != nil {
-		client.Principal, _ = r.door.Owner(shown) // without a rule for it there is none
+// auditBadCertificate audits the rejection of a client certificate, under the principal that it names.
+func (r *reader) auditBadCertificate(shown *x509.Certificate, reason error) {
+	client := request.Client{Host: HostOf(r.socket.RemoteAddr()), Listener: r.config.Name}
+	if r.config.Owner != nil {
+		client.Principal, _ = r.config.Owner(shown) // empty if no mapping rule matches
 	}
-	r.env.RecordFailedLogin(client, certificateWay, reason.Error())
+	r.env.RecordFailedLogin(client, sslMechanism, reason.Error())
 }
 
-// ignore reads what a client sends after it was turned away. If nobody did, the kernel would reset the
-// connection, and the client might not get the answer.
-func (r *reader) ignore() error {
+// discardInput reads and drops what a client sends after its authentication has failed. With unread data the
+// kernel would reset the connection, and the client might miss the error response.
+func (r *reader) discardInput() error {
 	for {
-		if err := r.allow(r.settings.MaxStall, r.settings.MaxStall/8); err != nil {
+		if err := r.setDeadline(r.settings.MaxStall, r.settings.MaxStall/8); err != nil {
 			return err
 		}
 		if _, err := r.socket.Read(r.head[:]); err != nil {
@@ -211,9 +216,10 @@ func (r *reader) next() error {
 	return nil
 }
 
-// take makes a message of a frame: of a request for the actor, or of an answer that the gate has given.
+// take turns a frame into a message for the actor: a decoded request, or a response of the
+// saslAuthenticator.
 func (r *reader) take(frame []byte, held *cost) (received, error) {
-	passes, err := r.gate.passes(frame)
+	passes, err := r.sasl.passes(frame)
 	switch {
 	case err != nil:
 		return received{}, err
@@ -223,22 +229,24 @@ func (r *reader) take(frame []byte, held *cost) (received, error) {
 	begun := r.env.Now()
 	until, cancel := context.WithTimeout(r.stop, r.settings.MaxLogin)
 	defer cancel()
-	v := r.gate.take(until, frame)
-	r.refused = v.refusal != nil
+	v := r.sasl.handle(until, frame)
+	r.authFailed = v.refusal != nil
 	if v.who != nil {
 		r.until = time.Time{}
 		r.throttle.identify(v.who.Principal)
-		r.to.Tell(identified{who: *v.who, validity: v.validity, way: v.way})
+		r.to.Tell(authenticated{who: *v.who, validity: v.validity, mechanism: v.mechanism})
 	}
-	if v.way != "" {
-		r.metrics.loggedIn(r.door.Name, v.way, v.refusal)
+	if v.mechanism != "" {
+		r.metrics.countAuth(r.config.Name, v.mechanism, v.refusal)
 	}
-	greeting := &greeting{answer: v.answer, refusal: v.refusal, way: v.way, took: r.env.Now().Sub(begun)}
-	return received{request: &protocol.Request{Header: v.header}, cost: held, greeting: greeting}, nil
+	response := &saslResponse{
+		answer: v.answer, refusal: v.refusal, mechanism: v.mechanism, took: r.env.Now().Sub(begun),
+	}
+	return received{request: &protocol.Request{Header: v.header}, cost: held, sasl: response}, nil
 }
 
-// open decodes a request. What that takes is counted before, and so is its answer: a few bytes can ask for
-// all there is.
+// open decodes a request. It first reserves the memory for the decoded form, and then for the estimated
+// response, since a request of a few bytes can ask for a huge response.
 func (r *reader) open(frame []byte, held *cost) (received, error) {
 	m := received{bytes: int64(len(frame)), cost: held}
 	checked, err := protocol.CheckRequest(frame)
@@ -254,12 +262,13 @@ func (r *reader) open(frame []byte, held *cost) (received, error) {
 	if m.request, m.err = checked.Parse(); m.err != nil {
 		return m, nil
 	}
-	room := api.Room(r.env, m.request, checked.Decoded)
-	if room > r.settings.MaxAnswerBytes {
-		m.err = fmt.Errorf("%w: about %d bytes, and there are %d", errTooMuch, room, r.settings.MaxAnswerBytes)
+	estimate := api.Room(r.env, m.request, checked.Decoded)
+	if estimate > r.settings.MaxAnswerBytes {
+		m.err = fmt.Errorf("%w: about %d bytes, and there are %d",
+			errResponseTooLarge, estimate, r.settings.MaxAnswerBytes)
 		return m, nil
 	}
-	return m, held.expect(room, &r.large)
+	return m, held.expect(estimate, &r.large)
 }
 
 // frame reads the next request. The frame and its share of the budget belong to the caller.
@@ -272,19 +281,19 @@ func (r *reader) frame() ([]byte, *cost, error) {
 	}
 	prefix := [4]byte(r.head[r.from:])
 	limit := r.settings.MaxRequestBytes
-	if r.gate.state != inside {
+	if r.sasl.state != saslComplete {
 		limit = min(limit, maxLoginBytes)
 	}
 	size, err := protocol.FrameSize(prefix, limit)
 	if err != nil {
-		return nil, nil, &strangerError{prefix: prefix, cause: err}
+		return nil, nil, &notKafkaError{prefix: prefix, cause: err}
 	}
 	r.from += len(prefix)
 	return r.body(size)
 }
 
-// awaitPrefix reads until the size of a request has arrived. Between requests there is time; a connection
-// with requests in flight is not idle however long they take.
+// awaitPrefix reads until the size prefix of a request has arrived, for at most MaxIdle. A connection with
+// outstanding requests is not idle, however long they take.
 func (r *reader) awaitPrefix() error {
 	for {
 		err := r.await(4, r.settings.MaxIdle, r.settings.MaxIdle/8)
@@ -295,14 +304,14 @@ func (r *reader) awaitPrefix() error {
 	}
 }
 
-// await reads until so many bytes are in the head.
-func (r *reader) await(bytes int, patience, slack time.Duration) error {
+// await reads until r.head has the given number of unread bytes.
+func (r *reader) await(bytes int, timeout, slack time.Duration) error {
 	for r.end-r.from < bytes {
 		if r.from > 0 {
 			r.end = copy(r.head[:], r.head[r.from:r.end])
 			r.from = 0
 		}
-		if err := r.allow(patience, slack); err != nil {
+		if err := r.setDeadline(timeout, slack); err != nil {
 			return err
 		}
 		n, err := r.socket.Read(r.head[r.end:])
@@ -314,18 +323,18 @@ func (r *reader) await(bytes int, patience, slack time.Duration) error {
 	return nil
 }
 
-// keyBytes is the length of the API key and version at the start of a request.
+// keyBytes is the length of the API key at the start of a request.
 const keyBytes = 2
 
 // body reads a request of known size.
 func (r *reader) body(size int) ([]byte, *cost, error) {
-	if r.gate.state != inside {
-		return r.bodyOfStranger(size)
+	if r.sasl.state != saslComplete {
+		return r.preAuthBody(size)
 	}
 	from := &r.memory
 	if size > small {
 		if err := r.await(keyBytes, r.settings.MaxStall, 0); err != nil {
-			return nil, nil, late(err, errStalled)
+			return nil, nil, explainTimeout(err, errStalled)
 		}
 		if binary.BigEndian.Uint16(r.head[r.from:]) != uint16(kmsg.Produce) {
 			from = &r.large
@@ -344,10 +353,10 @@ func (r *reader) body(size int) ([]byte, *cost, error) {
 	return frame, held, nil
 }
 
-// bodyOfStranger reads a request before the login. Those of usual size need nothing of any budget, so that
-// strangers cannot keep others from logging in; larger ones have a budget of their own.
-func (r *reader) bodyOfStranger(size int) ([]byte, *cost, error) {
-	held := &cost{from: &r.strange}
+// preAuthBody reads a request of an unauthenticated client. A request of the usual size uses no budget, so
+// such clients cannot keep others from authenticating. Larger requests have a separate budget.
+func (r *reader) preAuthBody(size int) ([]byte, *cost, error) {
+	held := &cost{from: &r.preAuth}
 	frame, err := r.fillFrame(held, min(size, firstStep), size)
 	if err != nil {
 		held.release()
@@ -384,24 +393,24 @@ func (r *reader) fill(buf []byte) error {
 	for len(buf) > 0 {
 		part := buf[:min(len(buf), readStep)]
 		buf = buf[len(part):]
-		if err := r.allow(r.settings.MaxStall, 0); err != nil {
+		if err := r.setDeadline(r.settings.MaxStall, 0); err != nil {
 			return err
 		}
 		for got := 0; got < len(part); {
 			n, err := r.socket.Read(part[got:])
 			got += n
 			if err != nil && got < len(part) {
-				return late(err, errStalled)
+				return explainTimeout(err, errStalled)
 			}
 		}
 	}
 	return nil
 }
 
-// allow sets the read deadline, unless the present one is within slack of the wanted: a timer is not moved
-// for every request of a busy connection.
-func (r *reader) allow(patience, slack time.Duration) error {
-	wanted := time.Now().Add(patience)
+// setDeadline sets the read deadline, unless the current deadline is less than slack earlier. That avoids
+// resetting a timer for every request of a busy connection.
+func (r *reader) setDeadline(timeout, slack time.Duration) error {
+	wanted := time.Now().Add(timeout)
 	if !r.until.IsZero() && wanted.After(r.until) {
 		wanted = r.until
 	}
@@ -412,28 +421,28 @@ func (r *reader) allow(patience, slack time.Duration) error {
 	return r.socket.SetReadDeadline(wanted)
 }
 
-// beside lets f wait for one thing while the reader waits for another and then for f.
-func beside(f func() bool) <-chan bool {
+// concurrently runs f on a new goroutine, and returns a channel with its result.
+func concurrently(f func() bool) <-chan bool {
 	done := make(chan bool, 1)
 	go func() { done <- f() }()
 	return done
 }
 
-// errTooMuch refuses a request whose answer would take all memory.
-var errTooMuch = errors.New("the answer to a request takes more memory than there is")
+// errResponseTooLarge refuses a request whose answer would take all memory.
+var errResponseTooLarge = errors.New("the answer to a request takes more memory than there is")
 
 // errReader says that the reader's goroutine panicked.
 var errReader = errors.New("reader failed")
 
-// strangerError says that the peer does not speak Kafka, or sends impossible sizes.
-type strangerError struct {
+// notKafkaError says that the peer does not speak Kafka, or sends impossible sizes.
+type notKafkaError struct {
 	prefix [4]byte
 	cause  error
 }
 
 // Error implements error. It names the protocols that usually connect to a wrong port, since an operator
 // wants to know that.
-func (e *strangerError) Error() string {
+func (e *notKafkaError) Error() string {
 	guess := ""
 	switch {
 	case e.prefix[0] == 0x16 && e.prefix[1] == 0x03:
@@ -445,9 +454,9 @@ func (e *strangerError) Error() string {
 }
 
 // Unwrap returns the error about the size.
-func (e *strangerError) Unwrap() error { return e.cause }
+func (e *notKafkaError) Unwrap() error { return e.cause }
 
-// isText tells whether the prefix is the beginning of a text protocol, like "GET ".
+// isText reports whether the prefix is the beginning of a text protocol, like "GET ".
 func isText(prefix [4]byte) bool {
 	for _, b := range prefix {
 		if b < ' ' || b > '~' {

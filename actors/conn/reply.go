@@ -23,12 +23,12 @@ func (r *reply) release(large *kit.Budget) {
 // load is the total size of the unsent replies.
 type load struct {
 	replies int
-	bytes   int64 // that count for the memory of the connection
-	sent    int64 // with the pieces of files
-	fetches int   // with pieces of files
+	bytes   int64 // counted against MaxQueuedBytes
+	sent    int64 // bytes on the wire, including file regions
+	fetches int   // replies that have file regions
 }
 
-// spliceCost is how much a piece of a file counts among the replies in memory: it keeps a file open.
+// spliceCost is how many bytes a file region counts against MaxQueuedBytes, since it keeps a file open.
 const spliceCost = 4 << 10
 
 func loadOf(replies ...reply) load {

@@ -15,9 +15,10 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// onReceived begins a request, or parks it while a client that does not read its replies has enough of them.
+// onReceived begins a request, or parks it if it must wait for earlier requests or for the client to read
+// its replies.
 func (a *Actor) onReceived(c *kit.Context, m received) {
-	a.visit.arrived(m)
+	a.stats.arrived(m)
 	switch {
 	case a.phase != serving:
 		a.drop(m)
@@ -28,11 +29,12 @@ func (a *Actor) onReceived(c *kit.Context, m received) {
 	}
 }
 
-// maxFetches limits the fetches of one connection whose replies have not been sent. Clients have one; the
-// size of many would be unknown before they are answered, and a reply keeps its segments on the disk.
+// maxFetches limits the fetches of one connection whose replies have not been sent. Normal clients have one
+// at a time. A byte limit is not enough, since the size of a reply is unknown in advance, and a reply pins
+// its segments on disk.
 const maxFetches = 16
 
-// full tells whether no further request may begin: too many bytes of replies have not been sent, too many
+// full reports whether no further request may begin: too many bytes of replies have not been sent, too many
 // fetches are open, or too many replies wait behind a slow request that has none itself.
 func (a *Actor) full() bool {
 	return a.queued > a.settings.MaxQueuedBytes || a.fetching >= maxFetches ||
@@ -52,14 +54,14 @@ func (a *Actor) begin(c *kit.Context, m received) {
 	case m.err != nil:
 		a.refuse(c, m, m.err)
 		return
-	case m.greeting != nil:
-		a.greet(c, m)
+	case m.sasl != nil:
+		a.respondSASL(c, m)
 		return
 	}
 	p := pending{request: r, cost: m.cost, since: c.Now()}
 	if a.client.ID != r.ClientID {
 		a.client.ID = r.ClientID
-		a.introduce()
+		a.publishClient()
 	}
 	switch kmsg.Key(r.Key) {
 	case kmsg.Produce:
@@ -73,14 +75,14 @@ func (a *Actor) begin(c *kit.Context, m received) {
 	}
 }
 
-// refuse handles frames that are no supported request. An unsupported ApiVersions is how a newer client finds
-// out which versions are supported (KIP-511); in all other cases it is unknown which answer the client would
-// understand, and the connection closes, as in Kafka.
+// refuse handles frames that are not a supported request. An unsupported ApiVersions is how a newer client
+// finds out which versions are supported (KIP-511); in all other cases it is unknown which answer the client
+// would understand, and the connection closes, as in Kafka.
 func (a *Actor) refuse(c *kit.Context, m received, err error) {
 	var unsupported *protocol.UnsupportedVersionError
 	if !errors.As(err, &unsupported) {
 		reason := endedGarbage
-		if errors.Is(err, errTooMuch) {
+		if errors.Is(err, errResponseTooLarge) {
 			reason = endedByRequest
 		}
 		a.drop(m)
@@ -143,10 +145,10 @@ func (a *Actor) noteSoftware(body kmsg.Request, response kmsg.Response) {
 		return
 	}
 	a.client.Software, a.client.SoftwareVersion = asked.ClientSoftwareName, asked.ClientSoftwareVersion
-	a.introduce()
+	a.publishClient()
 }
 
-// fetch hands the request, which has so many bytes, to the fetch actor of this connection.
+// fetch passes a Fetch request, whose size is bytes, to the fetch actor of this connection.
 func (a *Actor) fetch(c *kit.Context, p pending, bytes int64) {
 	if a.fetcher.IsZero() {
 		spec := fetch.Spec(a.shared.Env, a.shared.Sessions, a.client, c.Log())
@@ -164,23 +166,23 @@ func (a *Actor) fetch(c *kit.Context, p pending, bytes int64) {
 
 // shareRecords hands the request to the actor for share groups of this connection.
 func (a *Actor) shareRecords(c *kit.Context, p pending) {
-	if a.sharer.IsZero() {
+	if a.shareFetcher.IsZero() {
 		spec := share.Spec(a.shared.Env, &a.shared.Workers, a.client, c.Log())
-		a.sharer = a.spawn(c, "share", p.request.CorrelationID, spec)
+		a.shareFetcher = a.spawn(c, "share", p.request.CorrelationID, spec)
 	}
-	p.child = a.sharer
+	p.child = a.shareFetcher
 	empty := false
 	if returnsRecords(kmsg.Key(p.request.Key)) {
 		a.fetching++
 		empty = a.throttle.fetch(p.request)
 	}
-	a.sharer.Tell(share.Request{Slot: a.open(p, false), Request: p.request, Empty: empty})
+	a.shareFetcher.Tell(share.Request{Slot: a.open(p, false), Request: p.request, Empty: empty})
 	if a.phase == draining {
-		a.sharer.Tell(fetch.Finish{})
+		a.shareFetcher.Tell(fetch.Finish{})
 	}
 }
 
-// returnsRecords tells whether the replies to an API have pieces of files.
+// returnsRecords reports whether the replies to an API have file regions.
 func returnsRecords(key kmsg.Key) bool { return key == kmsg.Fetch || key == kmsg.ShareFetch }
 
 // onCalled takes the answer of a call actor.
@@ -244,8 +246,8 @@ func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 	if a.fetcher.Equal(m.Who) {
 		a.fetcher = kit.Address{}
 	}
-	if a.sharer.Equal(m.Who) {
-		a.sharer = kit.Address{}
+	if a.shareFetcher.Equal(m.Who) {
+		a.shareFetcher = kit.Address{}
 	}
 	for _, number := range a.slots.of(m.Who) {
 		p := a.slots.get(number)

@@ -75,7 +75,7 @@ func serveLogging(t testing.TB, fs vfs.FS, settings conn.Settings, log zerolog.L
 	return serveAt(t, inMemory(), conn.Door{Name: "test"}, fs, settings, log)
 }
 
-func serveAt(t testing.TB, n network, door conn.Door, fs vfs.FS, settings conn.Settings, log zerolog.Logger) *server {
+func serveAt(t testing.TB, n network, listenerConfig conn.Door, fs vfs.FS, settings conn.Settings, log zerolog.Logger) *server {
 	s := &server{Broker: requesttest.New(t, fs), network: n, t: t}
 	settings.MaxRequestBytes = cmp.Or(settings.MaxRequestBytes, 16<<20)
 	for _, timeout := range []*time.Duration{
@@ -90,7 +90,7 @@ func serveAt(t testing.TB, n network, door conn.Door, fs vfs.FS, settings conn.S
 	}
 	s.events = kittest.NewProbe(s.System, "events")
 	s.listener = s.System.Spawn("listener-test", listener.Spec(listener.Options{
-		Door: door, Address: "127.0.0.1:0", Listen: n.listen, Events: s.events.Address, Shared: s.shared, Log: log,
+		Door: listenerConfig, Address: "127.0.0.1:0", Listen: n.listen, Events: s.events.Address, Shared: s.shared, Log: log,
 	}))
 	bound := kittest.Expect[listener.Bound](t, s.events, n.wait)
 	if bound.Err != nil {

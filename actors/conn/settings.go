@@ -5,16 +5,17 @@ import (
 	"time"
 )
 
-// Settings are the bounds of a connection. The zero value of each stands for its default.
+// Settings are the limits of a connection. A zero field takes the default that its comment ends with.
 type Settings struct {
-	MaxRequestBytes  int           // largest request (socket.request.max.bytes); 100 MiB
-	MaxHeldBytes     int64         // unanswered requests of one connection that keep it from another; 16 MiB
-	MaxAnswerBytes   int64         // memory that one answer may take; a request for more closes it; no bound
-	SocketBytes      int           // that the kernel may keep in each direction; as many as it likes
+	MaxRequestBytes int   // largest request (socket.request.max.bytes); 100 MiB
+	MaxHeldBytes    int64 // memory of outstanding requests at which reading pauses; 16 MiB
+	// largest response; a request for more closes the connection; no limit
+	MaxAnswerBytes   int64
+	SocketBytes      int           // size of each socket buffer; the kernel's default
 	MaxInFlight      int           // requests that are read ahead of their replies; 256
 	MaxQueuedBytes   int64         // replies in memory past which no further request is begun; 1 MiB
 	MaxIdle          time.Duration // time without a request (connections.max.idle.ms); 10 min, below 0: no end
-	MaxLogin         time.Duration // from the connection to the end of the login; 30 s
+	MaxLogin         time.Duration // time to complete TLS and SASL; 30 s
 	MaxStall         time.Duration // a request that has begun to arrive and makes no progress; 30 s
 	MaxBudgetWait    time.Duration // a half-read request waits this long for memory; MaxStall, at least 30 s
 	MaxWriteStall    time.Duration // a reply that makes no progress, or keeps deleted segments; 30 s
@@ -40,7 +41,7 @@ func (s Settings) withDefaults() Settings {
 	return s
 }
 
-// never is a time that no connection lives to see.
+// never is a timeout that does not expire in practice.
 const never = 100 * 365 * 24 * time.Hour
 
 func fill[T ~int | ~int64](value *T, standard T) {

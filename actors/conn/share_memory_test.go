@@ -22,7 +22,7 @@ func TestARecordInFlightCostsANodeLessThan100Bytes(t *testing.T) {
 		s.CreateTopic("jobs", partitions, nil)
 		s.ShareGroups()
 		s.ConfigureGroup("workers", map[string]string{"share.partition.max.record.locks": "4000"})
-		w := s.worker("one")
+		w := s.shareConsumer("one")
 		first := w.ask("jobs", 0)
 		first.Topics = append(first.Topics, kmsg.ShareFetchRequestTopic{TopicID: requesttest.TopicID("jobs")})
 		for p := range int32(partitions) {
@@ -33,11 +33,11 @@ func TestARecordInFlightCostsANodeLessThan100Bytes(t *testing.T) {
 			})
 		}
 		before := liveHeap()
-		flying := 0
+		acquired := 0
 		for r := first; ; {
 			r.MaxRecords, r.BatchSize, r.MaxBytes, r.ShareAcquireMode = 2*wanted, 2*wanted, 8<<20, 1
 			accepted, handed := acceptSecond(w.fetch(r))
-			flying += handed
+			acquired += handed
 			r = w.ask("jobs", 0)
 			if r.Topics = accepted; handed == 0 {
 				break
@@ -45,10 +45,10 @@ func TestARecordInFlightCostsANodeLessThan100Bytes(t *testing.T) {
 		}
 		after := liveHeap()
 		runtime.KeepAlive(s)
-		each := float64(after-before) / float64(flying)
-		t.Logf("%d records in flight take %.1f bytes each", flying, each)
-		if flying < wanted*99/100 || each > 100 {
-			t.Errorf("got %d records in flight with %.1f bytes each, want %d with at most 100", flying, each, wanted)
+		each := float64(after-before) / float64(acquired)
+		t.Logf("%d records in flight take %.1f bytes each", acquired, each)
+		if acquired < wanted*99/100 || each > 100 {
+			t.Errorf("got %d records in flight with %.1f bytes each, want %d with at most 100", acquired, each, wanted)
 		}
 	})
 }

@@ -16,24 +16,24 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// worker is a member of a share group with a connection of its own.
-type worker struct {
+// shareConsumer is a member of a share group with a connection of its own.
+type shareConsumer struct {
 	*client
 	group, member string
 	epoch         int32
 }
 
-func (s *server) worker(member string) *worker {
-	return &worker{client: s.dial(), group: "workers", member: member}
+func (s *server) shareConsumer(member string) *shareConsumer {
+	return &shareConsumer{client: s.dial(), group: "workers", member: member}
 }
 
-// handed is a range of records that a worker got, or what it says about them.
+// handed is a range of records that a consumer got, or what it says about them.
 type handed struct {
 	first, last int64
 	count       int16
 }
 
-func (w *worker) ask(topic string, wait int32, partitions ...int32) *kmsg.ShareFetchRequest {
+func (w *shareConsumer) ask(topic string, wait int32, partitions ...int32) *kmsg.ShareFetchRequest {
 	r := kmsg.NewPtrShareFetchRequest()
 	r.Version, r.GroupID, r.MemberID, r.ShareSessionEpoch = 2, &w.group, &w.member, w.epoch
 	r.MaxWaitMillis, r.MinBytes, r.MaxBytes, r.MaxRecords, r.BatchSize = wait, 1, 1<<20, 500, 500
@@ -46,13 +46,13 @@ func (w *worker) ask(topic string, wait int32, partitions ...int32) *kmsg.ShareF
 	return r
 }
 
-func (w *worker) fetch(r *kmsg.ShareFetchRequest) *kmsg.ShareFetchResponse {
+func (w *shareConsumer) fetch(r *kmsg.ShareFetchRequest) *kmsg.ShareFetchResponse {
 	w.t.Helper()
 	return w.roundTrip(r).(*kmsg.ShareFetchResponse)
 }
 
 // ranges returns the records of the only partition in an answer, and checks that their batches came with them.
-func (w *worker) ranges(r *kmsg.ShareFetchResponse) []handed {
+func (w *shareConsumer) ranges(r *kmsg.ShareFetchResponse) []handed {
 	w.t.Helper()
 	if r.ErrorCode != 0 {
 		w.t.Fatalf("got %v for a fetch", protocol.Code(r.ErrorCode))
@@ -116,57 +116,57 @@ func shareServer(t *testing.T, partitions int32) *server {
 	return s
 }
 
-// TestWorkersShareThePartition: each record goes to one of them, and what one releases to the other.
-func TestWorkersShareThePartition(t *testing.T) {
+// TestConsumersShareThePartition: each record goes to one of them, and what one releases to the other.
+func TestConsumersShareThePartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := shareServer(t, 1)
 		s.Append("jobs", 0, "a", "b", "c")
 		s.Append("jobs", 0, "d", "e")
-		one, two := s.worker("one"), s.worker("two")
+		one, two := s.shareConsumer("one"), s.shareConsumer("two")
 		ask := one.ask("jobs", 0, 0)
 		ask.MaxRecords = 2
 		if got := one.ranges(one.fetch(ask)); !slices.Equal(got, []handed{{0, 2, 1}}) {
-			t.Fatalf("the first worker got %v, want the first batch", got)
+			t.Fatalf("the first consumer got %v, want the first batch", got)
 		}
 		if got := two.ranges(two.fetch(two.ask("jobs", 0, 0))); !slices.Equal(got, []handed{{3, 4, 1}}) {
-			t.Fatalf("the second worker got %v, want the rest", got)
+			t.Fatalf("the second consumer got %v, want the rest", got)
 		}
 		waiting := two.ask("jobs", long)
 		correlation := two.send(waiting)
 		answer := one.fetch(says(sated(one.ask("jobs", long)), "jobs", 0, 2, 1, 2, 1))
 		if got := one.ranges(answer); len(got) > 0 {
-			t.Fatalf("the first worker got %v", got)
+			t.Fatalf("the first consumer got %v", got)
 		}
 		got := two.ranges(two.receive(correlation, waiting).(*kmsg.ShareFetchResponse))
 		if !slices.Equal(got, []handed{{1, 1, 2}}) {
-			t.Fatalf("the second worker got %v, want what the first has released", got)
+			t.Fatalf("the second consumer got %v, want what the first has released", got)
 		}
 	})
 }
 
-// TestARecordLimitCutsABatch: a worker with share.acquire.mode=record_limit gets no more records than it asks for.
+// TestARecordLimitCutsABatch: a consumer with share.acquire.mode=record_limit gets no more records than it asks for.
 func TestARecordLimitCutsABatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const recordLimit = 1
 		s := shareServer(t, 1)
 		s.Append("jobs", 0, "a", "b", "c")
-		one, two := s.worker("one"), s.worker("two")
+		one, two := s.shareConsumer("one"), s.shareConsumer("two")
 		ask := one.ask("jobs", 0, 0)
 		ask.MaxRecords, ask.ShareAcquireMode = 2, recordLimit
 		if got := one.ranges(one.fetch(ask)); !slices.Equal(got, []handed{{0, 1, 1}}) {
-			t.Fatalf("the first worker got %v, want two records", got)
+			t.Fatalf("the first consumer got %v, want two records", got)
 		}
 		if got := two.ranges(two.fetch(two.ask("jobs", 0, 0))); !slices.Equal(got, []handed{{2, 2, 1}}) {
-			t.Fatalf("the second worker got %v, want the rest of the batch", got)
+			t.Fatalf("the second consumer got %v, want the rest of the batch", got)
 		}
 	})
 }
 
-// TestAWaitingWorkerIsWokenByAnAppend, in whatever partition, and only one is.
-func TestAWaitingWorkerIsWokenByAnAppend(t *testing.T) {
+// TestAWaitingConsumerIsWokenByAnAppend, in whatever partition, and only one is.
+func TestAWaitingConsumerIsWokenByAnAppend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := shareServer(t, 3)
-		one := s.worker("one")
+		one := s.shareConsumer("one")
 		for i := range int32(5) {
 			ask := one.ask("jobs", long, 0, 1, 2)
 			correlation := one.send(ask)
@@ -179,12 +179,12 @@ func TestAWaitingWorkerIsWokenByAnAppend(t *testing.T) {
 	})
 }
 
-// TestRecordsOfADeadWorkerComeBack: when its connection ends, another one gets them, for the second time.
-func TestRecordsOfADeadWorkerComeBack(t *testing.T) {
+// TestRecordsOfADeadConsumerComeBack: when its connection ends, another one gets them, for the second time.
+func TestRecordsOfADeadConsumerComeBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := shareServer(t, 1)
 		s.Append("jobs", 0, "a", "b")
-		one, two := s.worker("one"), s.worker("two")
+		one, two := s.shareConsumer("one"), s.shareConsumer("two")
 		if got := one.ranges(one.fetch(one.ask("jobs", 0, 0))); len(got) != 1 {
 			t.Fatalf("got %v", got)
 		}
@@ -198,12 +198,12 @@ func TestRecordsOfADeadWorkerComeBack(t *testing.T) {
 	})
 }
 
-// TestMistakesOfWorkers: each has Kafka's error, and none harms the records of others.
-func TestMistakesOfWorkers(t *testing.T) {
+// TestMistakesOfConsumers: each has Kafka's error, and none harms the records of others.
+func TestMistakesOfConsumers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := shareServer(t, 1)
 		s.Append("jobs", 0, "a", "b", "c", "d")
-		one, two := s.worker("one"), s.worker("two")
+		one, two := s.shareConsumer("one"), s.shareConsumer("two")
 		if got := one.fetch(says(one.ask("jobs", 0, 0), "jobs", 0, 0, 1)); protocol.Code(got.ErrorCode) != protocol.InvalidRequest {
 			t.Errorf("got %v for an acknowledgement that opens a session", protocol.Code(got.ErrorCode))
 		}
@@ -215,7 +215,7 @@ func TestMistakesOfWorkers(t *testing.T) {
 			t.Fatalf("got %v", got)
 		}
 		for _, wrong := range []struct {
-			who         *worker
+			who         *shareConsumer
 			first, last int64
 			outcomes    []int8
 			want        protocol.Code
@@ -245,7 +245,7 @@ func TestMistakesOfWorkers(t *testing.T) {
 		if got := one.fetch(one.ask("jobs", 0)); protocol.Code(got.ErrorCode) != protocol.InvalidShareSessionEpoch {
 			t.Errorf("got %v for a wrong epoch", protocol.Code(got.ErrorCode))
 		}
-		three := s.worker("three")
+		three := s.shareConsumer("three")
 		three.epoch = 1
 		if got := three.fetch(three.ask("jobs", 0)); protocol.Code(got.ErrorCode) != protocol.ShareSessionNotFound {
 			t.Errorf("got %v without a session", protocol.Code(got.ErrorCode))
@@ -253,13 +253,13 @@ func TestMistakesOfWorkers(t *testing.T) {
 	})
 }
 
-// TestALockEnds: a worker that says nothing loses its records, and what it says afterwards is refused.
+// TestALockEnds: a consumer that says nothing loses its records, and what it says afterwards is refused.
 func TestALockEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := shareServer(t, 1)
 		s.ConfigureGroup("workers", map[string]string{"share.record.lock.duration.ms": "50"})
 		s.Append("jobs", 0, "a")
-		one, two := s.worker("one"), s.worker("two")
+		one, two := s.shareConsumer("one"), s.shareConsumer("two")
 		if got := one.fetch(one.ask("jobs", 0, 0)); got.AcquisitionLockTimeoutMillis != 50 {
 			t.Errorf("a lock of 50 ms is told as %d", got.AcquisitionLockTimeoutMillis)
 		}
@@ -283,7 +283,7 @@ func TestALockEndsAfterTheClockWasSetBack(t *testing.T) {
 		const wrong = 100 * 24 * time.Hour
 		s := shareServer(t, 1)
 		s.Append("jobs", 0, "a")
-		one, two := s.worker("one"), s.worker("two")
+		one, two := s.shareConsumer("one"), s.shareConsumer("two")
 		s.ConfigureGroup("workers", map[string]string{"share.record.lock.duration.ms": "200"})
 		s.Clock.Jump(wrong)
 		one.fetch(one.ask("jobs", 0, 0))
@@ -302,7 +302,7 @@ func TestShareAcknowledge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := shareServer(t, 1)
 		s.Append("jobs", 0, "a", "b")
-		one, two := s.worker("one"), s.worker("two")
+		one, two := s.shareConsumer("one"), s.shareConsumer("two")
 		one.fetch(one.ask("jobs", 0, 0))
 		say := func(epoch int32, offset int64, want protocol.Code) {
 			t.Helper()
@@ -330,13 +330,13 @@ func TestShareAcknowledge(t *testing.T) {
 	})
 }
 
-// TestShareFetchAsksForItsPermissions: a worker may read its group and the topic, or gets nothing.
+// TestShareFetchAsksForItsPermissions: a consumer may read its group and the topic, or gets nothing.
 func TestShareFetchAsksForItsPermissions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := shareServer(t, 1)
 		s.Append("jobs", 0, "a")
 		s.Allow(acl.Describe, acl.Group("workers"))
-		one := s.worker("one")
+		one := s.shareConsumer("one")
 		if got := one.fetch(one.ask("jobs", 0, 0)); protocol.Code(got.ErrorCode) != protocol.GroupAuthorizationFailed {
 			t.Errorf("got %v without the group", protocol.Code(got.ErrorCode))
 		}

@@ -122,11 +122,11 @@ func (s *slots) take() (r reply, ok bool) {
 	return reply{}, false
 }
 
-// each visits every slot that was not taken, oldest first.
-func (s *slots) each(visit func(*slot)) {
+// each calls f for every slot that was not taken, oldest first.
+func (s *slots) each(f func(*slot)) {
 	for number := s.first; number < s.next; number++ {
 		if one := s.at(number); one.state != slotGone {
-			visit(one)
+			f(one)
 		}
 	}
 }

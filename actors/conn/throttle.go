@@ -19,38 +19,39 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// throttle holds a client to its quotas, as Kafka does (KIP-219): requests are answered at once, the
-// answers say how long the client should wait, and until then its connection is read no further. What has
-// been read is answered, so a client that waits holds no memory, and its other connections, such as the one
-// for heartbeats, go on.
+// throttle enforces client quotas on a connection, as Kafka does (KIP-219). A response is sent at once and
+// carries the throttle time, and the connection is then muted: no further request is read until that time
+// has passed. A throttled client therefore holds no memory, and its other connections, such as the one for
+// heartbeats, are not muted.
 //
-//	quota                     counted when                         by
+//	quota                     charged when                         by
 //	producer_byte_rate        a request has been read              the reader
-//	consumer_byte_rate        an answer leaves                     the actor
-//	request_percentage        a turn of the connection's actors    those actors; the next answer says it
-//	                          ends
-//	controller_mutation_rate  a request begins, in actors/request  the actor takes it from the answer
+//	consumer_byte_rate        a fetch response is ready            the actor
+//	request_percentage        an actor of the connection has       that actor; the next response has
+//	                          handled a message                    the throttle time
+//	controller_mutation_rate  a request begins                     actors/request; the actor reads the
+//	                                                               throttle time from the response
 //	connection_creation_rate  a connection begins                  the reader
 //
-// A fetch that begins when consumer_byte_rate is used up gets an empty answer, and others get no more than
-// the quota has left, or a little if that is next to nothing.
+// A fetch that begins while consumer_byte_rate is exhausted gets an empty response. Other fetches are
+// limited to the remaining quota, with a small minimum.
 //
-// Unlike in Kafka, a muted connection goes on as soon as a changed quota allows it.
+// Unlike in Kafka, a connection is unmuted as soon as a changed quota allows it.
 type throttle struct {
-	book  *quota.Book
-	host  string
-	user  atomic.Pointer[string] // the principal; nil before the login, when no quota counts
-	now   func() time.Time
-	begun time.Time
-	mutes [quotas.ConnectionCreationRate + 1]atomic.Pointer[mute] // by quota; nil: not muted by it
-	idle  time.Duration
-	stop  context.Context // done when the connection closes
-	over  context.Context // or when it drains
-	end   context.CancelFunc
-	busy  atomic.Int64 // nanoseconds of turns that were not counted yet
+	manager *quota.Manager
+	host    string
+	user    atomic.Pointer[string] // the principal; nil before authentication, when no quota applies
+	now     func() time.Time
+	begun   time.Time
+	mutes   [quotas.ConnectionCreationRate + 1]atomic.Pointer[mute] // by quota; nil: not muted by it
+	idle    time.Duration
+	stop    context.Context // done when the connection closes
+	over    context.Context // done when it closes or drains
+	end     context.CancelFunc
+	busy    atomic.Int64 // nanoseconds of handling time that are not charged yet
 
-	written   quota.Account // of the reader
-	read      quota.Account // this and the next of the actor
+	written   quota.Account // used by the reader
+	read      quota.Account // this and the next are used by the actor
 	processed quota.Account
 }
 
@@ -63,30 +64,30 @@ type mute struct {
 func newThrottle(a *Actor) *throttle {
 	env := a.shared.Env
 	t := &throttle{
-		book: env.Quotas, host: a.client.Host, now: env.Now, begun: env.Now(),
+		manager: env.Quotas, host: a.client.Host, now: env.Now, begun: env.Now(),
 		idle: a.settings.MaxIdle, stop: a.stop,
 		written:   env.Quotas.Account(quotas.ProducerByteRate),
 		read:      env.Quotas.Account(quotas.ConsumerByteRate),
 		processed: env.Quotas.Account(quotas.RequestPercentage),
 	}
 	t.over, t.end = context.WithCancel(a.stop)
-	if a.door.Logins == nil {
+	if a.config.Logins == nil {
 		t.identify(a.client.Principal)
 	}
 	return t
 }
 
-// identify says who the client is.
+// identify sets the principal whose quotas apply.
 func (t *throttle) identify(principal string) { t.user.Store(&principal) }
 
 func (t *throttle) who(clientID string) quota.Who { return quota.WhoIs(*t.user.Load(), clientID) }
 
-// pause holds the client for some time from now, unless it is held for longer.
+// pause mutes the connection for wait, unless quota k has muted it for longer already.
 func (t *throttle) pause(k quotas.Key, clientID string, wait time.Duration) {
 	if wait <= 0 {
 		return
 	}
-	t.book.Throttled(k, wait)
+	t.manager.Throttled(k, wait)
 	next := &mute{until: t.now().Sub(t.begun) + wait, clientID: clientID}
 	for {
 		old := t.mutes[k].Load()
@@ -96,7 +97,7 @@ func (t *throttle) pause(k quotas.Key, clientID string, wait time.Duration) {
 	}
 }
 
-// left returns how long the client is still held.
+// left returns the remaining throttle time.
 func (t *throttle) left() (longest time.Duration) {
 	for k := range t.mutes {
 		m := t.mutes[k].Load()
@@ -119,13 +120,13 @@ func (t *throttle) remaining(k quotas.Key, m *mute) time.Duration {
 	if wait <= 0 || k == quotas.ConnectionCreationRate {
 		return wait
 	}
-	return min(wait, t.book.Wait(k, t.who(m.clientID)))
+	return min(wait, t.manager.Wait(k, t.who(m.clientID)))
 }
 
-// admit counts a new connection, before anything is done for it. One too many is closed, but late, so that
-// the client does not come again at once.
+// admit charges a new connection to connection_creation_rate. A connection over the quota is closed only
+// after the throttle time, so that the client does not reconnect at once.
 func (t *throttle) admit() error {
-	wait := t.book.Connect(t.host)
+	wait := t.manager.Connect(t.host)
 	if wait == 0 {
 		return nil
 	}
@@ -133,20 +134,20 @@ func (t *throttle) admit() error {
 	if err := t.hold(); err != nil {
 		return err
 	}
-	return errTooOften
+	return errConnectionRate
 }
 
-// errTooOften ends a connection of a host that opens too many.
-var errTooOften = errors.New("a host opens more connections than its connection_creation_rate allows")
+// errConnectionRate ends a connection of a host that opens too many.
+var errConnectionRate = errors.New("a host opens more connections than its connection_creation_rate allows")
 
-// hold lets the reader wait until the client may go on, the connection drains, or it is closed. A client
-// that is held for longer than a connection may be idle is disconnected, as in Kafka.
+// hold blocks the reader until the connection is unmuted, drains or closes. A client that is throttled for
+// longer than MaxIdle is disconnected, as in Kafka.
 func (t *throttle) hold() error {
 	for idle := t.idle; t.left() > 0 && t.over.Err() == nil; {
 		if idle <= 0 {
 			return fmt.Errorf("%w: held by a quota for longer than a connection may be idle", os.ErrDeadlineExceeded)
 		}
-		changed := t.book.Changed() // before the wait is computed, so that no change is missed
+		changed := t.manager.Changed() // before the wait is computed, so that no change is missed
 		begun, timer := time.Now(), time.NewTimer(min(t.left(), idle))
 		select {
 		case <-timer.C:
@@ -162,18 +163,18 @@ func (t *throttle) hold() error {
 	return nil
 }
 
-// arrived counts a request that the reader has read.
+// arrived charges a produce request to producer_byte_rate.
 func (t *throttle) arrived(m *received) {
-	if m.greeting != nil {
+	if m.sasl != nil {
 		return
 	}
-	if t.book.Has(quotas.ProducerByteRate) && m.err == nil && kmsg.Key(m.request.Key) == kmsg.Produce {
+	if t.manager.Has(quotas.ProducerByteRate) && m.err == nil && kmsg.Key(m.request.Key) == kmsg.Produce {
 		id := m.request.ClientID
 		t.pause(quotas.ProducerByteRate, id, t.written.Use(t.who(id), float64(m.bytes)))
 	}
 }
 
-// answer puts into a response how long the client is held.
+// answer sets the throttle time of a response.
 func (t *throttle) answer(to *protocol.Request, body kmsg.Response) {
 	response, is := body.(kmsg.ThrottleResponse)
 	if !is {
@@ -188,47 +189,48 @@ func (t *throttle) answer(to *protocol.Request, body kmsg.Response) {
 	}
 }
 
-// millisOf rounds up, so that nobody comes too early, and counts no further than clients do.
+// millisOf converts d to throttle_time_ms. It rounds up, so that a client does not resume too early.
 func millisOf(d time.Duration) int32 {
 	return int32(min((d+time.Millisecond-1)/time.Millisecond, math.MaxInt32))
 }
 
-// fetch lowers what a fetch may return to what the client has left. empty says that this is nothing.
+// fetch lowers the MaxBytes of a fetch to the client's remaining quota. It reports whether the response must
+// be empty.
 func (t *throttle) fetch(r *protocol.Request) (empty bool) {
-	if !t.book.Has(quotas.ConsumerByteRate) {
+	if !t.manager.Has(quotas.ConsumerByteRate) {
 		return false
 	}
-	room, wait, limited := t.read.Left(t.who(r.ClientID))
+	remaining, wait, limited := t.read.Left(t.who(r.ClientID))
 	if !limited {
 		return false
 	}
 	t.pause(quotas.ConsumerByteRate, r.ClientID, wait)
 	switch body := r.Body.(type) {
 	case *kmsg.FetchRequest:
-		body.MaxBytes = int32(min(float64(body.MaxBytes), room))
+		body.MaxBytes = int32(min(float64(body.MaxBytes), remaining))
 	case *kmsg.ShareFetchRequest:
-		body.MaxBytes = int32(min(float64(body.MaxBytes), room))
+		body.MaxBytes = int32(min(float64(body.MaxBytes), remaining))
 	}
 	return wait > 0
 }
 
-// fetched counts the answer to a fetch, and puts into it how long the client is held. An answer without
-// records does not count: clients that wait for the same quota would use it up with their questions.
+// fetched charges a fetch response, and writes the throttle time into its frame. A response without records
+// is free, or clients that share an exhausted quota would use it up by polling.
 func (t *throttle) fetched(to *protocol.Request, frame []byte, size int64) {
-	if t.book.Has(quotas.ConsumerByteRate) && size > int64(len(frame)) {
+	if t.manager.Has(quotas.ConsumerByteRate) && size > int64(len(frame)) {
 		t.pause(quotas.ConsumerByteRate, to.ClientID, t.read.Use(t.who(to.ClientID), float64(size)))
 	}
 	t.process(to.ClientID)
 	if left := t.left(); left > 0 {
 		at := 8 // behind the length and the correlation id
 		if to.Version >= 12 || kmsg.Key(to.Key) == kmsg.ShareFetch {
-			at++ // the header has tagged fields, none
+			at++ // skip the header's empty tagged fields
 		}
 		binary.BigEndian.PutUint32(frame[at:], uint32(millisOf(left)))
 	}
 }
 
-// process counts the time that the actors have taken since the last answer.
+// process charges the handling time since the last response to request_percentage.
 func (t *throttle) process(clientID string) {
 	if spent := t.busy.Load(); spent > 0 && t.user.Load() != nil {
 		t.busy.Add(-spent)
@@ -237,8 +239,8 @@ func (t *throttle) process(clientID string) {
 	}
 }
 
-// metered returns the spec of an actor of the connection whose turns count, while anybody is held to a
-// percentage.
+// metered wraps the spec of a child, so that its handling time is measured while any request_percentage
+// quota is set.
 func (t *throttle) metered(spec kit.Spec) kit.Spec {
 	made := spec.New
 	spec.New = func() kit.Actor { return meteredActor{made(), t} }
@@ -252,7 +254,7 @@ type meteredActor struct {
 
 // Receive implements kit.Actor.
 func (a meteredActor) Receive(c *kit.Context) {
-	if !a.throttle.book.Has(quotas.RequestPercentage) {
+	if !a.throttle.manager.Has(quotas.RequestPercentage) {
 		a.Actor.Receive(c)
 		return
 	}

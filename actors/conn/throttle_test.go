@@ -310,13 +310,13 @@ func TestConnectionsThatComeTooFastEndLate(t *testing.T) {
 }
 
 // Virtual time does not pass while an actor works, so this test takes real time, a little.
-func TestProcessorTimeCounts(t *testing.T) {
+func TestCPUTimeCounts(t *testing.T) {
 	if wait := secondAnswer(t, &Door{Name: "test"}); wait <= 0 || wait > time.Second {
 		t.Errorf("told to wait %v, want up to a second", wait)
 	}
 }
 
-// Before the login nobody knows whose quota counts. One that all strangers share would let them hold up each
+// Before the login nobody knows whose quota counts. One that all such clients share would let them hold up each
 // other's logins.
 func TestNobodyIsHeldBeforeTheLogin(t *testing.T) {
 	logins := login.New(login.Options{Mechanisms: []string{login.Plain}})
@@ -325,8 +325,8 @@ func TestNobodyIsHeldBeforeTheLogin(t *testing.T) {
 	}
 }
 
-// secondAnswer returns how long a client is told to wait that has used up all processor time with a question.
-func secondAnswer(t *testing.T, door *Door) time.Duration {
+// secondAnswer returns how long a client is told to wait that has used up all CPU time with a question.
+func secondAnswer(t *testing.T, listenerConfig *Door) time.Duration {
 	b := requesttest.New(t, vfs.NewMem())
 	everybody := quotas.Entity{User: quotas.Default}
 	set := (*quotas.Set)(nil).With(everybody, quotas.RequestPercentage, 1e-6)
@@ -336,7 +336,7 @@ func secondAnswer(t *testing.T, door *Door) time.Duration {
 		Env: b.Env, Budget: memory, Sessions: sessions, Metrics: NewMetrics(nil, sessions, memory),
 	}
 	near, far := net.Pipe()
-	b.System.Spawn("conn-1", Spec(shared, far, door, kittest.NoLog))
+	b.System.Spawn("conn-1", Spec(shared, far, listenerConfig, kittest.NoLog))
 	c := &heldClient{Conn: near, t: t, format: kmsg.NewRequestFormatter()}
 	defer near.Close()
 	r := kmsg.NewPtrApiVersionsRequest()

@@ -29,8 +29,8 @@ func (c *client) secure(config *tls.Config) *client {
 // serveTLS starts a server whose clients need no certificate, and returns how to connect to it.
 func serveTLS(t testing.TB, n network, fs vfs.FS, settings conn.Settings) (*server, *tls.Config) {
 	town := newAuthority(t)
-	door := conn.Door{Name: "test", TLS: town.server(tls.NoClientCert)}
-	return serveAt(t, n, door, fs, settings, zerolog.Nop()), town.client()
+	listenerConfig := conn.Door{Name: "test", TLS: town.server(tls.NoClientCert)}
+	return serveAt(t, n, listenerConfig, fs, settings, zerolog.Nop()), town.client()
 }
 
 // What is sent over TLS arrives whole, in both versions: small and large, one by one and in a row.
@@ -146,9 +146,9 @@ func TestWhoDoesNotComeInByTLSLeavesOneLineThatSaysWhy(t *testing.T) {
 		town, elsewhere := newAuthority(t), newAuthority(t)
 		hour := time.Now().Add(time.Hour)
 		good := town.client(town.sign("ann", hour))
-		stranger := town.client(elsewhere.sign("ann", hour))
-		stranger.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			return &stranger.Certificates[0], nil // though the server names another authority
+		untrusted := town.client(elsewhere.sign("ann", hour))
+		untrusted.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			return &untrusted.Certificates[0], nil // though the server names another authority
 		}
 		for name, one := range map[string]struct {
 			config *tls.Config
@@ -157,12 +157,12 @@ func TestWhoDoesNotComeInByTLSLeavesOneLineThatSaysWhy(t *testing.T) {
 			"a plain client":                  {nil, "without TLS"},
 			"no certificate":                  {town.client(), "didn't provide a certificate"},
 			"a certificate that has ended":    {town.client(town.sign("ann", time.Now().Add(-time.Hour))), "expired"},
-			"a certificate of another place":  {stranger, "unknown authority"},
+			"a certificate of another place":  {untrusted, "unknown authority"},
 			"a client that does not trust us": {elsewhere.client(elsewhere.sign("ann", hour)), "remote error"},
 		} {
 			var log notes
-			door := conn.Door{Name: "test", TLS: town.server(tls.RequireAndVerifyClientCert)}
-			s := serveAt(t, inMemory(), door, vfs.NewMem(), conn.Settings{}, zerolog.New(&log))
+			listenerConfig := conn.Door{Name: "test", TLS: town.server(tls.RequireAndVerifyClientCert)}
+			s := serveAt(t, inMemory(), listenerConfig, vfs.NewMem(), conn.Settings{}, zerolog.New(&log))
 			other := s.dial().secure(good)
 			other.roundTrip(kmsg.NewPtrApiVersionsRequest())
 			for range 3 {

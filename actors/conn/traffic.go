@@ -8,15 +8,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Traffic is what clients have sent and got since the broker started.
+// Traffic has the totals of client traffic since the broker started.
 type Traffic struct {
 	BytesIn, BytesOut int64
 	Requests          int64
 	Writes            int64         // produce requests that were answered
-	Writing           time.Duration // that they have taken, together
+	Writing           time.Duration // the total latency of those requests
 }
 
-// Traffic adds it up from the metrics. Any goroutine may call it.
+// Traffic computes the totals from the metrics. Any goroutine may call it.
 func (m *Metrics) Traffic() Traffic {
 	t := Traffic{BytesIn: int64(valueOf(m.bytesIn)), BytesOut: int64(valueOf(m.bytesOut))}
 	for key, one := range m.seconds {

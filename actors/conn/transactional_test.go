@@ -202,9 +202,9 @@ func TestRefusalsOfTheCoordinatorAreTranslated(t *testing.T) {
 		s.CreateTopic("orders", 1, nil)
 		o, c := s.coordinate(t), s.dial()
 		for i, one := range []struct {
-			said    protocol.Code
-			version int16
-			want    protocol.Code
+			coordinatorCode protocol.Code
+			version         int16
+			want            protocol.Code
 		}{
 			{protocol.ProducerFenced, 12, protocol.InvalidProducerEpoch},
 			{protocol.InvalidProducerIDMapping, 12, protocol.InvalidProducerIDMapping},
@@ -217,8 +217,8 @@ func TestRefusalsOfTheCoordinatorAreTranslated(t *testing.T) {
 		} {
 			r := transactionalOf(one.version, int64(100+i), 0, 0)
 			correlation := c.send(r)
-			o.answer(o.next(), one.said)
-			wantProduced(t, fmt.Sprintf("%v to version %d", one.said, one.version), c.produced(correlation, r)[0], one.want)
+			o.answer(o.next(), one.coordinatorCode)
+			wantProduced(t, fmt.Sprintf("%v to version %d", one.coordinatorCode, one.version), c.produced(correlation, r)[0], one.want)
 		}
 		r := transactionalOf(12, 200, 0, 0)
 		correlation := c.send(r)

@@ -17,12 +17,12 @@ import (
 
 // Sizes of the writer's steps.
 const (
-	// copyLimit is the largest piece of a file that is read into memory and sent together with its
+	// copyLimit is the largest file region that is read into memory and sent together with its
 	// neighbours; above it, sendfile saves the copy and is worth a system call of its own.
 	copyLimit = 32 << 10
-	// scratchSize is the memory for such pieces.
+	// scratchSize is the size of the buffer for such regions.
 	scratchSize = 64 << 10
-	// writeStep and fileStep are how much must leave within MaxWriteStall.
+	// writeStep and fileStep are how many bytes must be sent within MaxWriteStall.
 	writeStep = 256 << 10
 	fileStep  = 1 << 20
 )
@@ -32,13 +32,13 @@ const (
 // are ready.
 type writer struct {
 	socket  net.Conn
-	secured *secured        // the same; nil if it is plain
-	raw     syscall.RawConn // nil if the socket has no file descriptor, or is not plain
+	tlsConn *tlsConn        // the same socket; nil without TLS
+	raw     syscall.RawConn // nil with TLS, or if the socket has no file descriptor
 	stall   time.Duration
 	metrics *Metrics
 	large   *kit.Budget // see memory
 
-	// Of writes in the actor's turn.
+	// These fields serve the non-blocking writes of the actor.
 	attempt attempt
 	buffers [][]byte // used again, empty in between
 }
@@ -47,49 +47,49 @@ func newWriter(socket net.Conn, stall time.Duration, shared *Shared) *writer {
 	w := &writer{
 		socket: socket, raw: descriptor(socket), stall: stall, metrics: shared.Metrics, large: shared.large,
 	}
-	w.secured, _ = socket.(*secured)
+	w.tlsConn, _ = socket.(*tlsConn)
 	return w
 }
 
-// flush is one writing of replies, in order.
+// flush is the state of one run of the writer's goroutine.
 type flush struct {
 	*writer
-	replies []reply // that have not left
-	begun   time.Time
-	look    time.Time // the next time to check what it keeps
-	gone    time.Time // since when a part of it has been deleted; zero while nothing is
-	pending net.Buffers
-	size    int
-	whole   *[scratchSize]byte // from scratches, nil until it is needed
-	scratch []byte             // the part of it that belongs to pending; see borrow
+	replies   []reply // not sent yet
+	begun     time.Time
+	nextCheck time.Time // when checkPinned checks again
+	gone      time.Time // when a pinned segment was first found deleted; zero if none is
+	pending   net.Buffers
+	size      int
+	whole     *[scratchSize]byte // from scratches, nil until it is needed
+	scratch   []byte             // the part of it that belongs to pending; see borrow
 }
 
 var scratches = sync.Pool{New: func() any { return new([scratchSize]byte) }}
 
-// nowLimit is how many bytes and frames are written in the actor's turn, if the socket takes them.
+// These limits bound a non-blocking write by the actor.
 const (
-	nowLimitBytes  = 64 << 10
-	nowLimitFrames = 64
+	maxTryBytes  = 64 << 10
+	maxTryFrames = 64
 	// keptBuffers is how many an idle connection keeps the slice for.
 	keptBuffers = 4
 )
 
-// now writes replies in the actor's turn as far as the socket takes them without waiting, and returns those
-// that are left. Most replies are small and go into the socket's buffer at once; a goroutine and a message
-// for each would cost more than the write.
-func (w *writer) now(frames []reply) ([]reply, error) {
-	if w.raw == nil && w.secured == nil || len(frames) > nowLimitFrames {
+// tryWrite writes as many replies as the socket accepts without blocking, and returns the rest. The actor
+// calls it directly: most replies are small and fit into the socket buffer, and a goroutine and a message
+// would cost more than the write.
+func (w *writer) tryWrite(frames []reply) ([]reply, error) {
+	if w.raw == nil && w.tlsConn == nil || len(frames) > maxTryFrames {
 		return frames, nil
 	}
 	size := 0
 	for i := range frames {
 		size += len(frames[i].Bytes)
-		if len(frames[i].Splices) > 0 || size > nowLimitBytes {
+		if len(frames[i].Splices) > 0 || size > maxTryBytes {
 			return frames, nil
 		}
 	}
-	if w.secured != nil {
-		return w.nowSecured(frames)
+	if w.tlsConn != nil {
+		return w.tryWriteTLS(frames)
 	}
 	buffers := w.buffers[:0]
 	for i := range frames {
@@ -111,19 +111,19 @@ func (w *writer) now(frames []reply) ([]reply, error) {
 	return frames, err
 }
 
-// nowSecured does the same with TLS. If the socket does not take all, the last frame is left, without bytes:
-// they are encrypted and wait in the wire.
-func (w *writer) nowSecured(frames []reply) ([]reply, error) {
+// tryWriteTLS is tryWrite for TLS. If encrypted records remain in the transport, it returns the last frame
+// without its bytes, so that the writer's goroutine flushes them.
+func (w *writer) tryWriteTLS(frames []reply) ([]reply, error) {
 	size := 0
 	for i := range frames {
-		n, err := w.secured.Write(frames[i].Bytes)
+		n, err := w.tlsConn.Write(frames[i].Bytes)
 		if err != nil {
 			return frames[i:], err
 		}
 		size += n
 	}
 	w.metrics.bytesOut.Add(float64(size))
-	empty, err := w.secured.wire.flushNow()
+	empty, err := w.tlsConn.transport.flushNow()
 	if empty {
 		return nil, nil
 	}
@@ -134,11 +134,11 @@ func (w *writer) nowSecured(frames []reply) ([]reply, error) {
 
 // run is the goroutine of one flush. The replies belong to it.
 func (w *writer) run(to kit.Address, replies []reply, l load) {
-	to.Tell(flushed{load: l, err: late(w.write(replies), errNotRead)})
+	to.Tell(flushed{load: l, err: explainTimeout(w.write(replies), errNotRead)})
 }
 
-// write sends the replies and releases each when it has left, and all whatever happens. It takes the deadline
-// away at the end, which would otherwise meet a write in the actor's turn long after.
+// write sends the replies, and releases all of them even after an error. It finally clears the write
+// deadline, which would otherwise fail a later tryWrite.
 func (w *writer) write(replies []reply) (err error) {
 	f := flush{writer: w, replies: replies, begun: time.Now()}
 	defer func() {
@@ -198,7 +198,7 @@ func (f *flush) bytes(data []byte) error {
 	return nil
 }
 
-// region adds a piece of a file.
+// region adds a file region.
 func (f *flush) region(r *partitionlog.Region) error {
 	if r.Length > copyLimit {
 		return f.send(r)
@@ -231,16 +231,16 @@ func (f *flush) borrow(length int) ([]byte, error) {
 	return f.scratch[at:], nil
 }
 
-// mayGoOn is asked before each part that is sent. Until an answer has been sent it keeps deleted segments on
-// the disk, and memory that others may wait for; a client that reads a little now and then could do that for
-// days. So it has only as long as it may stall.
-func (f *flush) mayGoOn() error {
+// checkPinned is called before each write. An unsent response pins deleted segments on disk, and memory that
+// other clients may be waiting for. A client that reads very slowly could pin them for days, so checkPinned
+// fails the flush once that has lasted for MaxWriteStall.
+func (f *flush) checkPinned() error {
 	now := time.Now()
-	if now.Before(f.look) {
+	if now.Before(f.nextCheck) {
 		return nil
 	}
-	f.look = now.Add(f.stall / looks)
-	memory, deleted := f.keeps()
+	f.nextCheck = now.Add(f.stall / checksPerStall)
+	memory, deleted := f.pinned()
 	switch {
 	case memory && f.large.Wanted() && now.Sub(f.begun) > f.stall:
 		return errKeepsMemory
@@ -254,11 +254,12 @@ func (f *flush) mayGoOn() error {
 	return nil
 }
 
-// looks is how many times a flush checks what it keeps, within the time that a client may stall.
-const looks = 16
+// checksPerStall is how often checkPinned checks within MaxWriteStall.
+const checksPerStall = 16
 
-// keeps tells whether the unsent replies hold memory for large answers, and whether deleted segments.
-func (f *flush) keeps() (memory, deleted bool) {
+// pinned reports whether the unsent replies pin memory for large responses, and whether they pin deleted
+// segments.
+func (f *flush) pinned() (memory, deleted bool) {
 	for i := range f.replies {
 		one := &f.replies[i]
 		memory = memory || one.kept > 0
@@ -278,8 +279,8 @@ var (
 
 // step sends the replies that were added.
 func (f *flush) step() error {
-	if f.size > 0 || f.secured != nil {
-		if err := f.allow(); err != nil {
+	if f.size > 0 || f.tlsConn != nil {
+		if err := f.setDeadline(); err != nil {
 			return err
 		}
 		if err := f.push(); err != nil {
@@ -294,26 +295,26 @@ func (f *flush) step() error {
 
 func (f *flush) push() error {
 	pending := f.pending
-	if _, err := pending.WriteTo(f.socket); err != nil || f.secured == nil {
+	if _, err := pending.WriteTo(f.socket); err != nil || f.tlsConn == nil {
 		return err
 	}
-	return f.secured.wire.flush()
+	return f.tlsConn.transport.flush()
 }
 
-// allow gives the next part its time.
-func (f *flush) allow() error {
-	if err := f.mayGoOn(); err != nil {
+// setDeadline sets the write deadline for the next part.
+func (f *flush) setDeadline() error {
+	if err := f.checkPinned(); err != nil {
 		return err
 	}
 	return f.socket.SetWriteDeadline(time.Now().Add(f.stall))
 }
 
-var copies = sync.Pool{New: func() any { return new([writeStep]byte) }}
+var copyBuffers = sync.Pool{New: func() any { return new([writeStep]byte) }}
 
-// copyFile sends a piece of a file through memory: for sockets and files without a descriptor, and for TLS.
+// copyFile sends a file region through memory: for sockets and files without a descriptor, and for TLS.
 func (f *flush) copyFile(r *partitionlog.Region) error {
-	whole := copies.Get().(*[writeStep]byte)
-	defer copies.Put(whole) // each step has sent its part
+	whole := copyBuffers.Get().(*[writeStep]byte)
+	defer copyBuffers.Put(whole) // each step has sent its part
 	buf := whole[:min(r.Length, writeStep)]
 	for at := int64(0); at < r.Length; {
 		part := buf[:min(int64(len(buf)), r.Length-at)]

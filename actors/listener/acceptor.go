@@ -12,21 +12,21 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// Pauses after a failed accept. The usual cause is that the process has no file descriptor left: trying
-// again at once would spin until somebody closes one.
+// The bounds of the backoff after a failed accept. The usual cause is that the process has no file
+// descriptor left: trying again at once would spin until somebody closes one.
 const (
-	minPause = 5 * time.Millisecond
-	maxPause = time.Second
+	minBackoff = 5 * time.Millisecond
+	maxBackoff = time.Second
 )
 
-// acceptor is the goroutine that accepts. It counts connections before it tells the actor of them, so that a
-// flood is refused here and does not fill a mailbox.
+// acceptor is the goroutine of the accept loop. It counts connections before it tells the actor of them, so
+// that a flood is refused here and does not fill a mailbox.
 type acceptor struct {
 	listener net.Listener
 	to       kit.Address
 	sockets  *Sockets
 	limit    func() int64
-	taken    func() // see Options.Taken
+	onAccept func() // see Options.OnAccept
 	stop     chan struct{}
 	metrics  *conn.Metrics
 	log      *zerolog.Logger
@@ -43,7 +43,7 @@ func (a *acceptor) run() {
 }
 
 func (a *acceptor) accept() error {
-	pause := minPause
+	pause := minBackoff
 	for {
 		socket, err := a.listener.Accept()
 		switch {
@@ -54,10 +54,10 @@ func (a *acceptor) accept() error {
 			if !a.wait(pause) {
 				return nil
 			}
-			pause = min(2*pause, maxPause)
+			pause = min(2*pause, maxBackoff)
 			continue
 		}
-		pause = minPause
+		pause = minBackoff
 		a.take(socket)
 	}
 }
@@ -70,7 +70,7 @@ func (a *acceptor) take(socket net.Conn) {
 		a.metrics.Complain(a.log, conn.RefusedTotal, tooMany(int(a.limit()), "in all"))
 		return
 	}
-	a.taken()
+	a.onAccept()
 	a.to.Tell(accepted{socket: socket, sockets: a.sockets})
 }
 

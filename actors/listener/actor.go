@@ -19,23 +19,22 @@ const (
 	DefaultMaxPerHost     = 20_000
 )
 
-// Options say how to listen.
+// Options configure a listener.
 type Options struct {
-	Door           conn.Door // how clients come in; its name is that of the listener
+	Door           conn.Door // the listener's name, TLS and SASL
 	Address        string    // host:port; port 0 takes a free one
-	MaxConnections int       // open at once; one more is closed at once. 0 for DefaultMaxConnections
-	MaxPerHost     int       // the same for one client address. 0 for DefaultMaxPerHost
-	// PerHost returns the limit for one client address, if it is not the same for all. It takes the place of
-	// MaxPerHost.
+	MaxConnections int       // further connections are closed at once; 0: DefaultMaxConnections
+	MaxPerHost     int       // the limit for each client address; 0: DefaultMaxPerHost
+	// PerHost, if set, returns the connection limit of a client address, and overrides MaxPerHost.
 	PerHost func(host string) int
-	// Sockets count what is open. Listeners that share them share the limits; nil: its own.
+	// Sockets counts the open connections. Listeners that share it share the limits. If it is nil, the
+	// listener counts alone.
 	Sockets *Sockets
-	// Taken is called when a connection has taken a file descriptor, before the next one is accepted. May be
-	// nil.
+	// OnAccept, if set, is called after a connection has taken a file descriptor, before the next accept.
 	Taken func()
-	// Most returns the current limits, if they can change; nil: they cannot.
+	// DynamicMax, if set, returns the current max.connections, which caps the other limits.
 	Most   func() int
-	Held   bool // bind at once, but accept only when told Open; clients wait in the backlog
+	Held   bool // bind at once, but accept only after Open; clients wait in the backlog
 	Events kit.Address
 	Shared *conn.Shared
 	// Listen opens the address; nil: TCP.
@@ -51,7 +50,7 @@ type Actor struct {
 	stop      chan struct{}
 	hosts     map[string]string // address of a connection's actor → client host
 	accepted  uint64            // for the names of connections
-	failures  int               // accepts that failed since the last one that did not
+	failures  int               // consecutive failed accepts
 	drain     *Drain
 	timer     kit.Timer
 
@@ -59,7 +58,7 @@ type Actor struct {
 	poll        kit.Timer   // of the next poll
 }
 
-// Spec returns how to spawn a listener.
+// Spec returns the kit.Spec of a listener.
 func Spec(options Options) kit.Spec {
 	if options.MaxConnections <= 0 {
 		options.MaxConnections = DefaultMaxConnections
@@ -139,7 +138,7 @@ func (a *Actor) onOpen(c *kit.Context) {
 	a.accepting = true
 	loop := &acceptor{
 		listener: a.listener, to: c.Self(), sockets: a.options.Sockets, limit: a.limit, stop: a.stop,
-		taken: a.options.Taken, metrics: a.options.Shared.Metrics, log: c.Log(),
+		onAccept: a.options.Taken, metrics: a.options.Shared.Metrics, log: c.Log(),
 	}
 	a.pollCredentials(c)
 	go loop.run()
@@ -153,13 +152,14 @@ func (a *Actor) limit() int64 { return int64(min(a.options.MaxConnections, a.opt
 // minutes.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: time.Minute, Interval: 20 * time.Second, Count: 6}
 
-// onAccepted makes a connection of a socket.
+// onAccepted spawns a connection actor for a socket, unless the listener is draining or the host is at its
+// limit.
 func (a *Actor) onAccepted(c *kit.Context, m accepted) {
 	a.failures = 0
 	host := conn.HostOf(m.socket.RemoteAddr())
 	most := min(a.options.PerHost(host), a.options.Most())
-	if open := a.options.Sockets.enter(host); a.drain != nil || open > most {
-		a.leave(host)
+	if open := a.options.Sockets.acquire(host); a.drain != nil || open > most {
+		a.release(host)
 		metrics := a.options.Shared.Metrics
 		metrics.TurnAway(m.socket, conn.RefusedHost)
 		if a.drain == nil {
@@ -174,13 +174,14 @@ func (a *Actor) onAccepted(c *kit.Context, m accepted) {
 	a.hosts[child.ID()] = host
 }
 
-// leave counts a connection no more.
-func (a *Actor) leave(host string) {
-	a.options.Sockets.leave(host)
+// release removes a connection from the counts.
+func (a *Actor) release(host string) {
+	a.options.Sockets.release(host)
 	a.options.Sockets.all.Add(-1)
 }
 
-// onAcceptFailed says so once until it works again: with no file descriptor left it fails again and again.
+// onAcceptFailed logs only the first of consecutive failures, since they repeat while file descriptors are
+// exhausted.
 func (a *Actor) onAcceptFailed(c *kit.Context, m acceptFailed) {
 	a.options.Shared.Metrics.Refused(conn.RefusedAccept)
 	if a.failures++; a.failures == 1 {
@@ -202,15 +203,16 @@ func (a *Actor) onTerminated(m kit.Terminated) {
 		return
 	}
 	delete(a.hosts, m.Who.ID())
-	a.leave(host)
+	a.release(host)
 	a.maybeDrained(0)
 }
 
-// onDrain closes the door and asks the connections to finish. A second Drain takes the place of the first.
+// onDrain closes the listening socket and drains the connections, for controlled shutdown. A second Drain
+// replaces the first.
 func (a *Actor) onDrain(c *kit.Context, m Drain) {
 	a.maybeDrained(len(a.hosts))
 	a.drain = &m
-	a.shut()
+	a.closeSocket()
 	for _, child := range c.Children() {
 		child.Tell(conn.Drain{Within: m.Within})
 	}
@@ -228,7 +230,8 @@ func (a *Actor) onDrainExpired(c *kit.Context) {
 	a.maybeDrained(len(a.hosts))
 }
 
-// maybeDrained answers a Drain when no connection is left, or when cut says that the rest has been closed.
+// maybeDrained replies to Drain when no connection is left, or when the remaining cut connections were
+// closed by force.
 func (a *Actor) maybeDrained(cut int) {
 	if a.drain == nil || (len(a.hosts) > 0 && cut == 0) {
 		return
@@ -240,8 +243,8 @@ func (a *Actor) maybeDrained(cut int) {
 	}
 }
 
-// shut closes the listening socket; the accept loop ends with it.
-func (a *Actor) shut() {
+// closeSocket closes the listening socket; the accept loop ends with it.
+func (a *Actor) closeSocket() {
 	select {
 	case <-a.stop:
 	default:
@@ -252,15 +255,16 @@ func (a *Actor) shut() {
 	}
 }
 
-// onStopping also forgets the connections, which end with it: the counts may be those of others, too.
+// onStopping also releases the counts of the connections that stop with the listener, since other listeners
+// may share Sockets.
 func (a *Actor) onStopping() {
 	if a.poll != nil {
 		a.poll.Stop()
 	}
-	a.shut()
+	a.closeSocket()
 	a.maybeDrained(len(a.hosts))
 	for id, host := range a.hosts {
 		delete(a.hosts, id)
-		a.leave(host)
+		a.release(host)
 	}
 }

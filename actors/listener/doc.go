@@ -4,7 +4,7 @@
 //	parent    broker
 //	children  conn-<n>, one per connection
 //	owns      the listening socket; the number of connections, in all and per client host
-//	on panic  stopped with all its connections; the broker builds it anew with growing back-off
+//	on panic  stopped with all its connections; the broker restarts it with a growing backoff
 //	loses     its connections: clients connect again
 //	mailbox   one by one
 //	blocks    never; binding an address is immediate
@@ -14,5 +14,8 @@
 // The accept loop is a goroutine of its own. It refuses connections above the total limit itself. After a
 // failed accept it pauses for 5 ms to 1 s instead of spinning.
 //
-// It neither reads from a socket nor knows the protocol. Imported by actors/broker.
+// The listener neither reads from sockets nor knows the Kafka protocol; actors/conn does. Imported by
+// actors/broker.
+//
+// This package is not part of the supported API.
 package listener

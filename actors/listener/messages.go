@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// Bound tells Options.Events once where the listener is reached, or why it is not. After an error the
+// Bound is sent once to Options.Events, with the bound address or the error from binding. After an error the
 // listener stops.
 type Bound struct {
 	Name string
@@ -16,12 +16,12 @@ type Bound struct {
 	Err  error
 }
 
-// Open lets a listener that was held accept connections.
+// Open makes a paused listener start accepting connections.
 type Open struct{}
 
-// Drain asks the listener to accept no more, and its connections to answer the requests that have arrived
-// and to close. It is answered once with Drained, at the latest after Within; the listener stays until it
-// is stopped.
+// Drain is a step of controlled shutdown. The listener stops accepting, and its connections respond to their
+// outstanding requests and close. The listener replies once with Drained, at the latest after Within, and
+// lives on until it is stopped.
 type Drain struct {
 	Name    string // of the listener, for the answer if it is gone
 	Within  time.Duration
@@ -37,7 +37,7 @@ type Drained struct {
 // Refuse answers for a listener that is gone: it has no connections.
 func (m Drain) Refuse(error) { m.ReplyTo.Tell(Drained{Name: m.Name}) }
 
-// accepted brings a new socket. It has been counted.
+// accepted carries a new socket, which the total count includes already.
 type accepted struct {
 	socket  net.Conn
 	sockets *Sockets
@@ -60,7 +60,7 @@ type acceptEnded struct {
 	err error
 }
 
-// drainExpired says that connections have had their time.
+// drainExpired is the deadline of a Drain.
 type drainExpired struct{}
 
 // pollDue says that it is time to look for changed credentials.

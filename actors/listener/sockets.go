@@ -9,14 +9,14 @@ import (
 // limits hold for all of them together. The zero value has none open.
 type Sockets struct {
 	all   atomic.Int64
-	hosts sync.Map // client host → how many, an int above 0
+	hosts sync.Map // client host → its connection count, an int above 0
 }
 
-// Open returns how many are open.
+// Open returns the number of open connections.
 func (s *Sockets) Open() int { return int(s.all.Load()) }
 
-// enter counts a connection of a host and returns how many that has now.
-func (s *Sockets) enter(host string) int {
+// acquire counts a connection of a host, and returns the host's new count.
+func (s *Sockets) acquire(host string) int {
 	for {
 		known, exists := s.hosts.LoadOrStore(host, 1)
 		if !exists {
@@ -28,8 +28,8 @@ func (s *Sockets) enter(host string) int {
 	}
 }
 
-// leave takes back what enter has counted.
-func (s *Sockets) leave(host string) {
+// release undoes acquire.
+func (s *Sockets) release(host string) {
 	for {
 		known, _ := s.hosts.Load(host)
 		count := known.(int)

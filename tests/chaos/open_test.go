@@ -15,7 +15,7 @@ var reasons = []struct{ kind, message, why string }{
 	{"storage/wal", "*", "the same for the write-ahead log"},
 	{"*", "*.expire", "it is for questions that nobody answers in time"},
 	{"*", "*.expired", "it is for questions that nobody answers in time"},
-	{"*", "*.patienceEnded", "it is for connections that do not end by themselves"},
+	{"*", "*.closeDeadline", "it is for connections that do not end by themselves"},
 	{"*", "*.forsaken", "it is for a node that knows no leader for three seconds"},
 	{"*", "kit.ChildFailed", "children fail when they are made to, and then it is they who are crashed"},
 	{"*", "kit.Terminated", "children end when they are made to, and then it is they who are crashed"},

@@ -24,38 +24,38 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// doorway is a connection at a door with TLS and logins. It is for virtual time, in which the share for
+// tlsFixture is a connection on a listener with TLS and SASL. It is for virtual time, in which the share for
 // handshakes does not fill up again while somebody computes.
-type doorway struct {
+type tlsFixture struct {
 	t        *testing.T
 	town     *authority
-	book     *login.Book
+	auth     *login.Authenticator
 	registry *prometheus.Registry
-	accepted *visitorSocket
+	accepted *serverSocket
 }
 
-var visitorAddress = netip.MustParseAddrPort("10.0.0.2:2")
+var clientAddress = netip.MustParseAddrPort("10.0.0.2:2")
 
-// visitorSocket is the broker's end of a connection from visitorAddress.
-type visitorSocket struct {
+// serverSocket is the broker's end of a connection from clientAddress.
+type serverSocket struct {
 	net.Conn
 	reset atomic.Bool
 }
 
-func (s *visitorSocket) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(visitorAddress) }
+func (s *serverSocket) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(clientAddress) }
 
-func (s *visitorSocket) SetLinger(seconds int) error {
+func (s *serverSocket) SetLinger(seconds int) error {
 	s.reset.Store(seconds == 0)
 	return nil
 }
 
-func newDoorway(t *testing.T) *doorway {
-	book := login.New(login.Options{Mechanisms: login.Known(), Find: people(t), Reauthenticate: time.Hour})
-	return &doorway{t: t, town: newAuthority(t), book: book, registry: prometheus.NewRegistry()}
+func newTLSFixture(t *testing.T) *tlsFixture {
+	auth := login.New(login.Options{Mechanisms: login.Known(), Find: people(t), Reauthenticate: time.Hour})
+	return &tlsFixture{t: t, town: newAuthority(t), auth: auth, registry: prometheus.NewRegistry()}
 }
 
 // connect returns the client's end, without TLS yet. It may be called once.
-func (d *doorway) connect() *client {
+func (d *tlsFixture) connect() *client {
 	d.t.Helper()
 	network := memnet.New()
 	port, err := network.Listen(d.t.Context(), "tcp", "10.0.0.1:1")
@@ -72,28 +72,28 @@ func (d *doorway) connect() *client {
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	d.accepted = &visitorSocket{Conn: far}
+	d.accepted = &serverSocket{Conn: far}
 	b := requesttest.New(d.t, vfs.NewMem())
 	sessions, memory := fetch.NewSessions(0, 1), kit.NewBudget(budget)
 	shared := &conn.Shared{
 		Env: b.Env, Budget: memory, Sessions: sessions,
 		Metrics: conn.NewMetrics(d.registry, sessions, memory),
 	}
-	door := &conn.Door{Name: "test", TLS: d.town.server(tls.NoClientCert), Logins: d.book}
-	b.System.Spawn("conn-1", conn.Spec(shared, d.accepted, door, kittest.NoLog))
+	listenerConfig := &conn.Door{Name: "test", TLS: d.town.server(tls.NoClientCert), Logins: d.auth}
+	b.System.Spawn("conn-1", conn.Spec(shared, d.accepted, listenerConfig, kittest.NoLog))
 	synctest.Wait()
 	return &client{Conn: near, t: d.t, format: kmsg.NewRequestFormatter()}
 }
 
 // takeHandshake takes one of the share for good.
-func takeHandshake(ctx context.Context, book *login.Book) bool {
-	_, ok := book.AwaitHandshake(ctx, visitorAddress.Addr())
+func takeHandshake(ctx context.Context, auth *login.Authenticator) bool {
+	_, ok := auth.AwaitHandshake(ctx, clientAddress.Addr())
 	return ok
 }
 
 // handshakesLeft returns how many there are to be had without waiting, and uses them up.
-func handshakesLeft(ctx context.Context, book *login.Book) (left int) {
-	for begun := time.Now(); takeHandshake(ctx, book) && time.Since(begun) == 0; {
+func handshakesLeft(ctx context.Context, auth *login.Authenticator) (left int) {
+	for begun := time.Now(); takeHandshake(ctx, auth) && time.Since(begun) == 0; {
 		left++
 	}
 	return left
@@ -101,11 +101,11 @@ func handshakesLeft(ctx context.Context, book *login.Book) (left int) {
 
 // owedAfter returns how many handshakes a client has not repaid when it has talked and left.
 func owedAfter(t *testing.T, talk func(c *client, config *tls.Config)) int {
-	d := newDoorway(t)
-	takeHandshake(t.Context(), d.book) // a full share would hide a repayment too many
+	d := newTLSFixture(t)
+	takeHandshake(t.Context(), d.auth) // a full share would hide a refund too many
 	talk(d.connect(), d.town.client())
 	synctest.Wait()
-	left := handshakesLeft(t.Context(), d.book)
+	left := handshakesLeft(t.Context(), d.auth)
 	return handshakesLeft(t.Context(), login.New(login.Options{})) - 1 - left
 }
 
@@ -166,12 +166,12 @@ func TestAHandshakeThatTheClientBreaksOffUsesTheShare(t *testing.T) {
 // The client should try again, and the operator should not look for a fault in the certificates.
 func TestWhoGetsNoHandshakeIsResetAndCountedAsBusy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := newDoorway(t)
-		for range 2 * handshakesLeft(t.Context(), d.book) {
-			takeHandshake(t.Context(), d.book)
+		d := newTLSFixture(t)
+		for range 2 * handshakesLeft(t.Context(), d.auth) {
+			takeHandshake(t.Context(), d.auth)
 		}
 		for full := new(atomic.Bool); !full.Load(); synctest.Wait() {
-			go func() { full.Store(!takeHandshake(t.Context(), d.book)) }()
+			go func() { full.Store(!takeHandshake(t.Context(), d.auth)) }()
 		}
 		d.connect().expectEnd()
 		if !d.accepted.reset.Load() {
@@ -184,7 +184,7 @@ func TestWhoGetsNoHandshakeIsResetAndCountedAsBusy(t *testing.T) {
 }
 
 // results returns what the metric says of handshakes.
-func (d *doorway) results() (all string) {
+func (d *tlsFixture) results() (all string) {
 	families, err := d.registry.Gather()
 	if err != nil {
 		d.t.Fatal(err)

@@ -13,20 +13,20 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// crowd is a server with many connections, each of which has had one request.
-type crowd struct {
+// manyConns is a server with many connections, each of which has had one request.
+type manyConns struct {
 	*server
 	clients []*client
 	before  uint64 // bytes of memory without the connections
 }
 
-// newCrowd opens so many connections, or as many as the process has file descriptors for, two for each.
-func newCrowd(t testing.TB, count uint64) *crowd {
+// newManyConns opens so many connections, or as many as the process has file descriptors for, two for each.
+func newManyConns(t testing.TB, count uint64) *manyConns {
 	var files syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files); err != nil {
 		t.Fatal(err)
 	}
-	c := &crowd{server: serveTCP(t, vfs.NewMem(), conn.Settings{MaxIdle: -1})}
+	c := &manyConns{server: serveTCP(t, vfs.NewMem(), conn.Settings{MaxIdle: -1})}
 	c.CreateTopic("orders", 1, nil)
 	c.before = memory()
 	for range min(count, (files.Cur-200)/2) {
@@ -38,10 +38,10 @@ func newCrowd(t testing.TB, count uint64) *crowd {
 }
 
 // bytesEach returns the memory of one connection, the client's side included.
-func (c *crowd) bytesEach() uint64 { return (memory() - c.before) / uint64(len(c.clients)) }
+func (c *manyConns) bytesEach() uint64 { return (memory() - c.before) / uint64(len(c.clients)) }
 
 // poll has every client wait for the first record.
-func (c *crowd) poll() *kmsg.FetchRequest {
+func (c *manyConns) poll() *kmsg.FetchRequest {
 	poll := fetchOf(12, "orders", 0, 0)
 	poll.MaxWaitMillis = long
 	for _, one := range c.clients {
@@ -52,7 +52,7 @@ func (c *crowd) poll() *kmsg.FetchRequest {
 }
 
 // wake appends the first record and checks that every client gets it.
-func (c *crowd) wake(poll *kmsg.FetchRequest) {
+func (c *manyConns) wake(poll *kmsg.FetchRequest) {
 	want := c.Append("orders", 0, "v")
 	for i, one := range c.clients {
 		got := one.receive(one.last, poll).(*kmsg.FetchResponse).Topics[0].Partitions[0].RecordBatches
@@ -78,7 +78,7 @@ func TestTenThousandConnections(t *testing.T) {
 	if testing.Short() {
 		count = 1000
 	}
-	c := newCrowd(t, count)
+	c := newManyConns(t, count)
 	idle := c.bytesEach()
 	t.Logf("%d idle connections, %d bytes each", len(c.clients), idle)
 	if idle > 25<<10 {
@@ -90,7 +90,7 @@ func TestTenThousandConnections(t *testing.T) {
 // BenchmarkTenThousandConnections measures a round trip while so many connections are open, the memory of one with a
 // long poll, and how long one append takes to reach all of them.
 func BenchmarkTenThousandConnections(b *testing.B) {
-	c, versions := newCrowd(b, 10_000), kmsg.NewPtrApiVersionsRequest()
+	c, versions := newManyConns(b, 10_000), kmsg.NewPtrApiVersionsRequest()
 	for i := 0; b.Loop(); i++ {
 		c.clients[i%len(c.clients)].roundTrip(versions)
 	}

@@ -24,8 +24,8 @@ func TestConnectionsCanBeSeen(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.Eventually(func() bool {
-			visitors := s.shared.Metrics.Visitors()
-			return len(visitors) == 1 && visitors[0].BytesOut > 0
+			conns := s.shared.Metrics.Visitors()
+			return len(conns) == 1 && conns[0].BytesOut > 0
 		})
 		got := s.shared.Metrics.Visitors()[0]
 		if got.Software != "a-client" || got.SoftwareVersion != "1.2" || got.ID != "tester" || got.Listener != "test" ||

@@ -60,8 +60,8 @@ func serveLogins(t testing.TB, settings conn.Settings, log io.Writer, change fun
 	if change != nil {
 		change(&options)
 	}
-	door := conn.Door{Name: "test", Logins: login.New(options)}
-	s := serveAt(t, inMemory(), door, vfs.NewMem(), settings, zerolog.New(log))
+	listenerConfig := conn.Door{Name: "test", Logins: login.New(options)}
+	s := serveAt(t, inMemory(), listenerConfig, vfs.NewMem(), settings, zerolog.New(log))
 	s.CreateTopic("orders", 1, nil)
 	s.Env.Settings.Access.Enforced, s.Env.Settings.Access.SuperUsers = true, []string{"User:ann"}
 	return s
@@ -207,9 +207,9 @@ func TestALoginAsAnonymousIsRecorded(t *testing.T) {
 	})
 }
 
-// Strangers may ask for the versions and log in. All else ends the connection, where the client would
+// Unauthenticated clients may ask for the versions and log in. All else ends the connection, where the client would
 // understand it with Kafka's code.
-func TestStrangersMayOnlyLogIn(t *testing.T) {
+func TestOnlySASLIsAllowedBeforeAuthentication(t *testing.T) {
 	for name, one := range map[string]struct {
 		talk func(c *client) protocol.Code
 		want protocol.Code
@@ -267,7 +267,7 @@ func TestStrangersMayOnlyLogIn(t *testing.T) {
 					t.Errorf("got %q, want one line", lines)
 				}
 				if end := s.Replica("orders", 0).View().End(); end != 0 {
-					t.Errorf("a stranger has written %d records", end)
+					t.Errorf("an unauthenticated client has written %d records", end)
 				}
 			})
 		})
@@ -297,7 +297,7 @@ func TestSlowLoginsEnd(t *testing.T) {
 			t.Fatalf("got %+v", got)
 		}
 		if used := s.shared.Budget.Used(); used != 0 {
-			t.Errorf("strangers hold %d bytes of the memory for requests", used)
+			t.Errorf("unauthenticated clients hold %d bytes of the memory for requests", used)
 		}
 		for _, one := range []*client{silent, half, shaken} {
 			one.expectEnd()
@@ -369,7 +369,7 @@ func FuzzLogin(f *testing.F) {
 				t.Fatal("the connection does not end")
 			}
 			if end := s.Replica("orders", 0).View().End(); end != 0 {
-				t.Fatal("a stranger has written")
+				t.Fatal("an unauthenticated client has written")
 			}
 			s.Eventually(func() bool { return s.shared.Budget.Used() == 0 })
 		})

@@ -19,7 +19,7 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// acknowledged returns what a worker hears of its acknowledgement.
+// acknowledged returns what a consumer hears of its acknowledgement.
 func acknowledged(t *testing.T, r *kmsg.ShareFetchResponse) protocol.Code {
 	t.Helper()
 	if r.ErrorCode != 0 || len(r.Topics) != 1 {
@@ -29,7 +29,7 @@ func acknowledged(t *testing.T, r *kmsg.ShareFetchResponse) protocol.Code {
 }
 
 // TestALockEndsWhileTheAcknowledgementIsUnderWay: if that becomes durable, nobody gets the record again; if it is
-// refused, somebody does, and the worker hears so.
+// refused, somebody does, and the consumer hears so.
 func TestALockEndsWhileTheAcknowledgementIsUnderWay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := shareServer(t, 1)
@@ -37,7 +37,7 @@ func TestALockEndsWhileTheAcknowledgementIsUnderWay(t *testing.T) {
 		core := s.Cores["jobs-0"]
 		for i, refused := range []bool{false, true} {
 			s.Append("jobs", 0, "v")
-			one, two := s.worker("one"), s.worker("two")
+			one, two := s.shareConsumer("one"), s.shareConsumer("two")
 			if got := one.ranges(one.fetch(one.ask("jobs", long, 0))); len(got) != 1 {
 				t.Fatalf("got %v", got)
 			}
@@ -58,20 +58,20 @@ func TestALockEndsWhileTheAcknowledgementIsUnderWay(t *testing.T) {
 			got := two.ranges(two.fetch(two.ask("jobs", 300)))
 			if !refused && (code != protocol.None || len(got) > 0) ||
 				refused && (code != protocol.CoordinatorNotAvailable || !slices.Equal(got, []handed{{1, 1, 2}})) {
-				t.Errorf("refused %v: the worker hears %v, and the next one gets %v", refused, code, got)
+				t.Errorf("refused %v: the consumer hears %v, and the next one gets %v", refused, code, got)
 			}
 		}
 	})
 }
 
-// TestAnotherLeader: the memory of the old one is worth nothing. Workers hear where to go, and what was not
+// TestAnotherLeader: the memory of the old one is worth nothing. Consumers hear where to go, and what was not
 // acknowledged is available again when the partition comes back.
 func TestAnotherLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := shareServer(t, 1)
 		s.Register(2, "other", 9092)
 		s.Append("jobs", 0, "a", "b", "c")
-		one, two := s.worker("one"), s.worker("two")
+		one, two := s.shareConsumer("one"), s.shareConsumer("two")
 		one.fetch(one.ask("jobs", 0, 0))
 		release := says(sated(one.ask("jobs", 0)), "jobs", 0, 1, 1, 2)
 		if code := acknowledged(t, one.fetch(release)); code != protocol.None {
@@ -97,19 +97,19 @@ func TestAnotherLeader(t *testing.T) {
 			}
 		}
 		s.Lead(replica, requesttest.NodeID, requesttest.Epoch)
-		three := s.worker("three")
+		three := s.shareConsumer("three")
 		if got := three.ranges(three.fetch(three.ask("jobs", long, 0))); !slices.Equal(got, []handed{{1, 1, 2}, {2, 2, 1}}) {
 			t.Errorf("got %v, want what was not accepted, with the deliveries that were written", got)
 		}
 	})
 }
 
-// TestRecordsAreDeletedUnderAWorker: DeleteRecords and retention do not wait for it, and it may acknowledge them.
-func TestRecordsAreDeletedUnderAWorker(t *testing.T) {
+// TestRecordsAreDeletedUnderAConsumer: DeleteRecords and retention do not wait for it, and it may acknowledge them.
+func TestRecordsAreDeletedUnderAConsumer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := shareServer(t, 1)
 		s.Append("jobs", 0, "a", "b", "c")
-		one := s.worker("one")
+		one := s.shareConsumer("one")
 		one.fetch(one.ask("jobs", 0, 0))
 		s.Replica("jobs", 0).Core.Tell(group.Propose{Request: partition.DeleteRecords{Offset: 2}})
 		s.Eventually(func() bool { return s.Replica("jobs", 0).View().Start() == 2 })
@@ -126,7 +126,7 @@ func TestRecordsAreDeletedUnderAWorker(t *testing.T) {
 func TestATopicIsDeletedUnderAGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := shareServer(t, 1)
-		one := s.worker("one")
+		one := s.shareConsumer("one")
 		ask := one.ask("jobs", 300, 0)
 		correlation := one.send(ask)
 		s.waited("jobs-0", 1)
@@ -138,7 +138,7 @@ func TestATopicIsDeletedUnderAGroup(t *testing.T) {
 	})
 }
 
-// TestDeadLetters: what a worker rejects, and what has had its last attempt, is in the dead-letter topic before it
+// TestDeadLetters: what a consumer rejects, and what has had its last attempt, is in the dead-letter topic before it
 // is final; a topic that is missing, full or does not allow it holds nobody up.
 func TestDeadLetters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -151,7 +151,7 @@ func TestDeadLetters(t *testing.T) {
 		}
 		s.ConfigureGroup("workers", configs)
 		s.Append("jobs", 0, "good", "bad", "worse", "more")
-		one := s.worker("one")
+		one := s.shareConsumer("one")
 		one.fetch(one.ask("jobs", 0, 0))
 		one.fetch(says(sated(one.ask("jobs", 0)), "jobs", 0, 3, 1, 3, 2, 1))
 		if got := one.ranges(one.fetch(one.ask("jobs", long))); !slices.Equal(got, []handed{{2, 2, 2}}) {
@@ -206,7 +206,7 @@ func TestADeadLetterOutlastsAFailedRead(t *testing.T) {
 				"errors.deadletterqueue.topic.name": "dlq.jobs", "errors.deadletterqueue.copy.record.enable": "true",
 			})
 			s.Append("jobs", 0, "bad")
-			one := s.worker("one")
+			one := s.shareConsumer("one")
 			one.fetch(one.ask("jobs", 0, 0))
 			left.Store(failures)
 			one.fetch(says(sated(one.ask("jobs", 0)), "jobs", 0, 0, 3))
@@ -249,13 +249,13 @@ func lettersIn(t *testing.T, s *server, topic string) []string {
 	return all
 }
 
-// TestAWorkerThatWaitedAtTheLimitIsWoken: it hears of a record that comes after the limit was left.
-func TestAWorkerThatWaitedAtTheLimitIsWoken(t *testing.T) {
+// TestAConsumerThatWaitedAtTheLimitIsWoken: it hears of a record that comes after the limit was left.
+func TestAConsumerThatWaitedAtTheLimitIsWoken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := shareServer(t, 1)
 		s.ConfigureGroup("workers", map[string]string{"share.partition.max.record.locks": "2"})
 		s.Append("jobs", 0, "a", "b")
-		one, two := s.worker("one"), s.worker("two")
+		one, two := s.shareConsumer("one"), s.shareConsumer("two")
 		one.fetch(one.ask("jobs", 0, 0))
 		ask := two.ask("jobs", long, 0)
 		correlation := two.send(ask)

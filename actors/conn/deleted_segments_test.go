@@ -33,18 +33,18 @@ func TestSlowReaderGivesDeletedSegmentsBack(t *testing.T) {
 	metrics := NewMetrics(prometheus.NewRegistry(), fetch.NewSessions(0, 1), kit.NewBudget(1))
 	f := flush{writer: newWriter(ours, time.Minute, &Shared{Metrics: metrics}), replies: []reply{{Frame: sent}}}
 	long := time.Now().Add(-time.Hour)
-	if f.gone = long; f.mayGoOn() != nil {
+	if f.gone = long; f.checkPinned() != nil {
 		t.Fatal("segments that are there are cut off")
 	}
 	if err := b.Replica("deleted", 0).Log().Delete(); err != nil {
 		t.Fatal(err)
 	}
-	f.look = long
-	if err := f.mayGoOn(); err != nil {
+	f.nextCheck = long
+	if err := f.checkPinned(); err != nil {
 		t.Fatalf("no time is left to read what has just been deleted: %v", err)
 	}
-	f.look = long
-	if f.gone = long; f.mayGoOn() == nil {
+	f.nextCheck = long
+	if f.gone = long; f.checkPinned() == nil {
 		t.Fatal("a client keeps a deleted segment for an hour")
 	}
 }

@@ -20,14 +20,14 @@ func serveSessions(t *testing.T, log io.Writer, lifetime time.Duration) *server 
 	return serveLogins(t, conn.Settings{}, log, func(o *login.Options) { o.Reauthenticate = lifetime })
 }
 
-// mayWrite tells whether the client may write into the topic that only ann may write into.
+// mayWrite reports whether the client may write into the topic that only ann may write into.
 func (c *client) mayWrite() bool {
 	c.t.Helper()
 	return codeOf(c.t, c.roundTrip(produceOf(9, -1, "orders", 0, batchOf("v")))) == 0
 }
 
 // A client that logs in again on its connection (KIP-368) goes on, also with the fetch that it had open.
-func TestLoginsAreRenewedOnTheOpenConnection(t *testing.T) {
+func TestReauthenticationOnTheOpenConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := serveSessions(t, io.Discard, time.Minute)
 		c := s.dial()
@@ -59,7 +59,7 @@ func TestLoginsAreRenewedOnTheOpenConnection(t *testing.T) {
 
 // What Kafka refuses of a client that logs in again is refused: another user, another mechanism, a wrong
 // password, and something else in the middle.
-func TestRenewalsThatAreRefused(t *testing.T) {
+func TestReauthenticationsThatAreRefused(t *testing.T) {
 	for name, again := range map[string]func(c *client){
 		"another user": func(c *client) {
 			if got := c.logIn("bob", secret); protocol.Code(got.ErrorCode) != protocol.SaslAuthenticationFailed {
@@ -98,7 +98,7 @@ func TestRenewalsThatAreRefused(t *testing.T) {
 }
 
 // Who does not log in again is out with the first request after the end.
-func TestLoginsEnd(t *testing.T) {
+func TestSASLSessionsExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log notes
 		c := serveSessions(t, &log, 300*time.Millisecond).dial()
@@ -138,7 +138,7 @@ func TestNobodyLogsInTwice(t *testing.T) {
 }
 
 // A real client logs in again by itself, again and again, and loses nothing.
-func TestRealClientsRenewTheirLogins(t *testing.T) {
+func TestRealClientsReauthenticate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := serveSessions(t, io.Discard, 2200*time.Millisecond)
 		cl := s.franz(kgo.SASL(scram.Auth{User: "ann", Pass: secret}.AsSha512Mechanism()))

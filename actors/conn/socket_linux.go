@@ -11,8 +11,8 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// send lets the kernel move a piece of a file to the socket. net.TCPConn.ReadFrom would do it too, but from
-// the file's own position, which readers share; here the offset is explicit.
+// send writes a file region to the socket with sendfile. net.TCPConn.ReadFrom would do it too, but from the
+// file's own position, which readers share; here the offset is explicit.
 func (f *flush) send(r *partitionlog.Region) error {
 	file, ok := r.Fd()
 	if !ok || f.raw == nil {
@@ -23,7 +23,7 @@ func (f *flush) send(r *partitionlog.Region) error {
 	}
 	at, end := r.Position, r.Position+r.Length
 	for at < end {
-		if err := f.allow(); err != nil {
+		if err := f.setDeadline(); err != nil {
 			return err
 		}
 		n, err := f.sendPart(int(file), at, int(min(end-at, fileStep)))
@@ -36,7 +36,7 @@ func (f *flush) send(r *partitionlog.Region) error {
 	return nil
 }
 
-// sendPart sends at most most bytes from a position and returns how many it were, which is at least one.
+// sendPart sends up to most bytes of file from position at. Without an error, it sends at least one byte.
 func (f *flush) sendPart(file int, at int64, most int) (n int, err error) {
 	waitErr := f.raw.Write(func(socket uintptr) bool {
 		for {
@@ -68,9 +68,9 @@ func descriptor(socket net.Conn) syscall.RawConn {
 	return nil
 }
 
-// hasLeft tells whether the client has closed its side of a connection, without reading from it. A socket
-// without a descriptor does not tell.
-func hasLeft(socket syscall.RawConn) (left bool) {
+// peerClosed reports whether the client has closed its side of a connection, without reading from it. It
+// returns false for a socket without a file descriptor.
+func peerClosed(socket syscall.RawConn) (left bool) {
 	if socket == nil {
 		return false
 	}
@@ -81,8 +81,8 @@ func hasLeft(socket syscall.RawConn) (left bool) {
 	return left || err != nil // it was closed here
 }
 
-// attempt is a write that does not wait. It belongs to a connection and is reused, since otherwise every
-// reply would allocate the function that the socket's lock calls.
+// attempt is a non-blocking write. It belongs to a connection and is reused, since otherwise every reply
+// would allocate the function that the socket's lock calls.
 type attempt struct {
 	buffers [][]byte
 	n       int

@@ -4,24 +4,24 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// kind says how a request may overlap with those before and after it on its connection.
+// kind classifies requests for pipelining: it says which requests of a connection may run concurrently.
 //
 // Kafka begins a request when the one before is answered, so a client that does not wait still sees the
 // effects of its earlier requests: ListOffsets after a Produce returns the new end. Here requests overlap
 // where the client cannot notice:
 //
-//	kind     begins when                        since
-//	writes   nothing but writes and polls       they are proposed in their order
-//	polls    no writes and no others            they wait for what others do, for as long as minutes
-//	asks     nothing but asks and polls         their coordinator gets them in their order
-//	others   nothing but polls                  they look at what there is, or change it
+//	kind         may begin alongside        because
+//	writes       writes and polls           they are proposed in their order
+//	polls        polls and coordinated      they wait for other clients, possibly for minutes
+//	coordinated  coordinated and polls      their coordinator gets them in their order
+//	others       polls                      they read or change arbitrary state
 type kind uint8
 
 const (
 	others kind = iota
 	writes
 	polls
-	asks
+	coordinated
 	kinds
 )
 
@@ -34,28 +34,28 @@ func kindOf(key kmsg.Key) kind {
 	case kmsg.OffsetCommit, kmsg.OffsetFetch, kmsg.Heartbeat, kmsg.LeaveGroup, kmsg.ConsumerGroupHeartbeat,
 		kmsg.ShareGroupHeartbeat, kmsg.StreamsGroupHeartbeat, kmsg.AddPartitionsToTxn, kmsg.AddOffsetsToTxn,
 		kmsg.EndTxn:
-		return asks
+		return coordinated
 	}
 	return others
 }
 
-// mayBegin tells whether a request need not wait for those before it.
+// mayBegin reports whether a request need not wait for those before it.
 func (a *Actor) mayBegin(m received) bool {
-	if m.err != nil || m.greeting != nil {
+	if m.err != nil || m.sasl != nil {
 		return true
 	}
 	switch kindOf(kmsg.Key(m.request.Key)) {
 	case writes:
-		return a.begun[asks]+a.begun[others] == 0
+		return a.begun[coordinated]+a.begun[others] == 0
 	case polls:
 		return a.begun[writes]+a.begun[others] == 0
-	case asks:
+	case coordinated:
 		return a.begun[writes]+a.begun[others] == 0
 	}
-	return a.begun[writes]+a.begun[asks]+a.begun[others] == 0
+	return a.begun[writes]+a.begun[coordinated]+a.begun[others] == 0
 }
 
-// open gives a request its place among the replies.
+// open allocates the reply slot of a request, and returns its number.
 func (a *Actor) open(p pending, silent bool) uint64 {
 	a.begun[kindOf(kmsg.Key(p.request.Key))]++
 	return a.slots.open(p, silent)

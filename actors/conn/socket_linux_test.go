@@ -30,20 +30,20 @@ func TestAClientThatHasLeftIsNoticed(t *testing.T) {
 		}
 		raw := descriptor(socket)
 		_, _ = client.Write([]byte("what it has sent does not matter"))
-		if hasLeft(raw) {
+		if peerClosed(raw) {
 			t.Errorf("%s: it has not left yet", what)
 		}
 		if err := leave(client.(*net.TCPConn)); err != nil {
 			t.Fatal(err)
 		}
-		for until := time.Now().Add(kittest.Deadline); !hasLeft(raw); time.Sleep(time.Millisecond) {
+		for until := time.Now().Add(kittest.Deadline); !peerClosed(raw); time.Sleep(time.Millisecond) {
 			if time.Now().After(until) {
 				t.Fatalf("%s: it is not noticed", what)
 			}
 		}
 		_, _ = client.Close(), socket.Close()
 	}
-	if hasLeft(nil) {
+	if peerClosed(nil) {
 		t.Error("a socket without a descriptor says that the client has left")
 	}
 }
