@@ -32,7 +32,7 @@ import (
 	"github.com/chronik-go/chronik/storage/janitor"
 )
 
-// Names of the children, as actors/doc.go draws them.
+// The names of the child actors. actors/doc.go draws the supervision tree.
 const (
 	nameStorage      = "storage"
 	nameRaft         = "raft"
@@ -51,85 +51,87 @@ const (
 )
 
 const (
-	// abandonTime bounds how long a node that did not come up, or did not stop in order, is taken apart.
-	abandonTime = 5 * time.Second
-	// electionTime bounds how long a start waits for the leaders of the partitions.
+	// forceStopTimeout bounds the teardown of a node that failed to start or to shut down in time.
+	forceStopTimeout = 5 * time.Second
+	// electionTime bounds how long startup waits for the partitions to elect leaders.
 	electionTime = 5 * time.Second
-	// maxNamed bounds how many of the partitions without a leader a warning names.
+	// maxNamed bounds how many leaderless partitions a warning lists.
 	maxNamed = 10
 )
 
 var (
-	// errStopping is the answer to everybody who waits for a node that is being stopped.
+	// errStopping is the reply to Await during shutdown.
 	errStopping = errors.New("the node is stopping")
-	// errNotYet and errNotServing answer requests to a node that does not serve yet, or no longer.
+	// errNotYet and errNotServing fail requests that arrive before the node serves, or after it has stopped
+	// serving.
 	errNotYet     = notServing("the node is starting; ask again after Ready")
 	errNotServing = notServing("the node has stopped serving")
 )
 
-// notServing is a kit.ErrStopped with a better reason.
+// notServing is an error that wraps kit.ErrStopped and has a more specific message.
 type notServing string
 
 // Error implements error.
 func (e notServing) Error() string { return string(e) }
 
-// Unwrap returns the error that askers check for.
+// Unwrap returns kit.ErrStopped, which callers check for with errors.Is.
 func (e notServing) Unwrap() error { return kit.ErrStopped }
 
-// Actor is the root of the tree. See the package comment for its card.
+// Actor is the root of a node's supervision tree. Start, Props and Spec create it. The package comment lists
+// its children and messages.
 type Actor struct {
 	system  *kit.System
 	options Options
 	fail    func(error) // tells the owner of the node that it has to stop
 
-	report   *report
-	phase    phase
-	storage  storage.Opened
-	current  *metadata.Current
-	table    *partition.Table
-	leaders  *partition.Leaders
-	loaded   map[string]*coordinatorkit.Loaded // by the topic of the coordinators
-	lost     *raftactor.Lost
-	shared   *conn.Shared
-	groups   *groupactor.Metrics
-	clients  *telemetry.Metrics
-	otlp     telemetry.Collector
-	cluster  *cluster // the other nodes; nil for a cluster of one
-	handles  *partition.Options
-	remote   *remote // nil: the node has no bucket
-	doors    doors   // for clients
-	security *security
+	report    *report
+	phase     phase
+	storage   storage.Opened
+	current   *metadata.Current
+	table     *partition.Table
+	leaders   *partition.Leaders
+	loaded    map[string]*coordinatorkit.Loaded // by the coordinators' internal topic
+	lost      *raftactor.Lost
+	shared    *conn.Shared
+	groups    *groupactor.Metrics
+	clients   *telemetry.Metrics
+	otlp      telemetry.Collector
+	cluster   *cluster // the other nodes; nil for a cluster of one
+	handles   *partition.Options
+	remote    *remote        // nil: the node has no bucket
+	listeners kafkaListeners // the Kafka listeners
+	security  *security
 
 	adminAccess admin.Access // outlives an HTTP listener that is rebuilt
 
-	pages    console.Pages // nil: there are none
+	pages    console.Pages // nil without a console
 	http     net.Addr
-	raft     net.Addr // that peers reach; nil until it is bound
-	sockets  int      // connections of clients that the process has file descriptors for
-	memory   memory   // that the parts may take
+	raft     net.Addr // address of the peer listener; nil until it is bound
+	sockets  int      // file descriptors available for client connections
+	memory   memory   // memory limits of the children
 	waiting  []Await
-	unexport func() // takes the metrics out of the host's registry; nil while they are not there
+	unexport func() // removes the metrics from the host's registry; nil if they are not in it
 	restarts map[string]*kit.Restarts
-	hostless bool // the host of the Raft groups has failed and is not gone yet
+	raftDown bool // the Raft host has failed and has not terminated yet
 	caughtUp bool // the image has everything committed before this start
-	electing bool // the partitions that exist are getting their leaders
-	elected  bool // they have had the time for it
+	electing bool // startup has begun to wait for partition leaders
+	elected  bool // that wait has ended
 	stopping *Stop
-	draining bool // requests under way and checkpoints come before the stop
+	draining bool // controlled shutdown has not reached its last step
 	err      error
 
-	alsoStopping []kit.Address // further askers of Stop
-	subscribers  []Subscribe
-	told         bool // the subscribers know of the end
+	stopWaiters []kit.Address // callers of any further Stop
+	subscribers []Subscribe
+	notified    bool // the subscribers have been sent Stopped
 }
 
-// phase is how far the node has come.
+// phase is the lifecycle state of the node.
 //
 //	opening     storage opens                     → joining, failed
 //	joining     groups start, the broker registers → serving, failed
 //	serving     requests are served               → stopping, failed
-//	stopping    parts leave in reverse order
-//	failed      a reason has been told; nothing is built any more
+//	stopping    controlled shutdown
+//	failed      the error has been reported; no child is started any more
 type phase int
 
 const (
@@ -140,24 +142,25 @@ const (
 	failed
 )
 
-// Spec returns how to spawn a node below an actor of kit, with a configuration that is complete. fail is
-// called when the node has to stop by itself.
+// Spec returns the specification for spawning a node in an existing kit.System. options.Config must have
+// passed config.Config.Complete. The node calls fail when it hits a fatal error, and the caller should then
+// stop it. Most programs use Start or Props instead.
 func Spec(system *kit.System, options Options, fail func(error)) kit.Spec {
 	options.complete()
 	return spec(system, options, fail, nil)
 }
 
-// spec is like Spec, with the errors of the configuration.
-func spec(system *kit.System, options Options, fail func(error), wrong error) kit.Spec {
+// spec is like Spec. If configErr is not nil, the node fails with that error as soon as it starts.
+func spec(system *kit.System, options Options, fail func(error), configErr error) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
 			a := &Actor{
-				system: system, options: options, fail: fail, err: wrong,
+				system: system, options: options, fail: fail, err: configErr,
 				current: metadata.NewCurrent(), table: partition.NewTable(), leaders: partition.NewLeaders(),
 				loaded: map[string]*coordinatorkit.Loaded{
 					image.OffsetsTopic: {}, image.TransactionsTopic: {},
 				},
-				lost: new(raftactor.Lost), doors: newDoors(&options.Config),
+				lost: new(raftactor.Lost), listeners: newKafkaListeners(&options.Config),
 				restarts: map[string]*kit.Restarts{},
 			}
 			a.report = &report{
@@ -193,7 +196,7 @@ func (a *Actor) Receive(c *kit.Context) {
 	case metadata.Removed:
 		a.onRemoved(c, m)
 	case raftactor.Forgotten:
-		a.onForgotten(c, m)
+		a.onDataLost(c, m)
 	case link.Up, link.Returned, askSettings:
 		a.compareSettings(c)
 	case link.Refused:
@@ -202,7 +205,7 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onMetadataOffline(c, m)
 	case metadata.ImageChanged:
 		a.onImageChanged(c, m)
-	case replicamanager.LeadersReady, openingLook:
+	case replicamanager.LeadersReady, checkReadiness:
 		a.onLeadersReady(c)
 	case electionOver:
 		a.onElectionOver(c)
@@ -223,33 +226,33 @@ func (a *Actor) Receive(c *kit.Context) {
 	case replicamanager.Moved:
 		a.onMoved(c, m)
 	case Produce, Request, Fetch, Watch, Next, Unwatch:
-		a.pass(c, m)
+		a.forward(c, m)
 	case kit.Stopping:
 		a.onStopping()
 	case kit.Stopped:
-		a.leaveRemote()
+		a.closeRemote()
 	case raftactor.Resigned:
-		a.onResigned(c, m)
+		a.onLeadershipTransferred(c, m)
 	case listener.Drained:
 		a.onDrained(c, m)
 	case local.Drained:
 		a.onLocalDrained(c)
 	case janitor.CheckpointsMade:
 		a.onCheckpointsMade(c, m)
-	case drainLate:
-		a.onDrainLate(c)
+	case shutdownExpired:
+		a.onShutdownExpired(c)
 	}
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
-	if wrong := a.err; wrong != nil {
-		a.onFatal(c, wrong)
+	if configErr := a.err; configErr != nil {
+		a.onFatal(c, configErr)
 		return
 	}
 	a.spawn(c, nameStorage)
 }
 
-// onStorageOpened builds everything that works on storage.
+// onStorageOpened spawns all other children, which depend on storage.
 func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
 	a.storage = m
 	a.phase = joining
@@ -260,12 +263,13 @@ func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
 	if a.cluster != nil {
 		a.report.peers.Store(a.cluster.peers)
 	}
-	parts := []string{
+	children := []string{
 		nameRaft, nameMetadata, nameAudit, namePartitions, nameBrokers, nameGroups, nameTransactions, nameExporter,
 		nameTelemetry, nameShares,
 	}
-	parts = append(parts, a.remoteParts()...)
-	for _, name := range slices.Concat(parts, a.doors.names(), []string{nameLocal, nameConsole, nameAdmin}) {
+	children = append(children, a.remoteChildren()...)
+	children = slices.Concat(children, a.listeners.names(), []string{nameLocal, nameConsole, nameAdmin})
+	for _, name := range children {
 		if a.spawn(c, name); a.phase == failed {
 			return
 		}
@@ -274,7 +278,7 @@ func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
 	a.subscribe(c, nameMetadata)
 }
 
-// subscribe makes a child that was just built send the events that the root needs.
+// subscribe subscribes the broker to the events of a newly spawned child.
 func (a *Actor) subscribe(c *kit.Context, name string) {
 	switch name {
 	case nameMetadata:
@@ -284,8 +288,8 @@ func (a *Actor) subscribe(c *kit.Context, name string) {
 	}
 }
 
-// explained adds the likely cause to an error about an address, if it is known.
-func explained(err error) error {
+// explainBindError adds the likely cause to an error from binding an address, if the cause is known.
+func explainBindError(err error) error {
 	var unknown *net.DNSError
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
@@ -300,17 +304,17 @@ func explained(err error) error {
 	return err
 }
 
-// onPeersBound stops a node that its peers could not reach.
+// onPeersBound records the address of the peer listener. A failure to bind it is fatal.
 func (a *Actor) onPeersBound(c *kit.Context, m server.Bound) {
 	if m.Err != nil {
-		a.onFatal(c, fmt.Errorf("listen for peers on %s: %w", a.options.Config.Bind.Raft, explained(m.Err)))
+		a.onFatal(c, fmt.Errorf("listen for peers on %s: %w", a.options.Config.Bind.Raft, explainBindError(m.Err)))
 		return
 	}
 	a.raft = m.Addr
 }
 
-// onImageChanged opens the listener once the image knows this node under its address. The data directory
-// learns the id of its cluster before that.
+// onImageChanged stores the cluster id in the data directory when it first becomes known. Startup continues
+// once the metadata image has caught up and has this broker registered with its endpoints.
 func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	if id := m.Image.ClusterID(); id != "" && a.storage.Dir.ClusterID() == "" {
 		if err := a.storage.Dir.JoinCluster(id); err != nil {
@@ -320,7 +324,7 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	}
 	a.shared.Env.Quotas.Refresh()
 	a.caughtUp = a.caughtUp || m.CaughtUp
-	known := registered(m.Image, a.options.Config.NodeID, a.doors.endpoints())
+	known := registered(m.Image, a.options.Config.NodeID, a.listeners.endpoints())
 	if a.phase != joining || !a.caughtUp || !known || a.electing {
 		return
 	}
@@ -340,7 +344,7 @@ func (a *Actor) awaitLeaders(c *kit.Context, i *image.Image) {
 	c.Self().Child(namePartitions).Tell(ask)
 }
 
-// onElectionOver lets clients in although this node knows no leader for some partitions, and logs which ones.
+// onElectionOver starts serving clients after electionTime, and logs what startup was still waiting for.
 func (a *Actor) onElectionOver(c *kit.Context) {
 	if a.phase != joining || a.elected {
 		return
@@ -358,7 +362,7 @@ func (a *Actor) onElectionOver(c *kit.Context) {
 	case len(missing) > 0:
 		c.Log().Warn().Int("partitions", len(missing)).Strs("first", missing[:min(len(missing), maxNamed)]).
 			Dur("waited", electionTime).Msg("serving clients before all partitions have a leader")
-	case a.voteless():
+	case a.awaitsPromotion():
 		c.Log().Warn().Dur("waited", electionTime).Msg("serving clients before this node votes on the metadata")
 	default:
 		c.Log().Info().Dur("waited", electionTime).
@@ -367,30 +371,30 @@ func (a *Actor) onElectionOver(c *kit.Context) {
 	a.serve(c)
 }
 
-// serve lets clients in. The Ready message also contains the address of the HTTP listener, so that has to be
-// open; if it cannot be, the node does not start.
+// serve opens the Kafka listeners and announces Ready. Ready includes the address of the HTTP listener, so
+// serve first waits for that listener. If it cannot be opened, the node does not start.
 func (a *Actor) serve(c *kit.Context) {
 	if a.phase != joining {
 		return
 	}
 	a.elected = true
 	if a.options.Config.Bind.Metrics != config.Off && a.http == nil {
-		return // onAdminOpened comes back
+		return // onAdminOpened calls serve again
 	}
 	a.phase = serving
-	a.tellDoors(c, listener.Open{})
-	a.warnOfOpenDoors(c)
+	a.tellListeners(c, listener.Open{})
+	a.warnOfOpenListeners(c)
 	a.warnOfFirstUser(c)
 	if a.report.lockedOut() {
 		c.Log().Warn().Msg(lockedOutWarning)
 	}
 	a.publish(nil)
 	a.export(c)
-	a.answer(Ready{Kafka: a.doors.first(), Admin: a.http})
-	a.tell(Ready{Kafka: a.doors.first(), Admin: a.http})
+	a.answer(Ready{Kafka: a.listeners.first(), Admin: a.http})
+	a.notify(Ready{Kafka: a.listeners.first(), Admin: a.http})
 }
 
-// export shows the metrics in the registry of the host. A host that cannot show them is no reason to stop.
+// export registers the node's metrics with the host's registry. A failure is only logged.
 func (a *Actor) export(c *kit.Context) {
 	if a.options.Metrics == nil {
 		return
@@ -409,7 +413,7 @@ func (a *Actor) onAdminOpened(c *kit.Context, m admin.Opened) {
 	}
 }
 
-// onAdminFailed stops a node that was told to serve HTTP and cannot; later it only says so.
+// onAdminFailed handles a failure of the HTTP listener. It is fatal during startup, and only logged later.
 func (a *Actor) onAdminFailed(c *kit.Context, m admin.Failed) {
 	if a.phase < serving {
 		a.onFatal(c, m.Err)
@@ -421,7 +425,7 @@ func (a *Actor) onAdminFailed(c *kit.Context, m admin.Failed) {
 func (a *Actor) onAwait(m Await) {
 	switch a.phase {
 	case serving:
-		m.ReplyTo.Tell(Ready{Kafka: a.doors.first(), Admin: a.http})
+		m.ReplyTo.Tell(Ready{Kafka: a.listeners.first(), Admin: a.http})
 	case stopping:
 		m.ReplyTo.Tell(Ready{Err: errStopping})
 	case failed:
@@ -438,9 +442,10 @@ func (a *Actor) answer(ready Ready) {
 	a.waiting = nil
 }
 
-// onFatal gives the node up: its owner is told why and stops it. Clients get no more answers, which is right
-// when the log cannot be trusted any more. The groups end at once: until the owner comes the node could
-// become the only one with a copy, and the error may say that its directory can be emptied.
+// onFatal marks the node as failed and reports err to the node's owner, who then stops it. Client
+// connections are closed, because the log may no longer be trustworthy. The Raft groups stop at once:
+// otherwise the node could become the only replica with some data before the owner reacts, although err may
+// tell the operator that the data directory can be emptied.
 func (a *Actor) onFatal(c *kit.Context, err error) {
 	if a.phase == failed {
 		return
@@ -454,9 +459,9 @@ func (a *Actor) onFatal(c *kit.Context, err error) {
 		c.Stop(c.Self().Child(nameRaft))
 	}
 	a.answer(Ready{Err: err})
-	a.tell(Failed{Err: err})
+	a.notify(Failed{Err: err})
 	a.fail(err)
-	a.stopDoors(c)
+	a.stopListeners(c)
 	a.maybeStopped(c)
 }
 
@@ -466,7 +471,7 @@ func (a *Actor) onMetadataOffline(c *kit.Context, m raftactor.Offline) {
 	switch a.phase {
 	case serving:
 		a.publish(fmt.Errorf("the replica of the metadata log is offline: %w", m.Err))
-	case joining: // it would be starting for ever
+	case joining: // startup would never finish
 		a.onFatal(c, fmt.Errorf("the replica of the metadata log cannot be started: %w", m.Err))
 	}
 }
@@ -479,25 +484,25 @@ func (a *Actor) onPeerRefused(c *kit.Context, m link.Refused) {
 	}
 }
 
-// onForgotten stops a node that has lost some of its data. The remaining data is not touched.
-func (a *Actor) onForgotten(c *kit.Context, m raftactor.Forgotten) {
+// onDataLost fails a node that has lost some of its data. The remaining data is not touched.
+func (a *Actor) onDataLost(c *kit.Context, m raftactor.Forgotten) {
 	reason := fmt.Sprintf("is incomplete: %v; restore what is missing, or empty the whole directory: then a "+
 		"node of a cluster copies everything from the others, and a single node starts empty", m.Err)
 	a.onFatal(c, &datadir.RefusedError{Dir: a.storage.Dir.Path(""), Reason: reason})
 }
 
-// publish tells the HTTP listener whether clients are served.
+// publish updates the readiness and the other state that the HTTP listener reports.
 func (a *Actor) publish(notReady error) {
 	now := &reported{notReady: notReady}
-	if endpoints := a.doors.endpoints(); endpoints != nil {
+	if endpoints := a.listeners.endpoints(); endpoints != nil {
 		now.kafka = net.JoinHostPort(endpoints[0].Host, strconv.Itoa(int(endpoints[0].Port)))
 	}
 	if a.shared != nil {
 		metrics := a.shared.Metrics
-		now.connections, now.visitors, now.traffic = metrics.Open, metrics.Visitors, metrics.Traffic
+		now.connections, now.listConns, now.traffic = metrics.Open, metrics.Visitors, metrics.Traffic
 	}
 	if a.security != nil {
-		now.keepers = a.security.keepers
+		now.certMonitors = a.security.certMonitors
 	}
 	a.report.state.Store(now)
 }

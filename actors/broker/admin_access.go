@@ -40,14 +40,14 @@ func (a *Actor) prepareAdminAccess() error {
 	if settings.NeedsTokenIssuers() || access.DeniesByDefault {
 		mechanisms = append(mechanisms, login.OAuthBearer)
 	}
-	access.Logins = a.logins(mechanisms)
+	access.Logins = a.newAuthenticator(mechanisms)
 	access.RequireLogin, access.RequireTLS = settings.Admin.RequireLogin, settings.Admin.RequireTLS
 	if a.storage.Dir.ClusterID() != "" || settings.Access.FirstUser == "" {
 		return nil
 	}
 	first, err := firstUser(&settings.Access)
 	access.FirstUser = login.New(login.Options{
-		Mechanisms: []string{login.Plain}, Queue: a.security.logins,
+		Mechanisms: []string{login.Plain}, Queue: a.security.authQueue,
 		Find: func(user string, m users.Mechanism) (users.Credential, bool) {
 			return first.Credentials[m], user == first.Name
 		},

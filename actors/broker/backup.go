@@ -15,13 +15,13 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
-// errNoBucket is the answer to backups and restores on a node that has nowhere to keep them.
+// errNoBucket fails backups and restores on a node without remote storage.
 var errNoBucket = errors.New("this node has no bucket; set remote.url on all nodes and restart them")
 
 func (a *Actor) backupSpec() kit.Spec {
 	settings := &a.options.Config.Remote
 	node := &jobs.Node{
-		Env: a.shared.Env, Store: a.remote.backups, Chunks: chunks.NewLeader(a.table, a.remote.place),
+		Env: a.shared.Env, Store: a.remote.backups, Chunks: chunks.NewLeader(a.table, a.remote.prefix),
 		Topics: settings.BackupTopics,
 	}
 	if a.cluster != nil {
@@ -33,7 +33,7 @@ func (a *Actor) backupSpec() kit.Spec {
 	})
 }
 
-// backupService returns who answers other nodes about backups.
+// backupService returns the address that handles the backup RPCs of other nodes.
 func (a *Actor) backupService(c *kit.Context) kit.Address {
 	if a.options.Config.Remote.URL == "" {
 		r := a.report
@@ -76,7 +76,7 @@ func (r *report) needsBucket(i *image.Image) bool {
 	return asked != nil && r.now().Sub(*asked).Abs() < bucketElsewhereTime
 }
 
-// jobStarter passes on what the HTTP listener is asked about backups, on its goroutines.
+// jobStarter returns the function with which HTTP handlers start and poll backup jobs. That function blocks.
 func (a *Actor) jobStarter(c *kit.Context) func(ctx context.Context, request any) (admin.Job, error) {
 	if a.remote == nil {
 		return func(context.Context, any) (admin.Job, error) { return admin.Job{}, errNoBucket }

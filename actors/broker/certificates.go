@@ -8,14 +8,14 @@ import (
 	"github.com/chronik-go/chronik/internal/tlsfiles"
 )
 
-// keep follows the certificate of a listener until the node stops.
-func (a *Actor) keep(endpoint tlsfiles.Endpoint) (*certs.Keeper, error) {
+// watchCertificate loads the certificate of a listener, and reloads it on every change until the node stops.
+func (a *Actor) watchCertificate(endpoint tlsfiles.Endpoint) (*certs.Keeper, error) {
 	endpoint.Options.Log, endpoint.Options.Metrics = a.options.Log, a.security.metrics
-	keeper, err := certs.Open(endpoint.Files, endpoint.Options)
+	reloader, err := certs.Open(endpoint.Files, endpoint.Options)
 	if err == nil {
-		a.security.keepers = append(a.security.keepers, keeper.Monitor)
+		a.security.certMonitors = append(a.security.certMonitors, reloader.Monitor)
 	}
-	return keeper, err
+	return reloader, err
 }
 
 // monitorCAFiles watches the expiry of the CAs with which the node verifies servers. Whether an unusable file
@@ -28,7 +28,7 @@ func (a *Actor) monitorCAFiles() {
 			a.options.Log.Warn().Err(err).Str("setting", file.Setting).Msg("the expiry of a CA file is not watched")
 			continue
 		}
-		a.security.keepers = append(a.security.keepers, monitor)
+		a.security.certMonitors = append(a.security.certMonitors, monitor)
 	}
 }
 

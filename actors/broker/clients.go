@@ -29,7 +29,7 @@ func (r *report) Kill(ctx context.Context, selection admin.KillClients) ([]admin
 }
 
 func (r *report) connections() []conn.Visitor {
-	if list := r.state.Load().visitors; list != nil {
+	if list := r.state.Load().listConns; list != nil {
 		return list()
 	}
 	return nil

@@ -20,7 +20,7 @@ type cluster struct {
 	self  *link.Self
 	peers *link.Peers
 	tls   *tls.Config
-	nodes []raftactor.Peer // of the configuration, this node not among them
+	nodes []raftactor.Peer // the configured peers, without this node
 }
 
 // joinNetwork prepares the links. It does not connect yet.
@@ -31,11 +31,11 @@ func (a *Actor) joinNetwork() error {
 	}
 	one := &cluster{}
 	if settings.PeerTLS.Cert != "" {
-		keeper, err := a.keep(tlsfiles.Peers(&settings))
+		reloader, err := a.watchCertificate(tlsfiles.Peers(&settings))
 		if err != nil {
 			return fmt.Errorf("[peer_tls]: %w", err)
 		}
-		one.tls = keeper.Server()
+		one.tls = reloader.Server()
 	}
 	for _, peer := range settings.Peers {
 		if peer.ID != settings.NodeID {
@@ -74,7 +74,7 @@ func (a *Actor) state() link.State {
 	}
 }
 
-// network is the network that the host of the groups uses; nil for a cluster of one.
+// network returns the network configuration of the Raft host, or nil for a standalone node.
 func (a *Actor) network(c *kit.Context) *raftactor.Network {
 	if a.cluster == nil {
 		return nil
@@ -86,12 +86,12 @@ func (a *Actor) network(c *kit.Context) *raftactor.Network {
 	}
 	return &raftactor.Network{
 		Peers: a.cluster.peers, Nodes: a.cluster.nodes, Fetches: int(settings.Limits.Catchups),
-		Limit: a.limits(),
+		Limit: a.replicationThrottle(),
 		Server: server.Config{
 			Listen: a.options.listen(), Address: address, Self: a.cluster.self, TLS: a.cluster.tls,
 			Transport: a.options.Transport, Log: a.options.Log,
 			Known: a.known(), Rate: int(settings.Limits.CatchupRate), CatchUps: int(settings.Limits.Catchups),
-			Heeds: a.heeds(), Addresses: a.addresses(),
+			Heeds: a.trustsPosition(), Addresses: a.addresses(),
 			Services: map[link.Service]kit.Address{
 				link.ServiceMetadata: c.Self().Child(nameMetadata),
 				link.ServiceLeaders:  c.Self().Child(namePartitions),
@@ -108,10 +108,11 @@ func (a *Actor) network(c *kit.Context) *raftactor.Network {
 	}
 }
 
-// heeds tells whether a node that this one has never heard of can stop it, by remembering more of its
-// directory. Only one that is alone has no peer to ask. Several nodes that were restored together, or the one
-// that is left of a cluster, are not to be stopped by a machine that somebody has forgotten.
-func (a *Actor) heeds() func(node int32) bool {
+// trustsPosition returns a function that reports whether an unknown peer may stop this node by remembering a
+// later position of this node's data directory. That is allowed only if this node is the sole registered
+// broker, and so has no other peer to ask. A forgotten machine must not stop several nodes that were
+// restored together, or the last node of a cluster from which that machine was removed.
+func (a *Actor) trustsPosition() func(node int32) bool {
 	current := a.current
 	return func(node int32) bool {
 		known := current.Image()
@@ -119,7 +120,7 @@ func (a *Actor) heeds() func(node int32) bool {
 	}
 }
 
-// addresses returns where a node is reached according to the configuration and the metadata.
+// addresses returns a function that lists a node's peer addresses from the configuration and the metadata.
 func (a *Actor) addresses() func(node int32) []string {
 	peers, current := a.options.Config.Peers, a.current
 	return func(node int32) (found []string) {
@@ -141,9 +142,9 @@ func (a *Actor) addresses() func(node int32) []string {
 	}
 }
 
-// known tells whether a node may connect to this one: it is in the configuration, or the cluster knows it. A
-// node that has joined but has no image yet cannot tell: its file may be older than the leader of the
-// metadata, which is the only node that can send it an image.
+// known returns a function that reports whether a peer may connect, which it may if the configuration or the
+// metadata lists it. A node that has joined but has no metadata image yet accepts every peer: its
+// configuration may predate the metadata leader, which is the only node that can send it an image.
 func (a *Actor) known() func(node int32) bool {
 	nodes, current, dir := a.cluster.nodes, a.current, a.storage.Dir
 	return func(node int32) bool {

@@ -8,13 +8,14 @@ import (
 	"github.com/chronik-go/chronik/actors/login"
 )
 
-// consoleSpec is there on all nodes, with pages or without: people come from the pages of others.
+// consoleSpec returns the spec of the console actor. It runs even on nodes that serve no pages, because the
+// consoles of other nodes forward requests to it.
 func (a *Actor) consoleSpec() kit.Spec {
 	return console.Spec(console.Options{NodeID: a.options.Config.NodeID, Shared: a.shared, Log: a.options.Log})
 }
 
-// pagesOf returns the pages of the console, nil if there are none. They are made once: sessions outlive an
-// HTTP listener that is rebuilt.
+// pagesOf returns the console's HTTP handler, or nil without a console. The handler is created once, so that
+// sessions survive a restart of the HTTP listener.
 func (a *Actor) pagesOf(c *kit.Context, routes http.Handler) http.Handler {
 	settings := &a.options.Config
 	if a.options.Pages == nil || !settings.Admin.Console {
@@ -26,7 +27,7 @@ func (a *Actor) pagesOf(c *kit.Context, routes http.Handler) http.Handler {
 	host := &console.Host{
 		NodeID: settings.NodeID, Open: !settings.HasLogins(), TLS: a.security.http != nil,
 		Actor: c.Self().Child(nameConsole), Here: routes, Env: a.shared.Env, Log: a.options.Log,
-		Logins: a.logins([]string{login.Plain}), Tests: a.options.Faults != nil,
+		Logins: a.newAuthenticator([]string{login.Plain}), Tests: a.options.Faults != nil,
 		OAuth: a.security.oauth, URL: settings.Admin.ConsoleURL,
 	}
 	if a.cluster != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// describe returns a group of the newer protocol, nil while the coordinator does not answer.
+// describe returns a group of the KIP-848 protocol, nil while the coordinator does not answer.
 func (n *node) describe(ctx context.Context, group string) *kmsg.ConsumerGroupDescribeResponseGroup {
 	n.t.Helper()
 	r := kmsg.NewPtrConsumerGroupDescribeRequest()
@@ -81,7 +81,7 @@ func TestMembersOfTheNewerProtocolOutliveTheirActors(t *testing.T) {
 	n.mustList(ctx)
 }
 
-// TestGroupChangesItsProtocolUnderLoad has classic members replaced by ones of the newer protocol one by one, and
+// TestGroupChangesItsProtocolUnderLoad has classic members replaced by ones of the KIP-848 protocol one by one, and
 // back again, while records are produced.
 func TestGroupChangesItsProtocolUnderLoad(t *testing.T) {
 	ctx := bounded(t)

@@ -1,11 +1,12 @@
-// Package broker is one node: it starts the parts of the node in order, repairs them, and stops them in
-// reverse.
+// Package broker runs one Chronik node, a Kafka-compatible broker. Programs embed a node with Start or
+// Props. The package's actor is the root of the node's supervision tree: it starts its children in order,
+// restarts those that fail, and drives the controlled shutdown.
 //
 //	actor     broker
 //	parent    none, or whoever embeds the node
 //	children  storage, raft, metadata, audit, partitions, brokers, groups, transactions, exporter,
 //	          telemetry, shares, recall, tier, backup, local, console, listener-<name>, admin
-//	owns      the order in which parts start and stop; the pace at which they are rebuilt
+//	owns      the order in which children start and stop; the backoff between their restarts
 //	on panic  the node stops
 //	loses     nothing that is not in the write-ahead log
 //	mailbox   one by one
@@ -14,67 +15,61 @@
 //	receives  Stop, Await, Subscribe, Unsubscribe, Produce, Request, Fetch, Watch, Next, Unwatch,
 //	          replicamanager.Moved, storage.Opened, storage.Failed, server.Bound, listener.Bound,
 //	          listener.Drained, local.Drained, admin.Opened, admin.Failed, metadata.ImageChanged,
-//	          metadata.Removed, replicamanager.LeadersReady, openingLook, electionOver, drainLate,
-//	          raftactor.Offline, raftactor.Resigned, janitor.CheckpointsMade, raftactor.Forgotten,
+//	          metadata.Removed, replicamanager.LeadersReady, checkReadiness, electionOver, shutdownExpired,
+//	          raftactor.Offline, raftactor.Resigned, janitor.CheckpointsMade, raftactor.DataLost,
 //	          link.Refused, link.Up, link.Returned, askSettings, rebuild
-//	sends     Ready, Failed, LeaderChanged and Stopped; what local takes; listener.Open, listener.Drain,
+//	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
 //	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
 //	          janitor.CheckpointNow, link.Call
 //
-// # From nothing to ready
+// # Startup
 //
-//	storage opens       lock, identity, write-ahead log replayed
-//	raft, metadata,     peers are served first, then links dial; groups start as the log and the image say;
-//	partitions          a new cluster is formed, or an existing one joined
+//	storage opens       the data directory is locked and identified, and the WAL is replayed
+//	raft, metadata,     peers are served first, then links dial; Raft groups start from WAL and metadata;
+//	partitions          a new cluster is bootstrapped, or an existing one joined
 //	listener binds      the port is known and taken; clients that connect wait in the backlog
-//	broker registers    the image names this node and its address
-//	leaders are ready   of the partitions that exist, the replicas here are open, the groups and
-//	                    transactions that are coordinated here are known, and a node that has joined votes on
-//	                    the metadata; or 5 s are over
+//	broker registers    the metadata image lists this node with its endpoints
+//	leaders are ready   all partitions have leaders, the local replicas are open, the group and
+//	                    transaction coordinators have loaded their logs, and the node is a voter of
+//	                    the metadata quorum; or 5 s have passed
 //	listener opens      the first request is served
 //
-// Each step begins when the one before has answered.
+// Each step begins when the previous step has finished.
 //
-// # From serving to gone
+// # Controlled shutdown
 //
-//	raft resigns        leaderships go to other nodes while clients are still served and told where to go
-//	listener drains     requests under way are answered
-//	local drains        the same for requests of actors in this process
-//	janitor             checkpoints, so that the next start has little to replay
-//	parts stop          those that ask others before those that answer
+//	leaders move        Raft groups transfer leadership, while clients can still ask for the new leaders
+//	listener drains     connections respond to their outstanding requests and close
+//	local drains        outstanding in-process requests finish
+//	janitor             writes checkpoints, so that the next start has little of the WAL to replay
+//	children stop       each before the children that it sends requests to
 //
-// A part that does not answer in time is skipped.
+// Stop begins these steps. The first four have time limits, and skipping them loses no acknowledged record.
+// controlled_shutdown.go has the details.
 //
-// # Repairs
+// # Supervision
 //
-// A child that fails is built again with growing back-off. When the host of the Raft groups fails, metadata
-// and partitions are rebuilt too, since their groups are gone. Storage is never rebuilt: the node stops and
-// says why.
+// A child that fails is restarted with a growing backoff. When the host of the Raft groups fails, metadata
+// and partitions are restarted too, since their groups are gone. Storage is never restarted: its failure is
+// fatal to the node.
 //
 // # In a Go program
 //
-// Start runs a node in a program that has no actors of its own. Any Kafka client can connect to it:
-//
-//	settings := kafkaconfig.Default() // a node by itself, on port 9092
-//	settings.DataDir = "/var/lib/orders"
-//	node, err := broker.Start(ctx, broker.Options{Config: settings, Log: log})
-//	...
-//	client, err := kgo.NewClient(kgo.SeedBrokers(node.Addr()))
-//	...
-//	err = node.Stop(ctx)
+// Start runs a node in a program that has no actors of its own. Any Kafka client can connect to the node, as
+// the examples of Start show.
 //
 // Props makes the node an actor of an application that uses protoactor already, under that application's
-// supervisor. The examples of this package show both, a cluster in one process, and a node that is restarted.
-// There is no global state: names, logger, metrics, clock, file system and network come from the host, and
-// one process may run several nodes.
+// supervisor. The examples of this package show both, a cluster in one process, and a node that is
+// restarted. There is no global state: names, logger, metrics, clock, file system and network come from the
+// host, and one process may run several nodes.
 //
 //	setting                  note
 //	DataDir                  each node has its own, and locks it
 //	Bind.Kafka               with port 0 the node picks a free one: see Running.Addr, Ready.Kafka
-//	Bind.Metrics             HTTP on 127.0.0.1:(10000 + node id), unless it is kafkaconfig.Off
-//	Peers, NodeID, Bind.Raft a cluster: the same list on all nodes; it decides how many copies there are
+//	Bind.Metrics             HTTP on 127.0.0.1:(10000 + node id), unless it is config.Off
+//	Peers, NodeID, Bind.Raft a cluster: the same list on all nodes; it sets the default replication factor
 //	Storage.WALFileBytes     64 MiB; a new node makes four such files at once, in memory with a vfs.Mem
-//	LogLevel, Memory         chronik-server's; an embedded node leaves logger and garbage collector to its host
+//	LogLevel, Memory         ignored: the host configures the logger and the garbage collector
 //
 // With a memnet.Network no port is opened: Bind.Kafka is then any HOST:PORT, which clients dial through that
 // network. An idle node takes less than 1 MiB of memory and one goroutine, and 2.7 MiB more if Start creates
@@ -82,28 +77,28 @@
 //
 // # Messages of the host
 //
-//	message                       answer                  for
+//	message                       reply                   purpose
 //	Await                         Ready                   when the node serves, or why it does not
 //	Subscribe, Unsubscribe        Ready, LeaderChanged,   events of the node
 //	                              Failed, Stopped
-//	Produce                       Produced                records, durable on a majority
+//	Produce                       Produced                records, durable on a quorum
 //	Fetch                         Fetched                 records, within limits, with or without waiting
-//	Watch, Next, Unwatch          Arrived                 records as they arrive, at the pace of the asker
+//	Watch, Next, Unwatch          Arrived                 records as they arrive, at the pace of the caller
 //	Request                       Responded               any other Kafka request
-//	Stop                          Stopped                 drains, checkpoints, ends
+//	Stop                          Stopped                 controlled shutdown
 //
 // An actor of the host sends these to the PID with Context.Request; Go code without actors uses kit.Ask with
-// Running.System and Running.Broker. The answer carries the Token of the request, which tells apart several
-// requests of one asker: two watches need two tokens. Watches and subscriptions end with the actor that asked
-// for them.
+// Running.System and Running.Broker. The reply carries the Token of the request, which tells apart several
+// requests of one caller: two watches need two tokens. Watches and subscriptions end with the actor that
+// asked for them.
 //
-// # When something goes wrong
+// # Errors
 //
 //	problem                    how it shows                         what to do
-//	it cannot start            Start's error; Ready.Err             correct what it names and start again
-//	it cannot go on            Running.Done; Failed; the actor      Stop and Start; with Props the supervisor
+//	startup fails              Start's error; Ready.Err             correct what it names and start again
+//	a fatal error              Running.Done; Failed; the actor      Stop and Start; with Props the supervisor
 //	                           of Props fails                       of the host restarts it
-//	it does not serve now      Err wraps kit.ErrStopped             retry after Ready
+//	the node is not serving    Err wraps kit.ErrStopped             retry after Ready
 //	another node leads         protocol.NotLeaderOrFollower         ask the node that LeaderChanged names, or
 //	                                                                use a Kafka client, which does that itself
 //	the request is refused     Err with Kafka's code, which         what a Kafka client would do
@@ -112,7 +107,10 @@
 // After an error the records of a Produce may have been written all the same. A Produce that names its
 // Producer can be repeated without creating duplicates.
 //
-// # What it does not do
+// # Scope
 //
-// Requests of clients do not pass through it. Imported by cmd and by programs that embed a node.
+// The requests of Kafka clients do not pass through the root actor. Imported by cmd and by programs that
+// embed a node.
+//
+// This package is part of the supported API.
 package broker

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// elections count how often partitions of the cluster have got a leader, for each minute of the last hour.
-// One goroutine writes; any may read.
+// elections counts the partition leader elections of the cluster in each minute of the last hour. One
+// goroutine writes it, and any goroutine may read it.
 type elections struct {
 	minutes [60]atomic.Uint64 // the minute since 1970 in the upper half, the count in the lower
 }
@@ -20,7 +20,7 @@ func (e *elections) note(now time.Time) {
 	slot.Add(1)
 }
 
-// lastHour returns how many there were.
+// lastHour returns the number of leader elections in the hour before now.
 func (e *elections) lastHour(now time.Time) int {
 	minute, sum := uint64(now.Unix()/60), 0
 	for i := range e.minutes {

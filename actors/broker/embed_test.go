@@ -174,8 +174,8 @@ func TestWatchesAndSubscriptionsEndWithWhoAsked(t *testing.T) {
 		defer stopNode(t, node)
 		createTopic(t, node, "orders")
 		host := kit.NewSystem(kit.SystemConfig{})
-		asker, other := kittest.NewProbe(host, "storage"), kittest.NewProbe(host, "other")
-		for _, who := range []kit.Address{asker.Address, other.Address} {
+		caller, other := kittest.NewProbe(host, "storage"), kittest.NewProbe(host, "other")
+		for _, who := range []kit.Address{caller.Address, other.Address} {
 			node.Broker().Tell(Subscribe{Who: who})
 			for token := range uint64(3) {
 				node.Broker().Tell(Watch{Topic: "orders", ReplyTo: who, Token: token})
@@ -186,8 +186,8 @@ func TestWatchesAndSubscriptionsEndWithWhoAsked(t *testing.T) {
 			if got := watches(node); got != want {
 				t.Errorf("got %d watches, want %d", got, want)
 			}
-			host.Stop(asker.Address)
-			asker = other
+			host.Stop(caller.Address)
+			caller = other
 		}
 		host.Shutdown()
 		if got := produceOne(t, node, "orders", "one"); got.Err != nil {
@@ -211,7 +211,7 @@ func TestWatchBeforeReadySaysWhatToDo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		host := kit.NewSystem(kit.SystemConfig{})
 		defer host.Shutdown()
-		asker, release := kittest.NewProbe(host, "asker"), make(chan struct{})
+		caller, release := kittest.NewProbe(host, "caller"), make(chan struct{})
 		options := optionsFor(memoryDisk(), memnet.New(), "here")
 		options.Trace = func(who kit.Address, message any) {
 			if _, begins := message.(kit.Started); begins && who.Name() == nameStorage {
@@ -225,8 +225,8 @@ func TestWatchBeforeReadySaysWhatToDo(t *testing.T) {
 		system := kit.NewSystem(options.system())
 		defer system.Shutdown()
 		defer close(release)
-		system.Spawn("broker", Spec(system, options, func(error) {})).Tell(Watch{Topic: "orders", ReplyTo: asker.Address})
-		got := kittest.Expect[Arrived](t, asker, patience)
+		system.Spawn("broker", Spec(system, options, func(error) {})).Tell(Watch{Topic: "orders", ReplyTo: caller.Address})
+		got := kittest.Expect[Arrived](t, caller, patience)
 		if !errors.Is(got.Err, kit.ErrStopped) || !strings.Contains(got.Err.Error(), "starting") {
 			t.Errorf("got %v, want that the node is starting", got.Err)
 		}
@@ -238,50 +238,50 @@ func TestWatchBringsRecordsAsTheyComeAndAsTheyAreTaken(t *testing.T) {
 		node := embedded(t, memoryDisk(), memnet.New(), "here", nil)
 		defer stopNode(t, node)
 		createTopic(t, node, "orders")
-		asker := kittest.NewProbe(node.System(), "asker")
-		node.Broker().Tell(Watch{Topic: "orders", ReplyTo: asker.Address, Token: 4})
+		caller := kittest.NewProbe(node.System(), "caller")
+		node.Broker().Tell(Watch{Topic: "orders", ReplyTo: caller.Address, Token: 4})
 		produceOne(t, node, "orders", "one")
-		first := kittest.Expect[Arrived](t, asker, patience)
+		first := kittest.Expect[Arrived](t, caller, patience)
 		if first.Err != nil || first.Token != 4 || len(first.Records) != 1 || first.Next != 1 {
 			t.Fatalf("got %+v, want one record", first)
 		}
 		produceOne(t, node, "orders", "two")
 		produceOne(t, node, "orders", "three")
 		synctest.Wait()
-		asker.ExpectNone(t) // until it has dealt with the first
-		node.Broker().Tell(Next{ReplyTo: asker.Address, Token: 4})
-		second := kittest.Expect[Arrived](t, asker, patience)
+		caller.ExpectNone(t) // until it has dealt with the first
+		node.Broker().Tell(Next{ReplyTo: caller.Address, Token: 4})
+		second := kittest.Expect[Arrived](t, caller, patience)
 		if second.Err != nil || len(second.Records) != 2 || second.Next != 3 {
 			t.Fatalf("got %+v, want two records", second)
 		}
-		node.Broker().Tell(Unwatch{ReplyTo: asker.Address, Token: 4})
-		node.Broker().Tell(Next{ReplyTo: asker.Address, Token: 4})
+		node.Broker().Tell(Unwatch{ReplyTo: caller.Address, Token: 4})
+		node.Broker().Tell(Next{ReplyTo: caller.Address, Token: 4})
 		produceOne(t, node, "orders", "four")
 		synctest.Wait()
-		asker.ExpectNone(t)
+		caller.ExpectNone(t)
 	})
 }
 
-// TestAWatchTakesThePlaceOfAnother without a word about that: its asker would take an error for the end of
+// TestAWatchTakesThePlaceOfAnother without a word about that: its caller would take an error for the end of
 // the new one, which has the same token.
 func TestAWatchTakesThePlaceOfAnother(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := embedded(t, memoryDisk(), memnet.New(), "here", nil)
 		defer stopNode(t, node)
 		createTopic(t, node, "orders")
-		asker := kittest.NewProbe(node.System(), "asker")
+		caller := kittest.NewProbe(node.System(), "caller")
 		for range 2 {
-			node.Broker().Tell(Watch{Topic: "orders", ReplyTo: asker.Address, Token: 4})
+			node.Broker().Tell(Watch{Topic: "orders", ReplyTo: caller.Address, Token: 4})
 		}
 		produceOne(t, node, "orders", "one")
-		if got := kittest.Expect[Arrived](t, asker, patience); got.Err != nil || len(got.Records) != 1 {
+		if got := kittest.Expect[Arrived](t, caller, patience); got.Err != nil || len(got.Records) != 1 {
 			t.Errorf("got %+v, want one record", got)
 		}
-		node.Broker().Tell(Next{ReplyTo: asker.Address, Token: 4})
-		node.Broker().Tell(Unwatch{ReplyTo: asker.Address, Token: 4})
+		node.Broker().Tell(Next{ReplyTo: caller.Address, Token: 4})
+		node.Broker().Tell(Unwatch{ReplyTo: caller.Address, Token: 4})
 		produceOne(t, node, "orders", "two")
 		synctest.Wait()
-		asker.ExpectNone(t)
+		caller.ExpectNone(t)
 	})
 }
 
@@ -347,7 +347,7 @@ func TestStoppedEmbeddedNodeLeavesNothingBehind(t *testing.T) {
 		if orderly {
 			stopNode(t, node)
 		} else {
-			if err := node.abandon(bounded(t)); err != nil {
+			if err := node.forceStop(bounded(t)); err != nil {
 				t.Error(err)
 			}
 		}

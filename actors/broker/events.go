@@ -18,7 +18,7 @@ func (a *Actor) onSubscribe(c *kit.Context, m Subscribe) {
 	c.Watch(m.Who)
 	switch a.phase {
 	case serving:
-		m.Who.Tell(Ready{Kafka: a.doors.first(), Admin: a.http})
+		m.Who.Tell(Ready{Kafka: a.listeners.first(), Admin: a.http})
 	case failed:
 		m.Who.Tell(Failed{Err: a.err})
 	}
@@ -41,14 +41,14 @@ func (a *Actor) onUnsubscribe(c *kit.Context, m Unsubscribe) {
 	c.Unwatch(m.Who)
 }
 
-// unsubscribe takes a subscriber out and tells whether there was one.
+// unsubscribe removes a subscriber and reports whether it was subscribed.
 func (a *Actor) unsubscribe(who kit.Address) bool {
 	before := len(a.subscribers)
 	a.subscribers = slices.DeleteFunc(a.subscribers, func(s Subscribe) bool { return s.Who.Equal(who) })
 	return len(a.subscribers) < before
 }
 
-// onMoved passes on that a partition is led by another node, or by the same in another epoch.
+// onMoved notifies subscribers that a partition has a new leader or leader epoch.
 func (a *Actor) onMoved(c *kit.Context, m replicamanager.Moved) {
 	if m.Leadership.Ready {
 		a.report.elections.note(c.Now())
@@ -68,15 +68,15 @@ func (a *Actor) changeOf(topic string, index int32, l *partition.Leadership) Lea
 	}
 }
 
-// tell tells all subscribers.
-func (a *Actor) tell(event any) {
+// notify sends an event to all subscribers.
+func (a *Actor) notify(event any) {
 	for _, s := range a.subscribers {
 		s.Who.Tell(event)
 	}
 }
 
-// pass hands a message of this process to the actor that serves them.
-func (a *Actor) pass(c *kit.Context, message any) {
+// forward sends an in-process request to the local actor, or fails it if the node is not serving.
+func (a *Actor) forward(c *kit.Context, message any) {
 	if a.phase == serving {
 		c.Self().Child(nameLocal).Tell(message)
 		return

@@ -145,6 +145,27 @@ func ExampleStart() {
 	// stopped: <nil>
 }
 
+// A standalone node keeps its data on disk and listens on port 9092.
+func ExampleStart_onDisk() {
+	ctx := context.Background()
+	settings := config.Default()
+	settings.DataDir = "/var/lib/orders"
+	node, err := broker.Start(ctx, broker.Options{Config: settings})
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	defer func() { fmt.Println("stopped:", node.Stop(ctx)) }()
+
+	client, err := kgo.NewClient(kgo.SeedBrokers(node.Addr()))
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	defer client.Close()
+	fmt.Println("reached:", client.Ping(ctx) == nil)
+}
+
 // Three nodes form a cluster in one process, and a Kafka client talks to them; no port is opened.
 func Example_cluster() {
 	system, network := quiet(), memnet.New()

@@ -18,10 +18,10 @@ func TestClientsAreToldTheListenerTheyCameThrough(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := memnet.New()
 		node := embedded(t, memoryDisk(), network, "inside", func(o *Options) {
-			o.Config.Listeners = []config.Listener{{Name: "outside", Bind: "gate:9094", Advertise: "kafka.example:19094"}}
+			o.Config.Listeners = []config.Listener{{Name: "outside", Bind: "proxy:9094", Advertise: "kafka.example:19094"}}
 		})
 		createTopic(t, node, "orders")
-		for through, want := range map[string]string{node.Addr(): node.Addr(), "gate:9094": "kafka.example:19094"} {
+		for through, want := range map[string]string{node.Addr(): node.Addr(), "proxy:9094": "kafka.example:19094"} {
 			client, err := kgo.NewClient(kgo.SeedBrokers(through), kgo.Dialer(network.DialContext))
 			if err != nil {
 				t.Fatal(err)

@@ -7,22 +7,22 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// Shares of the process's memory, as one part in so many. Requests can hold a quarter in all, half as much
-// again for large requests and answers, and twice the largest request in addition, see conn.memory. The rest
-// is for the garbage collector, which needs room to work.
+// These divisors give each use its fraction of the process's memory limit. Requests can hold a quarter in
+// all, half as much again for large requests and answers, and twice the largest request in addition, see
+// conn.memory. The rest is for the garbage collector, which needs room to work.
 const (
 	requestsPart = 4
-	requestPart  = 6 // the largest one
-	// cachePart is for each of: indexes, fetch sessions, fetches that wait, keys of a compaction, and entries
-	// for peers that lag.
+	requestPart  = 6 // for the largest request
+	// cachePart applies separately to indexes, fetch sessions, waiting fetches, the key map of a compaction,
+	// and Raft entries for lagging followers.
 	cachePart = 8
 )
 
-// tight is the memory limit below which the kernel's buffers for clients are limited as well: they count
+// lowMemory is the memory limit below which the kernel's buffers for clients are limited as well: they count
 // towards a container's memory, and by default each socket may have megabytes. Small buffers make distant
 // clients slower.
 const (
-	tight       = 1 << 30
+	lowMemory   = 1 << 30
 	socketsPart = 2048 // each direction of a connection
 )
 
@@ -39,11 +39,11 @@ type memory struct {
 func (a *Actor) boundMemory(c *kit.Context) {
 	limit := debug.SetMemoryLimit(-1) // negative only reads it
 	a.memory = memory{limit: limit, cache: limit / cachePart}
-	if limit < tight {
+	if limit < lowMemory {
 		a.memory.socket = int(limit / socketsPart)
 	}
 	configured := a.options.Config.Limits
-	bounded := shareMemory(configured, config.Size(limit))
+	bounded := fitLimits(configured, config.Size(limit))
 	if bounded != configured {
 		c.Log().Info().Stringer("memory", config.Size(limit)).
 			Stringer("limits.request_memory", bounded.RequestMemory).
@@ -53,8 +53,8 @@ func (a *Actor) boundMemory(c *kit.Context) {
 	a.options.Config.Limits = bounded
 }
 
-// shareMemory returns the limits adapted to a process with so much memory.
-func shareMemory(l config.Limits, limit config.Size) config.Limits {
+// fitLimits lowers the request limits to fit a process with the given memory limit.
+func fitLimits(l config.Limits, limit config.Size) config.Limits {
 	l.RequestMemory = min(l.RequestMemory, limit/requestsPart)
 	l.RequestBytes = min(l.RequestBytes, limit/requestPart)
 	l.ConnectionMemory = min(l.ConnectionMemory, l.RequestMemory)

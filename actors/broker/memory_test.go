@@ -9,7 +9,7 @@ import (
 func TestRequestsTakeAPartOfTheMemory(t *testing.T) {
 	defaults := config.Default().Limits
 	for _, limit := range []config.Size{64 << 20, 307 << 20, 600 << 20, 1 << 30, 16 << 30} {
-		got := shareMemory(defaults, limit)
+		got := fitLimits(defaults, limit)
 		if most := got.RequestMemory + got.RequestMemory/2 + 2*got.RequestBytes; most > limit*3/4 {
 			t.Errorf("requests may hold %s of %s", most, limit)
 		}

@@ -9,16 +9,17 @@ import (
 	"github.com/chronik-go/chronik/actors/local/pull"
 )
 
-// Await asks for one Ready when the node serves or has failed to start. A node that has just failed answers
-// kit.ErrStopped; after its host has restarted it, it answers the next Await.
+// Await asks the node to send one Ready to ReplyTo, as soon as the node serves clients or has failed to
+// start. A node that has just failed replies with kit.ErrStopped. After its supervisor has restarted it, it
+// handles the next Await as usual.
 type Await struct {
 	ReplyTo kit.Address
 }
 
-// Refuse implements kit.Refusable.
+// Refuse replies with a Ready that carries err. It is called if the request cannot be delivered.
 func (m Await) Refuse(err error) { m.ReplyTo.Tell(Ready{Err: err}) }
 
-// AnswerTo implements kit.Asking.
+// AnswerTo returns a copy of m whose Who is a, unless Who is set already. It implements kit.Asking.
 func (m Await) AnswerTo(a kit.Address) any {
 	if m.ReplyTo.IsZero() {
 		m.ReplyTo = a
@@ -26,23 +27,30 @@ func (m Await) AnswerTo(a kit.Address) any {
 	return m
 }
 
-// Ready answers Await.
+// Ready is the reply to Await. Subscribers also receive it when the node begins to serve clients.
 type Ready struct {
-	Kafka net.Addr // of the Kafka listener
-	Admin net.Addr // of the HTTP listener, nil when it is off
-	Err   error    // why the node does not serve
+	// Kafka is the bound address of the first Kafka listener.
+	Kafka net.Addr
+	// Admin is the bound address of the HTTP listener, or nil if that listener is off.
+	Admin net.Addr
+	// Err is nil if the node serves clients. Otherwise it is the reason, and the addresses are nil.
+	Err error
 }
 
-// Stop asks the node to finish open requests, to checkpoint and to stop. Answered with Stopped.
+// Stop requests a controlled shutdown: the node transfers its leaderships, finishes the requests in
+// progress, writes checkpoints and stops. It then sends Stopped to ReplyTo.
 type Stop struct {
-	Within  time.Duration // time limit; 0: limits.drain_time; below 0: stops at once
+	// Within is the time budget from which the steps of the shutdown get their deadlines. Steps that remain
+	// after 1.5 times Within are skipped. Zero means limits.drain_time. A negative value stops the node at
+	// once.
+	Within  time.Duration
 	ReplyTo kit.Address
 }
 
-// Refuse implements kit.Refusable.
+// Refuse replies with a Stopped that carries err. It is called if the request cannot be delivered.
 func (m Stop) Refuse(err error) { m.ReplyTo.Tell(Stopped{Err: err}) }
 
-// AnswerTo implements kit.Asking.
+// AnswerTo returns a copy of m whose Who is a, unless Who is set already. It implements kit.Asking.
 func (m Stop) AnswerTo(a kit.Address) any {
 	if m.ReplyTo.IsZero() {
 		m.ReplyTo = a
@@ -50,22 +58,24 @@ func (m Stop) AnswerTo(a kit.Address) any {
 	return m
 }
 
-// Stopped answers Stop when all parts are gone. Subscribers hear it however the node ends.
+// Stopped is the reply to Stop, sent after all of the node's children have stopped. Subscribers receive it
+// too, whatever has ended the node.
 type Stopped struct {
-	// Err is why the node had failed before. A stop that was out of time is no error: nothing acked is lost,
-	// and the next start replays the log.
+	// Err is the fatal error that the node had hit earlier, if any. A shutdown that runs out of time is not
+	// an error: no acknowledged record is lost, and the next start replays the WAL.
 	Err error
 }
 
-// Subscribe asks for the events of the node until Unsubscribe: Ready when it serves, Failed when it cannot go
-// on, Stopped at the end; with Leaders also LeaderChanged, first for each partition that has a leader. Past
-// events are sent at once.
+// Subscribe has the node send its events to Who, until Unsubscribe or until that actor stops. The events are
+// Ready when the node serves, Failed after a fatal error, and Stopped at the end. A late subscriber gets
+// Ready or Failed at once. If Leaders is set, Who also receives LeaderChanged: first for each partition that
+// has a leader, and then at every change.
 type Subscribe struct {
 	Who     kit.Address
 	Leaders bool
 }
 
-// AnswerTo implements kit.Asking.
+// AnswerTo returns a copy of m whose ReplyTo is a, unless ReplyTo is set already. It implements kit.Asking.
 func (m Subscribe) AnswerTo(a kit.Address) any {
 	if m.Who.IsZero() {
 		m.Who = a
@@ -73,10 +83,10 @@ func (m Subscribe) AnswerTo(a kit.Address) any {
 	return m
 }
 
-// Unsubscribe ends a Subscribe.
+// Unsubscribe cancels the subscription of Who to the node's events. It has no reply.
 type Unsubscribe struct{ Who kit.Address }
 
-// AnswerTo implements kit.Asking.
+// AnswerTo returns a copy of m whose ReplyTo is a, unless ReplyTo is set already. It implements kit.Asking.
 func (m Unsubscribe) AnswerTo(a kit.Address) any {
 	if m.Who.IsZero() {
 		m.Who = a
@@ -84,43 +94,61 @@ func (m Unsubscribe) AnswerTo(a kit.Address) any {
 	return m
 }
 
-// Failed says that the node cannot go on, and why. Stopped follows when it is gone.
+// Failed tells subscribers that the node has hit the fatal error Err and no longer serves clients. Stopped
+// follows when the node has stopped.
 type Failed struct{ Err error }
 
-// LeaderChanged says who leads a partition.
+// LeaderChanged tells subscribers the current leader and leader epoch of a partition.
 type LeaderChanged struct {
 	Topic     string
 	Partition int32
-	Leader    int32 // node id, -1: none
-	Epoch     int32 // of the leader; it only grows
-	Here      bool  // this node leads, and takes Produce, Fetch and Watch
+	// Leader is the node id of the leader, or -1 if the partition has none.
+	Leader int32
+	// Epoch is the leader epoch. It never decreases.
+	Epoch int32
+	// Here reports whether this node is the leader and is ready for Produce, Fetch and Watch.
+	Here bool
 }
 
-// The messages for records. Their documentation is in actors/local and actors/local/pull.
+// These messages produce and consume records in-process. The packages actors/local and actors/local/pull
+// document their fields.
 type (
-	Produce   = local.Produce
-	Produced  = local.Produced
-	Producer  = local.Producer
-	Request   = local.Request
+	// Produce appends records to a partition that this node leads.
+	Produce = local.Produce
+	// Produced is the reply to Produce.
+	Produced = local.Produced
+	// Producer makes a Produce idempotent or transactional.
+	Producer = local.Producer
+	// Request carries any Kafka request other than Produce and Fetch.
+	Request = local.Request
+	// Responded is the reply to Request.
 	Responded = local.Responded
-	Unwatch   = local.Unwatch
-	Fetch     = pull.Fetch
-	Fetched   = pull.Fetched
-	Watch     = pull.Watch
-	Arrived   = pull.Arrived
-	Next      = pull.Next
-	Record    = pull.Record
-	Header    = pull.Header
+	// Unwatch cancels a Watch.
+	Unwatch = local.Unwatch
+	// Fetch reads records from a partition that this node leads.
+	Fetch = pull.Fetch
+	// Fetched is the reply to Fetch.
+	Fetched = pull.Fetched
+	// Watch streams the records of a partition that this node leads.
+	Watch = pull.Watch
+	// Arrived delivers the next records of a Watch.
+	Arrived = pull.Arrived
+	// Next asks a Watch for the next Arrived.
+	Next = pull.Next
+	// Record is a Kafka record.
+	Record = pull.Record
+	// Header is a Kafka record header.
+	Header = pull.Header
 )
 
-// electionOver is the end of the wait for leaders at the start.
+// electionOver ends the wait for partition leaders at startup.
 type electionOver struct{}
 
-// openingLook looks again whether the replicas of this node are open.
-type openingLook struct{}
+// checkReadiness makes startup check again whether the node can serve clients.
+type checkReadiness struct{}
 
-// drainLate is the end of the wait for requests under way and for checkpoints.
-type drainLate struct{}
+// shutdownExpired is the overall deadline of a controlled shutdown.
+type shutdownExpired struct{}
 
-// rebuild is the end of the wait before a failed child is built again.
+// rebuild ends the backoff before a failed child is spawned again.
 type rebuild struct{ name string }

@@ -77,7 +77,7 @@ func TestNodeWithoutItsMetadataLogIsNotReady(t *testing.T) {
 	})
 }
 
-// TestANodeThatGivesUpTakesNoPartAnyMore: until its owner stops it, it neither votes nor takes copies. Others may
+// TestANodeThatGivesUpTakesNoPartAnyMore: until its owner stops it, it neither votes nor replicates. Others may
 // be told to empty its directory, and it could have become the only one with some records.
 func TestANodeThatGivesUpTakesNoPartAnyMore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

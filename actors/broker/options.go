@@ -18,84 +18,97 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Options are the parts and settings of a node. Only Config is required, and kafkaconfig.Default() works.
+// Options holds the configuration and the dependencies of a node. Only Config is required, and
+// config.Default() is a valid value for it.
 type Options struct {
+	// Config holds the node's settings. Start and Props complete and validate it.
 	Config config.Config
-	Name   string // of the root of the tree; "" for broker
-	Log    zerolog.Logger
-	FS     vfs.FS // nil: that of the operating system
-	// SetLogLevel lets administrators change the log level while the node runs; nil: they cannot.
+	// Name is the name of the node's root actor. The default is "broker".
+	Name string
+	// Log is the node's logger. The zero value logs nothing.
+	Log zerolog.Logger
+	// FS is the file system that holds the data directory. The default is that of the operating system.
+	FS vfs.FS
+	// SetLogLevel is called when an administrator changes the log level at run time. If it is nil, the level
+	// cannot be changed.
 	SetLogLevel func(zerolog.Level)
-	// Recent returns the last lines that the node has logged, for administrators; nil: they are not shown.
+	// Recent returns the node's latest log lines, which the HTTP listener shows to administrators. If it is
+	// nil, no log is shown.
 	Recent func() []byte
-	// Metrics is a registry of the host application that shows the metrics of this node too, with the label
-	// node_id, while the node serves; nil: none does. Nodes with different ids can share one. Where two have
-	// the same, prometheus.WrapRegistererWith gives each a label more; without, the later one logs an error
-	// and is not shown.
+	// Metrics is an optional Prometheus registry of the host application. While the node serves, its metrics
+	// appear there too, with the label node_id. Nodes with different ids can share a registry. Nodes with
+	// the same id need a further label from prometheus.WrapRegistererWith; without it, the later node logs
+	// an error and its metrics are left out.
 	Metrics prometheus.Registerer
-	// Clock is that of the actors; nil: the machine's, which a configuration with admin.faults lets calls set
-	// wrong. Sockets and disks keep the machine's time.
-	Clock   kit.Clock
-	Network Network // nil: TCP
-	// Transport is how the node speaks with the others, in the place of gRPC over Network. It is for
-	// simulations.
+	// Clock provides the time and the timers of the node's actors. The default is the system clock, which
+	// can be skewed over HTTP if admin.faults is set. Socket and disk I/O always use the system clock.
+	Clock kit.Clock
+	// Network opens the node's listeners and its connections to peers. The default is TCP.
+	Network Network
+	// Transport carries the traffic between nodes. The default is gRPC over Network. Simulations replace it.
 	Transport Transport
-	// SlowSync is how long syncs of the log must take for it to write on meanwhile: 0 means 500 µs, below 0 it
-	// always does. It is for simulations, whose disks take no time.
+	// SlowSync is the fsync latency above which the WAL writes the next frame while the last one syncs. The
+	// default is 500 µs. A negative value always overlaps them, which is useful in simulations, whose disks
+	// take no time.
 	SlowSync time.Duration
-	// Trace sees each message right before it is handled, in the turn of the actor. It is for tests.
+	// Trace, if set, is called on an actor's goroutine right before the actor handles a message. It is for
+	// tests.
 	Trace func(who kit.Address, message any)
-	// Pages makes the console that the HTTP listener shows, pages.New; nil: there is none. They stand above this
-	// package, since they use the commands, and a program that embeds a node need not have either.
+	// Pages creates the web console that the HTTP listener serves. Set it to New of actors/console/pages. If
+	// it is nil, the node has no console, and the program need not link that package.
 	Pages func(*console.Host) console.Pages
-	// Faults makes actors fail on purpose; nil: none, unless the configuration has admin.faults.
+	// Faults injects failures into the node's actors, for tests. If it is nil, fault injection is off unless
+	// admin.faults is set.
 	Faults *kit.Faults
 
 	registry *prometheus.Registry // the node's own, behind its /metrics
 }
 
-// Network is how a node is reached and reaches others: for Kafka clients, HTTP and the other nodes alike. A
-// memnet.Network is one that leaves no port.
+// Network opens a node's listeners (Kafka, HTTP and peer) and dials its peers. The methods have the meaning
+// of net.ListenConfig.Listen and net.Dialer.DialContext. memnet.Network implements it without opening any
+// port.
 type Network interface {
 	Listen(ctx context.Context, network, address string) (net.Listener, error)
 	DialContext(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Transport connects the nodes of a cluster, in both directions.
+// Transport replaces gRPC between the nodes of a cluster. It has a dialing side and an accepting side.
 type Transport interface {
 	link.Transport
 	server.Transport
 }
 
-// Option changes one of the Options.
+// Option sets a field of Options for Props.
 type Option func(*Options)
 
-// WithName names the root of the tree, below the actor that the host has spawned.
+// WithName sets the name of the node's root actor, a child of the actor that the host spawns. The default is
+// "broker".
 func WithName(name string) Option { return func(o *Options) { o.Name = name } }
 
-// WithLogger has the node log to a logger; without, it logs nothing.
+// WithLogger sets the node's logger. By default the node logs nothing.
 func WithLogger(log zerolog.Logger) Option { return func(o *Options) { o.Log = log } }
 
-// WithMetrics shows the metrics of the node in a registry of the host.
+// WithMetrics registers the node's metrics with a Prometheus registry of the host. See Options.Metrics.
 func WithMetrics(registry prometheus.Registerer) Option {
 	return func(o *Options) { o.Metrics = registry }
 }
 
-// WithClock gives the actors a clock.
+// WithClock sets the clock of the node's actors. The default is the system clock.
 func WithClock(clock kit.Clock) Option { return func(o *Options) { o.Clock = clock } }
 
-// WithFileSystem keeps the data on another file system than the machine's.
+// WithFileSystem keeps the node's data on fs, such as a vfs.Mem, instead of the operating system's file
+// system.
 func WithFileSystem(fs vfs.FS) Option { return func(o *Options) { o.FS = fs } }
 
-// WithNetwork has the node listen and dial elsewhere than on TCP.
+// WithNetwork makes the node listen and dial on network, such as a memnet.Network, instead of TCP.
 func WithNetwork(network Network) Option { return func(o *Options) { o.Network = network } }
 
-// WithFaults lets a test make actors of the node fail.
+// WithFaults lets a test inject failures into the node's actors.
 func WithFaults(faults *kit.Faults) Option { return func(o *Options) { o.Faults = faults } }
 
 // configure completes and checks the configuration.
 func (o *Options) configure() error {
-	o.settle()
+	o.defaultMemnetBinds()
 	notes, err := o.Config.Complete()
 	for _, note := range notes {
 		o.Log.Warn().Msg(note)
@@ -103,9 +116,9 @@ func (o *Options) configure() error {
 	return err
 }
 
-// settle has a node of a cluster in memory listen at the addresses that its peers know: there are no machines
-// that would keep the same port of two nodes apart.
-func (o *Options) settle() {
+// defaultMemnetBinds makes a node on an in-memory network bind the addresses of its own [[peers]] entry. The
+// usual wildcard address would collide, because all nodes of such a network share one address space.
+func (o *Options) defaultMemnetBinds() {
 	switch o.Network.(type) {
 	case *memnet.Network, *memnet.Host:
 	default:
@@ -148,7 +161,7 @@ var formerPackages = map[string]string{
 	"remotefetch":    "recall", "sharepartition": "handout", "deadletter": "letters",
 }
 
-// system returns the actor system of the node.
+// system returns the configuration of the node's actor system.
 func (o *Options) system() kit.SystemConfig {
 	return kit.SystemConfig{
 		Logger: o.Log, Metrics: o.registry, Trace: o.Trace, Faults: o.Faults, Clock: o.Clock,
@@ -157,7 +170,7 @@ func (o *Options) system() kit.SystemConfig {
 	}
 }
 
-// listen is how the node's listeners open their addresses; nil: as they do by themselves.
+// listen returns the function that opens listeners, or nil for TCP.
 func (o *Options) listen() func(ctx context.Context, network, address string) (net.Listener, error) {
 	if o.Network == nil {
 		return nil
@@ -165,7 +178,7 @@ func (o *Options) listen() func(ctx context.Context, network, address string) (n
 	return o.Network.Listen
 }
 
-// dial is how the node reaches others; nil: as links do by themselves.
+// dial returns the function that connects to peers, or nil for TCP.
 func (o *Options) dial() func(ctx context.Context, network, address string) (net.Conn, error) {
 	if o.Network == nil {
 		return nil

@@ -5,31 +5,30 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// Props returns how an application spawns a node among its own actors, in its own protoactor system:
+// Props returns the protoactor Props with which an application spawns a node in its own actor system, as the
+// package example shows.
 //
-//	pid, err := system.Root.SpawnNamed(broker.Props(settings, broker.WithLogger(log)), "kafka")
+// Any number of nodes can run in one process. Props completes and validates the configuration. If it is
+// invalid, Await gets the error and the actor fails. The actor accepts Await, Stop, Subscribe, Unsubscribe,
+// Produce, Request, Fetch, Watch, Next and Unwatch, and replies to the sender.
 //
-// Any number of nodes can run in one process. The configuration is completed and checked here; errors in it
-// are the answer to Await, and make the actor fail. The actor accepts Await, Stop, Subscribe, Produce,
-// Request, Fetch, Watch, Next and Unwatch, and answers the actor that requested it.
-//
-// The actor stops when the node has stopped after a Stop. When the host stops it without that, the node stops
-// at once: no acknowledged record is lost, and the next start replays the log. When the node cannot go on the
-// actor fails, and the supervisor of the host decides: a restart builds the node again from its data
-// directory.
+// After a Stop, the actor ends when the controlled shutdown is complete. If the host stops the actor
+// directly, the node stops at once: no acknowledged record is lost, and the next start replays the WAL.
+// After a fatal error the actor fails, and the host's supervisor decides. A restart recovers the node from
+// its data directory.
 func Props(settings config.Config, options ...Option) *kit.HostProps {
 	o := Options{Config: settings}
 	for _, change := range options {
 		change(&o)
 	}
-	wrong := o.configure()
+	configErr := o.configure()
 	if o.Name == "" {
 		o.Name = "broker"
 	}
 	live := func(fail func(error)) (kit.SystemConfig, func(*kit.System) kit.Spec) {
-		life := o // with a registry of its own
-		life.complete()
-		return life.system(), func(s *kit.System) kit.Spec { return spec(s, life, fail, wrong) }
+		run := o // each restart gets a new metrics registry
+		run.complete()
+		return run.system(), func(s *kit.System) kit.Spec { return spec(s, run, fail, configErr) }
 	}
 	return kit.Embedding{Name: o.Name, Live: live}.Props()
 }

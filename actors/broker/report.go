@@ -17,7 +17,8 @@ import (
 	"github.com/chronik-go/chronik/storage/janitor"
 )
 
-// report answers the HTTP listener, on any goroutine, from published values.
+// report provides the node's status to the HTTP listener. It reads only published values, so any goroutine
+// may use it.
 type report struct {
 	node    int32
 	begun   time.Time
@@ -31,7 +32,7 @@ type report struct {
 	state   atomic.Pointer[reported]
 	strays  atomic.Pointer[func() int] // nil until the data directory is open
 	space   atomic.Pointer[janitor.Space]
-	bucket  atomic.Pointer[error]         // why uploads fail; nil: they do not
+	bucket  atomic.Pointer[error]         // the last upload error; nil while uploads succeed
 	backup  atomic.Pointer[backup.Health] // nil on a node without a bucket
 
 	bucketElsewhere atomic.Pointer[time.Time] // when a node with a bucket last asked this one, which has none
@@ -46,17 +47,18 @@ type report struct {
 
 // reported has the values that only the actor knows. It is immutable.
 type reported struct {
-	notReady    error // nil while clients are served
-	kafka       string
-	connections func() int            // nil before there can be any
-	visitors    func() []conn.Visitor // the same
-	traffic     func() conn.Traffic   // the same
-	keepers     []*certs.Monitor      // of the certificates
+	notReady     error // nil while clients are served
+	kafka        string
+	connections  func() int            // nil before there can be any
+	listConns    func() []conn.Visitor // the same
+	traffic      func() conn.Traffic   // the same
+	certMonitors []*certs.Monitor      // of the certificates
 }
 
 var errStarting = errors.New("the node is starting")
 
-// Ready returns nil while Kafka clients are served, producers too, else the reason.
+// Ready returns nil if the node serves Kafka clients and has disk space for producers, and otherwise the
+// reason.
 func (r *report) Ready() error {
 	notReady := r.state.Load().notReady
 	if space := r.space.Load(); notReady == nil && space != nil {
@@ -68,7 +70,7 @@ func (r *report) Ready() error {
 	return notReady
 }
 
-// Tree returns the actors that live, and the time.
+// Tree returns the live actors and the current time.
 func (r *report) Tree() ([]kit.Node, time.Time) { return r.tree(), r.now() }
 
 // Status describes the node.
@@ -111,7 +113,7 @@ func (r *report) Status() admin.Status {
 			Writes: traffic.Writes, WritingSeconds: traffic.Writing.Seconds(),
 		}
 	}
-	reportCertificates(&status, state.keepers)
+	reportCertificates(&status, state.certMonitors)
 	r.table.Each(func(topic *partition.Topic) bool {
 		for _, replica := range topic.Replicas {
 			count(&status, replica)

@@ -19,55 +19,55 @@ import (
 	"github.com/chronik-go/chronik/internal/tlsfiles"
 )
 
-// security is what finds out who comes in. It is built once, before anybody does, and outlives listeners that
-// are rebuilt.
+// security holds the node's TLS and SASL state. It is created before any client connects, and survives
+// restarts of the listeners.
 type security struct {
-	keepers []*certs.Monitor
-	metrics *certs.Metrics
-	oauth   *login.OAuth      // nil without a token issuer
-	logins  *login.Queue      // where the logins of all listeners wait for processor time
-	http    *tls.Config       // of the HTTP listener; nil: plain HTTP
-	sockets *listener.Sockets // of clients, which all listeners count together
+	certMonitors []*certs.Monitor
+	metrics      *certs.Metrics
+	oauth        *login.OAuth      // nil without a token issuer
+	authQueue    *login.Queue      // limits the CPU time of authentication on all listeners
+	http         *tls.Config       // of the HTTP listener; nil: plain HTTP
+	sockets      *listener.Sockets // counts the connections of all listeners
 }
 
 func newSecurity(registry prometheus.Registerer) *security {
 	return &security{
-		metrics: certs.NewMetrics(registry), logins: login.NewQueue(), sockets: new(listener.Sockets),
+		metrics: certs.NewMetrics(registry), authQueue: login.NewQueue(), sockets: new(listener.Sockets),
 	}
 }
 
-// secure makes the doors ready for clients. Its errors are sentences for people.
+// secure sets up TLS and SASL for all listeners. Its errors are worded for operators.
 func (a *Actor) secure() error {
 	settings := &a.options.Config
 	if err := a.openOAuth(); err != nil {
 		return err
 	}
 	if t := &settings.Admin.TLS; t.Cert != "" && settings.Bind.Metrics != config.Off {
-		keeper, err := a.keep(tlsfiles.Admin(settings))
+		reloader, err := a.watchCertificate(tlsfiles.Admin(settings))
 		if err != nil {
 			return fmt.Errorf("[admin.tls]: %w", err)
 		}
-		a.security.http = keeper.Server()
+		a.security.http = reloader.Server()
 	}
 	a.monitorCAFiles()
-	for _, one := range a.doors {
-		if err := a.lock(one); err != nil {
+	for _, one := range a.listeners {
+		if err := a.secureListener(one); err != nil {
 			return fmt.Errorf("listener %s: %w", one.settings.Name, err)
 		}
 	}
 	return nil
 }
 
-// lock gives a door its certificate and its logins, as far as it has any.
-func (a *Actor) lock(one *door) error {
+// secureListener loads the certificate and creates the SASL authenticator of a listener, if it has them.
+func (a *Actor) secureListener(one *kafkaListener) error {
 	one.conn = conn.Door{Name: one.settings.Name}
 	if one.settings.Encrypted() {
 		t := &one.settings.TLS
-		keeper, err := a.keep(tlsfiles.Listener(&one.settings))
+		reloader, err := a.watchCertificate(tlsfiles.Listener(&one.settings))
 		if err != nil {
 			return err
 		}
-		one.conn.TLS = keeper.Server()
+		one.conn.TLS = reloader.Server()
 		if t.Clients != config.NoCertificates {
 			names, err := certs.ParseNames(t.Names)
 			if err != nil {
@@ -77,13 +77,14 @@ func (a *Actor) lock(one *door) error {
 		}
 	}
 	if len(one.settings.SASL) > 0 {
-		one.conn.Logins = a.logins(one.settings.SASL)
+		one.conn.Logins = a.newAuthenticator(one.settings.SASL)
 	}
 	return nil
 }
 
-// logins returns the book that checks who logs in by some mechanisms.
-func (a *Actor) logins(mechanisms []string) *login.Book {
+// newAuthenticator returns a SASL authenticator for the given mechanisms. It looks credentials up in the
+// latest metadata image.
+func (a *Actor) newAuthenticator(mechanisms []string) *login.Authenticator {
 	return login.New(login.Options{
 		Mechanisms: mechanisms,
 		Find: func(user string, m users.Mechanism) (users.Credential, bool) {
@@ -92,7 +93,7 @@ func (a *Actor) logins(mechanisms []string) *login.Book {
 		Token:          a.token,
 		OAuth:          a.security.oauth,
 		Secret:         func() []byte { return a.current.Image().Secret() },
-		Queue:          a.security.logins,
+		Queue:          a.security.authQueue,
 		Reauthenticate: max(a.options.Config.Access.Reauthenticate, 0), // unlimited is negative
 	})
 }
@@ -106,20 +107,21 @@ func (a *Actor) token(id string, m users.Mechanism) (login.Token, bool) {
 	}, valid
 }
 
-// close ends what follows files and addresses.
+// close stops reloading certificates and JWKS.
 func (s *security) close() {
 	if s == nil {
 		return
 	}
-	for _, keeper := range s.keepers {
-		keeper.Close()
+	for _, reloader := range s.certMonitors {
+		reloader.Close()
 	}
 	if s.oauth != nil {
 		s.oauth.Close()
 	}
 }
 
-// firstUser returns the one that a new cluster begins with; without a name there is none.
+// firstUser returns the account of access.first_user, which is created at cluster bootstrap. Its name is
+// empty if the setting is.
 func firstUser(access *config.Access) (users.Account, error) {
 	name, password := access.First()
 	account := users.Account{Name: name, Credentials: map[users.Mechanism]users.Credential{}}
@@ -139,8 +141,8 @@ func firstUser(access *config.Access) (users.Account, error) {
 	return account, nil
 }
 
-// warnOfFirstUser says that the configuration names a first user whom the cluster does not have: one that was
-// formed before gets none, and operators would look for the mistake in the password.
+// warnOfFirstUser warns if access.first_user names a user that does not exist. The setting has no effect
+// after cluster bootstrap, and operators would otherwise suspect the password.
 func (a *Actor) warnOfFirstUser(c *kit.Context) {
 	name, _ := a.options.Config.Access.First()
 	for _, m := range users.Mechanisms() {
@@ -162,7 +164,7 @@ const (
 // lockedOut reports whether the listeners of this node need passwords while the cluster has none.
 func (r *report) lockedOut() bool { return r.needsPasswords && r.current.Image().Users().Len() == 0 }
 
-// listOf returns what stands between commas.
+// listOf splits a comma-separated list, and drops blanks and empty items.
 func listOf(text string) []string {
 	var all []string
 	for one := range strings.SplitSeq(text, ",") {

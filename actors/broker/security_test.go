@@ -255,7 +255,7 @@ func TestAChangeThatGoesOnIsOneEvent(t *testing.T) {
 	a := &Actor{system: system, shared: &conn.Shared{Env: &request.Env{
 		Audit: audit.NewRecorder(kit.AddressFor("audit", func(message any) { got <- message })),
 	}}}
-	note := a.noteChange()
+	note := a.auditChange()
 	for range 3 {
 		note(admin.Asker{Host: "10.0.0.7"}, admin.RemoveNode{ID: 7}, fmt.Errorf("%w: wait", admin.ErrUnderWay))
 	}

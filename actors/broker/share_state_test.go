@@ -71,8 +71,8 @@ func (s *stateNode) forget() protocol.Code {
 	return protocol.Code(s.ask(r).(*kmsg.DeleteShareGroupStateResponse).Topics[0].Partitions[0].ErrorCode)
 }
 
-// keeper asks who keeps the state of the group in a partition.
-func (s *stateNode) keeper(partition string) kmsg.FindCoordinatorResponseCoordinator {
+// reloader asks who keeps the state of the group in a partition.
+func (s *stateNode) reloader(partition string) kmsg.FindCoordinatorResponseCoordinator {
 	r := kmsg.NewPtrFindCoordinatorRequest()
 	r.Version, r.CoordinatorType = 6, 2
 	r.CoordinatorKeys = []string{"work:ers:" + image.TopicID(s.topic).String() + ":" + partition}
@@ -89,10 +89,10 @@ func TestThePartitionKeepsTheStateOfItsShareGroups(t *testing.T) {
 		metadata.Version, metadata.Topics = 12, []kmsg.MetadataRequestTopic{{Topic: new("orders")}}
 		s.topic = s.ask(metadata).(*kmsg.MetadataResponse).Topics[0].TopicID
 
-		if found := s.keeper("0"); found.ErrorCode != 0 || found.Host != "here" {
+		if found := s.reloader("0"); found.ErrorCode != 0 || found.Host != "here" {
 			t.Errorf("got %+v for the keeper, want the leader of the partition", found)
 		}
-		if code := protocol.Code(s.keeper("x").ErrorCode); code != protocol.InvalidRequest {
+		if code := protocol.Code(s.reloader("x").ErrorCode); code != protocol.InvalidRequest {
 			t.Errorf("got %v for a key that is none, want INVALID_REQUEST", code)
 		}
 		if got := s.summary(); got.ErrorCode != 0 || got.StartOffset != -1 {

@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/shares/sharepartition"
 )
 
-// sharesSpec is how records are handed out to the workers of share groups.
+// sharesSpec returns the spec of the actor that manages this node's share-partitions (KIP-932).
 func (a *Actor) sharesSpec(c *kit.Context) kit.Spec {
 	env := a.shared.Env
 	configs := func(group string) kafkaconfig.Share {

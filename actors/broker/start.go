@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// Running is a node that serves.
+// Running is the handle of a node that Start has started. It is safe for concurrent use.
 type Running struct {
 	system *kit.System
 	broker kit.Address
@@ -21,17 +21,18 @@ type Running struct {
 
 	stop    sync.Once
 	stopped chan struct{} // closed when Stop has ended
-	err     error         // that it has ended with
+	err     error         // the result of Stop
 }
 
-// Start builds a node and returns when it serves, or why it cannot; the error is a *kafkaconfig.Error if that
-// is the configuration, which is completed and checked here. The context bounds the start only.
+// Start starts a node in a new actor system, and returns once the node serves clients. It completes and
+// validates options.Config first, and returns a *config.Error if that is invalid. ctx bounds only the
+// startup; call Running.Stop to stop the node.
 func Start(ctx context.Context, options Options) (*Running, error) {
 	if err := options.configure(); err != nil {
 		return nil, err
 	}
 	options.complete()
-	if options.Metrics == nil { // else the host shows those of its process itself
+	if options.Metrics == nil { // otherwise the host exports the process metrics itself
 		options.registry.MustRegister(collectors.NewGoCollector(),
 			collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	}
@@ -49,13 +50,13 @@ func Start(ctx context.Context, options Options) (*Running, error) {
 		err = ready.Err
 	}
 	if err != nil {
-		return nil, errors.Join(err, r.abandon(ctx))
+		return nil, errors.Join(err, r.forceStop(ctx))
 	}
 	r.ready = ready
 	return r, nil
 }
 
-// fail notes why the node has to stop; the first reason counts.
+// fail records a fatal error for Done. The first error wins.
 func (r *Running) fail(err error) {
 	select {
 	case r.failed <- err:
@@ -63,9 +64,9 @@ func (r *Running) fail(err error) {
 	}
 }
 
-// abandon stops the rest of a node. It waits for a part that hangs as long as the context lasts and
-// abandonTime beyond it; then the error says that the node is not gone.
-func (r *Running) abandon(ctx context.Context) error {
+// forceStop shuts the actor system down. If an actor hangs, forceStop returns errHangs, forceStopTimeout
+// after ctx has ended.
+func (r *Running) forceStop(ctx context.Context) error {
 	gone := make(chan struct{})
 	go func() {
 		defer close(gone)
@@ -76,7 +77,7 @@ func (r *Running) abandon(ctx context.Context) error {
 		return nil
 	case <-ctx.Done():
 	}
-	late := time.NewTimer(abandonTime)
+	late := time.NewTimer(forceStopTimeout)
 	defer late.Stop()
 	select {
 	case <-gone:
@@ -88,10 +89,11 @@ func (r *Running) abandon(ctx context.Context) error {
 
 var errHangs = errors.New("a part of the node hangs and keeps the rest from stopping")
 
-// Addr returns the address of the Kafka listener, with the port that it really has.
+// Addr returns the HOST:PORT that the first Kafka listener is bound to. If port 0 was configured, it has the
+// port that the system chose.
 func (r *Running) Addr() string { return r.ready.Kafka.String() }
 
-// AdminAddr returns the address of the HTTP listener, "" when there is none.
+// AdminAddr returns the HOST:PORT that the HTTP listener is bound to, or "" if that listener is off.
 func (r *Running) AdminAddr() string {
 	if r.ready.Admin == nil {
 		return ""
@@ -99,21 +101,24 @@ func (r *Running) AdminAddr() string {
 	return r.ready.Admin.String()
 }
 
-// Done receives one value, the reason, when the node cannot go on; Stop then stops the rest of it.
+// Done returns a channel that receives an error when the node fails fatally. The caller should then call
+// Stop to release the node's resources. The channel is never closed.
 func (r *Running) Done() <-chan error { return r.failed }
 
-// System returns the actor system of the node, which kit.Ask needs to ask Broker.
+// System returns the node's actor system. Pass it to kit.Ask, together with Broker, to send the node a
+// request.
 func (r *Running) System() *kit.System { return r.system }
 
-// Broker returns the address of the root, which takes the messages of this package.
+// Broker returns the address of the node's root actor, which accepts the messages of this package.
 func (r *Running) Broker() kit.Address { return r.broker }
 
-// Tree returns the live supervision tree.
+// Tree returns a snapshot of the node's supervision tree.
 func (r *Running) Tree() []kit.Node { return r.system.Tree() }
 
-// Stop lets open requests finish, writes checkpoints so that the next start has nothing to replay, and stops
-// the node. When the context ends first, the node stops at once. No acknowledged record is lost either way. A
-// second call waits for the end of the first one, as long as its own context lasts.
+// Stop performs a controlled shutdown: it transfers leaderships to other nodes, lets requests in progress
+// finish, writes checkpoints so that the next start has little to replay, and stops the node. If ctx ends
+// first, the node stops at once. No acknowledged record is lost either way. A second call waits for the
+// first call to finish, or for its own ctx to end.
 func (r *Running) Stop(ctx context.Context) error {
 	first := false
 	r.stop.Do(func() { first = true })
@@ -131,11 +136,11 @@ func (r *Running) Stop(ctx context.Context) error {
 
 func (r *Running) end(ctx context.Context) error {
 	stopped, err := kit.Ask[Stopped](ctx, r.system, r.broker, func(replyTo kit.Address) any {
-		var within time.Duration // as long as the configuration says
+		var within time.Duration // zero means limits.drain_time
 		if deadline, ok := ctx.Deadline(); ok {
-			within = time.Until(deadline) / 2 // of the machine, whatever clock the actors have
+			within = time.Until(deadline) / 2 // wall-clock time, whatever Options.Clock is
 		}
 		return Stop{Within: within, ReplyTo: replyTo}
 	})
-	return errors.Join(err, stopped.Err, r.abandon(ctx))
+	return errors.Join(err, stopped.Err, r.forceStop(ctx))
 }

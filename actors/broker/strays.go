@@ -13,7 +13,7 @@ func (a *Actor) countStrays(dir string) {
 	count := func() int {
 		strays, err := partitionlog.Strays(fsys, dir)
 		if err != nil {
-			return 0 // the disk has other ways to tell
+			return 0 // disk errors are reported elsewhere
 		}
 		return strays
 	}

@@ -62,12 +62,12 @@ func TestClientsReportWhatTheyAreAskedFor(t *testing.T) {
 		}
 		return len(reports) > 0
 	})
-	said := map[string]string{}
+	attributes := map[string]string{}
 	for _, one := range (<-reports).ResourceMetrics[0].Resource.Attributes {
-		said[one.Key] = one.Value.GetStringValue()
+		attributes[one.Key] = one.Value.GetStringValue()
 	}
-	if said["client_id"] != "billing" || said["client_software_name"] != "kgo" || said["principal"] != "User:ANONYMOUS" {
-		t.Errorf("got %v", said)
+	if attributes["client_id"] != "billing" || attributes["client_software_name"] != "kgo" || attributes["principal"] != "User:ANONYMOUS" {
+		t.Errorf("got %v", attributes)
 	}
 	if !shown(t, registry, "chronik_client_measurements") {
 		t.Error("the metrics do not have what was measured")

@@ -12,7 +12,7 @@ import (
 // maxTransactionalIDs bounds the ids of one partition of __transaction_state.
 const maxTransactionalIDs = 100_000
 
-// transactionsSpec is how transactions are coordinated.
+// transactionsSpec returns the spec of the actor that manages this node's transaction coordinators.
 func (a *Actor) transactionsSpec(c *kit.Context) kit.Spec {
 	settings := &a.options.Config.Transactions
 	return transactions.Spec(transactions.Options{
@@ -44,7 +44,7 @@ func (a *Actor) leaderOf(topic string, index int32) (node int32, found, exists b
 	return node, known != nil, exists
 }
 
-// leaderOfID is the same as a groupactor.Leader.
+// leaderOfID is like leaderOf, but takes a topic id. It is a groupactor.Leader.
 func (a *Actor) leaderOfID(topic [16]byte, index int32) (node int32, exists bool) {
 	return a.leaderIn(a.current.Image().TopicByID(topic), index)
 }

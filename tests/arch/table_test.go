@@ -112,7 +112,7 @@ const (
 // may wait, and only what they declare may be started with a go statement.
 var rim = []string{
 	"reader.go", "writer.go", "acceptor.go", "server.go", "dialer.go", "heartbeat.go", "ticker_portable.go",
-	"start.go", "pace.go", "errand.go",
+	"start.go", "metrics_export.go", "pace.go", "errand.go",
 }
 
 // banned is what the code of actors must not do in a turn, with what to do instead.
@@ -136,12 +136,12 @@ var banned = map[string]string{
 // allowed lists the files that do what is banned, with the reason. Files that do not need it any more are
 // reported too.
 var allowed = map[string]string{
-	"actors/conn/memory.go":     "runs on the reader's goroutine, which may wait for memory",
-	"actors/conn/throttle.go":   "holds the reader's goroutine, which may wait",
-	"actors/conn/wire.go":       "runs below TLS, whose reader and writer share it for a moment",
-	"actors/broker/changes.go":  "runs on the goroutines of the HTTP listener, which may wait",
-	"actors/broker/backup.go":   "runs on the goroutines of the HTTP listener, which may wait",
-	"storage/walactor/stall.go": "watches from outside whether the disk answers during a turn",
+	"actors/conn/memory.go":            "runs on the reader's goroutine, which may wait for memory",
+	"actors/conn/throttle.go":          "holds the reader's goroutine, which may wait",
+	"actors/conn/tls_transport.go":     "runs below TLS, whose reader and writer share it for a moment",
+	"actors/broker/cluster_changes.go": "runs on the goroutines of the HTTP listener, which may wait",
+	"actors/broker/backup.go":          "runs on the goroutines of the HTTP listener, which may wait",
+	"storage/walactor/stall.go":        "watches from outside whether the disk answers during a turn",
 
 	"actors/request/fetch/session_cache.go": "a table that connections share, locked for a moment: sessions outlive them",
 	"actors/request/fetch/session.go":       "two connections may use a session at the same time, each for a moment",

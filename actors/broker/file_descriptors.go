@@ -8,8 +8,8 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// reservedDescriptors are taken neither by clients nor by segments: the write-ahead log, the other nodes and
-// whatever else opens a file have them.
+// reservedDescriptors is the number of file descriptors that neither clients nor segments may use. They are
+// left for the WAL, peer connections and other files.
 const reservedDescriptors = 512
 
 // boundDescriptors lowers the limit of connections, if necessary, to the number of files that the process may
@@ -23,7 +23,7 @@ func (a *Actor) boundDescriptors(c *kit.Context) (segments int) {
 	}
 	most := int(min(uint64(limit.Cur), math.MaxInt32))
 	configured := int(a.options.Config.Limits.Connections)
-	connections, segments := shareDescriptors(most, configured, maxOpenFiles)
+	connections, segments := divideDescriptors(most, configured, maxOpenFiles)
 	a.sockets = most - min(reservedDescriptors, most/4) - segments
 	if connections < configured || segments < maxOpenFiles {
 		c.Log().Info().Int("descriptors", most).Int("connections", connections).Int("configured", configured).
@@ -34,9 +34,10 @@ func (a *Actor) boundDescriptors(c *kit.Context) (segments int) {
 	return segments
 }
 
-// shareDescriptors returns how many connections and segment files may be open, at most as many as given.
-// Segments are closed and opened again as they are needed, so where it is tight they get a quarter.
-func shareDescriptors(limit, connections, segments int) (int, int) {
+// divideDescriptors lowers the wanted numbers of connections and open segments to fit limit file
+// descriptors. Segments can be closed and reopened on demand, so they get only a quarter when descriptors
+// are scarce.
+func divideDescriptors(limit, connections, segments int) (int, int) {
 	left := limit - min(reservedDescriptors, limit/4)
 	segments = min(segments, max(left-connections, left/4))
 	return min(connections, left-segments), segments

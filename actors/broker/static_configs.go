@@ -14,12 +14,13 @@ import (
 	kafka "github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 )
 
-// Problems returns what a node would refuse of complete settings when it starts: Kafka's broker configs,
-// which it shows them as, have bounds of their own.
+// Problems returns a sentence for each setting that would keep a node from starting although it has passed
+// config.Config.Complete. The node exposes settings as Kafka broker configs, which have their own valid
+// ranges.
 func Problems(settings config.Config) []string { return kafka.CheckStatic(staticConfigs(settings)) }
 
-// staticConfigs returns the broker configs of Kafka that the configuration changes, as DescribeConfigs shows
-// them and as topics inherit them. All others have their built-in default, and are shown with that source.
+// staticConfigs returns the Kafka broker configs that c sets to other values than their defaults.
+// DescribeConfigs shows them as static broker configs, and topics inherit them.
 func staticConfigs(c config.Config) map[string]string {
 	standard := config.Default()
 	if _, err := standard.Complete(); err != nil {
@@ -36,7 +37,7 @@ func staticConfigs(c config.Config) map[string]string {
 	return static
 }
 
-// alwaysStatic are the configs that each broker has of its own.
+// alwaysStatic lists the per-broker configs, which count as static even at their default values.
 var alwaysStatic = []string{
 	kafka.BrokerID, kafka.NodeID, kafka.Listeners, kafka.AdvertisedListeners, kafka.LogDirs,
 }
@@ -110,11 +111,11 @@ func brokerConfigs(c config.Config) map[string]string {
 	return configs
 }
 
-// addressList returns an address of each listener as Kafka writes them. That of bind.kafka has the name of
-// Kafka's default.
+// addressList formats the listeners as Kafka's listeners config, NAME://HOST:PORT. The listener of
+// bind.kafka is named after its security protocol, like Kafka's default listener.
 func addressList(c config.Config, address func(config.Listener) string) string {
 	var all []string
-	for i, one := range c.Doors() {
+	for i, one := range c.KafkaListeners() {
 		name := one.Name
 		if i == 0 && c.Bind.Kafka != config.Off {
 			name = one.Protocol()
@@ -124,13 +125,13 @@ func addressList(c config.Config, address func(config.Listener) string) string {
 	return strings.Join(all, ",")
 }
 
-// configs returns how to get the broker's own configs as of now: some may be altered while it runs.
+// configs returns a function that reads the current broker configs, including the dynamic ones.
 func (a *Actor) configs() func() kafka.Layers {
 	node, static, current := a.options.Config.NodeID, staticConfigs(a.options.Config), a.current
 	return func() kafka.Layers { return kafka.LayersOf(current.Image(), node, static, nil) }
 }
 
-// paceOf returns how much compaction may take.
+// paceOf returns the interval, I/O rate and memory limit of log compaction.
 func paceOf(configs kafka.Layers) cleaner.Pace {
 	return cleaner.Pace{
 		Interval: time.Duration(configs.BrokerInt(kafka.CleanerBackoff)) * time.Millisecond,

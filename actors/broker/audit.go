@@ -12,9 +12,9 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// noteChange returns how the HTTP listener records who asked for which change, as those of clients are.
-// Commands ask twice a second for one that is under way: that is one event.
-func (a *Actor) noteChange() func(by admin.Asker, change any, err error) {
+// auditChange returns the function with which the HTTP listener writes an admin change to the audit log. The
+// CLI polls a change in progress twice a second; these repetitions are recorded as one event.
+func (a *Actor) auditChange() func(by admin.Asker, change any, err error) {
 	recorder, now := a.shared.Env.Audit, a.system.Now
 	var underWay atomic.Value
 	return func(by admin.Asker, change any, err error) {

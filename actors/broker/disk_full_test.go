@@ -17,8 +17,8 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// TestAFullDiskIsSaidEverywhereAndHeals takes the room away from under a node that serves, and gives it back.
-func TestAFullDiskIsSaidEverywhereAndHeals(t *testing.T) {
+// TestAFullDiskIsReportedEverywhereAndHeals takes the room away from under a node that serves, and gives it back.
+func TestAFullDiskIsReportedEverywhereAndHeals(t *testing.T) {
 	for _, reserve := range []config.Size{2 << 20, 0} { // without a reserve it is the log that finds no room
 		t.Run(fmt.Sprint("reserve ", reserve), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -44,7 +44,7 @@ const (
 	maxTailBytes  = 256 << 20
 )
 
-// prepare makes what the parts share, once the data directory is open.
+// prepare creates the state that the children share, once the data directory is open.
 func (a *Actor) prepare(c *kit.Context) (err error) {
 	openFiles := a.boundDescriptors(c)
 	a.boundMemory(c)
@@ -66,7 +66,8 @@ func (a *Actor) prepare(c *kit.Context) (err error) {
 		Raft:    c.Self().Child(nameRaft), Scarce: a.storage.Space.Scarce, Log: a.options.Log,
 		Deleted: func(id [16]byte) bool { return a.current.Deleted(id) },
 	}
-	free, open := a.sockets, a.security.sockets.Open // whoever accepts a socket asks, also while the node ends
+	// Copy these fields, because the accept loops call the function below even during shutdown.
+	free, open := a.sockets, a.security.sockets.Open
 	a.handles.Handles.Borrow(func() int { return free - open() })
 	if err := a.openRemote(c); err != nil {
 		return err
@@ -100,12 +101,12 @@ func (a *Actor) prepare(c *kit.Context) (err error) {
 	return a.prepareAdminAccess()
 }
 
-// returnTime is how long clients are still told the address of a node that has ended. In Kafka that is the
-// session of a broker, nine seconds. Here it is the time that a supervisor needs to restart the node, since
-// clients react differently. librdkafka hangs if the node disappears before its transaction has moved on, see
-// package api. franz-go, with the first generation of transactions, keeps to a coordinator as long as it is
-// told its address.
-const returnTime = 3 * time.Second
+// restartGrace is how long clients are still given the address of a broker that has stopped. In Kafka that
+// is the broker session timeout of nine seconds. Here it is about the time that a supervisor needs to
+// restart the node, as a compromise between clients: librdkafka hangs if the broker disappears before its
+// transaction has moved on (see package api), while franz-go without transaction version 2 sticks to a
+// coordinator as long as its address is listed.
+const restartGrace = 3 * time.Second
 
 // env is the state of this node for request handlers.
 func (a *Actor) env(c *kit.Context) *request.Env {
@@ -148,13 +149,13 @@ func (a *Actor) env(c *kit.Context) *request.Env {
 		env.Alive = a.cluster.peers.Alive
 		env.Returning = func(node int32) bool {
 			closed := a.cluster.peers.Closed(node)
-			return !closed.IsZero() && a.system.Now().Sub(closed) < returnTime
+			return !closed.IsZero() && a.system.Now().Sub(closed) < restartGrace
 		}
 	}
 	return env
 }
 
-// spawn builds a child by its name, the first time or again.
+// spawn starts or restarts the child with the given name.
 func (a *Actor) spawn(c *kit.Context, name string) {
 	switch name {
 	case nameStorage:
@@ -180,8 +181,8 @@ func (a *Actor) spawn(c *kit.Context, name string) {
 		c.Spawn(name, a.transactionsSpec(c))
 	case nameShares:
 		c.Spawn(name, a.sharesSpec(c))
-	case nameRecall:
-		c.Spawn(name, a.recallSpec())
+	case nameRemoteFetch:
+		c.Spawn(name, a.remoteFetchSpec())
 	case nameTier:
 		c.Spawn(name, a.tierSpec())
 	case nameBackup:
@@ -205,7 +206,7 @@ func (a *Actor) spawn(c *kit.Context, name string) {
 			c.Spawn(name, a.adminSpec(c))
 		}
 	default:
-		c.Spawn(name, a.listenerSpec(c, a.doors.of(name)))
+		c.Spawn(name, a.listenerSpec(c, a.listeners.of(name)))
 	}
 }
 
@@ -239,7 +240,7 @@ func (a *Actor) metadataSpec(c *kit.Context) (kit.Spec, error) {
 	options := metadata.Options{
 		NodeID:    settings.NodeID,
 		Directory: id,
-		Endpoints: a.doors.endpoints(),
+		Endpoints: a.listeners.endpoints(),
 		Rack:      settings.Rack,
 		ClusterID: a.storage.Dir.ClusterID(),
 		Features:  features.Initial(),
@@ -253,7 +254,7 @@ func (a *Actor) metadataSpec(c *kit.Context) (kit.Spec, error) {
 		Log:       a.options.Log,
 		Identity:  a.storage.Dir,
 	}
-	if a.storage.Dir.ClusterID() == "" { // it may have begun to found one already
+	if a.storage.Dir.ClusterID() == "" { // cluster bootstrap may have begun already
 		if options.First, err = firstUser(&settings.Access); err != nil {
 			return kit.Spec{}, err
 		}
@@ -389,7 +390,7 @@ func (a *Actor) adminSpec(c *kit.Context) kit.Spec {
 		Recent:   a.options.Recent,
 		Change:   a.changer(c),
 		Job:      a.jobStarter(c),
-		Note:     a.noteChange(),
+		Note:     a.auditChange(),
 		Tree:     a.report.Tree,
 		Listen:   a.options.listen(),
 		TLS:      a.security.http,
@@ -406,7 +407,7 @@ func (a *Actor) adminSpec(c *kit.Context) kit.Spec {
 	return admin.Spec(options)
 }
 
-// exported is what the metrics of topics and groups are made of.
+// exported returns the sources of the topic and group metrics.
 func (a *Actor) exported(c *kit.Context) exporter.Options {
 	options := exporter.Options{
 		NodeID: a.options.Config.NodeID, Version: admin.ReadBuild().Version, Image: a.current.Image,

@@ -14,7 +14,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// brokersSpec is how brokers ask each other. Their requests meet the handlers that answer clients.
+// brokersSpec returns the spec of the actor for inter-broker RPCs. They use the same handlers as client
+// requests.
 func (a *Actor) brokersSpec() kit.Spec {
 	env, log := a.shared.Env, a.options.Log
 	options := interbroker.Options{NodeID: a.options.Config.NodeID, Serves: api.Serves, Log: log}

@@ -17,28 +17,29 @@ import (
 
 // Names of the children that only a node with a bucket has.
 const (
-	nameTier   = "tier"
-	nameRecall = "recall"
-	nameBackup = "backup"
+	nameTier        = "tier"
+	nameRemoteFetch = "recall"
+	nameBackup      = "backup"
 )
 
-// cacheDir is the folder in the data directory for what is read from the bucket.
+// cacheDir is the directory, within the data directory, that caches remote fetches.
 const cacheDir = "remote-cache"
 
-// claimFile is the file in the data directory which records that a folder was claimed as the bucket.
-const claimFile = "remote-claim"
+// ownershipFile is the file in the data directory which records that the cluster has taken ownership of a
+// directory as its bucket.
+const ownershipFile = "remote-claim"
 
-// remote is the bucket of a node.
+// remote is the node's state for tiered storage (KIP-405) and backups.
 type remote struct {
-	place   *archive.Place
+	prefix  *archive.Place
 	backups *jobs.Store
 	metrics *backup.Metrics
 
-	readProblem atomic.Pointer[error] // why reads of tiered records fail; nil: they do not
+	readProblem atomic.Pointer[error] // the last remote fetch error; nil while fetches succeed
 }
 
-// openRemote prepares the bucket and its cache, if the configuration has one. It does not ask the bucket: a
-// node starts while that is away.
+// openRemote prepares the bucket and its cache, if remote.url is set. It sends no request, so a node can
+// start while the bucket is unreachable.
 func (a *Actor) openRemote(c *kit.Context) error {
 	settings := &a.options.Config.Remote
 	if settings.URL == "" {
@@ -53,27 +54,27 @@ func (a *Actor) openRemote(c *kit.Context) error {
 	if err != nil {
 		return err
 	}
-	current, table, recaller := a.current, a.table, c.Self().Child(nameRecall)
-	a.remote = &remote{place: archive.NewPlace(opened,
+	current, table, fetcher := a.current, a.table, c.Self().Child(nameRemoteFetch)
+	a.remote = &remote{prefix: archive.NewPlace(opened,
 		func() string { return current.Image().ClusterID() }, func() bool { return hasRemoteSegments(table) })}
-	a.remote.place.RecordClaimIn(a.options.FS, a.storage.Dir.Path(claimFile))
-	a.remote.backups, a.remote.metrics = jobs.NewStore(a.remote.place), backup.NewMetrics(a.options.registry)
+	a.remote.prefix.RecordClaimIn(a.options.FS, a.storage.Dir.Path(ownershipFile))
+	a.remote.backups, a.remote.metrics = jobs.NewStore(a.remote.prefix), backup.NewMetrics(a.options.registry)
 	a.report.backup.Store(new(backup.Health))
 	a.handles.Cache, err = partitionlog.OpenPartCache(a.options.FS, a.storage.Dir.Path(cacheDir),
 		int64(settings.CacheBytes), kit.Random.Uint32(), a.handles.Handles,
-		func(r *partitionlog.Recall) { recaller.Tell(r) })
+		func(r *partitionlog.Recall) { fetcher.Tell(r) })
 	return err
 }
 
-// leaveRemote closes the connections to the bucket, once the children have gone: a program that embeds the
-// node goes on.
-func (a *Actor) leaveRemote() {
+// closeRemote closes the connections to the bucket after the children have stopped. They would otherwise
+// leak in a program that embeds the node.
+func (a *Actor) closeRemote() {
 	if a.remote != nil {
-		a.remote.place.Bucket().Rest()
+		a.remote.prefix.Bucket().Rest()
 	}
 }
 
-// hasRemoteSegments tells whether a replica on this node refers to the bucket.
+// hasRemoteSegments reports whether a replica on this node refers to the bucket.
 func hasRemoteSegments(table *partition.Table) (has bool) {
 	table.Each(func(topic *partition.Topic) bool {
 		for _, replica := range topic.Replicas {
@@ -84,18 +85,18 @@ func hasRemoteSegments(table *partition.Table) (has bool) {
 	return has
 }
 
-// remoteParts returns the names of the children that work with the bucket.
-func (a *Actor) remoteParts() []string {
+// remoteChildren returns the names of the children that work with the bucket.
+func (a *Actor) remoteChildren() []string {
 	if a.remote == nil {
 		return nil
 	}
-	return []string{nameRecall, nameTier, nameBackup}
+	return []string{nameRemoteFetch, nameTier, nameBackup}
 }
 
-func (a *Actor) recallSpec() kit.Spec {
+func (a *Actor) remoteFetchSpec() kit.Spec {
 	return remotefetch.Spec(remotefetch.Options{
 		Table: a.table,
-		Place: a.remote.place, Cache: a.handles.Cache, Metrics: a.options.registry, Log: a.options.Log,
+		Place: a.remote.prefix, Cache: a.handles.Cache, Metrics: a.options.registry, Log: a.options.Log,
 		Problem: &a.remote.readProblem,
 	})
 }
@@ -103,7 +104,7 @@ func (a *Actor) recallSpec() kit.Spec {
 func (a *Actor) tierSpec() kit.Spec {
 	settings, current, backups := &a.options.Config, a.current, a.remote.backups
 	return tier.Spec(tier.Options{
-		Place: a.remote.place, Table: a.table, Janitor: a.storage.Janitor, Image: current.Image,
+		Place: a.remote.prefix, Table: a.table, Janitor: a.storage.Janitor, Image: current.Image,
 		Controls: func() bool { return current.Controller() == settings.NodeID },
 		Baseline: backups.Baseline,
 		Keeps: func(ctx context.Context, id [16]byte) (bool, error) {

@@ -11,7 +11,7 @@ func TestDescriptorsAreLeftForTheLog(t *testing.T) {
 		{4096, 100, 100, 3484},
 		{1024, 20_000, 576, 192},
 	} {
-		connections, segments := shareDescriptors(one.limit, one.configured, maxOpenFiles)
+		connections, segments := divideDescriptors(one.limit, one.configured, maxOpenFiles)
 		if connections != one.connections || segments != one.segments {
 			t.Errorf("%d descriptors for %d connections: got %d and %d segments, want %d and %d", one.limit,
 				one.configured, connections, segments, one.connections, one.segments)

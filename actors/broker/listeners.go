@@ -17,36 +17,36 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/quotas"
 )
 
-// listenerPrefix and the name of a listener make the name of its actor.
+// listenerPrefix, followed by a listener's name, is the name of its actor.
 const listenerPrefix = "listener-"
 
-// door is one listener for clients, as far as this node knows it.
-type door struct {
+// kafkaListener is the broker's state of one Kafka listener.
+type kafkaListener struct {
 	settings config.Listener
 	bound    net.Addr       // nil until it is bound
-	endpoint image.Endpoint // that clients are told
-	conn     conn.Door      // how they come in
-	drained  bool           // it has answered a Drain
+	endpoint image.Endpoint // the advertised endpoint
+	conn     conn.Door      // TLS and SASL
+	drained  bool           // it has replied to Drain
 }
 
-// doors are all of them, that of bind.kafka first.
-type doors []*door
+// kafkaListeners lists all Kafka listeners, beginning with the listener of bind.kafka.
+type kafkaListeners []*kafkaListener
 
-func newDoors(settings *config.Config) doors {
-	var all doors
-	for _, one := range settings.Doors() {
-		all = append(all, &door{settings: one})
+func newKafkaListeners(settings *config.Config) kafkaListeners {
+	var all kafkaListeners
+	for _, one := range settings.KafkaListeners() {
+		all = append(all, &kafkaListener{settings: one})
 	}
 	return all
 }
 
-// of returns the door of an actor's name, nil if it has none.
-func (d doors) of(name string) *door {
+// of returns the listener whose actor has the given name, or nil.
+func (ls kafkaListeners) of(name string) *kafkaListener {
 	listener, is := strings.CutPrefix(name, listenerPrefix)
 	if !is {
 		return nil
 	}
-	for _, one := range d {
+	for _, one := range ls {
 		if one.settings.Name == listener {
 			return one
 		}
@@ -54,52 +54,53 @@ func (d doors) of(name string) *door {
 	return nil
 }
 
-// names returns those of the actors.
-func (d doors) names() []string {
-	names := make([]string, len(d))
-	for i, one := range d {
+// names returns the names of the listeners' actors.
+func (ls kafkaListeners) names() []string {
+	names := make([]string, len(ls))
+	for i, one := range ls {
 		names[i] = listenerPrefix + one.settings.Name
 	}
 	return names
 }
 
-// bound tells whether all addresses are known.
-func (d doors) bound() bool {
-	return !slices.ContainsFunc(d, func(one *door) bool { return one.bound == nil })
+// bound reports whether all listeners have bound their addresses.
+func (ls kafkaListeners) bound() bool {
+	return !slices.ContainsFunc(ls, func(one *kafkaListener) bool { return one.bound == nil })
 }
 
-// endpoints returns where clients reach this node, nil until that is known.
-func (d doors) endpoints() []image.Endpoint {
-	if !d.bound() {
+// endpoints returns the advertised endpoints, or nil until all listeners are bound.
+func (ls kafkaListeners) endpoints() []image.Endpoint {
+	if !ls.bound() {
 		return nil
 	}
-	endpoints := make([]image.Endpoint, len(d))
-	for i, one := range d {
+	endpoints := make([]image.Endpoint, len(ls))
+	for i, one := range ls {
 		endpoints[i] = one.endpoint
 	}
 	return endpoints
 }
 
-// first returns the address that programs and people are told which know of one only.
-func (d doors) first() net.Addr {
-	if len(d) == 0 {
+// first returns the bound address of the first listener, which Ready.Kafka reports.
+func (ls kafkaListeners) first() net.Addr {
+	if len(ls) == 0 {
 		return nil
 	}
-	return d[0].bound
+	return ls[0].bound
 }
 
-// onBound tells the metadata where clients reach this node.
+// onBound records a listener's address. Once all listeners are bound, it has the metadata actor register
+// their advertised endpoints.
 func (a *Actor) onBound(c *kit.Context, m listener.Bound) {
 	name := listenerPrefix + m.Name
-	one := a.doors.of(name)
+	one := a.listeners.of(name)
 	if m.Err != nil {
-		a.onFatal(c, fmt.Errorf("listen for Kafka clients on %s: %w", one.settings.Bind, explained(m.Err)))
+		a.onFatal(c, fmt.Errorf("listen for Kafka clients on %s: %w", one.settings.Bind, explainBindError(m.Err)))
 		return
 	}
 	rebound := one.bound != nil
 	one.bound = m.Addr
 	one.endpoint = advertised(&one.settings, m.Addr)
-	if endpoints := a.doors.endpoints(); endpoints != nil {
+	if endpoints := a.listeners.endpoints(); endpoints != nil {
 		c.Self().Child(nameMetadata).Tell(metadata.Announce{Endpoints: endpoints})
 	}
 	if rebound && a.phase == serving {
@@ -121,13 +122,13 @@ func advertised(settings *config.Listener, bound net.Addr) image.Endpoint {
 	}
 }
 
-// registered tells whether the image knows this node under all its addresses.
+// registered reports whether the image knows this node under all its addresses.
 func registered(i *image.Image, node int32, endpoints []image.Endpoint) bool {
 	broker := i.Broker(node)
 	return broker != nil && endpoints != nil && slices.Equal(broker.Endpoints, endpoints)
 }
 
-func (a *Actor) listenerSpec(c *kit.Context, one *door) kit.Spec {
+func (a *Actor) listenerSpec(c *kit.Context, one *kafkaListener) kit.Spec {
 	address := one.settings.Bind
 	if one.bound != nil {
 		address = one.bound.String() // the port that clients know
@@ -146,41 +147,40 @@ func (a *Actor) listenerSpec(c *kit.Context, one *door) kit.Spec {
 	})
 }
 
-// tellDoors sends a message to all listeners.
-func (a *Actor) tellDoors(c *kit.Context, message any) {
-	for _, name := range a.doors.names() {
+// tellListeners sends a message to all Kafka listeners.
+func (a *Actor) tellListeners(c *kit.Context, message any) {
+	for _, name := range a.listeners.names() {
 		c.Self().Child(name).Tell(message)
 	}
 }
 
-// stopDoors closes all connections.
-func (a *Actor) stopDoors(c *kit.Context) {
-	for _, name := range a.doors.names() {
+// stopListeners stops all Kafka listeners, which closes their connections.
+func (a *Actor) stopListeners(c *kit.Context) {
+	for _, name := range a.listeners.names() {
 		c.Stop(c.Self().Child(name))
 	}
 }
 
-// drained notes that a listener has no connections any more, and returns whether that holds for all. One that
-// has failed has none either.
+// drained marks the named listener as drained, and reports whether all listeners are. A listener that has
+// failed counts as drained.
 func (a *Actor) drained(c *kit.Context, name string) bool {
 	all := true
-	for _, one := range a.doors {
+	for _, one := range a.listeners {
 		one.drained = one.drained || one.settings.Name == name || !a.alive(c, listenerPrefix+one.settings.Name)
 		all = all && one.drained
 	}
 	return all
 }
 
-// warnOfOpenDoors says through which listeners people on other machines get in without a login, and may do
-// everything.
-func (a *Actor) warnOfOpenDoors(c *kit.Context) {
+// warnOfOpenListeners logs the listeners that give unauthenticated clients on other machines full access.
+func (a *Actor) warnOfOpenListeners(c *kit.Context) {
 	if access := &a.options.Config.Access; access.ACLs && !access.OpenUnruled {
 		return
 	}
 	var open []string
-	for _, one := range a.doors {
+	for _, one := range a.listeners {
 		address, real := one.bound.(*net.TCPAddr)
-		if real && !address.IP.IsLoopback() && !one.settings.Closed() {
+		if real && !address.IP.IsLoopback() && !one.settings.RequiresAuth() {
 			open = append(open, one.settings.Name+" ("+address.String()+")")
 		}
 	}

@@ -27,7 +27,7 @@ func TestStopDrainsUnlessToldNotTo(t *testing.T) {
 					switch message.(type) {
 					case janitor.CheckpointsMade:
 						checkpoint.Store(true)
-					case drainLate:
+					case shutdownExpired:
 						late.Store(true)
 					}
 				}
@@ -37,7 +37,7 @@ func TestStopDrainsUnlessToldNotTo(t *testing.T) {
 				t.Errorf("within %v: got %v, a checkpoint %v, want %v, out of time %v", within, stopped.Err,
 					checkpoint.Load(), want, late.Load())
 			}
-			if err := node.abandon(bounded(t)); err != nil {
+			if err := node.forceStop(bounded(t)); err != nil {
 				t.Error(err)
 			}
 		}
@@ -77,7 +77,7 @@ func TestANodeThatIsTakenOutWhileItStopsHasNotFailed(t *testing.T) {
 		if stopped.Err != nil {
 			t.Errorf("got %v, want an orderly stop", stopped.Err)
 		}
-		if err := node.abandon(bounded(t)); err != nil {
+		if err := node.forceStop(bounded(t)); err != nil {
 			t.Error(err)
 		}
 	})
@@ -163,7 +163,7 @@ func TestStopAndStartEndWithTheirContext(t *testing.T) {
 		defer cancel()
 		begun := time.Now()
 		err := call(ctx)
-		if took := time.Since(begun); err == nil || took > given+2*abandonTime {
+		if took := time.Since(begun); err == nil || took > given+2*forceStopTimeout {
 			t.Errorf("%s with a context of %v took %v: %v", what, given, took, err)
 		}
 	}

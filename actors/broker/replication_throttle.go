@@ -9,9 +9,9 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// limits returns how fast partitions may be copied from this node and to it: as fast as the topic's and the
-// broker's configs say, which kafka-reassign-partitions --throttle sets (KIP-73).
-func (a *Actor) limits() func(group wal.GroupID, sends bool) throttle.Limit {
+// replicationThrottle returns a function that gives the leader or follower replication throttle of a Raft
+// group (KIP-73). It reads the topic and broker configs that kafka-reassign-partitions --throttle sets.
+func (a *Actor) replicationThrottle() func(group wal.GroupID, sends bool) throttle.Limit {
 	node, current, configs := a.options.Config.NodeID, a.current, a.configs()
 	return func(group wal.GroupID, sends bool) throttle.Limit {
 		rate, replicas := kafka.FollowerThrottle, kafka.FollowerThrottled
@@ -23,7 +23,7 @@ func (a *Actor) limits() func(group wal.GroupID, sends bool) throttle.Limit {
 		return func() (perSecond int64, throttled bool) {
 			perSecond = configs().BrokerInt(rate)
 			if perSecond == math.MaxInt64 {
-				return 0, false // which is so as a rule, and needs no search
+				return 0, false // the usual case, which needs no search for the partition
 			}
 			i := current.Image()
 			if id.IsZero() {
@@ -35,8 +35,8 @@ func (a *Actor) limits() func(group wal.GroupID, sends bool) throttle.Limit {
 	}
 }
 
-// partitionOf returns the partition that a group is for, no topic for the metadata log. It looks at all of
-// them: a copy does so once.
+// partitionOf returns the partition of a Raft group, or the zero topic id for the metadata log. It scans all
+// partitions, which a transfer needs only once.
 func partitionOf(i *image.Image, group wal.GroupID) (topic image.TopicID, index int32) {
 	for one := range i.Topics() {
 		for _, p := range one.Partitions {

@@ -18,10 +18,11 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// changer carries out the changes that the HTTP listener is asked for, on its goroutines.
+// changer returns the function with which HTTP handlers add and remove nodes and make other cluster changes.
+// That function blocks.
 func (a *Actor) changer(c *kit.Context) func(ctx context.Context, change any) error {
 	if a.cluster == nil {
-		return func(context.Context, any) error { return errAlone }
+		return func(context.Context, any) error { return errStandalone }
 	}
 	one := changer{
 		system: a.system, metadata: c.Self().Child(nameMetadata), partitions: c.Self().Child(namePartitions),
@@ -30,8 +31,8 @@ func (a *Actor) changer(c *kit.Context) func(ctx context.Context, change any) er
 	return one.change
 }
 
-// errAlone is the answer to changes of nodes on a node that runs alone and cannot have others.
-var errAlone = errors.New("this node was started without [[peers]] and is a cluster of its own; " +
+// errStandalone fails cluster changes on a node that has no peer listener.
+var errStandalone = errors.New("this node was started without [[peers]] and is a cluster of its own; " +
 	"docs/nodes-and-disks.md says how others join it")
 
 type changer struct {
@@ -49,10 +50,10 @@ func (r changer) change(ctx context.Context, change any) error {
 	case admin.RemoveNode:
 		return r.remove(ctx, m)
 	case admin.Found:
-		founding, err := kit.Ask[metadata.Founding](ctx, r.system, r.metadata, func(replyTo kit.Address) any {
+		accepted, err := kit.Ask[metadata.Founding](ctx, r.system, r.metadata, func(replyTo kit.Address) any {
 			return metadata.Found{Without: m.Without, ReplyTo: replyTo}
 		})
-		return errors.Join(err, founding.Err)
+		return errors.Join(err, accepted.Err)
 	case admin.RaiseCopies:
 		_, err := r.submit(ctx, controller.RaiseCopies{})
 		return err
@@ -63,7 +64,8 @@ func (r changer) change(ctx context.Context, change any) error {
 	return fmt.Errorf("unknown kind of change %T", change)
 }
 
-// remove empties a node and then removes it. Each call does what is possible at that moment.
+// remove decommissions a broker: it moves the broker's replicas and witnesses away, and then unregisters it.
+// Each call makes what progress it can, and returns admin.ErrUnderWay if the caller has to poll again.
 func (r changer) remove(ctx context.Context, m admin.RemoveNode) error {
 	if r.current.Image().Broker(m.ID) != nil {
 		_, err := r.submit(ctx, controller.Drain{Broker: m.ID, Force: m.Force || m.FewerCopies})
@@ -75,7 +77,7 @@ func (r changer) remove(ctx context.Context, m admin.RemoveNode) error {
 		}
 		left := replicasOn(r.current.Image(), m.ID)
 		if left > 0 && m.Force {
-			return r.forsake(ctx, m, left)
+			return r.forceRemove(ctx, m, left)
 		}
 		if left > 0 {
 			return fmt.Errorf("%w: %d replicas are left on node %d", admin.ErrUnderWay, left, m.ID)
@@ -89,15 +91,16 @@ func (r changer) remove(ctx context.Context, m admin.RemoveNode) error {
 		return nil // by an earlier call, whose answer may have been lost
 	}
 	if left := replicasOn(r.current.Image(), m.ID); err != nil && left > 0 {
-		// They are of a topic that was made meanwhile.
+		// These replicas belong to a topic that was created meanwhile.
 		return fmt.Errorf("%w: %w", admin.ErrUnderWay, err)
 	}
 	return err
 }
 
-// moveWitnesses moves the witnesses on a node that leaves to other nodes. Partitions need them until their
-// groups have replaced them: without its witness a replica cannot do without the other one. Only for a node
-// that is given up there is no wait, since there may be no leader to replace them.
+// moveWitnesses reassigns the witnesses on a broker that is being decommissioned. It returns
+// admin.ErrUnderWay until the Raft groups have replaced them, because a partition with two replicas needs
+// its witness to keep a quorum when one replica fails. A forced removal of a dead broker does not wait,
+// since there may be no leader to replace them.
 func (r changer) moveWitnesses(ctx context.Context, m admin.RemoveNode) error {
 	for topic := range r.current.Image().Topics() {
 		if !slices.ContainsFunc(topic.Partitions, func(p image.Partition) bool {
@@ -120,7 +123,7 @@ func (r changer) moveWitnesses(ctx context.Context, m admin.RemoveNode) error {
 	}
 	if m.Force {
 		silence := silenceOf(m)
-		done, err := r.askToForsake(ctx, m.ID, silence)
+		done, err := r.requestForceRemove(ctx, m.ID, silence)
 		if err != nil || done.Silent >= silence {
 			return err
 		}
@@ -129,15 +132,13 @@ func (r changer) moveWitnesses(ctx context.Context, m admin.RemoveNode) error {
 		admin.ErrUnderWay, left, m.ID)
 }
 
-// defaultSilence is how long a node has to have been silent before it is given up, if the request does not
-// say.
+// defaultSilence is the default for how long a broker must have been unreachable before it is force-removed.
 const defaultSilence = time.Minute
 
-// forsake gives up a node that does not answer, as far as that is possible by now, and says what is left to
-// do.
-func (r changer) forsake(ctx context.Context, m admin.RemoveNode, left int) error {
+// forceRemove advances the forced removal of a dead broker. Its error describes what remains to be done.
+func (r changer) forceRemove(ctx context.Context, m admin.RemoveNode, left int) error {
 	silence := silenceOf(m)
-	done, err := r.askToForsake(ctx, m.ID, silence)
+	done, err := r.requestForceRemove(ctx, m.ID, silence)
 	if err != nil {
 		return err
 	}
@@ -146,10 +147,10 @@ func (r changer) forsake(ctx context.Context, m admin.RemoveNode, left int) erro
 		text += ", which does not answer"
 	}
 	if len(done.Refounded) > 0 {
-		text += "; the majority of some partitions is lost: " + whatIsLeft(done.Refounded)
+		text += "; the majority of some partitions is lost: " + describeRecovered(done.Refounded)
 	}
 	if len(done.Waiting) > 0 {
-		text += "; " + whatWaits(done.Waiting, m.ID, silence)
+		text += "; " + describeBlocked(done.Waiting, m.ID, silence)
 	}
 	if done.Err != nil {
 		text += "; not everything could be done yet: " + done.Err.Error()
@@ -164,7 +165,7 @@ func silenceOf(m admin.RemoveNode) time.Duration {
 	return time.Duration(m.SilenceMs) * time.Millisecond
 }
 
-func (r changer) askToForsake(
+func (r changer) requestForceRemove(
 	ctx context.Context, broker int32, silence time.Duration,
 ) (replicamanager.Forsaken, error) {
 	return kit.Ask[replicamanager.Forsaken](ctx, r.system, r.partitions, func(replyTo kit.Address) any {
@@ -172,11 +173,11 @@ func (r changer) askToForsake(
 	})
 }
 
-// whatWaits names the partitions that cannot go on before some nodes have answered.
-func whatWaits(waiting []replicamanager.Waiting, leaves int32, silence time.Duration) string {
+// describeBlocked lists the partitions whose recovery waits for unreachable nodes.
+func describeBlocked(waiting []replicamanager.Waiting, leaves int32, silence time.Duration) string {
 	named := make(map[string][]string)
 	for _, one := range waiting {
-		whom := " wait for node " + listed(one.For)
+		whom := " wait for node " + joinIDs(one.For)
 		if slices.Equal(one.For, []int32{leaves}) {
 			whom += fmt.Sprintf(", and what is on it alone is given up once it has been silent for %v", silence)
 		}
@@ -185,37 +186,39 @@ func whatWaits(waiting []replicamanager.Waiting, leaves int32, silence time.Dura
 	return sentences(named)
 }
 
-// whatIsLeft names the remaining data of partitions that have lost their majority.
-func whatIsLeft(refounded []image.Refounded) string {
+// describeRecovered lists the partitions that lost their quorum, and the replicas that they were recovered
+// from.
+func describeRecovered(recovered []image.Refounded) string {
 	named := make(map[string][]string)
-	for _, one := range refounded {
+	for _, one := range recovered {
 		with := " go on without records"
 		if len(one.Kept) > 0 {
-			with = " go on with what is on node " + listed(one.Kept)
+			with = " go on with what is on node " + joinIDs(one.Kept)
 		}
 		named[with] = append(named[with], fmt.Sprintf("%s-%d", one.Topic, one.Partition))
 	}
 	return sentences(named)
 }
 
-// listed returns nodes as a sentence names them.
-func listed(nodes []int32) string {
+// joinIDs formats node ids as "1, 2, 3".
+func joinIDs(nodes []int32) string {
 	return strings.ReplaceAll(strings.Trim(fmt.Sprint(nodes), "[]"), " ", ", ")
 }
 
-// maxToldOf is the largest number of partitions that a sentence names.
-const maxToldOf = 20
+// maxListedPartitions bounds how many partitions one sentence lists.
+const maxListedPartitions = 20
 
-// sentences joins the texts about partitions, with partitions of the same text together.
+// sentences joins one sentence for each key of named, which maps the end of a sentence to the partitions
+// that it is about.
 func sentences(named map[string][]string) string {
 	var parts []string
-	for _, said := range slices.Sorted(maps.Keys(named)) {
-		who := named[said]
-		text := strings.Join(who[:min(len(who), maxToldOf)], ", ")
-		if more := len(who) - maxToldOf; more > 0 {
+	for _, suffix := range slices.Sorted(maps.Keys(named)) {
+		who := named[suffix]
+		text := strings.Join(who[:min(len(who), maxListedPartitions)], ", ")
+		if more := len(who) - maxListedPartitions; more > 0 {
 			text += fmt.Sprintf(" and %d more", more)
 		}
-		parts = append(parts, text+said)
+		parts = append(parts, text+suffix)
 	}
 	return strings.Join(parts, "; ")
 }
@@ -228,7 +231,7 @@ func replicasOn(i *image.Image, broker int32) int {
 	})
 }
 
-// witnessesOn counts the partitions whose groups may count on a witness on a broker.
+// witnessesOn counts the partitions whose quorum may include a witness on the broker.
 func witnessesOn(i *image.Image, broker int32) int {
 	return partitionsWith(i, func(p image.Partition) bool {
 		_, here := p.WitnessOn(broker)
@@ -247,7 +250,8 @@ func partitionsWith(i *image.Image, has func(image.Partition) bool) (count int) 
 	return count
 }
 
-// submit has the controller make a change and returns the result when the image of this node has it.
+// submit sends a request to the controller, and returns the result once this node's metadata image includes
+// it.
 func (r changer) submit(ctx context.Context, request any) (image.Event, error) {
 	submitted, err := kit.Ask[metadata.Submitted](ctx, r.system, r.metadata, func(replyTo kit.Address) any {
 		return metadata.Submit{Request: request, ReplyTo: replyTo}

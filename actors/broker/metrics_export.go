@@ -6,14 +6,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// exported shows the registry of a node in the registry of its host. Its description is fixed when it is
-// created, since a registry uses that to find a collector that is to be removed.
+// exported is a collector that exposes a node's registry in the host's registry. Its descriptors are fixed
+// when it is created, because Unregister finds a collector by its descriptors.
 type exported struct {
 	registry *prometheus.Registry
 	descs    map[*prometheus.Desc]struct{}
 }
 
-// export shows the node's metrics in the host's registry and returns how to end that.
+// export registers the node's metrics with the host's registry. Calling end unregisters them.
 func export(registry *prometheus.Registry, host prometheus.Registerer, node int32) (end func(), err error) {
 	one := &exported{registry: registry, descs: make(map[*prometheus.Desc]struct{})}
 	descs := make(chan *prometheus.Desc)

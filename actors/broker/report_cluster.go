@@ -18,11 +18,11 @@ func (r *report) Cluster() admin.ClusterStatus {
 	s := admin.ClusterStatus{Nodes: []admin.NodeStatus{}, Links: r.links(), Unsettled: []admin.PartitionStatus{}}
 	s.FewCopies = controller.FewCopies(i, r.node, r.static)
 	nodes := make(map[int32]*admin.NodeStatus)
-	voteless := r.current.Voteless()
+	pendingVoters := r.current.Voteless()
 	for _, broker := range i.Brokers() {
 		nodes[broker.ID] = &admin.NodeStatus{
 			ID: broker.ID, Alive: r.alive(broker.ID), Registered: true, Kafka: clientAddress(broker),
-			Raft: broker.Raft, Rack: broker.Rack, Voteless: slices.Contains(voteless, broker.ID),
+			Raft: broker.Raft, Rack: broker.Rack, Voteless: slices.Contains(pendingVoters, broker.ID),
 		}
 	}
 	for topic := range i.Topics() {

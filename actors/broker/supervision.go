@@ -13,22 +13,22 @@ func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 	switch m.Who.Name() {
 	case nameStorage:
 		a.onFatal(c, fmt.Errorf("storage failed: %v", m.Reason))
-	case nameRaft: // the groups are gone, and their owners have to start them again
-		a.hostless = true
+	case nameRaft: // the Raft groups are gone, and their owners have to start them again
+		a.raftDown = true
 		c.Stop(c.Self().Child(namePartitions))
 		c.Stop(c.Self().Child(nameMetadata))
 	}
 }
 
-// onTerminated rebuilds a child that has ended unexpectedly, and takes the next step of a stop. A subscriber
-// is not a child, whatever its name is.
+// onTerminated schedules the restart of a child that has ended unexpectedly, or takes the next step of a
+// shutdown. Subscribers are checked first, because a subscriber may have the same name as a child.
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	if a.unsubscribe(m.Who) {
 		return
 	}
 	name := m.Who.Name()
 	if name == nameRaft {
-		a.hostless = false // whether one is there is seen again
+		a.raftDown = false // alive is accurate again
 	}
 	switch a.phase {
 	case stopping, failed:
@@ -52,13 +52,13 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	c.After(wait, rebuild{name})
 }
 
-// onRebuild builds a child again. One that works on groups waits until their host is back: the one that has
-// failed may take longer to end than they did, and would refuse to start anything.
+// onRebuild spawns a failed child again. The owners of Raft groups wait until the Raft host has been
+// restarted: the failed host may take longer to terminate than they did, and would refuse to start groups.
 func (a *Actor) onRebuild(c *kit.Context, m rebuild) {
 	if a.phase != joining && a.phase != serving {
 		return
 	}
-	if (m.name == nameMetadata || m.name == namePartitions) && (a.hostless || !a.alive(c, nameRaft)) {
+	if (m.name == nameMetadata || m.name == namePartitions) && (a.raftDown || !a.alive(c, nameRaft)) {
 		c.After(rebuildAgain, m)
 		return
 	}
@@ -66,7 +66,7 @@ func (a *Actor) onRebuild(c *kit.Context, m rebuild) {
 	a.subscribe(c, m.name)
 }
 
-// rebuildAgain is the wait for a host that is being rebuilt itself.
+// rebuildAgain is the interval at which onRebuild checks whether the Raft host is back.
 const rebuildAgain = 10 * time.Millisecond
 
 func (a *Actor) alive(c *kit.Context, name string) bool {

@@ -1,0 +1,199 @@
+package broker
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/listener"
+	"github.com/chronik-go/chronik/actors/local"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/raftactor"
+	"github.com/chronik-go/chronik/storage/janitor"
+)
+
+// stopOrder is the order in which the children stop after the Kafka listeners. Each child stops before the
+// children that it sends requests to.
+var stopOrder = []string{
+	nameLocal, nameAdmin, nameConsole, nameBackup, nameExporter, nameTelemetry, nameShares, nameGroups,
+	nameTransactions, nameTier, nameRemoteFetch, nameBrokers, namePartitions, nameMetadata, nameRaft, nameAudit,
+	nameStorage,
+}
+
+// onStop begins a controlled shutdown (graceful shutdown), which lets a node leave with little disturbance
+// to clients. Unlike in Kafka, the controller takes no part: each Raft group that this node leads transfers
+// its own leadership. Each step begins when the previous one has replied:
+//
+//	step                                        time limit               next handler
+//	1. transfer Raft leaderships                Within/2, at most 3 s    onLeadershipTransferred
+//	2. drain the client connections             Within/2                 onDrained
+//	3. drain the in-process requests            Within/4                 onLocalDrained
+//	4. write checkpoints                        checkpointTime           onCheckpointsMade
+//	5. stop the children, one at a time         none                     maybeStopped
+//
+// Steps 1 to 4 only shorten the outage and the next start, since acknowledged records are durable already.
+// They are skipped if the node is not serving or Within is negative, and are cut short after 1.5 times
+// Within. A second Stop waits for the first, and skips to step 5 if its Within is negative.
+func (a *Actor) onStop(c *kit.Context, m Stop) {
+	if a.stopping != nil {
+		a.stopWaiters = append(a.stopWaiters, m.ReplyTo)
+		if m.Within < 0 {
+			a.draining = false
+			a.maybeStopped(c)
+		}
+		return
+	}
+	if m.Within == 0 {
+		m.Within = a.options.Config.Limits.DrainTime
+	}
+	a.stopping = &m
+	a.answer(Ready{Err: errStopping})
+	was := a.phase
+	a.publish(errStopping)
+	if a.phase != failed {
+		a.phase = stopping
+	}
+	if was == serving && m.Within > 0 {
+		a.draining = true
+		c.After(m.Within+m.Within/2, shutdownExpired{})
+		within := min(leaderTransferTime, m.Within/2)
+		c.Self().Child(nameRaft).Tell(raftactor.Resign{Within: within, ReplyTo: c.Self()})
+		return
+	}
+	a.maybeStopped(c)
+}
+
+// onRemoved fails a node that was removed from the cluster. If a controlled shutdown is in progress, it
+// continues, and the removal is not an error.
+func (a *Actor) onRemoved(c *kit.Context, m metadata.Removed) {
+	if a.phase == stopping {
+		c.Log().Info().AnErr("reason", m.Err).Msg("node was removed from the cluster while stopping")
+		return
+	}
+	a.onFatal(c, m.Err)
+}
+
+// leaderTransferTime bounds the leadership transfers of a controlled shutdown. Meanwhile the node still
+// serves clients, so they can learn the new leaders from it.
+const leaderTransferTime = 3 * time.Second
+
+// onLeadershipTransferred drains the listeners (step 2): they stop accepting, and each connection closes
+// after it has responded to its outstanding requests. Most clients have moved to the new leaders by now.
+func (a *Actor) onLeadershipTransferred(c *kit.Context, m raftactor.Resigned) {
+	if a.stopping == nil {
+		return
+	}
+	if m.Left > 0 {
+		c.Log().Warn().Int("groups", m.Left).
+			Msg("could not hand over all leaderships; the groups elect new leaders once this node is gone")
+	}
+	// Stop the group coordinators first. Requests that wait for a rebalance would otherwise hold up the
+	// drain until its deadline.
+	c.Stop(c.Self().Child(nameGroups))
+	within := a.stopping.Within / 2
+	for _, one := range a.listeners {
+		name := one.settings.Name
+		c.Self().Child(listenerPrefix + name).Tell(listener.Drain{Name: name, Within: within, ReplyTo: c.Self()})
+	}
+}
+
+// onDrained drains the in-process requests (step 3) once all listeners have drained. Their deadline is
+// shorter, because they could already finish during step 2.
+func (a *Actor) onDrained(c *kit.Context, m listener.Drained) {
+	if a.stopping == nil || !a.drained(c, m.Name) {
+		return
+	}
+	a.stopListeners(c)
+	c.Self().Child(nameLocal).Tell(local.Drain{Within: a.stopping.Within / 4, ReplyTo: c.Self()})
+}
+
+// checkpointTime bounds how long a controlled shutdown writes checkpoints. Replaying the same data from the
+// WAL takes hardly longer, so a higher limit would cost more time than it saves at the next start.
+const checkpointTime = time.Second
+
+// onLocalDrained writes checkpoints (step 4), so that the next start has little of the WAL to replay.
+func (a *Actor) onLocalDrained(c *kit.Context) {
+	if a.stopping == nil {
+		return
+	}
+	a.storage.Janitor.Tell(janitor.CheckpointNow{Within: checkpointTime, ReplyTo: c.Self()})
+}
+
+func (a *Actor) onCheckpointsMade(c *kit.Context, m janitor.CheckpointsMade) {
+	if m.Err != nil {
+		c.Log().Warn().Err(m.Err).Msg("cannot write the last checkpoint; the next start replays the log")
+	}
+	a.draining = false
+	a.maybeStopped(c)
+}
+
+// onShutdownExpired skips to step 5 if a child has not replied by the overall deadline. It is a backstop,
+// since each step has its own time limit.
+func (a *Actor) onShutdownExpired(c *kit.Context) {
+	if a.stopping == nil || !a.draining {
+		return
+	}
+	c.Log().Warn().Msg("requests or checkpoints did not finish in time; the next start replays the log")
+	a.draining = false
+	a.maybeStopped(c)
+}
+
+// maybeStopped stops the next live child (step 5), and is called again when that child has terminated. After
+// the last child it replies Stopped and stops the broker. It does nothing before step 5.
+func (a *Actor) maybeStopped(c *kit.Context) {
+	if a.stopping == nil || (a.draining && a.phase != failed) {
+		return
+	}
+	for _, name := range slices.Concat(a.listeners.names(), stopOrder) {
+		switch {
+		case !a.alive(c, name):
+			continue
+		case name == nameAudit:
+			// Poison lets the actor first write the audit events in its mailbox, which exist nowhere else.
+			c.Poison(c.Self().Child(name))
+		default:
+			c.Stop(c.Self().Child(name))
+		}
+		return
+	}
+	err := a.err
+	if err != nil {
+		err = fmt.Errorf("the node had failed: %w", err)
+	}
+	a.end(Stopped{Err: err})
+	c.Stop(c.Self())
+}
+
+// end releases the node's shared resources and sends Stopped to callers and subscribers. It is idempotent.
+func (a *Actor) end(stopped Stopped) {
+	if a.unexport != nil {
+		a.unexport()
+		a.unexport = nil
+	}
+	if a.handles != nil {
+		a.handles.Handles.Settle()
+	}
+	a.security.close()
+	a.security = nil
+	if a.pages != nil {
+		a.pages.Close()
+		a.pages = nil
+	}
+	if a.stopping != nil {
+		for _, caller := range append(a.stopWaiters, a.stopping.ReplyTo) {
+			caller.Tell(stopped)
+		}
+		a.stopping, a.stopWaiters = nil, nil
+	}
+	if !a.notified {
+		a.notified = true
+		a.notify(stopped)
+	}
+}
+
+// onStopping also runs without a controlled shutdown, when the parent stops the broker or the broker panics.
+func (a *Actor) onStopping() {
+	a.answer(Ready{Err: errStopping})
+	a.end(Stopped{Err: a.err})
+}

@@ -1,0 +1,73 @@
+package broker
+
+import (
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/coordinatorkit"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/partition"
+)
+
+// readinessInterval is the time between two checks whether a starting node can serve clients.
+const readinessInterval = 10 * time.Millisecond
+
+// onLeadersReady starts serving clients once this node's replicas are open, its group and transaction
+// coordinators have loaded their logs, and the node is a voter of the metadata quorum.
+//
+// Leaders alone are not enough, because other nodes may lead all partitions long before that. A rolling
+// restart would then stop the next node too early, and a node with an incomplete data directory would report
+// that it is ready just before it fails.
+func (a *Actor) onLeadersReady(c *kit.Context) {
+	if a.phase != joining || a.elected {
+		return
+	}
+	if !opened(a.table) || !a.coordinatorsLoaded(c) || a.awaitsPromotion() {
+		c.After(readinessInterval, checkReadiness{})
+		return
+	}
+	a.serve(c)
+}
+
+// awaitsPromotion reports whether this node has yet to become a voter of the metadata quorum.
+func (a *Actor) awaitsPromotion() bool {
+	return slices.Contains(a.current.Voteless(), a.options.Config.NodeID)
+}
+
+// coordinatorsLoaded reports whether this node's group and transaction coordinators have loaded their logs.
+// Until then, lists of groups and transactions would wrongly be empty. It also prompts the coordinators'
+// managers, which otherwise check only once a second.
+func (a *Actor) coordinatorsLoaded(c *kit.Context) bool {
+	if loaded(a.table, a.loaded) {
+		return true
+	}
+	for _, name := range []string{nameGroups, nameTransactions} {
+		c.Self().Child(name).Tell(coordinatorkit.Look{})
+	}
+	return false
+}
+
+// loaded reports whether the coordinators of all partitions that are led here have read their logs.
+func loaded(table *partition.Table, topics map[string]*coordinatorkit.Loaded) bool {
+	all := true
+	for name, one := range topics {
+		if topic := table.Topic(name); topic != nil && !one.All(topic.Replicas) {
+			all = false
+		}
+	}
+	return all
+}
+
+// opened reports whether every local replica has either opened its log or gone offline.
+func opened(table *partition.Table) bool {
+	all := true
+	table.Each(func(topic *partition.Topic) bool {
+		for _, replica := range topic.Replicas {
+			if replica != nil && replica.Log() == nil && !replica.Offline() {
+				all = false
+			}
+		}
+		return all
+	})
+	return all
+}
