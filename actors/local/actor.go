@@ -13,35 +13,39 @@ import (
 	"github.com/chronik-go/chronik/actors/request/produce"
 )
 
-// Options are the actors and functions that the actor works with.
+// Options holds the dependencies of the local actor, which the broker provides. Env is the node's state for
+// request handlers, and Sessions is its cache of fetch sessions.
 type Options struct {
 	Env      *request.Env
 	Sessions *fetch.Sessions
-	Budget   *kit.Budget // that of the connections
-	Listener string      // whose addresses answers name
+	// Budget is the request memory, which is shared with all client connections.
+	Budget *kit.Budget
+	// Listener names the listener whose advertised addresses appear in responses.
+	Listener string
 	Log      zerolog.Logger
 }
 
-// Actor serves actors of this process. See the package comment for its card.
+// Actor handles Kafka requests from callers in the same process. The package comment lists its messages.
 type Actor struct {
 	options Options
 	pull    pull.Options
 	client  request.Client
 	last    uint64              // number of the newest request
 	open    map[uint64]*pending // by number
-	askers  map[string]uint64   // child of a request → its number
+	byChild map[string]uint64   // id of a child actor → number of its request
 	watches map[watchKey]kit.Address
-	held    map[string][]uint64 // of each transaction: a Produce that is being verified, and those behind it
-	drain   *Drain              // nil: not draining
+	// held has, by transactional id, the Produce that is being verified and those queued behind it.
+	held  map[string][]uint64
+	drain *Drain // nil: not draining
 }
 
 // pending is a request that waits for its child.
 type pending struct {
-	produce Produce // or
+	produce Produce // either produce or request is set
 	request Request
-	cost    int64 // of the budget
+	cost    int64 // bytes taken from the budget
 	child   kit.Address
-	writing *writing // of a produce
+	writing *writing // nil unless it is a Produce
 }
 
 // watchKey names a Watch.
@@ -53,7 +57,7 @@ type watchKey struct {
 // clientID is the client id of requests of this process, in quotas and logs.
 const clientID = "embedded"
 
-// Spec returns how to spawn the actor.
+// Spec returns the specification with which the broker spawns the local actor.
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
@@ -63,7 +67,7 @@ func Spec(options Options) kit.Spec {
 					Env: options.Env, Sessions: options.Sessions, Listener: options.Listener, Log: options.Log,
 				},
 				client: request.Client{ID: clientID, Host: clientID, Listener: options.Listener},
-				open:   make(map[uint64]*pending), askers: make(map[string]uint64),
+				open:   make(map[uint64]*pending), byChild: make(map[string]uint64),
 				watches: make(map[watchKey]kit.Address), held: make(map[string][]uint64),
 			}
 		},
@@ -113,10 +117,10 @@ func (a *Actor) name(kind string) string {
 	return kind + "-" + strconv.FormatUint(a.last, 10)
 }
 
-// onWatch begins a watch, in place of an earlier one of the same name.
+// onWatch starts a watch. It replaces an earlier watch with the same caller and token.
 func (a *Actor) onWatch(c *kit.Context, m pull.Watch) {
 	if m.ReplyTo.IsZero() {
-		return // there is no asker to send Next
+		return // there is no caller to send Next
 	}
 	key := watchKey{m.ReplyTo, m.Token}
 	a.onUnwatch(c, key)
@@ -130,9 +134,9 @@ func (a *Actor) onUnwatch(c *kit.Context, key watchKey) {
 	}
 }
 
-// onChildFailed answers in the place of a child that panicked. A pull answers for itself.
+// onChildFailed fails the request of a child that panicked. A pull actor fails its own request.
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
-	if number, known := a.askers[m.Who.ID()]; known {
+	if number, known := a.byChild[m.Who.ID()]; known {
 		if one := a.open[number]; one.writing != nil {
 			defer a.unhold(c, one.produce.transaction(), number)
 		}
@@ -150,14 +154,14 @@ func (a *Actor) onTerminated(m kit.Terminated) {
 	}
 }
 
-// take removes a request that is answered, nil if it was answered before.
+// take removes and returns a pending request. It returns nil if the request has had its reply.
 func (a *Actor) take(number uint64) *pending {
 	one := a.open[number]
 	if one == nil {
 		return nil
 	}
 	delete(a.open, number)
-	delete(a.askers, one.child.ID())
+	delete(a.byChild, one.child.ID())
 	if one.cost > 0 {
 		a.options.Budget.Release(one.cost)
 	}

@@ -9,37 +9,44 @@ import (
 	"github.com/chronik-go/chronik/actors/local/pull"
 )
 
-// Produce appends records to a partition that is led here, as one batch. It is answered with one Produced.
+// Produce appends records to a partition as one batch, with acks=all. The node that receives it must be the
+// partition's leader. It sends one Produced to ReplyTo.
 type Produce struct {
 	Topic     string
 	Partition int32
-	Records   []pull.Record // their Offset does not count; a zero Timestamp stands for now
-	Timeout   time.Duration // 0, or more than the node allows: limits.produce_time
-	Producer  *Producer     // nil: repeated records are not detected
-	ReplyTo   kit.Address
-	Token     uint64 // comes back
+	// Records must not be empty. Their Offset is ignored, and a zero Timestamp means the current time.
+	Records []pull.Record
+	// Timeout bounds the wait for the acknowledgement. Its default and its maximum are limits.produce_time.
+	Timeout time.Duration
+	// Producer makes the request idempotent or transactional. If it is nil, a retry can write duplicates.
+	Producer *Producer
+	ReplyTo  kit.Address
+	// Token is chosen by the caller and is returned in the reply.
+	Token uint64
 }
 
-// Producer makes a Produce idempotent, or a part of a transaction: a Request with InitProducerId gives ID and
-// Epoch, and Sequence is that of the first record, counted from 0 for each partition. A batch that is sent
-// again with its sequence is written once.
+// Producer identifies an idempotent or transactional producer (KIP-98). Get ID and Epoch by sending a
+// Request with InitProducerId. Sequence is the sequence number of the batch's first record, counted from 0
+// in each partition. A batch that is retried with the same Sequence is written only once.
 type Producer struct {
-	ID              int64
-	Epoch           int16
-	Sequence        int32
-	TransactionalID string // "": no transaction
+	ID       int64
+	Epoch    int16
+	Sequence int32
+	// TransactionalID is the producer's transactional.id, or empty if the producer is only idempotent.
+	TransactionalID string
 }
 
-// Produced answers Produce. Without Err the records are durable on a majority and have the offsets from
-// BaseOffset on. Err is a *protocol.Error with Kafka's code, or wraps kit.ErrStopped; after RequestTimedOut,
-// NotLeaderOrFollower and kit.ErrStopped the records may have been written all the same.
+// Produced is the reply to Produce, with the same Token. If Err is nil, the records are durable on a quorum
+// and have consecutive offsets from BaseOffset. Otherwise Err is a *protocol.Error with a Kafka error code,
+// or wraps kit.ErrStopped. After RequestTimedOut, NotLeaderOrFollower and kit.ErrStopped, the records may
+// still have been written.
 type Produced struct {
 	Token      uint64
 	BaseOffset int64
 	Err        error
 }
 
-// AnswerTo implements kit.Asking.
+// AnswerTo returns a copy of m whose ReplyTo is a, unless ReplyTo is set already. It implements kit.Asking.
 func (m Produce) AnswerTo(a kit.Address) any {
 	if m.ReplyTo.IsZero() {
 		m.ReplyTo = a
@@ -47,27 +54,32 @@ func (m Produce) AnswerTo(a kit.Address) any {
 	return m
 }
 
-// Refuse implements kit.Refusable.
+// Refuse replies with a Produced that carries err. It is called if the request is rejected or cannot be
+// delivered.
 func (m Produce) Refuse(err error) {
 	m.ReplyTo.Tell(Produced{Token: m.Token, BaseOffset: -1, Err: err})
 }
 
-// Request makes any request of Kafka's protocol but Produce and Fetch, which have messages of their own. The
-// version is that of the body: SetVersion says which, or it is 0. It is answered with one Responded.
+// Request sends the node any Kafka request except Produce and Fetch, which have their own messages. Choose
+// the API version with Body.SetVersion; the default is 0. The node sends one Responded with the same Token
+// to ReplyTo.
 type Request struct {
 	Body    kmsg.Request
 	ReplyTo kit.Address
 	Token   uint64
 }
 
-// Responded answers Request.
+// Responded is the reply to Request, with the same Token.
 type Responded struct {
 	Token uint64
-	Body  kmsg.Response // nil if there is an Err; it has error codes of its own
-	Err   error         // as in Produced, or a *protocol.UnsupportedVersionError
+	// Body is the Kafka response, or nil if Err is set. The caller must check the error codes in it.
+	Body kmsg.Response
+	// Err is set if the request got no response. It is a *protocol.Error or a
+	// *protocol.UnsupportedVersionError, or wraps kit.ErrStopped.
+	Err error
 }
 
-// AnswerTo implements kit.Asking.
+// AnswerTo returns a copy of m whose ReplyTo is a, unless ReplyTo is set already. It implements kit.Asking.
 func (m Request) AnswerTo(a kit.Address) any {
 	if m.ReplyTo.IsZero() {
 		m.ReplyTo = a
@@ -75,32 +87,37 @@ func (m Request) AnswerTo(a kit.Address) any {
 	return m
 }
 
-// Refuse implements kit.Refusable.
+// Refuse replies with a Responded that carries err. It is called if the request is rejected or cannot be
+// delivered.
 func (m Request) Refuse(err error) { m.ReplyTo.Tell(Responded{Token: m.Token, Err: err}) }
 
-// Drain asks for an answer when all accepted requests are answered, apart from reads. It is answered once
-// with Drained, at the latest after Within; the broker passes on nothing new meanwhile.
+// Drain is sent by the broker during controlled shutdown, when it forwards no new requests. The local actor
+// sends one Drained to ReplyTo when every Produce and Request has had its reply, or after Within. It does
+// not wait for fetches and watches.
 type Drain struct {
 	Within  time.Duration
 	ReplyTo kit.Address
 }
 
-// Drained answers Drain.
+// Drained is the reply to Drain.
 type Drained struct{}
 
-// Refuse implements kit.Refusable: an actor that is gone has answered everybody.
+// Refuse replies with Drained if the request cannot be delivered, because a stopped actor has no pending
+// requests.
 func (m Drain) Refuse(error) { m.ReplyTo.Tell(Drained{}) }
 
-// drainExpired says that requests have had their time.
+// drainExpired is the deadline of a Drain.
 type drainExpired struct{}
 
-// Unwatch ends a Watch. An Arrived that was already sent still arrives.
+// Unwatch cancels a Watch. It has no reply. An Arrived that was already sent is still delivered.
 type Unwatch struct {
-	ReplyTo kit.Address // of the Watch
-	Token   uint64      // of the Watch
+	// ReplyTo must equal Watch.ReplyTo.
+	ReplyTo kit.Address
+	// Token must equal Watch.Token.
+	Token uint64
 }
 
-// AnswerTo implements kit.Asking.
+// AnswerTo returns a copy of m whose ReplyTo is a, unless ReplyTo is set already. It implements kit.Asking.
 func (m Unwatch) AnswerTo(a kit.Address) any {
 	if m.ReplyTo.IsZero() {
 		m.ReplyTo = a

@@ -14,7 +14,7 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// produceVersion is that of the requests: the last one that names topics instead of ids.
+// produceVersion is the last version of the Produce API that identifies topics by name.
 const produceVersion = 12
 
 // writing is the state of a Produce: the equivalent produce request, and its appends while they wait for the
@@ -25,8 +25,8 @@ type writing struct {
 	proposals []produce.Proposal
 }
 
-// onProduce takes a Produce. One of a transaction waits while an earlier one of it is being verified, since
-// it must not overtake that.
+// onProduce starts a Produce. To keep their order, it queues a transactional Produce while an earlier one of
+// the same transaction is being verified.
 func (a *Actor) onProduce(c *kit.Context, m Produce) {
 	if len(m.Records) == 0 {
 		m.Refuse(protocol.Errorf(protocol.InvalidRecord, "no records"))
@@ -56,18 +56,18 @@ func (a *Actor) beginProduce(c *kit.Context, number uint64) (verifying bool) {
 	}
 	w := one.writing
 	gather, proposals := produce.Begin(a.options.Env, a.client, w.request)
-	patience := produce.Patience(w.request, a.options.Env.Settings.ProduceTimeout) - c.Now().Sub(w.since)
-	if patience <= 0 {
+	timeout := produce.Patience(w.request, a.options.Env.Settings.ProduceTimeout) - c.Now().Sub(w.since)
+	if timeout <= 0 {
 		gather.Expire()
 	}
 	if gather.Open() == 0 {
 		a.written(produce.Done{Slot: number, Response: gather.Response(), Failed: gather.Failed()})
 		return false
 	}
-	unverified := gather.Unverified() // which belongs to the write actor from here on
+	unverified := gather.Unverified() // read first: gather belongs to the write actor after Spawn
 	name := "write-" + strconv.FormatUint(number, 10)
-	one.child = c.Spawn(name, produce.Spec(number, gather, patience, &a.options.Log))
-	a.askers[one.child.ID()] = number
+	one.child = c.Spawn(name, produce.Spec(number, gather, timeout, &a.options.Log))
+	a.byChild[one.child.ID()] = number
 	w.proposals = proposals
 	if !unverified {
 		one.propose(nil)
@@ -169,8 +169,7 @@ func recordOf(from *pull.Record, now time.Time) batch.Record {
 	return one
 }
 
-// onWritten takes the answer of a write actor. If that did not get as far as to have its appends proposed,
-// they are not.
+// onWritten handles the result of a write actor. Appends that still awaited verification are never proposed.
 func (a *Actor) onWritten(c *kit.Context, m produce.Done) {
 	id := ""
 	if one := a.open[m.Slot]; one != nil {

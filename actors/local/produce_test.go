@@ -17,7 +17,7 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// eager lets a write actor have its first turn before whoever has spawned it goes on, as another processor may.
+// eager lets a write actor have its first turn before whoever has spawned it goes on, as another CPU may.
 type eager struct{ kittest.Inline }
 
 func (e *eager) Schedule(who kit.Address, turn func()) {
@@ -36,14 +36,14 @@ func TestRecordsOfAnUnknownTransactionAreNotProposed(t *testing.T) {
 		b.CreateTopic("orders", 1, nil)
 		system := kit.NewSystem(kit.SystemConfig{Dispatcher: &eager{}})
 		defer system.Shutdown()
-		asker := kittest.NewProbe(system, "asker")
+		caller := kittest.NewProbe(system, "caller")
 		system.Spawn("local", local.Spec(local.Options{
 			Env: b.Env, Sessions: fetch.NewSessions(0, 1), Budget: kit.NewBudget(1 << 20), Listener: "test", Log: zerolog.Nop(),
 		})).Tell(local.Produce{
-			Topic: "orders", Records: []pull.Record{{Value: []byte("v")}}, ReplyTo: asker.Address,
+			Topic: "orders", Records: []pull.Record{{Value: []byte("v")}}, ReplyTo: caller.Address,
 			Producer: &local.Producer{ID: 7, TransactionalID: "payments"}, // whose coordinator is not known
 		})
-		if got := kittest.Expect[local.Produced](t, asker, kittest.Deadline); got.Err == nil {
+		if got := kittest.Expect[local.Produced](t, caller, kittest.Deadline); got.Err == nil {
 			t.Error("got the records taken, want them refused without a coordinator")
 		}
 		if got := b.Cores["orders-0"].Proposals.Load(); got > 0 {
@@ -52,23 +52,23 @@ func TestRecordsOfAnUnknownTransactionAreNotProposed(t *testing.T) {
 	})
 }
 
-// TestNoAskerWaitsLongerThanTheNodeAllows: a client of the network may, one of this process may not.
-func TestNoAskerWaitsLongerThanTheNodeAllows(t *testing.T) {
+// TestNoCallerWaitsLongerThanTheNodeAllows: a client of the network may, one of this process may not.
+func TestNoCallerWaitsLongerThanTheNodeAllows(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := requesttest.New(t, vfs.NewMem())
 		b.CreateTopic("orders", 1, nil)
 		b.Cores["orders-0"].Hold.Store(true) // no majority
 		system := kit.NewSystem(kit.SystemConfig{})
 		defer system.Shutdown()
-		asker := kittest.NewProbe(system, "asker")
+		caller := kittest.NewProbe(system, "caller")
 		begun := time.Now()
 		system.Spawn("local", local.Spec(local.Options{
 			Env: b.Env, Sessions: fetch.NewSessions(0, 1), Budget: kit.NewBudget(1 << 20), Listener: "test",
 			Log: zerolog.Nop(),
 		})).Tell(local.Produce{
-			Topic: "orders", Records: []pull.Record{{Value: []byte("v")}}, ReplyTo: asker.Address, Timeout: time.Hour,
+			Topic: "orders", Records: []pull.Record{{Value: []byte("v")}}, ReplyTo: caller.Address, Timeout: time.Hour,
 		})
-		got := kittest.Expect[local.Produced](t, asker, 2*time.Hour)
+		got := kittest.Expect[local.Produced](t, caller, 2*time.Hour)
 		took, most := time.Since(begun), b.Env.Settings.ProduceTimeout
 		if got.Err == nil || took < most || took > most+time.Second {
 			t.Errorf("got %v after %v, want an error after %v", got.Err, took, most)

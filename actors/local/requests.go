@@ -27,14 +27,14 @@ func (a *Actor) onRequest(c *kit.Context, m Request) {
 	name := a.name("call")
 	one := &pending{request: m}
 	one.child = c.Spawn(name, call.Spec(task, c.Self(), a.last, &a.options.Log))
-	a.open[a.last], a.askers[one.child.ID()] = one, a.last
+	a.open[a.last], a.byChild[one.child.ID()] = one, a.last
 	if ordered, is := task.(call.Ordered); is {
 		ordered.Send(one.child)
 	}
 }
 
-// parse has a request go the way of a client's: as bytes, through the checks that handlers rely on. They get
-// a copy then, and the application may use its own again.
+// parse encodes and decodes a request, so that it passes the same validation as a client's request. Handlers
+// thereby get a copy, and the application may reuse its own.
 func (a *Actor) parse(body kmsg.Request) (*protocol.Request, error) {
 	if v := reflect.ValueOf(body); !v.IsValid() || v.Kind() == reflect.Pointer && v.IsNil() {
 		return nil, protocol.Errorf(protocol.InvalidRequest, "the request has no body")

@@ -13,60 +13,63 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Options is what all pulls of a node share.
+// Options holds the dependencies that all pull actors of a node share. Env is the node's state for request
+// handlers, and Sessions is its cache of fetch sessions.
 type Options struct {
 	Env      *request.Env
 	Sessions *fetch.Sessions
-	Listener string // whose addresses hints name
+	// Listener names the listener whose advertised addresses appear in leader hints.
+	Listener string
 	Log      zerolog.Logger
 }
 
 // Bounds of a Watch.
 const (
 	watchWait   = time.Minute // of one long poll
-	maxPatience = 5 * time.Minute
+	nextTimeout = 5 * time.Minute
 )
 
 const defaultMaxBytes = 1 << 20
 
-// version is that of the requests: the last one that names topics instead of ids.
+// version is the last version of the Fetch API that identifies topics by name.
 const version = 12
 
-// Actor reads for one asker. See the package comment for its card.
+// Actor serves one Fetch or one Watch. The package comment lists its messages and states.
 type Actor struct {
 	options *Options
-	ask     Fetch
-	follows bool // it is a Watch
+	query   Fetch
+	isWatch bool // it is a Watch
 	fetcher kit.Address
 	reading bool
 	turn    uint64
-	timer   kit.Timer // of the patience with the asker
+	timer   kit.Timer // the deadline for the caller's Next
 }
 
-// FetchSpec returns how to spawn the actor of a Fetch.
+// FetchSpec returns the specification of an actor that serves m and then stops.
 func FetchSpec(options *Options, m Fetch) kit.Spec {
 	return kit.Spec{New: func() kit.Actor { return newActor(options, m) }, Log: &options.Log}
 }
 
-// WatchSpec returns how to spawn the actor of a Watch.
+// WatchSpec returns the specification of an actor that serves m until the watch ends.
 func WatchSpec(options *Options, m Watch) kit.Spec {
-	ask := Fetch{
+	query := Fetch{
 		Topic: m.Topic, Partition: m.Partition, Offset: m.Offset, MaxBytes: m.MaxBytes, Committed: m.Committed,
 		MinBytes: 1, Wait: watchWait, ReplyTo: m.ReplyTo, Token: m.Token,
 	}
 	return kit.Spec{
 		New: func() kit.Actor {
-			a := newActor(options, ask)
-			a.follows = true
+			a := newActor(options, query)
+			a.isWatch = true
 			return a
 		},
 		Log: &options.Log,
 	}
 }
 
-// newActor returns one that owes an answer from the first moment on: also if it fails as it begins.
-func newActor(options *Options, ask Fetch) *Actor {
-	return &Actor{options: options, ask: ask, reading: true}
+// newActor returns an actor that already owes a reply, so that the caller gets one even if the actor fails
+// to start.
+func newActor(options *Options, query Fetch) *Actor {
+	return &Actor{options: options, query: query, reading: true}
 }
 
 // Receive implements kit.Actor.
@@ -86,18 +89,18 @@ func (a *Actor) Receive(c *kit.Context) {
 	case kit.Terminated:
 		a.onTerminated(c, m)
 	case kit.ChildFailed:
-		a.fail(c, fmt.Errorf("read of %s-%d failed: %w", a.ask.Topic, a.ask.Partition, kit.ErrStopped))
+		a.fail(c, fmt.Errorf("read of %s-%d failed: %w", a.query.Topic, a.query.Partition, kit.ErrStopped))
 	case kit.Stopping:
 		a.onStopping()
 	}
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
-	if a.ask.MaxBytes <= 0 {
-		a.ask.MaxBytes = defaultMaxBytes
+	if a.query.MaxBytes <= 0 {
+		a.query.MaxBytes = defaultMaxBytes
 	}
-	if a.follows {
-		c.Watch(a.ask.ReplyTo)
+	if a.isWatch {
+		c.Watch(a.query.ReplyTo)
 	}
 	o := a.options
 	a.fetcher = c.Spawn("fetch-1", fetch.Spec(o.Env, o.Sessions, request.Client{Listener: o.Listener}, &o.Log))
@@ -114,15 +117,15 @@ func (a *Actor) read() {
 func (a *Actor) request() *protocol.Request {
 	body := kmsg.NewPtrFetchRequest()
 	body.Version, body.SessionEpoch = version, -1 // no session
-	body.MinBytes, body.MaxBytes = a.ask.MinBytes, a.ask.MaxBytes
-	body.MaxWaitMillis = int32(max(0, min(a.ask.Wait, time.Hour)).Milliseconds())
-	if a.ask.Committed {
+	body.MinBytes, body.MaxBytes = a.query.MinBytes, a.query.MaxBytes
+	body.MaxWaitMillis = int32(max(0, min(a.query.Wait, time.Hour)).Milliseconds())
+	if a.query.Committed {
 		body.IsolationLevel = 1
 	}
 	p := kmsg.NewFetchRequestTopicPartition()
-	p.Partition, p.FetchOffset, p.PartitionMaxBytes = a.ask.Partition, a.ask.Offset, a.ask.MaxBytes
+	p.Partition, p.FetchOffset, p.PartitionMaxBytes = a.query.Partition, a.query.Offset, a.query.MaxBytes
 	topic := kmsg.NewFetchRequestTopic()
-	topic.Topic = a.ask.Topic
+	topic.Topic = a.query.Topic
 	topic.Partitions = append(topic.Partitions, p)
 	body.Topics = append(body.Topics, topic)
 	return &protocol.Request{Header: protocol.Header{Key: body.Key(), Version: version}, Body: body}
@@ -135,29 +138,29 @@ func (a *Actor) onFetched(c *kit.Context, m fetch.Done) {
 		frame.Release()
 		return
 	}
-	got := decode(frame, a.ask)
-	got.Token = a.ask.Token
-	if a.follows && got.Err == nil && len(got.Records) == 0 {
-		a.ask.Offset = got.Next
+	got := decode(frame, a.query)
+	got.Token = a.query.Token
+	if a.isWatch && got.Err == nil && len(got.Records) == 0 {
+		a.query.Offset = got.Next
 		a.read()
 		return
 	}
-	a.reading, a.ask.Offset = false, got.Next
-	if !a.follows {
-		a.ask.ReplyTo.Tell(got)
+	a.reading, a.query.Offset = false, got.Next
+	if !a.isWatch {
+		a.query.ReplyTo.Tell(got)
 		c.Stop(c.Self())
 		return
 	}
-	a.ask.ReplyTo.Tell(Arrived{got})
+	a.query.ReplyTo.Tell(Arrived{got})
 	if got.Err != nil {
 		c.Stop(c.Self())
 		return
 	}
-	a.timer = c.After(maxPatience, expired{a.turn})
+	a.timer = c.After(nextTimeout, expired{a.turn})
 }
 
 func (a *Actor) onNext(c *kit.Context) {
-	if a.reading || !a.follows {
+	if a.reading || !a.isWatch {
 		return
 	}
 	a.timer.Stop()
@@ -167,13 +170,13 @@ func (a *Actor) onNext(c *kit.Context) {
 func (a *Actor) onExpired(c *kit.Context, m expired) {
 	if m.turn == a.turn && !a.reading {
 		a.reading = true // it is answered below
-		a.fail(c, protocol.Errorf(protocol.RequestTimedOut, "no Next came within %v", maxPatience))
+		a.fail(c, protocol.Errorf(protocol.RequestTimedOut, "no Next came within %v", nextTimeout))
 	}
 }
 
-// onTerminated ends a watch with its asker: on a partition at rest nothing else would.
+// onTerminated ends a watch when its caller stops. On an idle partition, nothing else would end it.
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
-	if m.Who.Equal(a.ask.ReplyTo) {
+	if m.Who.Equal(a.query.ReplyTo) {
 		c.Stop(c.Self())
 	}
 }
@@ -189,11 +192,11 @@ func (a *Actor) answer(err error) {
 		return
 	}
 	a.reading = false
-	got := Fetched{Token: a.ask.Token, Next: a.ask.Offset, Err: err}
-	if a.follows {
-		a.ask.ReplyTo.Tell(Arrived{got})
+	got := Fetched{Token: a.query.Token, Next: a.query.Offset, Err: err}
+	if a.isWatch {
+		a.query.ReplyTo.Tell(Arrived{got})
 	} else {
-		a.ask.ReplyTo.Tell(got)
+		a.query.ReplyTo.Tell(got)
 	}
 }
 

@@ -13,13 +13,13 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// headBytes stand in front of the body of a response: size, correlation id and no tagged fields.
+// headBytes is the length of a response's size prefix, correlation id and empty tagged fields.
 const headBytes = 4 + 4 + 1
 
 // decode decodes a reply and releases it.
-func decode(frame fetch.Frame, ask Fetch) Fetched {
+func decode(frame fetch.Frame, query Fetch) Fetched {
 	failed := func(err error) Fetched {
-		return Fetched{Next: ask.Offset, HighWatermark: -1, LogStart: -1, Err: err}
+		return Fetched{Next: query.Offset, HighWatermark: -1, LogStart: -1, Err: err}
 	}
 	data, err := gather(frame)
 	if err != nil {
@@ -40,9 +40,9 @@ func decode(frame fetch.Frame, ask Fetch) Fetched {
 	if code := protocol.Code(p.ErrorCode); code != protocol.None {
 		return failed(protocol.Errorf(code, ""))
 	}
-	got := Fetched{Next: ask.Offset, HighWatermark: p.HighWatermark, LogStart: p.LogStartOffset}
-	r := reading{ask: &ask, got: &got}
-	if ask.Committed {
+	got := Fetched{Next: query.Offset, HighWatermark: p.HighWatermark, LogStart: p.LogStartOffset}
+	r := reading{query: &query, got: &got}
+	if query.Committed {
 		if all := p.AbortedTransactions; planted.MarkerOrder {
 			for i := 1; i < len(all); i++ { // as if none were looked at before those whose markers come first
 				all[i].FirstOffset = max(all[i].FirstOffset, all[i-1].FirstOffset)
@@ -54,7 +54,7 @@ func decode(frame fetch.Frame, ask Fetch) Fetched {
 	return got
 }
 
-// gather returns the bytes of a frame, including the pieces of files, which it reads.
+// gather returns the bytes of a frame, including the file regions, which it reads.
 func gather(frame fetch.Frame) ([]byte, error) {
 	defer frame.Release()
 	data := make([]byte, 0, frame.Size())
@@ -72,11 +72,11 @@ func gather(frame fetch.Frame) ([]byte, error) {
 	return append(data, frame.Bytes[from:]...), nil
 }
 
-// reading is the way through the batches of one reply.
+// reading is the state of decoding the batches of one response.
 type reading struct {
-	ask     *Fetch
+	query   *Fetch
 	got     *Fetched
-	aborted batch.Aborted // none for readers of all records
+	aborted batch.Aborted // empty for read_uncommitted
 }
 
 func (r *reading) batches(data []byte) error {
@@ -101,7 +101,7 @@ func (r *reading) batches(data []byte) error {
 
 // take copies a record that was asked for: a batch may begin before the offset.
 func (r *reading) take(from batch.Record) bool {
-	if int64(from.Offset) < r.ask.Offset {
+	if int64(from.Offset) < r.query.Offset {
 		return true
 	}
 	one := Record{

@@ -6,45 +6,57 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// Record is one record of a partition. It belongs to the actor that gets it.
+// Record is a Kafka record. A fetched Record is a copy, which the receiver may keep and modify.
 type Record struct {
 	Offset    int64
 	Timestamp time.Time
-	Key       []byte // nil: null
-	Value     []byte // nil: null
-	Headers   []Header
+	// Key is the record's key. A nil slice is Kafka's null.
+	Key []byte
+	// Value is the record's value. A nil slice is Kafka's null, which is a tombstone in a compacted topic.
+	Value   []byte
+	Headers []Header
 }
 
-// Header is one header of a record.
+// Header is a Kafka record header.
 type Header struct {
 	Key   string
 	Value []byte
 }
 
-// Fetch reads records of a partition that is led here. It is answered with one Fetched.
+// Fetch reads the records of a partition from Offset on. The node that receives it must be the partition's
+// leader. It sends one Fetched to ReplyTo.
 type Fetch struct {
 	Topic     string
 	Partition int32
 	Offset    int64
-	MaxBytes  int32         // at least one batch is returned if there is one; 0 stands for 1 MiB
-	MinBytes  int32         // to wait for; 0: the answer comes at once
-	Wait      time.Duration // for MinBytes
-	Committed bool          // skip records of open and aborted transactions
+	// MaxBytes limits the size of the batches that are read. The first batch is returned even if it is
+	// larger. The default is 1 MiB.
+	MaxBytes int32
+	// MinBytes is how much data the fetch waits for, like fetch.min.bytes. With 0 it returns at once.
+	MinBytes int32
+	// Wait bounds the wait for MinBytes, like fetch.max.wait.ms.
+	Wait time.Duration
+	// Committed selects the isolation level read_committed, which hides open and aborted transactions.
+	Committed bool
 	ReplyTo   kit.Address
-	Token     uint64 // comes back
+	// Token is chosen by the caller and is returned in the reply.
+	Token uint64
 }
 
-// Fetched answers Fetch. Its Err is a *protocol.Error with Kafka's code, or wraps kit.ErrStopped.
+// Fetched is the reply to Fetch, with the same Token. It has the records, and the partition's high watermark
+// and log start offset. After a failure, Err is a *protocol.Error with a Kafka error code, or wraps
+// kit.ErrStopped.
 type Fetched struct {
-	Token         uint64
-	Records       []Record
-	Next          int64 // offset to go on from
+	Token   uint64
+	Records []Record
+	// Next is the offset at which the next Fetch should start.
+	Next          int64
 	HighWatermark int64
 	LogStart      int64
 	Err           error
 }
 
-// AnswerTo implements kit.Asking.
+// AnswerTo returns a copy of m whose ReplyTo is a, unless ReplyTo is set already. It implements kit.Asking.
 func (m Fetch) AnswerTo(a kit.Address) any {
 	if m.ReplyTo.IsZero() {
 		m.ReplyTo = a
@@ -52,26 +64,28 @@ func (m Fetch) AnswerTo(a kit.Address) any {
 	return m
 }
 
-// Refuse implements kit.Refusable.
+// Refuse replies with a Fetched that carries err. It is called if the request cannot be delivered.
 func (m Fetch) Refuse(err error) { m.ReplyTo.Tell(Fetched{Token: m.Token, Next: m.Offset, Err: err}) }
 
-// Watch asks for the records of a partition that is led here, from Offset on, as they come: Arrived again and
-// again, each after the Next that answers the one before. A second Watch of the same asker and token takes
-// the place of the first.
+// Watch streams the records of a partition to ReplyTo, from Offset on. The node that receives it must be the
+// partition's leader. The records come in Arrived messages. After each Arrived the caller must send Next
+// within five minutes, or the watch ends with an error. A second Watch with the same ReplyTo and Token
+// replaces the first. Committed selects the isolation level read_committed.
 type Watch struct {
 	Topic     string
 	Partition int32
 	Offset    int64
-	MaxBytes  int32 // as in Fetch
+	// MaxBytes limits each Arrived, as Fetch.MaxBytes does. The default is 1 MiB.
+	MaxBytes  int32
 	Committed bool
 	ReplyTo   kit.Address
 	Token     uint64
 }
 
-// Arrived brings records to a Watch. One with an Err is the last.
+// Arrived delivers the next records of a Watch. If its Err is set, the watch has ended.
 type Arrived struct{ Fetched }
 
-// AnswerTo implements kit.Asking.
+// AnswerTo returns a copy of m whose ReplyTo is a, unless ReplyTo is set already. It implements kit.Asking.
 func (m Watch) AnswerTo(a kit.Address) any {
 	if m.ReplyTo.IsZero() {
 		m.ReplyTo = a
@@ -79,18 +93,20 @@ func (m Watch) AnswerTo(a kit.Address) any {
 	return m
 }
 
-// Refuse implements kit.Refusable.
+// Refuse replies with an Arrived that carries err. It is called if the request cannot be delivered.
 func (m Watch) Refuse(err error) {
 	m.ReplyTo.Tell(Arrived{Fetched{Token: m.Token, Next: m.Offset, Err: err}})
 }
 
-// Next says that the Arrived of a Watch has been dealt with.
+// Next tells a Watch that the caller has processed the last Arrived and is ready for another.
 type Next struct {
-	ReplyTo kit.Address // of the Watch
-	Token   uint64      // of the Watch
+	// ReplyTo must equal Watch.ReplyTo.
+	ReplyTo kit.Address
+	// Token must equal Watch.Token.
+	Token uint64
 }
 
-// AnswerTo implements kit.Asking.
+// AnswerTo returns a copy of m whose ReplyTo is a, unless ReplyTo is set already. It implements kit.Asking.
 func (m Next) AnswerTo(a kit.Address) any {
 	if m.ReplyTo.IsZero() {
 		m.ReplyTo = a
@@ -98,8 +114,9 @@ func (m Next) AnswerTo(a kit.Address) any {
 	return m
 }
 
-// End ends a Watch without an answer: the asker has ended it, or another one replaces it.
+// End stops the actor of a Watch without a reply. The local actor sends it when the watch is cancelled or
+// replaced.
 type End struct{}
 
-// expired says that the asker of a Watch has taken too long.
+// expired is the deadline for the caller's Next.
 type expired struct{ turn uint64 }
