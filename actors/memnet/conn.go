@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// bufferBytes is how much a direction holds that was written and not read.
+// bufferBytes bounds the unread bytes in one direction of a connection.
 const bufferBytes = 64 << 10
 
-// buffers are those of streams that are empty. What goes through fast connections would otherwise be garbage.
+// buffers pools the buffers of empty streams, so that busy connections create no garbage.
 var buffers = sync.Pool{New: func() any { return new([bufferBytes]byte) }}
 
 // stream is one direction of a connection.
@@ -33,7 +33,7 @@ func (s *stream) change() {
 	s.changed = make(chan struct{})
 }
 
-// take reads what there is. If it returns a channel, the caller has to wait for that and try again.
+// take reads the available bytes. If wait is not nil, the caller must wait for it and try again.
 func (s *stream) take(to []byte) (n int, wait <-chan struct{}, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -66,7 +66,7 @@ func (s *stream) release() {
 	}
 }
 
-// put writes as much as there is room for; the channel is as that of take.
+// put writes as many bytes as fit. If wait is not nil, the caller must wait for it and try again.
 func (s *stream) put(from []byte) (n int, wait <-chan struct{}, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -98,7 +98,7 @@ func (s *stream) end() {
 	s.change()
 }
 
-// abandon says that there is no reader any more.
+// abandon closes the reading side and discards the unread bytes.
 func (s *stream) abandon() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -107,7 +107,7 @@ func (s *stream) abandon() {
 	s.change()
 }
 
-// hold has nothing arrive, or what was written arrive again.
+// hold suspends or resumes delivery.
 func (s *stream) hold(yes bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -125,7 +125,8 @@ type conn struct {
 	leave         func() // is called by Close; may be nil
 }
 
-// Pipe returns the two ends of a connection that nobody has to listen for, by the addresses of both.
+// Pipe returns both ends of a buffered in-memory connection, without a Network or a listener. from is the
+// client's address, and to is the server's.
 func Pipe(from, to string) (client, server net.Conn) { return pipe(address(from), address(to)) }
 
 // pipe returns the two ends of a new connection.
@@ -184,7 +185,7 @@ func (c *conn) Write(from []byte) (written int, err error) {
 	}
 }
 
-// CloseWrite ends this side's direction, as net.TCPConn has it.
+// CloseWrite half-closes the connection, like net.TCPConn.CloseWrite.
 func (c *conn) CloseWrite() error {
 	c.out.end()
 	return nil
@@ -232,7 +233,7 @@ func (c *conn) SetWriteDeadline(at time.Time) error {
 type deadline struct {
 	mu     sync.Mutex
 	timer  *time.Timer
-	number uint64 // of the setting
+	number uint64 // counts the calls of set
 	passed chan struct{}
 	closed bool
 }

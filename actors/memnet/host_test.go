@@ -59,8 +59,8 @@ func TestNothingArrivesWhileAHostIsCutOff(t *testing.T) {
 			t.Errorf("got %q, want what was written and the end", text)
 		}
 		_ = server.Close()
-		if left := len(network.between.lines); left != 0 {
-			t.Errorf("got %d connections that are remembered after their end", left)
+		if left := len(network.topology.conns); left != 0 {
+			t.Errorf("got %d connections that are tracked after their end", left)
 		}
 	})
 }
@@ -120,8 +120,8 @@ func TestADialThatFailsLeavesNothing(t *testing.T) {
 		if _, err := one.DialContext(t.Context(), "tcp", "two:1"); err == nil {
 			t.Error("got a connection to a listener that nobody asks")
 		}
-		if left := len(network.between.lines); left != backlog {
-			t.Errorf("got %d connections that are remembered, want the %d that are open", left, backlog)
+		if left := len(network.topology.conns); left != backlog {
+			t.Errorf("got %d connections that are tracked, want the %d that are open", left, backlog)
 		}
 	})
 }

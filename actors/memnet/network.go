@@ -10,27 +10,28 @@ import (
 	"syscall"
 )
 
-// Network is a set of addresses. Nothing is shared between networks. Any goroutine may use it.
+// Network is an in-memory network with its own address space. Create one with New. It is safe for concurrent
+// use.
 type Network struct {
 	mu        sync.Mutex
 	listeners map[string]*listener
 	lastPort  int // of a listener
 	dialled   int
-	between   between
+	topology  topology
 }
 
 // New returns a network without listeners.
 func New() *Network {
-	return &Network{listeners: make(map[string]*listener), lastPort: firstPort, between: newBetween()}
+	return &Network{listeners: make(map[string]*listener), lastPort: firstPort, topology: newTopology()}
 }
 
-// Ports that port 0 takes, as those of a machine.
+// The range of ephemeral ports, from which port 0 gets one.
 const (
 	firstPort = 40_000
 	finalPort = 65_535
 )
 
-// backlog is how many connections wait to be accepted; one more waits to be dialled.
+// backlog bounds the connections that wait for Accept. Further dials block.
 const backlog = 128
 
 // address is the HOST:PORT of one end.
@@ -42,7 +43,8 @@ func (address) Network() string { return "memory" }
 // String implements net.Addr.
 func (a address) String() string { return string(a) }
 
-// Listen takes an address, or fails with EADDRINUSE. The network's name does not matter.
+// Listen opens a listener at the address HOST:PORT. Port 0 picks a free port. It fails with EADDRINUSE if
+// the address is taken. The context and the network name are ignored.
 func (n *Network) Listen(_ context.Context, _, at string) (net.Listener, error) {
 	host, port, err := net.SplitHostPort(at)
 	if err != nil {
@@ -86,9 +88,9 @@ func (n *Network) DialContext(ctx context.Context, _, at string) (net.Conn, erro
 	return n.dial(ctx, "", at)
 }
 
-// dial connects from a host; "" is none.
+// dial connects from the given host, or from no host if it is empty.
 func (n *Network) dial(ctx context.Context, host, at string) (net.Conn, error) {
-	to, _, _ := net.SplitHostPort(at) // nobody listens at what is no address
+	to, _, _ := net.SplitHostPort(at) // a malformed address has no listener
 	if err := n.reach(ctx, host, to); err != nil {
 		return nil, fmt.Errorf("dial %s: %w", at, err)
 	}
