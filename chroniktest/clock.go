@@ -7,8 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// clock is that of the machine, until it is moved. Then time has passed for the timers, too, as on a machine
-// that was asleep.
+// clock is the system clock plus an offset. Advancing it also advances its timers.
 type clock struct {
 	label label // of the goroutines of timers
 
@@ -17,7 +16,7 @@ type clock struct {
 	timers map[*timer]struct{} // that have not gone off
 }
 
-// timer is one call that waits.
+// timer is a pending call of clock.AfterFunc.
 type timer struct {
 	clock *clock
 	due   time.Time // of the machine
@@ -41,7 +40,7 @@ func (c *clock) AfterFunc(d time.Duration, call func()) kit.Timer {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	one := &timer{clock: c, due: time.Now().Add(d), call: call}
-	one.alarm = time.AfterFunc(d, one.ring)
+	one.alarm = time.AfterFunc(d, one.fire)
 	c.timers[one] = struct{}{}
 	return one
 }
@@ -63,7 +62,7 @@ func (c *clock) advance(by time.Duration) {
 	}
 }
 
-func (t *timer) ring() {
+func (t *timer) fire() {
 	t.clock.mu.Lock()
 	delete(t.clock.timers, t)
 	t.clock.mu.Unlock()

@@ -15,20 +15,21 @@ import (
 	"github.com/chronik-go/chronik/storage/walactor"
 )
 
-// errKilled ends what a killed node still does with its files. Nobody gets to hear of it.
+// errKilled fails every file operation of a killed node. The test never sees it.
 var errKilled = errors.New("the process was killed")
 
-// disk holds the files of a node and outlives it. In memory they are what the kernel would have: a killed
-// process loses nothing that it has written.
+// disk holds the files of a node across restarts. It includes the page cache, so a killed node loses nothing
+// that it has written.
 type disk struct {
 	vfs.FS
 	full   atomic.Bool
-	looked atomic.Pointer[chan struct{}] // gets something when the node asks how much room there is
+	looked atomic.Pointer[chan struct{}] // is signalled when the node checks the free space
 }
 
 // Free implements vfs.FS.
 func (d *disk) Free(name string) (vfs.Space, error) {
-	looked := d.looked.Load() // before the rest, or the answer may be from before the change that it confirms
+	// Load this first, or the signal could confirm a change that the result does not reflect.
+	looked := d.looked.Load()
 	space, err := d.FS.Free(name)
 	if d.full.Load() {
 		space.Free = 0
@@ -42,8 +43,8 @@ func (d *disk) Free(name string) (vfs.Space, error) {
 	return space, err
 }
 
-// fill changes whether there is room, and returns when the node has noticed. It looks every two seconds, and
-// whenever its log says how large that is: so the log is asked to.
+// fill marks the disk as full or not, and returns when the node has noticed. The janitor checks the free
+// space every two seconds and whenever the WAL reports its size, so fill triggers such a report.
 func (n *node) fill(full bool) error {
 	looked := make(chan struct{}, 1)
 	n.disk.full.Store(full)
@@ -64,14 +65,14 @@ func (n *node) fill(full bool) error {
 	case <-ctx.Done():
 		return fmt.Errorf("node %d does not look at its disk: %w", n.settings.NodeID, ctx.Err())
 	}
-	// Its answer comes after the end of the turn in which it has looked.
+	// The janitor replies only after it has finished the message during which it checked.
 	_, err := kit.Ask[janitor.CheckpointsMade](ctx, running.System(), storage, func(a kit.Address) any {
 		return janitor.CheckpointNow{Within: time.Second, ReplyTo: a}
 	})
 	return err
 }
 
-// lease returns the files as one process sees them. After the call of end it can do nothing more with them.
+// lease returns the file system for one run of the node. After end is called, all its operations fail.
 func (d *disk) lease() (files vfs.FS, end func()) {
 	var ended atomic.Bool
 	files = vfs.NewFaulty(d, func(op vfs.Op) error {
@@ -86,7 +87,7 @@ func (d *disk) lease() (files vfs.FS, end func()) {
 	return files, func() { ended.Store(true) }
 }
 
-// grows tells whether an operation needs room that a full disk does not have.
+// grows reports whether an operation needs room that a full disk does not have.
 func (d *disk) grows(op vfs.Op) bool {
 	switch op.Kind {
 	case vfs.OpMkdir:

@@ -1,20 +1,7 @@
-// Package chroniktest gives a test a Kafka broker of its own: not a fake, but Chronik, in the memory of the
-// test. It serves after some milliseconds and ends with the test.
+// Package chroniktest gives a test a Kafka broker of its own: a real Chronik node that runs in memory. Start
+// returns it within milliseconds, Broker.Client connects to it, and it stops when the test ends.
 //
-//	func TestOrders(t *testing.T) {
-//		b := chroniktest.Start(t)
-//		client := b.Client(t, kgo.ConsumeTopics("orders"))
-//		ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // t.Context() has no deadline
-//		defer cancel()
-//		client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte("hello")})
-//		fetches := client.PollFetches(ctx)
-//		if err := fetches.Err(); err != nil {
-//			t.Fatal(err)
-//		}
-//		record := fetches.Records()[0]
-//	}
-//
-// Any number of tests may do so at the same time: brokers share nothing, and use no port and no disk.
+// Any number of tests may run in parallel: brokers share nothing, and use no port and no disk.
 //
 // # Your own clients
 //
@@ -27,43 +14,37 @@
 // # Transactions
 //
 // Use franz-go 1.22.4 or later, which this module requires; only a replace directive selects an older one.
-// In 1.22.2, EndTransaction can abort a transaction and return nil for TryCommit. That happens when the first
-// record for a topic is acknowledged before the client has stored the partitions of that topic, and a broker
-// in memory is fast enough for that.
+// In 1.22.2, EndTransaction can abort a transaction and return nil for TryCommit. That happens when the
+// first record for a topic is acknowledged before the client has stored the partitions of that topic, and a
+// broker in memory is fast enough for that.
 //
-// # When things go wrong
+// # Fault injection
 //
-// A broker that is killed, a disk that is full or a network that is cut does to clients what it does in
-// production, because it is the same broker:
+// Clients see a crash, a full disk or a network partition as they would in production, because the broker's
+// code is the same:
 //
-//	Kill, Restart        a node ends in the middle of its work, and comes back on its disk
-//	Cut, Heal            a node does not reach the others, for which Start needs Nodes(3)
+//	Kill, Restart        a node crashes, and recovers from its disk
+//	Cut, Heal            a node is partitioned from the others; this needs Nodes(3)
 //	FillDisk, FreeDisk   there is no room for more records
 //	Advance              time passes for the broker: retention, sessions, transactions
 //
-// # Without waiting
+// # Virtual time
 //
-// Inside testing/synctest the broker lives in the virtual time of the test, with all its nodes. A test that
-// waits for an hour of retention takes milliseconds:
+// Inside testing/synctest all nodes run in the virtual time of the test. A test that waits for an hour of
+// retention takes milliseconds, as the example of Configure shows.
 //
-//	synctest.Test(t, func(t *testing.T) {
-//		b := chroniktest.Start(t, chroniktest.Configure(func(c *config.Config) {
-//			c.Log.RetentionTime = time.Hour
-//		}))
-//		...
-//		time.Sleep(2 * time.Hour)
-//
-// This does not work with the option TCP: there time stands still while a socket waits for the world outside.
+// This does not work with the option TCP: virtual time stands still while a goroutine waits on a real
+// socket.
 //
 // Virtual time also stands still while a goroutine waits for a sync.Mutex, and franz-go holds some while it
-// waits for the broker: a commit of offsets during a rebalance can hang the test. Run such tests with
-// "go test -tags synctests", which makes franz-go use channels as its mutexes.
+// waits for the broker: a commit of offsets during a rebalance can hang the test. Run such tests with "go
+// test -tags synctests", which makes franz-go use channels as its mutexes.
 //
-// # What is left behind
+// # Leak checks
 //
-// The test fails when clients are still connected at its end, with a sentence that names them, or when the
-// broker itself leaves something behind. If a test fails for any reason, the log of the broker follows; its
-// level is c.LogLevel.
+// The test fails when clients are still connected at its end, with a message that names them, or when the
+// broker leaks goroutines. If a test fails for any reason, the log of the broker is printed, at the level
+// Config.LogLevel.
 //
 // # Settings
 //
@@ -80,7 +61,9 @@
 //	bind.metrics                     off     an address of your choice serves HTTP, through Dial
 //
 // The clients of Client differ from the defaults of franz-go as well: they create missing topics, send at
-// once, and retry and look for new leaders after milliseconds. The options that you give come after that.
+// once, and retry and look for new leaders after milliseconds. The options that you give override these
+// defaults.
 //
-// It imports the whole broker. Only tests import it.
+// The package imports the whole broker, so only tests should import it. This package is part of the
+// supported API.
 package chroniktest

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -19,8 +20,10 @@ func Example() {
 	inTest(func(t testing.TB) {
 		b := chroniktest.Start(t)
 		client := b.Client(t, kgo.ConsumeTopics("orders"))
-		client.ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("hello")})
-		fetches := client.PollFetches(t.Context())
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // t.Context() has no deadline
+		defer cancel()
+		client.ProduceSync(ctx, &kgo.Record{Topic: "orders", Value: []byte("hello")})
+		fetches := client.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
 			t.Fatal(err)
 		}
@@ -143,6 +146,19 @@ func ExampleFolder() {
 		fmt.Printf("%s\n", next(t, client).Value)
 	})
 	// Output: kept
+}
+
+// Inside testing/synctest, an hour of retention passes in milliseconds.
+func ExampleConfigure() {
+	_ = func(t *testing.T) { // func TestRetention(t *testing.T)
+		synctest.Test(t, func(t *testing.T) {
+			b := chroniktest.Start(t, chroniktest.Configure(func(c *config.Config) {
+				c.Log.RetentionTime = time.Hour
+			}))
+			b.Client(t).ProduceSync(t.Context(), &kgo.Record{Topic: "orders", Value: []byte("hello")})
+			time.Sleep(2 * time.Hour) // The record expires meanwhile.
+		})
+	}
 }
 
 // next returns the next record that a client reads. An error of the poll ends the test, and so does a wait of

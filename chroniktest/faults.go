@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// Kill ends nodes as kill -9 does, in the middle of whatever they do; without a number, all nodes. Clients
-// lose their connections, and look for the new leaders or retry until the node is back.
+// Kill crashes the nodes with the given ids, as kill -9 does, or all nodes if no id is given. Clients lose
+// their connections, and look for the new leaders or retry until the node is back.
 func (b *Broker) Kill(nodes ...int32) {
 	b.t.Helper()
 	b.each(nodes, (*node).kill)
 }
 
-// Restart starts nodes on the disks that they had, and returns when they serve; without a number, all nodes.
-// Those that run are killed first. Nodes serve only while more than half of them run, so those that need each
-// other are restarted in one call.
+// Restart starts the nodes with the given ids on their existing data, or all nodes if no id is given, and
+// returns when they serve clients. It kills running nodes first. A node needs a quorum to start, so restart
+// enough nodes for a majority in one call.
 func (b *Broker) Restart(nodes ...int32) {
 	b.t.Helper()
 	b.change(func() error {
@@ -29,35 +29,35 @@ func (b *Broker) Restart(nodes ...int32) {
 	})
 }
 
-// Cut cuts nodes off from all other nodes, as when a cable is pulled; clients still reach them. What such a
-// node leads moves to the others, if more than half of the nodes still reach each other.
+// Cut partitions each of the given nodes from all other nodes, or every node if no id is given. Clients can
+// still reach it. Its leaderships move to the other nodes if those still form a quorum.
 func (b *Broker) Cut(nodes ...int32) {
 	b.t.Helper()
 	b.each(nodes, func(one *node) error { one.host.Cut(); return nil })
 }
 
-// Heal connects nodes again that were cut off; without a number, all nodes.
+// Heal ends the network partition of the given nodes, or of all nodes if no id is given.
 func (b *Broker) Heal(nodes ...int32) {
 	b.t.Helper()
 	b.each(nodes, func(one *node) error { one.host.Heal(); return nil })
 }
 
-// FillDisk leaves no room on the disks of nodes; without a number, of all nodes. They refuse what producers
-// send, and go on serving consumers.
+// FillDisk makes the disks of the given nodes full, or of all nodes if no id is given. These nodes reject
+// produce requests, and still serve consumers.
 func (b *Broker) FillDisk(nodes ...int32) {
 	b.t.Helper()
 	b.each(nodes, func(one *node) error { return one.fill(true) })
 }
 
-// FreeDisk makes room again on disks that were full; without a number, on those of all nodes.
+// FreeDisk undoes FillDisk for the given nodes, or for all nodes if no id is given.
 func (b *Broker) FreeDisk(nodes ...int32) {
 	b.t.Helper()
 	b.each(nodes, func(one *node) error { return one.fill(false) })
 }
 
-// Advance moves the clock of all nodes, as if they had slept for that long: records get older, and sessions,
-// transactions and whatever else has a time limit run out at once. A negative time sets the clock back. The
-// clocks of clients stay as they are; in a bubble of testing/synctest, time.Sleep moves both.
+// Advance moves the clock of all nodes forward. Records age, and the session, transaction and other timeouts
+// that become due fire at once. A negative duration sets the clock back. The clocks of clients do not
+// change; inside testing/synctest, time.Sleep advances both.
 func (b *Broker) Advance(by time.Duration) { b.clock.advance(by) }
 
 func (b *Broker) each(nodes []int32, f func(*node) error) {
@@ -71,12 +71,12 @@ func (b *Broker) each(nodes []int32, f func(*node) error) {
 	})
 }
 
-// end stops the nodes at the end of the test, and says what the test has left behind.
+// end stops the nodes at the end of the test, and reports leaked clients and goroutines.
 func (b *Broker) end() {
 	<-b.turn
 	failed := b.t.Failed()
 	if !failed {
-		b.complainOfGuests()
+		b.checkLeakedClients()
 	}
 	var problems []error
 	for _, one := range b.nodes {
@@ -87,7 +87,7 @@ func (b *Broker) end() {
 		b.t.Errorf("chroniktest: %v", err)
 	}
 	if !failed {
-		b.complainOfGoroutines()
+		b.checkLeakedGoroutines()
 	}
 	if text := b.log.text(); b.t.Failed() && text != "" {
 		b.t.Logf("the log of the broker:\n%s", text)

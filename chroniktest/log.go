@@ -9,31 +9,31 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// logLimit is how much of the log is kept: the latest.
+// logLimit bounds the buffered log, in bytes. The oldest lines are dropped.
 const logLimit = 1 << 20
 
-// journal keeps the log of all nodes until the test has failed or passed.
-type journal struct {
+// logBuffer keeps the log of all nodes until the test has failed or passed.
+type logBuffer struct {
 	mu    sync.Mutex
 	lines []byte
 	cut   bool // the beginning is missing
 }
 
-// pen writes what one process logs, until that is killed.
-type pen struct {
-	journal *journal
-	ended   atomic.Bool
+// logWriter writes the log of one run of a node, and discards it once the node is killed.
+type logWriter struct {
+	logBuffer *logBuffer
+	ended     atomic.Bool
 }
 
 // Write implements io.Writer.
-func (p *pen) Write(line []byte) (int, error) {
+func (p *logWriter) Write(line []byte) (int, error) {
 	if !p.ended.Load() {
-		p.journal.add(line)
+		p.logBuffer.add(line)
 	}
 	return len(line), nil
 }
 
-func (j *journal) add(line []byte) {
+func (j *logBuffer) add(line []byte) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if len(j.lines)+len(line) > logLimit {
@@ -44,8 +44,8 @@ func (j *journal) add(line []byte) {
 	j.lines = append(j.lines, line...)
 }
 
-// text returns the log as people read it.
-func (j *journal) text() string {
+// text returns the log in a human-readable format.
+func (j *logBuffer) text() string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	var text strings.Builder
@@ -61,8 +61,8 @@ func (j *journal) text() string {
 	return text.String()
 }
 
-// logger returns that of a node. Its level is the one of the settings, or info.
-func (p *pen) logger(node int32, level string) zerolog.Logger {
+// logger returns a node's logger. The default level is info.
+func (p *logWriter) logger(node int32, level string) zerolog.Logger {
 	known, err := zerolog.ParseLevel(level)
 	if err != nil || level == "" {
 		known = zerolog.InfoLevel

@@ -14,7 +14,7 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// node is one of the broker's, whether it runs or not.
+// node is one node of a Broker, running or not.
 type node struct {
 	of       *Broker
 	settings config.Config
@@ -24,12 +24,12 @@ type node struct {
 	bound    string   // where clients reach it, from its first start on
 }
 
-// process is the life of a node between a start and a kill.
+// process is one run of a node, from a start to a kill.
 type process struct {
-	running *broker.Running
-	wire    *wire
-	log     *pen
-	end     func() // its access to the disk
+	running     *broker.Running
+	nodeNetwork *nodeNetwork
+	log         *logWriter
+	end         func() // revokes its access to the disk
 }
 
 // Settings that suit tests: files are small, groups do not wait for more members before they begin, and
@@ -87,18 +87,19 @@ func (n *node) start(ctx context.Context) error {
 	if n.process != nil {
 		return fmt.Errorf("node %d runs already", number)
 	}
-	p := &process{log: &pen{journal: n.of.log}, wire: &wire{
-		host: n.host, raft: raftAddress(number), tcp: n.of.plan.tcp, guests: n.of.guests,
+	p := &process{log: &logWriter{logBuffer: n.of.log}, nodeNetwork: &nodeNetwork{
+		host: n.host, raft: raftAddress(number), tcp: n.of.plan.tcp, clientConns: n.of.clientConns,
 		open: make(map[closer]struct{}),
 	}}
 	options := broker.Options{
-		Config: n.settings, Log: p.log.logger(number, n.settings.LogLevel), Clock: n.of.clock, Network: p.wire,
+		Config: n.settings, Log: p.log.logger(number, n.settings.LogLevel), Clock: n.of.clock,
+		Network: p.nodeNetwork,
 	}
 	options.FS, p.end = n.disk.lease()
 	var err error
 	if p.running, err = broker.Start(ctx, options); err != nil {
 		p.end()
-		p.wire.end()
+		p.nodeNetwork.end()
 		return fmt.Errorf("start node %d: %w", number, err)
 	}
 	n.process, n.bound = p, p.running.Addr()
@@ -113,8 +114,8 @@ const endTime = 20 * time.Second
 
 var errHangs = errors.New("a part of it hangs")
 
-// kill ends the node as kill -9 does: at one moment nobody hears from it any more, and it writes nothing
-// more. What is left in this process is then cleared away.
+// kill crashes the node as kill -9 does. It first takes away the node's log, disk and network, and only then
+// stops its actors.
 func (n *node) kill() error {
 	p := n.process
 	if p == nil {
@@ -123,7 +124,7 @@ func (n *node) kill() error {
 	n.process = nil
 	p.log.ended.Store(true)
 	p.end()
-	p.wire.end()
+	p.nodeNetwork.end()
 	gone := make(chan struct{})
 	go func() {
 		defer close(gone)
@@ -139,7 +140,7 @@ func (n *node) kill() error {
 	}
 }
 
-// failure returns why the node has given up by itself, nil if it has not.
+// failure returns the node's fatal error, or nil.
 func (n *node) failure() error {
 	if n.process == nil {
 		return nil

@@ -6,10 +6,10 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 )
 
-// Option changes what Start starts.
+// Option configures the broker that Start starts.
 type Option func(*plan)
 
-// plan is what the options say.
+// plan is the result of applying the options.
 type plan struct {
 	nodes     int
 	tcp       bool
@@ -18,14 +18,14 @@ type plan struct {
 	configure []func(*config.Config)
 }
 
-// topic is one that exists from the start.
+// topic is a topic that Start creates.
 type topic struct {
 	name       string
 	partitions int32
 }
 
-// Topics creates topics with so many partitions before Start returns. Others come into being when they are
-// used, with one partition.
+// Topics creates the named topics, each with the given number of partitions, before Start returns. Other
+// topics are auto-created with one partition on first use.
 func Topics(partitions int32, names ...string) Option {
 	return func(p *plan) {
 		for _, name := range names {
@@ -34,30 +34,30 @@ func Topics(partitions int32, names ...string) Option {
 	}
 }
 
-// Nodes starts a cluster of so many nodes, numbered from 1. With three, topics have three copies, and the
-// cluster works on when one node is gone.
+// Nodes starts a cluster of count nodes, with ids from 1. The default is 1 and the maximum 99. With three
+// nodes, topics have a replication factor of 3, and the cluster tolerates the loss of one node.
 func Nodes(count int) Option { return func(p *plan) { p.nodes = count } }
 
-// TCP has each node listen on a free port of 127.0.0.1, for clients that are not written in Go or run in
-// another process. Addrs tells the ports.
+// TCP makes each node listen on a free port of 127.0.0.1, for clients that are not written in Go or run in
+// another process. Broker.Addrs returns the addresses.
 func TCP() Option { return func(p *plan) { p.tcp = true } }
 
-// Folder keeps the data in a folder of the machine instead of memory. A later Start with the same folder
-// finds everything again that was acknowledged.
+// Folder keeps the data in the directory path instead of in memory. A later Start with the same directory
+// recovers every acknowledged record.
 func Folder(path string) Option { return func(p *plan) { p.folder = path } }
 
-// Configure changes the settings of the nodes; it is called for each of them, and c.NodeID tells which one it
-// is. The package comment says what is set already.
+// Configure changes the settings of the nodes. Start calls change once for each node, whose id is c.NodeID.
+// The package comment lists the defaults that differ from those of chronik-server.
 func Configure(change func(c *config.Config)) Option {
 	return func(p *plan) { p.configure = append(p.configure, change) }
 }
 
-// mostNodes is a bound for what is a mistake beyond: each node costs a processor and memory.
-const mostNodes = 99
+// maxNodes bounds Nodes. Each node costs CPU and memory, so a larger cluster is a mistake.
+const maxNodes = 99
 
 func (p *plan) check() error {
-	if p.nodes < 1 || p.nodes > mostNodes {
-		return fmt.Errorf("Nodes(%d): a cluster has 1 to %d nodes", p.nodes, mostNodes)
+	if p.nodes < 1 || p.nodes > maxNodes {
+		return fmt.Errorf("Nodes(%d): a cluster has 1 to %d nodes", p.nodes, maxNodes)
 	}
 	seen := map[string]bool{}
 	for _, one := range p.topics {

@@ -13,29 +13,29 @@ import (
 	"github.com/chronik-go/chronik/actors/memnet"
 )
 
-// Broker is a running broker, or a cluster of several nodes. Any goroutine may use it.
+// Broker is a single node or a cluster that runs for the duration of a test. It is safe for concurrent use.
 type Broker struct {
-	t       testing.TB
-	plan    plan
-	network *memnet.Network
-	guests  *guests
-	clock   *clock
-	log     *journal
-	label   label
-	nodes   []*node
-	turn    chan struct{} // holds one while nobody changes the nodes
+	t           testing.TB
+	plan        plan
+	network     *memnet.Network
+	clientConns *clientConns
+	clock       *clock
+	log         *logBuffer
+	label       label
+	nodes       []*node
+	turn        chan struct{} // a lock on the nodes; it holds a token while it is free
 }
 
 // startTime bounds how long nodes take to serve, on a machine that is busy with other tests.
 const startTime = time.Minute
 
-// Start starts a broker that ends with the test, and returns when it serves. If it cannot, the test ends.
+// Start starts a broker and returns once it serves clients. It calls t.Fatalf if the broker cannot start.
 //
-// The test fails if a client is still connected when it ends.
+// The broker stops when the test ends. The test fails if a client is still connected then.
 func Start(t testing.TB, options ...Option) *Broker {
 	t.Helper()
 	b := &Broker{
-		t: t, plan: plan{nodes: 1}, network: memnet.New(), guests: newGuests(), log: new(journal),
+		t: t, plan: plan{nodes: 1}, network: memnet.New(), clientConns: newClientConns(), log: new(logBuffer),
 		label: newLabel(), turn: make(chan struct{}, 1),
 	}
 	b.clock = newClock(b.label)
@@ -53,21 +53,21 @@ func Start(t testing.TB, options ...Option) *Broker {
 	if err := b.start(b.nodes); err != nil {
 		t.Fatalf("chroniktest: %v", err)
 	}
-	if err := b.furnish(); err != nil {
+	if err := b.createInitialTopics(); err != nil {
 		t.Fatalf("chroniktest: %v", err)
 	}
 	return b
 }
 
-// Client returns a client of this broker, which is closed when the test t ends; closing it earlier is fine.
-// The options are added to those that the connection needs. Topics that do not exist are created when the
-// client asks for them.
+// Client returns a franz-go client of this broker, which is closed when the test t ends; closing it earlier
+// is fine. By default the client auto-creates topics, does not linger, and retries quickly. options can
+// override these defaults.
 func (b *Broker) Client(t testing.TB, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	all := []kgo.Opt{
 		kgo.WithContext(ctx), kgo.SeedBrokers(b.Addrs()...), kgo.Dialer(b.Dial), kgo.AllowAutoTopicCreation(),
-		kgo.ProducerLinger(0), kgo.MetadataMinAge(fresh), kgo.RetryBackoffFn(backoff),
+		kgo.ProducerLinger(0), kgo.MetadataMinAge(metadataMinAge), kgo.RetryBackoffFn(backoff),
 	}
 	client, err := kgo.NewClient(append(all, options...)...)
 	if err != nil {
@@ -83,8 +83,8 @@ func (b *Broker) Client(t testing.TB, options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-// fresh is how old the client's knowledge of leaders is when it looks for a new one; usually 5 s.
-const fresh = 100 * time.Millisecond
+// metadataMinAge is the shortest time between a client's metadata refreshes. The default of franz-go is 5 s.
+const metadataMinAge = 100 * time.Millisecond
 
 // backoff returns how long a client waits before it tries something again: from 20 ms to a quarter of a
 // second.
@@ -95,8 +95,8 @@ func backoff(tries int) time.Duration {
 // leaveTime bounds how long a client tries to leave its group when the broker is gone.
 const leaveTime = 2 * time.Second
 
-// Addrs returns the addresses of all nodes as HOST:PORT, for clients that are not made by Client. Without the
-// option TCP they are reached through Dial only.
+// Addrs returns the HOST:PORT of every node, as bootstrap servers for clients that Client has not created.
+// Without the option TCP, only Dial can reach these addresses.
 func (b *Broker) Addrs() []string {
 	addresses := make([]string, len(b.nodes))
 	for i, one := range b.nodes {
@@ -105,9 +105,8 @@ func (b *Broker) Addrs() []string {
 	return addresses
 }
 
-// Dial connects to a node. It fits kgo.Dialer and the like of other clients:
-//
-//	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addrs()...), kgo.Dialer(b.Dial))
+// Dial connects to the node at one of Addrs. It has the signature of net.Dialer.DialContext, so it can be
+// passed to kgo.Dialer and to similar options of other clients.
 func (b *Broker) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if b.plan.tcp {
 		return new(net.Dialer).DialContext(ctx, network, address)
@@ -127,7 +126,7 @@ func (b *Broker) change(f func() error) {
 	}
 }
 
-// pick returns nodes by their numbers; without any, all nodes.
+// pick returns the nodes with the given ids, or all nodes if there is no id.
 func (b *Broker) pick(numbers []int32) ([]*node, error) {
 	if len(numbers) == 0 {
 		return b.nodes, nil

@@ -11,9 +11,9 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// furnish makes what a broker has that has been running for a while: its topics, and a place for groups. The
-// first member of the first group would be told to come back otherwise, and clients wait long before they do.
-func (b *Broker) furnish() error {
+// createInitialTopics creates __consumer_offsets and the topics of the option Topics. Otherwise the first
+// group member would get a retriable error, after which clients back off for a long time.
+func (b *Broker) createInitialTopics() error {
 	coordinator := kmsg.NewPtrFindCoordinatorRequest()
 	coordinator.CoordinatorKeys = []string{"any"}
 	coordinator.SetVersion(4)
@@ -23,7 +23,7 @@ func (b *Broker) furnish() error {
 	return b.create(b.plan.topics)
 }
 
-// create makes the topics that a folder does not have yet.
+// create creates the topics. With the option Folder they may exist already.
 func (b *Broker) create(topics []topic) error {
 	if len(topics) == 0 {
 		return nil
@@ -54,7 +54,7 @@ func (b *Broker) create(topics []topic) error {
 	return nil
 }
 
-// ask has the first node answer a request of this process.
+// ask sends an in-process request to the first node.
 func (b *Broker) ask(request kmsg.Request) (kmsg.Response, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), startTime)
 	defer cancel()

@@ -13,13 +13,13 @@ import (
 	"time"
 )
 
-// guestTime bounds how long the nodes take to notice that a client has closed its connection, on a busy
+// disconnectTime bounds how long the nodes take to notice that a client has closed its connection, on a busy
 // machine.
-const guestTime = 5 * time.Second
+const disconnectTime = 5 * time.Second
 
-// complainOfGuests fails the test if clients are still connected.
-func (b *Broker) complainOfGuests() {
-	still := b.guests.await(guestTime)
+// checkLeakedClients fails the test if clients are still connected.
+func (b *Broker) checkLeakedClients() {
+	still := b.clientConns.await(disconnectTime)
 	for _, name := range slices.Sorted(maps.Keys(still)) {
 		who := "A client"
 		if name != "" {
@@ -30,8 +30,7 @@ func (b *Broker) complainOfGuests() {
 	}
 }
 
-// label marks the goroutines of one broker among those of all tests: each inherits it from the one that has
-// started it.
+// label is a pprof label that identifies the goroutines of one Broker. New goroutines inherit it.
 type label struct {
 	number string
 	labels context.Context
@@ -39,17 +38,17 @@ type label struct {
 
 const labelKey = "chroniktest"
 
-var brokers atomic.Uint64 // that this process has had
+var brokers atomic.Uint64 // counts the Brokers of this process
 
 func newLabel() label {
 	number := strconv.FormatUint(brokers.Add(1), 10)
 	return label{number, pprof.WithLabels(context.Background(), pprof.Labels(labelKey, number))}
 }
 
-// mark gives this goroutine the label, for good.
+// mark labels the calling goroutine permanently.
 func (l label) mark() { pprof.SetGoroutineLabels(l.labels) }
 
-// goroutines returns the stacks of those that have the label.
+// goroutines returns the stacks of the goroutines that have the label.
 func (l label) goroutines() []string {
 	var all bytes.Buffer
 	if err := pprof.Lookup("goroutine").WriteTo(&all, 1); err != nil {
@@ -65,8 +64,8 @@ func (l label) goroutines() []string {
 	return found
 }
 
-// complainOfGoroutines fails the test if some of the broker's have not ended.
-func (b *Broker) complainOfGoroutines() {
+// checkLeakedGoroutines fails the test if goroutines of the broker are still running.
+func (b *Broker) checkLeakedGoroutines() {
 	pause := time.Millisecond
 	for until := time.Now().Add(endTime); ; pause *= 2 {
 		left := b.label.goroutines()

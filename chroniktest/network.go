@@ -10,22 +10,23 @@ import (
 	"github.com/chronik-go/chronik/actors/memnet"
 )
 
-// wire is the network as one process sees it, from its start to its end.
-type wire struct {
+// nodeNetwork is the network of one run of a node. It tracks the node's sockets, so that a kill can close
+// them.
+type nodeNetwork struct {
 	host *memnet.Host
 	raft string // where the other nodes connect to
-	tcp  bool   // everybody else connects over the loopback interface
+	tcp  bool   // clients connect over the loopback interface
 
-	guests *guests
-	mu     sync.Mutex
-	ended  bool
-	open   map[closer]struct{} // all listeners and connections
+	clientConns *clientConns
+	mu          sync.Mutex
+	ended       bool
+	open        map[closer]struct{} // all listeners and connections
 }
 
 type closer interface{ Close() error }
 
 // Listen implements broker.Network.
-func (w *wire) Listen(ctx context.Context, network, at string) (net.Listener, error) {
+func (w *nodeNetwork) Listen(ctx context.Context, network, at string) (net.Listener, error) {
 	listen := w.host.Listen
 	if w.tcp && at != w.raft {
 		listen = new(net.ListenConfig).Listen
@@ -34,22 +35,22 @@ func (w *wire) Listen(ctx context.Context, network, at string) (net.Listener, er
 	if err != nil {
 		return nil, err
 	}
-	one := &door{Listener: l, wire: w, forGuests: at != w.raft}
+	one := &trackedListener{Listener: l, nodeNetwork: w, forClients: at != w.raft}
 	return one, w.enter(one)
 }
 
 // DialContext implements broker.Network. Nodes dial only each other.
-func (w *wire) DialContext(ctx context.Context, network, at string) (net.Conn, error) {
+func (w *nodeNetwork) DialContext(ctx context.Context, network, at string) (net.Conn, error) {
 	conn, err := w.host.DialContext(ctx, network, at)
 	if err != nil {
 		return nil, err
 	}
-	one := &socket{Conn: conn, wire: w}
+	one := &socket{Conn: conn, nodeNetwork: w}
 	return one, w.enter(one)
 }
 
-// enter notes what the end of the process closes.
-func (w *wire) enter(one closer) error {
+// enter registers a socket for end to close.
+func (w *nodeNetwork) enter(one closer) error {
 	w.mu.Lock()
 	ended := w.ended
 	if !ended {
@@ -63,14 +64,14 @@ func (w *wire) enter(one closer) error {
 	return nil
 }
 
-func (w *wire) leave(one closer) {
+func (w *nodeNetwork) leave(one closer) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	delete(w.open, one)
 }
 
 // end closes everything at once, as the kernel does for a killed process.
-func (w *wire) end() {
+func (w *nodeNetwork) end() {
 	w.mu.Lock()
 	w.ended = true
 	open := w.open
@@ -81,44 +82,44 @@ func (w *wire) end() {
 	}
 }
 
-// door is a listener of a node.
-type door struct {
+// trackedListener is a listener of a node.
+type trackedListener struct {
 	net.Listener
-	wire      *wire
-	forGuests bool
+	nodeNetwork *nodeNetwork
+	forClients  bool
 }
 
 // Accept implements net.Listener.
-func (d *door) Accept() (net.Conn, error) {
+func (d *trackedListener) Accept() (net.Conn, error) {
 	conn, err := d.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	one := &socket{Conn: conn, wire: d.wire}
-	if d.forGuests {
-		one.guest = d.wire.guests.enter()
+	one := &socket{Conn: conn, nodeNetwork: d.nodeNetwork}
+	if d.forClients {
+		one.clientConn = d.nodeNetwork.clientConns.enter()
 	}
-	return one, d.wire.enter(one)
+	return one, d.nodeNetwork.enter(one)
 }
 
 // Close implements net.Listener.
-func (d *door) Close() error {
-	d.wire.leave(d)
+func (d *trackedListener) Close() error {
+	d.nodeNetwork.leave(d)
 	return d.Listener.Close()
 }
 
 // socket is a connection of a node.
 type socket struct {
 	net.Conn
-	wire  *wire
-	guest *guest // on the other side; nil for another node
+	nodeNetwork *nodeNetwork
+	clientConn  *clientConn // nil if the other end is a node
 }
 
 // Read implements net.Conn.
 func (s *socket) Read(p []byte) (int, error) {
 	n, err := s.Conn.Read(p)
-	if s.guest != nil {
-		s.guest.hear(p[:n])
+	if s.clientConn != nil {
+		s.clientConn.sniffClientID(p[:n])
 	}
 	return n, err
 }
@@ -130,60 +131,60 @@ func (s *socket) CloseWrite() error {
 
 // Close implements net.Conn.
 func (s *socket) Close() error {
-	s.wire.leave(s)
-	if s.guest != nil {
-		s.guest.leave()
+	s.nodeNetwork.leave(s)
+	if s.clientConn != nil {
+		s.clientConn.leave()
 	}
 	return s.Conn.Close()
 }
 
-// guests are the connections of clients to all nodes.
-type guests struct {
+// clientConns tracks the client connections of all nodes.
+type clientConns struct {
 	mu   sync.Mutex
-	here map[*guest]struct{}
+	here map[*clientConn]struct{}
 	left chan struct{} // closed and replaced whenever one leaves
 }
 
-// guest is one of them.
-type guest struct {
-	among *guests
+// clientConn is one client connection.
+type clientConn struct {
+	all   *clientConns
 	head  []byte // the beginning of its first request, until the name is known
 	name  string // the client id
 	known bool
 }
 
-func newGuests() *guests {
-	return &guests{here: make(map[*guest]struct{}), left: make(chan struct{})}
+func newClientConns() *clientConns {
+	return &clientConns{here: make(map[*clientConn]struct{}), left: make(chan struct{})}
 }
 
-func (g *guests) enter() *guest {
+func (g *clientConns) enter() *clientConn {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	one := &guest{among: g}
+	one := &clientConn{all: g}
 	g.here[one] = struct{}{}
 	return one
 }
 
-func (g *guest) leave() {
-	g.among.mu.Lock()
-	defer g.among.mu.Unlock()
-	if _, here := g.among.here[g]; here {
-		delete(g.among.here, g)
-		close(g.among.left)
-		g.among.left = make(chan struct{})
+func (g *clientConn) leave() {
+	g.all.mu.Lock()
+	defer g.all.mu.Unlock()
+	if _, here := g.all.here[g]; here {
+		delete(g.all.here, g)
+		close(g.all.left)
+		g.all.left = make(chan struct{})
 	}
 }
 
-// Places in the header of a request: the size, key, version and correlation id come before the client id.
+// Offsets in the header of a request: the size, key, version and correlation id come before the client id.
 const (
 	nameAt    = 4 + 2 + 2 + 4
 	nameStart = nameAt + 2
-	// longestName is that of a client which is told; whatever is longer is no client id.
+	// longestName bounds the client ids that are reported. A greater length is taken for another protocol.
 	longestName = 249
 )
 
-// hear takes the client id from the first request.
-func (g *guest) hear(p []byte) {
+// sniffClientID extracts the client id from the first request.
+func (g *clientConn) sniffClientID(p []byte) {
 	if g.known || len(p) == 0 { // only the connection's reader gets here
 		return
 	}
@@ -195,17 +196,18 @@ func (g *guest) hear(p []byte) {
 	if length > 0 && length <= longestName && len(g.head) < nameStart+length {
 		return
 	}
-	g.among.mu.Lock()
-	defer g.among.mu.Unlock()
+	g.all.mu.Lock()
+	defer g.all.mu.Unlock()
 	if length > 0 && length <= longestName {
 		g.name = string(g.head[nameStart : nameStart+length])
 	}
 	g.known, g.head = true, nil
 }
 
-// await waits until all have left, and returns the connections by client id of those that have not.
-func (g *guests) await(patience time.Duration) map[string]int {
-	late := time.NewTimer(patience)
+// await waits for all connections to close. After the timeout it returns the number of open connections by
+// client id.
+func (g *clientConns) await(timeout time.Duration) map[string]int {
+	late := time.NewTimer(timeout)
 	defer late.Stop()
 	for {
 		g.mu.Lock()
