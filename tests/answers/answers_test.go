@@ -81,15 +81,15 @@ func (s *script) check(t *testing.T, c cluster, page string) {
 		if err != nil {
 			t.Fatalf("%s:%d: %s: %v", s.path, one.line+1, one.text, err)
 		}
-		for _, wrong := range one.judge(got, page) {
+		for _, wrong := range one.mismatches(got, page) {
 			given = 0 // what follows from it will not settle either
 			t.Errorf("%s:%d: %s: %s", s.path, one.line+1, one.text, wrong)
 		}
 	}
 }
 
-// judge returns what is wrong with an answer, or with the marks behind its request.
-func (one *step) judge(got []string, page string) (wrong []string) {
+// mismatches returns what is wrong with an answer, or with the marks behind its request.
+func (one *step) mismatches(got []string, page string) (wrong []string) {
 	if one.answer == nil && got != nil {
 		return []string{"nobody has asked Kafka yet: make answers-record"}
 	}

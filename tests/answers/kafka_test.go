@@ -39,7 +39,7 @@ type kafka struct {
 	jars      string
 	addresses []string
 	settings  []string // files
-	life      []*process
+	processes []*process
 }
 
 // process is a program that gets the signal that is written to its input, and is killed when that ends, which it
@@ -60,7 +60,7 @@ func startKafka(t *testing.T, c cluster) *kafka {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ns := &kafka{jars: jars, life: make([]*process, c.Nodes)}
+	ns := &kafka{jars: jars, processes: make([]*process, c.Nodes)}
 	var voters, controllers []string
 	for id := range c.Nodes {
 		for _, list := range []*[]string{&ns.addresses, &controllers} {
@@ -105,7 +105,7 @@ func startKafka(t *testing.T, c cluster) *kafka {
 		ns.settings = append(ns.settings, path)
 	}
 	t.Cleanup(func() {
-		for _, p := range ns.life {
+		for _, p := range ns.processes {
 			if p != nil {
 				_ = p.input.Close()  // it may have ended by itself
 				_ = p.command.Wait() // with the signal as its error
@@ -135,14 +135,14 @@ func (ns *kafka) start(id int32) error {
 	if err != nil {
 		return err
 	}
-	ns.life[id-1] = &process{command, input}
+	ns.processes[id-1] = &process{command, input}
 	return command.Start()
 }
 
 // stop has a node give up its partitions first, as an operator would.
 func (ns *kafka) stop(id int32) error {
-	p := ns.life[id-1]
-	ns.life[id-1] = nil
+	p := ns.processes[id-1]
+	ns.processes[id-1] = nil
 	_, err := io.WriteString(p.input, "TERM\n")
 	_ = p.command.Wait() // with the signal as its error
 	return err

@@ -41,7 +41,7 @@ func TestWhatIsWrongIsNamed(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := one.judge(c.here, page); !slices.Equal(got, c.want) {
+		if got := one.mismatches(c.here, page); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
