@@ -14,7 +14,7 @@ func TestActorsDoNotWait(t *testing.T) {
 			continue
 		}
 		for _, f := range d.files {
-			if f.test || slices.Contains(rim, f.base()) {
+			if f.test || slices.Contains(ioFiles, f.base()) {
 				continue
 			}
 			for _, complaint := range f.bannedCalls() {
@@ -44,27 +44,27 @@ func (f *source) bannedCalls() []string {
 		}
 		if name := f.name(expression); banned[name] != "" {
 			complaints = append(complaints, line(node)+" uses "+strings.TrimPrefix(name, module+"/actors/")+
-				" in an actor package: use "+banned[name]+" or move it to the rim")
+				" in an actor package: use "+banned[name]+" or move it to an I/O goroutine")
 		}
 		return true
 	})
 	return complaints
 }
 
-func TestGoroutinesStartOnlyWhatTheRimDeclares(t *testing.T) {
+func TestGoroutinesRunOnlyFunctionsOfIOFiles(t *testing.T) {
 	for _, d := range everything(t) {
 		if !d.isActor() {
 			continue
 		}
-		atRim := d.declaredAtRim()
+		inIOFiles := d.declaredInIOFiles()
 		for _, f := range d.files {
-			if f.test || slices.Contains(rim, f.base()) {
+			if f.test || slices.Contains(ioFiles, f.base()) {
 				continue
 			}
 			ast.Inspect(f.tree, func(node ast.Node) bool {
-				if start, ok := node.(*ast.GoStmt); ok && !atRim[called(start.Call)] {
+				if start, ok := node.(*ast.GoStmt); ok && !inIOFiles[called(start.Call)] {
 					t.Errorf("%s starts a goroutine whose code is not in %s: an actor's goroutines live there", line(start),
-						strings.Join(rim, ", "))
+						strings.Join(ioFiles, ", "))
 				}
 				return true
 			})
@@ -72,11 +72,11 @@ func TestGoroutinesStartOnlyWhatTheRimDeclares(t *testing.T) {
 	}
 }
 
-// declaredAtRim returns the names of the functions and methods of the rim files.
-func (d *directory) declaredAtRim() map[string]bool {
+// declaredInIOFiles returns the names of the functions and methods that the ioFiles declare.
+func (d *directory) declaredInIOFiles() map[string]bool {
 	names := map[string]bool{}
 	for _, f := range d.files {
-		if !slices.Contains(rim, f.base()) {
+		if !slices.Contains(ioFiles, f.base()) {
 			continue
 		}
 		for _, declaration := range f.tree.Decls {

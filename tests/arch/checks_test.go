@@ -101,13 +101,13 @@ func TestChecksReadCases(t *testing.T) {
 	}
 }
 
-func TestChecksKnowWhatRunsAtTheRim(t *testing.T) {
-	atRim := func(base string) bool {
+func TestChecksRecognizeIOFiles(t *testing.T) {
+	inIOFiles := func(base string) bool {
 		d := &directory{path: "fixture", files: []*source{fixture(t, base, badActor)}}
-		return d.declaredAtRim()["run"]
+		return d.declaredInIOFiles()["run"]
 	}
-	if atRim("actor.go") || !atRim("reader.go") {
-		t.Error("got the rim in the wrong file")
+	if inIOFiles("actor.go") || !inIOFiles("reader.go") {
+		t.Error("want reader.go, and not actor.go, to count as an I/O file")
 	}
 	if called(&ast.CallExpr{Fun: &ast.FuncLit{}}) != "" {
 		t.Error("got a name for a function literal")

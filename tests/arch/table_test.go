@@ -108,9 +108,9 @@ const (
 	maxLineLength    = 110
 )
 
-// rim are the files of actor packages whose code runs outside of turns, on goroutines of its own. Only they
+// ioFiles are the files of actor packages whose code runs outside of turns, on goroutines of its own. Only they
 // may wait, and only what they declare may be started with a go statement.
-var rim = []string{
+var ioFiles = []string{
 	"reader.go", "writer.go", "acceptor.go", "server.go", "dialer.go", "heartbeat.go", "ticker_portable.go",
 	"start.go", "metrics_export.go", "pace.go", "errand.go",
 }
