@@ -85,14 +85,14 @@ func TestClientsDoNotNoticeThatCertificatesAreExchanged(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	var visitors sync.WaitGroup
+	var newClients sync.WaitGroup
 	visiting, leave := context.WithCancel(ctx)
-	defer visitors.Wait()
+	defer newClients.Wait()
 	defer leave()
 	for range 3 {
-		visitors.Go(func() {
+		newClients.Go(func() {
 			for ; visiting.Err() == nil; time.Sleep(pause) {
-				if err := visit(ctx, options(passing)); err != nil {
+				if err := connectOnce(ctx, options(passing)); err != nil {
 					t.Errorf("a new client: %v", err)
 					return
 				}
@@ -111,7 +111,7 @@ func TestClientsDoNotNoticeThatCertificatesAreExchanged(t *testing.T) {
 		}
 	}
 	leave()
-	visitors.Wait()
+	newClients.Wait()
 	for received := 0; received < sent; {
 		fetches := lasting.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
@@ -132,8 +132,8 @@ func TestClientsDoNotNoticeThatCertificatesAreExchanged(t *testing.T) {
 	t.Logf("%d records, %d certificates seen", sent, len(passing.seen))
 }
 
-// visit connects a new client once.
-func visit(ctx context.Context, options []kgo.Opt) error {
+// connectOnce connects a new client once.
+func connectOnce(ctx context.Context, options []kgo.Opt) error {
 	client, err := kgo.NewClient(options...)
 	if err != nil {
 		return err
