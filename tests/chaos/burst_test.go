@@ -31,8 +31,8 @@ func await(t *testing.T, closed <-chan struct{}, want string) {
 	t.Helper()
 	select {
 	case <-closed:
-	case <-time.After(patience):
-		t.Fatalf("waited %v in vain until %s", patience, want)
+	case <-time.After(stepTimeout):
+		t.Fatalf("waited %v in vain until %s", stepTimeout, want)
 	}
 }
 

@@ -28,17 +28,17 @@ type campaign struct {
 	turns  int            // provocations so far, from a place of its own on
 }
 
-// shot is a crash that is wanted.
-type shot struct {
+// plannedCrash is a crash that is wanted.
+type plannedCrash struct {
 	target
 	point kit.Point
 	node  *node
 	path  string // pattern of the actor
 }
 
-func (s shot) key() string { return s.target.key() + " " + string(s.point) }
+func (s plannedCrash) key() string { return s.target.key() + " " + string(s.point) }
 
-func (s shot) String() string {
+func (s plannedCrash) String() string {
 	return fmt.Sprintf("%s %s at %s on node %d", s.kind(), s.point, s.message, s.node.id)
 }
 
@@ -72,7 +72,7 @@ func (c *campaign) newProber() *kgo.Client {
 
 // awaitCoordinators waits until the load has made the topics that nobody creates.
 func (c *campaign) awaitCoordinators() {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
 	there := c.world.nodes[0].alive().await(ctx, func() bool {
 		names := c.world.kinds.names()
@@ -84,19 +84,19 @@ func (c *campaign) awaitCoordinators() {
 	}
 }
 
-// calm is how long a tree has to stay as it is to be taken for whole.
-const calm = 300 * time.Millisecond
+// settleTime is how long a tree has to stay as it is to be taken for whole.
+const settleTime = 300 * time.Millisecond
 
 // settle waits until the trees do not change any more, and takes them for what has to be there.
 func (c *campaign) settle() {
 	for _, n := range c.world.nodes {
-		life, quiet := n.alive(), time.NewTimer(calm)
-		n.whole = life.standing()
-		for changing, end := true, time.Now().Add(patience); changing && time.Now().Before(end); {
-			changed := life.next()
-			if now := life.standing(); len(now) != len(n.whole) {
+		incarnation, quiet := n.alive(), time.NewTimer(settleTime)
+		n.whole = incarnation.permanent()
+		for changing, end := true, time.Now().Add(stepTimeout); changing && time.Now().Before(end); {
+			changed := incarnation.next()
+			if now := incarnation.permanent(); len(now) != len(n.whole) {
 				n.whole = now
-				quiet.Reset(calm)
+				quiet.Reset(settleTime)
 			}
 			select {
 			case <-changed:
@@ -111,13 +111,13 @@ func (c *campaign) settle() {
 // run injects crashes: alone, several at once, at messages that have to be provoked, and in bursts.
 func (c *campaign) run(count int) {
 	begun := time.Now()
-	for told, idle := 0, 0; c.done < count && idle < mostIdle && !c.t.Failed(); {
+	for told, idle := 0, 0; c.done < count && idle < maxMisses && !c.t.Failed(); {
 		before := c.done
 		switch draw := c.random.IntN(100); {
 		case draw < 48:
 			c.alone()
 		case draw < 68:
-			c.volley()
+			c.crashSeveral()
 		case draw < 96:
 			c.provoke()
 		default:
@@ -136,7 +136,7 @@ func (c *campaign) run(count int) {
 	if c.done < count && !c.t.Failed() {
 		c.t.Errorf("got %d crashes, want %d: nothing is hit any more", c.done, count)
 	}
-	for range 4 * mostIdle { // a short run may have measured too little
+	for range 4 * maxMisses { // a short run may have measured too little
 		if c.t.Failed() || !c.table.lacksTimes() {
 			break
 		}
@@ -144,45 +144,45 @@ func (c *campaign) run(count int) {
 	}
 }
 
-// mostIdle bounds how many attempts in a row may hit nothing.
-const mostIdle = 50
+// maxMisses bounds how many attempts in a row may hit nothing.
+const maxMisses = 50
 
-// volleySize is how many crashes are injected at once.
-const volleySize = 5
+// simultaneousCrashes is how many crashes are injected at once.
+const simultaneousCrashes = 5
 
 // alone injects one crash and measures how long it takes until everything is as before.
 func (c *campaign) alone() {
 	n := c.anyNode()
-	shots := c.choose(wish{
+	plannedCrashes := c.choose(crashFilter{
 		node: n, often: true, count: 1, fatal: true, taken: map[string]bool{}, hits: c.table.alone,
 	})
-	if len(shots) == 0 {
+	if len(plannedCrashes) == 0 {
 		c.renew(n)
 		return
 	}
 	c.repair(false, "nothing")
 	errors := c.load.errors.Load()
-	hits := c.fire(shots, nil, strikeTime)
+	hits := c.fire(plannedCrashes, nil, strikeTime)
 	if one, struck := hits[0]; struck {
-		fatal := c.repair(isFatal(shots[0].kind()), shots[0].String())
-		c.table.addAlone(shots[0].kind(), time.Since(one.at), c.load.errors.Load()-errors, fatal)
+		fatal := c.repair(isFatal(plannedCrashes[0].kind()), plannedCrashes[0].String())
+		c.table.addAlone(plannedCrashes[0].kind(), time.Since(one.at), c.load.errors.Load()-errors, fatal)
 	}
 }
 
-// volley injects several crashes at once, in units that are supervised apart, on all nodes.
-func (c *campaign) volley() {
+// crashSeveral injects several crashes at once, in units that are supervised apart, on all nodes.
+func (c *campaign) crashSeveral() {
 	taken := map[string]bool{}
-	var shots []shot
-	for range volleySize {
-		one := wish{node: c.anyNode(), often: true, count: 1, taken: taken, hits: c.table.crashes}
-		shots = append(shots, c.choose(one)...)
+	var plannedCrashes []plannedCrash
+	for range simultaneousCrashes {
+		one := crashFilter{node: c.anyNode(), often: true, count: 1, taken: taken, hits: c.table.crashes}
+		plannedCrashes = append(plannedCrashes, c.choose(one)...)
 	}
-	if len(shots) == 0 {
+	if len(plannedCrashes) == 0 {
 		c.renew(c.anyNode())
 		return
 	}
-	c.fire(shots, nil, strikeTime)
-	c.repair(false, describe(shots))
+	c.fire(plannedCrashes, nil, strikeTime)
+	c.repair(false, describe(plannedCrashes))
 }
 
 // renew starts a node again whose parts have all failed as often as is repaired without a long wait.
@@ -194,16 +194,16 @@ func (c *campaign) renew(n *node) {
 
 func (c *campaign) anyNode() *node { return c.world.nodes[c.random.IntN(len(c.world.nodes))] }
 
-func describe(shots []shot) string {
+func describe(plannedCrashes []plannedCrash) string {
 	var texts []string
-	for _, one := range shots {
+	for _, one := range plannedCrashes {
 		texts = append(texts, one.String())
 	}
 	return strings.Join(texts, "; ")
 }
 
-// wish says what crashes are wanted.
-type wish struct {
+// crashFilter says what crashes are wanted.
+type crashFilter struct {
 	node  *node
 	often bool // at messages that come often, or at all others
 	count int
@@ -216,7 +216,7 @@ type wish struct {
 
 // ranked is a crash that could be.
 type ranked struct {
-	shot
+	plannedCrash
 	unit                 string
 	kinds, messages, own int // how often there has been such a one
 	rare                 int // at how many sorts of provocations it comes
@@ -225,7 +225,7 @@ type ranked struct {
 
 // choose picks crashes: of all that may be now, the kinds that were hit least come first, of a kind its
 // messages and points. No two are of one unit of supervision.
-func (c *campaign) choose(w wish) []shot {
+func (c *campaign) choose(w crashFilter) []plannedCrash {
 	var all []ranked
 	for _, one := range c.world.kinds.targets(w.often) {
 		path, fatal := c.instance(w.node, one, w.often), isFatal(one.kind())
@@ -239,12 +239,12 @@ func (c *campaign) choose(w wish) []shot {
 		unit, _ := unitOf(path)
 		unit = fmt.Sprint(w.node.id, cmp.Or(unit, one.kind()))
 		for _, point := range []kit.Point{kit.Before, kit.Middle, kit.After} {
-			s := shot{target: one, point: point, node: w.node, path: path}
+			s := plannedCrash{target: one, point: point, node: w.node, path: path}
 			if c.missed[s.key()] > 2 && c.random.IntN(10) > 0 {
 				continue // it is not worth the wait each time
 			}
 			all = append(all, ranked{
-				rare: rare, shot: s, unit: unit, kinds: w.hits(one.kind()), messages: c.table.hit(one.key()),
+				rare: rare, plannedCrash: s, unit: unit, kinds: w.hits(one.kind()), messages: c.table.hit(one.key()),
 				own: c.table.hit(s.key()) + c.missed[s.key()], draw: c.random.Uint64(),
 			})
 		}
@@ -257,11 +257,11 @@ func (c *campaign) choose(w wish) []shot {
 		return cmp.Or(kinds, own, cmp.Compare(a.rare, b.rare), cmp.Compare(a.messages, b.messages),
 			cmp.Compare(a.kinds, b.kinds), cmp.Compare(a.draw, b.draw))
 	})
-	var chosen []shot
+	var chosen []plannedCrash
 	for _, one := range all {
 		if len(chosen) < w.count && !w.taken[one.unit] {
 			w.taken[one.unit] = true
-			chosen = append(chosen, one.shot)
+			chosen = append(chosen, one.plannedCrash)
 		}
 	}
 	return chosen
@@ -298,7 +298,7 @@ func temporary(pattern string) string {
 
 // fire arms faults, provokes their messages, and returns those that have struck, by their place among the
 // shots. When it returns, the actors that were struck have stopped.
-func (c *campaign) fire(shots []shot, provoke func(), within time.Duration) map[int]hit {
+func (c *campaign) fire(plannedCrashes []plannedCrash, provoke func(), within time.Duration) map[int]hit {
 	for len(c.world.hits) > 0 {
 		<-c.world.hits
 	}
@@ -307,7 +307,7 @@ func (c *campaign) fire(shots []shot, provoke func(), within time.Duration) map[
 		id   uint64
 	}
 	places := map[armed]int{}
-	for i, one := range shots {
+	for i, one := range plannedCrashes {
 		id, err := one.node.faults.Add(kit.Fault{
 			Path: one.path, Message: literal.Replace(one.message), Point: one.point, Step: 1 + c.random.IntN(3),
 		})
@@ -322,7 +322,7 @@ func (c *campaign) fire(shots []shot, provoke func(), within time.Duration) map[
 	hits := map[int]hit{}
 	timer := time.NewTimer(within)
 	defer timer.Stop()
-	for waiting := true; waiting && len(hits) < len(shots); {
+	for waiting := true; waiting && len(hits) < len(plannedCrashes); {
 		select {
 		case one := <-c.world.hits:
 			if place, ours := places[armed{one.node, one.Fault}]; ours {
@@ -344,7 +344,7 @@ func (c *campaign) fire(shots []shot, provoke func(), within time.Duration) map[
 			}
 		}
 	}
-	for i, one := range shots {
+	for i, one := range plannedCrashes {
 		if struck, is := hits[i]; is {
 			c.account(one, struck)
 		} else {
@@ -358,10 +358,10 @@ func (c *campaign) fire(shots []shot, provoke func(), within time.Duration) map[
 var literal = strings.NewReplacer("[", `\[`)
 
 // account waits until the actor that was struck has stopped, and counts.
-func (c *campaign) account(one shot, struck hit) {
+func (c *campaign) account(one plannedCrash, struck hit) {
 	select {
 	case <-struck.end:
-	case <-time.After(patience):
+	case <-time.After(stepTimeout):
 		c.t.Fatalf("%s goes on after a panic %s", struck.Actor, one)
 	}
 	c.done++
@@ -373,20 +373,20 @@ func (c *campaign) account(one shot, struck hit) {
 // repair waits until the trees are whole and all partitions take records. A node that had to stop, because
 // its log or its root has failed, is started again, as whoever runs it would.
 func (c *campaign) repair(mayStop bool, what string) (fatal bool) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
 	for ; ; time.Sleep(retryPause) {
 		for _, n := range c.world.nodes {
-			life := n.alive()
-			life.await(ctx, func() bool {
+			incarnation := n.alive()
+			incarnation.await(ctx, func() bool {
 				_, over := n.over()
-				return over || life.missing(n.whole) == ""
+				return over || incarnation.missing(n.whole) == ""
 			})
 			if err, over := n.over(); over {
 				fatal = true
 				n.stop()
 				// A node of a cluster may open its partitions when others serve them already.
-				if !n.mended(err) && !mayStop {
+				if !n.repairDirectory(err) && !mayStop {
 					c.load.ledger.violation("%s stopped node %d: %v", what, n.id, err)
 				}
 				n.start()
@@ -402,7 +402,7 @@ func (c *campaign) repair(mayStop bool, what string) (fatal bool) {
 			}
 		}
 		if ctx.Err() != nil {
-			c.t.Fatalf("%s: %s is missing after %v\n%s", what, missing, patience, c.scene())
+			c.t.Fatalf("%s: %s is missing after %v\n%s", what, missing, stepTimeout, c.diagnostics())
 		}
 	}
 }
@@ -423,13 +423,13 @@ func (c *campaign) missing() string {
 // awaitService returns when every partition has taken a record.
 func (c *campaign) awaitService(what string) {
 	if missing := c.serveEventually(0, 1, 2); missing != "" {
-		c.t.Fatalf("%s: %s after %v\n%s", what, missing, patience, c.scene())
+		c.t.Fatalf("%s: %s after %v\n%s", what, missing, stepTimeout, c.diagnostics())
 	}
 }
 
 // serveEventually repeats serve until it succeeds or patience is over.
 func (c *campaign) serveEventually(partitions ...int32) (missing string) {
-	for over := after(patience); ; time.Sleep(retryPause) {
+	for over := after(stepTimeout); ; time.Sleep(retryPause) {
 		if missing = c.serve(partitions...); missing == "" || over() {
 			return missing
 		}

@@ -22,8 +22,8 @@ func TestCoordinatorIsBuiltAgainWhereverItsPartitionIsLed(t *testing.T) {
 			}
 		})
 		const failures = 8 // pauses between them grow
-		c.chase("broker/groups/coordinator-0", failures)
-		c.chase("broker/transactions/coordinator-0", failures)
+		c.crashCoordinator("broker/groups/coordinator-0", failures)
+		c.crashCoordinator("broker/transactions/coordinator-0", failures)
 		c.finish()
 		moving.Wait()
 	})

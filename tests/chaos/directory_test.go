@@ -55,7 +55,7 @@ func (c *campaign) begin(n *node, mayStop bool) {
 		if err == nil {
 			return
 		}
-		if !n.mended(err) {
+		if !n.repairDirectory(err) {
 			if !mayStop {
 				c.load.ledger.violation("node %d does not start: %v", n.id, err)
 			}
@@ -68,8 +68,8 @@ func (c *campaign) begin(n *node, mayStop bool) {
 	}
 }
 
-// mended does once what a person would if that is why a node has ended: it refuses a directory that was harmed.
-func (n *node) mended(err error) bool {
+// repairDirectory does once what a person would if that is why a node has ended: it refuses a directory that was harmed.
+func (n *node) repairDirectory(err error) bool {
 	if n.mend == nil || !damage.Refused(err) {
 		return false
 	}

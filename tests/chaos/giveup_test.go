@@ -35,8 +35,8 @@ func TestSupervisorGivesUpOneReplica(t *testing.T) {
 		w := newWorldOf(t, 1)
 		w.latency = latency{}
 		w.found(w.nodes)
-		d := &duel{t: t, world: w, hammer: w.client(kgo.MaxVersions(kversion.V3_0_0()))}
-		defer d.hammer.Close()
+		d := &partitionPair{t: t, world: w, crashRepeatedly: w.client(kgo.MaxVersions(kversion.V3_0_0()))}
+		defer d.crashRepeatedly.Close()
 		d.client = w.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProduceRequestTimeout(time.Second))
 		defer d.client.Close()
 		if err := createTopicOf(t.Context(), d.client, orders, victims+1, "delete"); err != nil {
@@ -57,16 +57,16 @@ func TestSupervisorGivesUpOneReplica(t *testing.T) {
 	})
 }
 
-// duel is a partition that is measured and one that another client writes to.
-type duel struct {
-	t      *testing.T
-	world  *world
-	client *kgo.Client // of the bystander
-	hammer *kgo.Client // speaks a version that names topics
+// partitionPair is a partition that is measured and one that another client writes to.
+type partitionPair struct {
+	t               *testing.T
+	world           *world
+	client          *kgo.Client // of the bystander
+	crashRepeatedly *kgo.Client // speaks a version that names topics
 }
 
 // besides measures the bystander while the other client writes to another partition.
-func (d *duel) besides(other int32, until func() bool) []time.Duration {
+func (d *partitionPair) besides(other int32, until func() bool) []time.Duration {
 	d.t.Helper()
 	ctx, cancel := context.WithCancel(d.t.Context())
 	var writing sync.WaitGroup
@@ -81,7 +81,7 @@ func (d *duel) besides(other int32, until func() bool) []time.Duration {
 }
 
 // strike sends one produce request and returns its code, without anything that a client would do about it.
-func (d *duel) strike(ctx context.Context, partition int32) (protocol.Code, error) {
+func (d *partitionPair) strike(ctx context.Context, partition int32) (protocol.Code, error) {
 	ctx, cancel := context.WithTimeout(ctx, produceDeadline)
 	defer cancel()
 	request := kmsg.NewPtrProduceRequest()
@@ -93,7 +93,7 @@ func (d *duel) strike(ctx context.Context, partition int32) (protocol.Code, erro
 	topic := kmsg.NewProduceRequestTopic()
 	topic.Topic, topic.Partitions = orders, append(topic.Partitions, p)
 	request.Topics = append(request.Topics, topic)
-	response, err := d.hammer.Broker(int(d.world.nodes[0].id)).Request(ctx, request)
+	response, err := d.crashRepeatedly.Broker(int(d.world.nodes[0].id)).Request(ctx, request)
 	if err != nil {
 		return 0, err
 	}
@@ -102,7 +102,7 @@ func (d *duel) strike(ctx context.Context, partition int32) (protocol.Code, erro
 
 // crashInALoop crashes a replica at each message until it is given up, and measures another partition
 // meanwhile.
-func (d *duel) crashInALoop(victim int32) {
+func (d *partitionPair) crashInALoop(victim int32) {
 	d.t.Helper()
 	n, hits := d.world.nodes[0], d.world.hits
 	for len(hits) > 0 {
@@ -113,7 +113,7 @@ func (d *duel) crashInALoop(victim int32) {
 		d.t.Fatal(err)
 	}
 	defer n.faults.Remove(id)
-	watched, late := after(2*time.Second), after(patience)
+	watched, late := after(2*time.Second), after(stepTimeout)
 	all := d.besides(victim, func() bool { return watched() && len(hits) >= giveUps || late() })
 	if slowest := slices.Max(all); slowest > 0 {
 		d.t.Errorf("an ack of another partition waited %v while replica %d crashed, want no wait", slowest, victim)
@@ -130,7 +130,7 @@ func (d *duel) crashInALoop(victim int32) {
 }
 
 // comeBack starts the node again and wants all partitions to go on behind what they had.
-func (d *duel) comeBack(before []int64) {
+func (d *partitionPair) comeBack(before []int64) {
 	d.t.Helper()
 	n := d.world.nodes[0]
 	n.faults.Clear()

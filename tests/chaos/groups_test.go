@@ -30,13 +30,13 @@ var protocols = map[string][]kgo.Opt{
 	"newer":       {kgo.Balancers(kgo.RangeBalancer()), kgo.ServerSideBalancer()},
 }
 
-// sharing is a cluster with groups that share a topic.
-type sharing struct {
-	world  *world
-	ledger *ledger
-	owners *owners
-	calm   atomic.Bool // members stay, once they have their last protocol
-	lives  atomic.Int64
+// groupWorkload is a cluster with groups that share a topic.
+type groupWorkload struct {
+	world        *world
+	ledger       *ledger
+	owners       *owners
+	settleTime   atomic.Bool // members stay, once they have their last protocol
+	memberStarts atomic.Int64
 	// lastError is that of the last poll that failed. Polls do fail while coordinators crash.
 	lastError atomic.Pointer[error]
 
@@ -45,7 +45,7 @@ type sharing struct {
 }
 
 // write adds records to all partitions.
-func (s *sharing) write(ctx context.Context) {
+func (s *groupWorkload) write(ctx context.Context) {
 	client := s.world.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DefaultProduceTopic(shared))
 	defer client.Close()
 	for i := 0; ctx.Err() == nil; i++ {
@@ -64,12 +64,12 @@ func (s *sharing) write(ctx context.Context) {
 
 // work has one program of a group start again and again, with one protocol or the other, as a static member or not.
 // When it is calm, half of the programs have each protocol, so that each commits whatever chance has chosen before.
-func (s *sharing) work(ctx context.Context, group string, number int) {
+func (s *groupWorkload) work(ctx context.Context, group string, number int) {
 	choice := []string{group, "newer"}
 	last := choice[number*len(choice)/programs]
-	for life := 1; ctx.Err() == nil; life++ {
+	for incarnation := 1; ctx.Err() == nil; incarnation++ {
 		protocol := last
-		if !s.calm.Load() {
+		if !s.settleTime.Load() {
 			protocol = choice[rand.IntN(len(choice))]
 		}
 		options := slices.Concat(protocols[protocol], []kgo.Opt{
@@ -79,23 +79,23 @@ func (s *sharing) work(ctx context.Context, group string, number int) {
 		if number%2 == 0 { // it does not leave when it ends, but comes back
 			options = append(options, kgo.InstanceID(fmt.Sprintf("%s-%d", group, number)))
 		}
-		s.lives.Add(1)
-		name := fmt.Sprintf("%s-%d.%d %s", group, number, life, protocol)
+		s.memberStarts.Add(1)
+		name := fmt.Sprintf("%s-%d.%d %s", group, number, incarnation, protocol)
 		s.live(ctx, group, protocol, name, protocol == last, options)
 	}
 }
 
 // live is one life of a member. What it polls belongs to it until it allows a rebalance.
 // A member that stays does so once it is calm.
-func (s *sharing) live(ctx context.Context, group, protocol, name string, stays bool, options []kgo.Opt) {
+func (s *groupWorkload) live(ctx context.Context, group, protocol, name string, stays bool, options []kgo.Opt) {
 	var mu sync.Mutex
-	has, given := map[int32]tenure{}, 0
+	has, given := map[int32]ownership{}, 0
 	assigned := func(_ context.Context, _ *kgo.Client, all map[string][]int32) {
 		mu.Lock()
 		defer mu.Unlock()
 		for _, p := range all[shared] {
 			given++
-			has[p] = tenure{name, given}
+			has[p] = ownership{name, given}
 		}
 	}
 	revoked := func(_ context.Context, _ *kgo.Client, all map[string][]int32) {
@@ -111,7 +111,7 @@ func (s *sharing) live(ctx context.Context, group, protocol, name string, stays 
 	})...)
 	defer client.CloseAllowingRebalance()
 	for end := time.Now().Add(time.Duration(300+rand.IntN(3000)) * time.Millisecond); ctx.Err() == nil; {
-		if time.Now().After(end) && !(stays && s.calm.Load()) {
+		if time.Now().After(end) && !(stays && s.settleTime.Load()) {
 			return
 		}
 		polling, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
@@ -132,8 +132,8 @@ func (s *sharing) live(ctx context.Context, group, protocol, name string, stays 
 	}
 }
 
-func (s *sharing) commit(
-	ctx context.Context, client *kgo.Client, group, protocol string, records []*kgo.Record, mine map[int32]tenure,
+func (s *groupWorkload) commit(
+	ctx context.Context, client *kgo.Client, group, protocol string, records []*kgo.Record, mine map[int32]ownership,
 ) {
 	if len(records) == 0 {
 		return
@@ -157,7 +157,7 @@ func (s *sharing) commit(
 
 // disturb moves and crashes coordinators, restarts nodes, and changes what administrators may change, one
 // of these in each turn.
-func (s *sharing) disturb(ctx context.Context, turns int) {
+func (s *groupWorkload) disturb(ctx context.Context, turns int) {
 	client := s.world.client()
 	defer client.Close()
 	for turn := range turns {
@@ -182,7 +182,7 @@ func (s *sharing) disturb(ctx context.Context, turns int) {
 }
 
 // grow gives the topic one more partition.
-func (s *sharing) grow(ctx context.Context, client *kgo.Client) {
+func (s *groupWorkload) grow(ctx context.Context, client *kgo.Client) {
 	s.mu.Lock()
 	count := int32(len(s.ends)) + 1
 	s.mu.Unlock()
@@ -222,7 +222,7 @@ func TestPartitionsOfGroupsHaveOneOwner(t *testing.T) {
 		if testing.Short() {
 			turns = 20
 		}
-		s := &sharing{world: newWorld(t, 3), ledger: newLedger(), ends: map[int32]int64{}}
+		s := &groupWorkload{world: newWorld(t, 3), ledger: newLedger(), ends: map[int32]int64{}}
 		s.owners = newOwners(s.ledger)
 		client := s.world.client()
 		defer client.Close()
@@ -243,18 +243,18 @@ func TestPartitionsOfGroupsHaveOneOwner(t *testing.T) {
 		}
 		work.Go(func() { s.write(working) })
 		s.disturb(working, turns)
-		s.calm.Store(true)
+		s.settleTime.Store(true)
 		s.awaitEnd()
 		finish()
 		work.Wait()
-		t.Logf("%d lives of members on %d partitions, commits by protocol: %v", s.lives.Load(), len(s.ends), s.owners.ways)
+		t.Logf("%d lives of members on %d partitions, commits by protocol: %v", s.memberStarts.Load(), len(s.ends), s.owners.ways)
 		s.ledger.report(t)
 	})
 }
 
 // awaitEnd waits until both groups have read what is there now, and members of each protocol have committed. More
 // comes meanwhile: a commit whose answer was lost is not repeated without it.
-func (s *sharing) awaitEnd() {
+func (s *groupWorkload) awaitEnd() {
 	s.mu.Lock()
 	ends := maps.Clone(s.ends)
 	s.mu.Unlock()
@@ -265,11 +265,11 @@ func (s *sharing) awaitEnd() {
 		if behind == "" {
 			return
 		}
-		if time.Since(begun) > patience {
+		if time.Since(begun) > stepTimeout {
 			if last := s.lastError.Load(); last != nil {
 				behind += fmt.Sprintf("; the last error of a poll was: %v", *last)
 			}
-			s.ledger.violation("nobody reads on after %v: %s", patience, behind)
+			s.ledger.violation("nobody reads on after %v: %s", stepTimeout, behind)
 			return
 		}
 	}

@@ -14,11 +14,11 @@ import (
 
 // target is a kind of actor and a type of message that it handles.
 type target struct {
-	path    []string // names of kinds from the root: broker, raft, group, applier
-	name    string   // of the kind, see nameOf
-	message string
-	sight   *sight // nil if it was not seen yet
-	passing bool   // it comes often in topics that are made and removed all the time, and seldom anywhere else
+	path         []string // names of kinds from the root: broker, raft, group, applier
+	name         string   // of the kind, see nameOf
+	message      string
+	messageStats *messageStats // nil if it was not seen yet
+	passing      bool          // it comes often in topics that are made and removed all the time, and seldom anywhere else
 }
 
 // kind is what the table calls it.
@@ -38,20 +38,20 @@ func (t target) key() string { return t.kind() + " " + t.message }
 // kinds collects what lives and what it handles, from the turns of all actors of all nodes.
 type kinds struct {
 	mu     sync.RWMutex
-	all    map[string]*aKind
-	cached map[string]*aKind // path of an actor → its kind; forgotten when it grows large
+	all    map[string]*actorKind
+	cached map[string]*actorKind // path of an actor → its kind; forgotten when it grows large
 }
 
-// aKind is a kind of actor.
-type aKind struct {
+// actorKind is a kind of actor.
+type actorKind struct {
 	path      []string
 	instances []bool // by part of the path: names carry an instance
 	mu        sync.RWMutex
-	messages  map[reflect.Type]*sight
+	messages  map[reflect.Type]*messageStats
 }
 
-// sight is what was seen of a type of message at a kind of actor.
-type sight struct {
+// messageStats is what was seen of a type of message at a kind of actor.
+type messageStats struct {
 	target
 	settled, fleeting mark     // in actors that stay, and in those of topics that are made and removed
 	places            sync.Map // path of an actor that stays → *mark
@@ -76,7 +76,7 @@ func (m *mark) isOften(now time.Time) bool {
 }
 
 // note counts a message at an actor.
-func (s *sight) note(path string, now time.Time) {
+func (s *messageStats) note(path string, now time.Time) {
 	if isTemporary(path) {
 		s.fleeting.note(now)
 		return
@@ -95,10 +95,10 @@ func (s *sight) note(path string, now time.Time) {
 func isTemporary(path string) bool { return strings.Contains(path, "temporary") }
 
 // isNamed tells whether an actor bears a name that its successors bear, too.
-func isNamed(path string) bool { return isStanding(path) || strings.Contains(path, "/coordinator-") }
+func isNamed(path string) bool { return isPermanent(path) || strings.Contains(path, "/coordinator-") }
 
 func newKinds() *kinds {
-	return &kinds{all: map[string]*aKind{}, cached: map[string]*aKind{}}
+	return &kinds{all: map[string]*actorKind{}, cached: map[string]*actorKind{}}
 }
 
 // note runs in the turns of all actors, right before they handle a message.
@@ -116,7 +116,7 @@ func (k *kinds) note(path string, message any) {
 	kind.note(path, message, now)
 }
 
-func (k *aKind) note(path string, message any, now time.Time) {
+func (k *actorKind) note(path string, message any, now time.Time) {
 	of := reflect.TypeOf(message)
 	k.mu.RLock()
 	one := k.messages[of]
@@ -127,19 +127,19 @@ func (k *aKind) note(path string, message any, now time.Time) {
 	one.note(path, now)
 }
 
-func (k *aKind) add(of reflect.Type) *sight {
+func (k *actorKind) add(of reflect.Type) *messageStats {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.messages[of] == nil {
-		one := new(sight)
-		one.target = target{path: k.path, name: nameOf(k.path), message: of.String(), sight: one}
+		one := new(messageStats)
+		one.target = target{path: k.path, name: nameOf(k.path), message: of.String(), messageStats: one}
 		k.messages[of] = one
 	}
 	return k.messages[of]
 }
 
 // of returns the kind of an actor.
-func (k *kinds) of(path string) *aKind {
+func (k *kinds) of(path string) *actorKind {
 	k.mu.RLock()
 	kind := k.cached[path]
 	k.mu.RUnlock()
@@ -155,7 +155,7 @@ func (k *kinds) of(path string) *aKind {
 	defer k.mu.Unlock()
 	name := strings.Join(parts, "/")
 	if kind = k.all[name]; kind == nil {
-		kind = &aKind{path: parts, messages: map[reflect.Type]*sight{}}
+		kind = &actorKind{path: parts, messages: map[reflect.Type]*messageStats{}}
 		k.all[name] = kind
 	}
 	kind.instances = instances
@@ -192,7 +192,7 @@ func (k *kinds) names() (names []string) {
 
 // each visits what was seen. The end of a life is no target: a panic in it is contained by kit, which has tests of
 // that.
-func (k *kinds) each(visit func(*sight)) {
+func (k *kinds) each(fn func(*messageStats)) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()
 	for _, kind := range k.all {
@@ -201,7 +201,7 @@ func (k *kinds) each(visit func(*sight)) {
 			switch one.message {
 			case "kit.Stopping", "kit.Stopped", "chaos.poke":
 			default:
-				visit(one)
+				fn(one)
 			}
 		}
 		kind.mu.RUnlock()
@@ -211,7 +211,7 @@ func (k *kinds) each(visit func(*sight)) {
 // targets returns what was seen and comes often, or what does not, in an order of its own.
 func (k *kinds) targets(wanted bool) (all []target) {
 	now := time.Now()
-	k.each(func(one *sight) {
+	k.each(func(one *messageStats) {
 		t, settled := one.target, one.settled.isOften(now)
 		t.passing = !settled && one.fleeting.isOften(now)
 		if (settled || t.passing) == wanted {
@@ -227,14 +227,14 @@ func (k *kinds) targets(wanted bool) (all []target) {
 // counts returns how often each target was seen.
 func (k *kinds) counts() map[string]int64 {
 	counts := map[string]int64{}
-	k.each(func(one *sight) { counts[one.key()] = one.settled.count.Load() + one.fleeting.count.Load() })
+	k.each(func(one *messageStats) { counts[one.key()] = one.settled.count.Load() + one.fleeting.count.Load() })
 	return counts
 }
 
 // actors returns the paths of the actors at which a target was seen lately, or ever.
 func (t target) actors(recent bool) (paths []string) {
 	now := time.Now()
-	t.sight.places.Range(func(path, seen any) bool {
+	t.messageStats.places.Range(func(path, seen any) bool {
 		if !recent || now.Sub(time.Unix(0, seen.(*mark).last.Load())) < lately {
 			paths = append(paths, path.(string))
 		}

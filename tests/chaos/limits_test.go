@@ -27,7 +27,7 @@ func unitOf(path string) (unit string, most allowance) {
 		return path, allowance{3, time.Minute}
 	case len(parts) == 2:
 		return path, allowance{3, time.Minute}
-	case len(parts) == 3 && isStanding(path): // links, the server, the cleaner: rebuilt with growing waits, for ever
+	case len(parts) == 3 && isPermanent(path): // links, the server, the cleaner: rebuilt with growing waits, for ever
 		return path, allowance{3, time.Minute}
 	case strings.Contains(path, "/coordinator-"):
 		return strings.Join(parts[:3], "/"), allowance{3, time.Minute}

@@ -102,7 +102,7 @@ func (l *load) running(pace time.Duration) bool {
 func (l *load) create() {
 	client := l.world.client()
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(l.ctx, patience)
+	ctx, cancel := context.WithTimeout(l.ctx, stepTimeout)
 	defer cancel()
 	for _, name := range []string{orders, payments} {
 		if err := createTopic(ctx, client, name, "delete"); err != nil {
@@ -269,7 +269,7 @@ func isDataLoss(err error) bool {
 
 // readAhead reads anything, more than once, and asks on before it has an answer.
 func (l *load) readAhead() {
-	one := pipe{dial: l.world.dialAny, wrong: l.ledger.violation, depth: 10, deadline: produceDeadline}
+	one := pipeliner{dial: l.world.dialAny, wrong: l.ledger.violation, depth: 10, deadline: produceDeadline}
 	one.run(l.ctx, func() question {
 		l.running(recordPace)
 		sees := func(r *kgo.Record) { l.ledger.glimpse(r.Partition, r.Offset, string(r.Value)) }
@@ -384,10 +384,10 @@ func (l *load) change() {
 
 // transact writes transactions and ends every other one by aborting it.
 func (l *load) transact() {
-	for life := 0; l.running(requestPace); life++ {
-		client := l.client(life, kgo.TransactionalID("payer"), kgo.TransactionTimeout(5*time.Second),
+	for incarnation := 0; l.running(requestPace); incarnation++ {
+		client := l.client(incarnation, kgo.TransactionalID("payer"), kgo.TransactionTimeout(5*time.Second),
 			kgo.DefaultProduceTopic(payments))
-		for i := 0; l.running(requestPace) && l.transaction(client, fmt.Sprintf("%d.%d", life, i), i%2 == 0); i++ {
+		for i := 0; l.running(requestPace) && l.transaction(client, fmt.Sprintf("%d.%d", incarnation, i), i%2 == 0); i++ {
 		}
 		client.Close()
 	}

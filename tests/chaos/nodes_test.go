@@ -43,26 +43,26 @@ func (w *world) change(through *node, what string, request any) (changed admin.C
 	return changed, nil
 }
 
-// insist repeats a command until it has been carried out, as people do. Meanwhile parts of the nodes crash that it goes
+// retryChange repeats a command until it has been carried out, as people do. Meanwhile parts of the nodes crash that it goes
 // through.
-func (c *campaign) insist(through []*node, what string, request any) {
+func (c *campaign) retryChange(through []*node, what string, request any) {
 	w := c.world
 	parts := []string{"broker/metadata", "broker/partitions", "broker/raft", "broker/brokers"}
 	again := time.NewTicker(100 * time.Millisecond)
 	defer again.Stop()
-	said := ""
+	lastMessage := ""
 	for begun, turn := time.Now(), 0; ; turn++ {
 		n := through[rand.IntN(len(through))]
 		changed, err := w.change(n, what, request)
-		if told := fmt.Sprint(changed.Message, err); told != said {
+		if told := fmt.Sprint(changed.Message, err); told != lastMessage {
 			w.t.Logf("%s %+v through node %d after %v: %s", what, request, n.id, time.Since(begun).Round(time.Millisecond), told)
-			said = told
+			lastMessage = told
 		}
 		if err == nil && !changed.UnderWay {
 			return
 		}
-		if time.Since(begun) > 2*patience {
-			w.t.Fatalf("%s %+v is not done after %v: %+v, %v\n%s", what, request, 2*patience, changed, err, c.scene())
+		if time.Since(begun) > 2*stepTimeout {
+			w.t.Fatalf("%s %+v is not done after %v: %+v, %v\n%s", what, request, 2*stepTimeout, changed, err, c.diagnostics())
 		}
 		if turn == 1 {
 			n.crash(parts[rand.IntN(len(parts))])
@@ -84,13 +84,13 @@ func TestNodesComeAndGoWhileClientsWrite(t *testing.T) {
 		c := newCampaignOn(w, rand.New(rand.NewPCG(seedOf(t), 0)), newTable(3, 0))
 		for round := range 4 {
 			join := admin.AddNode{ID: spare.id, Kafka: spare.config.Bind.Kafka, Raft: spare.config.Bind.Raft}
-			c.insist(members, "add-node", join)
+			c.retryChange(members, "add-node", join)
 			spare.start()
 			place := c.random.IntN(len(members))
 			leaving := members[place]
 			members[place] = spare
-			c.insist(members, "remove-node", admin.RemoveNode{ID: leaving.id})
-			c.insist(members, "remove-node", admin.RemoveNode{ID: leaving.id}) // as if the answer had been lost
+			c.retryChange(members, "remove-node", admin.RemoveNode{ID: leaving.id})
+			c.retryChange(members, "remove-node", admin.RemoveNode{ID: leaving.id}) // as if the answer had been lost
 			await(t, leaving.failed, fmt.Sprintf("node %d stops, which was taken out", leaving.id))
 			leaving.stop()
 			leaving.fs, spare = vfs.NewMem(), leaving
@@ -98,6 +98,6 @@ func TestNodesComeAndGoWhileClientsWrite(t *testing.T) {
 			c.prober = c.newProber()
 			c.awaitService(fmt.Sprintf("in round %d, without node %d", round+1, leaving.id))
 		}
-		c.judge()
+		c.checkHistory()
 	})
 }

@@ -16,17 +16,17 @@ type owners struct {
 	ways  map[string]int       // commits by the protocol of their members
 }
 
-// tenure is the time from when a partition is assigned to a member until it is taken back.
-type tenure struct {
+// ownership is the time from when a partition is assigned to a member until it is taken back.
+type ownership struct {
 	member string
 	number int
 }
 
-func (t tenure) String() string { return fmt.Sprintf("%s (%d)", t.member, t.number) }
+func (t ownership) String() string { return fmt.Sprintf("%s (%d)", t.member, t.number) }
 
 // taken is a commit that was taken.
 type taken struct {
-	by     tenure
+	by     ownership
 	at     time.Time // when its answer was there
 	offset int64
 }
@@ -38,7 +38,7 @@ func newOwners(l *ledger) *owners {
 // took notes a commit that was sent then and has just been answered. Whoever commits after somebody else did, without
 // having been given the partition anew, is a second owner. Of two commits that were under way at the same time
 // nobody knows which was first.
-func (o *owners) took(group string, partition int32, protocol string, by tenure, sent time.Time, offset int64) {
+func (o *owners) took(group string, partition int32, protocol string, by ownership, sent time.Time, offset int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	key, now := fmt.Sprintf("%s, partition %d", group, partition), time.Now()

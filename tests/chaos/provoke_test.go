@@ -94,20 +94,20 @@ const everyOfClusters = 3
 
 // provoke injects crashes at messages that come once in a life, or when another part is repaired, or seldom.
 func (c *campaign) provoke() {
-	w := wish{node: c.anyNode(), count: volleySize, taken: map[string]bool{}, hits: c.table.crashes}
+	w := crashFilter{node: c.anyNode(), count: simultaneousCrashes, taken: map[string]bool{}, hits: c.table.crashes}
 	one := c.next(&w)
 	w.sort = one.sort()
-	shots := c.choose(w)
-	if len(shots) == 0 || !c.ready(one, w.node) {
+	plannedCrashes := c.choose(w)
+	if len(plannedCrashes) == 0 || !c.ready(one, w.node) {
 		return
 	}
 	before := c.world.kinds.counts()
 	var beside []uint64
-	c.fire(shots, func() { beside = c.carryOut(one, w.node, w.fatal) }, one.time())
+	c.fire(plannedCrashes, func() { beside = c.carryOut(one, w.node, w.fatal) }, one.time())
 	for _, id := range beside {
 		w.node.faults.Remove(id)
 	}
-	c.repair(w.fatal, describe(shots))
+	c.repair(w.fatal, describe(plannedCrashes))
 	for target, count := range c.world.kinds.counts() {
 		if count > before[target] {
 			c.table.brings(target, w.sort)
@@ -116,7 +116,7 @@ func (c *campaign) provoke() {
 }
 
 // next returns the provocation whose turn it is.
-func (c *campaign) next(w *wish) provocation {
+func (c *campaign) next(w *crashFilter) provocation {
 	turn := c.turns
 	c.turns++
 	if turn%everyFatal == everyFatal-1 {

@@ -59,9 +59,9 @@ func TestSupervisorRepairsEveryKind(t *testing.T) {
 	seed := seedOf(t)
 	var text strings.Builder
 	fmt.Fprintf(&text, "Seed %d.\n\n", seed)
-	var alone *sightings
+	var alone *seenMessages
 	for _, size := range sizes {
-		results, seen := newTable(size, crashes(t, size)), newSightings()
+		results, seen := newTable(size, crashes(t, size)), newSeenMessages()
 		t.Run(fmt.Sprintf("%d nodes", size), func(t *testing.T) {
 			lanes := lanesOf(crashes(t, size))
 			for lane := range lanes {
@@ -87,11 +87,11 @@ func TestSupervisorRepairsEveryKind(t *testing.T) {
 }
 
 // runLane injects the share of the crashes that falls to one of the clusters of a size, and judges its history.
-func (c *campaign) runLane(lane int, seen *sightings) {
+func (c *campaign) runLane(lane int, seen *seenMessages) {
 	size, begun := len(c.world.nodes), time.Now()
 	total := crashes(c.t, size)
 	if size > 1 && lane == 0 {
-		c.crashPeculiar()
+		c.crashClusterOnlyKinds()
 	}
 	c.run((total + lanesOf(total) - 1) / lanesOf(total))
 	if size == 1 || total >= enough {
@@ -110,18 +110,18 @@ func lanesOf(crashes int) int {
 	return 2
 }
 
-// sightings are the types of messages that kinds of actors were seen to handle, by kind.
-type sightings struct {
+// seenMessages are the types of messages that kinds of actors were seen to handle, by kind.
+type seenMessages struct {
 	mu  sync.Mutex
 	all map[string]map[string]bool
 }
 
-func newSightings() *sightings { return &sightings{all: map[string]map[string]bool{}} }
+func newSeenMessages() *seenMessages { return &seenMessages{all: map[string]map[string]bool{}} }
 
-func (s *sightings) add(k *kinds) {
+func (s *seenMessages) add(k *kinds) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	k.each(func(one *sight) {
+	k.each(func(one *messageStats) {
 		if s.all[one.kind()] == nil {
 			s.all[one.kind()] = map[string]bool{}
 		}
@@ -130,14 +130,14 @@ func (s *sightings) add(k *kinds) {
 }
 
 // of returns the messages of a kind.
-func (s *sightings) of(kind string) []string { return slices.Sorted(maps.Keys(s.all[kind])) }
+func (s *seenMessages) of(kind string) []string { return slices.Sorted(maps.Keys(s.all[kind])) }
 
 // enough is how many crashes in clusters of a size it takes until each kind that lives there has had its share.
 const enough = 300
 
 // expectCoverage wants every kind that was alive to have been crashed, or to be spared for a reason. Those that
 // single nodes have had too, if they were tested, need enough crashes for that.
-func expectCoverage(t *testing.T, b *table, seen, alone *sightings, total int) {
+func expectCoverage(t *testing.T, b *table, seen, alone *seenMessages, total int) {
 	t.Helper()
 	for kind := range seen.all {
 		common := alone == nil || alone.all[kind] != nil

@@ -83,7 +83,7 @@ func (b *table) row(kind string) *row {
 }
 
 // add counts a crash.
-func (b *table) add(one shot) {
+func (b *table) add(one plannedCrash) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.row(one.kind()).points[one.point]++
@@ -177,7 +177,7 @@ func middle(times []time.Duration) time.Duration {
 	return slices.Sorted(slices.Values(times))[len(times)/2]
 }
 
-func (b *table) text(seen *sightings) string {
+func (b *table) text(seen *seenMessages) string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	kinds, total := []string{}, 0

@@ -27,19 +27,19 @@ func inVirtualTime(t *testing.T, test func(*testing.T)) {
 		t.Skip("needs -tags synctests, without which a mutex of franz-go stops the virtual clock")
 	}
 	t.Parallel()
-	var pulse pulse
+	var watchdog watchdog
 	ended := make(chan struct{})
 	defer close(ended)
-	go pulse.watch(t.Name(), ended)
+	go watchdog.watch(t.Name(), ended)
 	defer func() {
 		if reason := recover(); reason != nil { // synctest panics when all goroutines of a bubble wait for ever
-			t.Errorf("%v:\n\n%s", reason, strings.Join(pulse.goroutines(), "\n\n"))
+			t.Errorf("%v:\n\n%s", reason, strings.Join(watchdog.goroutines(), "\n\n"))
 		}
 	}()
 	synctest.Test(t, func(t *testing.T) {
-		pulse.bubble.Store(currentBubble())
+		watchdog.bubble.Store(currentBubble())
 		drained := make(chan struct{})
-		go pulse.beat(drained)
+		go watchdog.beat(drained)
 		t.Cleanup(func() { // it is registered first, so it runs last
 			time.Sleep(drainTime)
 			close(drained)
@@ -48,14 +48,14 @@ func inVirtualTime(t *testing.T, test func(*testing.T)) {
 	})
 }
 
-// pulse tells a watchdog outside a bubble whether the clock inside advances.
-type pulse struct {
+// watchdog tells a watchdog outside a bubble whether the clock inside advances.
+type watchdog struct {
 	bubble atomic.Value // string: how the stack traces of the bubble's goroutines name it
 	beats  atomic.Int64
 }
 
 // beat runs inside the bubble.
-func (p *pulse) beat(end <-chan struct{}) {
+func (p *watchdog) beat(end <-chan struct{}) {
 	ticker := time.NewTicker(beatEvery)
 	defer ticker.Stop()
 	for {
@@ -70,7 +70,7 @@ func (p *pulse) beat(end <-chan struct{}) {
 
 // watch runs outside the bubble. It panics when there was no beat for kittest.Deadline, because nothing else can end a
 // bubble whose clock stands still.
-func (p *pulse) watch(test string, ended <-chan struct{}) {
+func (p *watchdog) watch(test string, ended <-chan struct{}) {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	for before, advanced := int64(0), time.Now(); time.Since(advanced) < kittest.Deadline; {
@@ -88,22 +88,22 @@ func (p *pulse) watch(test string, ended <-chan struct{}) {
 
 // standstill reports the goroutines that keep the clock from advancing, and then the others of the bubble, one of
 // which may hold the mutex that the first ones wait for.
-func (p *pulse) standstill(test string) string {
-	var culprits, others []string
+func (p *watchdog) standstill(test string) string {
+	var suspects, others []string
 	for _, stack := range p.goroutines() {
 		if header, _, _ := strings.Cut(stack, "\n"); strings.Contains(header, "(durable)") {
 			others = append(others, stack)
 		} else {
-			culprits = append(culprits, stack)
+			suspects = append(suspects, stack)
 		}
 	}
 	return fmt.Sprintf("the virtual clock of %s stands still at %v. These goroutines loop without a pause or wait "+
 		"for a mutex:\n\n%s\n\nThe other goroutines of the test:\n\n%s", test, time.Duration(p.beats.Load())*beatEvery,
-		strings.Join(culprits, "\n\n"), strings.Join(others, "\n\n"))
+		strings.Join(suspects, "\n\n"), strings.Join(others, "\n\n"))
 }
 
 // goroutines returns the stack traces of the bubble.
-func (p *pulse) goroutines() (stacks []string) {
+func (p *watchdog) goroutines() (stacks []string) {
 	all := make([]byte, 64<<20)
 	for stack := range strings.SplitSeq(string(all[:runtime.Stack(all, true)]), "\n\n") {
 		if bubbleOf(stack) == p.bubble.Load() {

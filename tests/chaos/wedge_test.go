@@ -18,16 +18,16 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// journal is what a node logs.
-type journal struct {
+// nodeLog is what a node logs.
+type nodeLog struct {
 	mu   sync.Mutex
 	text bytes.Buffer
 	came chan struct{} // closed at the next line
 }
 
-func newJournal() *journal { return &journal{came: make(chan struct{})} }
+func newNodeLog() *nodeLog { return &nodeLog{came: make(chan struct{})} }
 
-func (j *journal) Write(line []byte) (int, error) {
+func (j *nodeLog) Write(line []byte) (int, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	close(j.came)
@@ -36,14 +36,14 @@ func (j *journal) Write(line []byte) (int, error) {
 }
 
 // next returns a channel that is closed at the next line. Whoever takes it before he looks misses none.
-func (j *journal) next() <-chan struct{} {
+func (j *nodeLog) next() <-chan struct{} {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return j.came
 }
 
 // lines returns those that hold all of the words.
-func (j *journal) lines(words ...string) (found []string) {
+func (j *nodeLog) lines(words ...string) (found []string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for line := range strings.Lines(j.text.String()) {
@@ -59,7 +59,7 @@ func (j *journal) lines(words ...string) (found []string) {
 }
 
 // wedged is a node of which something hangs.
-func wedged(t *testing.T, fault kit.Fault) (log *journal, client *kgo.Client, release func()) {
+func wedged(t *testing.T, fault kit.Fault) (log *nodeLog, client *kgo.Client, release func()) {
 	t.Helper()
 	w, log := sound(t)
 	client = w.sender(t)
@@ -71,9 +71,9 @@ func wedged(t *testing.T, fault kit.Fault) (log *journal, client *kgo.Client, re
 }
 
 // sound is a node that tells soon of what hangs.
-func sound(t *testing.T) (w *world, log *journal) {
+func sound(t *testing.T) (w *world, log *nodeLog) {
 	t.Helper()
-	w, log = newWorldOf(t, 1), newJournal()
+	w, log = newWorldOf(t, 1), newNodeLog()
 	n := w.nodes[0]
 	n.config.Limits.HoldTime = 400 * time.Millisecond
 	n.log = zerolog.New(log)
@@ -140,16 +140,16 @@ func expectService(t *testing.T, client *kgo.Client, partition int32) {
 // awaitWrites returns when all records have been taken in one go.
 func awaitWrites(t *testing.T, client *kgo.Client, records ...*kgo.Record) {
 	t.Helper()
-	for end := after(patience); client.ProduceSync(t.Context(), records...).FirstErr() != nil; time.Sleep(retryPause) {
+	for end := after(stepTimeout); client.ProduceSync(t.Context(), records...).FirstErr() != nil; time.Sleep(retryPause) {
 		if end() {
 			t.Fatal("what hung does not serve again")
 		}
 	}
 }
 
-func expectOneLine(t *testing.T, log *journal, words ...string) {
+func expectOneLine(t *testing.T, log *nodeLog, words ...string) {
 	t.Helper()
-	late := time.After(patience)
+	late := time.After(stepTimeout)
 	for waiting := true; waiting; {
 		came := log.next()
 		if len(log.lines(words...)) > 0 {
@@ -237,7 +237,7 @@ func TestWedgedAppliers(t *testing.T) {
 func TestWedgedPeer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWorldOf(t, 3)
-		logs := []*journal{newJournal(), newJournal()}
+		logs := []*nodeLog{newNodeLog(), newNodeLog()}
 		for i, n := range w.nodes {
 			n.config.ReplicationFactor = 2
 			if i < len(logs) {

@@ -25,8 +25,8 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// patience bounds each step of a test, in virtual time. A node that is repaired needs a hundredth of it.
-const patience = 60 * time.Second
+// stepTimeout bounds each step of a test, in virtual time. A node that is repaired needs a hundredth of it.
+const stepTimeout = 60 * time.Second
 
 // retryPause lies between two attempts of a test. A loop without a pause would stop the virtual clock.
 const retryPause = 5 * time.Millisecond
@@ -159,11 +159,11 @@ func (n *node) start() {
 
 // tryStart begins a life of the node that may end before it has come up.
 func (n *node) tryStart() error {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
-	life := newLive()
+	incarnation := newLive()
 	n.mu.Lock()
-	n.live, n.budgets, n.reason = life, newBudgets(), nil
+	n.live, n.budgets, n.reason = incarnation, newBudgets(), nil
 	n.mu.Unlock()
 	running, err := broker.Start(ctx, broker.Options{
 		Config: n.config, Log: n.log, FS: withSyncLatency(n.fs, n.world.latency.fsync), Network: n.world.network,
@@ -172,7 +172,7 @@ func (n *node) tryStart() error {
 		Trace: func(who kit.Address, message any) {
 			n.world.chargeTurn()
 			path := who.ID()
-			life.note(path, message)
+			incarnation.note(path, message)
 			n.world.kinds.note(path, message)
 		},
 	})
@@ -182,19 +182,19 @@ func (n *node) tryStart() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.running, n.quit, n.failed = running, make(chan struct{}), make(chan struct{})
-	go n.watch(running, life, n.quit, n.failed)
+	go n.watch(running, incarnation, n.quit, n.failed)
 	return nil
 }
 
 // watch notes that a node has to stop by itself.
-func (n *node) watch(running *broker.Running, life *live, quit, failed chan struct{}) {
+func (n *node) watch(running *broker.Running, incarnation *live, quit, failed chan struct{}) {
 	select {
 	case err := <-running.Done():
 		n.mu.Lock()
 		n.reason = err
 		n.mu.Unlock()
 		close(failed)
-		life.poke()
+		incarnation.poke()
 	case <-quit:
 	}
 }
@@ -209,13 +209,13 @@ func (n *node) onStruck(s kit.Struck) {
 
 // stop ends a life, in order if that is possible: a node whose log has failed has stopped by itself.
 func (n *node) stop() {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
 	_, broken := n.over()
-	life := n.alive()
-	slow := time.AfterFunc(patience/3, func() {
+	incarnation := n.alive()
+	slow := time.AfterFunc(stepTimeout/3, func() {
 		n.world.t.Logf("node %d has not stopped after %v; there are still %v",
-			n.id, patience/3, slices.Sorted(maps.Keys(life.all())))
+			n.id, stepTimeout/3, slices.Sorted(maps.Keys(incarnation.all())))
 	})
 	defer slow.Stop()
 	if err := n.end(ctx); err != nil && !broken {
@@ -225,7 +225,7 @@ func (n *node) stop() {
 
 // abandon ends a life in order if that is possible, whatever it says at the end.
 func (n *node) abandon() {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
 	_ = n.end(ctx) // a part of it may be about to fail
 }
@@ -297,7 +297,7 @@ func (n *node) crash(path string) bool {
 	address.Tell(poke{})
 	select {
 	case <-end:
-	case <-time.After(patience):
+	case <-time.After(stepTimeout):
 		n.world.t.Errorf("%s of node %d cannot be crashed", path, n.id)
 	}
 	if !slices.ContainsFunc(n.faults.List(), func(one kit.FaultStatus) bool { return one.ID == id && one.Strikes > 0 }) {
@@ -335,5 +335,5 @@ func (w *world) dialAny(ctx context.Context) (net.Conn, error) {
 
 // httpClient speaks to the HTTP listeners of the nodes.
 func (w *world) httpClient() *http.Client {
-	return &http.Client{Timeout: patience, Transport: &http.Transport{DialContext: w.network.DialContext}}
+	return &http.Client{Timeout: stepTimeout, Transport: &http.Transport{DialContext: w.network.DialContext}}
 }

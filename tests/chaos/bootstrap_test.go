@@ -15,9 +15,9 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// TestLateFounderGetsItsVote holds up a link of the first node while a cluster is founded. As a rule the node at its
+// TestLateInitialVoterIsPromoted holds up a link of the first node while a cluster is founded. As a rule the node at its
 // other end then hears of the cluster only when it is there, and joins it. Once it serves, the third node can go.
-func TestLateFounderGetsItsVote(t *testing.T) {
+func TestLateInitialVoterIsPromoted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWorldOf(t, 3)
 		for _, n := range w.nodes {
@@ -38,7 +38,7 @@ func TestLateFounderGetsItsVote(t *testing.T) {
 func TestNodeWithoutVoteSaysSo(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWorld(t, 3)
-		n, log := w.nodes[2], newJournal()
+		n, log := w.nodes[2], newNodeLog()
 		n.stop()
 		n.fs, n.log = vfs.NewMem(), zerolog.New(log)
 		deaf, err := n.faults.Add(kit.Fault{
@@ -63,7 +63,7 @@ func TestNodeWithoutVoteSaysSo(t *testing.T) {
 			t.Fatal("there is no metadata actor")
 		}
 		n.faults.Remove(deaf)
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
 		defer cancel()
 		for n.page(forNext) != "ready\n" {
 			if ctx.Err() != nil {
@@ -101,7 +101,7 @@ func (w *world) awaitTopic(name string) {
 	w.t.Helper()
 	client := w.client()
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(w.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(w.t.Context(), stepTimeout)
 	defer cancel()
 	for ; ; time.Sleep(retryPause) {
 		err := createTopic(ctx, client, name, "delete")

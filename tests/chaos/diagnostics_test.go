@@ -10,9 +10,9 @@ import (
 	"github.com/chronik-go/chronik/raftactor"
 )
 
-// scene tells what a cluster is doing that does not serve: who is busy or has messages waiting, and how the Raft
+// diagnostics tells what a cluster is doing that does not serve: who is busy or has messages waiting, and how the Raft
 // groups stand.
-func (c *campaign) scene() string {
+func (c *campaign) diagnostics() string {
 	var text strings.Builder
 	for _, n := range c.world.nodes {
 		running := n.current()

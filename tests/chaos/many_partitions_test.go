@@ -213,7 +213,7 @@ func (w *wide) replace(ctx context.Context) {
 		reading, end := context.WithCancel(ctx)
 		var readers sync.WaitGroup
 		for range 2 {
-			one := pipe{dial: w.dial, wrong: w.ledger.violation, deadline: wideDeadline, depth: 20, slow: true}
+			one := pipeliner{dial: w.dial, wrong: w.ledger.violation, deadline: wideDeadline, depth: 20, slow: true}
 			readers.Go(func() {
 				one.run(reading, func() question { return w.fetch(topic, id, 0, make([]int64, partitions), nil) })
 			})
@@ -262,7 +262,7 @@ func TestRightBytesReachTheRightClient(t *testing.T) {
 	defer cancel()
 	var all sync.WaitGroup
 	for i := range 6 {
-		one := pipe{dial: w.dial, wrong: w.ledger.violation, deadline: wideDeadline, depth: 1 + 3*i, slow: i%2 == 1}
+		one := pipeliner{dial: w.dial, wrong: w.ledger.violation, deadline: wideDeadline, depth: 1 + 3*i, slow: i%2 == 1}
 		all.Go(func() { one.run(ctx, w.read) })
 	}
 	all.Go(func() { w.write(ctx) })

@@ -18,12 +18,12 @@ import (
 
 // finish judges the history, and what is on the disks.
 func (c *campaign) finish() {
-	c.judge()
+	c.checkHistory()
 	c.compareReplicas()
 }
 
-// judge stops the load and looks at what the clients were told.
-func (c *campaign) judge() {
+// checkHistory stops the load and looks at what the clients were told.
+func (c *campaign) checkHistory() {
 	c.load.stop()
 	c.t.Logf("%d records acked; slowest requests: %s", c.load.ledger.count(), c.load.slowest())
 	c.load.ledger.verifyTransactions(c.committed())
@@ -51,8 +51,8 @@ func (c *campaign) committed() map[string]int {
 }
 
 // readAll reads what a topic has. A marker in each partition says where that ends: it is written now.
-func (c *campaign) readAll(topic string, committed bool, visit func(*kgo.Record)) {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*patience)
+func (c *campaign) readAll(topic string, committed bool, fn func(*kgo.Record)) {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*stepTimeout)
 	defer cancel()
 	ends := map[int32]int64{}
 	for p := range int32(partitions) {
@@ -81,7 +81,7 @@ func (c *campaign) readAll(topic string, committed bool, visit func(*kgo.Record)
 			if end, open := ends[r.Partition]; open && r.Offset == end {
 				delete(ends, r.Partition)
 			} else if open && string(r.Value) != "end/1" {
-				visit(r)
+				fn(r)
 			}
 		})
 	}
@@ -127,7 +127,7 @@ func (c *campaign) lengths() map[string]int64 {
 		if same {
 			return all[0]
 		}
-		if waited := time.Since(begun); waited > patience {
+		if waited := time.Since(begun); waited > stepTimeout {
 			c.t.Fatalf("VIOLATION: after %v the nodes have so many bytes of each partition: %v", waited, all)
 		}
 	}
@@ -136,7 +136,7 @@ func (c *campaign) lengths() map[string]int64 {
 // sizes asks a node for the bytes in its logs of what the load writes, by partition. Its files may go on behind them,
 // with what is not committed.
 func (c *campaign) sizes(n *node) map[string]int64 {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
 	request := kmsg.NewPtrDescribeLogDirsRequest()
 	for _, name := range []string{orders, payments} {

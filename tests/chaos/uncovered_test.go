@@ -34,7 +34,7 @@ func why(kind, message string) string {
 }
 
 // open lists the types of messages that were not hit, by the reason.
-func (b *table) open(seen *sightings) string {
+func (b *table) open(seen *seenMessages) string {
 	all, count := map[string][]string{}, 0
 	for kind := range seen.all {
 		for _, message := range seen.of(kind) {

@@ -55,9 +55,9 @@ func (c *campaign) pastTheLimit() {
 	end, failures := endingOf(path)
 	strikes := 0
 	if isCoordinator(path) {
-		strikes = c.chase(path, failures)
+		strikes = c.crashCoordinator(path, failures)
 	} else {
-		strikes = c.hammer(n, path, end, failures)
+		strikes = c.crashRepeatedly(n, path, end, failures)
 	}
 	c.done += strikes
 	c.table.addBurst(kind, strikes)
@@ -86,7 +86,7 @@ func lastOf(path string) string { return path[strings.LastIndexByte(path, '/')+1
 // burstTarget picks a part of a kind that has had no burst yet. The children of the root take ten seconds
 // until they are given up: a short run has one of them.
 func (c *campaign) burstTarget(n *node) string {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
 	n.alive().await(ctx, func() bool { return n.alive().missing(n.whole) == "" })
 	var paths []string
@@ -116,9 +116,9 @@ func (c *campaign) burstTarget(n *node) string {
 	return chosen
 }
 
-// hammer crashes an actor and each that takes its place, so many times in all, and returns how many crashes
+// crashRepeatedly crashes an actor and each that takes its place, so many times in all, and returns how many crashes
 // that were.
-func (c *campaign) hammer(n *node, path string, end ending, failures int) (strikes int) {
+func (c *campaign) crashRepeatedly(n *node, path string, end ending, failures int) (strikes int) {
 	for len(c.world.hits) > 0 {
 		<-c.world.hits
 	}
@@ -129,7 +129,7 @@ func (c *campaign) hammer(n *node, path string, end ending, failures int) (strik
 	defer n.faults.Remove(id)
 	n.crash(path)
 	strikes = 1
-	timer := time.NewTimer(patience)
+	timer := time.NewTimer(stepTimeout)
 	defer timer.Stop()
 	var last hit
 	for strikes < failures {
@@ -144,7 +144,7 @@ func (c *campaign) hammer(n *node, path string, end ending, failures int) (strik
 	}
 	await(c.t, last.end, path+" has stopped")
 	if end == stops {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 		defer cancel()
 		n.alive().await(ctx, func() bool { _, over := n.over(); return over })
 	}
@@ -154,10 +154,10 @@ func (c *campaign) hammer(n *node, path string, end ending, failures int) (strik
 // isCoordinator tells whether an actor is where its partition is led.
 func isCoordinator(path string) bool { return strings.HasPrefix(lastOf(path), "coordinator-") }
 
-// chase crashes a coordinator so many times, on whichever node it is: it goes with the leadership of its
+// crashCoordinator crashes a coordinator so many times, on whichever node it is: it goes with the leadership of its
 // partition, which the nodes hand back to the preferred replica at any moment. However often it has failed,
 // there is one again that serves.
-func (c *campaign) chase(path string, failures int) (strikes int) {
+func (c *campaign) crashCoordinator(path string, failures int) (strikes int) {
 	for strikes < failures {
 		if c.world.holder(path).crash(path) {
 			strikes++
@@ -175,20 +175,20 @@ func (c *campaign) chase(path string, failures int) (strikes int) {
 func (w *world) holder(path string) *node {
 	look := time.NewTicker(5 * time.Millisecond)
 	defer look.Stop()
-	for begun := time.Now(); time.Since(begun) < patience; <-look.C {
+	for begun := time.Now(); time.Since(begun) < stepTimeout; <-look.C {
 		for _, n := range w.nodes {
 			if n.alive().has(path) {
 				return n
 			}
 		}
 	}
-	w.t.Fatalf("%s is on no node after %v", path, patience)
+	w.t.Fatalf("%s is on no node after %v", path, stepTimeout)
 	return nil
 }
 
 // coordinate asks for something that only this coordinator can do, until it does that.
 func (c *campaign) coordinate(path string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
 	key := ""
 	for i := 0; key == "" || !strings.HasSuffix(path, fmt.Sprintf("-%d", coordinatorkit.PartitionOf(key, internal))); i++ {

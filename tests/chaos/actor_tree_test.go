@@ -99,13 +99,13 @@ func (l *live) missing(want map[string]bool) string {
 	return ""
 }
 
-// standing returns those that are there at all times.
-func (l *live) standing() map[string]bool {
+// permanent returns those that are there at all times.
+func (l *live) permanent() map[string]bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := map[string]bool{}
 	for path := range l.paths {
-		if isStanding(path) {
+		if isPermanent(path) {
 			all[path] = true
 		}
 	}
@@ -133,7 +133,7 @@ var passing = map[string]bool{
 	"coordinator": true, "place": true, "sync": true,
 }
 
-func isStanding(path string) bool {
+func isPermanent(path string) bool {
 	if strings.Contains(path, "temporary") {
 		return false
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// pipe is a client that asks on over one connection while it waits for answers. Each has to come once, in the
+// pipeliner is a client that asks on over one connection while it waits for answers. Each has to come once, in the
 // order of the questions and in time, or the connection closes.
-type pipe struct {
+type pipeliner struct {
 	dial     func(context.Context) (net.Conn, error)
 	wrong    func(format string, values ...any)
 	deadline time.Duration // for each answer, and for each step of a slow client
@@ -31,7 +31,7 @@ type question struct {
 }
 
 // run asks what next returns until the context ends, over another connection whenever one has closed.
-func (p *pipe) run(ctx context.Context, next func() question) {
+func (p *pipeliner) run(ctx context.Context, next func() question) {
 	for ctx.Err() == nil {
 		socket, err := p.dial(ctx)
 		if err != nil {
@@ -52,7 +52,7 @@ func pause(ctx context.Context, length time.Duration) {
 }
 
 // talk asks over one connection until that closes.
-func (p *pipe) talk(ctx context.Context, socket net.Conn, next func() question) {
+func (p *pipeliner) talk(ctx context.Context, socket net.Conn, next func() question) {
 	closing := context.AfterFunc(ctx, func() { _ = socket.Close() }) // nobody waits for an answer any more
 	defer closing()
 	open := make(chan question, p.depth)
@@ -78,10 +78,10 @@ func (p *pipe) talk(ctx context.Context, socket net.Conn, next func() question) 
 }
 
 // listen looks at the answers until the connection closes.
-func (p *pipe) listen(ctx context.Context, socket net.Conn, open <-chan question) {
+func (p *pipeliner) listen(ctx context.Context, socket net.Conn, open <-chan question) {
 	from := io.Reader(socket)
 	if p.slow {
-		from = &sluggish{socket, ctx, p.deadline}
+		from = &slowReader{socket, ctx, p.deadline}
 	}
 	for one := range open {
 		_ = socket.SetReadDeadline(time.Now().Add(p.deadline)) // it fails if the socket is closed, and so does reading
@@ -119,14 +119,14 @@ func readFrame(from io.Reader) ([]byte, error) {
 	return frame, err
 }
 
-// sluggish takes little at a time, and makes a pause after each step.
-type sluggish struct {
+// slowReader takes little at a time, and makes a pause after each step.
+type slowReader struct {
 	socket   net.Conn
 	ctx      context.Context
 	deadline time.Duration
 }
 
-func (s *sluggish) Read(into []byte) (int, error) {
+func (s *slowReader) Read(into []byte) (int, error) {
 	const step = 32 << 10
 	pause(s.ctx, time.Millisecond)
 	_ = s.socket.SetReadDeadline(time.Now().Add(s.deadline)) // the time is for each step

@@ -6,23 +6,23 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// peculiar are the kinds that only clusters have. A short run might never come to one of them by itself.
-var peculiar = []string{"broker/raft/server", "broker/raft/link-*", "broker/raft/group-*/catchup"}
+// clusterOnlyKinds are the kinds that only clusters have. A short run might never come to one of them by itself.
+var clusterOnlyKinds = []string{"broker/raft/server", "broker/raft/link-*", "broker/raft/group-*/catchup"}
 
-// crashPeculiar has a node lose its disk: what only clusters have is built there, and crashes at once.
-func (c *campaign) crashPeculiar() {
+// crashClusterOnlyKinds has a node lose its disk: what only clusters have is built there, and crashes at once.
+func (c *campaign) crashClusterOnlyKinds() {
 	n, loss := c.anyNode(), provocation{cuts: true, wipes: true}
 	if !c.ready(loss, n) {
 		c.t.Fatal("the replicas do not get in sync")
 	}
-	var shots []shot
-	for _, path := range peculiar {
+	var plannedCrashes []plannedCrash
+	for _, path := range clusterOnlyKinds {
 		kind := c.world.kinds.of(path).path
 		one := target{path: kind, name: nameOf(kind), message: "kit.Started"}
-		shots = append(shots, shot{target: one, point: kit.Before, node: n, path: path})
+		plannedCrashes = append(plannedCrashes, plannedCrash{target: one, point: kit.Before, node: n, path: path})
 	}
-	c.fire(shots, func() { c.carryOut(loss, n, false) }, patience)
-	c.repair(false, describe(shots))
+	c.fire(plannedCrashes, func() { c.carryOut(loss, n, false) }, stepTimeout)
+	c.repair(false, describe(plannedCrashes))
 }
 
 // crashOverlooked starts a node again for each kind that chance has spared so far, and crashes that as it starts.
@@ -37,9 +37,9 @@ func (c *campaign) crashOverlooked() {
 		n, fatal := c.anyNode(), isFatal(one.kind())
 		c.renew(n) // nothing has failed in a new life, so everything may
 		if path := c.instance(n, one, false); path != "" {
-			shots := []shot{{target: one, point: kit.Before, node: n, path: path}}
-			c.fire(shots, func() { c.carryOut(provocation{cuts: true}, n, fatal) }, patientTime)
-			c.repair(fatal, describe(shots))
+			plannedCrashes := []plannedCrash{{target: one, point: kit.Before, node: n, path: path}}
+			c.fire(plannedCrashes, func() { c.carryOut(provocation{cuts: true}, n, fatal) }, patientTime)
+			c.repair(fatal, describe(plannedCrashes))
 		}
 	}
 }
