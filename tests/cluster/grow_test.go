@@ -106,7 +106,7 @@ func TestDiskReplaced(t *testing.T) {
 	rename(t, n.Data+".old", n.Data)
 	n.Launch()
 	n.AwaitEnd()
-	if !said(n, "went on with another data directory") {
+	if !hasLogged(n, "went on with another data directory") {
 		t.Error("the node does not say what to do with its former disk")
 	}
 	rename(t, n.Data, n.Data+".old")
@@ -140,8 +140,8 @@ func rename(t *testing.T, from, to string) {
 	}
 }
 
-// said tells whether a node has logged a text.
-func said(n *lab.Node, text string) bool {
+// hasLogged tells whether a node has logged a text.
+func hasLogged(n *lab.Node, text string) bool {
 	for _, entry := range n.Entries() {
 		if strings.Contains(entry.Line, text) {
 			return true
@@ -150,10 +150,10 @@ func said(n *lab.Node, text string) bool {
 	return false
 }
 
-// awaitSaid returns when a node has logged a text.
-func awaitSaid(c *lab.Cluster, n *lab.Node, text string) {
+// awaitLogged returns when a node has logged a text.
+func awaitLogged(c *lab.Cluster, n *lab.Node, text string) {
 	c.Until(lab.Patience, fmt.Sprintf("node %d logs %q", n.ID, text), func(context.Context) error {
-		if !said(n, text) {
+		if !hasLogged(n, text) {
 			return errors.New("there is no such line")
 		}
 		return nil

@@ -83,7 +83,7 @@ func TestTwoOfThreeDisksAreLost(t *testing.T) {
 		n.Launch()
 	}
 	for _, n := range lost {
-		awaitSaid(c, n, "stop these brokers, run chronik-server cluster remove-node ID --force for each")
+		awaitLogged(c, n, "stop these brokers, run chronik-server cluster remove-node ID --force for each")
 		n.Kill()
 	}
 	if _, err := c.Node(1).Command("cluster", "remove-node", "3", "--force", "--within", "3s"); err == nil {
@@ -119,7 +119,7 @@ func TestOlderCopyOfOneNodeIsRefused(t *testing.T) {
 	rename(t, n.Data+".monday", n.Data)
 	n.Launch()
 	n.AwaitEnd()
-	if ended := n.Ended(); ended != "exit status 1" || !said(n, "is an older copy: node ") {
+	if ended := n.Ended(); ended != "exit status 1" || !hasLogged(n, "is an older copy: node ") {
 		t.Errorf("the node ended with %q, or did not say why", ended)
 	}
 	n.Wipe()

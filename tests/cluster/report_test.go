@@ -67,13 +67,13 @@ func TestNodeOfAnotherClusterIsRefused(t *testing.T) {
 	c.StartAll()
 	c.Create(topic, loadPartitions, 3)
 	c.AwaitInSync(lab.Patience, topic)
-	stranger := c.Node(2)
-	stranger.Kill()
-	stranger.Wipe()
-	if err := os.Rename(other.Node(2).Data, stranger.Data); err != nil {
+	foreignNode := c.Node(2)
+	foreignNode.Kill()
+	foreignNode.Wipe()
+	if err := os.Rename(other.Node(2).Data, foreignNode.Data); err != nil {
 		t.Fatal(err)
 	}
-	stranger.Launch()
+	foreignNode.Launch()
 	c.Until(lab.Patience, "both sides say why they do not talk", func(context.Context) error {
 		for _, n := range c.Members() {
 			if !slices.ContainsFunc(n.Entries(), func(e lab.Entry) bool {
@@ -84,7 +84,7 @@ func TestNodeOfAnotherClusterIsRefused(t *testing.T) {
 		}
 		return nil
 	})
-	if _, err := os.Stat(filepath.Join(stranger.Data)); err != nil {
+	if _, err := os.Stat(filepath.Join(foreignNode.Data)); err != nil {
 		t.Errorf("the data of the other cluster: %v", err)
 	}
 	c.Until(lab.Patience, "the stranger is in no ISR", func(ctx context.Context) error {
@@ -94,12 +94,12 @@ func TestNodeOfAnotherClusterIsRefused(t *testing.T) {
 				return err
 			}
 			for p, partition := range view[topic] {
-				if slices.Contains(partition.InSync, stranger.ID) {
+				if slices.Contains(partition.InSync, foreignNode.ID) {
 					return fmt.Errorf("node %d says of partition %d: %+v", n.ID, p, partition)
 				}
 			}
 		}
 		return nil
 	})
-	stranger.Kill()
+	foreignNode.Kill()
 }

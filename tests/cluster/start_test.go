@@ -137,7 +137,7 @@ func TestNodesStartedTwoSecondsApart(t *testing.T) {
 		for _, n := range c.Members()[:2] {
 			n.Launch()
 			lab.Pass(t.Context(), stagger)
-			awaitSaid(c, n, "waiting for other nodes")
+			awaitLogged(c, n, "waiting for other nodes")
 		}
 		if elections := c.Elections(lab.MetadataGroup); len(elections) > 0 {
 			t.Fatalf("two nodes of three elected a leader by themselves: %s", elections[0].Line)

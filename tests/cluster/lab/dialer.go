@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// aloneTime is for how long a client leaves a node alone that did not answer.
-const aloneTime = 250 * time.Millisecond
+// reconnectBackoff is for how long a client leaves a node alone that did not answer.
+const reconnectBackoff = 250 * time.Millisecond
 
 // dialer opens the connections of one client. From a node that is frozen every connection is accepted, by its
 // kernel, and nothing comes over it. As the Java client does (reconnect.backoff.ms), it is left alone for a
@@ -58,7 +58,7 @@ func (c *connection) Read(p []byte) (int, error) {
 func (c *connection) Close() error {
 	if !c.heard.Load() {
 		c.dialer.mu.Lock()
-		c.dialer.alone[c.address] = time.Now().Add(aloneTime)
+		c.dialer.alone[c.address] = time.Now().Add(reconnectBackoff)
 		c.dialer.mu.Unlock()
 	}
 	return c.Conn.Close()

@@ -82,7 +82,7 @@ func (c *Cluster) CheckLogs() {
 	for _, n := range c.Nodes {
 		first, counts := make(map[string]string), make(map[string]int)
 		for _, entry := range n.Entries() {
-			if c.harmless(entry) {
+			if c.isExpected(entry) {
 				continue
 			}
 			if counts[entry.Message]++; counts[entry.Message] == 1 {
@@ -95,7 +95,7 @@ func (c *Cluster) CheckLogs() {
 	}
 }
 
-func (c *Cluster) harmless(entry Entry) bool {
+func (c *Cluster) isExpected(entry Entry) bool {
 	switch entry.Level {
 	case "trace", "debug", "info":
 		return true

@@ -13,10 +13,10 @@ import (
 // SameReplicas compares the segments of the replicas of a topic, as far as they belong to their logs. They
 // may be cut at different offsets. It is patient: a replica that is in sync may not have the last batch yet.
 func (c *Cluster) SameReplicas(ctx context.Context, of string, partitions []Partition) error {
-	return Poll(ctx, Patience, func(ctx context.Context) error { return c.sameNow(ctx, of, partitions) })
+	return Poll(ctx, Patience, func(ctx context.Context) error { return c.compareReplicas(ctx, of, partitions) })
 }
 
-func (c *Cluster) sameNow(ctx context.Context, of string, partitions []Partition) error {
+func (c *Cluster) compareReplicas(ctx context.Context, of string, partitions []Partition) error {
 	sizes := map[int32]map[int32]int64{}
 	for _, n := range c.Running() {
 		known, err := n.Sizes(ctx, of)

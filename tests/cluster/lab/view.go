@@ -141,9 +141,9 @@ func LedBy(id int32, partitions []Partition) []int32 {
 	return led
 }
 
-// wrong says what is wrong with a view in which every partition should have a leader and all its replicas in
+// checkHealthy says what is wrong with a view in which every partition should have a leader and all its replicas in
 // sync.
-func (v View) wrong(topics []string) error {
+func (v View) checkHealthy(topics []string) error {
 	for _, topic := range topics {
 		for number, p := range v[topic] {
 			if p.Leader < 0 || len(p.InSync) < len(p.Replicas) || len(p.Offline) > 0 {
@@ -194,7 +194,7 @@ func (c *Cluster) InSync(ctx context.Context, topics ...string) (common View, er
 		if err != nil {
 			return nil, err
 		}
-		if err := view.wrong(topics); err != nil {
+		if err := view.checkHealthy(topics); err != nil {
 			return nil, fmt.Errorf("node %d says %w", n.ID, err)
 		}
 		if common == nil {

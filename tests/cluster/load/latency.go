@@ -24,7 +24,7 @@ func (s Summary) String() string {
 func (l *Load) Summarize(windows ...Window) Summary {
 	var s Summary
 	var latencies []time.Duration
-	for _, a := range l.book.all() {
+	for _, a := range l.ledger.all() {
 		for _, w := range windows {
 			if w.From <= a.at && a.at < w.To {
 				s.Bytes += int64(a.bytes)
@@ -57,7 +57,7 @@ func (l *Load) Gap(partitions []int32, w Window) time.Duration {
 		last[p] = w.From
 	}
 	longest := time.Duration(0)
-	for _, a := range l.book.all() {
+	for _, a := range l.ledger.all() {
 		before, watched := last[a.partition]
 		if !watched || a.at < w.From || a.at >= w.To {
 			continue

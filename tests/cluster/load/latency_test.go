@@ -6,9 +6,9 @@ import (
 )
 
 func TestGapIsTheLongestTimeWithoutAnAcknowledgement(t *testing.T) {
-	l := &Load{book: newBook(3)}
+	l := &Load{ledger: newLedger(3)}
 	for offset, a := range []ack{{partition: 0, at: 1}, {partition: 1, at: 3}, {partition: 0, at: 6}, {partition: 1, at: 7}} {
-		l.book.ack(int64(offset), identity{}, a)
+		l.ledger.ack(int64(offset), identity{}, a)
 	}
 	for _, test := range []struct {
 		name       string

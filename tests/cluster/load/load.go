@@ -33,14 +33,14 @@ type Options struct {
 	First uint32
 }
 
-// underWay bounds the records of a producer that are not acknowledged yet: 60 s of most loads. Past it the
+// maxInFlight bounds the records of a producer that are not acknowledged yet: 60 s of most loads. Past it the
 // producer falls behind, which counts as latency.
-const underWay = 50_000
+const maxInFlight = 50_000
 
 // Load is a set of running producers.
 type Load struct {
 	options   Options
-	book      *book
+	ledger    *ledger
 	begun     time.Time
 	cancel    context.CancelFunc
 	running   sync.WaitGroup
@@ -59,11 +59,11 @@ type producer struct {
 // Start starts the producers.
 func Start(options Options) (*Load, error) {
 	ctx, cancel := context.WithCancel(context.Background())
-	l := &Load{options: options, book: newBook(options.Partitions), cancel: cancel, sent: make(chan struct{})}
+	l := &Load{options: options, ledger: newLedger(options.Partitions), cancel: cancel, sent: make(chan struct{})}
 	for i, seed := range options.Seeds {
 		p := &producer{
 			id: options.First + uint32(i), load: l, next: make([]int64, options.Partitions),
-			slots: make(chan struct{}, underWay),
+			slots: make(chan struct{}, maxInFlight),
 		}
 		var err error
 		if p.client, err = kgo.NewClient(l.clientOptions(seed, p.id)...); err != nil {
@@ -83,7 +83,7 @@ func (l *Load) clientOptions(seed string, id uint32) []kgo.Opt {
 	options := append(l.options.Impatient(seed),
 		kgo.DefaultProduceTopic(l.options.Topic), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ClientID(fmt.Sprintf("load-%d", id)), kgo.UnknownTopicRetries(-1), kgo.ProducerLinger(0),
-		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MaxBufferedRecords(2*underWay),
+		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MaxBufferedRecords(2*maxInFlight),
 		kgo.StopProducerOnDataLossDetected())
 	if half := l.options.AnswerTime / 2; half > 0 {
 		// The client waits for an answer as long as the broker may take and the overhead on top.
@@ -129,26 +129,26 @@ func (p *producer) send(partition int32, due time.Duration) {
 	p.client.Produce(context.Background(), record, func(r *kgo.Record, err error) {
 		<-p.slots
 		if err != nil {
-			p.load.book.fail(fmt.Errorf("producer %d gave up its record %d of partition %d: %w",
+			p.load.ledger.fail(fmt.Errorf("producer %d gave up its record %d of partition %d: %w",
 				id.producer, id.seq, partition, err))
 			return
 		}
-		p.load.book.ack(r.Offset, id, ack{partition, int32(len(r.Value)), due, time.Since(p.load.begun)})
+		p.load.ledger.ack(r.Offset, id, ack{partition, int32(len(r.Value)), due, time.Since(p.load.begun)})
 	})
 }
 
 // Now is the present time on the load's clock, which its windows are given in.
 func (l *Load) Now() time.Duration { return time.Since(l.begun) }
 
-// flightTime is about how long a record takes from its producer to its acknowledgement on an idle machine.
-const flightTime = 3 * time.Millisecond
+// ackLatency is about how long a record takes from its producer to its acknowledgement on an idle machine.
+const ackLatency = 3 * time.Millisecond
 
 // AwaitInFlight returns a random moment after the producers' next tick, when its records are probably on
 // their way. A fault that follows meets them, which it seldom would by chance when the Tick is long.
 func (l *Load) AwaitInFlight() {
 	select {
 	case <-l.sent:
-		time.Sleep(rand.N(flightTime))
+		time.Sleep(rand.N(ackLatency))
 	case <-time.After(node.Deadline): // The caller's next wait for an acknowledgement reports the hang.
 	}
 }
@@ -159,7 +159,7 @@ func (l *Load) Stop(ctx context.Context) error {
 	l.running.Wait()
 	for _, p := range l.producers {
 		if err := p.client.Flush(ctx); err != nil {
-			l.book.fail(fmt.Errorf("producer %d does not get its last records acknowledged: %w", p.id, err))
+			l.ledger.fail(fmt.Errorf("producer %d does not get its last records acknowledged: %w", p.id, err))
 		}
 	}
 	return l.Err()
@@ -167,7 +167,7 @@ func (l *Load) Stop(ctx context.Context) error {
 
 // Err returns what the producers gave up and what the brokers got wrong so far, which should be nothing.
 func (l *Load) Err() error {
-	failures := l.book.failures()
+	failures := l.ledger.failures()
 	if len(failures) > 10 {
 		return fmt.Errorf("%d failures: %w", len(failures), errors.Join(failures[:10]...))
 	}
@@ -184,7 +184,7 @@ func (l *Load) Close() {
 }
 
 // Acked is how many records have been acknowledged.
-func (l *Load) Acked() int { return len(l.book.all()) }
+func (l *Load) Acked() int { return len(l.ledger.all()) }
 
 // behind returns a partition that has not acknowledged anything that was due after a time, or -1.
 func (l *Load) behind(partitions []int32, after time.Duration) int32 {
@@ -192,7 +192,7 @@ func (l *Load) behind(partitions []int32, after time.Duration) int32 {
 	for _, p := range partitions {
 		missing[p] = true
 	}
-	acks := l.book.all()
+	acks := l.ledger.all()
 	for i := len(acks) - 1; i >= 0 && acks[i].at >= after && len(missing) > 0; i-- {
 		if acks[i].due > after {
 			delete(missing, acks[i].partition)

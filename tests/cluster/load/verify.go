@@ -50,9 +50,9 @@ func Verify(ctx context.Context, seed string, loads ...*Load) error {
 // WriteOff takes the records from an offset on out of the book, for a test in which they are meant to be
 // lost, and returns how many they were.
 func (l *Load) WriteOff(partition int32, from int64) int {
-	l.book.mu.Lock()
-	defer l.book.mu.Unlock()
-	acked := l.book.acked[partition]
+	l.ledger.mu.Lock()
+	defer l.ledger.mu.Unlock()
+	acked := l.ledger.acked[partition]
 	before := len(acked)
 	maps.DeleteFunc(acked, func(offset int64, _ identity) bool { return offset >= from })
 	return before - len(acked)
@@ -70,7 +70,7 @@ func newCheck(partitions int32, loads []*Load) *check {
 	for p := range partitions {
 		acked := make(map[int64]identity)
 		for _, l := range loads {
-			maps.Copy(acked, l.book.acked[p])
+			maps.Copy(acked, l.ledger.acked[p])
 		}
 		c.acked, c.seqs = append(c.acked, acked), append(c.seqs, make(map[uint32]int64))
 	}

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// mostHosts is bounded by the addresses of the one network there is.
-const mostHosts = 250
+// maxHosts is bounded by the addresses of the one network there is.
+const maxHosts = 250
 
 // queuedPackets bounds the packets that are on their way over one slow direction; further ones are lost, as
 // in a real queue.
@@ -52,8 +52,8 @@ type packet struct {
 
 // New makes a network of that many hosts besides host 0. An error says what the machine lacks.
 func New(hosts int) (*Network, error) {
-	if hosts < 1 || hosts > mostHosts {
-		return nil, fmt.Errorf("a network of %d hosts; it has 1 to %d", hosts, mostHosts)
+	if hosts < 1 || hosts > maxHosts {
+		return nil, fmt.Errorf("a network of %d hosts; it has 1 to %d", hosts, maxHosts)
 	}
 	// /proc/self shows the namespace of the main thread, which another network may have moved for a moment.
 	own, err := os.Open("/proc/thread-self/ns/net")

@@ -48,16 +48,16 @@ type ack struct {
 	at        time.Duration // when its acknowledgement came
 }
 
-// book is what was acknowledged and what went wrong.
-type book struct {
+// ledger is what was acknowledged and what went wrong.
+type ledger struct {
 	mu     sync.Mutex
 	acked  []map[int64]identity // by partition and offset
 	acks   []ack                // in the order of their coming
 	errors []error
 }
 
-func newBook(partitions int32) *book {
-	b := &book{acked: make([]map[int64]identity, partitions)}
+func newLedger(partitions int32) *ledger {
+	b := &ledger{acked: make([]map[int64]identity, partitions)}
 	for p := range b.acked {
 		b.acked[p] = make(map[int64]identity)
 	}
@@ -65,7 +65,7 @@ func newBook(partitions int32) *book {
 }
 
 // ack notes an acknowledgement. Two records of one offset cannot both be right.
-func (b *book) ack(offset int64, id identity, a ack) {
+func (b *ledger) ack(offset int64, id identity, a ack) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if other, taken := b.acked[a.partition][offset]; taken {
@@ -76,20 +76,20 @@ func (b *book) ack(offset int64, id identity, a ack) {
 	b.acks = append(b.acks, a)
 }
 
-func (b *book) fail(err error) {
+func (b *ledger) fail(err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.errors = append(b.errors, err)
 }
 
-func (b *book) failures() []error {
+func (b *ledger) failures() []error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.errors[:len(b.errors):len(b.errors)]
 }
 
 // all returns the acknowledgements so far.
-func (b *book) all() []ack {
+func (b *ledger) all() []ack {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.acks[:len(b.acks):len(b.acks)]
