@@ -72,8 +72,8 @@ func BenchmarkSearch(b *testing.B) {
 	before, after := p99(alone), p99(together)
 	b.Logf("%d writes, p99 %v alone and %v with a search", len(alone)+len(together), before, after)
 	select {
-	case said := <-found:
-		b.Log(said)
+	case summary := <-found:
+		b.Log(summary)
 	case <-time.After(20 * time.Minute):
 		b.Error("the key was not found")
 	}
