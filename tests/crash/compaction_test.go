@@ -35,14 +35,14 @@ var compacting = []string{
 // changelog is what is known of a compacted topic: for each key the last update that was sent, and the offset
 // at which it was acknowledged.
 type changelog struct {
-	gate   sync.RWMutex // held while nothing new may be sent
-	mu     sync.Mutex
-	sent   [compactedKeys]int64
-	offset [compactedKeys]int64
-	total  int // updates sent
-	count  int // and acknowledged
-	failed error
-	grown  chan struct{}
+	sendLock sync.RWMutex // held while nothing new may be sent
+	mu       sync.Mutex
+	sent     [compactedKeys]int64
+	offset   [compactedKeys]int64
+	total    int // updates sent
+	count    int // and acknowledged
+	failed   error
+	grown    chan struct{}
 }
 
 // update notes what is sent next and returns the record.
@@ -171,7 +171,7 @@ func (l *changelog) load(client *kgo.Client, seed uint64) (stop func()) {
 	var running sync.WaitGroup
 	running.Go(func() {
 		random := rand.New(rand.NewPCG(seed, 1))
-		slots := make(chan struct{}, underWay)
+		slots := make(chan struct{}, maxInFlight)
 		for {
 			select {
 			case slots <- struct{}{}:
@@ -179,12 +179,12 @@ func (l *changelog) load(client *kgo.Client, seed uint64) (stop func()) {
 				return
 			}
 			key := random.IntN(compactedKeys)
-			l.gate.RLock()
+			l.sendLock.RLock()
 			client.Produce(context.Background(), l.update(key, random), func(r *kgo.Record, err error) {
 				l.ack(key, r, err)
 				<-slots
 			})
-			l.gate.RUnlock()
+			l.sendLock.RUnlock()
 		}
 	})
 	return func() {
@@ -206,8 +206,8 @@ func (r *run) within(do func(ctx context.Context) error) {
 // there are.
 func (r *run) checkChangelog(l *changelog) (records int) {
 	r.t.Helper()
-	l.gate.Lock()
-	defer l.gate.Unlock()
+	l.sendLock.Lock()
+	defer l.sendLock.Unlock()
 	r.within(func(ctx context.Context) error { return l.await(ctx, l.total) })
 	var found, at [compactedKeys]int64
 	r.within(func(ctx context.Context) error {
@@ -235,7 +235,7 @@ func (r *run) checkChangelog(l *changelog) (records int) {
 }
 
 // readCompacted visits the records of the topic up to its end.
-func readCompacted(ctx context.Context, address string, visit func(*kgo.Record) error) error {
+func readCompacted(ctx context.Context, address string, fn func(*kgo.Record) error) error {
 	client, err := kgo.NewClient(impatient(address)...)
 	if err != nil {
 		return err
@@ -253,7 +253,7 @@ func readCompacted(ctx context.Context, address string, visit func(*kgo.Record) 
 		}
 		for records := fetches.RecordIter(); !records.Done(); {
 			record := records.Next()
-			if err := visit(record); err != nil {
+			if err := fn(record); err != nil {
 				return err
 			}
 			next = record.Offset + 1

@@ -35,13 +35,13 @@ var settings = []string{
 
 // run is one server with its load.
 type run struct {
-	t       *testing.T
-	random  *rand.Rand
-	options node.Options
-	server  *node.Process
-	ledger  *ledger
-	content content
-	gate    sync.RWMutex // held while the log is read: what is looked at must not grow faster than it is read
+	t        *testing.T
+	random   *rand.Rand
+	options  node.Options
+	server   *node.Process
+	ledger   *ledger
+	content  content
+	sendLock sync.RWMutex // held while the log is read: what is looked at must not grow faster than it is read
 }
 
 // TestNothingAcknowledgedIsLost kills the server under load and looks at everything after each restart.
@@ -107,7 +107,7 @@ func (r *run) produce(seed uint64) (stop func()) {
 	var running sync.WaitGroup
 	var made []*producer
 	for id := range uint32(producers) {
-		p, err := newProducer(id, r.options.Address, seed, r.ledger, &r.gate)
+		p, err := newProducer(id, r.options.Address, seed, r.ledger, &r.sendLock)
 		if err != nil {
 			r.t.Fatal(err)
 		}
@@ -182,8 +182,8 @@ func (r *run) await(more int) {
 // verify reads what is new, or everything again, and compares it with the ledger.
 func (r *run) verify(full bool) {
 	r.t.Helper()
-	r.gate.Lock()
-	defer r.gate.Unlock()
+	r.sendLock.Lock()
+	defer r.sendLock.Unlock()
 	acked := r.ledger.ends() // before the ends are looked up: what comes later is looked at later
 	before := r.content
 	if full {

@@ -14,8 +14,8 @@ import (
 
 const (
 	topic = "crash"
-	// underWay bounds the records of a producer that are not acknowledged yet.
-	underWay = 200
+	// maxInFlight bounds the records of a producer that are not acknowledged yet.
+	maxInFlight = 200
 	// Producers with an id below this one are idempotent.
 	idempotents = 3
 	producers   = 5
@@ -23,16 +23,16 @@ const (
 
 // producer sends records until it is told to stop.
 type producer struct {
-	id     uint32
-	client *kgo.Client
-	ledger *ledger
-	random *rand.Rand
-	next   [partitions]int64
-	slots  chan struct{}
-	gate   *sync.RWMutex // held by the run while nothing new may be sent
+	id       uint32
+	client   *kgo.Client
+	ledger   *ledger
+	random   *rand.Rand
+	next     [partitions]int64
+	slots    chan struct{}
+	sendLock *sync.RWMutex // held by the run while nothing new may be sent
 }
 
-func newProducer(id uint32, address string, seed uint64, l *ledger, gate *sync.RWMutex) (*producer, error) {
+func newProducer(id uint32, address string, seed uint64, l *ledger, sendLock *sync.RWMutex) (*producer, error) {
 	options := append(impatient(address),
 		kgo.DefaultProduceTopic(topic), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ClientID(fmt.Sprintf("producer-%d", id)), kgo.UnknownTopicRetries(-1), kgo.ProducerLinger(time.Millisecond),
@@ -46,7 +46,7 @@ func newProducer(id uint32, address string, seed uint64, l *ledger, gate *sync.R
 	}
 	client, err := kgo.NewClient(options...)
 	return &producer{
-		id: id, client: client, ledger: l, gate: gate, slots: make(chan struct{}, underWay),
+		id: id, client: client, ledger: l, sendLock: sendLock, slots: make(chan struct{}, maxInFlight),
 		random: rand.New(rand.NewPCG(seed, uint64(id))),
 	}, err
 }
@@ -69,7 +69,7 @@ func (p *producer) run(ctx context.Context, group *sync.WaitGroup) {
 		case <-ctx.Done():
 			return
 		}
-		p.gate.RLock()
+		p.sendLock.RLock()
 		partition := p.random.Int32N(partitions)
 		id := identity{p.id, p.next[partition]}
 		p.next[partition]++
@@ -86,6 +86,6 @@ func (p *producer) run(ctx context.Context, group *sync.WaitGroup) {
 			}
 			<-p.slots
 		})
-		p.gate.RUnlock()
+		p.sendLock.RUnlock()
 	}
 }
