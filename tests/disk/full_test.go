@@ -227,8 +227,8 @@ func TestFullDisk(t *testing.T) {
 	s.deleteRecords(2)
 	ballast(t, filepath.Join(disk, "ballast"))
 	eventually(t, "/readyz to speak of the disk", func() bool {
-		ready, said := s.ready()
-		return !ready && strings.Contains(said, "disk")
+		ready, reason := s.ready()
+		return !ready && strings.Contains(reason, "disk")
 	})
 	s.deleteRecords(3)
 
@@ -257,7 +257,7 @@ func TestFullDisk(t *testing.T) {
 }
 
 // ready returns what /readyz says.
-func (s *server) ready() (ready bool, said string) {
+func (s *server) ready() (ready bool, reason string) {
 	s.t.Helper()
 	request, err := http.NewRequestWithContext(bounded(s.t), http.MethodGet, "http://"+s.Process.HTTP+"/readyz", nil)
 	must(s.t, err)
