@@ -19,13 +19,13 @@ type assault struct {
 	running sync.WaitGroup
 	started uint64 // how many attackers there have been; each seeds its random bytes with its number
 
-	mu    sync.Mutex
-	deeds map[string]int // by the name of the attack
+	mu      sync.Mutex
+	actions map[string]int // by the name of the attack
 }
 
 func newAssault(dialer clients.Dialer, address string) *assault {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &assault{dialer: dialer, address: address, ctx: ctx, cancel: cancel, deeds: map[string]int{}}
+	return &assault{dialer: dialer, address: address, ctx: ctx, cancel: cancel, actions: map[string]int{}}
 }
 
 // add starts so many more attackers of each kind, and returns when their connections are open. For a kind that
@@ -53,11 +53,11 @@ func (a *assault) end() {
 	a.running.Wait()
 }
 
-// done returns how many deeds the attackers of each kind have done so far.
+// done returns how many actions the attackers of each kind have done so far.
 func (a *assault) done() map[string]int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return maps.Clone(a.deeds)
+	return maps.Clone(a.actions)
 }
 
 // hold keeps one connection open. When the broker closes it, another takes its place at once.
@@ -117,8 +117,8 @@ type attacker struct {
 	kind    attack
 }
 
-func (a *attacker) countDeed() {
+func (a *attacker) countAction() {
 	a.assault.mu.Lock()
 	defer a.assault.mu.Unlock()
-	a.assault.deeds[a.name]++
+	a.assault.actions[a.name]++
 }

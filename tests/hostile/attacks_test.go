@@ -37,7 +37,7 @@ type attack struct {
 // slowPace is how often slow readers and writers act.
 const slowPace = 5 * time.Second
 
-// Attacks by name. A crowd of ten thousand does some 1,700 deeds a second: each costs the broker as much as a
+// Attacks by name. A crowd of ten thousand does some 1,700 actions a second: each costs the broker as much as a
 // small request or more, so that more of them would be load, not malice.
 const (
 	silentKind  = "silent"       // says nothing
@@ -48,11 +48,11 @@ const (
 )
 
 var attacks = map[string]attack{
-	silentKind:  {act: (*attacker).stare},
-	greetedKind: {begin: (*attacker).greet, act: (*attacker).stare},
-	readerKind:  {begin: (*attacker).want, act: (*attacker).sip, pace: slowPace},
-	writerKind:  {begin: (*attacker).announce, act: (*attacker).dawdle, pace: slowPace},
-	garbageKind: {act: (*attacker).babble, pace: 3 * time.Second},
+	silentKind:  {act: (*attacker).awaitClose},
+	greetedKind: {begin: (*attacker).greet, act: (*attacker).awaitClose},
+	readerKind:  {begin: (*attacker).want, act: (*attacker).readSlowly, pace: slowPace},
+	writerKind:  {begin: (*attacker).announce, act: (*attacker).writeSlowly, pace: slowPace},
+	garbageKind: {act: (*attacker).sendGarbage, pace: 3 * time.Second},
 
 	plainKind:       {act: (*attacker).guess, guesses: true},
 	scramKind:       {act: (*attacker).guessScram, guesses: true},
@@ -77,8 +77,8 @@ func (a *attacker) turn(first bool) bool {
 	}
 }
 
-// stare waits until the connection is closed: unasked, the broker says nothing.
-func (a *attacker) stare() { _, _ = a.Read(make([]byte, 1)) }
+// awaitClose waits until the connection is closed: unasked, the broker says nothing.
+func (a *attacker) awaitClose() { _, _ = a.Read(make([]byte, 1)) }
 
 func (a *attacker) greet() error {
 	_, err := a.Ask(kmsg.NewPtrApiVersionsRequest())
@@ -97,14 +97,14 @@ func (a *attacker) want() error {
 	return nil
 }
 
-// sip takes little of what was asked for.
-func (a *attacker) sip() {
+// readSlowly takes little of what was asked for.
+func (a *attacker) readSlowly() {
 	some := make([]byte, 4096)
 	for first := true; a.turn(first); first = false {
 		if _, err := a.Read(some); err != nil {
 			return
 		}
-		a.countDeed()
+		a.countAction()
 	}
 }
 
@@ -120,8 +120,8 @@ func (a *attacker) announce() error {
 	return err
 }
 
-// dawdle sends the rest of it in crumbs, but never the last byte: nothing of it may be appended.
-func (a *attacker) dawdle() {
+// writeSlowly sends the rest of it in crumbs, but never the last byte: nothing of it may be appended.
+func (a *attacker) writeSlowly() {
 	rest := largeProduce[crumb : len(largeProduce)-1]
 	for first := true; a.turn(first) && len(rest) > 0; first = false {
 		size := min(crumb, len(rest))
@@ -129,17 +129,17 @@ func (a *attacker) dawdle() {
 			return
 		}
 		rest = rest[size:]
-		a.countDeed()
+		a.countAction()
 	}
 }
 
-// babble sends what is no request, and goes on while the broker bears it.
-func (a *attacker) babble() {
+// sendGarbage sends what is no request, and goes on while the broker bears it.
+func (a *attacker) sendGarbage() {
 	for first := true; a.turn(first); first = false {
 		if _, err := a.Write(a.nonsense()); err != nil {
 			return
 		}
-		a.countDeed()
+		a.countAction()
 		_ = a.SetReadDeadline(time.Now().Add(a.kind.pace / 10))
 		for {
 			if _, err := a.Read(make([]byte, 4096)); os.IsTimeout(err) {

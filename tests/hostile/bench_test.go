@@ -27,7 +27,7 @@ func BenchmarkCrowd(b *testing.B) {
 		requestMemory, connectionMemory, requestBytes, fetchBytes))
 	s.fillBigTopic()
 	client := clients.StartSteady(b, s.dialer, s.address, 0)
-	attackers := startIdleHorde(b, s.address)
+	attackers := startIdleAttackProcess(b, s.address)
 	var c comparison
 	before := p99(client, window)
 	for b.Loop() {
@@ -55,7 +55,7 @@ func BenchmarkGuessers(b *testing.B) {
 			client := clients.StartSteady(b, here.dialer, here.address, 0)
 			attempts := 0
 			guessAt := func(s *server) func() time.Duration {
-				attackers := startIdleHorde(b, s.loginAddress(kind))
+				attackers := startIdleAttackProcess(b, s.loginAddress(kind))
 				return func() time.Duration {
 					attackers.add(map[string]int{kind: guessRate})
 					took := p99(client, window)
@@ -76,10 +76,10 @@ func BenchmarkGuessers(b *testing.B) {
 	}
 }
 
-// startIdleHorde starts attackers that run only when no other process wants to. Real attackers would bring processors
+// startIdleAttackProcess starts attackers that run only when no other process wants to. Real attackers would bring processors
 // of their own, and what these take must not count as the broker's latency.
-func startIdleHorde(b *testing.B, address string) *horde {
-	attackers := startHorde(b, address)
+func startIdleAttackProcess(b *testing.B, address string) *attackProcess {
+	attackers := startAttackProcess(b, address)
 	attackers.obey(order{Idle: true})
 	return attackers
 }

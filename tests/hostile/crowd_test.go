@@ -22,10 +22,10 @@ func mixed(connections int) map[string]int {
 	return map[string]int{silentKind: each, readerKind: each, writerKind: each, garbageKind: connections / 10}
 }
 
-// busy tells whether the attackers of each kind that acts have done as many deeds as there are of them.
-func busy(deeds map[string]int) bool {
+// busy tells whether the attackers of each kind that acts have done as many actions as there are of them.
+func busy(actions map[string]int) bool {
 	for name, count := range mixed(crowd()) {
-		if attacks[name].pace > 0 && deeds[name] < count {
+		if attacks[name].pace > 0 && actions[name] < count {
 			return false
 		}
 	}
@@ -34,7 +34,7 @@ func busy(deeds map[string]int) bool {
 
 // admit lets a crowd connect, and returns when the broker has accepted all of it. The crowd comes in ten steps, since
 // a connection that overflows the listener's backlog and then stays silent may never reach the broker.
-func (v *victim) admit(attackers *horde, kinds func(connections int) map[string]int) {
+func (v *victim) admit(attackers *attackProcess, kinds func(connections int) map[string]int) {
 	v.t.Helper()
 	step := crowd() / 10
 	for held := step; held <= crowd(); held += step {
@@ -71,8 +71,8 @@ func TestNormalClientKeepsItsLatency(t *testing.T) {
 		attackers.add(mixed(crowd()))
 		time.Sleep(slowPace)
 		synctest.Wait()
-		if deeds := attackers.done(); !busy(deeds) {
-			t.Errorf("the attackers have done only %v", deeds)
+		if actions := attackers.done(); !busy(actions) {
+			t.Errorf("the attackers have done only %v", actions)
 		}
 		v.checkHeld()
 		attackers.end()
@@ -87,7 +87,7 @@ func TestCrowdIsHeld(t *testing.T) {
 	v := startOnSockets(t, withStallTime(2*node.Deadline))
 	v.fillBigTopic()
 	client := v.startSteady()
-	attackers := startHorde(t, v.address)
+	attackers := startAttackProcess(t, v.address)
 	v.admit(attackers, mixed)
 	clients.Eventually(t, "the attackers to act", func() bool { return busy(attackers.done()) })
 	client.Check()
@@ -104,7 +104,7 @@ func TestCrowdIsForgotten(t *testing.T) {
 	v := startOnSockets(t)
 	v.fillBigTopic()
 	client := v.startSteady()
-	attackers, kinds := startHorde(t, v.address), mixed(crowd())
+	attackers, kinds := startAttackProcess(t, v.address), mixed(crowd())
 	disconnected := func() int { return int(v.metric("chronik_connections_ended_total", "idle")) }
 	for begun, soak := time.Now(), soakTime(t); ; {
 		wanted := disconnected() + kinds[writerKind]
@@ -140,7 +140,7 @@ func TestMemoryOfTenThousandConnections(t *testing.T) {
 	must(t, needFiles(crowd()))
 	v := startOnSockets(t)
 	client := v.startSteady()
-	attackers := startHorde(t, v.address)
+	attackers := startAttackProcess(t, v.address)
 	before := memoryInUse()
 	v.admit(attackers, func(connections int) map[string]int { return map[string]int{greetedKind: connections} })
 	each := (memoryInUse() - before) / int64(crowd())

@@ -22,7 +22,7 @@ const (
 // guess tries a password with PLAIN. The deed is done when the broker has it.
 func (a *attacker) guess() {
 	if a.handshake("PLAIN") == nil {
-		a.countDeed()
+		a.countAction()
 		a.wrongPassword()
 	}
 }
@@ -30,7 +30,7 @@ func (a *attacker) guess() {
 // guessSecure tries a password with PLAIN over TLS. The deed is done when the broker has the connection, because
 // the broker decides which connections get a handshake.
 func (a *attacker) guessSecure() {
-	a.countDeed()
+	a.countAction()
 	a.encrypt()
 	if a.handshake("PLAIN") == nil {
 		a.wrongPassword()
@@ -59,7 +59,7 @@ func (a *attacker) guessScram() {
 	if err != nil {
 		return
 	}
-	a.countDeed()
+	a.countAction()
 	nonce, _, _ := strings.Cut(first, ",")
 	proof := make([]byte, 32)
 	_, _ = a.authenticate("c=biws," + nonce + ",p=" + base64.StdEncoding.EncodeToString(proof))

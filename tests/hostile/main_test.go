@@ -14,7 +14,7 @@ func TestMain(m *testing.M) {
 	if address == "" {
 		os.Exit(m.Run())
 	}
-	if err := beHorde(address, os.Stdin, os.Stdout); err != nil {
+	if err := runAttackProcess(address, os.Stdin, os.Stdout); err != nil {
 		fmt.Fprintln(os.Stderr, "horde:", err)
 		os.Exit(1)
 	}

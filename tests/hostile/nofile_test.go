@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// ownFiles is how many files a process of these tests opens beside the sockets between the horde and the
+// ownFiles is how many files a process of these tests opens beside the sockets between the attack process and the
 // broker: the log, segments, the normal client and what the runtime has.
 const ownFiles = 500
 

@@ -15,28 +15,28 @@ import (
 	"github.com/chronik-go/chronik/tests/node"
 )
 
-// order is what the process of the attackers is told. It answers each with the deeds of the present assault.
+// order is what the process of the attackers is told. It answers each with the actions of the present assault.
 type order struct {
 	Add  map[string]int // more attackers, by the names of attacks
 	End  bool           // close all connections; the next order begins a new assault
 	Idle bool           // from now on, run only when no other process wants to
 }
 
-// horde is the process of the attackers. They have one of their own, so that their descriptors, goroutines and
+// attackProcess is the process of the attackers. They have one of their own, so that their descriptors, goroutines and
 // memory do not count as the broker's.
-type horde struct {
+type attackProcess struct {
 	t       testing.TB
 	command *exec.Cmd
 	orders  *json.Encoder
 	reports *json.Decoder
 }
 
-// startHorde starts the process. It attacks when it is ordered to, and ends with the test.
-func startHorde(t testing.TB, address string) *horde {
+// startAttackProcess starts the process. It attacks when it is ordered to, and ends with the test.
+func startAttackProcess(t testing.TB, address string) *attackProcess {
 	t.Helper()
 	program, err := os.Executable()
 	must(t, err)
-	h := &horde{t: t, command: exec.Command(program)}
+	h := &attackProcess{t: t, command: exec.Command(program)}
 	h.command.Env = append(os.Environ(), hordeOf+"="+address, "GOMAXPROCS=1", "GOGC=1000")
 	h.command.Stderr = os.Stderr
 	h.command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -53,30 +53,30 @@ func startHorde(t testing.TB, address string) *horde {
 	return h
 }
 
-func (h *horde) kill() { _ = h.command.Process.Kill() } // It fails only when the process has ended.
+func (h *attackProcess) kill() { _ = h.command.Process.Kill() } // It fails only when the process has ended.
 
 // add returns when so many more connections of each kind are open.
-func (h *horde) add(kinds map[string]int) { h.obey(order{Add: kinds}) }
+func (h *attackProcess) add(kinds map[string]int) { h.obey(order{Add: kinds}) }
 
-// done returns how many deeds the attackers of each kind have done so far.
-func (h *horde) done() map[string]int { return h.obey(order{}) }
+// done returns how many actions the attackers of each kind have done so far.
+func (h *attackProcess) done() map[string]int { return h.obey(order{}) }
 
-// end closes all connections and returns the deeds that were done on them.
-func (h *horde) end() map[string]int { return h.obey(order{End: true}) }
+// end closes all connections and returns the actions that were done on them.
+func (h *attackProcess) end() map[string]int { return h.obey(order{End: true}) }
 
-func (h *horde) obey(o order) (deeds map[string]int) {
+func (h *attackProcess) obey(o order) (actions map[string]int) {
 	h.t.Helper()
 	late := time.AfterFunc(node.Deadline, h.kill)
 	defer late.Stop()
 	must(h.t, h.orders.Encode(o))
-	if err := h.reports.Decode(&deeds); err != nil {
+	if err := h.reports.Decode(&actions); err != nil {
 		h.t.Fatalf("the attackers have failed, or did not carry out %+v within %v: %v", o, node.Deadline, err)
 	}
-	return deeds
+	return actions
 }
 
-// beHorde is the main function of the process.
-func beHorde(address string, orders io.Reader, reports io.Writer) error {
+// runAttackProcess is the main function of the process.
+func runAttackProcess(address string, orders io.Reader, reports io.Writer) error {
 	in, out := json.NewDecoder(orders), json.NewEncoder(reports)
 	a := newAssault(distant.DialContext, address)
 	for {
