@@ -110,7 +110,7 @@ func (c *Client) ReadAt(ctx context.Context, topic string, partition int32, offs
 }
 
 // poll reads until visit declines.
-func (c *Client) poll(ctx context.Context, topic string, offsets map[int32]kgo.Offset, visit func(*kgo.Record) bool) error {
+func (c *Client) poll(ctx context.Context, topic string, offsets map[int32]kgo.Offset, fn func(*kgo.Record) bool) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.Seeds...), kgo.FetchMaxWait(500*time.Millisecond),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: offsets}), kgo.ConsumeResetOffset(kgo.NoResetOffset()))
 	if err != nil {
@@ -123,7 +123,7 @@ func (c *Client) poll(ctx context.Context, topic string, offsets map[int32]kgo.O
 			return fmt.Errorf("fetch %s-%d: %w", errs[0].Topic, errs[0].Partition, errs[0].Err)
 		}
 		for records := fetches.RecordIter(); !records.Done(); {
-			if !visit(records.Next()) {
+			if !fn(records.Next()) {
 				return nil
 			}
 		}

@@ -20,8 +20,8 @@ func KafkatopLag(program, bootstrap string, want []Lag) error {
 	if err != nil {
 		return err
 	}
-	var said map[string]struct{ Topics map[string]topicLag }
-	if err := json.Unmarshal(output, &said); err != nil {
+	var reported map[string]struct{ Topics map[string]topicLag }
+	if err := json.Unmarshal(output, &reported); err != nil {
 		return fmt.Errorf("%w: %s", err, output[:min(len(output), 300)])
 	}
 	expected := make(map[[2]string]topicLag)
@@ -34,7 +34,7 @@ func KafkatopLag(program, bootstrap string, want []Lag) error {
 		expected[of] = topicLag{known.Partitions + 1, max(known.Max, left), min(known.Min, left)}
 	}
 	for of, one := range expected {
-		if got := said[of[0]].Topics[of[1]]; got != one {
+		if got := reported[of[0]].Topics[of[1]]; got != one {
 			return fmt.Errorf("group %s: got %+v, want %+v", of[0], got, one)
 		}
 	}

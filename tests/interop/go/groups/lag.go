@@ -60,20 +60,20 @@ func OfficialLag(java []string, bootstrap string, want []Lag) error {
 	if err != nil {
 		return fmt.Errorf("%w: %s %s", err, output, complaints.String())
 	}
-	said := make(map[string]bool)
+	reported := make(map[string]bool)
 	for line := range strings.Lines(string(output)) {
 		if fields := strings.Fields(line); len(fields) >= 6 {
-			said[strings.Join(fields[:6], " ")] = true
+			reported[strings.Join(fields[:6], " ")] = true
 		}
 	}
-	return missing(want, func(lag Lag) bool { return said[lag.String()] })
+	return missing(want, func(lag Lag) bool { return reported[lag.String()] })
 }
 
 // missing compares what a tool said with all that it should have said.
-func missing(want []Lag, said func(Lag) bool) error {
+func missing(want []Lag, reported func(Lag) bool) error {
 	var lacks []string
 	for _, lag := range want {
-		if !said(lag) {
+		if !reported(lag) {
 			lacks = append(lacks, lag.String())
 		}
 	}

@@ -104,7 +104,7 @@ func consumeDataset(ctx context.Context, seeds []string, lines int64) (sum [32]b
 }
 
 // eachLine visits the lines of Go files until at least that many bytes were visited.
-func eachLine(least int64, visit func([]byte) error) error {
+func eachLine(least int64, fn func([]byte) error) error {
 	left := least
 	for _, variable := range []string{"GOROOT", "GOMODCACHE"} {
 		root, err := exec.Command("go", "env", variable).Output()
@@ -115,7 +115,7 @@ func eachLine(least int64, visit func([]byte) error) error {
 			if err != nil || !entry.Type().IsRegular() || filepath.Ext(path) != ".go" {
 				return err
 			}
-			read, err := linesOf(path, visit)
+			read, err := linesOf(path, fn)
 			if left -= read; err == nil && left <= 0 {
 				err = fs.SkipAll
 			}
@@ -128,7 +128,7 @@ func eachLine(least int64, visit func([]byte) error) error {
 	return fmt.Errorf("found %d bytes of text, want %d", least-left, least)
 }
 
-func linesOf(path string, visit func([]byte) error) (read int64, err error) {
+func linesOf(path string, fn func([]byte) error) (read int64, err error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return 0, err
@@ -139,7 +139,7 @@ func linesOf(path string, visit func([]byte) error) (read int64, err error) {
 		read += int64(len(line))
 		for line = bytes.TrimSuffix(line, []byte{'\n'}); err == nil || len(line) > 0; {
 			part := line[:min(len(line), longestLine)]
-			if failed := visit(part); failed != nil {
+			if failed := fn(part); failed != nil {
 				return read, failed
 			}
 			if line = line[len(part):]; len(line) == 0 {
