@@ -54,7 +54,7 @@ func Run(ctx context.Context, o Options) error {
 	if err := format(ctx, image, o.Disk); err != nil {
 		return fmt.Errorf("%w: %w", ErrNone, err)
 	}
-	if err := o.furnish(root); err != nil {
+	if err := o.buildRoot(root); err != nil {
 		return err
 	}
 	machine := exec.CommandContext(ctx, kernel, fmt.Sprintf("mem=%dM", o.Memory>>20), "ubd0="+image,
@@ -66,22 +66,22 @@ func Run(ctx context.Context, o Options) error {
 	machine.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 	machine.Cancel = func() error { return syscall.Kill(-machine.Process.Pid, syscall.SIGKILL) }
 	machine.WaitDelay = time.Second
-	ended := runOnOneProcessor(machine) // the kernel's own exit status says little
-	said, err := os.ReadFile(filepath.Join(root, status))
+	ended := runOnOneCPU(machine) // the kernel's own exit status says little
+	printed, err := os.ReadFile(filepath.Join(root, status))
 	switch {
 	case ctx.Err() != nil:
 		return fmt.Errorf("the program was still at work in its machine: %w", ctx.Err())
 	case err != nil:
 		return fmt.Errorf("%w: the kernel does not come up: %w", ErrNone, errors.Join(ended, err))
-	case string(said) != "0":
-		return fmt.Errorf("the program came to this in its machine: %s", said)
+	case string(printed) != "0":
+		return fmt.Errorf("the program came to this in its machine: %s", printed)
 	}
 	return nil
 }
 
-// runOnOneProcessor runs the kernel and waits for its end. Each system call in the machine goes back and
+// runOnOneCPU runs the kernel and waits for its end. Each system call in the machine goes back and
 // forth between two processes, and waking one on another processor is slow, most of all on a virtual host.
-func runOnOneProcessor(kernel *exec.Cmd) error {
+func runOnOneCPU(kernel *exec.Cmd) error {
 	ended := make(chan error)
 	go func() {
 		runtime.LockOSThread() // for good: the thread ends with the goroutine, and nothing else inherits from it
@@ -99,8 +99,8 @@ func runOnOneProcessor(kernel *exec.Cmd) error {
 	return <-ended
 }
 
-// furnish makes the root directory.
-func (o Options) furnish(root string) error {
+// buildRoot makes the root directory.
+func (o Options) buildRoot(root string) error {
 	for _, dir := range []string{"/dev", "/proc", cgroups, disk} {
 		if err := os.MkdirAll(filepath.Join(root, dir), 0o755); err != nil {
 			return err
@@ -150,9 +150,9 @@ func format(ctx context.Context, image string, bytes int64) error {
 	if err := os.Truncate(image, bytes); err != nil {
 		return err
 	}
-	said, err := exec.CommandContext(ctx, "mkfs.ext4", "-q", image).CombinedOutput()
+	printed, err := exec.CommandContext(ctx, "mkfs.ext4", "-q", image).CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("mkfs.ext4: %w: %s", err, strings.TrimSpace(string(said)))
+		return fmt.Errorf("mkfs.ext4: %w: %s", err, strings.TrimSpace(string(printed)))
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ func Inside() bool { return os.Getenv(inside) != "" }
 // Main makes the machine ready, runs the program and switches the machine off. It does not return.
 func Main(run func() int) {
 	result := 1
-	if err := settle(); err != nil {
+	if err := initSystem(); err != nil {
 		fmt.Fprintln(os.Stderr, "machine:", err)
 	} else {
 		result = run()
@@ -28,8 +28,8 @@ func Main(run func() int) {
 	panic(syscall.Reboot(syscall.LINUX_REBOOT_CMD_POWER_OFF))
 }
 
-// settle does what an init system does elsewhere.
-func settle() error {
+// initSystem does what an init system does elsewhere.
+func initSystem() error {
 	if err := os.WriteFile(status, []byte(begun), 0o600); err != nil {
 		return err
 	}

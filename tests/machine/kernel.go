@@ -55,8 +55,8 @@ func download(ctx context.Context, path string) error {
 	} {
 		run := exec.CommandContext(ctx, command[0], command[1:]...)
 		run.Dir = dir
-		if said, err := run.CombinedOutput(); err != nil {
-			return fmt.Errorf("fetch %s: %s: %w\n%s", kernelPackage, strings.Join(command, " "), err, said)
+		if printed, err := run.CombinedOutput(); err != nil {
+			return fmt.Errorf("fetch %s: %s: %w\n%s", kernelPackage, strings.Join(command, " "), err, printed)
 		}
 	}
 	return os.Rename(filepath.Join(dir, "usr/bin", kernelName), path)
