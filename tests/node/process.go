@@ -147,9 +147,6 @@ func (p *Process) Await(ctx context.Context) error {
 // PID is the process id.
 func (p *Process) PID() int { return p.command.Process.Pid }
 
-// Ready is closed once the server serves.
-func (p *Process) Ready() <-chan struct{} { return p.ready }
-
 // Signal sends the server a signal. It fails only when the server has ended.
 func (p *Process) Signal(signal os.Signal) error { return p.command.Process.Signal(signal) }
 
