@@ -58,8 +58,8 @@ func TestProbesWorkWhateverTheHTTPListenerWants(t *testing.T) {
 	for _, found := range commands {
 		command := exec.CommandContext(ctx, binary, strings.Split(found[1], ", ")...)
 		command.Env = append(environment, "CHRONIK_BIND_METRICS="+one.HTTP)
-		if said, err := command.CombinedOutput(); err != nil {
-			t.Errorf("%s: %v\n%s", found[1], err, said)
+		if output, err := command.CombinedOutput(); err != nil {
+			t.Errorf("%s: %v\n%s", found[1], err, output)
 		}
 	}
 	if others := strings.Count(chart, "tcpSocket: {port: http}"); others != 2 || strings.Contains(chart, "httpGet") {
