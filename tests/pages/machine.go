@@ -114,7 +114,7 @@ func (w *world) do(s *step) (string, error) {
 	case s.text == "systemctl stop chronik":
 		return "", w.stop(m)
 	case s.text == "journalctl -u chronik -n 1 -o cat | jq -r .error":
-		return w.lastWords(m)
+		return w.exitReason(m)
 	case s.text == "systemctl restart chronik":
 		if err := w.stop(m); err != nil {
 			return "", err
@@ -173,9 +173,9 @@ func (w *world) stop(m *machine) error {
 	return err
 }
 
-// lastWords returns the last line that a node has logged before it ended by itself, as far as it
+// exitReason returns the last line that a node has logged before it ended by itself, as far as it
 // says why.
-func (w *world) lastWords(m *machine) (string, error) {
+func (w *world) exitReason(m *machine) (string, error) {
 	select {
 	case <-m.process.Exited():
 	case <-time.After(node.Deadline):

@@ -37,7 +37,7 @@ func TestNodesAndDisks(t *testing.T) {
 	lines := strings.Split(string(text), "\n")
 	steps := read(lines)
 	w := newWorld(t, server, 4)
-	b := books{world: w}
+	b := ledger{world: w}
 	answers := map[int][]string{} // by the number of the line before
 	for i := range steps {
 		s := &steps[i]
@@ -83,8 +83,8 @@ func write(t *testing.T, lines []string, steps []step, answers map[int][]string)
 	}
 }
 
-// books hold what was written and acknowledged.
-type books struct {
+// ledger hold what was written and acknowledged.
+type ledger struct {
 	world   *world
 	written []string
 }
@@ -92,7 +92,7 @@ type books struct {
 const topic = "orders"
 
 // check reads all that was written so far, and writes more.
-func (b *books) check(after string) {
+func (b *ledger) check(after string) {
 	t := b.world.t
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), node.Deadline)
