@@ -37,16 +37,16 @@ func (p *power) inject(op vfs.Op) error {
 	return nil
 }
 
-// forgetful is a file system whose Sync does nothing for the files of the write-ahead log and of topics: the
+// noSyncFS is a file system whose Sync does nothing for the files of the write-ahead log and of topics: the
 // liar that the checker has to find out.
-type forgetful struct{ vfs.FS }
+type noSyncFS struct{ vfs.FS }
 
-func (f forgetful) Create(name string) (vfs.File, error) {
+func (f noSyncFS) Create(name string) (vfs.File, error) {
 	file, err := f.FS.Create(name)
 	return unsynced(name, file, err)
 }
 
-func (f forgetful) OpenReadWrite(name string) (vfs.File, error) {
+func (f noSyncFS) OpenReadWrite(name string) (vfs.File, error) {
 	file, err := f.FS.OpenReadWrite(name)
 	return unsynced(name, file, err)
 }

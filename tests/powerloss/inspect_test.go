@@ -11,15 +11,15 @@ import (
 
 // inspection compares a node that has just started with the book.
 type inspection struct {
-	*book
-	life   *life
-	number uint64 // tells the batches met in this inspection
+	*ledger
+	incarnation *incarnation
+	number      uint64 // tells the batches met in this inspection
 }
 
 // inspect looks at everything. All that the node does by itself at its start is done.
 func (i *inspection) inspect() {
-	if len(i.life.failures) > 0 {
-		i.broken("the node fails on its own disk: %v", i.life.failures[0])
+	if len(i.incarnation.failures) > 0 {
+		i.broken("the node fails on its own disk: %v", i.incarnation.failures[0])
 		return
 	}
 	i.topicsAsPromised()
@@ -29,7 +29,7 @@ func (i *inspection) inspect() {
 			continue
 		}
 		for index, log := range topic.logs {
-			replica := i.life.table.LookupID(topic.id, int32(index))
+			replica := i.incarnation.table.LookupID(topic.id, int32(index))
 			if replica == nil || !replica.Leadership().Ready || replica.Offline() {
 				i.broken("%s is not served after the start", log.name)
 				return
@@ -41,7 +41,7 @@ func (i *inspection) inspect() {
 
 // topicsAsPromised settles what was open when the power went and checks the rest.
 func (i *inspection) topicsAsPromised() {
-	img := i.life.current.Image()
+	img := i.incarnation.current.Image()
 	for topic := range img.Topics() {
 		if i.topics[topic.Name] == nil {
 			i.broken("topic %s was invented", topic.Name)
@@ -70,7 +70,7 @@ func (i *inspection) topicsAsPromised() {
 }
 
 // log reads a whole partition.
-func (i *inspection) log(log *logBook, replica *partition.Replica) {
+func (i *inspection) log(log *partitionLedger, replica *partition.Replica) {
 	view := replica.View()
 	if view.Start() < log.seenStart || view.End() < log.seenEnd {
 		i.broken("%w: %s was [%d, %d) and is [%d, %d)", errLost, log.name, log.seenStart, log.seenEnd, view.Start(), view.End())
@@ -129,7 +129,7 @@ func readAll(view *partitionlog.View) ([]byte, error) {
 }
 
 // batches checks the bytes of a log: whole, known, in order, once.
-func (i *inspection) batches(log *logBook, view *partitionlog.View, data []byte) {
+func (i *inspection) batches(log *partitionLedger, view *partitionlog.View, data []byte) {
 	next := view.Start()
 	last := map[*writer]*sent{}
 	for first := true; len(data) > 0; first = false {
@@ -159,7 +159,7 @@ func (i *inspection) batches(log *logBook, view *partitionlog.View, data []byte)
 }
 
 // met checks one batch against those of the same writer.
-func (i *inspection) met(log *logBook, s *sent, stored batch.Batch, last map[*writer]*sent) {
+func (i *inspection) met(log *partitionLedger, s *sent, stored batch.Batch, last map[*writer]*sent) {
 	before := last[s.writer]
 	if s.marker {
 		before = nil

@@ -25,20 +25,20 @@ const (
 
 // load is the clients of one life.
 type load struct {
-	*book
-	life  *life
-	power *power
-	ended bool // answers that come after the life do not count
+	*ledger
+	incarnation *incarnation
+	power       *power
+	ended       bool // answers that come after the life do not count
 }
 
 // step does one random thing.
 func (d *load) step() {
-	random := d.life.Random()
+	random := d.incarnation.Random()
 	switch n := random.IntN(1000); {
 	case n < 480:
 		d.produce()
 	case n < 900:
-		d.life.steps(random.IntN(60))
+		d.incarnation.steps(random.IntN(60))
 	case n < 920:
 		d.createTopic()
 	case n < 926:
@@ -46,9 +46,9 @@ func (d *load) step() {
 	case n < 945:
 		d.deleteRecords()
 	case n < 955:
-		d.life.storage.Janitor.Tell(janitor.CheckpointNow{})
+		d.incarnation.storage.Janitor.Tell(janitor.CheckpointNow{})
 	case n < 970:
-		d.life.Advance(time.Duration(random.IntN(2000)) * time.Millisecond)
+		d.incarnation.Advance(time.Duration(random.IntN(2000)) * time.Millisecond)
 	case n < 985:
 		d.allocate()
 	default:
@@ -57,16 +57,16 @@ func (d *load) step() {
 }
 
 // log draws a partition that can be written to.
-func (d *load) log() (*logBook, *partition.Replica) {
+func (d *load) log() (*partitionLedger, *partition.Replica) {
 	if len(d.names) == 0 {
 		return nil, nil
 	}
-	topic := d.topics[d.names[d.life.Random().IntN(len(d.names))]]
+	topic := d.topics[d.names[d.incarnation.Random().IntN(len(d.names))]]
 	if topic.state != present {
 		return nil, nil
 	}
-	index := d.life.Random().IntN(len(topic.logs))
-	return topic.logs[index], d.life.table.LookupID(topic.id, int32(index))
+	index := d.incarnation.Random().IntN(len(topic.logs))
+	return topic.logs[index], d.incarnation.table.LookupID(topic.id, int32(index))
 }
 
 func (d *load) produce() {
@@ -75,20 +75,20 @@ func (d *load) produce() {
 		return
 	}
 	w := d.writer(log)
-	if w.ending != nil || d.life.Random().IntN(8) == 0 {
+	if w.ending != nil || d.incarnation.Random().IntN(8) == 0 {
 		d.end(log, w, replica)
 	}
 	if w.ending != nil {
 		return
 	}
-	for range 1 + d.life.Random().IntN(3) {
+	for range 1 + d.incarnation.Random().IntN(3) {
 		d.next(log, w, replica)
 	}
 }
 
 // writer draws a producer of the log, now and then a new one.
-func (d *load) writer(log *logBook) *writer {
-	random := d.life.Random()
+func (d *load) writer(log *partitionLedger) *writer {
+	random := d.incarnation.Random()
 	if n := random.IntN(maxWriters); n < len(log.writers) {
 		return log.writers[n]
 	}
@@ -102,9 +102,9 @@ func (d *load) writer(log *logBook) *writer {
 }
 
 // next sends what is the producer's turn: the next batch, or all again that has no answer.
-func (d *load) next(log *logBook, w *writer, replica *partition.Replica) {
+func (d *load) next(log *partitionLedger, w *writer, replica *partition.Replica) {
 	switch {
-	case w.failed && w.inFlight > 0, w.idempotent() && !w.failed && len(w.unanswered) == remembered:
+	case w.failed && w.inFlight > 0, w.idempotent() && !w.failed && len(w.unanswered) == dedupWindow:
 		return
 	case w.failed:
 		w.failed = false
@@ -120,7 +120,7 @@ func (d *load) next(log *logBook, w *writer, replica *partition.Replica) {
 	d.send(log, s, replica)
 }
 
-func (d *load) again(log *logBook, w *writer, replica *partition.Replica) {
+func (d *load) again(log *partitionLedger, w *writer, replica *partition.Replica) {
 	for _, s := range slices.Clone(w.unanswered) {
 		d.retried++
 		d.send(log, s, replica)
@@ -129,7 +129,7 @@ func (d *load) again(log *logBook, w *writer, replica *partition.Replica) {
 
 // build makes a batch. Sizes differ a lot; some are larger than a file of the write-ahead log.
 func (d *load) build(w *writer) *sent {
-	random := d.life.Random()
+	random := d.incarnation.Random()
 	number := int64(len(d.byNumber) + 1)
 	size := random.IntN(300)
 	switch random.IntN(40) {
@@ -153,7 +153,7 @@ func (d *load) build(w *writer) *sent {
 	return s
 }
 
-func (d *load) send(log *logBook, s *sent, replica *partition.Replica) {
+func (d *load) send(log *partitionLedger, s *sent, replica *partition.Replica) {
 	s.attempts++
 	s.writer.inFlight++
 	request := partition.Append{Batch: slices.Clone(s.pristine), AppendTime: -1, Verification: d.verified(s, replica)}
@@ -175,7 +175,7 @@ func (d *load) propose(replica *partition.Replica, request any, answer func(grou
 	})})
 }
 
-func (d *load) answered(log *logBook, s *sent, m group.Proposed) {
+func (d *load) answered(log *partitionLedger, s *sent, m group.Proposed) {
 	w := s.writer
 	w.inFlight--
 	if m.Err == nil {
@@ -197,13 +197,13 @@ func (d *load) answered(log *logBook, s *sent, m group.Proposed) {
 }
 
 func (d *load) createTopic() {
-	topic := d.topic(fmt.Sprintf("t%d", d.life.Random().IntN(maxTopics)))
+	topic := d.topic(fmt.Sprintf("t%d", d.incarnation.Random().IntN(maxTopics)))
 	if topic.state != absent {
 		return
 	}
 	topic.state = creating
 	request := controller.CreateTopic{
-		Name: topic.name, Partitions: 1 + d.life.Random().Int32N(3), ReplicationFactor: controller.FromDefault}
+		Name: topic.name, Partitions: 1 + d.incarnation.Random().Int32N(3), ReplicationFactor: controller.FromDefault}
 	d.submit(request, func(m metadata.Submitted) {
 		if created, is := m.Event.(image.TopicCreated); is && m.Err == nil {
 			topic.created(created.Topic)
@@ -212,7 +212,7 @@ func (d *load) createTopic() {
 }
 
 func (d *load) deleteTopic() {
-	topic := d.topic(fmt.Sprintf("t%d", d.life.Random().IntN(maxTopics)))
+	topic := d.topic(fmt.Sprintf("t%d", d.incarnation.Random().IntN(maxTopics)))
 	if topic.state != present {
 		return
 	}
@@ -226,7 +226,7 @@ func (d *load) deleteTopic() {
 }
 
 func (d *load) submit(request any, answer func(metadata.Submitted)) {
-	d.life.metadata.Tell(metadata.Submit{Request: request, ReplyTo: kit.AddressFor("client", func(m any) {
+	d.incarnation.metadata.Tell(metadata.Submit{Request: request, ReplyTo: kit.AddressFor("client", func(m any) {
 		if !d.ended {
 			answer(m.(metadata.Submitted))
 		}
@@ -239,7 +239,7 @@ func (d *load) deleteRecords() {
 		return
 	}
 	wanted := protocol.Offset(-1)
-	if random := d.life.Random(); random.IntN(4) > 0 {
+	if random := d.incarnation.Random(); random.IntN(4) > 0 {
 		wanted = log.seenStart + protocol.Offset(random.Int64N(int64(log.seenEnd-log.seenStart)+1))
 	}
 	d.propose(replica, partition.DeleteRecords{Offset: wanted}, func(m group.Proposed) {
@@ -256,7 +256,7 @@ func (d *load) deleteRecords() {
 
 // allocate asks for a producer id, which nobody else may ever have been given.
 func (d *load) allocate() {
-	d.life.metadata.Tell(metadata.AllocateProducerID{ReplyTo: kit.AddressFor("client", func(m any) {
+	d.incarnation.metadata.Tell(metadata.AllocateProducerID{ReplyTo: kit.AddressFor("client", func(m any) {
 		got := m.(metadata.ProducerIDAllocated)
 		if d.ended || got.Err != nil {
 			return
@@ -282,23 +282,23 @@ func (d *load) observe() {
 	log.seenStart, log.seenEnd = view.Start(), view.End()
 }
 
-// remember has every idempotent producer send what has no answer, then what had one already, then one
+// checkProducers has every idempotent producer send what has no answer, then what had one already, then one
 // batch too far. The node must know its producers again.
-func (d *load) remember() {
+func (d *load) checkProducers() {
 	for _, name := range d.names {
 		topic := d.topics[name]
 		for index, log := range topic.logs {
-			if replica := d.life.table.LookupID(topic.id, int32(index)); topic.state == present && replica != nil {
+			if replica := d.incarnation.table.LookupID(topic.id, int32(index)); topic.state == present && replica != nil {
 				for _, w := range log.writers {
-					d.recall(log, w, replica)
+					d.checkProducer(log, w, replica)
 				}
 			}
 		}
 	}
-	d.life.Run()
+	d.incarnation.Run()
 }
 
-func (d *load) recall(log *logBook, w *writer, replica *partition.Replica) {
+func (d *load) checkProducer(log *partitionLedger, w *writer, replica *partition.Replica) {
 	if !w.idempotent() || len(w.unanswered)+len(w.last) == 0 {
 		return
 	}

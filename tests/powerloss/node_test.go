@@ -26,62 +26,62 @@ const (
 	dataDir = "/data"
 )
 
-// life is a node from one start to the loss of power.
-type life struct {
+// incarnation is a node from one start to the loss of power.
+type incarnation struct {
 	*kittest.Seeded
-	t          *testing.T
-	fs         vfs.FS
-	config     *partition.Config
-	table      *partition.Table
-	current    *metadata.Current
-	metadata   kit.Address
-	storage    storage.Opened
-	failures   []error
-	placeBytes int64
-	detours    int // in two lives of three so few that one child writes for several partitions
-	metrics    *prometheus.Registry
+	t                *testing.T
+	fs               vfs.FS
+	config           *partition.Config
+	table            *partition.Table
+	current          *metadata.Current
+	metadata         kit.Address
+	storage          storage.Opened
+	failures         []error
+	directWriteBytes int64
+	maxDirectWrites  int // in two lives of three so few that one child writes for several partitions
+	metrics          *prometheus.Registry
 }
 
-// placeBytes are what a life draws from: from which size on batches go straight to their segment. Never, all
+// directWriteBytes are what a life draws from: from which size on batches go straight to their segment. Never, all
 // that can, some among others.
-var placeBytes = [...]int64{-1, 1, 100, 400, 1000}
+var directWriteBytes = [...]int64{-1, 1, 100, 400, 1000}
 
-// startLife begins a life on a disk. Nothing has run yet.
-func startLife(t *testing.T, seed uint64, fs vfs.FS, logConfig partitionlog.Config, placeBytes int64) *life {
-	l := &life{
+// startIncarnation begins a life on a disk. Nothing has run yet.
+func startIncarnation(t *testing.T, seed uint64, fs vfs.FS, logConfig partitionlog.Config, directWriteBytes int64) *incarnation {
+	l := &incarnation{
 		Seeded: kittest.NewSeeded(t, seed), t: t, fs: fs, table: partition.NewTable(), current: metadata.NewCurrent(),
-		config:     &partition.Config{Log: logConfig, MaxMessageBytes: 1 << 20},
-		placeBytes: placeBytes, detours: int(seed % 3), metrics: prometheus.NewRegistry(),
+		config:           &partition.Config{Log: logConfig, MaxMessageBytes: 1 << 20},
+		directWriteBytes: directWriteBytes, maxDirectWrites: int(seed % 3), metrics: prometheus.NewRegistry(),
 	}
-	l.System.Spawn("broker", kit.Spec{New: func() kit.Actor { return &root{life: l} }, Log: kittest.NoLog})
+	l.System.Spawn("broker", kit.Spec{New: func() kit.Actor { return &root{incarnation: l} }, Log: kittest.NoLog})
 	return l
 }
 
 // root builds the parts in the order of actors/broker, without a listener.
-type root struct{ life *life }
+type root struct{ incarnation *incarnation }
 
 // Receive implements kit.Actor.
 func (r *root) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
 		c.Spawn("storage", storage.Spec(storage.Config{
-			FS: r.life.fs, Dir: dataDir, NodeID: nodeID, Log: zerolog.Nop(), Incarnation: r.life.Random().Uint64,
+			FS: r.incarnation.fs, Dir: dataDir, NodeID: nodeID, Log: zerolog.Nop(), Incarnation: r.incarnation.Random().Uint64,
 			WALFileBytes: 16 << 10, CheckpointBytes: 32 << 10,
-			Metrics: r.life.metrics, PlaceBytes: r.life.placeBytes, Detours: r.life.detours,
+			Metrics: r.incarnation.metrics, PlaceBytes: r.incarnation.directWriteBytes, Detours: r.incarnation.maxDirectWrites,
 		}))
 	case storage.Opened:
 		r.build(c, m)
 	case storage.Failed:
-		r.life.fail(m.Err)
+		r.incarnation.fail(m.Err)
 	case metadata.ImageChanged:
 		r.join(m.Image)
 	case kit.ChildFailed:
-		r.life.fail(asError(m.Reason))
+		r.incarnation.fail(asError(m.Reason))
 	}
 }
 
 func (r *root) build(c *kit.Context, opened storage.Opened) {
-	l := r.life
+	l := r.incarnation
 	l.storage = opened
 	dir := opened.Dir.Path("topics")
 	if err := vfs.MkdirAllSync(l.fs, dir); err != nil {
@@ -109,7 +109,7 @@ func (r *root) build(c *kit.Context, opened storage.Opened) {
 	l.metadata.Tell(metadata.Subscribe{Who: c.Self()})
 }
 
-func (l *life) metadataSpec(raft kit.Address) (kit.Spec, error) {
+func (l *incarnation) metadataSpec(raft kit.Address) (kit.Spec, error) {
 	id, err := image.ParseTopicID(l.storage.Dir.ID())
 	if err != nil {
 		return kit.Spec{}, err
@@ -128,16 +128,16 @@ func (l *life) metadataSpec(raft kit.Address) (kit.Spec, error) {
 
 // join writes the cluster's id into the data directory, as the broker does.
 func (r *root) join(i *image.Image) {
-	dir := r.life.storage.Dir
+	dir := r.incarnation.storage.Dir
 	if id := i.ClusterID(); id != "" && dir.ClusterID() == "" {
 		if err := dir.JoinCluster(id); err != nil {
-			r.life.fail(err)
+			r.incarnation.fail(err)
 		}
 	}
 }
 
-// placedBytes returns how many bytes went straight to a segment.
-func (l *life) placedBytes() (bytes int) {
+// directlyWrittenBytes returns how many bytes went straight to a segment.
+func (l *incarnation) directlyWrittenBytes() (bytes int) {
 	families, err := l.metrics.Gather()
 	if err != nil {
 		l.t.Fatal(err)
@@ -150,10 +150,10 @@ func (l *life) placedBytes() (bytes int) {
 	return bytes
 }
 
-func (l *life) fail(err error) { l.failures = append(l.failures, err) }
+func (l *incarnation) fail(err error) { l.failures = append(l.failures, err) }
 
 // steps runs up to n turns.
-func (l *life) steps(n int) {
+func (l *incarnation) steps(n int) {
 	for range n {
 		if !l.Step() {
 			return

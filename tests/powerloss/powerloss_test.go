@@ -20,8 +20,8 @@ var (
 	onlyPlace = flag.Int64("place", 0, "from which size on batches go straight to their segment; 0: drawn")
 )
 
-// lives is how often a seed cuts the power.
-const lives = 4
+// incarnations is how often a seed cuts the power.
+const incarnations = 4
 
 func seeds() uint64 {
 	switch {
@@ -46,7 +46,7 @@ func TestPowerLossBreaksNoPromise(t *testing.T) {
 		acked.Add(int64(b.acked))
 		retried.Add(int64(b.retried))
 		gaps.Add(int64(b.gaps))
-		started.Add(int64(b.lives))
+		started.Add(int64(b.incarnations))
 		deleted.Add(int64(b.deleted))
 		transactions.Add(int64(b.transactions))
 		placed.Add(int64(b.placed))
@@ -85,7 +85,7 @@ const liarSeeds = 200
 // TestCheckerFindsALostAck runs the same simulation on a disk whose Sync does nothing.
 func TestCheckerFindsALostAck(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+liarSeeds; seed++ {
-		b := simulate(t, seed, func(disk vfs.FS) vfs.FS { return forgetful{disk} })
+		b := simulate(t, seed, func(disk vfs.FS) vfs.FS { return noSyncFS{disk} })
 		if errors.Is(b.err, errLost) {
 			t.Logf("found: %v", b.err)
 			return
@@ -100,7 +100,7 @@ func TestSeedIsReplayable(t *testing.T) {
 	for i := range runs {
 		b := simulate(t, *firstSeed, func(disk vfs.FS) vfs.FS { return disk })
 		runs[i] = fmt.Sprintf("%d acked, %d retried, %d gaps, %d starts, %d batches, %d transactions, ids to %d, %v", b.acked, b.retried,
-			b.gaps, b.lives, len(b.byNumber), b.transactions, b.highest, b.err)
+			b.gaps, b.incarnations, len(b.byNumber), b.transactions, b.highest, b.err)
 	}
 	if runs[0] != runs[1] {
 		t.Errorf("seed %d came to\n%s\nand then to\n%s", *firstSeed, runs[0], runs[1])
@@ -108,25 +108,25 @@ func TestSeedIsReplayable(t *testing.T) {
 }
 
 // simulate runs a node through its lives. The wrapper stands between the node and its disk.
-func simulate(t *testing.T, seed uint64, wrap func(vfs.FS) vfs.FS) *book {
+func simulate(t *testing.T, seed uint64, wrap func(vfs.FS) vfs.FS) *ledger {
 	random := rand.New(rand.NewPCG(seed, 1))
-	b, disk := newBook(), vfs.NewMem()
-	for n := range uint64(lives + 1) {
+	b, disk := newLedger(), vfs.NewMem()
+	for n := range uint64(incarnations + 1) {
 		p := &power{left: cut(random)}
-		if n == lives {
+		if n == incarnations {
 			p.left = 1 << 40 // the last look
 		}
 		logConfig := partitionlog.Config{
 			SegmentBytes: 2000 + random.Int64N(10_000), IndexIntervalBytes: 256 << random.IntN(4), RetentionBytes: -1,
 			RetentionMs: -1,
 		}
-		place := placeBytes[random.IntN(len(placeBytes))]
+		place := directWriteBytes[random.IntN(len(directWriteBytes))]
 		if *onlyPlace != 0 {
 			place = *onlyPlace
 		}
-		l := startLife(t, seed<<8|n, vfs.NewFaulty(wrap(disk), p.inject), logConfig, place)
+		l := startIncarnation(t, seed<<8|n, vfs.NewFaulty(wrap(disk), p.inject), logConfig, place)
 		live(b, l, p, n+1, random.IntN(700))
-		b.placed += l.placedBytes()
+		b.placed += l.directlyWrittenBytes()
 		b.begun += p.begun
 		if b.err != nil {
 			b.err = fmt.Errorf("seed %d, life %d: %w", seed, n, b.err)
@@ -146,20 +146,20 @@ func cut(random *rand.Rand) int {
 }
 
 // live starts the node, inspects it, and loads it until the power goes or the steps are used up.
-func live(b *book, l *life, p *power, number uint64, steps int) {
+func live(b *ledger, l *incarnation, p *power, number uint64, steps int) {
 	b.restarted()
-	d := &load{book: b, life: l, power: p}
+	d := &load{ledger: b, incarnation: l, power: p}
 	defer func() { d.ended = true }()
 	l.Run()
 	if p.off {
 		return
 	}
-	b.lives++
-	(&inspection{book: b, life: l, number: number}).inspect()
+	b.incarnations++
+	(&inspection{ledger: b, incarnation: l, number: number}).inspect()
 	if b.err != nil {
 		return
 	}
-	d.remember()
+	d.checkProducers()
 	for range steps {
 		if p.off || b.err != nil {
 			break

@@ -24,14 +24,14 @@ type ending struct {
 const coordinatorEpoch = 3
 
 // end ends the transaction of a writer, or begins to: nothing of it may be under way.
-func (d *load) end(log *logBook, w *writer, replica *partition.Replica) {
+func (d *load) end(log *partitionLedger, w *writer, replica *partition.Replica) {
 	switch {
 	case !w.transactional || w.inFlight > 0 || len(w.unanswered) > 0:
 		return
 	case w.ending == nil && !w.wrote:
 		return
 	case w.ending == nil:
-		w.ending = &ending{commit: d.life.Random().IntN(2) == 0}
+		w.ending = &ending{commit: d.incarnation.Random().IntN(2) == 0}
 	case w.ending.inFlight:
 		return
 	}
@@ -75,7 +75,7 @@ func (d *load) verified(s *sent, replica *partition.Replica) *partition.Verifica
 
 // transactionsOf compares the last stable offset, and what a reader of committed records sees, with what the
 // batches of a log come to.
-func (i *inspection) transactionsOf(log *logBook, view *partitionlog.View) {
+func (i *inspection) transactionsOf(log *partitionLedger, view *partitionlog.View) {
 	var all []*sent
 	for _, s := range log.sent {
 		if s.promised {

@@ -10,27 +10,27 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// book is what clients were promised, over all lives of a node.
-type book struct {
-	topics   map[string]*topicBook
+// ledger is what clients were promised, over all lives of a node.
+type ledger struct {
+	topics   map[string]*topicLedger
 	names    []string // keys of topics in the order of their first creation
 	byNumber map[int64]*sent
 	pids     []int64 // handed out and not used yet
 	highest  int64   // of all producer ids that were handed out
 	err      error   // the first broken promise
 
-	acked, retried, gaps, lives, deleted, transactions, placed, begun int // how much was really tried
+	acked, retried, gaps, incarnations, deleted, transactions, placed, begun int // how much was really tried
 }
 
-func newBook() *book {
-	return &book{topics: map[string]*topicBook{}, byNumber: map[int64]*sent{}, highest: -1}
+func newLedger() *ledger {
+	return &ledger{topics: map[string]*topicLedger{}, byNumber: map[int64]*sent{}, highest: -1}
 }
 
 // errLost marks broken promises of the worst sort: what was acked or seen is not there any more.
 var errLost = errors.New("acknowledged and lost")
 
 // broken notes a broken promise; the first one counts.
-func (b *book) broken(format string, values ...any) {
+func (b *ledger) broken(format string, values ...any) {
 	if b.err == nil {
 		b.err = fmt.Errorf(format, values...)
 	}
@@ -51,16 +51,16 @@ const (
 	deleting
 )
 
-type topicBook struct {
+type topicLedger struct {
 	name       string
 	state      topicState
 	id         image.TopicID
 	partitions int
-	logs       []*logBook
+	logs       []*partitionLedger
 }
 
-// logBook is one partition. Whatever was seen through its view counts as promised, too.
-type logBook struct {
+// partitionLedger is one partition. Whatever was seen through its view counts as promised, too.
+type partitionLedger struct {
 	name      string
 	sent      []*sent
 	writers   []*writer
@@ -94,7 +94,7 @@ func (s *sent) same(stored batch.Batch) bool {
 }
 
 // promise notes an offset that somebody was told.
-func (b *book) promise(s *sent, offset protocol.Offset) {
+func (b *ledger) promise(s *sent, offset protocol.Offset) {
 	if s.promised && s.offset != offset {
 		b.broken("%s was at offset %d and is now said to be at %d", s, s.offset, offset)
 	}
@@ -102,7 +102,7 @@ func (b *book) promise(s *sent, offset protocol.Offset) {
 }
 
 // ack notes the answer to a producer.
-func (b *book) ack(s *sent, offset protocol.Offset) {
+func (b *ledger) ack(s *sent, offset protocol.Offset) {
 	b.promise(s, offset)
 	if !s.acked {
 		s.acked = true
@@ -124,8 +124,8 @@ type writer struct {
 	ending        *ending // nil while no marker has to be written
 }
 
-// remembered is how many batches of a producer a broker knows again: Kafka's number.
-const remembered = 5
+// dedupWindow is how many batches of a producer a broker knows again: Kafka's number.
+const dedupWindow = 5
 
 func (w *writer) idempotent() bool { return w.pid >= 0 }
 
@@ -135,14 +135,14 @@ func (w *writer) settled(s *sent) {
 		if one == s {
 			w.unanswered = append(w.unanswered[:i:i], w.unanswered[i+1:]...)
 			w.last = append(w.last, s)
-			w.last = w.last[max(0, len(w.last)-remembered):]
+			w.last = w.last[max(0, len(w.last)-dedupWindow):]
 			return
 		}
 	}
 }
 
 // restarted forgets what was under way when the power went.
-func (b *book) restarted() {
+func (b *ledger) restarted() {
 	for _, topic := range b.topics {
 		for _, log := range topic.logs {
 			for _, w := range log.writers {
@@ -155,10 +155,10 @@ func (b *book) restarted() {
 	}
 }
 
-func (b *book) topic(name string) *topicBook {
+func (b *ledger) topic(name string) *topicLedger {
 	topic := b.topics[name]
 	if topic == nil {
-		topic = &topicBook{name: name}
+		topic = &topicLedger{name: name}
 		b.topics[name] = topic
 		b.names = append(b.names, name)
 	}
@@ -166,11 +166,11 @@ func (b *book) topic(name string) *topicBook {
 }
 
 // created notes that a topic is there.
-func (t *topicBook) created(topic *image.Topic) {
+func (t *topicLedger) created(topic *image.Topic) {
 	t.state, t.id, t.partitions, t.logs = present, topic.ID, len(topic.Partitions), nil
 	for i := range topic.Partitions {
-		t.logs = append(t.logs, &logBook{name: fmt.Sprintf("%s-%d", t.name, i)})
+		t.logs = append(t.logs, &partitionLedger{name: fmt.Sprintf("%s-%d", t.name, i)})
 	}
 }
 
-func (t *topicBook) removed() { t.state, t.logs = absent, nil }
+func (t *topicLedger) removed() { t.state, t.logs = absent, nil }
