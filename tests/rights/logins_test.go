@@ -159,9 +159,9 @@ func TestABearerTokenIsALogin(t *testing.T) {
 			groups = append(groups, fmt.Sprintf("%036d", i))
 		}
 		signer := must(jose.NewSigner(jose.SigningKey{Algorithm: jose.ES256, Key: key}, nil))
-		bearer := func(life time.Duration) caller {
+		bearer := func(lifetime time.Duration) caller {
 			return proxied.with("Authorization", "bearer "+must(jwt.Signed(signer).Claims(map[string]any{
-				"iss": issuer, "aud": "kafka", "sub": "robot", "iat": time.Now().Add(-2 * time.Hour).Unix(), "exp": time.Now().Add(life).Unix(), "groups": groups,
+				"iss": issuer, "aud": "kafka", "sub": "robot", "iat": time.Now().Add(-2 * time.Hour).Unix(), "exp": time.Now().Add(lifetime).Unix(), "groups": groups,
 			}).Serialize()))
 		}
 		for _, principal := range []string{"User:robot", "Group:" + groups[499]} {

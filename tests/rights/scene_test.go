@@ -125,7 +125,7 @@ var views = []struct {
 	{kmsg.OffsetFetch, with(func(_ *scene, r *kmsg.OffsetFetchRequest) { r.RequireStable = true })},
 	{kmsg.DescribeGroups, nil},
 	{kmsg.ConsumerGroupDescribe, nil},
-	{kmsg.ShareGroupDescribe, describeSharers},
+	{kmsg.ShareGroupDescribe, describeShareGroup},
 	{kmsg.DescribeShareGroupOffsets, describeShares},
 	{kmsg.StreamsGroupDescribe, describeApplication},
 	{kmsg.DescribeTransactions, nil},

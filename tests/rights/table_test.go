@@ -87,8 +87,8 @@ var table = []row{
 	reads(kmsg.ListTransactions, "Describe TransactionalId", ofAllTransactions).hides("TransactionalId"),
 	changes(kmsg.ConsumerGroupHeartbeat, "Read Group, Describe Topic", subscribe),
 	reads(kmsg.ConsumerGroupDescribe, "Describe Group, Describe Topic", ofSubscriber), // not Read
-	changes(kmsg.ShareGroupHeartbeat, "Read Group, Describe Topic", joinSharers),
-	reads(kmsg.ShareGroupDescribe, "Describe Group, Describe Topic", ofSharer),
+	changes(kmsg.ShareGroupHeartbeat, "Read Group, Describe Topic", joinShareGroup),
+	reads(kmsg.ShareGroupDescribe, "Describe Group, Describe Topic", ofShareMember),
 	reads(kmsg.DescribeShareGroupOffsets, "Describe Group, Describe Topic", ofShares),
 	changes(kmsg.AlterShareGroupOffsets, "Read Group, Read Topic", alterShares),
 	changes(kmsg.DeleteShareGroupOffsets, "Delete Group, Read Topic", deleteShares),
