@@ -20,7 +20,7 @@ type account struct {
 	open     bool      // a change is under way
 	doubtful bool      // a change had no good answer: nobody knows whether it was made, and the user is left alone
 	since    time.Time // when the last change was acknowledged
-	by       lifeName  // by whom
+	by       processID // by whom
 	version  uint64    // of an image that has it; 0: none was seen yet
 }
 
@@ -29,7 +29,7 @@ func (a *account) sure() bool { return !a.open && !a.doubtful }
 
 // knownTo tells whether a node must know the account as it is now. A node does that has said so, or has a newer image,
 // or was started later: it lets nobody in before it has all that was committed before. Others may be behind.
-func (a *account) knownTo(l *life) bool {
+func (a *account) knownTo(l *process) bool {
 	return a.sure() && (l.name() == a.by || a.version != 0 && l.version >= a.version || l.began.After(a.since))
 }
 
@@ -43,7 +43,7 @@ const (
 )
 
 // expected returns what a node has to do with a client that comes now.
-func (a *account) expected(l *life, password string) verdict {
+func (a *account) expected(l *process, password string) verdict {
 	switch {
 	case password == "" || password != a.password && !slices.Contains(a.former, password):
 		return turnedAway // it was never right
@@ -55,8 +55,8 @@ func (a *account) expected(l *life, password string) verdict {
 	return turnedAway
 }
 
-// judge looks at what became of a login.
-func (l *line) judge(one *account, password string, wanted verdict, in bool) {
+// checkLogin looks at what became of a login.
+func (l *line) checkLogin(one *account, password string, wanted verdict, in bool) {
 	l.world.log("%s comes as %s with %q, and is let in: %t", l.name, one.name, password, in)
 	if in {
 		l.world.ledger.counts.logins++

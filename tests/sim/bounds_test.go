@@ -213,9 +213,9 @@ const freezeTime = 2 * time.Second
 
 func TestFailoverAfterAFreeze(t *testing.T) {
 	atMost(t, "unavailable", 1500*time.Millisecond, outages(t, threeCopies, 10, func(w *world, n *node) func() {
-		n.life.freeze(freezeTime)
+		n.process.freeze(freezeTime)
 		return func() {
-			w.must("the node thaws", func() bool { return !n.life.still })
+			w.must("the node thaws", func() bool { return !n.process.still })
 			elections := len(w.terms)
 			if w.awaitInSync(); len(w.terms) > elections {
 				w.violate("got %d elections after node %d has thawed, want none", len(w.terms)-elections, n.id)
@@ -262,7 +262,7 @@ func TestRollingRestartHardlyDelaysWrites(t *testing.T) {
 	atMost(t, "longest wait", 300*time.Millisecond, longestWait(t, func(w *world) {
 		for i := 0; i < trials(15) && w.broken == nil; i++ {
 			n, stopped := w.cluster[i%3], false
-			n.life.broker.Tell(broker.Stop{
+			n.process.broker.Tell(broker.Stop{
 				Within: 5 * time.Second, ReplyTo: kit.AddressFor("stop", func(any) { stopped = true }),
 			})
 			w.must("the node has stopped", func() bool { return stopped })
@@ -299,7 +299,7 @@ func TestFollowerLeavesTheISR(t *testing.T) {
 				})
 				return w.scheduler.now.Sub(from)
 			}
-			frozen = append(frozen, untilOut(func() { n.life.freeze(freezeTime) }))
+			frozen = append(frozen, untilOut(func() { n.process.freeze(freezeTime) }))
 			w.awaitInSync()
 			killed = append(killed, untilOut(func() { n.crash("it is killed") }))
 		})
@@ -326,7 +326,7 @@ func TestNoWriteWaitsForAFrozenFollower(t *testing.T) {
 		well = load.waits(w.scheduler.now.Add(-time.Second / 2))
 		from, elections := w.scheduler.now, w.partitionElections()
 		length := time.Duration(trials(60)) * time.Second
-		w.follower().life.freeze(length)
+		w.follower().process.freeze(length)
 		w.pass(length)
 		w.awaitInSync()
 		w.awaitAcks(load)

@@ -26,8 +26,8 @@ var (
 	errPatient = errors.New("no answer in time")
 )
 
-// patience is how long a client waits for an answer. Brokers answer sooner, or are gone.
-const patience = 45 * time.Second
+// requestTimeout is how long a client waits for an answer. Brokers answer sooner, or are gone.
+const requestTimeout = 45 * time.Second
 
 // caller sends requests to nodes, over a network that is only slow.
 type caller struct {
@@ -56,16 +56,16 @@ func (c *caller) askPart(to int32, part func(broker kit.Address) kit.Address, bu
 			answer(message, err)
 		}
 	}
-	late := w.scheduler.after(patience, func() { finish(nil, errPatient) })
+	late := w.scheduler.after(requestTimeout, func() { finish(nil, errPatient) })
 	reply := kit.AddressFor("client-"+c.name, func(message any) {
 		w.wire.later(func() {
 			late.Stop()
 			finish(message, nil)
 		})
 	})
-	connected := w.nodes[to-1].life
+	connected := w.nodes[to-1].process
 	w.scheduler.after(c.way(to), func() {
-		l := w.nodes[to-1].life
+		l := w.nodes[to-1].process
 		if l == nil || connected != nil && l != connected {
 			w.wire.later(func() {
 				late.Stop()

@@ -15,10 +15,10 @@ type touched struct {
 	refusals int
 }
 
-// obey does what the sentence says with which a node has refused its directory: it gets the right one, or an empty one.
+// followAdvice does what the sentence says with which a node has refused its directory: it gets the right one, or an empty one.
 // An empty one is refused in the place of one with the only copy of something. If that is lost, the node is taken out
 // and joins as a new one.
-func (n *node) obey() {
+func (n *node) followAdvice() {
 	t := n.touched
 	t.refusals++
 	switch {
@@ -33,7 +33,7 @@ func (n *node) obey() {
 		n.doubtful = false
 	default:
 		n.world.log("node %d gets an empty directory after %s", n.id, t.what)
-		n.vacate()
+		n.emptyDirectory()
 	}
 }
 
@@ -45,7 +45,7 @@ const patient = 5 * time.Second
 
 // putOff begins what a node says that the cluster does not take in yet with its empty directory: others may have what
 // was on its old one. If their disks are lost as well, people say so, of one after the other.
-func (l *life) putOff(line []byte) {
+func (l *process) putOff(line []byte) {
 	_, rest, waits := bytes.Cut(line, []byte(awaited))
 	named, _, _ := bytes.Cut(rest, []byte(")"))
 	n, w := l.node, l.node.world
@@ -79,7 +79,7 @@ const refusedNode, notListed = "refused a connection from another node", "add it
 // unlisted begins what a node says then. It learns of new nodes from the leader of the metadata, which it cannot if
 // that is one of them and came while this one was off. People here do not give the others the new list when they add
 // a node, as the manual wants, so they do that when one has not come up for a minute.
-func (l *life) unlisted() {
+func (l *process) unlisted() {
 	n, w := l.node, l.node.world
 	w.scheduler.after(time.Minute, func() {
 		if all := idsOf(w.cluster); !l.dead && !l.serving && !n.out && !slices.Equal(n.file, all) {

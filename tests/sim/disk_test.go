@@ -46,7 +46,7 @@ func (d *disk) view() vfs.FS {
 	number := d.number
 	var below vfs.FS = d.mem
 	if d.lie != nil {
-		below = liar{below, d.lie}
+		below = noSyncFS{below, d.lie}
 	}
 	return vfs.NewFaulty(below, func(op vfs.Op) error {
 		if d.number != number || d.gone {
@@ -81,30 +81,30 @@ func (d *disk) inject(op vfs.Op) error {
 
 // maybeCrash crashes the node whose power has gone in the middle of a turn.
 func (d *disk) maybeCrash(n *node) {
-	if d.gone && n.life != nil {
+	if d.gone && n.process != nil {
 		d.gone = false
 		n.crash("the power goes in the middle of a write")
 		n.restart(n.world.scheduler.between(0, 5*time.Second))
 	}
 }
 
-// liar is a file system that says that files are synced which are not.
-type liar struct {
+// noSyncFS is a file system that says that files are synced which are not.
+type noSyncFS struct {
 	vfs.FS
 	lies func(name string) bool
 }
 
-func (f liar) Create(name string) (vfs.File, error) {
+func (f noSyncFS) Create(name string) (vfs.File, error) {
 	file, err := f.FS.Create(name)
 	return f.unsynced(name, file, err)
 }
 
-func (f liar) OpenReadWrite(name string) (vfs.File, error) {
+func (f noSyncFS) OpenReadWrite(name string) (vfs.File, error) {
 	file, err := f.FS.OpenReadWrite(name)
 	return f.unsynced(name, file, err)
 }
 
-func (f liar) unsynced(name string, file vfs.File, err error) (vfs.File, error) {
+func (f noSyncFS) unsynced(name string, file vfs.File, err error) (vfs.File, error) {
 	if err != nil || !f.lies(name) {
 		return file, err
 	}

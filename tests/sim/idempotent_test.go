@@ -24,10 +24,10 @@ type idempotent struct {
 	number   int64
 	open     []*sending // not acknowledged, in order
 	flying   int
-	to       int32 // who gets all of them; 0: nobody yet
-	life     *life // of that node, when it got the last one
-	losses   int   // how often the only copy was taken
-	failed   bool  // something was not acknowledged: wait for all answers and begin again
+	to       int32    // who gets all of them; 0: nobody yet
+	process  *process // of that node, when it got the last one
+	losses   int      // how often the only copy was taken
+	failed   bool     // something was not acknowledged: wait for all answers and begin again
 }
 
 // sending is a batch of one record.
@@ -79,7 +79,7 @@ func (p *idempotent) lose(place history.Place) {
 		return
 	}
 	p.losses++
-	p.id, p.sequence, p.number, p.to, p.life = -1, 0, 0, 0, nil
+	p.id, p.sequence, p.number, p.to, p.process = -1, 0, 0, 0, nil
 	p.open, p.flying, p.failed = nil, 0, false
 	p.initialize()
 }
@@ -128,12 +128,12 @@ func (p *idempotent) send(one *sending) {
 	if p.to == 0 {
 		p.to = p.node(p.place)
 	}
-	life := p.world.nodes[p.to-1].life
-	if p.flying > 0 && life != p.life {
+	process := p.world.nodes[p.to-1].process
+	if p.flying > 0 && process != p.process {
 		p.failed = true // to be sent again with those on their way
 		return
 	}
-	p.life = life
+	p.process = process
 	p.flying++
 	one.tries++
 	one.flying = true
@@ -149,7 +149,7 @@ func (p *idempotent) send(one *sending) {
 			return
 		}
 		if p.flying--; p.flying == 0 {
-			p.life = nil // who has crashed is not to stay in memory
+			p.process = nil // who has crashed is not to stay in memory
 		}
 		one.flying = false
 		m, is := message.(broker.Produced)

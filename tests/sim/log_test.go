@@ -16,46 +16,46 @@ var offline = []byte("raft group is offline")
 // notTaken is said, again and again, by a node that the cluster does not take in yet.
 var notTaken = []byte(`"broker could not register with the cluster; retrying"`)
 
-// ear reads what a node logs as warnings and errors.
-type ear struct {
-	life *life
-	also io.Writer
+// logWatcher reads what a node logs as warnings and errors.
+type logWatcher struct {
+	process *process
+	also    io.Writer
 }
 
 // Write implements io.Writer, a line at a time.
-func (e ear) Write(line []byte) (int, error) {
-	w := e.life.node.world
+func (e logWatcher) Write(line []byte) (int, error) {
+	w := e.process.node.world
 	if e.also != nil {
 		_, _ = e.also.Write(line) // it is for people
 	}
-	if e.life.dead {
+	if e.process.dead {
 		return len(line), nil
 	}
 	for _, text := range alarming {
 		if bytes.Contains(line, text) {
-			w.violate("node %d: %s", e.life.node.id, line)
+			w.violate("node %d: %s", e.process.node.id, line)
 		}
 	}
-	if bytes.Contains(line, offline) && !e.life.node.disk.wronged {
-		w.violate("node %d: %s", e.life.node.id, line)
+	if bytes.Contains(line, offline) && !e.process.node.disk.wronged {
+		w.violate("node %d: %s", e.process.node.id, line)
 	}
 	if bytes.Contains(line, notTaken) { // a warning: lines that only a story has must change nothing
-		e.life.putOff(line)
+		e.process.putOff(line)
 	}
 	if bytes.Contains(line, []byte(notListed)) && bytes.Contains(line, []byte(refusedNode)) {
-		e.life.unlisted()
+		e.process.unlisted()
 	}
 	return len(line), nil
 }
 
 // logger listens to errors, and lets people read all if they want to.
-func (l *life) logger() zerolog.Logger {
+func (l *process) logger() zerolog.Logger {
 	w := l.node.world
 	if w.options.log == nil {
-		return zerolog.New(ear{life: l}).Level(zerolog.WarnLevel)
+		return zerolog.New(logWatcher{process: l}).Level(zerolog.WarnLevel)
 	}
 	at := zerolog.HookFunc(func(e *zerolog.Event, _ zerolog.Level, _ string) {
 		e.Stringer("at", w.scheduler.now.Sub(epoch))
 	})
-	return zerolog.New(ear{l, w.options.log}).Level(zerolog.InfoLevel).With().Int32("node", l.node.id).Logger().Hook(at)
+	return zerolog.New(logWatcher{l, w.options.log}).Level(zerolog.InfoLevel).With().Int32("node", l.node.id).Logger().Hook(at)
 }

@@ -36,7 +36,7 @@ type fault struct {
 // faults are all there are.
 var faults = []fault{
 	{"crash", 10, (*nemesis).crashOne},
-	{"crash and back at once", 8, (*nemesis).flicker},
+	{"crash and back at once", 8, (*nemesis).crashBriefly},
 	{"crash of several", 3, (*nemesis).crashSeveral},
 	{"crash of all", 3, (*nemesis).crashAll},
 	{"crash in a write", 8, (*nemesis).crashInWrite},
@@ -75,7 +75,7 @@ func newNemesis(w *world) *nemesis {
 	if w.options.people {
 		n.all = slices.Concat(slices.DeleteFunc(slices.Clone(faults), func(f fault) bool {
 			return f.name == diskLost || f.name == reassignment || f.name == morePartitions
-		}), deeds(&w.options))
+		}), operatorActions(&w.options))
 	}
 	return n
 }
@@ -147,7 +147,7 @@ func (n *nemesis) shuffled() []*node {
 
 func (n *nemesis) crashOne() bool {
 	one := n.one()
-	if one.life == nil {
+	if one.process == nil {
 		return false
 	}
 	one.crash("a crash")
@@ -155,10 +155,10 @@ func (n *nemesis) crashOne() bool {
 	return true
 }
 
-// flicker crashes a node that is back before anybody notices.
-func (n *nemesis) flicker() bool {
+// crashBriefly crashes a node that is back before anybody notices.
+func (n *nemesis) crashBriefly() bool {
 	one := n.one()
-	if one.life == nil {
+	if one.process == nil {
 		return false
 	}
 	one.crash("a crash, back at once")
@@ -186,7 +186,7 @@ func (n *nemesis) crashAll() bool {
 // crashInWrite takes the power away at one of the next operations of the disk.
 func (n *nemesis) crashInWrite() bool {
 	one := n.one()
-	if one.life == nil {
+	if one.process == nil {
 		return false
 	}
 	one.disk.until = 1 + n.world.scheduler.random.IntN(60)
@@ -196,7 +196,7 @@ func (n *nemesis) crashInWrite() bool {
 // stop takes a node down as it should be.
 func (n *nemesis) stop() bool {
 	one := n.one()
-	l := one.life
+	l := one.process
 	if l == nil || !l.serving {
 		return false
 	}
@@ -299,7 +299,7 @@ func (n *nemesis) slowDisk() bool {
 // diskError fails one write or sync.
 func (n *nemesis) diskError() bool {
 	one := n.one()
-	if one.life == nil {
+	if one.process == nil {
 		return false
 	}
 	n.world.log("the disk of node %d fails", one.id)
@@ -317,10 +317,10 @@ func (n *nemesis) diskFull() bool {
 
 func (n *nemesis) freeze() bool {
 	one := n.one()
-	if one.life == nil {
+	if one.process == nil {
 		return false
 	}
-	one.life.freeze(n.world.scheduler.between(50*time.Millisecond, 8*time.Second))
+	one.process.freeze(n.world.scheduler.between(50*time.Millisecond, 8*time.Second))
 	return true
 }
 
@@ -425,7 +425,7 @@ func (n *nemesis) alone(one *node) {
 }
 
 // voted hears that a node is about to make a vote for another one durable.
-func (n *nemesis) voted(l *life, candidate int32) {
+func (n *nemesis) voted(l *process, candidate int32) {
 	if n.away == nil || n.over || l.node == n.away || candidate == l.node.id {
 		return
 	}

@@ -52,7 +52,7 @@ func TestNodeLeavesAfterTheOneThatItWaitsFor(t *testing.T) {
 	o.atEnd = func(w *world) {
 		holder := w.image.Topic("alone").Partitions[0].Brokers()[0]
 		lost, leaver := w.nodes[holder-1], w.nodes[holder%4]
-		w.ruin(w.places[0])
+		w.excuseDataLoss(w.places[0])
 		lost.crash("its disk is broken")
 		lost.out = true
 		adding := func() bool { return len(w.image.Topic("alone").Partitions[0].Adding) > 0 }
@@ -91,9 +91,9 @@ func TestNodeThatWasOffWhileItsLeaderWasAdded(t *testing.T) {
 			}
 			w.await(10*time.Second, func() bool { return false })
 		}
-		serves := func(n *node) func() bool { return func() bool { return n.life != nil && n.life.serving } }
+		serves := func(n *node) func() bool { return func() bool { return n.process != nil && n.process.serving } }
 		w.nemesis.remove(first, false, nil)
-		step("node 1 leaves", func() bool { return w.leaving == nil && first.life == nil })
+		step("node 1 leaves", func() bool { return w.leaving == nil && first.process == nil })
 		late.crash("for a while")
 		late.file, late.out = []int32{2, 3, 4, 5}, true
 		w.nemesis.add(first)

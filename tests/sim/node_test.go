@@ -20,13 +20,13 @@ import (
 
 // node is a machine with one broker on it, over all its starts and crashes.
 type node struct {
-	world  *world
-	id     int32
-	disk   *disk
-	skew   time.Duration // of its clock against the true time
-	life   *life         // nil while it is off
-	starts int
-	file   []int32 // the nodes of its configuration
+	world   *world
+	id      int32
+	disk    *disk
+	skew    time.Duration // of its clock against the true time
+	process *process      // nil while it is off
+	starts  int
+	file    []int32 // the nodes of its configuration
 
 	out      bool      // it does not belong to the cluster, or is off for good: nobody starts it
 	touched  *touched  // what somebody has done to its directory; nil: nothing
@@ -38,9 +38,9 @@ type node struct {
 	copied   time.Time // when that was made
 }
 
-// life is a broker from a start to a crash. Whatever of it still runs afterwards runs against a wall: its turns
+// process is a broker from a start to a crash. Whatever of it still runs afterwards runs against a wall: its turns
 // are not run, its disk fails and its connections are cut.
-type life struct {
+type process struct {
 	node     *node
 	number   int
 	system   *kit.System
@@ -88,20 +88,20 @@ func (n *node) settings() config.Config {
 		return c
 	}
 	c.Storage.WALFileBytes, c.Storage.CheckpointBytes = 64<<10, 128<<10
-	c.Storage.PlaceBytes = placeBytes[(n.world.options.seed+uint64(n.id))%uint64(len(placeBytes))]
+	c.Storage.PlaceBytes = directWriteBytes[(n.world.options.seed+uint64(n.id))%uint64(len(directWriteBytes))]
 	c.Log.SegmentBytes, c.Log.SegmentTime = 1<<20, 20*time.Second
 	return c
 }
 
-// placeBytes are what nodes differ in: from which size on batches go straight to their segment.
-var placeBytes = [...]config.Size{1, config.Unlimited, 150, 64 << 10, 400}
+// directWriteBytes are what nodes differ in: from which size on batches go straight to their segment.
+var directWriteBytes = [...]config.Size{1, config.Unlimited, 150, 64 << 10, 400}
 
 // start builds the broker. It serves some time later, or fails.
 func (n *node) start() {
 	w := n.world
 	n.starts++
-	l := &life{node: n, number: n.starts, began: w.scheduler.now, listener: newListener(clientAddress(n.id))}
-	n.life = l
+	l := &process{node: n, number: n.starts, began: w.scheduler.now, listener: newListener(clientAddress(n.id))}
+	n.process = l
 	n.disk.begin()
 	w.log("node %d starts (%d)", n.id, n.starts)
 	l.system = kit.NewSystem(kit.SystemConfig{
@@ -116,7 +116,7 @@ func (n *node) start() {
 }
 
 // heard notes the events of the broker's life.
-func (l *life) heard(message any) {
+func (l *process) heard(message any) {
 	if l.dead {
 		return
 	}
@@ -136,7 +136,7 @@ func (l *life) heard(message any) {
 // trustTime is how long a node serves before nobody thinks any more of what was done to its directory.
 const trustTime = 20 * time.Second
 
-func (l *life) trusted() {
+func (l *process) trusted() {
 	if l.node.touched != nil && l.serving && !l.dead {
 		l.node.forget()
 	}
@@ -144,7 +144,7 @@ func (l *life) trusted() {
 
 // failed hears that the broker gives itself up, as it must when its disk fails. A person, or what supervises
 // processes, starts it again some time later.
-func (l *life) failed(err error) {
+func (l *process) failed(err error) {
 	if l.dead || l.failure != nil {
 		return
 	}
@@ -156,7 +156,7 @@ func (l *life) failed(err error) {
 		if !l.dead {
 			l.node.crash("it has failed")
 			if l.node.touched != nil && damage.Refused(err) {
-				l.node.obey()
+				l.node.followAdvice()
 			}
 			l.node.restart(w.scheduler.between(0, 3*time.Second))
 		}
@@ -165,14 +165,14 @@ func (l *life) failed(err error) {
 
 // crash takes the power away. What the disk has not synced may be lost.
 func (n *node) crash(why string) {
-	l := n.life
+	l := n.process
 	if l == nil {
 		return
 	}
 	n.world.log("node %d crashes: %s", n.id, why)
 	l.dead, l.serving, l.parked = true, false, nil
 	n.world.scheduler.alarms.Drop(l)
-	n.life = nil
+	n.process = nil
 	n.disk.crash(n.world.scheduler.random)
 	n.world.wire.cut(l)
 	l.hangUp()
@@ -183,7 +183,7 @@ func (n *node) crash(why string) {
 // restart starts the node after a time, unless it is on by then.
 func (n *node) restart(after time.Duration) {
 	n.world.scheduler.after(after, func() {
-		if n.life == nil && !n.out {
+		if n.process == nil && !n.out {
 			n.start()
 		}
 	})
@@ -197,7 +197,7 @@ func (n *node) wipe() {
 }
 
 // freeze stops the machine for a time, as a paused virtual machine is: no turn runs, time goes on.
-func (l *life) freeze(d time.Duration) {
+func (l *process) freeze(d time.Duration) {
 	if l.still {
 		return
 	}
@@ -215,7 +215,7 @@ func (l *life) freeze(d time.Duration) {
 }
 
 // Schedule implements kit.Dispatcher.
-func (l *life) Schedule(who kit.Address, run func()) {
+func (l *process) Schedule(who kit.Address, run func()) {
 	if l.dead {
 		return
 	}
@@ -228,7 +228,7 @@ func (l *life) Schedule(who kit.Address, run func()) {
 }
 
 // turn runs a turn, unless the machine is off or stands still.
-func (l *life) turn(run func()) {
+func (l *process) turn(run func()) {
 	switch {
 	case l.dead:
 	case l.still:
@@ -240,10 +240,10 @@ func (l *life) turn(run func()) {
 }
 
 // Throughput implements kit.Dispatcher.
-func (l *life) Throughput() int { return 1 }
+func (l *process) Throughput() int { return 1 }
 
 // trace sees each message right before it is handled.
-func (l *life) trace(who kit.Address, message any) {
+func (l *process) trace(who kit.Address, message any) {
 	w := l.node.world
 	if w.options.digest {
 		w.scheduler.note(l.node.id, who, message)
@@ -255,23 +255,23 @@ func (l *life) trace(who kit.Address, message any) {
 }
 
 // clock is that of a node, for one life. It may be wrong, and jump.
-type clock struct{ life *life }
+type clock struct{ process *process }
 
 // Now implements kit.Clock.
-func (c clock) Now() time.Time { return c.life.node.world.scheduler.now.Add(c.life.node.skew) }
+func (c clock) Now() time.Time { return c.process.node.world.scheduler.now.Add(c.process.node.skew) }
 
 // AfterFunc implements kit.Clock. The alarms of a life end with it, or they would keep all of it in memory.
 func (c clock) AfterFunc(d time.Duration, f func()) kit.Timer {
-	if c.life.dead {
+	if c.process.dead {
 		return timer{}
 	}
-	c.life.node.world.timers++
-	s := c.life.node.world.scheduler
-	return timer{&s.alarms, s.alarms.Set(s.now.Add(max(d, 0)), c.life, f)}
+	c.process.node.world.timers++
+	s := c.process.node.world.scheduler
+	return timer{&s.alarms, s.alarms.Set(s.now.Add(max(d, 0)), c.process, f)}
 }
 
 // hangUp ends everything that waits for clients.
-func (l *life) hangUp() {
+func (l *process) hangUp() {
 	l.listener.end()
 	for _, s := range l.sockets {
 		s.cut()
@@ -280,11 +280,11 @@ func (l *life) hangUp() {
 }
 
 // network has listeners that only some clients connect to: the others speak with actors.
-type network struct{ life *life }
+type network struct{ process *process }
 
 // Listen implements broker.Network.
 func (n network) Listen(context.Context, string, string) (net.Listener, error) {
-	return n.life.listener, nil
+	return n.process.listener, nil
 }
 
 // DialContext implements broker.Network.

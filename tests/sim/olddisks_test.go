@@ -42,7 +42,7 @@ func TestOldDisksOfMostNodesDoNotComeBackAsACluster(t *testing.T) {
 				}
 				w.pass(time.Minute)
 				for _, n := range w.nodes[:2] {
-					if n.life != nil && n.life.serving {
+					if n.process != nil && n.process.serving {
 						w.violate("node %d serves with its old disk", n.id)
 					}
 				}
@@ -61,7 +61,7 @@ func TestNodeThatHasJoinedAgainKeepsItsDirectory(t *testing.T) {
 		n.crash("a restart")
 		n.unmount()
 		n.start()
-		if !w.await(healTime, func() bool { return n.life.serving && n.known(n.disk.mem) }) {
+		if !w.await(healTime, func() bool { return n.process.serving && n.known(n.disk.mem) }) {
 			w.violate("node %d does not come with an empty disk: %s", n.id, w.describe())
 		}
 		n.out, w.cluster = true, w.cluster[:2] // as the end of a removal leaves it
@@ -81,7 +81,7 @@ func TestOldDiskStaysAwayWhileAnotherNodeHasForgotten(t *testing.T) {
 		n.crash("a restart")
 		n.unmount()
 		n.start()
-		if !w.await(healTime, func() bool { return n.life.serving && n.known(n.disk.mem) }) {
+		if !w.await(healTime, func() bool { return n.process.serving && n.known(n.disk.mem) }) {
 			w.violate("node %d does not come with an empty disk: %s", n.id, w.describe())
 		}
 		w.checkInSync(&caller{world: w, name: "end"})
@@ -111,7 +111,7 @@ func TestOlderCopyIsRefusedAfterAStartWithoutADisk(t *testing.T) {
 		pass()
 		w.nodes[1].crash("there is to be no majority that takes in an empty directory")
 		n.crash("a restart")
-		n.vacate()
+		n.emptyDirectory()
 		n.start()
 		pass()
 		w.nodes[0].crash("as the leader it would notice by itself what a follower lacks")
@@ -120,7 +120,7 @@ func TestOlderCopyIsRefusedAfterAStartWithoutADisk(t *testing.T) {
 		n.touch("an older copy")
 		n.disk.mem = backup
 		n.start()
-		restored := n.life
+		restored := n.process
 		if pass(); restored.failure == nil || !strings.Contains(restored.failure.Error(), "is an older copy") {
 			w.violate("node %d is not refused with an older copy: %v", n.id, restored.failure)
 		}
@@ -143,7 +143,7 @@ func TestCopyFromWhenANodeWasAloneIsRefused(t *testing.T) {
 		n.touch("an older copy")
 		n.disk.mem = backup
 		n.start()
-		restored := n.life
+		restored := n.process
 		w.await(3*time.Second, func() bool { return restored.failure != nil })
 		if restored.failure == nil || !strings.Contains(restored.failure.Error(), "is an older copy") {
 			w.violate("node %d is not refused with an older copy: %v", n.id, restored.failure)
@@ -171,7 +171,7 @@ func TestCopyThatIsCutOffWaitsForItsPeers(t *testing.T) {
 			w.nemesis.block(other, n)
 		}
 		n.start()
-		restored := n.life
+		restored := n.process
 		if w.await(time.Minute, func() bool { return restored.serving || restored.failure != nil }) {
 			w.violate("node %d does not wait with a copy: %v", n.id, restored.failure)
 		}
@@ -203,8 +203,8 @@ func TestNodeGoesOnWithPeersThatDoNotRunYet(t *testing.T) {
 				n.disk.mem.Recopy()
 			}
 			n.start()
-			life := n.life
-			if serves := w.await(20*time.Second, func() bool { return life.serving }); serves != is.serves {
+			process := n.process
+			if serves := w.await(20*time.Second, func() bool { return process.serving }); serves != is.serves {
 				w.violate("step %d: the node serves: %v, want %v", step+1, serves, is.serves)
 			}
 		}
@@ -216,7 +216,7 @@ func TestNodeGoesOnWithPeersThatDoNotRunYet(t *testing.T) {
 func growToThree(w *world) {
 	for _, other := range w.nodes[1:3] {
 		w.nemesis.add(other)
-		if !w.await(healTime, func() bool { return w.joining == nil && other.life != nil && other.life.serving }) {
+		if !w.await(healTime, func() bool { return w.joining == nil && other.process != nil && other.process.serving }) {
 			w.violate("node %d does not join: %s", other.id, w.describe())
 		}
 	}

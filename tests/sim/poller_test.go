@@ -20,8 +20,8 @@ type poller struct {
 	ends  map[history.Place]int64 // how far partitions go, as far as it knows
 }
 
-// strangers is the first index of partitions that do not exist.
-const strangers = 1000
+// firstUnknownPartition is the first index of partitions that do not exist.
+const firstUnknownPartition = 1000
 
 func newPoller(w *world, i int) client {
 	p := &poller{line: line{caller: caller{world: w, name: fmt.Sprintf("poller-%d", i)}}, ends: map[history.Place]int64{}}
@@ -113,7 +113,7 @@ func (p *poller) request() *kmsg.FetchRequest {
 	r.MaxWaitMillis, r.IsolationLevel = random.Int32N(10_000), int8(random.IntN(2))
 	wide := random.IntN(4) == 0
 	if wide {
-		add(r, p.world.places[0].Topic, strangers, 5000+random.IntN(3000), 0, 1)
+		add(r, p.world.places[0].Topic, firstUnknownPartition, 5000+random.IntN(3000), 0, 1)
 	}
 	for _, place := range p.world.kept() {
 		offset := p.ends[place]
@@ -170,7 +170,7 @@ func (p *poller) check(r *kmsg.FetchRequest, response *kmsg.FetchResponse) {
 // taken looks at what came of one partition.
 func (p *poller) taken(place history.Place, offset int64, got *kmsg.FetchResponseTopicPartition) {
 	w := p.world
-	if place.Partition >= strangers {
+	if place.Partition >= firstUnknownPartition {
 		if protocol.Code(got.ErrorCode) == protocol.None || len(got.RecordBatches) > 0 {
 			w.violate("%s gets records of %s, which does not exist", p.name, nameOf(place))
 		}

@@ -67,7 +67,7 @@ func TestSecondVoterLosesItsDiskDuringItsPromotion(t *testing.T) {
 				second.start()
 				w.pass(time.Second)
 				stopped := w.scheduler.now
-				if w.metadataCommits() || second.life.serving {
+				if w.metadataCommits() || second.process.serving {
 					w.violate("the metadata log goes on without one of two voters")
 				}
 				if acks := len(load.waits(stopped)); (acks > 0) != (name == "metadata") {
@@ -79,7 +79,7 @@ func TestSecondVoterLosesItsDiskDuringItsPromotion(t *testing.T) {
 					w.violate("recover: %v", err)
 				}
 				first.start()
-				w.must("the first node serves", func() bool { return first.life.serving })
+				w.must("the first node serves", func() bool { return first.process.serving })
 				w.nemesis.replace(second)
 				w.must("the second node has joined again", func() bool { return len(w.cluster) == 2 && w.whole() })
 				w.awaitAcks(load)
@@ -93,7 +93,7 @@ func TestSecondVoterLosesItsDiskDuringItsPromotion(t *testing.T) {
 // join adds a node, and returns when it serves.
 func (w *world) join(n *node) {
 	w.nemesis.add(n)
-	w.must("the new node serves", func() bool { return w.joining == nil && n.life != nil && n.life.serving })
+	w.must("the new node serves", func() bool { return w.joining == nil && n.process != nil && n.process.serving })
 }
 
 // partition returns the first partition of the run, as the newest image has it.

@@ -16,23 +16,23 @@ type reader struct {
 	place   history.Place
 	next    int64
 	seen    *history.Reader
-	marks   map[lifeName]int64 // the high watermark that each life of a node has shown
+	marks   map[processID]int64 // the high watermark that each life of a node has shown
 	reading bool
 	losses  int // how often the only copy was taken
 }
 
-// lifeName stands for a life, without keeping it in memory.
-type lifeName struct {
+// processID stands for a life, without keeping it in memory.
+type processID struct {
 	node   int32
 	number int
 }
 
-func (l *life) name() lifeName { return lifeName{l.node.id, l.number} }
+func (l *process) name() processID { return processID{l.node.id, l.number} }
 
 func newReader(w *world, i int) client {
 	name := fmt.Sprintf("reader-%d", i)
 	return &reader{
-		caller: caller{world: w, name: name}, place: w.places[i], marks: map[lifeName]int64{},
+		caller: caller{world: w, name: name}, place: w.places[i], marks: map[processID]int64{},
 		seen: w.ledger.reader(name, w.places[i]),
 	}
 }
@@ -42,7 +42,7 @@ func (r *reader) begin() { r.read() }
 func (r *reader) read() {
 	w := r.world
 	to := r.node(r.place)
-	asked := w.nodes[to-1].life
+	asked := w.nodes[to-1].process
 	r.reading = true
 	losses := r.losses
 	r.ask(to, func(replyTo kit.Address) any {
@@ -59,7 +59,7 @@ func (r *reader) read() {
 				r.again(r.read)
 			}
 			return
-		case asked != nil && asked == w.nodes[to-1].life:
+		case asked != nil && asked == w.nodes[to-1].process:
 			r.mark(asked, m.HighWatermark)
 		}
 		r.take(m)
@@ -73,13 +73,13 @@ func (r *reader) read() {
 func (r *reader) lose(place history.Place) {
 	if place == r.place {
 		r.losses++
-		r.next, r.marks = 0, map[lifeName]int64{}
+		r.next, r.marks = 0, map[processID]int64{}
 		r.seen = r.world.ledger.reader(fmt.Sprintf("%s.%d", r.name, r.losses), place)
 	}
 }
 
 // mark checks that the high watermark that a node shows only grows.
-func (r *reader) mark(l *life, high int64) {
+func (r *reader) mark(l *process, high int64) {
 	if before := r.marks[l.name()]; high < before {
 		r.world.violate("the high watermark of %s on node %d went back from %d to %d", nameOf(r.place), l.node.id,
 			before, high)
@@ -101,8 +101,8 @@ func (r *reader) take(m broker.Fetched) {
 		}
 		r.seen.Seen = append(r.seen.Seen, seen)
 		w.ledger.counts.read++
-		if w.crew != nil {
-			w.crew.see(r.place, one.Offset)
+		if w.shareGroup != nil {
+			w.shareGroup.see(r.place, one.Offset)
 		}
 	}
 	if m.Next < r.next {

@@ -37,8 +37,8 @@ func newScheduler(seed uint64) *scheduler {
 
 // turn is one of an actor, and in which life.
 type turn struct {
-	life *life
-	run  func()
+	process *process
+	run     func()
 }
 
 // schedule lets a turn run as soon as it is drawn.
@@ -85,7 +85,7 @@ func (s *scheduler) step() {
 	s.ready[i], s.ready[last] = s.ready[last], turn{}
 	s.ready = s.ready[:last]
 	s.turns++
-	next.life.turn(next.run)
+	next.process.turn(next.run)
 	s.settle()
 }
 

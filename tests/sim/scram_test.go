@@ -75,7 +75,7 @@ func (l *line) logIn(one *account, password string, then func(in bool)) {
 	r.Version, r.Mechanism = 1, login.ScramSHA256
 	l.send(r, func(kmsg.Response) {
 		s := newScram(one.name, password, l.world.scheduler.random.Uint64())
-		wanted := one.expected(l.life, password) // the node looks up the user now
+		wanted := one.expected(l.process, password) // the node looks up the user now
 		l.authenticate(s.begin(), func(m *kmsg.SASLAuthenticateResponse) {
 			proof, err := s.prove(m.SASLAuthBytes)
 			if err != nil {
@@ -87,7 +87,7 @@ func (l *line) logIn(one *account, password string, then func(in bool)) {
 				if in = m.ErrorCode == 0; in && !s.trusts(m.SASLAuthBytes) {
 					l.world.violate("a node lets %s in as %s and does not know the password", l.name, one.name)
 				}
-				l.judge(one, password, wanted, in)
+				l.checkLogin(one, password, wanted, in)
 				then(in)
 			})
 			l.question(func() {

@@ -76,7 +76,7 @@ func optionsOf(seed uint64) options {
 		shares: hasShares(seed),
 	}
 	if o.nodes == 0 {
-		o = peopled(o)
+		o = operatorOptions(o)
 	}
 	if *verbose {
 		o.log = os.Stdout
@@ -224,13 +224,13 @@ func TestCrashedNodesAreForgotten(t *testing.T) {
 }
 
 // inMemory counts the nodes that are still there when all garbage has been collected.
-func inMemory(dead []weak.Pointer[life]) int {
-	alive := func(l weak.Pointer[life]) bool { return l.Value() != nil }
+func inMemory(dead []weak.Pointer[process]) int {
+	alive := func(l weak.Pointer[process]) bool { return l.Value() != nil }
 	for range 100 { // goroutines have to end, and what pools hold lives through one more collection
 		if runtime.GC(); !slices.ContainsFunc(dead, alive) {
 			return 0
 		}
 		runtime.Gosched()
 	}
-	return len(slices.DeleteFunc(dead, func(l weak.Pointer[life]) bool { return !alive(l) }))
+	return len(slices.DeleteFunc(dead, func(l weak.Pointer[process]) bool { return !alive(l) }))
 }

@@ -117,14 +117,14 @@ func work(t *testing.T, first uint64, i, workers int, length time.Duration) (*ou
 		"-nodes", fmt.Sprint(*nodeCount), fmt.Sprintf("-people=%t", *onlyPeople), fmt.Sprintf("-every=%t", *every), "-test.timeout", flag.Lookup("test.timeout").Value.String())
 	command.Env = append(os.Environ(), "GOMAXPROCS=1", fmt.Sprintf("%s=%d/%d", workerVariable, i, workers),
 		fmt.Sprintf("%s=%v", timeVariable, length))
-	said, err := command.CombinedOutput()
-	for line := range bytes.Lines(said) {
+	output, err := command.CombinedOutput()
+	for line := range bytes.Lines(output) {
 		if text, is := bytes.CutPrefix(line, []byte(mark)); is {
 			out := new(outcome)
 			return out, json.Unmarshal(text, out)
 		}
 	}
-	return nil, fmt.Errorf("%v without an outcome:\n%s", err, said[max(0, len(said)-4000):])
+	return nil, fmt.Errorf("%v without an outcome:\n%s", err, output[max(0, len(output)-4000):])
 }
 
 // soakWorker runs this process's share of the seeds of a soak run, and prints the outcome.

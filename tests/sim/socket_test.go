@@ -133,7 +133,7 @@ func (s *socket) SetWriteDeadline(time.Time) error { return nil }
 
 // connect brings a client to the accept loop of a node; nil if there is none. The loop is a goroutine, so
 // everybody waits until it has told its actor.
-func (l *life) connect(from string, told func()) *socket {
+func (l *process) connect(from string, told func()) *socket {
 	if !l.listener.accepts || l.listener.done || l.still {
 		return nil
 	}

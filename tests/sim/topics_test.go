@@ -86,14 +86,14 @@ func (w *world) startClients() {
 	for i := range w.places {
 		w.clients = append(w.clients, newReader(w, i))
 	}
-	w.clients = append(w.clients, newPoller(w, 0), newTeam(w, 0))
+	w.clients = append(w.clients, newPoller(w, 0), newConsumerGroup(w, 0))
 	if w.options.logins {
-		w.clients = append(w.clients, newClerk(w), newGuest(w, 0))
+		w.clients = append(w.clients, newUserAdmin(w), newSASLClient(w, 0))
 	}
 	if w.options.shares {
-		w.crew = newCrew(w)
-		w.crew.prepare()
-		w.clients = append(w.clients, w.crew)
+		w.shareGroup = newShareGroup(w)
+		w.shareGroup.prepare()
+		w.clients = append(w.clients, w.shareGroup)
 	}
 	for _, c := range w.clients {
 		c.begin()

@@ -26,30 +26,30 @@ var (
 // and waits while the way is blocked. Messages of raft are lost and doubled besides, since raft promises to
 // bear it.
 type wire struct {
-	world   *world
-	doors   map[string]*doorway
-	conns   []*conn
-	dirty   []*conn
-	blocked map[[2]int32]bool // from, to
-	least   time.Duration     // on the way
-	most    time.Duration
-	lose    float64 // messages of raft
-	double  float64
-	pulls   int
-	copied  int  // bytes that pulls have brought
-	sent    int  // messages between nodes, without pings and their answers
-	resets  bool // every crash resets the connections of its node, as kill -9 does
+	world     *world
+	endpoints map[string]*endpoint
+	conns     []*conn
+	dirty     []*conn
+	blocked   map[[2]int32]bool // from, to
+	least     time.Duration     // on the way
+	most      time.Duration
+	lose      float64 // messages of raft
+	double    float64
+	pulls     int
+	copied    int  // bytes that pulls have brought
+	sent      int  // messages between nodes, without pings and their answers
+	resets    bool // every crash resets the connections of its node, as kill -9 does
 }
 
-// doorway is where a life listens.
-type doorway struct {
-	life *life
-	door *server.Door
+// endpoint is where a life listens.
+type endpoint struct {
+	process  *process
+	acceptor *server.Door
 }
 
 func newWire(w *world) *wire {
 	return &wire{
-		world: w, doors: map[string]*doorway{}, blocked: map[[2]int32]bool{}, least: 50 * time.Microsecond,
+		world: w, endpoints: map[string]*endpoint{}, blocked: map[[2]int32]bool{}, least: 50 * time.Microsecond,
 		most: 500 * time.Microsecond,
 	}
 }
@@ -85,10 +85,10 @@ func (w *wire) heal() {
 
 // cut ends all connections of a life that is over. Half of the time the others are told, as by a system whose
 // process has died, and half of the time not, as by a machine without power.
-func (w *wire) cut(l *life) {
-	for address, d := range w.doors {
-		if d.life == l {
-			delete(w.doors, address)
+func (w *wire) cut(l *process) {
+	for address, d := range w.endpoints {
+		if d.process == l {
+			delete(w.endpoints, address)
 		}
 	}
 	told := w.world.scheduler.chance(0.5) || w.resets
@@ -105,40 +105,40 @@ func (w *wire) cut(l *life) {
 }
 
 // port is how one life uses the network.
-type port struct{ life *life }
+type port struct{ process *process }
 
 // Listen implements server.Transport.
-func (p *port) Listen(at string, door *server.Door) (net.Addr, error) {
-	p.life.node.world.wire.doors[at] = &doorway{p.life, door}
+func (p *port) Listen(at string, acceptor *server.Door) (net.Addr, error) {
+	p.process.node.world.wire.endpoints[at] = &endpoint{p.process, acceptor}
 	return address(at), nil
 }
 
 // Shut implements server.Transport.
-func (p *port) Shut(door *server.Door) {
-	w := p.life.node.world.wire
-	for at, d := range w.doors {
-		if d.door == door {
-			delete(w.doors, at)
+func (p *port) Shut(acceptor *server.Door) {
+	w := p.process.node.world.wire
+	for at, d := range w.endpoints {
+		if d.acceptor == acceptor {
+			delete(w.endpoints, at)
 		}
 	}
 	for _, c := range slices.Clone(w.conns) {
-		if c.to == p.life {
+		if c.to == p.process {
 			w.later(func() { c.fail(errReset) })
 		}
 	}
 }
 
 // Now implements link.Transport.
-func (p *port) Now() time.Time { return p.life.node.world.scheduler.now }
+func (p *port) Now() time.Time { return p.process.node.world.scheduler.now }
 
 // Dial implements link.Transport.
 func (p *port) Dial(at string, end *link.End) {
-	w := p.life.node.world.wire
-	c := &conn{wire: w, from: p.life, end: end, node: end.Node()}
+	w := p.process.node.world.wire
+	c := &conn{wire: w, from: p.process, end: end, node: end.Node()}
 	for i := range c.lanes {
-		c.lanes[i] = lane{from: p.life.node.id, to: c.node}
+		c.lanes[i] = lane{from: p.process.node.id, to: c.node}
 	}
-	c.lanes[answers] = lane{from: c.node, to: p.life.node.id}
+	c.lanes[answers] = lane{from: c.node, to: p.process.node.id}
 	w.conns = append(w.conns, c)
 	greet := end.Greet()
 	w.world.scheduler.after(link.HelloTimeout, func() {
@@ -146,12 +146,12 @@ func (p *port) Dial(at string, end *link.End) {
 			c.fail(errNoHello)
 		}
 	})
-	w.later(func() { c.knock(at, greet) })
+	w.later(func() { c.sendHello(at, greet) })
 }
 
 // HangUp implements link.Transport.
 func (p *port) HangUp(end *link.End) {
-	w := p.life.node.world.wire
+	w := p.process.node.world.wire
 	for _, c := range w.conns {
 		if c.end == end {
 			c.hungUp(true)
@@ -170,7 +170,7 @@ const (
 // conn is a connection, or the attempt to get one.
 type conn struct {
 	wire     *wire
-	from, to *life // to: nil until it has come in
+	from, to *process // to: nil until it has come in
 	node     int32
 	end      *link.End
 	guest    *server.Guest
@@ -187,26 +187,26 @@ type lane struct {
 	held     []func()  // what has arrived at a way that is blocked
 }
 
-// knock brings the hello to the node that is dialled.
-func (c *conn) knock(at string, greet frames.Item) {
+// sendHello brings the hello to the node that is dialled.
+func (c *conn) sendHello(at string, greet frames.Item) {
 	w := c.wire
-	d := w.doors[at]
+	d := w.endpoints[at]
 	switch {
 	case c.over:
 		return
-	case !w.open(c.from.node.id, c.node) || !w.open(c.node, c.from.node.id), d != nil && d.life.still:
+	case !w.open(c.from.node.id, c.node) || !w.open(c.node, c.from.node.id), d != nil && d.process.still:
 		return // the time for the hello runs out
 	case d == nil:
 		w.later(func() { c.fail(errRefused) })
 		return
 	}
-	answer, guest := d.door.Enter(greet, c.mark, func() { w.later(func() { c.fail(errReset) }) })
-	c.to, c.guest = d.life, guest
-	w.later(func() { c.welcome(answer) })
+	answer, guest := d.acceptor.Enter(greet, c.mark, func() { w.later(func() { c.fail(errReset) }) })
+	c.to, c.guest = d.process, guest
+	w.later(func() { c.answerHello(answer) })
 }
 
-// welcome brings the answer back.
-func (c *conn) welcome(answer []frames.Item) {
+// answerHello brings the answer back.
+func (c *conn) answerHello(answer []frames.Item) {
 	if c.over || c.from.dead {
 		return
 	}
@@ -288,7 +288,7 @@ func (c *conn) flush() {
 // send lets a frame go. It is encoded now and decoded when it arrives, as on a real network.
 func (c *conn) send(stream int, items []frames.Item) {
 	w, s := c.wire, c.wire.world.scheduler
-	items = w.spoil(items)
+	items = w.dropAndDuplicate(items)
 	if len(items) == 0 {
 		return
 	}
@@ -310,8 +310,8 @@ func (c *conn) send(stream int, items []frames.Item) {
 	s.after(at.Sub(s.now), func() { c.arrive(stream, func() { c.deliver(stream, data) }) })
 }
 
-// spoil loses and doubles messages of raft.
-func (w *wire) spoil(items []frames.Item) []frames.Item {
+// dropAndDuplicate loses and doubles messages of raft.
+func (w *wire) dropAndDuplicate(items []frames.Item) []frames.Item {
 	if w.lose == 0 && w.double == 0 {
 		return items
 	}
@@ -386,9 +386,9 @@ func (c *conn) deliver(stream int, data mem.BufferSlice) {
 func (p *port) Pull(
 	at string, request frames.Item, arrived func([]byte), ended func(error),
 ) applier.Stream {
-	w := p.life.node.world.wire
+	w := p.process.node.world.wire
 	w.pulls++
-	one := &pull{wire: w, life: p.life, arrived: arrived, ended: ended}
+	one := &snapshotTransfer{wire: w, process: p.process, arrived: arrived, ended: ended}
 	w.later(func() { one.begin(at, request) })
 	return one
 }

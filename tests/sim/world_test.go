@@ -43,31 +43,31 @@ type options struct {
 
 // world is one run: a cluster, its clients, what goes wrong, and what must hold all the same.
 type world struct {
-	options   options
-	scheduler *scheduler
-	wire      *wire
-	nodes     []*node // all machines
-	cluster   []*node // those that belong to the cluster
-	joining   *node   // who is being added; nil: nobody
-	leaving   *node   // who is being removed; nil: nobody
-	places    []history.Place
-	ledger    *ledger
-	clients   []client
-	accounts  []*account
-	crew      *crew                  // nil: there is no share group
-	leisure   time.Duration          // how many times longer than in a busy run clients do nothing
-	hints     map[history.Place]hint // who is said to lead
-	terms     map[groupTerm]uint64   // who led a group in a term
-	image     *image.Image           // the newest that any node has had; nil: none
-	committed map[string]newest      // of each group, while there are people
-	batches   map[batchAt]uint64     // hashes of what pollers have got
-	nemesis   *nemesis
-	broken    error // the first promise that was broken
-	crashes   int
-	dead      []weak.Pointer[life] // whoever still lives of those that have crashed keeps memory
-	story     []string             // what went wrong and when, for who looks at a failure
-	timers    int                  // that the nodes have set
-	observe   func(message any)    // sees each message before its actor, those in batches one by one; may be nil
+	options    options
+	scheduler  *scheduler
+	wire       *wire
+	nodes      []*node // all machines
+	cluster    []*node // those that belong to the cluster
+	joining    *node   // who is being added; nil: nobody
+	leaving    *node   // who is being removed; nil: nobody
+	places     []history.Place
+	ledger     *ledger
+	clients    []client
+	accounts   []*account
+	shareGroup *shareGroup            // nil: there is no share group
+	leisure    time.Duration          // how many times longer than in a busy run clients do nothing
+	hints      map[history.Place]hint // who is said to lead
+	terms      map[groupTerm]uint64   // who led a group in a term
+	image      *image.Image           // the newest that any node has had; nil: none
+	committed  map[string]newest      // of each group, while there are people
+	batches    map[batchAt]uint64     // hashes of what pollers have got
+	nemesis    *nemesis
+	broken     error // the first promise that was broken
+	crashes    int
+	dead       []weak.Pointer[process] // whoever still lives of those that have crashed keeps memory
+	story      []string                // what went wrong and when, for who looks at a failure
+	timers     int                     // that the nodes have set
+	observe    func(message any)       // sees each message before its actor, those in batches one by one; may be nil
 }
 
 type hint struct {
@@ -95,7 +95,7 @@ type result struct {
 // simulate makes a run. The system's random numbers come from the seed while it lasts, so there is one at a time
 // in a process.
 func simulate(t *testing.T, o options) result {
-	before := processorTime()
+	before := cpuTime()
 	cryptotest.SetGlobalRandom(t, o.seed)
 	w := &world{
 		options: o, scheduler: newScheduler(o.seed), ledger: newLedger(),
@@ -131,13 +131,13 @@ func simulate(t *testing.T, o options) result {
 	r := result{
 		seed: o.seed, broken: w.broken, digest: w.scheduler.digest, virtual: w.scheduler.now.Sub(epoch),
 		turns: w.scheduler.turns, crashes: w.crashes, pulls: w.wire.pulls, counts: w.ledger.counts,
-		faults: w.nemesis.done, story: w.story, used: processorTime() - before,
+		faults: w.nemesis.done, story: w.story, used: cpuTime() - before,
 	}
 	for _, n := range w.nodes { // their goroutines end, and with them what keeps their memory
 		w.scheduler.over = true
-		if n.life != nil {
-			n.life.dead = true
-			n.life.hangUp()
+		if n.process != nil {
+			n.process.dead = true
+			n.process.hangUp()
 		}
 	}
 	return r
@@ -163,7 +163,7 @@ func (w *world) live() {
 	if !w.options.calm {
 		w.nemesis.begin()
 		if w.options.people {
-			w.nemesis.tend()
+			w.nemesis.recoverLostQuorums()
 		}
 	}
 	w.pass(w.options.length)
@@ -204,7 +204,7 @@ func (w *world) pass(d time.Duration) { w.scheduler.run(w.scheduler.now.Add(d), 
 // serving tells whether all nodes serve.
 func (w *world) serving() bool {
 	for _, n := range w.cluster {
-		if n.life == nil || !n.life.serving {
+		if n.process == nil || !n.process.serving {
 			return false
 		}
 	}
@@ -213,7 +213,7 @@ func (w *world) serving() bool {
 
 // strayed tells whether a node serves that does not belong to the cluster. One that nobody knows any more may wait, and
 // say for whom.
-func (n *node) strayed() bool { return n.out && n.life != nil && n.life.serving }
+func (n *node) strayed() bool { return n.out && n.process != nil && n.process.serving }
 
 // whole tells whether all nodes serve and none is on its way into the cluster or out of it.
 func (w *world) whole() bool {
@@ -249,10 +249,10 @@ func (w *world) describe() string {
 		case n.out && slices.Contains(w.cluster, n):
 			text += fmt.Sprintf("node %d is to be taken out; ", n.id)
 		case n.out:
-		case n.life == nil:
+		case n.process == nil:
 			text += fmt.Sprintf("node %d is off; ", n.id)
-		case !n.life.serving:
-			text += fmt.Sprintf("node %d does not serve (%v); ", n.id, n.life.failure)
+		case !n.process.serving:
+			text += fmt.Sprintf("node %d does not serve (%v); ", n.id, n.process.failure)
 		}
 	}
 	for _, c := range w.clients {
@@ -283,7 +283,7 @@ func (w *world) log(format string, values ...any) {
 }
 
 // leaderHeard notes who is said to lead, for clients.
-func (w *world) leaderHeard(_ *life, m broker.LeaderChanged) {
+func (w *world) leaderHeard(_ *process, m broker.LeaderChanged) {
 	name := history.Place{Topic: m.Topic, Partition: m.Partition}
 	if m.Epoch >= w.hints[name].epoch && m.Leader > 0 {
 		w.hints[name] = hint{m.Leader, m.Epoch}
@@ -291,7 +291,7 @@ func (w *world) leaderHeard(_ *life, m broker.LeaderChanged) {
 }
 
 // watch looks at what the actors are told, for promises that clients cannot see broken, and plants bugs.
-func (w *world) watch(l *life, who kit.Address, message any) {
+func (w *world) watch(l *process, who kit.Address, message any) {
 	if w.nemesis.away != nil {
 		w.lookForVotes(l, message)
 	}
@@ -309,7 +309,7 @@ func (w *world) watch(l *life, who kit.Address, message any) {
 	case group.LeaderChanged:
 		w.led(l, m)
 	case metadata.ImageChanged:
-		w.imagined(l, m.Image)
+		w.checkImage(l, m.Image)
 	case applier.Apply:
 		w.applied(who, m)
 	case kit.Batch:
@@ -318,16 +318,16 @@ func (w *world) watch(l *life, who kit.Address, message any) {
 			case applier.Apply:
 				w.applied(who, one)
 			case group.Proposed:
-				if w.crew != nil {
-					w.crew.hear(l, who, one)
+				if w.shareGroup != nil {
+					w.shareGroup.hear(l, who, one)
 				}
 			}
 		}
 	}
 }
 
-// imagined looks at what a node takes for the cluster: there is one, whatever happens.
-func (w *world) imagined(l *life, i *image.Image) {
+// checkImage looks at what a node takes for the cluster: there is one, whatever happens.
+func (w *world) checkImage(l *process, i *image.Image) {
 	if i.ClusterID() == "" {
 		return
 	}
@@ -342,7 +342,7 @@ func (w *world) imagined(l *life, i *image.Image) {
 }
 
 // led looks at who leads a group: in a term that is one.
-func (w *world) led(l *life, m group.LeaderChanged) {
+func (w *world) led(l *process, m group.LeaderChanged) {
 	if m.Leader == 0 {
 		return
 	}
@@ -355,7 +355,7 @@ func (w *world) led(l *life, m group.LeaderChanged) {
 }
 
 // lookForVotes tells the nemesis of votes that the log is to make durable.
-func (w *world) lookForVotes(l *life, message any) {
+func (w *world) lookForVotes(l *process, message any) {
 	batch, is := message.(kit.Batch)
 	if !is {
 		return
@@ -368,7 +368,7 @@ func (w *world) lookForVotes(l *life, message any) {
 }
 
 // checkFailure judges why a node has given itself up: only a disk that failed is a reason.
-func (w *world) checkFailure(l *life, err error) {
+func (w *world) checkFailure(l *process, err error) {
 	n := l.node
 	if n.touched != nil && damage.Refused(err) || (n.out || w.leaving == n) && damage.Refused(err) {
 		return

@@ -12,7 +12,7 @@ import (
 )
 
 // strategy is the name of how classic members divide partitions.
-func (t *team) strategy() string {
+func (t *consumerGroup) strategy() string {
 	if t.cooperative {
 		return "cooperative-sticky"
 	}
@@ -21,7 +21,7 @@ func (t *team) strategy() string {
 
 // join begins a rebalance. Only cooperative members work on meanwhile.
 func (m *member) join() {
-	if !m.team.cooperative {
+	if !m.consumerGroup.cooperative {
 		m.owned = nil
 	}
 	m.claimed, m.plan, m.synced = m.owned, nil, false
@@ -39,10 +39,10 @@ func (m *member) join() {
 		subscription.OwnedPartitions = append(subscription.OwnedPartitions, owned)
 	}
 	r := kmsg.NewPtrJoinGroupRequest()
-	r.Version, r.Group, r.ProtocolType, r.MemberID, r.InstanceID = 9, m.team.name, "consumer", m.id, m.instance
+	r.Version, r.Group, r.ProtocolType, r.MemberID, r.InstanceID = 9, m.consumerGroup.name, "consumer", m.id, m.instance
 	r.SessionTimeoutMillis, r.RebalanceTimeoutMillis = int32(classicSession.Milliseconds()), 30_000
 	one := kmsg.NewJoinGroupRequestProtocol()
-	one.Name, one.Metadata = m.team.strategy(), subscription.AppendTo(nil)
+	one.Name, one.Metadata = m.consumerGroup.strategy(), subscription.AppendTo(nil)
 	r.Protocols = append(r.Protocols, one)
 	m.say(r, func(response kmsg.Response, _ time.Time) { m.hasJoined(response.(*kmsg.JoinGroupResponse)) })
 }
@@ -52,8 +52,8 @@ func (m *member) hasJoined(response *kmsg.JoinGroupResponse) {
 	case protocol.None:
 		m.id, m.epoch, m.joined = response.MemberID, response.Generation, true
 		if !response.SkipAssignment {
-			if m.known = len(m.team.all()); response.LeaderID == m.id {
-				m.plan = m.team.divide(response.Members)
+			if m.known = len(m.consumerGroup.all()); response.LeaderID == m.id {
+				m.plan = m.consumerGroup.divide(response.Members)
 			}
 		}
 		m.next(0)
@@ -87,7 +87,7 @@ func (m *member) refused(code protocol.Code) {
 
 // divide is what the leader of a group does. What somebody has stays with him if it can; otherwise it is nobody's
 // until he has joined without it.
-func (t *team) divide(members []kmsg.JoinGroupResponseMember) (plan []kmsg.SyncGroupRequestGroupAssignment) {
+func (t *consumerGroup) divide(members []kmsg.JoinGroupResponseMember) (plan []kmsg.SyncGroupRequestGroupAssignment) {
 	claims, parts := map[history.Place]int{}, make([][]history.Place, len(members))
 	slices.SortFunc(members, func(a, b kmsg.JoinGroupResponseMember) int {
 		return strings.Compare(a.MemberID, b.MemberID)
@@ -135,8 +135,8 @@ func assignmentOf(places []history.Place) []byte {
 // sync asks for the member's part.
 func (m *member) sync() {
 	r := kmsg.NewPtrSyncGroupRequest()
-	r.Version, r.Group, r.Generation, r.MemberID, r.InstanceID = 5, m.team.name, m.epoch, m.id, m.instance
-	kind, strategy := "consumer", m.team.strategy()
+	r.Version, r.Group, r.Generation, r.MemberID, r.InstanceID = 5, m.consumerGroup.name, m.epoch, m.id, m.instance
+	kind, strategy := "consumer", m.consumerGroup.strategy()
 	r.ProtocolType, r.Protocol, r.GroupAssignment = &kind, &strategy, m.plan
 	m.say(r, func(response kmsg.Response, sent time.Time) { m.hasSynced(response.(*kmsg.SyncGroupResponse), sent) })
 }
@@ -146,7 +146,7 @@ func (m *member) hasSynced(response *kmsg.SyncGroupResponse, sent time.Time) {
 		m.refused(code)
 		return
 	}
-	m.until = m.team.until(sent, classicSession)
+	m.until = m.consumerGroup.until(sent, classicSession)
 	if !m.counted() {
 		m.next(0)
 		return
@@ -175,11 +175,11 @@ func (m *member) hasSynced(response *kmsg.SyncGroupResponse, sent time.Time) {
 
 func (m *member) beatClassic() {
 	r := kmsg.NewPtrHeartbeatRequest()
-	r.Version, r.Group, r.Generation, r.MemberID, r.InstanceID = 4, m.team.name, m.epoch, m.id, m.instance
+	r.Version, r.Group, r.Generation, r.MemberID, r.InstanceID = 4, m.consumerGroup.name, m.epoch, m.id, m.instance
 	m.say(r, func(response kmsg.Response, sent time.Time) {
 		code := protocol.Code(response.(*kmsg.HeartbeatResponse).ErrorCode)
 		if code == protocol.None || code == protocol.RebalanceInProgress {
-			m.until = m.team.until(sent, classicSession)
+			m.until = m.consumerGroup.until(sent, classicSession)
 		}
 		if code != protocol.None {
 			m.refused(code)

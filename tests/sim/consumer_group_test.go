@@ -10,10 +10,10 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// team is a group whose members come and go. Each speaks the classic protocol or the newer one, as it likes
+// consumerGroup is a group whose members come and go. Each speaks the classic protocol or the newer one, as it likes
 // when it starts, so the group changes between them. No partition has two members at a time, and in the end
 // each has one.
-type team struct {
+type consumerGroup struct {
 	world       *world
 	name        string
 	cooperative bool // classic members keep what they have while they join
@@ -22,11 +22,11 @@ type team struct {
 	over        bool
 }
 
-func newTeam(w *world, i int) client {
-	t := &team{world: w, name: fmt.Sprintf("team-%d", i), cooperative: w.scheduler.chance(0.5)}
+func newConsumerGroup(w *world, i int) client {
+	t := &consumerGroup{world: w, name: fmt.Sprintf("team-%d", i), cooperative: w.scheduler.chance(0.5)}
 	for i := range 3 {
 		name := fmt.Sprintf("%s.%d", t.name, i)
-		m := &member{coordinated: coordinated{caller: caller{world: w, name: name}, key: t.name}, team: t}
+		m := &member{coordinated: coordinated{caller: caller{world: w, name: name}, key: t.name}, consumerGroup: t}
 		if i == 0 {
 			m.instance = &name
 		}
@@ -35,16 +35,16 @@ func newTeam(w *world, i int) client {
 	return t
 }
 
-func (t *team) begin() {
+func (t *consumerGroup) begin() {
 	for _, m := range t.members {
 		m.startIn(10 * time.Second)
 	}
 }
 
-func (t *team) finish() { t.over = true }
+func (t *consumerGroup) finish() { t.over = true }
 
 // owner returns the member that works on a partition, nil if there is none.
-func (t *team) owner(place history.Place) *member {
+func (t *consumerGroup) owner(place history.Place) *member {
 	for _, m := range t.members {
 		if m.counted() && slices.Contains(m.owned, place) {
 			return m
@@ -54,7 +54,7 @@ func (t *team) owner(place history.Place) *member {
 }
 
 // all returns the partitions that there are to be read.
-func (t *team) all() (places []history.Place) {
+func (t *consumerGroup) all() (places []history.Place) {
 	for _, one := range t.world.options.topics {
 		if known := t.world.image.Topic(one.name); known != nil {
 			places = append(places, placesOf([]topic{{one.name, int32(len(known.Partitions)), 1}})...)
@@ -63,25 +63,27 @@ func (t *team) all() (places []history.Place) {
 	return places
 }
 
-func (t *team) idle() (places []history.Place) {
+func (t *consumerGroup) idle() (places []history.Place) {
 	return slices.DeleteFunc(t.all(), func(p history.Place) bool { return t.owner(p) != nil })
 }
 
-func (t *team) done() bool { return len(t.idle()) == 0 }
+func (t *consumerGroup) done() bool { return len(t.idle()) == 0 }
 
-func (t *team) waits() string { return fmt.Sprintf("nobody in %s works on %v", t.name, t.idle()) }
+func (t *consumerGroup) waits() string {
+	return fmt.Sprintf("nobody in %s works on %v", t.name, t.idle())
+}
 
 // member is a consumer in a team.
 type member struct {
 	coordinated
-	team     *team
-	instance *string // nil: it is not static
-	starts   int     // answers to an earlier life count no more
-	modern   bool    // it speaks the newer protocol
-	id       string
-	epoch    int32           // or generation
-	until    time.Time       // when the group may give it up
-	owned    []history.Place // what it works on until then
+	consumerGroup    *consumerGroup
+	instance         *string // nil: it is not static
+	starts           int     // answers to an earlier life count no more
+	consumerProtocol bool    // it speaks the newer protocol
+	id               string
+	epoch            int32           // or generation
+	until            time.Time       // when the group may give it up
+	owned            []history.Place // what it works on until then
 
 	// Of the newer protocol.
 	told     bool             // the group knows what it wants and has
@@ -98,9 +100,9 @@ type member struct {
 // Times that members are given. A coordinator that is none any more may answer for some seconds: a member counts
 // on its session for so much less.
 const (
-	classicSession = 15 * time.Second
-	modernSession  = 45 * time.Second
-	doubt          = 4 * time.Second
+	classicSession  = 15 * time.Second
+	consumerSession = 45 * time.Second
+	doubt           = 4 * time.Second
 )
 
 func (m *member) startIn(most time.Duration) {
@@ -109,15 +111,15 @@ func (m *member) startIn(most time.Duration) {
 
 func (m *member) start() {
 	m.starts++
-	m.modern, m.id, m.epoch = m.world.scheduler.chance(0.5), "", 0
-	if m.modern {
+	m.consumerProtocol, m.id, m.epoch = m.world.scheduler.chance(0.5), "", 0
+	if m.consumerProtocol {
 		m.id = fmt.Sprintf("%s.%d", m.name, m.starts)
 	}
 	m.told, m.assigned, m.joined, m.synced, m.until = false, nil, false, false, time.Time{}
 	m.turn()
-	life := m.starts
+	process := m.starts
 	m.world.scheduler.after(m.world.scheduler.about(time.Minute), func() {
-		if !m.team.over && m.starts == life {
+		if !m.consumerGroup.over && m.starts == process {
 			m.end()
 		}
 	})
@@ -134,7 +136,7 @@ func (m *member) end() {
 }
 
 func (m *member) leave() {
-	if m.modern {
+	if m.consumerProtocol {
 		r := m.heartbeat()
 		if r.MemberEpoch = -1; m.instance != nil {
 			r.MemberEpoch = -2
@@ -143,7 +145,7 @@ func (m *member) leave() {
 		return
 	}
 	r := kmsg.NewPtrLeaveGroupRequest()
-	r.Version, r.Group = 5, m.team.name
+	r.Version, r.Group = 5, m.consumerGroup.name
 	one := kmsg.NewLeaveGroupRequestMember()
 	one.MemberID, one.InstanceID = m.id, m.instance
 	r.Members = append(r.Members, one)
@@ -155,7 +157,7 @@ func (m *member) counted() bool { return m.world.scheduler.now.Before(m.until) }
 
 // jump gives all sessions up when a clock jumps forward. Those of real nodes are measured by clocks that do not jump,
 // which times of the simulation do not carry.
-func (t *team) jump(now time.Time) {
+func (t *consumerGroup) jump(now time.Time) {
 	t.jumped = now
 	for _, m := range t.members {
 		m.until = time.Time{}
@@ -164,7 +166,7 @@ func (t *team) jump(now time.Time) {
 
 // until returns when the group may give up a member that sent a request with this session. What was sent before a
 // jump counts for nothing, whenever its answer comes.
-func (t *team) until(sent time.Time, session time.Duration) time.Time {
+func (t *consumerGroup) until(sent time.Time, session time.Duration) time.Time {
 	if sent.Before(t.jumped) {
 		return time.Time{}
 	}
@@ -176,7 +178,7 @@ func (m *member) work(places []history.Place) {
 	m.world.ledger.counts.handed += len(without(places, m.owned))
 	m.owned = nil
 	for _, place := range places {
-		if other := m.team.owner(place); other != nil {
+		if other := m.consumerGroup.owner(place); other != nil {
 			m.world.violate("%s and %s both work on %s", m.name, other.name, nameOf(place))
 		}
 	}
@@ -189,13 +191,13 @@ func (m *member) turn() {
 		m.lose()
 	}
 	switch {
-	case m.modern:
+	case m.consumerProtocol:
 		m.beat()
 	case !m.joined:
 		m.join()
 	case !m.synced:
 		m.sync()
-	case m.known != len(m.team.all()): // in the classic protocol it is for the clients to notice new partitions
+	case m.known != len(m.consumerGroup.all()): // in the classic protocol it is for the clients to notice new partitions
 		m.joined = false
 		m.join()
 	default:
@@ -207,7 +209,7 @@ func (m *member) turn() {
 func (m *member) lose() {
 	m.owned, m.assigned, m.told = nil, nil, false
 	switch {
-	case m.modern:
+	case m.consumerProtocol:
 		m.epoch = 0
 	case m.synced:
 		m.joined = false
@@ -216,9 +218,9 @@ func (m *member) lose() {
 
 // next is the next turn, after a time.
 func (m *member) next(after time.Duration) {
-	life := m.starts
+	process := m.starts
 	m.world.scheduler.after(after+m.world.scheduler.between(0, 100*time.Millisecond), func() {
-		if m.starts == life {
+		if m.starts == process {
 			m.turn()
 		}
 	})
@@ -226,10 +228,10 @@ func (m *member) next(after time.Duration) {
 
 // say sends a request. The answer is that to this life of the program, and comes with when it was asked for.
 func (m *member) say(body kmsg.Request, answer func(response kmsg.Response, sent time.Time)) {
-	life, sent := m.starts, m.world.scheduler.now
+	process, sent := m.starts, m.world.scheduler.now
 	m.toCoordinator(body, func(response kmsg.Response, err error) {
 		switch {
-		case m.starts != life:
+		case m.starts != process:
 		case err != nil:
 			m.elsewhere()
 		default:

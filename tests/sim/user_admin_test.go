@@ -12,22 +12,22 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// clerk makes, changes and deletes users and their quotas, as administrators do, and looks whether the nodes have
+// userAdmin makes, changes and deletes users and their quotas, as administrators do, and looks whether the nodes have
 // them.
-type clerk struct {
+type userAdmin struct {
 	caller
 	open      bool
 	passwords int
 }
 
-func newClerk(w *world) client { return &clerk{caller: caller{world: w, name: "clerk"}} }
+func newUserAdmin(w *world) client { return &userAdmin{caller: caller{world: w, name: "clerk"}} }
 
-func (c *clerk) begin() {
-	c.hire()
+func (c *userAdmin) begin() {
+	c.createUser()
 	c.proceed()
 }
 
-func (c *clerk) proceed() {
+func (c *userAdmin) proceed() {
 	c.world.scheduler.after(c.world.idle(5*time.Second), func() {
 		if !c.over {
 			c.work()
@@ -37,19 +37,19 @@ func (c *clerk) proceed() {
 }
 
 // work does one thing, unless there is still something to be answered.
-func (c *clerk) work() {
+func (c *userAdmin) work() {
 	s := c.world.scheduler
 	if c.open {
 		return
 	}
 	if s.chance(0.2) {
-		c.hire()
+		c.createUser()
 		return
 	}
 	one := c.world.accounts[s.random.IntN(len(c.world.accounts))]
 	switch {
 	case !one.sure():
-		c.hire()
+		c.createUser()
 	case s.chance(0.3):
 		c.look(one)
 	case s.chance(0.4):
@@ -61,20 +61,20 @@ func (c *clerk) work() {
 	}
 }
 
-// hire makes a new user.
-func (c *clerk) hire() {
+// createUser makes a new user.
+func (c *userAdmin) createUser() {
 	one := &account{name: fmt.Sprintf("user-%d", len(c.world.accounts))}
 	c.world.accounts = append(c.world.accounts, one)
 	c.setPassword(one, c.password())
 }
 
-func (c *clerk) password() string {
+func (c *userAdmin) password() string {
 	c.passwords++
 	return fmt.Sprintf("secret-%d", c.passwords)
 }
 
 // setPassword gives a user a new password, or takes the last one away, which deletes it.
-func (c *clerk) setPassword(one *account, password string) {
+func (c *userAdmin) setPassword(one *account, password string) {
 	r := kmsg.NewPtrAlterUserSCRAMCredentialsRequest()
 	next := *one
 	next.password = password
@@ -101,7 +101,7 @@ func (c *clerk) setPassword(one *account, password string) {
 }
 
 // limit sets a quota that nobody gets near to, or lifts it.
-func (c *clerk) limit(one *account) {
+func (c *userAdmin) limit(one *account) {
 	next := *one
 	op := kmsg.AlterClientQuotasRequestEntryOp{Key: quotas.ProducerByteRate.String(), Remove: one.limit != 0}
 	if next.limit = 0; !op.Remove {
@@ -121,11 +121,11 @@ func (c *clerk) limit(one *account) {
 }
 
 // change asks a node for a change. If that is acknowledged it holds for good.
-func (c *clerk) change(one *account, next account, r kmsg.Request, code func(kmsg.Response) int16) {
+func (c *userAdmin) change(one *account, next account, r kmsg.Request, code func(kmsg.Response) int16) {
 	w := c.world
 	to := c.anyNode()
-	var by lifeName
-	if l := w.nodes[to-1].life; l != nil {
+	var by processID
+	if l := w.nodes[to-1].process; l != nil {
 		by = l.name()
 	}
 	c.open, one.open = true, true
@@ -144,9 +144,9 @@ func (c *clerk) change(one *account, next account, r kmsg.Request, code func(kms
 }
 
 // look asks a node for an account, which has to be as it was acknowledged if the node must know it.
-func (c *clerk) look(one *account) {
+func (c *userAdmin) look(one *account) {
 	to := c.anyNode()
-	l := c.world.nodes[to-1].life
+	l := c.world.nodes[to-1].process
 	if l == nil || !one.knownTo(l) {
 		return
 	}
@@ -212,9 +212,9 @@ func (c *caller) compareLimits(to int32, accounts []*account, different string, 
 	})
 }
 
-func (c *clerk) done() bool { return !c.open }
+func (c *userAdmin) done() bool { return !c.open }
 
-func (c *clerk) waits() string { return "the clerk waits for an answer" }
+func (c *userAdmin) waits() string { return "the clerk waits for an answer" }
 
 // checkAccounts waits until all nodes have all accounts as they were acknowledged.
 func (w *world) checkAccounts(c *caller) {

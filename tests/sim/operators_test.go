@@ -21,11 +21,11 @@ var landed = struct {
 	oldFiles    bool // an empty node finds a cluster that has grown since its configuration was written
 }{directories: true, removal: true, givenUp: true, founding: true, returning: true, oldFiles: true}
 
-func bears(on bool) bool { return on || *every }
+func tolerates(on bool) bool { return on || *every }
 
-// deeds are what people do to nodes and disks, each with whether the nodes can bear it by now. The one that meets a
+// operatorActions are what people do to nodes and disks, each with whether the nodes can bear it by now. The one that meets a
 // planted mistake comes ten times as often.
-func deeds(o *options) []fault {
+func operatorActions(o *options) []fault {
 	all := []struct {
 		fault
 		on bool
@@ -43,7 +43,7 @@ func deeds(o *options) []fault {
 		{fault{"node removed", 6, (*nemesis).removeNode}, landed.removal},
 		{fault{"living node removed with force", 4, (*nemesis).forceNode}, landed.removal},
 		{fault{"dead node removed", 6, (*nemesis).removeDead}, landed.removal},
-		{fault{"copies changed", 8, (*nemesis).changeCopies}, true},
+		{fault{"copies changed", 8, (*nemesis).changeReplicas}, true},
 		{fault{"rebalance", 3, (*nemesis).rebalance}, true},
 	}
 	var on []fault
@@ -51,7 +51,7 @@ func deeds(o *options) []fault {
 		if o.bug != nil && o.bug.deed == one.name {
 			one.weight *= 10
 		}
-		if bears(one.on) || *deed == one.name {
+		if tolerates(one.on) || *deed == one.name {
 			on = append(on, one.fault)
 		}
 	}
@@ -61,9 +61,9 @@ func deeds(o *options) []fault {
 // machines is how many there are in a run with people, most of them in the cluster.
 const machines = 6
 
-// peopled returns what a run with people is like: one to five nodes at its start, a topic with one copy, one with
+// operatorOptions returns what a run with people is like: one to five nodes at its start, a topic with one copy, one with
 // two, and one with more if there are nodes for them.
-func peopled(o options) options {
+func operatorOptions(o options) options {
 	random := rand.New(rand.NewPCG(o.seed, 0xb0d1e5))
 	o.people, o.spare, o.length = true, machines, 2*runLength
 	o.nodes = []int{1, 2, 3, 3, 3, 4, 5}[random.IntN(7)]
@@ -84,7 +84,7 @@ func (n *nemesis) replaceDisk() bool {
 		return false
 	}
 	one.crash("its disk is broken")
-	one.vacate()
+	one.emptyDirectory()
 	one.restart(n.world.scheduler.between(0, 20*time.Second))
 	return true
 }
@@ -95,11 +95,11 @@ func (n *nemesis) mayLose(nodes ...*node) bool {
 	if leaving := n.world.leaving; may && leaving != nil { // it may be gone before the others have a new disk
 		_, may = n.world.without(append(slices.Clone(nodes), leaving)...)
 	}
-	if !may || len(ruined) > 0 && !bears(landed.givenUp) {
+	if !may || len(ruined) > 0 && !tolerates(landed.givenUp) {
 		return false
 	}
 	for _, place := range ruined {
-		n.world.ruin(place)
+		n.world.excuseDataLoss(place)
 	}
 	return true
 }
@@ -197,7 +197,7 @@ func (n *nemesis) unmountMost() bool {
 		return false
 	}
 	without := nodes[:(len(nodes)+1)/2]
-	if w.image == nil || w.decides(without...) || len(w.readAllBut(without...)) == 0 {
+	if w.image == nil || w.hasMetadataQuorum(without...) || len(w.readAllBut(without...)) == 0 {
 		return false // or there would be nobody who knows that there is a cluster
 	}
 	w.log("the disks of nodes %v are not mounted", idsOf(without))
@@ -227,7 +227,7 @@ func (n *nemesis) unmountAll() bool {
 	next = func(i int) {
 		switch {
 		case n.over || over || i == len(nodes):
-		case nodes[i].busy() || !slices.ContainsFunc(nodes, func(other *node) bool { return other != nodes[i] && other.knowing() }):
+		case nodes[i].busy() || !slices.ContainsFunc(nodes, func(other *node) bool { return other != nodes[i] && other.knowsCluster() }):
 			s.after(time.Second, func() { next(i) })
 		default:
 			nodes[i].crash("a restart")
@@ -246,8 +246,8 @@ func (n *nemesis) unmountAll() bool {
 	return true
 }
 
-// knowing tells whether the directory of a node remembers that there is a cluster.
-func (n *node) knowing() bool {
+// knowsCluster tells whether the directory of a node remembers that there is a cluster.
+func (n *node) knowsCluster() bool {
 	card, err := vfs.ReadFile(n.disk.mem.DurableClone(), "/data/meta.properties", 1<<20)
 	return err == nil && (strings.Contains(string(card), "heard=") || strings.Contains(string(card), "cluster.id="))
 }
@@ -258,7 +258,7 @@ func (n *node) busy() bool { return n.touched != nil && !n.touched.empty || n.sh
 // unmount gives a node an empty directory in the place of its disk, which may be as empty.
 func (n *node) unmount() {
 	n.shelf, n.shelved = n.disk.mem, n.touched
-	n.vacate()
+	n.emptyDirectory()
 }
 
 // remount gives a node its disk back, unless the cluster has taken it in without that. With the old disks of most
@@ -301,7 +301,7 @@ func (n *node) mount() {
 	n.world.scheduler.after(30*time.Second, func() {
 		if n.touched == t && t.refusals == 0 && !n.out && n.known(newer) {
 			n.crash("the others say that it is not on the directory that they know")
-			n.obey()
+			n.followAdvice()
 			n.restart(0)
 		}
 	})
@@ -324,9 +324,9 @@ func (n *node) touch(what string) {
 // forget notes that nothing is left of what was wrong with the directory of a node.
 func (n *node) forget() { n.touched, n.doubtful = nil, false }
 
-// vacate gives a node an empty directory. Its configuration may be older than the cluster, as long as one of the
+// emptyDirectory gives a node an empty directory. Its configuration may be older than the cluster, as long as one of the
 // nodes in it has its data: docs/nodes-and-disks.md says that all get the new list when nodes are added.
-func (n *node) vacate() {
+func (n *node) emptyDirectory() {
 	n.disk.empty()
 	n.renewed = n.starts > 0
 	n.touched, n.doubtful = &touched{what: "a new disk", empty: true}, false
@@ -334,13 +334,13 @@ func (n *node) vacate() {
 		other := n.world.nodes[id-1]
 		return other != n && slices.Contains(n.world.cluster, other) && !other.out && other.shelf == nil && !other.diskless()
 	}
-	if !bears(landed.oldFiles) || !slices.ContainsFunc(n.file, whole) { // that would be a cluster of its own
+	if !tolerates(landed.oldFiles) || !slices.ContainsFunc(n.file, whole) { // that would be a cluster of its own
 		n.file = idsOf(n.world.cluster)
 	}
 }
 
-// changeCopies gives a partition other replicas, one to five, or those of a topic that the nodes have made.
-func (n *nemesis) changeCopies() bool {
+// changeReplicas gives a partition other replicas, one to five, or those of a topic that the nodes have made.
+func (n *nemesis) changeReplicas() bool {
 	w := n.world
 	if w.image == nil {
 		return false

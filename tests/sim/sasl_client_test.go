@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// guest comes again and again, by different names, with right and with wrong passwords. Whoever is let in stays for a
+// saslClient comes again and again, by different names, with right and with wrong passwords. Whoever is let in stays for a
 // while, whatever becomes of the user. In the end each user gets in who should.
-type guest struct {
+type saslClient struct {
 	line
 	staying bool // it is connected
 	seen    int  // accounts that were as they should in the end
 }
 
-func newGuest(w *world, i int) client {
-	g := &guest{line: line{caller: caller{world: w, name: fmt.Sprintf("guest-%d", i)}, pause: time.Millisecond}}
+func newSASLClient(w *world, i int) client {
+	g := &saslClient{line: line{caller: caller{world: w, name: fmt.Sprintf("guest-%d", i)}, pause: time.Millisecond}}
 	g.ended = func() {
 		g.staying = false
 		g.begin()
@@ -22,27 +22,27 @@ func newGuest(w *world, i int) client {
 	return g
 }
 
-func (g *guest) begin() {
+func (g *saslClient) begin() {
 	if g.over {
-		g.again(g.visitNext)
+		g.again(g.logInNext)
 		return
 	}
 	g.world.scheduler.after(g.world.idle(4*time.Second), func() {
 		if !g.over {
-			g.visit()
+			g.logInRandom()
 		}
 	})
 }
 
 // finish begins to visit all accounts, one after the other.
-func (g *guest) finish() {
+func (g *saslClient) finish() {
 	if g.over = true; !g.staying {
 		g.begin()
 	}
 }
 
-// visit comes by any name, half of the time with its password.
-func (g *guest) visit() {
+// logInRandom comes by any name, half of the time with its password.
+func (g *saslClient) logInRandom() {
 	s := g.world.scheduler
 	one := g.world.accounts[s.random.IntN(len(g.world.accounts))]
 	password := one.password
@@ -67,7 +67,7 @@ func (g *guest) visit() {
 }
 
 // stay asks something some time later, and leaves with the answer.
-func (g *guest) stay() {
+func (g *saslClient) stay() {
 	socket := g.socket
 	g.world.scheduler.after(g.world.scheduler.about(5*time.Second), func() {
 		if g.socket == socket {
@@ -76,8 +76,8 @@ func (g *guest) stay() {
 	})
 }
 
-// visitNext comes as the next user whom the nodes should know, and as a deleted one with the last password.
-func (g *guest) visitNext() {
+// logInNext comes as the next user whom the nodes should know, and as a deleted one with the last password.
+func (g *saslClient) logInNext() {
 	w := g.world
 	for g.seen < len(w.accounts) && w.accounts[g.seen].doubtful {
 		g.seen++
@@ -87,7 +87,7 @@ func (g *guest) visitNext() {
 	}
 	one, to := w.accounts[g.seen], w.cluster[g.seen%len(w.cluster)]
 	if one.open || !g.dial(to.id) {
-		g.again(g.visitNext)
+		g.again(g.logInNext)
 		return
 	}
 	password, wanted := one.password, true
@@ -102,9 +102,9 @@ func (g *guest) visitNext() {
 	})
 }
 
-func (g *guest) done() bool { return g.over && g.seen == len(g.world.accounts) }
+func (g *saslClient) done() bool { return g.over && g.seen == len(g.world.accounts) }
 
-func (g *guest) waits() string {
+func (g *saslClient) waits() string {
 	if g.seen < len(g.world.accounts) {
 		return fmt.Sprintf("%s cannot come as %s", g.name, g.world.accounts[g.seen].name)
 	}

@@ -59,15 +59,15 @@ func (w *world) applied(who kit.Address, m applier.Apply) {
 	w.committed[name] = now
 }
 
-// books is what the disk of a node knows of all groups.
-type books struct {
+// diskState is what the disk of a node knows of all groups.
+type diskState struct {
 	node        *node
 	log         *wal.WAL
 	incarnation uint32
 }
 
 // read opens a copy of what is durable on the disk of a node; nil if the cluster does not count on it.
-func (n *node) read() *books {
+func (n *node) read() *diskState {
 	disk := n.disk.mem.DurableClone()
 	if n.out || n.doubtful || !n.known(disk) {
 		return nil
@@ -76,7 +76,7 @@ func (n *node) read() *books {
 	if err != nil {
 		return nil
 	}
-	return &books{n, log, n.world.image.Broker(n.id).Incarnation}
+	return &diskState{n, log, n.world.image.Broker(n.id).Incarnation}
 }
 
 // known tells whether the cluster knows a node with the directory that is on a disk.
@@ -92,7 +92,7 @@ func (n *node) known(disk *vfs.Mem) bool {
 const witnessState = "witness"
 
 // whole tells whether there is all that was committed to a group, which may have had other numbers before.
-func (b *books) whole(groups []wal.GroupID, last newest) bool {
+func (b *diskState) whole(groups []wal.GroupID, last newest) bool {
 	for _, id := range groups {
 		state, found, err := b.log.Load(id)
 		if err != nil {
@@ -149,7 +149,7 @@ func (w *world) without(lost ...*node) (ruined []history.Place, may bool) {
 	kept := w.kept()
 	for _, g := range w.groups() {
 		last := w.committed[g.name]
-		holders := slices.DeleteFunc(slices.Clone(left), func(b *books) bool {
+		holders := slices.DeleteFunc(slices.Clone(left), func(b *diskState) bool {
 			return !slices.ContainsFunc(g.replicas, func(r image.ReplicaID) bool { return r.Broker() == b.node.id }) ||
 				!b.whole(g.numbers, last)
 		})
@@ -158,16 +158,16 @@ func (w *world) without(lost ...*node) (ruined []history.Place, may bool) {
 			return nil, false
 		case len(holders) == 0:
 			ruined = append(ruined, g.place)
-		case (g.name == metadataName || !bears(landed.givenUp)) && !remembered(holders[0], g, last, left):
+		case (g.name == metadataName || !tolerates(landed.givenUp)) && !quorumSurvives(holders[0], g, last, left):
 			return nil, false
 		}
 	}
 	return ruined, true
 }
 
-// ruin notes that people have taken the only copy of a partition: what was written until now need not be there, and
+// excuseDataLoss notes that people have taken the only copy of a partition: what was written until now need not be there, and
 // its clients begin anew.
-func (w *world) ruin(place history.Place) {
+func (w *world) excuseDataLoss(place history.Place) {
 	w.log("%s loses its only copy", nameOf(place))
 	w.ledger.ruined[place] = len(w.ledger.transactions)
 	for _, c := range w.clients {
@@ -177,11 +177,11 @@ func (w *world) ruin(place history.Place) {
 	}
 }
 
-// remembered tells whether a majority of the present voters of a group keeps its disks, and a majority of the wanted
+// quorumSurvives tells whether a majority of the present voters of a group keeps its disks, and a majority of the wanted
 // voters too. Learners do not count: the leader must not make the quorum depend on one whose disk is lost.
-func remembered(holder *books, g groupOf, last newest, left []*books) bool {
+func quorumSurvives(holder *diskState, g groupOf, last newest, left []*diskState) bool {
 	members := holder.members(g, last)
-	knows := func(b *books) bool {
+	knows := func(b *diskState) bool {
 		state, _, err := b.log.Load(g.numbers[0])
 		return err == nil && max(state.Hard.Commit, state.Checkpoint.Index) >= last.changed
 	}
@@ -193,7 +193,7 @@ func remembered(holder *books, g groupOf, last newest, left []*books) bool {
 }
 
 // members returns who votes in a group.
-func (b *books) members(g groupOf, last newest) *raftpb.ConfState {
+func (b *diskState) members(g groupOf, last newest) *raftpb.ConfState {
 	conf := last.conf
 	if state, _, err := b.log.Load(g.numbers[0]); conf == nil && err == nil {
 		conf = state.ConfState
@@ -206,11 +206,11 @@ func (b *books) members(g groupOf, last newest) *raftpb.ConfState {
 }
 
 // most tells whether most of some voters are among those who are left.
-func most(g groupOf, voters []uint64, left []*books) bool {
+func most(g groupOf, voters []uint64, left []*diskState) bool {
 	there := 0
 	for _, voter := range voters {
 		id := image.ReplicaID(voter)
-		if slices.ContainsFunc(left, func(b *books) bool {
+		if slices.ContainsFunc(left, func(b *diskState) bool {
 			_, found, err := b.log.Load(g.numbers[0])
 			return b.node.id == id.Broker() && b.incarnation == id.Incarnation() && found && err == nil
 		}) {
@@ -220,8 +220,8 @@ func most(g groupOf, voters []uint64, left []*books) bool {
 	return len(voters) == 0 || 2*there > len(voters)
 }
 
-// decides tells whether the cluster can change anything without some nodes. Nobody can be let in before it can.
-func (w *world) decides(without ...*node) bool {
+// hasMetadataQuorum tells whether the cluster can change anything without some nodes. Nobody can be let in before it can.
+func (w *world) hasMetadataQuorum(without ...*node) bool {
 	all, left := w.readAllBut(), w.readAllBut(without...)
 	if len(all) == 0 {
 		return true
@@ -231,7 +231,7 @@ func (w *world) decides(without ...*node) bool {
 }
 
 // readAllBut reads the disks of all nodes but some.
-func (w *world) readAllBut(without ...*node) (all []*books) {
+func (w *world) readAllBut(without ...*node) (all []*diskState) {
 	for _, n := range w.nodes {
 		if !slices.Contains(without, n) {
 			if b := n.read(); b != nil {

@@ -11,11 +11,11 @@ import (
 	frames "github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
-// pull copies the state of a replica from one node to another, piece by piece.
-type pull struct {
+// snapshotTransfer copies the state of a replica from one node to another, piece by piece.
+type snapshotTransfer struct {
 	wire    *wire
-	life    *life // of the asker
-	other   *life
+	process *process // of the asker
+	other   *process
 	source  applier.Source
 	credits int
 	moving  bool // a piece is on its way
@@ -24,24 +24,24 @@ type pull struct {
 	ended   func(error)
 }
 
-func (p *pull) begin(at string, request frames.Item) {
-	d := p.wire.doors[at]
-	if p.over || p.life.dead {
+func (p *snapshotTransfer) begin(at string, request frames.Item) {
+	d := p.wire.endpoints[at]
+	if p.over || p.process.dead {
 		return
 	}
-	if d == nil || !p.reaches(d.life) {
+	if d == nil || !p.reaches(d.process) {
 		p.end(link.ErrDown)
 		return
 	}
-	p.other = d.life
-	err := d.door.Share(request, kit.AddressFor("pull", func(message any) { p.shared(message.(applier.Shared)) }))
+	p.other = d.process
+	err := d.acceptor.Share(request, kit.AddressFor("pull", func(message any) { p.shared(message.(applier.Shared)) }))
 	if err != nil {
 		p.end(link.RemoteError{Text: err.Error()})
 	}
 }
 
 // shared hears what there is. It comes in a turn of the other node.
-func (p *pull) shared(m applier.Shared) {
+func (p *snapshotTransfer) shared(m applier.Shared) {
 	switch {
 	case m.Err != nil:
 		p.wire.later(func() { p.end(link.RemoteError{Text: m.Err.Error()}) })
@@ -54,19 +54,19 @@ func (p *pull) shared(m applier.Shared) {
 }
 
 // reaches tells whether both nodes are there for each other.
-func (p *pull) reaches(other *life) bool {
-	a, b := p.life.node.id, other.node.id
+func (p *snapshotTransfer) reaches(other *process) bool {
+	a, b := p.process.node.id, other.node.id
 	return !other.dead && !other.still && p.wire.open(a, b) && p.wire.open(b, a)
 }
 
 // More implements applier.Stream.
-func (p *pull) More() {
+func (p *snapshotTransfer) More() {
 	p.credits++
 	p.move()
 }
 
 // move sends the next piece, if it is asked for.
-func (p *pull) move() {
+func (p *snapshotTransfer) move() {
 	if p.moving || p.over || p.source == nil || p.credits == 0 {
 		return
 	}
@@ -78,8 +78,8 @@ func (p *pull) move() {
 	})
 }
 
-func (p *pull) next() {
-	if p.over || p.life.dead {
+func (p *snapshotTransfer) next() {
+	if p.over || p.process.dead {
 		return
 	}
 	if !p.reaches(p.other) {
@@ -99,8 +99,8 @@ func (p *pull) next() {
 	}
 }
 
-func (p *pull) end(err error) {
-	if p.over || p.life.dead {
+func (p *snapshotTransfer) end(err error) {
+	if p.over || p.process.dead {
 		return
 	}
 	p.Close()
@@ -108,7 +108,7 @@ func (p *pull) end(err error) {
 }
 
 // Close implements applier.Stream.
-func (p *pull) Close() {
+func (p *snapshotTransfer) Close() {
 	p.over = true
 	if p.source != nil {
 		p.source.Close()

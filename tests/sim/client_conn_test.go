@@ -12,7 +12,7 @@ import (
 type line struct {
 	caller
 	socket  *socket
-	life    *life         // at its other end
+	process *process      // at its other end
 	pause   time.Duration // mean time before it reads again from its socket
 	polls   []poll        // that were not answered, oldest first
 	arrived []byte        // of the next reply
@@ -30,9 +30,9 @@ type poll struct {
 
 // dial connects to a node, and returns false if that takes nobody.
 func (l *line) dial(id int32) bool {
-	if at := l.world.nodes[id-1].life; at != nil {
+	if at := l.world.nodes[id-1].process; at != nil {
 		if l.socket = at.connect(l.name, l.listen); l.socket != nil {
-			l.life = at
+			l.process = at
 		}
 	}
 	return l.socket != nil
@@ -63,7 +63,7 @@ func (l *line) read() {
 	l.reading = false
 	taken := l.socket.take(1 + l.world.scheduler.random.IntN(socketBuffer))
 	if len(taken) == 0 && l.socket.over {
-		l.socket, l.life, l.polls, l.arrived = nil, nil, nil, nil
+		l.socket, l.process, l.polls, l.arrived = nil, nil, nil, nil
 		l.ended()
 		return
 	}

@@ -13,7 +13,7 @@ import (
 // heartbeat makes one of the newer protocol.
 func (m *member) heartbeat() *kmsg.ConsumerGroupHeartbeatRequest {
 	r := kmsg.NewPtrConsumerGroupHeartbeatRequest()
-	r.Version, r.Group, r.MemberID, r.MemberEpoch, r.InstanceID = 1, m.team.name, m.id, m.epoch, m.instance
+	r.Version, r.Group, r.MemberID, r.MemberEpoch, r.InstanceID = 1, m.consumerGroup.name, m.id, m.epoch, m.instance
 	return r
 }
 
@@ -58,7 +58,7 @@ func (m *member) listed() []kmsg.ConsumerGroupHeartbeatRequestTopic {
 func (m *member) heard(response *kmsg.ConsumerGroupHeartbeatResponse, sent time.Time) {
 	switch code := protocol.Code(response.ErrorCode); code {
 	case protocol.None:
-		m.epoch, m.told, m.until = response.MemberEpoch, true, m.team.until(sent, modernSession)
+		m.epoch, m.told, m.until = response.MemberEpoch, true, m.consumerGroup.until(sent, consumerSession)
 		if m.counted() && response.Assignment != nil && m.assign(response.Assignment) {
 			m.next(0)
 			return

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// processorTime is how long processors have worked for this process.
-func processorTime() time.Duration {
+// cpuTime is how long processors have worked for this process.
+func cpuTime() time.Duration {
 	var used syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
 		return 0

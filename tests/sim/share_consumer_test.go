@@ -12,13 +12,13 @@ import (
 
 // worker is a member of the crew. It works on one connection at a time, to the leader of one of its partitions.
 type worker struct {
-	coordinated // of its heartbeats
-	crew        *crew
-	lives       int // answers to an earlier life count no more
-	epoch       int32
-	places      []history.Place // that it is to take records of
-	shifts      int
-	shift       *shift // nil: it has no connection
+	coordinated  // of its heartbeats
+	shareGroup   *shareGroup
+	starts       int // answers to an earlier life count no more
+	epoch        int32
+	places       []history.Place // that it is to take records of
+	shifts       int
+	shareSession *shareSession // nil: it has no connection
 }
 
 func (k *worker) startIn(most time.Duration) {
@@ -26,7 +26,7 @@ func (k *worker) startIn(most time.Duration) {
 }
 
 func (k *worker) start() {
-	k.lives++
+	k.starts++
 	k.epoch, k.places = 0, nil
 	k.beat()
 	k.work()
@@ -34,9 +34,9 @@ func (k *worker) start() {
 
 // next calls f after a time, unless the worker has died by then.
 func (k *worker) next(after time.Duration, f func()) {
-	life := k.lives
+	generation := k.starts
 	k.world.scheduler.after(after, func() {
-		if k.lives == life {
+		if k.starts == generation {
 			f()
 		}
 	})
@@ -54,11 +54,11 @@ func (k *worker) die() {
 		r.MemberEpoch = -1
 		k.toCoordinator(r, func(kmsg.Response, error) {})
 	}
-	k.lives++
+	k.starts++
 	k.startIn(10 * time.Second)
 }
 
-func (k *worker) member() string { return fmt.Sprintf("%s.%d", k.name, k.lives) }
+func (k *worker) member() string { return fmt.Sprintf("%s.%d", k.name, k.starts) }
 
 func (k *worker) heartbeat() *kmsg.ShareGroupHeartbeatRequest {
 	r := kmsg.NewPtrShareGroupHeartbeatRequest()
@@ -70,14 +70,14 @@ func (k *worker) heartbeat() *kmsg.ShareGroupHeartbeatRequest {
 func (k *worker) beat() {
 	r := k.heartbeat()
 	if k.epoch == 0 {
-		for _, one := range k.crew.places {
+		for _, one := range k.shareGroup.places {
 			r.SubscribedTopicNames = append(r.SubscribedTopicNames, one.Topic) // each as often as it likes
 		}
 	}
-	life := k.lives
+	generation := k.starts
 	k.toCoordinator(r, func(body kmsg.Response, err error) {
 		switch {
-		case k.lives != life:
+		case k.starts != generation:
 		case err != nil:
 			k.at = 0
 			k.next(k.pause(), k.beat)
@@ -115,7 +115,7 @@ func (k *worker) heard(m *kmsg.ShareGroupHeartbeatResponse) {
 
 // work begins a shift at the leader of one of the partitions.
 func (k *worker) work() {
-	if k.crew.closed {
+	if k.shareGroup.closed {
 		return
 	}
 	if len(k.places) == 0 {
@@ -123,7 +123,7 @@ func (k *worker) work() {
 		return
 	}
 	k.shifts++
-	s := &shift{worker: k, life: k.lives, member: k.member(), at: k.crew.now()}
+	s := &shareSession{worker: k, generation: k.starts, member: k.member(), at: k.shareGroup.now()}
 	s.caller = caller{world: k.world, name: fmt.Sprintf("%s.%d", k.name, k.shifts)}
 	s.pause = time.Millisecond
 	if k.world.scheduler.chance(0.2) {
@@ -136,7 +136,7 @@ func (k *worker) work() {
 		k.next(k.pause(), k.work)
 		return
 	}
-	k.shift, s.node = s, s.line.life.name()
+	k.shareSession, s.node = s, s.line.process.name()
 	for _, one := range k.places {
 		if one == place || k.world.hints[one].node == node {
 			s.places = append(s.places, one)

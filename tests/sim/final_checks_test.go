@@ -32,8 +32,8 @@ func (w *world) checkEnd() {
 		w.checkReplicas(replicas, ends)
 	}
 	w.checkHistory(final)
-	if w.crew != nil {
-		w.crew.check(final)
+	if w.shareGroup != nil {
+		w.shareGroup.check(final)
 	}
 	for _, one := range w.clients {
 		if committer, is := one.(*committer); is && w.broken == nil {

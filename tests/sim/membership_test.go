@@ -60,7 +60,7 @@ var errLate = errors.New("it takes too long")
 // outsiders returns the machines that are not in the cluster.
 func (n *nemesis) outsiders() (all []*node) {
 	for _, one := range n.world.nodes {
-		if one.out && one.life == nil && !slices.Contains(n.world.cluster, one) {
+		if one.out && one.process == nil && !slices.Contains(n.world.cluster, one) {
 			all = append(all, one)
 		}
 	}
@@ -102,7 +102,7 @@ func (n *nemesis) add(one *node) bool {
 
 // install makes a machine a node with an empty directory, whose file has a list of peers.
 func (n *node) install(file []int32) {
-	n.vacate()
+	n.emptyDirectory()
 	n.backup, n.file, n.out = nil, file, false
 }
 
@@ -166,7 +166,7 @@ func (n *node) joined() bool { return n.world.image != nil && n.world.image.Brok
 // while.
 func (n *nemesis) forceNode() bool {
 	one := n.one()
-	return one.life != nil && one.joined() && n.remove(one, true, nil)
+	return one.process != nil && one.joined() && n.remove(one, true, nil)
 }
 
 // removeDead takes a node out that will not come back.
@@ -251,17 +251,17 @@ func (r *removal) drain() {
 		case !r.world.holds(r.node):
 			r.forget()
 		case r.force:
-			r.forsake()
+			r.forceRemove()
 		default:
 			r.again(nil)
 		}
 	})
 }
 
-// forsake does without a node that does not answer. If its partitions wait for others whose disks are lost as
+// forceRemove does without a node that does not answer. If its partitions wait for others whose disks are lost as
 // well, these have to be taken out first.
-func (r *removal) forsake() {
-	r.command.forsake(r.node, r.silence, func(m replicamanager.Forsaken) {
+func (r *removal) forceRemove() {
+	r.command.forceRemove(r.node, r.silence, func(m replicamanager.Forsaken) {
 		others := slices.ContainsFunc(m.Waiting, func(one replicamanager.Waiting) bool {
 			return slices.ContainsFunc(one.For, func(id int32) bool {
 				return id != r.node.id && r.world.nodes[id-1].diskless()
@@ -277,7 +277,7 @@ func (r *removal) forsake() {
 
 var errOthers = errors.New("its partitions wait for others that have lost their disks")
 
-func (c *command) forsake(one *node, silence time.Duration, answered func(replicamanager.Forsaken)) {
+func (c *command) forceRemove(one *node, silence time.Duration, answered func(replicamanager.Forsaken)) {
 	c.askPart(c.anyNode(), func(broker kit.Address) kit.Address { return broker.Child("partitions") },
 		func(replyTo kit.Address) any {
 			return replicamanager.Forsake{Broker: one.id, Silence: silence, ReplyTo: replyTo}
@@ -287,19 +287,19 @@ func (c *command) forsake(one *node, silence time.Duration, answered func(replic
 		})
 }
 
-// tend looks after partitions whose majority lost its disks at once: they wait for a person to say that these
+// recoverLostQuorums looks after partitions whose majority lost its disks at once: they wait for a person to say that these
 // are lost. Said of a node that has lost nothing it changes nothing.
-func (n *nemesis) tend() {
+func (n *nemesis) recoverLostQuorums() {
 	// Nobody is to be given up for his silence. Unlike a real one, a simulated clock that jumps makes it longer.
 	const never = 10_000 * time.Hour
 	s := n.world.scheduler
 	s.after(10*time.Second, func() {
 		for _, one := range n.world.cluster {
 			if one.renewed && one.shelf == nil {
-				n.command("remove-node").forsake(one, never, func(replicamanager.Forsaken) {})
+				n.command("remove-node").forceRemove(one, never, func(replicamanager.Forsaken) {})
 			}
 		}
-		n.tend()
+		n.recoverLostQuorums()
 	})
 }
 

@@ -12,18 +12,18 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// shift is the share session of a worker: what it has in hand is free when the connection ends. In the history each
+// shareSession is the share session of a worker: what it has in hand is free when the connection ends. In the history each
 // session is a worker of its own.
-type shift struct {
+type shareSession struct {
 	line
-	worker *worker
-	life   int    // of the worker
-	member string // that it is to the group
-	node   lifeName
-	places []history.Place
-	epoch  int32         // of the session: counts its requests
-	at     time.Duration // until when the session was there for certain
-	hand   []held
+	worker     *worker
+	generation int    // of the worker
+	member     string // that it is to the group
+	node       processID
+	places     []history.Place
+	epoch      int32         // of the session: counts its requests
+	at         time.Duration // until when the session was there for certain
+	hand       []held
 }
 
 // held is a record that the worker has.
@@ -35,7 +35,7 @@ type held struct {
 }
 
 // enter logs in if need be, and begins the session.
-func (s *shift) enter() {
+func (s *shareSession) enter() {
 	if !s.world.options.logins {
 		s.fetch()
 		return
@@ -53,39 +53,39 @@ func (s *shift) enter() {
 }
 
 // over hears that the connection has ended. If a request was under way, it may have been long ago for the node.
-func (s *shift) over() {
+func (s *shareSession) over() {
 	k := s.worker
-	k.crew.excuse(s.name, s.at, k.crew.now()+time.Second)
-	if k.shift == s {
-		if k.shift = nil; k.lives == s.life {
+	k.shareGroup.excuse(s.name, s.at, k.shareGroup.now()+time.Second)
+	if k.shareSession == s {
+		if k.shareSession = nil; k.starts == s.generation {
 			k.next(k.pause(), k.work)
 		}
 	}
 }
 
 // say sends a request of the session.
-func (s *shift) say(r kmsg.Request, answer func(response kmsg.Response, when shares.Span)) {
-	sent := s.worker.crew.now()
+func (s *shareSession) say(r kmsg.Request, answer func(response kmsg.Response, when shares.Span)) {
+	sent := s.worker.shareGroup.now()
 	s.at = sent
 	s.epoch++
 	s.send(r, func(response kmsg.Response) {
-		s.at = s.worker.crew.now()
+		s.at = s.worker.shareGroup.now()
 		answer(response, shares.Span{From: sent, To: s.at})
 	})
 }
 
 // then goes on after a time, if the session is still there.
-func (s *shift) then(after time.Duration, f func()) {
+func (s *shareSession) then(after time.Duration, f func()) {
 	s.worker.next(after, func() {
 		if s.socket != nil && !s.socket.over {
-			s.at = s.worker.crew.now()
+			s.at = s.worker.shareGroup.now()
 			f()
 		}
 	})
 }
 
 // fetch asks for records.
-func (s *shift) fetch() {
+func (s *shareSession) fetch() {
 	random, group := s.world.scheduler.random, crewName
 	r := kmsg.NewPtrShareFetchRequest()
 	r.Version, r.ShareSessionEpoch, r.GroupID, r.MemberID = 2, s.epoch, &group, &s.member
@@ -107,7 +107,7 @@ func (s *shift) fetch() {
 }
 
 // taken looks at what has come.
-func (s *shift) taken(m *kmsg.ShareFetchResponse, when shares.Span) {
+func (s *shareSession) taken(m *kmsg.ShareFetchResponse, when shares.Span) {
 	if m.ErrorCode != 0 {
 		s.world.violate("%s is refused: %s", s.name, protocol.Code(m.ErrorCode))
 		return
@@ -132,7 +132,7 @@ func (s *shift) taken(m *kmsg.ShareFetchResponse, when shares.Span) {
 }
 
 // take notes the records of one partition.
-func (s *shift) take(place history.Place, p *kmsg.ShareFetchResponseTopicPartition, when shares.Span) {
+func (s *shareSession) take(place history.Place, p *kmsg.ShareFetchResponseTopicPartition, when shares.Span) {
 	var all []batch.Batch
 	for rest := p.Records; len(rest) > 0; {
 		b, more, err := batch.Split(rest)
@@ -143,8 +143,8 @@ func (s *shift) take(place history.Place, p *kmsg.ShareFetchResponseTopicPartiti
 		s.world.compare(s.name, place, b)
 		all, rest = append(all, b), more
 	}
-	book := s.worker.crew.book(place)
-	leads := book.leads(s.node)
+	partitionHistory := s.worker.shareGroup.partitionHistory(place)
+	leads := partitionHistory.leads(s.node)
 	for _, some := range p.AcquiredRecords {
 		s.world.log("%s gets %d to %d of %s for time %d", s.name, some.FirstOffset, some.LastOffset, nameOf(place),
 			some.DeliveryCount)
@@ -158,7 +158,7 @@ func (s *shift) take(place history.Place, p *kmsg.ShareFetchResponseTopicPartiti
 			}
 			one := held{place, offset, some.DeliveryCount, all[at].IsControl()}
 			if s.hand = append(s.hand, one); leads && !one.marker {
-				book.HandOuts = append(book.HandOuts, shares.HandOut{
+				partitionHistory.HandOuts = append(partitionHistory.HandOuts, shares.HandOut{
 					Record: recordOf(place, offset), Worker: s.name, Count: one.count, When: when,
 				})
 			}
@@ -167,13 +167,13 @@ func (s *shift) take(place history.Place, p *kmsg.ShareFetchResponseTopicPartiti
 }
 
 // treat does something with the records that the worker has, which takes a while.
-func (s *shift) treat() {
+func (s *shareSession) treat() {
 	scheduler, k := s.world.scheduler, s.worker
 	drawn := scheduler.random.IntN(100)
 	late := slices.ContainsFunc(s.hand, func(one held) bool { return one.count >= cursed })
 	switch {
-	case k.crew.calm || late:
-		s.judge(s.verdict)
+	case k.shareGroup.calm || late:
+		s.acknowledgeAll(s.verdict)
 	case drawn < 3:
 		s.then(scheduler.about(time.Second), func() {
 			s.hangUp()
@@ -182,28 +182,28 @@ func (s *shift) treat() {
 	case drawn < 6:
 		s.then(scheduler.about(time.Second), s.leave)
 	case drawn < 9:
-		s.then(scheduler.between(crewLock, crewLock+2*time.Second), func() { s.judge(s.verdict) })
+		s.then(scheduler.between(shareLockDuration, shareLockDuration+2*time.Second), func() { s.acknowledgeAll(s.verdict) })
 	case drawn < 20:
-		s.then(scheduler.between(0, crewLock), s.renew)
+		s.then(scheduler.between(0, shareLockDuration), s.renew)
 	case drawn < 30:
-		s.then(scheduler.between(0, crewLock), func() { s.judge(s.verdict) })
+		s.then(scheduler.between(0, shareLockDuration), func() { s.acknowledgeAll(s.verdict) })
 	default:
-		s.then(scheduler.about(200*time.Millisecond), func() { s.judge(s.verdict) })
+		s.then(scheduler.about(200*time.Millisecond), func() { s.acknowledgeAll(s.verdict) })
 	}
 }
 
 // renew keeps the records for another while.
-func (s *shift) renew() {
-	s.judge(func(held) shares.Verdict { return shares.Renew })
+func (s *shareSession) renew() {
+	s.acknowledgeAll(func(held) shares.Verdict { return shares.Renew })
 }
 
 // cursed is how many attempts some records take. None may have its last one, which nobody might hear of.
 const cursed = 6
 
-func (s *shift) verdict(one held) shares.Verdict {
+func (s *shareSession) verdict(one held) shares.Verdict {
 	drawn := s.world.scheduler.random.IntN(100)
 	switch {
-	case s.worker.crew.calm, one.count >= cursed:
+	case s.worker.shareGroup.calm, one.count >= cursed:
 		return shares.Accept
 	case one.offset%40 == 11, drawn < 15:
 		return shares.Release
@@ -216,12 +216,12 @@ func (s *shift) verdict(one held) shares.Verdict {
 // gap is what a worker says of an offset without a record.
 const gap int8 = 0
 
-// judge says what became of the records in hand, and goes on.
-func (s *shift) judge(verdict func(held) shares.Verdict) {
-	crew, group := s.worker.crew, crewName
+// acknowledgeAll says what became of the records in hand, and goes on.
+func (s *shareSession) acknowledgeAll(verdict func(held) shares.Verdict) {
+	shareGroup, group := s.worker.shareGroup, crewName
 	r := kmsg.NewPtrShareAcknowledgeRequest()
 	r.Version, r.ShareSessionEpoch, r.GroupID, r.MemberID = 2, s.epoch, &group, &s.member
-	said := map[history.Place][2]int{} // which acknowledgements in the books are these
+	ackRanges := map[history.Place][2]int{} // which acknowledgements in the books are these
 	for _, one := range s.hand {
 		v := verdict(one)
 		r.IsRenewAck = v == shares.Renew
@@ -230,21 +230,21 @@ func (s *shift) judge(verdict func(held) shares.Verdict) {
 			continue
 		}
 		acknowledge(r, s.world.image.Topic(one.place.Topic).ID, one, int8(v))
-		book := crew.book(one.place)
-		if _, known := said[one.place]; !known {
-			said[one.place] = [2]int{len(book.Acknowledgements)}
+		partitionHistory := shareGroup.partitionHistory(one.place)
+		if _, known := ackRanges[one.place]; !known {
+			ackRanges[one.place] = [2]int{len(partitionHistory.Acknowledgements)}
 		}
-		book.Acknowledgements = append(book.Acknowledgements, shares.Acknowledgement{
-			Record: recordOf(one.place, one.offset), Worker: s.name, Verdict: v, When: shares.Span{From: crew.now()},
+		partitionHistory.Acknowledgements = append(partitionHistory.Acknowledgements, shares.Acknowledgement{
+			Record: recordOf(one.place, one.offset), Worker: s.name, Verdict: v, When: shares.Span{From: shareGroup.now()},
 		})
-		said[one.place] = [2]int{said[one.place][0], len(book.Acknowledgements)}
+		ackRanges[one.place] = [2]int{ackRanges[one.place][0], len(partitionHistory.Acknowledgements)}
 	}
 	hand := s.hand
 	s.hand = nil
 	s.say(r, func(response kmsg.Response, when shares.Span) {
-		if s.judged(said, response.(*kmsg.ShareAcknowledgeResponse), when); r.IsRenewAck {
+		if s.recordAckResults(ackRanges, response.(*kmsg.ShareAcknowledgeResponse), when); r.IsRenewAck {
 			s.hand = hand
-			s.then(s.world.scheduler.between(0, crewLock), func() { s.judge(s.verdict) })
+			s.then(s.world.scheduler.between(0, shareLockDuration), func() { s.acknowledgeAll(s.verdict) })
 			return
 		}
 		s.then(s.rest(), s.fetch)
@@ -252,8 +252,8 @@ func (s *shift) judge(verdict func(held) shares.Verdict) {
 }
 
 // rest is how long a worker does nothing between two fetches.
-func (s *shift) rest() time.Duration {
-	if s.worker.crew.calm {
+func (s *shareSession) rest() time.Duration {
+	if s.worker.shareGroup.calm {
 		return s.worker.pause()
 	}
 	return s.world.idle(time.Second)
@@ -277,8 +277,8 @@ func acknowledge(r *kmsg.ShareAcknowledgeRequest, topic [16]byte, one held, kind
 	b.LastOffset, b.AcknowledgeTypes = one.offset, append(b.AcknowledgeTypes, kind)
 }
 
-// judged notes what the node made of acknowledgements. One that is not the leader any more does not know.
-func (s *shift) judged(said map[history.Place][2]int, m *kmsg.ShareAcknowledgeResponse, when shares.Span) {
+// recordAckResults notes what the node made of acknowledgements. One that is not the leader any more does not know.
+func (s *shareSession) recordAckResults(ackRanges map[history.Place][2]int, m *kmsg.ShareAcknowledgeResponse, when shares.Span) {
 	if m.ErrorCode != 0 {
 		s.world.violate("%s is refused: %s", s.name, protocol.Code(m.ErrorCode))
 		return
@@ -294,7 +294,7 @@ func (s *shift) judged(said map[history.Place][2]int, m *kmsg.ShareAcknowledgeRe
 			case protocol.NotLeaderOrFollower:
 				outcome = shares.Unknown
 			}
-			all := s.worker.crew.book(place).Acknowledgements[said[place][0]:said[place][1]]
+			all := s.worker.shareGroup.partitionHistory(place).Acknowledgements[ackRanges[place][0]:ackRanges[place][1]]
 			for i := range all {
 				all[i].Outcome, all[i].When = outcome, when
 			}
@@ -303,12 +303,12 @@ func (s *shift) judged(said map[history.Place][2]int, m *kmsg.ShareAcknowledgeRe
 }
 
 // leave ends the session as it should be. What the worker has in hand goes back.
-func (s *shift) leave() {
+func (s *shareSession) leave() {
 	group := crewName
 	r := kmsg.NewPtrShareAcknowledgeRequest()
 	r.Version, r.ShareSessionEpoch, r.GroupID, r.MemberID = 2, -1, &group, &s.member
 	s.say(r, func(_ kmsg.Response, when shares.Span) {
-		s.worker.crew.excuse(s.name, when.From, when.To)
+		s.worker.shareGroup.excuse(s.name, when.From, when.To)
 		s.hangUp()
 	})
 }
