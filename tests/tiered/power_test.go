@@ -80,9 +80,9 @@ type story struct {
 func losePower(t *testing.T, random *rand.Rand, cut int) (at vfs.Op) {
 	s := &story{disk: vfs.NewMem(), volume: vfs.NewMem()}
 	must(t, vfs.MkdirAllSync(s.disk, mountPoint))
-	for life, left := range []int{cut, random.IntN(60), math.MaxInt} {
+	for incarnation, left := range []int{cut, random.IntN(60), math.MaxInt} {
 		m := s.boot(t)
-		if life == 0 {
+		if incarnation == 0 {
 			must(t, topics.Create(m.ctx, m.client, orders, 1, map[string]string{"internal.segment.bytes": fmt.Sprint(smallSegment)}))
 			must(t, s.write(m, written))
 		} else {
@@ -98,12 +98,12 @@ func losePower(t *testing.T, random *rand.Rand, cut int) (at vfs.Op) {
 			must(t, err)
 			return at
 		}
-		if t.Logf("the power fails at %s %s", failed.Kind, failed.Name); life == 0 {
+		if t.Logf("the power fails at %s %s", failed.Kind, failed.Name); incarnation == 0 {
 			at = failed
 		}
 		s.disk, s.volume = s.disk.CrashClone(random), s.volume.CrashClone(random)
 	}
-	panic("BUG: the last life has lost its power")
+	panic("BUG: the last incarnation has lost its power")
 }
 
 // write has so many more records acknowledged.
@@ -125,7 +125,7 @@ func (s *story) write(m *machine, count int) error {
 	return nil
 }
 
-// tell goes through all steps, also those that an earlier life has done.
+// tell goes through all steps, also those that an earlier incarnation has done.
 func (s *story) tell(m *machine) error {
 	for _, pair := range [][2]string{{"remote.storage.enable", "true"}, {"local.retention.bytes", "1"}} {
 		if err := topics.Configure(m.ctx, m.client, orders, pair[0], pair[1]); err != nil {

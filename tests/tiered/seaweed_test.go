@@ -104,8 +104,8 @@ func (w *seaweed) start() (err error) {
 		return err
 	}
 	if err := lab.Poll(context.Background(), node.Deadline, w.serves); err != nil {
-		said, _ := os.ReadFile(log.Name()) // the first error is the one to tell
-		return fmt.Errorf("SeaweedFS does not serve: %w\n%s", err, said[max(0, len(said)-4000):])
+		output, _ := os.ReadFile(log.Name()) // the first error is the one to tell
+		return fmt.Errorf("SeaweedFS does not serve: %w\n%s", err, output[max(0, len(output)-4000):])
 	}
 	return nil
 }
