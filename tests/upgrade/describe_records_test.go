@@ -30,19 +30,19 @@ func (d *description) addRecords(ctx context.Context) error {
 			return err
 		}
 		for _, p := range topic.Partitions {
-			var said string
+			var agreed string
 			for _, replica := range p.Replicas {
 				r := reader{client: d.client, node: replica, topic: topic, partition: p, start: starts[p.Partition]}
 				text, err := r.read(ctx)
 				if err != nil {
 					return fmt.Errorf("read %s-%d from node %d: %w", *topic.Topic, p.Partition, replica, err)
 				}
-				if said != "" && said != text {
-					return fmt.Errorf("replicas of %s-%d differ: %s and %s", *topic.Topic, p.Partition, said, text)
+				if agreed != "" && agreed != text {
+					return fmt.Errorf("replicas of %s-%d differ: %s and %s", *topic.Topic, p.Partition, agreed, text)
 				}
-				said = text
+				agreed = text
 			}
-			d.line("%s-%d %s", *topic.Topic, p.Partition, said)
+			d.line("%s-%d %s", *topic.Topic, p.Partition, agreed)
 			if err := d.addProducers(ctx, *topic.Topic, p); err != nil {
 				return err
 			}
