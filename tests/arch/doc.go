@@ -1,10 +1,9 @@
-// Package arch checks the rules of the architecture that the compiler does not know. It has only tests;
-// nothing imports it.
+// Package arch checks the architectural rules that the compiler cannot enforce.
 //
 //	file           checks
-//	layers_test    imports go down the ladder; one package imports a reserved library; one doc.go each
+//	layers_test    imports point to lower layers; a reserved library has one importer; one doc.go each
 //	cards_test     each actor has a card; the card, messages.go and Receive agree
-//	bans_test      actors do not wait, lock or read the clock; only certain code runs in goroutines
+//	bans_test      actors do not wait, lock or read the clock; only I/O code runs in goroutines
 //	sizes_test     files, functions and lines are short
 //	tree_test      the live tree of a node is the one that actors/doc.go draws
 //
@@ -13,4 +12,6 @@
 // names.
 //
 // It does not check style: gofmt, go vet and staticcheck do that.
+//
+// This package is not part of the supported API.
 package arch
