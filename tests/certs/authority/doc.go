@@ -1,8 +1,7 @@
-// Package authority issues certificates for tests: for servers, for clients, and for whatever goes wrong.
-//
-//	ca := authority.New(t, "Example")
-//	cert, key := ca.Issue(authority.Wish{Hosts: []string{"127.0.0.1"}}).Write(t, t.TempDir(), "server")
-//	client := &tls.Config{RootCAs: ca.Pool()}
+// Package authority is a certificate authority for tests. New creates a CA, Authority.Issue signs server and
+// client certificates, including invalid ones, and Authority.Pool returns the roots for a tls.Config.
 //
 // Keys and serial numbers are random; nothing else is. Only tests may import it.
+//
+// This package is not part of the supported API.
 package authority
