@@ -1,12 +1,14 @@
-// Package chaos crashes every kind of actor of a running node or cluster under load. It then checks the whole
-// history of what the clients were told.
+// Package chaos crashes every kind of actor of a running node or cluster under load. It then checks the
+// complete history of the responses that the clients received.
 //
-// The live tree decides what is crashed: while the load runs, the test records which kinds of actors there
-// are and which types of messages they handle, so a new kind is covered automatically. Each crash is a fault
-// of actors/kit that makes one actor panic before, in the middle of or after one message. README.md lists
-// the faults and the checks.
+// The targets come from the running supervision tree. While the load runs, the test records which kinds of
+// actors exist and which message types they handle, so a new kind is covered automatically. Each crash is an
+// injected fault of actors/kit, which makes one actor panic before, during or after one message. A campaign
+// is a series of such crashes on one cluster. See README.md for more.
 //
-// It has only tests. They run in the virtual time of testing/synctest, for which franz-go needs a build tag:
+// The tests run in the virtual time of testing/synctest, for which franz-go needs a build tag:
 //
 //	go test -tags synctests ./tests/chaos
+//
+// This package is not part of the supported API.
 package chaos
