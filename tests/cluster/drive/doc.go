@@ -1,9 +1,9 @@
-// Package drive makes a disk for a node that can be full, slow, or stop answering. It is a file system of its
-// own in a file, so the node meets real behaviour of the kernel, and nobody else is affected.
+// Package drive provides a disk that a test can fill, slow down or hang. The disk is a separate file system
+// on a loop device, so the node sees real kernel behaviour and no other process is affected.
 //
-// It needs root (CAP_SYS_ADMIN), loop devices and mkfs.ext4. Processes that wait for a disk that hangs cannot
-// be killed. So a second process runs beside the test and lets the disk continue when the test ends without
-// having done so, however it ends. Tests that use this package call Main before anything else.
+// The package needs root (CAP_SYS_ADMIN), loop devices and mkfs.ext4. A process that is blocked on a frozen
+// file system cannot be killed. A guard process therefore runs beside the test and thaws the file system when
+// the test exits for any reason. Tests that use this package must call Main first.
 //
-// Only tests below tests/ import it.
+// Only tests below tests/ import it. This package is not part of the supported API.
 package drive

@@ -1,9 +1,11 @@
-// Package lab runs a cluster of real server processes for tests that start, stop, kill, freeze and wipe its
-// nodes. It writes their configuration, keeps their logs, queries them as clients and operators do, and ends
-// only what it started.
+// Package lab runs a cluster of real server processes for tests that start, stop, kill, freeze and wipe
+// nodes. It writes the nodes' configuration, collects their logs, and queries them through the Kafka and
+// admin APIs. It kills only the processes that it started.
 //
-// Its waits end on a condition and have one deadline, Patience. A warning in a node's log fails the test
-// unless the test expects it or a slow machine can cause it.
+// Every wait ends on a condition, with Patience as its timeout. A warning in a node's log fails the test,
+// unless the test expects that warning or a slow machine can cause it.
 //
-// It produces no load: that is tests/cluster/load. Only tests below tests/ import it.
+// Package tests/cluster/load generates the client load. Only tests below tests/ import lab.
+//
+// This package is not part of the supported API.
 package lab
