@@ -1,10 +1,12 @@
-// Package commands runs the commands of chronik-server as people and scripts do: the real program against a
-// node with permissions, through pipes and at a terminal.
+// Package commands tests the command line of chronik-server end to end. It runs the real binary, through
+// pipes and at a terminal, against a node that enforces ACLs.
 //
-// All tests share one node (main_test.go) and run in parallel. They make topics, groups and users under names
-// of their own, which no pattern of another test may match, and the home of each command is a folder of the
-// test. The tests of ping and bench run one after the other, because they look for the topics that those
-// commands leave behind.
+// All tests share one node (main_test.go) and run in parallel. Each test must give its topics, groups and
+// users names that no pattern of another test matches. Each command gets a home directory that belongs to its
+// test. The tests of ping and bench run serially, because they look for topics that those commands leave
+// behind.
 //
-// Completion is tested in bash, zsh and fish, as far as they are installed.
+// Shell completion is tested in each of bash, zsh and fish that is installed.
+//
+// This package is not part of the supported API.
 package commands
