@@ -1,3 +1,5 @@
-// Package load measures what a search in the console, and pages that are open, cost a node and its clients.
-// It has only benchmarks.
+// Package load has benchmarks that measure how record searches and open pages of the console affect a node
+// and its clients.
+//
+// This package is not part of the supported API.
 package load

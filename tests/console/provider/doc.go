@@ -7,4 +7,6 @@
 //	console URL   registers the redirect URIs of the console at URL
 //	lifetime 3s   sets how long ID tokens last from now on
 //	logouts       lists the users whose sessions a client has ended
+//
+// This package is not part of the supported API.
 package main

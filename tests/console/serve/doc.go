@@ -1,7 +1,9 @@
-// Serve runs a cluster with consoles for browser tests, and for people who change them:
+// Serve runs a cluster with the console enabled, for the browser tests and for work on the console:
 //
 //	go run ./tests/console/serve
 //
-// It prints one line of JSON with the addresses, then takes commands from standard input, one a line, and
-// answers each with a line: "kill 2" and "run 2". It ends with its input.
+// Serve prints the addresses as one line of JSON. It then reads commands such as "kill 2" and "run 2" from
+// standard input, one per line, and answers each with a line. It exits when standard input closes.
+//
+// This package is not part of the supported API.
 package main

@@ -1,5 +1,7 @@
-// Package stage is a cluster to look at: three nodes in one process with their consoles, topics, records and
-// groups. Only the consoles have ports, on loopback; everything else is in memory.
+// Package stage is the fixture of the console's tests: three nodes in one process, with sample topics,
+// records and groups. Only the consoles listen on real ports, on loopback; everything else is in memory.
 //
-// Imported by tests of the console, and by the program that browser tests start.
+// The console's tests and tests/console/serve import it.
+//
+// This package is not part of the supported API.
 package stage
