@@ -1,6 +1,8 @@
-// Package damage damages data directories as operators do by mistake: it takes a part away, and brings it
-// back.
+// Package damage simulates an operator's mistakes with a data directory: it removes a file or subdirectory,
+// and can put it back.
 //
-// It works on in-memory disks of stopped nodes. All it knows of a node's reaction is whether an error is the
-// one with which a node refuses its directory. It is for tests: tests/sim and tests/chaos import it.
+// The package works on the in-memory disks of stopped nodes. Refused recognizes the errors with which a node
+// rejects a damaged directory. tests/sim and tests/chaos import the package.
+//
+// This package is not part of the supported API.
 package damage
