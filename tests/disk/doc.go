@@ -1,8 +1,8 @@
 // Package disk runs the real server on a full disk, and on data directories that it has to refuse.
 //
-// The full disk is a small file system that the test mounts for itself; where it may not, it says so and
-// skips. Producers are refused early and clearly, everything else goes on, a killed server comes back, and
-// once there is space again producers are served without a restart.
+// The full disk is a small file system that the test mounts; the test is skipped if it lacks the permission.
+// The node must reject produce requests early with a clear error, keep serving all other requests, and
+// restart after a kill. Once space is free, it must accept records again without a restart.
 //
-// It has only tests; nothing imports it.
+// It has only tests; nothing imports it. This package is not part of the supported API.
 package disk
