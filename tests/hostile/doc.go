@@ -3,10 +3,10 @@
 // that guess passwords, and ten thousand connections at once. Every record of the normal client must be
 // acknowledged and read, memory must stay within its limits, and afterwards all connections must be gone.
 //
-// No verdict depends on the speed of the machine. The broker runs in the test process, in one of two ways:
+// No result depends on the speed of the machine. The broker runs in the test process, in one of two ways:
 //
 //	network  time     checks
-//	memnet   virtual  the answers to bad input; that the normal client never waits; when slow clients are
+//	memnet   virtual  the responses to bad input; that the normal client never waits; when slow clients are
 //	                  disconnected; how many TLS handshakes are admitted
 //	TCP      real     ten thousand sockets and their memory; how many key derivations are admitted
 //
@@ -21,7 +21,8 @@
 //	go test -run '^$' -bench Crowd -benchtime 7x ./tests/hostile
 //	go test -run '^$' -bench Guessers -benchtime 15x ./tests/hostile
 //
-// Tests beside actors/conn cover bad input on single connections; this package is about the effect on
-// everybody else. Package smallnode sends large requests to a node with little memory. Nothing imports this
-// package.
+// The tests of actors/conn cover bad input on a single connection; this package covers the effect on other
+// clients. Package smallnode sends large requests to a node with little memory.
+//
+// This package is not part of the supported API.
 package hostile

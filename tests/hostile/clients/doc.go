@@ -1,6 +1,6 @@
-// Package clients has the two kinds of client that the tests with hostile input need: Socket, a raw
-// connection that sends any bytes, and Steady, a normal producer and consumer that must not notice. Both work
-// over TCP in real time and over memnet in virtual time.
+// Package clients provides two clients for the tests with hostile input. Socket is a raw connection that
+// sends arbitrary bytes. Steady is a normal producer and consumer, which must stay unaffected. Both work over
+// TCP in real time and over memnet in virtual time.
 //
-// Only tests below tests/hostile import it.
+// Only tests below tests/hostile import it. This package is not part of the supported API.
 package clients

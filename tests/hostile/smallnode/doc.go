@@ -2,10 +2,10 @@
 // The node must survive them within that memory, and a normal client beside them must get all of its records
 // back.
 //
-// Where systemd gives one, the node runs in a cgroup, finds its limit by itself and is killed beyond it.
-// Elsewhere the node is told its limit, and the test checks the peak of its resident memory. There, the flag
-// -machine boots a Linux of its own for a cgroup (tests/machine). That is not the default, since such a Linux
-// hardly advances on a busy host.
+// If systemd provides a cgroup, the node runs in it, detects the memory limit and is killed if it exceeds the
+// limit. Otherwise the limit is configured, and the test checks the node's peak RSS. In that case the flag
+// -machine boots User-Mode Linux (tests/machine) to get a cgroup. The flag is off by default, because
+// User-Mode Linux makes almost no progress on a busy host.
 //
-// The package has only tests, and nothing imports it.
+// The package has only tests, and nothing imports it. This package is not part of the supported API.
 package smallnode
