@@ -1,6 +1,7 @@
-// Package idle keeps a process of a benchmark out of the way: it runs only when no other process wants to.
-// Load that in production would come from other machines must not be measured as latency of the server beside
-// it. Tests do not use it, because on a busy machine such a process hardly runs at all.
+// Package idle gives a benchmark's helper process idle scheduling priority, so that it runs only when no
+// other process is runnable. In production that load would come from other machines, so it must not add to
+// the server's measured latency. Tests do not use the package, because such a process starves on a busy
+// machine.
 //
-// Only benchmarks below tests/ import it.
+// Only benchmarks below tests/ import it. This package is not part of the supported API.
 package idle
