@@ -5,8 +5,10 @@
 //	hosts    the processes in which the members run
 //	pacer    produces, and knows how many records each partition holds
 //	run      the order of events
-//	lag      what is left to read, for the tools to report
+//	lag      the consumer lag that the tools must report
 //
 // The members are programs in other languages; the README two folders up has the messages that they exchange.
 // The package does not depend on a client. main imports it.
+//
+// This package is not part of the supported API.
 package groups

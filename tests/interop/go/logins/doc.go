@@ -1,3 +1,5 @@
-// Package logins has what clients need who log in: an issuer of tokens, certificates, the configuration of a node
-// that wants them, and the Go clients with each mechanism that they have.
+// Package logins tests authentication. It provides an OAuth token issuer, TLS certificates and a matching
+// node configuration, and runs each Go client with every mechanism that the client supports.
+//
+// This package is not part of the supported API.
 package logins

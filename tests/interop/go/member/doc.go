@@ -3,4 +3,6 @@
 // other languages do the same.
 //
 // It does not depend on a client. The client packages beside it and main import it.
+//
+// This package is not part of the supported API.
 package member
