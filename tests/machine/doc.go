@@ -1,17 +1,13 @@
-// Package machine boots a Linux of its own and runs the calling test program in it, as its only program.
+// Package machine boots User-Mode Linux and runs the calling test binary in it as the only program.
 //
-// A test may need what only an administrator gives, such as a cgroup. In a machine of its own it is the
-// administrator, and whatever it changes there ends with the machine. Nobody is asked for anything: the
-// kernel is Debian's user-mode-linux, which runs as an ordinary process of an ordinary user. Unless it is
-// installed, it is downloaded once into chronik/ in the user's cache directory.
+// Some tests need a resource that only root can create, such as a cgroup. Inside the guest the test is root,
+// and its changes disappear with the guest. The host grants no privileges: the kernel is Debian's
+// user-mode-linux, which runs as an unprivileged process. If the kernel is not installed, it is downloaded
+// once into chronik/ in the user's cache directory.
 //
-// The program is started once more as the machine's first process. It sees its own files, a disk in /tmp and
-// the loopback interface, and no network beyond. A system call takes fifty times as long as elsewhere, and
-// there is one processor. TestMain tells the two apart:
+// The test binary runs as the guest's init process. It sees its own files, a disk at /tmp and the loopback
+// interface, but no other network. The guest has one CPU, and system calls take fifty times as long as on the
+// host. TestMain must call Main with m.Run when Inside reports true.
 //
-//	if machine.Inside() {
-//		machine.Main(m.Run)
-//	}
-//
-// Only tests below tests/ import it.
+// Only tests below tests/ import it. This package is not part of the supported API.
 package machine
