@@ -1,6 +1,8 @@
-// Package packages checks what people get with a package, without building one: the commented configuration,
-// the probes and the times that service managers give a node, and whether the module can be installed by its
-// address.
+// Package packages checks the contents of the distribution packages without building them: the commented
+// configuration file, and the health probes and timeouts of the service managers. It also checks that the
+// module can be installed by its module path.
 //
 // packaging/check.sh installs the packages and runs them. It has only tests; nothing imports it.
+//
+// This package is not part of the supported API.
 package packages
