@@ -5,7 +5,9 @@
 //	go test ./tests/pages            run them
 //	go test ./tests/pages -update    and write the output into the pages
 //
-// The pages name machines such as node-1.example. Here each of them is a folder on this machine: page.go
-// reads a page, and machine.go puts local paths and addresses into its commands and removes them from the
-// output.
+// The pages name hosts such as node-1.example, and the test maps each host to a local directory. page.go
+// parses a page. machine.go substitutes local paths and addresses in the commands, and reverses the
+// substitution in their output.
+//
+// This package is not part of the supported API.
 package pages
