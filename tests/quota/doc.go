@@ -1,5 +1,5 @@
-// Package quota checks that a whole broker holds real clients to their quotas, and that other clients do not
-// notice. The tests run in virtual time, so their bounds on rates and throttle times hold on any machine.
+// Package quota checks that a complete broker enforces quotas on real clients without affecting other
+// clients. The tests run in virtual time, so their bounds on rates and throttle times hold on any machine.
 //
 // The benchmark measures in real time, against the server program. It prints the rates that throttled clients
 // get, and the p99 latency of another client beside its goal. One iteration takes about seven seconds:
@@ -7,4 +7,6 @@
 //	go test -run '^$' -bench . -benchtime 10x ./tests/quota -rate 10000000
 //
 // The rules themselves are tested in actors/quota and actors/conn. Nothing imports this package.
+//
+// This package is not part of the supported API.
 package quota
