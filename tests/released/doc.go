@@ -31,4 +31,6 @@
 //
 // It fails, and writes no checksums, until the scenarios use every route, command and metric. To record
 // another checkout, add -tree DIR -server FILE, where FILE is the chronik-server built from DIR.
+//
+// This package is not part of the supported API.
 package released
