@@ -14,5 +14,5 @@
 // A seed does not fix the order in which goroutines run, so a fault may hit another request in the next run.
 // Use -count to repeat a rare failure.
 //
-// It has only tests; nothing imports it.
+// It has only tests; nothing imports it. This package is not part of the supported API.
 package restore
