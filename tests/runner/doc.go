@@ -10,4 +10,6 @@
 //
 // It imports only the standard library, so that it is built in a second and can report that the broker does
 // not compile. A library such as gotestsum would print the tests, but it knows neither stages nor CPU time.
+//
+// This package is not part of the supported API.
 package main
