@@ -1,9 +1,10 @@
-// Package sim runs whole clusters in one process and in virtual time, and breaks them.
+// Package sim is a deterministic simulation of whole clusters, in one process and in virtual time, with fault
+// injection.
 //
 //	go test ./tests/sim                                           144 seeds (4 with -short), and all scenarios
 //	go test ./tests/sim -run TestSeeds -seed 7 -seeds 1 -story    one seed, with all that happens in it
 //	go test -tags simbugs -run Planted ./tests/sim                do the checks find planted bugs?
-//	make sim                                                      new seeds for SIMTIME, on all processors
+//	make sim                                                      new seeds for SIMTIME, on all CPUs
 //	make sim SIMTIME=6m SIM="-nodes 3"                            only clusters of three nodes
 //	make sim SIMTIME=6m SIM=-people                               only clusters that operators change
 //
@@ -13,10 +14,10 @@
 // is replaced, at interfaces that the production code has:
 //
 //	in place of           here                   what it adds
-//	the dispatcher        scheduler, life        one goroutine; the next turn is drawn from the seed
-//	the clock             scheduler, clock       advances when no actor has anything to do; may be wrong
-//	gRPC between nodes    wire, port, pull       delays, cuts links, resets; loses Raft messages
-//	the disk              disk (vfs.Mem)         tears what was not synced; errors, no room, slow syncs
+//	the dispatcher        scheduler, process     one goroutine; the next turn is drawn from the seed
+//	the clock             scheduler, clock       advances when no actor has anything to do; may be skewed
+//	gRPC between nodes    wire, port             delays, cuts links, resets; loses Raft messages
+//	the disk              disk (vfs.Mem)         tears unsynced writes; I/O errors, full disk, slow fsyncs
 //	crypto/rand           testing/cryptotest     ids and raft's time-outs come from the seed
 //	the Kafka listener    actors/local           clients send messages, which meet the same handlers
 //	sockets of clients    socket                 has a limited buffer
@@ -27,60 +28,61 @@
 //
 // # What happens in a run
 //
-//	form     the nodes start within 2 s of each other, in any order
-//	work     clients write, read and commit (plain, idempotent, transactional, reader, committer, poller), and
-//	         a consumer group changes its members and its protocol (team), while the nemesis breaks something
-//	         every few seconds; see faults for the list. The seed decides how busy both are: groups that get
-//	         nothing for a while sleep, and wake for the next request
-//	repair   everything is repaired, and within two minutes all nodes serve, all clients have what they
-//	         wanted, and all replicas are in sync
-//	check    each record that was acknowledged is there, once, in order; transactions are whole or not
-//	         there; readers have seen what is there; the files of all replicas are the same; the offsets
-//	         of groups are the newest; each partition has a member of the team; all nodes have the users and
-//	         quotas that were acknowledged
+//	bootstrap  The nodes start within 2 s of each other, in any order.
+//	work       Clients produce, fetch and commit offsets, and a consumer group changes its members and its
+//	           protocol. Every few seconds the nemesis injects a fault; the variable faults lists them.
+//	           The seed sets both rates, so idle Raft groups also sleep and wake for the next request.
+//	repair     All faults end. Within two minutes all nodes must serve, all clients must finish, and all
+//	           replicas must be in the ISR.
+//	check      Each acknowledged record is stored once and in order. Transactions are atomic. Consumers
+//	           have read what is stored. The files of all replicas are equal. Committed offsets are the
+//	           latest. Each partition is assigned to a group member. All nodes have the acknowledged
+//	           users and quotas.
 //
-// In every other run the listeners of the nodes want logins. Pollers log in with SCRAM then. A clerk makes,
-// changes and deletes users and their quotas, and a guest comes by their names, with right, wrong and former
-// passwords. Who has the right one gets in; who has a wrong one never does; who was deleted does not, at any
-// node that must know it: the one that has said so, and all that have a newer image or were started later
-// (see knownTo). An acknowledged change holds for good, on all nodes.
+// In every other run the listeners require SASL, and the pollers authenticate with SCRAM. A userAdmin
+// creates, alters and deletes users and their quotas, while a saslClient authenticates as these users with
+// current, wrong and former passwords. The current password must be accepted, and a wrong one never. A
+// deleted user must be rejected by every node that has to know of the deletion: the node that acknowledged
+// it, and all nodes that have a newer metadata image or started later (see knownTo). An acknowledged change
+// is permanent on all nodes.
 //
-// In one run of three there is a share group (crew), whose workers take what the others write. They accept,
-// release, reject and renew records, sleep until their locks are over, and die with records in hand. Package
-// tests/shares/history knows what they must not be told. In the end they have finished all that stands in the
-// partitions.
+// One run in three has a share group (KIP-932), which consumes the records of the other clients. Its
+// consumers accept, release and reject records, renew acquisition locks or let them expire, and crash while
+// they hold acquired records. Package tests/shares/history checks the responses that they receive. At the end
+// the group must have completed every record of its partitions.
 //
-// In one run of four there are operators as well, see deeds. They replace disks, take away parts of data
-// directories or restore older copies of them, start nodes without their disk, add and remove nodes, and
-// change how many copies a partition has, from one to five. The cluster has one to five nodes then, and the
-// run takes twice as long. The comment of function without says what they may take away so that the nodes can
-// still keep what was acknowledged; whatever is lost beyond that fails the run. When a node refuses its
-// directory, or waits for others that have lost their disks as well, the operators do what its message says.
+// One run in four also simulates operators (see operatorActions). They replace disks, delete parts of data
+// directories or restore older copies, start nodes without their disks, add and remove nodes, and vary
+// replication factors from one to five. Such a run has one to five nodes and lasts twice as long.
+// disk_loss_test.go defines which disks the operators may destroy so that acknowledged data can still
+// survive; any further loss fails the run. When a node rejects its directory, or waits for other nodes that
+// have lost their disks too, the operators follow the advice in its message.
 //
-// Throughout the run: there is one cluster; a node shows no high watermark below one that it has shown,
-// offsets of groups do not go back, no group has two leaders in a term, no idempotent producer is forgotten,
-// no actor breaks an invariant, and no node gives up except because of its disk. Replies come once, in the
-// order of the requests, with the same bytes for everybody at an offset. No partition has two members of the
-// team.
+// These invariants hold throughout a run. There is only one cluster. The high watermark that a node reports
+// and the committed offsets of a group never decrease. No Raft group has two leaders in one term. No
+// idempotent producer's state is lost. No actor violates an invariant, and a node shuts itself down only
+// after a disk failure. Each response arrives once and in request order, and all clients read the same bytes
+// at an offset. No partition is owned by two members of the consumer group.
 //
-// The operators restore directories file by file. A snapshot of a volume from when a node was alone is not
-// among their faults: it can lose records, and docs/nodes-and-disks.md says when.
+// The operators restore directories file by file. They never restore a volume snapshot from the time when a
+// node was the only one in its cluster: that can lose records, as docs/nodes-and-disks.md explains.
 //
-// A learner's disk may be taken at any moment. That stops a group only if the learner has just confirmed its
-// promotion and the majority needs it; promotion_test.go shows that stop, and the way out of it.
+// A learner may lose its disk at any moment. Its Raft group then stalls only if the learner has just
+// confirmed its promotion and the quorum needs its vote. promotion_test.go shows the stall and the recovery.
 //
 // # Time bounds
 //
-// bounds_test.go asserts the bounds that docs/performance.md publishes for clusters, in virtual time:
-// forming, failover, leaving the ISR, and writes beside a frozen follower. A turn of an actor takes no
-// virtual time, so these tests judge timeouts, round trips and syncs, and not the processor. For the
-// processor, idle_test.go counts the messages and timers of an idle cluster.
+// bounds_test.go asserts, in virtual time, the bounds that docs/performance.md publishes for clusters:
+// bootstrap, failover, ISR shrinking, and produce latency with a frozen follower. Handling a message takes no
+// virtual time, so these tests cover timeouts, round trips and fsyncs, but not CPU time. As a proxy for CPU
+// usage, idle_test.go counts the messages and timers of an idle cluster.
 //
-// # One seed, one run
+// # Determinism
 //
-// A seed decides everything; the digest of all messages, with receiver and time, proves it. These would break
-// that in production code: a range over a map that sends, spawns or writes (use kit.InOrder), the global
-// functions of math/rand (use kit.Random), the clock of the machine, a goroutine.
+// The seed determines the whole run, which a digest of all messages with their receivers and times verifies.
+// Production code breaks determinism if it sends, spawns or writes while ranging over a map (use
+// kit.InOrder), calls the global functions of math/rand (use kit.Random), reads the system clock, or starts a
+// goroutine.
 //
 // # When a seed fails
 //
@@ -89,5 +91,5 @@
 // that a seed has found gets a test of its own, as small as possible, and if possible it is added to the
 // planted bugs that new seeds have to find.
 //
-// It has only tests; nothing imports it.
+// It has only tests; nothing imports it. This package is not part of the supported API.
 package sim
