@@ -1,4 +1,5 @@
-// Package topics creates and measures topics for the tests of whole nodes. It has the few requests that kgo
-// has no function for. kadm, the library's own companion, is a separate module; two requests are not worth
-// that dependency.
+// Package topics creates, configures and deletes topics and lists their offsets, for tests of whole nodes. It
+// wraps the few admin requests for which franz-go's kgo has no function.
+//
+// This package is not part of the supported API.
 package topics
