@@ -34,4 +34,6 @@
 // build.sh names the latest release and builds its server from the git history, so these tests need git and a
 // clone that has that commit. The user's cache directory keeps the server; run the script alone to build it
 // in advance.
+//
+// This package is not part of the supported API.
 package upgrade
