@@ -134,7 +134,7 @@ func (f *source) imports() map[string]string {
 // ours returns the path of a package of this module from its root.
 func ours(imported string) (string, bool) { return strings.CutPrefix(imported, module+"/") }
 
-// within tells whether a path is a folder or below it.
+// within reports whether a path is a folder or below it.
 func within(path, folder string) bool {
 	return path == folder || strings.HasPrefix(path, folder+"/")
 }
@@ -143,7 +143,7 @@ func isHelper(folder string) bool {
 	return slices.ContainsFunc(helpers, func(helper string) bool { return within(folder, helper) })
 }
 
-// isActor tells whether the package has an actor: a method Receive of a *kit.Context.
+// isActor reports whether the package has an actor: a method Receive of a *kit.Context.
 func (d *directory) isActor() bool {
 	return !isHelper(d.path) && slices.ContainsFunc(d.files, func(f *source) bool {
 		return !f.test && len(f.receives()) > 0

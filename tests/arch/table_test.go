@@ -108,8 +108,8 @@ const (
 	maxLineLength    = 110
 )
 
-// ioFiles are the files of actor packages whose code runs outside of turns, on goroutines of its own. Only they
-// may wait, and only what they declare may be started with a go statement.
+// ioFiles are the files of actor packages whose code runs on I/O goroutines, outside any actor. Only these
+// files may block, and a go statement may start only the functions that they declare.
 var ioFiles = []string{
 	"reader.go", "writer.go", "acceptor.go", "server.go", "dialer.go", "heartbeat.go", "ticker_portable.go",
 	"start.go", "metrics_export.go", "pace.go", "errand.go",
