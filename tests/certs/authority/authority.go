@@ -22,7 +22,7 @@ type Authority struct {
 	key  *ecdsa.PrivateKey
 }
 
-// Wish says what a certificate is for. The zero value is a client without a name.
+// Wish specifies a certificate to issue. The zero value is a client certificate without a name.
 type Wish struct {
 	Subject    pkix.Name
 	RawSubject []byte // an encoded name, instead of Subject
@@ -39,7 +39,7 @@ type Pair struct {
 	Signer    *ecdsa.PrivateKey
 }
 
-// New makes an authority that is signed by itself.
+// New creates a self-signed root CA.
 func New(t testing.TB, name string) *Authority {
 	t.Helper()
 	key := newKey(t)
@@ -47,7 +47,7 @@ func New(t testing.TB, name string) *Authority {
 	return &Authority{t: t, key: key, cert: sign(t, template, template, key, key)}
 }
 
-// Below makes an authority that this one has signed.
+// Below creates an intermediate CA that this CA has signed.
 func (a *Authority) Below(name string) *Authority {
 	a.t.Helper()
 	key := newKey(a.t)
@@ -93,7 +93,7 @@ func (a *Authority) PEM() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.cert.Raw})
 }
 
-// Pool returns the authority as one that a client or server trusts.
+// Pool returns a certificate pool that trusts the CA.
 func (a *Authority) Pool() *x509.CertPool {
 	pool := x509.NewCertPool()
 	pool.AddCert(a.cert)
