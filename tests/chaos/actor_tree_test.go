@@ -9,23 +9,23 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// live is the tree of one life of a node, as the turns of its actors tell it: who has been started and has
-// not stopped. Whoever waits for a change is woken by it.
-type live struct {
+// actorTree tracks the running actors of one broker from a trace of their messages, and wakes waiters on each
+// change.
+type actorTree struct {
 	mu      sync.Mutex
 	paths   map[string]struct{}
 	ends    map[string]chan struct{} // of those whose end is waited for
 	changed chan struct{}            // closed at the next change
 }
 
-func newLive() *live {
-	return &live{
+func newActorTree() *actorTree {
+	return &actorTree{
 		paths: map[string]struct{}{}, ends: map[string]chan struct{}{}, changed: make(chan struct{}),
 	}
 }
 
 // note runs in the turns of all actors, right before they handle a message.
-func (l *live) note(path string, message any) {
+func (l *actorTree) note(path string, message any) {
 	_, started := message.(kit.Started)
 	_, stopped := message.(kit.Stopped)
 	if !started && !stopped {
@@ -45,20 +45,20 @@ func (l *live) note(path string, message any) {
 	l.wake()
 }
 
-func (l *live) wake() {
+func (l *actorTree) wake() {
 	close(l.changed)
 	l.changed = make(chan struct{})
 }
 
 // poke has those who wait look again.
-func (l *live) poke() {
+func (l *actorTree) poke() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.wake()
 }
 
 // end returns a channel that is closed when the actor that bears a path now has stopped.
-func (l *live) end(path string) <-chan struct{} {
+func (l *actorTree) end(path string) <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.ends[path] == nil {
@@ -68,27 +68,27 @@ func (l *live) end(path string) <-chan struct{} {
 }
 
 // next returns a channel that is closed at the next change. Whoever takes it before he looks misses none.
-func (l *live) next() <-chan struct{} {
+func (l *actorTree) next() <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.changed
 }
 
-func (l *live) has(path string) bool {
+func (l *actorTree) has(path string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_, there := l.paths[path]
 	return there
 }
 
-func (l *live) all() map[string]struct{} {
+func (l *actorTree) all() map[string]struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return maps.Clone(l.paths)
 }
 
 // missing returns one of the paths that is not there, "" if all are.
-func (l *live) missing(want map[string]bool) string {
+func (l *actorTree) missing(want map[string]bool) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for path := range want {
@@ -99,8 +99,8 @@ func (l *live) missing(want map[string]bool) string {
 	return ""
 }
 
-// permanent returns those that are there at all times.
-func (l *live) permanent() map[string]bool {
+// permanent returns the paths of the actors that must always exist.
+func (l *actorTree) permanent() map[string]bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := map[string]bool{}
@@ -113,7 +113,7 @@ func (l *live) permanent() map[string]bool {
 }
 
 // await waits until a condition holds, which is looked at after each change of the tree.
-func (l *live) await(ctx context.Context, holds func() bool) bool {
+func (l *actorTree) await(ctx context.Context, holds func() bool) bool {
 	for {
 		changed := l.next()
 		if holds() {

@@ -15,8 +15,9 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// TestLateInitialVoterIsPromoted holds up a link of the first node while a cluster is founded. As a rule the node at its
-// other end then hears of the cluster only when it is there, and joins it. Once it serves, the third node can go.
+// TestLateInitialVoterIsPromoted holds up a link of the first node while a cluster is founded. As a rule the
+// node at its other end then hears of the cluster only when it is there, and joins it. Once it serves, the
+// third node can go.
 func TestLateInitialVoterIsPromoted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWorldOf(t, 3)

@@ -15,7 +15,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// campaign is one run on one cluster.
+// campaign is a series of injected crashes on one cluster under load.
 type campaign struct {
 	t      *testing.T
 	world  *world
@@ -28,7 +28,7 @@ type campaign struct {
 	turns  int            // provocations so far, from a place of its own on
 }
 
-// plannedCrash is a crash that is wanted.
+// plannedCrash names the node, actor, message type and fault point of a crash to inject.
 type plannedCrash struct {
 	target
 	point kit.Point
@@ -46,7 +46,7 @@ func newCampaign(t *testing.T, size int, random *rand.Rand, results *table) *cam
 	return newCampaignOn(newWorld(t, size), random, results)
 }
 
-// newCampaignOn begins one on a cluster that was started.
+// newCampaignOn starts a campaign on a running cluster.
 func newCampaignOn(w *world, random *rand.Rand, results *table) *campaign {
 	c := &campaign{
 		t: w.t, world: w, random: random, table: results, missed: map[string]int{}, turns: random.IntN(100),
@@ -64,13 +64,13 @@ func newCampaignOn(w *world, random *rand.Rand, results *table) *campaign {
 	return c
 }
 
-// newProber returns a client that does not send again what is not acked, so that nothing of it is there twice.
+// newProber returns a producer without retries, so that none of its records is duplicated.
 func (c *campaign) newProber() *kgo.Client {
 	return c.world.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableIdempotentWrite(),
 		kgo.MaxProduceRequestsInflightPerBroker(1), kgo.RecordRetries(0), kgo.ProduceRequestTimeout(5*time.Second))
 }
 
-// awaitCoordinators waits until the load has made the topics that nobody creates.
+// awaitCoordinators waits until the load has caused the group and transaction coordinators to start.
 func (c *campaign) awaitCoordinators() {
 	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
@@ -84,17 +84,17 @@ func (c *campaign) awaitCoordinators() {
 	}
 }
 
-// settleTime is how long a tree has to stay as it is to be taken for whole.
+// settleTime is how long an actor tree must stay unchanged to count as complete.
 const settleTime = 300 * time.Millisecond
 
-// settle waits until the trees do not change any more, and takes them for what has to be there.
+// settle waits until the actor trees stop changing, and records them as the expected trees.
 func (c *campaign) settle() {
 	for _, n := range c.world.nodes {
-		incarnation, quiet := n.alive(), time.NewTimer(settleTime)
-		n.whole = incarnation.permanent()
+		tree, quiet := n.alive(), time.NewTimer(settleTime)
+		n.whole = tree.permanent()
 		for changing, end := true, time.Now().Add(stepTimeout); changing && time.Now().Before(end); {
-			changed := incarnation.next()
-			if now := incarnation.permanent(); len(now) != len(n.whole) {
+			changed := tree.next()
+			if now := tree.permanent(); len(now) != len(n.whole) {
 				n.whole = now
 				quiet.Reset(settleTime)
 			}
@@ -185,7 +185,7 @@ func (c *campaign) crashSeveral() {
 	c.repair(false, describe(plannedCrashes))
 }
 
-// renew starts a node again whose parts have all failed as often as is repaired without a long wait.
+// renew restarts a node whose supervisors have used up their crash budgets.
 func (c *campaign) renew(n *node) {
 	n.cut()
 	n.start()
@@ -202,7 +202,7 @@ func describe(plannedCrashes []plannedCrash) string {
 	return strings.Join(texts, "; ")
 }
 
-// crashFilter says what crashes are wanted.
+// crashFilter restricts the crashes that choose may pick.
 type crashFilter struct {
 	node  *node
 	often bool // at messages that come often, or at all others
@@ -214,7 +214,7 @@ type crashFilter struct {
 	sort string
 }
 
-// ranked is a crash that could be.
+// ranked is a candidate crash with its sort keys.
 type ranked struct {
 	plannedCrash
 	unit                 string
@@ -223,8 +223,8 @@ type ranked struct {
 	draw                 uint64
 }
 
-// choose picks crashes: of all that may be now, the kinds that were hit least come first, of a kind its
-// messages and points. No two are of one unit of supervision.
+// choose picks crashes that match w. It prefers the actor kinds, and then the messages and fault points, that
+// have been hit least. No two of the crashes are in the same unit of supervision.
 func (c *campaign) choose(w crashFilter) []plannedCrash {
 	var all []ranked
 	for _, one := range c.world.kinds.targets(w.often) {
@@ -267,8 +267,8 @@ func (c *campaign) choose(w crashFilter) []plannedCrash {
 	return chosen
 }
 
-// instance returns the path of an actor of a kind that may crash once more, "" if there is none. Those that
-// come and go have a pattern in place of a path.
+// instance returns the path of an actor of the target's kind that has crash budget left, or "". For
+// short-lived actors it returns a pattern.
 func (c *campaign) instance(n *node, one target, often bool) string {
 	pattern := c.world.kinds.pattern(one)
 	switch {
@@ -289,15 +289,15 @@ func (c *campaign) instance(n *node, one target, often bool) string {
 	return paths[c.random.IntN(len(paths))]
 }
 
-// temporary returns a pattern for the replicas of topics that are made and removed all the time, in which
-// there is what no other replica gets to handle.
+// temporary narrows a pattern to the replicas of the topics that the load keeps creating and deleting. They
+// handle messages that no other replica receives.
 func temporary(pattern string) string {
 	return strings.NewReplacer("/group-*", "/group-temporary-*", "/partition-*", "/partition-temporary-*").
 		Replace(pattern)
 }
 
-// fire arms faults, provokes their messages, and returns those that have struck, by their place among the
-// shots. When it returns, the actors that were struck have stopped.
+// fire arms the faults, provokes their messages, and returns the faults that triggered, by their index in
+// plannedCrashes. The crashed actors have stopped when it returns.
 func (c *campaign) fire(plannedCrashes []plannedCrash, provoke func(), within time.Duration) map[int]hit {
 	for len(c.world.hits) > 0 {
 		<-c.world.hits
@@ -357,7 +357,7 @@ func (c *campaign) fire(plannedCrashes []plannedCrash, provoke func(), within ti
 // literal makes a pattern of a type's name.
 var literal = strings.NewReplacer("[", `\[`)
 
-// account waits until the actor that was struck has stopped, and counts.
+// account waits until the crashed actor has stopped, and records the crash.
 func (c *campaign) account(one plannedCrash, struck hit) {
 	select {
 	case <-struck.end:
@@ -370,17 +370,17 @@ func (c *campaign) account(one plannedCrash, struck hit) {
 	c.table.add(one)
 }
 
-// repair waits until the trees are whole and all partitions take records. A node that had to stop, because
-// its log or its root has failed, is started again, as whoever runs it would.
+// repair waits until the actor trees are complete and all partitions accept records. Like a service manager,
+// it restarts a node that shut down because its WAL or root actor failed.
 func (c *campaign) repair(mayStop bool, what string) (fatal bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
 	for ; ; time.Sleep(retryPause) {
 		for _, n := range c.world.nodes {
-			incarnation := n.alive()
-			incarnation.await(ctx, func() bool {
+			tree := n.alive()
+			tree.await(ctx, func() bool {
 				_, over := n.over()
-				return over || incarnation.missing(n.whole) == ""
+				return over || tree.missing(n.whole) == ""
 			})
 			if err, over := n.over(); over {
 				fatal = true
@@ -427,7 +427,7 @@ func (c *campaign) awaitService(what string) {
 	}
 }
 
-// serveEventually repeats serve until it succeeds or patience is over.
+// serveEventually retries serve until it succeeds or stepTimeout has passed.
 func (c *campaign) serveEventually(partitions ...int32) (missing string) {
 	for over := after(stepTimeout); ; time.Sleep(retryPause) {
 		if missing = c.serve(partitions...); missing == "" || over() {
@@ -436,7 +436,7 @@ func (c *campaign) serveEventually(partitions ...int32) (missing string) {
 	}
 }
 
-// serve has each of the partitions take a record within a second, or says why one did not.
+// serve produces a record to each partition within a second. It describes a failure, or returns "".
 func (c *campaign) serve(partitions ...int32) (missing string) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()

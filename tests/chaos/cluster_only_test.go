@@ -6,10 +6,11 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// clusterOnlyKinds are the kinds that only clusters have. A short run might never come to one of them by itself.
+// clusterOnlyKinds are the actor kinds that a single node does not have. A short run might never pick them by
+// chance.
 var clusterOnlyKinds = []string{"broker/raft/server", "broker/raft/link-*", "broker/raft/group-*/catchup"}
 
-// crashClusterOnlyKinds has a node lose its disk: what only clusters have is built there, and crashes at once.
+// crashClusterOnlyKinds wipes a node, and crashes the clusterOnlyKinds as they start on it.
 func (c *campaign) crashClusterOnlyKinds() {
 	n, loss := c.anyNode(), provocation{cuts: true, wipes: true}
 	if !c.ready(loss, n) {
@@ -35,7 +36,7 @@ func (c *campaign) crashOverlooked() {
 			continue
 		}
 		n, fatal := c.anyNode(), isFatal(one.kind())
-		c.renew(n) // nothing has failed in a new life, so everything may
+		c.renew(n) // a restart resets all crash budgets
 		if path := c.instance(n, one, false); path != "" {
 			plannedCrashes := []plannedCrash{{target: one, point: kit.Before, node: n, path: path}}
 			c.fire(plannedCrashes, func() { c.carryOut(provocation{cuts: true}, n, fatal) }, patientTime)

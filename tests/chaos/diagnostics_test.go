@@ -10,8 +10,8 @@ import (
 	"github.com/chronik-go/chronik/raftactor"
 )
 
-// diagnostics tells what a cluster is doing that does not serve: who is busy or has messages waiting, and how the Raft
-// groups stand.
+// diagnostics describes a cluster that does not serve: its busy or backlogged actors, and the state of its
+// Raft groups.
 func (c *campaign) diagnostics() string {
 	var text strings.Builder
 	for _, n := range c.world.nodes {

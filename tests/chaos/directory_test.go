@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/tests/damage"
 )
 
-// harm does to the disk of a node that is down what a provocation says, and notes what a person would do when the
-// node refuses its directory.
+// harm damages the disk of a stopped node as the provocation specifies, and sets n.mend to the operator's
+// remedy.
 func (c *campaign) harm(one provocation, n *node) {
 	data, err := filepath.Abs(n.config.DataDir)
 	if err != nil {
@@ -47,8 +47,8 @@ func (c *campaign) startWithoutDisk(n *node, mayStop bool) {
 	n.fs, n.mend = mounted, func() { n.fs = vfs.NewMem() }
 }
 
-// begin starts a node after a provocation. A crash may have ended a start, if it was one that ends lives: there is
-// none in the next.
+// begin starts a node after a provocation. If a fatal crash aborts the start, begin clears the faults and
+// retries.
 func (c *campaign) begin(n *node, mayStop bool) {
 	err := n.tryStart()
 	for range 2 {
@@ -68,7 +68,8 @@ func (c *campaign) begin(n *node, mayStop bool) {
 	}
 }
 
-// repairDirectory does once what a person would if that is why a node has ended: it refuses a directory that was harmed.
+// repairDirectory applies n.mend once if err says that the node rejected its directory, and reports whether
+// it did.
 func (n *node) repairDirectory(err error) bool {
 	if n.mend == nil || !damage.Refused(err) {
 		return false

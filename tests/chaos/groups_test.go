@@ -23,7 +23,7 @@ const (
 )
 
 // protocols are the ways to be a member. A group has members of the first or of the last sort beside those of the
-// newer protocol: the balancers of one group have to go together.
+// KIP-848 protocol: the balancers of one group have to go together.
 var protocols = map[string][]kgo.Opt{
 	"eager":       {kgo.Balancers(kgo.RangeBalancer())},
 	"cooperative": {kgo.Balancers(kgo.CooperativeStickyBalancer())},
@@ -85,7 +85,7 @@ func (s *groupWorkload) work(ctx context.Context, group string, number int) {
 	}
 }
 
-// live is one life of a member. What it polls belongs to it until it allows a rebalance.
+// live runs a member from its start to its end. What it polls belongs to it until it allows a rebalance.
 // A member that stays does so once it is calm.
 func (s *groupWorkload) live(ctx context.Context, group, protocol, name string, stays bool, options []kgo.Opt) {
 	var mu sync.Mutex

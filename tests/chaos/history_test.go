@@ -16,13 +16,13 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// finish judges the history, and what is on the disks.
+// finish checks the clients' history and the data on the disks.
 func (c *campaign) finish() {
 	c.checkHistory()
 	c.compareReplicas()
 }
 
-// checkHistory stops the load and looks at what the clients were told.
+// checkHistory stops the load and checks the responses that the clients received.
 func (c *campaign) checkHistory() {
 	c.load.stop()
 	c.t.Logf("%d records acked; slowest requests: %s", c.load.ledger.count(), c.load.slowest())
@@ -87,8 +87,8 @@ func (c *campaign) readAll(topic string, committed bool, fn func(*kgo.Record)) {
 	}
 }
 
-// compareReplicas takes its disk from one node, waits until all replicas of a partition are of one length, stops all
-// nodes, and wants the files to hold the same bytes, as far as that length.
+// compareReplicas wipes one node, waits until all replicas of each partition have the same length, stops all
+// nodes, and compares the segment files up to that length.
 func (c *campaign) compareReplicas() {
 	if len(c.world.nodes) == 1 {
 		return

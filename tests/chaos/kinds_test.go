@@ -35,7 +35,7 @@ func nameOf(path []string) string {
 // key tells targets apart.
 func (t target) key() string { return t.kind() + " " + t.message }
 
-// kinds collects what lives and what it handles, from the turns of all actors of all nodes.
+// kinds collects the actor kinds of all nodes, and the message types that they handle.
 type kinds struct {
 	mu     sync.RWMutex
 	all    map[string]*actorKind
@@ -94,7 +94,7 @@ func (s *messageStats) note(path string, now time.Time) {
 
 func isTemporary(path string) bool { return strings.Contains(path, "temporary") }
 
-// isNamed tells whether an actor bears a name that its successors bear, too.
+// isNamed reports whether an actor bears a name that its successors bear, too.
 func isNamed(path string) bool { return isPermanent(path) || strings.Contains(path, "/coordinator-") }
 
 func newKinds() *kinds {
@@ -190,7 +190,7 @@ func (k *kinds) names() (names []string) {
 	return names
 }
 
-// each visits what was seen. The end of a life is no target: a panic in it is contained by kit, which has tests of
+// each visits what was seen. An actor's termination is no target: a panic in it is contained by kit, which has tests of
 // that.
 func (k *kinds) each(fn func(*messageStats)) {
 	k.mu.RLock()

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// ledger is what the clients were told, and the judge of it. Values are "<producer>/<number>".
+// ledger records and verifies the responses that the clients received. Values are "<producer>/<number>".
 type ledger struct {
 	mu     sync.Mutex
 	acked  map[string]place   // by value

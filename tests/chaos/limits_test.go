@@ -8,8 +8,8 @@ import (
 // What a supervisor repairs is limited: so many failures within so long, and then the part is given up.
 // Crashes that are to be repaired stay below that; bursts go past it.
 
-// allowance is how many crashes a unit of supervision gets within a time. It is less than what is repaired,
-// so that the waits before the repairs, which grow, stay short.
+// allowance limits the crashes of a unit of supervision within a period. It is below the restart limit, so
+// that the growing restart backoff stays short.
 type allowance struct {
 	crashes int
 	within  time.Duration
@@ -35,12 +35,12 @@ func unitOf(path string) (unit string, most allowance) {
 	return "", allowance{} // one that is not missed: there is no limit
 }
 
-// budgets counts the crashes of the units of one life of a node.
+// budgets counts the crashes of each unit of supervision since the node's last start.
 type budgets struct{ spent map[string][]time.Time }
 
 func newBudgets() *budgets { return &budgets{spent: map[string][]time.Time{}} }
 
-// allows tells whether an actor may crash once more.
+// allows reports whether an actor may crash once more.
 func (b *budgets) allows(path string, now time.Time) bool {
 	unit, most := unitOf(path)
 	return unit == "" || b.recent(path, now) < most.crashes
@@ -69,6 +69,6 @@ func (b *budgets) spend(path string, now time.Time) {
 	}
 }
 
-// isFatal tells whether a node stops by its own rules when an actor of this kind has failed: the root, and
+// isFatal reports whether a node stops by its own rules when an actor of this kind has failed: the root, and
 // what it cannot trust any more.
 func isFatal(kind string) bool { return kind == "broker" || kind == "storage" || kind == "storage/wal" }

@@ -34,7 +34,7 @@ const (
 	requestDeadline = 30*time.Second + atOnce
 )
 
-// These are the mean pauses between two steps of a client. They set the processor time of a run, so they are as long
+// These are the mean pauses between two steps of a client. They set the CPU time of a run, so they are as long
 // as they can be while each type of message still comes within strikeTime.
 const (
 	recordPace  = 100 * time.Millisecond // writes and reads
@@ -261,7 +261,7 @@ func (l *load) poll(ctx context.Context, client *kgo.Client) kgo.Fetches {
 	return fetches
 }
 
-// isDataLoss tells whether the error of a poll means that a log has lost records that the client knew of.
+// isDataLoss reports whether the error of a poll means that a log has lost records that the client knew of.
 func isDataLoss(err error) bool {
 	var lost *kgo.ErrDataLoss
 	return errors.Is(err, kerr.OffsetOutOfRange) || errors.As(err, &lost)

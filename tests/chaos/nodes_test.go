@@ -43,8 +43,8 @@ func (w *world) change(through *node, what string, request any) (changed admin.C
 	return changed, nil
 }
 
-// retryChange repeats a command until it has been carried out, as people do. Meanwhile parts of the nodes crash that it goes
-// through.
+// retryChange repeats a command until it has been carried out, as people do. Meanwhile parts of the nodes
+// crash that it goes through.
 func (c *campaign) retryChange(through []*node, what string, request any) {
 	w := c.world
 	parts := []string{"broker/metadata", "broker/partitions", "broker/raft", "broker/brokers"}

@@ -6,13 +6,14 @@ import (
 	"time"
 )
 
-// owners judges who owned the partitions of groups by what the coordinators let members commit.
+// owners checks partition ownership in consumer groups from the offset commits that the coordinators
+// accepted.
 type owners struct {
 	ledger *ledger
 
 	mu    sync.Mutex
 	last  map[string]taken     // by group and partition
-	ended map[string]time.Time // by group, partition and tenure: when somebody else was known to have the partition
+	ended map[string]time.Time // by group, partition and ownership: when somebody else was known to have the partition
 	ways  map[string]int       // commits by the protocol of their members
 }
 
@@ -24,7 +25,7 @@ type ownership struct {
 
 func (t ownership) String() string { return fmt.Sprintf("%s (%d)", t.member, t.number) }
 
-// taken is a commit that was taken.
+// taken is an accepted offset commit.
 type taken struct {
 	by     ownership
 	at     time.Time // when its answer was there

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// pipeliner is a client that asks on over one connection while it waits for answers. Each has to come once, in the
-// order of the questions and in time, or the connection closes.
+// pipeliner is a client that pipelines requests on one connection. Unless the connection closes, each
+// response must arrive once, in request order and in time.
 type pipeliner struct {
 	dial     func(context.Context) (net.Conn, error)
 	wrong    func(format string, values ...any)
@@ -23,7 +23,7 @@ type pipeliner struct {
 	slow     bool          // it takes what it is sent in small steps, with pauses
 }
 
-// question is a request, and what looks at its answer.
+// question is a request with the check of its response.
 type question struct {
 	number  int32
 	request kmsg.Request
@@ -60,7 +60,7 @@ func (p *pipeliner) talk(ctx context.Context, socket net.Conn, next func() quest
 	listening.Go(func() {
 		p.listen(ctx, socket, open)
 		_ = socket.Close() // it may be closed already
-		for range open {   // the asker notices at its next question
+		for range open {   // the sender notices at its next request
 		}
 	})
 	formatter, frame := kmsg.NewRequestFormatter(kmsg.FormatterClientID("pipe")), []byte(nil)

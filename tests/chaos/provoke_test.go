@@ -6,12 +6,12 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// provocation makes rare messages come. One with a crash has a part crash that others have to do with.
+// provocation is an event that causes rare messages, such as the crash of an actor that others depend on.
 type provocation struct {
 	crash string // path of a part that is crashed; or
 	below bool   // children of many parts are crashed: their parents are told; or
 	waits bool   // nothing is done: what is waited for comes by itself, now and then; or
-	cuts  bool   // the life of a node is ended without notice instead of in order, before another one is begun
+	cuts  bool   // the node restarts without a controlled shutdown
 	wipes bool   // its disk is lost as well
 	other bool   // it is another node than the one that is watched
 	lacks bool   // a part of its directory is missing
@@ -72,7 +72,7 @@ var (
 		{wipes: true}, {other: true, cuts: true}, {cuts: true, lacks: true}, {other: true}, {cuts: true, older: true},
 		{cuts: true, away: true}, {other: true, cuts: true},
 	}
-	// fatal ones are for the parts whose failure is the end of a life.
+	// fatal ones are for the parts whose failure stops the node.
 	fatal = []provocation{
 		{}, {cuts: true}, {crash: "broker/raft"}, {cuts: true}, {crash: "broker/storage/janitor"}, {waits: true}, {},
 		{crash: "broker/metadata"}, {cuts: true},
@@ -86,13 +86,13 @@ var children = []string{
 	"broker/raft/group-temporary-*/applier",
 }
 
-// everyFatal is how often a provocation is for one of the parts whose failure is the end of a life.
+// everyFatal is how often a provocation is for one of the parts whose failure stops the node.
 const everyFatal = 3
 
 // everyOfClusters is how often one of the others, on a cluster, is one that only clusters have.
 const everyOfClusters = 3
 
-// provoke injects crashes at messages that come once in a life, or when another part is repaired, or seldom.
+// provoke injects crashes at messages that come once per start, or when another part is repaired, or seldom.
 func (c *campaign) provoke() {
 	w := crashFilter{node: c.anyNode(), count: simultaneousCrashes, taken: map[string]bool{}, hits: c.table.crashes}
 	one := c.next(&w)
@@ -134,7 +134,7 @@ func (c *campaign) next(w *crashFilter) provocation {
 	return provocations[(round*(everyOfClusters-1)+step)%len(provocations)]
 }
 
-// ready tells whether a provocation harms nothing that cannot be repaired.
+// ready reports whether a provocation harms nothing that cannot be repaired.
 func (c *campaign) ready(one provocation, n *node) bool {
 	switch {
 	case one.crash != "":

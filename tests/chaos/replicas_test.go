@@ -37,7 +37,7 @@ func (c *campaign) replicated(ctx context.Context) bool {
 	return allVote(ctx, c.prober, want)
 }
 
-// allVote tells whether so many replicas of the metadata log vote, and have all of it.
+// allVote reports whether so many replicas of the metadata log vote, and have all of it.
 func allVote(ctx context.Context, client *kgo.Client, want int) bool {
 	quorum, err := quorumRequest().RequestWith(ctx, client)
 	if err != nil || quorum.ErrorCode != 0 || len(quorum.Topics) == 0 || len(quorum.Topics[0].Partitions) == 0 {

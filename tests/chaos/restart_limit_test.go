@@ -151,7 +151,7 @@ func (c *campaign) crashRepeatedly(n *node, path string, end ending, failures in
 	return strikes
 }
 
-// isCoordinator tells whether an actor is where its partition is led.
+// isCoordinator reports whether an actor is where its partition is led.
 func isCoordinator(path string) bool { return strings.HasPrefix(lastOf(path), "coordinator-") }
 
 // crashCoordinator crashes a coordinator so many times, on whichever node it is: it goes with the leadership of its

@@ -61,8 +61,8 @@ func TestCrashDoesNotHoldUpAStop(t *testing.T) {
 	})
 }
 
-// TestLostAnswerDoesNotHoldUpAStop loses each answer that a stop waits for: it goes on when the time for it is over, and
-// ends within what the caller allows.
+// TestLostAnswerDoesNotHoldUpAStop loses each answer that a stop waits for: it goes on when the time for it
+// is over, and ends within what the caller allows.
 func TestLostAnswerDoesNotHoldUpAStop(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		w := newWorld(t, 1)

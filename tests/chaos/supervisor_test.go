@@ -16,7 +16,7 @@ import (
 // sizes are those of the clusters.
 var sizes = []int{1, 3}
 
-// crashes is how many are injected into clusters of a size. A crash costs more processor time on three nodes than
+// crashes is how many are injected into clusters of a size. A crash costs more CPU time on three nodes than
 // on one, so they get a third of the crashes, and half only in a long run.
 func crashes(t *testing.T, size int) int {
 	total := 510

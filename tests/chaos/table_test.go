@@ -52,7 +52,7 @@ func newTable(size, crashes int) *table {
 // swiftly is how many failures are soon over.
 const swiftly = 6
 
-// mayBurst tells whether a kind may be crashed past its limit, of so many failures.
+// mayBurst reports whether a kind may be crashed past its limit, of so many failures.
 func (b *table) mayBurst(kind string, failures int) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -133,7 +133,7 @@ func (b *table) alone(kind string) int {
 	return times / 3 // a median takes more of them
 }
 
-// lacksTimes tells whether there is a kind that has to be back soon and was not measured often enough.
+// lacksTimes reports whether there is a kind that has to be back soon and was not measured often enough.
 func (b *table) lacksTimes() bool {
 	for kind := range timed {
 		if b.alone(kind) < 0 {
@@ -217,7 +217,7 @@ func inWords(size int) string {
 	return fmt.Sprintf("clusters of %d", size)
 }
 
-// everywhere tells whether a target was hit at all points.
+// everywhere reports whether a target was hit at all points.
 func (b *table) everywhere(target string) bool {
 	for _, point := range []kit.Point{kit.Before, kit.Middle, kit.After} {
 		if b.hits[target+" "+string(point)] == 0 {

@@ -48,7 +48,7 @@ func inVirtualTime(t *testing.T, test func(*testing.T)) {
 	})
 }
 
-// watchdog tells a watchdog outside a bubble whether the clock inside advances.
+// watchdog detects, from outside a synctest bubble, that the virtual clock has stopped advancing.
 type watchdog struct {
 	bubble atomic.Value // string: how the stack traces of the bubble's goroutines name it
 	beats  atomic.Int64

@@ -31,7 +31,7 @@ const stepTimeout = 60 * time.Second
 // retryPause lies between two attempts of a test. A loop without a pause would stop the virtual clock.
 const retryPause = 5 * time.Millisecond
 
-// world is a cluster in this process, on a network and on disks of its own.
+// world is a cluster in the test process, with an in-memory network and disks.
 type world struct {
 	t       *testing.T
 	network *network
@@ -42,7 +42,7 @@ type world struct {
 	hits    chan hit // faults that have struck
 }
 
-// hit is a fault that has struck, in the turn of the actor that it makes panic.
+// hit records that an injected fault has triggered.
 type hit struct {
 	kit.Struck
 	node *node
@@ -50,7 +50,7 @@ type hit struct {
 	end  <-chan struct{} // closed when the actor has stopped
 }
 
-// node is one of them, over all its lives.
+// node is a member of the cluster. It outlives the restarts of its broker.
 type node struct {
 	world  *world
 	id     int32
@@ -61,14 +61,14 @@ type node struct {
 	faults *kit.Faults
 	log    zerolog.Logger
 
-	mu      sync.Mutex
-	running *broker.Running // nil while it is down
-	live    *live           // of this life
-	budgets *budgets        // of this life
-	quit    chan struct{}   // closed when this life is being ended from outside
-	failed  chan struct{}   // closed when the node has to stop by itself
-	reason  error           // why
-	whole   map[string]bool // actors that have to be there
+	mu        sync.Mutex
+	running   *broker.Running // nil while it is down
+	actorTree *actorTree      // since the last start
+	budgets   *budgets        // since the last start
+	quit      chan struct{}   // closed when the test stops the broker
+	failed    chan struct{}   // closed when the node has to stop by itself
+	reason    error           // why
+	whole     map[string]bool // actors that have to be there
 }
 
 func newWorld(t *testing.T, size int) *world {
@@ -77,7 +77,7 @@ func newWorld(t *testing.T, size int) *world {
 	return w
 }
 
-// found starts nodes as a new cluster, and waits until all of them serve.
+// found bootstraps a cluster from nodes, and waits until all of them serve.
 func (w *world) found(nodes []*node) {
 	var started sync.WaitGroup
 	for _, n := range nodes {
@@ -86,7 +86,7 @@ func (w *world) found(nodes []*node) {
 	started.Wait()
 }
 
-// newWorldOf returns the same with nodes that are not started.
+// newWorldOf returns a world whose nodes have not been started.
 func newWorldOf(t *testing.T, size int) *world {
 	w := &world{t: t, latency: usualLatency, kinds: newKinds(), hits: make(chan hit, 100)}
 	w.network = &network{memnet.New(), &w.latency}
@@ -96,7 +96,7 @@ func newWorldOf(t *testing.T, size int) *world {
 		peers = append(peers, config.Peer{ID: id, Kafka: host + ":9092", Raft: host + ":5001"})
 	}
 	for _, peer := range peers {
-		n := &node{world: w, id: peer.ID, fs: vfs.NewMem(), faults: new(kit.Faults), live: newLive()}
+		n := &node{world: w, id: peer.ID, fs: vfs.NewMem(), faults: new(kit.Faults), actorTree: newActorTree()}
 		n.faults.OnStruck = n.onStruck
 		n.config, n.log = settings(peer, peers), zerolog.Nop()
 		if os.Getenv("CHRONIK_CHAOS_LOG") != "" {
@@ -122,7 +122,7 @@ func (w *world) logger(id int32) zerolog.Logger {
 		Int32("node", id).Logger()
 }
 
-// clock is how times are written, of a log and of what is wrong: one can be found by the other.
+// clock is the time format of both logs and violations, so that they can be correlated.
 const clock = "15:04:05.000"
 
 // adminKey lets the test change clusters.
@@ -150,20 +150,20 @@ func settings(self config.Peer, peers []config.Peer) config.Config {
 	return c
 }
 
-// start begins a life of the node, which has to come up.
+// start starts the broker, and fails the test if it does not come up.
 func (n *node) start() {
 	if err := n.tryStart(); err != nil {
 		n.world.t.Errorf("start node %d: %v", n.id, err)
 	}
 }
 
-// tryStart begins a life of the node that may end before it has come up.
+// tryStart starts the broker, and returns an error if it does not come up.
 func (n *node) tryStart() error {
 	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
-	incarnation := newLive()
+	tree := newActorTree()
 	n.mu.Lock()
-	n.live, n.budgets, n.reason = incarnation, newBudgets(), nil
+	n.actorTree, n.budgets, n.reason = tree, newBudgets(), nil
 	n.mu.Unlock()
 	running, err := broker.Start(ctx, broker.Options{
 		Config: n.config, Log: n.log, FS: withSyncLatency(n.fs, n.world.latency.fsync), Network: n.world.network,
@@ -172,7 +172,7 @@ func (n *node) tryStart() error {
 		Trace: func(who kit.Address, message any) {
 			n.world.chargeTurn()
 			path := who.ID()
-			incarnation.note(path, message)
+			tree.note(path, message)
 			n.world.kinds.note(path, message)
 		},
 	})
@@ -182,19 +182,19 @@ func (n *node) tryStart() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.running, n.quit, n.failed = running, make(chan struct{}), make(chan struct{})
-	go n.watch(running, incarnation, n.quit, n.failed)
+	go n.watch(running, tree, n.quit, n.failed)
 	return nil
 }
 
-// watch notes that a node has to stop by itself.
-func (n *node) watch(running *broker.Running, incarnation *live, quit, failed chan struct{}) {
+// watch records the error with which the broker shuts itself down.
+func (n *node) watch(running *broker.Running, tree *actorTree, quit, failed chan struct{}) {
 	select {
 	case err := <-running.Done():
 		n.mu.Lock()
 		n.reason = err
 		n.mu.Unlock()
 		close(failed)
-		incarnation.poke()
+		tree.poke()
 	case <-quit:
 	}
 }
@@ -207,15 +207,15 @@ func (n *node) onStruck(s kit.Struck) {
 	}
 }
 
-// stop ends a life, in order if that is possible: a node whose log has failed has stopped by itself.
+// stop performs a controlled shutdown. An error fails the test, unless the broker had already failed.
 func (n *node) stop() {
 	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
 	_, broken := n.over()
-	incarnation := n.alive()
+	tree := n.alive()
 	slow := time.AfterFunc(stepTimeout/3, func() {
 		n.world.t.Logf("node %d has not stopped after %v; there are still %v",
-			n.id, stepTimeout/3, slices.Sorted(maps.Keys(incarnation.all())))
+			n.id, stepTimeout/3, slices.Sorted(maps.Keys(tree.all())))
 	})
 	defer slow.Stop()
 	if err := n.end(ctx); err != nil && !broken {
@@ -223,14 +223,14 @@ func (n *node) stop() {
 	}
 }
 
-// abandon ends a life in order if that is possible, whatever it says at the end.
+// abandon attempts a controlled shutdown and ignores its error.
 func (n *node) abandon() {
 	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
 	_ = n.end(ctx) // a part of it may be about to fail
 }
 
-// cut ends a life without notice.
+// cut stops the broker without a controlled shutdown.
 func (n *node) cut() {
 	ctx, cancel := context.WithDeadline(context.Background(), time.Unix(0, 0))
 	defer cancel()
@@ -249,21 +249,21 @@ func (n *node) end(ctx context.Context) error {
 	return running.Stop(ctx)
 }
 
-// current returns the life that runs, nil if there is none.
+// current returns the running broker, or nil if the node is down.
 func (n *node) current() *broker.Running {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.running
 }
 
-// alive returns the tree of the life that runs, or of the last one.
-func (n *node) alive() *live {
+// alive returns the actor tree of the broker that was started last.
+func (n *node) alive() *actorTree {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.live
+	return n.actorTree
 }
 
-// over tells whether the node had to stop by itself.
+// over reports whether the node had to stop by itself.
 func (n *node) over() (error, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -310,8 +310,8 @@ func (n *node) crash(path string) bool {
 // poke is a message that nobody handles.
 type poke struct{}
 
-// client returns a client that asks again soon, also over a connection that ended before it answered
-// anything.
+// client returns a client with a short backoff, which also retries when a connection closes before its first
+// response.
 func (w *world) client(options ...kgo.Opt) *kgo.Client {
 	var seeds []string
 	for _, n := range w.nodes {
