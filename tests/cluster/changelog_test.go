@@ -224,7 +224,7 @@ func (v *lastValues) next(r batch.Record) bool {
 	return v.wrong == nil
 }
 
-// complete tells whether each key that has a value was there. None can have come twice, as each stands at one
+// complete reports whether each key that has a value was there. None can have come twice, as each stands at one
 // offset.
 func (v *lastValues) complete() error {
 	v.mu.Lock()

@@ -156,7 +156,7 @@ func caughtCompacting(t *testing.T, c *lab.Cluster) *lab.Node {
 	return nil
 }
 
-// compactedAt tells whether a node has a segment that its cleaner has not finished.
+// compactedAt reports whether a node has a segment that its cleaner has not finished.
 func compactedAt(t *testing.T, n *lab.Node) bool {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(n.Data, "topics", changes+"-*", "*.cleaned"))

@@ -120,8 +120,9 @@ func TestDiskReplaced(t *testing.T) {
 		"%s; %s", show(wait), show(replaced.To-replaced.From))
 }
 
-// TestDiskReplacedUnderAnOldFile gives a node a new disk whose file is older than the controller: that is a stranger to
-// it until it has the image of the cluster, which only the controller can send.
+// TestDiskReplacedUnderAnOldFile gives a node a new disk and a configuration file that does not list the
+// controller. The node does not know the controller until it has the metadata image, which only the
+// controller can send.
 func TestDiskReplacedUnderAnOldFile(t *testing.T) {
 	parallel(t)
 	c := running(t, lab.Options{Warnings: []string{linkLost, controllerLost, refused}}, 1)
@@ -140,7 +141,7 @@ func rename(t *testing.T, from, to string) {
 	}
 }
 
-// hasLogged tells whether a node has logged a text.
+// hasLogged reports whether a node has logged a text.
 func hasLogged(n *lab.Node, text string) bool {
 	for _, entry := range n.Entries() {
 		if strings.Contains(entry.Line, text) {

@@ -11,7 +11,7 @@ import (
 	"github.com/chronik-go/chronik/tests/cluster/lab"
 )
 
-// What the controller and the founders say of partitions whose majority was lost.
+// refounded matches the warnings of the unclean recovery of a partition that lost its quorum.
 const refounded = `^(partition has lost the disks of most replicas|partition lost its majority for good|replaces a group that lost its majority)`
 
 // padding makes a record so large that it is written to its segment before it is committed.

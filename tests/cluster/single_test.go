@@ -58,7 +58,7 @@ func acknowledgesNothing(t *testing.T, l *load.Load, state string) {
 	}
 }
 
-// TestALossIsNoticed checks the books: a disk that is lost is nothing that they pass over.
+// TestALossIsNoticed checks that the load's verification detects a lost disk.
 func TestALossIsNoticed(t *testing.T) {
 	parallel(t)
 	c := newCluster(t, lab.Options{Nodes: 1})
@@ -77,7 +77,7 @@ func TestALossIsNoticed(t *testing.T) {
 	node.Start()
 	c.Create(topic, loadPartitions, 1)
 	if err := load.Verify(ctx, c.Seeds()[0], l); err == nil {
-		t.Error("all records are lost and the books are in order")
+		t.Error("all records are lost and the verification passes")
 	}
 }
 

@@ -128,7 +128,7 @@ func (l *transactions) killOnce(t *testing.T, s step, point string, commit bool)
 	return met
 }
 
-// decided tells whether the end was in the log when the coordinator was killed.
+// decided reports whether the end was in the log when the coordinator was killed.
 func (s step) decided() bool { return s.ending && s.message != "coordinator.Ask" }
 
 // decide notes how the last transaction has to end although its client may not know.

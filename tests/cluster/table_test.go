@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	os.Exit(status)
 }
 
-// full tells whether this run is a measurement for the table: the tests are long, run one at a time, and fail
+// full reports whether this run is a measurement for the table: the tests are long, run one at a time, and fail
 // when a time or a rate misses its bound. Otherwise they run side by side and no verdict depends on the
 // machine's speed.
 var full = os.Getenv("CHRONIK_CLUSTER") == "full"

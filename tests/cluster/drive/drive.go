@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Drive is a disk.
+// Drive is an ext4 file system on a loop device.
 type Drive struct {
 	dir   string
 	image string
@@ -21,8 +21,8 @@ type Drive struct {
 	end   io.Closer // of what the guard reads: it thaws the disk then
 }
 
-// New makes a disk of so many bytes, in a file in a folder, and shows what is on it in another folder, which
-// must exist. An error says what the machine lacks.
+// New creates an image of the given size in folder and mounts it at dir, which must exist. An error names the
+// missing tool or privilege.
 func New(folder, dir string, bytes int64) (*Drive, error) {
 	d := &Drive{dir: dir, image: filepath.Join(folder, filepath.Base(dir)+".image")}
 	if err := sparse(d.image, bytes); err != nil {
@@ -56,12 +56,12 @@ func sparse(name string, bytes int64) error {
 	return errors.Join(file.Truncate(bytes), file.Close())
 }
 
-// Close takes the disk away, which the guard does.
+// Close thaws the file system and has the guard process unmount it.
 func (d *Drive) Close() error {
 	return errors.Join(d.GoOn(), d.end.Close(), d.guard.Wait())
 }
 
-// Hang keeps the disk from answering whoever writes or syncs, until GoOn.
+// Hang freezes the file system, so that writes and fsyncs block until GoOn.
 func (d *Drive) Hang() error {
 	if d.hung {
 		return nil
@@ -101,7 +101,7 @@ func control(dir string, request uint) error {
 // ballast is the file that takes the room of a full disk.
 const ballast = "ballast"
 
-// Fill leaves so many bytes on the disk, or fewer if there are fewer.
+// Fill allocates space until at most leave bytes are free.
 func (d *Drive) Fill(leave int64) error {
 	var stat unix.Statfs_t
 	if err := unix.Statfs(d.dir, &stat); err != nil {
@@ -134,7 +134,7 @@ func (d *Drive) Free() error {
 // guardVariable is set in the process that guards a disk, to its folder.
 const guardVariable = "CHRONIK_TEST_DRIVE"
 
-// watch starts the guard: this program again, of which Main makes one.
+// watch starts the guard process, which is this binary running Main.
 func (d *Drive) watch() error {
 	d.guard = exec.Command(os.Args[0])
 	d.guard.Env = append(os.Environ(), guardVariable+"="+d.dir)
@@ -147,8 +147,8 @@ func (d *Drive) watch() error {
 	return d.guard.Start()
 }
 
-// Main is the guard if this process is to be one, and returns otherwise. It ends when the test does, which
-// holds the other end of its standard input.
+// Main returns at once unless this process is a guard. A guard waits until the test closes its standard
+// input, then thaws and unmounts the file system and exits.
 func Main() {
 	dir := os.Getenv(guardVariable)
 	if dir == "" {

@@ -16,10 +16,10 @@ import (
 	"github.com/chronik-go/chronik/tests/node"
 )
 
-// Patience is the deadline of every step. It ends a hang and says nothing about speed.
+// Patience is the timeout of every step. It detects hangs and is not a performance bound.
 const Patience = node.Deadline
 
-// Options say what cluster is wanted.
+// Options configure a Cluster.
 type Options struct {
 	Binary string
 	Nodes  int
@@ -87,10 +87,10 @@ func New(t testing.TB, options Options) *Cluster {
 // Node returns the node of an id.
 func (c *Cluster) Node(id int32) *Node { return c.Nodes[id-1] }
 
-// Members are the nodes that are peers from the beginning.
+// Members returns the initial members of the cluster, without the spare nodes.
 func (c *Cluster) Members() []*Node { return c.Nodes[:c.options.Nodes] }
 
-// Running are the nodes whose process lives and is not frozen.
+// Running returns the nodes whose process is running and not frozen.
 func (c *Cluster) Running() []*Node {
 	var running []*Node
 	for _, n := range c.Nodes {
@@ -112,7 +112,8 @@ func (c *Cluster) StartAll() {
 	}
 }
 
-// Seeds are the Kafka addresses of the members, one for each client: no client gets more than one.
+// Seeds returns the Kafka addresses of the initial members. Each client should bootstrap from only one of
+// them.
 func (c *Cluster) Seeds() []string {
 	var seeds []string
 	for _, n := range c.Members() {
@@ -121,7 +122,7 @@ func (c *Cluster) Seeds() []string {
 	return seeds
 }
 
-// Dial opens a connection to a node from where the test stands.
+// Dial connects to a node, through Options.Network if that is set.
 func (c *Cluster) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if c.options.Network != nil {
 		return c.options.Network.Dial(ctx, network, address)
@@ -130,8 +131,7 @@ func (c *Cluster) Dial(ctx context.Context, network, address string) (net.Conn, 
 	return dialer.DialContext(ctx, network, address)
 }
 
-// Client returns a client that knows one node and finds the others through it. It looks for leaders as soon
-// as it misses one: the defaults wait seconds between two looks.
+// Client returns a client that bootstraps from n and has the options of Impatient.
 func (c *Cluster) Client(n *Node, options ...kgo.Opt) *kgo.Client {
 	c.t.Helper()
 	client, err := kgo.NewClient(append(c.Impatient(n.Kafka), options...)...)
@@ -142,8 +142,9 @@ func (c *Cluster) Client(n *Node, options ...kgo.Opt) *kgo.Client {
 	return client
 }
 
-// Impatient are the options of such a client. A node that is killed may end a connection before its first
-// answer, which the defaults take for a wrong password and do not try again.
+// Impatient returns client options with fast metadata refreshes and retries; the defaults wait for seconds.
+// The client also retries when a killed node closes a connection before the first response, which franz-go
+// would otherwise treat as an authentication failure.
 func (c *Cluster) Impatient(seed string) []kgo.Opt {
 	d := &dialer{dial: c.Dial, alone: map[string]time.Time{}}
 	return []kgo.Opt{
@@ -153,8 +154,8 @@ func (c *Cluster) Impatient(seed string) []kgo.Opt {
 	}
 }
 
-// End checks the logs and ends what still runs, before the test does. What the ending itself brings about is
-// not looked at.
+// End checks the logs and then kills all nodes, so warnings caused by the kills are ignored. It runs at the
+// end of the test unless it was called earlier.
 func (c *Cluster) End() {
 	c.t.Helper()
 	if c.ended {

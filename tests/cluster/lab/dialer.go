@@ -10,14 +10,13 @@ import (
 	"time"
 )
 
-// reconnectBackoff is for how long a client leaves a node alone that did not answer.
+// reconnectBackoff is how long a client avoids a node that did not respond.
 const reconnectBackoff = 250 * time.Millisecond
 
-// dialer opens the connections of one client. From a node that is frozen every connection is accepted, by its
-// kernel, and nothing comes over it. As the Java client does (reconnect.backoff.ms), it is left alone for a
-// while then, as if it refused. franz-go by itself tries a new connection at once for each request that it
-// has for the node, one after the other, and waits for its answer time each time: a look for leaders that
-// comes last is late by all of them.
+// dialer opens the connections of one client. The kernel of a frozen node accepts connections, but no
+// response follows. Like the Java client (reconnect.backoff.ms), the dialer then treats the node as refusing
+// connections for a while. Otherwise franz-go would reconnect and time out for each queued request in turn,
+// which delays a Metadata request at the end of the queue.
 type dialer struct {
 	dial func(ctx context.Context, network, address string) (net.Conn, error)
 
@@ -39,7 +38,7 @@ func (d *dialer) Dial(ctx context.Context, network, address string) (net.Conn, e
 	return &connection{Conn: conn, dialer: d, address: address}, nil
 }
 
-// connection knows whether anything has come over it.
+// connection tracks whether it has received any data.
 type connection struct {
 	net.Conn
 	dialer  *dialer

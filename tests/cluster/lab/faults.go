@@ -11,8 +11,8 @@ import (
 
 const faultsPath = "/admin/faults"
 
-// APIKey goes with every call. Nodes with a network of their own have to be configured with it, since a call
-// does not come from their loopback.
+// APIKey is sent with every admin request. Nodes in their own network namespace must be configured with it,
+// because the requests do not come from their loopback interface.
 const APIKey = "lab"
 
 // Fault arms a fault of an actor of this node, which has to run with admin.faults.
@@ -25,7 +25,7 @@ func (n *Node) Fault(ctx context.Context, fault admin.Fault) error {
 	return err
 }
 
-// Strikes returns how often the faults that are armed on this node have struck.
+// Strikes returns how often the node's armed faults have triggered.
 func (n *Node) Strikes(ctx context.Context) (int, error) {
 	body, err := n.get(ctx, faultsPath)
 	if err != nil {
@@ -48,8 +48,7 @@ func (n *Node) EndFaults(ctx context.Context) error {
 	return err
 }
 
-// Jump sets the clock of this node wrong, which has to run with admin.faults. It is right again after a
-// start.
+// Jump shifts the node's clock until its next start. The node must run with admin.faults.
 func (n *Node) Jump(ctx context.Context, by time.Duration) error {
 	body, err := json.Marshal(admin.ClockJump{Millis: by.Milliseconds()})
 	if err != nil {

@@ -25,7 +25,7 @@ type Entry struct {
 // MetadataGroup is the name of the metadata's Raft group in the log.
 const MetadataGroup = "meta"
 
-// slowMachineWarnings are what healthy nodes log when they wait too long for the processor or the disk: links
+// slowMachineWarnings are what healthy nodes log when they wait too long for the CPU or the disk: links
 // time out, leaders change, and steps with a time limit are repeated or left to the next start.
 var slowMachineWarnings = []string{
 	`^(link is down|cannot connect to node)$`,
@@ -110,7 +110,8 @@ func (c *Cluster) isExpected(entry Entry) bool {
 	})
 }
 
-// keepLogs leaves the logs of a failed test where somebody can read them, with what the nodes know now.
+// keepLogs saves the logs and the current status of the nodes in a temporary directory that outlives the
+// test.
 func (c *Cluster) keepLogs() {
 	dir, err := os.MkdirTemp("", "chronik-cluster-logs-")
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/chronik-go/chronik/tests/node"
 )
 
-// Node is a place for one server: its addresses, its data, and its process while there is one.
+// Node is one server: its addresses, its data directory and its latest process.
 type Node struct {
 	ID                int32
 	Kafka, Raft, HTTP string // addresses
@@ -35,7 +35,7 @@ type Node struct {
 	entries []Entry // of all its processes
 }
 
-// Launch starts the node and does not wait until it serves. It returns when that was.
+// Launch starts the node without waiting until it is ready, and returns the start time.
 func (n *Node) Launch() time.Time {
 	n.cluster.t.Helper()
 	options := node.Options{
@@ -73,7 +73,7 @@ func (n *Node) Start() {
 	n.AwaitReady()
 }
 
-// Running tells whether the process lives and is not frozen.
+// Running reports whether the process lives and is not frozen.
 func (n *Node) Running() bool {
 	if n.process == nil || n.frozen {
 		return false
@@ -89,7 +89,7 @@ func (n *Node) Running() bool {
 // Kill ends the process with SIGKILL.
 func (n *Node) Kill() { n.process.Kill() }
 
-// Stop ends the process with SIGTERM, and fails the test if it does not stop in order.
+// Stop sends SIGTERM, and fails the test unless the node shuts down cleanly.
 func (n *Node) Stop() {
 	n.cluster.t.Helper()
 	if err := n.process.Stop(Patience); err != nil {
@@ -108,13 +108,14 @@ func (n *Node) AwaitEnd() {
 	})
 }
 
-// Ended says how the process has ended: "exit status 1".
+// Ended waits for the process to exit and describes the result, such as "exit status 1".
 func (n *Node) Ended() string {
 	<-n.process.Exited()
 	return fmt.Sprint(n.process.Err())
 }
 
-// Freeze stops the process in its tracks: its sockets stay open and take what their buffers hold.
+// Freeze suspends the process with SIGSTOP. Its sockets stay open and accept data until their buffers are
+// full.
 func (n *Node) Freeze() {
 	n.cluster.t.Helper()
 	n.signal(syscall.SIGSTOP)
@@ -125,7 +126,7 @@ func (n *Node) Freeze() {
 	n.frozen = true
 }
 
-// Thaw lets a frozen process go on.
+// Thaw resumes a frozen process.
 func (n *Node) Thaw() {
 	n.cluster.t.Helper()
 	n.signal(syscall.SIGCONT)

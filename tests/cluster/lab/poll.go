@@ -17,7 +17,7 @@ func (c *Cluster) Until(within time.Duration, what string, ask func(context.Cont
 }
 
 // Between two calls Poll pauses for a fifth of the time that it has waited, within these limits. A short wait
-// therefore ends promptly, and a long one takes little processor time from the nodes.
+// therefore ends promptly, and a long one takes little CPU time from the nodes.
 const shortestPause, longestPause = 2 * time.Millisecond, 500 * time.Millisecond
 
 // Poll calls ask until it returns nil or a Permanent error. At the deadline it returns the last error.

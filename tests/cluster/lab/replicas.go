@@ -10,8 +10,8 @@ import (
 	"os"
 )
 
-// SameReplicas compares the segments of the replicas of a topic, as far as they belong to their logs. They
-// may be cut at different offsets. It is patient: a replica that is in sync may not have the last batch yet.
+// SameReplicas checks that all replicas of a topic hold the same bytes up to the log size; segment boundaries
+// may differ. It retries, because a replica in the ISR may not have the last batch yet.
 func (c *Cluster) SameReplicas(ctx context.Context, of string, partitions []Partition) error {
 	return Poll(ctx, Patience, func(ctx context.Context) error { return c.compareReplicas(ctx, of, partitions) })
 }
@@ -44,7 +44,7 @@ func (c *Cluster) compareReplicas(ctx context.Context, of string, partitions []P
 	return nil
 }
 
-// digest sums the first bytes of a partition.
+// digest returns the SHA-256 of the first size bytes of a partition's segments.
 func (n *Node) digest(partition string, size int64) (string, error) {
 	files, err := n.Segments(partition)
 	if err != nil || len(files) == 0 {

@@ -15,7 +15,7 @@ import (
 // minInSync makes a write with acks=all wait for a majority of three.
 var minInSync = map[string]string{"min.insync.replicas": "2"}
 
-// Create makes a topic through a member that runs, spread by the cluster itself.
+// Create creates a topic through a running member, and lets the controller place the replicas.
 func (c *Cluster) Create(name string, partitions int32, replicas int16) {
 	c.t.Helper()
 	c.CreateWith(func(ctx context.Context, client *kgo.Client) error {
@@ -27,7 +27,7 @@ func (c *Cluster) Create(name string, partitions int32, replicas int16) {
 	})
 }
 
-// CreateAssigned makes a topic whose partitions live where told, the preferred leader first.
+// CreateAssigned creates a topic with the given replica assignment. The preferred leader comes first.
 func (c *Cluster) CreateAssigned(name string, assignment [][]int32) {
 	c.t.Helper()
 	c.CreateWith(func(ctx context.Context, client *kgo.Client) error {
@@ -50,8 +50,8 @@ func (c *Cluster) CreateWith(create func(context.Context, *kgo.Client) error) {
 	})
 }
 
-// Sizes asks a node for the bytes in its logs of a topic, by partition. Its files may go on behind them, with
-// what is not committed.
+// Sizes returns the node's log size in bytes for each partition of a topic. The files may be longer, because
+// they can end in uncommitted data.
 func (n *Node) Sizes(ctx context.Context, topic string) (map[int32]int64, error) {
 	answer, err := n.Ask(ctx, kmsg.NewPtrDescribeLogDirsRequest())
 	if err != nil {
@@ -124,8 +124,8 @@ func (c *Cluster) AwaitQuorum() Quorum {
 	return quorum
 }
 
-// Reassign asks for other replicas of partitions of a topic; nil cancels what is under way. It repeats the
-// request after a retriable error, such as a change of the controller.
+// Reassign starts a reassignment of partitions; nil replicas cancel one in progress. It retries after a
+// retriable error, such as a change of the controller.
 func (c *Cluster) Reassign(client *kgo.Client, name string, target map[int32][]int32) error {
 	return Poll(c.t.Context(), Patience, func(ctx context.Context) error {
 		err := reassign(ctx, client, name, target)
@@ -162,7 +162,7 @@ func reassign(ctx context.Context, client *kgo.Client, name string, target map[i
 	return nil
 }
 
-// Reassigning lists the partitions that are on their way to other replicas.
+// Reassigning lists the partitions with a reassignment in progress.
 func (c *Cluster) Reassigning(ctx context.Context, client *kgo.Client) (map[string][]int32, error) {
 	response, err := kmsg.NewPtrListPartitionReassignmentsRequest().RequestWith(ctx, client)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 // ticksPerSecond is the unit of /proc/PID/stat: USER_HZ, which is 100 on every architecture that Go runs on.
 const ticksPerSecond = 100
 
-// CPU returns the processor time that the process has used since it started.
+// CPU returns the CPU time that the process has used since it started.
 func (n *Node) CPU() time.Duration {
 	n.cluster.t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.PID()))

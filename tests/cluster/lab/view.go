@@ -17,7 +17,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin"
 )
 
-// Status is what is read of a node's GET /admin/status.
+// Status holds the fields of GET /admin/status that tests use.
 type Status struct {
 	NodeID     int32  `json:"node_id"`
 	ClusterID  string `json:"cluster_id"`
@@ -35,7 +35,7 @@ type Status struct {
 	} `json:"nodes"`
 }
 
-// Status asks a node how it is.
+// Status fetches the node's status from the admin API.
 func (n *Node) Status(ctx context.Context) (Status, error) {
 	var status Status
 	body, err := n.get(ctx, "/admin/status")
@@ -45,7 +45,7 @@ func (n *Node) Status(ctx context.Context) (Status, error) {
 	return status, json.Unmarshal(body, &status)
 }
 
-// Ready asks a node whether it serves.
+// Ready returns nil if the node's /readyz succeeds.
 func (n *Node) Ready(ctx context.Context) error {
 	_, err := n.get(ctx, "/readyz")
 	return err
@@ -76,7 +76,7 @@ func (n *Node) call(parent context.Context, method, path string, content []byte)
 	return body, err
 }
 
-// Ask sends a request to this node and no other, and never again.
+// Ask sends a Kafka request to this node, without retries or redirection.
 func (n *Node) Ask(parent context.Context, request kmsg.Request) (kmsg.Response, error) {
 	client, err := kgo.NewClient(append(n.cluster.Impatient(n.Kafka), kgo.RequestRetries(0),
 		kgo.RequestTimeoutOverhead(Patience))...)
@@ -100,10 +100,10 @@ type Partition struct {
 	Replicas, InSync, Offline []int32
 }
 
-// View is what a node tells clients about topics: partitions by name and number.
+// View is a Metadata response: the partitions of each topic, by index.
 type View map[string][]Partition
 
-// View asks a node for topics.
+// View sends the node a Metadata request for the topics.
 func (n *Node) View(ctx context.Context, topics ...string) (View, error) {
 	request := kmsg.NewPtrMetadataRequest()
 	for _, topic := range topics {
@@ -130,7 +130,7 @@ func (n *Node) View(ctx context.Context, topics ...string) (View, error) {
 	return view, nil
 }
 
-// LedBy are the partitions that the node leads.
+// LedBy returns the indexes of the partitions that node id leads.
 func LedBy(id int32, partitions []Partition) []int32 {
 	var led []int32
 	for number, p := range partitions {
@@ -141,8 +141,7 @@ func LedBy(id int32, partitions []Partition) []int32 {
 	return led
 }
 
-// checkHealthy says what is wrong with a view in which every partition should have a leader and all its replicas in
-// sync.
+// checkHealthy returns an error unless every partition has a leader, a full ISR and no offline replica.
 func (v View) checkHealthy(topics []string) error {
 	for _, topic := range topics {
 		for number, p := range v[topic] {
@@ -155,8 +154,8 @@ func (v View) checkHealthy(topics []string) error {
 	return nil
 }
 
-// AwaitInSync returns when every running node says that all replicas of the topics are in sync and that the
-// same nodes lead them, with this common view.
+// AwaitInSync waits until all running nodes report full ISRs and the same leaders for the topics, and returns
+// that view.
 func (c *Cluster) AwaitInSync(within time.Duration, topics ...string) View {
 	c.t.Helper()
 	var view View
@@ -167,7 +166,7 @@ func (c *Cluster) AwaitInSync(within time.Duration, topics ...string) View {
 	return view
 }
 
-// AwaitPreferred returns when, besides, every partition is led by its preferred replica.
+// AwaitPreferred is like AwaitInSync, but also waits until the preferred replica leads each partition.
 func (c *Cluster) AwaitPreferred(within time.Duration, topics ...string) View {
 	c.t.Helper()
 	var view View

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// Window is a stretch of the load's clock.
+// Window is an interval on the clock of Load.Now.
 type Window struct{ From, To time.Duration }
 
-// Summary is what a window was like for producers. Latency counts from when a record was to be sent.
+// Summary holds the produce statistics of a window. Latency counts from a record's scheduled send time.
 type Summary struct {
 	Records       int
 	Bytes         int64 // acknowledged within the window
@@ -48,9 +48,9 @@ func Percentile(sorted []time.Duration, percent int) time.Duration {
 	return sorted[(len(sorted)*percent+99)/100-1]
 }
 
-// Gap returns the longest stretch of the window in which one of the partitions acknowledged nothing: how long
-// it was unavailable, plus the time between two records. Whoever has acknowledged nothing since it began was
-// unavailable from the beginning.
+// Gap returns the longest interval within w in which one of the partitions acknowledged nothing. That is the
+// partition's unavailability plus the time between two records. The edges of w bound the first and last
+// intervals.
 func (l *Load) Gap(partitions []int32, w Window) time.Duration {
 	last := make(map[int32]time.Duration, len(partitions))
 	for _, p := range partitions {

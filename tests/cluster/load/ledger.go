@@ -48,7 +48,7 @@ type ack struct {
 	at        time.Duration // when its acknowledgement came
 }
 
-// ledger is what was acknowledged and what went wrong.
+// ledger records the acknowledgements and errors of a Load.
 type ledger struct {
 	mu     sync.Mutex
 	acked  []map[int64]identity // by partition and offset

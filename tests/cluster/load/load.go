@@ -13,7 +13,7 @@ import (
 	"github.com/chronik-go/chronik/tests/node"
 )
 
-// Options say what is sent, and to where.
+// Options configure a Load.
 type Options struct {
 	Topic      string
 	Partitions int32
@@ -59,7 +59,9 @@ type producer struct {
 // Start starts the producers.
 func Start(options Options) (*Load, error) {
 	ctx, cancel := context.WithCancel(context.Background())
-	l := &Load{options: options, ledger: newLedger(options.Partitions), cancel: cancel, sent: make(chan struct{})}
+	l := &Load{
+		options: options, ledger: newLedger(options.Partitions), cancel: cancel, sent: make(chan struct{}),
+	}
 	for i, seed := range options.Seeds {
 		p := &producer{
 			id: options.First + uint32(i), load: l, next: make([]int64, options.Partitions),
@@ -143,8 +145,8 @@ func (l *Load) Now() time.Duration { return time.Since(l.begun) }
 // ackLatency is about how long a record takes from its producer to its acknowledgement on an idle machine.
 const ackLatency = 3 * time.Millisecond
 
-// AwaitInFlight returns a random moment after the producers' next tick, when its records are probably on
-// their way. A fault that follows meets them, which it seldom would by chance when the Tick is long.
+// AwaitInFlight returns at a random moment shortly after the producers' next tick, when records are probably
+// in flight. With a long Tick, a fault would otherwise seldom hit a request.
 func (l *Load) AwaitInFlight() {
 	select {
 	case <-l.sent:
@@ -153,7 +155,7 @@ func (l *Load) AwaitInFlight() {
 	}
 }
 
-// Stop lets the producers finish what they have under way. It returns what any of them gave up.
+// Stop stops sending, waits for the records in flight, and returns Err.
 func (l *Load) Stop(ctx context.Context) error {
 	l.cancel()
 	l.running.Wait()
@@ -165,7 +167,7 @@ func (l *Load) Stop(ctx context.Context) error {
 	return l.Err()
 }
 
-// Err returns what the producers gave up and what the brokers got wrong so far, which should be nothing.
+// Err returns the failed produces and conflicting acknowledgements so far, or nil.
 func (l *Load) Err() error {
 	failures := l.ledger.failures()
 	if len(failures) > 10 {
@@ -204,7 +206,8 @@ func (l *Load) behind(partitions []int32, after time.Duration) int32 {
 	return -1
 }
 
-// Served tells as an error whether a partition has not acknowledged anything that was due after a time.
+// Served returns nil if each partition has acknowledged a record that was due after the given time, and Err
+// is nil.
 func (l *Load) Served(partitions []int32, after time.Duration) error {
 	if err := l.Err(); err != nil {
 		return err

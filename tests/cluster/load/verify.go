@@ -11,9 +11,9 @@ import (
 	"github.com/chronik-go/chronik/tests/topics"
 )
 
-// Verify reads the topic from its beginning through one node and compares it with the books of all loads that
-// wrote to it: every acknowledged record stands at its offset with its bytes, and the records of each
-// producer stand in their order, without a gap and none twice. Call it when no load runs.
+// Verify reads the whole topic through one node and compares it with the ledgers of all loads that wrote to
+// it. Every acknowledged record must be at its offset with its content, and each producer's records must be
+// in order, without gaps or duplicates. No load may be running.
 func Verify(ctx context.Context, seed string, loads ...*Load) error {
 	options := loads[0].options
 	client, err := kgo.NewClient(append(options.Impatient(seed), kgo.FetchMaxWait(fetchWait))...)
@@ -47,8 +47,8 @@ func Verify(ctx context.Context, seed string, loads ...*Load) error {
 	return check.complete()
 }
 
-// WriteOff takes the records from an offset on out of the book, for a test in which they are meant to be
-// lost, and returns how many they were.
+// WriteOff removes the records from an offset on from the ledger, for a test that loses them on purpose. It
+// returns their number.
 func (l *Load) WriteOff(partition int32, from int64) int {
 	l.ledger.mu.Lock()
 	defer l.ledger.mu.Unlock()
@@ -58,7 +58,7 @@ func (l *Load) WriteOff(partition int32, from int64) int {
 	return before - len(acked)
 }
 
-// check compares what is read with the books.
+// check compares the consumed records with the ledgers.
 type check struct {
 	offsets []int64              // next one to come, by partition
 	seqs    []map[uint32]int64   // next one to come, by partition and producer
@@ -100,7 +100,7 @@ func (c *check) next(r *kgo.Record) error {
 	return nil
 }
 
-// complete tells whether everything that was acknowledged has come.
+// complete reports whether everything that was acknowledged has come.
 func (c *check) complete() error {
 	for p, missing := range c.acked {
 		if len(missing) > 0 {
