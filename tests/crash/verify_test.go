@@ -73,7 +73,7 @@ func (c *content) add(r *kgo.Record) (int64, error) {
 	return r.Offset + 1, nil
 }
 
-// checkOrder tells whether the records of every producer are in order: without a gap or a repetition those of
+// checkOrder reports whether the records of every producer are in order: without a gap or a repetition those of
 // idempotent producers, and ascending where they stand first those of the others, which may repeat records or
 // give one up.
 func (c *content) checkOrder() error {
