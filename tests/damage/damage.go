@@ -12,13 +12,13 @@ import (
 	"github.com/chronik-go/chronik/storage/vfs"
 )
 
-// Part is something of a data directory that people take away.
+// Part is a kind of file or subdirectory that an operator might delete from a data directory.
 type Part struct {
 	Name string
 	find func(d directory) string
 }
 
-// Parts are all there are.
+// Parts lists all such kinds.
 var Parts = []Part{
 	{"the write-ahead log", func(d directory) string { return d.path("wal") }},
 	{"the newest file of the write-ahead log", func(d directory) string { return last(d.files("wal", ".wal")) }},
@@ -113,8 +113,7 @@ func must(err error) {
 	}
 }
 
-// Refused tells whether an error is that of a node which refuses its directory, or which the cluster refuses
-// with it.
+// Refused reports whether err means that the node or the cluster has rejected the node's data directory.
 func Refused(err error) bool {
 	var refused *datadir.RefusedError
 	var coded *protocol.Error
