@@ -76,8 +76,8 @@ func BenchmarkGuessers(b *testing.B) {
 	}
 }
 
-// startIdleAttackProcess starts attackers that run only when no other process wants to. Real attackers would bring processors
-// of their own, and what these take must not count as the broker's latency.
+// startIdleAttackProcess starts attackers that run only when no other process wants to. Real attackers would
+// bring processors of their own, and what these take must not count as the broker's latency.
 func startIdleAttackProcess(b *testing.B, address string) *attackProcess {
 	attackers := startAttackProcess(b, address)
 	attackers.obey(order{Idle: true})

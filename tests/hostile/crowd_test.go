@@ -22,7 +22,7 @@ func mixed(connections int) map[string]int {
 	return map[string]int{silentKind: each, readerKind: each, writerKind: each, garbageKind: connections / 10}
 }
 
-// busy tells whether the attackers of each kind that acts have done as many actions as there are of them.
+// busy reports whether the attackers of each kind that acts have done as many actions as there are of them.
 func busy(actions map[string]int) bool {
 	for name, count := range mixed(crowd()) {
 		if attacks[name].pace > 0 && actions[name] < count {

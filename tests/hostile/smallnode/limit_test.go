@@ -113,7 +113,7 @@ func startSmall(t *testing.T) (v *victim, way string) {
 	return &victim{t: t, Process: process}, way
 }
 
-// systemdGives tells whether systemd makes cgroups here.
+// systemdGives reports whether systemd makes cgroups here.
 func systemdGives() bool {
 	scope := scopeOf(smallMachine)
 	return exec.Command(scope[0], append(scope[1:], "true")...).Run() == nil

@@ -165,7 +165,7 @@ func TestLargeRequestsOnManyConnectionsFitASmallMachine(t *testing.T) {
 	}
 }
 
-// gone tells whether the process has ended. That is known a moment later than that nobody listens any more.
+// gone reports whether the process has ended. That is known a moment later than that nobody listens any more.
 func (v *victim) gone() bool {
 	if s, err := clients.TCP.Dial(v.t.Context(), v.Address); err == nil {
 		return s.Close() != nil
