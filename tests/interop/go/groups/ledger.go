@@ -158,7 +158,7 @@ func (l *Ledger) gone(name string) {
 	}
 }
 
-// Settled tells whether these members, and no others, hold all partitions, each of them at least one, and
+// Settled reports whether these members, and no others, hold all partitions, each of them at least one, and
 // have read from each what marks say it held.
 func (l *Ledger) Settled(members []string, marks []int64) bool {
 	holding := make(map[string]bool)
@@ -171,7 +171,7 @@ func (l *Ledger) Settled(members []string, marks []int64) bool {
 	return len(holding) == len(members)
 }
 
-// Committed tells whether everything is delivered and committed up to the ends.
+// Committed reports whether everything is delivered and committed up to the ends.
 func (l *Ledger) Committed(ends []int64) bool {
 	for p, partition := range l.partitions {
 		if partition.acknowledged < ends[p] || partition.covered < ends[p] {
