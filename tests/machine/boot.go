@@ -30,7 +30,7 @@ const begun = "begun"
 // inside, in the environment, tells the program that the machine is its own.
 const inside = "CHRONIK_TEST_MACHINE"
 
-// ErrNone says that no machine can be had here: a test has to do without.
+// ErrNone means that User-Mode Linux is not available on this host.
 var ErrNone = errors.New("no machine of its own can be had here")
 
 // Options say what a machine has and what runs there.

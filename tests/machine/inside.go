@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Inside tells whether this program is the one that a machine was booted for.
+// Inside reports whether this program is the one that a machine was booted for.
 func Inside() bool { return os.Getenv(inside) != "" }
 
 // Main makes the machine ready, runs the program and switches the machine off. It does not return.
