@@ -153,7 +153,7 @@ func (p *Process) Signal(signal os.Signal) error { return p.command.Process.Sign
 // Exited is closed once the server has ended.
 func (p *Process) Exited() <-chan struct{} { return p.exited }
 
-// Err says how the server ended. It must have.
+// Err returns the server's exit error. The server must have exited.
 func (p *Process) Err() error { return p.err }
 
 // Log returns what the server logged so far.
@@ -183,7 +183,7 @@ func (p *Process) Stop(within time.Duration) error {
 	}
 }
 
-// inherited returns the environment without what is for the tests alone, which a server would wonder at.
+// inherited returns the environment without the test-only variables, which the server does not know.
 func inherited() []string {
 	return slices.DeleteFunc(os.Environ(), func(pair string) bool { return strings.HasPrefix(pair, "CHRONIK_") })
 }
