@@ -32,7 +32,7 @@ func load(t *testing.T, text string) config.Config {
 	return settings
 }
 
-// The configuration that a package installs keeps data where the unit allows it, and strangers out.
+// The configuration that a package installs keeps data where the unit allows it, and unknown clients out.
 func TestAnInstalledNodeServesItsOwnMachineOnly(t *testing.T) {
 	settings := load(t, read(t, "linux/chronik.toml"))
 	if want := "/var/lib/chronik"; settings.DataDir != want {
