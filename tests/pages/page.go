@@ -17,7 +17,7 @@ type step struct {
 	from    int // first line of the output in the page
 }
 
-// refuses tells whether the page shows that the command fails.
+// refuses reports whether the page shows that the command fails.
 func (s *step) refuses() bool {
 	isError := func(line string) bool { return strings.HasPrefix(line, "chronik-server: ") }
 	return slices.ContainsFunc(s.output, isError)
@@ -73,7 +73,7 @@ var (
 	number   = regexp.MustCompile(`[0-9]+(\.[0-9]+)?`)
 )
 
-// alike tells whether two lines say the same but for ids, numbers and the blanks that line them up.
+// alike reports whether two lines say the same but for ids, numbers and the blanks that line them up.
 func alike(a, b string) bool { return plain(a) == plain(b) }
 
 func plain(line string) string {

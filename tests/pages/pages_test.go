@@ -83,7 +83,7 @@ func write(t *testing.T, lines []string, steps []step, answers map[int][]string)
 	}
 }
 
-// ledger hold what was written and acknowledged.
+// ledger holds the acknowledged records.
 type ledger struct {
 	world   *world
 	written []string
