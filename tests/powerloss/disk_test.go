@@ -10,7 +10,7 @@ import (
 
 var errPowerCut = errors.New("power cut")
 
-// power is the supply of a disk: after so many operations that change something there is none.
+// power simulates a power loss after a given number of mutating file operations.
 type power struct {
 	left  int
 	off   bool
@@ -37,8 +37,7 @@ func (p *power) inject(op vfs.Op) error {
 	return nil
 }
 
-// noSyncFS is a file system whose Sync does nothing for the files of the write-ahead log and of topics: the
-// liar that the checker has to find out.
+// noSyncFS ignores fsync for the files of the WAL and of topics. The checks must detect the resulting loss.
 type noSyncFS struct{ vfs.FS }
 
 func (f noSyncFS) Create(name string) (vfs.File, error) {

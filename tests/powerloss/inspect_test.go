@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// inspection compares a node that has just started with the book.
+// inspection compares a node that has just started with the ledger.
 type inspection struct {
 	*ledger
 	incarnation *incarnation

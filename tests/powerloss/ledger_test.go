@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// ledger is what clients were promised, over all lives of a node.
+// ledger records what was acknowledged or served to clients, across all restarts of the node.
 type ledger struct {
 	topics   map[string]*topicLedger
 	names    []string // keys of topics in the order of their first creation
@@ -26,10 +26,10 @@ func newLedger() *ledger {
 	return &ledger{topics: map[string]*topicLedger{}, byNumber: map[int64]*sent{}, highest: -1}
 }
 
-// errLost marks broken promises of the worst sort: what was acked or seen is not there any more.
+// errLost marks the violations in which acknowledged or served data has disappeared.
 var errLost = errors.New("acknowledged and lost")
 
-// broken notes a broken promise; the first one counts.
+// broken records a violation. Only the first one is kept.
 func (b *ledger) broken(format string, values ...any) {
 	if b.err == nil {
 		b.err = fmt.Errorf(format, values...)
@@ -59,7 +59,8 @@ type topicLedger struct {
 	logs       []*partitionLedger
 }
 
-// partitionLedger is one partition. Whatever was seen through its view counts as promised, too.
+// partitionLedger is the ledger of one partition. Data that a reader has seen must survive just like
+// acknowledged data.
 type partitionLedger struct {
 	name      string
 	sent      []*sent
@@ -68,7 +69,7 @@ type partitionLedger struct {
 	seenEnd   protocol.Offset
 }
 
-// sent is one batch. Its base timestamp is its number, which finds it again.
+// sent is a produced batch. Its base timestamp holds its number, which identifies it in the log.
 type sent struct {
 	number   int64
 	pristine batch.Batch
@@ -88,12 +89,12 @@ func (s *sent) String() string {
 		s.pristine.BaseSequence(), s.pristine.Count())
 }
 
-// same tells whether a stored batch is the one that was sent, but for what the leader stamps.
+// same reports whether stored equals the produced batch, apart from the base offset and the leader epoch.
 func (s *sent) same(stored batch.Batch) bool {
 	return bytes.Equal(stored[16:], s.pristine[16:]) && bytes.Equal(stored[8:12], s.pristine[8:12])
 }
 
-// promise notes an offset that somebody was told.
+// promise records that a client has learned the offset of a batch, which must then never change.
 func (b *ledger) promise(s *sent, offset protocol.Offset) {
 	if s.promised && s.offset != offset {
 		b.broken("%s was at offset %d and is now said to be at %d", s, s.offset, offset)
@@ -124,7 +125,7 @@ type writer struct {
 	ending        *ending // nil while no marker has to be written
 }
 
-// dedupWindow is how many batches of a producer a broker knows again: Kafka's number.
+// dedupWindow is the number of batches per producer that a broker keeps to detect duplicates, as in Kafka.
 const dedupWindow = 5
 
 func (w *writer) idempotent() bool { return w.pid >= 0 }
@@ -141,7 +142,7 @@ func (w *writer) settled(s *sent) {
 	}
 }
 
-// restarted forgets what was under way when the power went.
+// restarted clears the requests that were in flight at the power loss.
 func (b *ledger) restarted() {
 	for _, topic := range b.topics {
 		for _, log := range topic.logs {

@@ -23,12 +23,12 @@ const (
 	maxWriters = 3
 )
 
-// load is the clients of one life.
+// load simulates the clients of one incarnation.
 type load struct {
 	*ledger
 	incarnation *incarnation
 	power       *power
-	ended       bool // answers that come after the life do not count
+	ended       bool // responses after the power loss do not count
 }
 
 // step does one random thing.
@@ -282,8 +282,8 @@ func (d *load) observe() {
 	log.seenStart, log.seenEnd = view.Start(), view.End()
 }
 
-// checkProducers has every idempotent producer send what has no answer, then what had one already, then one
-// batch too far. The node must know its producers again.
+// checkProducers checks that producer state has survived the restart. Each idempotent producer resends its
+// unacknowledged batches, then acknowledged ones, and then a batch with a sequence gap.
 func (d *load) checkProducers() {
 	for _, name := range d.names {
 		topic := d.topics[name]

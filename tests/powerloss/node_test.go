@@ -26,7 +26,7 @@ const (
 	dataDir = "/data"
 )
 
-// incarnation is a node from one start to the loss of power.
+// incarnation is one run of the node, from its start to the power loss.
 type incarnation struct {
 	*kittest.Seeded
 	t                *testing.T
@@ -38,15 +38,15 @@ type incarnation struct {
 	storage          storage.Opened
 	failures         []error
 	directWriteBytes int64
-	maxDirectWrites  int // in two lives of three so few that one child writes for several partitions
+	maxDirectWrites  int // in two starts of three so few that one child writes for several partitions
 	metrics          *prometheus.Registry
 }
 
-// directWriteBytes are what a life draws from: from which size on batches go straight to their segment. Never, all
-// that can, some among others.
+// directWriteBytes are the batch sizes from which a write bypasses the WAL. They make no batches, all
+// eligible batches or some batches bypass it.
 var directWriteBytes = [...]int64{-1, 1, 100, 400, 1000}
 
-// startIncarnation begins a life on a disk. Nothing has run yet.
+// startIncarnation creates a node on fs. None of its actors has run yet.
 func startIncarnation(t *testing.T, seed uint64, fs vfs.FS, logConfig partitionlog.Config, directWriteBytes int64) *incarnation {
 	l := &incarnation{
 		Seeded: kittest.NewSeeded(t, seed), t: t, fs: fs, table: partition.NewTable(), current: metadata.NewCurrent(),

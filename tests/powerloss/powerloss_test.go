@@ -107,7 +107,7 @@ func TestSeedIsReplayable(t *testing.T) {
 	}
 }
 
-// simulate runs a node through its lives. The wrapper stands between the node and its disk.
+// simulate runs a node through its incarnations. The wrapper stands between the node and its disk.
 func simulate(t *testing.T, seed uint64, wrap func(vfs.FS) vfs.FS) *ledger {
 	random := rand.New(rand.NewPCG(seed, 1))
 	b, disk := newLedger(), vfs.NewMem()

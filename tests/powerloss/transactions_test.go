@@ -12,7 +12,7 @@ import (
 )
 
 // Transactional writers are producers that write in transactions, each in one partition. Their coordinator is
-// the book: it says yes to every verification, and sends the marker again until it knows that it was written.
+// the ledger: it confirms every verification, and sends the marker again until it knows that it was written.
 
 // ending is a transaction of which the end was decided.
 type ending struct {
@@ -20,7 +20,7 @@ type ending struct {
 	inFlight bool
 }
 
-// coordinatorEpoch is that of the book.
+// coordinatorEpoch is that of the simulated coordinator.
 const coordinatorEpoch = 3
 
 // end ends the transaction of a writer, or begins to: nothing of it may be under way.
@@ -124,7 +124,7 @@ func (i *inspection) transactionsOf(log *partitionLedger, view *partitionlog.Vie
 	}
 }
 
-// commits tells whether a marker commits.
+// commits reports whether a marker commits.
 func (s *sent) commits() bool {
 	commits := false
 	_ = s.pristine.Entries(func(e batch.Entry) bool { // the test has built it
