@@ -51,5 +51,5 @@ func awaitedMetrics(t *testing.T) (names []string) {
 	return names
 }
 
-// isLinkMetric tells whether a metric has series only in a cluster.
+// isLinkMetric reports whether a metric has series only in a cluster.
 func isLinkMetric(name string) bool { return strings.HasPrefix(name, "chronik_link_") }
