@@ -143,7 +143,7 @@ func (t *trial) hides(c clause) bool {
 	return on == c[len(c)-1].on
 }
 
-// names tells whether an answer has the resource of the scene that a right is about.
+// names reports whether an answer has the resource of the scene that a right is about.
 func (t *trial) names(answer kmsg.Response, c clause) bool {
 	name := map[kmsg.ACLResourceType]string{
 		kmsg.ACLResourceTypeGroup: t.group, kmsg.ACLResourceTypeTransactionalId: t.transaction,
