@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
-// account is a user of a run with logins, as administrators were told that it is.
+// account is the state of a SCRAM user, as acknowledged to the userAdmin.
 type account struct {
 	name       string
 	password   string   // "": nobody gets in by that name
@@ -24,16 +24,17 @@ type account struct {
 	version  uint64    // of an image that has it; 0: none was seen yet
 }
 
-// sure tells whether it is known what the nodes should have.
+// sure reports whether it is known what the nodes should have.
 func (a *account) sure() bool { return !a.open && !a.doubtful }
 
-// knownTo tells whether a node must know the account as it is now. A node does that has said so, or has a newer image,
-// or was started later: it lets nobody in before it has all that was committed before. Others may be behind.
+// knownTo reports whether a node must know the account as it is now. A node does that has said so, or has a
+// newer image, or was started later: it lets nobody in before it has all that was committed before. Others
+// may be behind.
 func (a *account) knownTo(l *process) bool {
 	return a.sure() && (l.name() == a.by || a.version != 0 && l.version >= a.version || l.began.After(a.since))
 }
 
-// verdict is what has to become of a login.
+// verdict is the expected outcome of an authentication.
 type verdict int
 
 const (
@@ -55,7 +56,7 @@ func (a *account) expected(l *process, password string) verdict {
 	return turnedAway
 }
 
-// checkLogin looks at what became of a login.
+// checkLogin compares the outcome of an authentication with the expected one.
 func (l *line) checkLogin(one *account, password string, wanted verdict, in bool) {
 	l.world.log("%s comes as %s with %q, and is let in: %t", l.name, one.name, password, in)
 	if in {
@@ -69,7 +70,7 @@ func (l *line) checkLogin(one *account, password string, wanted verdict, in bool
 	}
 }
 
-// in tells whether an image has the account as it is now.
+// in reports whether an image has the account as it is now.
 func (a *account) in(i *image.Image) bool {
 	credential, has := i.Users().Find(a.name, users.SHA256)
 	limit, _ := i.Quotas().Of(quotas.Entity{User: quotas.Named(a.name)}).Of(quotas.ProducerByteRate)

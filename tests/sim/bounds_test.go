@@ -215,7 +215,7 @@ func TestFailoverAfterAFreeze(t *testing.T) {
 	atMost(t, "unavailable", 1500*time.Millisecond, outages(t, threeCopies, 10, func(w *world, n *node) func() {
 		n.process.freeze(freezeTime)
 		return func() {
-			w.must("the node thaws", func() bool { return !n.process.still })
+			w.must("the node thaws", func() bool { return !n.process.frozen })
 			elections := len(w.terms)
 			if w.awaitInSync(); len(w.terms) > elections {
 				w.violate("got %d elections after node %d has thawed, want none", len(w.terms)-elections, n.id)

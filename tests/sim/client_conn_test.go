@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// line is a connection as Kafka's clients have it. It has several requests under way, and reads its replies as
-// slowly as it likes. They have to come once, and in the order of the requests.
+// line is a client's Kafka connection. It pipelines requests and may read slowly. Each response must arrive
+// exactly once and in request order.
 type line struct {
 	caller
 	socket  *socket

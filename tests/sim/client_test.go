@@ -12,8 +12,8 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// client is somebody who uses the cluster. It does things until finish, and is done when everything that it
-// still owes has come to an end.
+// client is a simulated Kafka client. It generates requests from begin until finish. done reports whether its
+// outstanding work is complete, and waits describes that work.
 type client interface {
 	begin()
 	finish()
@@ -23,13 +23,13 @@ type client interface {
 
 var (
 	errNoNode  = errors.New("connection refused")
-	errPatient = errors.New("no answer in time")
+	errTimeout = errors.New("no answer in time")
 )
 
-// requestTimeout is how long a client waits for an answer. Brokers answer sooner, or are gone.
+// requestTimeout is how long a client waits for a response. A running broker responds sooner.
 const requestTimeout = 45 * time.Second
 
-// caller sends requests to nodes, over a network that is only slow.
+// caller sends requests to nodes over a network that delays them but loses none.
 type caller struct {
 	world *world
 	name  string
@@ -39,12 +39,12 @@ type caller struct {
 
 func (c *caller) finish() { c.over = true }
 
-// ask sends a question to a node; answer is called once, with the answer or an error.
+// ask sends a message to a node's broker actor, and calls answer exactly once with the reply or an error.
 func (c *caller) ask(to int32, build func(replyTo kit.Address) any, answer func(message any, err error)) {
 	c.askPart(to, func(broker kit.Address) kit.Address { return broker }, build, answer)
 }
 
-// askPart sends a question to a part of a node, as its HTTP listener would.
+// askPart is like ask, but sends to the actor that part selects, as the admin API does.
 func (c *caller) askPart(to int32, part func(broker kit.Address) kit.Address, build func(replyTo kit.Address) any,
 	answer func(message any, err error),
 ) {
@@ -56,7 +56,7 @@ func (c *caller) askPart(to int32, part func(broker kit.Address) kit.Address, bu
 			answer(message, err)
 		}
 	}
-	late := w.scheduler.after(requestTimeout, func() { finish(nil, errPatient) })
+	late := w.scheduler.after(requestTimeout, func() { finish(nil, errTimeout) })
 	reply := kit.AddressFor("client-"+c.name, func(message any) {
 		w.wire.later(func() {
 			late.Stop()
@@ -77,7 +77,7 @@ func (c *caller) askPart(to int32, part func(broker kit.Address) kit.Address, bu
 	})
 }
 
-// way returns how long a request takes to a node.
+// way returns the network delay of the next request to a node. Requests to one node stay in order.
 func (c *caller) way(to int32) time.Duration {
 	now := c.world.scheduler.now
 	at := now.Add(c.world.wire.delay())
@@ -107,7 +107,7 @@ func (c *caller) request(to int32, body kmsg.Request, answer func(kmsg.Response,
 		})
 }
 
-// node picks somebody to ask about a partition: most of the time who is said to lead it.
+// node picks the node for a request about a partition: usually the last known leader, otherwise any node.
 func (c *caller) node(place history.Place) int32 {
 	w := c.world
 	if h := w.hints[place]; h.node > 0 && w.scheduler.chance(0.9) {
@@ -122,12 +122,12 @@ func (c *caller) anyNode() int32 {
 	return cluster[c.world.scheduler.random.IntN(len(cluster))].id
 }
 
-// again calls f after a pause, as a client does that got an error which may pass.
+// again calls f after a random retry backoff.
 func (c *caller) again(f func()) {
 	c.world.scheduler.after(c.world.scheduler.between(20*time.Millisecond, 400*time.Millisecond), f)
 }
 
-// codeOf returns Kafka's code of an error of a broker, None for one that is none.
+// codeOf returns the Kafka error code of err, or None if err has no code.
 func codeOf(err error) protocol.Code {
 	var coded *protocol.Error
 	if errors.As(err, &coded) {

@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// heartbeat makes one of the newer protocol.
+// heartbeat builds a ConsumerGroupHeartbeat request (KIP-848).
 func (m *member) heartbeat() *kmsg.ConsumerGroupHeartbeatRequest {
 	r := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	r.Version, r.Group, r.MemberID, r.MemberEpoch, r.InstanceID = 1, m.consumerGroup.name, m.id, m.epoch, m.instance

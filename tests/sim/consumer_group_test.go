@@ -10,9 +10,9 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// consumerGroup is a group whose members come and go. Each speaks the classic protocol or the newer one, as it likes
-// when it starts, so the group changes between them. No partition has two members at a time, and in the end
-// each has one.
+// consumerGroup is a consumer group whose members join and leave. Each member picks the classic or the
+// KIP-848 protocol when it starts, so the group migrates in both directions. No partition may have two owners
+// at a time, and at the end each must have one.
 type consumerGroup struct {
 	world       *world
 	name        string
@@ -73,19 +73,19 @@ func (t *consumerGroup) waits() string {
 	return fmt.Sprintf("nobody in %s works on %v", t.name, t.idle())
 }
 
-// member is a consumer in a team.
+// member is a consumer in a consumerGroup.
 type member struct {
 	coordinated
 	consumerGroup    *consumerGroup
 	instance         *string // nil: it is not static
-	starts           int     // answers to an earlier life count no more
-	consumerProtocol bool    // it speaks the newer protocol
+	starts           int     // responses to requests from before the last start are ignored
+	consumerProtocol bool    // the member uses KIP-848
 	id               string
 	epoch            int32           // or generation
 	until            time.Time       // when the group may give it up
 	owned            []history.Place // what it works on until then
 
-	// Of the newer protocol.
+	// State of the KIP-848 protocol.
 	told     bool             // the group knows what it wants and has
 	assigned *[]history.Place // what it is to have; nil: what it has
 
@@ -117,9 +117,9 @@ func (m *member) start() {
 	}
 	m.told, m.assigned, m.joined, m.synced, m.until = false, nil, false, false, time.Time{}
 	m.turn()
-	process := m.starts
+	generation := m.starts
 	m.world.scheduler.after(m.world.scheduler.about(time.Minute), func() {
-		if !m.consumerGroup.over && m.starts == process {
+		if !m.consumerGroup.over && m.starts == generation {
 			m.end()
 		}
 	})
@@ -152,7 +152,7 @@ func (m *member) leave() {
 	m.toCoordinator(r, func(kmsg.Response, error) {})
 }
 
-// counted tells whether the group cannot have given the member up yet.
+// counted reports whether the group cannot have given the member up yet.
 func (m *member) counted() bool { return m.world.scheduler.now.Before(m.until) }
 
 // jump gives all sessions up when a clock jumps forward. Those of real nodes are measured by clocks that do not jump,
@@ -218,20 +218,21 @@ func (m *member) lose() {
 
 // next is the next turn, after a time.
 func (m *member) next(after time.Duration) {
-	process := m.starts
+	generation := m.starts
 	m.world.scheduler.after(after+m.world.scheduler.between(0, 100*time.Millisecond), func() {
-		if m.starts == process {
+		if m.starts == generation {
 			m.turn()
 		}
 	})
 }
 
-// say sends a request. The answer is that to this life of the program, and comes with when it was asked for.
+// say sends a request, and passes the response and the send time to answer, unless the member has restarted
+// since.
 func (m *member) say(body kmsg.Request, answer func(response kmsg.Response, sent time.Time)) {
-	process, sent := m.starts, m.world.scheduler.now
+	generation, sent := m.starts, m.world.scheduler.now
 	m.toCoordinator(body, func(response kmsg.Response, err error) {
 		switch {
-		case m.starts != process:
+		case m.starts != generation:
 		case err != nil:
 			m.elsewhere()
 		default:

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// touched is what somebody has done to the directory of a node, until the node has served for a while.
+// touched describes how an operator has tampered with a data directory. It is kept until the node has served
+// for trustTime.
 type touched struct {
 	what     string
 	right    func() // puts right what is wrong; nil: nobody has what is missing
@@ -15,14 +16,14 @@ type touched struct {
 	refusals int
 }
 
-// followAdvice does what the sentence says with which a node has refused its directory: it gets the right one, or an empty one.
-// An empty one is refused in the place of one with the only copy of something. If that is lost, the node is taken out
-// and joins as a new one.
+// followAdvice acts on the error with which a node has rejected its directory: the operator provides the
+// right directory or an empty one. A node rejects an empty directory if its old one held the only replica of
+// a partition. If the old one is lost, the node is removed and joins as a new node.
 func (n *node) followAdvice() {
 	t := n.touched
 	t.refusals++
 	switch {
-	case t.empty && n.shelf != nil:
+	case t.empty && n.unmountedDisk != nil:
 		n.mount()
 	case t.empty:
 		n.world.log("node %d has lost its disk for good", n.id)
@@ -37,15 +38,16 @@ func (n *node) followAdvice() {
 	}
 }
 
-// diskless tells whether the disk of a node is lost for good, and nothing has come in its place yet.
-func (n *node) diskless() bool { return n.touched != nil && n.touched.empty && n.shelf == nil }
+// diskless reports whether the disk of a node is lost for good, and nothing has come in its place yet.
+func (n *node) diskless() bool { return n.touched != nil && n.touched.empty && n.unmountedDisk == nil }
 
-// patient is how long a person lets a node wait for others that cannot help it.
-const patient = 5 * time.Second
+// operatorDelay is how long an operator lets a node wait for peers that have lost their disks too.
+const operatorDelay = 5 * time.Second
 
-// putOff begins what a node says that the cluster does not take in yet with its empty directory: others may have what
-// was on its old one. If their disks are lost as well, people say so, of one after the other.
-func (l *process) putOff(line []byte) {
+// onRegistrationDelayed handles the log line of a node that cannot register with its empty directory, because
+// unreachable peers may hold its data. If those peers have lost their disks too, the operator replaces the
+// node.
+func (l *process) onRegistrationDelayed(line []byte) {
 	_, rest, waits := bytes.Cut(line, []byte(awaited))
 	named, _, _ := bytes.Cut(rest, []byte(")"))
 	n, w := l.node, l.node.world
@@ -59,7 +61,7 @@ func (l *process) putOff(line []byte) {
 		l.stuck = time.Time{}
 	case l.stuck.IsZero():
 		l.stuck = now
-	case now.Sub(l.stuck) >= patient:
+	case now.Sub(l.stuck) >= operatorDelay:
 		l.stuck = now.Add(time.Hour)
 		w.scheduler.after(0, func() {
 			if !l.dead {
@@ -70,16 +72,17 @@ func (l *process) putOff(line []byte) {
 	}
 }
 
-// awaited is how a node names those for whom it is put off.
+// awaited precedes, in that log line, the ids of the peers that the node waits for.
 const awaited = "unless a broker has it that does not answer ("
 
-// A node says this when it does not let another one speak that it has never heard of.
+// A node logs these texts when it rejects a connection from an unknown peer.
 const refusedNode, notListed = "refused a connection from another node", "add it to [[peers]]"
 
-// unlisted begins what a node says then. It learns of new nodes from the leader of the metadata, which it cannot if
-// that is one of them and came while this one was off. People here do not give the others the new list when they add
-// a node, as the manual wants, so they do that when one has not come up for a minute.
-func (l *process) unlisted() {
+// onUnknownPeer handles the log line of a node that has rejected an unknown peer. A node learns of new peers
+// from the metadata leader, which is impossible if that leader joined while the node was down. Contrary to
+// the manual, the simulated operators do not update all peer lists when they add a node. They do so here, if
+// the node is still not serving after a minute.
+func (l *process) onUnknownPeer() {
 	n, w := l.node, l.node.world
 	w.scheduler.after(time.Minute, func() {
 		if all := idsOf(w.cluster); !l.dead && !l.serving && !n.out && !slices.Equal(n.file, all) {

@@ -16,10 +16,10 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// What people may take away, so that nothing has to be forgiven that the nodes could have kept. A copy of a group
-// is whole when the disk of a node has, durably, the newest entry that was ever committed there; by the rules of
-// raft it has all before it then. Before a directory, or a part of it, is taken away for good, the disks of all other
-// nodes are read:
+// This file decides which disks the operators may destroy, so that the checks never excuse a loss that the
+// nodes could have avoided. A copy of a Raft group is whole if it durably holds the last entry that the group
+// ever committed; by Raft's log matching property it then holds all earlier entries. Before a directory or a
+// part of it is destroyed, the disks of all other nodes are read:
 //
 //	left on the others                                      then
 //	a whole copy of each group                              it is taken; nothing may be lost
@@ -29,8 +29,8 @@ import (
 //
 // A copy counts only on a directory that the cluster knows, and not on a node that was given up with force.
 
-// newest is the newest entry of a group that was committed, and who voted then.
-type newest struct {
+// lastCommit is the last committed entry of a Raft group, with the membership at that entry.
+type lastCommit struct {
 	term, index uint64
 	conf        []byte // nil: those that the group began with
 	changed     uint64 // by this index conf was committed
@@ -40,7 +40,7 @@ type newest struct {
 // metadataName is the name of the metadata log among the groups.
 const metadataName = "meta"
 
-// applied notes what the replicas of a group are told to apply: it is committed.
+// applied updates a group's lastCommit from an Apply message, whose entries are always committed.
 func (w *world) applied(who kit.Address, m applier.Apply) {
 	if !w.options.people {
 		return
@@ -59,14 +59,14 @@ func (w *world) applied(who kit.Address, m applier.Apply) {
 	w.committed[name] = now
 }
 
-// diskState is what the disk of a node knows of all groups.
+// diskState is the durable Raft state of all groups on one node's disk.
 type diskState struct {
 	node        *node
 	log         *wal.WAL
 	incarnation uint32
 }
 
-// read opens a copy of what is durable on the disk of a node; nil if the cluster does not count on it.
+// read opens a clone of the node's durable state. It returns nil if the cluster cannot rely on that disk.
 func (n *node) read() *diskState {
 	disk := n.disk.mem.DurableClone()
 	if n.out || n.doubtful || !n.known(disk) {
@@ -79,7 +79,7 @@ func (n *node) read() *diskState {
 	return &diskState{n, log, n.world.image.Broker(n.id).Incarnation}
 }
 
-// known tells whether the cluster knows a node with the directory that is on a disk.
+// known reports whether the node is registered with the directory id that is stored on disk.
 func (n *node) known(disk *vfs.Mem) bool {
 	broker := n.world.image.Broker(n.id)
 	card, err := vfs.ReadFile(disk, "/data/meta.properties", 1<<20)
@@ -91,8 +91,9 @@ func (n *node) known(disk *vfs.Mem) bool {
 // chosen for a replica may have been one (raftactor/group/witness_checkpoint.go).
 const witnessState = "witness"
 
-// whole tells whether there is all that was committed to a group, which may have had other numbers before.
-func (b *diskState) whole(groups []wal.GroupID, last newest) bool {
+// whole reports whether the disk holds all committed entries of a group. groups lists the group's current and
+// former ids.
+func (b *diskState) whole(groups []wal.GroupID, last lastCommit) bool {
 	for _, id := range groups {
 		state, found, err := b.log.Load(id)
 		if err != nil {
@@ -111,7 +112,7 @@ func (b *diskState) whole(groups []wal.GroupID, last newest) bool {
 	return false
 }
 
-// group is one of which the image knows.
+// groupOf describes a Raft group of the metadata image.
 type groupOf struct {
 	name     string
 	numbers  []wal.GroupID // the newest first
@@ -140,7 +141,8 @@ func (w *world) groups() []groupOf {
 	return all
 }
 
-// without tells whether some nodes may lose their disks, and which partitions would lose their only copy.
+// without reports whether the given nodes may lose their disks, and which partitions would lose their only
+// replica.
 func (w *world) without(lost ...*node) (ruined []history.Place, may bool) {
 	if w.image == nil {
 		return nil, false
@@ -158,15 +160,15 @@ func (w *world) without(lost ...*node) (ruined []history.Place, may bool) {
 			return nil, false
 		case len(holders) == 0:
 			ruined = append(ruined, g.place)
-		case (g.name == metadataName || !tolerates(landed.givenUp)) && !quorumSurvives(holders[0], g, last, left):
+		case (g.name == metadataName || !tolerates(supported.givenUp)) && !quorumSurvives(holders[0], g, last, left):
 			return nil, false
 		}
 	}
 	return ruined, true
 }
 
-// excuseDataLoss notes that people have taken the only copy of a partition: what was written until now need not be there, and
-// its clients begin anew.
+// excuseDataLoss records that an operator destroyed the only replica of a partition. The records written so
+// far may be missing, and the partition's clients start over.
 func (w *world) excuseDataLoss(place history.Place) {
 	w.log("%s loses its only copy", nameOf(place))
 	w.ledger.ruined[place] = len(w.ledger.transactions)
@@ -177,23 +179,24 @@ func (w *world) excuseDataLoss(place history.Place) {
 	}
 }
 
-// quorumSurvives tells whether a majority of the present voters of a group keeps its disks, and a majority of the wanted
-// voters too. Learners do not count: the leader must not make the quorum depend on one whose disk is lost.
-func quorumSurvives(holder *diskState, g groupOf, last newest, left []*diskState) bool {
+// quorumSurvives reports whether a majority of the present voters of a group keeps its disks, and a majority
+// of the wanted voters too. Learners do not count: the leader must not make the quorum depend on one whose
+// disk is lost.
+func quorumSurvives(holder *diskState, g groupOf, last lastCommit, left []*diskState) bool {
 	members := holder.members(g, last)
 	knows := func(b *diskState) bool {
 		state, _, err := b.log.Load(g.numbers[0])
 		return err == nil && max(state.Hard.Commit, state.Checkpoint.Index) >= last.changed
 	}
 	// A change of voters counts on a node once it knows that it is committed. Only the leader may have known.
-	if !slices.ContainsFunc(left, knows) && !most(g, holder.members(g, newest{conf: last.former}).Voters, left) {
+	if !slices.ContainsFunc(left, knows) && !hasMajority(g, holder.members(g, lastCommit{conf: last.former}).Voters, left) {
 		return false
 	}
-	return most(g, members.Voters, left) && most(g, members.VotersOutgoing, left) && most(g, g.voters, left)
+	return hasMajority(g, members.Voters, left) && hasMajority(g, members.VotersOutgoing, left) && hasMajority(g, g.voters, left)
 }
 
-// members returns who votes in a group.
-func (b *diskState) members(g groupOf, last newest) *raftpb.ConfState {
+// members returns the Raft membership of a group.
+func (b *diskState) members(g groupOf, last lastCommit) *raftpb.ConfState {
 	conf := last.conf
 	if state, _, err := b.log.Load(g.numbers[0]); conf == nil && err == nil {
 		conf = state.ConfState
@@ -205,8 +208,8 @@ func (b *diskState) members(g groupOf, last newest) *raftpb.ConfState {
 	return members
 }
 
-// most tells whether most of some voters are among those who are left.
-func most(g groupOf, voters []uint64, left []*diskState) bool {
+// hasMajority reports whether a majority of voters has its state on the disks in left.
+func hasMajority(g groupOf, voters []uint64, left []*diskState) bool {
 	there := 0
 	for _, voter := range voters {
 		id := image.ReplicaID(voter)
@@ -220,14 +223,15 @@ func most(g groupOf, voters []uint64, left []*diskState) bool {
 	return len(voters) == 0 || 2*there > len(voters)
 }
 
-// hasMetadataQuorum tells whether the cluster can change anything without some nodes. Nobody can be let in before it can.
+// hasMetadataQuorum reports whether the metadata group has a quorum without the given nodes. No node can
+// register without that quorum.
 func (w *world) hasMetadataQuorum(without ...*node) bool {
 	all, left := w.readAllBut(), w.readAllBut(without...)
 	if len(all) == 0 {
 		return true
 	}
 	meta := w.groups()[0]
-	return most(meta, all[0].members(meta, w.committed[metadataName]).Voters, left)
+	return hasMajority(meta, all[0].members(meta, w.committed[metadataName]).Voters, left)
 }
 
 // readAllBut reads the disks of all nodes but some.

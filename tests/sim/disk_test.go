@@ -12,26 +12,26 @@ import (
 
 var errOff = errors.New("the machine is off")
 
-// disk is that of one node. What was written and not synced when the power goes is lost, torn, or there, as
-// the seed decides; see vfs.Mem.
+// disk is the simulated disk of one node. At a power loss, the seed decides whether each unsynced write is
+// lost, torn or kept; see vfs.Mem.
 type disk struct {
 	mem     *vfs.Mem
 	lie     func(name string) bool // files whose Sync does nothing; nil: none
-	number  int                    // of the life that may use it
+	number  int                    // of the process that may use it
 	slow    time.Duration          // mean time that the log waits for it; 0: none
 	until   int                    // operations until the power goes; 0: it does not
 	gone    bool                   // it has: the node crashes after this turn
 	fail    error                  // of the next write or sync; nil: none
 	full    bool                   // there is no room
-	wronged bool                   // it has failed in this life: its node may give up
+	faulted bool                   // a fault has hit this process, which may therefore shut down
 }
 
 func newDisk() *disk { return &disk{mem: vfs.NewMem()} }
 
-// begin lets a new life use the disk, and nobody from before.
+// begin hands the disk to a new process and fences off earlier ones.
 func (d *disk) begin() {
 	d.number++
-	d.until, d.gone, d.fail, d.wronged = 0, false, nil, d.full
+	d.until, d.gone, d.fail, d.faulted = 0, false, nil, d.full
 }
 
 func (d *disk) crash(random *rand.Rand) {
@@ -41,7 +41,7 @@ func (d *disk) crash(random *rand.Rand) {
 
 func (d *disk) empty() { d.mem = vfs.NewMem() }
 
-// view is the file system as the present life sees it.
+// view returns the file system for the current process.
 func (d *disk) view() vfs.FS {
 	number := d.number
 	var below vfs.FS = d.mem
@@ -56,7 +56,7 @@ func (d *disk) view() vfs.FS {
 	})
 }
 
-// inject decides the fate of one operation.
+// inject returns the error to inject into an operation, or nil.
 func (d *disk) inject(op vfs.Op) error {
 	switch op.Kind {
 	case vfs.OpRead, vfs.OpOpen, vfs.OpList, vfs.OpStat, vfs.OpFree:
@@ -88,7 +88,7 @@ func (d *disk) maybeCrash(n *node) {
 	}
 }
 
-// noSyncFS is a file system that says that files are synced which are not.
+// noSyncFS is a file system that ignores fsync for the files that lies selects.
 type noSyncFS struct {
 	vfs.FS
 	lies func(name string) bool
@@ -115,5 +115,5 @@ type unsyncedFile struct{ vfs.File }
 
 func (unsyncedFile) Sync() error { return nil }
 
-// inLog tells whether a file is of the write-ahead log.
+// inLog reports whether a file is of the write-ahead log.
 func inLog(name string) bool { return strings.HasPrefix(name, "/data/wal/") }

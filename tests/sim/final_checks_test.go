@@ -39,7 +39,7 @@ func (w *world) checkEnd() {
 		if committer, is := one.(*committer); is && w.broken == nil {
 			looked := false
 			committer.look(func() { looked = true })
-			if !w.await(healTime, func() bool { return looked }) {
+			if !w.await(recoveryTimeout, func() bool { return looked }) {
 				w.violate("%s cannot fetch its offset", committer.name)
 			}
 		}
@@ -70,7 +70,7 @@ func (w *world) checkInSync(c *caller) map[history.Place][]int32 {
 		})
 	}
 	look()
-	if !w.await(healTime, func() bool { return whole }) {
+	if !w.await(recoveryTimeout, func() bool { return whole }) {
 		w.violate("not all replicas get in sync: %s", last)
 	}
 	return replicas
@@ -203,7 +203,7 @@ func (w *world) readAll(c *caller) (final []history.Seen, ends map[history.Place
 			})
 		}
 		read()
-		if !w.await(healTime, func() bool { return ended }) {
+		if !w.await(recoveryTimeout, func() bool { return ended }) {
 			w.violate("%s cannot be read to its end, only to %d", nameOf(place), next)
 		}
 		ends[place] = next

@@ -12,9 +12,9 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// idempotent is a producer with an id that writes to one partition. It has up to window batches on their way, and
-// sends what was not acknowledged again until it is, in order and with the sequences that it had: each record has
-// to be there once.
+// idempotent is an idempotent producer for one partition, with up to window batches in flight. It retries
+// unacknowledged batches in order and with their original sequence numbers. Each record must be stored
+// exactly once.
 type idempotent struct {
 	caller
 	place    history.Place
@@ -122,8 +122,8 @@ func (p *idempotent) write() {
 	}
 }
 
-// send sends to one life of one node until something is not acknowledged: what goes to two may overtake, and a
-// connection does not outlive the node.
+// send keeps sending to the same process until a batch fails. Batches sent to two nodes could overtake each
+// other, and a connection does not survive a restart.
 func (p *idempotent) send(one *sending) {
 	if p.to == 0 {
 		p.to = p.node(p.place)

@@ -36,14 +36,14 @@ func (e logWatcher) Write(line []byte) (int, error) {
 			w.violate("node %d: %s", e.process.node.id, line)
 		}
 	}
-	if bytes.Contains(line, offline) && !e.process.node.disk.wronged {
+	if bytes.Contains(line, offline) && !e.process.node.disk.faulted {
 		w.violate("node %d: %s", e.process.node.id, line)
 	}
 	if bytes.Contains(line, notTaken) { // a warning: lines that only a story has must change nothing
-		e.process.putOff(line)
+		e.process.onRegistrationDelayed(line)
 	}
 	if bytes.Contains(line, []byte(notListed)) && bytes.Contains(line, []byte(refusedNode)) {
-		e.process.unlisted()
+		e.process.onUnknownPeer()
 	}
 	return len(line), nil
 }

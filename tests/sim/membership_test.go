@@ -14,7 +14,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// command is one of the cluster commands, which a person repeats until it has done what it should.
+// command simulates a cluster subcommand, which the operator retries until it succeeds.
 type command struct {
 	caller
 	until time.Time
@@ -25,7 +25,7 @@ func (n *nemesis) command(name string) *command {
 	return &command{caller{world: w, name: name}, w.scheduler.now.Add(time.Minute)}
 }
 
-// submit asks any node but one for a change, as its HTTP listener does.
+// submit sends a metadata change to a random node, as the admin API does. It fails if it picks the node but.
 func (c *command) submit(request any, but *node, answer func(image.Event, error)) {
 	to := c.anyNode()
 	if but != nil && to == but.id {
@@ -43,7 +43,7 @@ func (c *command) submit(request any, but *node, answer func(image.Event, error)
 		})
 }
 
-// refused tells whether the cluster has said no, which does not change by asking again.
+// refused reports whether err is a non-retriable rejection.
 func refused(err error) bool {
 	switch codeOf(err) {
 	case protocol.None, protocol.RequestTimedOut, protocol.NotController:
@@ -52,7 +52,7 @@ func refused(err error) bool {
 	return true
 }
 
-// late tells whether a person has asked long enough.
+// late reports whether the command's deadline has passed.
 func (c *command) late() bool { return c.world.scheduler.now.After(c.until) }
 
 var errLate = errors.New("it takes too long")
@@ -67,7 +67,7 @@ func (n *nemesis) outsiders() (all []*node) {
 	return all
 }
 
-// addNode lets the cluster expect a node and starts it, in this order or not.
+// addNode announces a new node to the controller and starts the node, in either order.
 func (n *nemesis) addNode() bool {
 	all := n.outsiders()
 	return len(all) > 0 && n.add(all[0])
@@ -100,14 +100,14 @@ func (n *nemesis) add(one *node) bool {
 	return true
 }
 
-// install makes a machine a node with an empty directory, whose file has a list of peers.
+// install prepares a new node with an empty directory and the given peer list.
 func (n *node) install(file []int32) {
 	n.emptyDirectory()
 	n.backup, n.file, n.out = nil, file, false
 }
 
-// grow adds one or two nodes by giving all the same list of peers. Who runs is started again for that, before
-// the new ones or after them.
+// grow adds one or two nodes by giving all nodes the same peer list. The existing nodes restart with that
+// list, before or after the new ones start.
 func (n *nemesis) grow() bool {
 	w, s, fresh := n.world, n.world.scheduler, n.outsiders()
 	if len(fresh) == 0 || w.joining != nil || w.leaving != nil {
@@ -153,23 +153,22 @@ func idsOf(nodes []*node) (ids []int32) {
 	return ids
 }
 
-// removeNode takes a node out that runs.
+// removeNode decommissions a running node.
 func (n *nemesis) removeNode() bool {
 	one := n.one()
 	return one.joined() && n.remove(one, false, nil)
 }
 
-// joined tells whether the cluster knows a node. One that has yet to come cannot be taken out, and comes.
+// joined reports whether the node is registered. A node that has yet to register cannot be removed.
 func (n *node) joined() bool { return n.world.image != nil && n.world.image.Broker(n.id) != nil }
 
-// forceNode takes a node out that runs, with force: it must lose nothing by that, even if it is off for a
-// while.
+// forceNode force-removes a running node. That must lose no data, even if the node is down for a while.
 func (n *nemesis) forceNode() bool {
 	one := n.one()
 	return one.process != nil && one.joined() && n.remove(one, true, nil)
 }
 
-// removeDead takes a node out that will not come back.
+// removeDead shuts a node down permanently and force-removes it.
 func (n *nemesis) removeDead() bool {
 	one := n.one()
 	if !n.removable() || one.busy() || !n.mayLose(one) {
@@ -180,8 +179,8 @@ func (n *nemesis) removeDead() bool {
 	return n.remove(one, true, nil)
 }
 
-// replace takes a node out whose disk is lost, and lets it join as a new one, as soon as nobody else changes
-// the nodes.
+// replace removes a node whose disk is lost and adds it as a new node, once no other membership change is in
+// progress.
 func (n *nemesis) replace(one *node) {
 	one.out = true
 	switch {
@@ -203,10 +202,10 @@ func (n *nemesis) rejoin(one *node) {
 	}
 }
 
-// removable tells whether a node may be taken out: one at a time, and not the last one.
+// removable reports whether a node may be taken out: one at a time, and not the last one.
 func (n *nemesis) removable() bool {
 	w := n.world
-	unmounted := func(one *node) bool { return one.shelf != nil }
+	unmounted := func(one *node) bool { return one.unmountedDisk != nil }
 	return w.leaving == nil && w.joining == nil && len(w.cluster) > 1 && !slices.ContainsFunc(w.cluster, unmounted)
 }
 
@@ -220,7 +219,7 @@ type removal struct {
 	then    func()        // when it has left; nil: nothing
 }
 
-// remove takes a node out of the cluster. If the cluster does not want to do without it, it comes back.
+// remove starts the removal of a node. If the cluster rejects the removal, the node is started again.
 func (n *nemesis) remove(one *node, force bool, then func()) bool {
 	w := n.world
 	if !n.removable() {
@@ -237,7 +236,7 @@ func (n *nemesis) remove(one *node, force bool, then func()) bool {
 	return true
 }
 
-// drain moves its replicas to others.
+// drain moves the node's replicas to other nodes.
 func (r *removal) drain() {
 	r.submit(controller.Drain{Broker: r.node.id, Force: r.force}, r.node, func(_ image.Event, err error) {
 		if err == nil && r.world.holds(r.node) {
@@ -258,8 +257,8 @@ func (r *removal) drain() {
 	})
 }
 
-// forceRemove does without a node that does not answer. If its partitions wait for others whose disks are lost as
-// well, these have to be taken out first.
+// forceRemove gives up the replicas of an unreachable node. If their partitions wait for other nodes that
+// have lost their disks too, the removal fails, because those nodes must be removed first.
 func (r *removal) forceRemove() {
 	r.command.forceRemove(r.node, r.silence, func(m replicamanager.Forsaken) {
 		others := slices.ContainsFunc(m.Waiting, func(one replicamanager.Waiting) bool {
@@ -287,15 +286,15 @@ func (c *command) forceRemove(one *node, silence time.Duration, answered func(re
 		})
 }
 
-// recoverLostQuorums looks after partitions whose majority lost its disks at once: they wait for a person to say that these
-// are lost. Said of a node that has lost nothing it changes nothing.
+// recoverLostQuorums periodically confirms that replaced disks are lost. A partition that lost a majority of
+// its disks at once waits for that confirmation. It has no effect for a node that has lost nothing.
 func (n *nemesis) recoverLostQuorums() {
 	// Nobody is to be given up for his silence. Unlike a real one, a simulated clock that jumps makes it longer.
 	const never = 10_000 * time.Hour
 	s := n.world.scheduler
 	s.after(10*time.Second, func() {
 		for _, one := range n.world.cluster {
-			if one.renewed && one.shelf == nil {
+			if one.renewed && one.unmountedDisk == nil {
 				n.command("remove-node").forceRemove(one, never, func(replicamanager.Forsaken) {})
 			}
 		}
@@ -303,7 +302,7 @@ func (n *nemesis) recoverLostQuorums() {
 	})
 }
 
-// forget takes a node out that holds nothing.
+// forget unregisters a node that has no replicas left.
 func (r *removal) forget() {
 	r.told = true
 	r.submit(controller.UnregisterBroker{ID: r.node.id}, r.node, func(_ image.Event, err error) {
@@ -348,8 +347,8 @@ func (r *removal) end(err error) {
 	})
 }
 
-// maybeRejoined counts a node that was taken out among those of the cluster again, if the cluster does: who is removed
-// while he comes with an empty directory comes again.
+// maybeRejoined reports whether a removed node has registered again, and then counts it as a member. That
+// happens when a node is removed while it is joining with an empty directory.
 func (n *node) maybeRejoined() bool {
 	w := n.world
 	if !n.out || slices.Contains(w.cluster, n) || !n.known(n.disk.mem) {
@@ -360,7 +359,7 @@ func (n *node) maybeRejoined() bool {
 	return true
 }
 
-// holds tells whether a node has replicas.
+// holds reports whether a node has replicas.
 func (w *world) holds(one *node) bool {
 	return slices.ContainsFunc(w.groups()[1:], func(g groupOf) bool {
 		return slices.ContainsFunc(g.replicas, func(r image.ReplicaID) bool { return r.Broker() == one.id })

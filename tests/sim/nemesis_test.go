@@ -12,9 +12,9 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// nemesis makes things go wrong, one now and then. What it does ends by itself after a while, and for good at its
-// end. It stays within what is promised: whatever happens, at most one disk is lost, and disks lose nothing that
-// they have synced.
+// nemesis injects faults at random intervals. Each fault ends after a while, at the latest when the nemesis
+// ends. The faults stay within the broker's fault model: at most one disk is lost, and disks never lose
+// fsynced data.
 type nemesis struct {
 	world *world
 	over  bool
@@ -26,14 +26,14 @@ type nemesis struct {
 	away  *node // who is cut off until somebody has voted; nil: nobody waits for a vote
 }
 
-// fault is something that goes wrong.
+// fault is a kind of fault that the nemesis can inject.
 type fault struct {
 	name   string
 	weight int
 	do     func(*nemesis) bool // declines with false
 }
 
-// faults are all there are.
+// faults lists the kinds of faults with their weights.
 var faults = []fault{
 	{"crash", 10, (*nemesis).crashOne},
 	{"crash and back at once", 8, (*nemesis).crashBriefly},
@@ -91,7 +91,7 @@ func (n *nemesis) begin() {
 	})
 }
 
-// strike does one thing.
+// strike injects one random fault.
 func (n *nemesis) strike() {
 	total := 0
 	for _, f := range n.all {
@@ -193,7 +193,7 @@ func (n *nemesis) crashInWrite() bool {
 	return true
 }
 
-// stop takes a node down as it should be.
+// stop performs a controlled shutdown of a node.
 func (n *nemesis) stop() bool {
 	one := n.one()
 	l := one.process
@@ -303,14 +303,14 @@ func (n *nemesis) diskError() bool {
 		return false
 	}
 	n.world.log("the disk of node %d fails", one.id)
-	one.disk.fail, one.disk.wronged = vfs.ErrInjected, true
+	one.disk.fail, one.disk.faulted = vfs.ErrInjected, true
 	return true
 }
 
 func (n *nemesis) diskFull() bool {
 	one := n.one()
 	n.world.log("the disk of node %d is full", one.id)
-	one.disk.full, one.disk.wronged = true, true
+	one.disk.full, one.disk.faulted = true, true
 	n.later(time.Second, 20*time.Second, func() { one.disk.full = false })
 	return true
 }
@@ -382,7 +382,7 @@ func (n *nemesis) assign(place history.Place, nodes []*node) {
 	n.request(r)
 }
 
-// elect asks for leaders to be who they should be.
+// elect requests a preferred leader election.
 func (n *nemesis) elect() bool {
 	r := kmsg.NewPtrElectLeadersRequest()
 	r.TimeoutMillis = 10_000
@@ -391,15 +391,15 @@ func (n *nemesis) elect() bool {
 	return true
 }
 
-// request does not care for the answer.
+// request sends a request and ignores the response.
 func (n *nemesis) request(body kmsg.Request) {
 	c := &caller{world: n.world, name: "nemesis"}
 	c.request(c.anyNode(), body, func(kmsg.Response, error) {})
 }
 
-// voteAndCrash cuts one node off and waits for an election among the others. Whoever votes for another one then
-// crashes right after that and is back at once, and finds that the one he has voted for is away and the one that was
-// away is back, asking for a vote in the same term: no vote may be given twice.
+// voteAndCrash tests that Raft votes are durable. It isolates one node and waits for an election among the
+// others. A node that grants a vote crashes and restarts at once. Its candidate is then isolated, and the
+// first node returns and requests a vote in the same term. The voter must not vote twice.
 func (n *nemesis) voteAndCrash() bool {
 	if n.away != nil || !n.world.serving() {
 		return false

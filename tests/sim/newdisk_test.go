@@ -25,7 +25,7 @@ func TestNodeLeavesThoughANewDiskIsAway(t *testing.T) {
 				away.disk.empty()
 				away.start()
 				known := func() bool { return w.image.Broker(away.id).Incarnation > 1 }
-				if !w.await(healTime, known) {
+				if !w.await(recoveryTimeout, known) {
 					w.violate("node %d does not come with an empty disk: %s", away.id, w.describe())
 					return
 				}
@@ -64,7 +64,7 @@ func TestNodeLeavesAfterTheOneThatItWaitsFor(t *testing.T) {
 		if !adding() {
 			w.violate("node %d does not get the partition", leaver.id)
 		}
-		ended := func() bool { return w.await(healTime, func() bool { return w.leaving == nil }) }
+		ended := func() bool { return w.await(recoveryTimeout, func() bool { return w.leaving == nil }) }
 		w.leaving = leaver
 		c := w.nemesis.command("remove-node")
 		(&removal{command: c, node: leaver, force: true, silence: time.Minute, told: true}).drain()
@@ -86,7 +86,7 @@ func TestNodeThatWasOffWhileItsLeaderWasAdded(t *testing.T) {
 	o.atEnd = func(w *world) {
 		first, late := w.nodes[0], w.nodes[4]
 		step := func(what string, done func() bool) {
-			if !w.await(3*healTime, done) {
+			if !w.await(3*recoveryTimeout, done) {
 				w.violate("%s: %s", what, w.describe())
 			}
 			w.await(10*time.Second, func() bool { return false })

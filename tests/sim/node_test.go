@@ -18,7 +18,7 @@ import (
 	"github.com/chronik-go/chronik/tests/damage"
 )
 
-// node is a machine with one broker on it, over all its starts and crashes.
+// node is a simulated machine that runs one broker. It outlives the broker's crashes and restarts.
 type node struct {
 	world   *world
 	id      int32
@@ -28,18 +28,18 @@ type node struct {
 	starts  int
 	file    []int32 // the nodes of its configuration
 
-	out      bool      // it does not belong to the cluster, or is off for good: nobody starts it
-	touched  *touched  // what somebody has done to its directory; nil: nothing
-	doubtful bool      // its copies do not count
-	renewed  bool      // it has had a new disk
-	shelf    *vfs.Mem  // its disk while that is not mounted
-	shelved  *touched  // what had been done to that
-	backup   *vfs.Mem  // an older copy of its directory
-	copied   time.Time // when that was made
+	out             bool      // it does not belong to the cluster, or is off for good: nobody starts it
+	touched         *touched  // what somebody has done to its directory; nil: nothing
+	doubtful        bool      // its copies do not count
+	renewed         bool      // it has had a new disk
+	unmountedDisk   *vfs.Mem  // its disk while that is not mounted
+	unmountedDamage *touched  // what had been done to that
+	backup          *vfs.Mem  // an older copy of its directory
+	copied          time.Time // when that was made
 }
 
-// process is a broker from a start to a crash. Whatever of it still runs afterwards runs against a wall: its turns
-// are not run, its disk fails and its connections are cut.
+// process is one run of a broker, from its start to its crash. After the crash its actors are no longer
+// scheduled, its disk operations fail and its connections are cut.
 type process struct {
 	node     *node
 	number   int
@@ -51,8 +51,8 @@ type process struct {
 	version  uint64 // of the newest image that it has had
 	serving  bool
 	dead     bool
-	parked   []func()  // turns of a machine that stands still
-	still    bool      // it stands still
+	parked   []func() // turns deferred while the process is frozen
+	frozen   bool
 	failure  error     // why the node has given itself up
 	stuck    time.Time // since when the node waits for others who cannot help it
 }
@@ -62,8 +62,8 @@ func nodeAddress(id int32) string { return fmt.Sprintf("node-%d:5001", id) }
 
 func clientAddress(id int32) string { return fmt.Sprintf("node-%d:9092", id) }
 
-// settings are those of a node. Files are small, so that rolls, checkpoints, and copies of ranges because the
-// entries are gone, come often.
+// settings returns the node's configuration. Files are small, so that segment rolls, checkpoints and snapshot
+// transfers are frequent.
 func (n *node) settings() config.Config {
 	c := config.Default()
 	c.NodeID, c.DataDir = n.id, "/data"
@@ -93,7 +93,7 @@ func (n *node) settings() config.Config {
 	return c
 }
 
-// directWriteBytes are what nodes differ in: from which size on batches go straight to their segment.
+// directWriteBytes are the batch sizes from which a write bypasses the WAL. Each node uses one of them.
 var directWriteBytes = [...]config.Size{1, config.Unlimited, 150, 64 << 10, 400}
 
 // start builds the broker. It serves some time later, or fails.
@@ -115,7 +115,7 @@ func (n *node) start() {
 	l.broker.Tell(broker.Subscribe{Who: kit.AddressFor("sim", l.heard), Leaders: true})
 }
 
-// heard notes the events of the broker's life.
+// heard handles the broker's lifecycle and leadership events.
 func (l *process) heard(message any) {
 	if l.dead {
 		return
@@ -133,7 +133,7 @@ func (l *process) heard(message any) {
 	}
 }
 
-// trustTime is how long a node serves before nobody thinks any more of what was done to its directory.
+// trustTime is how long a node must serve before earlier damage to its directory no longer excuses a failure.
 const trustTime = 20 * time.Second
 
 func (l *process) trusted() {
@@ -142,8 +142,8 @@ func (l *process) trusted() {
 	}
 }
 
-// failed hears that the broker gives itself up, as it must when its disk fails. A person, or what supervises
-// processes, starts it again some time later.
+// failed handles a broker that shuts itself down, as it must after a disk failure. The node is restarted
+// after a delay, as an operator or a service manager would do.
 func (l *process) failed(err error) {
 	if l.dead || l.failure != nil {
 		return
@@ -163,7 +163,7 @@ func (l *process) failed(err error) {
 	})
 }
 
-// crash takes the power away. What the disk has not synced may be lost.
+// crash simulates power loss. Data that was not fsynced may be lost.
 func (n *node) crash(why string) {
 	l := n.process
 	if l == nil {
@@ -189,22 +189,22 @@ func (n *node) restart(after time.Duration) {
 	})
 }
 
-// wipe is what a new machine in the place of the old one finds: an empty disk.
+// wipe crashes the node and replaces its disk with an empty one.
 func (n *node) wipe() {
 	n.crash("its disk is lost")
 	n.world.log("node %d gets an empty disk", n.id)
 	n.disk.empty()
 }
 
-// freeze stops the machine for a time, as a paused virtual machine is: no turn runs, time goes on.
+// freeze pauses the process for d, like a paused virtual machine: no actor runs, but time advances.
 func (l *process) freeze(d time.Duration) {
-	if l.still {
+	if l.frozen {
 		return
 	}
-	l.still = true
+	l.frozen = true
 	l.node.world.log("node %d freezes for %v", l.node.id, d)
 	l.node.world.scheduler.after(d, func() {
-		l.still = false
+		l.frozen = false
 		parked := l.parked
 		l.parked = nil
 		for _, run := range parked {
@@ -227,11 +227,12 @@ func (l *process) Schedule(who kit.Address, run func()) {
 	w.scheduler.schedule(turn{l, run})
 }
 
-// turn runs a turn, unless the machine is off or stands still.
+// turn runs one step of an actor. The step is dropped after a crash, and deferred while the process is
+// frozen.
 func (l *process) turn(run func()) {
 	switch {
 	case l.dead:
-	case l.still:
+	case l.frozen:
 		l.parked = append(l.parked, run)
 	default:
 		run()
@@ -254,13 +255,14 @@ func (l *process) trace(who kit.Address, message any) {
 	w.watch(l, who, message)
 }
 
-// clock is that of a node, for one life. It may be wrong, and jump.
+// clock is the clock of one process. It may be skewed, and may jump.
 type clock struct{ process *process }
 
 // Now implements kit.Clock.
 func (c clock) Now() time.Time { return c.process.node.world.scheduler.now.Add(c.process.node.skew) }
 
-// AfterFunc implements kit.Clock. The alarms of a life end with it, or they would keep all of it in memory.
+// AfterFunc implements kit.Clock. A crash drops the timers of the process, which would otherwise keep it in
+// memory.
 func (c clock) AfterFunc(d time.Duration, f func()) kit.Timer {
 	if c.process.dead {
 		return timer{}
@@ -270,7 +272,7 @@ func (c clock) AfterFunc(d time.Duration, f func()) kit.Timer {
 	return timer{&s.alarms, s.alarms.Set(s.now.Add(max(d, 0)), c.process, f)}
 }
 
-// hangUp ends everything that waits for clients.
+// hangUp closes the listener and all client sockets.
 func (l *process) hangUp() {
 	l.listener.end()
 	for _, s := range l.sockets {
@@ -279,7 +281,8 @@ func (l *process) hangUp() {
 	l.sockets = nil
 }
 
-// network has listeners that only some clients connect to: the others speak with actors.
+// network provides the Kafka listener for the clients that use sockets. The other clients send actor
+// messages.
 type network struct{ process *process }
 
 // Listen implements broker.Network.
@@ -292,13 +295,13 @@ func (n network) DialContext(context.Context, string, string) (net.Conn, error) 
 	return nil, fmt.Errorf("BUG: got a node that dials, want one that uses its transport")
 }
 
-// listener waits for sockets. Its accept loop is a goroutine, the only one of a node, for which everybody waits
-// while it has something to do. It ends without a word: whatever it said would come at a moment that no seed
-// decides.
+// listener accepts simulated sockets. Its accept loop is a goroutine, and the scheduler waits while that
+// goroutine runs. The loop exits without sending a message, because the timing of that message would not be
+// deterministic.
 type listener struct {
 	address  string
 	accepts  bool // the loop runs
-	knocking chan *socket
+	incoming chan *socket
 	taken    chan struct{} // the loop has handed over the last one
 	busy     bool          // of the loop alone
 	ended    chan struct{}
@@ -307,7 +310,7 @@ type listener struct {
 
 func newListener(address string) *listener {
 	return &listener{
-		address: address, knocking: make(chan *socket), taken: make(chan struct{}), ended: make(chan struct{}),
+		address: address, incoming: make(chan *socket), taken: make(chan struct{}), ended: make(chan struct{}),
 	}
 }
 
@@ -316,7 +319,7 @@ func (l *listener) Accept() (net.Conn, error) {
 		l.taken <- struct{}{}
 	}
 	select {
-	case s := <-l.knocking:
+	case s := <-l.incoming:
 		l.busy = true
 		return s, nil
 	case <-l.ended:

@@ -26,7 +26,7 @@ func TestOldDisksOfMostNodesDoNotComeBackAsACluster(t *testing.T) {
 					old = append(old, n.disk.mem)
 					n.disk.empty()
 					n.start()
-					if !w.await(healTime, w.serving) {
+					if !w.await(recoveryTimeout, w.serving) {
 						w.violate("node %d does not come with an empty disk: %s", n.id, w.describe())
 						return
 					}
@@ -61,7 +61,7 @@ func TestNodeThatHasJoinedAgainKeepsItsDirectory(t *testing.T) {
 		n.crash("a restart")
 		n.unmount()
 		n.start()
-		if !w.await(healTime, func() bool { return n.process.serving && n.known(n.disk.mem) }) {
+		if !w.await(recoveryTimeout, func() bool { return n.process.serving && n.known(n.disk.mem) }) {
 			w.violate("node %d does not come with an empty disk: %s", n.id, w.describe())
 		}
 		n.out, w.cluster = true, w.cluster[:2] // as the end of a removal leaves it
@@ -81,7 +81,7 @@ func TestOldDiskStaysAwayWhileAnotherNodeHasForgotten(t *testing.T) {
 		n.crash("a restart")
 		n.unmount()
 		n.start()
-		if !w.await(healTime, func() bool { return n.process.serving && n.known(n.disk.mem) }) {
+		if !w.await(recoveryTimeout, func() bool { return n.process.serving && n.known(n.disk.mem) }) {
 			w.violate("node %d does not come with an empty disk: %s", n.id, w.describe())
 		}
 		w.checkInSync(&caller{world: w, name: "end"})
@@ -176,7 +176,7 @@ func TestCopyThatIsCutOffWaitsForItsPeers(t *testing.T) {
 			w.violate("node %d does not wait with a copy: %v", n.id, restored.failure)
 		}
 		w.nemesis.unblock()
-		w.await(healTime, func() bool { return restored.failure != nil })
+		w.await(recoveryTimeout, func() bool { return restored.failure != nil })
 		if restored.failure == nil || !strings.Contains(restored.failure.Error(), "is an older copy") {
 			w.violate("node %d is not refused with an older copy: %v", n.id, restored.failure)
 		}
@@ -216,7 +216,7 @@ func TestNodeGoesOnWithPeersThatDoNotRunYet(t *testing.T) {
 func growToThree(w *world) {
 	for _, other := range w.nodes[1:3] {
 		w.nemesis.add(other)
-		if !w.await(healTime, func() bool { return w.joining == nil && other.process != nil && other.process.serving }) {
+		if !w.await(recoveryTimeout, func() bool { return w.joining == nil && other.process != nil && other.process.serving }) {
 			w.violate("node %d does not join: %s", other.id, w.describe())
 		}
 	}

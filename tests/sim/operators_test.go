@@ -11,8 +11,8 @@ import (
 	"github.com/chronik-go/chronik/tests/damage"
 )
 
-// landed says what the nodes can bear by now; -every takes all of it for granted.
-var landed = struct {
+// supported lists the operator mistakes that the broker tolerates. The flag -every enables all of them.
+var supported = struct {
 	directories bool // a node notices that its directory lacks something or is an older copy
 	removal     bool // a node that is taken out is done without before it goes
 	givenUp     bool // a group without a majority goes on with a whole copy that is left
@@ -23,26 +23,26 @@ var landed = struct {
 
 func tolerates(on bool) bool { return on || *every }
 
-// operatorActions are what people do to nodes and disks, each with whether the nodes can bear it by now. The one that meets a
-// planted mistake comes ten times as often.
+// operatorActions returns the enabled operations on nodes and disks, with their weights. The action that
+// triggers a planted bug gets ten times its usual weight.
 func operatorActions(o *options) []fault {
 	all := []struct {
 		fault
 		on bool
 	}{
 		{fault{"disk replaced", 6, (*nemesis).replaceDisk}, true},
-		{fault{"directory lacks something", 10, (*nemesis).takePart}, landed.directories},
-		{fault{"directory copied", 6, (*nemesis).backUp}, landed.directories},
-		{fault{"older copy put back", 6, (*nemesis).restore}, landed.directories},
-		{fault{"disk not mounted", 6, (*nemesis).unmount}, landed.directories},
-		{fault{"most disks not mounted", 3, (*nemesis).unmountMost}, landed.returning},
-		{fault{"all disks not mounted", 3, (*nemesis).unmountAll}, landed.founding},
+		{fault{"directory lacks something", 10, (*nemesis).deleteFiles}, supported.directories},
+		{fault{"directory copied", 6, (*nemesis).backUp}, supported.directories},
+		{fault{"older copy put back", 6, (*nemesis).restore}, supported.directories},
+		{fault{"disk not mounted", 6, (*nemesis).unmount}, supported.directories},
+		{fault{"most disks not mounted", 3, (*nemesis).unmountMost}, supported.returning},
+		{fault{"all disks not mounted", 3, (*nemesis).unmountAll}, supported.founding},
 		{fault{"node added", 8, (*nemesis).addNode}, true},
-		{fault{"nodes added by their files", 4, (*nemesis).grow}, landed.founding},
-		{fault{"removed node started", 4, (*nemesis).wake}, landed.removal},
-		{fault{"node removed", 6, (*nemesis).removeNode}, landed.removal},
-		{fault{"living node removed with force", 4, (*nemesis).forceNode}, landed.removal},
-		{fault{"dead node removed", 6, (*nemesis).removeDead}, landed.removal},
+		{fault{"nodes added by their files", 4, (*nemesis).grow}, supported.founding},
+		{fault{"removed node started", 4, (*nemesis).wake}, supported.removal},
+		{fault{"node removed", 6, (*nemesis).removeNode}, supported.removal},
+		{fault{"living node removed with force", 4, (*nemesis).forceNode}, supported.removal},
+		{fault{"dead node removed", 6, (*nemesis).removeDead}, supported.removal},
 		{fault{"copies changed", 8, (*nemesis).changeReplicas}, true},
 		{fault{"rebalance", 3, (*nemesis).rebalance}, true},
 	}
@@ -58,11 +58,11 @@ func operatorActions(o *options) []fault {
 	return on
 }
 
-// machines is how many there are in a run with people, most of them in the cluster.
+// machines is the number of machines in a run with operators, including those outside the cluster.
 const machines = 6
 
-// operatorOptions returns what a run with people is like: one to five nodes at its start, a topic with one copy, one with
-// two, and one with more if there are nodes for them.
+// operatorOptions returns the options of a run with operators: one to five initial nodes and, as far as the
+// nodes suffice, topics with replication factors of one, two and more.
 func operatorOptions(o options) options {
 	random := rand.New(rand.NewPCG(o.seed, 0xb0d1e5))
 	o.people, o.spare, o.length = true, machines, 2*runLength
@@ -89,13 +89,13 @@ func (n *nemesis) replaceDisk() bool {
 	return true
 }
 
-// mayLose tells whether a node may lose its disk now, and notes what goes with it.
+// mayLose reports whether the nodes may lose their disks now. If so, it excuses the resulting data loss.
 func (n *nemesis) mayLose(nodes ...*node) bool {
 	ruined, may := n.world.without(nodes...)
 	if leaving := n.world.leaving; may && leaving != nil { // it may be gone before the others have a new disk
 		_, may = n.world.without(append(slices.Clone(nodes), leaving)...)
 	}
-	if !may || len(ruined) > 0 && !tolerates(landed.givenUp) {
+	if !may || len(ruined) > 0 && !tolerates(supported.givenUp) {
 		return false
 	}
 	for _, place := range ruined {
@@ -104,9 +104,9 @@ func (n *nemesis) mayLose(nodes ...*node) bool {
 	return true
 }
 
-// takePart takes something out of the directory of a node that is off. Half of the time it is still there somewhere,
-// and comes back if the node asks for it.
-func (n *nemesis) takePart() bool {
+// deleteFiles crashes a node and deletes a part of its data directory. Half of the time the operator still
+// has that part, and puts it back if the node rejects the directory.
+func (n *nemesis) deleteFiles() bool {
 	one, s := n.one(), n.world.scheduler
 	if one.busy() {
 		return false
@@ -149,8 +149,9 @@ func (n *nemesis) backUp() bool {
 	return true
 }
 
-// restore puts an older copy of its directory in the place of the present one. On a cluster of one nobody could know.
-// What the copy lacks, the others remember for good a few seconds later only, and they may lose power, too.
+// restore replaces a node's data directory with an older copy. It skips single-node clusters, which cannot
+// detect that. It also skips very recent copies: peers need a few seconds to record a node's progress
+// durably, and they may lose power too.
 func (n *nemesis) restore() bool {
 	one := n.one()
 	young := n.world.scheduler.now.Sub(one.copied) < 5*time.Second
@@ -170,7 +171,7 @@ func (n *nemesis) restore() bool {
 	return true
 }
 
-// belongs tells whether the directory of a node is that of a cluster.
+// belongs reports whether the node's data directory has a cluster id.
 func (n *node) belongs() bool {
 	card, err := vfs.ReadFile(n.disk.mem, "/data/meta.properties", 1<<20)
 	return err == nil && strings.Contains(string(card), "cluster.id=")
@@ -190,7 +191,8 @@ func (n *nemesis) unmount() bool {
 	return true
 }
 
-// unmountMost starts so many nodes without their disks that the others cannot let them in. All come back with them.
+// unmountMost restarts so many nodes without their disks that the metadata quorum is lost. All disks are
+// mounted again later.
 func (n *nemesis) unmountMost() bool {
 	w, s, nodes := n.world, n.world.scheduler, n.shuffled()
 	if len(nodes) < 2 || w.joining != nil || w.leaving != nil || slices.ContainsFunc(nodes, (*node).busy) {
@@ -214,8 +216,9 @@ func (n *nemesis) unmountMost() bool {
 	return true
 }
 
-// unmountAll starts all nodes without their disks, one after the other, each when another one knows that there is a
-// cluster. The first one hears of it, and has to keep the others from founding another one when nobody else is left.
+// unmountAll restarts all nodes without their disks, one at a time, each while another node knows that the
+// cluster exists. The first node learns of the cluster, and must keep the others from bootstrapping a second
+// one.
 func (n *nemesis) unmountAll() bool {
 	w, s, nodes := n.world, n.world.scheduler, n.shuffled()
 	if len(nodes) < 2 || w.image == nil || w.joining != nil || w.leaving != nil || slices.ContainsFunc(nodes, (*node).busy) {
@@ -246,51 +249,53 @@ func (n *nemesis) unmountAll() bool {
 	return true
 }
 
-// knowsCluster tells whether the directory of a node remembers that there is a cluster.
+// knowsCluster reports whether the directory of a node remembers that there is a cluster.
 func (n *node) knowsCluster() bool {
 	card, err := vfs.ReadFile(n.disk.mem.DurableClone(), "/data/meta.properties", 1<<20)
 	return err == nil && (strings.Contains(string(card), "heard=") || strings.Contains(string(card), "cluster.id="))
 }
 
-// busy tells whether somebody is at the disk of a node.
-func (n *node) busy() bool { return n.touched != nil && !n.touched.empty || n.shelf != nil || n.out }
+// busy reports whether the node is out of the cluster or an operator action on its disk is in progress.
+func (n *node) busy() bool {
+	return n.touched != nil && !n.touched.empty || n.unmountedDisk != nil || n.out
+}
 
 // unmount gives a node an empty directory in the place of its disk, which may be as empty.
 func (n *node) unmount() {
-	n.shelf, n.shelved = n.disk.mem, n.touched
+	n.unmountedDisk, n.unmountedDamage = n.disk.mem, n.touched
 	n.emptyDirectory()
 }
 
-// remount gives a node its disk back, unless the cluster has taken it in without that. With the old disks of most
-// nodes there would be no leader, and all would say that they are not on the directories that the cluster knows.
+// remount mounts the node's old disk again, unless the node has registered with its new directory. If a
+// majority returned to directories that are no longer registered, no leader could be elected.
 func (n *node) remount() {
-	if n.shelf != nil && n.known(n.disk.mem) {
+	if n.unmountedDisk != nil && n.known(n.disk.mem) {
 		n.world.log("node %d goes on without its old disk", n.id)
-		n.shelf = nil
+		n.unmountedDisk = nil
 	}
 	n.mount()
 }
 
 // mount gives a node its disk back, if it still waits for it.
 func (n *node) mount() {
-	if n.shelf == nil {
+	if n.unmountedDisk == nil {
 		return
 	}
 	if n.maybeRejoined() { // others may have left since, counting on its vote
-		n.shelf = nil
+		n.unmountedDisk = nil
 		return
 	}
 	if n.needed() {
 		n.world.log("node %d goes on without its old disk", n.id)
-		n.shelf = nil
+		n.unmountedDisk = nil
 		return
 	}
 	n.crash("its disk is to be mounted")
 	n.world.log("the disk of node %d is mounted", n.id)
 	newer := n.disk.mem
-	n.disk.mem, n.shelf = n.shelf, nil
-	if n.shelved != nil && n.shelved.empty && !n.known(n.disk.mem) && !n.known(newer) { // it is as new as it was
-		n.touched = n.shelved
+	n.disk.mem, n.unmountedDisk = n.unmountedDisk, nil
+	if n.unmountedDamage != nil && n.unmountedDamage.empty && !n.known(n.disk.mem) && !n.known(newer) { // it is as new as it was
+		n.touched = n.unmountedDamage
 		n.restart(n.world.scheduler.between(0, 5*time.Second))
 		return
 	}
@@ -307,7 +312,8 @@ func (n *node) mount() {
 	})
 }
 
-// needed tells whether the cluster has taken a node in with its present directory, and cannot do without that now.
+// needed reports whether the node is registered with its current directory and the cluster cannot afford to
+// lose that directory.
 func (n *node) needed() bool {
 	if !n.known(n.disk.mem) {
 		return false
@@ -316,30 +322,32 @@ func (n *node) needed() bool {
 	return !may
 }
 
-// touch notes that somebody has done something to the directory of a node: it may refuse it.
+// touch records that an operator has tampered with the node's directory, so that the node may reject it.
 func (n *node) touch(what string) {
 	n.touched, n.doubtful = &touched{what: what}, true
 }
 
-// forget notes that nothing is left of what was wrong with the directory of a node.
+// forget clears the record that touch made.
 func (n *node) forget() { n.touched, n.doubtful = nil, false }
 
-// emptyDirectory gives a node an empty directory. Its configuration may be older than the cluster, as long as one of the
-// nodes in it has its data: docs/nodes-and-disks.md says that all get the new list when nodes are added.
+// emptyDirectory gives a node an empty directory. Its configuration may be older than the cluster, as long as
+// one of the nodes in it has its data: docs/nodes-and-disks.md says that all get the new list when nodes are
+// added.
 func (n *node) emptyDirectory() {
 	n.disk.empty()
 	n.renewed = n.starts > 0
 	n.touched, n.doubtful = &touched{what: "a new disk", empty: true}, false
 	whole := func(id int32) bool {
 		other := n.world.nodes[id-1]
-		return other != n && slices.Contains(n.world.cluster, other) && !other.out && other.shelf == nil && !other.diskless()
+		return other != n && slices.Contains(n.world.cluster, other) && !other.out && other.unmountedDisk == nil && !other.diskless()
 	}
-	if !tolerates(landed.oldFiles) || !slices.ContainsFunc(n.file, whole) { // that would be a cluster of its own
+	if !tolerates(supported.oldFiles) || !slices.ContainsFunc(n.file, whole) { // that would be a cluster of its own
 		n.file = idsOf(n.world.cluster)
 	}
 }
 
-// changeReplicas gives a partition other replicas, one to five, or those of a topic that the nodes have made.
+// changeReplicas reassigns a random partition, possibly of an internal topic, and may change its replication
+// factor.
 func (n *nemesis) changeReplicas() bool {
 	w := n.world
 	if w.image == nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// plain is a producer without an id. It sends each batch once and never waits: what is not acknowledged may be
-// there or not.
+// plain is a non-idempotent producer. It sends each batch once and does not wait. An unacknowledged batch may
+// or may not be stored.
 type plain struct {
 	caller
 	number int

@@ -110,7 +110,7 @@ func (w *world) reassign(nodes []*node) {
 	w.violate("the partition is not reassigned to %v", idsOf(nodes))
 }
 
-// metadataCommits tells whether any node commits a change of the metadata within half a minute.
+// metadataCommits reports whether any node commits a change of the metadata within half a minute.
 func (w *world) metadataCommits() (committed bool) {
 	c := w.nemesis.command("allocate")
 	for range 30 {

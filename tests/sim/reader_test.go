@@ -16,12 +16,12 @@ type reader struct {
 	place   history.Place
 	next    int64
 	seen    *history.Reader
-	marks   map[processID]int64 // the high watermark that each life of a node has shown
+	marks   map[processID]int64 // the high watermark that each process has reported
 	reading bool
 	losses  int // how often the only copy was taken
 }
 
-// processID stands for a life, without keeping it in memory.
+// processID identifies a process without keeping it in memory.
 type processID struct {
 	node   int32
 	number int

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// saslClient comes again and again, by different names, with right and with wrong passwords. Whoever is let in stays for a
-// while, whatever becomes of the user. In the end each user gets in who should.
+// saslClient authenticates repeatedly as different users, with right and wrong passwords, and keeps each
+// accepted connection for a while. At the end every valid user must be able to authenticate.
 type saslClient struct {
 	line
 	staying bool // it is connected
@@ -41,7 +41,7 @@ func (g *saslClient) finish() {
 	}
 }
 
-// logInRandom comes by any name, half of the time with its password.
+// logInRandom authenticates as a random user, half of the time with the right password.
 func (g *saslClient) logInRandom() {
 	s := g.world.scheduler
 	one := g.world.accounts[s.random.IntN(len(g.world.accounts))]
@@ -76,7 +76,8 @@ func (g *saslClient) stay() {
 	})
 }
 
-// logInNext comes as the next user whom the nodes should know, and as a deleted one with the last password.
+// logInNext authenticates as the next user that the nodes should know. For a deleted user it tries the last
+// password.
 func (g *saslClient) logInNext() {
 	w := g.world
 	for g.seen < len(w.accounts) && w.accounts[g.seen].doubtful {

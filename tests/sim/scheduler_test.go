@@ -14,9 +14,9 @@ import (
 // epoch is when all runs begin.
 var epoch = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// scheduler runs everything that happens in a run on one goroutine, and decides what is next: a turn of any
-// actor that has something to do, drawn from the seed, and when nobody has, the next alarm of the clock. Turns
-// take no time. The digest is of all that was handled, when and by whom.
+// scheduler runs a whole simulation on one goroutine. It picks a runnable actor at random from the seed, and
+// advances the clock to the next timer when no actor is runnable. Actors take no virtual time. The digest
+// covers the type, time and receiver of every message.
 type scheduler struct {
 	random *rand.Rand
 	now    time.Time
@@ -35,7 +35,7 @@ func newScheduler(seed uint64) *scheduler {
 	}
 }
 
-// turn is one of an actor, and in which life.
+// turn is one pending step of an actor, with the process that the actor belongs to.
 type turn struct {
 	process *process
 	run     func()
@@ -117,7 +117,7 @@ func (s *scheduler) mix(values ...uint64) {
 	}
 }
 
-// chance draws whether something that happens so often happens now.
+// chance returns true with probability p.
 func (s *scheduler) chance(p float64) bool { return s.random.Float64() < p }
 
 // between draws a time from least to most.
@@ -125,7 +125,7 @@ func (s *scheduler) between(least, most time.Duration) time.Duration {
 	return least + time.Duration(s.random.Int64N(int64(most-least)+1))
 }
 
-// about draws a waiting time of an event that comes every so often (exponentially distributed).
+// about returns an exponentially distributed duration with the given mean.
 func (s *scheduler) about(mean time.Duration) time.Duration {
 	return time.Duration(s.random.ExpFloat64() * float64(mean))
 }

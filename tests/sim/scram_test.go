@@ -57,7 +57,7 @@ func (s *scram) prove(challenge []byte) ([]byte, error) {
 	return []byte(last + ",p=" + base64.StdEncoding.EncodeToString(proof)), nil
 }
 
-// trusts tells whether the last words of a node show that it knows the password, too.
+// trusts reports whether the last words of a node show that it knows the password, too.
 func (s *scram) trusts(last []byte) bool {
 	return bytes.Equal(last, []byte("v="+base64.StdEncoding.EncodeToString(s.proven)))
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// worker is a member of the crew. It works on one connection at a time, to the leader of one of its partitions.
+// worker is a share consumer. It has one connection at a time, to the leader of one of its partitions.
 type worker struct {
 	coordinated  // of its heartbeats
 	shareGroup   *shareGroup
-	starts       int // answers to an earlier life count no more
+	starts       int // responses to requests from before the last start are ignored
 	epoch        int32
 	places       []history.Place // that it is to take records of
 	shifts       int
@@ -47,7 +47,7 @@ func (k *worker) pause() time.Duration {
 	return k.world.scheduler.between(20*time.Millisecond, 400*time.Millisecond)
 }
 
-// die ends the program, which has records in hand. Sometimes it tells the group.
+// die ends the consumer while it holds acquired records. Sometimes the consumer notifies the group.
 func (k *worker) die() {
 	if k.world.scheduler.chance(0.3) {
 		r := k.heartbeat()
@@ -66,7 +66,7 @@ func (k *worker) heartbeat() *kmsg.ShareGroupHeartbeatRequest {
 	return r
 }
 
-// beat says that the worker lives, and hears which partitions it has.
+// beat sends a heartbeat and receives the consumer's assignment.
 func (k *worker) beat() {
 	r := k.heartbeat()
 	if k.epoch == 0 {
@@ -113,7 +113,7 @@ func (k *worker) heard(m *kmsg.ShareGroupHeartbeatResponse) {
 	}
 }
 
-// work begins a shift at the leader of one of the partitions.
+// work opens a share session with the leader of an assigned partition.
 func (k *worker) work() {
 	if k.shareGroup.closed {
 		return

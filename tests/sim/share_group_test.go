@@ -17,8 +17,8 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// shareGroup is a share group. Its workers take records that the other clients write, and everything that they are told
-// goes into a history of each partition. In the end all records are done with.
+// shareGroup is a share group (KIP-932) that consumes the other clients' records. Every delivery and
+// acknowledgement goes into a per-partition history. At the end all records must be completed.
 type shareGroup struct {
 	world              *world
 	committed          bool            // it gets only what was committed
@@ -37,7 +37,7 @@ const (
 	crewLimit = 10
 )
 
-// partitionHistory is what is known of one partition.
+// partitionHistory is the share group's history on one partition.
 type partitionHistory struct {
 	shares.History
 	place   history.Place
@@ -107,7 +107,7 @@ func (c *shareGroup) prepare() {
 		}
 		return true
 	}
-	if !c.world.await(formTime, known) {
+	if !c.world.await(bootstrapTimeout, known) {
 		c.world.violate("the share group cannot be configured")
 	}
 }
@@ -154,8 +154,8 @@ func (c *shareGroup) see(place history.Place, offset int64) {
 	}
 }
 
-// hear looks at what an actor is told, for leaders that begin to hand out records. What workers have in hand is free
-// from then on, and whatever an earlier leader goes on to hand out counts for nothing.
+// hear detects that a leader has opened a share-partition. All acquired records are released at that moment,
+// and later deliveries by an earlier leader do not count.
 func (c *shareGroup) hear(l *process, who kit.Address, m group.Proposed) {
 	read, is := m.Result.(partition.SharesRead)
 	if !is || read.State == nil {
@@ -176,7 +176,7 @@ func (c *shareGroup) hear(l *process, who kit.Address, m group.Proposed) {
 	}
 }
 
-// leads tells whether a life was the last one that began to hand out records.
+// leads reports whether the given process was the last one to open the share-partition.
 func (b *partitionHistory) leads(one processID) bool {
 	newest := opened{}
 	for _, other := range b.leaders {
@@ -240,7 +240,7 @@ func (c *shareGroup) check(final []history.Seen) {
 		}
 	}
 	look()
-	w.await(healTime, func() bool { return left == 0 })
+	w.await(recoveryTimeout, func() bool { return left == 0 })
 	c.closed = true
 	if w.broken != nil {
 		return

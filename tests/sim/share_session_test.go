@@ -12,8 +12,8 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// shareSession is the share session of a worker: what it has in hand is free when the connection ends. In the history each
-// session is a worker of its own.
+// shareSession is the share session of a consumer. Its acquired records are released when the connection
+// closes. The history treats each session as a separate consumer.
 type shareSession struct {
 	line
 	worker     *worker
@@ -26,7 +26,7 @@ type shareSession struct {
 	hand       []held
 }
 
-// held is a record that the worker has.
+// held is a record that the consumer has acquired.
 type held struct {
 	place  history.Place
 	offset int64
@@ -216,12 +216,13 @@ func (s *shareSession) verdict(one held) shares.Verdict {
 // gap is what a worker says of an offset without a record.
 const gap int8 = 0
 
-// acknowledgeAll says what became of the records in hand, and goes on.
+// acknowledgeAll acknowledges the acquired records with the types that verdict chooses, and continues the
+// session.
 func (s *shareSession) acknowledgeAll(verdict func(held) shares.Verdict) {
 	shareGroup, group := s.worker.shareGroup, crewName
 	r := kmsg.NewPtrShareAcknowledgeRequest()
 	r.Version, r.ShareSessionEpoch, r.GroupID, r.MemberID = 2, s.epoch, &group, &s.member
-	ackRanges := map[history.Place][2]int{} // which acknowledgements in the books are these
+	ackRanges := map[history.Place][2]int{} // where these acknowledgements are in each partition's history
 	for _, one := range s.hand {
 		v := verdict(one)
 		r.IsRenewAck = v == shares.Renew
@@ -302,7 +303,7 @@ func (s *shareSession) recordAckResults(ackRanges map[history.Place][2]int, m *k
 	}
 }
 
-// leave ends the session as it should be. What the worker has in hand goes back.
+// leave closes the session cleanly, which releases the acquired records.
 func (s *shareSession) leave() {
 	group := crewName
 	r := kmsg.NewPtrShareAcknowledgeRequest()

@@ -64,7 +64,7 @@ func kindOf(nodes int) string {
 	return fmt.Sprintf("%d nodes", nodes)
 }
 
-// hasLogins tells whether the clients of a seed log in. It draws nothing that the rest of the run is drawn from.
+// hasLogins reports whether the clients of a seed log in. It draws nothing that the rest of the run is drawn from.
 func hasLogins(seed uint64) bool { return rand.New(rand.NewPCG(seed, 0x5ca1)).IntN(2) == 0 }
 
 // hasShares tells the same of a share group.

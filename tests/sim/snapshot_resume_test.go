@@ -23,7 +23,7 @@ func TestAFirstCopyGoesOnAfterPowerLoss(t *testing.T) {
 			n.wipe()
 			n.start()
 			before := w.wire.copied
-			w.await(healTime, func() bool { return w.wire.copied-before > batches*size/2 })
+			w.await(recoveryTimeout, func() bool { return w.wire.copied-before > batches*size/2 })
 			if rests {
 				w.nemesis.block(w.nodes[0], n)
 				w.nemesis.block(w.nodes[1], n)
@@ -33,7 +33,7 @@ func TestAFirstCopyGoesOnAfterPowerLoss(t *testing.T) {
 			n.crash("half-way")
 			n.start()
 			before = w.wire.copied
-			if !w.await(healTime, w.serving) {
+			if !w.await(recoveryTimeout, w.serving) {
 				w.violate("node 3 does not come back: %s", w.describe())
 				return
 			}
@@ -66,7 +66,7 @@ func (w *world) fill(batches, size int) {
 		})
 	}
 	write()
-	if !w.await(healTime, func() bool { return left == 0 }) {
+	if !w.await(recoveryTimeout, func() bool { return left == 0 }) {
 		w.violate("the partition cannot be filled")
 	}
 }

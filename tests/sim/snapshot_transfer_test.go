@@ -11,10 +11,10 @@ import (
 	frames "github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
-// snapshotTransfer copies the state of a replica from one node to another, piece by piece.
+// snapshotTransfer streams a replica's snapshot from one node to another, in chunks.
 type snapshotTransfer struct {
 	wire    *wire
-	process *process // of the asker
+	process *process // the receiver
 	other   *process
 	source  applier.Source
 	credits int
@@ -53,10 +53,10 @@ func (p *snapshotTransfer) shared(m applier.Shared) {
 	}
 }
 
-// reaches tells whether both nodes are there for each other.
+// reaches reports whether both nodes are there for each other.
 func (p *snapshotTransfer) reaches(other *process) bool {
 	a, b := p.process.node.id, other.node.id
-	return !other.dead && !other.still && p.wire.open(a, b) && p.wire.open(b, a)
+	return !other.dead && !other.frozen && p.wire.open(a, b) && p.wire.open(b, a)
 }
 
 // More implements applier.Stream.

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// socket is the connection of a client, as its node sees it: what the node makes of it is the code of packages
-// listener and conn. The reader and the writer of the connection are coroutines, of which one runs while
-// everybody else waits for it. It has no deadlines, which would be of the machine's time.
+// socket is the server side of a client connection, served by the real packages listener and conn. The
+// connection's reader and writer are coroutines, so nothing else runs while one of them does. A socket has no
+// deadlines, because they would use real time.
 type socket struct {
 	world    *world
 	from     address
@@ -134,12 +134,12 @@ func (s *socket) SetWriteDeadline(time.Time) error { return nil }
 // connect brings a client to the accept loop of a node; nil if there is none. The loop is a goroutine, so
 // everybody waits until it has told its actor.
 func (l *process) connect(from string, told func()) *socket {
-	if !l.listener.accepts || l.listener.done || l.still {
+	if !l.listener.accepts || l.listener.done || l.frozen {
 		return nil
 	}
 	s := &socket{world: l.node.world, from: address(from + ":1"), told: told}
 	l.sockets = append(l.sockets, s)
-	l.listener.knocking <- s
+	l.listener.incoming <- s
 	<-l.listener.taken
 	return s
 }

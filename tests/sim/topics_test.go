@@ -73,7 +73,7 @@ func (w *world) createTopics() {
 		})
 	}
 	try()
-	if !w.await(formTime, func() bool { return made }) {
+	if !w.await(bootstrapTimeout, func() bool { return made }) {
 		w.violate("the topics cannot be made")
 	}
 }

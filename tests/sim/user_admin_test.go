@@ -12,8 +12,8 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// userAdmin makes, changes and deletes users and their quotas, as administrators do, and looks whether the nodes have
-// them.
+// userAdmin creates, alters and deletes SCRAM users and their quotas, and checks that the nodes have the
+// changes.
 type userAdmin struct {
 	caller
 	open      bool
@@ -237,7 +237,7 @@ func (w *world) checkAccounts(c *caller) {
 				}
 			})
 		}
-		if look(); !w.await(healTime, func() bool { return same }) {
+		if look(); !w.await(recoveryTimeout, func() bool { return same }) {
 			w.violate("node %d has lost what was acknowledged: %s", n.id, last)
 			return
 		}

@@ -21,10 +21,9 @@ var (
 	errNoHello = fmt.Errorf("peer has not answered the hello within %v", link.HelloTimeout)
 )
 
-// wire is the network between the nodes. A connection keeps the order of each of its streams and loses nothing
-// while it lasts, as TCP does; what it carries is late, comes after what was sent later on the other stream,
-// and waits while the way is blocked. Messages of raft are lost and doubled besides, since raft promises to
-// bear it.
+// wire is the simulated network between nodes. Like TCP, a connection keeps each stream in order and loses no
+// frame while it lasts. Frames are delayed, may be overtaken by those of another stream, and are held during
+// a network partition. Raft messages are also dropped and duplicated, which Raft must tolerate.
 type wire struct {
 	world     *world
 	endpoints map[string]*endpoint
@@ -41,7 +40,7 @@ type wire struct {
 	resets    bool // every crash resets the connections of its node, as kill -9 does
 }
 
-// endpoint is where a life listens.
+// endpoint is the peer listener of a process.
 type endpoint struct {
 	process  *process
 	acceptor *server.Door
@@ -54,7 +53,7 @@ func newWire(w *world) *wire {
 	}
 }
 
-// open tells whether anything gets from one node to another.
+// open reports whether anything gets from one node to another.
 func (w *wire) open(from, to int32) bool { return !w.blocked[[2]int32{from, to}] }
 
 func (w *wire) delay() time.Duration { return w.world.scheduler.between(w.least, w.most) }
@@ -74,7 +73,7 @@ func (w *wire) flush() {
 	}
 }
 
-// heal lets what has waited through.
+// heal delivers the frames that were held back on links that are open again.
 func (w *wire) heal() {
 	for _, c := range w.conns {
 		for i := range c.lanes {
@@ -83,8 +82,8 @@ func (w *wire) heal() {
 	}
 }
 
-// cut ends all connections of a life that is over. Half of the time the others are told, as by a system whose
-// process has died, and half of the time not, as by a machine without power.
+// cut ends all connections of a crashed process. Half of the time the peers see a reset, as after a kill.
+// Otherwise they see only silence, as after a power loss.
 func (w *wire) cut(l *process) {
 	for address, d := range w.endpoints {
 		if d.process == l {
@@ -104,7 +103,7 @@ func (w *wire) cut(l *process) {
 	}
 }
 
-// port is how one life uses the network.
+// port is the transport of one process.
 type port struct{ process *process }
 
 // Listen implements server.Transport.
@@ -194,7 +193,7 @@ func (c *conn) sendHello(at string, greet frames.Item) {
 	switch {
 	case c.over:
 		return
-	case !w.open(c.from.node.id, c.node) || !w.open(c.node, c.from.node.id), d != nil && d.process.still:
+	case !w.open(c.from.node.id, c.node) || !w.open(c.node, c.from.node.id), d != nil && d.process.frozen:
 		return // the time for the hello runs out
 	case d == nil:
 		w.later(func() { c.fail(errRefused) })
@@ -205,7 +204,7 @@ func (c *conn) sendHello(at string, greet frames.Item) {
 	w.later(func() { c.answerHello(answer) })
 }
 
-// answerHello brings the answer back.
+// answerHello delivers the response to the hello to the node that dialled.
 func (c *conn) answerHello(answer []frames.Item) {
 	if c.over || c.from.dead {
 		return
@@ -222,12 +221,12 @@ func (c *conn) answerHello(answer []frames.Item) {
 	c.beat()
 }
 
-// beat keeps the connection alive, or finds that it is not.
+// beat sends periodic heartbeats, and fails the connection if the peer is silent.
 func (c *conn) beat() {
 	if c.over || c.from.dead {
 		return
 	}
-	if !c.from.still {
+	if !c.from.frozen {
 		if err := c.end.Beat(); err != nil {
 			c.fail(err)
 			return
@@ -246,7 +245,7 @@ func (c *conn) fail(err error) {
 	c.hungUp(true)
 }
 
-// hungUp ends the connection; if it is told, the other side learns of it.
+// hungUp closes the connection. If told is set, the accepting side is notified.
 func (c *conn) hungUp(told bool) {
 	if c.over {
 		return
@@ -264,7 +263,7 @@ func (c *conn) hungUp(told bool) {
 	})
 }
 
-// mark says that there is something to be sent.
+// mark schedules the connection for the next flush.
 func (c *conn) mark() {
 	if !c.dirty {
 		c.dirty = true
@@ -310,7 +309,7 @@ func (c *conn) send(stream int, items []frames.Item) {
 	s.after(at.Sub(s.now), func() { c.arrive(stream, func() { c.deliver(stream, data) }) })
 }
 
-// dropAndDuplicate loses and doubles messages of raft.
+// dropAndDuplicate drops and duplicates Raft messages at random.
 func (w *wire) dropAndDuplicate(items []frames.Item) []frames.Item {
 	if w.lose == 0 && w.double == 0 {
 		return items
@@ -328,14 +327,14 @@ func (w *wire) dropAndDuplicate(items []frames.Item) []frames.Item {
 	return spoilt
 }
 
-// arrive delivers, unless the way is blocked or the receiver stands still.
+// arrive delivers a frame, or holds it while the link is blocked or the receiver is frozen.
 func (c *conn) arrive(stream int, deliver func()) {
 	l := &c.lanes[stream]
 	receiver := c.to
 	if stream == answers {
 		receiver = c.from
 	}
-	if len(l.held) > 0 || !c.wire.open(l.from, l.to) || receiver.still {
+	if len(l.held) > 0 || !c.wire.open(l.from, l.to) || receiver.frozen {
 		l.held = append(l.held, deliver)
 		return
 	}

@@ -20,14 +20,14 @@ import (
 	"github.com/chronik-go/chronik/tests/txn/history"
 )
 
-// options say what a run is like. Everything else comes from the seed.
+// options configure a run. Everything else is derived from the seed.
 type options struct {
 	seed   uint64
 	nodes  int
 	topics []topic
 	spare  int           // machines, those of the cluster among them
-	people bool          // do things to nodes and disks
-	logins bool          // sockets are for those who log in
+	people bool          // simulate operators, who change nodes and disks
+	logins bool          // the listeners require SASL
 	shares bool          // there is a share group
 	length time.Duration // of the time in which things go wrong
 	log    io.Writer     // nil: the nodes are silent
@@ -41,7 +41,7 @@ type options struct {
 	minISR     string // min.insync.replicas of the topics; "": the default
 }
 
-// world is one run: a cluster, its clients, what goes wrong, and what must hold all the same.
+// world is the state of one run: the cluster, its clients, the fault injector and the invariant checks.
 type world struct {
 	options    options
 	scheduler  *scheduler
@@ -55,16 +55,16 @@ type world struct {
 	clients    []client
 	accounts   []*account
 	shareGroup *shareGroup            // nil: there is no share group
-	leisure    time.Duration          // how many times longer than in a busy run clients do nothing
-	hints      map[history.Place]hint // who is said to lead
+	idleFactor time.Duration          // how many times longer than in a busy run clients do nothing
+	hints      map[history.Place]hint // the latest known leader of each partition
 	terms      map[groupTerm]uint64   // who led a group in a term
 	image      *image.Image           // the newest that any node has had; nil: none
-	committed  map[string]newest      // of each group, while there are people
+	committed  map[string]lastCommit  // of each group, while there are people
 	batches    map[batchAt]uint64     // hashes of what pollers have got
 	nemesis    *nemesis
-	broken     error // the first promise that was broken
+	broken     error // the first invariant violation
 	crashes    int
-	dead       []weak.Pointer[process] // whoever still lives of those that have crashed keeps memory
+	dead       []weak.Pointer[process] // crashed processes; one that is still reachable is a memory leak
 	story      []string                // what went wrong and when, for who looks at a failure
 	timers     int                     // that the nodes have set
 	observe    func(message any)       // sees each message before its actor, those in batches one by one; may be nil
@@ -77,7 +77,7 @@ type hint struct {
 
 type groupTerm struct{ group, term uint64 }
 
-// result is what came of a run.
+// result is the outcome of a run, with its statistics.
 type result struct {
 	seed    uint64
 	broken  error
@@ -89,21 +89,21 @@ type result struct {
 	counts  counts
 	faults  map[string]int
 	story   []string
-	used    time.Duration // of processors
+	used    time.Duration // CPU time
 }
 
-// simulate makes a run. The system's random numbers come from the seed while it lasts, so there is one at a time
-// in a process.
+// simulate performs one run. It seeds the process-wide crypto/rand source, so runs must not overlap in a
+// process.
 func simulate(t *testing.T, o options) result {
 	before := cpuTime()
 	cryptotest.SetGlobalRandom(t, o.seed)
 	w := &world{
 		options: o, scheduler: newScheduler(o.seed), ledger: newLedger(),
 		hints: map[history.Place]hint{}, terms: map[groupTerm]uint64{},
-		committed: map[string]newest{}, batches: map[batchAt]uint64{},
+		committed: map[string]lastCommit{}, batches: map[batchAt]uint64{},
 	}
-	leisures := []time.Duration{1, 3, 10} // in the last, groups sleep between requests, as they mostly do
-	w.leisure = leisures[w.scheduler.random.IntN(len(leisures))]
+	idleFactors := []time.Duration{1, 3, 10} // in the last, groups sleep between requests, as they mostly do
+	w.idleFactor = idleFactors[w.scheduler.random.IntN(len(idleFactors))]
 	w.wire = newWire(w)
 	w.scheduler.settle = w.wire.flush
 	for id := range max(o.nodes, o.spare) {
@@ -145,16 +145,16 @@ func simulate(t *testing.T, o options) result {
 
 // Times of a run.
 const (
-	formTime = time.Minute     // until a new cluster serves
-	healTime = 2 * time.Minute // until a cluster serves again to which nothing happens any more
+	bootstrapTimeout = time.Minute     // until a new cluster serves
+	recoveryTimeout  = 2 * time.Minute // until a cluster serves again to which nothing happens any more
 )
 
-// live is the run: a cluster forms, works while things go wrong, and has to be whole in the end.
+// live is the standard scenario: the cluster bootstraps, serves clients under faults, and must then recover.
 func (w *world) live() {
 	for _, n := range w.cluster {
 		n.restart(w.scheduler.between(0, 2*time.Second))
 	}
-	if !w.await(formTime, w.serving) {
+	if !w.await(bootstrapTimeout, w.serving) {
 		w.violate("the cluster does not form: %s", w.describe())
 		return
 	}
@@ -172,36 +172,36 @@ func (w *world) live() {
 		c.finish()
 	}
 	// A group may wait 45 s for a dead member, and begins with that when its coordinator is back.
-	w.await(healTime, w.whole)
-	if !w.await(healTime, w.settled) {
+	w.await(recoveryTimeout, w.whole)
+	if !w.await(recoveryTimeout, w.settled) {
 		w.violate("the cluster does not serve though nothing is wrong any more: %s", w.describe())
 		return
 	}
 	w.checkEnd()
 }
 
-// idle draws how long a client does nothing.
-func (w *world) idle(mean time.Duration) time.Duration { return w.scheduler.about(mean * w.leisure) }
+// idle returns a random pause for a client.
+func (w *world) idle(mean time.Duration) time.Duration { return w.scheduler.about(mean * w.idleFactor) }
 
 func never() bool { return false }
 
-// await runs until something holds, and returns false if it does not within a time.
+// await runs the simulation until holds returns true. It returns false on a timeout or a violated invariant.
 func (w *world) await(within time.Duration, holds func() bool) bool {
 	w.scheduler.run(w.scheduler.now.Add(within), holds)
 	return w.broken == nil && holds()
 }
 
-// must runs until something holds, and fails the run if that takes longer than a cluster may take to heal.
+// must runs the simulation until holds returns true, and fails the run after recoveryTimeout.
 func (w *world) must(what string, holds func() bool) {
-	if !w.await(healTime, holds) {
+	if !w.await(recoveryTimeout, holds) {
 		w.violate("waited in vain until %s: %s", what, w.describe())
 	}
 }
 
-// pass lets time pass.
+// pass runs the simulation for d of virtual time.
 func (w *world) pass(d time.Duration) { w.scheduler.run(w.scheduler.now.Add(d), never) }
 
-// serving tells whether all nodes serve.
+// serving reports whether all nodes serve.
 func (w *world) serving() bool {
 	for _, n := range w.cluster {
 		if n.process == nil || !n.process.serving {
@@ -211,16 +211,16 @@ func (w *world) serving() bool {
 	return true
 }
 
-// strayed tells whether a node serves that does not belong to the cluster. One that nobody knows any more may wait, and
-// say for whom.
+// strayed reports whether the node serves although it is not a cluster member. A removed node may keep
+// running as long as it only waits.
 func (n *node) strayed() bool { return n.out && n.process != nil && n.process.serving }
 
-// whole tells whether all nodes serve and none is on its way into the cluster or out of it.
+// whole reports whether exactly the members serve and no membership change is in progress.
 func (w *world) whole() bool {
 	return w.serving() && w.joining == nil && w.leaving == nil && !slices.ContainsFunc(w.nodes, (*node).strayed)
 }
 
-// settled tells whether the cluster is whole and all clients have got what they wanted.
+// settled reports whether the cluster is whole and all clients have finished.
 func (w *world) settled() bool {
 	if !w.whole() {
 		return false
@@ -233,7 +233,7 @@ func (w *world) settled() bool {
 	return true
 }
 
-// describe tells what does not serve.
+// describe lists the nodes and clients that keep the run from settling, for a failure message.
 func (w *world) describe() string {
 	text := ""
 	if w.joining != nil {
@@ -263,7 +263,7 @@ func (w *world) describe() string {
 	return text
 }
 
-// violate notes a broken promise and ends the run; the first one counts.
+// violate records an invariant violation and ends the run. Only the first violation is kept.
 func (w *world) violate(format string, values ...any) {
 	if w.broken == nil {
 		w.broken = fmt.Errorf(format, values...)
@@ -272,7 +272,7 @@ func (w *world) violate(format string, values ...any) {
 	}
 }
 
-// maxStory bounds what is kept of a run for people.
+// maxStory limits the number of lines in a run's event log.
 const maxStory = 20_000
 
 func (w *world) log(format string, values ...any) {
@@ -282,7 +282,7 @@ func (w *world) log(format string, values ...any) {
 	}
 }
 
-// leaderHeard notes who is said to lead, for clients.
+// leaderHeard records the latest known leader of a partition, which clients use as a routing hint.
 func (w *world) leaderHeard(_ *process, m broker.LeaderChanged) {
 	name := history.Place{Topic: m.Topic, Partition: m.Partition}
 	if m.Epoch >= w.hints[name].epoch && m.Leader > 0 {
@@ -290,7 +290,8 @@ func (w *world) leaderHeard(_ *process, m broker.LeaderChanged) {
 	}
 }
 
-// watch looks at what the actors are told, for promises that clients cannot see broken, and plants bugs.
+// watch inspects every actor message. It checks the invariants that clients cannot observe, and applies a
+// planted bug.
 func (w *world) watch(l *process, who kit.Address, message any) {
 	if w.nemesis.away != nil {
 		w.lookForVotes(l, message)
@@ -326,7 +327,7 @@ func (w *world) watch(l *process, who kit.Address, message any) {
 	}
 }
 
-// checkImage looks at what a node takes for the cluster: there is one, whatever happens.
+// checkImage checks that all nodes have the same cluster id, and tracks the newest metadata image.
 func (w *world) checkImage(l *process, i *image.Image) {
 	if i.ClusterID() == "" {
 		return
@@ -341,7 +342,7 @@ func (w *world) checkImage(l *process, i *image.Image) {
 	l.version = max(l.version, i.Version())
 }
 
-// led looks at who leads a group: in a term that is one.
+// led checks Raft's election safety: a group has at most one leader in a term.
 func (w *world) led(l *process, m group.LeaderChanged) {
 	if m.Leader == 0 {
 		return
@@ -354,7 +355,7 @@ func (w *world) led(l *process, m group.LeaderChanged) {
 	w.terms[key] = m.Leader
 }
 
-// lookForVotes tells the nemesis of votes that the log is to make durable.
+// lookForVotes notifies the nemesis of Raft votes that are about to be written to the WAL.
 func (w *world) lookForVotes(l *process, message any) {
 	batch, is := message.(kit.Batch)
 	if !is {
@@ -367,13 +368,14 @@ func (w *world) lookForVotes(l *process, message any) {
 	}
 }
 
-// checkFailure judges why a node has given itself up: only a disk that failed is a reason.
+// checkFailure fails the run if a node shuts itself down without cause. The valid causes are a disk fault,
+// and a rejected data directory on a node that was tampered with or removed.
 func (w *world) checkFailure(l *process, err error) {
 	n := l.node
 	if n.touched != nil && damage.Refused(err) || (n.out || w.leaving == n) && damage.Refused(err) {
 		return
 	}
-	if !n.disk.wronged && !n.disk.gone {
+	if !n.disk.faulted && !n.disk.gone {
 		w.violate("node %d gives up without a reason: %v", l.node.id, err)
 	}
 }
