@@ -43,7 +43,7 @@ type wire struct {
 // endpoint is the peer listener of a process.
 type endpoint struct {
 	process  *process
-	acceptor *server.Door
+	acceptor *server.Listener
 }
 
 func newWire(w *world) *wire {
@@ -98,7 +98,7 @@ func (w *wire) cut(l *process) {
 		case c.to == l && told:
 			w.later(func() { c.fail(errReset) })
 		case c.to == l:
-			c.guest = nil
+			c.peerConn = nil
 		}
 	}
 }
@@ -107,13 +107,13 @@ func (w *wire) cut(l *process) {
 type port struct{ process *process }
 
 // Listen implements server.Transport.
-func (p *port) Listen(at string, acceptor *server.Door) (net.Addr, error) {
+func (p *port) Listen(at string, acceptor *server.Listener) (net.Addr, error) {
 	p.process.node.world.wire.endpoints[at] = &endpoint{p.process, acceptor}
 	return address(at), nil
 }
 
 // Shut implements server.Transport.
-func (p *port) Shut(acceptor *server.Door) {
+func (p *port) Shut(acceptor *server.Listener) {
 	w := p.process.node.world.wire
 	for at, d := range w.endpoints {
 		if d.acceptor == acceptor {
@@ -172,7 +172,7 @@ type conn struct {
 	from, to *process // to: nil until it has come in
 	node     int32
 	end      *link.End
-	guest    *server.Guest
+	peerConn *server.PeerConn
 	lanes    [3]lane
 	linked   bool // both sides have said hello
 	over     bool
@@ -199,8 +199,8 @@ func (c *conn) sendHello(at string, greet frames.Item) {
 		w.later(func() { c.fail(errRefused) })
 		return
 	}
-	answer, guest := d.acceptor.Enter(greet, c.mark, func() { w.later(func() { c.fail(errReset) }) })
-	c.to, c.guest = d.process, guest
+	answer, peerConn := d.acceptor.Enter(greet, c.mark, func() { w.later(func() { c.fail(errReset) }) })
+	c.to, c.peerConn = d.process, peerConn
 	w.later(func() { c.answerHello(answer) })
 }
 
@@ -252,13 +252,13 @@ func (c *conn) hungUp(told bool) {
 	}
 	c.over = true
 	c.wire.conns = slices.DeleteFunc(c.wire.conns, func(other *conn) bool { return other == c })
-	guest, to := c.guest, c.to
-	if guest == nil || !told {
+	peerConn, to := c.peerConn, c.to
+	if peerConn == nil || !told {
 		return
 	}
 	c.wire.later(func() {
 		if !to.dead {
-			guest.Leave()
+			peerConn.Leave()
 		}
 	})
 }
@@ -279,8 +279,8 @@ func (c *conn) flush() {
 		c.send(control, c.end.Control())
 		c.send(bulk, c.end.Bulk())
 	}
-	if c.guest != nil && !c.to.dead {
-		c.send(answers, c.guest.Answers())
+	if c.peerConn != nil && !c.to.dead {
+		c.send(answers, c.peerConn.Answers())
 	}
 }
 
@@ -371,10 +371,10 @@ func (c *conn) deliver(stream int, data mem.BufferSlice) {
 			return
 		}
 		err = c.end.Receive(frame.Items)
-	case c.guest == nil || c.to.dead:
+	case c.peerConn == nil || c.to.dead:
 		return
 	default:
-		err = c.guest.Receive(frame.Items)
+		err = c.peerConn.Receive(frame.Items)
 	}
 	if err != nil {
 		c.fail(err)
