@@ -59,9 +59,15 @@ func checkCoverage(t *testing.T, seen *observations) {
 		}
 	}
 	lines := slices.Collect(maps.Keys(seen.outputs))
-	for command := range probe(t).Commands {
+	for command, facts := range probe(t).Commands {
+		spellings := baseline{command: facts}
+		expandAliases(spellings)
 		succeeds := func(line string) bool {
-			return strings.HasPrefix(line+" ", command+" ") && slices.Contains(seen.outputs[line], "exit status 0")
+			named := false
+			for name := range spellings {
+				named = named || strings.HasPrefix(line+" ", name+" ")
+			}
+			return named && slices.Contains(seen.outputs[line], "exit status 0")
 		}
 		if !slices.ContainsFunc(lines, succeeds) {
 			t.Errorf("no scenario runs the command %s successfully", command)

@@ -3,6 +3,9 @@ package released
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"testing"
 )
 
@@ -19,9 +22,37 @@ func TestCommandsAndSettingsAreCompatible(t *testing.T) {
 	addDefaults(t, declared.Settings, "default")
 	addDefaults(t, declared.Settings, "default in a cluster of three", "CHRONIK_NODE_ID=1",
 		"CHRONIK_CLUSTER_PEERS=a.example:9192:9291:5101,b.example:9192:9291:5101,c.example:9192:9291:5101")
+	expandAliases(declared.Commands)
 	compare(t, flagsFile, declared.Commands)
 	compare(t, settingsFile, declared.Settings)
 	compare(t, tablesFile, declared.Tables)
+}
+
+// expandAliases repeats the facts of each flag and command under its aliases, so that a released name may become
+// the alias of a new one.
+func expandAliases(commands baseline) {
+	for command, facts := range maps.Clone(commands) {
+		facts = slices.Clone(facts) // add may write to the original.
+		aliases := map[string]string{}
+		for _, fact := range facts {
+			if name, alias, found := strings.Cut(fact, " has the alias "); found {
+				aliases[alias] = name
+			}
+		}
+		for alias, name := range aliases {
+			for _, fact := range facts {
+				if rest, found := strings.CutPrefix(fact, name+" "); found && !strings.HasPrefix(rest, "has the alias ") {
+					commands.add(command, alias+" "+rest)
+				}
+			}
+		}
+		for alias, name := range aliases {
+			if words := strings.Fields(command); slices.Contains(words, name) {
+				words[slices.Index(words, name)] = alias
+				commands.add(strings.Join(words, " "), commands[command]...)
+			}
+		}
+	}
 }
 
 // declarations are what the parsers of the command line and of the configuration accept.

@@ -69,7 +69,7 @@ var (
 	optionalTag = regexp.MustCompile(`json:"(\w+),omit`)
 	anyTag      = regexp.MustCompile(`json:"(\w+)`)
 	// optionalKeyDirs hold the types that routes and commands print. Only -record reads them.
-	optionalKeyDirs = []string{"actors/admin", "actors/backup/jobs", "commands"}
+	optionalKeyDirs = []string{"actors/admin", "actors/backup/jobs", "cmd/commands"}
 )
 
 // Some keys appear only in states that no scenario can hold, such as a backup during which a node does not answer. So

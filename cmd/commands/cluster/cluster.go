@@ -21,9 +21,9 @@ type Command struct {
 	Ready       readyCommand       `cmd:"" help:"Check that this node serves clients, whatever the others do; the exit status is 1 if it does not."`
 	AddNode     addNodeCommand     `cmd:"" name:"add-node" help:"Announce a new node before it is started."`
 	RemoveNode  removeNodeCommand  `cmd:"" name:"remove-node" help:"Move a node's replicas to the other nodes and remove it."`
-	Bootstrap   bootstrapCommand   `cmd:"" name:"found" help:"Bootstrap a new cluster although some of its nodes are missing."`
+	Bootstrap   bootstrapCommand   `cmd:"" name:"bootstrap" aliases:"found" help:"Bootstrap a new cluster although some of its nodes are missing."`
 	Rebalance   rebalanceCommand   `cmd:"" help:"Spread replicas and leaders evenly over the nodes."`
-	AddReplicas addReplicasCommand `cmd:"" name:"raise-copies" help:"Add replicas to partitions that have fewer than replication_factor, including internal topics."`
+	AddReplicas addReplicasCommand `cmd:"" name:"add-replicas" aliases:"raise-copies" help:"Add replicas to partitions that have fewer than replication_factor, including internal topics."`
 }
 
 type statusCommand struct {
@@ -31,7 +31,7 @@ type statusCommand struct {
 }
 
 type readyCommand struct {
-	Replicas bool `name:"copies" help:"Also require that this node's replicas have caught up. Use it between the steps of a rolling restart."`
+	Replicas bool `name:"replicas" aliases:"copies" help:"Also require that this node's replicas have caught up. Use it between the steps of a rolling restart."`
 	Healthy  bool `name:"healthy" help:"Also require that cluster status finds no problem other than differing settings. This needs no credentials."`
 
 	Wait time.Duration `name:"wait" placeholder:"TIME" help:"Wait until the node is ready, for at most this long."`
@@ -47,7 +47,7 @@ type addNodeCommand struct {
 type removeNodeCommand struct {
 	ID     int32         `arg:"" name:"id" help:"Id of the node."`
 	Force  bool          `name:"force" help:"Give up data that only this node has, once it has not answered for the time of --within. For a node that will not come back."`
-	Fewer  bool          `name:"fewer-copies" help:"Allow partitions to have fewer replicas if no other node can take one. No data is lost."`
+	Fewer  bool          `name:"fewer-replicas" aliases:"fewer-copies" help:"Allow partitions to have fewer replicas if no other node can take one. No data is lost."`
 	Within time.Duration `name:"within" placeholder:"TIME" default:"1h" help:"How long to wait until it is done (default 1h); the work continues after that."`
 }
 

@@ -48,7 +48,7 @@ func printStatus(out *show.Printer, s *admin.Status) {
 func printFewReplicas(out *show.Printer, s *admin.Status) {
 	if s.FewCopies > 0 {
 		printLine(out, "%d partitions have fewer replicas than replication_factor says; "+
-			"chronik-server cluster raise-copies adds what is missing", s.FewCopies)
+			"chronik-server cluster add-replicas adds what is missing", s.FewCopies)
 	}
 }
 

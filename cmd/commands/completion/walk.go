@@ -74,7 +74,7 @@ func FlagsFirst(root *kong.Node, words []string) []string {
 
 func find(node *kong.Node, name string) *kong.Node {
 	for _, child := range node.Children {
-		if child.Name == name {
+		if child.Name == name || slices.Contains(child.Aliases, name) {
 			return child
 		}
 	}
@@ -108,9 +108,11 @@ func (at *cursor) takeFlag(word string) {
 
 // find returns the flag that is written --name or -n here.
 func (at *cursor) find(written string) *kong.Flag {
+	name, long := strings.CutPrefix(written, "--")
 	for _, group := range at.node.AllFlags(true) {
 		for _, flag := range group {
-			if written == "--"+flag.Name || flag.Short != 0 && written == "-"+string(flag.Short) {
+			named := long && (name == flag.Name || slices.Contains(flag.Aliases, name))
+			if named || flag.Short != 0 && written == "-"+string(flag.Short) {
 				return flag
 			}
 		}

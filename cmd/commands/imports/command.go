@@ -24,7 +24,7 @@ type Command struct {
 	Topics    []string `arg:"" optional:"" name:"topic" help:"Names or patterns such as 'orders-*' (default all)."`
 	Except    []string `name:"except" placeholder:"TOPIC" help:"Leave out these topics; patterns too."`
 	Without   []string `name:"without" enum:"configs,acls,groups" placeholder:"PART" help:"Leave out configs, acls or groups."`
-	Copies    int      `name:"copies" short:"r" placeholder:"N" help:"On how many nodes each record is (default as in the source, as far as there are nodes)."`
+	Copies    int      `name:"replication-factor" aliases:"copies" short:"r" placeholder:"N" help:"On how many nodes each record is (default as in the source, as far as there are nodes)."`
 	AtOnce    int      `name:"at-once" default:"8" placeholder:"N" help:"Copy so many partitions at the same time (default 8); each takes some 10 MiB of memory."`
 	Unchecked bool     `name:"unchecked" help:"Do not read all copied records again to compare them."`
 	Yes       bool     `name:"yes" short:"y" help:"Do not ask."`
@@ -56,7 +56,7 @@ func (r *run) wants(part string) bool { return !slices.Contains(r.command.Withou
 // Run shows what there is to copy, asks, and copies it.
 func (c *Command) Run(s *session.Session) error {
 	if c.AtOnce < 1 || c.Copies < 0 {
-		return ops.Misuse("--at-once and --copies take numbers from 1 on")
+		return ops.Misuse("--at-once and --replication-factor take numbers from 1 on")
 	}
 	there, err := c.From.session(s)
 	if err != nil {

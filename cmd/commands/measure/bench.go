@@ -23,7 +23,7 @@ type Bench struct {
 	Size        string        `name:"size" default:"1KiB" placeholder:"SIZE" help:"Size of a record (default 1KiB)."`
 	Rate        int64         `name:"rate" placeholder:"N" help:"Write so many records a second instead of as many as go."`
 	Partitions  int32         `short:"p" name:"partitions" default:"6" placeholder:"N" help:"Partitions of the topic (default 6)."`
-	Copies      int16         `name:"copies" default:"-1" placeholder:"N" help:"Copies of each partition (default what the cluster gives)."`
+	Copies      int16         `name:"replication-factor" aliases:"copies" default:"-1" placeholder:"N" help:"Copies of each partition (default what the cluster gives)."`
 	Acks        string        `name:"acks" enum:"all,1,0" default:"all" placeholder:"WHICH" help:"What a write waits for: all copies in sync, the leader (1) or nothing (0) (default all)."`
 	Compression string        `name:"compression" enum:"none,gzip,snappy,lz4,zstd" default:"none" placeholder:"NAME" help:"gzip, snappy, lz4, zstd or none (default none)."`
 	WarmUp      time.Duration `name:"warm-up" default:"1s" placeholder:"TIME" help:"Write this long before anything is counted (default 1s)."`

@@ -42,7 +42,7 @@ func (c *Show) Run(s *session.Session) error { return (*topics.Show)(c).Run(s.Op
 type Create struct {
 	Words      []string `arg:"" name:"topic" help:"Names, and configs as KEY=VALUE; 7d and 1GiB are understood."`
 	Partitions int32    `name:"partitions" short:"p" default:"-1" placeholder:"N" help:"Number of partitions (default what the cluster is set to)."`
-	Replicas   int16    `name:"copies" short:"r" default:"-1" placeholder:"N" help:"Number of replicas of each partition (default what the cluster is set to)."`
+	Replicas   int16    `name:"replication-factor" aliases:"copies" short:"r" default:"-1" placeholder:"N" help:"Number of replicas of each partition (default what the cluster is set to)."`
 	Missing    bool     `name:"if-missing" help:"Leave topics alone that exist already."`
 }
 
