@@ -34,7 +34,7 @@ type Config struct {
 	NodeOf func(replica uint64) int32
 	// TailBytes bounds what all groups together keep in memory for peers that lag; 0 stands for 256 MiB.
 	TailBytes int64
-	Lost      *Lost // updated by the host; may be nil
+	Lost      *OfflineReplicas // updated by the host; may be nil
 	Log       zerolog.Logger
 
 	test *testNetwork
@@ -80,7 +80,7 @@ type host struct {
 	subscribers        []kit.Address
 	sending            throttle.Throttle   // for outgoing snapshots
 	receiving          throttle.Throttle   // for incoming snapshots
-	dataLost           *Forgotten          // the first replica that has lost data, or nil
+	dataLost           *DataLost           // the first replica that has lost data, or nil
 	controlledShutdown *controlledShutdown // nil until the first Resign
 
 	sampled zerolog.Logger // the logger of the groups
@@ -105,7 +105,7 @@ func newHost(config Config) *host {
 		config.TailBytes = defaultTailBytes
 	}
 	if config.Lost == nil {
-		config.Lost = new(Lost)
+		config.Lost = new(OfflineReplicas)
 	}
 	// An earlier incarnation of the host may have left entries.
 	config.Lost.replicas.Clear()
@@ -204,7 +204,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 	spec := group.Spec(group.Config{
 		Group: u.spec.Group, Name: u.spec.Name, Replica: u.spec.Replica, Voters: u.spec.Voters,
 		Incarnation: u.incarnation, Open: u.open, Rebuild: u.opened.Load(), Events: u.spec.Events,
-		Place: u.spec.Place, Former: u.spec.Former, Term: u.spec.Term, Prompt: u.spec.Prompt,
+		NewDirectWriter: u.spec.NewDirectWriter, Former: u.spec.Former, Term: u.spec.Term, Prompt: u.spec.Prompt,
 		WAL: h.config.WAL, Janitor: h.config.Janitor, Links: h.links(), Status: u.status,
 		NodeOf: h.config.NodeOf, Alive: h.alive, Leaving: h.leaving, Fetch: h.fetch(), Pull: h.pull(),
 		Admission: c.Self(), Tails: h.tails, Wanted: u.wanted,
@@ -336,7 +336,7 @@ func (h *host) takeOffline(c *kit.Context, u *unit) {
 // replica is reported.
 func (h *host) stopNode(u *unit) {
 	if h.dataLost == nil {
-		h.dataLost = &Forgotten{Name: u.spec.Name, Err: u.cause}
+		h.dataLost = &DataLost{Name: u.spec.Name, Err: u.cause}
 		h.tellAll(*h.dataLost)
 	}
 }

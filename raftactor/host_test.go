@@ -228,8 +228,8 @@ func TestANodeWithAnOlderCopyIsTold(t *testing.T) {
 	w.host.Tell(Subscribe{Who: late.Address})
 	w.Run()
 	for _, probe := range []*kittest.Probe{early, late} {
-		told := kittest.Expect[Forgotten](t, probe, time.Second)
-		if _, is := errors.AsType[*applier.ForgottenError](told.Err); !is || told.Name != "g-3" {
+		told := kittest.Expect[DataLost](t, probe, time.Second)
+		if _, is := errors.AsType[*applier.DataLossError](told.Err); !is || told.Name != "g-3" {
 			t.Errorf("got %+v, want that g-3 has forgotten", told)
 		}
 	}

@@ -14,8 +14,8 @@ func (m *machine) Have() ([]byte, error) {
 	return binary.BigEndian.AppendUint64(nil, uint64(len(m.lines))), nil
 }
 
-// Share leads to the lines from there on, one in each chunk. A chunk begins with the number of its line.
-func (m *machine) Share(have []byte) (applier.Source, error) {
+// OpenSnapshot leads to the lines from there on, one in each chunk. A chunk begins with the number of its line.
+func (m *machine) OpenSnapshot(have []byte) (applier.SnapshotSource, error) {
 	m.world.fail("share")
 	return &lines{from: int(binary.BigEndian.Uint64(have)), all: m.lines[:len(m.lines):len(m.lines)]}, nil
 }

@@ -29,7 +29,7 @@ type Spec struct {
 	// Open opens the machine. It runs in the applier's turn, and again whenever the unit is rebuilt.
 	Open applier.Open
 	// NewDirectWriter, if it is not nil, is group.Config.NewDirectWriter.
-	Place func(loaded []wal.Entry) walactor.Placer
+	NewDirectWriter func(loaded []wal.Entry) walactor.DirectWriter
 	// Prompt sends each new commit index to the followers at once, for groups whose followers have waiting
 	// readers.
 	Prompt bool
@@ -85,7 +85,7 @@ type Offline struct {
 
 // DataLost tells subscribers that a replica has lost durable data; see applier.DataLossError. The node must
 // stop.
-type Forgotten struct {
+type DataLost struct {
 	Name string // of the group
 	Err  error
 }
@@ -149,8 +149,8 @@ type Peer struct {
 // SetPeers lists the cluster's nodes in addition to the configured ones. NonMembers are configured nodes that
 // do not belong to the cluster. Each SetPeers replaces the Peers of the previous one.
 type SetPeers struct {
-	Peers     []Peer
-	Strangers []int32
+	Peers      []Peer
+	NonMembers []int32
 }
 
 // Subscribe registers Who for DataLost, server.Bound and the link events link.Up, link.Down, link.Greeted and

@@ -146,7 +146,7 @@ func (h *host) setPeers(c *kit.Context, m SetPeers) {
 		h.network.wanted[peer.Node] = peer.Address
 		h.connect(c, peer.Node)
 	}
-	for _, node := range m.Strangers {
+	for _, node := range m.NonMembers {
 		delete(h.network.fixed, node)
 	}
 	for node := range kit.InOrder(h.network.wanted) {
@@ -340,7 +340,7 @@ func (h *host) fetch() catchup.Open {
 	case n.Limit == nil:
 		return n.Peers.CatchUp
 	}
-	return func(ctx context.Context, node int32, group wal.GroupID, have []byte) (applier.Source, error) {
+	return func(ctx context.Context, node int32, group wal.GroupID, have []byte) (applier.SnapshotSource, error) {
 		source, err := n.Peers.CatchUp(ctx, node, group, have)
 		if err != nil {
 			return nil, err

@@ -94,12 +94,12 @@ func TestANodeThatWasRemovedIsDialedNoMore(t *testing.T) {
 			t.Fatalf("got links to %v, want %v", got, want)
 		}
 	}
-	removed := SetPeers{Peers: []Peer{{2, "two"}}, Strangers: []int32{3}}
+	removed := SetPeers{Peers: []Peer{{2, "two"}}, NonMembers: []int32{3}}
 	tell(SetPeers{Peers: []Peer{{2, "two"}, {3, "three"}}}, 2, 3)
 	tell(removed, 2)
 	hello := link.Hello{Node: 3, Raft: "three", Instance: 5}
 	tell(link.Greeted{Hello: hello}, 2, 3)
-	tell(SetPeers{Peers: removed.Peers, Strangers: []int32{3, 4}}, 2, 3) // it will not say hello again
+	tell(SetPeers{Peers: removed.Peers, NonMembers: []int32{3, 4}}, 2, 3) // it will not say hello again
 	end := network.dialed[3]
 	if err := end.Welcome([]wire.Item{{Kind: wire.Welcome, Hello: &hello}}, func() {}); err != nil {
 		t.Fatal(err)

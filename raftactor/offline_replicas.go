@@ -10,7 +10,7 @@ import (
 // updates it from its own units and from the notices of peers (notice.go); any goroutine may read it. A
 // node's entries are dropped when its link goes down, because a restart brings its replicas back. The node
 // repeats the notices that still apply when it reconnects.
-type Lost struct{ replicas sync.Map } // offlineReplica → its node
+type OfflineReplicas struct{ replicas sync.Map } // offlineReplica → its node
 
 type offlineReplica struct {
 	group   wal.GroupID
@@ -18,17 +18,17 @@ type offlineReplica struct {
 }
 
 // Has reports whether a replica of a group is offline.
-func (l *Lost) Has(group wal.GroupID, replica uint64) bool {
+func (l *OfflineReplicas) Has(group wal.GroupID, replica uint64) bool {
 	_, lost := l.replicas.Load(offlineReplica{group, replica})
 	return lost
 }
 
-func (l *Lost) add(node int32, group wal.GroupID, replica uint64) {
+func (l *OfflineReplicas) add(node int32, group wal.GroupID, replica uint64) {
 	l.replicas.Store(offlineReplica{group, replica}, node)
 }
 
 // forget drops the notices of a node.
-func (l *Lost) forget(node int32) {
+func (l *OfflineReplicas) forget(node int32) {
 	l.replicas.Range(func(one, from any) bool {
 		if from == node {
 			l.replicas.Delete(one)

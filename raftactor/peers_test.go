@@ -24,7 +24,7 @@ type peers struct {
 	hosts [3]kit.Address
 	cores [3]kit.Address
 	cut   [3]bool
-	lost  [3]Lost
+	lost  [3]OfflineReplicas
 	seen  [3]*machine
 }
 

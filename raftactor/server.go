@@ -30,17 +30,17 @@ func (h *host) route(self kit.Address) func(int32, wal.GroupID, []*raftpb.Messag
 // and blocks the goroutine of the peer's request until the applier responds.
 func (h *host) openSnapshot(
 	ctx context.Context, _ int32, id wal.GroupID, have []byte,
-) (applier.Source, error) {
-	answers := make(chan applier.Shared, 1)
+) (applier.SnapshotSource, error) {
+	answers := make(chan applier.SnapshotOpened, 1)
 	h.requestSnapshot(id, have, kit.AddressFor("share", func(message any) {
-		answers <- message.(applier.Shared) // there is only one
+		answers <- message.(applier.SnapshotOpened) // there is only one
 	}))
 	select {
 	case m := <-answers:
 		if m.Err != nil {
 			return nil, m.Err
 		}
-		return h.throttled(ctx, id, catchup.Headed(m)), nil
+		return h.throttled(ctx, id, catchup.WithHeader(m)), nil
 	case <-ctx.Done():
 		go closeLate(answers)
 		return nil, ctx.Err()
@@ -48,7 +48,7 @@ func (h *host) openSnapshot(
 }
 
 // throttled applies the replication throttle, if there is one, to an outgoing snapshot.
-func (h *host) throttled(ctx context.Context, id wal.GroupID, source applier.Source) applier.Source {
+func (h *host) throttled(ctx context.Context, id wal.GroupID, source applier.SnapshotSource) applier.SnapshotSource {
 	if h.config.Network.Limit == nil {
 		return source
 	}
@@ -57,7 +57,7 @@ func (h *host) throttled(ctx context.Context, id wal.GroupID, source applier.Sou
 
 // closeLate closes a snapshot source whose request was cancelled. It always returns, because
 // applier.OpenSnapshot is either answered or refused.
-func closeLate(answers <-chan applier.Shared) {
+func closeLate(answers <-chan applier.SnapshotOpened) {
 	if m := <-answers; m.Source != nil {
 		m.Source.Close()
 	}
@@ -67,8 +67,8 @@ func closeLate(answers <-chan applier.Shared) {
 func (h *host) requestSnapshot(id wal.GroupID, have []byte, replyTo kit.Address) {
 	core, found := h.routes.find(id)
 	if !found {
-		replyTo.Tell(applier.Shared{Err: fmt.Errorf("group %d does not run on this node", id)})
+		replyTo.Tell(applier.SnapshotOpened{Err: fmt.Errorf("group %d does not run on this node", id)})
 		return
 	}
-	core.Tell(applier.Share{Have: have, ReplyTo: replyTo})
+	core.Tell(applier.OpenSnapshot{Have: have, ReplyTo: replyTo})
 }

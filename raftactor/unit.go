@@ -114,7 +114,7 @@ func asError(reason any) error {
 // isDataLoss reports whether err says that a replica has lost data, and whether the operator has accepted the
 // loss.
 func isDataLoss(err error) (dataLost, accepted bool) {
-	if reason, is := errors.AsType[*applier.ForgottenError](err); is {
+	if reason, is := errors.AsType[*applier.DataLossError](err); is {
 		return true, reason.Accepted
 	}
 	return false, false

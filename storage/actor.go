@@ -34,13 +34,13 @@ type Config struct {
 	WALDir  string // folder of the write-ahead log; "": wal in Dir
 	NodeID  int32
 
-	WALFileBytes    int64
-	CheckpointBytes int64
-	PlaceBytes      int64         // see walactor.Config
-	ReserveBytes    int64         // free space below which janitor.Space is Low; 0: almost none
-	Incarnation     func() uint64 // see wal.Options; for tests
-	SlowSync        time.Duration // see walactor.Config; for tests
-	Detours         int           // see walactor.Config; for tests
+	WALFileBytes     int64
+	CheckpointBytes  int64
+	DirectWriteBytes int64         // see walactor.Config
+	ReserveBytes     int64         // free space below which janitor.Space is Low; 0: almost none
+	Incarnation      func() uint64 // see wal.Options; for tests
+	SlowSync         time.Duration // see walactor.Config; for tests
+	MaxDirectWrites  int           // see walactor.Config; for tests
 }
 
 // Spec says how to make the actor.
@@ -116,7 +116,7 @@ func (s *storage) Receive(c *kit.Context) {
 	case rebuild:
 		s.spawnJanitor(c)
 	case flushPeers:
-		s.dir.Keep()
+		s.dir.FlushPeers()
 	case kit.Stopped:
 		s.onStopped(c)
 	}
@@ -135,7 +135,7 @@ func (s *storage) onStarted(c *kit.Context) {
 		Int64("log", log.Stats().LiveBytes).Dur("took", c.Now().Sub(begun)).Msg("data directory is open")
 	s.wal = c.Spawn(nameWAL, walactor.Spec(walactor.Config{
 		Log: s.childLog(c, nameWAL), WAL: log, Metrics: s.config.Metrics,
-		PlaceBytes: s.config.PlaceBytes, Detours: s.config.Detours,
+		DirectWriteBytes: s.config.DirectWriteBytes, MaxDirectWrites: s.config.MaxDirectWrites,
 		SlowSync: s.config.SlowSync,
 	}))
 	s.janitor = janitor.Spec(janitor.Config{

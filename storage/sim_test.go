@@ -138,7 +138,7 @@ func (g *client) onLoaded(c *kit.Context, m walactor.Loaded) {
 		}
 	}
 	g.acknowledged, g.sent = last, last
-	g.storage.Janitor.Tell(janitor.Register{Group: g.id, Who: c.Self(), Life: m.Life})
+	g.storage.Janitor.Tell(janitor.Register{Group: g.id, Who: c.Self(), Generation: m.Generation})
 	g.onNext(c)
 }
 

@@ -25,7 +25,7 @@ func (s *storage) logDir(dir *datadir.Dir) string { return cmp.Or(s.config.WALDi
 // lockLog locks a WAL folder outside the data directory, which the directory's lock does not protect: two new
 // nodes with the same setting would both write there. The folder is created only for a new WAL, since an
 // existing WAL may be on a volume that is not mounted.
-func (s *storage) lockLog(dir *datadir.Dir, minimum wal.Mark) error {
+func (s *storage) lockLog(dir *datadir.Dir, minimum wal.DurablePosition) error {
 	folder := s.config.WALDir
 	if folder == "" {
 		return nil

@@ -26,14 +26,14 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 	durable := new(atomic.Uint64)
 	dir.Follow(durable)
 	log, err := wal.Open(s.config.FS, s.logDir(dir), wal.Options{
-		FileBytes:   s.config.WALFileBytes,
-		Incarnation: s.config.Incarnation,
-		Root:        dir.Path(""),
-		Syncs:       walactor.Syncs,
-		Least:       minimum,
-		Durable:     durable,
-		Owner:       ownerOf(dir),
-		Reached:     func(m wal.Mark) error { return dir.Reach(datadir.Reach(m)) },
+		FileBytes:      s.config.WALFileBytes,
+		Incarnation:    s.config.Incarnation,
+		Root:           dir.Path(""),
+		Syncs:          walactor.Syncs,
+		MinPosition:    minimum,
+		Durable:        durable,
+		Owner:          ownerOf(dir),
+		RecordPosition: func(m wal.DurablePosition) error { return dir.RecordWALPosition(datadir.WALPosition(m)) },
 	})
 	if err != nil {
 		return nil, s.refusal(dir, err)
@@ -54,8 +54,8 @@ func ownerOf(dir *datadir.Dir) (owner [16]byte) {
 
 // minPositionOf returns the position that the WAL must reach. A directory that has recorded none, but has
 // been used, must have at least one WAL file.
-func minPositionOf(dir *datadir.Dir) (wal.Mark, error) {
-	minimum := wal.Mark(dir.Reached())
+func minPositionOf(dir *datadir.Dir) (wal.DurablePosition, error) {
+	minimum := wal.DurablePosition(dir.WALPosition())
 	if minimum.File > 0 {
 		return minimum, nil
 	}

@@ -44,8 +44,8 @@ type Options struct {
 	// Job starts a job such as a Backup or a Restore, or looks up a JobNumber, and does not wait for the job.
 	// The error says why there is no job, or why it has failed. If Job is nil, its routes are not served.
 	Job func(ctx context.Context, request any) (Job, error)
-	// Note records the caller and the outcome of a change in the audit log. It may be nil.
-	Note func(by Asker, change any, err error)
+	// Audit records the caller and the outcome of a change in the audit log. It may be nil.
+	Audit func(by Caller, change any, err error)
 	// Link returns the peer link over which requests are relayed to a node. It is nil if there are no peers.
 	Link func(node int32) kit.Address
 	// Pages is the console, which serves every path that has no route. It may be nil.

@@ -25,10 +25,10 @@ type Access struct {
 	// Env decides by the ACLs and has the audit log. It may be nil only if the other fields are not set.
 	Env *request.Env
 	// Logins checks passwords by PLAIN and tokens by OAUTHBEARER. It is nil while logins are off.
-	Logins *login.Book
+	Logins *login.Authenticator
 	// FirstUser checks the password of access.first_user on the bootstrap routes, until the node has metadata.
 	// It is nil without that setting, and on a node that has ever belonged to a cluster.
-	FirstUser *login.Book
+	FirstUser *login.Authenticator
 	// Certificate maps a verified client certificate to a principal. If it is nil, certificates are no login.
 	Certificate func(*x509.Certificate) (string, error)
 	// Starting reports whether the node has yet to catch up with the metadata. Nil means that it has caught up.
@@ -70,15 +70,15 @@ func callerOf(r *http.Request) caller {
 	return who
 }
 
-// Asker is the caller of a change, for the audit log.
-type Asker struct {
+// Caller is the caller of a change, for the audit log.
+type Caller struct {
 	Host string // address, without the port
 	User string // such as "User:ann"; empty for the API key and for local callers
 }
 
-func auditCaller(r *http.Request) Asker {
+func auditCaller(r *http.Request) Caller {
 	who := callerOf(r)
-	return Asker{Host: who.Host, User: who.Principal}
+	return Caller{Host: who.Host, User: who.Principal}
 }
 
 // authenticate identifies the sender of a request to the listener. With a refusal, the caller has the

@@ -57,7 +57,7 @@ type Job struct {
 
 func writeBackup(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		o.Note(auditCaller(r), Backup{}, o.respondWithJob(w, r, Backup{}))
+		o.Audit(auditCaller(r), Backup{}, o.respondWithJob(w, r, Backup{}))
 	}
 }
 
@@ -87,7 +87,7 @@ func removeOrphans(o Options) http.HandlerFunc {
 		case request.Digest == "":
 			writeJSON(w, http.StatusBadRequest, Changed{Message: "digest: is missing"})
 		default:
-			o.Note(auditCaller(r), request, o.respondWithJob(w, r, request))
+			o.Audit(auditCaller(r), request, o.respondWithJob(w, r, request))
 		}
 	}
 }
@@ -118,7 +118,7 @@ func restore(o Options) http.HandlerFunc {
 			return
 		}
 		if err := o.respondWithJob(w, r, request); !request.DryRun {
-			o.Note(auditCaller(r), request, err)
+			o.Audit(auditCaller(r), request, err)
 		}
 	}
 }

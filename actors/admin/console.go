@@ -42,9 +42,9 @@ func isRoute(r *http.Request) bool {
 	return false
 }
 
-// Inside returns a transport to the routes of a node, for the console of this one. The console has
+// ConsoleTransport returns a transport to the routes of a node, for the console of this one. The console has
 // authenticated the principal, who is at the address from (HOST:PORT). The route table authorizes it.
-func Inside(
+func ConsoleTransport(
 	routes http.Handler, node int32, principal string, groups acl.Groups, from string,
 ) http.RoundTripper {
 	who := caller{source: fromConsole}

@@ -72,7 +72,7 @@ func killClients(o Options) http.HandlerFunc {
 		ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
 		defer cancel()
 		closed, err := o.Kill(ctx, selection)
-		o.Note(auditCaller(r), selection, err)
+		o.Audit(auditCaller(r), selection, err)
 		if err != nil {
 			writeJSON(w, http.StatusGatewayTimeout, Changed{Message: err.Error()})
 			return

@@ -38,22 +38,22 @@ type RemoveNode struct {
 	// SilenceMs is how long the node must have been unreachable before Force takes effect. 0 means one
 	// minute.
 	SilenceMs int64 `json:"silence_ms,omitempty"`
-	// FewerCopies lowers the replication factor of a partition if no other node can take its replica. Force
+	// FewerReplicas lowers the replication factor of a partition if no other node can take its replica. Force
 	// implies it.
-	FewerCopies bool `json:"fewer_copies,omitempty"`
+	FewerReplicas bool `json:"fewer_copies,omitempty"`
 }
 
 // Rebalance spreads replicas and leaders evenly over the nodes. The request returns, possibly with
 // ErrUnderWay, once the reassignments are planned. Status.Reassigning counts those that remain.
 type Rebalance struct{}
 
-// RaiseCopies adds replicas to the partitions that have fewer than the configured replication factor. The
+// AddReplicas adds replicas to the partitions that have fewer than the configured replication factor. The
 // request returns once the reassignments are planned. Status.Reassigning counts those that remain.
-type RaiseCopies struct{}
+type AddReplicas struct{}
 
-// Found bootstraps a cluster without some of the configured initial voters, for which the other nodes would
+// Bootstrap bootstraps a cluster without some of the configured initial voters, for which the other nodes would
 // wait. It is refused once a cluster exists.
-type Found struct {
+type Bootstrap struct {
 	Without []int32 `json:"without"` // nodes that will not come; they may join later
 }
 
@@ -101,9 +101,9 @@ func (m RemoveNode) check() error {
 
 func (m Rebalance) check() error { return nil }
 
-func (m RaiseCopies) check() error { return nil }
+func (m AddReplicas) check() error { return nil }
 
-func (m Found) check() error {
+func (m Bootstrap) check() error {
 	if len(m.Without) == 0 {
 		return errors.New("without: names no node; a cluster whose nodes are all present bootstraps itself")
 	}
@@ -146,13 +146,13 @@ func rebalance(o Options) http.HandlerFunc {
 
 func addReplicas(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		o.answer(w, r, RaiseCopies{}, nil, "partitions are getting their missing replicas")
+		o.answer(w, r, AddReplicas{}, nil, "partitions are getting their missing replicas")
 	}
 }
 
 func bootstrapCluster(o Options) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		var request Found
+		var request Bootstrap
 		if read(w, r, &request) {
 			without := strings.Trim(fmt.Sprint(request.Without), "[]")
 			o.answer(w, r, request, nil, "a cluster is being bootstrapped without "+without)
@@ -186,7 +186,7 @@ func (o *Options) answer(w http.ResponseWriter, r *http.Request, request change,
 	ctx, cancel := context.WithTimeout(r.Context(), changeTimeout)
 	defer cancel()
 	err := o.Change(ctx, request)
-	o.Note(auditCaller(r), request, err)
+	o.Audit(auditCaller(r), request, err)
 	switch {
 	case err == nil:
 		writeJSON(w, http.StatusOK, Changed{Success: true, Message: done, NodeID: node})

@@ -41,8 +41,8 @@ func TestChangesReachTheClusterAsTheyWereAsked(t *testing.T) {
 		{"/admin/remove-node", `{"node_id": 4}`, "node 4 has left", RemoveNode{ID: 4}},
 		{"/admin/remove-node", `{"node_id": 4, "force": true}`, "node 4 has left", RemoveNode{ID: 4, Force: true}},
 		{"/admin/rebalance", "", "spread", Rebalance{}},
-		{"/admin/raise-copies", "", "missing replicas", RaiseCopies{}},
-		{"/admin/found", `{"without": [3, 4]}`, "being bootstrapped without 3 4", Found{Without: []int32{3, 4}}},
+		{"/admin/raise-copies", "", "missing replicas", AddReplicas{}},
+		{"/admin/found", `{"without": [3, 4]}`, "being bootstrapped without 3 4", Bootstrap{Without: []int32{3, 4}}},
 	} {
 		got = nil
 		w := post(h, test.path, test.body)
@@ -62,22 +62,22 @@ func TestWhoAsksForAChangeIsTold(t *testing.T) {
 	o := options()
 	failed, told := errors.New("no such node"), []any{}
 	o.Change = func(context.Context, any) error { return failed }
-	o.Note = func(by Asker, change any, err error) { told = append(told, by, change, err) }
+	o.Audit = func(by Caller, change any, err error) { told = append(told, by, change, err) }
 	post(newHandler(o), "/admin/remove-node", `{"node_id": 4}`)
 	o.APIKey = "key"
 	post(newHandler(o), "/admin/remove-node", `{"node_id": 5}`)
-	here := Asker{Host: "127.0.0.1"}
+	here := Caller{Host: "127.0.0.1"}
 	want := []any{here, RemoveNode{ID: 4}, failed}
 	if !reflect.DeepEqual(told, want) {
 		t.Errorf("got %v, want %v", told, want)
 	}
 	told = nil
 	change := httptest.NewRequest("POST", "/admin/rebalance", http.NoBody)
-	answer, err := Inside(newHandler(o), 1, "User:ann", acl.Groups{}, "192.0.2.1:5").RoundTrip(change)
+	answer, err := ConsoleTransport(newHandler(o), 1, "User:ann", acl.Groups{}, "192.0.2.1:5").RoundTrip(change)
 	if err != nil || answer.StatusCode != http.StatusConflict {
 		t.Fatalf("got %+v, %v, want that the change has failed", answer, err)
 	}
-	if want := []any{Asker{"192.0.2.1", "User:ann"}, Rebalance{}, failed}; !reflect.DeepEqual(told, want) {
+	if want := []any{Caller{"192.0.2.1", "User:ann"}, Rebalance{}, failed}; !reflect.DeepEqual(told, want) {
 		t.Errorf("got %v, want %v", told, want)
 	}
 }
@@ -182,7 +182,7 @@ func TestStatusSaysWhatIsWrong(t *testing.T) {
 		"the metadata has no leader; topics and nodes cannot be changed": func(s *Status) { s.Controller = -1 },
 		"node 2 cannot be reached from node 1":                           func(s *Status) { s.Nodes[1].Alive = false },
 		"node 2 is expected but has not joined":                          func(s *Status) { s.Nodes[1] = NodeStatus{ID: 2} },
-		"node 2 has no vote on the metadata yet":                         func(s *Status) { s.Nodes[1].Voteless = true },
+		"node 2 has no vote on the metadata yet":                         func(s *Status) { s.Nodes[1].Learner = true },
 		"node 1 takes no records: the disk is full":                      func(s *Status) { s.Ready, s.NotReady, s.Disk.Full = false, "the disk is full", true },
 		"the link to node 2 at b:5001 is dialing: connection refused": func(s *Status) {
 			s.Links[0] = LinkStatus{Node: 2, Address: "b:5001", State: "dialing", Error: "connection refused"}

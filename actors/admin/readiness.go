@@ -91,7 +91,7 @@ func (o *Options) checkCaughtUp() error {
 		return nil
 	}
 	self, cluster, behind := o.Status(), o.Cluster(), 0
-	if slices.ContainsFunc(cluster.Nodes, func(n NodeStatus) bool { return n.ID == self.NodeID && n.Voteless }) {
+	if slices.ContainsFunc(cluster.Nodes, func(n NodeStatus) bool { return n.ID == self.NodeID && n.Learner }) {
 		return errors.New("the node has no vote on the metadata yet")
 	}
 	young := self.UptimeSeconds < leaderTime.Seconds()

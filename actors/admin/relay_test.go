@@ -96,7 +96,7 @@ func TestProgramsInsideReachOtherNodes(t *testing.T) {
 	o := options()
 	o.Link = func(int32) kit.Address { return link8 }
 	for node, want := range map[int32]string{7: `"cluster_id": "cluster"`, 8: `"cluster_id": "there"`} {
-		answer, err := Inside(newHandler(o), node, "", acl.Groups{}, "127.0.0.1:5").RoundTrip(httptest.NewRequest("GET", "/admin/status", http.NoBody))
+		answer, err := ConsoleTransport(newHandler(o), node, "", acl.Groups{}, "127.0.0.1:5").RoundTrip(httptest.NewRequest("GET", "/admin/status", http.NoBody))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -184,7 +184,7 @@ func TestAMarkedChangeIsRelayedWithItsBodyAndCaller(t *testing.T) {
 			t.Errorf("node %s: got %d %s, want %d %s", test.node, w.Code, w.Body, test.status, test.want)
 		}
 	}
-	answer, err := Inside(h, 8, "User:zoë\n+", acl.Groups{}, "[::1]:5").RoundTrip(httptest.NewRequest("POST", "/admin/echo", nil))
+	answer, err := ConsoleTransport(h, 8, "User:zoë\n+", acl.Groups{}, "[::1]:5").RoundTrip(httptest.NewRequest("POST", "/admin/echo", nil))
 	if err != nil {
 		t.Fatal(err)
 	}

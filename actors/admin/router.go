@@ -13,8 +13,8 @@ func newHandler(options Options) http.Handler { return newRouter(options, table)
 
 // newRouter puts the permission check before each route. It panics if a route declares no permission.
 func newRouter(options Options, routes []Route) http.Handler {
-	if options.Note == nil {
-		options.Note = func(Asker, any, error) {}
+	if options.Audit == nil {
+		options.Audit = func(Caller, any, error) {}
 	}
 	options.Access.pending = new(pendingLogins)
 	mux := http.NewServeMux()

@@ -54,8 +54,8 @@ type BackupStatus struct {
 	Problems       []string `json:"-"`                   // they become a part of Status.Problems
 }
 
-// MostUncovered bounds BackupStatus.Uncovered.
-const MostUncovered = 100
+// MaxUncovered bounds BackupStatus.Uncovered.
+const MaxUncovered = 100
 
 // Traffic is what clients have sent and got since the node started.
 type Traffic struct {
@@ -90,14 +90,14 @@ type ClusterStatus struct {
 	UnderReplicated int          `json:"under_replicated"`
 	OfflineCount    int          `json:"offline"`     // partitions that have no leader
 	Reassigning     int          `json:"reassigning"` // partitions whose replicas are being moved
-	FewCopies       int          `json:"few_copies"`  // partitions below the configured replication factor
+	FewReplicas     int          `json:"few_copies"`  // partitions below the configured replication factor
 	// Unsettled are partitions that are offline, under-replicated or being moved, up to MostUnsettled.
 	Unsettled []PartitionStatus `json:"unsettled"`
 }
 
-// MostUnsettled bounds ClusterStatus.Unsettled: a node that is down touches thousands of partitions, and a
+// MaxUnsettled bounds ClusterStatus.Unsettled: a node that is down touches thousands of partitions, and a
 // hundred of them tell as much.
-const MostUnsettled = 100
+const MaxUnsettled = 100
 
 // NodeStatus is one node of the cluster.
 type NodeStatus struct {
@@ -110,8 +110,8 @@ type NodeStatus struct {
 	Leaders    int    `json:"leaders"`   // partitions that it leads
 	Replicas   int    `json:"replicas"`  // of partitions that are assigned to it
 	Witnesses  int    `json:"witnesses"` // of partitions with two replicas elsewhere
-	// Voteless is set for a node that has registered but is not yet a voter of the metadata quorum.
-	Voteless bool `json:"voteless,omitempty"`
+	// Learner is set for a node that has registered but is not yet a voter of the metadata quorum.
+	Learner bool `json:"voteless,omitempty"`
 }
 
 // LinkStatus is the link from this node to another one.
@@ -163,7 +163,7 @@ func (s *Status) findProblems() []string {
 			add("node %d is expected but has not joined", node.ID)
 		case !node.Alive:
 			add("node %d cannot be reached from node %d", node.ID, s.NodeID)
-		case node.Voteless:
+		case node.Learner:
 			add("node %d has no vote on the metadata yet", node.ID)
 		}
 	}

@@ -129,7 +129,7 @@ func (n *node) records() (all []audit.Record) {
 	var reader coordinatorkit.LogReader
 	for next := protocol.Offset(0); next < view.End(); {
 		var err error
-		next, err = reader.Piece(view, next, view.End(), func(b batch.Batch) error {
+		next, err = reader.ReadChunk(view, next, view.End(), func(b batch.Batch) error {
 			return b.Records(func(r batch.Record) bool {
 				var one audit.Record
 				if err := json.Unmarshal(r.Value, &one); err != nil {

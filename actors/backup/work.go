@@ -16,7 +16,7 @@ type work struct {
 }
 
 // start runs the job, and has its end told to the actor.
-func (w work) start(c *kit.Context, errands *kit.Errands) {
+func (w work) start(c *kit.Context, errands *kit.BackgroundTasks) {
 	var result any
 	errands.Go(c, func(ctx context.Context) (err error) {
 		result, err = w.do(ctx)

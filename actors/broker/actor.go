@@ -91,7 +91,7 @@ type Actor struct {
 	table     *partition.Table
 	leaders   *partition.Leaders
 	loaded    map[string]*coordinatorkit.Loaded // by the coordinators' internal topic
-	lost      *raftactor.Lost
+	lost      *raftactor.OfflineReplicas
 	shared    *conn.Shared
 	groups    *groupactor.Metrics
 	clients   *telemetry.Metrics
@@ -160,7 +160,7 @@ func spec(system *kit.System, options Options, fail func(error), configErr error
 				loaded: map[string]*coordinatorkit.Loaded{
 					image.OffsetsTopic: {}, image.TransactionsTopic: {},
 				},
-				lost: new(raftactor.Lost), listeners: newKafkaListeners(&options.Config),
+				lost: new(raftactor.OfflineReplicas), listeners: newKafkaListeners(&options.Config),
 				restarts: map[string]*kit.Restarts{},
 			}
 			a.report = &report{
@@ -195,7 +195,7 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onPeersBound(c, m)
 	case metadata.Removed:
 		a.onRemoved(c, m)
-	case raftactor.Forgotten:
+	case raftactor.DataLost:
 		a.onDataLost(c, m)
 	case link.Up, link.Returned, askSettings:
 		a.compareSettings(c)
@@ -485,7 +485,7 @@ func (a *Actor) onPeerRefused(c *kit.Context, m link.Refused) {
 }
 
 // onDataLost fails a node that has lost some of its data. The remaining data is not touched.
-func (a *Actor) onDataLost(c *kit.Context, m raftactor.Forgotten) {
+func (a *Actor) onDataLost(c *kit.Context, m raftactor.DataLost) {
 	reason := fmt.Sprintf("is incomplete: %v; restore what is missing, or empty the whole directory: then a "+
 		"node of a cluster copies everything from the others, and a single node starts empty", m.Err)
 	a.onFatal(c, &datadir.RefusedError{Dir: a.storage.Dir.Path(""), Reason: reason})
@@ -499,7 +499,7 @@ func (a *Actor) publish(notReady error) {
 	}
 	if a.shared != nil {
 		metrics := a.shared.Metrics
-		now.connections, now.listConns, now.traffic = metrics.Open, metrics.Visitors, metrics.Traffic
+		now.connections, now.listConns, now.traffic = metrics.Open, metrics.Connections, metrics.Traffic
 	}
 	if a.security != nil {
 		now.certMonitors = a.security.certMonitors

@@ -26,7 +26,7 @@ func (a *Actor) prepareAdminAccess() error {
 	// a scraper's. The operator has to ask for that.
 	access.DeniesByDefault = settings.Access.ACLs && !settings.Access.OpenUnruled
 	if rules := settings.Admin.TLS.Names; rules != "" || access.DeniesByDefault {
-		names, err := certs.ParseNames(rules)
+		names, err := certs.ParsePrincipalRules(rules)
 		if err != nil {
 			return fmt.Errorf("admin.tls.names: %w", err)
 		}

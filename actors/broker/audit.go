@@ -14,15 +14,19 @@ import (
 
 // auditChange returns the function with which the HTTP listener writes an admin change to the audit log. The
 // CLI polls a change in progress twice a second; these repetitions are recorded as one event.
-func (a *Actor) auditChange() func(by admin.Asker, change any, err error) {
+func (a *Actor) auditChange() func(by admin.Caller, change any, err error) {
 	recorder, now := a.shared.Env.Audit, a.system.Now
 	var underWay atomic.Value
-	return func(by admin.Asker, change any, err error) {
+	return func(by admin.Caller, change any, err error) {
 		event := audit.Event{
 			Kind: audit.Changed, Time: now(), Principal: by.User, Host: by.Host, Listener: nameAdmin,
 		}
 		event.Action = strings.TrimPrefix(fmt.Sprintf("%T", change), "admin.")
 		switch m := change.(type) {
+		case admin.Bootstrap:
+			event.Action = "Found" // Audit events keep the released names of actions.
+		case admin.AddReplicas:
+			event.Action = "RaiseCopies"
 		case admin.AddNode:
 			event.Resources = []string{fmt.Sprintf("BROKER:%d", m.ID)}
 		case admin.RemoveNode:

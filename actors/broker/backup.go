@@ -53,7 +53,7 @@ func (r *report) backupStatus(i *image.Image) *admin.BackupStatus {
 	}
 	uncovered := jobs.Uncovered(i, health.Newest)
 	status := &admin.BackupStatus{
-		Uncovered: uncovered[:min(len(uncovered), admin.MostUncovered)], UncoveredCount: len(uncovered),
+		Uncovered: uncovered[:min(len(uncovered), admin.MaxUncovered)], UncoveredCount: len(uncovered),
 		Restoring: jobs.Pending(i), Problems: health.Problems,
 	}
 	if newest := health.Newest; newest != nil {

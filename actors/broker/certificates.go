@@ -9,7 +9,7 @@ import (
 )
 
 // watchCertificate loads the certificate of a listener, and reloads it on every change until the node stops.
-func (a *Actor) watchCertificate(endpoint tlsfiles.Endpoint) (*certs.Keeper, error) {
+func (a *Actor) watchCertificate(endpoint tlsfiles.Endpoint) (*certs.Reloader, error) {
 	endpoint.Options.Log, endpoint.Options.Metrics = a.options.Log, a.security.metrics
 	reloader, err := certs.Open(endpoint.Files, endpoint.Options)
 	if err == nil {

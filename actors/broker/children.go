@@ -214,12 +214,12 @@ func (a *Actor) storageSpec() kit.Spec {
 	settings := a.options.Config
 	return storage.Spec(storage.Config{
 		FS: a.options.FS, Dir: settings.DataDir, WALDir: settings.Storage.WALDir, NodeID: settings.NodeID,
-		WALFileBytes:    int64(settings.Storage.WALFileBytes),
-		CheckpointBytes: int64(settings.Storage.CheckpointBytes),
-		PlaceBytes:      int64(settings.Storage.PlaceBytes),
-		ReserveBytes:    int64(settings.Storage.ReserveBytes),
-		SlowSync:        a.options.SlowSync,
-		Metrics:         a.options.registry, Log: a.options.Log,
+		WALFileBytes:     int64(settings.Storage.WALFileBytes),
+		CheckpointBytes:  int64(settings.Storage.CheckpointBytes),
+		DirectWriteBytes: int64(settings.Storage.PlaceBytes),
+		ReserveBytes:     int64(settings.Storage.ReserveBytes),
+		SlowSync:         a.options.SlowSync,
+		Metrics:          a.options.registry, Log: a.options.Log,
 	})
 }
 
@@ -325,7 +325,7 @@ func (a *Actor) groupsSpec(c *kit.Context) kit.Spec {
 				InitialDelay: settings.InitialRebalanceDelay, MaxSize: int(settings.MaxSize),
 				NewID: func() string { return uuid(crand.Reader) },
 			},
-			Modern: consumer.Settings{
+			Consumer: consumer.Settings{
 				Session: settings.ConsumerSessionTime, Heartbeat: settings.ConsumerHeartbeat,
 				MaxSize: int(settings.ConsumerMaxSize), Assignors: strings.Split(settings.ConsumerAssignors, ","),
 				Migration: migration, ClassicMaxSize: int(settings.MaxSize), ACLs: a.options.Config.Access.ACLs,
@@ -390,7 +390,7 @@ func (a *Actor) adminSpec(c *kit.Context) kit.Spec {
 		Recent:   a.options.Recent,
 		Change:   a.changer(c),
 		Job:      a.jobStarter(c),
-		Note:     a.auditChange(),
+		Audit:    a.auditChange(),
 		Tree:     a.report.Tree,
 		Listen:   a.options.listen(),
 		TLS:      a.security.http,

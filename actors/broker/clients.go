@@ -19,7 +19,7 @@ func (r *report) Clients() []admin.Client {
 // Kill closes the selected connections and returns them.
 func (r *report) Kill(ctx context.Context, selection admin.KillClients) ([]admin.Client, error) {
 	clients := []admin.Client{}
-	var selected []conn.Visitor
+	var selected []conn.Info
 	for _, one := range r.connections() {
 		if client := describeConnection(one); selection.Matches(client) {
 			clients, selected = append(clients, client), append(selected, one)
@@ -28,14 +28,14 @@ func (r *report) Kill(ctx context.Context, selection admin.KillClients) ([]admin
 	return clients, conn.Kill(ctx, selected)
 }
 
-func (r *report) connections() []conn.Visitor {
+func (r *report) connections() []conn.Info {
 	if list := r.state.Load().listConns; list != nil {
 		return list()
 	}
 	return nil
 }
 
-func describeConnection(one conn.Visitor) admin.Client {
+func describeConnection(one conn.Info) admin.Client {
 	return admin.Client{
 		Software: one.Software, Version: one.SoftwareVersion, ClientID: one.ID, User: one.Principal,
 		Address: one.Address, Listener: one.Listener, Since: one.Since,

@@ -49,13 +49,13 @@ func (r changer) change(ctx context.Context, change any) error {
 		return err
 	case admin.RemoveNode:
 		return r.remove(ctx, m)
-	case admin.Found:
-		accepted, err := kit.Ask[metadata.Founding](ctx, r.system, r.metadata, func(replyTo kit.Address) any {
-			return metadata.Found{Without: m.Without, ReplyTo: replyTo}
+	case admin.Bootstrap:
+		accepted, err := kit.Ask[metadata.BootstrapAccepted](ctx, r.system, r.metadata, func(replyTo kit.Address) any {
+			return metadata.Bootstrap{Without: m.Without, ReplyTo: replyTo}
 		})
 		return errors.Join(err, accepted.Err)
-	case admin.RaiseCopies:
-		_, err := r.submit(ctx, controller.RaiseCopies{})
+	case admin.AddReplicas:
+		_, err := r.submit(ctx, controller.RaiseReplication{})
 		return err
 	case admin.Rebalance:
 		_, err := r.submit(ctx, controller.Rebalance{})
@@ -68,7 +68,7 @@ func (r changer) change(ctx context.Context, change any) error {
 // Each call makes what progress it can, and returns admin.ErrUnderWay if the caller has to poll again.
 func (r changer) remove(ctx context.Context, m admin.RemoveNode) error {
 	if r.current.Image().Broker(m.ID) != nil {
-		_, err := r.submit(ctx, controller.Drain{Broker: m.ID, Force: m.Force || m.FewerCopies})
+		_, err := r.submit(ctx, controller.Drain{Broker: m.ID, Force: m.Force || m.FewerReplicas})
 		if protocol.CodeOf(err) == protocol.RequestTimedOut { // the next call continues from there
 			return fmt.Errorf("%w: %w", admin.ErrUnderWay, err)
 		}
@@ -108,7 +108,7 @@ func (r changer) moveWitnesses(ctx context.Context, m admin.RemoveNode) error {
 		}) {
 			continue
 		}
-		_, err := r.submit(ctx, controller.SeatWitnesses{ID: topic.ID, Avoid: m.ID})
+		_, err := r.submit(ctx, controller.AssignWitnesses{ID: topic.ID, Avoid: m.ID})
 		switch protocol.CodeOf(err) {
 		case protocol.None, protocol.UnknownTopicID: // it was deleted meanwhile
 		case protocol.RequestTimedOut:
@@ -167,14 +167,14 @@ func silenceOf(m admin.RemoveNode) time.Duration {
 
 func (r changer) requestForceRemove(
 	ctx context.Context, broker int32, silence time.Duration,
-) (replicamanager.Forsaken, error) {
-	return kit.Ask[replicamanager.Forsaken](ctx, r.system, r.partitions, func(replyTo kit.Address) any {
-		return replicamanager.Forsake{Broker: broker, Silence: silence, ReplyTo: replyTo}
+) (replicamanager.ForceRemoved, error) {
+	return kit.Ask[replicamanager.ForceRemoved](ctx, r.system, r.partitions, func(replyTo kit.Address) any {
+		return replicamanager.ForceRemove{Broker: broker, Silence: silence, ReplyTo: replyTo}
 	})
 }
 
 // describeBlocked lists the partitions whose recovery waits for unreachable nodes.
-func describeBlocked(waiting []replicamanager.Waiting, leaves int32, silence time.Duration) string {
+func describeBlocked(waiting []replicamanager.BlockedPartition, leaves int32, silence time.Duration) string {
 	named := make(map[string][]string)
 	for _, one := range waiting {
 		whom := " wait for node " + joinIDs(one.For)

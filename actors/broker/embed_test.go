@@ -285,7 +285,7 @@ func TestAWatchTakesThePlaceOfAnother(t *testing.T) {
 	})
 }
 
-func TestSubscribersHearOfTheNodesLife(t *testing.T) {
+func TestSubscribersGetLifecycleEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := embedded(t, memoryDisk(), memnet.New(), "here", nil)
 		host := kit.NewSystem(kit.SystemConfig{})

@@ -23,10 +23,10 @@ const listenerPrefix = "listener-"
 // kafkaListener is the broker's state of one Kafka listener.
 type kafkaListener struct {
 	settings config.Listener
-	bound    net.Addr       // nil until it is bound
-	endpoint image.Endpoint // the advertised endpoint
-	conn     conn.Door      // TLS and SASL
-	drained  bool           // it has replied to Drain
+	bound    net.Addr            // nil until it is bound
+	endpoint image.Endpoint      // the advertised endpoint
+	conn     conn.ListenerConfig // TLS and SASL
+	drained  bool                // it has replied to Drain
 }
 
 // kafkaListeners lists all Kafka listeners, beginning with the listener of bind.kafka.
@@ -135,15 +135,15 @@ func (a *Actor) listenerSpec(c *kit.Context, one *kafkaListener) kit.Spec {
 	}
 	configs := a.configs()
 	return listener.Spec(listener.Options{
-		Door: one.conn, Address: address, Held: true,
+		Config: one.conn, Address: address, Paused: true,
 		MaxConnections: a.sockets, MaxPerHost: a.sockets, Sockets: a.security.sockets,
 		PerHost: quotas.PerHost(func() (standard int, overrides string) {
 			now := configs()
 			return int(now.BrokerInt(kafka.MaxPerHost)), now.BrokerValue(kafka.MaxPerHostOverrides)
 		}),
-		Taken:  a.handles.Handles.Fit,
-		Most:   func() int { return int(configs().BrokerInt(kafka.MaxConnections)) },
-		Events: c.Self(), Shared: a.shared, Log: a.options.Log, Listen: a.options.listen(),
+		OnAccept:   a.handles.Handles.Fit,
+		DynamicMax: func() int { return int(configs().BrokerInt(kafka.MaxConnections)) },
+		Events:     c.Self(), Shared: a.shared, Log: a.options.Log, Listen: a.options.listen(),
 	})
 }
 

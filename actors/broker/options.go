@@ -153,19 +153,11 @@ func (o *Options) complete() {
 	}
 }
 
-// formerPackages has the packages whose messages people may know by an earlier name, from faults that they
-// inject.
-var formerPackages = map[string]string{
-	"coordinatorkit": "coordinators", "groupactor": "consumers", "interbroker": "brokers", "produce": "write",
-	"replicamanager": "partitions",
-	"remotefetch":    "recall", "sharepartition": "handout", "deadletter": "letters",
-}
-
 // system returns the configuration of the node's actor system.
 func (o *Options) system() kit.SystemConfig {
 	return kit.SystemConfig{
 		Logger: o.Log, Metrics: o.registry, Trace: o.Trace, Faults: o.Faults, Clock: o.Clock,
-		FormerPackages: formerPackages,
+		FormerPackages: formerNames,
 		SlowAfter:      max(o.Config.Limits.HoldTime, 0), // unlimited is below 0
 	}
 }

@@ -31,7 +31,7 @@ func (a *Actor) onLeadersReady(c *kit.Context) {
 
 // awaitsPromotion reports whether this node has yet to become a voter of the metadata quorum.
 func (a *Actor) awaitsPromotion() bool {
-	return slices.Contains(a.current.Voteless(), a.options.Config.NodeID)
+	return slices.Contains(a.current.PendingVoters(), a.options.Config.NodeID)
 }
 
 // coordinatorsLoaded reports whether this node's group and transaction coordinators have loaded their logs.

@@ -49,10 +49,10 @@ type report struct {
 type reported struct {
 	notReady     error // nil while clients are served
 	kafka        string
-	connections  func() int            // nil before there can be any
-	listConns    func() []conn.Visitor // the same
-	traffic      func() conn.Traffic   // the same
-	certMonitors []*certs.Monitor      // of the certificates
+	connections  func() int          // nil before there can be any
+	listConns    func() []conn.Info  // the same
+	traffic      func() conn.Traffic // the same
+	certMonitors []*certs.Monitor    // of the certificates
 }
 
 var errStarting = errors.New("the node is starting")
@@ -64,7 +64,7 @@ func (r *report) Ready() error {
 	if space := r.space.Load(); notReady == nil && space != nil {
 		return space.Shortage()
 	}
-	if waits := r.current.Waits(); waits != "" && errors.Is(notReady, errStarting) {
+	if waits := r.current.WaitReason(); waits != "" && errors.Is(notReady, errStarting) {
 		return fmt.Errorf("%w: %s", notReady, waits)
 	}
 	return notReady

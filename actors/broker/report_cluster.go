@@ -16,13 +16,13 @@ import (
 func (r *report) Cluster() admin.ClusterStatus {
 	i := r.current.Image()
 	s := admin.ClusterStatus{Nodes: []admin.NodeStatus{}, Links: r.links(), Unsettled: []admin.PartitionStatus{}}
-	s.FewCopies = controller.FewCopies(i, r.node, r.static)
+	s.FewReplicas = controller.BelowReplicationFactor(i, r.node, r.static)
 	nodes := make(map[int32]*admin.NodeStatus)
-	pendingVoters := r.current.Voteless()
+	pendingVoters := r.current.PendingVoters()
 	for _, broker := range i.Brokers() {
 		nodes[broker.ID] = &admin.NodeStatus{
 			ID: broker.ID, Alive: r.alive(broker.ID), Registered: true, Kafka: clientAddress(broker),
-			Raft: broker.Raft, Rack: broker.Rack, Voteless: slices.Contains(pendingVoters, broker.ID),
+			Raft: broker.Raft, Rack: broker.Rack, Learner: slices.Contains(pendingVoters, broker.ID),
 		}
 	}
 	for topic := range i.Topics() {
@@ -78,7 +78,7 @@ func (r *report) count(
 	if p.Reassigning() {
 		s.Reassigning++
 	}
-	if (under || p.Reassigning()) && len(s.Unsettled) < admin.MostUnsettled {
+	if (under || p.Reassigning()) && len(s.Unsettled) < admin.MaxUnsettled {
 		s.Unsettled = append(s.Unsettled, one)
 	}
 }

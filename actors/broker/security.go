@@ -60,7 +60,7 @@ func (a *Actor) secure() error {
 
 // secureListener loads the certificate and creates the SASL authenticator of a listener, if it has them.
 func (a *Actor) secureListener(one *kafkaListener) error {
-	one.conn = conn.Door{Name: one.settings.Name}
+	one.conn = conn.ListenerConfig{Name: one.settings.Name}
 	if one.settings.Encrypted() {
 		t := &one.settings.TLS
 		reloader, err := a.watchCertificate(tlsfiles.Listener(&one.settings))
@@ -69,15 +69,15 @@ func (a *Actor) secureListener(one *kafkaListener) error {
 		}
 		one.conn.TLS = reloader.Server()
 		if t.Clients != config.NoCertificates {
-			names, err := certs.ParseNames(t.Names)
+			names, err := certs.ParsePrincipalRules(t.Names)
 			if err != nil {
 				return err
 			}
-			one.conn.Owner = names.Principal
+			one.conn.CertPrincipal = names.Principal
 		}
 	}
 	if len(one.settings.SASL) > 0 {
-		one.conn.Logins = a.newAuthenticator(one.settings.SASL)
+		one.conn.Authenticator = a.newAuthenticator(one.settings.SASL)
 	}
 	return nil
 }

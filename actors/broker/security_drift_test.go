@@ -32,12 +32,12 @@ func TestDifferentSecuritySettingsAreNamedAndDelayNoRestart(t *testing.T) {
 				change(c)
 			})}
 		}
-		var founders sync.WaitGroup
+		var initialVoters sync.WaitGroup
 		for i := range nodes {
-			founders.Go(func() { start(i, func(*config.Config) {}) })
+			initialVoters.Go(func() { start(i, func(*config.Config) {}) })
 			defer func() { nodes[i].stop() }()
 		}
-		founders.Wait()
+		initialVoters.Wait()
 		only := func(got []string, want string) bool {
 			return len(got) == 0 && want == "" || len(got) == 1 && want != "" && strings.Contains(got[0], want)
 		}

@@ -257,9 +257,9 @@ func TestAChangeThatGoesOnIsOneEvent(t *testing.T) {
 	}}}
 	note := a.auditChange()
 	for range 3 {
-		note(admin.Asker{Host: "10.0.0.7"}, admin.RemoveNode{ID: 7}, fmt.Errorf("%w: wait", admin.ErrUnderWay))
+		note(admin.Caller{Host: "10.0.0.7"}, admin.RemoveNode{ID: 7}, fmt.Errorf("%w: wait", admin.ErrUnderWay))
 	}
-	note(admin.Asker{Host: "10.0.0.7"}, admin.RemoveNode{ID: 7}, nil)
+	note(admin.Caller{Host: "10.0.0.7"}, admin.RemoveNode{ID: 7}, nil)
 	if len(got) != 2 {
 		t.Errorf("got %d events, want the beginning and the end", len(got))
 	}

@@ -20,7 +20,7 @@ func (a *Actor) sharesSpec(c *kit.Context) kit.Spec {
 		Node: env.NodeID, Image: env.Image, Replicas: env.Replicas, Leaders: env.Leaders, Metadata: env.Metadata,
 		Layers: func(topic *image.Topic) kafkaconfig.Layers { return env.Layers(env.Image(), topic) },
 		Settings: func(group string) deadletter.Settings {
-			return shares.LettersOf(configs(group), env.Layers(env.Image(), nil))
+			return shares.DLQSettingsOf(configs(group), env.Layers(env.Image(), nil))
 		},
 		Low: env.Disk.Low, Metrics: deadletter.NewMetrics(a.options.registry), Log: a.options.Log,
 	}
@@ -28,7 +28,7 @@ func (a *Actor) sharesSpec(c *kit.Context) kit.Spec {
 		options.Links = a.cluster.peers
 	}
 	return shares.Spec(shares.Options{
-		Table: env.Replicas, Image: env.Image, Configs: configs, Letters: options,
+		Table: env.Replicas, Image: env.Image, Configs: configs, DLQ: options,
 		Metrics: sharepartition.NewMetrics(a.options.registry), Log: a.options.Log,
 	})
 }

@@ -31,7 +31,7 @@ const ownershipFile = "remote-claim"
 
 // remote is the node's state for tiered storage (KIP-405) and backups.
 type remote struct {
-	prefix  *archive.Place
+	prefix  *archive.Prefix
 	backups *jobs.Store
 	metrics *backup.Metrics
 
@@ -55,14 +55,14 @@ func (a *Actor) openRemote(c *kit.Context) error {
 		return err
 	}
 	current, table, fetcher := a.current, a.table, c.Self().Child(nameRemoteFetch)
-	a.remote = &remote{prefix: archive.NewPlace(opened,
+	a.remote = &remote{prefix: archive.NewPrefix(opened,
 		func() string { return current.Image().ClusterID() }, func() bool { return hasRemoteSegments(table) })}
-	a.remote.prefix.RecordClaimIn(a.options.FS, a.storage.Dir.Path(ownershipFile))
+	a.remote.prefix.RecordOwnershipIn(a.options.FS, a.storage.Dir.Path(ownershipFile))
 	a.remote.backups, a.remote.metrics = jobs.NewStore(a.remote.prefix), backup.NewMetrics(a.options.registry)
 	a.report.backup.Store(new(backup.Health))
 	a.handles.Cache, err = partitionlog.OpenPartCache(a.options.FS, a.storage.Dir.Path(cacheDir),
 		int64(settings.CacheBytes), kit.Random.Uint32(), a.handles.Handles,
-		func(r *partitionlog.Recall) { fetcher.Tell(r) })
+		func(r *partitionlog.RemoteFetch) { fetcher.Tell(r) })
 	return err
 }
 
@@ -95,8 +95,8 @@ func (a *Actor) remoteChildren() []string {
 
 func (a *Actor) remoteFetchSpec() kit.Spec {
 	return remotefetch.Spec(remotefetch.Options{
-		Table: a.table,
-		Place: a.remote.prefix, Cache: a.handles.Cache, Metrics: a.options.registry, Log: a.options.Log,
+		Table:  a.table,
+		Prefix: a.remote.prefix, Cache: a.handles.Cache, Metrics: a.options.registry, Log: a.options.Log,
 		Problem: &a.remote.readProblem,
 	})
 }
@@ -104,9 +104,9 @@ func (a *Actor) remoteFetchSpec() kit.Spec {
 func (a *Actor) tierSpec() kit.Spec {
 	settings, current, backups := &a.options.Config, a.current, a.remote.backups
 	return tier.Spec(tier.Options{
-		Place: a.remote.prefix, Table: a.table, Janitor: a.storage.Janitor, Image: current.Image,
-		Controls: func() bool { return current.Controller() == settings.NodeID },
-		Baseline: backups.Baseline,
+		Prefix: a.remote.prefix, Table: a.table, Janitor: a.storage.Janitor, Image: current.Image,
+		IsController: func() bool { return current.Controller() == settings.NodeID },
+		Baseline:     backups.Baseline,
 		Keeps: func(ctx context.Context, id [16]byte) (bool, error) {
 			return backups.Keeps(ctx, current.Image(), id)
 		},

@@ -22,7 +22,7 @@ func (a *Actor) transactionsSpec(c *kit.Context) kit.Spec {
 		Coordinator: coordinator.Options{
 			Settings: &coordinator.Settings{
 				MaxTimeout: settings.MaxTime, Retention: settings.IDExpiration, MaxIDs: maxTransactionalIDs,
-				Generation: func() int16 { return int16(a.current.Image().Feature(features.TransactionVersion)) },
+				TxnVersion: func() int16 { return int16(a.current.Image().Feature(features.TransactionVersion)) },
 			},
 			AbortInterval:   settings.AbortCheckInterval,
 			CleanupInterval: settings.ExpiryCheckInterval,

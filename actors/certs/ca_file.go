@@ -23,7 +23,7 @@ func MonitorCAs(path string, options Options) (*Monitor, error) {
 	examine := func() {
 		var status Status
 		// Nothing renews these CAs without a restart, so they are announced for the whole of warnBefore.
-		status.addCAs(options.Listener, path, bundle, nil, warnBefore*warnPartOfLife, opened, time.Now())
+		status.addCAs(options.Listener, path, bundle, nil, warnBefore*warnPartOfLifetime, opened, time.Now())
 		current, err := pemfile.ReadRegular(path)
 		if err == nil && !bytes.Equal(current.Text, file.Text) {
 			if _, err = current.Bundle(pemfile.Servers); err == nil {

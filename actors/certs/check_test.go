@@ -44,7 +44,7 @@ func install(t *testing.T, dir string, cert []byte, cas ...[]byte) certs.Files {
 	}
 }
 
-func presented(k *certs.Keeper) *x509.Certificate {
+func presented(k *certs.Reloader) *x509.Certificate {
 	config, _ := k.Server().GetConfigForClient(nil)
 	return config.Certificates[0].Leaf
 }
@@ -143,7 +143,7 @@ func TestNodesConnectAtEveryStepOfACARotation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		old, next := authority.New(t, "Root"), authority.New(t, "Root")
 		dirs, both := []string{t.TempDir(), t.TempDir()}, slices.Concat(old.PEM(), next.PEM())
-		var nodes []*certs.Keeper
+		var nodes []*certs.Reloader
 		for _, dir := range dirs {
 			nodes = append(nodes, openWith(t, install(t, dir, issue(old, server), old.PEM()), asPeer))
 		}

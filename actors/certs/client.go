@@ -12,7 +12,7 @@ import (
 )
 
 // ErrUntrustedServer is wrapped by the error of a connection to a server that Client does not trust.
-var ErrStranger = errors.New("the server cannot be trusted")
+var ErrUntrustedServer = errors.New("the server cannot be trusted")
 
 // Client returns the TLS configuration for a program that has the server's own certificate files, such as
 // the CLI on the server's machine. The files are read at each handshake.
@@ -59,12 +59,12 @@ func (c client) verify(state tls.ConnectionState) error {
 			}
 		}
 		return fmt.Errorf("%w: it shows a certificate (%s) that is not the one in %s, and %w",
-			ErrStranger, pemfile.Describe(presented), c.files.Cert, err)
+			ErrUntrustedServer, pemfile.Describe(presented), c.files.Cert, err)
 	}
 	if c.isFor(presented, own) {
 		return nil
 	}
-	return fmt.Errorf("%w: it shows a certificate for %s, not for %s", ErrStranger,
+	return fmt.Errorf("%w: it shows a certificate for %s, not for %s", ErrUntrustedServer,
 		strings.Join(namesOf(presented), ", "), c.host)
 }
 

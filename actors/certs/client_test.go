@@ -39,7 +39,7 @@ func TestWhomACommandTrusts(t *testing.T) {
 		switch {
 		case one.want == "" && err != nil:
 			t.Errorf("%s: %v", one.about, err)
-		case one.want != "" && (!errors.Is(err, certs.ErrStranger) || !strings.Contains(err.Error(), one.want)):
+		case one.want != "" && (!errors.Is(err, certs.ErrUntrustedServer) || !strings.Contains(err.Error(), one.want)):
 			t.Errorf("%s: got %v, want %s", one.about, err, one.want)
 		}
 	}

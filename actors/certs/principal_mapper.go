@@ -12,14 +12,14 @@ const Anonymous = "User:ANONYMOUS"
 
 // PrincipalMapper maps certificate subjects to principals. A nil PrincipalMapper uses the distinguished name
 // unchanged.
-type Names struct{ rules []rule }
+type PrincipalMapper struct{ rules []rule }
 
 // ParsePrincipalRules parses rules in the syntax of Kafka's ssl.principal.mapping.rules: DEFAULT takes the
 // distinguished name as it is, and RULE:pattern/replacement/ replaces it if the pattern matches all of it;
 // an L or U at the end makes the result lower or upper case. Commas separate the rules, of which the first
 // that matches applies. A slash in a rule is written \/. An empty text means DEFAULT.
-func ParseNames(text string) (*Names, error) {
-	names := &Names{}
+func ParsePrincipalRules(text string) (*PrincipalMapper, error) {
+	names := &PrincipalMapper{}
 	for rest := strings.TrimSpace(text); rest != ""; {
 		one, after, err := parseRule(rest)
 		if err != nil {
@@ -83,7 +83,7 @@ func cutSlash(text string) (before, after string, found bool) {
 
 // Principal returns the principal of a client certificate, such as "User:ann", or Anonymous for nil. After
 // an error, for example when no rule matches, the client must be rejected.
-func (n *Names) Principal(certificate *x509.Certificate) (string, error) {
+func (n *PrincipalMapper) Principal(certificate *x509.Certificate) (string, error) {
 	if certificate == nil {
 		return Anonymous, nil
 	}
@@ -97,7 +97,7 @@ func (n *Names) Principal(certificate *x509.Certificate) (string, error) {
 	return "User:" + name, nil
 }
 
-func (n *Names) apply(name string) (string, error) {
+func (n *PrincipalMapper) apply(name string) (string, error) {
 	if n == nil {
 		return name, nil
 	}

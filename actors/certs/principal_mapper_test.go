@@ -160,7 +160,7 @@ func TestRulesMeanWhatTheyMeanToKafka(t *testing.T) {
 	answers := answersOfJava(t, "rules.json", names, questions)
 	for _, about := range names {
 		got := refused
-		if rules, err := ParseNames(asked[about].rules); err == nil {
+		if rules, err := ParsePrincipalRules(asked[about].rules); err == nil {
 			if name, err := rules.apply(asked[about].name); err == nil {
 				got = name
 			}
@@ -183,7 +183,7 @@ func TestWrongRulesAreExplained(t *testing.T) {
 		`RULE:CN=.*/a$/`:       `write \$ for the character`,
 		"RULE:CN=(.*)/${who}/": `has a $ without a group`,
 	} {
-		if _, err := ParseNames(rules); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ParsePrincipalRules(rules); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", rules, err, want)
 		}
 	}
@@ -191,7 +191,7 @@ func TestWrongRulesAreExplained(t *testing.T) {
 
 // A quotation may end with the pattern, in Java too.
 func TestAPatternMayEndInAQuotation(t *testing.T) {
-	names, err := ParseNames(`RULE:(CN|cn)=\Qann+bob/$1/, RULE:\QC:\\/$0/`)
+	names, err := ParsePrincipalRules(`RULE:(CN|cn)=\Qann+bob/$1/, RULE:\QC:\\/$0/`)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -201,7 +201,7 @@ func TestAPatternMayEndInAQuotation(t *testing.T) {
 		}
 	}
 	deep := "RULE:" + strings.Repeat("(", 1000) + "a" + strings.Repeat(")", 1000) + "/b/"
-	if _, err := ParseNames(deep); err == nil {
+	if _, err := ParsePrincipalRules(deep); err == nil {
 		t.Error("a pattern that is too deep was taken")
 	}
 }
@@ -210,7 +210,7 @@ func TestAPatternMayEndInAQuotation(t *testing.T) {
 // it is a setting that nobody has set.
 func TestWithoutRulesNamesAreTakenAsTheyAre(t *testing.T) {
 	for _, rules := range []string{"", " \n", ", ,,"} {
-		names, err := ParseNames(rules)
+		names, err := ParsePrincipalRules(rules)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -221,14 +221,14 @@ func TestWithoutRulesNamesAreTakenAsTheyAre(t *testing.T) {
 }
 
 func TestAClientWithoutACertificateIsAnonymous(t *testing.T) {
-	var names *Names
+	var names *PrincipalMapper
 	if got, err := names.Principal(nil); got != "User:ANONYMOUS" || err != nil {
 		t.Errorf("got %s, %v", got, err)
 	}
 }
 
 func TestANameThatNoRuleFitsDoesNotGetIn(t *testing.T) {
-	names, err := ParseNames("RULE:^CN=(.*),O=Example$/$1/")
+	names, err := ParsePrincipalRules("RULE:^CN=(.*),O=Example$/$1/")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -246,7 +246,7 @@ func FuzzParseNames(f *testing.F) {
 		f.Add(one.rules, one.names[0])
 	}
 	f.Fuzz(func(t *testing.T, rules, name string) {
-		names, err := ParseNames(rules)
+		names, err := ParsePrincipalRules(rules)
 		if err != nil || len(rules) > 1000 || len(name) > 1000 {
 			return
 		}

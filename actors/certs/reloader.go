@@ -44,7 +44,7 @@ type Options struct {
 
 // Reloader holds the latest usable certificate of a listener, and reloads it when its files change. It is
 // safe for concurrent use.
-type Keeper struct {
+type Reloader struct {
 	*Monitor
 
 	files   Files
@@ -61,8 +61,8 @@ type Keeper struct {
 
 // Open reads and checks the files. The error names the file and what is wrong with it. Defects that need not
 // keep a node from starting are in the Status.
-func Open(files Files, options Options) (*Keeper, error) {
-	k := &Keeper{Monitor: newMonitor(&options), files: files, options: options, opened: time.Now()}
+func Open(files Files, options Options) (*Reloader, error) {
+	k := &Reloader{Monitor: newMonitor(&options), files: files, options: options, opened: time.Now()}
 	set, err := files.read()
 	if err != nil {
 		return nil, err
@@ -84,17 +84,17 @@ func Open(files Files, options Options) (*Keeper, error) {
 // Server returns the configuration for tls.Server. All connections of the listener share it, and each new one
 // gets the newest certificate. With Options.Peer, its GetConfigForClient also returns the configuration for
 // a connection that the node makes; package tls calls that function only on the side that listens.
-func (k *Keeper) Server() *tls.Config { return k.server }
+func (k *Reloader) Server() *tls.Config { return k.server }
 
 // forClient is called in each handshake.
-func (k *Keeper) forClient(*tls.ClientHelloInfo) (*tls.Config, error) {
+func (k *Reloader) forClient(*tls.ClientHelloInfo) (*tls.Config, error) {
 	k.poll()
 	return k.current.Load().config, nil
 }
 
 // poll reads the files if that is due. One goroutine polls while the others use the current certificate, so
 // a hanging file system delays only one client.
-func (k *Keeper) poll() {
+func (k *Reloader) poll() {
 	now := time.Since(k.opened)
 	if int64(now) < k.next.Load() || !k.polling.TryLock() {
 		return
@@ -111,7 +111,7 @@ func (k *Keeper) poll() {
 
 // reloadIfOutdated chooses the chain again when a certificate has expired, since the files in use may have
 // its successor.
-func (k *Keeper) reloadIfOutdated() {
+func (k *Reloader) reloadIfOutdated() {
 	current, now := k.current.Load(), time.Now()
 	if !current.outdated(now) {
 		return
@@ -128,7 +128,7 @@ func (k *Keeper) reloadIfOutdated() {
 }
 
 // refresh switches to changed files if they are usable, and otherwise records why they are not.
-func (k *Keeper) refresh(now time.Duration) {
+func (k *Reloader) refresh(now time.Duration) {
 	set, err := k.files.read()
 	switch age := time.Since(set.modified()); {
 	case err != nil:
@@ -149,7 +149,7 @@ func (k *Keeper) refresh(now time.Duration) {
 }
 
 // renew validates changed files and puts them into use for new connections.
-func (k *Keeper) renew(set fileSet) error {
+func (k *Reloader) renew(set fileSet) error {
 	if now := time.Now(); k.candidate == nil || !set.equal(&k.candidate.files) || k.candidate.outdated(now) {
 		candidate, err := load(set, &k.options, now)
 		if err != nil {
@@ -170,7 +170,7 @@ func (k *Keeper) renew(set fileSet) error {
 	return nil
 }
 
-func (k *Keeper) report() {
+func (k *Reloader) report() {
 	current := k.current.Load()
 	status := current.status(&k.options, k.opened, time.Now())
 	status.Refused = k.refused

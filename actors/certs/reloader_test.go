@@ -26,7 +26,7 @@ import (
 var server = authority.Wish{Subject: pkix.Name{CommonName: "server"}, Hosts: []string{"server.example"}}
 
 // roundTrip makes one connection, sends a few bytes there and back, and returns the error of the client.
-func roundTrip(t *testing.T, reloader *certs.Keeper, client *tls.Config) (*tls.Conn, error) {
+func roundTrip(t *testing.T, reloader *certs.Reloader, client *tls.Config) (*tls.Conn, error) {
 	t.Helper()
 	return roundTripWith(t, reloader.Server(), client)
 }
@@ -70,12 +70,12 @@ func echo(conn *tls.Conn) error {
 	return err
 }
 
-func open(t *testing.T, files certs.Files, log io.Writer) *certs.Keeper {
+func open(t *testing.T, files certs.Files, log io.Writer) *certs.Reloader {
 	t.Helper()
 	return openWith(t, files, certs.Options{Listener: "outside", Log: zerolog.New(log)})
 }
 
-func openWith(t *testing.T, files certs.Files, options certs.Options) *certs.Keeper {
+func openWith(t *testing.T, files certs.Files, options certs.Options) *certs.Reloader {
 	t.Helper()
 	reloader, err := certs.Open(files, options)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 // A certificate expires soon in its last two weeks. With a short lifetime it does so in the last sixth of
 // that, since automatic renewal usually comes when a third is left.
 const (
-	warnBefore     = 14 * 24 * time.Hour
-	warnPartOfLife = 6
+	warnBefore         = 14 * 24 * time.Hour
+	warnPartOfLifetime = 6
 )
 
 // Status describes the files that are in use. Its slices are read only.
@@ -51,15 +51,15 @@ func (c *credentials) status(options *Options, opened, now time.Time) (s Status)
 }
 
 // addExpiry notes when the certificates of a file expire. An issuer is announced at least as early as a leaf
-// with the lifetime leafLife would be.
+// with the lifetime leafLifetime would be.
 func (s *Status) addExpiry(
-	name, path string, all []*x509.Certificate, leafLife time.Duration, now time.Time,
+	name, path string, all []*x509.Certificate, leafLifetime time.Duration, now time.Time,
 ) {
 	first := slices.MinFunc(all, byExpiry)
 	s.Expiries = append(s.Expiries, Expiry{name, path, pemfile.Describe(first), first.NotAfter})
 	for _, one := range all {
 		left := one.NotAfter.Sub(now)
-		if left >= 0 && left <= min(warnBefore, max(leafLife, lifetime(one))/warnPartOfLife) {
+		if left >= 0 && left <= min(warnBefore, max(leafLifetime, lifetime(one))/warnPartOfLifetime) {
 			s.Warnings = append(s.Warnings, fmt.Sprintf("%s expires soon, on %s; put a new one into the file",
 				describe(one, path), day(one.NotAfter)))
 		}
@@ -72,7 +72,7 @@ func (s *Status) addExpiry(
 // the metric, where it would hide the next expiry for ever.
 func (s *Status) addCAs(
 	name, path string, bundle pemfile.Bundle, own []*x509.Certificate,
-	leafLife time.Duration, opened, now time.Time,
+	leafLifetime time.Duration, opened, now time.Time,
 ) {
 	for _, err := range bundle.Skipped {
 		s.Warnings = append(s.Warnings, err.Error()+"; it is not trusted")
@@ -97,7 +97,7 @@ func (s *Status) addCAs(
 		}
 	}
 	s.addProblem(noneValid)
-	s.addExpiry(name, path, used, leafLife, now)
+	s.addExpiry(name, path, used, leafLifetime, now)
 }
 
 func (s *Status) addProblem(err error) {

@@ -167,7 +167,7 @@ func (a *cleaner) dirtiest(now int64) (best *partition.Replica, held []wal.Group
 			if replica.Log().Reconfigure(replica.Config().Log) != nil {
 				continue // it is closed or has failed, which its owner reports
 			}
-			stats := replica.Log().Dirt(now)
+			stats := replica.Log().DirtyStats(now)
 			if stats.Held && len(held) < maxWanted {
 				held = append(held, replica.Group)
 			}

@@ -19,12 +19,12 @@ import (
 
 // Shared is the state that all connections of a broker share. Its fields are set once.
 type Shared struct {
-	Env      *request.Env
-	Budget   *kit.Budget // memory for outstanding requests
-	Sessions *fetch.Sessions
-	Workers  share.Sessions // of share groups
-	Metrics  *Metrics
-	Settings Settings
+	Env           *request.Env
+	Budget        *kit.Budget // memory for outstanding requests
+	Sessions      *fetch.Sessions
+	ShareSessions share.Sessions // of share groups
+	Metrics       *Metrics
+	Settings      Settings
 
 	once         sync.Once
 	spare        *kit.Budget // reserve for one more request; see memory
@@ -56,7 +56,7 @@ func (s *Shared) open(settings *Settings) {
 type Actor struct {
 	shared   *Shared
 	settings Settings
-	config   *Door
+	config   *ListenerConfig
 	accepted net.Conn // the raw socket
 	socket   net.Conn // the same, or the TLS connection over it
 	writer   *writer
@@ -112,7 +112,7 @@ const (
 const maxBatch = 128
 
 // Spec returns the kit.Spec of the actor of an accepted socket, which belongs to it from then on.
-func Spec(shared *Shared, socket net.Conn, config *Door, log *zerolog.Logger) kit.Spec {
+func Spec(shared *Shared, socket net.Conn, config *ListenerConfig, log *zerolog.Logger) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
 			a := newActor(shared, socket, config)
@@ -123,7 +123,7 @@ func Spec(shared *Shared, socket net.Conn, config *Door, log *zerolog.Logger) ki
 	}
 }
 
-func newActor(shared *Shared, socket net.Conn, config *Door) *Actor {
+func newActor(shared *Shared, socket net.Conn, config *ListenerConfig) *Actor {
 	settings := shared.Settings.withDefaults()
 	shared.open(&settings)
 	boundSocket(socket, settings.SocketBytes)

@@ -46,7 +46,7 @@ func TestCommittedLongPollIsWokenByTheMarker(t *testing.T) {
 		}) || got.LastStableOffset != 3 || len(got.RecordBatches) <= len(first)+len(other) {
 			t.Errorf("got %+v, want the aborted transaction to be told", got)
 		}
-		if waits := s.Doors["orders-0"].Waits.Load(); waits != 1 {
+		if waits := s.WaitCounters["orders-0"].Waits.Load(); waits != 1 {
 			t.Errorf("the fetch waited %d times, want it to be woken by the marker alone", waits)
 		}
 	})

@@ -32,7 +32,7 @@ func newLogSamplers() logSamplers {
 
 // LogDisconnect logs why a client was refused or disconnected: one line for each reason in a minute. The
 // metrics count them all.
-func (m *Metrics) Complain(log *zerolog.Logger, reason string, err error) {
+func (m *Metrics) LogDisconnect(log *zerolog.Logger, reason string, err error) {
 	if sampler := m.logSamplers[reason]; sampler != nil {
 		sampled := log.Sample(sampler)
 		sampled.Warn().Err(err).Str("reason", reason).Msg("client connection refused or closed")
@@ -88,7 +88,7 @@ func explainTimeout(err, meaning error) error {
 }
 
 // Reject counts a socket that will not become a connection, and closes it with a reset. See Reset.
-func (m *Metrics) TurnAway(socket net.Conn, reason string) {
+func (m *Metrics) Reject(socket net.Conn, reason string) {
 	m.refused.WithLabelValues(reason).Inc()
 	Reset(socket)
 	_ = socket.Close() // nothing can be done about an error

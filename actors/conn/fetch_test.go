@@ -55,7 +55,7 @@ func TestLongPollIsWokenByAnAppend(t *testing.T) {
 // waited waits until a partition has been asked for so many wake-ups in all.
 func (s *server) waited(name string, times int64) {
 	s.t.Helper()
-	s.Eventually(func() bool { return s.Doors[name].Waits.Load() >= times })
+	s.Eventually(func() bool { return s.WaitCounters[name].Waits.Load() >= times })
 }
 
 func TestLongPollWaitsForMinBytes(t *testing.T) {
@@ -391,9 +391,9 @@ func TestQuietPartitionsCostNoMessages(t *testing.T) {
 		r.Topics[0].Partitions[7].FetchOffset = 1
 		s.Eventually(func() bool { // the connection hears that the partition has moved after it has read there
 			c.fetch(r)
-			return s.Doors["orders-7"].Waits.Load() >= 2
+			return s.WaitCounters["orders-7"].Waits.Load() >= 2
 		})
-		for name, counter := range s.Doors {
+		for name, counter := range s.WaitCounters {
 			want := int64(1)
 			if name == "orders-7" {
 				want = 2
@@ -404,7 +404,7 @@ func TestQuietPartitionsCostNoMessages(t *testing.T) {
 		}
 		_ = c.Close()
 		s.Eventually(func() bool {
-			for _, counter := range s.Doors {
+			for _, counter := range s.WaitCounters {
 				if counter.Unwaits.Load() != 1 {
 					return false
 				}

@@ -243,7 +243,7 @@ func TestSocketWithoutDescriptor(t *testing.T) {
 		s.CreateTopic("orders", 1, nil)
 		want := s.Append("orders", 0, string(make([]byte, 500_000)))
 		near, far := net.Pipe()
-		actor := s.System.Spawn("conn-pipe", conn.Spec(s.shared, far, &conn.Door{Name: "test"}, kittest.NoLog))
+		actor := s.System.Spawn("conn-pipe", conn.Spec(s.shared, far, &conn.ListenerConfig{Name: "test"}, kittest.NoLog))
 		c := &client{Conn: near, t: t, format: kmsg.NewRequestFormatter()}
 		got := c.fetch(fetchOf(12, "orders", 0, 0)).Topics[0].Partitions[0]
 		if !bytes.Equal(got.RecordBatches, want) {

@@ -202,7 +202,7 @@ func (a *Actor) close(c *kit.Context, reason string, err error) {
 	a.shared.Metrics.ended.WithLabelValues(reason).Inc()
 	c.Log().Debug().Err(err).Str("reason", reason).Msg("connection closed")
 	if worthLogging(reason, err) {
-		a.shared.Metrics.Complain(c.Log(), reason, err)
+		a.shared.Metrics.LogDisconnect(c.Log(), reason, err)
 	}
 	for _, child := range c.Children() {
 		c.Stop(child)

@@ -66,7 +66,7 @@ func (a *Actor) beginProduce(c *kit.Context, h *queuedProduce) (verifying bool) 
 		return false // the connection has closed
 	}
 	gather, proposals := produce.Begin(a.shared.Env, a.client, p.request)
-	timeout := produce.Patience(p.request, a.shared.Env.Settings.ProduceTimeout)
+	timeout := produce.Timeout(p.request, a.shared.Env.Settings.ProduceTimeout)
 	if waited := c.Now().Sub(p.since); waited > 0 {
 		if timeout -= waited; timeout <= 0 {
 			gather.Expire()

@@ -58,7 +58,7 @@ type reader struct {
 	metrics    *Metrics
 	env        *request.Env
 	throttle   *throttle
-	config     *Door
+	config     *ListenerConfig
 	sasl       saslAuthenticator
 	until      time.Time // the deadline for TLS and SASL; zero once they are complete
 	authFailed bool      // the authentication has failed
@@ -107,7 +107,7 @@ func (r *reader) read() error {
 // setUp starts the MaxLogin deadline for TLS and SASL, and performs the TLS handshake if the listener has
 // TLS.
 func (r *reader) setUp() error {
-	r.sasl = newSASLAuthenticator(r.config.Logins, r.socket.RemoteAddr(), time.Now)
+	r.sasl = newSASLAuthenticator(r.config.Authenticator, r.socket.RemoteAddr(), time.Now)
 	s, encrypted := r.socket.(*tlsConn)
 	if r.sasl.state != saslComplete {
 		raw := descriptor(r.socket)
@@ -154,14 +154,14 @@ func (r *reader) secure(s *tlsConn) error {
 		return explainTLSError(err)
 	}
 	err = s.SetDeadline(time.Time{})
-	if err != nil || r.config.Owner == nil || r.config.Logins != nil {
+	if err != nil || r.config.CertPrincipal == nil || r.config.Authenticator != nil {
 		return err
 	}
 	var shown *x509.Certificate
 	if all := s.ConnectionState().PeerCertificates; len(all) > 0 {
 		shown = all[0]
 	}
-	principal, err := r.config.Owner(shown)
+	principal, err := r.config.CertPrincipal(shown)
 	if err != nil {
 		r.auditBadCertificate(shown, err)
 		return fmt.Errorf("%w: %w", errInsecure, err)
@@ -174,8 +174,8 @@ func (r *reader) secure(s *tlsConn) error {
 // auditBadCertificate audits the rejection of a client certificate, under the principal that it names.
 func (r *reader) auditBadCertificate(shown *x509.Certificate, reason error) {
 	client := request.Client{Host: HostOf(r.socket.RemoteAddr()), Listener: r.config.Name}
-	if r.config.Owner != nil {
-		client.Principal, _ = r.config.Owner(shown) // empty if no mapping rule matches
+	if r.config.CertPrincipal != nil {
+		client.Principal, _ = r.config.CertPrincipal(shown) // empty if no mapping rule matches
 	}
 	r.env.RecordFailedLogin(client, sslMechanism, reason.Error())
 }
@@ -262,7 +262,7 @@ func (r *reader) open(frame []byte, held *cost) (received, error) {
 	if m.request, m.err = checked.Parse(); m.err != nil {
 		return m, nil
 	}
-	estimate := api.Room(r.env, m.request, checked.Decoded)
+	estimate := api.EstimateResponseSize(r.env, m.request, checked.Decoded)
 	if estimate > r.settings.MaxAnswerBytes {
 		m.err = fmt.Errorf("%w: about %d bytes, and there are %d",
 			errResponseTooLarge, estimate, r.settings.MaxAnswerBytes)

@@ -167,7 +167,7 @@ func (a *Actor) fetch(c *kit.Context, p pending, bytes int64) {
 // shareRecords hands the request to the actor for share groups of this connection.
 func (a *Actor) shareRecords(c *kit.Context, p pending) {
 	if a.shareFetcher.IsZero() {
-		spec := share.Spec(a.shared.Env, &a.shared.Workers, a.client, c.Log())
+		spec := share.Spec(a.shared.Env, &a.shared.ShareSessions, a.client, c.Log())
 		a.shareFetcher = a.spawn(c, "share", p.request.CorrelationID, spec)
 	}
 	p.child = a.shareFetcher

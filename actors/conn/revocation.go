@@ -59,7 +59,7 @@ func (a *Actor) disconnect(c *kit.Context, reason string, cause error) {
 
 // Kill closes the given connections, and returns when all of them are closed or ctx has ended. Any goroutine
 // outside an actor may call it.
-func Kill(ctx context.Context, connections []Visitor) error {
+func Kill(ctx context.Context, connections []Info) error {
 	for _, one := range connections {
 		one.actor.Tell(kill{})
 	}

@@ -77,5 +77,5 @@ func (a *Actor) logAuthFailure(c *kit.Context, mechanism string, refusal error) 
 	if mechanism != "" {
 		a.shared.Env.RecordFailedLogin(claimed, mechanism, refusal.Error())
 	}
-	a.shared.Metrics.Complain(c.Log(), endedLogin, refusal)
+	a.shared.Metrics.LogDisconnect(c.Log(), endedLogin, refusal)
 }

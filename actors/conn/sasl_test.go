@@ -60,7 +60,7 @@ func serveLogins(t testing.TB, settings conn.Settings, log io.Writer, change fun
 	if change != nil {
 		change(&options)
 	}
-	listenerConfig := conn.Door{Name: "test", Logins: login.New(options)}
+	listenerConfig := conn.ListenerConfig{Name: "test", Authenticator: login.New(options)}
 	s := serveAt(t, inMemory(), listenerConfig, vfs.NewMem(), settings, zerolog.New(log))
 	s.CreateTopic("orders", 1, nil)
 	s.Env.Settings.Access.Enforced, s.Env.Settings.Access.SuperUsers = true, []string{"User:ann"}

@@ -68,14 +68,14 @@ func serve(t testing.TB, fs vfs.FS, settings conn.Settings) *server {
 
 // serveTCP starts a server on a loopback socket.
 func serveTCP(t testing.TB, fs vfs.FS, settings conn.Settings) *server {
-	return serveAt(t, loopback(), conn.Door{Name: "test"}, fs, settings, zerolog.Nop())
+	return serveAt(t, loopback(), conn.ListenerConfig{Name: "test"}, fs, settings, zerolog.Nop())
 }
 
 func serveLogging(t testing.TB, fs vfs.FS, settings conn.Settings, log zerolog.Logger) *server {
-	return serveAt(t, inMemory(), conn.Door{Name: "test"}, fs, settings, log)
+	return serveAt(t, inMemory(), conn.ListenerConfig{Name: "test"}, fs, settings, log)
 }
 
-func serveAt(t testing.TB, n network, listenerConfig conn.Door, fs vfs.FS, settings conn.Settings, log zerolog.Logger) *server {
+func serveAt(t testing.TB, n network, listenerConfig conn.ListenerConfig, fs vfs.FS, settings conn.Settings, log zerolog.Logger) *server {
 	s := &server{Broker: requesttest.New(t, fs), network: n, t: t}
 	settings.MaxRequestBytes = cmp.Or(settings.MaxRequestBytes, 16<<20)
 	for _, timeout := range []*time.Duration{
@@ -90,7 +90,7 @@ func serveAt(t testing.TB, n network, listenerConfig conn.Door, fs vfs.FS, setti
 	}
 	s.events = kittest.NewProbe(s.System, "events")
 	s.listener = s.System.Spawn("listener-test", listener.Spec(listener.Options{
-		Door: listenerConfig, Address: "127.0.0.1:0", Listen: n.listen, Events: s.events.Address, Shared: s.shared, Log: log,
+		Config: listenerConfig, Address: "127.0.0.1:0", Listen: n.listen, Events: s.events.Address, Shared: s.shared, Log: log,
 	}))
 	bound := kittest.Expect[listener.Bound](t, s.events, n.wait)
 	if bound.Err != nil {

@@ -68,7 +68,7 @@ func TestReaderOfALongReplyIsNotIdle(t *testing.T) {
 			t.Fatal(err)
 		}
 		log := zerolog.Nop()
-		b.System.Spawn("conn-1", Spec(shared, socket, &Door{Name: "test"}, &log))
+		b.System.Spawn("conn-1", Spec(shared, socket, &ListenerConfig{Name: "test"}, &log))
 		r := kmsg.NewPtrFetchRequest()
 		r.Version, r.SessionEpoch, r.MaxBytes = 11, -1, 10<<20
 		topic := kmsg.NewFetchRequestTopic()

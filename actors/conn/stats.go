@@ -10,7 +10,7 @@ import (
 )
 
 // Info is a snapshot of an open connection, for the admin routes.
-type Visitor struct {
+type Info struct {
 	request.Client
 	Address  string // host and port
 	Since    time.Time
@@ -54,11 +54,11 @@ func (v *stats) arrived(m received) {
 }
 
 // Connections returns the open connections, in no order. Any goroutine may call it.
-func (m *Metrics) Visitors() []Visitor {
-	conns := make([]Visitor, 0, m.Open())
+func (m *Metrics) Connections() []Info {
+	conns := make([]Info, 0, m.Open())
 	m.conns.Range(func(key, _ any) bool {
 		one := key.(*stats)
-		conns = append(conns, Visitor{
+		conns = append(conns, Info{
 			Client: *one.client.Load(), Address: one.address.String(), Since: one.since,
 			Requests: one.requests.Load(), BytesIn: one.bytesIn.Load(), BytesOut: one.bytesOut.Load(),
 			actor: one.actor, closed: one.closed,

@@ -24,10 +24,10 @@ func TestConnectionsCanBeSeen(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.Eventually(func() bool {
-			conns := s.shared.Metrics.Visitors()
+			conns := s.shared.Metrics.Connections()
 			return len(conns) == 1 && conns[0].BytesOut > 0
 		})
-		got := s.shared.Metrics.Visitors()[0]
+		got := s.shared.Metrics.Connections()[0]
 		if got.Software != "a-client" || got.SoftwareVersion != "1.2" || got.ID != "tester" || got.Listener != "test" ||
 			got.Address != c.LocalAddr().String() || got.Requests != 1 || got.BytesIn == 0 || got.Since.IsZero() {
 			t.Errorf("got %+v", got)
@@ -35,6 +35,6 @@ func TestConnectionsCanBeSeen(t *testing.T) {
 		if err := c.Close(); err != nil {
 			t.Fatal(err)
 		}
-		s.Eventually(func() bool { return len(s.shared.Metrics.Visitors()) == 0 })
+		s.Eventually(func() bool { return len(s.shared.Metrics.Connections()) == 0 })
 	})
 }

@@ -71,7 +71,7 @@ func newThrottle(a *Actor) *throttle {
 		processed: env.Quotas.Account(quotas.RequestPercentage),
 	}
 	t.over, t.end = context.WithCancel(a.stop)
-	if a.config.Logins == nil {
+	if a.config.Authenticator == nil {
 		t.identify(a.client.Principal)
 	}
 	return t

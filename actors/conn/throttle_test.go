@@ -85,7 +85,7 @@ func (h *held) connect(id string) *heldClient {
 	}
 	far = fromHost{far}
 	h.open = append(h.open, h.System.Spawn("conn-"+string(rune('a'+len(h.open))),
-		Spec(h.shared, far, &Door{Name: "test"}, kittest.NoLog)))
+		Spec(h.shared, far, &ListenerConfig{Name: "test"}, kittest.NoLog)))
 	format := kmsg.NewRequestFormatter(kmsg.FormatterClientID(id))
 	return &heldClient{Conn: near, t: h.t, format: format, actor: h.open[len(h.open)-1]}
 }
@@ -311,7 +311,7 @@ func TestConnectionsThatComeTooFastEndLate(t *testing.T) {
 
 // Virtual time does not pass while an actor works, so this test takes real time, a little.
 func TestCPUTimeCounts(t *testing.T) {
-	if wait := secondAnswer(t, &Door{Name: "test"}); wait <= 0 || wait > time.Second {
+	if wait := secondAnswer(t, &ListenerConfig{Name: "test"}); wait <= 0 || wait > time.Second {
 		t.Errorf("told to wait %v, want up to a second", wait)
 	}
 }
@@ -320,13 +320,13 @@ func TestCPUTimeCounts(t *testing.T) {
 // other's logins.
 func TestNobodyIsHeldBeforeTheLogin(t *testing.T) {
 	logins := login.New(login.Options{Mechanisms: []string{login.Plain}})
-	if wait := secondAnswer(t, &Door{Name: "test", Logins: logins}); wait != 0 {
+	if wait := secondAnswer(t, &ListenerConfig{Name: "test", Authenticator: logins}); wait != 0 {
 		t.Errorf("told to wait %v", wait)
 	}
 }
 
 // secondAnswer returns how long a client is told to wait that has used up all CPU time with a question.
-func secondAnswer(t *testing.T, listenerConfig *Door) time.Duration {
+func secondAnswer(t *testing.T, listenerConfig *ListenerConfig) time.Duration {
 	b := requesttest.New(t, vfs.NewMem())
 	everybody := quotas.Entity{User: quotas.Default}
 	set := (*quotas.Set)(nil).With(everybody, quotas.RequestPercentage, 1e-6)

@@ -79,7 +79,7 @@ func (d *tlsFixture) connect() *client {
 		Env: b.Env, Budget: memory, Sessions: sessions,
 		Metrics: conn.NewMetrics(d.registry, sessions, memory),
 	}
-	listenerConfig := &conn.Door{Name: "test", TLS: d.town.server(tls.NoClientCert), Logins: d.auth}
+	listenerConfig := &conn.ListenerConfig{Name: "test", TLS: d.town.server(tls.NoClientCert), Authenticator: d.auth}
 	b.System.Spawn("conn-1", conn.Spec(shared, d.accepted, listenerConfig, kittest.NoLog))
 	synctest.Wait()
 	return &client{Conn: near, t: d.t, format: kmsg.NewRequestFormatter()}

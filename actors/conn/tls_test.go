@@ -29,7 +29,7 @@ func (c *client) secure(config *tls.Config) *client {
 // serveTLS starts a server whose clients need no certificate, and returns how to connect to it.
 func serveTLS(t testing.TB, n network, fs vfs.FS, settings conn.Settings) (*server, *tls.Config) {
 	town := newAuthority(t)
-	listenerConfig := conn.Door{Name: "test", TLS: town.server(tls.NoClientCert)}
+	listenerConfig := conn.ListenerConfig{Name: "test", TLS: town.server(tls.NoClientCert)}
 	return serveAt(t, n, listenerConfig, fs, settings, zerolog.Nop()), town.client()
 }
 
@@ -73,9 +73,9 @@ func TestTLSCarriesRequestsAndRepliesOfAllSizes(t *testing.T) {
 func TestCertificatesNameClients(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		town := newAuthority(t)
-		s := serveAt(t, inMemory(), conn.Door{
+		s := serveAt(t, inMemory(), conn.ListenerConfig{
 			Name: "test", TLS: town.server(tls.VerifyClientCertIfGiven),
-			Owner: func(shown *x509.Certificate) (string, error) {
+			CertPrincipal: func(shown *x509.Certificate) (string, error) {
 				switch {
 				case shown == nil:
 					return "User:ANONYMOUS", nil
@@ -111,9 +111,9 @@ func TestCertificatesNameClients(t *testing.T) {
 func TestCertificatesThatAreRefusedAreRecorded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		town, elsewhere := newAuthority(t), newAuthority(t)
-		s := serveAt(t, inMemory(), conn.Door{
+		s := serveAt(t, inMemory(), conn.ListenerConfig{
 			Name: "test", TLS: town.server(tls.RequireAndVerifyClientCert),
-			Owner: func(shown *x509.Certificate) (string, error) {
+			CertPrincipal: func(shown *x509.Certificate) (string, error) {
 				if shown.Subject.CommonName == "nameless" {
 					return "", errors.New("no rule fits")
 				}
@@ -161,7 +161,7 @@ func TestWhoDoesNotComeInByTLSLeavesOneLineThatSaysWhy(t *testing.T) {
 			"a client that does not trust us": {elsewhere.client(elsewhere.sign("ann", hour)), "remote error"},
 		} {
 			var log notes
-			listenerConfig := conn.Door{Name: "test", TLS: town.server(tls.RequireAndVerifyClientCert)}
+			listenerConfig := conn.ListenerConfig{Name: "test", TLS: town.server(tls.RequireAndVerifyClientCert)}
 			s := serveAt(t, inMemory(), listenerConfig, vfs.NewMem(), conn.Settings{}, zerolog.New(&log))
 			other := s.dial().secure(good)
 			other.roundTrip(kmsg.NewPtrApiVersionsRequest())

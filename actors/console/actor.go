@@ -78,7 +78,7 @@ func (a *Actor) serveConn(c *kit.Context, who Person, socket net.Conn) {
 	a.spawned++
 	number := strconv.FormatUint(a.spawned, 10)
 	log := c.Log().With().Str("conn", number).Str("peer", who.Address).Logger()
-	listener := &conn.Door{Name: image.Inside, Principal: who.Principal, Groups: who.Groups}
+	listener := &conn.ListenerConfig{Name: image.Inside, Principal: who.Principal, Groups: who.Groups}
 	c.Spawn("conn-"+number, conn.Spec(a.options.Shared, socket, listener, &log))
 }
 

@@ -31,11 +31,11 @@ type Host struct {
 	TLS    bool // pages are served over HTTPS
 	Tests  bool // faults can be injected: see admin.faults
 	Actor  kit.Address
-	Links  Links        // to the other nodes; nil: there are none
-	Here   http.Handler // This node's admin routes, which relay requests for other nodes.
-	Logins *login.Book  // checks passwords by PLAIN
-	OAuth  *login.OAuth // has the providers for single sign-on; nil without a token issuer
-	URL    string       // the origin at which browsers reach the pages behind a proxy, or empty
+	Links  Links                // to the other nodes; nil: there are none
+	Here   http.Handler         // This node's admin routes, which relay requests for other nodes.
+	Logins *login.Authenticator // checks passwords by PLAIN
+	OAuth  *login.OAuth         // has the providers for single sign-on; nil without a token issuer
+	URL    string               // the origin at which browsers reach the pages behind a proxy, or empty
 	Env    *request.Env
 	Log    zerolog.Logger
 }
@@ -111,7 +111,7 @@ func (h *Host) Seal(principal string) Seal {
 
 // Routes returns a transport to the admin API of a node. Its requests are authorized as who.
 func (h *Host) Routes(who Person, node int32) http.RoundTripper {
-	return admin.Inside(h.Here, node, who.Principal, who.Groups, who.Address)
+	return admin.ConsoleTransport(h.Here, node, who.Principal, who.Groups, who.Address)
 }
 
 // May reports whether the ACLs that this node knows allow a person an operation. It audits nothing.

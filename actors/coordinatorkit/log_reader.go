@@ -16,7 +16,7 @@ type LogReader struct{ buffer []byte }
 
 // ReadChunk reads about ReadBytes from the offset next, unless next has reached end, and calls fn for each
 // batch. It returns the offset at which to continue.
-func (r *LogReader) Piece(view *partitionlog.View, next, end protocol.Offset, fn func(batch.Batch) error,
+func (r *LogReader) ReadChunk(view *partitionlog.View, next, end protocol.Offset, fn func(batch.Batch) error,
 ) (protocol.Offset, error) {
 	next = max(next, view.Start())
 	if next >= end {

@@ -43,7 +43,7 @@ func (d *diary) expect(t *testing.T, want ...string) {
 	}
 }
 
-func TestLifeOfAnActor(t *testing.T) {
+func TestLifecycleOfAnActor(t *testing.T) {
 	system, _ := kittest.NewInline(t)
 	d := &diary{children: 2}
 	a := system.Spawn("a", d.spec())

@@ -66,8 +66,8 @@ func (a *acceptor) accept() error {
 func (a *acceptor) take(socket net.Conn) {
 	if a.sockets.all.Add(1) > a.limit() {
 		a.sockets.all.Add(-1)
-		a.metrics.TurnAway(socket, conn.RefusedTotal)
-		a.metrics.Complain(a.log, conn.RefusedTotal, tooMany(int(a.limit()), "in all"))
+		a.metrics.Reject(socket, conn.RefusedTotal)
+		a.metrics.LogDisconnect(a.log, conn.RefusedTotal, tooMany(int(a.limit()), "in all"))
 		return
 	}
 	a.onAccept()

@@ -21,22 +21,22 @@ const (
 
 // Options configure a listener.
 type Options struct {
-	Door           conn.Door // the listener's name, TLS and SASL
-	Address        string    // host:port; port 0 takes a free one
-	MaxConnections int       // further connections are closed at once; 0: DefaultMaxConnections
-	MaxPerHost     int       // the limit for each client address; 0: DefaultMaxPerHost
+	Config         conn.ListenerConfig // the listener's name, TLS and SASL
+	Address        string              // host:port; port 0 takes a free one
+	MaxConnections int                 // further connections are closed at once; 0: DefaultMaxConnections
+	MaxPerHost     int                 // the limit for each client address; 0: DefaultMaxPerHost
 	// PerHost, if set, returns the connection limit of a client address, and overrides MaxPerHost.
 	PerHost func(host string) int
 	// Sockets counts the open connections. Listeners that share it share the limits. If it is nil, the
 	// listener counts alone.
 	Sockets *Sockets
 	// OnAccept, if set, is called after a connection has taken a file descriptor, before the next accept.
-	Taken func()
+	OnAccept func()
 	// DynamicMax, if set, returns the current max.connections, which caps the other limits.
-	Most   func() int
-	Held   bool // bind at once, but accept only after Open; clients wait in the backlog
-	Events kit.Address
-	Shared *conn.Shared
+	DynamicMax func() int
+	Paused     bool // bind at once, but accept only after Open; clients wait in the backlog
+	Events     kit.Address
+	Shared     *conn.Shared
 	// Listen opens the address; nil: TCP.
 	Listen func(ctx context.Context, network, address string) (net.Listener, error)
 	Log    zerolog.Logger
@@ -75,11 +75,11 @@ func Spec(options Options) kit.Spec {
 	if options.Sockets == nil {
 		options.Sockets = new(Sockets)
 	}
-	if options.Taken == nil {
-		options.Taken = func() {}
+	if options.OnAccept == nil {
+		options.OnAccept = func() {}
 	}
-	if options.Most == nil {
-		options.Most = func() int { return math.MaxInt }
+	if options.DynamicMax == nil {
+		options.DynamicMax = func() int { return math.MaxInt }
 	}
 	return kit.Spec{
 		New: func() kit.Actor {
@@ -119,13 +119,13 @@ func (a *Actor) Receive(c *kit.Context) {
 func (a *Actor) onStarted(c *kit.Context) {
 	bound, err := a.options.Listen(context.Background(), "tcp", a.options.Address)
 	if err != nil {
-		a.options.Events.Tell(Bound{Name: a.options.Door.Name, Err: err})
+		a.options.Events.Tell(Bound{Name: a.options.Config.Name, Err: err})
 		c.Stop(c.Self())
 		return
 	}
 	a.listener = bound
-	a.options.Events.Tell(Bound{Name: a.options.Door.Name, Addr: bound.Addr()})
-	if !a.options.Held {
+	a.options.Events.Tell(Bound{Name: a.options.Config.Name, Addr: bound.Addr()})
+	if !a.options.Paused {
 		a.onOpen(c)
 	}
 }
@@ -138,7 +138,7 @@ func (a *Actor) onOpen(c *kit.Context) {
 	a.accepting = true
 	loop := &acceptor{
 		listener: a.listener, to: c.Self(), sockets: a.options.Sockets, limit: a.limit, stop: a.stop,
-		onAccept: a.options.Taken, metrics: a.options.Shared.Metrics, log: c.Log(),
+		onAccept: a.options.OnAccept, metrics: a.options.Shared.Metrics, log: c.Log(),
 	}
 	a.pollCredentials(c)
 	go loop.run()
@@ -146,7 +146,7 @@ func (a *Actor) onOpen(c *kit.Context) {
 }
 
 // limit returns how many connections may be open as of now.
-func (a *Actor) limit() int64 { return int64(min(a.options.MaxConnections, a.options.Most())) }
+func (a *Actor) limit() int64 { return int64(min(a.options.MaxConnections, a.options.DynamicMax())) }
 
 // keepAlive finds clients whose machine has disappeared without closing the connection, within about three
 // minutes.
@@ -157,20 +157,20 @@ var keepAlive = net.KeepAliveConfig{Enable: true, Idle: time.Minute, Interval: 2
 func (a *Actor) onAccepted(c *kit.Context, m accepted) {
 	a.failures = 0
 	host := conn.HostOf(m.socket.RemoteAddr())
-	most := min(a.options.PerHost(host), a.options.Most())
+	most := min(a.options.PerHost(host), a.options.DynamicMax())
 	if open := a.options.Sockets.acquire(host); a.drain != nil || open > most {
 		a.release(host)
 		metrics := a.options.Shared.Metrics
-		metrics.TurnAway(m.socket, conn.RefusedHost)
+		metrics.Reject(m.socket, conn.RefusedHost)
 		if a.drain == nil {
-			metrics.Complain(c.Log(), conn.RefusedHost, tooMany(most, "of the host "+host))
+			metrics.LogDisconnect(c.Log(), conn.RefusedHost, tooMany(most, "of the host "+host))
 		}
 		return
 	}
 	a.accepted++
 	number := strconv.FormatUint(a.accepted, 10)
 	log := c.Log().With().Str("conn", number).Str("peer", m.socket.RemoteAddr().String()).Logger()
-	child := c.Spawn("conn-"+number, conn.Spec(a.options.Shared, m.socket, &a.options.Door, &log))
+	child := c.Spawn("conn-"+number, conn.Spec(a.options.Shared, m.socket, &a.options.Config, &log))
 	a.hosts[child.ID()] = host
 }
 
@@ -236,7 +236,7 @@ func (a *Actor) maybeDrained(cut int) {
 	if a.drain == nil || (len(a.hosts) > 0 && cut == 0) {
 		return
 	}
-	a.drain.ReplyTo.Tell(Drained{Name: a.options.Door.Name, Cut: cut})
+	a.drain.ReplyTo.Tell(Drained{Name: a.options.Config.Name, Cut: cut})
 	a.drain = &Drain{}
 	if a.timer != nil {
 		a.timer.Stop()

@@ -29,7 +29,7 @@ func listen(t *testing.T, o Options) (bound Bound, listener kit.Address, events 
 	b := requesttest.New(t, vfs.NewMem())
 	sessions, memory := fetch.NewSessions(0, 1), kit.NewBudget(1<<20)
 	events = kittest.NewProbe(b.System, "events")
-	o.Door.Name, o.Events = "test", events.Address
+	o.Config.Name, o.Events = "test", events.Address
 	o.Shared = &conn.Shared{
 		Env: b.Env, Budget: memory, Sessions: sessions, Metrics: conn.NewMetrics(nil, sessions, memory),
 	}
@@ -136,7 +136,7 @@ func TestTooManyConnectionsAreClosedAtOnce(t *testing.T) {
 // TestWhoeverLendsDescriptorsHearsOfEachConnection, when it counts already: nobody is accepted before.
 func TestWhoeverLendsDescriptorsHearsOfEachConnection(t *testing.T) {
 	sockets, seen := new(Sockets), make(chan int, 3)
-	bound, _, _ := listen(t, Options{Sockets: sockets, Taken: func() { seen <- sockets.Open() }})
+	bound, _, _ := listen(t, Options{Sockets: sockets, OnAccept: func() { seen <- sockets.Open() }})
 	for want := 1; want <= 3; want++ {
 		if _, kept := dial(t, bound.Addr); !kept {
 			t.Fatal("refused")
@@ -184,7 +184,7 @@ func TestTakenAddressIsReported(t *testing.T) {
 }
 
 func TestHeldListenerServesNobodyUntilItOpens(t *testing.T) {
-	bound, listener, _ := listen(t, Options{Held: true})
+	bound, listener, _ := listen(t, Options{Paused: true})
 	c, err := net.Dial("tcp", bound.Addr.String())
 	if err != nil {
 		t.Fatal(err)

@@ -56,7 +56,7 @@ func (a *Actor) beginProduce(c *kit.Context, number uint64) (verifying bool) {
 	}
 	w := one.writing
 	gather, proposals := produce.Begin(a.options.Env, a.client, w.request)
-	timeout := produce.Patience(w.request, a.options.Env.Settings.ProduceTimeout) - c.Now().Sub(w.since)
+	timeout := produce.Timeout(w.request, a.options.Env.Settings.ProduceTimeout) - c.Now().Sub(w.since)
 	if timeout <= 0 {
 		gather.Expire()
 	}

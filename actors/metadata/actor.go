@@ -108,7 +108,7 @@ func newActor(options Options, planner *controller.Planner) *Actor {
 		image:      options.Current.Image(),
 		caughtUp:   options.Current.caughtUp.Load(),
 		ids:        newProducerIDs(),
-		waits:      options.Current.Waits(),
+		waits:      options.Current.WaitReason(),
 		membership: membership{endpoints: options.Endpoints},
 		bootstrap: bootstrap{
 			node:       options.NodeID,
@@ -149,13 +149,13 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onSubscribe(c, m)
 	case Announce:
 		a.onAnnounce(c, m)
-	case Found:
+	case Bootstrap:
 		a.onBootstrap(c, m)
 	case applied:
 		a.onApplied(c, m)
 	case group.Proposed:
 		a.onProposed(c, m)
-	case Spared:
+	case DiskReplacementChecked:
 		a.onDiskChecked(c, m)
 	case raftactor.Started:
 		a.onGroupStarted(c, m)
@@ -169,7 +169,7 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onDescribeQuorum(c, m)
 	case group.MembersDescribed:
 		a.onMembersDescribed(c, m)
-	case group.StandingDescribed:
+	case group.ReplicaDescribed:
 		a.onReplicaState(c, m)
 	case group.CaughtUp:
 		a.onCaughtUp(c)

@@ -20,7 +20,7 @@ type bootstrapStatus struct {
 	state         link.State
 	directory     string // id of its data directory
 	cluster       string
-	initialVoters []datadir.Founder
+	initialVoters []datadir.InitialVoter
 	configured    []int32 // the nodes in its [[peers]], ascending
 	without       []int32 // configured nodes that an operator excluded from the bootstrap, ascending
 	hears         bool    // a peer has told it of a cluster
@@ -66,9 +66,9 @@ type bootstrap struct {
 
 // bootstrapStep is what a node with an empty directory does next. Exactly one field is set.
 type bootstrapStep struct {
-	voters []datadir.Founder // bootstrap a cluster with these initial voters
-	join   bool              // join the cluster of a peer
-	waits  string            // wait; the text tells operators why, and what to do
+	voters []datadir.InitialVoter // bootstrap a cluster with these initial voters
+	join   bool                   // join the cluster of a peer
+	waits  string                 // wait; the text tells operators why, and what to do
 }
 
 // decide returns the next step, given the reachable peers in ascending order.
@@ -105,7 +105,7 @@ func (f *bootstrap) heard() []int32 {
 
 // otherMembers returns the cluster members that this node has heard of, except the given initial voters,
 // ascending. It omits members that an operator has excluded, unless they were seen since this node started.
-func (f *bootstrap) otherMembers(initialVoters []datadir.Founder) []int32 {
+func (f *bootstrap) otherMembers(initialVoters []datadir.InitialVoter) []int32 {
 	return slices.DeleteFunc(f.heard(), func(node int32) bool {
 		return directoryOf(initialVoters, node) != "" || !f.members[node] && slices.Contains(f.without, node)
 	})
@@ -141,14 +141,14 @@ func (f *bootstrap) follow(bootstrapping []bootstrapStatus) bootstrapStep {
 
 // lostDirectory reports whether this node is listed as an initial voter with another directory. That
 // cluster may have been in use since, even if the peer that reports the list does not know it.
-func (f *bootstrap) lostDirectory(initialVoters []datadir.Founder) bool {
+func (f *bootstrap) lostDirectory(initialVoters []datadir.InitialVoter) bool {
 	seen := directoryOf(initialVoters, f.node)
 	return seen != "" && seen != unseen && seen != f.directory
 }
 
 // begin bootstraps the cluster if all configured nodes have responded and agree.
 func (f *bootstrap) begin(reachable []int32) bootstrapStep {
-	var initialVoters []datadir.Founder
+	var initialVoters []datadir.InitialVoter
 	var absent []int32
 	for _, node := range f.configured {
 		peer := f.peers[node]
@@ -164,13 +164,13 @@ func (f *bootstrap) begin(reachable []int32) bootstrapStep {
 				return bootstrapStep{waits: objection}
 			}
 		}
-		initialVoters = append(initialVoters, datadir.Founder{Node: node, Directory: peer.directory})
+		initialVoters = append(initialVoters, datadir.InitialVoter{Node: node, Directory: peer.directory})
 	}
 	switch {
 	case len(absent) > 0:
 		return bootstrapStep{waits: fmt.Sprintf("the data directory is empty, and %s not answered: start what is "+
 			"missing, it may have the data of this cluster. If there is none and a node will not come, run: "+
-			"chronik-server cluster found --without %s", nodePhrase(absent, "has", "have"), nodeList(absent))}
+			"chronik-server cluster bootstrap --without %s", nodePhrase(absent, "has", "have"), nodeList(absent))}
 	case !slices.Contains(f.configured, f.node):
 		return bootstrapStep{waits: "this node is not among its own [[peers]]: add it there"}
 	}
@@ -261,7 +261,7 @@ func (f *bootstrap) hears(reachable []int32) bool {
 }
 
 // directoryOf returns the directory id recorded for an initial voter, or "" if node is not one.
-func directoryOf(initialVoters []datadir.Founder, node int32) string {
+func directoryOf(initialVoters []datadir.InitialVoter, node int32) string {
 	for _, voter := range initialVoters {
 		if voter.Node == node {
 			return voter.Directory
@@ -271,7 +271,7 @@ func directoryOf(initialVoters []datadir.Founder, node int32) string {
 }
 
 // nodesOf returns the node ids of the initial voters, ascending.
-func nodesOf(initialVoters []datadir.Founder) []int32 {
+func nodesOf(initialVoters []datadir.InitialVoter) []int32 {
 	nodes := make([]int32, len(initialVoters))
 	for n, voter := range initialVoters {
 		nodes[n] = voter.Node

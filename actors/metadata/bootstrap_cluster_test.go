@@ -15,9 +15,9 @@ import (
 // found has a node told that others will not come, and returns what it says.
 func (m *member) found(without ...int32) error {
 	m.t.Helper()
-	m.metadata.Tell(Found{Without: without, ReplyTo: m.caller.Address, Token: 9})
+	m.metadata.Tell(Bootstrap{Without: without, ReplyTo: m.caller.Address, Token: 9})
 	m.settle()
-	return kittest.Expect[Founding](m.t, m.caller, time.Second).Err
+	return kittest.Expect[BootstrapAccepted](m.t, m.caller, time.Second).Err
 }
 
 // TestTwoOfThreeWaitForTheThird says whom they wait for, until somebody says that it will not come.
@@ -33,8 +33,8 @@ func TestTwoOfThreeWaitForTheThird(t *testing.T) {
 		w.advance(time.Minute)
 		w.untouched(2, 3)
 		for _, id := range []int32{2, 3} {
-			if waits := w.nodes[id].current.Waits(); !strings.Contains(waits, "node 1 has not answered") ||
-				!strings.Contains(waits, "cluster found --without 1") {
+			if waits := w.nodes[id].current.WaitReason(); !strings.Contains(waits, "node 1 has not answered") ||
+				!strings.Contains(waits, "cluster bootstrap --without 1") {
 				t.Errorf("node %d says %q", id, waits)
 			}
 		}
@@ -48,7 +48,7 @@ func TestTwoOfThreeWaitForTheThird(t *testing.T) {
 		w.start(1)
 		w.eventually(time.Second, "the third one joins", func() bool { return w.formed(three...) })
 		w.checkVoters(1, 2, 3)
-		if waits := w.nodes[2].current.Waits(); waits != "" {
+		if waits := w.nodes[2].current.WaitReason(); waits != "" {
 			t.Errorf("a member waits: %s", waits)
 		}
 	})
@@ -90,7 +90,7 @@ func TestDisksThatAreNotMountedFoundNothing(t *testing.T) {
 			w.start(1)
 			w.advance(10 * time.Second)
 			w.untouched(2, 3)
-			if waits := w.nodes[1].current.Waits(); !strings.Contains(waits, "nodes 2 and 3 have an empty data directory") {
+			if waits := w.nodes[1].current.WaitReason(); !strings.Contains(waits, "nodes 2 and 3 have an empty data directory") {
 				t.Errorf("node 1 says %q", waits)
 			}
 			for _, node := range []int32{2, 3} {
@@ -214,9 +214,9 @@ func TestDiskThatWasAwayForOneStart(t *testing.T) {
 	}
 }
 
-// TestClusterThatWasHeardIsRemembered is for two nodes with a configuration that is older than their cluster. Their
+// TestClusterThatWasHeardIsPersisted is for two nodes with a configuration that is older than their cluster. Their
 // disks are not mounted, they hear of the cluster, and are started again when nobody is there who could tell them.
-func TestClusterThatWasHeardIsRemembered(t *testing.T) {
+func TestClusterThatWasHeardIsPersisted(t *testing.T) {
 	seed := seedOf(t)
 	for n := range runs(5) {
 		inCluster(t, seed+n, []int32{1, 2}, func(w *cluster) {
@@ -249,7 +249,7 @@ func TestClusterThatWasHeardIsRemembered(t *testing.T) {
 			}
 			w.advance(time.Minute)
 			w.untouched(1, 2)
-			if waits := w.nodes[1].current.Waits(); !strings.Contains(waits, "node 3 belongs to a cluster") {
+			if waits := w.nodes[1].current.WaitReason(); !strings.Contains(waits, "node 3 belongs to a cluster") {
 				t.Errorf("node 1 says %q", waits)
 			}
 			for _, node := range w.configured {
@@ -291,7 +291,7 @@ func TestNobodyDependsOnTheOneThatHeard(t *testing.T) {
 			w.advance(time.Minute)
 			w.untouched(three...)
 			for _, node := range three {
-				if waits := w.nodes[node].current.Waits(); !strings.Contains(waits, "node 2 belongs to a cluster") {
+				if waits := w.nodes[node].current.WaitReason(); !strings.Contains(waits, "node 2 belongs to a cluster") {
 					t.Errorf("node %d says %q", node, waits)
 				}
 				w.wipe(node)
@@ -307,16 +307,16 @@ func TestNobodyDependsOnTheOneThatHeard(t *testing.T) {
 	}
 }
 
-// TestMemberThatRefusesIsRemembered is for a cluster of one that grows: node 1 does not know node 2 before it is started
+// TestMemberThatRefusesIsRecorded is for a cluster of one that grows: node 1 does not know node 2 before it is started
 // again, and then its disk is not mounted.
-func TestMemberThatRefusesIsRemembered(t *testing.T) {
+func TestMemberThatRefusesIsRecorded(t *testing.T) {
 	inCluster(t, seedOf(t), []int32{1, 2}, func(w *cluster) {
 		w.start(2).metadata.Tell(link.Refused{Node: 1, By: link.Hello{Node: 1, Cluster: "c"}})
 		w.advance(time.Second)
 		w.start(1)
 		w.advance(time.Minute)
 		w.untouched(1, 2)
-		if waits := w.nodes[2].current.Waits(); !strings.Contains(waits, "node 1 belongs to a cluster") {
+		if waits := w.nodes[2].current.WaitReason(); !strings.Contains(waits, "node 1 belongs to a cluster") {
 			t.Errorf("node 2 says %q", waits)
 		}
 	})

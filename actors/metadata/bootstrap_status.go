@@ -24,8 +24,8 @@ type Identity interface {
 	ID() string
 	ClusterID() string
 	Fresh() bool
-	Founders() []datadir.Founder
-	Found(initialVoters []datadir.Founder) error
+	InitialVoters() []datadir.InitialVoter
+	SetInitialVoters(initialVoters []datadir.InitialVoter) error
 	Incarnation() uint32
 	SetIncarnation(incarnation uint32) error
 	Heard() []int32
@@ -49,7 +49,7 @@ func (a *Actor) bootstrapStatus() bootstrapStatus {
 	}
 	identity := a.options.Identity
 	if identity != nil {
-		s.initialVoters = identity.Founders()
+		s.initialVoters = identity.InitialVoters()
 	}
 	switch {
 	case s.cluster != "":
@@ -84,7 +84,7 @@ func (a *Actor) broadcastStatus() {
 		hello := a.options.Self.Hello()
 		hello.State, hello.Cluster, hello.Founders = now.state, now.cluster, nil
 		for _, voter := range now.initialVoters {
-			hello.Founders = append(hello.Founders, link.Founder(voter))
+			hello.Founders = append(hello.Founders, link.InitialVoter(voter))
 		}
 		a.options.Self.Publish(hello)
 	}
@@ -176,7 +176,7 @@ func (a *Actor) onNoticed(c *kit.Context, m link.Noticed) {
 		heard:      message.GetHeard(),
 	}
 	for _, voter := range message.GetFounders() {
-		told.initialVoters = append(told.initialVoters, datadir.Founder{
+		told.initialVoters = append(told.initialVoters, datadir.InitialVoter{
 			Node: voter.GetNode(), Directory: voter.GetDirectory(),
 		})
 	}
@@ -223,7 +223,7 @@ func (a *Actor) advance(c *kit.Context) {
 	}
 	switch next := a.bootstrap.decide(a.reached()); {
 	case next.voters != nil:
-		if err := a.options.Identity.Found(next.voters); err != nil {
+		if err := a.options.Identity.SetInitialVoters(next.voters); err != nil {
 			c.Log().Error().Err(err).Msg("cannot bootstrap the cluster")
 			return
 		}
@@ -236,12 +236,12 @@ func (a *Actor) advance(c *kit.Context) {
 }
 
 // onBootstrap handles an operator's request to bootstrap the cluster without some nodes.
-func (a *Actor) onBootstrap(c *kit.Context, m Found) {
+func (a *Actor) onBootstrap(c *kit.Context, m Bootstrap) {
 	err := errClusterKnown
 	if a.clustered() && !a.started {
 		err = a.bootstrap.exclude(m.Without, a.reached())
 	}
-	m.ReplyTo.Tell(Founding{Token: m.Token, Err: err})
+	m.ReplyTo.Tell(BootstrapAccepted{Token: m.Token, Err: err})
 	if err == nil {
 		c.Log().Info().Ints32("without", a.bootstrap.without).
 			Msg("told to bootstrap a cluster without some of the nodes")

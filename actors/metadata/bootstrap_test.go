@@ -10,7 +10,7 @@ import (
 )
 
 // reported is what a peer says of itself.
-func reported(state link.State, directory string, initialVoters ...datadir.Founder) bootstrapStatus {
+func reported(state link.State, directory string, initialVoters ...datadir.InitialVoter) bootstrapStatus {
 	return bootstrapStatus{state: state, directory: directory, configured: three, initialVoters: initialVoters}
 }
 
@@ -21,8 +21,8 @@ func leaving(directory string, without ...int32) bootstrapStatus {
 	return s
 }
 
-func voter(node int32, directory string) datadir.Founder {
-	return datadir.Founder{Node: node, Directory: directory}
+func voter(node int32, directory string) datadir.InitialVoter {
+	return datadir.InitialVoter{Node: node, Directory: directory}
 }
 
 func newBootstrap(configured []int32) *bootstrap {

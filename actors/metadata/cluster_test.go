@@ -172,7 +172,7 @@ func TestInitialVoterMayLoseItsDiskDuringBootstrap(t *testing.T) {
 				w.world.Step()
 			}
 			id := three[w.rng.IntN(3)]
-			founded := len(w.nodes[id].dir.Founders()) > 0
+			founded := len(w.nodes[id].dir.InitialVoters()) > 0
 			w.wipe(id)
 			for range w.rng.IntN(60) {
 				w.world.Step()
@@ -186,7 +186,7 @@ func TestInitialVoterMayLoseItsDiskDuringBootstrap(t *testing.T) {
 			ids, initialVoters := map[string]bool{"": true}, 0
 			for _, m := range w.nodes {
 				ids[m.current.Image().ClusterID()] = true
-				if len(m.dir.Founders()) > 0 {
+				if len(m.dir.InitialVoters()) > 0 {
 					initialVoters++
 				}
 			}
@@ -198,7 +198,7 @@ func TestInitialVoterMayLoseItsDiskDuringBootstrap(t *testing.T) {
 			case !founded || initialVoters >= 2: // else only one is left that may vote
 				t.Fatalf("seed %d: no cluster is formed\n%s", seed+n, w.report())
 			}
-			if founded && len(again.dir.Founders()) > 0 && again.dir.Incarnation() == 1 && w.sawOldDirectory(id) {
+			if founded && len(again.dir.InitialVoters()) > 0 && again.dir.Incarnation() == 1 && w.sawOldDirectory(id) {
 				t.Fatalf("seed %d: node %d bootstraps again after it lost its disk\n%s", seed+n, id, w.report())
 			}
 		})
@@ -208,7 +208,7 @@ func TestInitialVoterMayLoseItsDiskDuringBootstrap(t *testing.T) {
 // sawOldDirectory reports whether another node has noted a directory of this one that it does not have any more.
 func (w *cluster) sawOldDirectory(id int32) bool {
 	for _, m := range w.nodes {
-		seen := directoryOf(m.dir.Founders(), id)
+		seen := directoryOf(m.dir.InitialVoters(), id)
 		if m.id != id && seen != "" && seen != unseen && seen != w.nodes[id].dir.ID() {
 			return true
 		}
@@ -238,13 +238,13 @@ func TestNewNodeJoins(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.checkVoters(1, 2, 3)
-		if told := w.nodes[1].host.peers; len(told.Peers) != 2 || len(told.Strangers) != 0 {
+		if told := w.nodes[1].host.peers; len(told.Peers) != 2 || len(told.NonMembers) != 0 {
 			t.Errorf("got %+v for links, want nothing of the node that was removed: it was never configured here", told)
 		}
 		if _, err := w.nodes[1].do(controller.UnregisterBroker{ID: 3}); err != nil {
 			t.Fatal(err)
 		}
-		if told := w.nodes[1].host.peers; len(told.Peers) != 1 || !slices.Equal(told.Strangers, []int32{3}) {
+		if told := w.nodes[1].host.peers; len(told.Peers) != 1 || !slices.Equal(told.NonMembers, []int32{3}) {
 			t.Errorf("got %+v for links, want node 3 removed: it is configured still", told)
 		}
 	})
@@ -261,13 +261,13 @@ func TestNodeThatNeverCameIsNoMember(t *testing.T) {
 		if _, err := one.do(controller.ExpectBroker{ID: 4, Raft: "localhost:4"}); err != nil {
 			t.Fatal(err)
 		}
-		if told := one.host.peers; len(told.Peers) != 3 || len(told.Strangers) != 0 {
+		if told := one.host.peers; len(told.Peers) != 3 || len(told.NonMembers) != 0 {
 			t.Errorf("got %+v for links, want the node that is expected", told)
 		}
 		if _, err := one.do(controller.UnregisterBroker{ID: 4}); err != nil {
 			t.Fatal(err)
 		}
-		if told := one.host.peers; len(told.Peers) != 2 || !slices.Equal(told.Strangers, []int32{4}) {
+		if told := one.host.peers; len(told.Peers) != 2 || !slices.Equal(told.NonMembers, []int32{4}) {
 			t.Errorf("got %+v for links, want nothing of the node that was removed before it came", told)
 		}
 	})
@@ -469,12 +469,12 @@ func TestLostNodeIsGivenUpThroughAnyNode(t *testing.T) {
 }
 
 // forceReconfigure gives up what is on one broker alone.
-func forceReconfigure(i *image.Image, topic string, lost int32) controller.Succeed {
-	request := controller.Succeed{ID: i.Topic(topic).ID, Version: i.Version()}
+func forceReconfigure(i *image.Image, topic string, lost int32) controller.ForceReconfigure {
+	request := controller.ForceReconfigure{ID: i.Topic(topic).ID, Version: i.Version()}
 	for _, p := range i.Topic(topic).Partitions {
 		if _, held := p.ReplicaOn(lost); held {
-			request.Partitions = append(request.Partitions, controller.Succession{
-				Partition: p.Index, Group: p.Group, Found: true, Silent: []int32{lost},
+			request.Partitions = append(request.Partitions, controller.Reconfiguration{
+				Partition: p.Index, Group: p.Group, NewGroup: true, Unreachable: []int32{lost},
 			})
 		}
 	}

@@ -34,19 +34,19 @@ import (
 // process: what the test plays are the links and the host of the groups. Time is virtual and the order of
 // everything comes from a seed. The only goroutines are those that fetch the state of another replica.
 type cluster struct {
-	t          *testing.T
-	world      *kittest.Seeded
-	rng        *rand.Rand
-	reach      sync.RWMutex // guards nodes, cut and who is running: fetches look from goroutines of their own
-	nodes      map[int32]*member
-	cut        map[[2]int32]bool
-	configured []int32
-	lives      int // makes names of actors unique
-	calls      map[uint64]openCall
-	lastCall   uint64
-	token      uint64
-	replicas   *kittest.Probe // knows what the replicas have; nil: nobody does
-	first      users.Account  // of the configuration of the nodes that are started next
+	t            *testing.T
+	world        *kittest.Seeded
+	rng          *rand.Rand
+	reach        sync.RWMutex // guards nodes, cut and who is running: fetches look from goroutines of their own
+	nodes        map[int32]*member
+	cut          map[[2]int32]bool
+	configured   []int32
+	incarnations int // makes names of actors unique
+	calls        map[uint64]openCall
+	lastCall     uint64
+	token        uint64
+	replicas     *kittest.Probe // knows what the replicas have; nil: nobody does
+	first        users.Account  // of the configuration of the nodes that are started next
 }
 
 // member is one run of a node.
@@ -94,7 +94,7 @@ func (w *cluster) start(id int32) *member {
 
 func (w *cluster) startOn(id int32, fs *vfs.Mem) *member {
 	w.t.Helper()
-	w.lives++
+	w.incarnations++
 	dir, err := datadir.Open(fs, "data", id)
 	if err != nil {
 		w.t.Fatal(err)
@@ -104,7 +104,7 @@ func (w *cluster) startOn(id int32, fs *vfs.Mem) *member {
 		w.t.Fatal(err)
 	}
 	logger := zerolog.New(zerolog.NewTestWriter(w.t)).Level(zerolog.ErrorLevel)
-	name := func(kind string) string { return fmt.Sprintf("%s-%d-%d", kind, id, w.lives) }
+	name := func(kind string) string { return fmt.Sprintf("%s-%d-%d", kind, id, w.incarnations) }
 	m := &member{cluster: w, id: id, fs: fs, dir: dir, running: true, current: NewCurrent()}
 	m.parent = kittest.NewProbe(w.world.System, name("broker"))
 	m.caller = kittest.NewProbe(w.world.System, name("caller"))
@@ -126,7 +126,7 @@ func (w *cluster) startOn(id int32, fs *vfs.Mem) *member {
 	options := Options{
 		NodeID: id, Directory: directory, ClusterID: dir.ClusterID(), Endpoints: endpoints,
 		FS: fs, Dir: "data/metadata", Raft: m.raft, Current: m.current,
-		Random: rand.NewChaCha8([32]byte{byte(w.rng.Uint32()), byte(w.lives)}), Log: logger,
+		Random: rand.NewChaCha8([32]byte{byte(w.rng.Uint32()), byte(w.incarnations)}), Log: logger,
 		Peers: m, Identity: dir, Configured: w.configured, RaftAddress: fmt.Sprintf("localhost:%d", id),
 		Supported: features.Registered(), First: w.first,
 	}
@@ -278,7 +278,7 @@ func (w *cluster) report() string {
 			i := m.current.Image()
 			text += fmt.Sprintf("node %d: running %v, controller %d, cluster %q, version %d, brokers %d, replica %x, "+
 				"initial voters %v, wanted %+v\n", id, m.running, m.current.Controller(), i.ClusterID(), i.Version(),
-				len(i.Brokers()), m.host.replica, m.dir.Founders(), members(i, nil))
+				len(i.Brokers()), m.host.replica, m.dir.InitialVoters(), members(i, nil))
 		}
 	}
 	return text
@@ -476,23 +476,23 @@ func (h *fakeHost) send(message any) {
 // fetch opens the state of the replica on another node.
 func (h *fakeHost) fetch(
 	ctx context.Context, node int32, _ wal.GroupID, have []byte,
-) (applier.Source, error) {
+) (applier.SnapshotSource, error) {
 	h.reach.RLock()
 	running, from := h.running, h.nodes[node]
 	h.reach.RUnlock()
 	if !running || !h.alive(h.id, node) {
 		return nil, link.ErrDown
 	}
-	answers := make(chan applier.Shared, 1)
-	from.host.core.Tell(applier.Share{Have: have, ReplyTo: kit.AddressFor("share", func(message any) {
-		answers <- message.(applier.Shared)
+	answers := make(chan applier.SnapshotOpened, 1)
+	from.host.core.Tell(applier.OpenSnapshot{Have: have, ReplyTo: kit.AddressFor("share", func(message any) {
+		answers <- message.(applier.SnapshotOpened)
 	})})
 	select {
 	case m := <-answers:
 		if m.Err != nil {
 			return nil, m.Err
 		}
-		return catchup.Headed(m), nil
+		return catchup.WithHeader(m), nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}

@@ -64,7 +64,7 @@ func (c *Current) Controller() int32 { return c.controller.Load() }
 
 // WaitReason returns a text for operators that says which nodes this node waits for before it can serve,
 // and what to do about it. It is empty if the node is not waiting.
-func (c *Current) Waits() string {
+func (c *Current) WaitReason() string {
 	if waits := c.waits.Load(); waits != nil {
 		return *waits
 	}

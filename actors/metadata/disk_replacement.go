@@ -22,7 +22,7 @@ const diskCheckFormat = 2
 // maybeCheckDisk starts the disk replacement check if a registration needs one, and reports whether it did.
 func (a *Actor) maybeCheckDisk(c *kit.Context, one *proposal) bool {
 	r, is := one.request.(controller.RegisterBroker)
-	if !is || !r.Empty || r.Spared != 0 || a.options.Replicas.IsZero() ||
+	if !is || !r.Empty || r.CheckedVersion != 0 || a.options.Replicas.IsZero() ||
 		!a.image.Reads(diskCheckFormat) {
 		return false
 	}
@@ -31,12 +31,12 @@ func (a *Actor) maybeCheckDisk(c *kit.Context, one *proposal) bool {
 		return false
 	}
 	one.checksDisk = true
-	a.options.Replicas.Tell(Spare{Broker: r.ID, ReplyTo: c.Self(), Token: one.token})
+	a.options.Replicas.Tell(CheckDiskReplacement{Broker: r.ID, ReplyTo: c.Self(), Token: one.token})
 	return true
 }
 
 // onDiskChecked proposes, retries or rejects a registration according to the result of its check.
-func (a *Actor) onDiskChecked(c *kit.Context, m Spared) {
+func (a *Actor) onDiskChecked(c *kit.Context, m DiskReplacementChecked) {
 	one, open := a.proposals.open.Get(m.Token)
 	if !open || !one.checksDisk {
 		return // the request has timed out
@@ -44,7 +44,7 @@ func (a *Actor) onDiskChecked(c *kit.Context, m Spared) {
 	one.checksDisk = false
 	r := one.request.(controller.RegisterBroker)
 	if m.Err == nil && a.ready && len(m.Needed)+len(m.Unsure) == 0 {
-		r.Spared = m.Version
+		r.CheckedVersion = m.Version
 		one.request = r
 		a.send(c, one)
 		return
@@ -54,8 +54,8 @@ func (a *Actor) onDiskChecked(c *kit.Context, m Spared) {
 	case m.Err != nil || !a.ready:
 		a.retry(c, one)
 	case len(m.Needed) > 0:
-		a.settle(c, one, nil, controller.Needed(r.ID, m.Needed))
+		a.settle(c, one, nil, controller.DiskNeededError(r.ID, m.Needed))
 	default:
-		a.settle(c, one, nil, controller.Unsure(r.ID, m.Unsure, m.Waits))
+		a.settle(c, one, nil, controller.DiskUncheckedError(r.ID, m.Unsure, m.Waits))
 	}
 }

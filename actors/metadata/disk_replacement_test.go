@@ -10,12 +10,12 @@ import (
 )
 
 // asked returns the last question whether the cluster can do without what a broker had, once there is one.
-func (w *cluster) asked() Spare {
+func (w *cluster) asked() CheckDiskReplacement {
 	w.t.Helper()
-	var last Spare
+	var last CheckDiskReplacement
 	w.eventually(10*time.Second, "somebody asks the replicas", func() bool {
 		for _, message := range w.replicas.All() {
-			last = message.(Spare)
+			last = message.(CheckDiskReplacement)
 		}
 		return last.Token != 0
 	})
@@ -36,12 +36,12 @@ func TestReplicasAreAskedBeforeADiskCountsAsReplaced(t *testing.T) {
 		if ask.Broker != replaced {
 			t.Fatalf("got %+v, want a question about broker %d", ask, replaced)
 		}
-		ask.ReplyTo.Tell(Spared{Token: ask.Token, Version: 1, Unsure: []string{"a-0"}, Waits: []int32{7}})
+		ask.ReplyTo.Tell(DiskReplacementChecked{Token: ask.Token, Version: 1, Unsure: []string{"a-0"}, Waits: []int32{7}})
 		w.eventually(10*time.Second, "the node says for whom it waits", func() bool {
-			return strings.Contains(w.nodes[replaced].current.Waits(), "does not answer (7): start that one")
+			return strings.Contains(w.nodes[replaced].current.WaitReason(), "does not answer (7): start that one")
 		})
 		ask = w.asked()
-		ask.ReplyTo.Tell(Spared{Token: ask.Token, Version: 1, Needed: []string{"a-0"}})
+		ask.ReplyTo.Tell(DiskReplacementChecked{Token: ask.Token, Version: 1, Needed: []string{"a-0"}})
 		w.eventually(10*time.Second, "the node is refused", func() bool {
 			for _, message := range w.nodes[replaced].parent.All() {
 				removed, is := message.(Removed)
@@ -57,9 +57,9 @@ func TestReplicasAreAskedBeforeADiskCountsAsReplaced(t *testing.T) {
 		w.wipe(replaced)
 		w.start(replaced)
 		ask = w.asked()
-		ask.ReplyTo.Tell(Spared{Token: ask.Token, Version: 1}) // others have registered since
+		ask.ReplyTo.Tell(DiskReplacementChecked{Token: ask.Token, Version: 1}) // others have registered since
 		ask = w.asked()
-		ask.ReplyTo.Tell(Spared{Token: ask.Token, Version: w.nodes[controller].current.Image().Version()})
+		ask.ReplyTo.Tell(DiskReplacementChecked{Token: ask.Token, Version: w.nodes[controller].current.Image().Version()})
 		w.eventually(10*time.Second, "the node is taken in", func() bool { return incarnation() == 2 && w.formed(three...) })
 	})
 }

@@ -65,8 +65,8 @@ func (e *draining) away(now time.Time, brokers []*image.Broker, available func(i
 // avoidDrained returns request, changed so that an AssignWitnesses puts no witness on the broker being
 // drained.
 func (e *draining) avoidDrained(c *kit.Context, request any) any {
-	r, is := request.(controller.SeatWitnesses)
-	if !is || r.Avoid != controller.Nobody || !c.Now().Before(e.until) {
+	r, is := request.(controller.AssignWitnesses)
+	if !is || r.Avoid != controller.NoBroker || !c.Now().Before(e.until) {
 		return request
 	}
 	r.Avoid = e.broker

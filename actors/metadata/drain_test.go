@@ -63,8 +63,8 @@ func TestBrokerThatIsEmptiedGetsNoWitness(t *testing.T) {
 			t.Fatalf("got the witness %x, want one on broker 3", before)
 		}
 		do(controller.Drain{Broker: 3})
-		do(controller.SeatWitnesses{ID: topic().ID, Avoid: 3})
-		seat := controller.SeatWitnesses{ID: topic().ID, Avoid: controller.Nobody,
+		do(controller.AssignWitnesses{ID: topic().ID, Avoid: 3})
+		seat := controller.AssignWitnesses{ID: topic().ID, Avoid: controller.NoBroker,
 			Left: []controller.LeftWitnesses{{Replicas: []image.ReplicaID{before}}}}
 		do(seat) // as the leader of the partition does, which knows nothing of a removal
 		if p := topic().Partitions[0]; p.Witness != 0 || len(p.Dismissed) > 0 {

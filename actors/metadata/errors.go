@@ -66,5 +66,5 @@ func notBegun(err error) bool {
 	if errors.Is(err, group.ErrLostLeadership) {
 		return false
 	}
-	return errors.As(err, &notLeader) || errors.Is(err, kit.ErrStopped) || errors.Is(err, group.ErrVotes)
+	return errors.As(err, &notLeader) || errors.Is(err, kit.ErrStopped) || errors.Is(err, group.ErrStillVoter)
 }

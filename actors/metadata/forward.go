@@ -44,12 +44,12 @@ func (a *Actor) forwardTarget() (int32, bool) {
 
 // forward sends a change to another node.
 func (a *Actor) forward(c *kit.Context, one *proposal, node int32) {
-	if _, is := one.request.(controller.RaiseCopies); is { // unknown to older versions
+	if _, is := one.request.(controller.RaiseReplication); is { // unknown to older versions
 		a.proposals.open.Take(one.token)
 		a.executePlan(c, one)
 		return
 	}
-	if err := controller.Unread(a.image, one.request); err != nil {
+	if err := controller.CheckFormat(a.image, one.request); err != nil {
 		a.end(c, one, err)
 		return
 	}

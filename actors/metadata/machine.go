@@ -49,7 +49,7 @@ func OpenMachine(config MachineConfig, state []byte) (*Machine, error) {
 	}
 	if m.image, err = m.snapshots().read(c); err != nil {
 		if vfs.IsNotExist(err) || errors.Is(err, fs.ErrPermission) || errors.Is(err, metadatapb.ErrCorrupt) {
-			err = &applier.ForgottenError{Err: err}
+			err = &applier.DataLossError{Err: err}
 		}
 		return nil, err
 	}

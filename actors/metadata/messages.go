@@ -78,41 +78,41 @@ type Announce struct {
 // Bootstrap bootstraps a cluster without some configured nodes, for which all others would otherwise wait.
 // It is rejected if a reachable node knows of a cluster. It is answered exactly once with
 // BootstrapAccepted.
-type Found struct {
+type Bootstrap struct {
 	Without []int32 // the nodes that will not come
 	ReplyTo kit.Address
 	Token   uint64
 }
 
 // Refuse implements kit.Refusable.
-func (m Found) Refuse(err error) { m.ReplyTo.Tell(Founding{Token: m.Token, Err: err}) }
+func (m Bootstrap) Refuse(err error) { m.ReplyTo.Tell(BootstrapAccepted{Token: m.Token, Err: err}) }
 
 // BootstrapAccepted answers Bootstrap. If Err is nil, the cluster is bootstrapped as soon as the other
 // empty nodes have agreed. Otherwise Err tells the operator why not.
-type Founding struct {
+type BootstrapAccepted struct {
 	Token uint64
 	Err   error
 }
 
 // IsReply implements kit.Reply.
-func (Founding) IsReply() {}
+func (BootstrapAccepted) IsReply() {}
 
 // CheckDiskReplacement asks Options.Replicas whether the cluster can do without the data on a broker's old
 // disk. It is answered exactly once with DiskReplacementChecked.
-type Spare struct {
+type CheckDiskReplacement struct {
 	Broker  int32
 	ReplyTo kit.Address
 	Token   uint64
 }
 
 // Refuse implements kit.Refusable.
-func (m Spare) Refuse(err error) {
-	m.ReplyTo.Tell(Spared{Token: m.Token, Err: err})
+func (m CheckDiskReplacement) Refuse(err error) {
+	m.ReplyTo.Tell(DiskReplacementChecked{Token: m.Token, Err: err})
 }
 
 // DiskReplacementChecked answers CheckDiskReplacement. The disk is safe to replace if Err is nil and Needed
 // and Unsure are empty.
-type Spared struct {
+type DiskReplacementChecked struct {
 	Token   uint64
 	Version uint64   // the image version when the check began
 	Needed  []string // partitions that no other broker has completely
@@ -122,7 +122,7 @@ type Spared struct {
 }
 
 // IsReply implements kit.Reply.
-func (Spared) IsReply() {}
+func (DiskReplacementChecked) IsReply() {}
 
 // Removed tells the parent that this broker no longer belongs to the cluster, or cannot join it with its
 // data directory. Err tells the operator what to do.

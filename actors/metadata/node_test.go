@@ -257,9 +257,9 @@ func TestNothingConfirmedIsLostInACrash(t *testing.T) {
 		n := startNode(t, seed+k, vfs.NewMem())
 		confirmed := map[string]image.TopicID{}
 		highest := int64(-1)
-		for life := range 4 {
+		for incarnation := range 4 {
 			for c := range 20 {
-				n.submit(newTopic(fmt.Sprintf("t%d-%d", life, c)))
+				n.submit(newTopic(fmt.Sprintf("t%d-%d", incarnation, c)))
 				if rng.IntN(4) == 0 {
 					n.metadata.Tell(AllocateProducerID{ReplyTo: n.caller.Address})
 				}
@@ -270,18 +270,18 @@ func TestNothingConfirmedIsLostInACrash(t *testing.T) {
 					n.world.Step()
 				}
 			}
-			if life == 3 {
+			if incarnation == 3 {
 				n.world.Run()
 			}
 			highest = n.collect(confirmed, highest)
-			n = startNode(t, seed+k+uint64(life)*1000, n.fs.CrashClone(rng))
+			n = startNode(t, seed+k+uint64(incarnation)*1000, n.fs.CrashClone(rng))
 			n.world.Run()
 			for name, id := range confirmed {
 				if topic := n.current.Image().Topic(name); topic == nil || topic.ID != id {
 					t.Fatalf(
 						"seed %d, life %d: topic %s was confirmed with id %s and is now %v",
 						seed+k,
-						life,
+						incarnation,
 						name,
 						id,
 						topic,

@@ -34,7 +34,7 @@ type voterPoll struct {
 
 // PendingVoters returns the brokers that should be voters of the metadata log and, as far as the local
 // replica knows, have not been promoted yet.
-func (c *Current) Voteless() (brokers []int32) {
+func (c *Current) PendingVoters() (brokers []int32) {
 	voters := c.voters.Load()
 	if voters == nil {
 		return nil
@@ -76,7 +76,7 @@ func (a *Actor) onRecount(c *kit.Context) {
 
 // awaitVotes schedules the next poll if a promotion is pending, and reports whether one is.
 func (a *Actor) awaitVotes(c *kit.Context) bool {
-	missing := len(a.options.Current.Voteless()) > 0
+	missing := len(a.options.Current.PendingVoters()) > 0
 	if s := &a.voterPoll; missing && s.timer == nil {
 		s.pause = min(max(2*s.pause, recountMin), recountMax)
 		s.timer = c.After(s.pause, recount{})
@@ -89,14 +89,14 @@ func (a *Actor) awaitVotes(c *kit.Context) bool {
 // again.
 func (a *Actor) askVoters(c *kit.Context) {
 	if a.clustered() {
-		a.core.Tell(group.DescribeStanding{ReplyTo: c.Self()})
+		a.core.Tell(group.DescribeReplica{ReplyTo: c.Self()})
 	}
 }
 
 // onReplicaState publishes the voters. It ignores a joint configuration, in which the outgoing voters are
 // still needed.
-func (a *Actor) onReplicaState(c *kit.Context, m group.StandingDescribed) {
-	if all := m.Standing.Memberships; m.Err == nil && len(all) > 0 && len(all[0].Outgoing) == 0 {
+func (a *Actor) onReplicaState(c *kit.Context, m group.ReplicaDescribed) {
+	if all := m.State.Memberships; m.Err == nil && len(all) > 0 && len(all[0].Outgoing) == 0 {
 		a.options.Current.voters.Store(&all[0].Voters)
 		a.awaitVotes(c)
 	}

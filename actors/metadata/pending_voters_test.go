@@ -21,7 +21,7 @@ func TestNodeThatIsNotVotelessCanStandIn(t *testing.T) {
 			w.advance(100 * time.Millisecond)
 			back, waited := w.start(order[0]), false
 			for begun := w.world.Clock.Now(); ; {
-				voteless := slices.Contains(back.current.Voteless(), back.id)
+				voteless := slices.Contains(back.current.PendingVoters(), back.id)
 				if waited = waited || voteless; !voteless && back.current.caughtUp.Load() && w.formed(three...) {
 					break
 				}
@@ -55,7 +55,7 @@ func TestNobodyStaysVoteless(t *testing.T) {
 		w.formThree()
 		settled := func() bool {
 			for _, m := range w.nodes {
-				if len(m.current.Voteless()) > 0 {
+				if len(m.current.PendingVoters()) > 0 {
 					return false
 				}
 			}
@@ -101,7 +101,7 @@ func TestNoVoteWaitsForAnother(t *testing.T) {
 		w.advance(100 * time.Millisecond)
 		back := w.start(5)
 		w.eventually(10*time.Second, "only the sixth lacks its vote", func() bool {
-			return back.current.caughtUp.Load() && slices.Equal(back.current.Voteless(), []int32{6})
+			return back.current.caughtUp.Load() && slices.Equal(back.current.PendingVoters(), []int32{6})
 		})
 	})
 }
@@ -111,7 +111,7 @@ func TestVoteThatWasTakenIsMissedEverywhere(t *testing.T) {
 	inCluster(t, seedOf(t), six, func(w *cluster) {
 		w.leaveSixthDue()
 		for _, id := range []int32{2, 3, 4, 5} {
-			if got := w.nodes[id].current.Voteless(); !slices.Equal(got, []int32{6}) {
+			if got := w.nodes[id].current.PendingVoters(); !slices.Equal(got, []int32{6}) {
 				t.Errorf("node %d takes %v for voteless, want the sixth", id, got)
 			}
 		}

@@ -21,8 +21,8 @@ type Preparer struct {
 }
 
 var (
-	_ applier.Preparer = (*Preparer)(nil)
-	_ applier.Roster   = (*Preparer)(nil)
+	_ applier.Preparer           = (*Preparer)(nil)
+	_ applier.MembershipPreparer = (*Preparer)(nil)
 )
 
 // Prepare implements applier.Preparer. A reply without a command, such as a rejection, waits until a quorum
@@ -53,7 +53,7 @@ func (p *Preparer) Belongs(replica uint64) bool {
 }
 
 // Removes implements applier.MembershipPreparer. A removal that the planner rejects removes no replica.
-func (p *Preparer) PutsOut(request any, replica uint64) bool {
+func (p *Preparer) Removes(request any, replica uint64) bool {
 	removal, is := request.(controller.UnregisterBroker)
 	if !is || removal.ID != image.ReplicaID(replica).Broker() {
 		return false

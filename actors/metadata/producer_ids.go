@@ -15,18 +15,18 @@ const (
 //
 //	state     event            next
 //	stocked   ask              stocked, or empty with the last id
-//	empty     ask              asking: the asker waits
-//	asking    ask              asking: the asker waits, or is refused when too many do
+//	empty     ask              asking: the caller waits
+//	asking    ask              asking: the caller waits, or is refused when too many do
 //	asking    block            stocked, or asking when more wait than the block has
 //	asking    failure          empty: all who wait are refused
 type producerIDs struct {
 	next, end int64
-	waiting   *kit.Postponed
+	waiting   *kit.Stash
 	asking    bool
 }
 
 func newProducerIDs() producerIDs {
-	return producerIDs{waiting: kit.NewPostponed(maxWaitingForIDs)}
+	return producerIDs{waiting: kit.NewStash(maxWaitingForIDs)}
 }
 
 // take returns the next id, or false when the block is used up.

@@ -58,7 +58,7 @@ type remoteResult struct {
 func (p *proposal) idempotent() bool {
 	switch p.request.(type) {
 	case controller.RegisterBroker, controller.CompleteReassignment, controller.AllocateProducerIDs,
-		controller.Succeed:
+		controller.ForceReconfigure:
 		return true
 	}
 	return false

@@ -72,7 +72,7 @@ func (a *Actor) bootstrapAlone() error {
 	if identity == nil || !identity.Fresh() {
 		return nil
 	}
-	return identity.Found([]datadir.Founder{{Node: a.options.NodeID, Directory: identity.ID()}})
+	return identity.SetInitialVoters([]datadir.InitialVoter{{Node: a.options.NodeID, Directory: identity.ID()}})
 }
 
 // startLog starts the replica of the metadata log, once this node has heard from its peers.
@@ -143,9 +143,9 @@ func (a *Actor) replica() uint64 {
 func (a *Actor) voters() []uint64 {
 	identity := a.options.Identity
 	switch {
-	case identity != nil && len(identity.Founders()) > 0:
+	case identity != nil && len(identity.InitialVoters()) > 0:
 		var voters []uint64
-		for _, node := range nodesOf(identity.Founders()) {
+		for _, node := range nodesOf(identity.InitialVoters()) {
 			voters = append(voters, uint64(image.NewReplicaID(node, 1)))
 		}
 		return voters
@@ -293,8 +293,8 @@ func (a *Actor) form(c *kit.Context) bool {
 		id = drawn.String()
 	}
 	request := controller.FormCluster{ClusterID: id, Features: a.options.Features, First: a.options.First}
-	if a.options.Identity != nil && len(a.options.Identity.Founders()) > 1 {
-		request.Founders = nodesOf(a.options.Identity.Founders())
+	if a.options.Identity != nil && len(a.options.Identity.InitialVoters()) > 1 {
+		request.Founders = nodesOf(a.options.Identity.InitialVoters())
 	}
 	return a.proposeOwn(c, forBootstrap, request)
 }

@@ -13,14 +13,14 @@ import (
 // maxChunkBytes bounds one chunk of a snapshot transfer.
 const maxChunkBytes = 1 << 20
 
-var _ applier.Sharer = (*Machine)(nil)
+var _ applier.Snapshotter = (*Machine)(nil)
 
 // Have implements applier.Snapshotter. An image is small, so it is always sent whole.
 func (m *Machine) Have() ([]byte, error) { return nil, nil }
 
 // OpenSnapshot implements applier.Snapshotter. The image never changes, so holding it is all there is to
 // do now.
-func (m *Machine) Share([]byte) (applier.Source, error) {
+func (m *Machine) OpenSnapshot([]byte) (applier.SnapshotSource, error) {
 	return &source{image: m.image, index: m.index}, nil
 }
 

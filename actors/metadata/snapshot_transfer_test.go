@@ -15,7 +15,7 @@ import (
 // chunks reads a source to its end.
 func chunks(t testing.TB, from *Machine) [][]byte {
 	t.Helper()
-	source, err := from.Share(nil)
+	source, err := from.OpenSnapshot(nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -95,7 +95,7 @@ func (a *Actor) replaced(c *kit.Context, directory string, incarnation uint32) b
 		incarnation <= max(identity.Incarnation(), 1) {
 		return false
 	}
-	c.Parent().Tell(Removed{Err: controller.Replaced(a.options.NodeID, newest)})
+	c.Parent().Tell(Removed{Err: controller.DiskReplacedError(a.options.NodeID, newest)})
 	return true
 }
 

@@ -94,7 +94,7 @@ func TestRebuiltActorHasCaughtUp(t *testing.T) {
 }
 
 // A group tells once that nothing is missing. When that finds the actor between two lives, the next one asks.
-func TestWhatTheGroupToldBetweenTwoLivesIsAskedFor(t *testing.T) {
+func TestEventsMissedDuringARestartAreRequested(t *testing.T) {
 	s := newStage(t)
 	s.metadata.Tell(Subscribe{Who: s.caller.Address})
 	kittest.Expect[ImageChanged](t, s.caller, time.Second)

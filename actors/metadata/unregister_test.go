@@ -218,7 +218,7 @@ func (m *member) forceNewCluster() {
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	one, err := group.NewSurvivor(state, m.host.replica)
+	one, err := group.ForceNewCluster(state, m.host.replica)
 	if err = errors.Join(err, log.Append([]wal.Update{one.Update}), log.Sync(), log.Close()); err != nil {
 		m.t.Fatal(err)
 	}

@@ -67,8 +67,8 @@ func (a *Actor) syncMembers() {
 		a.core.Tell(want)
 	}
 	peers, nonMembers := a.peerAddresses(), a.nonMembers()
-	if !slices.Equal(peers, a.linked.Peers) || !slices.Equal(nonMembers, a.linked.Strangers) {
-		a.linked = raftactor.SetPeers{Peers: peers, Strangers: nonMembers}
+	if !slices.Equal(peers, a.linked.Peers) || !slices.Equal(nonMembers, a.linked.NonMembers) {
+		a.linked = raftactor.SetPeers{Peers: peers, NonMembers: nonMembers}
 		a.options.Raft.Tell(a.linked)
 	}
 }

@@ -69,7 +69,7 @@ func (a *Actor) onStarted(c *kit.Context) {
 			Open: func(state []byte, rebuild bool) (applier.Machine, error) {
 				return OpenMachine(replica, options, state, rebuild)
 			},
-			Place: replica.startDirectWriter,
+			NewDirectWriter: replica.startDirectWriter,
 			// The address is by name, so that events reach the current incarnation after this actor or its
 			// manager restarts.
 			Events: replica.Waiters,

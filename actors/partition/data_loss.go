@@ -40,8 +40,8 @@ func isDataLoss(err error) bool {
 // dataLossError wraps err so that it stops the node, or only this replica if the marker file exists.
 func (o *Options) dataLossError(r *Replica, err error) error {
 	if _, missing := o.FS.Stat(r.Dir + suffixLost); missing == nil {
-		return &applier.ForgottenError{Err: err, Accepted: true}
+		return &applier.DataLossError{Err: err, Accepted: true}
 	}
-	return &applier.ForgottenError{Err: fmt.Errorf("%w (to serve the other partitions without %s make an empty "+
+	return &applier.DataLossError{Err: fmt.Errorf("%w (to serve the other partitions without %s make an empty "+
 		"file %s%s)", err, r.Name(), r.Dir, suffixLost)}
 }

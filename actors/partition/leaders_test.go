@@ -109,8 +109,8 @@ func TestInSyncIsCountedByTheLeader(t *testing.T) {
 // appends whatever the default of the cluster is.
 func TestAllThatAreAssignedAreEnough(t *testing.T) {
 	for name, test := range map[string]struct {
-		founders, wanted []uint64
-		asked, want      int
+		initialVoters, wanted []uint64
+		asked, want           int
 	}{
 		"one copy":               {[]uint64{1}, nil, 2, 1},
 		"three replicas":         {[]uint64{1, 2, 3}, nil, 2, 2},
@@ -120,7 +120,7 @@ func TestAllThatAreAssignedAreEnough(t *testing.T) {
 		"came later, not told":   {nil, nil, 2, 2},
 	} {
 		r := NewReplica("a", image.TopicID{1}, 0, 7, &Config{MinInsyncReplicas: test.asked})
-		r.Voters = test.founders
+		r.Voters = test.initialVoters
 		if test.wanted != nil {
 			r.want.Store(&group.Want{Voters: test.wanted})
 		}

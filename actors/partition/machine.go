@@ -235,7 +235,7 @@ func (m *Machine) Capture() (func() ([]byte, error), error) {
 func (m *Machine) Checkpointed(state []byte) {
 	m.adoptShares(state)
 	state, _ = splitState(state)
-	log, err := m.log.Renew(state)
+	log, err := m.log.PromoteFuture(state)
 	if err != nil {
 		panic(fmt.Errorf("renew log of %s: %w", m.replica.Name(), err))
 	}

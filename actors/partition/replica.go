@@ -33,7 +33,7 @@ type Replica struct {
 	Waiters   kit.Address   // the replica's actor, which receives Wait and Unwait
 
 	log          atomic.Pointer[partitionlog.Log]
-	directWriter atomic.Pointer[partitionlog.Placer]
+	directWriter atomic.Pointer[partitionlog.DirectWriter]
 	leadership   atomic.Pointer[Leadership]
 	members      atomic.Pointer[group.MembersChanged]
 	want         atomic.Pointer[group.Want]
@@ -133,12 +133,12 @@ func (r *Replica) Reconfigure(config *Config) { r.config.Store(config) }
 // publishLog is called by the machine once its log is open.
 func (r *Replica) publishLog(log *partitionlog.Log) { r.log.Store(log) }
 
-var _ walactor.Beginner = (*partitionlog.Placer)(nil)
+var _ walactor.WriteStarter = (*partitionlog.DirectWriter)(nil)
 
 // startDirectWriter creates the placer, which writes batches directly to the segments of the log that is
 // opened next.
-func (r *Replica) startDirectWriter(loaded []wal.Entry) walactor.Placer {
-	directWriter := partitionlog.NewPlacer(loaded, isShares)
+func (r *Replica) startDirectWriter(loaded []wal.Entry) walactor.DirectWriter {
+	directWriter := partitionlog.NewDirectWriter(loaded, isShares)
 	r.directWriter.Store(directWriter)
 	return directWriter
 }

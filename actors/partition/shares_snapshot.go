@@ -29,23 +29,23 @@ const (
 
 // sharesSource yields the chunks of a log, followed by those of the state of share groups.
 type sharesSource struct {
-	*partitionlog.Source
+	*partitionlog.SnapshotSource
 	table   shares.Table
 	encoded []byte // the bytes not yet sent
 	begun   bool
 }
 
 // withShares adds the state of share groups to the source of a log.
-func (m *Machine) withShares(log *partitionlog.Source) applier.Source {
+func (m *Machine) withShares(log *partitionlog.SnapshotSource) applier.SnapshotSource {
 	if m.shares.Number() == 0 {
 		return log
 	}
-	return &sharesSource{Source: log, table: m.shares.Clone()}
+	return &sharesSource{SnapshotSource: log, table: m.shares.Clone()}
 }
 
 // Next implements applier.SnapshotSource.
 func (s *sharesSource) Next() ([]byte, error) {
-	chunk, err := s.Source.Next()
+	chunk, err := s.SnapshotSource.Next()
 	if !errors.Is(err, io.EOF) || s.begun && len(s.encoded) == 0 {
 		return chunk, err
 	}
@@ -103,7 +103,7 @@ func (c *incomingShares) complete() error {
 }
 
 func sharesSourceError(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", partitionlog.ErrSource, fmt.Sprintf(format, args...))
+	return fmt.Errorf("%w: %s", partitionlog.ErrBadSnapshot, fmt.Sprintf(format, args...))
 }
 
 // restoredShares returns the checkpoint for a completed snapshot transfer, given the state of its log. If

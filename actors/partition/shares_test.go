@@ -219,14 +219,14 @@ func TestDamagedShareGroupsOfACopyAreRefused(t *testing.T) {
 	}
 	damaged := append([]byte(nil), chunks[last]...)
 	damaged[4] ^= 1
-	if err := follower.machine.Restore(damaged, false); !errors.Is(err, partitionlog.ErrSource) {
+	if err := follower.machine.Restore(damaged, false); !errors.Is(err, partitionlog.ErrBadSnapshot) {
 		t.Errorf("got %v, want a refusal", err)
 	}
 	half := seal(append([]byte{sealMark, sealVersion, 0}, chunks[last][3:7]...))
 	if err := follower.machine.Restore(half, false); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := follower.machine.Restored(); !errors.Is(err, partitionlog.ErrSource) {
+	if _, err := follower.machine.Restored(); !errors.Is(err, partitionlog.ErrBadSnapshot) {
 		t.Errorf("got %v without the last chunk, want a refusal", err)
 	}
 	follower.machine.Checkpointed(follower.restore(chunks))

@@ -19,7 +19,7 @@ import (
 //
 // The state of share groups, if there is any, follows the chunks of the log (shares_snapshot.go).
 
-var _ applier.Sharer = (*Machine)(nil)
+var _ applier.Snapshotter = (*Machine)(nil)
 
 // errLowDisk rejects a snapshot transfer while the disk is nearly full. The leader keeps retrying. The
 // records received so far are kept, and the next transfer continues after them.
@@ -34,8 +34,8 @@ func (m *Machine) Have() ([]byte, error) {
 }
 
 // OpenSnapshot implements applier.Snapshotter.
-func (m *Machine) Share(have []byte) (applier.Source, error) {
-	source, err := m.log.Share(have)
+func (m *Machine) OpenSnapshot(have []byte) (applier.SnapshotSource, error) {
+	source, err := m.log.OpenSnapshot(have)
 	if err != nil {
 		return nil, fmt.Errorf("open snapshot of %s: %w", m.replica.Name(), err)
 	}
@@ -83,7 +83,7 @@ func (m *Machine) snapshotError(err error) error {
 		return nil
 	}
 	err = fmt.Errorf("restore %s: %w", m.replica.Name(), err)
-	if !errors.Is(err, partitionlog.ErrSource) {
+	if !errors.Is(err, partitionlog.ErrBadSnapshot) {
 		panic(err)
 	}
 	return err

@@ -15,7 +15,7 @@ import (
 // snapshotChunks returns what brings a machine with have to the state of b's.
 func (b *bench) snapshotChunks(have []byte) [][]byte {
 	b.t.Helper()
-	source, err := b.machine.Share(have)
+	source, err := b.machine.OpenSnapshot(have)
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -155,10 +155,10 @@ func TestUnusableSourceLeavesTheMachineAsItIs(t *testing.T) {
 	if err := follower.machine.Restore(chunks[0], true); err != nil {
 		t.Fatal(err)
 	}
-	if err := follower.machine.Restore(chunks[1], false); !errors.Is(err, partitionlog.ErrSource) {
+	if err := follower.machine.Restore(chunks[1], false); !errors.Is(err, partitionlog.ErrBadSnapshot) {
 		t.Fatalf("got %v, want a refusal", err)
 	}
-	if _, err := follower.machine.Restored(); !errors.Is(err, partitionlog.ErrSource) {
+	if _, err := follower.machine.Restored(); !errors.Is(err, partitionlog.ErrBadSnapshot) {
 		t.Fatalf("got %v, want a refusal", err)
 	}
 	follower.restore(leader.snapshotChunks(follower.have()))
@@ -213,7 +213,7 @@ func TestMachineThatCannotWriteEndsDuringARestore(t *testing.T) {
 	follower.restore(leader.snapshotChunks(nil))
 }
 
-var _ applier.Source = (*partitionlog.Source)(nil)
+var _ applier.SnapshotSource = (*partitionlog.SnapshotSource)(nil)
 
 // TestALogThatIsCopiedAnewTakesTheNextEntries has a replica that was away while a tombstone came and went.
 // When its new log is in the WAL, entries go there.

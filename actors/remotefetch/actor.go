@@ -20,9 +20,9 @@ import (
 
 // Options configures the actor.
 type Options struct {
-	Place *archive.Place
-	Cache *partitionlog.PartCache
-	Table *partition.Table // used to find out which segments have expired
+	Prefix *archive.Prefix
+	Cache  *partitionlog.PartCache
+	Table  *partition.Table // used to find out which segments have expired
 	// Problem receives the reason why reads from the bucket fail, or nil when none fails. It is optional.
 	Problem *atomic.Pointer[error]
 	Metrics prometheus.Registerer
@@ -41,7 +41,7 @@ type tick struct{}
 
 // ended reports that a download is over. If err is set, the actor still has to fail the request.
 type ended struct {
-	request *partitionlog.Recall
+	request *partitionlog.RemoteFetch
 	err     error
 }
 
@@ -57,9 +57,9 @@ type actor struct {
 	options  Options
 	metrics  *metrics
 	log      zerolog.Logger // sampled
-	waiting  []*partitionlog.Recall
+	waiting  []*partitionlog.RemoteFetch
 	running  int
-	tasks    kit.Errands
+	tasks    kit.BackgroundTasks
 	failures failures
 }
 
@@ -78,7 +78,7 @@ func (a *actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started:
 		c.Every(time.Second, tick{})
-	case *partitionlog.Recall:
+	case *partitionlog.RemoteFetch:
 		a.onFetch(c, m)
 	case ended:
 		a.onEnded(c, m)
@@ -91,7 +91,7 @@ func (a *actor) Receive(c *kit.Context) {
 	}
 }
 
-func (a *actor) onFetch(c *kit.Context, r *partitionlog.Recall) {
+func (a *actor) onFetch(c *kit.Context, r *partitionlog.RemoteFetch) {
 	a.waiting = append(a.waiting, r)
 	a.startDownloads(c)
 }
@@ -99,11 +99,11 @@ func (a *actor) onFetch(c *kit.Context, r *partitionlog.Recall) {
 // startDownloads starts queued fetches up to maxDownloads, first those that a reader waits for.
 func (a *actor) startDownloads(c *kit.Context) {
 	for a.running < maxDownloads && len(a.waiting) > 0 {
-		next := max(0, slices.IndexFunc(a.waiting, (*partitionlog.Recall).Awaited))
+		next := max(0, slices.IndexFunc(a.waiting, (*partitionlog.RemoteFetch).Awaited))
 		r := a.waiting[next]
 		a.waiting = slices.Delete(a.waiting, next, next+1)
 		a.running++
-		d := download{a.options.Place, a.metrics, r}
+		d := download{a.options.Prefix, a.metrics, r}
 		a.tasks.Go(c, d.run, func(err error) any { return ended{r, err} })
 	}
 }
@@ -134,9 +134,9 @@ func (a *actor) onStopped() {
 
 // download is the background task that serves one remote fetch.
 type download struct {
-	prefix  *archive.Place
+	prefix  *archive.Prefix
 	metrics *metrics
-	request *partitionlog.Recall
+	request *partitionlog.RemoteFetch
 }
 
 func (d download) run(ctx context.Context) (err error) {

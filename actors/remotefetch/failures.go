@@ -29,7 +29,7 @@ type failures struct {
 }
 
 type failure struct {
-	request *partitionlog.Recall
+	request *partitionlog.RemoteFetch
 	err     error
 }
 
@@ -37,7 +37,7 @@ type failure struct {
 type rechecked failure
 
 // note records the result of a download.
-func (f *failures) note(r *partitionlog.Recall, err error) {
+func (f *failures) note(r *partitionlog.RemoteFetch, err error) {
 	f.open = slices.DeleteFunc(f.open, func(one failure) bool { return one.request.SameAs(r) })
 	if err != nil && len(f.open) < maxFailures {
 		f.open = append(f.open, failure{r, err})
@@ -63,12 +63,12 @@ func (a *actor) reviewFailures(c *kit.Context) {
 	}
 	f.rechecking = true
 	r := f.open[0].request
-	d := download{a.options.Place, a.metrics, r}
+	d := download{a.options.Prefix, a.metrics, r}
 	a.tasks.Go(c, func(ctx context.Context) error { return d.fetch(ctx, r.Check) },
 		func(err error) any { return rechecked{r, err} })
 }
 
-func (a *actor) isNeeded(r *partitionlog.Recall) bool {
+func (a *actor) isNeeded(r *partitionlog.RemoteFetch) bool {
 	origin, _ := r.Segment()
 	replica := a.options.Table.LookupID(origin.TopicID, origin.Partition)
 	return replica != nil && (replica.View() == nil || r.NeededBy(replica.View()))

@@ -70,7 +70,7 @@ type Actor struct {
 	image         *image.Image // nil until the metadata log has caught up after startup
 	behind        bool         // images were skipped, so the next one is reconciled in full
 	names         map[string]*hosted
-	postponed     map[string]*hosted             // replicas waiting for the child of the same name to stop
+	stash         map[string]*hosted             // replicas waiting for the child of the same name to stop
 	followed      map[image.TopicID]*image.Topic // the topics that the table was last updated for
 	cleared       bool                           // the scan for stray directories has run
 	strays        map[wal.GroupID]stray
@@ -111,7 +111,7 @@ func Spec(options Options) kit.Spec {
 		New: func() kit.Actor {
 			return &Actor{
 				cleaner: cleaning, cleaning: cleanerRestarts,
-				options: options, names: map[string]*hosted{}, postponed: map[string]*hosted{},
+				options: options, names: map[string]*hosted{}, stash: map[string]*hosted{},
 				followed: map[image.TopicID]*image.Topic{}, strays: map[wal.GroupID]stray{},
 				tracked: map[wal.GroupID]*trackedPartition{}, fullSyncs: map[int32]map[wal.GroupID]struct{}{},
 				unannounced: map[wal.GroupID]struct{}{},
@@ -192,17 +192,17 @@ func (a *Actor) receiveCluster(c *kit.Context, message any) {
 		a.onWitnessesDescribed(c, m)
 	case raftactor.Offline:
 		a.onWitnessOffline(c, m)
-	case Handover:
+	case TransferLeadership:
 		a.onTransferLeadership(c, m)
 	case link.Incoming:
 		a.onIncoming(c, m)
-	case Forsake:
+	case ForceRemove:
 		a.onForceRemove(c, m)
-	case metadata.Spare:
+	case metadata.CheckDiskReplacement:
 		a.onCheckDiskReplacement(c, m)
 	case checkQuorumLoss:
 		a.onCheckQuorumLoss(c)
-	case group.StandingDescribed:
+	case group.ReplicaDescribed:
 		a.onReplicaState(c, m)
 	case stateDeadline:
 		a.finishQuery(c, m)

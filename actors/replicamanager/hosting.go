@@ -119,7 +119,7 @@ func (a *Actor) ensureHosted(c *kit.Context, p image.Partition, replica *partiti
 // hosting returns the state of a replica, nil if it is not hosted.
 func (a *Actor) hosting(replica *partition.Replica) *hosted {
 	name := childName(replica.Topic, replica.Partition)
-	for _, one := range []*hosted{a.names[name], a.postponed[name]} {
+	for _, one := range []*hosted{a.names[name], a.stash[name]} {
 		if one != nil && one.replica == replica {
 			return one
 		}
@@ -132,7 +132,7 @@ func (a *Actor) hosting(replica *partition.Replica) *hosted {
 func (a *Actor) start(c *kit.Context, one *hosted) {
 	name := childName(one.replica.Topic, one.replica.Partition)
 	if older := a.names[name]; older != nil {
-		a.postponed[name] = one
+		a.stash[name] = one
 		return
 	}
 	a.names[name] = one
@@ -174,8 +174,8 @@ func (a *Actor) retire(c *kit.Context, replica *partition.Replica) {
 	name := childName(replica.Topic, replica.Partition)
 	next := a.options.Table.LookupID(replica.TopicID, replica.Partition)
 	keepLog := next != nil && next.Succeeds(replica)
-	if one := a.postponed[name]; one != nil && one.replica == replica {
-		delete(a.postponed, name)
+	if one := a.stash[name]; one != nil && one.replica == replica {
+		delete(a.stash, name)
 		if older := a.names[name]; older.keepLog && !keepLog { // no replica will adopt its log now
 			older.keepLog = false
 			older.child.Tell(partition.Delete{})
@@ -225,8 +225,8 @@ func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 		return
 	}
 	delete(a.names, name)
-	if next := a.postponed[name]; next != nil {
-		delete(a.postponed, name)
+	if next := a.stash[name]; next != nil {
+		delete(a.stash, name)
 		a.start(c, next)
 		return
 	}

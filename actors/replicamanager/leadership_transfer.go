@@ -71,7 +71,7 @@ func (q *pendingTransfers) stop(failed any) {
 // isOf reports whether message is the request that started this transfer.
 func (q *pendingTransfer) isOf(message any) bool {
 	switch m := message.(type) {
-	case Handover:
+	case TransferLeadership:
 		return !q.peer && m.Token == q.token && m.ReplyTo.Equal(q.replyTo)
 	case link.Incoming:
 		return q.peer && m.Token == q.token && m.ReplyTo.Equal(q.replyTo)
@@ -89,7 +89,7 @@ func (q *pendingTransfer) answer(err error) {
 
 // onTransferLeadership forwards the request to the local Raft group if this node leads it, and otherwise to
 // the leader's node.
-func (a *Actor) onTransferLeadership(c *kit.Context, m Handover) {
+func (a *Actor) onTransferLeadership(c *kit.Context, m TransferLeadership) {
 	one := pendingTransfer{group: m.Group, replyTo: m.ReplyTo, token: m.Token}
 	l := a.options.Leaders.Of(m.Group)
 	if l.Node == a.options.NodeID {

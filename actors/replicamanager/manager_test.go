@@ -380,7 +380,7 @@ func TestTransfersGoToTheLeader(t *testing.T) {
 	p := w.partition(topic(1))
 	mine, _ := p.ReplicaOn(self)
 	ask := func(token uint64) {
-		w.manager.Tell(Handover{
+		w.manager.Tell(TransferLeadership{
 			Group: p.Group, To: 77, Timeout: time.Second, ReplyTo: w.caller.Address, Token: token,
 		})
 	}
@@ -452,7 +452,7 @@ func TestWhoWaitsIsAnsweredWhenTheManagerGoes(t *testing.T) {
 	id := w.partition(topic(1)).Group
 	w.lead(topic(1), mine, 5, false)
 	w.manager.Tell(AwaitLeaders{Topics: []image.TopicID{topic(1)}, ReplyTo: w.caller.Address, Token: 7})
-	w.manager.Tell(Handover{Group: id, To: 2, ReplyTo: w.caller.Address, Token: 8})
+	w.manager.Tell(TransferLeadership{Group: id, To: 2, ReplyTo: w.caller.Address, Token: 8})
 	w.manager.Tell(link.Incoming{From: 2, Body: transferRequest{id, 2}.encode(), ReplyTo: peer.Address, Token: 9})
 	w.caller.ExpectNone(t)
 	w.system.Stop(w.manager)
@@ -488,7 +488,7 @@ func TestWhoseMessageFailedIsNotAnsweredTwice(t *testing.T) {
 	for token := range uint64(2) {
 		q.add(pendingTransfer{group: 5, replyTo: probe.Address, token: token})
 	}
-	q.stop(Handover{Group: 5, ReplyTo: probe.Address, Token: 1})
+	q.stop(TransferLeadership{Group: 5, ReplyTo: probe.Address, Token: 1})
 	if got := kittest.Expect[group.Transferred](t, probe, time.Second); got.Token != 0 {
 		t.Errorf("got %+v", got)
 	}

@@ -32,7 +32,7 @@ type LeadersReady struct {
 
 // TransferLeadership asks to transfer the leadership of a Raft group to a voter, whichever node leads the
 // group now. It is answered with group.Transferred.
-type Handover struct {
+type TransferLeadership struct {
 	Group   wal.GroupID
 	To      uint64 // Raft id of the new leader
 	Timeout time.Duration
@@ -41,7 +41,7 @@ type Handover struct {
 }
 
 // Refuse implements kit.Refusable.
-func (h Handover) Refuse(err error) {
+func (h TransferLeadership) Refuse(err error) {
 	h.ReplyTo.Tell(group.Transferred{Group: h.Group, Token: h.Token, Err: err})
 }
 
@@ -52,7 +52,7 @@ func (h Handover) Refuse(err error) {
 // then continues with the remaining data. A broker that is reachable keeps its replicas.
 //
 // The request is answered with ForceRemoved, and can be repeated until the broker has no replicas.
-type Forsake struct {
+type ForceRemove struct {
 	Broker  int32
 	Silence time.Duration
 	ReplyTo kit.Address
@@ -60,22 +60,22 @@ type Forsake struct {
 }
 
 // Refuse implements kit.Refusable.
-func (f Forsake) Refuse(err error) { f.ReplyTo.Tell(Forsaken{Token: f.Token, Err: err}) }
+func (f ForceRemove) Refuse(err error) { f.ReplyTo.Tell(ForceRemoved{Token: f.Token, Err: err}) }
 
 // ForceRemoved answers ForceRemove.
-type Forsaken struct {
+type ForceRemoved struct {
 	Token     uint64
 	Silent    time.Duration     // how long the broker has been unreachable; 0 if reachable
 	Refounded []image.Refounded // partitions that this request gave a new Raft group
-	Waiting   []Waiting
+	Waiting   []BlockedPartition
 	Err       error // the last error from the controller
 }
 
 // IsReply implements kit.Reply.
-func (Forsaken) IsReply() {}
+func (ForceRemoved) IsReply() {}
 
 // BlockedPartition is a partition that cannot recover until the brokers in For have responded.
-type Waiting struct {
+type BlockedPartition struct {
 	Topic     string
 	Partition int32
 	For       []int32

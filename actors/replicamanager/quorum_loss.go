@@ -22,18 +22,18 @@ type quorumCheck struct {
 	number     uint64
 	version    uint64 // the image version when the check began
 	partitions []checkedPartition
-	states     map[wal.GroupID][]group.Standing
+	states     map[wal.GroupID][]group.ReplicaState
 
 	pendingNodes  int // requests to nodes that have not reported their replica states
 	pendingTopics int // topics whose reconfiguration the controller has not answered
 
-	forceRemove *Forsake        // the request that started the check, if any
-	diskCheck   *metadata.Spare // likewise; both are nil if this node started the check
-	answer      Forsaken
+	forceRemove *ForceRemove                   // the request that started the check, if any
+	diskCheck   *metadata.CheckDiskReplacement // likewise; both are nil if this node started the check
+	answer      ForceRemoved
 	decided     bool
 	// needOperator lists the partitions that recover only if an operator accepts data loss. Their For field
 	// names the brokers that the operator can force-remove to do so.
-	needOperator []Waiting
+	needOperator []BlockedPartition
 }
 
 // checkedPartition is a partition under a quorum-loss check, as it was when the check began.
@@ -76,9 +76,9 @@ func (i *quorumCheck) brokers() (brokers []int32) {
 // if the force-removed broker has been unreachable for ForceRemove.Silence.
 func (i *quorumCheck) decide(
 	current *image.Image, alive func(int32) bool, gone bool,
-) []controller.Succeed {
-	var requests []controller.Succeed
-	forceRemoved := controller.Nobody
+) []controller.ForceReconfigure {
+	var requests []controller.ForceReconfigure
+	forceRemoved := controller.NoBroker
 	if i.forceRemove != nil {
 		forceRemoved = i.forceRemove.Broker
 	}
@@ -88,27 +88,27 @@ func (i *quorumCheck) decide(
 		if !found || p.Group != one.partition.Group {
 			continue
 		}
-		check := controller.Inquiry{
-			Image: current, Partition: p, Heard: i.states[p.Group], Alive: alive,
-			Forsaken: forceRemoved, Gone: gone,
+		check := controller.QuorumCheck{
+			Image: current, Partition: p, States: i.states[p.Group], Alive: alive,
+			ForceRemoved: forceRemoved, Gone: gone,
 		}
-		s := check.Judge()
+		s := check.PlanRecovery()
 		if len(s.Waits) > 0 {
 			i.answer.Waiting = append(i.answer.Waiting,
-				Waiting{Topic: topic.Name, Partition: p.Index, For: s.Waits})
+				BlockedPartition{Topic: topic.Name, Partition: p.Index, For: s.Waits})
 		}
-		if s.Undecided {
+		if s.NeedsOperator {
 			i.needOperator = append(i.needOperator,
-				Waiting{Topic: topic.Name, Partition: p.Index, For: p.Brokers()})
+				BlockedPartition{Topic: topic.Name, Partition: p.Index, For: p.Brokers()})
 		}
-		if !s.Found && len(s.Lost) == 0 {
+		if !s.NewGroup && len(s.Lost) == 0 {
 			continue
 		}
 		if n := len(requests); n == 0 || requests[n-1].ID != one.topic {
-			requests = append(requests, controller.Succeed{ID: one.topic, Version: i.version})
+			requests = append(requests, controller.ForceReconfigure{ID: one.topic, Version: i.version})
 		}
 		last := &requests[len(requests)-1]
-		last.Partitions = append(last.Partitions, s.Succession)
+		last.Partitions = append(last.Partitions, s.Reconfiguration)
 	}
 	return requests
 }
@@ -117,16 +117,16 @@ func (i *quorumCheck) decide(
 // being replaced. current is the newest image.
 func (i *quorumCheck) diskCheckResult(
 	current *image.Image, alive func(int32) bool,
-) metadata.Spared {
-	answer := metadata.Spared{Token: i.diskCheck.Token, Version: i.version}
+) metadata.DiskReplacementChecked {
+	answer := metadata.DiskReplacementChecked{Token: i.diskCheck.Token, Version: i.version}
 	for _, one := range i.partitions {
 		topic := current.TopicByID(one.topic)
 		p, found := topic.Partition(one.partition.Index)
 		if !found {
 			continue
 		}
-		check := controller.Inquiry{Image: current, Partition: p, Heard: i.states[p.Group], Alive: alive}
-		replaceable, waits := check.Spares(i.diskCheck.Broker)
+		check := controller.QuorumCheck{Image: current, Partition: p, States: i.states[p.Group], Alive: alive}
+		replaceable, waits := check.CanReplaceDisk(i.diskCheck.Broker)
 		name := fmt.Sprintf("%s-%d", topic.Name, p.Index)
 		switch {
 		case replaceable:

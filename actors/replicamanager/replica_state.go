@@ -68,7 +68,7 @@ func decodeStateRequest(data []byte) ([]wal.GroupID, error) {
 // groupState is the state that one replica of a Raft group has reported.
 type groupState struct {
 	group        wal.GroupID
-	replicaState group.Standing
+	replicaState group.ReplicaState
 }
 
 func encodeStates(all []groupState) []byte {
@@ -82,8 +82,8 @@ func encodeStates(all []groupState) []byte {
 
 func appendState(b []byte, one groupState) []byte {
 	s := &one.replicaState
-	flags := flagOf(s.Leads, flagStateLeads) | flagOf(s.Copying, flagStateSnapshot) |
-		flagOf(s.Witness, flagStateWitness) | flagOf(s.Settled, flagStateFormerLog)
+	flags := flagOf(s.Leads, flagStateLeads) | flagOf(s.InstallingSnapshot, flagStateSnapshot) |
+		flagOf(s.Witness, flagStateWitness) | flagOf(s.HasFormerLog, flagStateFormerLog)
 	b = binary.AppendUvarint(b, uint64(one.group))
 	b = append(binary.AppendUvarint(b, s.Replica), flags)
 	for _, number := range []uint64{s.LastTerm, s.Last, s.Checkpoint, uint64(len(s.Memberships))} {
@@ -132,8 +132,8 @@ func (d *decoder) replicaState() (one groupState) {
 	s := &one.replicaState
 	s.Replica = d.number(math.MaxUint64)
 	flags := d.byte()
-	s.Leads, s.Copying = flags&flagStateLeads != 0, flags&flagStateSnapshot != 0
-	s.Witness, s.Settled = flags&flagStateWitness != 0, flags&flagStateFormerLog != 0
+	s.Leads, s.InstallingSnapshot = flags&flagStateLeads != 0, flags&flagStateSnapshot != 0
+	s.Witness, s.HasFormerLog = flags&flagStateWitness != 0, flags&flagStateFormerLog != 0
 	d.failed = d.failed || flags >= flagStateFormerLog<<1
 	s.LastTerm, s.Last = d.number(math.MaxUint64), d.number(math.MaxUint64)
 	s.Checkpoint = d.number(math.MaxUint64)

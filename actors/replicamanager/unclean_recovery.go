@@ -82,7 +82,7 @@ func newRecovery() recovery {
 const recoveryToken = 1 << 63
 
 // onForceRemove starts a quorum-loss check of the partitions that have a replica or witness on the broker.
-func (a *Actor) onForceRemove(c *kit.Context, m Forsake) {
+func (a *Actor) onForceRemove(c *kit.Context, m ForceRemove) {
 	switch {
 	case a.image == nil || a.options.Peers == nil:
 		m.Refuse(errNoCluster)
@@ -96,7 +96,7 @@ func (a *Actor) onForceRemove(c *kit.Context, m Forsake) {
 }
 
 // onCheckDiskReplacement starts checking whether other brokers have all the data of a broker's old disk.
-func (a *Actor) onCheckDiskReplacement(c *kit.Context, m metadata.Spare) {
+func (a *Actor) onCheckDiskReplacement(c *kit.Context, m metadata.CheckDiskReplacement) {
 	switch {
 	case a.image == nil || a.options.Peers == nil:
 		m.Refuse(errNoCluster)
@@ -175,7 +175,7 @@ func (a *Actor) startCheck(c *kit.Context, one *quorumCheck) {
 	s.last++
 	one.number, one.version = s.last, a.image.Version()
 	// Released below, once all requests are sent.
-	one.states, one.pendingNodes = map[wal.GroupID][]group.Standing{}, 1
+	one.states, one.pendingNodes = map[wal.GroupID][]group.ReplicaState{}, 1
 	s.checks[one.number] = one
 	for _, node := range one.brokers() {
 		for groups := range slices.Chunk(one.groupsOn(node), maxStateGroups) {
@@ -217,24 +217,24 @@ func (a *Actor) queryLocal(c *kit.Context, groups []wal.GroupID, g *stateQuery) 
 		}
 		if !core.IsZero() {
 			g.pending++
-			core.Tell(group.DescribeStanding{ReplyTo: c.Self(), Token: number})
+			core.Tell(group.DescribeReplica{ReplyTo: c.Self(), Token: number})
 		}
 	}
 	c.After(stateTimeout, stateDeadline{number})
-	a.onReplicaState(c, group.StandingDescribed{Token: number, Err: errNothing})
+	a.onReplicaState(c, group.ReplicaDescribed{Token: number, Err: errNothing})
 }
 
 // errNothing marks the empty reply with which queryLocal releases its own count in stateQuery.pending.
 var errNothing = errors.New("no answer")
 
 // onReplicaState handles the state that a local replica reports.
-func (a *Actor) onReplicaState(c *kit.Context, m group.StandingDescribed) {
+func (a *Actor) onReplicaState(c *kit.Context, m group.ReplicaDescribed) {
 	g := a.recovery.queries[m.Token]
 	if g == nil {
 		return // the query has timed out
 	}
 	if m.Err == nil {
-		g.all = append(g.all, groupState{m.Group, m.Standing})
+		g.all = append(g.all, groupState{m.Group, m.State})
 	}
 	if g.pending--; g.pending == 0 {
 		a.finishQuery(c, stateDeadline{m.Token})
@@ -322,7 +322,7 @@ func (a *Actor) recordStates(c *kit.Context, number uint64, all []groupState) {
 }
 
 // logNeedOperator logs, once for each partition, that recovery may lose records and needs an operator.
-func (a *Actor) logNeedOperator(c *kit.Context, needOperator []Waiting) {
+func (a *Actor) logNeedOperator(c *kit.Context, needOperator []BlockedPartition) {
 	for _, one := range needOperator {
 		name := fmt.Sprintf("%s-%d", one.Topic, one.Partition)
 		if _, logged := a.recovery.needOperator[name]; logged {
@@ -400,9 +400,9 @@ func (a *Actor) unavailableFor(c *kit.Context, node int32) time.Duration {
 // stopRecovery fails all requests that wait for a check or a state query, except the one that made the
 // manager panic, which kit has answered.
 func (a *Actor) stopRecovery(failed any) {
-	asked, _ := failed.(Forsake)
+	asked, _ := failed.(ForceRemove)
 	peer, _ := failed.(link.Incoming)
-	diskCheck, _ := failed.(metadata.Spare)
+	diskCheck, _ := failed.(metadata.CheckDiskReplacement)
 	for _, one := range a.recovery.checks {
 		if m := one.diskCheck; m != nil && !(m.Token == diskCheck.Token && m.ReplyTo.Equal(diskCheck.ReplyTo)) {
 			m.Refuse(kit.ErrStopped)

@@ -19,22 +19,22 @@ import (
 )
 
 // replicaState is what a replica says whose group has these voters.
-func replicaState(replica image.ReplicaID, voters ...image.ReplicaID) group.Standing {
-	return group.Standing{
-		Replica: uint64(replica), LastTerm: 3, Last: 9, Settled: true,
+func replicaState(replica image.ReplicaID, voters ...image.ReplicaID) group.ReplicaState {
+	return group.ReplicaState{
+		Replica: uint64(replica), LastTerm: 3, Last: 9, HasFormerLog: true,
 		Memberships: []group.Membership{{Index: 1, Voters: raftIDs(voters)}},
 	}
 }
 
 // say answers for the replica on this node, if it was asked since the last time.
-func (w *world) say(id wal.GroupID, s group.Standing) {
+func (w *world) say(id wal.GroupID, s group.ReplicaState) {
 	w.Helper()
-	asked, is := last[group.DescribeStanding](w, "a-0")
+	asked, is := last[group.DescribeReplica](w, "a-0")
 	if !is {
 		w.Fatal("the replica here was not asked")
 	}
 	w.raft.told["a-0"] = nil
-	asked.ReplyTo.Tell(group.StandingDescribed{Token: asked.Token, Group: id, Standing: s})
+	asked.ReplyTo.Tell(group.ReplicaDescribed{Token: asked.Token, Group: id, State: s})
 }
 
 // stateRequest returns the question that a node was asked.
@@ -50,10 +50,10 @@ func (w *world) stateRequest(node int32) link.Call {
 }
 
 // reconfiguration returns what the controller was asked for.
-func (w *world) reconfiguration() (metadata.Submit, controller.Succession) {
+func (w *world) reconfiguration() (metadata.Submit, controller.Reconfiguration) {
 	w.Helper()
 	submit := kittest.Expect[metadata.Submit](w, w.metadata, time.Second)
-	request, is := submit.Request.(controller.Succeed)
+	request, is := submit.Request.(controller.ForceReconfigure)
 	if !is || len(request.Partitions) != 1 {
 		w.Fatalf("got %+v", submit.Request)
 	}
@@ -77,10 +77,10 @@ func TestTheOtherOneOfTwoGoesOnWhenADiskIsReplaced(t *testing.T) {
 	fresh, _ := w.partition(topic(1)).ReplicaOn(2)
 	w.say(before.Group, replicaState(before.Replicas[0], before.Replicas...))
 	w.metadata.ExpectNone(t)
-	knowsNothing := []groupState{{before.Group, group.Standing{Replica: uint64(fresh)}}}
+	knowsNothing := []groupState{{before.Group, group.ReplicaState{Replica: uint64(fresh)}}}
 	call.ReplyTo.Tell(link.Returned{Token: call.Token, Body: encodeStates(knowsNothing)})
 	submit, got := w.reconfiguration()
-	if got.Group != before.Group || !got.Found || !slices.Equal(got.Heirs, before.Replicas[:1]) || len(got.Silent) > 0 {
+	if got.Group != before.Group || !got.NewGroup || !slices.Equal(got.Seeds, before.Replicas[:1]) || len(got.Unreachable) > 0 {
 		t.Errorf("got %+v", got)
 	}
 	submit.ReplyTo.Tell(metadata.Submitted{Token: submit.Token, Event: image.PartitionsReassigned{}})
@@ -108,23 +108,23 @@ func TestBrokerIsForceRemovedOnlyWhenItStaysUnreachable(t *testing.T) {
 	p := w.partition(topic(1))
 	w.metadata.All()
 	forceRemove := func() {
-		w.manager.Tell(Forsake{Broker: 3, Silence: 10 * time.Second, ReplyTo: w.caller.Address, Token: 7})
+		w.manager.Tell(ForceRemove{Broker: 3, Silence: 10 * time.Second, ReplyTo: w.caller.Address, Token: 7})
 		if !w.down[3] {
 			call := w.stateRequest(3)
 			body := encodeStates([]groupState{{p.Group, replicaState(p.Removing[0], p.Removing...)}})
 			call.ReplyTo.Tell(link.Returned{Token: call.Token, Body: body})
 		}
-		w.say(p.Group, group.Standing{Replica: uint64(p.Replicas[0])})
+		w.say(p.Group, group.ReplicaState{Replica: uint64(p.Replicas[0])})
 	}
 	forceRemove()
-	if got := kittest.Expect[Forsaken](t, w.caller, time.Second); got.Silent != 0 || len(got.Waiting) > 0 || got.Token != 7 {
+	if got := kittest.Expect[ForceRemoved](t, w.caller, time.Second); got.Silent != 0 || len(got.Waiting) > 0 || got.Token != 7 {
 		t.Errorf("got %+v of a broker that answers", got)
 	}
 	w.down[3] = true
 	w.manager.Tell(link.Down{Node: 3})
 	w.clock.Advance(9 * time.Second)
 	forceRemove()
-	got := kittest.Expect[Forsaken](t, w.caller, time.Second)
+	got := kittest.Expect[ForceRemoved](t, w.caller, time.Second)
 	if got.Silent != 9*time.Second || len(got.Waiting) != 1 || !slices.Equal(got.Waiting[0].For, []int32{3}) {
 		t.Errorf("got %+v, want the partition to wait", got)
 	}
@@ -136,20 +136,20 @@ func TestBrokerIsForceRemovedOnlyWhenItStaysUnreachable(t *testing.T) {
 	w.manager.Tell(link.Down{Node: 3})
 	w.clock.Advance(9 * time.Second)
 	forceRemove()
-	kittest.Expect[Forsaken](t, w.caller, time.Second)
+	kittest.Expect[ForceRemoved](t, w.caller, time.Second)
 	w.metadata.ExpectNone(t)
 
 	w.clock.Advance(time.Second)
 	forceRemove()
 	submit, s := w.reconfiguration()
-	if !s.Found || len(s.Heirs) > 0 || !slices.Equal(s.Silent, []int32{3}) || !slices.Equal(s.Lost, p.Removing) {
+	if !s.NewGroup || len(s.Seeds) > 0 || !slices.Equal(s.Unreachable, []int32{3}) || !slices.Equal(s.Lost, p.Removing) {
 		t.Errorf("got %+v, want a group that begins with nothing", s)
 	}
 	anew := image.Refounded{Topic: "a"}
 	submit.ReplyTo.Tell(metadata.Submitted{
 		Token: submit.Token, Event: image.PartitionsReassigned{Refounded: []image.Refounded{anew}},
 	})
-	if got := kittest.Expect[Forsaken](t, w.caller, time.Second); len(got.Refounded) != 1 || got.Err != nil {
+	if got := kittest.Expect[ForceRemoved](t, w.caller, time.Second); len(got.Refounded) != 1 || got.Err != nil {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -164,16 +164,16 @@ func TestBrokerOnAnotherDirectoryIsSilent(t *testing.T) {
 	w.metadata.All()
 	w.emptied[3] = true
 	forceRemove := func() {
-		w.manager.Tell(Forsake{Broker: 3, Silence: 10 * time.Second, ReplyTo: w.caller.Address, Token: 7})
-		w.say(p.Group, group.Standing{Replica: uint64(p.Replicas[0])})
+		w.manager.Tell(ForceRemove{Broker: 3, Silence: 10 * time.Second, ReplyTo: w.caller.Address, Token: 7})
+		w.say(p.Group, group.ReplicaState{Replica: uint64(p.Replicas[0])})
 	}
 	forceRemove()
-	if got := kittest.Expect[Forsaken](t, w.caller, time.Second); got.Silent == 0 || len(got.Waiting) != 1 {
+	if got := kittest.Expect[ForceRemoved](t, w.caller, time.Second); got.Silent == 0 || len(got.Waiting) != 1 {
 		t.Errorf("got %+v, want the partition to wait", got)
 	}
 	w.clock.Advance(10 * time.Second)
 	forceRemove()
-	if _, s := w.reconfiguration(); !s.Found || !slices.Equal(s.Silent, []int32{3}) || !slices.Equal(s.Lost, p.Removing) {
+	if _, s := w.reconfiguration(); !s.NewGroup || !slices.Equal(s.Unreachable, []int32{3}) || !slices.Equal(s.Lost, p.Removing) {
 		t.Errorf("got %+v, want a group that begins with nothing", s)
 	}
 }
@@ -210,12 +210,12 @@ func TestWhoAsksWhatBecomesOfPartitionsIsAnsweredWhenTheManagerGoes(t *testing.T
 	w.begin(true)
 	w.change(topicOf("a", topic(1), 1, 2))
 	peer := kittest.NewProbe(w.system, "peer")
-	w.manager.Tell(Forsake{Broker: 2, Silence: time.Second, ReplyTo: w.caller.Address, Token: 7})
+	w.manager.Tell(ForceRemove{Broker: 2, Silence: time.Second, ReplyTo: w.caller.Address, Token: 7})
 	w.manager.Tell(link.Incoming{
 		From: 2, Body: encodeStateRequest([]wal.GroupID{w.partition(topic(1)).Group}), ReplyTo: peer.Address, Token: 4,
 	})
 	w.system.Stop(w.manager)
-	if got := kittest.Expect[Forsaken](t, w.caller, time.Second); got.Token != 7 || !errors.Is(got.Err, kit.ErrStopped) {
+	if got := kittest.Expect[ForceRemoved](t, w.caller, time.Second); got.Token != 7 || !errors.Is(got.Err, kit.ErrStopped) {
 		t.Errorf("got %+v", got)
 	}
 	if got := kittest.Expect[link.Answer](t, peer, time.Second); got.Token != 4 || got.Err == nil {
@@ -226,8 +226,8 @@ func TestWhoAsksWhatBecomesOfPartitionsIsAnsweredWhenTheManagerGoes(t *testing.T
 func FuzzReplicaStates(f *testing.F) {
 	two := replicaState(1, 1, 2)
 	two.Memberships = append(two.Memberships, group.Membership{Index: 7, Voters: []uint64{3}, Outgoing: []uint64{1, 2}, Learners: []uint64{4}})
-	two.Leads, two.Copying, two.Witness = true, true, true
-	f.Add(encodeStates([]groupState{{5, two}, {6, group.Standing{Replica: 9}}}))
+	two.Leads, two.InstallingSnapshot, two.Witness = true, true, true
+	f.Add(encodeStates([]groupState{{5, two}, {6, group.ReplicaState{Replica: 9}}}))
 	f.Add(encodeStateRequest([]wal.GroupID{1, 300}))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if all, err := decodeStates(data); err == nil && !bytes.Equal(encodeStates(all), data) {
@@ -243,26 +243,26 @@ func FuzzReplicaStates(f *testing.F) {
 // lost it.
 func TestOthersAreAskedWhatADiskHad(t *testing.T) {
 	w := newWorld(t)
-	w.manager.Tell(metadata.Spare{Broker: 2, ReplyTo: w.caller.Address, Token: 6})
-	if got := kittest.Expect[metadata.Spared](t, w.caller, time.Second); got.Token != 6 || got.Err == nil {
+	w.manager.Tell(metadata.CheckDiskReplacement{Broker: 2, ReplyTo: w.caller.Address, Token: 6})
+	if got := kittest.Expect[metadata.DiskReplacementChecked](t, w.caller, time.Second); got.Token != 6 || got.Err == nil {
 		t.Errorf("got %+v of a manager that knows no cluster", got)
 	}
 	w.begin(true)
 	w.change(topicOf("a", topic(1), 1, 2, 3), topicOf("b", topic(2), 4))
 	p := w.partition(topic(1))
-	ask := func(others ...groupState) metadata.Spared {
+	ask := func(others ...groupState) metadata.DiskReplacementChecked {
 		t.Helper()
 		for _, probe := range w.links {
 			probe.All()
 		}
-		w.manager.Tell(metadata.Spare{Broker: 2, ReplyTo: w.caller.Address, Token: 7})
+		w.manager.Tell(metadata.CheckDiskReplacement{Broker: 2, ReplyTo: w.caller.Address, Token: 7})
 		w.say(p.Group, replicaState(p.Replicas[0], p.Replicas...))
 		call := w.stateRequest(3)
 		call.ReplyTo.Tell(link.Returned{Token: call.Token, Body: encodeStates(others)})
 		for _, message := range w.links[2].All() {
 			t.Errorf("broker 2 was told %T", message)
 		}
-		return kittest.Expect[metadata.Spared](t, w.caller, time.Second)
+		return kittest.Expect[metadata.DiskReplacementChecked](t, w.caller, time.Second)
 	}
 	got := ask()
 	if !slices.Equal(got.Unsure, []string{"a-0"}) || !slices.Equal(got.Waits, []int32{3}) || len(got.Needed) > 0 {

@@ -238,7 +238,7 @@ func (a *Actor) onCheckWitnesses(c *kit.Context) {
 	}
 	for topic := range a.image.Topics() {
 		a.reconcileWitnesses(c, topic.ID, topic)
-		request := controller.SeatWitnesses{ID: topic.ID, Avoid: controller.Nobody}
+		request := controller.AssignWitnesses{ID: topic.ID, Avoid: controller.NoBroker}
 		lacks := false
 		for _, p := range topic.Partitions {
 			lacks = lacks || a.lacksWitness(p)

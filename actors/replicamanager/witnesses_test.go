@@ -203,11 +203,11 @@ func TestWitnessOfALostDiskIsAnotherOne(t *testing.T) {
 }
 
 // seats returns what the controller was asked for.
-func (w *world) seats() controller.SeatWitnesses {
+func (w *world) seats() controller.AssignWitnesses {
 	w.Helper()
 	w.clock.Advance(witnessCheckDelay)
-	request, is := kittest.Expect[metadata.Submit](w, w.metadata, time.Second).Request.(controller.SeatWitnesses)
-	if !is || request.ID != topic(1) || request.Avoid != controller.Nobody {
+	request, is := kittest.Expect[metadata.Submit](w, w.metadata, time.Second).Request.(controller.AssignWitnesses)
+	if !is || request.ID != topic(1) || request.Avoid != controller.NoBroker {
 		w.Fatalf("got %+v", request)
 	}
 	return request
@@ -281,9 +281,9 @@ func TestWitnessIsAskedWhatBecomesOfItsGroup(t *testing.T) {
 	w := newWorld(t)
 	w.begin(true)
 	p := w.witnessed()
-	w.manager.Tell(Forsake{Broker: 2, Silence: time.Second, ReplyTo: w.caller.Address, Token: 7})
+	w.manager.Tell(ForceRemove{Broker: 2, Silence: time.Second, ReplyTo: w.caller.Address, Token: 7})
 	name := fmt.Sprintf("a-0-witness-%d", p.Group)
-	if _, asked := last[group.DescribeStanding](w, name); !asked {
+	if _, asked := last[group.DescribeReplica](w, name); !asked {
 		t.Errorf("it was not; told were %v", w.raft.told)
 	}
 }

@@ -37,7 +37,7 @@ type Env struct {
 	Shares       kit.Address         // actor "shares": routes messages to share-partitions
 	Telemetry    kit.Address         // actor "telemetry"
 	Disk         Disk
-	Quotas       *quota.Book // the quota manager; nil: no quotas
+	Quotas       *quota.Manager // the quota manager; nil: no quotas
 	Settings     Settings
 	Log          zerolog.Logger
 	Now          func() time.Time

@@ -21,7 +21,7 @@ type Options struct {
 	Table   *partition.Table
 	Image   func() *image.Image // returns the current metadata image
 	Configs func(group string) kafkaconfig.Share
-	Letters deadletter.Options // options of the dead-letter queue writer
+	DLQ     deadletter.Options // options of the dead-letter queue writer
 	Metrics *sharepartition.Metrics
 	Log     zerolog.Logger
 }
@@ -38,7 +38,7 @@ type Actor struct {
 
 // DLQWriterName is the actor name of the dead-letter queue writer. It cannot collide with the name of a
 // share-partition actor.
-const Letters = "letters"
+const DLQWriterName = "letters"
 
 // maxNameBytes is the maximum number of bytes of a group id that appear in an actor name.
 const maxNameBytes = 60
@@ -65,7 +65,7 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started, respawnDLQWriter:
-		c.Spawn(Letters, deadletter.Spec(a.options.Letters))
+		c.Spawn(DLQWriterName, deadletter.Spec(a.options.DLQ))
 	case sharepartition.Acquire:
 		a.onAcquire(c, m)
 	case sharepartition.Acknowledge:
@@ -113,7 +113,7 @@ func (a *Actor) findOrSpawn(c *kit.Context, key sharepartition.Key) kit.Address 
 	shown := url.PathEscape(key.Group[:min(len(key.Group), maxNameBytes)])
 	name := "share-" + shown + "-" + replica.Name() + "." + strconv.FormatUint(a.spawned, 10)
 	a.partitions[key] = c.Spawn(name, sharepartition.Spec(sharepartition.Options{
-		Key: key, Replica: replica, DLQWriter: c.Self().Child(Letters), Metrics: a.options.Metrics,
+		Key: key, Replica: replica, DLQWriter: c.Self().Child(DLQWriterName), Metrics: a.options.Metrics,
 		Image:    a.options.Image,
 		Settings: func() sharepartition.Settings { return settingsOf(a.options.Configs(key.Group)) }, Log: c.Log(),
 	}))
@@ -124,14 +124,14 @@ func (a *Actor) findOrSpawn(c *kit.Context, key sharepartition.Key) kit.Address 
 // onChildFailed computes the backoff before a failed DLQ writer is respawned. A failed share-partition is
 // respawned by the next request for it.
 func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
-	if m.Who.Name() == Letters {
+	if m.Who.Name() == DLQWriterName {
 		a.backoff, _ = a.restarts.Failed(c.Now()) // restarts are unlimited, so there is always a backoff
 	}
 }
 
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
 	name := m.Who.Name()
-	if name == Letters {
+	if name == DLQWriterName {
 		c.After(a.backoff, respawnDLQWriter{})
 		return
 	}

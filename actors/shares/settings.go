@@ -21,7 +21,7 @@ func settingsOf(c kafkaconfig.Share) sharepartition.Settings {
 }
 
 // DLQSettingsOf extracts the dead-letter queue settings from the configs of a share group and of the broker.
-func LettersOf(c kafkaconfig.Share, broker kafkaconfig.Layers) deadletter.Settings {
+func DLQSettingsOf(c kafkaconfig.Share, broker kafkaconfig.Layers) deadletter.Settings {
 	return deadletter.Settings{
 		Topic:  c.DeadLetters,
 		Copy:   c.Copies,

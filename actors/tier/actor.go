@@ -20,13 +20,13 @@ import (
 
 // Options configures the actor.
 type Options struct {
-	Place    *archive.Place
-	Table    *partition.Table
-	Janitor  kit.Address // takes janitor.Wanted
-	Image    func() *image.Image
-	Controls func() bool   // reports whether this node leads the metadata quorum
-	Lag      time.Duration // longest wait before an open segment is uploaded; negative: until it is closed
-	Grace    time.Duration // how long an unreferenced object is kept; negative: for ever
+	Prefix       *archive.Prefix
+	Table        *partition.Table
+	Janitor      kit.Address // takes janitor.Wanted
+	Image        func() *image.Image
+	IsController func() bool   // reports whether this node leads the metadata quorum
+	Lag          time.Duration // longest wait before an open segment is uploaded; negative: until it is closed
+	Grace        time.Duration // how long an unreferenced object is kept; negative: for ever
 	// Baseline returns what a backup has recorded about a partition. It is optional.
 	Baseline func(ctx context.Context, backup string, of partitionlog.Origin) (archive.Baseline, error)
 	// Keeps reports whether the objects of a deleted topic must be kept for now. If it is nil, none are kept.
@@ -61,9 +61,9 @@ type actor struct {
 	queue   []*uploadState // partitions that need a task, oldest first
 	waiting atomic.Int32   // length of queue, for background tasks to read
 	running int
-	tasks   kit.Errands
+	tasks   kit.BackgroundTasks
 
-	ownership     archive.Claim
+	ownership     archive.Ownership
 	until         time.Time // when ownership must be checked again
 	checkingOwner bool
 	ownerRetry    retry  // back-off of the ownership check

@@ -15,7 +15,7 @@ import (
 // leaders. Otherwise a segment that arrives between two attempts could be listed as adopted but be unknown to
 // the partition, and so be deleted.
 func (e *partitionTask) adopt(ctx context.Context) (err error) {
-	r, b := e.replica, e.options.Place.Bucket()
+	r, b := e.replica, e.options.Prefix.Bucket()
 	var backup archive.Baseline
 	if e.options.Baseline != nil {
 		if backup, err = e.options.Baseline(ctx, r.Config().Restored, r.Origin()); err != nil {
@@ -62,7 +62,7 @@ func (e *partitionTask) describe(ctx context.Context, ids []partitionlog.RemoteI
 	for _, s := range inspected {
 		known[s.RemoteID] = s
 	}
-	prefix, origin := e.options.Place, e.replica.Origin()
+	prefix, origin := e.options.Prefix, e.replica.Origin()
 	for _, id := range ids {
 		s, ok := known[id]
 		if !ok {

@@ -38,7 +38,7 @@ func (a *actor) maybeCleanTopics(c *kit.Context) {
 	if k.busy || a.options.Grace < 0 || c.Now().Sub(k.last) < a.options.Grace {
 		return
 	}
-	if !a.options.Controls() {
+	if !a.options.IsController() {
 		k.absent = nil
 		return
 	}
@@ -69,7 +69,7 @@ func (a *actor) onTopicsCleaned(c *kit.Context, m topicsCleaned) {
 type topicCleanup struct {
 	options        *Options
 	metrics        *metrics
-	ownership      archive.Claim
+	ownership      archive.Ownership
 	before, absent map[[16]byte]absentTopic
 }
 
@@ -77,19 +77,19 @@ type topicCleanup struct {
 // stop the others. A cluster that is yet to be restored lacks all topics, so it touches none.
 func (s *topicCleanup) run(ctx context.Context) (err error) {
 	o := s.options
-	if s.ownership, err = o.Place.Look(ctx); errors.Is(err, archive.ErrEmpty) {
+	if s.ownership, err = o.Prefix.ReadOwnership(ctx); errors.Is(err, archive.ErrEmpty) {
 		return nil
 	}
 	if err != nil || !s.ownership.Settled || s.ownership.Cluster != o.Image().ClusterID() {
 		return err
 	}
-	topics, err := archive.TopicNames(ctx, o.Place.Bucket(), s.ownership)
+	topics, err := archive.TopicNames(ctx, o.Prefix.Bucket(), s.ownership)
 	if err != nil {
 		return err
 	}
 	s.absent = map[[16]byte]absentTopic{}
 	for _, topic := range topics {
-		if current := o.Image(); current.TopicByID(topic.ID) == nil && o.Controls() {
+		if current := o.Image(); current.TopicByID(topic.ID) == nil && o.IsController() {
 			err = cmp.Or(err, s.cleanTopic(ctx, current, topic))
 		}
 	}
@@ -109,7 +109,7 @@ func (s *topicCleanup) cleanTopic(ctx context.Context, current *image.Image,
 			return err
 		}
 	}
-	partitions, err := archive.ReadInventories(ctx, s.options.Place.Bucket(), s.ownership, topic)
+	partitions, err := archive.ReadInventories(ctx, s.options.Prefix.Bucket(), s.ownership, topic)
 	if err != nil {
 		return err
 	}
@@ -137,13 +137,13 @@ func (s *topicCleanup) cleanTopic(ctx context.Context, current *image.Image,
 		state.orphans += len(inventory.Orphans(false))
 	}
 	s.absent[topic.ID] = state
-	return cmp.Or(remove(ctx, s.options.Place, s.metrics, garbage), damaged)
+	return cmp.Or(remove(ctx, s.options.Prefix, s.metrics, garbage), damaged)
 }
 
 // isForgotten reports whether the metadata never had a topic whose objects this cluster wrote or adopted. The
 // ids of Raft groups are given out in order and only once, so the groups of a deleted topic are below the
 // next id, and no other topic has them.
-func isForgotten(current *image.Image, ownership archive.Claim, partitions []*archive.Inventory) bool {
+func isForgotten(current *image.Image, ownership archive.Ownership, partitions []*archive.Inventory) bool {
 	groups := map[uint32]bool{}
 	for _, inventory := range partitions {
 		for _, object := range inventory.Objects {
@@ -180,7 +180,7 @@ func (s *topicCleanup) abandon(ctx context.Context, inventory *archive.Inventory
 	if list.Segments = slices.Compact(list.Segments); len(list.Segments) == 0 {
 		return nil
 	}
-	return addList(ctx, s.options.Place.Bucket(), inventory, list)
+	return addList(ctx, s.options.Prefix.Bucket(), inventory, list)
 }
 
 // garbageOf returns the objects of a deleted partition that this cluster may remove. The segment lists go

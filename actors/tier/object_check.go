@@ -121,7 +121,7 @@ func (a *actor) startChecks(c *kit.Context) {
 			continue
 		}
 		o.running++
-		prefix, replica := a.options.Place, check.replica
+		prefix, replica := a.options.Prefix, check.replica
 		a.tasks.Go(c, func(ctx context.Context) error {
 			seen, err := findSegments(ctx, prefix, replica.Origin(), segments)
 			if evicts && len(seen) > 0 && replica.Log().ConfirmRemote(seen) != nil {
@@ -133,7 +133,7 @@ func (a *actor) startChecks(c *kit.Context) {
 }
 
 // findSegments returns the segments before the first one that this node does not see in the bucket.
-func findSegments(ctx context.Context, prefix *archive.Place, of partitionlog.Origin,
+func findSegments(ctx context.Context, prefix *archive.Prefix, of partitionlog.Origin,
 	segments []partitionlog.RemoteSegment,
 ) ([]partitionlog.RemoteSegment, error) {
 	for i, segment := range segments {

@@ -45,7 +45,7 @@ func (w *world) segmentObjects() []string {
 
 func (w *world) wantOrphans(want []string) {
 	w.t.Helper()
-	ownership, err := archive.NewPlace(w.bucket(), func() string { return "" }, nil).Look(w.t.Context())
+	ownership, err := archive.NewPrefix(w.bucket(), func() string { return "" }, nil).ReadOwnership(w.t.Context())
 	must(w.t, err)
 	orphans, err := archive.Orphans(w.t.Context(), w.bucket(), ownership, func([16]byte) bool { return true })
 	must(w.t, err)
@@ -108,11 +108,11 @@ func TestANodeThatGetsItsNewerCopyBackUsesNoOrphans(t *testing.T) {
 func TestANodeOnACopyFromBeforeItsRestoreKeepsTheAdoptedSegments(t *testing.T) {
 	tiered(t, func(w *world) {
 		ctx, b, known := w.t.Context(), w.bucket(), w.objects()
-		first, err := archive.NewPlace(b, func() string { return "" }, nil).Look(ctx)
+		first, err := archive.NewPrefix(b, func() string { return "" }, nil).ReadOwnership(ctx)
 		must(w.t, err)
-		var ownership archive.Claim
+		var ownership archive.Ownership
 		for _, cluster := range []string{"lost", first.Cluster} {
-			prefix := archive.NewPlace(b, func() string { return cluster }, nil)
+			prefix := archive.NewPrefix(b, func() string { return cluster }, nil)
 			ownership, err = prefix.TakeOver(ctx)
 			must(w.t, err)
 			must(w.t, prefix.Settle(ctx, ownership))

@@ -31,7 +31,7 @@ type partitionCleanup struct {
 // cleanup lists the partition's folder and returns its unreferenced objects. before holds the suspects of the
 // previous cleanup.
 func (e *partitionTask) cleanup(ctx context.Context, before map[string]bool) (findings, error) {
-	inventory, err := archive.ReadInventory(ctx, e.options.Place.Bucket(), e.ownership, e.replica.Origin())
+	inventory, err := archive.ReadInventory(ctx, e.options.Prefix.Bucket(), e.ownership, e.replica.Origin())
 	if err != nil {
 		return findings{}, err
 	}
@@ -104,7 +104,7 @@ func (a *actor) noteFindings(c *kit.Context, d *uploadState, found findings) {
 }
 
 func (a *actor) warnOfOrphans(event *zerolog.Event, objects int) {
-	event.Stringer("bucket", a.options.Place.Bucket()).Int("objects", objects).
+	event.Stringer("bucket", a.options.Prefix.Bucket()).Int("objects", objects).
 		Msg("the bucket has objects that no partition uses; they stay, see chronik-server backup orphans")
 }
 
@@ -113,7 +113,7 @@ const deletesPerCheck = 100
 
 // remove removes objects as long as the bucket belongs to this cluster. In the order of a listing an index
 // goes before its log, so no restore takes half a segment for a whole one.
-func remove(ctx context.Context, prefix *archive.Place, m *metrics, names []string) error {
+func remove(ctx context.Context, prefix *archive.Prefix, m *metrics, names []string) error {
 	for i, name := range names {
 		if i%deletesPerCheck == 0 {
 			ownership, err := prefix.Confirm(ctx)

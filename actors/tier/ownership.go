@@ -25,7 +25,7 @@ var errUnowned = errors.New("all nodes need the same one, and a folder has to be
 
 // ownershipChecked is the result of an ownership check.
 type ownershipChecked struct {
-	ownership archive.Claim
+	ownership archive.Ownership
 	err       error
 }
 
@@ -38,11 +38,11 @@ func (a *actor) ensureOwnership(c *kit.Context) bool {
 		return false
 	}
 	a.checkingOwner = true
-	var ownership archive.Claim
-	prefix, acquires := a.options.Place, a.options.Controls()
+	var ownership archive.Ownership
+	prefix, acquires := a.options.Prefix, a.options.IsController()
 	a.tasks.Go(c, func(ctx context.Context) (err error) {
 		if acquires {
-			ownership, err = prefix.Claim(ctx)
+			ownership, err = prefix.Acquire(ctx)
 		} else if ownership, err = prefix.Confirm(ctx); errors.Is(err, archive.ErrEmpty) {
 			err = fmt.Errorf("%w: %w", err, errUnowned)
 		}
@@ -55,7 +55,7 @@ func (a *actor) ensureOwnership(c *kit.Context) bool {
 // node leads no tiered partition itself.
 func (a *actor) maybeAcquirePrefix(c *kit.Context) {
 	current := a.options.Image()
-	if a.ownership.Owner != 0 || a.searched == current.Version() || !a.options.Controls() {
+	if a.ownership.Owner != 0 || a.searched == current.Version() || !a.options.IsController() {
 		return
 	}
 	a.searched = current.Version()
@@ -69,7 +69,7 @@ func (a *actor) maybeAcquirePrefix(c *kit.Context) {
 
 func (a *actor) onOwnershipChecked(c *kit.Context, m ownershipChecked) {
 	if m.err == nil && a.ownershipProblem() != nil {
-		c.Log().Info().Stringer("bucket", a.options.Place.Bucket()).Msg("the bucket can be used again")
+		c.Log().Info().Stringer("bucket", a.options.Prefix.Bucket()).Msg("the bucket can be used again")
 	}
 	a.checkingOwner = false
 	a.ownerRetry.after(c.Now(), m.err)

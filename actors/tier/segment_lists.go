@@ -29,11 +29,11 @@ func addList(ctx context.Context, b bucket.Bucket, inventory *archive.Inventory,
 func (s *partitionCleanup) recordAdoption(ctx context.Context) error {
 	remote := s.view.Remote()
 	list := s.newList(archive.Adopted)
-	list.End = remote.Inherited
+	list.End = remote.AdoptedEnd
 	earlier := func(object archive.SegmentObject) bool { return object.ID.Owner < s.ownership.Owner }
 	missing := !s.inventory.HasAdoption() && slices.ContainsFunc(s.inventory.Objects, earlier)
 	for _, segment := range remote.Segments {
-		if segment.End <= remote.Inherited {
+		if segment.End <= remote.AdoptedEnd {
 			list.Segments = append(list.Segments, segment.RemoteID)
 			missing = missing || !s.inventory.IsAdopted(segment.RemoteID)
 		}
@@ -41,7 +41,7 @@ func (s *partitionCleanup) recordAdoption(ctx context.Context) error {
 	if !missing || remote.Number == 0 {
 		return nil
 	}
-	return addList(ctx, s.options.Place.Bucket(), s.inventory, list)
+	return addList(ctx, s.options.Prefix.Bucket(), s.inventory, list)
 }
 
 func (s *partitionCleanup) newList(kind archive.ListKind) archive.SegmentList {
@@ -52,7 +52,7 @@ func (s *partitionCleanup) newList(kind archive.ListKind) archive.SegmentList {
 // when a node gets its newer data directory back after it has run on an older copy. What it has
 // uploaded in between is abandoned in their place.
 func (s *partitionCleanup) reclaimAbandoned(ctx context.Context) error {
-	b, changed := s.options.Place.Bucket(), false
+	b, changed := s.options.Prefix.Bucket(), false
 	used := func(id partitionlog.RemoteID) bool { return s.referred[id] }
 	for _, list := range s.inventory.Lists {
 		ours := list.Kind == archive.Abandoned && list.Owner == s.ownership.Owner
@@ -103,7 +103,7 @@ func (s *partitionCleanup) recordAbandoned(ctx context.Context, compared map[str
 		return nil
 	}
 	list.Segments = slices.Compact(list.Segments)
-	return addList(ctx, s.options.Place.Bucket(), s.inventory, list)
+	return addList(ctx, s.options.Prefix.Bucket(), s.inventory, list)
 }
 
 // compareAttempts is how often bytes from the bucket have to differ, since they may change on the way.
@@ -135,7 +135,7 @@ func (s *partitionCleanup) diverges(ctx context.Context, object archive.SegmentO
 		return true, nil
 	}
 	for range compareAttempts {
-		err := s.options.Place.Bucket().ReadAt(ctx, object.Name, remote, object.Bytes-int64(header.Size))
+		err := s.options.Prefix.Bucket().ReadAt(ctx, object.Name, remote, object.Bytes-int64(header.Size))
 		if errors.Is(err, bucket.ErrMissing) {
 			return false, nil
 		}

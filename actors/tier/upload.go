@@ -22,7 +22,7 @@ type partitionTask struct {
 	options   *Options
 	metrics   *metrics
 	system    *kit.System
-	ownership archive.Claim
+	ownership archive.Ownership
 	replica   *partition.Replica
 	epoch     protocol.LeaderEpoch
 	version   uint64        // of the metadata image on which the task is based
@@ -65,7 +65,7 @@ func (e *partitionTask) upload(ctx context.Context, view *partitionlog.View, to 
 	u.Segment.Owner, u.Segment.Group = e.ownership.Owner, uint32(e.replica.Group)
 	u.Segment.Unique, u.Segment.Uploaded = kit.Random.Uint32(), e.system.Now().UnixMilli()
 	name := archive.Name(e.ownership.Root, e.replica.Origin(), u.Segment.RemoteID)
-	into := e.options.Place.Bucket()
+	into := e.options.Prefix.Bucket()
 	e.metrics.copies.Inc()
 	body := bucket.Body{ReaderAt: throttledReader{u.Region, throttle}, Bytes: u.Region.Length}
 	sum.Sum(body.MD5[:0])

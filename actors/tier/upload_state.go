@@ -178,7 +178,7 @@ func (a *actor) startTask(c *kit.Context, d *uploadState) {
 		}
 	case discard:
 		some := d.garbage[:min(len(d.garbage), deletesPerCheck)]
-		work = func(ctx context.Context) error { return remove(ctx, e.options.Place, e.metrics, some) }
+		work = func(ctx context.Context) error { return remove(ctx, e.options.Prefix, e.metrics, some) }
 	case upload:
 		work = func(ctx context.Context) error { return e.upload(ctx, view, to) }
 	}

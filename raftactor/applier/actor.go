@@ -103,7 +103,7 @@ func (a *Actor) handle(message any) {
 		a.checkpointed(m)
 	case Have:
 		a.have(m)
-	case Share:
+	case OpenSnapshot:
 		a.openSnapshot(m)
 	case Take:
 		a.take(m)

@@ -43,7 +43,7 @@ func (j *journal) Lead(term uint64) Preparer {
 
 func (j *journal) Have() ([]byte, error) { return []byte("all of it"), nil }
 
-func (j *journal) Share(have []byte) (Source, error) {
+func (j *journal) OpenSnapshot(have []byte) (SnapshotSource, error) {
 	j.calls = append(j.calls, "share beyond "+string(have))
 	return nil, j.err
 }

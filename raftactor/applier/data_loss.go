@@ -4,17 +4,17 @@ package applier
 // is an older copy. If the replica continued, it might contradict its earlier votes and acknowledgements, and
 // rebuilding it does not help. The node has to stop until an operator intervenes. An Open function may return
 // this error.
-type ForgottenError struct {
+type DataLossError struct {
 	Err error
 	// Accepted says that the operator has accepted the loss: the node goes on without this replica.
 	Accepted bool
 }
 
 // Error implements error.
-func (e *ForgottenError) Error() string { return e.Err.Error() }
+func (e *DataLossError) Error() string { return e.Err.Error() }
 
 // Unwrap returns the cause.
-func (e *ForgottenError) Unwrap() error { return e.Err }
+func (e *DataLossError) Unwrap() error { return e.Err }
 
 // Explained implements kit.Explained: it is no fault of the program.
-func (e *ForgottenError) Explained() {}
+func (e *DataLossError) Explained() {}

@@ -35,13 +35,13 @@ type Machine interface {
 	// Close releases files. Nothing needs to be made durable.
 	Close()
 
-	Sharer
+	Snapshotter
 }
 
 // Snapshotter is the part of a Machine that sends and receives snapshots. A snapshot transfer is incremental:
 // the receiver describes what it has, and the sender streams the rest in chunks. The methods run in the
 // applier's turn.
-type Sharer interface {
+type Snapshotter interface {
 	// Have describes the state that this machine holds, as the argument for the sender's OpenSnapshot; nil
 	// means no state. An error means that the machine cannot receive a snapshot now.
 	Have() ([]byte, error)
@@ -49,7 +49,7 @@ type Sharer interface {
 	// OpenSnapshot captures the current state, and returns a source of everything that a replica with the
 	// state have lacks. It must be cheap. The source is read on another goroutine, concurrently with later
 	// calls of Apply.
-	Share(have []byte) (Source, error)
+	OpenSnapshot(have []byte) (SnapshotSource, error)
 
 	// Restore stores the next chunk of another replica's snapshot. Chunks arrive in order and hold only
 	// committed state. first marks the first chunk, and cancels any unfinished earlier transfer, whose data
@@ -71,7 +71,7 @@ type Stream interface {
 }
 
 // SnapshotSource reads a snapshot in chunks. It may be used on any goroutine, but not concurrently.
-type Source interface {
+type SnapshotSource interface {
 	// Next returns the next chunk, which belongs to the caller, or io.EOF after the last one.
 	Next() ([]byte, error)
 	// Close releases the resources of the source.
@@ -89,12 +89,12 @@ type Preparer interface {
 // stops when such an entry removes it, so it must not be a voter by then. The target membership follows the
 // applied state and lags behind the log. So the leader calls Belongs before it promotes a learner, and
 // Removes before it prepares a request.
-type Roster interface {
+type MembershipPreparer interface {
 	// Belongs reports whether a replica is a member once everything that was proposed is applied.
 	Belongs(replica uint64) bool
 	// Removes reports whether a request, if it were prepared now, would remove the replica while others
 	// remain.
-	PutsOut(request any, replica uint64) bool
+	Removes(request any, replica uint64) bool
 }
 
 // Prepared is the outcome of Prepare; the first of these that is set counts.

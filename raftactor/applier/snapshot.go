@@ -24,27 +24,27 @@ type Held struct {
 func (Held) IsReply() {}
 
 // OpenSnapshot asks for a snapshot for a replica that holds the state Have. The response is SnapshotOpened.
-type Share struct {
+type OpenSnapshot struct {
 	Have    []byte
 	ReplyTo kit.Address
 	Token   uint64
 }
 
 // Refuse implements kit.Refusable.
-func (m Share) Refuse(err error) { m.ReplyTo.Tell(Shared{Token: m.Token, Err: err}) }
+func (m OpenSnapshot) Refuse(err error) { m.ReplyTo.Tell(SnapshotOpened{Token: m.Token, Err: err}) }
 
 // SnapshotOpened is the response to OpenSnapshot. Source yields the state at Index and Term, whose membership
 // is ConfState. The receiver must close Source.
-type Shared struct {
+type SnapshotOpened struct {
 	Token       uint64
-	Source      Source
+	Source      SnapshotSource
 	Index, Term uint64
 	ConfState   []byte
 	Err         error
 }
 
 // IsReply implements kit.Reply.
-func (Shared) IsReply() {}
+func (SnapshotOpened) IsReply() {}
 
 // Take passes one snapshot chunk to Snapshotter.Restore. The response is Taken.
 type Take struct {
@@ -98,9 +98,9 @@ func (a *Actor) have(m Have) {
 	m.ReplyTo.Tell(Held{Token: m.Token, Have: have, Err: err})
 }
 
-func (a *Actor) openSnapshot(m Share) {
-	source, err := a.machine.Share(m.Have)
-	m.ReplyTo.Tell(Shared{
+func (a *Actor) openSnapshot(m OpenSnapshot) {
+	source, err := a.machine.OpenSnapshot(m.Have)
+	m.ReplyTo.Tell(SnapshotOpened{
 		Token: m.Token, Source: source, Index: a.index, Term: a.term, ConfState: a.conf, Err: err,
 	})
 }

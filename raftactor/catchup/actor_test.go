@@ -56,7 +56,7 @@ func (h host) Receive(c *kit.Context) {
 func (w *world) start(name string) kit.Address {
 	return w.parent.Spawn(w.t, name, Spec(Config{
 		Group: 5, From: 2, Applier: w.target.Address, Admission: w.host,
-		Open: func(_ context.Context, node int32, group wal.GroupID, have []byte) (applier.Source, error) {
+		Open: func(_ context.Context, node int32, group wal.GroupID, have []byte) (applier.SnapshotSource, error) {
 			if node != 2 || group != 5 {
 				return nil, fmt.Errorf("asked node %d for group %d", node, group)
 			}

@@ -42,13 +42,13 @@ func (h *header) decode(data []byte) error {
 }
 
 // WithHeader returns a source that yields the snapshot's header and then its chunks.
-func Headed(m applier.Shared) applier.Source {
+func WithHeader(m applier.SnapshotOpened) applier.SnapshotSource {
 	h := header{m.Index, m.Term, m.ConfState}
-	return &headerSource{Source: m.Source, header: h.encode()}
+	return &headerSource{SnapshotSource: m.Source, header: h.encode()}
 }
 
 type headerSource struct {
-	applier.Source
+	applier.SnapshotSource
 	header []byte
 }
 
@@ -58,5 +58,5 @@ func (s *headerSource) Next() ([]byte, error) {
 		s.header = nil
 		return chunk, nil
 	}
-	return s.Source.Next()
+	return s.SnapshotSource.Next()
 }

@@ -32,12 +32,12 @@ type Config struct {
 	// NewDirectWriter returns the writer that stores large entries directly in the state machine's files,
 	// bypassing the WAL. loaded are the entries that the WAL holds. It is called at the start of each
 	// incarnation, before Open. If NewDirectWriter is nil, all entries go to the WAL.
-	Place   func(loaded []wal.Entry) walactor.Placer
-	Events  kit.Address // gets LeaderChanged
-	WAL     kit.Address
-	Janitor kit.Address
-	Links   kit.Address // gets Send; zero: there are no peers
-	Status  *Status
+	NewDirectWriter func(loaded []wal.Entry) walactor.DirectWriter
+	Events          kit.Address // gets LeaderChanged
+	WAL             kit.Address
+	Janitor         kit.Address
+	Links           kit.Address // gets Send; zero: there are no peers
+	Status          *Status
 
 	NodeOf    func(replica uint64) int32
 	Alive     func(node int32) bool
@@ -62,7 +62,7 @@ type Actor struct {
 	discarding   bool        // the state in the log is being removed, see ofAnotherKind
 	generation   uint64      // the group's generation in the WAL
 	catchup      kit.Address // the running snapshot transfer; zero if there is none
-	directWriter walactor.Placer
+	directWriter walactor.DirectWriter
 	inlining     inlining
 }
 
@@ -118,15 +118,15 @@ func (a *Actor) handle(c *kit.Context, message any) {
 		a.capture(m)
 	case janitor.Checkpointed:
 		a.checkpointed(m)
-	case applier.Share:
+	case applier.OpenSnapshot:
 		a.openSnapshot(m)
 	case Want:
 		a.want(m)
 	case DescribeMembers:
 		a.describe(c, m)
-	case DescribeStanding:
+	case DescribeReplica:
 		a.describeReplica(m)
-	case walactor.Embedded:
+	case walactor.EntriesInlined:
 		a.inlined(c, m)
 	case catchup.Done:
 		a.caughtUp(c, m)
@@ -205,7 +205,7 @@ func (a *Actor) load(c *kit.Context, group wal.GroupID) {
 func (a *Actor) loaded(c *kit.Context, m walactor.Loaded) {
 	own := m.Group == a.config.Group
 	if own {
-		a.generation = max(a.generation, m.Life) // the response to an earlier Load may arrive late
+		a.generation = max(a.generation, m.Generation) // the response to an earlier Load may arrive late
 	}
 	switch {
 	case !ofIncarnation(m.Token, a.config.Incarnation):
@@ -229,7 +229,7 @@ func (a *Actor) loaded(c *kit.Context, m walactor.Loaded) {
 func (a *Actor) loadError(m walactor.Loaded) error {
 	err := fmt.Errorf("load raft group %d: %w", m.Group, m.Err)
 	if _, damaged := errors.AsType[*wal.CorruptError](err); damaged && !a.config.Rebuild {
-		return &applier.ForgottenError{Err: err}
+		return &applier.DataLossError{Err: err}
 	}
 	return err
 }
@@ -299,15 +299,15 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 		panic(err)
 	}
 	a.core = core
-	if a.config.Place != nil {
-		a.directWriter = a.config.Place(state.Entries)
+	if a.config.NewDirectWriter != nil {
+		a.directWriter = a.config.NewDirectWriter(state.Entries)
 	}
 	a.config.Status.checkpoint.Store(state.Checkpoint.Index)
 	a.applier = c.Spawn("applier", applier.Spec(applier.Config{
 		Group: a.config.Group, Incarnation: a.config.Incarnation, Open: a.config.Open,
 		Rebuild: a.config.Rebuild, Checkpoint: state.Checkpoint, Log: c.Log(),
 	}))
-	a.config.Janitor.Tell(janitor.Register{Group: a.config.Group, Who: c.Self(), Life: a.generation})
+	a.config.Janitor.Tell(janitor.Register{Group: a.config.Group, Who: c.Self(), Generation: a.generation})
 	for _, m := range a.early {
 		a.step(m)
 	}
@@ -370,7 +370,7 @@ func (a *Actor) carryOut(c *kit.Context, effects *Effects) {
 	for _, one := range effects.Appends {
 		a.config.WAL.Tell(walactor.Append{
 			Update: one.Update, ReplyTo: c.Self(), Token: one.Token,
-			Placer: a.directWriter, Inline: a.inlining.forbidsDirectWrites(),
+			DirectWriter: a.directWriter, Inline: a.inlining.forbidsDirectWrites(),
 		})
 	}
 	if len(effects.Send) > 0 {

@@ -63,19 +63,19 @@ func newCluster(t *testing.T, seed uint64, size int) *cluster {
 }
 
 // newClusterOf makes replicas with ids that count up, but for what marks witnesses, and a group of some of them.
-func newClusterOf(t *testing.T, seed uint64, ids, founders []uint64) *cluster {
-	return newClusterOn(t, seed, ids, founders, func(id uint64) int32 { return int32(id) })
+func newClusterOf(t *testing.T, seed uint64, ids, initialVoters []uint64) *cluster {
+	return newClusterOn(t, seed, ids, initialVoters, func(id uint64) int32 { return int32(id) })
 }
 
 // newClusterOn is newClusterOf on nodes that may hold several replicas, one after the other.
-func newClusterOn(t *testing.T, seed uint64, ids, founders []uint64, nodeOf func(uint64) int32) *cluster {
+func newClusterOn(t *testing.T, seed uint64, ids, initialVoters []uint64, nodeOf func(uint64) int32) *cluster {
 	cryptotest.SetGlobalRandom(t, seed) // raft draws its timeouts from there, and the seed is to replay them
 	c := &cluster{
 		t: t, random: rand.New(rand.NewPCG(seed, 0)), chaos: true, committed: map[uint64]record{},
 		seen: map[uint64]int{}, open: map[uint64]string{}, behind: map[uint64]int{}, acked: map[string]any{}, counts: map[string]int{}, cut: map[[2]int32]bool{},
 	}
 	leaders := map[uint64]uint64{}
-	c.voters, c.nodeOf = founders, nodeOf
+	c.voters, c.nodeOf = initialVoters, nodeOf
 	c.want.Voters = c.voters
 	for _, id := range ids {
 		r := &replica{id: id, leaders: leaders, nodeOf: nodeOf}
@@ -114,13 +114,13 @@ func (c *cluster) inPlace(r *replica) bool {
 func (c *cluster) replica(id uint64) *replica { return c.replicas[int32(id)-1] }
 
 func (c *cluster) boot(r *replica) {
-	var founders []uint64
+	var initialVoters []uint64
 	if slices.Contains(c.voters, r.id) {
-		founders = c.voters
+		initialVoters = c.voters
 	}
 	r.restart = true
 	r.want = &Want{Voters: slices.Clone(c.want.Voters), Preferred: c.want.Preferred}
-	if err := r.boot(founders); err != nil {
+	if err := r.boot(initialVoters); err != nil {
 		c.t.Fatalf("boot replica %d: %v", r.id, err)
 	}
 	c.seen[r.id] = 0

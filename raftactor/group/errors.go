@@ -10,7 +10,7 @@ import (
 
 // ErrStillVoter rejects a proposal that would remove a replica which is still a voter; see
 // applier.MembershipPreparer. The proposal had no effect. Demote the replica with Want first.
-var ErrVotes = errors.New("the replica still has a vote")
+var ErrStillVoter = errors.New("the replica still has a vote")
 
 // ErrBusy refuses a proposal because too much is uncommitted, and has been for a while; nothing happened, try
 // again later.
@@ -18,7 +18,7 @@ var ErrBusy = errors.New("too many uncommitted proposals")
 
 // ErrNotEnoughReplicas fails an AwaitMinISR: the entries are committed, but the ISR is too small to store
 // them on the requested number of replicas.
-var ErrFewCopies = errors.New("committed, but too few replicas are in sync")
+var ErrNotEnoughReplicas = errors.New("committed, but too few replicas are in sync")
 
 // ErrNoTransfer fails a leadership transfer: the target is not a reachable voter in the ISR, or did not take
 // over in time. The leader is unchanged.

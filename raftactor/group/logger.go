@@ -54,7 +54,7 @@ func (l *raftLogger) Fatalf(format string, v ...any) {
 func (l *raftLogger) Panic(v ...any) { panic("BUG: raft: " + fmt.Sprint(v...)) }
 func (l *raftLogger) Panicf(format string, v ...any) {
 	if strings.HasPrefix(format, beyondLog) {
-		panic(&applier.ForgottenError{Err: fmt.Errorf("the leader of raft group %s knows that this replica had "+
+		panic(&applier.DataLossError{Err: fmt.Errorf("the leader of raft group %s knows that this replica had "+
 			"more than it has: the data directory is an older copy", l.group)})
 	}
 	panic("BUG: raft: " + fmt.Sprintf(format, v...))

@@ -53,7 +53,7 @@ func (a *Actor) describe(c *kit.Context, m DescribeMembers) {
 }
 
 // openSnapshot forwards a peer's snapshot request to the applier.
-func (a *Actor) openSnapshot(m applier.Share) {
+func (a *Actor) openSnapshot(m applier.OpenSnapshot) {
 	if a.core == nil {
 		m.Refuse(kit.ErrStopped)
 		return

@@ -13,14 +13,14 @@ import (
 
 // isRemoved reports whether an entry that was proposed ends the membership of a replica.
 func (c *Core) isRemoved(replica uint64) bool {
-	membership, is := c.preparer.(applier.Roster)
+	membership, is := c.preparer.(applier.MembershipPreparer)
 	return is && !membership.Belongs(replica)
 }
 
 // removesVoter reports whether a request would remove a replica whose vote may still be needed.
 func (c *Core) removesVoter(request any) bool {
-	membership, is := c.preparer.(applier.Roster)
+	membership, is := c.preparer.(applier.MembershipPreparer)
 	return is && slices.ContainsFunc(c.members.allVoters(), func(id uint64) bool {
-		return membership.PutsOut(request, id)
+		return membership.Removes(request, id)
 	})
 }

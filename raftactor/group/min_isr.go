@@ -13,7 +13,7 @@ import (
 // is answered, without a result, when MinISR data voters have fsynced everything that was committed when it
 // arrived. It fails with ErrNotEnoughReplicas as soon as the ISR is too small for that; the entries stay
 // committed.
-type Copies struct{ Least int }
+type AwaitMinISR struct{ MinISR int }
 
 // minISRWaiter is a caller that waits until enough replicas have the log up to index.
 type minISRWaiter struct {
@@ -35,7 +35,7 @@ func (c *Core) answerMinISRWaiters() {
 			err = ErrLostLeadership
 		case have >= w.minISR:
 		case have+coming < w.minISR:
-			err = ErrFewCopies
+			err = ErrNotEnoughReplicas
 		default:
 			return false
 		}

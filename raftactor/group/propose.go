@@ -36,7 +36,7 @@ func (c *Core) Propose(requests []Propose) {
 	c.offered = requests
 	c.drainReady()
 	for len(c.offered) > 0 {
-		if _, awaitsISR := c.offered[0].Request.(Copies); c.preparer == nil || awaitsISR ||
+		if _, awaitsISR := c.offered[0].Request.(AwaitMinISR); c.preparer == nil || awaitsISR ||
 			c.blocked.len() == 0 && !c.full() {
 			c.offer(&c.offered[0])
 		} else {
@@ -64,14 +64,14 @@ func (c *Core) wait(requests []Propose) {
 
 // offer prepares one request, or answers it.
 func (c *Core) offer(p *Propose) {
-	await, awaitsISR := p.Request.(Copies)
+	await, awaitsISR := p.Request.(AwaitMinISR)
 	switch {
 	case c.preparer == nil:
 		c.answer(p, nil, ErrNotLeader{Leader: c.leader, Term: c.term})
 		return
 	case awaitsISR:
 		waiter := applier.Waiter{ReplyTo: p.ReplyTo, Token: p.Token}
-		c.minISRWaiters = append(c.minISRWaiters, minISRWaiter{await.Least, c.handed, waiter})
+		c.minISRWaiters = append(c.minISRWaiters, minISRWaiter{await.MinISR, c.handed, waiter})
 		return
 	}
 	r := c.prepare(p.Request)
@@ -100,7 +100,7 @@ func (c *Core) prepare(request any) applier.Prepared {
 	confirm, is := request.(Confirm)
 	switch {
 	case !is && c.removesVoter(request):
-		return applier.Prepared{Err: ErrVotes}
+		return applier.Prepared{Err: ErrStillVoter}
 	case !is:
 		return c.preparer.Prepare(request)
 	case confirm.Term != 0 && confirm.Term != c.term:

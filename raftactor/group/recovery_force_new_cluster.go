@@ -13,7 +13,7 @@ import (
 // ForcedCluster describes how a surviving replica becomes the only voter of its group after a permanent
 // quorum loss, like etcd's --force-new-cluster. This is the unclean recovery of the metadata quorum, which an
 // operator has to request. The groups of partitions are replaced by the controller instead; see PlanRecovery.
-type Survivor struct {
+type ForcedCluster struct {
 	Others []uint64   // the voters that are removed, sorted
 	Update wal.Update // must be durable before the group is started again
 }
@@ -26,10 +26,10 @@ type Survivor struct {
 // replica can have led, so conflicting entries of a lost replica have a lower term and are overwritten if it
 // returns. That holds only if the lost replicas are not a quorum by themselves. If they are, they could elect
 // a leader, and must not return with their data.
-func NewSurvivor(s wal.State, replica uint64) (Survivor, error) {
+func ForceNewCluster(s wal.State, replica uint64) (ForcedCluster, error) {
 	log, hard, err := recovered(s)
 	if err != nil {
-		return Survivor{}, err
+		return ForcedCluster{}, err
 	}
 	conf := membersOf(log.InitialConf())
 	now := Membership{Voters: conf.voters, Outgoing: conf.outgoing, Learners: conf.learners}
@@ -38,14 +38,14 @@ func NewSurvivor(s wal.State, replica uint64) (Survivor, error) {
 			continue
 		}
 		if now, err = now.after(e); err != nil {
-			return Survivor{}, fmt.Errorf("change of the members of group %d at %d: %w", s.Group, e.GetIndex(), err)
+			return ForcedCluster{}, fmt.Errorf("change of the members of group %d at %d: %w", s.Group, e.GetIndex(), err)
 		}
 	}
 	if !slices.Contains(now.Voters, replica) {
-		return Survivor{}, &StateError{s.Group, fmt.Sprintf("replica %x has no vote among %x", replica, now.Voters)}
+		return ForcedCluster{}, &StateError{s.Group, fmt.Sprintf("replica %x has no vote among %x", replica, now.Voters)}
 	}
 	last, _ := log.End()
-	one := Survivor{Update: wal.Update{Group: s.Group}}
+	one := ForcedCluster{Update: wal.Update{Group: s.Group}}
 	add := func(change *raftpb.ConfChangeV2) error {
 		data, err := proto.Marshal(change)
 		if err != nil {

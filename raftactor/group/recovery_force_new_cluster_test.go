@@ -48,7 +48,7 @@ func TestForceNewClusterKeepsTheLogAndLeavesOneVoter(t *testing.T) {
 				s.Entries = append(s.Entries, wal.Entry{Term: 5, Index: uint64(2 + i), Type: uint8(raftpb.EntryConfChangeV2), Data: data})
 			}
 			s.Entries = append(s.Entries, wal.Entry{Term: 5, Index: uint64(2 + len(one.changes)), Data: []byte("not known to be committed")})
-			got, err := NewSurvivor(s, 1)
+			got, err := ForceNewCluster(s, 1)
 			if err != nil || !slices.Equal(got.Others, one.others) {
 				t.Fatalf("got the others %v, %v, want %v", got.Others, err, one.others)
 			}
@@ -60,10 +60,10 @@ func TestForceNewClusterKeepsTheLogAndLeavesOneVoter(t *testing.T) {
 			if last, term := log.End(); hard.Commit != last || term != 6 {
 				t.Errorf("%d is committed of a log up to %d in term %d", hard.Commit, last, term)
 			}
-			if again, err := NewSurvivor(s, 1); err != nil || len(again.Others) > 0 {
+			if again, err := ForceNewCluster(s, 1); err != nil || len(again.Others) > 0 {
 				t.Errorf("got the others %v, %v after that", again.Others, err)
 			}
-			if _, err := NewSurvivor(s, 2); err == nil {
+			if _, err := ForceNewCluster(s, 2); err == nil {
 				t.Error("replica 2 has no vote, and goes on alone")
 			}
 		})

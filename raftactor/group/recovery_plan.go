@@ -31,49 +31,49 @@ import (
 const maxInitialVoters = 2
 
 // RecoveryPlan says whether and how a group is replaced after a suspected quorum loss.
-type Verdict struct {
-	Decides bool     // the group needs no recovery; the other fields are unset
-	Waits   []uint64 // replicas that must first respond, or be known to be gone
-	Heirs   []uint64 // voters of the new group, the most up-to-date log first
-	Whole   bool     // the new group keeps all committed entries; false: unclean recovery
+type RecoveryPlan struct {
+	HasQuorum     bool     // the group needs no recovery; the other fields are unset
+	WaitFor       []uint64 // replicas that must first respond, or be known to be gone
+	InitialVoters []uint64 // voters of the new group, the most up-to-date log first
+	Lossless      bool     // the new group keeps all committed entries; false: unclean recovery
 }
 
 // PlanRecovery plans the recovery of a group from the states that some of its replicas have reported. listed
 // are all replicas that may have state of the group. gone reports whether a replica is permanently lost.
-func Judge(reported []Standing, listed []uint64, gone func(replica uint64) bool) Verdict {
+func PlanRecovery(reported []ReplicaState, listed []uint64, gone func(replica uint64) bool) RecoveryPlan {
 	p := recoveryPlanner{reported: slices.Clone(reported), gone: gone}
-	p.reported = slices.DeleteFunc(p.reported, func(s Standing) bool { return len(s.Memberships) == 0 })
-	slices.SortStableFunc(p.reported, func(a, b Standing) int { return b.compare(&a) })
+	p.reported = slices.DeleteFunc(p.reported, func(s ReplicaState) bool { return len(s.Memberships) == 0 })
+	slices.SortStableFunc(p.reported, func(a, b ReplicaState) int { return b.compare(&a) })
 	p.collect()
 	if p.hasQuorum() {
-		return Verdict{Decides: true}
+		return RecoveryPlan{HasQuorum: true}
 	}
-	plan := Verdict{Heirs: p.initialVoters()}
-	plan.Whole = len(plan.Heirs) > 0 && p.lossless(plan.Heirs[0])
+	plan := RecoveryPlan{InitialVoters: p.initialVoters()}
+	plan.Lossless = len(plan.InitialVoters) > 0 && p.lossless(plan.InitialVoters[0])
 	for _, m := range p.possible {
 		who := m.members()
-		plan.Waits = append(plan.Waits, who.allVoters()...)
+		plan.WaitFor = append(plan.WaitFor, who.allVoters()...)
 	}
-	if !plan.Whole {
-		plan.Waits = append(plan.Waits, listed...)
+	if !plan.Lossless {
+		plan.WaitFor = append(plan.WaitFor, listed...)
 	}
-	slices.Sort(plan.Waits)
-	plan.Waits = slices.DeleteFunc(slices.Compact(plan.Waits), func(id uint64) bool {
+	slices.Sort(plan.WaitFor)
+	plan.WaitFor = slices.DeleteFunc(slices.Compact(plan.WaitFor), func(id uint64) bool {
 		return answered(reported, id) || gone(id)
 	})
 	return plan
 }
 
-func answered(reported []Standing, replica uint64) bool {
-	return slices.ContainsFunc(reported, func(s Standing) bool { return s.Replica == replica })
+func answered(reported []ReplicaState, replica uint64) bool {
+	return slices.ContainsFunc(reported, func(s ReplicaState) bool { return s.Replica == replica })
 }
 
 // compare orders replicas by how up-to-date their logs are (Raft paper, section 5.4.1). In a tie, a replica
 // that is not installing a snapshot ranks higher, and then the lower id.
-func (s *Standing) compare(other *Standing) int {
+func (s *ReplicaState) compare(other *ReplicaState) int {
 	return cmp.Or(
 		cmp.Compare(s.LastTerm, other.LastTerm), cmp.Compare(s.Last, other.Last),
-		-compareFlags(s.Copying, other.Copying), cmp.Compare(other.Replica, s.Replica),
+		-compareFlags(s.InstallingSnapshot, other.InstallingSnapshot), cmp.Compare(other.Replica, s.Replica),
 	)
 }
 
@@ -89,7 +89,7 @@ func compareFlags(a, b bool) int {
 
 // recoveryPlanner holds the inputs of PlanRecovery. reported is sorted with the most up-to-date log first.
 type recoveryPlanner struct {
-	reported []Standing
+	reported []ReplicaState
 	gone     func(replica uint64) bool
 	possible []Membership // the newest committed membership, then those that may follow it
 }
@@ -100,7 +100,7 @@ func (p *recoveryPlanner) collect() {
 	if len(p.reported) == 0 {
 		return
 	}
-	newest := slices.MaxFunc(p.reported, func(a, b Standing) int {
+	newest := slices.MaxFunc(p.reported, func(a, b ReplicaState) int {
 		return cmp.Compare(a.Memberships[0].Index, b.Memberships[0].Index)
 	}).Memberships[0]
 	p.possible = append(p.possible, newest)
@@ -125,7 +125,7 @@ func (p *recoveryPlanner) hasQuorum() bool {
 	}
 	for _, s := range p.reported {
 		if s.Leads || !s.Witness && present.votes(s.Replica) && present.quorum(func(id uint64) bool {
-			return slices.ContainsFunc(p.reported, func(voter Standing) bool {
+			return slices.ContainsFunc(p.reported, func(voter ReplicaState) bool {
 				return voter.Replica == id && !voter.isAheadOf(&s)
 			})
 		}) {
@@ -139,15 +139,15 @@ func (p *recoveryPlanner) has(replica uint64) bool { return answered(p.reported,
 
 // isAheadOf reports whether the log of s is more up-to-date than that of other, so that s would reject other
 // as a candidate.
-func (s *Standing) isAheadOf(other *Standing) bool {
+func (s *ReplicaState) isAheadOf(other *ReplicaState) bool {
 	return cmp.Or(cmp.Compare(s.LastTerm, other.LastTerm), cmp.Compare(s.Last, other.Last)) > 0
 }
 
 // lossless reports whether the first initial voter has every entry that was ever committed.
 func (p *recoveryPlanner) lossless(voter uint64) bool {
-	at := slices.IndexFunc(p.reported, func(s Standing) bool { return s.Replica == voter })
+	at := slices.IndexFunc(p.reported, func(s ReplicaState) bool { return s.Replica == voter })
 	// A witness is ahead of it, or another initial voter of this group may be.
-	if at > 0 || !p.reported[at].Settled {
+	if at > 0 || !p.reported[at].HasFormerLog {
 		return false
 	}
 	return !slices.ContainsFunc(p.possible, func(m Membership) bool { return !m.intersectsEveryQuorum(p.has) })
@@ -177,7 +177,7 @@ func (p *recoveryPlanner) initialVoters() (initialVoters []uint64) {
 		case s.Witness:
 		case len(initialVoters) == 0:
 			initialVoters, from = append(initialVoters, s.Replica), s.Checkpoint
-		case len(initialVoters) < maxInitialVoters && !s.Copying && s.Last >= from:
+		case len(initialVoters) < maxInitialVoters && !s.InstallingSnapshot && s.Last >= from:
 			initialVoters = append(initialVoters, s.Replica)
 		}
 	}

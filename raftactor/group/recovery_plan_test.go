@@ -10,8 +10,8 @@ import (
 )
 
 // says returns what a replica says whose log ends at an index of a term.
-func says(replica, term, last uint64, memberships ...Membership) Standing {
-	return Standing{Replica: replica, LastTerm: term, Last: last, Memberships: memberships, Settled: true}
+func says(replica, term, last uint64, memberships ...Membership) ReplicaState {
+	return ReplicaState{Replica: replica, LastTerm: term, Last: last, Memberships: memberships, HasFormerLog: true}
 }
 
 func votersFrom(index uint64, voters ...uint64) Membership {
@@ -21,50 +21,50 @@ func votersFrom(index uint64, voters ...uint64) Membership {
 func TestWhatBecomesOfAGroup(t *testing.T) {
 	two, three, four := votersFrom(1, 1, 2), votersFrom(1, 1, 2, 3), votersFrom(1, 1, 2, 3, 4)
 	copying, witness, unsettled, leads := says(2, 2, 9, two), says(3, 2, 9, three), says(1, 2, 9, two), says(1, 2, 9, three)
-	copying.Copying, witness.Witness, unsettled.Settled, leads.Leads = true, true, false, true
+	copying.InstallingSnapshot, witness.Witness, unsettled.HasFormerLog, leads.Leads = true, true, false, true
 	for _, one := range []struct {
 		name     string
-		reported []Standing
+		reported []ReplicaState
 		gone     []uint64
 		want     string
 	}{
-		{"two of three answer", []Standing{says(1, 2, 9, three), says(2, 2, 8, three)}, []uint64{3}, "decides"},
-		{"one of two answers", []Standing{says(1, 2, 9, two)}, nil, "waits for [2], then [1], whole"},
-		{"one of two is gone", []Standing{says(1, 2, 9, two)}, []uint64{2}, "[1], whole"},
-		{"two of three are gone", []Standing{says(1, 2, 9, three)}, []uint64{2, 3}, "[1]"},
-		{"two of four are gone", []Standing{says(1, 2, 9, four), says(2, 3, 8, four)}, []uint64{3, 4}, "[2 1], whole"},
-		{"of two that are left one copies", []Standing{
-			says(1, 2, 9, four), {Replica: 2, Copying: true, LastTerm: 2, Last: 3, Memberships: []Membership{four}},
+		{"two of three answer", []ReplicaState{says(1, 2, 9, three), says(2, 2, 8, three)}, []uint64{3}, "decides"},
+		{"one of two answers", []ReplicaState{says(1, 2, 9, two)}, nil, "waits for [2], then [1], whole"},
+		{"one of two is gone", []ReplicaState{says(1, 2, 9, two)}, []uint64{2}, "[1], whole"},
+		{"two of three are gone", []ReplicaState{says(1, 2, 9, three)}, []uint64{2, 3}, "[1]"},
+		{"two of four are gone", []ReplicaState{says(1, 2, 9, four), says(2, 3, 8, four)}, []uint64{3, 4}, "[2 1], whole"},
+		{"of two that are left one copies", []ReplicaState{
+			says(1, 2, 9, four), {Replica: 2, InstallingSnapshot: true, LastTerm: 2, Last: 3, Memberships: []Membership{four}},
 		}, []uint64{3, 4}, "[1], whole"},
-		{"only one that copies is left", []Standing{copying}, []uint64{1}, "[2], whole"},
-		{"a learner is no voter", []Standing{
+		{"only one that copies is left", []ReplicaState{copying}, []uint64{1}, "[2], whole"},
+		{"a learner is no voter", []ReplicaState{
 			says(1, 2, 9, Membership{Index: 5, Voters: []uint64{1, 3}, Learners: []uint64{4}}),
 			says(4, 2, 3, Membership{Index: 3, Voters: []uint64{1, 3}, Learners: []uint64{4}}),
 		}, []uint64{3}, "[1 4], whole"},
-		{"a learner that knows nothing is no initial voter", []Standing{says(1, 2, 9, two), {Replica: 4}}, []uint64{2}, "[1], whole"},
-		{"the change that left the old voters behind is in a log", []Standing{
+		{"a learner that knows nothing is no initial voter", []ReplicaState{says(1, 2, 9, two), {Replica: 4}}, []uint64{2}, "[1], whole"},
+		{"the change that left the old voters behind is in a log", []ReplicaState{
 			says(1, 2, 9, two, Membership{Index: 9, Voters: []uint64{3, 4}, Outgoing: []uint64{1, 2}}),
 			says(2, 2, 8, two),
 		}, nil, "decides"},
-		{"new voters that answer to nobody", []Standing{
+		{"new voters that answer to nobody", []ReplicaState{
 			says(1, 2, 9, two, Membership{Index: 8, Voters: []uint64{3, 4}, Outgoing: []uint64{1, 2}}, votersFrom(9, 3, 4)),
 		}, []uint64{2}, "waits for [3 4], then [1]"},
-		{"half of a change has all, the other half is gone", []Standing{
+		{"half of a change has all, the other half is gone", []ReplicaState{
 			says(1, 2, 9, Membership{Index: 5, Voters: []uint64{3, 4}, Outgoing: []uint64{1, 2}}),
 			says(2, 2, 9, Membership{Index: 5, Voters: []uint64{3, 4}, Outgoing: []uint64{1, 2}}),
 		}, []uint64{3, 4}, "[1 2], whole"},
-		{"the witness knows more", []Standing{says(1, 2, 8, three), witness}, []uint64{2}, "[1]"},
-		{"the witness knows as much", []Standing{says(1, 2, 9, three), witness}, []uint64{2}, "decides"},
-		{"the witness heard later than the leader", []Standing{leads, func() Standing {
+		{"the witness knows more", []ReplicaState{says(1, 2, 8, three), witness}, []uint64{2}, "[1]"},
+		{"the witness knows as much", []ReplicaState{says(1, 2, 9, three), witness}, []uint64{2}, "decides"},
+		{"the witness heard later than the leader", []ReplicaState{leads, func() ReplicaState {
 			later := witness
 			later.Last++
 			return later
 		}()}, []uint64{2}, "decides"},
-		{"an initial voter that nobody has led yet", []Standing{unsettled}, []uint64{2}, "[1]"},
+		{"an initial voter that nobody has led yet", []ReplicaState{unsettled}, []uint64{2}, "[1]"},
 		{"nobody", nil, []uint64{1, 2}, "[]"},
 	} {
 		t.Run(one.name, func(t *testing.T) {
-			v := Judge(one.reported, nil, func(id uint64) bool { return slices.Contains(one.gone, id) })
+			v := PlanRecovery(one.reported, nil, func(id uint64) bool { return slices.Contains(one.gone, id) })
 			if got := describePlan(v); got != one.want {
 				t.Errorf("got %s, want %s", got, one.want)
 			}
@@ -72,15 +72,15 @@ func TestWhatBecomesOfAGroup(t *testing.T) {
 	}
 }
 
-func describePlan(v Verdict) string {
-	if v.Decides {
+func describePlan(v RecoveryPlan) string {
+	if v.HasQuorum {
 		return "decides"
 	}
-	text := fmt.Sprint(v.Heirs)
-	if len(v.Waits) > 0 {
-		text = fmt.Sprintf("waits for %v, then %s", v.Waits, text)
+	text := fmt.Sprint(v.InitialVoters)
+	if len(v.WaitFor) > 0 {
+		text = fmt.Sprintf("waits for %v, then %s", v.WaitFor, text)
 	}
-	if v.Whole {
+	if v.Lossless {
 		text += ", whole"
 	}
 	return text
@@ -113,31 +113,31 @@ func TestAWholeHeirHasEverythingAcknowledged(t *testing.T) {
 
 // checkRecoveryPlan loses some replicas for good and checks the plan for the others.
 func (c *cluster) checkRecoveryPlan(counts map[string]int) {
-	var reported []Standing
+	var reported []ReplicaState
 	gone := map[uint64]bool{}
 	for _, r := range c.replicas {
 		if c.random.IntN(2) == 0 {
 			gone[r.id] = true
 			continue
 		}
-		state, err := r.core.Standing()
+		state, err := r.core.ReplicaState()
 		if err != nil {
 			c.t.Fatal(err)
 		}
-		state.Settled = true
+		state.HasFormerLog = true
 		reported = append(reported, state)
 	}
-	v := Judge(reported, nil, func(id uint64) bool { return gone[id] })
+	v := PlanRecovery(reported, nil, func(id uint64) bool { return gone[id] })
 	switch {
-	case v.Decides:
+	case v.HasQuorum:
 		counts["decides"]++
-	case len(v.Heirs) == 0:
+	case len(v.InitialVoters) == 0:
 		counts["nobody"]++
-	case !v.Whole:
+	case !v.Lossless:
 		counts["lost"]++
 	default:
 		counts["whole"]++
-		missing := c.missing(c.replicas[v.Heirs[0]-1])
+		missing := c.missing(c.replicas[v.InitialVoters[0]-1])
 		if len(missing) > 0 {
 			c.t.Fatalf("%+v of %+v lacks %v", v, reported, missing)
 		}

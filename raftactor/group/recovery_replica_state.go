@@ -15,45 +15,45 @@ import (
 
 // DescribeReplica asks a replica for its memberships and the end of its log. Callers use that to learn the
 // voters, or as input to PlanRecovery. The response is ReplicaDescribed.
-type DescribeStanding struct {
+type DescribeReplica struct {
 	ReplyTo kit.Address
 	Token   uint64
 }
 
 // Refuse implements kit.Refusable.
-func (m DescribeStanding) Refuse(err error) {
-	m.ReplyTo.Tell(StandingDescribed{Token: m.Token, Err: err})
+func (m DescribeReplica) Refuse(err error) {
+	m.ReplyTo.Tell(ReplicaDescribed{Token: m.Token, Err: err})
 }
 
 // ReplicaDescribed is the response to DescribeReplica. If Err is set, the state is unavailable now; that does
 // not mean that the replica has none.
-type StandingDescribed struct {
-	Token    uint64
-	Group    wal.GroupID
-	Standing Standing
-	Err      error
+type ReplicaDescribed struct {
+	Token uint64
+	Group wal.GroupID
+	State ReplicaState
+	Err   error
 }
 
 // IsReply implements kit.Reply.
-func (StandingDescribed) IsReply() {}
+func (ReplicaDescribed) IsReply() {}
 
 // ReplicaState is a replica's durable Raft state: last index, last term and membership.
-type Standing struct {
+type ReplicaState struct {
 	Replica uint64
 	// Memberships starts with the membership that is in force on this replica. The rest result from the later
 	// changes in its log, which may already be committed. It is empty for a joining replica that has received
 	// nothing yet.
-	Memberships []Membership
-	LastTerm    uint64 // of the last entry of its log
-	Last        uint64 // index of that entry
-	Checkpoint  uint64 // entries after this index are available without a snapshot
-	Leads       bool
-	Copying     bool // a snapshot transfer to this replica is running
-	Witness     bool // the replica votes, but has no records and never leads
+	Memberships        []Membership
+	LastTerm           uint64 // of the last entry of its log
+	Last               uint64 // index of that entry
+	Checkpoint         uint64 // entries after this index are available without a snapshot
+	Leads              bool
+	InstallingSnapshot bool // a snapshot transfer to this replica is running
+	Witness            bool // the replica votes, but has no records and never leads
 	// HasFormerLog is set if the log has everything that this group adopted from the groups it replaced. That
 	// holds for the first initial voter, for a replica with an entry from a leader of this group, and in a
 	// group that replaced none.
-	Settled bool
+	HasFormerLog bool
 }
 
 // Membership is the Raft configuration that applies from Index on.
@@ -68,11 +68,11 @@ func (m *Membership) members() members {
 
 // ReplicaState returns the durable state of this replica. The caller, which knows the former groups, sets
 // HasFormerLog.
-func (c *Core) Standing() (Standing, error) {
-	s := Standing{
+func (c *Core) ReplicaState() (ReplicaState, error) {
+	s := ReplicaState{
 		Replica: c.replica, Leads: c.leading,
-		Copying:    c.snapshotTransfer.running || c.snapshotTransfer.ready != nil,
-		Checkpoint: c.tail.PrevIndex(), Witness: IsWitness(c.replica),
+		InstallingSnapshot: c.snapshotTransfer.running || c.snapshotTransfer.ready != nil,
+		Checkpoint:         c.tail.PrevIndex(), Witness: IsWitness(c.replica),
 	}
 	s.Last, s.LastTerm = c.tail.End()
 	if len(c.members.voters) == 0 {
@@ -153,11 +153,11 @@ func decodeChange(e *raftpb.Entry) (*raftpb.ConfChangeV2, error) {
 }
 
 // describeReplica answers with the state of the replica, or with an error while it is being loaded.
-func (a *Actor) describeReplica(m DescribeStanding) {
-	answer := StandingDescribed{Token: m.Token, Group: a.config.Group, Err: kit.ErrStopped}
+func (a *Actor) describeReplica(m DescribeReplica) {
+	answer := ReplicaDescribed{Token: m.Token, Group: a.config.Group, Err: kit.ErrStopped}
 	if a.core != nil {
-		answer.Standing, answer.Err = a.core.Standing()
-		answer.Standing.Settled = len(a.config.Former) == 0 || answer.Standing.LastTerm > a.config.Term ||
+		answer.State, answer.Err = a.core.ReplicaState()
+		answer.State.HasFormerLog = len(a.config.Former) == 0 || answer.State.LastTerm > a.config.Term ||
 			len(a.config.Voters) > 0 && a.config.Voters[0] == a.config.Replica
 	}
 	m.ReplyTo.Tell(answer)

@@ -213,7 +213,7 @@ func (s *script) requests(input string) (batch []Propose) {
 		}
 		if least, asked := strings.CutPrefix(strings.TrimSpace(line), "copies "); asked {
 			n, _ := strconv.Atoi(least)
-			request = Copies{Least: n}
+			request = AwaitMinISR{MinISR: n}
 		}
 		batch = append(batch, Propose{Request: request, Token: s.token})
 	}

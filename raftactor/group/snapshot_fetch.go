@@ -36,14 +36,14 @@ func (a *Actor) catchUp(c *kit.Context, m CatchUp) {
 		a.fetch(c, m.From)
 	default:
 		a.inlining = inlining{active: true, from: m.From}
-		a.config.WAL.Tell(walactor.Embed{
-			Group: a.config.Group, From: a.core.applied + 1, Placer: a.directWriter, ReplyTo: c.Self(),
+		a.config.WAL.Tell(walactor.InlineEntries{
+			Group: a.config.Group, From: a.core.applied + 1, DirectWriter: a.directWriter, ReplyTo: c.Self(),
 			Token: token(a.config.Incarnation, 0),
 		})
 	}
 }
 
-func (a *Actor) inlined(c *kit.Context, m walactor.Embedded) {
+func (a *Actor) inlined(c *kit.Context, m walactor.EntriesInlined) {
 	if !ofIncarnation(m.Token, a.config.Incarnation) || a.core == nil {
 		return
 	}

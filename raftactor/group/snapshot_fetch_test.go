@@ -27,12 +27,12 @@ func (idle) Apply(entries []applier.Entry) ([]any, error) { return make([]any, l
 func (idle) Have() ([]byte, error)                        { return []byte("nothing"), nil }
 func (idle) Close()                                       {}
 
-type idlePlacer struct{ loaded []wal.Entry }
+type idleDirectWriter struct{ loaded []wal.Entry }
 
-func (*idlePlacer) Follow(*wal.Update, uint64, int) bool { return false }
-func (*idlePlacer) Write() error                         { return nil }
-func (*idlePlacer) Abandon()                             {}
-func (*idlePlacer) Forget()                              {}
+func (*idleDirectWriter) Follow(*wal.Update, uint64, int) bool { return false }
+func (*idleDirectWriter) Write() error                         { return nil }
+func (*idleDirectWriter) Abandon()                             {}
+func (*idleDirectWriter) Forget()                              {}
 
 // stream is another replica's state, which the test ends.
 type stream struct{ ended func(error) }
@@ -48,7 +48,7 @@ type fetching struct {
 	log          *kittest.Probe // the write-ahead log
 	links        *kittest.Probe
 	group        kit.Address
-	directWriter *idlePlacer
+	directWriter *idleDirectWriter
 	streams      []stream
 }
 
@@ -72,8 +72,8 @@ func newFetching(t *testing.T, changes ...func(*Config)) *fetching {
 			f.streams = append(f.streams, stream{ended})
 			return f.streams[len(f.streams)-1]
 		},
-		Place: func(loaded []wal.Entry) walactor.Placer {
-			f.directWriter = &idlePlacer{loaded}
+		NewDirectWriter: func(loaded []wal.Entry) walactor.DirectWriter {
+			f.directWriter = &idleDirectWriter{loaded}
 			return f.directWriter
 		},
 	}
@@ -119,7 +119,7 @@ func (f *fetching) entry(index uint64) walactor.Append {
 		Entries: []*raftpb.Entry{{Term: new(uint64(1)), Index: &index, Data: []byte("more")}},
 	}}})
 	m := kittest.Expect[walactor.Append](f.t, f.log, second)
-	if m.Placer != f.directWriter {
+	if m.DirectWriter != f.directWriter {
 		f.t.Fatal("got an append without the placer of the group")
 	}
 	m.ReplyTo.Tell(walactor.Appended{Group: 7, Token: m.Token})
@@ -135,14 +135,14 @@ func TestAFetchBeginsWhenTheLogRefersToNothing(t *testing.T) {
 		t.Error("got an append that may not be placed before there is a fetch")
 	}
 	f.offer()
-	embed := kittest.Expect[walactor.Embed](t, f.log, second)
-	if embed.From != 6 || embed.Group != 7 || embed.Placer != f.directWriter {
+	embed := kittest.Expect[walactor.InlineEntries](t, f.log, second)
+	if embed.From != 6 || embed.Group != 7 || embed.DirectWriter != f.directWriter {
 		t.Errorf("got %+v, want all after what is applied, which is 5", embed)
 	}
 	if !f.entry(8).Inline || len(f.streams) != 0 {
 		t.Error("got an append that may be placed, or a fetch, while the log has not answered")
 	}
-	embed.ReplyTo.Tell(walactor.Embedded{Group: 7, Token: embed.Token})
+	embed.ReplyTo.Tell(walactor.EntriesInlined{Group: 7, Token: embed.Token})
 	f.Run()
 	if len(f.streams) != 1 {
 		t.Fatalf("got %d fetches, want one", len(f.streams))
@@ -175,22 +175,22 @@ func TestALeaderHearsThatAFetchCannotBegin(t *testing.T) {
 func TestAFetchThatCannotBeginIsTriedAgain(t *testing.T) {
 	f := newFetching(t)
 	f.offer()
-	embed := kittest.Expect[walactor.Embed](t, f.log, second)
-	embed.ReplyTo.Tell(walactor.Embedded{Group: 7, Token: embed.Token, Err: wal.ErrNoSpace})
+	embed := kittest.Expect[walactor.InlineEntries](t, f.log, second)
+	embed.ReplyTo.Tell(walactor.EntriesInlined{Group: 7, Token: embed.Token, Err: wal.ErrNoSpace})
 	f.Run()
 	if len(f.streams) != 0 || f.entry(7).Inline {
 		t.Error("got a fetch, or an append that may not be placed, after the log could not take it in")
 	}
 	f.offer()
-	kittest.Expect[walactor.Embed](t, f.log, second)
+	kittest.Expect[walactor.InlineEntries](t, f.log, second)
 }
 
 // TestDamageThatAFetchMeetsEndsTheGroup: what was durable and is not there any more does not heal.
 func TestDamageThatAFetchMeetsEndsTheGroup(t *testing.T) {
 	f := newFetching(t)
 	f.offer()
-	embed := kittest.Expect[walactor.Embed](t, f.log, second)
-	embed.ReplyTo.Tell(walactor.Embedded{Group: 7, Token: embed.Token, Err: &wal.CorruptError{File: "it"}})
+	embed := kittest.Expect[walactor.InlineEntries](t, f.log, second)
+	embed.ReplyTo.Tell(walactor.EntriesInlined{Group: 7, Token: embed.Token, Err: &wal.CorruptError{File: "it"}})
 	f.Run()
 	if !slices.ContainsFunc(f.host.All(), func(m any) bool { _, failed := m.(kit.ChildFailed); return failed }) {
 		t.Error("the group goes on")

@@ -55,7 +55,9 @@ func (witnessMachine) Close() {}
 func (witnessMachine) Have() ([]byte, error) { return nil, errWitnessHasNoData }
 
 // OpenSnapshot implements applier.Snapshotter. It fails, because a witness has no data.
-func (witnessMachine) Share([]byte) (applier.Source, error) { return nil, errWitnessHasNoData }
+func (witnessMachine) OpenSnapshot([]byte) (applier.SnapshotSource, error) {
+	return nil, errWitnessHasNoData
+}
 
 // Restore implements applier.Snapshotter.
 func (witnessMachine) Restore([]byte, bool) error { return errWitnessHasNoData }

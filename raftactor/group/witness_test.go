@@ -21,11 +21,11 @@ func TestClusterWithWitnessesIsSafeUnderChaos(t *testing.T) {
 	}
 	for i := range runs {
 		ids := []uint64{1, 2, 3, WitnessID(4), WitnessID(5)}
-		founders := []uint64{1, 2, WitnessID(4)}
+		initialVoters := []uint64{1, 2, WitnessID(4)}
 		if i%2 == 0 { // nobody else, and no membership change
-			ids, founders = []uint64{1, 2, WitnessID(3)}, []uint64{1, 2, WitnessID(3)}
+			ids, initialVoters = []uint64{1, 2, WitnessID(3)}, []uint64{1, 2, WitnessID(3)}
 		}
-		c := newClusterOf(t, seed+uint64(i), ids, founders)
+		c := newClusterOf(t, seed+uint64(i), ids, initialVoters)
 		c.fixed = i%2 == 0
 		c.rivals = i%4 == 3
 		for range steps {
@@ -40,8 +40,8 @@ func TestClusterWithWitnessesIsSafeUnderChaos(t *testing.T) {
 
 // TestNewWitnessGetsAStateThatALearnerLacks has a seed with which the voters commit ahead of a learner in sync.
 func TestNewWitnessGetsAStateThatALearnerLacks(t *testing.T) {
-	ids, founders := []uint64{1, 2, 3, WitnessID(4), WitnessID(5)}, []uint64{1, 2, WitnessID(4)}
-	c := newClusterOf(t, 1798306136831765783, ids, founders)
+	ids, initialVoters := []uint64{1, 2, 3, WitnessID(4), WitnessID(5)}, []uint64{1, 2, WitnessID(4)}
+	c := newClusterOf(t, 1798306136831765783, ids, initialVoters)
 	for range 20000 {
 		c.step()
 		c.checkWitnesses()
@@ -59,8 +59,8 @@ func TestReplicasTakeThePlacesOfWitnesses(t *testing.T) {
 		runs = 4
 	}
 	for i := range runs {
-		ids, founders := []uint64{1, 2, 3, WitnessID(4), WitnessID(5)}, []uint64{1, 2, WitnessID(4)}
-		c := newClusterOn(t, seed+uint64(i), ids, founders, func(id uint64) int32 {
+		ids, initialVoters := []uint64{1, 2, 3, WitnessID(4), WitnessID(5)}, []uint64{1, 2, WitnessID(4)}
+		c := newClusterOn(t, seed+uint64(i), ids, initialVoters, func(id uint64) int32 {
 			return []int32{1, 2, 3, 3, 2}[int32(id)-1]
 		})
 		for range steps {

@@ -11,16 +11,16 @@ type Service uint8
 
 // Services. Their numbers go over the wire.
 const (
-	ServiceMetadata Service = 1
-	ServiceLeaders  Service = 2
-	ServiceGroups   Service = 3  // the host of the raft groups
-	ServiceKafka    Service = 4  // Kafka requests between brokers
-	ServiceAudit    Service = 5  // audit records
-	ServiceExporter Service = 6  // end offsets of partitions, for metrics
-	ServicePages    Service = 7  // what the HTTP listener shows
-	ServiceConsole  Service = 8  // console requests that another node forwards
-	ServiceLetters  Service = 9  // records for the dead-letter topics of share groups
-	ServiceBackup   Service = 10 // saving and loading the records of backups; problems with the bucket
+	ServiceMetadata   Service = 1
+	ServiceLeaders    Service = 2
+	ServiceGroups     Service = 3  // the host of the raft groups
+	ServiceKafka      Service = 4  // Kafka requests between brokers
+	ServiceAudit      Service = 5  // audit records
+	ServiceExporter   Service = 6  // end offsets of partitions, for metrics
+	ServicePages      Service = 7  // what the HTTP listener shows
+	ServiceConsole    Service = 8  // console requests that another node forwards
+	ServiceDeadLetter Service = 9  // records for the dead-letter topics of share groups
+	ServiceBackup     Service = 10 // saving and loading the records of backups; problems with the bucket
 
 	ServiceAddresses Service = 16 // the known addresses of a node, to check its certificate against
 	ServiceSettings  Service = 17 // the security settings that all nodes should share

@@ -23,7 +23,7 @@ import (
 // The error is ErrDown, ErrBusy (the node serves too many transfers; retry later), a RemoteError, or a
 // connection error.
 func (p *Peers) CatchUp(ctx context.Context, node int32, group wal.GroupID, have []byte) (
-	applier.Source, error,
+	applier.SnapshotSource, error,
 ) {
 	one := p.peer(node)
 	if one == nil {

@@ -22,12 +22,12 @@ type Throttle struct {
 const stepsPerSecond = 10
 
 // Slow returns a source whose chunks come no faster than the limit allows, until ctx ends.
-func (t *Throttle) Slow(ctx context.Context, source applier.Source, limit Limit) applier.Source {
-	return &throttledSource{Source: source, ctx: ctx, throttle: t, limit: limit}
+func (t *Throttle) Slow(ctx context.Context, source applier.SnapshotSource, limit Limit) applier.SnapshotSource {
+	return &throttledSource{SnapshotSource: source, ctx: ctx, throttle: t, limit: limit}
 }
 
 type throttledSource struct {
-	applier.Source
+	applier.SnapshotSource
 	ctx      context.Context
 	throttle *Throttle
 	limit    Limit
@@ -35,7 +35,7 @@ type throttledSource struct {
 
 // Next implements applier.SnapshotSource.
 func (s *throttledSource) Next() ([]byte, error) {
-	chunk, err := s.Source.Next()
+	chunk, err := s.SnapshotSource.Next()
 	if err != nil {
 		return nil, err
 	}

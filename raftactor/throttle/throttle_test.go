@@ -28,7 +28,7 @@ func (p *chunks) Next() ([]byte, error) {
 
 func (*chunks) Close() {}
 
-func drain(t *testing.T, source applier.Source) {
+func drain(t *testing.T, source applier.SnapshotSource) {
 	t.Helper()
 	for {
 		if _, err := source.Next(); errors.Is(err, io.EOF) {

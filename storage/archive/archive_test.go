@@ -26,39 +26,39 @@ func newBucket(t testing.TB) bucket.Bucket {
 	return b
 }
 
-func prefixOf(b bucket.Bucket, cluster string) *Place {
-	return NewPlace(b, func() string { return cluster }, nil)
+func prefixOf(b bucket.Bucket, cluster string) *Prefix {
+	return NewPrefix(b, func() string { return cluster }, nil)
 }
 
 func TestAPrefixHasOneOwnerAtATime(t *testing.T) {
 	ctx, b := t.Context(), newBucket(t)
 	first, second := prefixOf(b, "first"), prefixOf(b, "second")
-	want := func(what string, wanted Claim, wantedErr error) func(Claim, error) {
-		return func(got Claim, err error) {
+	want := func(what string, wanted Ownership, wantedErr error) func(Ownership, error) {
+		return func(got Ownership, err error) {
 			t.Helper()
 			if got != wanted || !errors.Is(err, wantedErr) {
 				t.Errorf("%s: got %+v, %v, want %+v, %v", what, got, err, wanted, wantedErr)
 			}
 		}
 	}
-	want("nothing to take over", Claim{}, ErrEmpty)(second.TakeOver(ctx))
-	want("the first claim", Claim{"first", 1, "first", true}, nil)(first.Claim(ctx))
-	want("another cluster", Claim{}, ErrForeign)(second.Claim(ctx))
-	restoring := Claim{"first", 2, "second", false}
+	want("nothing to take over", Ownership{}, ErrEmpty)(second.TakeOver(ctx))
+	want("the first claim", Ownership{"first", 1, "first", true}, nil)(first.Acquire(ctx))
+	want("another cluster", Ownership{}, ErrForeign)(second.Acquire(ctx))
+	restoring := Ownership{"first", 2, "second", false}
 	for range 2 {
 		want("a restore", restoring, nil)(second.TakeOver(ctx))
 	}
-	want("the former owner", Claim{}, ErrForeign)(first.Claim(ctx))
+	want("the former owner", Ownership{}, ErrForeign)(first.Acquire(ctx))
 	for range 2 {
 		must(t, second.Settle(ctx, restoring))
 	}
-	want("after the restore", Claim{"first", 2, "second", true}, nil)(second.Claim(ctx))
-	want("one that was too slow", Claim{}, ErrForeign)(prefixOf(b, "third").writeNextOwner(ctx, Claim{Root: "first", Owner: 1}))
+	want("after the restore", Ownership{"first", 2, "second", true}, nil)(second.Acquire(ctx))
+	want("one that was too slow", Ownership{}, ErrForeign)(prefixOf(b, "third").writeNextOwner(ctx, Ownership{Root: "first", Owner: 1}))
 }
 
 func TestAnEmptyPrefixIsNotAcquiredWhileSegmentsShouldBeThere(t *testing.T) {
-	prefix := NewPlace(newBucket(t), func() string { return "one" }, func() bool { return true })
-	if _, err := prefix.Claim(t.Context()); !errors.Is(err, ErrEmpty) || !strings.Contains(err.Error(), "remote.url") {
+	prefix := NewPrefix(newBucket(t), func() string { return "one" }, func() bool { return true })
+	if _, err := prefix.Acquire(t.Context()); !errors.Is(err, ErrEmpty) || !strings.Contains(err.Error(), "remote.url") {
 		t.Errorf("got %v, want ErrEmpty with what to do", err)
 	}
 }
@@ -85,7 +85,7 @@ func TestNamesTellWhatAnObjectIs(t *testing.T) {
 }
 
 func FuzzNamesAndOwners(f *testing.F) {
-	f.Add(formatOwner(Claim{Root: "a", Cluster: "b"}))
+	f.Add(formatOwner(Ownership{Root: "a", Cluster: "b"}))
 	f.Add(stem(partitionlog.RemoteID{Base: 1, End: 2}) + SuffixLog)
 	f.Fuzz(func(t *testing.T, text string) {
 		if ownership, ok := parseOwner(text); ok && formatOwner(ownership) != text {

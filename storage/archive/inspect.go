@@ -42,7 +42,7 @@ const (
 // records. The partition may upload and remove segments meanwhile.
 //
 // Errors: a damaged list of abandoned segments, and those of the bucket.
-func Inspect(ctx context.Context, b bucket.Bucket, ownership Claim,
+func Inspect(ctx context.Context, b bucket.Bucket, ownership Ownership,
 	of partitionlog.Origin, backup Baseline,
 ) (Inspection, error) {
 	in := inspector{bucket: b, root: ownership.Root, origin: of, sizes: map[string][]int64{}}
@@ -165,7 +165,7 @@ func Describe(ctx context.Context, b bucket.Bucket, root string, of partitionlog
 
 // CheckSegment makes sure that this node can read the index of a segment, and that its .log has all its
 // bytes. It takes two small requests, where a listing would grow with the partition.
-func (p *Place) CheckSegment(ctx context.Context, of partitionlog.Origin, s partitionlog.RemoteSegment,
+func (p *Prefix) CheckSegment(ctx context.Context, of partitionlog.Origin, s partitionlog.RemoteSegment,
 ) error {
 	root, err := p.Root(ctx)
 	if err != nil {

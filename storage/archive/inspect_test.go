@@ -77,7 +77,7 @@ func bucketWith(t *testing.T, objects string) bucket.Bucket {
 }
 
 func inspect(t *testing.T, b bucket.Bucket) string {
-	found, err := Inspect(t.Context(), b, Claim{Root: "c", Owner: 3}, origin, Baseline{})
+	found, err := Inspect(t.Context(), b, Ownership{Root: "c", Owner: 3}, origin, Baseline{})
 	must(t, err)
 	var got []string
 	for _, s := range found.Segments {
@@ -110,7 +110,7 @@ func TestAnInspectionHasTheReadableSegmentsOfTheNewestHistory(t *testing.T) {
 		if got := inspect(t, b); got != one.want {
 			t.Errorf("%s: got %s, want %s", name, got, one.want)
 		}
-		if topics, err := TopicNames(t.Context(), b, Claim{Root: "c"}); err != nil || !slices.Equal(topics, []TopicFolder{{Name: "t"}}) {
+		if topics, err := TopicNames(t.Context(), b, Ownership{Root: "c"}); err != nil || !slices.Equal(topics, []TopicFolder{{Name: "t"}}) {
 			t.Errorf("%s: got topics %v, %v", name, topics, err)
 		}
 	}
@@ -138,7 +138,7 @@ func TestOrphansAreNeverInUse(t *testing.T) {
 		"abandoned":            {"0-10-2-5 10-20-2-5 abandoned/2/0/10-20-2-5", "10-20-2-5", "10-20-2-5"},
 		"a later owner":        {"0-10-3-5", "", ""},
 	} {
-		b, ownership := bucketWith(t, one.objects), Claim{Root: "c", Owner: 2}
+		b, ownership := bucketWith(t, one.objects), Ownership{Root: "c", Owner: 2}
 		must(t, b.Put(t.Context(), Folder("c", origin)+"/notes.txt", bucket.BodyOf([]byte("not ours"))))
 		if _, err := Orphans(t.Context(), b, ownership, nil); !errors.Is(err, ErrUnsettled) {
 			t.Errorf("%s: got %v during a restore", name, err)
@@ -169,7 +169,7 @@ func TestTheFirstListOfAnAdoptionBindsLaterAttempts(t *testing.T) {
 }
 
 func TestADamagedListAllowsNoRemoval(t *testing.T) {
-	b, ownership := bucketWith(t, "0-10-2-5"), Claim{Root: "c", Owner: 2, Settled: true}
+	b, ownership := bucketWith(t, "0-10-2-5"), Ownership{Root: "c", Owner: 2, Settled: true}
 	list := SegmentList{Kind: Abandoned, Owner: 2}
 	must(t, b.Put(t.Context(), list.Name(Folder("c", origin)), bucket.BodyOf(list.encode()[:30])))
 	inventory, err := ReadInventory(t.Context(), b, ownership, origin)

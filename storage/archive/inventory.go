@@ -35,7 +35,7 @@ type Inventory struct {
 }
 
 // ReadInventory lists the folder of a partition and reads its segment lists.
-func ReadInventory(ctx context.Context, b bucket.Bucket, ownership Claim, of partitionlog.Origin,
+func ReadInventory(ctx context.Context, b bucket.Bucket, ownership Ownership, of partitionlog.Origin,
 ) (*Inventory, error) {
 	folder := Folder(ownership.Root, of)
 	objects, err := b.List(ctx, folder)
@@ -46,7 +46,7 @@ func ReadInventory(ctx context.Context, b bucket.Bucket, ownership Claim, of par
 }
 
 // ReadInventories is ReadInventory for all partitions of a topic that have a folder, with one listing.
-func ReadInventories(ctx context.Context, b bucket.Bucket, ownership Claim, topic TopicFolder,
+func ReadInventories(ctx context.Context, b bucket.Bucket, ownership Ownership, topic TopicFolder,
 ) ([]*Inventory, error) {
 	top := FolderOfTopic(ownership.Root, topic.Name, topic.ID)
 	objects, err := b.List(ctx, top)
@@ -70,7 +70,7 @@ func ReadInventories(ctx context.Context, b bucket.Bucket, ownership Claim, topi
 	return all, nil
 }
 
-func inventoryOf(ctx context.Context, b bucket.Bucket, ownership Claim,
+func inventoryOf(ctx context.Context, b bucket.Bucket, ownership Ownership,
 	folder string, objects []bucket.Object,
 ) (*Inventory, error) {
 	v := &Inventory{Folder: folder, owner: ownership.Owner, abandoned: map[partitionlog.RemoteID]bool{}}

@@ -21,7 +21,7 @@ const (
 const suffixPart = ".part"
 
 // Backups returns the folder of the backups.
-func (c Claim) Backups() string { return c.Root + "/backups" }
+func (c Ownership) Backups() string { return c.Root + "/backups" }
 
 func topicsIn(root string) string { return root + "/topics" }
 

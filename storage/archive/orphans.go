@@ -28,7 +28,7 @@ const (
 // since somebody else may use them.
 //
 // Errors: ErrUnsettled, a damaged segment list, and those of the bucket.
-func Orphans(ctx context.Context, b bucket.Bucket, ownership Claim, exists func(topicID [16]byte) bool,
+func Orphans(ctx context.Context, b bucket.Bucket, ownership Ownership, exists func(topicID [16]byte) bool,
 ) ([]Orphan, error) {
 	if !ownership.Settled {
 		return nil, ErrUnsettled

@@ -20,7 +20,7 @@ var (
 )
 
 // Ownership describes which cluster owns a prefix.
-type Claim struct {
+type Ownership struct {
 	Root    string // folder of everything but the owners
 	Owner   uint32 // counts the owners, from 1
 	Cluster string // id of the owning cluster
@@ -28,7 +28,7 @@ type Claim struct {
 }
 
 // Prefix is the part of a bucket that one cluster uses. It is safe for concurrent use.
-type Place struct {
+type Prefix struct {
 	bucket  bucket.Bucket
 	cluster func() string
 	inUse   func() bool
@@ -38,47 +38,47 @@ type Place struct {
 
 // NewPrefix returns the Prefix of a cluster in b. cluster returns the cluster id, or "" while that is
 // unknown. inUse, which may be nil, reports whether any partition has segments in the bucket.
-func NewPlace(b bucket.Bucket, cluster func() string, inUse func() bool) *Place {
+func NewPrefix(b bucket.Bucket, cluster func() string, inUse func() bool) *Prefix {
 	if inUse == nil {
 		inUse = func() bool { return false }
 	}
-	return &Place{bucket: b, cluster: cluster, inUse: inUse}
+	return &Prefix{bucket: b, cluster: cluster, inUse: inUse}
 }
 
 // Bucket returns where the objects are.
-func (p *Place) Bucket() bucket.Bucket { return p.bucket }
+func (p *Prefix) Bucket() bucket.Bucket { return p.bucket }
 
 // Acquire verifies that this cluster owns the prefix, and takes ownership of an empty prefix. It returns
 // ErrForeign if another cluster is the owner. It returns ErrEmpty if the prefix is empty although partitions
 // have segments there or this node has seen an owner in the folder, because an unmounted folder and a
 // mistyped URL look empty too. Other errors come from the bucket.
-func (p *Place) Claim(ctx context.Context) (Claim, error) {
-	ownership, err := p.Look(ctx)
+func (p *Prefix) Acquire(ctx context.Context) (Ownership, error) {
+	ownership, err := p.ReadOwnership(ctx)
 	switch {
 	case errors.Is(err, ErrEmpty) && p.inUse():
-		return Claim{}, fmt.Errorf("%w, though partitions have segments there: check remote.url, or give "+
+		return Ownership{}, fmt.Errorf("%w, though partitions have segments there: check remote.url, or give "+
 			"them up with remote.storage.enable=false and remote.log.delete.on.disable=true", err)
 	case errors.Is(err, ErrEmpty):
 		return p.acquireEmpty(ctx)
 	case err != nil:
-		return Claim{}, err
+		return Ownership{}, err
 	}
 	return p.own(ownership)
 }
 
 // Confirm is like Acquire, but returns ErrEmpty for an empty prefix instead of taking ownership.
-func (p *Place) Confirm(ctx context.Context) (Claim, error) {
-	ownership, err := p.Look(ctx)
+func (p *Prefix) Confirm(ctx context.Context) (Ownership, error) {
+	ownership, err := p.ReadOwnership(ctx)
 	if err != nil {
-		return Claim{}, err
+		return Ownership{}, err
 	}
 	return p.own(ownership)
 }
 
 // TakeOver makes this cluster the owner in the place of the one before, unless it is that already. Errors:
 // ErrEmpty, ErrForeign if a third cluster was faster, and those of the bucket.
-func (p *Place) TakeOver(ctx context.Context) (Claim, error) {
-	ownership, err := p.Look(ctx)
+func (p *Prefix) TakeOver(ctx context.Context) (Ownership, error) {
+	ownership, err := p.ReadOwnership(ctx)
 	if err != nil || ownership.Cluster == p.cluster() {
 		return ownership, err
 	}
@@ -88,7 +88,7 @@ func (p *Place) TakeOver(ctx context.Context) (Claim, error) {
 
 // Settle notes that this cluster has all topics of the owners before it. From then on it may remove what it
 // does not refer to.
-func (p *Place) Settle(ctx context.Context, ownership Claim) error {
+func (p *Prefix) Settle(ctx context.Context, ownership Ownership) error {
 	if ownership.Settled {
 		return nil
 	}
@@ -101,31 +101,31 @@ func (p *Place) Settle(ctx context.Context, ownership Claim) error {
 }
 
 // Root returns the folder of the segments, for reading. It asks the bucket only the first time.
-func (p *Place) Root(ctx context.Context) (string, error) {
+func (p *Prefix) Root(ctx context.Context) (string, error) {
 	if root := p.root.Load(); root != nil {
 		return *root, nil
 	}
-	ownership, err := p.Look(ctx)
+	ownership, err := p.ReadOwnership(ctx)
 	return ownership.Root, err
 }
 
-// Look returns who owns the prefix. Errors: ErrEmpty, and those of the bucket.
-func (p *Place) Look(ctx context.Context) (Claim, error) {
+// ReadOwnership returns who owns the prefix. Errors: ErrEmpty, and those of the bucket.
+func (p *Prefix) ReadOwnership(ctx context.Context) (Ownership, error) {
 	objects, err := p.bucket.List(ctx, folderOwners)
 	if err != nil {
-		return Claim{}, err
+		return Ownership{}, err
 	}
 	newest, settled := newestOwner(objects)
 	if newest == 0 {
-		return Claim{}, fmt.Errorf("%s %w", p.bucket, ErrEmpty)
+		return Ownership{}, fmt.Errorf("%s %w", p.bucket, ErrEmpty)
 	}
 	text, err := p.bucket.Read(ctx, ownerName(newest), maxOwnerBytes)
 	if err != nil {
-		return Claim{}, err
+		return Ownership{}, err
 	}
 	ownership, ok := parseOwner(string(text))
 	if !ok {
-		return Claim{}, fmt.Errorf("%s in %s is damaged, or of a newer version", ownerName(newest), p.bucket)
+		return Ownership{}, fmt.Errorf("%s in %s is damaged, or of a newer version", ownerName(newest), p.bucket)
 	}
 	ownership.Owner, ownership.Settled = newest, settled
 	p.root.Store(&ownership.Root)
@@ -134,24 +134,24 @@ func (p *Place) Look(ctx context.Context) (Claim, error) {
 }
 
 // writeNextOwner tries to create the owner object that follows before, and then checks which cluster has won.
-func (p *Place) writeNextOwner(ctx context.Context, before Claim) (Claim, error) {
-	next := Claim{Root: before.Root, Owner: before.Owner + 1, Cluster: p.cluster()}
+func (p *Prefix) writeNextOwner(ctx context.Context, before Ownership) (Ownership, error) {
+	next := Ownership{Root: before.Root, Owner: before.Owner + 1, Cluster: p.cluster()}
 	if next.Cluster == "" {
-		return Claim{}, fmt.Errorf("cannot claim %s before the cluster is formed", p.bucket)
+		return Ownership{}, fmt.Errorf("cannot claim %s before the cluster is formed", p.bucket)
 	}
 	err := p.bucket.Put(ctx, ownerName(next.Owner), bucket.BodyOf([]byte(formatOwner(next))))
 	if err != nil && !errors.Is(err, bucket.ErrExists) {
-		return Claim{}, err
+		return Ownership{}, err
 	}
 	return p.Confirm(ctx)
 }
 
 // own returns ErrForeign if the owner is another cluster.
-func (p *Place) own(ownership Claim) (Claim, error) {
+func (p *Prefix) own(ownership Ownership) (Ownership, error) {
 	if ownership.Cluster == p.cluster() {
 		return ownership, nil
 	}
-	return Claim{}, fmt.Errorf("%s %w, %s: give this one a prefix of its own in remote.url, or let it take "+
+	return Ownership{}, fmt.Errorf("%s %w, %s: give this one a prefix of its own in remote.url, or let it take "+
 		"the other one's place with chronik-server restore", p.bucket, ErrForeign, ownership.Cluster)
 }
 
@@ -185,15 +185,15 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 const ownerLines = "chronik-owner 1\ncluster %s\nroot %s\n"
 
-func formatOwner(c Claim) string {
+func formatOwner(c Ownership) string {
 	lines := fmt.Sprintf(ownerLines, c.Cluster, c.Root)
 	return fmt.Sprintf("%scrc32c %08x\n", lines, crc32.Checksum([]byte(lines), castagnoli))
 }
 
 // parseOwner reads what formatOwner writes. The root becomes a part of names, so it must be one folder.
-func parseOwner(text string) (c Claim, ok bool) {
+func parseOwner(text string) (c Ownership, ok bool) {
 	if _, err := fmt.Sscanf(text, ownerLines, &c.Cluster, &c.Root); err != nil {
-		return Claim{}, false
+		return Ownership{}, false
 	}
 	return c, formatOwner(c) == text && !strings.ContainsAny(c.Root, `/\.`)
 }

@@ -29,22 +29,22 @@ type ownershipRecord struct {
 // RecordOwnershipIn names a local file in which the node records that its cluster owns the folder, so that it
 // does not acquire an empty mount point after a restart. It must be called before p is used. The file has the
 // lines "chronik-claim 1", "cluster ID" and "url URL"; it has no effect with another id or URL.
-func (p *Place) RecordClaimIn(fs vfs.FS, file string) { p.record.fs, p.record.file = fs, file }
+func (p *Prefix) RecordOwnershipIn(fs vfs.FS, file string) { p.record.fs, p.record.file = fs, file }
 
-func (p *Place) isFolder() bool { return !strings.HasPrefix(p.bucket.String(), "s3://") }
+func (p *Prefix) isFolder() bool { return !strings.HasPrefix(p.bucket.String(), "s3://") }
 
-func (p *Place) recordText() string {
+func (p *Prefix) recordText() string {
 	return fmt.Sprintf("chronik-claim 1\ncluster %s\nurl %s\n", p.cluster(), p.bucket)
 }
 
 // requireOwner confines writes and removals to the folder that holds the given owner object.
-func (p *Place) requireOwner(ownership Claim) {
+func (p *Prefix) requireOwner(ownership Ownership) {
 	p.bucket.RequireMarker(ownerName(ownership.Owner), []byte(formatOwner(ownership)))
 }
 
 // noteOwner is called with each owner object that is read. That of another cluster never replaces an earlier
 // one as the marker, because it may come from a wrong volume.
-func (p *Place) noteOwner(ownership Claim) {
+func (p *Prefix) noteOwner(ownership Ownership) {
 	if !p.isFolder() {
 		return
 	}
@@ -59,7 +59,7 @@ func (p *Place) noteOwner(ownership Claim) {
 }
 
 // wasOwned reports whether this node knows that the folder has had an owner.
-func (p *Place) wasOwned() (bool, error) {
+func (p *Prefix) wasOwned() (bool, error) {
 	if seen := p.record.seen.Load(); seen || p.record.fs == nil {
 		return seen, nil
 	}
@@ -72,13 +72,13 @@ func (p *Place) wasOwned() (bool, error) {
 
 // acquireEmpty takes ownership of a prefix without an owner. A folder that has had an owner needs the consent
 // of the operator.
-func (p *Place) acquireEmpty(ctx context.Context) (Claim, error) {
+func (p *Prefix) acquireEmpty(ctx context.Context) (Ownership, error) {
 	owned, err := p.wasOwned()
 	if err != nil {
-		return Claim{}, err
+		return Ownership{}, err
 	}
 	if !owned {
-		return p.writeNextOwner(ctx, Claim{Root: p.cluster()})
+		return p.writeNextOwner(ctx, Ownership{Root: p.cluster()})
 	}
 	consent, err := p.bucket.Read(ctx, reclaimName, maxOwnerBytes)
 	if errors.Is(err, bucket.ErrMissing) {
@@ -91,12 +91,12 @@ func (p *Place) acquireEmpty(ctx context.Context) (Claim, error) {
 		return ownership, err
 	}
 	if err != nil {
-		return Claim{}, err
+		return Ownership{}, err
 	}
 	p.bucket.RequireMarker(reclaimName, consent)
-	ownership, err := p.writeNextOwner(ctx, Claim{Root: p.cluster()})
+	ownership, err := p.writeNextOwner(ctx, Ownership{Root: p.cluster()})
 	if err != nil {
-		return Claim{}, err
+		return Ownership{}, err
 	}
 	return ownership, p.bucket.Remove(ctx, reclaimName)
 }

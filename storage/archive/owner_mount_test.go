@@ -17,20 +17,20 @@ func TestAnEmptyMountPointIsNotAcquired(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	start := func(url, record string) *Place {
+	start := func(url, record string) *Prefix {
 		b, err := bucket.Open(bucket.Options{URL: url, FS: disk})
 		check(err, disk.MkdirAll(url))
-		prefix := NewPlace(b, func() string { return "one" }, nil)
-		prefix.RecordClaimIn(disk, record)
+		prefix := NewPrefix(b, func() string { return "one" }, nil)
+		prefix.RecordOwnershipIn(disk, record)
 		return prefix
 	}
-	acquire := func(p *Place) error { _, err := p.Claim(ctx); return err }
+	acquire := func(p *Prefix) error { _, err := p.Acquire(ctx); return err }
 	leader, follower := start("/bucket", "/leader"), start("/bucket", "/follower")
 	check(acquire(leader))
-	_, err := follower.Look(ctx)
+	_, err := follower.ReadOwnership(ctx)
 	check(err, disk.Rename("/bucket", "/volume"), disk.MkdirAll("/bucket"))
 
-	for i, prefix := range []*Place{leader, follower, start("/bucket", "/leader"), start("/bucket", "/follower")} {
+	for i, prefix := range []*Prefix{leader, follower, start("/bucket", "/leader"), start("/bucket", "/follower")} {
 		if err := acquire(prefix); !errors.Is(err, ErrEmpty) {
 			t.Errorf("place %d: got %v, want ErrEmpty", i, err)
 		}

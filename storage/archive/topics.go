@@ -14,7 +14,7 @@ type TopicFolder struct {
 }
 
 // TopicNames returns the topics that have a folder, without their Partitions, for one request to the bucket.
-func TopicNames(ctx context.Context, b bucket.Bucket, ownership Claim) ([]TopicFolder, error) {
+func TopicNames(ctx context.Context, b bucket.Bucket, ownership Ownership) ([]TopicFolder, error) {
 	names, err := b.Folders(ctx, topicsIn(ownership.Root))
 	if err != nil {
 		return nil, err

@@ -88,7 +88,7 @@ func (d *Dir) ClusterID() string { return d.identity().clusterID }
 // InitialVoters returns the initial voters of the cluster that this node decided to bootstrap, including
 // itself, or nil if it never did. They are the nodes that had empty directories then. Such a node may take
 // part in bootstrapping that cluster, and no other.
-func (d *Dir) Founders() []Founder { return slices.Clone(d.identity().voters) }
+func (d *Dir) InitialVoters() []InitialVoter { return slices.Clone(d.identity().voters) }
 
 // Incarnation returns which incarnation of the node's replica of the metadata this directory holds, 0 if that
 // is not known yet.
@@ -158,7 +158,7 @@ func (d *Dir) JoinCluster(id string) error {
 // SetInitialVoters durably records the initial voters with which this node bootstraps a cluster. It must
 // precede any other step that could create a cluster. It returns a *[RefusedError] if the directory belongs
 // to a cluster, or has recorded other initial voters, since that bootstrap may have succeeded.
-func (d *Dir) Found(voters []Founder) error {
+func (d *Dir) SetInitialVoters(voters []InitialVoter) error {
 	if err := checkVoters(voters); err != nil {
 		return fmt.Errorf("bootstrap a cluster: %w", err)
 	}

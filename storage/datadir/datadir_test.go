@@ -135,17 +135,17 @@ func TestWhatBelongsToOthersIsRefused(t *testing.T) {
 func TestInitialVotersAndIncarnationLastOverRestarts(t *testing.T) {
 	fs := vfs.NewMem()
 	d := mustOpen(t, fs, 3)
-	if !d.Fresh() || d.Founders() != nil || d.Incarnation() != 0 {
-		t.Fatalf("got initial voters %v, incarnation %d of a new directory", d.Founders(), d.Incarnation())
+	if !d.Fresh() || d.InitialVoters() != nil || d.Incarnation() != 0 {
+		t.Fatalf("got initial voters %v, incarnation %d of a new directory", d.InitialVoters(), d.Incarnation())
 	}
-	voters := []Founder{{3, d.ID()}, {1, "oFoBAm9dTbCUnMPJOFGHZg"}, {2147483647, "-_"}}
-	must(t, d.Found(voters))
-	must(t, d.Found(voters))
+	voters := []InitialVoter{{3, d.ID()}, {1, "oFoBAm9dTbCUnMPJOFGHZg"}, {2147483647, "-_"}}
+	must(t, d.SetInitialVoters(voters))
+	must(t, d.SetInitialVoters(voters))
 	d = mustOpen(t, fs.DurableClone(), 3)
-	if d.Fresh() || !slices.Equal(d.Founders(), voters) {
-		t.Fatalf("got initial voters %v, want %v", d.Founders(), voters)
+	if d.Fresh() || !slices.Equal(d.InitialVoters(), voters) {
+		t.Fatalf("got initial voters %v, want %v", d.InitialVoters(), voters)
 	}
-	assertRefused(t, d.Found(voters[:2]), "oFoBAm9dTbCUnMPJOFGHZg", "use an empty directory")
+	assertRefused(t, d.SetInitialVoters(voters[:2]), "oFoBAm9dTbCUnMPJOFGHZg", "use an empty directory")
 	fs = vfs.NewMem()
 	d = mustOpen(t, fs, 3)
 	must(t, d.SetIncarnation(7))
@@ -155,9 +155,9 @@ func TestInitialVotersAndIncarnationLastOverRestarts(t *testing.T) {
 		t.Fatalf("got incarnation %d, want 7", d.Incarnation())
 	}
 	assertRefused(t, d.SetIncarnation(8), "incarnation 7 of node 3", "incarnation 8")
-	assertRefused(t, d.Found(voters), "join a cluster that exists")
+	assertRefused(t, d.SetInitialVoters(voters), "join a cluster that exists")
 	must(t, d.JoinCluster("blue"))
-	assertRefused(t, d.Found(voters), "cluster blue")
+	assertRefused(t, d.SetInitialVoters(voters), "cluster blue")
 	if d.Fresh() {
 		t.Error("a member is not fresh")
 	}
@@ -165,10 +165,10 @@ func TestInitialVotersAndIncarnationLastOverRestarts(t *testing.T) {
 
 func TestUnparsableInitialVotersAreRefused(t *testing.T) {
 	d := mustOpen(t, vfs.NewMem(), 3)
-	for _, voters := range [][]Founder{
+	for _, voters := range [][]InitialVoter{
 		nil, {}, {{-1, "a"}}, {{1, ""}}, {{1, "a,2:b"}}, {{1, "a\nnode.id=4"}}, {{1, " a"}}, {{1, "a"}, {1, "b"}},
 	} {
-		if err := d.Found(voters); err == nil {
+		if err := d.SetInitialVoters(voters); err == nil {
 			t.Errorf("%v was taken", voters)
 		}
 	}
@@ -221,7 +221,7 @@ func TestFirstStartMayBeCutShortAnywhere(t *testing.T) {
 		id, joined, bootstrapped, incarnated := "", false, false, false
 		if d, err := Open(fs, dir, 1); err == nil {
 			id = d.ID()
-			bootstrapped = d.Found([]Founder{{1, id}}) == nil
+			bootstrapped = d.SetInitialVoters([]InitialVoter{{1, id}}) == nil
 			incarnated = d.SetIncarnation(1) == nil
 			joined = d.JoinCluster("blue") == nil
 		}
@@ -232,8 +232,8 @@ func TestFirstStartMayBeCutShortAnywhere(t *testing.T) {
 		if id != "" && d.ID() != id || joined && d.ClusterID() != "blue" {
 			t.Fatalf("seed %d: got directory %q in cluster %q, want %q", seed, d.ID(), d.ClusterID(), id)
 		}
-		if bootstrapped && len(d.Founders()) != 1 || incarnated && d.Incarnation() != 1 {
-			t.Fatalf("seed %d: got initial voters %v, incarnation %d", seed, d.Founders(), d.Incarnation())
+		if bootstrapped && len(d.InitialVoters()) != 1 || incarnated && d.Incarnation() != 1 {
+			t.Fatalf("seed %d: got initial voters %v, incarnation %d", seed, d.InitialVoters(), d.Incarnation())
 		}
 	}
 }
@@ -242,7 +242,7 @@ func FuzzMeta(f *testing.F) {
 	f.Add(meta{nodeID: 1, directoryID: "abc", clusterID: "c", others: map[string]string{"x": "y"}}.encode())
 	f.Add([]byte("format=chronik\nversion=1\n node.id = 7 \ndirectory.id==\n"))
 	f.Add([]byte("version=1\nnode.id=1\n"))
-	f.Add(meta{nodeID: 1, directoryID: "a", voters: []Founder{{1, "a"}, {2, "b"}}, incarnation: 4}.encode())
+	f.Add(meta{nodeID: 1, directoryID: "a", voters: []InitialVoter{{1, "a"}, {2, "b"}}, incarnation: 4}.encode())
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m, err := parseMeta(data)
 		if err != nil {

@@ -10,7 +10,7 @@ import (
 func begin(t *testing.T, disk *vfs.Mem, incarnation, frame uint64) *Dir {
 	t.Helper()
 	d := mustOpen(t, disk, 1)
-	must(t, d.Reach(Reach{File: incarnation, Life: incarnation, Frame: frame}))
+	must(t, d.RecordWALPosition(WALPosition{File: incarnation, Incarnation: incarnation, Frame: frame}))
 	return d
 }
 
@@ -25,7 +25,7 @@ func TestOthersKnowAnOlderCopy(t *testing.T) {
 	hot := disk.DurableClone()
 	seen := d.Mark()
 	seen.Frame = 35 // it went on after the copy was made
-	must(t, d.Reach(Reach{File: 4, Life: 40, Frame: 36}))
+	must(t, d.RecordWALPosition(WALPosition{File: 4, Incarnation: 40, Frame: 36}))
 	must(t, d.Close())
 
 	for name, c := range map[string]struct {
@@ -61,7 +61,7 @@ func TestWhatWasSeenOfOthersLastsOverRestarts(t *testing.T) {
 	d.Note(3, "red", Mark{Starts: 1, ID: 10, Frame: 5})
 	d.Note(3, "green", Mark{Starts: 1, ID: 11, Frame: 1}) // another disk
 	d.Note(2, "blue", Mark{Starts: 7, ID: 70, Frame: 101})
-	d.Keep()
+	d.FlushPeers()
 	d = mustOpen(t, disk.DurableClone(), 1)
 	if got := d.Seen(2, "blue"); got != (Mark{Starts: 7, ID: 70, Frame: 101}) {
 		t.Errorf("got %+v", got)

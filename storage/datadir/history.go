@@ -9,7 +9,7 @@ import (
 
 // WALPosition is the durable position of the directory's WAL: its newest file, the incarnation of that file,
 // and a durable frame. It has the same fields as wal.DurablePosition.
-type Reach struct{ File, Life, Frame uint64 }
+type WALPosition struct{ File, Incarnation, Frame uint64 }
 
 // Start is one start of a node on its directory.
 type Start struct {
@@ -20,7 +20,7 @@ type Start struct {
 // history is the content of wal.history.
 type history struct {
 	writes   uint64 // how often it was written
-	position Reach
+	position WALPosition
 	starts   uint64  // how often the directory was started
 	recent   []Start // the last of them, oldest first
 }
@@ -57,7 +57,7 @@ func (h *history) encode() []byte {
 	little.PutUint64(b[16:], h.writes)
 	little.PutUint64(b[24:], h.starts)
 	little.PutUint64(b[32:], h.position.File)
-	little.PutUint64(b[40:], h.position.Life)
+	little.PutUint64(b[40:], h.position.Incarnation)
 	little.PutUint64(b[48:], h.position.Frame)
 	little.PutUint32(b[56:], uint32(len(h.recent)))
 	for i, start := range h.recent {
@@ -83,7 +83,7 @@ func decodeSlot(b []byte) (h history, version uint32, ok bool) {
 	}
 	h = history{
 		writes: little.Uint64(b[16:]), starts: little.Uint64(b[24:]),
-		position: Reach{little.Uint64(b[32:]), little.Uint64(b[40:]), little.Uint64(b[48:])},
+		position: WALPosition{little.Uint64(b[32:]), little.Uint64(b[40:]), little.Uint64(b[48:])},
 	}
 	for i := range count {
 		at := b[slotFixed+i*startBytes:]
@@ -143,7 +143,7 @@ func (d *Dir) readHistory() error {
 }
 
 // WALPosition returns the last recorded durable position of the WAL, or the zero value if there is none.
-func (d *Dir) Reached() Reach {
+func (d *Dir) WALPosition() WALPosition {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.history.position
@@ -154,7 +154,7 @@ func (d *Dir) Reached() Reach {
 //
 // A full disk is no error: the last record is still true, only less recent. It can happen with the very first
 // record, and on file systems that need space to overwrite.
-func (d *Dir) Reach(position Reach) error {
+func (d *Dir) RecordWALPosition(position WALPosition) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	next := d.history
@@ -163,7 +163,7 @@ func (d *Dir) Reach(position Reach) error {
 	if !d.begun {
 		next.starts++
 		next.recent = append(next.recent[max(0, len(next.recent)+1-maxStarts):len(next.recent):len(next.recent)],
-			Start{ID: position.Life, Frame: position.Frame})
+			Start{ID: position.Incarnation, Frame: position.Frame})
 	}
 	if err := d.record(&next); err != nil {
 		if vfs.IsNoSpace(err) {

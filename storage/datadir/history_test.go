@@ -12,7 +12,7 @@ func TestHowFarTheLogHasComeLastsOverPowerFailures(t *testing.T) {
 	for seed := range uint64(200) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		disk := vfs.NewMem()
-		noted := Reach{}
+		noted := WALPosition{}
 		for generation := range uint64(5) {
 			left := rng.IntN(30)
 			d, err := Open(vfs.NewFaulty(disk, func(vfs.Op) error {
@@ -22,11 +22,11 @@ func TestHowFarTheLogHasComeLastsOverPowerFailures(t *testing.T) {
 				return nil
 			}), dir, 1)
 			for file := uint64(1); err == nil; file++ {
-				if got := d.Reached(); got != noted && file == 1 {
+				if got := d.WALPosition(); got != noted && file == 1 {
 					t.Fatalf("seed %d, generation %d: got %+v, want %+v", seed, generation, got, noted)
 				}
-				next := Reach{File: noted.File + file, Life: rng.Uint64(), Frame: noted.Frame + 10*file}
-				if err = d.Reach(next); err == nil {
+				next := WALPosition{File: noted.File + file, Incarnation: rng.Uint64(), Frame: noted.Frame + 10*file}
+				if err = d.RecordWALPosition(next); err == nil {
 					noted = next
 				}
 			}
@@ -35,10 +35,10 @@ func TestHowFarTheLogHasComeLastsOverPowerFailures(t *testing.T) {
 			if err != nil {
 				t.Fatalf("seed %d, generation %d: %v", seed, generation, err)
 			}
-			if got := d.Reached(); got.File < noted.File || got.Frame < noted.Frame {
+			if got := d.WALPosition(); got.File < noted.File || got.Frame < noted.Frame {
 				t.Fatalf("seed %d, generation %d: got %+v, want %+v at least", seed, generation, got, noted)
 			}
-			noted = d.Reached() // a note that failed may have been written
+			noted = d.WALPosition() // a note that failed may have been written
 			must(t, d.Close())
 		}
 	}
@@ -56,14 +56,14 @@ func TestAFullDiskKeepsNobodyFromGoingOn(t *testing.T) {
 	d, err := Open(fsys, dir, 1)
 	must(t, err)
 	full = true
-	must(t, d.Reach(Reach{1, 1, 1})) // not even the file can be made
+	must(t, d.RecordWALPosition(WALPosition{1, 1, 1})) // not even the file can be made
 	full = false
-	must(t, d.Reach(Reach{2, 2, 2}))
+	must(t, d.RecordWALPosition(WALPosition{2, 2, 2}))
 	full = true
-	must(t, d.Reach(Reach{3, 3, 3}))
+	must(t, d.RecordWALPosition(WALPosition{3, 3, 3}))
 	must(t, d.Close())
 	d = mustOpen(t, disk.DurableClone(), 1)
-	if got := d.Reached(); got != (Reach{2, 2, 2}) {
+	if got := d.WALPosition(); got != (WALPosition{2, 2, 2}) {
 		t.Errorf("got %+v, want what was noted last", got)
 	}
 }

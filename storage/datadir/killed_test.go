@@ -24,19 +24,19 @@ func TestWhatAKilledProcessHasLeftLastsOverALaterPowerFailure(t *testing.T) {
 			return nil
 		}), dir, 1)
 		must(t, err)
-		voters, reached, id := len(d.Founders()), d.Reached(), d.ID()
+		voters, reached, id := len(d.InitialVoters()), d.WALPosition(), d.ID()
 		at = 1 + rng.IntN(4)
-		must(t, d.Reach(Reach{reached.File + 1, 1, 1}))
-		must(t, d.Reach(Reach{reached.File + 2, 1, 1}))
+		must(t, d.RecordWALPosition(WALPosition{reached.File + 1, 1, 1}))
+		must(t, d.RecordWALPosition(WALPosition{reached.File + 2, 1, 1}))
 		must(t, d.Close())
 
 		d, err = Open(power, dir, 1)
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		if d.ID() != id || len(d.Founders()) != voters || d.Reached().File < reached.File {
+		if d.ID() != id || len(d.InitialVoters()) != voters || d.WALPosition().File < reached.File {
 			t.Fatalf("seed %d: got %s, %d initial voters, %+v; the process before went by %s, %d initial voters, %+v",
-				seed, d.ID(), len(d.Founders()), d.Reached(), id, voters, reached)
+				seed, d.ID(), len(d.InitialVoters()), d.WALPosition(), id, voters, reached)
 		}
 		must(t, d.Close())
 	}
@@ -53,9 +53,9 @@ func useUntilKilled(disk *vfs.Mem, operations int) {
 	if err != nil {
 		return
 	}
-	err = d.Found([]Founder{{1, d.ID()}})
+	err = d.SetInitialVoters([]InitialVoter{{1, d.ID()}})
 	for file := uint64(1); err == nil && file < 6; file++ {
-		err = d.Reach(Reach{file, 1, 1})
+		err = d.RecordWALPosition(WALPosition{file, 1, 1})
 	}
 	_ = d.Close()
 }

@@ -34,7 +34,7 @@ type meta struct {
 	nodeID      int32
 	directoryID string
 	clusterID   string            // empty until known
-	voters      []Founder         // nil unless this node took part in a cluster bootstrap
+	voters      []InitialVoter    // nil unless this node took part in a cluster bootstrap
 	incarnation uint32            // 0 until known
 	heard       []int32           // ascending; nil once the node belongs to a cluster itself
 	logDir      string            // of the write-ahead log; empty if that lies here

@@ -47,7 +47,7 @@ func find(directories []peer, directory string) int {
 // further progress with the next Keep. An error of the disk only makes this record less recent.
 func (d *Dir) Note(node int32, directory string, m Mark) {
 	if d.remember(node, directory, m) {
-		d.Keep()
+		d.FlushPeers()
 	}
 }
 
@@ -88,7 +88,7 @@ func evictionIndex(all []peer) int {
 
 // FlushPeers makes the recorded positions of other nodes durable. It is called every few seconds. So if all
 // nodes lose power at once, and one is then restored from an older copy, the others detect it.
-func (d *Dir) Keep() {
+func (d *Dir) FlushPeers() {
 	d.flushMu.Lock()
 	defer d.flushMu.Unlock()
 	d.peersMu.Lock()

@@ -395,7 +395,7 @@ func TestACheckpointDoesNotOutliveItsGroup(t *testing.T) {
 	if s := b.stats(); loaded.State.Checkpoint.Index != 0 || s.Oldest == nil || g.checkpointed != 0 {
 		t.Errorf("the log has another checkpoint than %d, which was loaded", loaded.State.Checkpoint.Index)
 	}
-	b.janitor.Tell(janitor.Register{Group: 1, Who: who, Life: loaded.Life})
+	b.janitor.Tell(janitor.Register{Group: 1, Who: who, Generation: loaded.Generation})
 	if m := b.checkpointNow(); m.Made != 1 || g.checkpointed != 5 {
 		t.Errorf("got %+v and checkpoint %d, want that of the group as it is now", m, g.checkpointed)
 	}

@@ -10,9 +10,9 @@ import (
 // Register says that a group runs, and the address that answers Capture for it. A group that was rebuilt
 // registers again; a question that its predecessor left open is then repeated.
 type Register struct {
-	Group wal.GroupID
-	Who   kit.Address
-	Life  uint64 // of the group, as walactor.Loaded has told it
+	Group      wal.GroupID
+	Who        kit.Address
+	Generation uint64 // of the group, as walactor.Loaded has told it
 }
 
 // Unregister says that a group is gone.

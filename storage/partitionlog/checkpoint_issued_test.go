@@ -28,7 +28,7 @@ func TestALateNoticeIsNotBelieved(t *testing.T) {
 		t.Fatal("the log was not copied anew")
 	}
 	active, want := l.checkpointed, contents(t, l.View())
-	l, err = l.Renew(late)
+	l, err = l.PromoteFuture(late)
 	must(t, err)
 	must(t, l.Checkpointed(late))
 	if l.checkpointed != active {

@@ -8,7 +8,7 @@ import (
 )
 
 // DirtyStats describes how much of a log is not compacted yet.
-type Dirt struct {
+type DirtyStats struct {
 	// Ratio is the dirty ratio: the bytes that were never compacted, divided by all cleanable bytes.
 	Ratio float64
 	// Bytes is the number of cleanable bytes that were never compacted.
@@ -17,14 +17,14 @@ type Dirt struct {
 	// get older than max.compaction.lag.ms, or a pass was interrupted, whose cleaned part lowers the ratio
 	// although its end was not reached.
 	Due bool
-	// NeedsCheckpoint reports that the log would be Due after a checkpoint. Segments that were closed since
+	// Held reports that the log would be Due after a checkpoint. Segments that were closed since
 	// the last checkpoint cannot be compacted.
 	Held bool
 }
 
 // DirtyStats returns how much there is to compact at the time now (milliseconds since the epoch). It may be
 // called from any goroutine.
-func (l *Log) Dirt(now int64) Dirt {
+func (l *Log) DirtyStats(now int64) DirtyStats {
 	l.mu.Lock()
 	w := dirtyScan{
 		config: l.config, view: l.View(), from: l.firstDirty(), now: now,
@@ -47,7 +47,7 @@ type dirtyScan struct {
 }
 
 // dirtyStats measures the segments below an offset.
-func (w *dirtyScan) dirtyStats(to protocol.Offset) (d Dirt) {
+func (w *dirtyScan) dirtyStats(to protocol.Offset) (d DirtyStats) {
 	c, v := &w.config, w.view
 	clean, first := int64(0), -1
 	for i := range v.segments {

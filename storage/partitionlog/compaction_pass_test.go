@@ -228,12 +228,12 @@ func TestAnInterruptedPassIsDue(t *testing.T) {
 	keyed(t, l, batch.Options{}, "b", "1")
 	p := progress{compacted: l.View().segments[len(l.View().segments)-2].base}
 	l.files.noteReached(p)
-	if d := l.Dirt(1000); d.Due || d.Bytes == 0 {
+	if d := l.DirtyStats(1000); d.Due || d.Bytes == 0 {
 		t.Fatalf("mostly clean: got %+v", d)
 	}
 	p.pass = pass{end: l.checkpointed}
 	l.files.noteReached(p)
-	if d := l.Dirt(1000); !d.Due {
+	if d := l.DirtyStats(1000); !d.Due {
 		t.Errorf("interrupted: got %+v", d)
 	}
 }

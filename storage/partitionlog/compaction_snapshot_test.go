@@ -91,7 +91,7 @@ func (w *shop) capture(batches int) error {
 
 // bring copies once, and reports whether it came to the end.
 func (w *shop) bring(to *shop) (done bool, err error) {
-	source, err := w.log.Share(to.log.Have())
+	source, err := w.log.OpenSnapshot(to.log.Have())
 	if err != nil {
 		return false, err
 	}
@@ -192,7 +192,7 @@ func (w *shop) brought(to *shop, full bool) (done bool, err error) {
 		return true, to.crash()
 	}
 	to.old = append(to.old, to.log.View())
-	if to.log, err = to.log.Renew(s); err != nil {
+	if to.log, err = to.log.PromoteFuture(s); err != nil {
 		return false, err
 	}
 	if end == 2 {

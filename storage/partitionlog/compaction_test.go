@@ -188,16 +188,16 @@ func TestDirtyRatioMakesCompactionDue(t *testing.T) {
 	c.MinCleanableRatio = 0.5
 	l := openLog(t, newMem(t), c, nil, Boot)
 	keyed(t, l, batch.Options{}, "a", "1", "b", "1", "c", "1", "d", "1")
-	if d := l.Dirt(1000); d.Due || d.Bytes != 0 {
+	if d := l.DirtyStats(1000); d.Due || d.Bytes != 0 {
 		t.Errorf("active segment: got %+v", d)
 	}
 	closeSegment(t, l)
-	if d := l.Dirt(1000); !d.Due || d.Ratio != 1 {
+	if d := l.DirtyStats(1000); !d.Due || d.Ratio != 1 {
 		t.Errorf("all dirty: got %+v", d)
 	}
 	c.MinCompactionLagMs = 100
 	must(t, l.Reconfigure(c))
-	if d := l.Dirt(109); d.Due || d.Bytes != 0 {
+	if d := l.DirtyStats(109); d.Due || d.Bytes != 0 {
 		t.Errorf("too young: got %+v", d)
 	}
 	if _, err := l.Compact(109, 0); !errors.Is(err, ErrNothingToCompact) {
@@ -206,17 +206,17 @@ func TestDirtyRatioMakesCompactionDue(t *testing.T) {
 	compactAll(t, l, 110, 0)
 	keyed(t, l, batch.Options{}, "e", "1")
 	closeSegment(t, l)
-	if d := l.Dirt(1000); d.Due || d.Ratio >= 0.5 || d.Bytes == 0 {
+	if d := l.DirtyStats(1000); d.Due || d.Ratio >= 0.5 || d.Bytes == 0 {
 		t.Errorf("mostly clean: got %+v", d)
 	}
 	c.MaxCompactionLagMs = 500
 	must(t, l.Reconfigure(c))
-	if d := l.Dirt(511); !d.Due {
+	if d := l.DirtyStats(511); !d.Due {
 		t.Errorf("too old: got %+v", d)
 	}
 	c.Compact = false
 	must(t, l.Reconfigure(c))
-	if d := l.Dirt(511); d.Due {
+	if d := l.DirtyStats(511); d.Due {
 		t.Errorf("not compacted: got %+v", d)
 	}
 }
@@ -229,16 +229,16 @@ func TestDirtyStatsReportAMissingCheckpoint(t *testing.T) {
 	for range 30 {
 		keyed(t, l, batch.Options{}, "a", "1", "b", "1")
 	}
-	if d := l.Dirt(1000); d.Due || !d.Held {
+	if d := l.DirtyStats(1000); d.Due || !d.Held {
 		t.Errorf("%d segments and no checkpoint: got %+v", l.View().Segments(), d)
 	}
 	checkpoint(t, l)
-	if d := l.Dirt(1000); !d.Due || d.Held {
+	if d := l.DirtyStats(1000); !d.Due || d.Held {
 		t.Errorf("after a checkpoint: got %+v", d)
 	}
 	c.MinCleanableRatio = 1
 	must(t, l.Reconfigure(c))
-	if d := l.Dirt(1000); d.Due || d.Held || d.Ratio != 1 {
+	if d := l.DirtyStats(1000); d.Due || d.Held || d.Ratio != 1 {
 		t.Errorf("a ratio that is never passed: got %+v", d)
 	}
 }

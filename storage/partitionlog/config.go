@@ -57,7 +57,7 @@ type Config struct {
 	// its own.
 	Handles *HandleCache
 	// DirectWriter receives the partition's WAL updates. If it is nil, no batch is written directly.
-	Placer *Placer
+	Placer *DirectWriter
 	// indexLag is how far index files may be behind (checkpoint_segment.go); tests take less.
 	indexLag SegmentPosition
 }

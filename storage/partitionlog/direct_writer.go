@@ -32,7 +32,7 @@ import (
 //
 // The write-ahead log calls Follow, Begin, Write, Abandon and Forget, one after the other; the owner of the
 // log calls everything else.
-type Placer struct {
+type DirectWriter struct {
 	foreign   func(data []byte) bool // reports entries that are not applied to the log; may be nil
 	mu        sync.Mutex
 	files     *files   // nil: no log is open
@@ -88,8 +88,8 @@ type pendingBatch struct {
 // NewDirectWriter returns the DirectWriter of a log that is about to be opened. loaded holds the WAL entries
 // after the checkpoint; no direct write happens before they are applied. foreign, which may be nil, reports
 // the entries that the owner does not apply to the log.
-func NewPlacer(loaded []wal.Entry, foreign func(data []byte) bool) *Placer {
-	p := &Placer{foreign: foreign}
+func NewDirectWriter(loaded []wal.Entry, foreign func(data []byte) bool) *DirectWriter {
+	p := &DirectWriter{foreign: foreign}
 	for i := range loaded {
 		one, ok := p.pendingOf(&loaded[i])
 		if !ok {
@@ -105,7 +105,7 @@ func NewPlacer(loaded []wal.Entry, foreign func(data []byte) bool) *Placer {
 
 // load records a batch that a loaded WAL entry refers to. Inline batches need no record, because no direct
 // write happens before all of them are appended.
-func (p *Placer) load(one pendingBatch) {
+func (p *DirectWriter) load(one pendingBatch) {
 	p.pending = append(p.pending, one)
 	p.bytes += int64(one.size)
 	if p.found == nil {
@@ -132,7 +132,7 @@ func (b *pendingBatch) end() SegmentPosition { return b.position + SegmentPositi
 
 // pendingOf returns the description of an entry that is a batch. Any other entry, except Raft's own and
 // foreign ones, may change the next steps of the log, so it is recorded.
-func (p *Placer) pendingOf(e *wal.Entry) (pendingBatch, bool) {
+func (p *DirectWriter) pendingOf(e *wal.Entry) (pendingBatch, bool) {
 	if e.Type != 0 || len(e.Data) == 0 || p.foreign != nil && p.foreign(e.Data) {
 		return pendingBatch{}, false
 	}
@@ -147,7 +147,7 @@ func (p *Placer) pendingOf(e *wal.Entry) (pendingBatch, bool) {
 	}, true
 }
 
-func (p *Placer) push(one pendingBatch) {
+func (p *DirectWriter) push(one pendingBatch) {
 	if p.other {
 		p.other, p.blocked = false, max(p.blocked, one.next)
 	}
@@ -160,7 +160,7 @@ func (p *Placer) push(one pendingBatch) {
 
 // Follow implements walactor.DirectWriter. It records an update and assigns segment positions to its large
 // batches.
-func (p *Placer) Follow(u *wal.Update, round uint64, atLeast int) bool {
+func (p *DirectWriter) Follow(u *wal.Update, round uint64, atLeast int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if u.Remove || u.Checkpoint != nil && !u.Compaction {
@@ -198,7 +198,7 @@ func timestampOf(e *wal.Entry) int64 { return batch.Batch(e.Data).MaxTimestamp()
 
 // open reports whether direct writes are allowed in this round and the position of a batch with this base
 // offset is known.
-func (p *Placer) open(round uint64, base protocol.Offset) bool {
+func (p *DirectWriter) open(round uint64, base protocol.Offset) bool {
 	if p.files == nil || p.suspended > 0 || p.inline == round || p.place.end < p.blocked || p.place.size == 0 {
 		return false
 	}
@@ -216,7 +216,7 @@ func (y *layout) ends(at SegmentPosition, b *pendingBatch, timestamp int64, pend
 }
 
 // drop forgets the pending batches from an index on, which the current update replaces.
-func (p *Placer) drop(index uint64, round uint64) {
+func (p *DirectWriter) drop(index uint64, round uint64) {
 	keep := sort.Search(len(p.pending), func(i int) bool { return p.pending[i].index >= index })
 	if keep == len(p.pending) {
 		return
@@ -233,7 +233,7 @@ func (p *Placer) drop(index uint64, round uint64) {
 
 // hold determines which batches cannot begin a segment, when another segment has begun or replaced batches no
 // longer count.
-func (p *Placer) hold() {
+func (p *DirectWriter) hold() {
 	p.held, p.dropped = 0, 0
 	for i := range p.pending {
 		if one := &p.pending[i]; one.segment == p.place.base {
@@ -242,7 +242,7 @@ func (p *Placer) hold() {
 	}
 }
 
-func (p *Placer) forgetAll() {
+func (p *DirectWriter) forgetAll() {
 	p.pending, p.bytes, p.blocked, p.other = nil, 0, 0, false
 	if p.found != nil {
 		p.found.begins = nil
@@ -250,7 +250,7 @@ func (p *Placer) forgetAll() {
 }
 
 // find returns the number of the pending batch of an entry, -1 if there is none.
-func (p *Placer) find(index uint64) int {
+func (p *DirectWriter) find(index uint64) int {
 	i := sort.Search(len(p.pending), func(i int) bool { return p.pending[i].index >= index })
 	if i < len(p.pending) && p.pending[i].index == index {
 		return i
@@ -259,7 +259,7 @@ func (p *Placer) find(index uint64) int {
 }
 
 // Forget implements walactor.DirectWriter.
-func (p *Placer) Forget() {
+func (p *DirectWriter) Forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i := range p.pending {

@@ -46,7 +46,7 @@ type directWriteWorld struct {
 	fs           *vfs.Mem
 	wal          *wal.WAL
 	log          *Log
-	directWriter *Placer
+	directWriter *DirectWriter
 	config       Config
 	leader       *Log // another replica that has all that is committed
 	round        uint64
@@ -132,7 +132,7 @@ func (w *directWriteWorld) open(how Mode) error {
 	if err != nil {
 		return err
 	}
-	w.directWriter = NewPlacer(loaded.Entries, nil)
+	w.directWriter = NewDirectWriter(loaded.Entries, nil)
 	c := w.config
 	c.Placer = w.directWriter
 	if w.log, err = Open(w.fs, "/data/topic-0", c, State(loaded.Checkpoint.Machine), how); err != nil {
@@ -399,13 +399,13 @@ func (w *directWriteWorld) rebuild() error {
 // copy brings some or all of what is committed from the leader's log. First the write-ahead log takes in what
 // is not applied; without that the copy is refused.
 func (w *directWriteWorld) copy() error {
-	source, err := w.leader.Share(w.log.Have())
+	source, err := w.leader.OpenSnapshot(w.log.Have())
 	if err != nil {
 		return err
 	}
 	defer source.Close()
 	if w.rng.IntN(4) > 0 {
-		if err := w.wal.Embed(1, uint64(w.applied+1)); err != nil {
+		if err := w.wal.InlineEntries(1, uint64(w.applied+1)); err != nil {
 			return err
 		}
 		w.directWriter.Forget()
@@ -422,7 +422,7 @@ func (w *directWriteWorld) copy() error {
 			return err
 		}
 		if err := w.log.Restore(chunk, first); err != nil {
-			if w.directWriter.hasDirectWrites() && errors.Is(err, ErrSource) {
+			if w.directWriter.hasDirectWrites() && errors.Is(err, ErrBadSnapshot) {
 				return nil
 			}
 			return err

@@ -14,7 +14,7 @@ import (
 
 // takeBegins returns and forgets the bases of the segments that the loaded WAL entries referred to. The WAL
 // must no longer refer to them.
-func (p *Placer) takeBegins() []protocol.Offset {
+func (p *DirectWriter) takeBegins() []protocol.Offset {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.found == nil {
@@ -26,7 +26,7 @@ func (p *Placer) takeBegins() []protocol.Offset {
 }
 
 // foundTo returns the end of the data in a segment that the loaded WAL entries refer to, or 0.
-func (p *Placer) foundTo(segment protocol.Offset) SegmentPosition {
+func (p *DirectWriter) foundTo(segment protocol.Offset) SegmentPosition {
 	if p.found == nil {
 		return 0
 	}
@@ -34,7 +34,7 @@ func (p *Placer) foundTo(segment protocol.Offset) SegmentPosition {
 }
 
 // forgetLoaded drops the references that the write-ahead log had when it was loaded.
-func (p *Placer) forgetLoaded() {
+func (p *DirectWriter) forgetLoaded() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.found = nil
@@ -42,7 +42,7 @@ func (p *Placer) forgetLoaded() {
 
 // attach starts to follow l. It sets p.files last, so that no direct write happens before the segment is
 // known.
-func (p *Placer) attach(l *Log) {
+func (p *DirectWriter) attach(l *Log) {
 	p.mu.Lock()
 	p.files, p.segment = nil, nil
 	p.mu.Unlock()
@@ -53,7 +53,7 @@ func (p *Placer) attach(l *Log) {
 }
 
 // detach stops direct writes to l.
-func (p *Placer) detach(l *Log) {
+func (p *DirectWriter) detach(l *Log) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.files == l.files {
@@ -62,7 +62,7 @@ func (p *Placer) detach(l *Log) {
 }
 
 // follow takes over the current end of the log.
-func (p *Placer) follow(l *Log) {
+func (p *DirectWriter) follow(l *Log) {
 	a, c := &l.active, &l.config
 	next := layout{
 		end: l.end, base: a.base, size: a.size, limit: min(c.SegmentBytes, maxSegmentBytes),
@@ -92,7 +92,7 @@ func (p *Placer) follow(l *Log) {
 }
 
 // trim forgets the batches that the owner has appended.
-func (p *Placer) trim() {
+func (p *DirectWriter) trim() {
 	n := 0
 	for n < len(p.pending) && p.pending[n].base < p.place.end {
 		p.bytes -= int64(p.pending[n].size)
@@ -112,18 +112,18 @@ func (p *Placer) trim() {
 const smallPending = 4
 
 // Loaded reports whether any loaded WAL entry referred to a segment.
-func (p *Placer) Loaded() bool { return p.found != nil }
+func (p *DirectWriter) Loaded() bool { return p.found != nil }
 
 // hasDirectWrites reports whether the WAL refers to a batch that is not appended yet, or did so until a round
 // that may not be durable.
-func (p *Placer) hasDirectWrites() bool {
+func (p *DirectWriter) hasDirectWrites() bool {
 	return p.held > p.place.end ||
 		slices.ContainsFunc(p.pending, func(b pendingBatch) bool { return b.segment != noOffset })
 }
 
 // decide reports whether b rolls the segment; wants reports what the log would do without direct writes. If b
 // rolls, direct writes are blocked until it is appended.
-func (p *Placer) decide(b batch.Batch, wants func() bool) bool {
+func (p *DirectWriter) decide(b batch.Batch, wants func() bool) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	base := b.BaseOffset()
@@ -142,7 +142,7 @@ func (p *Placer) decide(b batch.Batch, wants func() bool) bool {
 
 // release stops holding the segment for replaced batches, once the owner appends one of their replacements or
 // a later one: it is applied, so the round that replaced them is durable.
-func (p *Placer) release(base protocol.Offset) {
+func (p *DirectWriter) release(base protocol.Offset) {
 	if p.dropped == 0 {
 		return
 	}
@@ -153,13 +153,13 @@ func (p *Placer) release(base protocol.Offset) {
 }
 
 // at returns the number of the first pending batch from a base on.
-func (p *Placer) at(base protocol.Offset) int {
+func (p *DirectWriter) at(base protocol.Offset) int {
 	return sort.Search(len(p.pending), func(i int) bool { return p.pending[i].base >= base })
 }
 
 // inPlace reports whether a batch that is appended at a position of a segment is there already. One that is
 // not must not be written over one that is.
-func (p *Placer) inPlace(b batch.Batch, segment protocol.Offset, at SegmentPosition) bool {
+func (p *DirectWriter) inPlace(b batch.Batch, segment protocol.Offset, at SegmentPosition) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	base := b.BaseOffset()
@@ -187,7 +187,7 @@ func (p *Placer) inPlace(b batch.Batch, segment protocol.Offset, at SegmentPosit
 
 // suspend stops direct writes until resume is called. It does nothing and returns false if a direct write is
 // pending.
-func (p *Placer) suspend() bool {
+func (p *DirectWriter) suspend() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.hasDirectWrites() {
@@ -197,7 +197,7 @@ func (p *Placer) suspend() bool {
 	return true
 }
 
-func (p *Placer) resume() {
+func (p *DirectWriter) resume() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.suspended--

@@ -15,7 +15,7 @@ import (
 func TestConcurrentDirectWritesAndAppends(t *testing.T) {
 	const rounds = 1500
 	c := Config{SegmentBytes: 40_000, RetentionBytes: -1, RetentionMs: -1, TopicID: testTopic}
-	c.Placer = NewPlacer(nil, nil)
+	c.Placer = NewDirectWriter(nil, nil)
 	l := openLog(t, newMem(t), c, nil, Boot)
 	durable := make(chan []wal.Entry, 8)
 	done := make(chan struct{})

@@ -16,13 +16,13 @@ import (
 type following struct {
 	t            *testing.T
 	log          *Log
-	directWriter *Placer
+	directWriter *DirectWriter
 	round        uint64
 	failed       error // of the last Write
 }
 
 func follow(t *testing.T, fs vfs.FS, c Config) *following {
-	f := &following{t: t, directWriter: NewPlacer(nil, nil)}
+	f := &following{t: t, directWriter: NewDirectWriter(nil, nil)}
 	c.RetentionBytes, c.RetentionMs, c.TopicID, c.Placer = -1, -1, testTopic, f.directWriter
 	f.log = openLog(t, fs, c, nil, Boot)
 	return f
@@ -222,7 +222,7 @@ func TestNoDirectWriteGoesToALogThatIsBeingReplaced(t *testing.T) {
 	keyed(t, leader, batch.Options{}, "a", "", "c", "1")
 	age(t, leader)
 
-	source, err := leader.Share(f.log.Have())
+	source, err := leader.OpenSnapshot(f.log.Have())
 	must(t, err)
 	defer source.Close()
 	for first := true; ; first = false {
@@ -239,7 +239,7 @@ func TestNoDirectWriteGoesToALogThatIsBeingReplaced(t *testing.T) {
 	enter(false)
 	u := wal.Update{Group: 1, Checkpoint: &wal.Checkpoint{Index: 100}}
 	f.directWriter.Follow(&u, f.round+1, 100)
-	promoted, err := f.log.Renew(s)
+	promoted, err := f.log.PromoteFuture(s)
 	must(t, err)
 	if promoted == f.log {
 		t.Fatal("the log goes on, though it misses what was purged")

@@ -16,7 +16,7 @@ type assignment struct {
 func (a *assignment) end() SegmentPosition { return a.position + SegmentPosition(len(a.entry.Data)) }
 
 // Begin implements walactor.WriteStarter. Where descriptors are scarce it leaves everything to Write.
-func (p *Placer) Begin() {
+func (p *DirectWriter) Begin() {
 	if len(p.assigned) == 0 || !p.target.files.handles.mayBegin() {
 		return
 	}
@@ -28,7 +28,7 @@ func (p *Placer) Begin() {
 
 // Write implements walactor.DirectWriter. If a write fails, the WAL stores its batches inline. The partly
 // written data is beyond the end of the log, where nobody reads.
-func (p *Placer) Write() (err error) {
+func (p *DirectWriter) Write() (err error) {
 	if p.put(); p.file != nil {
 		err = p.target.sync(p.file)
 	}
@@ -37,7 +37,7 @@ func (p *Placer) Write() (err error) {
 }
 
 // Abandon implements walactor.DirectWriter.
-func (p *Placer) Abandon() {
+func (p *DirectWriter) Abandon() {
 	for _, one := range p.assigned {
 		one.entry.At = nil
 	}
@@ -47,7 +47,7 @@ func (p *Placer) Abandon() {
 	p.finish()
 }
 
-func (p *Placer) finish() {
+func (p *DirectWriter) finish() {
 	if p.file != nil {
 		p.file.release()
 	}
@@ -59,7 +59,7 @@ func (p *Placer) finish() {
 
 // put writes the batches that have been assigned a position, unless it has done so. The file stays open if
 // there is something to fsync.
-func (p *Placer) put() {
+func (p *DirectWriter) put() {
 	if len(p.assigned) == 0 || p.file != nil {
 		return
 	}
@@ -76,7 +76,7 @@ func (p *Placer) put() {
 }
 
 // write writes batches to their places, neighbours at once, and returns how many it has written.
-func (p *Placer) write(h *handle, segment *Segment, assigned []assignment) int {
+func (p *DirectWriter) write(h *handle, segment *Segment, assigned []assignment) int {
 	name := segment.Name()
 	for done := 0; done < len(assigned); {
 		next := done + 1
@@ -108,7 +108,7 @@ func writeRun(h *handle, run []assignment) error {
 
 // giveUp makes the WAL store inline the batches that could not be written. A full disk is left for the owner
 // to find; after any other error the log accepts no more writes.
-func (p *Placer) giveUp(s *Segment, run []assignment, err error) {
+func (p *DirectWriter) giveUp(s *Segment, run []assignment, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !vfs.IsNoSpace(err) {
@@ -119,7 +119,7 @@ func (p *Placer) giveUp(s *Segment, run []assignment, err error) {
 }
 
 // markInline records that the WAL stores the batches of run inline.
-func (p *Placer) markInline(run []assignment) {
+func (p *DirectWriter) markInline(run []assignment) {
 	for _, one := range run {
 		if i := p.find(one.entry.Index); i >= 0 {
 			p.pending[i].segment = noOffset

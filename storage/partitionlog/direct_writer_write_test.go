@@ -92,7 +92,7 @@ func TestFilesThatAreBegunTakeFewDescriptorsBeyondTheLimit(t *testing.T) {
 	fs, handles := newMem(t), NewHandleCache(limit, 0)
 	var all []*following
 	for i := range partitions {
-		f := &following{t: t, directWriter: NewPlacer(nil, nil)}
+		f := &following{t: t, directWriter: NewDirectWriter(nil, nil)}
 		c := Config{TopicID: testTopic, Handles: handles, Placer: f.directWriter}
 		var err error
 		f.log, err = Open(fs, fmt.Sprint("/data/begun-", i), c, nil, Boot)

@@ -165,7 +165,7 @@
 // downloads:
 //
 //	uploader     Uploadable,         the next run of committed batches, verified, with an index of its parts
-//	             PrepareUpload
+//	             Pack
 //	owner        ChangeRemote        the segment is uploaded; later: its local files may go (Evictable)
 //	anybody      ConfirmRemote       this node can read the segment (Unconfirmed); only then do the files go
 //	reader       Read and others     *NotCachedError on a miss in the PartCache, which sends a RemoteFetch

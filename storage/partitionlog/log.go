@@ -58,7 +58,7 @@ type Log struct {
 	futureLog     futureLog       // the target of a full re-replication
 	buffers       [][]byte        // reused by Append
 	begun         SegmentPosition // position in the active segment up to which write-back has been started
-	directWriter  *Placer
+	directWriter  *DirectWriter
 }
 
 // View returns the latest published view. It may be called from any goroutine.

@@ -25,7 +25,7 @@ func Open(fs vfs.FS, dir string, c Config, from State, how Mode) (*Log, error) {
 		c.Handles = NewHandleCache(0, 0)
 	}
 	if c.Placer == nil {
-		c.Placer = NewPlacer(nil, nil)
+		c.Placer = NewDirectWriter(nil, nil)
 	}
 	o := opening{how: how, from: from, state: emptyState(), fresh: from == nil}
 	if from != nil {

@@ -27,7 +27,7 @@ type PartCache struct {
 	fs      vfs.FS
 	dir     string
 	handles *HandleCache
-	fetch   func(*Recall)
+	fetch   func(*RemoteFetch)
 	prefix  string // of its files
 
 	mu      sync.Mutex
@@ -64,7 +64,7 @@ type cacheEntry struct {
 	idle      bool
 	touched   uint64 // tick
 	ahead     int    // how many parts are read ahead of a reader of this one
-	fetch     *Recall
+	fetch     *RemoteFetch
 	waiting   waiting
 
 	index *remoteIndex
@@ -97,7 +97,7 @@ const (
 // of an earlier cache, which were never fsynced; unique distinguishes the new file names from theirs. fetch
 // is called for each cache miss, on the reader's goroutine, and must not block.
 func OpenPartCache(fs vfs.FS, dir string, limit int64, unique uint32, handles *HandleCache,
-	fetch func(*Recall),
+	fetch func(*RemoteFetch),
 ) (*PartCache, error) {
 	if err := fs.MkdirAll(dir); err != nil {
 		return nil, fmt.Errorf("make the cache for remote segments: %w", err)
@@ -170,7 +170,7 @@ func (c *PartCache) takeBlocked() waiting {
 // read-ahead, which leaves half of the capacity to the fetches that readers wait for.
 //
 // Errors: *NotCachedError, and why the last fetch has failed.
-func (c *PartCache) get(want *Recall, prefetch bool, ahead int) (cacheEntry, error) {
+func (c *PartCache) get(want *RemoteFetch, prefetch bool, ahead int) (cacheEntry, error) {
 	c.mu.Lock()
 	e, known := c.entries[want.key]
 	if !known {
@@ -178,7 +178,7 @@ func (c *PartCache) get(want *Recall, prefetch bool, ahead int) (cacheEntry, err
 	}
 	if e == nil {
 		c.mu.Unlock()
-		return cacheEntry{}, &NotHere{cache: c}
+		return cacheEntry{}, &NotCachedError{cache: c}
 	}
 	if e.err == nil {
 		e.touched = c.ticks
@@ -195,14 +195,14 @@ func (c *PartCache) get(want *Recall, prefetch bool, ahead int) (cacheEntry, err
 		c.fetch(found.fetch)
 	}
 	if found.fetch != nil {
-		return found, &NotHere{cache: c, entry: e}
+		return found, &NotCachedError{cache: c, entry: e}
 	}
 	return found, found.err
 }
 
 // admit creates an entry in the state fetching, or returns nil if the cache is full. An entry that is larger
 // than the whole capacity is admitted when all others are idle.
-func (c *PartCache) admit(r Recall, prefetch bool, ahead int) *cacheEntry {
+func (c *PartCache) admit(r RemoteFetch, prefetch bool, ahead int) *cacheEntry {
 	s, cost := &c.parts, max(r.Bytes, minPartCost)
 	if r.Index() {
 		s, cost = &c.indexes, minIndexCost
@@ -280,17 +280,17 @@ func (c *PartCache) complete(e *cacheEntry, index *remoteIndex, part *cachedPart
 
 // NotCachedError is returned by a read whose records must first be fetched from the bucket. Either the remote
 // fetch has started, or the cache is full. In both cases the reader calls Await and then reads again.
-type NotHere struct {
+type NotCachedError struct {
 	cache *PartCache
 	entry *cacheEntry // nil if the cache was full
 }
 
 // Error implements error.
-func (*NotHere) Error() string { return "the records have not come from the bucket yet" }
+func (*NotCachedError) Error() string { return "the records have not come from the bucket yet" }
 
 // Await arranges for wake to be called once, when the read should be retried. wake may run on any goroutine
 // and must not block. A second call for the same reader replaces the first.
-func (n *NotHere) Await(reader string, wake func()) {
+func (n *NotCachedError) Await(reader string, wake func()) {
 	if n.cache == nil || !n.cache.await(n.entry, reader, wake) {
 		wake()
 	}

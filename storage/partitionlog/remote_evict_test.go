@@ -60,7 +60,7 @@ func TestACopyReplacesLocalRecordsOnlyByConfirmedSegments(t *testing.T) {
 		appendTo(t, l, make([]int64, 100-behind)...)
 		s.tier(leader)
 		chunks, local := copyOf(t, leader, l.Have(), 500), leader.View().LocalStart()
-		if err := l.Restore(chunks[0], true); errors.Is(err, ErrSource) != refused || l.View().LocalStart() != 0 {
+		if err := l.Restore(chunks[0], true); errors.Is(err, ErrBadSnapshot) != refused || l.View().LocalStart() != 0 {
 			t.Fatalf("%d behind: got %v and local records from %d on, want all of them", behind, err, l.View().LocalStart())
 		}
 		must(t, l.ConfirmRemote(l.View().Unconfirmed(l.View().EvictionOffset(), 100)))

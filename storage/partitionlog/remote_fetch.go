@@ -11,7 +11,7 @@ import (
 // RemoteFetch is a request to download the index or one part of a remote segment (remote fetch, KIP-405). The
 // PartCache creates it on a miss, and actors/remotefetch serves it. It ends with a successful Store or with
 // Refuse; readers wait until then. Only one goroutine at a time may use it.
-type Recall struct {
+type RemoteFetch struct {
 	Position, Bytes int64 // byte range in the segment; zero for an index
 
 	key     partKey
@@ -26,30 +26,30 @@ type Recall struct {
 }
 
 // Segment returns the partition and the remote segment to read from.
-func (r *Recall) Segment() (Origin, RemoteID) { return r.key.Origin, r.key.RemoteID }
+func (r *RemoteFetch) Segment() (Origin, RemoteID) { return r.key.Origin, r.key.RemoteID }
 
 // Index reports whether r requests the index of the segment rather than a part.
-func (r *Recall) Index() bool { return r.key.part == indexPart }
+func (r *RemoteFetch) Index() bool { return r.key.part == indexPart }
 
 // Awaited reports whether a reader waits for r. Otherwise r is a read-ahead.
-func (r *Recall) Awaited() bool {
+func (r *RemoteFetch) Awaited() bool {
 	r.cache.mu.Lock()
 	defer r.cache.mu.Unlock()
 	return r.awaited
 }
 
 // SameAs reports whether another fetch asks for the same bytes.
-func (r *Recall) SameAs(other *Recall) bool { return r.key == other.key }
+func (r *RemoteFetch) SameAs(other *RemoteFetch) bool { return r.key == other.key }
 
 // NeededBy reports whether a view of the partition still has the records that the fetch is about.
-func (r *Recall) NeededBy(v *View) bool {
+func (r *RemoteFetch) NeededBy(v *View) bool {
 	segments := v.remote.between(r.key.End-1, r.key.End)
 	return len(segments) > 0 && segments[0].RemoteID == r.key.RemoteID && (r.Index() || r.part.end > v.Start())
 }
 
 // Check returns ErrChanged unless the bucket has sent what was uploaded. It also works after the fetch has
 // ended.
-func (r *Recall) Check(data []byte) error {
+func (r *RemoteFetch) Check(data []byte) error {
 	if r.Index() {
 		_, err := decodeRemoteIndex(data, r.key.RemoteID)
 		return err
@@ -62,7 +62,7 @@ func (r *Recall) Check(data []byte) error {
 
 // Store verifies the downloaded data, caches it and wakes the readers. It may modify data, and retains data
 // only for an index. After an error, such as ErrChanged or a disk error, the fetch is still pending.
-func (r *Recall) Store(data []byte) error {
+func (r *RemoteFetch) Store(data []byte) error {
 	if r.Index() {
 		index, err := decodeRemoteIndex(data, r.key.RemoteID)
 		if err == nil {
@@ -86,13 +86,13 @@ func (r *Recall) Store(data []byte) error {
 }
 
 // Refuse fails the fetch. Readers get err until the cache entry expires, two ticks later.
-func (r *Recall) Refuse(err error) {
+func (r *RemoteFetch) Refuse(err error) {
 	r.removeEvicted()
 	r.cache.complete(r.entry, nil, nil, err)
 }
 
 // removeEvicted deletes the files of the parts that were evicted for r.
-func (r *Recall) removeEvicted() {
+func (r *RemoteFetch) removeEvicted() {
 	for _, part := range r.evicted {
 		part.remove()
 	}
@@ -108,7 +108,7 @@ type cachedPart struct {
 }
 
 // describe returns the part that has these batches, with their indexes.
-func (r *Recall) describe(data []byte) (*cachedPart, error) {
+func (r *RemoteFetch) describe(data []byte) (*cachedPart, error) {
 	p := &cachedPart{key: r.key, aborted: r.aborted}
 	b, next := newIndexBuilder(r.part.base), r.part.base
 	for len(data) > 0 {

@@ -14,7 +14,7 @@ var errNoBucket = errors.New("the records are in a bucket, and this node has no 
 // so that the reader retries.
 func retryIfEvicted(err error) error {
 	if err == errReplaced {
-		return &NotHere{}
+		return &NotCachedError{}
 	}
 	return err
 }
@@ -37,14 +37,14 @@ func (r *remoteReader) index(segment int, prefetch bool) (*remoteIndex, error) {
 	if r.cache == nil {
 		return nil, errNoBucket
 	}
-	e, err := r.cache.get(&Recall{key: partKey{r.origin, r.cold[segment].RemoteID, indexPart}}, prefetch, 0)
+	e, err := r.cache.get(&RemoteFetch{key: partKey{r.origin, r.cold[segment].RemoteID, indexPart}}, prefetch, 0)
 	return e.index, err
 }
 
 // part returns the cache entry of part i. For a new entry, ahead is the number of parts to read ahead of it.
 func (r *remoteReader) part(x *remoteIndex, i int, prefetch bool, ahead int) (cacheEntry, error) {
 	p := x.parts[i]
-	return r.cache.get(&Recall{
+	return r.cache.get(&RemoteFetch{
 		Position: p.position, Bytes: p.bytes, key: partKey{r.origin, x.segment.RemoteID, i}, part: p,
 		aborted: x.aborted, adopted: p.end <= r.table.adoptedEnd,
 	}, prefetch, ahead)

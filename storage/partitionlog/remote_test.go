@@ -22,7 +22,7 @@ type store struct {
 	cache   *PartCache
 	logs    map[RemoteID][]byte
 	indexes map[RemoteID][]byte
-	waiting []*Recall
+	waiting []*RemoteFetch
 	served  int // parts
 }
 
@@ -30,7 +30,7 @@ func newStore(t testing.TB, space int64) *store {
 	s := &store{t: t, fs: vfs.NewMem(), logs: map[RemoteID][]byte{}, indexes: map[RemoteID][]byte{}}
 	var err error
 	s.cache, err = OpenPartCache(s.fs, "/cache", space, 1, NewHandleCache(0, 0),
-		func(r *Recall) { s.waiting = append(s.waiting, r) })
+		func(r *RemoteFetch) { s.waiting = append(s.waiting, r) })
 	must(t, err)
 	return s
 }
@@ -89,7 +89,7 @@ func (s *store) serve() {
 func (s *store) patiently(try func() error) error {
 	for range 1000 {
 		err := try()
-		if _, coming := errors.AsType[*NotHere](err); !coming {
+		if _, coming := errors.AsType[*NotCachedError](err); !coming {
 			return err
 		}
 		if len(s.waiting) == 0 {
@@ -453,7 +453,7 @@ func TestMoreReadersThanSpacePayForEachPartOnce(t *testing.T) {
 	for round := 0; slices.Min(at) < 4*parts; round++ {
 		for i, v := range views {
 			r, err := v.Read(at[i], 1, true)
-			if _, coming := errors.AsType[*NotHere](err); !coming && r.Length > 0 {
+			if _, coming := errors.AsType[*NotCachedError](err); !coming && r.Length > 0 {
 				at[i]++
 			}
 			r.Release()
@@ -474,7 +474,7 @@ func TestAReaderIsWokenAndTheNextPartsComeAhead(t *testing.T) {
 	waits := 0
 	for at := protocol.Offset(0); at < v.End(); {
 		r, err := v.Read(at, 1, true)
-		if coming, is := errors.AsType[*NotHere](err); is {
+		if coming, is := errors.AsType[*NotCachedError](err); is {
 			woken := false
 			coming.Await("reader", func() { woken = true })
 			if s.serve(); !woken {
@@ -506,7 +506,7 @@ func TestAReaderOfSmallSegmentsDoesNotWaitForEach(t *testing.T) {
 	v, waits := l.View(), 0
 	for at := protocol.Offset(0); at < v.End(); {
 		r, err := v.Read(at, 1, true)
-		if _, coming := errors.AsType[*NotHere](err); coming {
+		if _, coming := errors.AsType[*NotCachedError](err); coming {
 			s.serve()
 			waits++
 			continue

@@ -31,7 +31,7 @@ func (u *Upload) Index() []byte {
 	return (&remoteIndex{segment: u.Segment, parts: u.parts, aborted: u.aborted}).encode()
 }
 
-// PrepareUpload prepares the upload of the records from the end of the remote segments up to at most to, an
+// Pack prepares the upload of the records from the end of the remote segments up to at most to, an
 // offset that Uploadable has returned. It reads and verifies every batch, since the local file may be deleted
 // afterwards. The bytes are also written to seen, in order; an error of seen aborts the call.
 //
@@ -57,7 +57,7 @@ func (v *View) Pack(to protocol.Offset, seen io.Writer) (*Upload, error) {
 	return u, nil
 }
 
-// packBytes is how much PrepareUpload reads at once: it stays in the CPU's cache for all three checksums.
+// packBytes is how much Pack reads at once: it stays in the CPU's cache for all three checksums.
 const packBytes = 256 << 10
 
 // divide goes through the region, whose first batch holds from, and cuts it behind its last whole batch.

@@ -10,7 +10,7 @@ type Remote struct {
 	Version  uint64 // of the cluster's metadata that it went by
 	Restored bool   // the log began with the segments of another cluster
 	// AdoptedEnd is the offset at which those segments end.
-	Inherited protocol.Offset
+	AdoptedEnd protocol.Offset
 	// FirstGroup is the Raft group that added the log's first remote segment, or 0. The log has never known
 	// the segments of earlier groups.
 	FirstGroup uint32
@@ -28,7 +28,7 @@ func (v *View) Remote() Remote {
 	}
 	return Remote{
 		Number: t.number, Version: t.version, Restored: t.restored, End: max(t.end, v.start),
-		Inherited: t.adoptedEnd, FirstGroup: t.firstGroup, Segments: t.segments, Bytes: t.bytes,
+		AdoptedEnd: t.adoptedEnd, FirstGroup: t.firstGroup, Segments: t.segments, Bytes: t.bytes,
 	}
 }
 
@@ -77,7 +77,7 @@ func (v *View) history() epochs {
 	return all
 }
 
-// UploadLag returns about how many bytes are not uploaded, and how many closed segments they are in.
+// Unsent returns about how many bytes are not uploaded, and how many closed segments they are in.
 func (v *View) Unsent() (bytes int64, segments int) {
 	from := v.Remote().End
 	if from >= v.end {

@@ -66,10 +66,10 @@ const (
 
 // ErrBadSnapshot means that a chunk of a snapshot transfer is damaged, is out of order, or cannot be applied
 // to this log. Nothing of the chunk was used. A new transfer, from the same or another replica, may succeed.
-var ErrSource = errors.New("unusable snapshot of a partition log")
+var ErrBadSnapshot = errors.New("unusable snapshot of a partition log")
 
 func snapshotError(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", ErrSource, fmt.Sprintf(format, args...))
+	return fmt.Errorf("%w: %s", ErrBadSnapshot, fmt.Sprintf(format, args...))
 }
 
 // newChunk begins a chunk with space for a body of that many bytes.

@@ -17,7 +17,7 @@ import (
 // State is returned.
 func copyChunks(t *testing.T, l, leader *Log, chunks int) State {
 	t.Helper()
-	source, err := leader.Share(l.Have())
+	source, err := leader.OpenSnapshot(l.Have())
 	must(t, err)
 	defer source.Close()
 	source.limit = 600

@@ -129,7 +129,7 @@ func (l *Log) restoredFuture() (State, error) {
 	r := &l.futureLog
 	copied, err := r.log.Restored()
 	if err != nil {
-		if !errors.Is(err, ErrSource) {
+		if !errors.Is(err, ErrBadSnapshot) {
 			err = l.files.fail(err)
 		}
 		return nil, err
@@ -146,7 +146,7 @@ func (l *Log) restoredFuture() (State, error) {
 // PromoteFuture returns the log to use once checkpoint is durable in the WAL. That is l itself, unless
 // checkpoint belongs to a future log. In that case the future log replaces l, l is closed, and readers of its
 // views are redirected to the new log.
-func (l *Log) Renew(checkpoint State) (*Log, error) {
+func (l *Log) PromoteFuture(checkpoint State) (*Log, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s, err := decodeState(checkpoint)

@@ -25,7 +25,7 @@ func appendRest(t testing.TB, l, leader *Log) {
 // copyFrom brings a log to where another one is and returns what it is then, and whether it was copied anew.
 func copyFrom(t testing.TB, l, leader *Log) (*Log, State, bool) {
 	t.Helper()
-	source, err := leader.Share(l.Have())
+	source, err := leader.OpenSnapshot(l.Have())
 	must(t, err)
 	defer source.Close()
 	for first := true; ; first = false {
@@ -38,7 +38,7 @@ func copyFrom(t testing.TB, l, leader *Log) (*Log, State, bool) {
 	}
 	s, err := l.Restored()
 	must(t, err)
-	promoted, err := l.Renew(s)
+	promoted, err := l.PromoteFuture(s)
 	must(t, err)
 	must(t, promoted.Checkpointed(s))
 	return promoted, s, promoted != l
@@ -151,7 +151,7 @@ func TestAnInterruptedReReplicationResumes(t *testing.T) {
 		keyed(t, leader, batch.Options{}, fmt.Sprint("k", i), "1")
 	}
 	part := func(chunks int) {
-		source, err := leader.Share(away.Have())
+		source, err := leader.OpenSnapshot(away.Have())
 		must(t, err)
 		defer source.Close()
 		source.limit = 200
@@ -181,7 +181,7 @@ func TestNothingIsPurgedDuringASnapshotTransfer(t *testing.T) {
 	leader := openLog(t, newMem(t), compactConfig(), nil, Boot)
 	keyed(t, leader, batch.Options{}, "a", "1")
 	keyed(t, leader, batch.Options{}, "a", "")
-	source, err := leader.Share(nil)
+	source, err := leader.OpenSnapshot(nil)
 	must(t, err)
 	age(t, leader)
 	wantContents(t, leader.View(), "1 a=", "5 clock=3")
@@ -206,7 +206,7 @@ func TestACopyEndsWhenSomethingIsPurgedUnderIt(t *testing.T) {
 		_, _, err := c.Step(1)
 		must(t, err)
 	}
-	source, err := leader.Share(nil)
+	source, err := leader.OpenSnapshot(nil)
 	must(t, err)
 	defer source.Close()
 	_, err = source.Next()
@@ -252,7 +252,7 @@ func TestRemoveDeletesFutureLogs(t *testing.T) {
 	appendRest(t, away, leader)
 	keyed(t, leader, batch.Options{}, "a", "")
 	age(t, leader)
-	source, err := leader.Share(away.Have())
+	source, err := leader.OpenSnapshot(away.Have())
 	must(t, err)
 	defer source.Close()
 	chunk, err := source.Next()

@@ -57,7 +57,7 @@ func (l *Log) Restore(chunk []byte, first bool) error {
 		err = l.maybeStartFuture(chunk)
 	}
 	if err == nil && l.futureLog.log != nil {
-		if err = l.futureLog.log.Restore(chunk, first); err != nil && !errors.Is(err, ErrSource) {
+		if err = l.futureLog.log.Restore(chunk, first); err != nil && !errors.Is(err, ErrBadSnapshot) {
 			err = l.files.fail(err)
 		}
 		return err

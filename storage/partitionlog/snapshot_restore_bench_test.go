@@ -48,7 +48,7 @@ func BenchmarkRestore(b *testing.B) {
 func benchmarkCopy(b *testing.B, leader *Log) {
 	l, err := Open(vfs.OS(), b.TempDir()+"/copy-0", Config{TopicID: testTopic}, nil, Boot)
 	must(b, err)
-	source, err := leader.Share(l.Have())
+	source, err := leader.OpenSnapshot(l.Have())
 	must(b, err)
 	for first := true; ; first = false {
 		chunk, err := source.Next()

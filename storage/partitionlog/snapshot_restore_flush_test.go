@@ -108,7 +108,7 @@ func TestRestoreSyncsAsItGoes(t *testing.T) {
 	})
 	l, err := Open(fs, t.TempDir()+"/copy-0", Config{TopicID: testTopic}, nil, Boot)
 	must(t, err)
-	source, err := leader.Share(l.Have())
+	source, err := leader.OpenSnapshot(l.Have())
 	must(t, err)
 	for first := true; ; first = false {
 		chunk, err := source.Next()

@@ -73,7 +73,7 @@ type replica struct {
 	pending func() (State, error)
 	pendAt  int
 
-	source   *Source // of a restore under way
+	source   *SnapshotSource // of a restore under way
 	from     *replica
 	sourceAt int // the commands it stands for
 	first    bool
@@ -247,7 +247,7 @@ func (r *replica) share() error {
 		if r.source != nil {
 			r.interrupt()
 		}
-		source, err := other.log.Share(r.log.Have())
+		source, err := other.log.OpenSnapshot(r.log.Have())
 		if err != nil {
 			return fmt.Errorf("share: %w", err)
 		}
@@ -302,7 +302,7 @@ func (r *replica) chunk() error {
 	if r.rng.IntN(40) == 0 {
 		chunk[r.rng.IntN(len(chunk))] ^= 1 << r.rng.IntN(8)
 		r.seen["damaged chunk"]++
-		if err := r.log.Restore(chunk, r.first); !errors.Is(err, ErrSource) && r.log.usable() == nil {
+		if err := r.log.Restore(chunk, r.first); !errors.Is(err, ErrBadSnapshot) && r.log.usable() == nil {
 			return fmt.Errorf("a damaged chunk: got %w", err)
 		}
 		r.interrupt()

@@ -15,7 +15,7 @@ import (
 )
 
 // chunks returns everything that a source hands out.
-func chunks(t testing.TB, s *Source) [][]byte {
+func chunks(t testing.TB, s *SnapshotSource) [][]byte {
 	t.Helper()
 	defer s.Close()
 	var all [][]byte
@@ -32,7 +32,7 @@ func chunks(t testing.TB, s *Source) [][]byte {
 // copyOf returns the chunks that bring a log with have to the state of from.
 func copyOf(t testing.TB, from *Log, have []byte, limit int) [][]byte {
 	t.Helper()
-	s, err := from.Share(have)
+	s, err := from.OpenSnapshot(have)
 	must(t, err)
 	s.limit = limit
 	return chunks(t, s)
@@ -159,7 +159,7 @@ func TestInterruptedRestoreIsCarriedOn(t *testing.T) {
 		for i, chunk := range first[:stop] {
 			must(t, l.Restore(chunk, i == 0))
 		}
-		if _, err := l.Restored(); !errors.Is(err, ErrSource) {
+		if _, err := l.Restored(); !errors.Is(err, ErrBadSnapshot) {
 			t.Fatalf("after %d of %d chunks: got %v, want a refusal", stop, len(first), err)
 		}
 		state := checkpoint(t, l) // the janitor comes in between
@@ -316,7 +316,7 @@ func TestUnusableSourcesChangeNothing(t *testing.T) {
 		l := openLog(t, newMem(t), smallConfig(), nil, Boot)
 		must(t, l.Restore(all[0], true))
 		unusable(t, name, l, chunk, false)
-		if err := l.Restore(all[1], false); !errors.Is(err, ErrSource) {
+		if err := l.Restore(all[1], false); !errors.Is(err, ErrBadSnapshot) {
 			t.Errorf("%s: the chunk after it: got %v, want a refusal", name, err)
 		}
 		restoreAll(t, l, all) // another source is right
@@ -327,7 +327,7 @@ func TestUnusableSourcesChangeNothing(t *testing.T) {
 func unusable(t *testing.T, name string, l *Log, chunk []byte, first bool) {
 	t.Helper()
 	before := l.View()
-	if err := l.Restore(chunk, first); !errors.Is(err, ErrSource) {
+	if err := l.Restore(chunk, first); !errors.Is(err, ErrBadSnapshot) {
 		t.Errorf("%s: got %v, want a refusal", name, err)
 	}
 	if v := l.View(); v.Start() != before.Start() || v.End() != before.End() {
@@ -338,14 +338,14 @@ func unusable(t *testing.T, name string, l *Log, chunk []byte, first bool) {
 func TestOpenSnapshotRefusesADivergentLog(t *testing.T) {
 	leader := leaderLog(t)
 	h := have{topicID: testTopic, end: 60, epoch: 9}
-	if _, err := leader.Share(h.encode()); err == nil || !strings.Contains(err.Error(), "diverge") {
+	if _, err := leader.OpenSnapshot(h.encode()); err == nil || !strings.Contains(err.Error(), "diverge") {
 		t.Errorf("another epoch: got %v", err)
 	}
 	h.topicID[2]++
-	if _, err := leader.Share(h.encode()); err == nil || !strings.Contains(err.Error(), "topic") {
+	if _, err := leader.OpenSnapshot(h.encode()); err == nil || !strings.Contains(err.Error(), "topic") {
 		t.Errorf("another topic: got %v", err)
 	}
-	if _, err := leader.Share([]byte{1, 2, 3}); err == nil {
+	if _, err := leader.OpenSnapshot([]byte{1, 2, 3}); err == nil {
 		t.Error("garbage: got no error")
 	}
 }

@@ -32,13 +32,13 @@ func (l *Log) Have() []byte {
 // OpenSnapshot touches no file, and the source may be read concurrently with appends. The source fails if
 // retention deletes data that it has yet to read. Until it is closed, compaction keeps tombstones and markers
 // (compaction_purge.go).
-func (l *Log) Share(have []byte) (*Source, error) {
+func (l *Log) OpenSnapshot(have []byte) (*SnapshotSource, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.usable(); err != nil {
 		return nil, err
 	}
-	s := &Source{view: l.View(), producers: l.producers.Clone(), limit: maxChunkBytes}
+	s := &SnapshotSource{view: l.View(), producers: l.producers.Clone(), limit: maxChunkBytes}
 	s.header = header{
 		topicID: l.config.TopicID, start: l.start, end: l.end, producersEnd: l.producersEnd, epochs: l.epochs,
 		purged: l.files.purge.purged(), remote: l.remote, evictTo: l.eviction.allowed,
@@ -65,7 +65,7 @@ func (l *Log) Share(have []byte) (*Source, error) {
 
 // SnapshotSource produces the chunks of a snapshot transfer: a header, the batches, and the producer table.
 // It is not safe for concurrent use.
-type Source struct {
+type SnapshotSource struct {
 	view      *View // nil once it is closed
 	header    header
 	producers *Producers
@@ -80,21 +80,21 @@ type Source struct {
 }
 
 // hold keeps compaction from purging until the SnapshotSource is closed.
-func (s *Source) hold(p *purge) *Source {
+func (s *SnapshotSource) hold(p *purge) *SnapshotSource {
 	p.sources.Add(1)
 	s.purge, s.purges = p, p.times.Load()
 	return s
 }
 
 // missed reports whether compaction has purged anything at or after from since the source was opened.
-func (s *Source) missed(from protocol.Offset) bool {
+func (s *SnapshotSource) missed(from protocol.Offset) bool {
 	return s.purge.times.Load() != s.purges && s.purge.purged() > from
 }
 
 // checkReceiver rejects a receiver that has another topic or whose log diverges from this one. Both logs hold
 // only committed records, so a divergence means that a safety guarantee was broken, and a transfer would hide
 // that.
-func (s *Source) checkReceiver(h have) error {
+func (s *SnapshotSource) checkReceiver(h have) error {
 	if h.topicID != s.header.topicID {
 		return fmt.Errorf("the replica holds topic %s, not %s",
 			topicIDEncoding.EncodeToString(h.topicID[:]), topicIDEncoding.EncodeToString(s.header.topicID[:]))
@@ -111,7 +111,7 @@ func (s *Source) checkReceiver(h have) error {
 // Next returns the next chunk, which belongs to the caller, and io.EOF after the last one. Errors:
 // ErrOffsetOutOfRange if retention was faster, errPurged if compaction was, errReplaced if the log was opened
 // again and has other segments, a *CorruptError if a batch is damaged, a failed read.
-func (s *Source) Next() ([]byte, error) {
+func (s *SnapshotSource) Next() ([]byte, error) {
 	switch {
 	case s.view == nil:
 		return nil, ErrClosed
@@ -130,7 +130,7 @@ func (s *Source) Next() ([]byte, error) {
 }
 
 // Close releases the log.
-func (s *Source) Close() {
+func (s *SnapshotSource) Close() {
 	if s.purge != nil {
 		s.purge.sources.Add(-1)
 	}
@@ -141,7 +141,7 @@ func (s *Source) Close() {
 // base offset of that batch. That holds for a filler too, because the log start may be in the middle of a
 // batch that another replica still has. A filler is cut only at the end of the receiver's log, which is
 // always a batch boundary.
-func (s *Source) first() ([]byte, error) {
+func (s *SnapshotSource) first() ([]byte, error) {
 	s.header.from = s.next
 	if s.next < s.header.end {
 		r, err := s.view.Read(s.next, 1, true)
@@ -162,7 +162,7 @@ func (s *Source) first() ([]byte, error) {
 }
 
 // batches returns as many whole batches as fit, one at least.
-func (s *Source) batches() ([]byte, error) {
+func (s *SnapshotSource) batches() ([]byte, error) {
 	r, err := s.view.Read(s.next, s.limit-chunkOverhead, true)
 	if err != nil {
 		return nil, err
@@ -203,7 +203,7 @@ func fillFrom(data []byte, from protocol.Offset) {
 }
 
 // producersChunk returns the next part of the producer table.
-func (s *Source) producersChunk() []byte {
+func (s *SnapshotSource) producersChunk() []byte {
 	n := min(len(s.table), s.limit-chunkOverhead-1)
 	last := byte(0)
 	if n == len(s.table) {

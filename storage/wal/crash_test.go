@@ -52,7 +52,7 @@ type crashRun struct {
 
 // pipelineRun is a pipelined fsync, which makes states[state] durable.
 type pipelineRun struct {
-	*wal.Syncing
+	*wal.PipelinedSync
 	state int
 	ran   bool
 }
@@ -62,21 +62,21 @@ func newCrashRun(seed uint64) *crashRun {
 	r := &crashRun{rng: rng, disk: vfs.NewMem(), states: []model{{}}}
 	r.generator = generator{rng: rng, groups: 1 + rng.IntN(6), data: 50 << rng.IntN(7)}
 	r.options = wal.Options{
-		FileBytes:   int64(16+rng.IntN(48)) << 10,
-		KeepSpares:  3 + rng.IntN(3),
-		Incarnation: rng.Uint64,
-		Reached:     r.reached,
-		Syncs:       rng.IntN(4),
+		FileBytes:      int64(16+rng.IntN(48)) << 10,
+		KeepSpares:     3 + rng.IntN(3),
+		Incarnation:    rng.Uint64,
+		RecordPosition: r.reached,
+		Syncs:          rng.IntN(4),
 	}
 	return r
 }
 
 // reached keeps the mark on another disk, which fails together with this one. The log is never refused for it.
-func (r *crashRun) reached(mark wal.Mark) error {
+func (r *crashRun) reached(mark wal.DurablePosition) error {
 	if err := r.inject(vfs.Op{}); err != nil {
 		return err
 	}
-	r.options.Least = mark
+	r.options.MinPosition = mark
 	return nil
 }
 
@@ -179,7 +179,7 @@ func (r *crashRun) step() error {
 func (r *crashRun) syncPipelined() error {
 	if len(r.syncPipeline) == 0 || r.rng.IntN(3) == 0 {
 		if s := r.log.BeginSync(); s != nil {
-			r.syncPipeline = append(r.syncPipeline, pipelineRun{Syncing: s, state: len(r.states) - 1})
+			r.syncPipeline = append(r.syncPipeline, pipelineRun{PipelinedSync: s, state: len(r.states) - 1})
 		}
 		return nil
 	}
@@ -190,7 +190,7 @@ func (r *crashRun) syncPipelined() error {
 		one.ran = true
 		return nil
 	}
-	if err := r.log.EndSync(one.Syncing); err != nil {
+	if err := r.log.EndSync(one.PipelinedSync); err != nil {
 		return err
 	}
 	r.synced = max(r.synced, one.state)

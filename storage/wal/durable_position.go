@@ -10,10 +10,10 @@ import (
 // outside the WAL directory (Options.RecordPosition) and passes it to the next Open (Options.MinPosition).
 // The WAL cannot detect by itself that its newest files are missing, because the rest looks like a shorter
 // log.
-type Mark struct {
-	File  uint64 // sequence of the newest file; 0: there need not be any
-	Life  uint64 // its incarnation; 0: not known
-	Frame uint64 // a frame that is durable, and all before it
+type DurablePosition struct {
+	File        uint64 // sequence of the newest file; 0: there need not be any
+	Incarnation uint64 // its incarnation; 0: not known
+	Frame       uint64 // a frame that is durable, and all before it
 }
 
 // MissingError reports that the WAL is missing, or ends before its recorded durable position.
@@ -28,7 +28,7 @@ func (e *MissingError) Error() string { return fmt.Sprintf("%s %s", e.Dir, e.Rea
 // checkNames refuses a log whose newest file is missing. It only reads: if a volume is not mounted, nothing
 // is changed.
 func (w *WAL) checkNames() error {
-	least := w.options.Least
+	least := w.options.MinPosition
 	if least.File == 0 {
 		return nil
 	}
@@ -50,12 +50,12 @@ func (w *WAL) checkNames() error {
 // another file of the same name. It runs before the file is replayed. A file without an owner was written by
 // an older version, so it cannot belong to a new directory.
 func (w *WAL) checkIdentity(newest *file) error {
-	least, none := w.options.Least, [ownerSize]byte{}
+	least, none := w.options.MinPosition, [ownerSize]byte{}
 	if owner := w.options.Owner; owner != none && newest.owner != owner &&
 		(newest.owner != none || least.File == 0) {
 		return &MissingError{Dir: w.dir, Reason: "holds the log of another data directory", Foreign: true}
 	}
-	if newest.sequence == least.File && least.Life != 0 && newest.incarnation != least.Life {
+	if newest.sequence == least.File && least.Incarnation != 0 && newest.incarnation != least.Incarnation {
 		return w.missing("holds another file %d than it did before", least.File)
 	}
 	return nil
@@ -63,7 +63,7 @@ func (w *WAL) checkIdentity(newest *file) error {
 
 // checkFrames refuses an earlier copy of the newest file.
 func (w *WAL) checkFrames() error {
-	if least := w.options.Least; w.frame < least.Frame {
+	if least := w.options.MinPosition; w.frame < least.Frame {
 		return w.missing("ends at frame %d, though frame %d was durable", w.frame, least.Frame)
 	}
 	return nil
@@ -76,11 +76,11 @@ func (w *WAL) missing(format string, values ...any) error {
 // recordPosition passes the durable position to the owner, before anything relies on it.
 func (w *WAL) recordPosition() error {
 	w.publishDurable()
-	if w.options.Reached == nil {
+	if w.options.RecordPosition == nil {
 		return nil
 	}
-	position := Mark{File: w.current.sequence, Life: w.current.incarnation, Frame: w.durable}
-	if err := w.options.Reached(position); err != nil {
+	position := DurablePosition{File: w.current.sequence, Incarnation: w.current.incarnation, Frame: w.durable}
+	if err := w.options.RecordPosition(position); err != nil {
 		return w.fail(fmt.Errorf("record how far the log is durable: %w", err))
 	}
 	return nil

@@ -22,7 +22,7 @@ type markedLog struct {
 
 func newMarkedLog() *markedLog {
 	l := &markedLog{disk: vfs.NewMem(), options: wal.Options{FileBytes: 16 << 10, Owner: [16]byte{1}}}
-	l.options.Reached = func(m wal.Mark) error { l.options.Least = m; return nil }
+	l.options.RecordPosition = func(m wal.DurablePosition) error { l.options.MinPosition = m; return nil }
 	return l
 }
 

@@ -30,7 +30,7 @@ func (w *WAL) Load(id GroupID) (State, bool, error) {
 // Loader loads a group incrementally, so that the WAL can be used between two steps. It returns the state as
 // of its creation: later appends, checkpoints and removals do not change the result. The files that it has
 // yet to read are kept until it is closed.
-type Reading struct {
+type Loader struct {
 	wal   *WAL
 	state State
 	refs  []ref
@@ -43,7 +43,7 @@ type Reading struct {
 }
 
 // Read begins to load a group. It returns nil if the log knows no such group.
-func (w *WAL) Read(id GroupID) *Reading {
+func (w *WAL) Read(id GroupID) *Loader {
 	g := w.groups[id]
 	if g == nil {
 		return nil
@@ -52,8 +52,8 @@ func (w *WAL) Read(id GroupID) *Reading {
 }
 
 // readFrom begins to load the entries of a group from an index on, which is above the checkpoint.
-func (w *WAL) readFrom(g *group, from uint64) *Reading {
-	r := &Reading{
+func (w *WAL) readFrom(g *group, from uint64) *Loader {
+	r := &Loader{
 		wal: w, refs: slices.Clone(g.live()[from-g.checkpoint.Index-1:]), next: from,
 		state:           State{Group: g.id, Hard: g.hard, ConfState: g.conf, Checkpoint: g.checkpoint},
 		referenceReader: referenceReader{fsys: w.fsys, root: w.options.Root},
@@ -67,7 +67,7 @@ func (w *WAL) readFrom(g *group, from uint64) *Reading {
 
 // Next reads at least so many bytes, or the rest, and returns how many it has read. A span is read as a
 // whole. After an error the Loader is over.
-func (r *Reading) Next(bytes int64) (read int64, err error) {
+func (r *Loader) Next(bytes int64) (read int64, err error) {
 	for read < bytes && !r.Done() {
 		if r.wal.failed != nil {
 			return read, r.wal.failed
@@ -94,13 +94,13 @@ func (r *Reading) Next(bytes int64) (read int64, err error) {
 }
 
 // Done reports whether everything has been read.
-func (r *Reading) Done() bool { return r.read == len(r.refs) && len(r.fills) == 0 }
+func (r *Loader) Done() bool { return r.read == len(r.refs) && len(r.fills) == 0 }
 
 // State returns the result, which is complete once nothing is left to read.
-func (r *Reading) State() State { return r.state }
+func (r *Loader) State() State { return r.state }
 
 // Close releases the files. It may be called again.
-func (r *Reading) Close() {
+func (r *Loader) Close() {
 	r.wal.unpin(r.refs[r.read:])
 	r.read, r.fills = len(r.refs), nil
 	r.referenceReader.close()
@@ -125,7 +125,7 @@ func spanOf(refs []ref) int {
 func (r ref) end() int64 { return int64(r.position) + recordHeaderSize + int64(r.length) }
 
 // load reads a span, and returns how many bytes that were.
-func (r *Reading) load(span []ref) (int64, error) {
+func (r *Loader) load(span []ref) (int64, error) {
 	f, id := r.wal.files[span[0].file], r.state.Group
 	start := int64(span[0].position)
 	b := make([]byte, span[len(span)-1].end()-start)

@@ -15,7 +15,7 @@ func TestAReadingIsOfTheMomentInWhichItBegan(t *testing.T) {
 	t.Logf("seed %d", seed)
 	rng := rand.New(rand.NewPCG(seed, 1))
 	type open struct {
-		*wal.Reading
+		*wal.Loader
 		want wal.State
 	}
 	disk := vfs.NewMem()

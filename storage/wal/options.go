@@ -25,14 +25,14 @@ type Options struct {
 	Root string
 	// MinPosition is the last recorded durable position. Open rejects a log that ends before it with a
 	// *[MissingError], before it writes anything. The zero value is right for a new log.
-	Least Mark
+	MinPosition DurablePosition
 	// Owner is the id of the data directory. A log that names another one is refused with a *[MissingError]: it
 	// was copied here in the place of the right one. Zero, here or there, is not looked at.
 	Owner [16]byte
-	// Reached records, durably and outside of the log's directory, the durable position. It is called when a
+	// RecordPosition records, durably and outside of the log's directory, the durable position. It is called when a
 	// file was started, before anything is written to it or an older file is reused, and by Close. An error
 	// makes the log fail. May be nil.
-	Reached func(Mark) error
+	RecordPosition func(DurablePosition) error
 	// Durable is kept up to date with the last frame that is durable, for any goroutine to read; may be nil.
 	Durable *atomic.Uint64
 	// Incarnation returns the random number that distinguishes the uses of a recycled file. nil means

@@ -127,14 +127,14 @@ type fill struct {
 }
 
 // fillLater notes that the next entry is a reference with this payload; false if that cannot be one.
-func (r *Reading) fillLater(payload []byte) bool {
+func (r *Loader) fillLater(payload []byte) bool {
 	reference, ok := decodeReference(payload)
 	r.fills = append(r.fills, fill{len(r.state.Entries), reference})
 	return ok
 }
 
 // fill reads the data of the oldest entry that has none yet, and returns how many bytes that were.
-func (r *Reading) fill() (int64, error) {
+func (r *Loader) fill() (int64, error) {
 	f := &r.fills[0]
 	data, at, err := r.referenceReader.read(f.reference)
 	if err != nil {
@@ -199,7 +199,7 @@ func (x *referenceReader) open(name string) error {
 // InlineEntries copies the referenced data of a group's entries, from index from on, into the WAL. When it
 // returns, the copies are durable and these entries refer to no other file. Errors are those of Load, Append
 // and Sync.
-func (w *WAL) Embed(id GroupID, from uint64) error {
+func (w *WAL) InlineEntries(id GroupID, from uint64) error {
 	g := w.groups[id]
 	if g == nil || from > g.last() {
 		return nil

@@ -197,7 +197,7 @@ func TestInlinedDataIsNeededNowhereElse(t *testing.T) {
 			w := mustOpen(t, disk, seededOptions(1))
 			entries := referenced(t, disk, 1, 3000, 5000, 2000)
 			write(t, w, wal.Update{Group: 1, Entries: entries})
-			if err := w.Embed(1, from); err != nil {
+			if err := w.InlineEntries(1, from); err != nil {
 				t.Fatal(err)
 			}
 			disk = disk.DurableClone()
@@ -209,7 +209,7 @@ func TestInlinedDataIsNeededNowhereElse(t *testing.T) {
 			wantEntries(t, mustOpen(t, disk, seededOptions(2)), entries, int(from)-1)
 		})
 	}
-	if err := mustOpen(t, vfs.NewMem(), seededOptions(1)).Embed(9, 1); err != nil {
+	if err := mustOpen(t, vfs.NewMem(), seededOptions(1)).InlineEntries(9, 1); err != nil {
 		t.Errorf("got %v for a group that the log does not know", err)
 	}
 }

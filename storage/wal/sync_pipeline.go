@@ -18,7 +18,7 @@ import (
 
 // PipelinedSync is an fsync that runs concurrently with appends. The caller calls Run once, and then passes
 // it to EndSync.
-type Syncing struct {
+type PipelinedSync struct {
 	file   *file
 	handle vfs.File
 	frame  uint64 // the last one that it covers
@@ -27,7 +27,7 @@ type Syncing struct {
 }
 
 // Run syncs. It may block, and nobody else may use the PipelinedSync meanwhile.
-func (s *Syncing) Run() {
+func (s *PipelinedSync) Run() {
 	s.err = s.handle.Sync()
 	s.ran = true
 }
@@ -35,18 +35,18 @@ func (s *Syncing) Run() {
 // syncPipeline holds the file descriptors for pipelined fsyncs.
 type syncPipeline struct {
 	idle []vfs.File // of the current file
-	busy []*Syncing
+	busy []*PipelinedSync
 }
 
 // BeginSync returns a pipelined fsync of everything appended so far. It returns nil if Options.Syncs of them
 // are running. It also returns nil if the last Append has replaced entries: their data may be in a segment,
 // where it is overwritten once they are durably gone. Sync works in both cases.
-func (w *WAL) BeginSync() *Syncing {
+func (w *WAL) BeginSync() *PipelinedSync {
 	last := len(w.syncPipeline.idle) - 1
 	if last < 0 || w.failed != nil || w.plan.replaces {
 		return nil
 	}
-	s := &Syncing{file: w.current, handle: w.syncPipeline.idle[last], frame: w.frame}
+	s := &PipelinedSync{file: w.current, handle: w.syncPipeline.idle[last], frame: w.frame}
 	w.syncPipeline.idle = w.syncPipeline.idle[:last]
 	w.syncPipeline.busy = append(w.syncPipeline.busy, s)
 	return s
@@ -54,7 +54,7 @@ func (w *WAL) BeginSync() *Syncing {
 
 // EndSync takes back a sync. One that has not run to its end changes nothing. After an error the log has
 // failed, even if another sync has made the same frames durable.
-func (w *WAL) EndSync(s *Syncing) error {
+func (w *WAL) EndSync(s *PipelinedSync) error {
 	i := slices.Index(w.syncPipeline.busy, s)
 	if i < 0 {
 		return w.failed // closed

@@ -15,9 +15,9 @@ func TestConcurrentSyncMakesItsFramesDurable(t *testing.T) {
 	disk, options := vfs.NewMem(), seededOptions(1)
 	options.Syncs = 3
 	w := mustOpen(t, disk, options)
-	ended, begun := make(chan *wal.Syncing, options.Syncs), 0
+	ended, begun := make(chan *wal.PipelinedSync, options.Syncs), 0
 	last := map[uint64]uint64{} // entry by frame
-	end := func(s *wal.Syncing) {
+	end := func(s *wal.PipelinedSync) {
 		begun--
 		if err := w.EndSync(s); err != nil {
 			t.Fatal(err)
@@ -69,7 +69,7 @@ func TestEachSyncHearsOfALostFrame(t *testing.T) {
 		options.Syncs = 2
 		w := mustOpen(t, fsys, options)
 		durable := w.Durable()
-		var syncs [2]*wal.Syncing
+		var syncs [2]*wal.PipelinedSync
 		lose = true
 		for i := range syncs {
 			if err := w.Append([]wal.Update{entry(uint64(i)+1, 100)}); err != nil {

@@ -32,9 +32,9 @@ type Config struct {
 	// DirectWriteBytes is how many bytes of large entries a group needs in one turn for a direct segment
 	// write, which costs the fsync of another file. The default is 256 KiB, and as little as 32 KiB while
 	// many groups share the disk. A negative value disables direct writes.
-	PlaceBytes int64
+	DirectWriteBytes int64
 	// MaxDirectWrites is how many children may do direct writes concurrently. The default is eight.
-	Detours int
+	MaxDirectWrites int
 	// SlowSync is the fsync latency above which the WAL writes the next frame while the last one syncs. The
 	// default is 500 µs. A negative value always overlaps them.
 	SlowSync time.Duration
@@ -76,7 +76,7 @@ func newActor(c Config) *walActor {
 		inflight:     newInflightFrames(c.SlowSync),
 		refused:      map[wal.GroupID]error{},
 		generations:  generations{of: map[wal.GroupID]uint64{}},
-		directWrites: newDirectWrites(c.PlaceBytes, c.Detours),
+		directWrites: newDirectWrites(c.DirectWriteBytes, c.MaxDirectWrites),
 	}
 }
 
@@ -148,7 +148,7 @@ func (a *walActor) handle(c *kit.Context, message any) {
 		if !a.directWrites.stash(m.Group, m) {
 			a.onLoad(m)
 		}
-	case Embed:
+	case InlineEntries:
 		if !a.directWrites.stash(m.Group, m) {
 			a.onInlineEntries(c, m)
 		}

@@ -58,7 +58,7 @@ func (b *bench) start() {
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	b.log = b.parent.Spawn(b.t, "wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop(), PlaceBytes: b.enough}))
+	b.log = b.parent.Spawn(b.t, "wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop(), DirectWriteBytes: b.enough}))
 	b.Run()
 	b.syncs = 0
 }

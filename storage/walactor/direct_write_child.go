@@ -11,7 +11,7 @@ import (
 const nameDirectWrite = "place"
 
 // write asks a child to run direct writes. The child replies with written and stops.
-type write struct{ writers []Placer }
+type write struct{ writers []DirectWriter }
 
 // written answers write; after an error it is unknown what is durable.
 type written struct {
@@ -48,9 +48,9 @@ func directWriteSpec(log zerolog.Logger) kit.Spec {
 const maxUnsyncedFiles = 16
 
 // writeAll has DirectWriters write, up to the first that fails.
-func writeAll(writers []Placer, stall *stallWatch) error {
+func writeAll(writers []DirectWriter, stall *stallWatch) error {
 	for _, directWriter := range writers {
-		if starter, is := directWriter.(Beginner); is && len(writers) > 1 {
+		if starter, is := directWriter.(WriteStarter); is && len(writers) > 1 {
 			stall.begin()
 			starter.Begin()
 			stall.end()

@@ -10,7 +10,7 @@ import (
 
 // noting is a WriteStarter that writes down what it is asked.
 type noting struct {
-	Placer
+	DirectWriter
 	name  string
 	err   error
 	calls *[]string
@@ -32,7 +32,7 @@ func TestAChildBeginsAllFilesBeforeItWaitsForOne(t *testing.T) {
 		{"a b c", "b", "begin a, begin b, begin c, write a, write b, abandon c"},
 	} {
 		var calls []string
-		var writers []Placer
+		var writers []DirectWriter
 		for _, name := range strings.Fields(one.names) {
 			p := noting{name: name, calls: &calls}
 			if name == one.fails {

@@ -11,7 +11,7 @@ import (
 // DirectWriter writes the data of a group's large entries directly to its final position in the state
 // machine's files, so that the WAL stores only a reference. It receives every update of its group, in order,
 // before the update is written.
-type Placer interface {
+type DirectWriter interface {
 	// Follow inspects the next update of the group. It may assign file positions to entries of at least
 	// atLeast bytes, or to none if atLeast is 0, and reports whether it did. round identifies the frame of
 	// the update. Entries that an update of the same round truncates are not durably gone, so their data must
@@ -30,7 +30,7 @@ type Placer interface {
 
 // WriteStarter is a DirectWriter that can write without waiting for the fsync. A child with several writers
 // starts all of them before it waits for the first, so that the disk writes their files in parallel.
-type Beginner interface {
+type WriteStarter interface {
 	// Begin writes the data and starts its write-back, or leaves both to Write. Write or Abandon follows, and
 	// Write reports any error.
 	Begin()
@@ -80,7 +80,7 @@ func (p *directPolicy) enough(round int64, groups int) int64 {
 
 // largeBytes returns how much of an update may be written elsewhere.
 func (p *directPolicy) largeBytes(m *Append) int64 {
-	if m.Placer == nil || m.Inline || m.followed || p.bytes < 0 {
+	if m.DirectWriter == nil || m.Inline || m.followed || p.bytes < 0 {
 		return 0
 	}
 	large := int64(0)

@@ -98,7 +98,7 @@ func (p *directWriter) want(calls ...string) {
 
 func (b *bench) place(p *directWriter, u wal.Update, inline bool, token uint64) {
 	b.log.Tell(walactor.Append{
-		Update: u, ReplyTo: b.caller.Address, Token: token, Placer: p, Inline: inline,
+		Update: u, ReplyTo: b.caller.Address, Token: token, DirectWriter: p, Inline: inline,
 	})
 }
 
@@ -256,8 +256,8 @@ func TestInlineEntriesTellsTheWriterWhenItIsDurable(t *testing.T) {
 	b.place(p, entries(1, 1, 70<<10, 80<<10), false, 1)
 	b.wantAppended(1)
 	p.calls = nil
-	b.log.Tell(walactor.Embed{Group: 1, From: 2, Placer: p, ReplyTo: b.caller.Address, Token: 3})
-	if m := kittest.Expect[walactor.Embedded](t, b.caller, kittest.Deadline); m.Err != nil || m.Token != 3 || m.Group != 1 {
+	b.log.Tell(walactor.InlineEntries{Group: 1, From: 2, DirectWriter: p, ReplyTo: b.caller.Address, Token: 3})
+	if m := kittest.Expect[walactor.EntriesInlined](t, b.caller, kittest.Deadline); m.Err != nil || m.Token != 3 || m.Group != 1 {
 		t.Fatalf("got %+v", m)
 	}
 	p.want("forget")
@@ -270,8 +270,8 @@ func TestInlineEntriesTellsTheWriterWhenItIsDurable(t *testing.T) {
 		t.Fatal("a gap was taken")
 	}
 	p.calls = nil
-	b.log.Tell(walactor.Embed{Group: 1, From: 1, Placer: p, ReplyTo: b.caller.Address, Token: 6})
-	if m := kittest.Expect[walactor.Embedded](t, b.caller, kittest.Deadline); m.Err == nil {
+	b.log.Tell(walactor.InlineEntries{Group: 1, From: 1, DirectWriter: p, ReplyTo: b.caller.Address, Token: 6})
+	if m := kittest.Expect[walactor.EntriesInlined](t, b.caller, kittest.Deadline); m.Err == nil {
 		t.Error("a group that has to Load was served")
 	}
 	p.want()
@@ -287,12 +287,12 @@ func TestWhatIsWrittenElsewhereDelaysNobody(t *testing.T) {
 		}
 		system := kit.NewSystem(kit.SystemConfig{})
 		probe := kittest.NewProbe(system, "probe")
-		log := system.Spawn("wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop(), PlaceBytes: 64 << 10}))
+		log := system.Spawn("wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop(), DirectWriteBytes: 64 << 10}))
 		p := &slowWriter{release: make(chan struct{})}
 		send := func(group wal.GroupID, index uint64, size int, token uint64) {
 			m := walactor.Append{Update: entries(group, index, size), ReplyTo: probe.Address, Token: token}
 			if group == 1 {
-				m.Placer = p
+				m.DirectWriter = p
 			}
 			log.Tell(m)
 		}
@@ -397,12 +397,12 @@ func TestQuietGroupsAreServedWhileAllChildrenAreBusy(t *testing.T) {
 		}
 		system := kit.NewSystem(kit.SystemConfig{})
 		probe := kittest.NewProbe(system, "probe")
-		log := system.Spawn("wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop(), PlaceBytes: 64 << 10}))
+		log := system.Spawn("wal", walactor.Spec(walactor.Config{WAL: w, Log: zerolog.Nop(), DirectWriteBytes: 64 << 10}))
 		p := &slowWriter{release: make(chan struct{})}
 		const heavyLoadBytes, quiet = 100, 1000
 		for group := range wal.GroupID(heavyLoadBytes) {
 			log.Tell(walactor.Append{
-				Update: entries(group+1, 1, 70<<10), ReplyTo: probe.Address, Token: uint64(group), Placer: p,
+				Update: entries(group+1, 1, 70<<10), ReplyTo: probe.Address, Token: uint64(group), DirectWriter: p,
 			})
 			synctest.Wait() // so that each of the first has a child, and the others find none
 		}

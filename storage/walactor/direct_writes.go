@@ -39,7 +39,7 @@ const maxDirectWrites = 8
 type directWrite struct {
 	child   kit.Address // none once it has answered
 	bytes   int64       // that the groups had when they were chosen
-	writers []Placer
+	writers []DirectWriter
 	writing batch
 	waiting []kit.Refusable // later messages of these groups, in order
 }
@@ -114,7 +114,7 @@ func (a *walActor) begin(c *kit.Context, one *directWrite) {
 		m := &one.writing.appends[i]
 		if one.writing.errs[i] == nil && d.follow(m, d.directPolicy.entryBytes()) && !direct[m.Update.Group] {
 			direct[m.Update.Group] = true
-			one.writers = append(one.writers, m.Placer)
+			one.writers = append(one.writers, m.DirectWriter)
 		}
 	}
 	one.writing.take(func(m *Append, err error) bool {
@@ -136,14 +136,14 @@ func (a *walActor) begin(c *kit.Context, one *directWrite) {
 // follow passes an update to its DirectWriter, once. It reports whether any entry of at least atLeast bytes
 // was assigned a position in the segment.
 func (d *directWrites) follow(m *Append, atLeast int64) bool {
-	if m.Placer == nil || m.followed {
+	if m.DirectWriter == nil || m.followed {
 		return false
 	}
 	m.followed = true
 	if m.Inline {
 		atLeast = 0
 	}
-	return m.Placer.Follow(&m.Update, d.round, int(atLeast))
+	return m.DirectWriter.Follow(&m.Update, d.round, int(atLeast))
 }
 
 // onWritten handles the end of a direct write, whose data is durable unless it has failed.

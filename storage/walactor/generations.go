@@ -29,8 +29,8 @@ func (l *generations) end(group wal.GroupID) { delete(l.of, group) }
 
 // refusal returns why an update cannot be taken, nil if it can.
 func (l *generations) refusal(m *Append) error {
-	if m.Update.Compaction && m.Life != l.of[m.Update.Group] {
-		return ErrOutlived
+	if m.Update.Compaction && m.Generation != l.of[m.Update.Group] {
+		return ErrStaleGeneration
 	}
 	return nil
 }

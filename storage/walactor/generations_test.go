@@ -20,7 +20,7 @@ func TestOnlyTheCurrentGenerationWritesCheckpoints(t *testing.T) {
 	checkpoint := func(group wal.GroupID, index, generation uint64) error {
 		c := &wal.Checkpoint{Index: index, Term: 1, ConfState: []byte("conf")}
 		b.log.Tell(walactor.Append{
-			Update: wal.Update{Group: group, Checkpoint: c, Compaction: true}, ReplyTo: b.caller.Address, Life: generation,
+			Update: wal.Update{Group: group, Checkpoint: c, Compaction: true}, ReplyTo: b.caller.Address, Generation: generation,
 		})
 		return b.appended(0)
 	}
@@ -39,17 +39,17 @@ func TestOnlyTheCurrentGenerationWritesCheckpoints(t *testing.T) {
 	first := load(1)
 	second := load(1)
 	other := load(2)
-	for name, generation := range map[string]uint64{"none": 0, "before": first.Life, "other": other.Life} {
-		if err := checkpoint(1, 2, generation); !errors.Is(err, walactor.ErrOutlived) {
+	for name, generation := range map[string]uint64{"none": 0, "before": first.Generation, "other": other.Generation} {
+		if err := checkpoint(1, 2, generation); !errors.Is(err, walactor.ErrStaleGeneration) {
 			t.Errorf("%s: got %v, want ErrOutlived", name, err)
 		}
 	}
-	if err := checkpoint(1, 2, second.Life); err != nil {
+	if err := checkpoint(1, 2, second.Generation); err != nil {
 		t.Errorf("the generation that the log knows: %v", err)
 	}
 	append(wal.Update{Group: 1, Remove: true})
 	append(entries(1, 1, 10, 10, 10))
-	if err := checkpoint(1, 3, second.Life); !errors.Is(err, walactor.ErrOutlived) {
+	if err := checkpoint(1, 3, second.Generation); !errors.Is(err, walactor.ErrStaleGeneration) {
 		t.Errorf("from before the removal: got %v, want ErrOutlived", err)
 	}
 	if got := load(1); got.State.Checkpoint.Index != 0 || len(got.State.Entries) != 3 {

@@ -9,44 +9,44 @@ import (
 
 // InlineEntries asks to copy the directly written data of a group's entries, from index From on, into the
 // WAL, so that it can be overwritten in the segment. The reply is EntriesInlined.
-type Embed struct {
-	Group   wal.GroupID
-	From    uint64
-	Placer  Placer
-	ReplyTo kit.Address
-	Token   uint64
+type InlineEntries struct {
+	Group        wal.GroupID
+	From         uint64
+	DirectWriter DirectWriter
+	ReplyTo      kit.Address
+	Token        uint64
 }
 
 // Refuse implements kit.Refusable.
-func (m Embed) Refuse(err error) {
-	m.ReplyTo.Tell(Embedded{Group: m.Group, Token: m.Token, Err: err})
+func (m InlineEntries) Refuse(err error) {
+	m.ReplyTo.Tell(EntriesInlined{Group: m.Group, Token: m.Token, Err: err})
 }
 
 // EntriesInlined answers InlineEntries. Err is what Appended and Loaded may have.
-type Embedded struct {
+type EntriesInlined struct {
 	Group wal.GroupID
 	Token uint64
 	Err   error
 }
 
 // IsReply implements kit.Reply.
-func (Embedded) IsReply() {}
+func (EntriesInlined) IsReply() {}
 
-func (a *walActor) onInlineEntries(c *kit.Context, m Embed) {
+func (a *walActor) onInlineEntries(c *kit.Context, m InlineEntries) {
 	if err := a.refusal(&wal.Update{Group: m.Group, Hard: &wal.HardState{}}); err != nil {
 		m.Refuse(err)
 		return
 	}
 	a.stall.begin()
-	err := a.wal.Embed(m.Group, m.From)
+	err := a.wal.InlineEntries(m.Group, m.From)
 	a.stall.end()
 	if err == nil {
-		m.Placer.Forget()
+		m.DirectWriter.Forget()
 	} else if isFailure(err) {
 		a.fail(c, err)
 		err = a.failed
 	}
-	m.ReplyTo.Tell(Embedded{Group: m.Group, Token: m.Token, Err: err})
+	m.ReplyTo.Tell(EntriesInlined{Group: m.Group, Token: m.Token, Err: err})
 }
 
 // isFailure tells a failed log, which is not touched again, from what concerns one group alone.

@@ -20,7 +20,7 @@ type loads struct {
 // loading is one of them. Its reading is nil for a group that the log does not know.
 type loading struct {
 	Load
-	reading    *wal.Reading
+	reading    *wal.Loader
 	generation uint64
 }
 
@@ -31,7 +31,7 @@ type readOn struct{}
 func (l *loads) begin() { l.left = loadBytes }
 
 // add reads a group, now or when those before it have been read.
-func (l *loads) add(m Load, reading *wal.Reading, generation uint64) {
+func (l *loads) add(m Load, reading *wal.Loader, generation uint64) {
 	l.open = append(l.open, loading{m, reading, generation})
 	l.read()
 }
@@ -46,7 +46,7 @@ func (l *loads) read() {
 	for len(l.open) > 0 && l.left > 0 {
 		one := &l.open[0]
 		if one.reading == nil {
-			one.ReplyTo.Tell(Loaded{Group: one.Group, Token: one.Token, Life: one.generation})
+			one.ReplyTo.Tell(Loaded{Group: one.Group, Token: one.Token, Generation: one.generation})
 			l.drop()
 			continue
 		}
@@ -62,7 +62,7 @@ func (l *loads) read() {
 		default:
 			state := one.reading.State()
 			one.ReplyTo.Tell(Loaded{
-				Group: one.Group, State: state, Found: true, Token: one.Token, Life: one.generation,
+				Group: one.Group, State: state, Found: true, Token: one.Token, Generation: one.generation,
 			})
 		}
 		one.reading.Close()

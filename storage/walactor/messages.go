@@ -12,7 +12,7 @@ var ErrFailed = wal.ErrFailed
 
 // ErrStaleGeneration rejects the Append of a checkpoint that an earlier generation of the group has captured.
 // The current generation does not know that checkpoint, and may have written other data since.
-var ErrOutlived = errors.New("the group was loaded again after it had captured this checkpoint")
+var ErrStaleGeneration = errors.New("the group was loaded again after it had captured this checkpoint")
 
 // Append asks to make an update durable. It is answered with Appended. The slices of the update must not be
 // changed any more.
@@ -21,11 +21,11 @@ type Append struct {
 	ReplyTo kit.Address
 	Token   uint64 // comes back in the answer
 	// DirectWriter is the group's DirectWriter, or nil. Inline forbids a direct write for this update.
-	Placer Placer
-	Inline bool
+	DirectWriter DirectWriter
+	Inline       bool
 	// Generation is the generation of the group that captured the checkpoint; see Loaded. It matters only if
 	// Update.Compaction is set.
-	Life uint64
+	Generation uint64
 
 	followed bool // the DirectWriter has been told
 }
@@ -64,12 +64,12 @@ func (m Load) Refuse(err error) { m.ReplyTo.Tell(Loaded{Group: m.Group, Token: m
 // Each Load starts a new Generation of its group; a group that was never loaded is in generation 0.
 // Checkpoints of earlier generations are rejected from then on.
 type Loaded struct {
-	Group wal.GroupID
-	State wal.State
-	Found bool
-	Err   error
-	Token uint64
-	Life  uint64
+	Group      wal.GroupID
+	State      wal.State
+	Found      bool
+	Err        error
+	Token      uint64
+	Generation uint64
 }
 
 // IsReply implements kit.Reply.

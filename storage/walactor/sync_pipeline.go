@@ -46,7 +46,7 @@ type inflightFrames struct {
 // syncer is a child that syncs.
 type syncer struct {
 	who  kit.Address
-	sync *wal.Syncing // nil while it has none
+	sync *wal.PipelinedSync // nil while it has none
 }
 
 type inflightFrame struct {
@@ -103,7 +103,7 @@ func (f *inflightFrames) note(took time.Duration) { f.usual += (took - f.usual) 
 
 // with returns the index of the child that runs sync, or of an idle child if sync is nil. It returns -1 if
 // there is none.
-func (f *inflightFrames) with(sync *wal.Syncing) int {
+func (f *inflightFrames) with(sync *wal.PipelinedSync) int {
 	return slices.IndexFunc(f.syncers, func(s syncer) bool { return s.sync == sync })
 }
 
@@ -205,11 +205,11 @@ func (a *walActor) onStopping(failed any) {
 const nameSync = "sync"
 
 // syncNow asks a child to run a sync. It is answered with synced.
-type syncNow struct{ sync *wal.Syncing }
+type syncNow struct{ sync *wal.PipelinedSync }
 
 // synced answers syncNow.
 type synced struct {
-	sync *wal.Syncing
+	sync *wal.PipelinedSync
 	took time.Duration
 }
 

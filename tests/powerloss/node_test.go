@@ -67,7 +67,7 @@ func (r *root) Receive(c *kit.Context) {
 		c.Spawn("storage", storage.Spec(storage.Config{
 			FS: r.incarnation.fs, Dir: dataDir, NodeID: nodeID, Log: zerolog.Nop(), Incarnation: r.incarnation.Random().Uint64,
 			WALFileBytes: 16 << 10, CheckpointBytes: 32 << 10,
-			Metrics: r.incarnation.metrics, PlaceBytes: r.incarnation.directWriteBytes, Detours: r.incarnation.maxDirectWrites,
+			Metrics: r.incarnation.metrics, DirectWriteBytes: r.incarnation.directWriteBytes, MaxDirectWrites: r.incarnation.maxDirectWrites,
 		}))
 	case storage.Opened:
 		r.build(c, m)

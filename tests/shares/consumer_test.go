@@ -144,7 +144,7 @@ func (w *consumer) work() bool {
 		case chance < 23:
 			lab.Pass(w.t.Context(), lock+time.Second)
 		case chance < 100:
-			w.acknowledge(records, func() history.Verdict { return history.Renew })
+			w.acknowledge(records, func() history.AckType { return history.Renew })
 		}
 		w.acknowledge(records, w.ackType)
 	}
@@ -175,7 +175,7 @@ func (w *consumer) die() {
 	w.recorder.fault(w.name, history.Span{From: begun, To: w.recorder.now() + time.Second})
 }
 
-func (w *consumer) ackType() history.Verdict {
+func (w *consumer) ackType() history.AckType {
 	switch chance := w.random.IntN(100); {
 	case w.calm.Load() || chance < 80:
 		return history.Accept
@@ -191,26 +191,26 @@ func recordOf(r *kgo.Record) history.Record {
 }
 
 func (w *consumer) note(records []*kgo.Record) {
-	all := make([]history.HandOut, len(records))
+	all := make([]history.Delivery, len(records))
 	for i, r := range records {
 		decoded := r.AcquisitionDeadline().Add(-lock).Sub(w.recorder.begun)
-		all[i] = history.HandOut{
-			Record: recordOf(r), Worker: w.name, Count: int16(r.DeliveryCount()), When: w.connections.spanOf(decoded),
+		all[i] = history.Delivery{
+			Record: recordOf(r), Consumer: w.name, Count: int16(r.DeliveryCount()), When: w.connections.spanOf(decoded),
 		}
 	}
 	w.recorder.deliver(all)
 }
 
 // acknowledge acknowledges each record, and waits for the answers.
-func (w *consumer) acknowledge(records []*kgo.Record, ackType func() history.Verdict) {
+func (w *consumer) acknowledge(records []*kgo.Record, ackType func() history.AckType) {
 	w.mu.Lock()
 	clear(w.acked)
 	w.mu.Unlock()
 	all := make([]history.Acknowledgement, len(records))
 	begun := w.recorder.now()
 	for i, r := range records {
-		all[i] = history.Acknowledgement{Record: recordOf(r), Worker: w.name, Verdict: ackType()}
-		r.Ack(kgo.AckStatus(all[i].Verdict))
+		all[i] = history.Acknowledgement{Record: recordOf(r), Consumer: w.name, Type: ackType()}
+		r.Ack(kgo.AckStatus(all[i].Type))
 	}
 	ctx, cancel := context.WithTimeout(w.t.Context(), lab.Patience)
 	defer cancel()

@@ -33,10 +33,10 @@ func (b *recorder) write(records []history.Record, when history.Span) {
 	}
 }
 
-func (b *recorder) deliver(all []history.HandOut) {
+func (b *recorder) deliver(all []history.Delivery) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.HandOuts = append(b.HandOuts, all...)
+	b.Deliveries = append(b.Deliveries, all...)
 	for _, h := range all {
 		if h.Count >= b.Limit {
 			b.finish(h.Record)
@@ -50,7 +50,7 @@ func (b *recorder) acknowledge(all []history.Acknowledgement) {
 	b.Acknowledgements = append(b.Acknowledgements, all...)
 	for _, a := range all {
 		// A record counts as finished also where the answer was lost: if it is not, it comes again.
-		if a.Outcome != history.Refused && (a.Verdict == history.Accept || a.Verdict == history.Reject) {
+		if a.Outcome != history.Refused && (a.Type == history.Accept || a.Type == history.Reject) {
 			b.finish(a.Record)
 		}
 	}
@@ -64,7 +64,7 @@ func (b *recorder) finish(record history.Record) {
 func (b *recorder) fault(consumer string, when history.Span) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.Faults = append(b.Faults, history.Fault{Worker: consumer, When: when})
+	b.Faults = append(b.Faults, history.Fault{Consumer: consumer, When: when})
 }
 
 // written returns how many records have been acknowledged to the producer.

@@ -177,8 +177,8 @@ func shareUnder(t *testing.T, network *wire.Network, strike strike) {
 		t.Error(anomaly)
 	}
 	t.Logf("%d records, %d deliveries, %d faults, %d strikes",
-		len(b.Written), len(b.HandOuts), len(b.Faults), struck)
-	if len(b.HandOuts) < len(b.Written) {
+		len(b.Written), len(b.Deliveries), len(b.Faults), struck)
+	if len(b.Deliveries) < len(b.Written) {
 		t.Error("there were fewer deliveries than records")
 	}
 }

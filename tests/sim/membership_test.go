@@ -260,8 +260,8 @@ func (r *removal) drain() {
 // forceRemove gives up the replicas of an unreachable node. If their partitions wait for other nodes that
 // have lost their disks too, the removal fails, because those nodes must be removed first.
 func (r *removal) forceRemove() {
-	r.command.forceRemove(r.node, r.silence, func(m replicamanager.Forsaken) {
-		others := slices.ContainsFunc(m.Waiting, func(one replicamanager.Waiting) bool {
+	r.command.forceRemove(r.node, r.silence, func(m replicamanager.ForceRemoved) {
+		others := slices.ContainsFunc(m.Waiting, func(one replicamanager.BlockedPartition) bool {
 			return slices.ContainsFunc(one.For, func(id int32) bool {
 				return id != r.node.id && r.world.nodes[id-1].diskless()
 			})
@@ -276,12 +276,12 @@ func (r *removal) forceRemove() {
 
 var errOthers = errors.New("its partitions wait for others that have lost their disks")
 
-func (c *command) forceRemove(one *node, silence time.Duration, answered func(replicamanager.Forsaken)) {
+func (c *command) forceRemove(one *node, silence time.Duration, answered func(replicamanager.ForceRemoved)) {
 	c.askPart(c.anyNode(), func(broker kit.Address) kit.Address { return broker.Child("partitions") },
 		func(replyTo kit.Address) any {
-			return replicamanager.Forsake{Broker: one.id, Silence: silence, ReplyTo: replyTo}
+			return replicamanager.ForceRemove{Broker: one.id, Silence: silence, ReplyTo: replyTo}
 		}, func(message any, _ error) {
-			m, _ := message.(replicamanager.Forsaken) // without an answer nothing is known
+			m, _ := message.(replicamanager.ForceRemoved) // without an answer nothing is known
 			answered(m)
 		})
 }
@@ -295,7 +295,7 @@ func (n *nemesis) recoverLostQuorums() {
 	s.after(10*time.Second, func() {
 		for _, one := range n.world.cluster {
 			if one.renewed && one.unmountedDisk == nil {
-				n.command("remove-node").forceRemove(one, never, func(replicamanager.Forsaken) {})
+				n.command("remove-node").forceRemove(one, never, func(replicamanager.ForceRemoved) {})
 			}
 		}
 		n.recoverLostQuorums()

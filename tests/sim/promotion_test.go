@@ -157,7 +157,7 @@ func (n *node) recover() (err error) {
 	if err != nil {
 		return err
 	}
-	survivor, err := group.NewSurvivor(state, uint64(image.NewReplicaID(n.id, max(stopped.Dir.Incarnation(), 1))))
+	survivor, err := group.ForceNewCluster(state, uint64(image.NewReplicaID(n.id, max(stopped.Dir.Incarnation(), 1))))
 	if err != nil {
 		return err
 	}

@@ -190,7 +190,7 @@ func (b *partitionHistory) leads(one processID) bool {
 // excuse notes when locks may have ended early: those of one worker, or all if it has no name.
 func (c *shareGroup) excuse(worker string, from, to time.Duration) {
 	for _, b := range c.partitionHistories {
-		b.Faults = append(b.Faults, shares.Fault{Worker: worker, When: shares.Span{From: from, To: to}})
+		b.Faults = append(b.Faults, shares.Fault{Consumer: worker, When: shares.Span{From: from, To: to}})
 	}
 }
 
@@ -203,16 +203,16 @@ func (b *partitionHistory) left() int {
 	for _, one := range b.Written {
 		open[one.Offset] = true
 	}
-	for _, one := range b.HandOuts {
+	for _, one := range b.Deliveries {
 		open[one.Offset] = true
 	}
-	for _, one := range b.HandOuts {
+	for _, one := range b.Deliveries {
 		if one.Count == crewLimit {
 			delete(open, one.Offset)
 		}
 	}
 	for _, one := range b.Acknowledgements {
-		if one.Outcome != shares.Refused && (one.Verdict == shares.Accept || one.Verdict == shares.Reject) {
+		if one.Outcome != shares.Refused && (one.Type == shares.Accept || one.Type == shares.Reject) {
 			delete(open, one.Offset)
 		}
 	}
@@ -247,7 +247,7 @@ func (c *shareGroup) check(final []history.Seen) {
 	}
 	text, kinds := "", map[shares.Kind]bool{}
 	for _, b := range c.partitionHistories {
-		w.ledger.counts.shared += len(b.HandOuts)
+		w.ledger.counts.shared += len(b.Deliveries)
 		for _, anomaly := range shares.Check(&b.History) {
 			if !kinds[anomaly.Kind] { // one of each tells enough
 				kinds[anomaly.Kind] = true

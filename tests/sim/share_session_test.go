@@ -158,8 +158,8 @@ func (s *shareSession) take(place history.Place, p *kmsg.ShareFetchResponseTopic
 			}
 			one := held{place, offset, some.DeliveryCount, all[at].IsControl()}
 			if s.hand = append(s.hand, one); leads && !one.marker {
-				partitionHistory.HandOuts = append(partitionHistory.HandOuts, shares.HandOut{
-					Record: recordOf(place, offset), Worker: s.name, Count: one.count, When: when,
+				partitionHistory.Deliveries = append(partitionHistory.Deliveries, shares.Delivery{
+					Record: recordOf(place, offset), Consumer: s.name, Count: one.count, When: when,
 				})
 			}
 		}
@@ -194,13 +194,13 @@ func (s *shareSession) treat() {
 
 // renew keeps the records for another while.
 func (s *shareSession) renew() {
-	s.acknowledgeAll(func(held) shares.Verdict { return shares.Renew })
+	s.acknowledgeAll(func(held) shares.AckType { return shares.Renew })
 }
 
 // cursed is how many attempts some records take. None may have its last one, which nobody might hear of.
 const cursed = 6
 
-func (s *shareSession) verdict(one held) shares.Verdict {
+func (s *shareSession) verdict(one held) shares.AckType {
 	drawn := s.world.scheduler.random.IntN(100)
 	switch {
 	case s.worker.shareGroup.calm, one.count >= cursed:
@@ -218,7 +218,7 @@ const gap int8 = 0
 
 // acknowledgeAll acknowledges the acquired records with the types that verdict chooses, and continues the
 // session.
-func (s *shareSession) acknowledgeAll(verdict func(held) shares.Verdict) {
+func (s *shareSession) acknowledgeAll(verdict func(held) shares.AckType) {
 	shareGroup, group := s.worker.shareGroup, crewName
 	r := kmsg.NewPtrShareAcknowledgeRequest()
 	r.Version, r.ShareSessionEpoch, r.GroupID, r.MemberID = 2, s.epoch, &group, &s.member
@@ -236,7 +236,7 @@ func (s *shareSession) acknowledgeAll(verdict func(held) shares.Verdict) {
 			ackRanges[one.place] = [2]int{len(partitionHistory.Acknowledgements)}
 		}
 		partitionHistory.Acknowledgements = append(partitionHistory.Acknowledgements, shares.Acknowledgement{
-			Record: recordOf(one.place, one.offset), Worker: s.name, Verdict: v, When: shares.Span{From: shareGroup.now()},
+			Record: recordOf(one.place, one.offset), Consumer: s.name, Type: v, When: shares.Span{From: shareGroup.now()},
 		})
 		ackRanges[one.place] = [2]int{ackRanges[one.place][0], len(partitionHistory.Acknowledgements)}
 	}

@@ -16,7 +16,7 @@ type snapshotTransfer struct {
 	wire    *wire
 	process *process // the receiver
 	other   *process
-	source  applier.Source
+	source  applier.SnapshotSource
 	credits int
 	moving  bool // a piece is on its way
 	over    bool
@@ -34,21 +34,21 @@ func (p *snapshotTransfer) begin(at string, request frames.Item) {
 		return
 	}
 	p.other = d.process
-	err := d.acceptor.Share(request, kit.AddressFor("pull", func(message any) { p.shared(message.(applier.Shared)) }))
+	err := d.acceptor.Share(request, kit.AddressFor("pull", func(message any) { p.shared(message.(applier.SnapshotOpened)) }))
 	if err != nil {
 		p.end(link.RemoteError{Text: err.Error()})
 	}
 }
 
 // shared hears what there is. It comes in a turn of the other node.
-func (p *snapshotTransfer) shared(m applier.Shared) {
+func (p *snapshotTransfer) shared(m applier.SnapshotOpened) {
 	switch {
 	case m.Err != nil:
 		p.wire.later(func() { p.end(link.RemoteError{Text: m.Err.Error()}) })
 	case p.over:
 		m.Source.Close()
 	default:
-		p.source = catchup.Headed(m)
+		p.source = catchup.WithHeader(m)
 		p.move()
 	}
 }

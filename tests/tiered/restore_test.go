@@ -78,7 +78,7 @@ func TestDestroyedClusterComesBackWithAllThatWasUploaded(t *testing.T) {
 // removeOrphans removes the objects that the restore has not adopted. There must be some.
 func (s *site) removeOrphans() {
 	s.t.Helper()
-	claim, err := archive.NewPlace(s.bucket, func() string { return "" }, nil).Look(bounded(s.t))
+	claim, err := archive.NewPrefix(s.bucket, func() string { return "" }, nil).ReadOwnership(bounded(s.t))
 	must(s.t, err)
 	orphans, err := archive.Orphans(bounded(s.t), s.bucket, claim, func([16]byte) bool { return true })
 	if err != nil || len(orphans) == 0 {

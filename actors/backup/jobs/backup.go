@@ -90,7 +90,7 @@ func (n *Node) previous(ctx context.Context, all []stored) (*manifest.Manifest, 
 }
 
 // collect asks the cluster for all that a backup has. A topic that is half restored counts as deleted.
-func (s *saver) collect(ctx context.Context, claim archive.Claim, before *manifest.Manifest, tell Progress,
+func (s *saver) collect(ctx context.Context, claim archive.Ownership, before *manifest.Manifest, tell Progress,
 ) (*manifest.Manifest, error) {
 	folders, err := archive.TopicNames(ctx, s.Store.place.Bucket(), claim)
 	if err != nil {

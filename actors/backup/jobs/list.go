@@ -12,7 +12,7 @@ import (
 // List reads all backups, whoever owns them.
 func (n *Node) List(ctx context.Context) (*Listing, error) {
 	listing := &Listing{Bucket: n.Store.String(), Backups: []Summary{}}
-	claim, err := n.Store.place.Look(ctx)
+	claim, err := n.Store.place.ReadOwnership(ctx)
 	if errors.Is(err, archive.ErrEmpty) {
 		return listing, nil
 	}

@@ -69,7 +69,7 @@ func (n *Node) Orphans(ctx context.Context, remove string, tell Progress) (*Orph
 }
 
 // findOrphans returns the orphans in the order of their removal: what refers to an object goes before it.
-func (n *Node) findOrphans(ctx context.Context, claim archive.Claim, backups []stored) ([]Orphan, error) {
+func (n *Node) findOrphans(ctx context.Context, claim archive.Ownership, backups []stored) ([]Orphan, error) {
 	segments, err := archive.Orphans(ctx, n.Store.place.Bucket(), claim, func(id [16]byte) bool {
 		return n.Env.Image().TopicByID(id) != nil
 	})
@@ -99,7 +99,7 @@ func (n *Node) findOrphans(ctx context.Context, claim archive.Claim, backups []s
 }
 
 // checkIndependent makes sure that this cluster can do without the backups of earlier ones.
-func (n *Node) checkIndependent(ctx context.Context, i *image.Image, claim archive.Claim, backups []stored,
+func (n *Node) checkIndependent(ctx context.Context, i *image.Image, claim archive.Ownership, backups []stored,
 ) error {
 	if pending := Pending(i); len(pending) > 0 {
 		return fmt.Errorf("the restore of these topics is not complete: %s", named(pending))

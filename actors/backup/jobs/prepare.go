@@ -85,7 +85,7 @@ func checkFormat(i *image.Image) error {
 // checkAccessFormat refuses a backup with roles or ACLs that a node of the cluster is too old for.
 func checkAccessFormat(m *manifest.Manifest, i *image.Image) error {
 	for _, one := range accessChanges(m, i) {
-		if err := controller.Unread(i, one.request); err != nil {
+		if err := controller.CheckFormat(i, one.request); err != nil {
 			return fmt.Errorf("upgrade all nodes before restoring the %s of this backup: %w", one.what, err)
 		}
 	}

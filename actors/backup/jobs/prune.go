@@ -99,7 +99,7 @@ func restoredFrom(i *image.Image) map[string]bool {
 
 // prune removes the spare backups of this cluster, and then its chunks that no kept backup refers to. all has
 // the backups from new to old, beginning with the one just written. Those of earlier clusters stay.
-func (n *Node) prune(ctx context.Context, claim archive.Claim, all []stored, listing chunkListing) error {
+func (n *Node) prune(ctx context.Context, claim archive.Ownership, all []stored, listing chunkListing) error {
 	own := slices.DeleteFunc(all, func(one stored) bool { return one.name.Owner != claim.Owner })
 	pinned := restoredFrom(n.Env.Image())
 	for _, one := range own { // incomplete backups must not push out the last complete one
@@ -189,7 +189,7 @@ func (s *Store) Keeps(ctx context.Context, i *image.Image, id [16]byte) (bool, e
 			return true, nil
 		}
 	}
-	claim, err := s.place.Look(ctx)
+	claim, err := s.place.ReadOwnership(ctx)
 	if err != nil {
 		return false, err
 	}

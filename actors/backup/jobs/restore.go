@@ -37,7 +37,7 @@ type restore struct {
 	asked    Wish
 	succeeds bool // this cluster takes the place of the owner of the bucket
 	tell     Progress
-	claim    archive.Claim
+	claim    archive.Ownership
 	backup   *manifest.Manifest // empty if none is used
 	report   *Report
 
@@ -50,7 +50,7 @@ func (n *Node) newRestore(ctx context.Context, asked Wish, tell Progress) (*rest
 		asked.Backup = name.String()
 	}
 	asked.Until = asked.Until.Truncate(time.Millisecond)
-	claim, err := n.Store.place.Look(ctx)
+	claim, err := n.Store.place.ReadOwnership(ctx)
 	report := &Report{Bucket: n.Store.String(), Notes: []string{}}
 	return &restore{Node: n, asked: asked, tell: tell, claim: claim, report: report}, err
 }
@@ -223,7 +223,7 @@ func (r *restore) awaitPartitions(ctx context.Context) error {
 // stays.
 func (r *restore) settle(ctx context.Context) error {
 	r.tell("finishing", 0, 0)
-	if _, err := r.Store.place.Claim(ctx); err != nil {
+	if _, err := r.Store.place.Acquire(ctx); err != nil {
 		return err
 	}
 	r.report.State = Restored

@@ -28,7 +28,7 @@ var errOvertaken = errors.New("other nodes write backups at the same time")
 
 // Store is the backups in a bucket. Any goroutine may use it.
 type Store struct {
-	place *archive.Place
+	place *archive.Prefix
 
 	// These cache what was read of the backups in the last listing.
 	times      sync.Map // stored → time.Time
@@ -41,7 +41,7 @@ type Store struct {
 }
 
 // NewStore returns the backups of a place.
-func NewStore(place *archive.Place) *Store {
+func NewStore(place *archive.Prefix) *Store {
 	return &Store{
 		place: place, reading: make(chan struct{}, 1), starts: map[string]map[manifest.TopicID]*manifest.Topic{},
 	}
@@ -64,7 +64,7 @@ type stored struct {
 }
 
 // list returns the backups from new to old. Other objects in their folder are left out.
-func (s *Store) list(ctx context.Context, claim archive.Claim) ([]stored, error) {
+func (s *Store) list(ctx context.Context, claim archive.Ownership) ([]stored, error) {
 	objects, err := s.place.Bucket().List(ctx, claim.Backups())
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (s *Store) list(ctx context.Context, claim archive.Claim) ([]stored, error)
 	return all, nil
 }
 
-func objectOf(claim archive.Claim, name manifest.Name) string {
+func objectOf(claim archive.Ownership, name manifest.Name) string {
 	return claim.Backups() + "/" + name.String()
 }
 
@@ -127,7 +127,7 @@ func (s *Store) newest(ctx context.Context, all []stored,
 }
 
 // nextName returns the name of the backup that follows all.
-func nextName(claim archive.Claim, all []stored) manifest.Name {
+func nextName(claim archive.Ownership, all []stored) manifest.Name {
 	name := manifest.Name{Owner: claim.Owner, Sequence: 1}
 	for _, one := range all {
 		name.Sequence = max(name.Sequence, one.name.Sequence+1)
@@ -149,7 +149,7 @@ func (s *Store) checkNext(ctx context.Context, name manifest.Name) ([]stored, er
 }
 
 // put stores a backup and reads it back.
-func (s *Store) put(ctx context.Context, claim archive.Claim, name manifest.Name, m *manifest.Manifest,
+func (s *Store) put(ctx context.Context, claim archive.Ownership, name manifest.Name, m *manifest.Manifest,
 ) (stored, error) {
 	data, err := manifest.Encode(m)
 	if err != nil {
@@ -167,12 +167,12 @@ func (s *Store) put(ctx context.Context, claim archive.Claim, name manifest.Name
 
 // claim makes sure that this cluster may write backups. One of a cluster that is half restored would become
 // the newest, and lack what has not come back yet.
-func (s *Store) claim(ctx context.Context) (archive.Claim, error) {
-	return s.settled(s.place.Claim(ctx))
+func (s *Store) claim(ctx context.Context) (archive.Ownership, error) {
+	return s.settled(s.place.Acquire(ctx))
 }
 
 // settled passes a claim on, and refuses that of a cluster whose restore is not complete.
-func (s *Store) settled(claim archive.Claim, err error) (archive.Claim, error) {
+func (s *Store) settled(claim archive.Ownership, err error) (archive.Ownership, error) {
 	if err == nil && !claim.Settled {
 		err = s.errUnsettled()
 	}

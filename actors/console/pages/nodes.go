@@ -63,7 +63,7 @@ func showNodes(v *pageRequest) (any, error) {
 		return nil, err
 	}
 	statuses := v.statuses(own)
-	shown := &nodesShown{Moves: v.moves(&own), Few: own.FewCopies}
+	shown := &nodesShown{Moves: v.moves(&own), Few: own.FewReplicas}
 	versions := map[string][]string{}
 	for _, row := range nodeRows(own, statuses) {
 		one := nodeShown{

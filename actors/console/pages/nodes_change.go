@@ -101,7 +101,7 @@ func planAddReplicas(v *pageRequest) (*plan, error) {
 	return &plan{
 		Title: "Add the missing replicas?", Button: "Add replicas",
 		Sentences: []string{
-			plural(status.FewCopies, "partition has", "partitions have") +
+			plural(status.FewReplicas, "partition has", "partitions have") +
 				" fewer replicas than replication_factor says.",
 			"Their records are copied in the background, and take space on the disks of more nodes.",
 		},
@@ -109,14 +109,14 @@ func planAddReplicas(v *pageRequest) (*plan, error) {
 }
 
 func addReplicas(v *pageRequest) (flash, to string, err error) {
-	changed, err := v.change("raise-copies", admin.RaiseCopies{})
+	changed, err := v.change("raise-copies", admin.AddReplicas{})
 	return answered(changed), "", err
 }
 
 // removal reads the form for a node that leaves. What is lost with it can be given up only if it does not
 // answer.
 func (v *pageRequest) removal() (admin.RemoveNode, *admin.NodeStatus, error) {
-	request := admin.RemoveNode{FewerCopies: v.form.Has("fewer"), Force: v.form.Has("lost")}
+	request := admin.RemoveNode{FewerReplicas: v.form.Has("fewer"), Force: v.form.Has("lost")}
 	var err error
 	if request.ID, err = v.nodeInForm(); err != nil {
 		return request, nil, err
@@ -157,7 +157,7 @@ func planRemoval(v *pageRequest) (*plan, error) {
 		add("It does not answer. Its " + plural(node.Replicas, "replica is", "replicas are") +
 			" made again on other nodes, from those that are left.")
 	}
-	if request.FewerCopies {
+	if request.FewerReplicas {
 		add("Partitions go on with one replica less where no other node can take it.")
 	}
 	if request.Force {

@@ -189,10 +189,10 @@ func placeOf(text string, now time.Time) (recordsPlace, error) {
 	if offset, err := strconv.ParseInt(text, 10, 64); err == nil && offset >= 0 {
 		return recordsPlace{kind: atOffset, offset: offset}, nil
 	}
-	when, err := ops.Moment(text, now)
+	when, err := ops.ParseTime(text, now)
 	if err != nil {
 		return recordsPlace{}, misuse("%q is no place to begin: write newest, oldest, live, an offset, "+
-			"or a time: %s", text, ops.MomentHelp)
+			"or a time: %s", text, ops.TimeHelp)
 	}
 	return recordsPlace{kind: atTime, time: when}, nil
 }

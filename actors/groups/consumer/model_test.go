@@ -352,10 +352,10 @@ func (w *world) checkBalance(name string, id records.TopicID) {
 
 var onlySeed = flag.Uint64("seed", 0, "the only seed of TestRandomLives")
 
-// TestRandomLives lets members join, leave and crash, topics change, answers and writes be lost and the
+// TestRandomHistories lets members join, leave and crash, topics change, answers and writes be lost and the
 // coordinator be built anew. No partition is ever worked on by two members, nobody is fenced for answers that
 // were lost, epochs never go back, and at rest everything is divided.
-func TestRandomLives(t *testing.T) {
+func TestRandomHistories(t *testing.T) {
 	seeds := 300
 	if testing.Short() {
 		seeds = 60

@@ -99,7 +99,7 @@ func (a *Actor) Receive(c *kit.Context) {
 		refuse(a.reads.inflight, protocol.NotCoordinator)
 		refuse(a.reads.next, protocol.NotCoordinator)
 		for _, one := range a.groups {
-			a.options.Settings.Metrics.Went(one.listing)
+			a.options.Settings.Metrics.RemoveGroup(one.listing)
 		}
 	}
 }
@@ -209,7 +209,7 @@ func (a *Actor) drop(one *groupHandle) {
 	a.order = nil
 	delete(a.groups, one.group)
 	delete(a.names, one.name)
-	a.options.Settings.Metrics.Went(one.listing)
+	a.options.Settings.Metrics.RemoveGroup(one.listing)
 	a.wakes.Take(one.name)
 }
 

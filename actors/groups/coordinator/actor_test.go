@@ -83,7 +83,7 @@ func (s *stage) commit(to kit.Address, offset int64) (code protocol.Code) {
 
 func (s *stage) committed(to kit.Address) (offset int64) {
 	s.t.Helper()
-	fetch := groupactor.Fetch{Places: []offsets.TopicPartition{place}}
+	fetch := groupactor.Fetch{Partitions: []offsets.TopicPartition{place}}
 	requesttest.Eventually(s.t, func() bool {
 		answered := s.ask(to, fetch)
 		if answered.Code != protocol.None {
@@ -285,7 +285,7 @@ func TestOffsetsWaitForTheConfirmation(t *testing.T) {
 			if i%2 == 1 {
 				name = "nobody knows it"
 			}
-			fetch := groupactor.Fetch{Places: []offsets.TopicPartition{place}}
+			fetch := groupactor.Fetch{Partitions: []offsets.TopicPartition{place}}
 			first.Tell(groupactor.Ask{Group: name, Body: fetch, ReplyTo: caller})
 		}
 		requesttest.Eventually(t, func() bool { return s.core.Proposals.Load() > before })
@@ -302,11 +302,11 @@ func TestOffsetsWaitForTheConfirmation(t *testing.T) {
 			t.Errorf("got %d questions for %d requests, want 2: one alone, one shared", asked, callers)
 		}
 		s.core.Refuse.Store(new(error(group.ErrNotLeader{Leader: 2, Term: 9})))
-		if answered := s.ask(first, groupactor.Fetch{Places: []offsets.TopicPartition{place}}); answered.Code != protocol.NotCoordinator {
+		if answered := s.ask(first, groupactor.Fetch{Partitions: []offsets.TopicPartition{place}}); answered.Code != protocol.NotCoordinator {
 			t.Errorf("got %s of a coordinator that leads no more, want NOT_COORDINATOR", answered.Code)
 		}
 		s.core.Refuse.Store(new(group.ErrLostLeadership))
-		if answered := s.ask(first, groupactor.Fetch{Places: []offsets.TopicPartition{place}}); answered.Code != protocol.NotCoordinator {
+		if answered := s.ask(first, groupactor.Fetch{Partitions: []offsets.TopicPartition{place}}); answered.Code != protocol.NotCoordinator {
 			t.Errorf("got %s of a coordinator that lost its leadership, want NOT_COORDINATOR", answered.Code)
 		}
 	})
@@ -337,7 +337,7 @@ func TestLostConfirmationHoldsUpNobodyForLong(t *testing.T) {
 		caller := s.broker.System.Spawn("caller", kit.Spec{New: func() kit.Actor { return collector(answers) }})
 		before := s.core.Proposals.Load()
 		s.core.Hold.Store(true) // and never told to go on: the answer is lost
-		first.Tell(groupactor.Ask{Group: "g", Body: groupactor.Fetch{Places: []offsets.TopicPartition{place}}, ReplyTo: caller})
+		first.Tell(groupactor.Ask{Group: "g", Body: groupactor.Fetch{Partitions: []offsets.TopicPartition{place}}, ReplyTo: caller})
 		requesttest.Eventually(t, func() bool { return s.core.Proposals.Load() > before })
 		s.core.Hold.Store(false)
 		clock.Advance(confirmTimeout)

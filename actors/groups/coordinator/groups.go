@@ -32,7 +32,7 @@ func (a *Actor) spawn(c *kit.Context, group string, state groupactor.State) *gro
 	a.order = nil
 	a.groups[group] = one
 	a.names[one.name] = one
-	a.options.Settings.Metrics.Came(one.listing, one.address)
+	a.options.Settings.Metrics.AddGroup(one.listing, one.address)
 	for producer, last := range state.Pending.Producers() {
 		a.markers.opened(producer, group, last)
 	}

@@ -94,7 +94,7 @@ func (a *Actor) onReadOn(c *kit.Context) {
 
 // readChunk reads and applies the next chunk of the log.
 func (r *loader) readChunk(view *partitionlog.View) (err error) {
-	r.next, err = r.log.Piece(view, r.next, r.end, r.batch)
+	r.next, err = r.log.ReadChunk(view, r.next, r.end, r.batch)
 	return err
 }
 
@@ -164,11 +164,11 @@ func (r *loader) epochGroupRecord(key records.EpochGroupKey, record batch.Record
 	switch {
 	case state == nil:
 	case value == nil:
-		delete(state.Modern, key)
-	case state.Modern == nil:
-		state.Modern = map[records.EpochGroupKey][]byte{key: bytes.Clone(value)}
+		delete(state.EpochRecords, key)
+	case state.EpochRecords == nil:
+		state.EpochRecords = map[records.EpochGroupKey][]byte{key: bytes.Clone(value)}
 	default:
-		state.Modern[key] = bytes.Clone(value)
+		state.EpochRecords[key] = bytes.Clone(value)
 	}
 	if state != nil && key.Kind == records.EpochKind {
 		state.Since = time.UnixMilli(record.Timestamp)

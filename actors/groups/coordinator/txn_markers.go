@@ -92,7 +92,7 @@ func (m *markers) ended(producer, at int64) []string {
 func (a *Actor) scanMarkers(end protocol.Offset, decided bool) error {
 	m := &a.markers
 	var err error
-	m.next, err = m.log.Piece(a.options.Replica.View(), m.next, end, func(b batch.Batch) error {
+	m.next, err = m.log.ReadChunk(a.options.Replica.View(), m.next, end, func(b batch.Batch) error {
 		if !b.IsControl() {
 			return nil
 		}

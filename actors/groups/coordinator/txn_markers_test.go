@@ -69,7 +69,7 @@ func (s *stage) end(p batch.Producer, commit bool) {
 // stable asks for an offset that no transaction is about to change.
 func (s *stage) stable(to kit.Address) (offset int64, code protocol.Code) {
 	s.t.Helper()
-	fetch := groupactor.Fetch{Stable: true, Places: []offsets.TopicPartition{place}}
+	fetch := groupactor.Fetch{Stable: true, Partitions: []offsets.TopicPartition{place}}
 	requesttest.Eventually(s.t, func() bool {
 		answered := s.ask(to, fetch)
 		found, is := answered.Result.([]groupactor.Fetched)

@@ -78,9 +78,9 @@ func (g consumerGroup) Answer(now time.Time, client classic.Client, body any, at
 func consumerSettings(settings *Settings, configs map[string]string) *consumer.Settings {
 	session, heartbeat := kafkaconfig.EffectiveGroup(configs)
 	if session == 0 && heartbeat == 0 {
-		return &settings.Modern
+		return &settings.Consumer
 	}
-	own := settings.Modern
+	own := settings.Consumer
 	if session > 0 {
 		own.Session = session
 	}

@@ -20,7 +20,7 @@ import (
 // Settings are the configs that apply to a group.
 type Settings struct {
 	Classic          classic.Settings
-	Modern           consumer.Settings
+	Consumer         consumer.Settings
 	Image            func() *image.Image
 	NodeID           int32
 	Leader           Leader      // finds the partition leaders for share-state RPCs
@@ -32,16 +32,16 @@ type Settings struct {
 
 // State is the state of a group as loaded from the log.
 type State struct {
-	Record  []byte                           // record of a classic group, or nil
-	Modern  map[records.EpochGroupKey][]byte // records of a consumer, share or streams group
-	Since   time.Time                        // timestamp of the group epoch record; zero if unknown
-	Offsets offsets.Table
-	Pending offsets.Pending // offsets of open transactions
+	Record       []byte                           // record of a classic group, or nil
+	EpochRecords map[records.EpochGroupKey][]byte // records of a consumer, share or streams group
+	Since        time.Time                        // timestamp of the group epoch record; zero if unknown
+	Offsets      offsets.Table
+	Pending      offsets.Pending // offsets of open transactions
 }
 
 // Empty reports whether the log has no state for the group.
 func (s *State) Empty() bool {
-	return s.Record == nil && len(s.Modern) == 0 && s.Offsets.Len() == 0 && s.Pending.Len() == 0
+	return s.Record == nil && len(s.EpochRecords) == 0 && s.Offsets.Len() == 0 && s.Pending.Len() == 0
 }
 
 // answer is the response to the request with the given ticket.
@@ -101,8 +101,8 @@ type put struct {
 func newCore(id string, settings *Settings, state State, now time.Time) (*core, error) {
 	c := &core{id: id, settings: settings, open: map[uint64]change{}}
 	c.offsets, c.pending = state.Offsets, state.Pending
-	if len(state.Modern) > 0 {
-		group, err := kindIn(state.Modern).restore(c, state.Modern, now)
+	if len(state.EpochRecords) > 0 {
+		group, err := kindIn(state.EpochRecords).restore(c, state.EpochRecords, now)
 		c.epochBased.group, c.epochBased.since = group, state.Since
 		if c.epochBased.epoch = group.Epoch(); state.Since.IsZero() {
 			c.epochBased.since = now

@@ -40,7 +40,7 @@ func commitOf(offset int64, metadata string) Commit {
 
 // offsetOf asks the core what it has committed.
 func offsetOf(c *core) int64 {
-	c.ask(time.Time{}, classic.Client{}, Fetch{Places: []offsets.TopicPartition{orders}}, 99)
+	c.ask(time.Time{}, classic.Client{}, Fetch{Partitions: []offsets.TopicPartition{orders}}, 99)
 	answers, _ := c.take()
 	return answers[0].result.([]Fetched)[0].Offset.Offset
 }
@@ -233,7 +233,7 @@ func TestOffsetsOfMembersDoNotExpire(t *testing.T) {
 	if answers, _ := c.take(); answers[0].code != protocol.NonEmptyGroup {
 		t.Errorf("got %s for the deletion of a group with members", answers[0].code)
 	}
-	c.ask(now, classic.Client{}, DeleteOffsets{Places: []offsets.TopicPartition{orders}}, 5)
+	c.ask(now, classic.Client{}, DeleteOffsets{Partitions: []offsets.TopicPartition{orders}}, 5)
 	if code := codeOfOne(t, c); code != protocol.GroupSubscribedToTopic {
 		t.Errorf("got %s for an offset in use, want GROUP_SUBSCRIBED_TO_TOPIC", code)
 	}

@@ -60,7 +60,7 @@ type queued struct {
 func Invalid(body any, settings *Settings) any {
 	switch r := body.(type) {
 	case *kmsg.ConsumerGroupHeartbeatRequest:
-		if err := consumer.Check(r, &settings.Modern); err != nil {
+		if err := consumer.Check(r, &settings.Consumer); err != nil {
 			return consumer.Refused(err)
 		}
 	case *kmsg.ShareGroupHeartbeatRequest:

@@ -27,7 +27,7 @@ func newScene(t *testing.T) *scene {
 	s := &scene{t: t, now: time.Unix(1000, 0)}
 	s.core = newTestCore(t, s.now)
 	rules := *settings
-	rules.Modern = consumer.Settings{
+	rules.Consumer = consumer.Settings{
 		Session: 45 * time.Second, Heartbeat: 5 * time.Second, MaxSize: 10, ClassicMaxSize: 10,
 		Assignors: []string{"uniform"}, Migration: consumer.Migration{Upgrade: true, Downgrade: true},
 		NewID: func() string { return "1" },
@@ -100,13 +100,13 @@ func (s *scene) keep(w write) {
 			s.log.Record = record.Value
 		case records.EpochGroupKey:
 			if record.Value == nil {
-				delete(s.log.Modern, key)
+				delete(s.log.EpochRecords, key)
 				continue
 			}
-			if s.log.Modern == nil {
-				s.log.Modern = map[records.EpochGroupKey][]byte{}
+			if s.log.EpochRecords == nil {
+				s.log.EpochRecords = map[records.EpochGroupKey][]byte{}
 			}
-			s.log.Modern[key] = record.Value
+			s.log.EpochRecords[key] = record.Value
 		}
 	}
 }
@@ -233,8 +233,8 @@ func TestGroupTurnsFromOneProtocolToTheOtherAndBack(t *testing.T) {
 	one = s.ask(heartbeatOf("m1", -1))
 	s.mustHeartbeat(s.commit(protocol.None)[one], protocol.None)
 	s.mustBe("classic", "PreparingRebalance")
-	if len(s.log.Modern) != 0 || s.log.Record == nil {
-		t.Fatalf("got %d records of the KIP-848 protocol and %d bytes of the classic group", len(s.log.Modern), len(s.log.Record))
+	if len(s.log.EpochRecords) != 0 || s.log.Record == nil {
+		t.Fatalf("got %d records of the KIP-848 protocol and %d bytes of the classic group", len(s.log.EpochRecords), len(s.log.Record))
 	}
 	s.reload()
 	s.mustBe("classic", "PreparingRebalance")
@@ -257,8 +257,8 @@ func TestEmptyGroupTakesEitherProtocol(t *testing.T) {
 	}
 	s.mustHeartbeat(got[after], protocol.GroupIDNotFound)
 	s.mustBe("classic", "CompletingRebalance")
-	if len(s.log.Modern) != 0 {
-		t.Fatalf("got %d records of the KIP-848 protocol, want none", len(s.log.Modern))
+	if len(s.log.EpochRecords) != 0 {
+		t.Fatalf("got %d records of the KIP-848 protocol, want none", len(s.log.EpochRecords))
 	}
 
 	s = newScene(t)
@@ -273,8 +273,8 @@ func TestEmptyGroupTakesEitherProtocol(t *testing.T) {
 	if got[late].code != protocol.CoordinatorNotAvailable {
 		t.Errorf("got %s for a member that comes after, want COORDINATOR_NOT_AVAILABLE", got[late].code)
 	}
-	if len(s.log.Modern) != 0 || !s.core.vacant() {
-		t.Errorf("got %d records, want a group that is gone", len(s.log.Modern))
+	if len(s.log.EpochRecords) != 0 || !s.core.vacant() {
+		t.Errorf("got %d records, want a group that is gone", len(s.log.EpochRecords))
 	}
 }
 
@@ -319,8 +319,8 @@ func TestOffsetsOfKIP848Members(t *testing.T) {
 	s.now = s.now.Add(24 * time.Hour)
 	s.core.expire(s.now)
 	s.commit(protocol.None)
-	if !s.core.vacant() || len(s.log.Modern) != 0 {
-		t.Errorf("got %d records, want the group gone with its last offset", len(s.log.Modern))
+	if !s.core.vacant() || len(s.log.EpochRecords) != 0 {
+		t.Errorf("got %d records, want the group gone with its last offset", len(s.log.EpochRecords))
 	}
 }
 

@@ -146,7 +146,7 @@ func TestOffsetsAreKeptFromWhenTheirTopicWasGivenUp(t *testing.T) {
 	s.keepsFor(day)
 
 	s = newScene(t)
-	s.core.settings.Modern.Session = 100 * day
+	s.core.settings.Consumer.Session = 100 * day
 	s.ask(heartbeatOf("m1", 0))
 	s.commit(protocol.None)
 	s.commitAs("m1", firstEpoch, -1)

@@ -16,7 +16,7 @@ func BenchmarkHeartbeat(b *testing.B) {
 		b.Run(fmt.Sprint(members, " members"), func(b *testing.B) {
 			now := time.Unix(1000, 0)
 			rules := *settings
-			rules.Modern = consumer.Settings{
+			rules.Consumer = consumer.Settings{
 				Session: 45 * time.Second, Heartbeat: 5 * time.Second, MaxSize: members, Assignors: []string{"uniform"},
 			}
 			core, err := newCore("g", &rules, groupOf(members), now)
@@ -53,5 +53,5 @@ func groupOf(members int) State {
 		log[records.EpochGroupKey{Kind: records.CurrentKind, Group: "g", Name: id}] =
 			records.CurrentValue(&records.Current{Epoch: 1})
 	}
-	return State{Modern: log}
+	return State{EpochRecords: log}
 }

@@ -28,7 +28,7 @@ func newLargeGroup(t testing.TB, partitions int) *largeGroup {
 	topics.create("orders", partitions)
 	rules := *settings
 	rules.Image = func() *image.Image { return topics.image }
-	rules.Modern = consumer.Settings{
+	rules.Consumer = consumer.Settings{
 		Session: 45 * time.Second, Heartbeat: 5 * time.Second, MaxSize: 100_000, Assignors: []string{"uniform"},
 	}
 	var err error

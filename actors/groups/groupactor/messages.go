@@ -59,9 +59,9 @@ type CommitItem struct {
 
 // Fetch reads the committed offsets of the given partitions, or of all partitions if All is set.
 type Fetch struct {
-	All    bool
-	Stable bool // refuse offsets that a transaction is about to change (KIP-447)
-	Places []offsets.TopicPartition
+	All        bool
+	Stable     bool // refuse offsets that a transaction is about to change (KIP-447)
+	Partitions []offsets.TopicPartition
 	// MemberID and MemberEpoch identify the requesting member. They are nil and -1 if the client is not a
 	// member.
 	MemberID    *string
@@ -77,7 +77,7 @@ type Fetched struct {
 }
 
 // DeleteOffsets removes offsets that no member needs.
-type DeleteOffsets struct{ Places []offsets.TopicPartition }
+type DeleteOffsets struct{ Partitions []offsets.TopicPartition }
 
 // Delete removes a group without members.
 type Delete struct{}

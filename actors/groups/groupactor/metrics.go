@@ -39,14 +39,14 @@ func (m *Metrics) rebalanced(protocol string) {
 }
 
 // AddGroup includes a group, with the address of its actor, in the metrics.
-func (m *Metrics) Came(listing *atomic.Pointer[Summary], group kit.Address) {
+func (m *Metrics) AddGroup(listing *atomic.Pointer[Summary], group kit.Address) {
 	if m != nil {
 		m.groups.listings.Store(listing, group)
 	}
 }
 
 // RemoveGroup removes a group from the metrics.
-func (m *Metrics) Went(listing *atomic.Pointer[Summary]) {
+func (m *Metrics) RemoveGroup(listing *atomic.Pointer[Summary]) {
 	if m != nil {
 		m.groups.listings.Delete(listing)
 	}

@@ -42,9 +42,9 @@ func TestGroupsAreCountedByWhatTheyPublish(t *testing.T) {
 	var one, two, silent atomic.Pointer[Summary]
 	one.Store(&Summary{Group: "a", Type: "classic", State: "Stable", Members: 2})
 	two.Store(&Summary{Group: "b", Type: "consumer", State: "Empty"})
-	m.Came(&one, kit.Address{})
-	m.Came(&two, kit.Address{})
-	m.Came(&silent, kit.Address{})
+	m.AddGroup(&one, kit.Address{})
+	m.AddGroup(&two, kit.Address{})
+	m.AddGroup(&silent, kit.Address{})
 	two.Store(&Summary{Group: "b", Type: "consumer", State: "Stable", Members: 3})
 	m.rebalanced("consumer")
 	want := map[string]float64{
@@ -55,8 +55,8 @@ func TestGroupsAreCountedByWhatTheyPublish(t *testing.T) {
 	if got := gathered(t, registry); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	m.Went(&one)
-	m.Went(&silent)
+	m.RemoveGroup(&one)
+	m.RemoveGroup(&silent)
 	delete(want, "chronik_groups{classic,Stable}")
 	want["chronik_group_members{classic}"] = 0
 	if got := gathered(t, registry); !maps.Equal(got, want) {

@@ -109,8 +109,8 @@ func newMigration(t *testing.T, seed uint64) *migration {
 	rules := *s.core.settings
 	rules.Image = func() *image.Image { return topics.image }
 	rules.Classic.InitialDelay, rules.Classic.NewID = time.Duration(random.IntN(2))*time.Second, next
-	rules.Modern.Session, rules.Modern.NewID = 30*time.Second, next
-	rules.Modern.Migration = consumer.Migration{Upgrade: random.IntN(4) > 0, Downgrade: random.IntN(4) > 0}
+	rules.Consumer.Session, rules.Consumer.NewID = 30*time.Second, next
+	rules.Consumer.Migration = consumer.Migration{Upgrade: random.IntN(4) > 0, Downgrade: random.IntN(4) > 0}
 	s.core.settings = &rules
 	s.reload()
 	return s

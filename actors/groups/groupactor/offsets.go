@@ -52,9 +52,9 @@ func (c *core) key(at offsets.TopicPartition) records.OffsetKey {
 // fetch reads committed offsets. Fetch.All does not include partitions that have only pending transactional
 // offsets.
 func (c *core) fetch(r Fetch) []Fetched {
-	partitions := r.Places
+	partitions := r.Partitions
 	if r.All {
-		partitions = c.offsets.Places(func(at offsets.TopicPartition, o records.Offset) bool {
+		partitions = c.offsets.Partitions(func(at offsets.TopicPartition, o records.Offset) bool {
 			return !c.topicRecreated(at, o)
 		})
 	}
@@ -105,8 +105,8 @@ func (c *core) deleteOffsets(r DeleteOffsets, t classic.Ticket) {
 		c.answer(t, protocol.NonEmptyGroup, nil)
 		return
 	}
-	what := change{ticket: t, codes: make([]protocol.Code, len(r.Places))}
-	for i, at := range r.Places {
+	what := change{ticket: t, codes: make([]protocol.Code, len(r.Partitions))}
+	for i, at := range r.Partitions {
 		if !empty && c.subscribesTo(at.Topic) {
 			what.codes[i] = protocol.GroupSubscribedToTopic
 			continue
@@ -154,7 +154,7 @@ func (c *core) end(t classic.Ticket) {
 // committed. A removal has to cover those too, since a tombstone that is written now comes after them in the
 // log.
 func (c *core) partitions(keep func(offsets.TopicPartition, records.Offset) bool) []offsets.TopicPartition {
-	found := append(c.offsets.Places(keep), c.pending.Places(keep)...)
+	found := append(c.offsets.Partitions(keep), c.pending.Partitions(keep)...)
 	for _, what := range c.open {
 		for _, one := range what.puts {
 			if keep(one.at, one.offset) {
@@ -222,7 +222,7 @@ func (c *core) expire(now time.Time) {
 	if c.ended() || len(c.open) > 0 || !c.keepsOffsets() {
 		return // The next check is soon enough.
 	}
-	expired := c.offsets.Places(func(at offsets.TopicPartition, o records.Offset) bool {
+	expired := c.offsets.Partitions(func(at offsets.TopicPartition, o records.Offset) bool {
 		until, over := c.usedUntil(at.Topic)
 		return over && !c.pending.Has(at) && offsets.Expired(o, until, now, c.settings.Retention)
 	})

@@ -95,7 +95,7 @@ func TestForgettingATopicLeavesItsSuccessorAlone(t *testing.T) {
 	if _, writes := r.take(); len(writes) != 1 || len(writes[0].records) != 1 {
 		t.Errorf("got %+v, want a tombstone", writes)
 	}
-	if partitions := r.offsets.Places(nil); len(partitions) != 1 || partitions[0] != (offsets.TopicPartition{Topic: "orders", Partition: 2}) {
+	if partitions := r.offsets.Partitions(nil); len(partitions) != 1 || partitions[0] != (offsets.TopicPartition{Topic: "orders", Partition: 2}) {
 		t.Errorf("got %v before it is committed, want the offset", partitions)
 	}
 }

@@ -28,7 +28,7 @@ func (s *scene) mustTake(leaves, follows []string) {
 // regexOf returns what the log says that an expression matches.
 func (s *scene) regexOf(expression string) []string {
 	s.t.Helper()
-	value, stored := s.log.Modern[records.EpochGroupKey{Kind: records.RegexKind, Group: "g", Name: expression}]
+	value, stored := s.log.EpochRecords[records.EpochGroupKey{Kind: records.RegexKind, Group: "g", Name: expression}]
 	if !stored {
 		return nil
 	}

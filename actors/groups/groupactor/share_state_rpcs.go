@@ -37,15 +37,15 @@ type stateOps struct {
 type pendingOp struct {
 	share.StateOp
 	outcomes share.Outcomes
-	left     []share.Place // partitions that still need a request
-	answers  int           // number of requests in flight
+	left     []share.TopicPartition // partitions that still need a request
+	answers  int                    // number of requests in flight
 	until    time.Time
 }
 
 // inflightRPC records the operation and the partitions that a request in flight covers.
 type inflightRPC struct {
 	op         uint64
-	partitions []share.Place
+	partitions []share.TopicPartition
 }
 
 // stateRPC is a request that is ready to be sent to a broker.
@@ -60,7 +60,7 @@ func (e *stateOps) begin(now time.Time, one share.StateOp) {
 		e.open, e.asks = map[uint64]*pendingOp{}, map[uint64]inflightRPC{}
 	}
 	e.open[one.Number] = &pendingOp{
-		StateOp: one, outcomes: share.Outcomes{}, left: one.Places, until: now.Add(stateOpTimeout),
+		StateOp: one, outcomes: share.Outcomes{}, left: one.Partitions, until: now.Add(stateOpTimeout),
 	}
 }
 
@@ -70,7 +70,7 @@ func (e *stateOps) nextRPCs(group string, number uint64, leader Leader) []stateR
 	if one == nil {
 		return nil
 	}
-	byNode, left := map[int32][]share.Place{}, one.left
+	byNode, left := map[int32][]share.TopicPartition{}, one.left
 	one.left = nil
 	for _, at := range left {
 		node, exists := leader(at.Topic, at.Partition)
@@ -143,7 +143,7 @@ func retriable(code protocol.Code) bool {
 }
 
 // requestOf returns the request for the leader of some partitions.
-func requestOf(group string, op *share.StateOp, partitions []share.Place) kmsg.Request {
+func requestOf(group string, op *share.StateOp, partitions []share.TopicPartition) kmsg.Request {
 	if op.Drop {
 		r := kmsg.NewPtrDeleteShareGroupStateRequest()
 		r.GroupID = group

@@ -35,7 +35,7 @@ func (s *scene) finish(code protocol.Code) int {
 	stateOps := s.core.stateOps()
 	for _, one := range stateOps {
 		outcomes := share.Outcomes{}
-		for _, at := range one.Places {
+		for _, at := range one.Partitions {
 			outcomes[share.At(at.Topic, at.Partition)] = code
 		}
 		s.core.finish(s.now, one.Number, outcomes)
@@ -78,7 +78,7 @@ func TestRequestsForOtherTypesOfGroupsAreRefused(t *testing.T) {
 		{Describe{}, protocol.GroupIDNotFound},
 		{DescribeConsumers{}, protocol.GroupIDNotFound},
 		{Delete{}, protocol.NonEmptyGroup},
-		{share.AlterOffsets{Places: make([]share.Place, 1)}, protocol.NonEmptyGroup},
+		{share.AlterOffsets{Partitions: make([]share.TopicPartition, 1)}, protocol.NonEmptyGroup},
 		{share.DeleteOffsets{}, protocol.NonEmptyGroup},
 		{share.Describe{}, protocol.None},
 	} {
@@ -133,15 +133,15 @@ func TestEmptyShareGroupStaysUntilItIsDeleted(t *testing.T) {
 	if got[deleted].code != protocol.None || got[late].code != protocol.CoordinatorNotAvailable {
 		t.Errorf("got %s, and %s for the late one", got[deleted].code, got[late].code)
 	}
-	if len(s.log.Modern) > 0 || !s.core.vacant() {
-		t.Errorf("got %d records, want a group that is gone", len(s.log.Modern))
+	if len(s.log.EpochRecords) > 0 || !s.core.vacant() {
+		t.Errorf("got %d records, want a group that is gone", len(s.log.EpochRecords))
 	}
 }
 
 // TestAlteringOffsetsMakesTheGroup: unless that cannot be written, and then nobody waits for it.
 func TestAlteringOffsetsMakesTheGroup(t *testing.T) {
 	s, orders := newShares(t)
-	alter := share.AlterOffsets{Places: []share.Place{{Topic: orders, Partition: 1, Start: 40}}}
+	alter := share.AlterOffsets{Partitions: []share.TopicPartition{{Topic: orders, Partition: 1, Start: 40}}}
 	failed := s.ask(alter)
 	if got := s.commit(protocol.NotCoordinator)[failed]; got.code != protocol.CoordinatorNotAvailable {
 		t.Fatalf("got %s, want COORDINATOR_NOT_AVAILABLE", got.code)
@@ -169,7 +169,7 @@ func TestStateRPCsAreRetriedUntilAllLeadersRespond(t *testing.T) {
 		return node, exists
 	}
 	var e stateOps
-	e.begin(now, share.StateOp{Number: 7, Epoch: 3, Places: []share.Place{
+	e.begin(now, share.StateOp{Number: 7, Epoch: 3, Partitions: []share.TopicPartition{
 		{Topic: a, Start: 5}, {Topic: a, Partition: 1, Start: -1}, {Topic: a, Partition: 2},
 	}})
 	asked := e.nextRPCs("g", 7, leader)

@@ -57,7 +57,7 @@ func (c *transactional) sees(want int64, stable bool) {
 	if !stable {
 		code = protocol.UnstableOffsetCommit
 	}
-	one := c.fetch(Fetch{Stable: true, Places: []offsets.TopicPartition{orders}})[0]
+	one := c.fetch(Fetch{Stable: true, Partitions: []offsets.TopicPartition{orders}})[0]
 	if one.Code != code || stable && one.Offset.Offset != want || !stable && one.Offset.Offset != -1 {
 		c.t.Errorf("got %s and offset %d as stable, want %s and %d", one.Code, one.Offset.Offset, code, want)
 	}
@@ -135,7 +135,7 @@ func TestAMarkerEndsWhatStandsBeforeIt(t *testing.T) {
 func TestWhatIsRemovedIsRemovedFromTransactions(t *testing.T) {
 	c := newTransactional(t)
 	c.write(7, 10)
-	c.ask(c.now, classic.Client{}, DeleteOffsets{Places: []offsets.TopicPartition{orders}}, 1)
+	c.ask(c.now, classic.Client{}, DeleteOffsets{Partitions: []offsets.TopicPartition{orders}}, 1)
 	c.log()
 	if code := codeOfOne(t, c.core); code != protocol.None {
 		t.Fatalf("got %s", code)

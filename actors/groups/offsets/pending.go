@@ -38,7 +38,7 @@ func (p *Pending) Len() int { return len(p.producers) }
 
 // Partitions returns the partitions of the pending offsets for which keep returns true. The result is
 // unsorted and may have duplicates.
-func (p *Pending) Places(keep func(TopicPartition, records.Offset) bool) []TopicPartition {
+func (p *Pending) Partitions(keep func(TopicPartition, records.Offset) bool) []TopicPartition {
 	var found []TopicPartition
 	for _, places := range p.producers {
 		for at, o := range places {

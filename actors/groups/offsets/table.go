@@ -78,7 +78,7 @@ func (t *Table) All() iter.Seq2[TopicPartition, records.Offset] {
 }
 
 // Partitions returns the sorted partitions whose offsets satisfy keep. A nil keep selects all.
-func (t *Table) Places(keep func(TopicPartition, records.Offset) bool) []TopicPartition {
+func (t *Table) Partitions(keep func(TopicPartition, records.Offset) bool) []TopicPartition {
 	var found []TopicPartition
 	for _, topic := range slices.Sorted(maps.Keys(t.topics)) {
 		partitions := t.topics[topic]

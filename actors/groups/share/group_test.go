@@ -257,7 +257,7 @@ func TestHeartbeatThatIsNotCommittedHasNotHappened(t *testing.T) {
 func TestOffsetsOfAnAdministrator(t *testing.T) {
 	w := newWorld(t)
 	orders := w.topic("orders", 2)
-	if w.g.Alter(AlterOffsets{Places: []Place{{orders, 1, 40}}}, w) == 0 {
+	if w.g.Alter(AlterOffsets{Partitions: []TopicPartition{{orders, 1, 40}}}, w) == 0 {
 		t.Fatal("got no share-state operation")
 	}
 	w.commit()

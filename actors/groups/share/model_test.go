@@ -92,7 +92,7 @@ func (m *model) settled() string {
 		m.commit()
 		m.serve()
 	}
-	holders, most, least, total := map[Place]int{}, 0, 1<<30, 0
+	holders, most, least, total := map[TopicPartition]int{}, 0, 1<<30, 0
 	for _, topic := range m.topics {
 		total += int(topic.Partitions)
 	}

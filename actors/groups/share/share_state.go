@@ -117,10 +117,10 @@ func (g *Group) maybeInitialize(now time.Time, topics Topics) {
 			start = -1
 		}
 		for _, index := range g.shareState.Initializing[topic] {
-			op.Places = append(op.Places, Place{topic, index, start})
+			op.Partitions = append(op.Partitions, TopicPartition{topic, index, start})
 		}
 	}
-	if len(op.Places) == 0 {
+	if len(op.Partitions) == 0 {
 		return
 	}
 	if g.epoch == g.stateOps.loadedEpoch { // A new epoch fences the previous coordinator's requests.
@@ -128,7 +128,7 @@ func (g *Group) maybeInitialize(now time.Time, topics Topics) {
 	}
 	op.Epoch = g.epoch
 	g.stateOps.add(op)
-	for _, at := range op.Places {
+	for _, at := range op.Partitions {
 		if at.Start < 0 {
 			g.stateOps.fresh[at.Topic] = true
 		}
@@ -156,7 +156,7 @@ func (g *Group) Finish(now time.Time, number uint64, outcomes Outcomes) {
 // from an earlier group.
 func (g *Group) onInitialized(op StateOp, outcomes Outcomes) {
 	done, stale := map[records.TopicID][]int32{}, StateOp{Drop: true}
-	for _, at := range op.Places {
+	for _, at := range op.Partitions {
 		if !g.shareState.Initializing.Has(at.Topic, at.Partition) {
 			continue
 		}
@@ -164,10 +164,10 @@ func (g *Group) onInitialized(op StateOp, outcomes Outcomes) {
 		case protocol.None:
 			done[at.Topic] = append(done[at.Topic], at.Partition)
 		case protocol.FencedStateEpoch:
-			stale.Places = append(stale.Places, at)
+			stale.Partitions = append(stale.Partitions, at)
 		}
 	}
-	if len(stale.Places) > 0 {
+	if len(stale.Partitions) > 0 {
 		g.stateOps.add(stale)
 	}
 	if len(done) == 0 {
@@ -187,7 +187,7 @@ func (g *Group) onInitialized(op StateOp, outcomes Outcomes) {
 // onDeleted forgets the topics whose share state has been deleted in all partitions.
 func (g *Group) onDeleted(op StateOp, outcomes Outcomes) {
 	left := map[records.TopicID]bool{}
-	for _, at := range op.Places {
+	for _, at := range op.Partitions {
 		left[at.Topic] = left[at.Topic] || outcomes[At(at.Topic, at.Partition)] != protocol.None
 	}
 	next := g.cloneShareState()
@@ -207,7 +207,7 @@ func (g *Group) onDeleted(op StateOp, outcomes Outcomes) {
 func (g *Group) Alter(r AlterOffsets, topics Topics) uint64 {
 	g.bumpEpoch()
 	next, more := g.cloneShareState(), map[records.TopicID][]int32{}
-	for _, at := range r.Places {
+	for _, at := range r.Partitions {
 		if topic, exists := topics.TopicByID(at.Topic); exists && !next.Initialized.Has(at.Topic, at.Partition) {
 			more[at.Topic] = append(more[at.Topic], at.Partition)
 			next.Names[at.Topic] = topic.Name
@@ -218,7 +218,7 @@ func (g *Group) Alter(r AlterOffsets, topics Topics) uint64 {
 		next.Initializing = next.Initializing.Plus(records.PartitionsOf(more))
 		g.setShareState(next)
 	}
-	return g.stateOps.add(StateOp{Epoch: g.epoch, Places: r.Places})
+	return g.stateOps.add(StateOp{Epoch: g.epoch, Partitions: r.Partitions})
 }
 
 // DropTopics deletes the group's share state for topics. It returns the number of the StateOp, or 0 if there
@@ -240,13 +240,13 @@ func (g *Group) DropTopics(ids []records.TopicID, topics Topics) uint64 {
 			continue
 		}
 		for index := range topic.Partitions {
-			op.Places = append(op.Places, Place{id, index, -1})
+			op.Partitions = append(op.Partitions, TopicPartition{id, index, -1})
 		}
 	}
 	if changed {
 		g.setShareState(next)
 	}
-	if len(op.Places) == 0 {
+	if len(op.Partitions) == 0 {
 		return 0
 	}
 	return g.stateOps.add(op)

@@ -20,8 +20,8 @@ type world struct {
 	log      grouptest.Log
 	topics   map[string]records.Topic
 	version  uint64
-	leaders  map[Place]state83 // what they keep for the group
-	refuses  protocol.Code     // of the leaders
+	leaders  map[TopicPartition]state83 // what they keep for the group
+	refuses  protocol.Code              // of the leaders
 }
 
 // state83 is the state that a leader keeps.
@@ -33,7 +33,7 @@ type state83 struct {
 func newWorld(t *testing.T) *world {
 	w := &world{
 		T: t, now: time.Unix(1000, 0), log: grouptest.Log{}, topics: map[string]records.Topic{},
-		leaders: map[Place]state83{}, version: 1,
+		leaders: map[TopicPartition]state83{}, version: 1,
 		settings: Settings{
 			Session: 45 * time.Second, Heartbeat: 5 * time.Second, Interval: time.Second, MaxSize: 20,
 		},
@@ -88,7 +88,7 @@ func (w *world) serve() bool {
 
 func (w *world) carryOut(one StateOp) Outcomes {
 	outcomes := Outcomes{}
-	for _, at := range one.Places {
+	for _, at := range one.Partitions {
 		key := At(at.Topic, at.Partition)
 		outcomes[key] = w.refuses
 		had, known := w.leaders[key]

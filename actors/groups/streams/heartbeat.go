@@ -17,7 +17,7 @@ import (
 type Answer struct {
 	*kmsg.StreamsGroupHeartbeatResponse
 	// Create lists the missing internal topics. The request handler creates them if the client is authorized.
-	Create []Internal
+	Create []InternalTopic
 	// Topology is the group's, whose topics the answer may name. It is nil if the answer names no topics.
 	Topology *records.Topology
 }

@@ -36,11 +36,11 @@ type plan struct {
 	tasks   map[string]int32 // task count by subtopology; nil while topics are missing or wrong
 	sources map[string]int32 // partition count by source topic; nil if tasks is nil
 	problem *kmsg.StreamsGroupHeartbeatResponseStatus
-	create  []Internal // topics that are missing and can be made
+	create  []InternalTopic // topics that are missing and can be made
 }
 
 // InternalTopic describes a repartition or changelog topic that has to be created.
-type Internal struct {
+type InternalTopic struct {
 	Name       string
 	Partitions int32
 	Replicas   int16 // replication factor; -1: the broker's default
@@ -130,8 +130,8 @@ func (p *plan) checkInternalTopics(t *records.Topology, counts *counts, topics T
 	}
 }
 
-func internal(info *kmsg.TopicInfo, partitions int32) Internal {
-	one := Internal{Name: info.Topic, Partitions: partitions, Replicas: info.ReplicationFactor}
+func internal(info *kmsg.TopicInfo, partitions int32) InternalTopic {
+	one := InternalTopic{Name: info.Topic, Partitions: partitions, Replicas: info.ReplicationFactor}
 	if one.Replicas == 0 {
 		one.Replicas = -1
 	}

@@ -30,7 +30,7 @@ func TestRolesAndRangesWaitForTheLastUpgrade(t *testing.T) {
 		w.do(create(plain))
 		w.do(controller.CreateToken{Token: aToken("without groups")})
 		_, planned := w.planner.Plan(w.tail, request)
-		for _, err := range []error{planned, controller.Unread(w.tail, request)} {
+		for _, err := range []error{planned, controller.CheckFormat(w.tail, request)} {
 			if protocol.CodeOf(err) != protocol.UnsupportedVersion {
 				t.Errorf("%+v: got %v", request, err)
 			}

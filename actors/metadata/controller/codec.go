@@ -76,9 +76,9 @@ func encodeReassignment(request any) (*metadatapb.Question, bool) {
 		return &metadatapb.Question{Kind: &metadatapb.Question_ReassignPartitions{
 			ReassignPartitions: &metadatapb.ReassignPartitions{
 				Id: r.ID[:], Partitions: encodeAssignments(r.Partitions)}}}, true
-	case Succeed:
+	case ForceReconfigure:
 		return &metadatapb.Question{Kind: &metadatapb.Question_Succeed{Succeed: encodeForceReconfigure(r)}}, true
-	case SeatWitnesses:
+	case AssignWitnesses:
 		return &metadatapb.Question{Kind: &metadatapb.Question_SeatWitnesses{
 			SeatWitnesses: encodeAssignWitnesses(r)}}, true
 	case CompleteReassignment:

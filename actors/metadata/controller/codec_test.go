@@ -35,12 +35,12 @@ func requests() []any {
 		controller.ReassignPartition{Topic: "a", Partition: 2},
 		controller.ReassignPartition{Topic: "a", Partition: 2, Brokers: []int32{}},
 		controller.ReassignPartitions{ID: id, Partitions: []controller.Assignment{{Partition: 1, Brokers: []int32{1}}}},
-		controller.Succeed{ID: id, Version: 8, Partitions: []controller.Succession{
+		controller.ForceReconfigure{ID: id, Version: 8, Partitions: []controller.Reconfiguration{
 			{Partition: 1, Group: 7, Lost: []image.ReplicaID{2 << 32}},
-			{Partition: 2, Group: 8, Found: true, Heirs: []image.ReplicaID{1 << 32}, Silent: []int32{2}}}},
+			{Partition: 2, Group: 8, NewGroup: true, Seeds: []image.ReplicaID{1 << 32}, Unreachable: []int32{2}}}},
 		controller.CompleteReassignment{ID: id, Partition: 3, Target: []image.ReplicaID{1 << 32, 2 << 32}},
-		controller.SeatWitnesses{ID: id, Avoid: controller.Nobody},
-		controller.SeatWitnesses{ID: id, Avoid: 3, Left: []controller.LeftWitnesses{
+		controller.AssignWitnesses{ID: id, Avoid: controller.NoBroker},
+		controller.AssignWitnesses{ID: id, Avoid: 3, Left: []controller.LeftWitnesses{
 			{Partition: 2, Replicas: []image.ReplicaID{1<<63 | 3<<32}},
 			{Partition: 3, Replicas: []image.ReplicaID{1<<63 | 3<<32}, Failed: true}}},
 		controller.Drain{Broker: 3, Force: true},

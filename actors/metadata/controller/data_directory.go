@@ -31,18 +31,18 @@ func checkDirectory(tail *image.Image, known *image.Broker, r RegisterBroker) er
 	case r.Empty && len(alone) == 0:
 		return checkStillReplaceable(tail, r)
 	case r.Empty:
-		return Needed(r.ID, alone)
+		return DiskNeededError(r.ID, alone)
 	case len(alone) > 0:
 		return refuse(protocol.InvalidRegistration, "Broker %d went on with another data directory (%s) while "+
 			"this one was away, and that one has the only copy of %s: start the broker there, run "+
-			"chronik-server cluster raise-copies, and come back with this one then.",
+			"chronik-server cluster add-replicas, and come back with this one then.",
 			r.ID, image.TopicID(known.Directory), named(alone))
 	}
-	return Replaced(r.ID, image.TopicID(known.Directory))
+	return DiskReplacedError(r.ID, image.TopicID(known.Directory))
 }
 
 // DiskReplacedError returns the error for a broker that is back on a data directory that has been replaced.
-func Replaced(broker int32, by image.TopicID) error {
+func DiskReplacedError(broker int32, by image.TopicID) error {
 	return refuse(protocol.InvalidRegistration, "Broker %d went on with another data directory (%s) while "+
 		"this one was away: start the broker there, or, if chronik-server cluster status knows of no partition "+
 		"without a leader, empty this one to have it filled from the others.", broker, by)
@@ -50,7 +50,7 @@ func Replaced(broker int32, by image.TopicID) error {
 
 // DiskNeededError returns the error for a broker with an empty data directory whose old directory may hold
 // the last complete replica of the given partitions.
-func Needed(broker int32, partitions []string) error {
+func DiskNeededError(broker int32, partitions []string) error {
 	return refuse(protocol.InvalidRegistration, "Broker %d comes with an empty data directory, and the one "+
 		"that it had has the only copy of %s: mount its disk and start it again. If that disk is lost for "+
 		"good, run chronik-server cluster remove-node %d --force, and start it again then.",
@@ -59,7 +59,7 @@ func Needed(broker int32, partitions []string) error {
 
 // DiskUncheckedError returns the retriable error for a broker with an empty data directory that must wait
 // until the brokers in waits have reported whether their replicas of the given partitions are complete.
-func Unsure(broker int32, partitions []string, waits []int32) error {
+func DiskUncheckedError(broker int32, partitions []string, waits []int32) error {
 	return refuse(protocol.BrokerNotAvailable, "Broker %d comes with an empty data directory, and the one that "+
 		"it had may have the only copy of %s, unless a broker has it that does not answer (%s): start that one "+
 		"with its disk, or mount the one of broker %d. If all these disks are lost for good, stop these brokers, "+
@@ -79,7 +79,7 @@ func numbersIn(brokers []int32) string {
 // check.
 func checkStillReplaceable(tail *image.Image, r RegisterBroker) error {
 	for _, other := range tail.Brokers() {
-		if r.Spared != 0 && other.ID != r.ID && other.Epoch > r.Spared {
+		if r.CheckedVersion != 0 && other.ID != r.ID && other.Epoch > r.CheckedVersion {
 			return refuse(protocol.BrokerNotAvailable, "Broker %d has registered since broker %d asked to go on "+
 				"with an empty data directory.", other.ID, r.ID)
 		}

@@ -33,5 +33,5 @@ func TestBrokerOnAnotherDirectory(t *testing.T) {
 	w.do(onBrokers("new", 3))
 	w.refuses(on(3, false), invalid, "Broker 3 went on with another data directory (IQAAAAAAAAAAAAAAAAAAAA) while this one "+
 		"was away, and that one has the only copy of new-0: start the broker there, run chronik-server cluster "+
-		"raise-copies, and come back with this one then.")
+		"add-replicas, and come back with this one then.")
 }

@@ -15,7 +15,7 @@ import (
 // IsPlan reports whether a request becomes reassignments of many topics, so that Moves has to be called.
 func IsPlan(request any) bool {
 	switch request.(type) {
-	case Drain, Rebalance, RaiseCopies:
+	case Drain, Rebalance, RaiseReplication:
 		return true
 	}
 	return false
@@ -28,7 +28,7 @@ func (p *Planner) Moves(tail *image.Image, request any) ([]ReassignPartitions, e
 		return p.drain(tail, r)
 	case Rebalance:
 		return p.rebalance(tail), nil
-	case RaiseCopies:
+	case RaiseReplication:
 		return p.raiseReplication(tail), nil
 	}
 	panic("BUG: got a request that is not a plan, want Drain, Rebalance or RaiseReplication")
@@ -132,7 +132,7 @@ func (p *Planner) drain(tail *image.Image, r Drain) ([]ReassignPartitions, error
 		for _, partition := range topic.Partitions {
 			from, leaver := image.BrokersOf(partition.Target()), r.Broker
 			if !slices.Contains(from, r.Broker) {
-				if leaver = p.blockingBroker(partition, r); leaver == Nobody {
+				if leaver = p.blockingBroker(partition, r); leaver == NoBroker {
 					continue
 				}
 			}
@@ -159,7 +159,7 @@ func (p *Planner) drain(tail *image.Image, r Drain) ([]ReassignPartitions, error
 // after a disk replacement.
 func (p *Planner) blockingBroker(partition image.Partition, r Drain) int32 {
 	if !slices.Contains(image.BrokersOf(partition.Removing), r.Broker) {
-		return Nobody
+		return NoBroker
 	}
 	learning := image.BrokersOf(partition.Adding)
 	if p.cluster.Learning != nil {
@@ -170,7 +170,7 @@ func (p *Planner) blockingBroker(partition image.Partition, r Drain) int32 {
 			return broker
 		}
 	}
-	return Nobody
+	return NoBroker
 }
 
 // shortfall counts the partitions whose replication factor a drain would lower, because no other broker can

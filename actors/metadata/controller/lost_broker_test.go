@@ -11,7 +11,7 @@ import (
 
 // members returns what the replicas of a partition say whose group has done what it was asked to. Who has a new disk
 // is still learning.
-func members(p image.Partition, alive func(int32) bool) (heard []group.Standing) {
+func members(p image.Partition, alive func(int32) bool) (heard []group.ReplicaState) {
 	var membership group.Membership
 	for _, replica := range p.Target() {
 		if replica.Incarnation() > 1 {
@@ -21,8 +21,8 @@ func members(p image.Partition, alive func(int32) bool) (heard []group.Standing)
 		}
 	}
 	for _, replica := range p.Replicas {
-		reported := group.Standing{
-			Replica: uint64(replica), Memberships: []group.Membership{membership}, LastTerm: 2, Last: 8, Settled: true,
+		reported := group.ReplicaState{
+			Replica: uint64(replica), Memberships: []group.Membership{membership}, LastTerm: 2, Last: 8, HasFormerLog: true,
 		}
 		if slices.Contains(membership.Voters, uint64(replica)) {
 			reported.Last = 9
@@ -49,19 +49,19 @@ func (w *world) lose(dead ...int32) (refounded []image.Refounded) {
 		w.do(move)
 	}
 	for topic := range w.tail.Topics() {
-		request := controller.Succeed{ID: topic.ID, Version: w.tail.Version()}
+		request := controller.ForceReconfigure{ID: topic.ID, Version: w.tail.Version()}
 		for i, p := range topic.Partitions {
 			asked := before.Topic(topic.Name).Partitions[i]
 			heard := members(asked, alive)
 			for _, replica := range p.Replicas {
 				if !slices.Contains(asked.Replicas, replica) { // it has just come, and knows nothing
-					heard = append(heard, group.Standing{Replica: uint64(replica)})
+					heard = append(heard, group.ReplicaState{Replica: uint64(replica)})
 				}
 			}
-			quorumCheck := controller.Inquiry{
-				Image: w.tail, Partition: p, Heard: heard, Alive: alive, Forsaken: leaves, Gone: true,
+			quorumCheck := controller.QuorumCheck{
+				Image: w.tail, Partition: p, States: heard, Alive: alive, ForceRemoved: leaves, Gone: true,
 			}
-			request.Partitions = append(request.Partitions, quorumCheck.Judge().Succession)
+			request.Partitions = append(request.Partitions, quorumCheck.PlanRecovery().Reconfiguration)
 		}
 		refounded = append(refounded, w.do(request).(image.PartitionsReassigned).Refounded...)
 	}

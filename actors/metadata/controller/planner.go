@@ -93,11 +93,11 @@ func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
 	case ReassignPartitions:
 		command, err := reassignPartitions(tail, r)
 		return finish(tail, command, err, false)
-	case Succeed:
+	case ForceReconfigure:
 		return p.forceReconfigure(tail, r)
 	case CompleteReassignment:
 		return completeReassignment(tail, r)
-	case SeatWitnesses:
+	case AssignWitnesses:
 		return p.assignWitnesses(tail, r)
 	case AllocateProducerIDs:
 		command, err := allocateProducerIDs(tail, r)

@@ -9,32 +9,32 @@ import (
 )
 
 // NoBroker is the broker id that means "none".
-const Nobody int32 = -1
+const NoBroker int32 = -1
 
 // QuorumCheck holds what is known about a partition that may have lost its Raft quorum. Its methods decide
 // whether the partition needs unclean recovery, and whether a disk is safe to replace. See
 // actors/replicamanager/unclean_recovery.go for the whole procedure.
-type Inquiry struct {
+type QuorumCheck struct {
 	Image     *image.Image
 	Partition image.Partition
-	Heard     []group.Standing        // the states of the reachable replicas
+	States    []group.ReplicaState    // the states of the reachable replicas
 	Alive     func(broker int32) bool // whether the broker runs on its registered directory
 
 	// ForceRemoved is a broker that an operator removes even at the cost of data loss. If it is NoBroker,
 	// the partition gets a new Raft group only if no acknowledged record is lost. Gone is true if that
 	// broker has been unreachable for so long that it is not expected back.
-	Forsaken int32
-	Gone     bool
+	ForceRemoved int32
+	Gone         bool
 }
 
 // RecoveryPlan is the decision about one partition. If its Reconfiguration neither sets NewGroup nor names
 // a lost replica, nothing is to change.
-type Judgement struct {
-	Succession
+type RecoveryPlan struct {
+	Reconfiguration
 	Waits []int32 // brokers that must respond before a decision is possible
 	// NeedsOperator is true if the quorum is certainly lost and the remaining replicas may lack
 	// acknowledged records. The partition recovers only if an operator force-removes one of its brokers.
-	Undecided bool
+	NeedsOperator bool
 }
 
 // PlanRecovery decides whether the partition gets a new Raft group, and which replicas seed it. The Raft
@@ -48,32 +48,32 @@ type Judgement struct {
 //
 // Until Gone is set, the recovery also waits for the force-removed broker, unless the other replicas have
 // every acknowledged record.
-func (i *Inquiry) Judge() Judgement {
+func (i *QuorumCheck) PlanRecovery() RecoveryPlan {
 	p := &i.Partition
-	j := Judgement{Succession: Succession{Partition: p.Index, Group: p.Group}}
-	leaver, held := p.ReplicaOn(i.Forsaken)
-	removed := i.Forsaken != Nobody && !i.Alive(i.Forsaken)
+	j := RecoveryPlan{Reconfiguration: Reconfiguration{Partition: p.Index, Group: p.Group}}
+	leaver, held := p.ReplicaOn(i.ForceRemoved)
+	removed := i.ForceRemoved != NoBroker && !i.Alive(i.ForceRemoved)
 	if held && removed && i.Gone && slices.Contains(p.Removing, leaver) && !slices.Contains(p.Lost, leaver) {
 		j.Lost = []image.ReplicaID{leaver}
 	}
 	members := slices.Concat(p.Replicas, p.Witnesses())
-	result := group.Judge(i.Heard, numbersOf(members), func(id uint64) bool {
+	result := group.PlanRecovery(i.States, numbersOf(members), func(id uint64) bool {
 		replica := replicaIDOf(id)
 		return planted.GiveUpLiving || i.diskLost(replica) || i.notStarted(id) || i.declaredLost(id) ||
-			removed && replica.Broker() == i.Forsaken
+			removed && replica.Broker() == i.ForceRemoved
 	})
 	switch {
-	case result.Decides:
-	case len(result.Waits) > 0:
-		for _, id := range result.Waits {
+	case result.HasQuorum:
+	case len(result.WaitFor) > 0:
+		for _, id := range result.WaitFor {
 			j.Waits = append(j.Waits, replicaIDOf(id).Broker())
 		}
-	case !result.Whole && !held && !removed: // recovery may lose records, and no operator has allowed it
-		j.Undecided = true
-	case !result.Whole && removed && !i.Gone:
-		j.Waits = []int32{i.Forsaken}
+	case !result.Lossless && !held && !removed: // recovery may lose records, and no operator has allowed it
+		j.NeedsOperator = true
+	case !result.Lossless && removed && !i.Gone:
+		j.Waits = []int32{i.ForceRemoved}
 	default:
-		j.Found, j.Heirs, j.Silent = true, replicasOf(result.Heirs), i.unreachable()
+		j.NewGroup, j.Seeds, j.Unreachable = true, replicasOf(result.InitialVoters), i.unreachable()
 	}
 	return j
 }
@@ -89,22 +89,22 @@ func (i *Inquiry) Judge() Judgement {
 //
 // The check does not wait for a force-removed replica whose broker is unavailable. Otherwise two brokers
 // that have both lost their disks would wait for each other, whatever the operator does.
-func (i *Inquiry) Spares(broker int32) (safe bool, waits []int32) {
-	others := slices.DeleteFunc(slices.Clone(i.Heard), func(s group.Standing) bool {
+func (i *QuorumCheck) CanReplaceDisk(broker int32) (safe bool, waits []int32) {
+	others := slices.DeleteFunc(slices.Clone(i.States), func(s group.ReplicaState) bool {
 		return replicaIDOf(s.Replica).Broker() == broker
 	})
 	members := slices.Concat(i.Partition.Replicas, i.Partition.Witnesses())
-	result := group.Judge(others, numbersOf(members), func(id uint64) bool {
+	result := group.PlanRecovery(others, numbersOf(members), func(id uint64) bool {
 		replica := replicaIDOf(id)
 		return replica.Broker() == broker || i.diskLost(replica) || i.notStarted(id) || i.declaredLost(id)
 	})
-	if result.Decides {
+	if result.HasQuorum {
 		return true, nil
 	}
-	for _, id := range result.Waits {
+	for _, id := range result.WaitFor {
 		waits = append(waits, replicaIDOf(id).Broker())
 	}
-	return result.Whole && len(waits) == 0, waits
+	return result.Lossless && len(waits) == 0, waits
 }
 
 // replicaIDOf returns a member's Raft id without the witness bit. A witness has a broker and a disk like
@@ -113,13 +113,13 @@ func replicaIDOf(id uint64) image.ReplicaID { return image.ReplicaID(id &^ group
 
 // diskLost reports whether the disk of a replica is certainly gone: its broker is unregistered or has a new
 // disk.
-func (i *Inquiry) diskLost(replica image.ReplicaID) bool {
+func (i *QuorumCheck) diskLost(replica image.ReplicaID) bool {
 	broker := i.Image.Broker(replica.Broker())
 	return broker == nil || broker.Incarnation != replica.Incarnation()
 }
 
 // declaredLost reports whether an operator has force-removed a member whose broker is still unavailable.
-func (i *Inquiry) declaredLost(id uint64) bool {
+func (i *QuorumCheck) declaredLost(id uint64) bool {
 	lost := slices.ContainsFunc(i.Partition.Lost, func(one image.ReplicaID) bool { return lostWith(id, one) })
 	return lost && !i.Alive(replicaIDOf(id).Broker())
 }
@@ -134,17 +134,17 @@ func lostWith(id uint64, lost image.ReplicaID) bool {
 
 // notStarted reports whether a replica has yet to start because its broker still hosts a witness of the
 // group. Only a leader can remove the witness, so a leaderless group would wait for that replica forever.
-func (i *Inquiry) notStarted(id uint64) bool {
-	return !group.IsWitness(id) && slices.ContainsFunc(i.Heard, func(s group.Standing) bool {
+func (i *QuorumCheck) notStarted(id uint64) bool {
+	return !group.IsWitness(id) && slices.ContainsFunc(i.States, func(s group.ReplicaState) bool {
 		return s.Witness && replicaIDOf(s.Replica).Broker() == replicaIDOf(id).Broker()
 	})
 }
 
 // unreachable returns the unavailable brokers that have not responded and whose disks are not known to be
 // lost.
-func (i *Inquiry) unreachable() (brokers []int32) {
+func (i *QuorumCheck) unreachable() (brokers []int32) {
 	for _, replica := range i.Partition.Replicas {
-		heard := slices.ContainsFunc(i.Heard, func(s group.Standing) bool {
+		heard := slices.ContainsFunc(i.States, func(s group.ReplicaState) bool {
 			return s.Replica == uint64(replica)
 		})
 		if !heard && !i.diskLost(replica) && !i.Alive(replica.Broker()) {

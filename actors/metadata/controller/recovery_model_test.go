@@ -14,11 +14,11 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// TestAcknowledgedRecordsSurviveWhileACompleteCopyLives plays a partition whose brokers die, come back, and get new
+// TestAcknowledgedRecordsSurviveWithOneCompleteReplica plays a partition whose brokers die, come back, and get new
 // disks, while people take them out by force and what follows reaches the controller late. Another group may lack
 // what was acknowledged only if no replica that can be reached has all of it, and only if somebody has given up a
 // broker.
-func TestAcknowledgedRecordsSurviveWhileACompleteCopyLives(t *testing.T) {
+func TestAcknowledgedRecordsSurviveWithOneCompleteReplica(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	if text := os.Getenv("SEED"); text != "" {
 		seed, _ = strconv.ParseUint(text, 10, 64)
@@ -51,7 +51,7 @@ type play struct {
 	term        uint64
 	acked       []uint64
 	founded     uint64 // the term when the group took the place of another one; 0: it did not
-	late        *controller.Succeed
+	late        *controller.ForceReconfigure
 	word        bool // somebody gives a broker up with it
 
 	certain, forced, lossy int
@@ -95,7 +95,7 @@ func (p *play) step() {
 			p.start(broker, [16]byte{p.directories})
 		}
 	case 9:
-		p.planRecovery(controller.Nobody)
+		p.planRecovery(controller.NoBroker)
 	case 10:
 		if p.down[broker] {
 			if moves, err := p.planner.Moves(p.tail, controller.Drain{Broker: broker, Force: true}); err == nil {
@@ -204,25 +204,25 @@ func (p *play) start(broker int32, directory [16]byte) {
 // planRecovery asks everybody who can be reached.
 func (p *play) planRecovery(removed int32) {
 	now := p.partition()
-	i := controller.Inquiry{
-		Image: p.tail, Partition: now, Alive: p.alive, Forsaken: removed, Gone: p.random.IntN(2) == 0,
+	i := controller.QuorumCheck{
+		Image: p.tail, Partition: now, Alive: p.alive, ForceRemoved: removed, Gone: p.random.IntN(2) == 0,
 	}
 	membership := group.Membership{Index: 1, Voters: numbers(p.voters)}
 	for _, r := range now.Replicas {
 		if !p.alive(r.Broker()) {
 			continue
 		}
-		reported := group.Standing{Replica: uint64(r), Settled: p.founded == 0}
+		reported := group.ReplicaState{Replica: uint64(r), HasFormerLog: p.founded == 0}
 		if log := p.logs[r]; log != nil {
-			reported.Settled = reported.Settled || log[len(log)-1] > p.founded // before that another initial voter may know more
+			reported.HasFormerLog = reported.HasFormerLog || log[len(log)-1] > p.founded // before that another initial voter may know more
 			reported.Memberships, reported.LastTerm, reported.Last = []group.Membership{membership}, log[len(log)-1], uint64(len(log))
 		}
-		i.Heard = append(i.Heard, reported)
+		i.States = append(i.States, reported)
 	}
-	p.late = &controller.Succeed{
-		ID: p.tail.Topic("a").ID, Version: p.tail.Version(), Partitions: []controller.Succession{i.Judge().Succession},
+	p.late = &controller.ForceReconfigure{
+		ID: p.tail.Topic("a").ID, Version: p.tail.Version(), Partitions: []controller.Reconfiguration{i.PlanRecovery().Reconfiguration},
 	}
-	p.word = removed != controller.Nobody
+	p.word = removed != controller.NoBroker
 	if p.random.IntN(3) > 0 {
 		p.submit()
 	}
@@ -246,13 +246,13 @@ func (p *play) submit() {
 	before := p.logs
 	p.logs, p.voters, p.founded = map[image.ReplicaID][]uint64{}, p.partition().Founders, p.term
 	best := []uint64{1}
-	for i, seed := range request.Partitions[0].Heirs {
+	for i, seed := range request.Partitions[0].Seeds {
 		p.logs[p.voters[i]] = before[seed]
 		if i == 0 || compareLogs(before[seed], best) > 0 {
 			best = before[seed]
 		}
 	}
-	if len(request.Partitions[0].Heirs) == 0 {
+	if len(request.Partitions[0].Seeds) == 0 {
 		p.logs[p.voters[0]] = best
 	}
 	lost := p.lacks(best)

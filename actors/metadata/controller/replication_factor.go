@@ -7,7 +7,7 @@ import (
 
 // RaiseReplication adds replicas to partitions that are below the configured replication factor, such as
 // those created when the cluster had fewer brokers. It never removes replicas.
-type RaiseCopies struct{}
+type RaiseReplication struct{}
 
 // replicationFactor returns the replication factor with which a topic would be created now.
 func replicationFactor(layers kafkaconfig.Layers, topic string) int {
@@ -23,7 +23,7 @@ func replicationFactor(layers kafkaconfig.Layers, topic string) int {
 
 // BelowReplicationFactor counts the partitions that have fewer assigned replicas than a broker's
 // configuration prescribes. static is as for NewPlanner.
-func FewCopies(i *image.Image, broker int32, static map[string]string) (partitions int) {
+func BelowReplicationFactor(i *image.Image, broker int32, static map[string]string) (partitions int) {
 	layers := kafkaconfig.LayersOf(i, broker, static, nil)
 	for topic := range i.Topics() {
 		want := replicationFactor(layers, topic.Name)

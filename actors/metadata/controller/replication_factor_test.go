@@ -24,11 +24,11 @@ func TestReplicationIsRaised(t *testing.T) {
 	}
 	w.do(onBrokers("moving", 1))
 	w.do(reassign("moving", 0, 2))
-	if few := controller.FewCopies(w.tail, 1, static); few != 5 {
+	if few := controller.BelowReplicationFactor(w.tail, 1, static); few != 5 {
 		t.Errorf("%d partitions have fewer replicas, want 5", few)
 	}
 	raise := func() (moved []string) {
-		moves, err := w.planner.Moves(w.tail, controller.RaiseCopies{})
+		moves, err := w.planner.Moves(w.tail, controller.RaiseReplication{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -55,7 +55,7 @@ func TestReplicationIsRaised(t *testing.T) {
 	if got := fmt.Sprint(raise(), raise()); got != "[moving] []" {
 		t.Errorf("asked again: %s", got)
 	}
-	if few := controller.FewCopies(w.tail, 1, static); few != 0 {
+	if few := controller.BelowReplicationFactor(w.tail, 1, static); few != 0 {
 		t.Errorf("%d partitions have fewer replicas still", few)
 	}
 }
@@ -65,7 +65,7 @@ func TestReplicationIsRaisedAsFarAsThereAreBrokers(t *testing.T) {
 	w := newWorld(t, 3, map[string]string{kafkaconfig.DefaultReplicationFactor: "3"})
 	w.do(onBrokers("one", 1))
 	w.planner = w.planner.In(controller.Cluster{Alive: func(id int32) bool { return id != 3 }})
-	moves, err := w.planner.Moves(w.tail, controller.RaiseCopies{})
+	moves, err := w.planner.Moves(w.tail, controller.RaiseReplication{})
 	if err != nil || len(moves) != 1 || !slices.Equal(moves[0].Partitions[0].Brokers, []int32{1, 2}) {
 		t.Errorf("got %+v, %v", moves, err)
 	}

@@ -88,7 +88,7 @@ type RegisterBroker struct {
 
 	// CheckedVersion is the image version at which the broker's old disk was found safe to replace (see
 	// QuorumCheck.CanReplaceDisk), or 0 if it was not checked. Only the controller sets it.
-	Spared uint64
+	CheckedVersion uint64
 }
 
 // UnregisterBroker removes a broker that is permanently gone, or that was expected and will not join. It is
@@ -126,20 +126,20 @@ type ReassignPartitions struct {
 // lost their quorum, or records replicas as permanently lost. It is built from the results of
 // QuorumCheck.PlanRecovery. Entries that are stale by the time the controller sees them are skipped, and
 // the reply lists only what was done.
-type Succeed struct {
+type ForceReconfigure struct {
 	ID         image.TopicID
 	Version    uint64 // the image version when the replica states were requested
-	Partitions []Succession
+	Partitions []Reconfiguration
 }
 
 // Reconfiguration is the forced reconfiguration of one partition.
-type Succession struct {
-	Partition int32
-	Group     wal.GroupID       // the Raft group whose replica states were collected
-	Lost      []image.ReplicaID // replicas that will never come back
-	Found     bool              // replace Group with a new Raft group
-	Heirs     []image.ReplicaID // replicas whose logs seed the new group; if none, it starts empty
-	Silent    []int32           // unreachable brokers that the plan assumes to be gone
+type Reconfiguration struct {
+	Partition   int32
+	Group       wal.GroupID       // the Raft group whose replica states were collected
+	Lost        []image.ReplicaID // replicas that will never come back
+	NewGroup    bool              // replace Group with a new Raft group
+	Seeds       []image.ReplicaID // replicas whose logs seed the new group; if none, it starts empty
+	Unreachable []int32           // unreachable brokers that the plan assumes to be gone
 }
 
 // CompleteReassignment reports that the Raft group of a partition has exactly the replicas in Target as its

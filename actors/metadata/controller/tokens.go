@@ -95,7 +95,7 @@ func alterTokens(c *metadatapb.AlterTokens) *metadatapb.Command {
 
 // CheckFormat returns an error if request cannot be forwarded yet, because a broker of the cluster runs a
 // version that does not know it.
-func Unread(i *image.Image, request any) error {
+func CheckFormat(i *image.Image, request any) error {
 	if err := checkRolesFormat(i, request); err != nil {
 		return err
 	}

@@ -88,7 +88,7 @@ func (p *Planner) idOf(tail *image.Image, r CreateTopic) (image.TopicID, error) 
 	case r.ID.Reserved() || tail.TopicByID(r.ID) != nil:
 		return r.ID, refuse(protocol.InvalidRequest, "The topic id %s is reserved or in use.", r.ID)
 	}
-	return r.ID, Unread(tail, r)
+	return r.ID, CheckFormat(tail, r)
 }
 
 // newID generates an unused topic id. A collision is practically impossible, but the check is cheap.

@@ -18,7 +18,7 @@ import (
 //	a broker that was unreachable is running, or      its log may be more up to date than the seeds'
 //	has registered since
 //	a seed is no longer a replica                     it has lost its disk, or was removed
-func (p *Planner) forceReconfigure(tail *image.Image, r Succeed) (Plan, error) {
+func (p *Planner) forceReconfigure(tail *image.Image, r ForceReconfigure) (Plan, error) {
 	topic := tail.TopicByID(r.ID)
 	if topic == nil {
 		return Plan{}, refuse(protocol.UnknownTopicID, "This server does not host this topic ID.")
@@ -31,7 +31,7 @@ func (p *Planner) forceReconfigure(tail *image.Image, r Succeed) (Plan, error) {
 	var seen []int32
 	for _, one := range r.Partitions {
 		partition, found := topic.Partition(one.Partition)
-		returned := slices.ContainsFunc(one.Silent, func(id int32) bool {
+		returned := slices.ContainsFunc(one.Unreachable, func(id int32) bool {
 			broker := tail.Broker(id)
 			return p.available(id, broker) || broker != nil && broker.Epoch > r.Version
 		})
@@ -56,24 +56,24 @@ const recoveryFormat = 2
 
 // reconfiguration returns the part of the command for one partition, or nil if s is stale or changes
 // nothing.
-func reconfiguration(tail *image.Image, p image.Partition, s Succession) *metadatapb.Reassignment {
+func reconfiguration(tail *image.Image, p image.Partition, s Reconfiguration) *metadatapb.Reassignment {
 	if s.Group != p.Group {
 		return nil
 	}
-	next := &metadatapb.Succession{Group: uint64(s.Group), Found: s.Found}
+	next := &metadatapb.Succession{Group: uint64(s.Group), Found: s.NewGroup}
 	for _, replica := range s.Lost {
 		if slices.Contains(p.Removing, replica) && !slices.Contains(p.Lost, replica) {
 			next.Lost = append(next.Lost, uint64(replica))
 		}
 	}
 	changed := &metadatapb.Reassignment{Partition: p.Index, Succession: next}
-	if !s.Found {
+	if !s.NewGroup {
 		if len(next.GetLost()) == 0 {
 			return nil
 		}
 		return changed
 	}
-	for _, seed := range s.Heirs {
+	for _, seed := range s.Seeds {
 		if !slices.Contains(p.Replicas, seed) || slices.Contains(s.Lost, seed) {
 			return nil
 		}
@@ -91,13 +91,13 @@ func registeredOf(tail *image.Image, brokers []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(brokers), func(id int32) bool { return tail.Broker(id) == nil })
 }
 
-func encodeForceReconfigure(r Succeed) *metadatapb.SucceedRequest {
+func encodeForceReconfigure(r ForceReconfigure) *metadatapb.SucceedRequest {
 	encoded := &metadatapb.SucceedRequest{Id: r.ID[:], Version: r.Version}
 	for _, one := range r.Partitions {
 		encoded.Partitions = append(encoded.Partitions, &metadatapb.PartitionSuccession{
-			Partition: one.Partition, Silent: one.Silent,
+			Partition: one.Partition, Silent: one.Unreachable,
 			Succession: &metadatapb.Succession{
-				Group: uint64(one.Group), Lost: numbersOf(one.Lost), Found: one.Found, Heirs: numbersOf(one.Heirs),
+				Group: uint64(one.Group), Lost: numbersOf(one.Lost), Found: one.NewGroup, Heirs: numbersOf(one.Seeds),
 			},
 		})
 	}
@@ -106,12 +106,12 @@ func encodeForceReconfigure(r Succeed) *metadatapb.SucceedRequest {
 
 func decodeForceReconfigure(encoded *metadatapb.SucceedRequest) (any, error) {
 	id, err := decodeID(encoded.GetId())
-	r := Succeed{ID: id, Version: encoded.GetVersion()}
+	r := ForceReconfigure{ID: id, Version: encoded.GetVersion()}
 	for _, one := range encoded.GetPartitions() {
 		s := one.GetSuccession()
-		r.Partitions = append(r.Partitions, Succession{
-			Partition: one.GetPartition(), Group: wal.GroupID(s.GetGroup()), Silent: one.GetSilent(),
-			Lost: replicasOf(s.GetLost()), Found: s.GetFound(), Heirs: replicasOf(s.GetHeirs()),
+		r.Partitions = append(r.Partitions, Reconfiguration{
+			Partition: one.GetPartition(), Group: wal.GroupID(s.GetGroup()), Unreachable: one.GetSilent(),
+			Lost: replicasOf(s.GetLost()), NewGroup: s.GetFound(), Seeds: replicasOf(s.GetHeirs()),
 		})
 	}
 	return r, err

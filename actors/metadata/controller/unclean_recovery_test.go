@@ -70,11 +70,11 @@ func TestReassignmentAwayFromALostBrokerIsNotCalledOffToIt(t *testing.T) {
 }
 
 // quorumCheck asks about the partition while some brokers are dead.
-func (w *world) quorumCheck(dead ...int32) controller.Inquiry {
+func (w *world) quorumCheck(dead ...int32) controller.QuorumCheck {
 	alive := func(id int32) bool { return !slices.Contains(dead, id) }
 	p := w.tail.Topic("a").Partitions[0]
-	return controller.Inquiry{
-		Image: w.tail, Partition: p, Heard: members(p, alive), Alive: alive, Forsaken: controller.Nobody,
+	return controller.QuorumCheck{
+		Image: w.tail, Partition: p, States: members(p, alive), Alive: alive, ForceRemoved: controller.NoBroker,
 	}
 }
 
@@ -93,9 +93,9 @@ func TestOnlyACertainLossNeedsNobodysWord(t *testing.T) {
 		gone        bool
 		want        string
 	}{
-		{"one of two is away", []int32{1, 2}, nil, []int32{2}, controller.Nobody, false, "waits for [2]"},
-		{"one of two has a new disk", []int32{1, 2}, []int32{2}, nil, controller.Nobody, false, "founded by [1]"},
-		{"two of three have new disks", []int32{1, 2, 3}, []int32{2, 3}, nil, controller.Nobody, false, "needs somebody's word"},
+		{"one of two is away", []int32{1, 2}, nil, []int32{2}, controller.NoBroker, false, "waits for [2]"},
+		{"one of two has a new disk", []int32{1, 2}, []int32{2}, nil, controller.NoBroker, false, "founded by [1]"},
+		{"two of three have new disks", []int32{1, 2, 3}, []int32{2, 3}, nil, controller.NoBroker, false, "needs somebody's word"},
 		{"somebody says that this is all there is", []int32{1, 2, 3}, []int32{2, 3}, nil, 3, false, "founded by [1]"},
 		{"one of two does not answer and is to leave", []int32{1, 2}, nil, []int32{2}, 2, false, "founded by [1] without [2]"},
 		{"two of three do not answer, one is to leave", []int32{1, 2, 3}, nil, []int32{2, 3}, 2, true, "waits for [3]"},
@@ -111,14 +111,14 @@ func TestOnlyACertainLossNeedsNobodysWord(t *testing.T) {
 				newDisk(id)(w)
 			}
 			i := w.quorumCheck(one.dead...)
-			i.Forsaken, i.Gone = one.forceRemove, one.gone
-			for n := range i.Heard { // the group has not got round to anything
-				i.Heard[n].Memberships = []group.Membership{{Voters: numbers(before.Replicas)}}
-				if !slices.Contains(before.Replicas, image.ReplicaID(i.Heard[n].Replica)) {
-					i.Heard[n].Memberships = nil
+			i.ForceRemoved, i.Gone = one.forceRemove, one.gone
+			for n := range i.States { // the group has not got round to anything
+				i.States[n].Memberships = []group.Membership{{Voters: numbers(before.Replicas)}}
+				if !slices.Contains(before.Replicas, image.ReplicaID(i.States[n].Replica)) {
+					i.States[n].Memberships = nil
 				}
 			}
-			if got := describe(i.Judge()); got != one.want {
+			if got := describe(i.PlanRecovery()); got != one.want {
 				t.Errorf("got %s, want %s", got, one.want)
 			}
 		})
@@ -132,29 +132,29 @@ func numbers(replicas []image.ReplicaID) (ids []uint64) {
 	return ids
 }
 
-func describe(s controller.Judgement) string {
+func describe(s controller.RecoveryPlan) string {
 	switch {
 	case len(s.Waits) > 0:
 		return fmt.Sprint("waits for ", s.Waits)
-	case s.Undecided:
+	case s.NeedsOperator:
 		return "needs somebody's word"
-	case !s.Found:
+	case !s.NewGroup:
 		return "stays"
 	}
-	text := fmt.Sprint("founded by ", image.BrokersOf(s.Heirs))
-	if len(s.Silent) > 0 {
-		text += fmt.Sprint(" without ", s.Silent)
+	text := fmt.Sprint("founded by ", image.BrokersOf(s.Seeds))
+	if len(s.Unreachable) > 0 {
+		text += fmt.Sprint(" without ", s.Unreachable)
 	}
 	return text
 }
 
 // TestStaleReconfigurationsDoNothing asks the members, and lets something happen before the controller hears what follows.
 func TestStaleReconfigurationsDoNothing(t *testing.T) {
-	for name, between := range map[string]func(*world, controller.Succeed){
-		"another node was faster":                    func(w *world, r controller.Succeed) { w.do(r) },
-		"the seed has lost its disk":                 func(w *world, _ controller.Succeed) { w.do(registration(1, 91)) },
-		"the one that was silent speaks":             func(w *world, _ controller.Succeed) { w.planner = w.planner.In(controller.Cluster{}) },
-		"the partition has moved away from the seed": func(w *world, _ controller.Succeed) { w.do(reassign("a", 0, 3, 4)); w.complete("a", 0) },
+	for name, between := range map[string]func(*world, controller.ForceReconfigure){
+		"another node was faster":                    func(w *world, r controller.ForceReconfigure) { w.do(r) },
+		"the seed has lost its disk":                 func(w *world, _ controller.ForceReconfigure) { w.do(registration(1, 91)) },
+		"the one that was silent speaks":             func(w *world, _ controller.ForceReconfigure) { w.planner = w.planner.In(controller.Cluster{}) },
+		"the partition has moved away from the seed": func(w *world, _ controller.ForceReconfigure) { w.do(reassign("a", 0, 3, 4)); w.complete("a", 0) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 4, nil)
@@ -162,9 +162,9 @@ func TestStaleReconfigurationsDoNothing(t *testing.T) {
 			w.do(onBrokers("a", 1, 2))
 			w.planner = w.planner.In(controller.Cluster{Alive: func(id int32) bool { return id != 2 }})
 			i := w.quorumCheck(2)
-			i.Forsaken = 2
-			s := i.Judge().Succession
-			request := controller.Succeed{ID: w.tail.Topic("a").ID, Version: w.tail.Version(), Partitions: []controller.Succession{s}}
+			i.ForceRemoved = 2
+			s := i.PlanRecovery().Reconfiguration
+			request := controller.ForceReconfigure{ID: w.tail.Topic("a").ID, Version: w.tail.Version(), Partitions: []controller.Reconfiguration{s}}
 			between(w, request)
 			before := w.tail
 			if event := w.do(request).(image.PartitionsReassigned); len(event.Partitions) > 0 || w.tail != before {
@@ -184,9 +184,9 @@ func TestRecoveryGoesOnWithoutABrokerOnAnotherDirectory(t *testing.T) {
 		w.upgrade()
 		w.do(onBrokers("a", 1, 2))
 		i := w.quorumCheck(2)
-		i.Forsaken, i.Gone = 2, true
-		request := controller.Succeed{
-			ID: w.tail.Topic("a").ID, Version: w.tail.Version(), Partitions: []controller.Succession{i.Judge().Succession},
+		i.ForceRemoved, i.Gone = 2, true
+		request := controller.ForceReconfigure{
+			ID: w.tail.Topic("a").ID, Version: w.tail.Version(), Partitions: []controller.Reconfiguration{i.PlanRecovery().Reconfiguration},
 		}
 		w.planner = w.planner.In(controller.Cluster{Directory: func(id int32) (string, bool) {
 			directory := w.tail.Broker(id).Directory
@@ -211,7 +211,7 @@ func registration(id int32, directory byte) controller.RegisterBroker {
 func TestRecoveryWaitsForOlderBrokers(t *testing.T) {
 	w := newWorld(t, 3, nil)
 	w.do(onBrokers("a", 1, 2))
-	w.refuses(controller.Succeed{ID: w.tail.Topic("a").ID}, protocol.UnsupportedVersion, "Partitions of topic a have "+
+	w.refuses(controller.ForceReconfigure{ID: w.tail.Topic("a").ID}, protocol.UnsupportedVersion, "Partitions of topic a have "+
 		"lost their majority. They go on when all brokers of the cluster run this version or a newer one.")
 }
 
@@ -235,10 +235,10 @@ func TestAWitnessIsWaitedForLikeAnyVoter(t *testing.T) {
 	w := newWorld(t, 3, nil)
 	w.do(onBrokers("a", 1, 2))
 	i := w.quorumCheck(2)
-	i.Forsaken, i.Gone = 2, true
+	i.ForceRemoved, i.Gone = 2, true
 	witness := group.WitnessID(uint64(image.NewReplicaID(3, 1)))
-	i.Heard[0].Memberships[0].Voters = append(i.Heard[0].Memberships[0].Voters, witness)
-	if got := i.Judge(); got.Found || !slices.Equal(got.Waits, []int32{3}) {
+	i.States[0].Memberships[0].Voters = append(i.States[0].Memberships[0].Voters, witness)
+	if got := i.PlanRecovery(); got.NewGroup || !slices.Equal(got.Waits, []int32{3}) {
 		t.Errorf("got %s, want the witness to be asked first", describe(got))
 	}
 }
@@ -249,28 +249,28 @@ func TestReplicaInThePlaceOfAWitnessIsNotWaitedFor(t *testing.T) {
 	w := newWorld(t, 3, nil)
 	w.upgrade()
 	w.do(onBrokers("a", 1, 2))
-	founders := w.tail.Topic("a").Partitions[0].Founders
+	initialVoters := w.tail.Topic("a").Partitions[0].Founders
 	w.do(registration(2, 92))
 	w.do(registration(3, 93))
 	w.do(reassign("a", 0, 1, 3))
 	i := w.quorumCheck()
-	i.Heard, i.Forsaken = nil, 2
+	i.States, i.ForceRemoved = nil, 2
 	for _, id := range numbers(i.Partition.Replicas) {
 		switch image.ReplicaID(id).Broker() {
 		case 1:
-			i.Heard = append(i.Heard, group.Standing{
-				Replica: id, Memberships: []group.Membership{{Voters: numbers(founders)}}, Last: 9, Settled: true,
+			i.States = append(i.States, group.ReplicaState{
+				Replica: id, Memberships: []group.Membership{{Voters: numbers(initialVoters)}}, Last: 9, HasFormerLog: true,
 			})
 		case 2:
-			i.Heard = append(i.Heard, group.Standing{Replica: id})
+			i.States = append(i.States, group.ReplicaState{Replica: id})
 		}
 	}
 	witness, available := i.Partition.WitnessOn(3)
 	if _, replica := i.Partition.ReplicaOn(3); !available || !replica {
 		t.Fatalf("got %+v, want a replica and a dismissed witness on broker 3", i.Partition)
 	}
-	i.Heard = append(i.Heard, group.Standing{Replica: uint64(witness), Witness: true})
-	if got, want := describe(i.Judge()), "founded by [1]"; got != want {
+	i.States = append(i.States, group.ReplicaState{Replica: uint64(witness), Witness: true})
+	if got, want := describe(i.PlanRecovery()), "founded by [1]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -283,7 +283,7 @@ func TestWitnessOfABrokerThatIsGivenUpIsNotWaitedFor(t *testing.T) {
 	p := w.tail.Topic("a").Partitions[0]
 	witness := image.ReplicaID(group.WitnessID(uint64(image.NewReplicaID(3, 1))))
 	p.Witness, p.Removing, p.Lost = witness, p.Replicas[1:], p.Replicas[1:]
-	says := group.Standing{Replica: uint64(p.Replicas[0]), LastTerm: 2, Last: 9, Settled: true, Memberships: []group.Membership{{
+	says := group.ReplicaState{Replica: uint64(p.Replicas[0]), LastTerm: 2, Last: 9, HasFormerLog: true, Memberships: []group.Membership{{
 		Index: 1, Voters: []uint64{uint64(p.Replicas[0]), uint64(p.Replicas[1]), uint64(witness)},
 	}}}
 	for _, one := range []struct {
@@ -297,11 +297,11 @@ func TestWitnessOfABrokerThatIsGivenUpIsNotWaitedFor(t *testing.T) {
 		{3, true, []int32{1, 3}, "waits for [3]"},
 		{2, true, []int32{1}, "waits for [3]"},
 	} {
-		i := controller.Inquiry{
-			Image: w.tail, Partition: p, Heard: []group.Standing{says}, Forsaken: one.removed, Gone: one.gone,
+		i := controller.QuorumCheck{
+			Image: w.tail, Partition: p, States: []group.ReplicaState{says}, ForceRemoved: one.removed, Gone: one.gone,
 			Alive: func(id int32) bool { return slices.Contains(one.alive, id) },
 		}
-		if got := describe(i.Judge()); got != one.want {
+		if got := describe(i.PlanRecovery()); got != one.want {
 			t.Errorf("got %q, want %q of %+v", got, one.want, one)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // AssignWitnesses assigns the missing witnesses of a topic's partitions (see image/witness.go), and drops
 // dismissed witnesses that have left their groups. It may be sent at any time, and usually changes nothing.
-type SeatWitnesses struct {
+type AssignWitnesses struct {
 	ID    image.TopicID
 	Left  []LeftWitnesses
 	Avoid int32 // a broker being drained, which must host no witness; or NoBroker
@@ -31,7 +31,7 @@ const witnessFormat = 2
 // WitnessesAllowed reports whether partitions may have witnesses: every broker has to support them.
 func WitnessesAllowed(i *image.Image) bool { return i.Reads(witnessFormat) }
 
-func (p *Planner) assignWitnesses(tail *image.Image, r SeatWitnesses) (Plan, error) {
+func (p *Planner) assignWitnesses(tail *image.Image, r AssignWitnesses) (Plan, error) {
 	topic := tail.TopicByID(r.ID)
 	if topic == nil {
 		return Plan{}, refuse(protocol.UnknownTopicID, "This server does not host this topic ID.")
@@ -51,7 +51,7 @@ func (p *Planner) assignWitnesses(tail *image.Image, r SeatWitnesses) (Plan, err
 
 // witnessChange returns the change of a partition's witness, nil if there is none.
 func (p *Planner) witnessChange(
-	tail *image.Image, partition image.Partition, r SeatWitnesses,
+	tail *image.Image, partition image.Partition, r AssignWitnesses,
 ) *metadatapb.Seat {
 	change := &metadatapb.Seat{Partition: partition.Index}
 	failed := false
@@ -127,9 +127,9 @@ func (p *Planner) pickWitness(tail *image.Image, taken, replicas []int32, turn i
 	return free[turn%best].ID, true
 }
 
-func encodeAssignWitnesses(r SeatWitnesses) *metadatapb.SeatWitnessesRequest {
+func encodeAssignWitnesses(r AssignWitnesses) *metadatapb.SeatWitnessesRequest {
 	encoded := &metadatapb.SeatWitnessesRequest{Id: r.ID[:]}
-	if r.Avoid != Nobody {
+	if r.Avoid != NoBroker {
 		encoded.Avoid = &r.Avoid
 	}
 	for _, one := range r.Left {
@@ -141,7 +141,7 @@ func encodeAssignWitnesses(r SeatWitnesses) *metadatapb.SeatWitnessesRequest {
 
 func decodeAssignWitnesses(encoded *metadatapb.SeatWitnessesRequest) (any, error) {
 	id, err := decodeID(encoded.GetId())
-	r := SeatWitnesses{ID: id, Avoid: Nobody}
+	r := AssignWitnesses{ID: id, Avoid: NoBroker}
 	if encoded.Avoid != nil {
 		r.Avoid = encoded.GetAvoid()
 	}

@@ -20,7 +20,7 @@ func (w *world) upgraded(brokers ...int32) {
 }
 
 func (w *world) seat(topic string) image.Partition {
-	w.do(controller.SeatWitnesses{ID: w.tail.Topic(topic).ID, Avoid: controller.Nobody})
+	w.do(controller.AssignWitnesses{ID: w.tail.Topic(topic).ID, Avoid: controller.NoBroker})
 	return w.tail.Topic(topic).Partitions[0]
 }
 
@@ -80,12 +80,12 @@ func TestWitnessLeavesABrokerThatLeaves(t *testing.T) {
 	w.upgraded(1, 2, 3, 4)
 	w.do(onBrokers("a", 1, 2))
 	id, old := w.tail.Topic("a").ID, w.tail.Topic("a").Partitions[0].Witness
-	w.do(controller.SeatWitnesses{ID: id, Avoid: old.Broker()})
+	w.do(controller.AssignWitnesses{ID: id, Avoid: old.Broker()})
 	p := w.tail.Topic("a").Partitions[0]
 	if p.Witness.Broker() != 7-old.Broker() || !slices.Equal(p.Dismissed, []image.ReplicaID{old}) {
 		t.Fatalf("got the witness %x, dismissed %x", p.Witness, p.Dismissed)
 	}
-	w.do(controller.SeatWitnesses{ID: id, Avoid: controller.Nobody,
+	w.do(controller.AssignWitnesses{ID: id, Avoid: controller.NoBroker,
 		Left: []controller.LeftWitnesses{{Replicas: []image.ReplicaID{old}}}})
 	if p := w.tail.Topic("a").Partitions[0]; len(p.Dismissed) > 0 {
 		t.Errorf("%x is still there", p.Dismissed)
@@ -101,14 +101,14 @@ func TestWitnessThatHasFailedIsReplaced(t *testing.T) {
 		}
 		w.do(onBrokers("a", 1, 2))
 		id, old := w.tail.Topic("a").ID, w.tail.Topic("a").Partitions[0].Witness
-		failed := controller.SeatWitnesses{ID: id, Avoid: controller.Nobody,
+		failed := controller.AssignWitnesses{ID: id, Avoid: controller.NoBroker,
 			Left: []controller.LeftWitnesses{{Replicas: []image.ReplicaID{old}, Failed: true}}}
 		w.do(failed)
 		p := w.tail.Topic("a").Partitions[0]
 		if (p.Witness != 0) != (brokers == 4) || !slices.Equal(p.Dismissed, []image.ReplicaID{old}) {
 			t.Fatalf("%d brokers: got the witness %x, dismissed %x", brokers, p.Witness, p.Dismissed)
 		}
-		w.do(controller.SeatWitnesses{ID: id, Avoid: controller.Nobody,
+		w.do(controller.AssignWitnesses{ID: id, Avoid: controller.NoBroker,
 			Left: []controller.LeftWitnesses{{Replicas: []image.ReplicaID{old}}}})
 		next := w.seat("a").Witness
 		if next == 0 || next == old || p.Witness != 0 && next != p.Witness {

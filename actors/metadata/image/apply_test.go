@@ -90,7 +90,7 @@ func TestTopicsAreRejected(t *testing.T) {
 	rejects(t, i, unregister(9))
 }
 
-func TestNamesCollideWhileTheTopicLives(t *testing.T) {
+func TestNamesCollideWhileTheTopicExists(t *testing.T) {
 	i, _ := apply(t, cluster(t, 1), create("a.b_c", topicID(1), nil, []int32{1}))
 	if other, found := i.Colliding("a_b.c"); !found || other != "a.b_c" {
 		t.Errorf("a_b.c collides with %q, %v", other, found)

@@ -83,7 +83,7 @@ func TestPartitionsBelongToATransactionTogether(t *testing.T) {
 		k.answers = []coordinatorkit.Answered{{}, {Code: protocol.ProducerFenced}}
 		want("added", addPartitions(version, "id", false, 1, 0), protocol.None, protocol.None)
 		add := k.asked[0].Body.(coordinator.Add)
-		if (add.Generation == transaction.SecondGeneration) != (version > 3) || len(add.Places) != 2 {
+		if (add.TxnVersion == transaction.Version2) != (version > 3) || len(add.Partitions) != 2 {
 			t.Errorf("got question %+v", add)
 		}
 		fenced := protocol.ProducerFenced

@@ -27,7 +27,7 @@ func (lacking) Receive(c *kit.Context) {
 	response.Status = []kmsg.StreamsGroupHeartbeatResponseStatus{{StatusCode: streams.MissingInternalTopics}}
 	m.ReplyTo.Tell(coordinatorkit.Answered{Token: m.Token, Result: &streams.Answer{
 		StreamsGroupHeartbeatResponse: response,
-		Create: []streams.Internal{{
+		Create: []streams.InternalTopic{{
 			Name: "app-counts", Partitions: 3, Replicas: -1, Configs: map[string]string{"cleanup.policy": "compact"},
 		}},
 	}})

@@ -254,7 +254,7 @@ func (willing) Receive(c *kit.Context) {
 		case groupactor.Commit:
 			answer.Result = make([]protocol.Code, len(body.Items))
 		case groupactor.DeleteOffsets:
-			answer.Result = make([]protocol.Code, len(body.Places))
+			answer.Result = make([]protocol.Code, len(body.Partitions))
 		}
 		m.ReplyTo.Tell(answer)
 	case coordinator.Ask:

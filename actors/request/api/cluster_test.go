@@ -31,7 +31,7 @@ type testCluster struct {
 	leaderless  bool // nobody is elected
 	failIDs     bool
 	submissions int
-	handover    replicamanager.Handover // asked for last
+	handover    replicamanager.TransferLeadership // asked for last
 	quorum      metadata.QuorumDescribed
 }
 
@@ -120,7 +120,7 @@ func (p partitionsOf) Receive(c *kit.Context) {
 			p.elect(p.image.TopicByID(id))
 		}
 		c.After(time.Millisecond, elected{q}) // the replicas hear of their leaders first
-	case replicamanager.Handover:
+	case replicamanager.TransferLeadership:
 		p.handover = q
 		if !p.leaderless {
 			q.ReplyTo.Tell(group.Transferred{Group: q.Group, Token: q.Token})

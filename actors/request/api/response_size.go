@@ -24,7 +24,7 @@ const (
 // reserves them before the response is built, since a request of a few bytes can ask for everything. decoded
 // is the memory of the decoded request, excluding its frame. The estimate is 0 for fetches, which limit their
 // responses themselves, and for JoinGroup and SyncGroup, which wait long for a small response.
-func Room(env *request.Env, r *protocol.Request, decoded int) int64 {
+func EstimateResponseSize(env *request.Env, r *protocol.Request, decoded int) int64 {
 	estimate := int64(decoded) * responseFactor
 	switch body := r.Body.(type) {
 	case *kmsg.FetchRequest, *kmsg.JoinGroupRequest, *kmsg.SyncGroupRequest, *kmsg.ShareFetchRequest:

@@ -119,7 +119,7 @@ func TestResponseSizeEstimateIsEnough(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		estimate := Room(h.env, parsed, parsed.Size-len(frame))
+		estimate := EstimateResponseSize(h.env, parsed, parsed.Size-len(frame))
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		response, task := Handle(h.env, request.Client{}, parsed)

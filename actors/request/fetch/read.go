@@ -25,13 +25,13 @@ type item struct {
 	entry           *entry // its key never changes
 	params                 // of the entry, when the fetch began
 	env             *request.Env
-	replica         *partition.Replica    // nil when the partition is not here; then code says why
-	elsewhere       *partition.Leadership // the leadership of a partition that is not here, nil: unknown
-	known           *partition.Leadership // of a replica, at the last read
-	size            int                   // bytes that were readable at the last read
-	behind          bool                  // there is data, in an older segment than the newest
-	remoteFetch     *partitionlog.NotHere // set if the records await a remote fetch
-	spuriousWakeups uint8                 // wake-ups that brought no records
+	replica         *partition.Replica           // nil when the partition is not here; then code says why
+	elsewhere       *partition.Leadership        // the leadership of a partition that is not here, nil: unknown
+	known           *partition.Leadership        // of a replica, at the last read
+	size            int                          // bytes that were readable at the last read
+	behind          bool                         // there is data, in an older segment than the newest
+	remoteFetch     *partitionlog.NotCachedError // set if the records await a remote fetch
+	spuriousWakeups uint8                        // wake-ups that brought no records
 	result
 }
 
@@ -252,7 +252,7 @@ func (i *item) readRegion(view *partitionlog.View, l limits, most int, oversize 
 			region.Release()
 		}
 	}
-	if remoteFetch, is := errors.AsType[*partitionlog.NotHere](err); is {
+	if remoteFetch, is := errors.AsType[*partitionlog.NotCachedError](err); is {
 		i.remoteFetch, i.behind = remoteFetch, false
 		return
 	}

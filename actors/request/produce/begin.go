@@ -51,7 +51,7 @@ func Begin(env *request.Env, client request.Client, r *protocol.Request) (*Gathe
 // Timeout returns how long a Produce request may wait: its own timeout if acks is -1 and the timeout is
 // positive, and usual otherwise. As in Kafka, the timeout concerns replication and does not apply to other
 // values of acks. Some clients send 0 and still expect their records to be written.
-func Patience(r *protocol.Request, usual time.Duration) time.Duration {
+func Timeout(r *protocol.Request, usual time.Duration) time.Duration {
 	body := r.Body.(*kmsg.ProduceRequest)
 	if body.Acks != acksAll || body.TimeoutMillis <= 0 {
 		return usual

@@ -41,7 +41,7 @@ func partitionErrorOf(err error) partitionError {
 	switch {
 	case errors.As(err, &notLeader), errors.Is(err, group.ErrLostLeadership), errors.Is(err, kit.ErrStopped):
 		return partitionError{code: protocol.NotLeaderOrFollower}
-	case errors.Is(err, group.ErrFewCopies):
+	case errors.Is(err, group.ErrNotEnoughReplicas):
 		return partitionError{code: protocol.NotEnoughReplicasAfterAppend}
 	case errors.Is(err, group.ErrBusy):
 		return partitionError{code: protocol.NotEnoughReplicas, message: &backpressureMessage}

@@ -52,7 +52,7 @@ type Proposal struct {
 // committed append.
 type MinISRRequest struct {
 	Core    kit.Address
-	Request group.Copies
+	Request group.AwaitMinISR
 }
 
 // hints holds what is needed to add leader hints to a response (KIP-951).
@@ -108,7 +108,7 @@ func (g *Gather) Answer(m group.Proposed) (next *MinISRRequest) {
 		one.answer.LogAppendTime = done.AppendTime
 		one.answer.LogStartOffset = int64(done.LogStart)
 		if one.committed = true; one.minISR > 0 {
-			return &MinISRRequest{one.replica.Core, group.Copies{Least: one.minISR}}
+			return &MinISRRequest{one.replica.Core, group.AwaitMinISR{MinISR: one.minISR}}
 		}
 	}
 	one.answered = true

@@ -78,7 +78,7 @@ func TestMinISRIsAwaitedOnce(t *testing.T) {
 	for token := range gather.expected {
 		gather.expected[token].minISR = 3
 		next := gather.Answer(group.Proposed{Token: uint64(token), Result: partition.Appended{BaseOffset: 7}})
-		if next == nil || next.Request.Least != 3 || next.Core != b.Replica("orders", int32(token)).Core {
+		if next == nil || next.Request.MinISR != 3 || next.Core != b.Replica("orders", int32(token)).Core {
 			t.Fatalf("got the question %+v, want one for 3 replicas to the partition", next)
 		}
 	}
@@ -88,7 +88,7 @@ func TestMinISRIsAwaitedOnce(t *testing.T) {
 	if next := gather.Answer(group.Proposed{Token: 0}); next != nil {
 		t.Fatalf("got another question, %+v", next)
 	}
-	gather.Answer(group.Proposed{Token: 1, Err: group.ErrFewCopies})
+	gather.Answer(group.Proposed{Token: 1, Err: group.ErrNotEnoughReplicas})
 	got := gather.Response().Topics[0].Partitions
 	if got[0].ErrorCode != 0 || got[0].BaseOffset != 7 || gather.Open() != 0 ||
 		protocol.Code(got[1].ErrorCode) != protocol.NotEnoughReplicasAfterAppend {
@@ -111,7 +111,7 @@ func TestTheTimeoutOfTheClientCounts(t *testing.T) {
 		{1, 0, usual}, {1, 60_000, usual}, {0, 1, usual},
 	} {
 		body.Acks, body.TimeoutMillis = test.acks, test.millis
-		if got := Patience(r, usual); got != test.want {
+		if got := Timeout(r, usual); got != test.want {
 			t.Errorf("acks %d, %d ms: got %v, want %v", test.acks, test.millis, got, test.want)
 		}
 	}

@@ -35,12 +35,12 @@ const Epoch = 3
 
 // Broker is the part of a broker that requests use.
 type Broker struct {
-	System  *kit.System
-	Clock   *kit.SetClock // of the actors
-	Env     *request.Env
-	Cores   map[string]*Core // by replica name
-	Doors   map[string]*Door // by replica name
-	DiskLow atomic.Bool
+	System       *kit.System
+	Clock        *kit.SetClock // of the actors
+	Env          *request.Env
+	Cores        map[string]*Core        // by replica name
+	WaitCounters map[string]*WaitCounter // by replica name
+	DiskLow      atomic.Bool
 
 	t       testing.TB
 	image   atomic.Pointer[image.Image]
@@ -53,7 +53,7 @@ func New(t testing.TB, fs vfs.FS) *Broker {
 	clock := kit.NewSetClock(kit.RealClock{})
 	b := &Broker{
 		System: kit.NewSystem(kit.SystemConfig{Name: "test", Clock: clock}), Clock: clock,
-		Cores: map[string]*Core{}, Doors: map[string]*Door{}, t: t,
+		Cores: map[string]*Core{}, WaitCounters: map[string]*WaitCounter{}, t: t,
 	}
 	b.options = partition.Options{FS: fs, LogDir: t.TempDir(), Log: zerolog.Nop()}
 	b.image.Store(image.New())
@@ -163,8 +163,8 @@ func (b *Broker) open(name string, index int32, c *partition.Config) *partition.
 	b.Cores[r.Name()] = core
 	r.Core = b.System.Spawn("group-"+r.Name(), kit.Spec{New: func() kit.Actor { return core }})
 	b.t.Cleanup(func() { b.stop(r.Core) })
-	counter := &Door{}
-	b.Doors[r.Name()] = counter
+	counter := &WaitCounter{}
+	b.WaitCounters[r.Name()] = counter
 	r.Waiters = b.System.Spawn("waits-"+r.Name(), kit.Spec{New: func() kit.Actor { return counter }})
 	counter.to = b.System.Spawn("partition-"+r.Name(), partition.Spec(r, &b.options)) // reads r
 	b.Lead(r, NodeID, Epoch)
@@ -186,7 +186,7 @@ func (b *Broker) Lead(r *partition.Replica, node int32, epoch uint64) {
 	if node != 0 {
 		leader = uint64(image.NewReplicaID(node, 1))
 	}
-	b.Doors[r.Name()].to.Tell(group.LeaderChanged{
+	b.WaitCounters[r.Name()].to.Tell(group.LeaderChanged{
 		Group: r.Group, Leader: leader, Term: epoch, Ready: node == NodeID,
 	})
 	want := node

@@ -26,12 +26,12 @@ func (b *Broker) ShareGroups() {
 	}
 	b.Env.Shares = b.System.Spawn("shares", shares.Spec(shares.Options{
 		Table: b.Env.Replicas, Image: b.image.Load, Configs: configs, Log: zerolog.Nop(),
-		Letters: deadletter.Options{
+		DLQ: deadletter.Options{
 			Node: NodeID, Image: b.image.Load, Replicas: b.Env.Replicas, Low: b.DiskLow.Load, Log: zerolog.Nop(),
 			Pause:  time.Millisecond,
 			Layers: func(topic *image.Topic) kafkaconfig.Layers { return b.Env.Layers(b.image.Load(), topic) },
 			Settings: func(group string) deadletter.Settings {
-				return shares.LettersOf(configs(group), b.Env.Layers(b.image.Load(), nil))
+				return shares.DLQSettingsOf(configs(group), b.Env.Layers(b.image.Load(), nil))
 			},
 		},
 	}))

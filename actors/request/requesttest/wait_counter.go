@@ -8,14 +8,14 @@ import (
 )
 
 // WaitCounter is a proxy for the actor of a replica that counts the Wait and Unwait messages.
-type Door struct {
+type WaitCounter struct {
 	Waits, Unwaits atomic.Int64
 
 	to kit.Address
 }
 
 // Receive implements kit.Actor.
-func (w *Door) Receive(c *kit.Context) {
+func (w *WaitCounter) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started, kit.Stopping, kit.Stopped:
 	case partition.Wait:

@@ -107,13 +107,13 @@ func outcomesOf(
 			}
 			one := window.Acknowledgement{
 				First: protocol.Offset(b.FirstOffset), Last: protocol.Offset(b.LastOffset),
-				Outcome: window.Outcome(outcome),
+				Type: window.AckType(outcome),
 			}
 			if count > 1 {
 				one.First += protocol.Offset(j)
 				one.Last = one.First
 			}
-			if n := len(outcomes); n > 0 && outcomes[n-1].Outcome == one.Outcome && outcomes[n-1].Last+1 == one.First {
+			if n := len(outcomes); n > 0 && outcomes[n-1].Type == one.Type && outcomes[n-1].Last+1 == one.First {
 				outcomes[n-1].Last = one.Last
 				continue
 			}

@@ -62,10 +62,10 @@ type result struct {
 func (w *pendingRequest) setLimits(r *kmsg.ShareFetchRequest, most int) {
 	w.fetches = r.MaxRecords > 0
 	w.limits = sharepartition.Acquire{
-		Session: w.session.number, Records: int(r.MaxRecords), Exact: r.ShareAcquireMode == 1,
-		PerPart: int(r.BatchSize), Bytes: min(max(0, int(r.MaxBytes)), most), Least: max(1, int(r.MinBytes)),
+		Session: w.session.number, MaxRecords: int(r.MaxRecords), Exact: r.ShareAcquireMode == 1,
+		BatchSize: int(r.BatchSize), MaxBytes: min(max(0, int(r.MaxBytes)), most), MinBytes: max(1, int(r.MinBytes)),
 	}
-	w.limits.Least = min(w.limits.Least, max(1, w.limits.Bytes))
+	w.limits.MinBytes = min(w.limits.MinBytes, max(1, w.limits.MaxBytes))
 }
 
 // resultOf returns the result of a partition, adding it on first use.
@@ -96,7 +96,7 @@ func (a *Actor) advance(c *kit.Context) {
 	if w.acquiring != nil {
 		return
 	}
-	if w.fetches && w.limits.Records > 0 && w.limits.Bytes > 0 && a.acquireNext(c) {
+	if w.fetches && w.limits.MaxRecords > 0 && w.limits.MaxBytes > 0 && a.acquireNext(c) {
 		return
 	}
 	if w.open > 0 {
@@ -135,8 +135,8 @@ func (a *Actor) acquireNext(c *kit.Context) bool {
 			return true
 		}
 	}
-	if w.limits.Least > 1 && !w.found && (w.waitOver || a.minBytesAvailable()) {
-		w.limits.Least, w.passed = 1, 0
+	if w.limits.MinBytes > 1 && !w.found && (w.waitOver || a.minBytesAvailable()) {
+		w.limits.MinBytes, w.passed = 1, 0
 		for _, one := range s.parts {
 			one.drained = one.drained && one.bytes == 0
 		}
@@ -151,7 +151,7 @@ func (a *Actor) minBytesAvailable() bool {
 	for _, one := range a.pending.session.parts {
 		bytes += one.bytes
 	}
-	return bytes >= a.pending.limits.Least
+	return bytes >= a.pending.limits.MinBytes
 }
 
 // acquire sends Acquire to one partition and returns true, or notes why the client gets no records from it. A
@@ -230,10 +230,10 @@ func (w *pendingRequest) take(one *sessionPartition, region partitionlog.Region,
 	result.region, result.ranges = region, m.Ranges
 	one.answered = w.number
 	for _, r := range m.Ranges {
-		w.limits.Records -= int(r.Last-r.First) + 1
+		w.limits.MaxRecords -= int(r.Last-r.First) + 1
 	}
-	w.limits.Bytes -= int(region.Length)
-	w.limits.Least = 1
+	w.limits.MaxBytes -= int(region.Length)
+	w.limits.MinBytes = 1
 	w.found, w.lock = true, m.Lock
 	for i := range one.session.parts {
 		if one.session.parts[i] == one {

@@ -19,7 +19,7 @@ type Sessions struct {
 }
 
 // begin counts one more session and numbers it, or returns false past the limit.
-func (s *Sessions) begin(limit int64) (window.Holder, bool) {
+func (s *Sessions) begin(limit int64) (window.SessionID, bool) {
 	if s.open.Add(1) > limit {
 		s.open.Add(-1)
 		return 0, false
@@ -28,7 +28,7 @@ func (s *Sessions) begin(limit int64) (window.Holder, bool) {
 	if number == 0 { // 0 means "no holder"
 		number = s.last.Add(1)
 	}
-	return window.Holder(number), true
+	return window.SessionID(number), true
 }
 
 func (s *Sessions) end() { s.open.Add(-1) }
@@ -45,7 +45,7 @@ const maxPartitions = 100_000
 // session is the share session of one member of a share group on this connection.
 type session struct {
 	group, member string
-	number        window.Holder
+	number        window.SessionID
 	epoch         int32                                    // expected next
 	parts         []*sessionPartition                      // the partitions that the session fetches
 	byKey         map[sharepartition.Key]*sessionPartition // parts, and the partitions that were forgotten

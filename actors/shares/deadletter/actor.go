@@ -184,7 +184,7 @@ func (a *Actor) append(c *kit.Context, token uint64, topic *image.Topic, setting
 	default:
 		body := binary.BigEndian.AppendUint32(append([]byte(nil), topic.ID[:]...), uint32(index))
 		a.options.Links.Link(leader.Node).Tell(link.Call{
-			Node: leader.Node, Service: link.ServiceLetters, Body: append(body, records...), Timeout: requestTimeout,
+			Node: leader.Node, Service: link.ServiceDeadLetter, Body: append(body, records...), Timeout: requestTimeout,
 			ReplyTo: c.Self(), Token: token,
 		})
 	}

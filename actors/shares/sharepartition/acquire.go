@@ -37,7 +37,7 @@ func (a *Actor) available() int {
 
 // acquire reads one region of the log and acquires records from it for the session.
 func (a *Actor) acquire(c *kit.Context, m *Acquire) Acquired {
-	if bytes := a.available(); bytes == 0 || bytes < m.Least {
+	if bytes := a.available(); bytes == 0 || bytes < m.MinBytes {
 		return Acquired{Bytes: bytes}
 	}
 	settings, view := a.settings(), a.replica.View()
@@ -45,7 +45,7 @@ func (a *Actor) acquire(c *kit.Context, m *Acquire) Acquired {
 	if settings.Committed {
 		read = view.ReadCommitted
 	}
-	region, err := read(from, m.Bytes, true)
+	region, err := read(from, m.MaxBytes, true)
 	if err != nil || region.Length == 0 {
 		return a.emptyReply(c, err)
 	}
@@ -53,11 +53,11 @@ func (a *Actor) acquire(c *kit.Context, m *Acquire) Acquired {
 	if err = chunk.scan(settings.Committed, a.replica.Config().Compact || region.Remote()); err == nil {
 		ranges := a.window.Acquire(window.AcquireRequest{
 			To: chunk.next, Skipped: chunk.skipped, Holder: m.Session, Until: a.deadlineAfter(c, settings.Lock),
-			MaxRecords: m.Records, Exact: m.Exact, PerPart: m.PerPart, EndOf: chunk.endOf,
+			MaxRecords: m.MaxRecords, Exact: m.Exact, BatchSize: m.BatchSize, EndOf: chunk.endOf,
 		}, settings.Limits)
 		if len(ranges) > 0 {
 			a.options.Metrics.delivered(ranges)
-			chunk.trim(ranges[len(ranges)-1].Last, m.Bytes)
+			chunk.trim(ranges[len(ranges)-1].Last, m.MaxBytes)
 			return Acquired{Records: &Records{region: chunk.region}, Ranges: ranges, Lock: settings.Lock}
 		}
 	}
@@ -85,7 +85,7 @@ type remoteFetched struct{}
 // maybeAwaitRemoteFetch reports whether err means that the records are being fetched from remote storage. If
 // so, the actor gets remoteFetched when the fetch ends.
 func (a *Actor) maybeAwaitRemoteFetch(c *kit.Context, err error) bool {
-	pending, is := errors.AsType[*partitionlog.NotHere](err)
+	pending, is := errors.AsType[*partitionlog.NotCachedError](err)
 	if is {
 		self := c.Self()
 		a.fetchingRemote = true

@@ -35,19 +35,19 @@ type Actor struct {
 	epoch       protocol.LeaderEpoch // leader epoch in which the window was loaded
 	state       int32                // state epoch of the durable share state
 	leadership  *partition.Leadership
-	window      *window.Window // nil while the durable state is being loaded
-	stash       *kit.Postponed // messages that arrived during the load
-	writes      []pendingWrite // uncommitted state writes, oldest first
-	callers     []caller       // callers whose acknowledgements go into the next write
-	waiting     []waiter       // sessions that wait for records, in arrival order
-	notified    window.Holder  // session that was sent Ready and has not responded; 0 if none
-	watch       uint64         // token of the newest partition.Wait
-	watched     bool           // that Wait has not fired yet
-	lockTimer   kit.Timer      // fires when the earliest acquisition lock expires; nil if unset
-	time        stopwatch      // time base of the acquisition locks
-	counted     int            // in-flight records that the gauge currently includes
-	busy        bool           // a request has arrived since the last idle check
-	image       *image.Image   // metadata image from which current was read
+	window      *window.Window   // nil while the durable state is being loaded
+	stash       *kit.Stash       // messages that arrived during the load
+	writes      []pendingWrite   // uncommitted state writes, oldest first
+	callers     []caller         // callers whose acknowledgements go into the next write
+	waiting     []waiter         // sessions that wait for records, in arrival order
+	notified    window.SessionID // session that was sent Ready and has not responded; 0 if none
+	watch       uint64           // token of the newest partition.Wait
+	watched     bool             // that Wait has not fired yet
+	lockTimer   kit.Timer        // fires when the earliest acquisition lock expires; nil if unset
+	time        stopwatch        // time base of the acquisition locks
+	counted     int              // in-flight records that the gauge currently includes
+	busy        bool             // a request has arrived since the last idle check
+	image       *image.Image     // metadata image from which current was read
 	current     Settings
 	stopping    bool            // the actor stops at the end of this turn
 	startOffset protocol.Offset // initial start offset of a new group, while it is being written
@@ -69,7 +69,7 @@ type caller struct {
 
 // waiter is a share session that waits until at least minBytes of records can be acquired.
 type waiter struct {
-	session  window.Holder
+	session  window.SessionID
 	minBytes int
 	caller
 }
@@ -93,7 +93,7 @@ const (
 func Spec(options Options) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
-			return &Actor{options: options, replica: options.Replica, stash: kit.NewPostponed(maxStashed)}
+			return &Actor{options: options, replica: options.Replica, stash: kit.NewStash(maxStashed)}
 		},
 		Mailbox: kit.Batched(maxBatch),
 		Log:     options.Log,
@@ -128,14 +128,14 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onIdle(c)
 		return
 	}
-	if refusable, asks := message.(kit.Refusable); asks && a.shouldStop() {
-		refusable.Refuse(kit.ErrStopped)
+	if request, asks := message.(kit.Refusable); asks && a.shouldStop() {
+		request.Refuse(kit.ErrStopped)
 		return
 	}
 	if a.window == nil {
 		if !a.stash.Add(message) {
-			if refusable, asks := message.(kit.Refusable); asks {
-				refusable.Refuse(kit.ErrStopped)
+			if request, asks := message.(kit.Refusable); asks {
+				request.Refuse(kit.ErrStopped)
 			}
 		}
 		return
@@ -195,7 +195,7 @@ func (a *Actor) onAcquire(c *kit.Context, m Acquire) {
 	reply := a.acquire(c, &m)
 	reply.Token, reply.From = m.Token, c.Self()
 	if reply.Records == nil && reply.Code == protocol.None {
-		a.waiting = append(a.waiting, waiter{m.Session, m.Least, caller{m.ReplyTo, m.Token}})
+		a.waiting = append(a.waiting, waiter{m.Session, m.MinBytes, caller{m.ReplyTo, m.Token}})
 	}
 	m.ReplyTo.Tell(reply)
 }
@@ -219,7 +219,7 @@ func (a *Actor) onAcknowledge(c *kit.Context, m Acknowledge) {
 	m.ReplyTo.Tell(Acknowledged{Token: m.Token, Code: code})
 }
 
-func renews(a window.Acknowledgement) bool { return a.Outcome == window.Renew }
+func renews(a window.Acknowledgement) bool { return a.Type == window.Renew }
 
 func (a *Actor) onLeave(m Leave) {
 	a.clearNotified(m.Session)
@@ -228,14 +228,14 @@ func (a *Actor) onLeave(m Leave) {
 }
 
 // clearNotified records that a session has responded to Ready, so that the next waiter can be notified.
-func (a *Actor) clearNotified(session window.Holder) {
+func (a *Actor) clearNotified(session window.SessionID) {
 	if a.notified == session {
 		a.notified = 0
 	}
 }
 
 // removeWaiter removes a session from the queue of waiters.
-func (a *Actor) removeWaiter(session window.Holder) {
+func (a *Actor) removeWaiter(session window.SessionID) {
 	for i := range a.waiting {
 		if a.waiting[i].session == session {
 			a.waiting = append(a.waiting[:i], a.waiting[i+1:]...)

@@ -21,14 +21,14 @@ type Key struct {
 // Acquire asks to acquire records for a share session, on behalf of a ShareFetch. The reply is Acquired.
 type Acquire struct {
 	Key
-	Session window.Holder // assigned by the broker and never reused
-	Records int           // record limit; the last batch is acquired whole unless Exact is set
-	Exact   bool
-	PerPart int // ranges are split at the first batch boundary after this many records; 0: never
-	Bytes   int // byte limit; at least one batch is returned
-	Least   int // new records are not acquired until this many bytes are available
-	ReplyTo kit.Address
-	Token   uint64
+	Session    window.SessionID // assigned by the broker and never reused
+	MaxRecords int              // record limit; the last batch is acquired whole unless Exact is set
+	Exact      bool
+	BatchSize  int // ranges are split at the first batch boundary after this many records; 0: never
+	MaxBytes   int // byte limit; at least one batch is returned
+	MinBytes   int // new records are not acquired until this many bytes are available
+	ReplyTo    kit.Address
+	Token      uint64
 }
 
 // Refuse implements kit.Refusable.
@@ -85,14 +85,14 @@ type Ready struct {
 // notifies the next waiter.
 type Pass struct {
 	Key
-	Session window.Holder
+	Session window.SessionID
 }
 
 // Acknowledge accepts, releases, rejects or renews records that a session has acquired. The reply is
 // Acknowledged, sent when the state change is committed.
 type Acknowledge struct {
 	Key
-	Session window.Holder
+	Session window.SessionID
 	All     []window.Acknowledgement // ascending, without overlaps
 	ReplyTo kit.Address
 	Token   uint64
@@ -115,7 +115,7 @@ func (Acknowledged) IsReply() {}
 // Leave releases all records that a closed share session has acquired.
 type Leave struct {
 	Key
-	Session window.Holder
+	Session window.SessionID
 }
 
 // Reload reports that the group's durable share state was reinitialized or deleted. The actor stops, and the

@@ -63,7 +63,7 @@ func (m *Metrics) acknowledged(all []window.Acknowledgement) {
 		return
 	}
 	for _, one := range all {
-		m.outcomes[one.Outcome].Add(float64(one.Last-one.First) + 1)
+		m.outcomes[one.Type].Add(float64(one.Last-one.First) + 1)
 	}
 }
 

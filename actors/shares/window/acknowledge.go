@@ -7,21 +7,21 @@ import (
 )
 
 // AckType is the acknowledgement type that a share consumer sends for a record. The values are Kafka's.
-type Outcome int8
+type AckType int8
 
 // The acknowledgement types (KIP-932, KIP-1222).
 const (
-	Gap     Outcome = 0 // there is no such record
-	Accept  Outcome = 1
-	Release Outcome = 2
-	Reject  Outcome = 3
-	Renew   Outcome = 4 // the consumer is still processing the record, and its lock restarts
+	Gap     AckType = 0 // there is no such record
+	Accept  AckType = 1
+	Release AckType = 2
+	Reject  AckType = 3
+	Renew   AckType = 4 // the consumer is still processing the record, and its lock restarts
 )
 
 // Acknowledgement applies one acknowledgement type to the offsets First through Last.
 type Acknowledgement struct {
 	First, Last protocol.Offset
-	Outcome     Outcome
+	Type        AckType
 }
 
 // Acknowledge applies the acknowledgements of a session atomically: if one is invalid, none is applied. The
@@ -30,7 +30,7 @@ type Acknowledgement struct {
 //
 // It returns INVALID_RECORD_STATE for a record that the session does not hold, and INVALID_REQUEST for an
 // offset that was never acquired.
-func (w *Window) Acknowledge(by Holder, all []Acknowledgement, l Limits, until int64) protocol.Code {
+func (w *Window) Acknowledge(by SessionID, all []Acknowledgement, l Limits, until int64) protocol.Code {
 	for i := range all {
 		if code := w.check(by, &all[i]); code != protocol.None {
 			return code
@@ -38,12 +38,12 @@ func (w *Window) Acknowledge(by Holder, all []Acknowledgement, l Limits, until i
 	}
 	renewed := w.packDeadline(until)
 	for _, one := range all {
-		w.change(one.First, one.Last, func(r *run) { w.finish(r, one.Outcome, l, renewed) })
+		w.change(one.First, one.Last, func(r *run) { w.finish(r, one.Type, l, renewed) })
 	}
 	return protocol.None
 }
 
-func (w *Window) check(by Holder, a *Acknowledgement) protocol.Code {
+func (w *Window) check(by SessionID, a *Acknowledgement) protocol.Code {
 	if a.Last < w.Start() {
 		return protocol.None
 	}
@@ -58,7 +58,7 @@ func (w *Window) check(by Holder, a *Acknowledgement) protocol.Code {
 	return protocol.None
 }
 
-func (w *Window) finish(r *run, outcome Outcome, l Limits, until packedDeadline) {
+func (w *Window) finish(r *run, outcome AckType, l Limits, until packedDeadline) {
 	switch outcome {
 	case Renew:
 		r.until = until
@@ -103,7 +103,7 @@ func (w *Window) Expire(now int64, l Limits) int {
 }
 
 // Leave releases all records that a session has acquired, and returns their number.
-func (w *Window) Leave(who Holder, l Limits) int {
+func (w *Window) Leave(who SessionID, l Limits) int {
 	return w.releaseAll(l, func(r *run) bool { return r.holder == who })
 }
 

@@ -25,11 +25,11 @@ type Span struct{ First, Last protocol.Offset }
 type AcquireRequest struct {
 	To         protocol.Offset
 	Skipped    []Span // aborted or removed offsets, ascending, which are archived instead
-	Holder     Holder
+	Holder     SessionID
 	Until      int64 // lock deadline, in milliseconds on a monotonic clock
 	MaxRecords int
 	Exact      bool // MaxRecords is strict; otherwise the last batch is acquired whole
-	PerPart    int  // ranges are split at the first batch boundary after this many records; 0: never
+	BatchSize  int  // ranges are split at the first batch boundary after this many records; 0: never
 	// EndOf returns the offset after the batch of the log that holds an offset.
 	EndOf func(protocol.Offset) protocol.Offset
 
@@ -113,8 +113,8 @@ func (t *AcquireRequest) limit(first, last protocol.Offset, most int64) protocol
 
 // appendParts appends r to taken, split at batch boundaries so that the client can acknowledge it in parts.
 func (t *AcquireRequest) appendParts(taken []Range, r Range) []Range {
-	for t.PerPart > 0 && !t.Exact && int64(r.Last-r.First) >= int64(t.PerPart) {
-		next := t.EndOf(r.First + protocol.Offset(t.PerPart) - 1)
+	for t.BatchSize > 0 && !t.Exact && int64(r.Last-r.First) >= int64(t.BatchSize) {
+		next := t.EndOf(r.First + protocol.Offset(t.BatchSize) - 1)
 		if next <= r.First || next > r.Last {
 			break
 		}

@@ -13,7 +13,7 @@ type record struct {
 	state    shares.RecordState
 	previous shares.RecordState
 	count    int16
-	holder   Holder
+	holder   SessionID
 	until    int64
 	write    uint16
 }
@@ -67,7 +67,7 @@ func (m *model) step() {
 		m.release(func(r *record) bool { return r.until <= m.now })
 		m.w.Expire(m.now, m.limits)
 	case 6:
-		who := Holder(1 + m.random.IntN(3))
+		who := SessionID(1 + m.random.IntN(3))
 		if m.random.IntN(4) == 0 {
 			m.release(func(r *record) bool { return r.holder == who })
 			m.w.Leave(who, m.limits)
@@ -81,10 +81,10 @@ func (m *model) step() {
 }
 
 func (m *model) take() {
-	who := Holder(1 + m.random.IntN(3))
+	who := SessionID(1 + m.random.IntN(3))
 	t := AcquireRequest{
 		To: min(m.w.Next()+protocol.Offset(1+m.random.IntN(40)), logEnd), Holder: who, Until: m.now + 30,
-		MaxRecords: 1 + m.random.IntN(20), Exact: m.random.IntN(2) == 0, PerPart: m.random.IntN(6),
+		MaxRecords: 1 + m.random.IntN(20), Exact: m.random.IntN(2) == 0, BatchSize: m.random.IntN(6),
 		EndOf: func(o protocol.Offset) protocol.Offset { return (o/5 + 1) * 5 }, // batches of five
 	}
 	total := 0
@@ -107,11 +107,11 @@ func (m *model) take() {
 }
 
 func (m *model) acknowledge() {
-	by, first := Holder(1+m.random.IntN(3)), m.w.Start()+protocol.Offset(m.random.IntN(30))
+	by, first := SessionID(1+m.random.IntN(3)), m.w.Start()+protocol.Offset(m.random.IntN(30))
 	var all []Acknowledgement
 	for range 1 + m.random.IntN(3) {
 		last := first + protocol.Offset(m.random.IntN(4))
-		all = append(all, Acknowledgement{First: first, Last: last, Outcome: Outcome(m.random.IntN(5))})
+		all = append(all, Acknowledgement{First: first, Last: last, Type: AckType(m.random.IntN(5))})
 		first = last + 1
 	}
 	allowed := true
@@ -126,15 +126,15 @@ func (m *model) acknowledge() {
 	}
 	for _, a := range all {
 		for o := a.First; o <= a.Last && allowed; o++ {
-			switch r := m.at(o); a.Outcome {
+			switch r := m.at(o); a.Type {
 			case Renew:
 				r.until = m.now + 30
 			case Release:
 				m.giveUp(r)
 			default:
-				m.transition(r, map[Outcome]shares.RecordState{
+				m.transition(r, map[AckType]shares.RecordState{
 					Gap: shares.Archived, Accept: shares.Acknowledged, Reject: m.grave(),
-				}[a.Outcome])
+				}[a.Type])
 			}
 		}
 	}

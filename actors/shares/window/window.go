@@ -9,13 +9,13 @@ import (
 )
 
 // SessionID identifies the share session that holds an acquisition lock. Zero means no session.
-type Holder uint32
+type SessionID uint32
 
 // run is a range of consecutive records with identical state. It ends where the next run begins.
 type run struct {
 	first    protocol.Offset
 	until    packedDeadline // lock deadline of Acquired records
-	holder   Holder         // session that acquired the records; kept until their next state is committed
+	holder   SessionID      // session that acquired the records; kept until their next state is committed
 	write    uint16         // number of the uncommitted write that contains state; 0 if none
 	count    int16          // delivery count
 	state    shares.RecordState

@@ -14,7 +14,7 @@ var usual = Limits{Records: 2000, Deliveries: 5}
 // tens says that the log consists of batches of ten records.
 func tens(o protocol.Offset) protocol.Offset { return (o/10 + 1) * 10 }
 
-func take(w *Window, to protocol.Offset, most int, by Holder) []Range {
+func take(w *Window, to protocol.Offset, most int, by SessionID) []Range {
 	return w.Acquire(AcquireRequest{To: to, MaxRecords: most, Holder: by, Until: 100, EndOf: tens}, usual)
 }
 
@@ -30,7 +30,7 @@ func TestARecordInFlightCostsLessThan100Bytes(t *testing.T) {
 	for w.InFlight() < 3900 { // of two records one is accepted, and the other one has a lock of its own
 		at := w.End()
 		w.Acquire(AcquireRequest{To: at + 2, MaxRecords: 2, Exact: true, Holder: 1, Until: int64(at), EndOf: tens}, limits)
-		w.Acknowledge(1, []Acknowledgement{{First: at + 1, Last: at + 1, Outcome: Accept}}, limits, 0)
+		w.Acknowledge(1, []Acknowledgement{{First: at + 1, Last: at + 1, Type: Accept}}, limits, 0)
 	}
 	commit(w)
 	if bytes := cap(w.runs) * int(unsafe.Sizeof(run{})) / w.InFlight(); bytes > 100 {
@@ -70,7 +70,7 @@ func TestBatchesAreTakenWhole(t *testing.T) {
 	if !slices.Equal(exact, []Range{{20, 34, 1}}) {
 		t.Errorf("got %v", exact)
 	}
-	parts := w.Acquire(AcquireRequest{To: 70, MaxRecords: 100, PerPart: 12, Holder: 1, EndOf: tens}, usual)
+	parts := w.Acquire(AcquireRequest{To: 70, MaxRecords: 100, BatchSize: 12, Holder: 1, EndOf: tens}, usual)
 	if !slices.Equal(parts, []Range{{35, 49, 1}, {50, 69, 1}}) {
 		t.Errorf("got %v", parts)
 	}
@@ -99,7 +99,7 @@ func TestNothingIsHandedOutPastTheLimit(t *testing.T) {
 	if got := w.Acquire(ask, few); got != nil {
 		t.Errorf("got %v past the limit", got)
 	}
-	w.Acknowledge(1, []Acknowledgement{{First: 5, Last: 9, Outcome: Release}}, few, 0)
+	w.Acknowledge(1, []Acknowledgement{{First: 5, Last: 9, Type: Release}}, few, 0)
 	if got := w.Acquire(ask, few); got != nil {
 		t.Errorf("got %v before the release was durable", got)
 	}
@@ -114,9 +114,9 @@ func TestNothingIsHandedOutPastTheLimit(t *testing.T) {
 func TestARefusedWriteIsNotPassedByTheNext(t *testing.T) {
 	w := Open(&shares.State{})
 	take(w, 20, 20, 1)
-	w.Acknowledge(1, []Acknowledgement{{First: 0, Last: 9, Outcome: Accept}}, usual, 0)
+	w.Acknowledge(1, []Acknowledgement{{First: 0, Last: 9, Type: Accept}}, usual, 0)
 	first := w.NextWrite()
-	w.Acknowledge(1, []Acknowledgement{{First: 10, Last: 19, Outcome: Accept}}, usual, 0)
+	w.Acknowledge(1, []Acknowledgement{{First: 10, Last: 19, Type: Accept}}, usual, 0)
 	second := w.NextWrite()
 	if first.Start != 10 || second.Start != 0 {
 		t.Errorf("got the starts %d and %d, want 10 and 0", first.Start, second.Start)
@@ -132,13 +132,13 @@ func TestARefusedWriteIsNotPassedByTheNext(t *testing.T) {
 func TestRetentionPassesRecordsInFlight(t *testing.T) {
 	w := Open(&shares.State{})
 	take(w, 40, 40, 1)
-	w.Acknowledge(1, []Acknowledgement{{First: 0, Last: 9, Outcome: Accept}}, usual, 0)
+	w.Acknowledge(1, []Acknowledgement{{First: 0, Last: 9, Type: Accept}}, usual, 0)
 	write := w.NextWrite()
 	w.AdvanceStart(25)
 	if w.Start() != 25 || w.InFlight() != 15 {
 		t.Errorf("the window begins at %d with %d records, want 25 and 15", w.Start(), w.InFlight())
 	}
-	all := []Acknowledgement{{First: 10, Last: 19, Outcome: Accept}, {First: 20, Last: 39, Outcome: Accept}}
+	all := []Acknowledgement{{First: 10, Last: 19, Type: Accept}, {First: 20, Last: 39, Type: Accept}}
 	if code := w.Acknowledge(1, all, usual, 0); code != protocol.None {
 		t.Errorf("got %v for records of which some are gone", code)
 	}
@@ -156,12 +156,12 @@ func BenchmarkConsumers(b *testing.B) {
 	var before uint16
 	for i := 0; b.Loop(); i++ {
 		at := w.End()
-		w.Acquire(AcquireRequest{To: at + 20, MaxRecords: 20, Holder: Holder(i%100 + 1), Until: int64(i), EndOf: tens}, usual)
+		w.Acquire(AcquireRequest{To: at + 20, MaxRecords: 20, Holder: SessionID(i%100 + 1), Until: int64(i), EndOf: tens}, usual)
 		if i < 90 {
 			continue
 		}
 		first := at - 90*20
-		w.Acknowledge(Holder((i-90)%100+1), []Acknowledgement{{First: first, Last: first + 19, Outcome: Accept}}, usual, 0)
+		w.Acknowledge(SessionID((i-90)%100+1), []Acknowledgement{{First: first, Last: first + 19, Type: Accept}}, usual, 0)
 		next := w.NextWrite().Number
 		w.Commit(before)
 		before = next

@@ -64,7 +64,7 @@ func (s *stage) coordinator() kit.Address {
 		Replica: s.broker.Replica(image.TransactionsTopic, 0), Epoch: requesttest.Epoch,
 		Settings: &Settings{
 			MaxTimeout: time.Minute, Retention: time.Hour,
-			Generation: func() int16 { return transaction.SecondGeneration },
+			TxnVersion: func() int16 { return transaction.Version2 },
 		},
 		AbortInterval: time.Hour, CleanupInterval: time.Hour,
 		Metadata: kit.AddressFor("metadata", s.control), Brokers: kit.AddressFor("brokers", s.send),
@@ -168,13 +168,13 @@ func (s *stage) must(to kit.Address, body any) coordinatorkit.Answered {
 func (s *stage) begin(to kit.Address) transaction.Producer {
 	s.t.Helper()
 	p := s.must(to, transaction.Init{TimeoutMillis: 1000}).Result.(transaction.Producer)
-	s.must(to, Add{Producer: p, Places: []transaction.TopicPartition{orders}, Generation: transaction.SecondGeneration})
+	s.must(to, Add{Producer: p, Partitions: []transaction.TopicPartition{orders}, TxnVersion: transaction.Version2})
 	return p
 }
 
 func (s *stage) commit(to kit.Address, p transaction.Producer) {
 	s.t.Helper()
-	s.must(to, transaction.End{Producer: p, Commit: true, Generation: transaction.SecondGeneration})
+	s.must(to, transaction.End{Producer: p, Commit: true, TxnVersion: transaction.Version2})
 }
 
 func (s *stage) state(to kit.Address) transaction.State {
@@ -295,7 +295,7 @@ func TestNextCoordinatorGoesOnWithWhatWasDecided(t *testing.T) {
 		second := s.coordinator()
 		s.completes(second)
 		next := transaction.Producer{ID: p.ID, Epoch: p.Epoch + 1}
-		s.must(second, Add{Producer: next, Places: []transaction.TopicPartition{orders}, Generation: transaction.SecondGeneration})
+		s.must(second, Add{Producer: next, Partitions: []transaction.TopicPartition{orders}, TxnVersion: transaction.Version2})
 	})
 }
 
@@ -326,7 +326,7 @@ func TestCoordinatorStopsWhenAnOutcomeIsNotKnown(t *testing.T) {
 			first := s.coordinator()
 			p := s.begin(first)
 			s.core.Refuse.Store(&lost)
-			end := transaction.End{Producer: p, Commit: true, Generation: transaction.SecondGeneration}
+			end := transaction.End{Producer: p, Commit: true, TxnVersion: transaction.Version2}
 			if got := s.ask(first, end); got.Code != protocol.NotCoordinator {
 				t.Errorf("got %v, want NOT_COORDINATOR", got.Code)
 			}
@@ -349,7 +349,7 @@ func TestCoordinatorWithoutAnAnswerGivesWayToTheNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStage(t)
 		first := s.coordinator()
-		end := transaction.End{Producer: s.begin(first), Commit: true, Generation: transaction.SecondGeneration}
+		end := transaction.End{Producer: s.begin(first), Commit: true, TxnVersion: transaction.Version2}
 		s.core.Hold.Store(true)
 		var told atomic.Value
 		first.Tell(Ask{ID: "id", Body: end, ReplyTo: kit.AddressFor("client", told.Store)})
@@ -371,11 +371,11 @@ func TestCoordinatorWithoutAnAnswerGivesWayToTheNext(t *testing.T) {
 // A coordinator that was cut off remembers what was true. Nobody is refused for that, or told that a
 // transaction is committed which has the epoch of the one before.
 func TestMemoryAloneDecidesNothing(t *testing.T) {
-	const old, next = transaction.FirstGeneration, transaction.SecondGeneration
+	const old, next = transaction.Version0, transaction.Version2
 	here, other := []transaction.TopicPartition{orders}, []transaction.TopicPartition{{Topic: "other"}}
 	type producer = transaction.Producer
 	commit := func(p producer, txnVersion int16) any {
-		return transaction.End{Producer: p, Commit: true, Generation: txnVersion}
+		return transaction.End{Producer: p, Commit: true, TxnVersion: txnVersion}
 	}
 	for name, one := range map[string]struct {
 		ended bool
@@ -416,7 +416,7 @@ func TestCoordinatorOfAnEarlierTermWritesNothing(t *testing.T) {
 			Loaded:  func() {},
 			Replica: s.broker.Replica(image.TransactionsTopic, 0), Epoch: requesttest.Epoch - 1,
 			Settings: &Settings{
-				MaxTimeout: time.Minute, Generation: func() int16 { return transaction.SecondGeneration },
+				MaxTimeout: time.Minute, TxnVersion: func() int16 { return transaction.Version2 },
 			},
 			AbortInterval: time.Hour, CleanupInterval: time.Hour, Low: s.broker.DiskLow.Load,
 			Metadata: kit.AddressFor("metadata", s.control), Brokers: kit.AddressFor("brokers", s.send), Leader: s.leader,
@@ -435,7 +435,7 @@ func TestTransactionsEndWithoutRoomOnTheDisk(t *testing.T) {
 		c := s.coordinator()
 		p := s.begin(c)
 		s.broker.DiskLow.Store(true)
-		more := Add{Producer: p, Places: []transaction.TopicPartition{{Topic: "more"}}, Generation: transaction.SecondGeneration}
+		more := Add{Producer: p, Partitions: []transaction.TopicPartition{{Topic: "more"}}, TxnVersion: transaction.Version2}
 		if got := s.ask(c, more); got.Code != protocol.CoordinatorNotAvailable {
 			t.Errorf("got %v for a partition, want COORDINATOR_NOT_AVAILABLE", got.Code)
 		}
@@ -496,7 +496,7 @@ func TestTransactionsAreAsLargeAsARecordMayBe(t *testing.T) {
 		for i := range partitions {
 			partitions[i] = transaction.TopicPartition{Topic: "large", Partition: int32(i)}
 		}
-		large := Add{Producer: p, Places: partitions, Generation: transaction.SecondGeneration}
+		large := Add{Producer: p, Partitions: partitions, TxnVersion: transaction.Version2}
 		if got := s.ask(c, large); got.Code != protocol.UnknownServerError {
 			t.Errorf("got %v for too many partitions, want UNKNOWN_SERVER_ERROR", got.Code)
 		}

@@ -30,7 +30,7 @@ func (a *Actor) flush(c *kit.Context) {
 	var list []batch.Record
 	size := 0
 	largest := int(a.options.Replica.Config().MaxMessageBytes) - batch.HeaderSize
-	low, txnVersion, now := a.options.Low(), a.options.Settings.Generation(), c.Now().UnixMilli()
+	low, txnVersion, now := a.options.Low(), a.options.Settings.TxnVersion(), c.Now().UnixMilli()
 	pending := a.pending
 	a.pending = nil
 	for _, one := range pending {

@@ -15,7 +15,7 @@ type Settings struct {
 	MaxTimeout time.Duration // longest transaction timeout that a producer may request
 	Retention  time.Duration // how long an unused transactional id is kept
 	MaxIDs     int           // limit of transactional ids per coordinator; 0: unlimited
-	Generation func() int16  // the finalized level of transaction.version
+	TxnVersion func() int16  // the finalized level of transaction.version
 }
 
 // maxAwaitingID bounds the requests that wait for a producer id.
@@ -142,13 +142,13 @@ func (c *core) handle(now time.Time, r request, fresh int64) {
 	}
 	switch body := r.body.(type) {
 	case Add:
-		c.proceed(r, t, t.Add(now, body.Producer, body.Places, body.Generation))
+		c.proceed(r, t, t.Add(now, body.Producer, body.Partitions, body.TxnVersion))
 	case transaction.End:
 		c.proceed(r, t, t.End(now, body, fresh))
 	case abort:
-		c.proceed(r, t, t.Abort(now, c.settings.Generation(), fresh))
+		c.proceed(r, t, t.Abort(now, c.settings.TxnVersion(), fresh))
 	case Verify:
-		codes, code := t.Verify(body.Producer, body.Places)
+		codes, code := t.Verify(body.Producer, body.Partitions)
 		c.respondFromMemory(r, code, codes)
 	case Describe:
 		c.answer(r.ticket, protocol.None, Description{*t.Record(), t.Unmarked()})
@@ -181,7 +181,7 @@ func (c *core) init(now time.Time, r request, body transaction.Init, t *transact
 	case t == nil:
 		t = transaction.New()
 	}
-	c.proceed(r, t, t.Init(now, body, c.settings.Generation(), fresh))
+	c.proceed(r, t, t.Init(now, body, c.settings.TxnVersion(), fresh))
 }
 
 // proceed carries out the step that a request has caused.

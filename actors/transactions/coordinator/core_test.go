@@ -17,7 +17,7 @@ func last(n int) int { return n - 1 }
 // TestCrashAnywhereLeavesNoHalfTransaction crashes the coordinator between any two steps of two transactions,
 // and has any number of the records that it had given to the log committed all the same.
 func TestCrashAnywhereLeavesNoHalfTransaction(t *testing.T) {
-	for _, txnVersion := range []int16{transaction.FirstGeneration, transaction.SecondGeneration} {
+	for _, txnVersion := range []int16{transaction.Version0, transaction.Version2} {
 		for name, choose := range map[string]func(int) int{"first": first, "last": last} {
 			t.Run(fmt.Sprintf("generation %d, %s", txnVersion, name), func(t *testing.T) {
 				crashed := 0
@@ -69,9 +69,9 @@ func TestTransactionsHoldUnderFaults(t *testing.T) {
 	}
 	ended, crashes := 0, 0
 	for seed := range uint64(seeds) {
-		txnVersion := transaction.FirstGeneration
+		txnVersion := transaction.Version0
 		if seed%2 == 1 {
-			txnVersion = transaction.SecondGeneration
+			txnVersion = transaction.Version2
 		}
 		w := newWorld(t, seed, txnVersion, 4)
 		for range 1500 {
@@ -105,7 +105,7 @@ func TestTransactionsHoldUnderFaults(t *testing.T) {
 // decided returns a producer that has asked for the end of its transaction, which is committed. No partition
 // has been told.
 func decided(t *testing.T) (*world, *producer) {
-	w := newWorld(t, 1, transaction.SecondGeneration, 1)
+	w := newWorld(t, 1, transaction.Version2, 1)
 	p := w.producers[0]
 	for p.phase != ending {
 		w.step(last, false)
@@ -175,7 +175,7 @@ func TestNextTransactionWaitsForTheEndOfTheOneBefore(t *testing.T) {
 
 // TestUnusedIDsAreForgotten removes an id by a tombstone. A producer that comes back gets a new one.
 func TestUnusedIDsAreForgotten(t *testing.T) {
-	w := newWorld(t, 1, transaction.SecondGeneration, 1)
+	w := newWorld(t, 1, transaction.Version2, 1)
 	p := w.producers[0]
 	for p.phase == beginning {
 		w.step(last, false)

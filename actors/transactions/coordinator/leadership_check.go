@@ -63,7 +63,7 @@ func safeIfStale(body any, code protocol.Code, result any) bool {
 	case Verify:
 		return !slices.Contains(result.([]protocol.Code), protocol.TransactionAbortable)
 	case Add:
-		return body.Generation >= transaction.SecondGeneration
+		return body.TxnVersion >= transaction.Version2
 	}
 	return false
 }

@@ -84,7 +84,7 @@ func (a *Actor) load(c *kit.Context, r *loader) {
 
 // readChunk reads and applies the next chunk of the log.
 func (r *loader) readChunk(view *partitionlog.View) (err error) {
-	r.next, err = r.log.Piece(view, r.next, r.end, r.batch)
+	r.next, err = r.log.ReadChunk(view, r.next, r.end, r.batch)
 	return err
 }
 

@@ -33,14 +33,14 @@ func (m Ask) Answer(code protocol.Code, result any) {
 // Add makes partitions part of a transaction.
 type Add struct {
 	Producer   transaction.Producer
-	Places     []transaction.TopicPartition
-	Generation int16 // transaction protocol version that the client uses
+	Partitions []transaction.TopicPartition
+	TxnVersion int16 // transaction protocol version that the client uses
 }
 
 // Verify asks whether partitions are part of a transaction.
 type Verify struct {
-	Producer transaction.Producer
-	Places   []transaction.TopicPartition
+	Producer   transaction.Producer
+	Partitions []transaction.TopicPartition
 }
 
 // Describe asks for everything about an id.

@@ -64,7 +64,7 @@ func (p *producer) act(w *world, choose func(int) int) {
 				p.partitions = []transaction.TopicPartition{{Topic: "t"}}
 			}
 		}
-		p.ask(w, Add{Producer: p.has, Places: p.partitions, Generation: p.txnVersion})
+		p.ask(w, Add{Producer: p.has, Partitions: p.partitions, TxnVersion: p.txnVersion})
 	case writing_:
 		for _, tp := range p.partitions {
 			if !w.write(tp, p.has, p.id, entry{p.index, p.number}) {
@@ -73,7 +73,7 @@ func (p *producer) act(w *world, choose func(int) int) {
 		}
 		p.phase = ending
 	case ending:
-		p.ask(w, transaction.End{Producer: p.has, Commit: p.commit, Generation: p.txnVersion})
+		p.ask(w, transaction.End{Producer: p.has, Commit: p.commit, TxnVersion: p.txnVersion})
 	}
 }
 

@@ -12,7 +12,7 @@ func ongoing() transaction.Record {
 	r := transaction.Record{
 		Producer: transaction.Producer{ID: 7, Epoch: 3}, Previous: 7, Next: -1, LastEpoch: -1,
 		TimeoutMillis: 60_000, State: transaction.Ongoing, Started: 1000, Updated: 2000,
-		ClientVersion: transaction.SecondGeneration,
+		ClientVersion: transaction.Version2,
 	}
 	r.SetPartitions([]transaction.TopicPartition{{Topic: "b", Partition: 1}, {Topic: "a", Partition: 2}, {Topic: "b"}})
 	return r

@@ -64,7 +64,7 @@ func newWorld(t *testing.T, seed uint64, txnVersion int16, producers int) *world
 		t: t, random: rand.New(rand.NewPCG(seed, 1)), now: time.UnixMilli(1_000_000),
 		partitions: map[transaction.TopicPartition]*leader{}, tickets: map[ticket]*producer{},
 		settings: &Settings{
-			MaxTimeout: time.Hour, Retention: 24 * time.Hour, Generation: func() int16 { return txnVersion },
+			MaxTimeout: time.Hour, Retention: 24 * time.Hour, TxnVersion: func() int16 { return txnVersion },
 		},
 	}
 	for i := range 4 {
@@ -117,7 +117,7 @@ func (w *world) crash(committed int) {
 }
 
 func (w *world) append(one write) {
-	w.log = append(w.log, recordOf(one.id, one.record, w.settings.Generation()))
+	w.log = append(w.log, recordOf(one.id, one.record, w.settings.TxnVersion()))
 }
 
 // checkCounts compares what is counted of ongoing transactions with what there is.

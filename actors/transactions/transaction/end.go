@@ -11,7 +11,7 @@ import (
 type End struct {
 	Producer   Producer
 	Commit     bool
-	Generation int16 // transaction protocol version that the client uses
+	TxnVersion int16 // transaction protocol version that the client uses
 }
 
 // End commits or aborts the transaction. fresh is as in Init. As in Add, the check for a transition in
@@ -21,7 +21,7 @@ func (t *Transaction) End(now time.Time, r End, fresh int64) Step {
 	switch {
 	case t.busy():
 		return refuse(protocol.ConcurrentTransactions)
-	case r.Generation < SecondGeneration:
+	case r.TxnVersion < Version2:
 		return t.endV0(now, r)
 	}
 	return t.endV2(now, r, fresh)
@@ -42,7 +42,7 @@ func (t *Transaction) endV0(now time.Time, r End) Step {
 		return refuse(protocol.ProducerFenced)
 	case t.record.State == Ongoing:
 		next := t.prepared(now, r.Commit)
-		next.ClientVersion = FirstGeneration
+		next.ClientVersion = Version0
 		return t.write(next, protocol.None, next.Producer)
 	case t.record.State == CompleteCommit && r.Commit, t.record.State == CompleteAbort && !r.Commit:
 		return Step{Producer: t.record.Producer}
@@ -103,14 +103,14 @@ func (t *Transaction) Abort(now time.Time, txnVersion int16, fresh int64) Step {
 	if t.busy() || t.record.State != Ongoing {
 		return Step{}
 	}
-	if txnVersion >= SecondGeneration {
+	if txnVersion >= Version2 {
 		step := t.bump(now, false, fresh)
 		step.Producer = NoProducer
 		return step
 	}
 	next := t.prepared(now, false)
 	next.Producer.Epoch, next.LastEpoch = nextEpoch(next.Producer.Epoch), NoEpoch
-	next.ClientVersion = FirstGeneration
+	next.ClientVersion = Version0
 	return t.write(next, protocol.None, NoProducer)
 }
 
@@ -122,7 +122,7 @@ func (t *Transaction) bump(now time.Time, commit bool, fresh int64) Step {
 	}
 	next := t.prepared(now, commit)
 	next.Producer.Epoch, next.LastEpoch = nextEpoch(current.Epoch), current.Epoch
-	next.ClientVersion = SecondGeneration
+	next.ClientVersion = Version2
 	if current.exhausted() {
 		next.Next = fresh
 	}

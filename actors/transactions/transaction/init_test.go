@@ -9,7 +9,7 @@ import (
 // A producer that was replaced asks for the next epoch of the id that it has, as clients do after an error
 // (KIP-360). The transaction that is open is that of its successor.
 func TestReplacedProducerDoesNotAbortTheTransactionOfItsSuccessor(t *testing.T) {
-	for _, txnVersion := range []int16{FirstGeneration, SecondGeneration} {
+	for _, txnVersion := range []int16{Version0, Version2} {
 		o, old, next := newOwner(t), Producer{7, 0}, Producer{7, 1}
 		init := func(has *Producer) Step { return o.tx.Init(o.at, Init{minute, has}, txnVersion, 7) }
 		o.want(init(nil), protocol.None, old)
@@ -30,7 +30,7 @@ func TestReplacedProducerOfTheLastEpochIsFencedToo(t *testing.T) {
 	old := Producer{7, maxEpoch}
 	o := restored(t, Record{Producer: old, Previous: 7, Next: -1, LastEpoch: -1, State: Empty})
 	o.want(o.init(nil, 8), protocol.None, Producer{8, 0})
-	o.want(o.add(Producer{8, 0}, SecondGeneration), protocol.None, NoProducer)
+	o.want(o.add(Producer{8, 0}, Version2), protocol.None, NoProducer)
 	o.refused(o.init(&old, 9), protocol.ProducerFenced)
 	o.state(Ongoing)
 }
@@ -38,7 +38,7 @@ func TestReplacedProducerOfTheLastEpochIsFencedToo(t *testing.T) {
 // A producer that does not know that its transaction has begun, since an answer was lost, may go on with its
 // id: the transaction is aborted, and it comes again with the same epoch.
 func TestProducerGoesOnAfterItsOwnTransactionWasAborted(t *testing.T) {
-	for _, txnVersion := range []int16{FirstGeneration, SecondGeneration} {
+	for _, txnVersion := range []int16{Version0, Version2} {
 		for _, p := range []Producer{{7, 3}, {7, maxEpoch}} {
 			o := restored(t, Record{
 				Producer: p, Previous: 7, Next: -1, LastEpoch: -1, State: Ongoing, Partitions: []TopicPartition{{"t", 1}},

@@ -80,8 +80,8 @@ func (p Producer) exhausted() bool { return p.Epoch >= maxEpoch }
 
 // Versions of the transaction protocol, which are levels of the feature transaction.version (KIP-890).
 const (
-	FirstGeneration  int16 = 0
-	SecondGeneration int16 = 2
+	Version0 int16 = 0
+	Version2 int16 = 2
 )
 
 // Record is the state of a transactional id in the log. It is immutable.

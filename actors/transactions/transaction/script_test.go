@@ -68,7 +68,7 @@ func (o *owner) state(s State) {
 const minute = 60_000
 
 func (o *owner) init(expected *Producer, fresh int64) Step {
-	return o.tx.Init(o.at, Init{minute, expected}, SecondGeneration, fresh)
+	return o.tx.Init(o.at, Init{minute, expected}, Version2, fresh)
 }
 
 func (o *owner) add(p Producer, txnVersion int16) Step {
@@ -123,28 +123,28 @@ func TestUsedUpEpochsGiveAFreshID(t *testing.T) {
 func TestFirstGenerationKeepsItsEpoch(t *testing.T) {
 	o, p := newOwner(t), Producer{7, 0}
 	o.want(o.init(nil, 7), protocol.None, p)
-	o.refused(o.end(p, true, FirstGeneration, -1), protocol.InvalidTxnState)
-	o.refused(o.end(p, false, FirstGeneration, -1), protocol.InvalidTxnState)
-	o.refused(o.add(Producer{8, 0}, FirstGeneration), protocol.InvalidProducerIDMapping)
-	o.refused(o.add(Producer{7, 1}, FirstGeneration), protocol.ProducerFenced)
-	o.want(o.add(p, FirstGeneration), protocol.None, NoProducer)
-	o.refused(o.add(p, FirstGeneration), protocol.None)
-	o.refused(o.end(Producer{8, 0}, true, FirstGeneration, -1), protocol.InvalidProducerIDMapping)
-	o.refused(o.end(Producer{7, 1}, true, FirstGeneration, -1), protocol.ProducerFenced)
-	o.want(o.end(p, true, FirstGeneration, -1), protocol.None, p)
+	o.refused(o.end(p, true, Version0, -1), protocol.InvalidTxnState)
+	o.refused(o.end(p, false, Version0, -1), protocol.InvalidTxnState)
+	o.refused(o.add(Producer{8, 0}, Version0), protocol.InvalidProducerIDMapping)
+	o.refused(o.add(Producer{7, 1}, Version0), protocol.ProducerFenced)
+	o.want(o.add(p, Version0), protocol.None, NoProducer)
+	o.refused(o.add(p, Version0), protocol.None)
+	o.refused(o.end(Producer{8, 0}, true, Version0, -1), protocol.InvalidProducerIDMapping)
+	o.refused(o.end(Producer{7, 1}, true, Version0, -1), protocol.ProducerFenced)
+	o.want(o.end(p, true, Version0, -1), protocol.None, p)
 	o.state(PrepareCommit)
-	o.refused(o.end(p, true, FirstGeneration, -1), protocol.ConcurrentTransactions)
-	o.refused(o.add(p, FirstGeneration), protocol.ConcurrentTransactions)
+	o.refused(o.end(p, true, Version0, -1), protocol.ConcurrentTransactions)
+	o.refused(o.add(p, Version0), protocol.ConcurrentTransactions)
 	o.refused(o.init(nil, -1), protocol.ConcurrentTransactions)
 	o.finish()
 	o.state(CompleteCommit)
-	o.want(o.end(p, true, FirstGeneration, -1), protocol.None, p) // again, nothing changes
-	o.refused(o.end(p, false, FirstGeneration, -1), protocol.InvalidTxnState)
-	o.want(o.add(p, FirstGeneration), protocol.None, NoProducer)
-	o.want(o.end(p, false, FirstGeneration, -1), protocol.None, p)
+	o.want(o.end(p, true, Version0, -1), protocol.None, p) // again, nothing changes
+	o.refused(o.end(p, false, Version0, -1), protocol.InvalidTxnState)
+	o.want(o.add(p, Version0), protocol.None, NoProducer)
+	o.want(o.end(p, false, Version0, -1), protocol.None, p)
 	o.finish()
 	o.state(CompleteAbort)
-	o.refused(o.end(p, true, FirstGeneration, -1), protocol.InvalidTxnState)
+	o.refused(o.end(p, true, Version0, -1), protocol.InvalidTxnState)
 }
 
 // KIP-890, part 2: each end bumps the epoch, markers carry the new one, and a request that is repeated with
@@ -152,51 +152,51 @@ func TestFirstGenerationKeepsItsEpoch(t *testing.T) {
 func TestSecondGenerationBumpsTheEpoch(t *testing.T) {
 	o, p, next := newOwner(t), Producer{7, 0}, Producer{7, 1}
 	o.want(o.init(nil, 7), protocol.None, p)
-	o.refused(o.end(p, true, SecondGeneration, -1), protocol.InvalidTxnState)
-	o.want(o.add(p, SecondGeneration), protocol.None, NoProducer)
-	o.want(o.end(p, true, SecondGeneration, -1), protocol.None, next)
+	o.refused(o.end(p, true, Version2, -1), protocol.InvalidTxnState)
+	o.want(o.add(p, Version2), protocol.None, NoProducer)
+	o.want(o.end(p, true, Version2, -1), protocol.None, next)
 	if got := o.tx.Record().Producer; got != next {
 		t.Errorf("markers carry %+v, want %+v", got, next)
 	}
-	o.refused(o.end(p, true, SecondGeneration, -1), protocol.ConcurrentTransactions)
-	o.refused(o.end(next, true, SecondGeneration, -1), protocol.ConcurrentTransactions)
+	o.refused(o.end(p, true, Version2, -1), protocol.ConcurrentTransactions)
+	o.refused(o.end(next, true, Version2, -1), protocol.ConcurrentTransactions)
 	o.finish()
-	o.want(o.end(p, true, SecondGeneration, -1), protocol.None, next)
-	o.refused(o.end(p, false, SecondGeneration, -1), protocol.InvalidTxnState)
-	o.refused(o.end(next, true, SecondGeneration, -1), protocol.InvalidTxnState)
-	o.refused(o.add(p, SecondGeneration), protocol.ProducerFenced)
-	o.want(o.end(next, false, SecondGeneration, -1), protocol.None, Producer{7, 2}) // without partitions
+	o.want(o.end(p, true, Version2, -1), protocol.None, next)
+	o.refused(o.end(p, false, Version2, -1), protocol.InvalidTxnState)
+	o.refused(o.end(next, true, Version2, -1), protocol.InvalidTxnState)
+	o.refused(o.add(p, Version2), protocol.ProducerFenced)
+	o.want(o.end(next, false, Version2, -1), protocol.None, Producer{7, 2}) // without partitions
 	o.finish()
-	o.want(o.end(next, false, SecondGeneration, -1), protocol.None, Producer{7, 2})
-	o.refused(o.end(next, true, SecondGeneration, -1), protocol.InvalidTxnState)
-	o.want(o.end(Producer{7, 2}, false, SecondGeneration, -1), protocol.None, Producer{7, 3})
+	o.want(o.end(next, false, Version2, -1), protocol.None, Producer{7, 2})
+	o.refused(o.end(next, true, Version2, -1), protocol.InvalidTxnState)
+	o.want(o.end(Producer{7, 2}, false, Version2, -1), protocol.None, Producer{7, 3})
 }
 
 func TestEndWithTheLastEpochGivesAFreshID(t *testing.T) {
 	p := Producer{7, maxEpoch}
 	o := restored(t, Record{Producer: p, Previous: 7, Next: -1, LastEpoch: -1, State: Empty, TimeoutMillis: minute})
-	o.want(o.add(p, SecondGeneration), protocol.None, NoProducer)
-	if step := o.end(p, true, SecondGeneration, NoProducerID); !step.NeedsID {
+	o.want(o.add(p, Version2), protocol.None, NoProducer)
+	if step := o.end(p, true, Version2, NoProducerID); !step.NeedsID {
 		t.Fatalf("got %+v, want a question for an id", step)
 	}
-	o.want(o.end(p, true, SecondGeneration, 8), protocol.None, Producer{8, 0})
+	o.want(o.end(p, true, Version2, 8), protocol.None, Producer{8, 0})
 	if got, want := o.tx.Record().Producer, (Producer{7, maxEpoch + 1}); got != want {
 		t.Errorf("markers carry %+v, want %+v", got, want)
 	}
-	o.refused(o.add(Producer{8, 0}, SecondGeneration), protocol.ConcurrentTransactions)
-	o.refused(o.end(Producer{8, 0}, false, SecondGeneration, -1), protocol.ConcurrentTransactions)
+	o.refused(o.add(Producer{8, 0}, Version2), protocol.ConcurrentTransactions)
+	o.refused(o.end(Producer{8, 0}, false, Version2, -1), protocol.ConcurrentTransactions)
 	if _, code := o.tx.Verify(Producer{8, 0}, []TopicPartition{{"t", 1}}); code != protocol.ConcurrentTransactions {
 		t.Errorf("got %v for the producer to come, want it to wait", code)
 	}
 	o.finish()
-	o.want(o.end(p, true, SecondGeneration, -1), protocol.None, Producer{8, 0}) // the answer got lost
-	o.want(o.add(Producer{8, 0}, SecondGeneration), protocol.None, NoProducer)
+	o.want(o.end(p, true, Version2, -1), protocol.None, Producer{8, 0}) // the answer got lost
+	o.want(o.add(Producer{8, 0}, Version2), protocol.None, NoProducer)
 }
 
 // The next producer gets the epoch after that of the markers, which is the next one in both generations
 // (KAFKA-19367). The one before it is fenced from then on, whatever it repeats.
 func TestOngoingTransactionIsAbortedForTheNextProducer(t *testing.T) {
-	for _, txnVersion := range []int16{FirstGeneration, SecondGeneration} {
+	for _, txnVersion := range []int16{Version0, Version2} {
 		o, markers := newOwner(t), int16(1)
 		init := func(fresh int64) Step { return o.tx.Init(o.at, Init{minute, nil}, txnVersion, fresh) }
 		o.want(init(7), protocol.None, Producer{7, 0})
@@ -224,32 +224,32 @@ func TestTransactionThatTakesTooLongIsAborted(t *testing.T) {
 	if o.tx.TimedOut(o.at.Add(time.Hour)) {
 		t.Error("an id without a transaction has timed out")
 	}
-	o.want(o.add(p, SecondGeneration), protocol.None, NoProducer)
+	o.want(o.add(p, Version2), protocol.None, NoProducer)
 	if o.tx.TimedOut(o.at.Add(time.Minute)) || !o.tx.TimedOut(o.at.Add(time.Minute+time.Millisecond)) {
 		t.Error("the transaction does not time out after its minute")
 	}
-	o.want(o.tx.Abort(o.at, SecondGeneration, -1), protocol.None, NoProducer)
+	o.want(o.tx.Abort(o.at, Version2, -1), protocol.None, NoProducer)
 	o.finish()
-	o.refused(o.end(p, true, FirstGeneration, -1), protocol.ProducerFenced) // a commit that was on its way
-	o.refused(o.end(p, true, SecondGeneration, -1), protocol.InvalidTxnState)
-	o.want(o.end(p, false, SecondGeneration, -1), protocol.None, Producer{7, 1})
+	o.refused(o.end(p, true, Version0, -1), protocol.ProducerFenced) // a commit that was on its way
+	o.refused(o.end(p, true, Version2, -1), protocol.InvalidTxnState)
+	o.want(o.end(p, false, Version2, -1), protocol.None, Producer{7, 1})
 }
 
 // KAFKA-20090: a transaction of the last epoch is fenced with the one above, and the id is changed.
 func TestTransactionOfTheLastEpochIsFenced(t *testing.T) {
 	p := Producer{7, maxEpoch}
 	o := restored(t, Record{Producer: p, Previous: 7, Next: -1, State: Ongoing, Partitions: []TopicPartition{{"t", 1}}})
-	if step := o.tx.Abort(o.at, SecondGeneration, NoProducerID); !step.NeedsID {
+	if step := o.tx.Abort(o.at, Version2, NoProducerID); !step.NeedsID {
 		t.Fatalf("got %+v, want a question for an id", step)
 	}
-	o.want(o.tx.Abort(o.at, SecondGeneration, 8), protocol.None, NoProducer)
+	o.want(o.tx.Abort(o.at, Version2, 8), protocol.None, NoProducer)
 	o.finish()
 	if got, want := o.tx.Record().Producer, (Producer{8, 0}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 
 	o = restored(t, Record{Producer: p, Previous: 7, Next: -1, State: Ongoing, Partitions: []TopicPartition{{"t", 1}}})
-	o.want(o.tx.Abort(o.at, FirstGeneration, NoProducerID), protocol.None, NoProducer)
+	o.want(o.tx.Abort(o.at, Version0, NoProducerID), protocol.None, NoProducer)
 	o.finish()
 	o.want(o.init(nil, 8), protocol.None, Producer{8, 0})
 }
@@ -257,7 +257,7 @@ func TestTransactionOfTheLastEpochIsFenced(t *testing.T) {
 func TestPartitionsAreVerified(t *testing.T) {
 	o, p := newOwner(t), Producer{7, 0}
 	o.want(o.init(nil, 7), protocol.None, p)
-	o.want(o.add(p, FirstGeneration), protocol.None, NoProducer)
+	o.want(o.add(p, Version0), protocol.None, NoProducer)
 	codes, code := o.tx.Verify(p, []TopicPartition{{"t", 1}, {"t", 2}})
 	if code != protocol.None || codes[0] != protocol.None || codes[1] != protocol.TransactionAbortable {
 		t.Errorf("got %v and %v", codes, code)
@@ -269,7 +269,7 @@ func TestPartitionsAreVerified(t *testing.T) {
 			t.Errorf("got %v for %+v, want %v", code, wrong, want)
 		}
 	}
-	o.want(o.end(p, false, FirstGeneration, -1), protocol.None, p)
+	o.want(o.end(p, false, Version0, -1), protocol.None, p)
 	if _, code := o.tx.Verify(p, nil); code != protocol.ConcurrentTransactions {
 		t.Errorf("got %v while the transaction ends, want %v", code, protocol.ConcurrentTransactions)
 	}
@@ -284,15 +284,15 @@ func TestWhatIsNotWrittenHasNotHappened(t *testing.T) {
 	o, p := newOwner(t), Producer{7, 0}
 	o.want(o.init(nil, 7), protocol.None, p)
 	before := *o.tx.Record()
-	if step := o.tx.Add(o.at, p, []TopicPartition{{"t", 1}}, FirstGeneration); !step.Write {
+	if step := o.tx.Add(o.at, p, []TopicPartition{{"t", 1}}, Version0); !step.Write {
 		t.Fatal("got nothing to write")
 	}
-	o.refused(o.add(p, FirstGeneration), protocol.ConcurrentTransactions)
+	o.refused(o.add(p, Version0), protocol.ConcurrentTransactions)
 	o.refused(o.init(nil, -1), protocol.ConcurrentTransactions)
 	if gone := o.tx.Written(false); gone || o.tx.Record().State != before.State || len(o.tx.Record().Partitions) > 0 {
 		t.Errorf("got %+v, want %+v", o.tx.Record(), before)
 	}
-	o.want(o.add(p, FirstGeneration), protocol.None, NoProducer)
+	o.want(o.add(p, Version0), protocol.None, NoProducer)
 
 	fresh := newOwner(t)
 	if step := fresh.init(nil, 9); !step.Write {
@@ -318,7 +318,7 @@ func TestUnusedIDsExpire(t *testing.T) {
 	}
 	o = newOwner(t)
 	o.want(o.init(nil, 7), protocol.None, Producer{7, 0})
-	o.want(o.add(Producer{7, 0}, FirstGeneration), protocol.None, NoProducer)
+	o.want(o.add(Producer{7, 0}, Version0), protocol.None, NoProducer)
 	if o.tx.Expire(o.at.Add(time.Hour), time.Hour).Write {
 		t.Error("an id with an ongoing transaction expires")
 	}

@@ -27,7 +27,7 @@ func newPassword(s *session.Session, file, user string) (string, error) {
 		defer opened.Close()
 		return passwordIn(opened, file)
 	case !s.CanAsk():
-		return s.UnlessEnded(func() (string, error) { return passwordIn(s.Stdin, "standard input") })
+		return s.ReadInterruptibly(func() (string, error) { return passwordIn(s.Stdin, "standard input") })
 	}
 	name := show.Text(user)
 	first, err := s.AskSecret(fmt.Sprintf("New password of %s: ", name))

@@ -68,7 +68,7 @@ func (r *Restore) request() (request admin.Restore, err error) {
 	case len(r.Topics) > 1 && r.As != "":
 		err = ops.Misuse("--as names one topic, so it takes one --topic")
 	case r.Until != "":
-		request.Until, err = ops.Moment(r.Until, time.Now())
+		request.Until, err = ops.ParseTime(r.Until, time.Now())
 	}
 	return request, err
 }

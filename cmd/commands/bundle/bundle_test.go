@@ -72,7 +72,7 @@ func TestNoNodeTakesTheFolderOfAnother(t *testing.T) {
 // A part that panics, or that has more than is read, is told with what there is and stops no other.
 func TestPartsThatFailAreTold(t *testing.T) {
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = w.Write(make([]byte, nodeapi.AnswerBytes+1))
+		_, _ = w.Write(make([]byte, nodeapi.MaxResponseBytes+1))
 	}))
 	defer node.Close()
 	settings := config.Default()
@@ -86,7 +86,7 @@ func TestPartsThatFailAreTold(t *testing.T) {
 		{"long", func(ctx context.Context) ([]byte, error) { return ask(ctx, client, "/", "") }},
 		{"whole", func(context.Context) ([]byte, error) { return []byte("text"), nil }},
 	}, func() {})
-	if files[0].err == nil || files[1].err == nil || len(files[1].text) != nodeapi.AnswerBytes {
+	if files[0].err == nil || files[1].err == nil || len(files[1].text) != nodeapi.MaxResponseBytes {
 		t.Errorf("got errors %v and %v, and %d bytes", files[0].err, files[1].err, len(files[1].text))
 	}
 	if files[2].err != nil || string(files[2].text) != "text" {

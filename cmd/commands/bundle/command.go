@@ -180,8 +180,8 @@ func ask(ctx context.Context, node *nodeapi.Client, path string, missing string)
 	case code != found:
 		return nil, fmt.Errorf("the node answers with HTTP status %d: %.200s", code, body)
 	}
-	if len(body) == nodeapi.AnswerBytes {
-		err = fmt.Errorf("only the first %s are here", show.Bytes(nodeapi.AnswerBytes))
+	if len(body) == nodeapi.MaxResponseBytes {
+		err = fmt.Errorf("only the first %s are here", show.Bytes(nodeapi.MaxResponseBytes))
 	}
 	return body, err
 }

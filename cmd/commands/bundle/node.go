@@ -34,16 +34,16 @@ func (m *members) addWithPeers(ctx context.Context, one member) {
 	var others []*nodeapi.Client
 	if one.client != nil {
 		// One that does not answer is asked for each part all the same: some may be there.
-		others, _, _ = one.client.Everyone(ctx)
+		others, _, _ = one.client.AllNodes(ctx)
 	}
 	for _, other := range others {
-		if !other.PassedOn() { // its configuration may leave the id to a flag or a variable
+		if !other.Relayed() { // its configuration may leave the id to a flag or a variable
 			one.id = other.ID()
 		}
 	}
 	m.add(one)
 	for _, other := range others {
-		if other.PassedOn() {
+		if other.Relayed() {
 			m.add(member{id: other.ID(), client: other})
 		}
 	}

@@ -106,7 +106,7 @@ func selectNodes(s *session.Session, only *int32) (nodes []*nodeapi.Client, down
 	if err != nil {
 		return nil, nil, err
 	}
-	nodes, down, err = node.Everyone(s.Context)
+	nodes, down, err = node.AllNodes(s.Context)
 	if err != nil || only == nil {
 		return nodes, down, err
 	}

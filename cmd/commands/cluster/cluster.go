@@ -132,7 +132,7 @@ func (a *addNodeCommand) Run(ctx context.Context, node *nodeapi.Client, out *sho
 // Run repeats the request until the node has left. Each call continues where the one before ended, so an
 // interrupted one does no harm.
 func (r *removeNodeCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	request, within := admin.RemoveNode{ID: r.ID, Force: r.Force, FewerCopies: r.Fewer}, r.Within
+	request, within := admin.RemoveNode{ID: r.ID, Force: r.Force, FewerReplicas: r.Fewer}, r.Within
 	if r.Force { // the silence of the node may begin with this command
 		request.SilenceMs, within = max(r.Within.Milliseconds(), 1), r.Within+silenceSlack
 	}
@@ -159,7 +159,7 @@ func (r *removeNodeCommand) Run(ctx context.Context, node *nodeapi.Client, out *
 }
 
 func (f *bootstrapCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	changed, err := node.Change(ctx, "found", admin.Found{Without: f.Without})
+	changed, err := node.Change(ctx, "found", admin.Bootstrap{Without: f.Without})
 	if err == nil {
 		printLine(out, "%s", changed.Message)
 	}
@@ -176,7 +176,7 @@ func (r *rebalanceCommand) Run(ctx context.Context, node *nodeapi.Client, out *s
 }
 
 func (r *addReplicasCommand) Run(ctx context.Context, node *nodeapi.Client, out *show.Printer) error {
-	changed, err := node.Change(ctx, "raise-copies", admin.RaiseCopies{})
+	changed, err := node.Change(ctx, "raise-copies", admin.AddReplicas{})
 	if err != nil {
 		return err
 	}

@@ -42,7 +42,7 @@ func (r *Recover) Run(settings *config.Config, out io.Writer) (err error) {
 		return errors.New("this node does not belong to a cluster yet")
 	}
 	replica := image.NewReplicaID(settings.NodeID, max(stopped.Dir.Incarnation(), 1))
-	forced, err := group.NewSurvivor(state, uint64(replica))
+	forced, err := group.ForceNewCluster(state, uint64(replica))
 	if err != nil {
 		return err
 	}

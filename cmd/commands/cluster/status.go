@@ -46,9 +46,9 @@ func printStatus(out *show.Printer, s *admin.Status) {
 // printFewReplicas reports partitions below the configured replication factor. That is not a problem, since a
 // topic may be created with fewer replicas.
 func printFewReplicas(out *show.Printer, s *admin.Status) {
-	if s.FewCopies > 0 {
+	if s.FewReplicas > 0 {
 		printLine(out, "%d partitions have fewer replicas than replication_factor says; "+
-			"chronik-server cluster add-replicas adds what is missing", s.FewCopies)
+			"chronik-server cluster add-replicas adds what is missing", s.FewReplicas)
 	}
 }
 
@@ -126,8 +126,8 @@ func printPartitions(out *show.Printer, unsettled []admin.PartitionStatus) {
 			list(p.Replicas), list(p.InSync), list(p.Adding), list(p.Removing))
 	}
 	end(out, table)
-	if len(unsettled) >= admin.MostUnsettled {
-		printLine(out, "only the first %d are shown\n", admin.MostUnsettled)
+	if len(unsettled) >= admin.MaxUnsettled {
+		printLine(out, "only the first %d are shown\n", admin.MaxUnsettled)
 	}
 }
 

@@ -44,7 +44,7 @@ func (l *log) check(partitions int) error {
 
 // matches reports whether a topic has one of the given names or patterns.
 func matches(topic string, patterns ...string) bool {
-	picked, _ := ops.Pick([]string{topic}, patterns)
+	picked, _ := ops.MatchNames([]string{topic}, patterns)
 	return len(picked) > 0
 }
 
@@ -74,7 +74,7 @@ func (r *run) choose(ctx context.Context) ([]string, error) {
 		}
 	}
 	slices.Sort(names)
-	if _, strange := ops.Pick(names, slices.Concat(r.command.Topics, r.command.Except)); len(strange) > 0 {
+	if _, strange := ops.MatchNames(names, slices.Concat(r.command.Topics, r.command.Except)); len(strange) > 0 {
 		return nil, fmt.Errorf("%s has no topic %q", r.from.role, show.Cut(show.Text(strange[0]), longestName))
 	}
 	return filter(names, r.command.selects), nil

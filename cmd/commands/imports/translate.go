@@ -57,7 +57,7 @@ func (t *translator) each(
 			return nil
 		}
 		records = rest
-		if one, err = one.Modern(); err == nil {
+		if one, err = one.ToV2(); err == nil {
 			err = t.check(one)
 		}
 		if err != nil {

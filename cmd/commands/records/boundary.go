@@ -38,10 +38,10 @@ func parseBoundary(flag, text string, now time.Time) (boundary, error) {
 	if offset, err := strconv.ParseInt(text, 10, 64); err == nil && offset >= 0 {
 		return boundary{kind: atOffset, offset: offset}, nil
 	}
-	when, err := ops.Moment(text, now)
+	when, err := ops.ParseTime(text, now)
 	if err != nil {
 		return boundary{}, ops.Misuse("%s: %q is no place: write start, end, an offset, or a time: %s",
-			flag, text, ops.MomentHelp)
+			flag, text, ops.TimeHelp)
 	}
 	return boundary{kind: atTime, time: when}, nil
 }

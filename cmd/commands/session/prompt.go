@@ -39,7 +39,7 @@ func (s *Session) AskSecret(question string) (string, error) {
 	}
 	defer func() { _ = term.Restore(int(file.Fd()), before) }() // it was just changed, so it can be
 	screen := term.NewTerminal(keyboard{file, s.Stderr}, "")
-	typed, err := s.UnlessEnded(func() (string, error) { return screen.ReadPassword(question) })
+	typed, err := s.ReadInterruptibly(func() (string, error) { return screen.ReadPassword(question) })
 	switch {
 	case errors.Is(err, io.EOF): // Ctrl-C or Ctrl-D
 		fmt.Fprint(s.Stderr, "\r\n")
@@ -73,7 +73,7 @@ func (s *Session) Confirm(yes bool, question string) error {
 		return ops.Misuse("nothing was changed: there is no terminal to ask at, so this needs --yes")
 	}
 	fmt.Fprintf(s.Stderr, "%s [y/N] ", question)
-	answer, err := s.UnlessEnded(func() (string, error) { return bufio.NewReader(s.Stdin).ReadString('\n') })
+	answer, err := s.ReadInterruptibly(func() (string, error) { return bufio.NewReader(s.Stdin).ReadString('\n') })
 	if err != nil {
 		fmt.Fprintln(s.Stderr)
 	}
@@ -87,9 +87,9 @@ func (s *Session) Confirm(yes bool, question string) error {
 	return errors.New("nothing was changed")
 }
 
-// UnlessEnded returns the result of read, or the context's error if the command is interrupted first. A read
+// ReadInterruptibly returns the result of read, or the context's error if the command is interrupted first. A read
 // from a terminal or a pipe cannot be cancelled, so its goroutine then ends with the process.
-func (s *Session) UnlessEnded(read func() (string, error)) (string, error) {
+func (s *Session) ReadInterruptibly(read func() (string, error)) (string, error) {
 	type answer struct {
 		text string
 		err  error

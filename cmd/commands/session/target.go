@@ -146,7 +146,7 @@ func (t *target) override(flags *Flags, environ []string) {
 func (t *target) chooseListener() error {
 	var refused error
 	for _, wanted := range []bool{true, false} {
-		for _, listener := range t.settings.Doors() {
+		for _, listener := range t.settings.KafkaListeners() {
 			if fits := (len(listener.SASL) > 0) == (t.User != ""); fits != wanted {
 				continue
 			}

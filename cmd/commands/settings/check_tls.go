@@ -20,13 +20,13 @@ func checkTLS(settings *config.Config) (found tlsFindings) {
 	for _, one := range settings.Listeners {
 		key := fmt.Sprintf("listener %s: tls", one.Name)
 		found.checkEndpoint(key, tlsfiles.Listener(&one))
-		if _, err := certs.ParseNames(one.TLS.Names); err != nil {
+		if _, err := certs.ParsePrincipalRules(one.TLS.Names); err != nil {
 			found.refuse(key+".names", err)
 		}
 	}
 	if settings.Bind.Metrics != config.Off {
 		found.checkEndpoint("admin.tls", tlsfiles.Admin(settings))
-		if _, err := certs.ParseNames(settings.Admin.TLS.Names); err != nil {
+		if _, err := certs.ParsePrincipalRules(settings.Admin.TLS.Names); err != nil {
 			found.refuse("admin.tls.names", err)
 		}
 	}

@@ -56,7 +56,7 @@ func checkListeners(c *config.Config, require requireFunc) {
 		`has neither TLS nor authentication; set it to "off" and use [[listeners]]`)
 	for _, one := range c.Listeners {
 		key := "listener " + one.Name
-		require(one.Closed(), key, `does not authenticate its clients; set sasl, or tls.clients = "required"`)
+		require(one.RequiresAuth(), key, `does not authenticate its clients; set sasl, or tls.clients = "required"`)
 		require(one.Encrypted() || isLoopback(one.Bind), key, "is not encrypted; set tls.cert")
 	}
 }

@@ -39,7 +39,7 @@ func refusedLater(settings *config.Config) []config.Problem {
 func sharedPorts(settings *config.Config) []config.Problem {
 	type place struct{ key, address string }
 	places := []place{{"bind.metrics", settings.Bind.Metrics}, {"bind.raft", settings.Bind.Raft}}
-	for _, door := range settings.Doors() {
+	for _, door := range settings.KafkaListeners() {
 		key := "listener " + door.Name
 		if door.Name == config.DefaultListener {
 			key = "bind.kafka"

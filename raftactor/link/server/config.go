@@ -40,7 +40,7 @@ type Config struct {
 	Addresses func(node int32) []string
 	// TrustsPosition reports whether to believe a node of this cluster that is not Known about the WAL
 	// position that it last saw of this node. Nil means never. It is called on any goroutine.
-	Heeds func(node int32) bool
+	TrustsPosition func(node int32) bool
 	// Events gets Bound, link.Greeted and link.Refused.
 	Events kit.Address
 	// Services get link.Incoming and link.Noticed.
@@ -50,7 +50,7 @@ type Config struct {
 	Deliver func(from int32, group wal.GroupID, messages []*raftpb.Message)
 	// CatchUp opens a snapshot for a replica on the node from, which holds the state have. It runs on its own
 	// goroutine and may block until ctx ends. If it is nil, this node serves no snapshots.
-	CatchUp func(ctx context.Context, from int32, group wal.GroupID, have []byte) (applier.Source, error)
+	CatchUp func(ctx context.Context, from int32, group wal.GroupID, have []byte) (applier.SnapshotSource, error)
 	// OpenSnapshot is the non-blocking form of CatchUp, for a Transport. replyTo gets applier.SnapshotOpened.
 	OpenSnapshot func(group wal.GroupID, have []byte, replyTo kit.Address)
 	// Rate limits all outgoing snapshot transfers together, in bytes per second; 0 for DefaultRate.

@@ -122,7 +122,7 @@ func TestANodeAsksThoseOfItsClusterThatItTurnsAway(t *testing.T) {
 					func(config *server.Config, _ *link.Options) {
 						self := config.Self
 						config.Known = func(int32) bool { return false }
-						config.Heeds = func(int32) bool {
+						config.TrustsPosition = func(int32) bool {
 							if c.renewed { // between the question and its answer
 								h := self.Hello()
 								h.Directory += "+"

@@ -67,7 +67,7 @@ func TestNodesThatKnowTheSecretAreLinked(t *testing.T) {
 		w := inMemory(t)
 		a := w.newKnowing(1, oldWord, "")
 		b := w.newKnowing(2, oldWord, "", func(c *server.Config, _ *link.Options) {
-			c.CatchUp = func(context.Context, int32, wal.GroupID, []byte) (applier.Source, error) {
+			c.CatchUp = func(context.Context, int32, wal.GroupID, []byte) (applier.SnapshotSource, error) {
 				return &chunks{left: 3, size: 100_000, closed: make(chan struct{})}, nil
 			}
 		})
@@ -84,7 +84,7 @@ func TestNodesThatKnowTheSecretAreLinked(t *testing.T) {
 	})
 }
 
-func drain(t *testing.T, source applier.Source) (chunks int) {
+func drain(t *testing.T, source applier.SnapshotSource) (chunks int) {
 	t.Helper()
 	for ; ; chunks++ {
 		if _, err := source.Next(); err == io.EOF {

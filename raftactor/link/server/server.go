@@ -187,7 +187,7 @@ func (h *handler) positions() link.PositionTracker {
 func (h *handler) shouldAskPosition(remote *link.Hello) bool {
 	local := h.config.Self.Hello()
 	return h.positions() != nil && local.Cluster != "" && remote.Cluster == local.Cluster &&
-		link.Check(local, *remote) == nil && h.config.Heeds != nil && h.config.Heeds(remote.Node)
+		link.Check(local, *remote) == nil && h.config.TrustsPosition != nil && h.config.TrustsPosition(remote.Node)
 }
 
 // completeAnswer adds the optional items that the peer understands: to a Welcome the peer's last seen WAL

@@ -62,7 +62,7 @@ func (h *handler) CatchUp(stream grpc.ServerStream) error {
 	return h.send(stream, source)
 }
 
-func (h *handler) send(stream grpc.ServerStream, source applier.Source) error {
+func (h *handler) send(stream grpc.ServerStream, source applier.SnapshotSource) error {
 	for {
 		chunk, err := source.Next()
 		switch {

@@ -19,7 +19,7 @@ func walGroup(n uint64) wal.GroupID { return wal.GroupID(n) }
 // sharing makes servers share a source.
 func sharing(source *chunks, err error) func(*server.Config, *link.Options) {
 	return func(c *server.Config, _ *link.Options) {
-		c.CatchUp = func(_ context.Context, from int32, group wal.GroupID, have []byte) (applier.Source, error) {
+		c.CatchUp = func(_ context.Context, from int32, group wal.GroupID, have []byte) (applier.SnapshotSource, error) {
 			if from != 1 || group != 5 || string(have) != "have" {
 				return nil, errors.New("got another request")
 			}
@@ -152,7 +152,7 @@ func TestThrottledCatchUpsHoldUpNobody(t *testing.T) {
 		a, _, _ := w.pair(func(c *server.Config, _ *link.Options) {
 			c.CatchUps = 1
 			c.Throttled = func(group wal.GroupID) bool { return group == throttled }
-			c.CatchUp = func(context.Context, int32, wal.GroupID, []byte) (applier.Source, error) {
+			c.CatchUp = func(context.Context, int32, wal.GroupID, []byte) (applier.SnapshotSource, error) {
 				return &chunks{left: 1 << 20, size: 1 << 20, closed: make(chan struct{})}, nil
 			}
 		})

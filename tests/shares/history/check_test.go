@@ -144,7 +144,7 @@ func (p *play) fetch(consumer string) {
 		}
 		p.acquired[consumer] = append(p.acquired[consumer], offset)
 		if !lost {
-			p.HandOuts = append(p.HandOuts, HandOut{Record{"t", 0, int64(offset)}, consumer, r.count, when})
+			p.Deliveries = append(p.Deliveries, Delivery{Record{"t", 0, int64(offset)}, consumer, r.count, when})
 		}
 	}
 	if lost {
@@ -158,15 +158,15 @@ func (p *play) acknowledge(consumer string) {
 	var kept []int
 	for _, offset := range p.acquired[consumer] {
 		r := p.records[offset]
-		a := Acknowledgement{Record{"t", 0, int64(offset)}, consumer, Verdict(1 + p.random.IntN(4)), Refused, when}
+		a := Acknowledgement{Record{"t", 0, int64(offset)}, consumer, AckType(1 + p.random.IntN(4)), Refused, when}
 		if r.holder == consumer && !r.finished {
 			a.Outcome = Done
-			p.settle(r, a.Verdict)
+			p.settle(r, a.Type)
 		}
 		if r.finished && r.holder != consumer {
 			a.Outcome = Done // it is below the start of the group, and this has no effect
 		}
-		if r.holder == consumer && a.Verdict == Renew {
+		if r.holder == consumer && a.Type == Renew {
 			kept = append(kept, offset)
 		}
 		if a.Outcome == Done && p.random.IntN(20) == 0 {
@@ -177,7 +177,7 @@ func (p *play) acknowledge(consumer string) {
 	p.acquired[consumer] = kept
 }
 
-func (p *play) settle(r *record, ackType Verdict) {
+func (p *play) settle(r *record, ackType AckType) {
 	switch {
 	case ackType == Renew:
 		r.until = p.now + lock
@@ -193,7 +193,7 @@ func (p *play) free(r *record) {
 	r.holder, r.durable = "", r.count
 	if r.count >= limit && p.bug != goesOnPastLimit || r.count > 2*limit {
 		r.finished = true
-		p.Buried = append(p.Buried, Record{"t", 0, int64(slices.Index(p.records, r))})
+		p.DeadLettered = append(p.DeadLettered, Record{"t", 0, int64(slices.Index(p.records, r))})
 	}
 }
 

@@ -29,26 +29,26 @@ type Written struct {
 
 // Delivery is a record that a share consumer has acquired. When spans the ShareFetch request and its
 // response. The deliveries of one response have the same Span and appear in the history in their order.
-type HandOut struct {
+type Delivery struct {
 	Record
-	Worker string
-	Count  int16 // delivery count that the broker has reported
-	When   Span
+	Consumer string
+	Count    int16 // delivery count that the broker has reported
+	When     Span
 }
 
 // AckType is the type of an acknowledgement. The values are Kafka's.
-type Verdict int8
+type AckType int8
 
 // The acknowledgement types.
 const (
-	Accept  Verdict = 1
-	Release Verdict = 2
-	Reject  Verdict = 3
-	Renew   Verdict = 4
+	Accept  AckType = 1
+	Release AckType = 2
+	Reject  AckType = 3
+	Renew   AckType = 4
 )
 
 // final reports whether the record is done with.
-func (v Verdict) final() bool { return v == Accept || v == Reject }
+func (v AckType) final() bool { return v == Accept || v == Reject }
 
 // Outcome is the result of an acknowledgement, as far as the consumer knows.
 type Outcome int8
@@ -64,16 +64,16 @@ const (
 // If the Outcome is Unknown there was no response, and When.To is meaningless.
 type Acknowledgement struct {
 	Record
-	Worker  string
-	Verdict Verdict
-	Outcome Outcome
-	When    Span
+	Consumer string
+	Type     AckType
+	Outcome  Outcome
+	When     Span
 }
 
 // Fault is a time in which locks may have ended early and answers been lost.
 type Fault struct {
-	Worker string // whose connection or process ended; empty: a leader changed, which concerns all
-	When   Span
+	Consumer string // whose connection or process ended; empty: a leader changed, which concerns all
+	When     Span
 }
 
 // History is what is known of one group, whose settings did not change. Everything of one kind stands in the
@@ -83,10 +83,10 @@ type History struct {
 	Limit int16         // share.delivery.count.limit
 
 	Written          []Written
-	HandOuts         []HandOut
+	Deliveries       []Delivery
 	Acknowledgements []Acknowledgement
 	Faults           []Fault
 	// DeadLettered are records that the broker has put into the dead-letter topic. Answers that get lost use up
 	// attempts too: without such a topic the limit has to be so high that nobody loses as many in a row.
-	Buried []Record
+	DeadLettered []Record
 }

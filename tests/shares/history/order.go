@@ -31,7 +31,7 @@ func (c *checker) checkOrder() {
 			c.checkWaiting(l, responses[l.written.topicPartition()], l.written.Record, l.written.When)
 		}
 		for _, a := range l.acknowledgements {
-			if a.Verdict == Release && a.Outcome == Done {
+			if a.Type == Release && a.Outcome == Done {
 				c.checkWaiting(l, responses[a.topicPartition()], a.Record, a.When)
 			}
 		}
@@ -42,13 +42,13 @@ func (c *checker) checkOrder() {
 // ascend.
 func (c *checker) responses() map[topicPartition][]response {
 	all := map[topicPartition][]response{}
-	for i, h := range c.HandOuts {
+	for i, h := range c.Deliveries {
 		list := all[h.topicPartition()]
 		if i > 0 {
-			before := c.HandOuts[i-1]
-			if before.topicPartition() == h.topicPartition() && before.Worker == h.Worker && before.When == h.When {
+			before := c.Deliveries[i-1]
+			if before.topicPartition() == h.topicPartition() && before.Consumer == h.Consumer && before.When == h.When {
 				if before.Offset >= h.Offset {
-					c.report(Overtaken, "%v came after %d in one answer to %s", h.Record, before.Offset, h.Worker)
+					c.report(Overtaken, "%v came after %d in one answer to %s", h.Record, before.Offset, h.Consumer)
 				}
 				list[len(list)-1].last = max(list[len(list)-1].last, h.Offset)
 				continue

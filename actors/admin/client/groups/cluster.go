@@ -80,7 +80,7 @@ func (c *cluster) pick(patterns []string) ([]*group, error) {
 	for i, one := range all {
 		byName[one.Name], names[i] = one, one.Name
 	}
-	picked, unmatched := ops.Pick(names, patterns)
+	picked, unmatched := ops.MatchNames(names, patterns)
 	for _, pattern := range unmatched {
 		if err := c.missing(pattern); err != nil {
 			return nil, err

@@ -75,7 +75,7 @@ func expandPatterns(topics []string, selections []selection) ([]selection, error
 			exact = append(exact, one)
 			continue
 		}
-		picked, unmatched := ops.Pick(topics, []string{one.topic})
+		picked, unmatched := ops.MatchNames(topics, []string{one.topic})
 		if len(unmatched) > 0 {
 			return nil, fmt.Errorf("the group has no position in a topic like %s", show.Text(one.topic))
 		}

@@ -43,10 +43,10 @@ func parseTarget(text string, now time.Time) (target, error) {
 		}
 		return target{kind: toOffset, number: number}, nil
 	}
-	moment, err := ops.Moment(text, now)
+	moment, err := ops.ParseTime(text, now)
 	if err != nil {
 		return target{}, ops.Misuse("--to: %q is no place; write start, end, an offset, +100 or -100 records "+
-			"from where the group is, or a time: %s", text, ops.MomentHelp)
+			"from where the group is, or a time: %s", text, ops.TimeHelp)
 	}
 	return target{kind: toTimestamp, moment: moment}, nil
 }

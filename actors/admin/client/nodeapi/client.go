@@ -22,9 +22,9 @@ import (
 
 // Limits of one request. The node itself waits up to 20 s for a change.
 const (
-	AskTime       = 5 * time.Second
-	changeTimeout = 30 * time.Second
-	AnswerBytes   = 16 << 20 // more of a response is not read
+	RequestTimeout   = 5 * time.Second
+	changeTimeout    = 30 * time.Second
+	MaxResponseBytes = 16 << 20 // more of a response is not read
 )
 
 // Client calls the admin API of one node.
@@ -139,7 +139,7 @@ func (a *Client) Ready(ctx context.Context, replicas bool) (message string, err 
 	if replicas {
 		path += "&include=copies"
 	}
-	code, body, err := a.probe().Call(ctx, AskTime, http.MethodGet, path, nil)
+	code, body, err := a.probe().Call(ctx, RequestTimeout, http.MethodGet, path, nil)
 	if err == nil && code != http.StatusOK {
 		err = fmt.Errorf("%s is not ready: %s", a.name(), refusal(code, body))
 	}
@@ -169,7 +169,7 @@ func (a *Client) Tree(ctx context.Context) (admin.Tree, error) {
 
 // Read sends a GET request for path and decodes the JSON response.
 func (a *Client) Read(ctx context.Context, path string, into any) error {
-	return a.callJSON(ctx, AskTime, http.MethodGet, path, nil, into)
+	return a.callJSON(ctx, RequestTimeout, http.MethodGet, path, nil, into)
 }
 
 // KillClients closes the selected connections of the node, and returns them.
@@ -189,9 +189,9 @@ func (a *Client) callJSON(
 		return err
 	case code != http.StatusOK:
 		return &RefusedError{Code: code, text: fmt.Sprintf("%s at %s: %s", a.name(), a.base, refusal(code, body))}
-	case len(body) == AnswerBytes:
+	case len(body) == MaxResponseBytes:
 		return fmt.Errorf("%s at %s has more to tell than the %d MiB that this command reads",
-			a.name(), a.base, AnswerBytes>>20)
+			a.name(), a.base, MaxResponseBytes>>20)
 	}
 	if err := json.Unmarshal(body, into); err != nil {
 		return undecodable(a.base, err)
@@ -238,9 +238,9 @@ func (a *Client) Job(ctx context.Context, method, path string, request, result a
 		return job, err
 	case code != http.StatusOK && code != http.StatusAccepted:
 		return job, &RefusedError{Code: code, text: refusal(code, body)}
-	case len(body) == AnswerBytes:
+	case len(body) == MaxResponseBytes:
 		return job, fmt.Errorf("%s has finished, but its result has more than the %d MiB that this command "+
-			"reads", a.name(), AnswerBytes>>20)
+			"reads", a.name(), MaxResponseBytes>>20)
 	}
 	if err := json.Unmarshal(body, &job); err != nil {
 		return job, undecodable(a.base, err)
@@ -293,7 +293,7 @@ func (a *Client) send(
 		return reply{}, a.explainTransportError(err)
 	}
 	defer func() { _ = response.Body.Close() }() // it was read, or the call failed
-	body, err := io.ReadAll(io.LimitReader(response.Body, AnswerBytes))
+	body, err := io.ReadAll(io.LimitReader(response.Body, MaxResponseBytes))
 	if err != nil {
 		return reply{}, fmt.Errorf("%s closed the connection in the middle of its answer: %w", a.name(), err)
 	}
@@ -327,7 +327,7 @@ func (a *Client) explainTransportError(err error) error {
 		return fmt.Errorf("the certificate of %s is not trusted; --ca names its authority: %w", a.base, err)
 	case a.id == unknownID:
 		return fmt.Errorf("%s does not answer; check the admin URL and --cert: %w", a.base, err)
-	case errors.Is(err, certs.ErrStranger):
+	case errors.Is(err, certs.ErrUntrustedServer):
 		return fmt.Errorf("%s: %w; this configuration has to fit the node, or --ca has to name the authority. "+
 			"If the certificate has just been changed, the node's log says whether it was loaded", a.name(), err)
 	case errors.Is(err, http.ErrSchemeMismatch):

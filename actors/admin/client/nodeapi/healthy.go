@@ -9,7 +9,7 @@ import (
 
 // Healthy returns an error unless the node's status is free of problems. It needs no credentials.
 func (a *Client) Healthy(ctx context.Context) error {
-	code, body, err := a.probe().Call(ctx, AskTime, http.MethodGet, "/readyz?include=cluster", nil)
+	code, body, err := a.probe().Call(ctx, RequestTimeout, http.MethodGet, "/readyz?include=cluster", nil)
 	switch {
 	case err != nil || code == http.StatusOK:
 		return err

@@ -17,8 +17,8 @@ func (a *Client) Of(node int32) *Client {
 	return &other
 }
 
-// PassedOn reports whether the client's requests are relayed by another node.
-func (a *Client) PassedOn() bool { return a.of != nil }
+// Relayed reports whether the client's requests are relayed by another node.
+func (a *Client) Relayed() bool { return a.of != nil }
 
 // ID returns the id of the node that serves the client's requests.
 func (a *Client) ID() int32 {
@@ -28,8 +28,8 @@ func (a *Client) ID() int32 {
 	return a.id
 }
 
-// Everyone returns a client for each node of the cluster, ordered by id, and the nodes that are down.
-func (a *Client) Everyone(ctx context.Context) (all []*Client, down []int32, err error) {
+// AllNodes returns a client for each node of the cluster, ordered by id, and the nodes that are down.
+func (a *Client) AllNodes(ctx context.Context) (all []*Client, down []int32, err error) {
 	status, err := a.Status(ctx)
 	if err != nil {
 		return nil, nil, err

@@ -7,8 +7,8 @@ import (
 	"github.com/chronik-go/chronik/actors/config"
 )
 
-// MomentHelp lists the formats of ParseTime, for help texts and errors.
-const MomentHelp = `"10m" or "2d" ago, "2026-12-24", "2026-12-24 10:30" or "2026-12-24T10:30:05Z"`
+// TimeHelp lists the formats of ParseTime, for help texts and errors.
+const TimeHelp = `"10m" or "2d" ago, "2026-12-24", "2026-12-24 10:30" or "2026-12-24T10:30:05Z"`
 
 // timeLayouts are the accepted formats. A time without a zone is local time.
 var timeLayouts = []string{
@@ -16,9 +16,9 @@ var timeLayouts = []string{
 	"2006-01-02T15:04:05.999999999", "2006-01-02T15:04", time.DateOnly,
 }
 
-// Moment parses a point in time, given as a duration before now or as a date and time. The result is never
+// ParseTime parses a point in time, given as a duration before now or as a date and time. The result is never
 // before the Unix epoch, because negative timestamps have special meanings in Kafka.
-func Moment(text string, now time.Time) (time.Time, error) {
+func ParseTime(text string, now time.Time) (time.Time, error) {
 	found, err := parseTime(text, now)
 	if first := time.UnixMilli(0); err == nil && found.Before(first) {
 		return first, nil
@@ -40,5 +40,5 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 			return found, nil
 		}
 	}
-	return time.Time{}, Misuse("%q is no point in time: write %s", text, MomentHelp)
+	return time.Time{}, Misuse("%q is no point in time: write %s", text, TimeHelp)
 }

@@ -21,12 +21,12 @@ func TestMoments(t *testing.T) {
 		"40000d":                    time.UnixMilli(0),
 		"2026-12-23 10:30:05-05:00": time.Date(2026, 12, 23, 15, 30, 5, 0, time.UTC),
 	} {
-		if got, err := Moment(text, now); err != nil || !got.Equal(want) {
+		if got, err := ParseTime(text, now); err != nil || !got.Equal(want) {
 			t.Errorf("%q: got %v and error %v, want %v", text, got, err, want)
 		}
 	}
 	for _, text := range []string{"", "yesterday", "-1", "-5m", "0", "2026-13-01", "unlimited", "24.12.2026"} {
-		if got, err := Moment(text, now); !IsMisuse(err) {
+		if got, err := ParseTime(text, now); !IsMisuse(err) {
 			t.Errorf("%q: got %v and error %v, want a misuse", text, got, err)
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Pick returns the names that match any pattern, in the order of names, and the patterns that match no name.
+// MatchNames returns the names that match any pattern, in the order of names, and the patterns that match no name.
 // In a pattern, * matches any text and ? one character. A pattern that equals a name matches only that name.
-func Pick(names, patterns []string) (picked, unmatched []string) {
+func MatchNames(names, patterns []string) (picked, unmatched []string) {
 	chosen := make(map[string]bool)
 	for _, pattern := range patterns {
 		fits := func(name string) bool { return name == pattern }

@@ -12,12 +12,12 @@ func TestPick(t *testing.T) {
 		"ab": {"ab"}, "a*": {"a*"}, "a?": {"a*", "ab"}, "orders*": {"orders/eu", "orders/us"}, "gr??e": {"größe"},
 		"*": names, "two*": {"two\nlines"}, "b": nil, "A*": nil, "(*": nil,
 	} {
-		picked, unmatched := Pick(names, []string{pattern})
+		picked, unmatched := MatchNames(names, []string{pattern})
 		if !slices.Equal(picked, want) || (len(unmatched) > 0) != (want == nil) {
 			t.Errorf("%q: got %q and %q left, want %q", pattern, picked, unmatched, want)
 		}
 	}
-	if picked, unmatched := Pick(names, []string{"ab", "x", "a*"}); len(picked) != 2 || !slices.Equal(unmatched, []string{"x"}) {
+	if picked, unmatched := MatchNames(names, []string{"ab", "x", "a*"}); len(picked) != 2 || !slices.Equal(unmatched, []string{"x"}) {
 		t.Errorf("got %q and %q left", picked, unmatched)
 	}
 }

@@ -96,7 +96,7 @@ type elections struct {
 type election struct {
 	topic string
 	index int32
-	ask   replicamanager.Handover // the request, if err is nil
+	ask   replicamanager.TransferLeadership // the request, if err is nil
 	err   error
 }
 
@@ -121,22 +121,22 @@ func (e *elections) add(topic string, index int32) {
 
 // planTransfer returns the leadership transfer for one partition, or the reason why there is none. The checks
 // run in Kafka's order.
-func (e *elections) planTransfer(name string, index int32) (replicamanager.Handover, error) {
+func (e *elections) planTransfer(name string, index int32) (replicamanager.TransferLeadership, error) {
 	topic := e.Image.Topic(name)
 	if topic == nil {
-		return replicamanager.Handover{}, protocol.Errorf(protocol.UnknownTopicOrPartition,
+		return replicamanager.TransferLeadership{}, protocol.Errorf(protocol.UnknownTopicOrPartition,
 			"No such topic as %s", common.Truncate(name))
 	}
 	p, exists := topic.Partition(index)
 	if !exists {
-		return replicamanager.Handover{}, protocol.Errorf(protocol.UnknownTopicOrPartition,
+		return replicamanager.TransferLeadership{}, protocol.Errorf(protocol.UnknownTopicOrPartition,
 			"No such partition as %s-%d", common.Truncate(name), index)
 	}
 	leadership := e.Env.Leadership(p.Group, e.LocalTopic(topic).Replica(index))
 	if err := e.checkElection(p, leadership); err != nil {
-		return replicamanager.Handover{}, err
+		return replicamanager.TransferLeadership{}, err
 	}
-	return replicamanager.Handover{Group: p.Group, To: uint64(p.Preferred()), Timeout: e.timeout}, nil
+	return replicamanager.TransferLeadership{Group: p.Group, To: uint64(p.Preferred()), Timeout: e.timeout}, nil
 }
 
 // checkElection returns an error if the requested election is unnecessary or impossible.

@@ -84,7 +84,7 @@ func (f *offsetFetchBuilder) fetch(group *kmsg.OffsetFetchRequestGroup) groupact
 			continue
 		}
 		for _, index := range group.Topics[i].Partitions {
-			fetch.Places = append(fetch.Places, offsets.TopicPartition{Topic: name, Partition: index})
+			fetch.Partitions = append(fetch.Partitions, offsets.TopicPartition{Topic: name, Partition: index})
 		}
 	}
 	return fetch

@@ -125,7 +125,7 @@ func (t *streamsHeartbeat) Answer(q *call.Questions, reply any) {
 	t.creation.Start(q)
 }
 
-func creatable(one *streams.Internal) kmsg.CreateTopicsRequestTopic {
+func creatable(one *streams.InternalTopic) kmsg.CreateTopicsRequestTopic {
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = one.Name, one.Partitions, one.Replicas
 	for key, value := range one.Configs {

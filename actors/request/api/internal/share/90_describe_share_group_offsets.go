@@ -52,8 +52,8 @@ type shareOffsets struct {
 type sharePositions struct {
 	common.CoordinatorCall
 	initialized records.Partitions
-	states      map[share.Place]kmsg.ReadShareGroupStateSummaryResponseTopicPartition
-	ends        map[share.Place]int64
+	states      map[share.TopicPartition]kmsg.ReadShareGroupStateSummaryResponseTopicPartition
+	ends        map[share.TopicPartition]int64
 }
 
 // Start implements call.Task.
@@ -62,8 +62,8 @@ func (s *shareOffsets) Start(q *call.Questions) {
 		one := sharePositions{
 			CoordinatorCall: newGroupCall(s.env, s.client, s.request.Groups[i].GroupID,
 				acl.Describe, share.Partitions{}),
-			states: map[share.Place]kmsg.ReadShareGroupStateSummaryResponseTopicPartition{},
-			ends:   map[share.Place]int64{},
+			states: map[share.TopicPartition]kmsg.ReadShareGroupStateSummaryResponseTopicPartition{},
+			ends:   map[share.TopicPartition]int64{},
 		}
 		if one.Body != nil {
 			one.Code = protocol.CoordinatorNotAvailable
@@ -243,7 +243,7 @@ func (s *shareOffsets) topic(one *sharePositions, asked *kmsg.DescribeShareGroup
 
 // position fills in the start offset and the lag of a share-partition. The lag is the number of records
 // between the start offset and the end of the log, minus those whose delivery is already complete.
-func (g *sharePositions) position(at share.Place,
+func (g *sharePositions) position(at share.TopicPartition,
 	to *kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition,
 ) {
 	state, known := g.states[at]

@@ -16,7 +16,7 @@ import (
 func AlterShareGroupOffsets(env *request.Env, client request.Client, r *protocol.Request) call.Task {
 	body := r.Body.(*kmsg.AlterShareGroupOffsetsRequest)
 	task, image := common.NewGroupsTask(env, client), env.Image()
-	starts, codes := map[share.Place]int64{}, share.Outcomes{}
+	starts, codes := map[share.TopicPartition]int64{}, share.Outcomes{}
 	for i := range body.Topics {
 		topic := image.Topic(body.Topics[i].Topic)
 		refused := env.Refusal(client, acl.Read, acl.Topic(body.Topics[i].Topic))
@@ -28,7 +28,7 @@ func AlterShareGroupOffsets(env *request.Env, client request.Client, r *protocol
 		}
 	}
 	one := newGroupCall(env, client, body.GroupID, acl.Read,
-		share.AlterOffsets{Places: sortedPartitions(starts)})
+		share.AlterOffsets{Partitions: sortedPartitions(starts)})
 	if len(starts) == 0 && one.Body != nil {
 		one.Body = nil // there is nothing to ask
 	}

@@ -104,7 +104,7 @@ func (o *offsetSearch) await(q *call.Questions) {
 type remoteSearch struct {
 	topic, partition int
 	asked            *kmsg.ListOffsetsRequestTopicPartition
-	remoteFetch      *partitionlog.NotHere
+	remoteFetch      *partitionlog.NotCachedError
 }
 
 // Response implements call.Task.
@@ -298,7 +298,7 @@ func (o *offsetListing) search(replica *partition.Replica, s common.ReplicaState
 		s.View = replica.View()
 		at, ok, err = searchLog(s.View, timestamp)
 	}
-	if remoteFetch, is := errors.AsType[*partitionlog.NotHere](err); is {
+	if remoteFetch, is := errors.AsType[*partitionlog.NotCachedError](err); is {
 		again := o.at
 		again.remoteFetch, o.remote = remoteFetch, append(o.remote, &again)
 		return protocol.RequestTimedOut // final only if the remote fetch misses the deadline

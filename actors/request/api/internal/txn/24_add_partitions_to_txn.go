@@ -88,9 +88,9 @@ func (p *addPartitionsBuilder) ask(current *image.Image, t *kmsg.AddPartitionsTo
 	case missing:
 		one.Result = codes
 	case t.VerifyOnly:
-		one.Body = coordinator.Verify{Producer: producer, Places: partitions}
+		one.Body = coordinator.Verify{Producer: producer, Partitions: partitions}
 	default:
-		one.Body = coordinator.Add{Producer: producer, Places: partitions, Generation: p.transactionVersion()}
+		one.Body = coordinator.Add{Producer: producer, Partitions: partitions, TxnVersion: p.transactionVersion()}
 	}
 	return one
 }
@@ -108,9 +108,9 @@ func (p *addPartitionsBuilder) authorize(to acl.Resource) protocol.Code {
 // producers of transaction version 2 (KIP-890).
 func (p *addPartitionsBuilder) transactionVersion() int16 {
 	if p.version > 3 {
-		return transaction.SecondGeneration
+		return transaction.Version2
 	}
-	return transaction.FirstGeneration
+	return transaction.Version0
 }
 
 func (p *addPartitionsBuilder) response(items []common.CoordinatorCall) kmsg.Response {

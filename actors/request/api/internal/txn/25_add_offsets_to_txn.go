@@ -27,8 +27,8 @@ func AddOffsetsToTxn(env *request.Env, client request.Client, r *protocol.Reques
 	body := r.Body.(*kmsg.AddOffsetsToTxnRequest)
 	add := coordinator.Add{
 		Producer:   transaction.Producer{ID: body.ProducerID, Epoch: body.ProducerEpoch},
-		Places:     []transaction.TopicPartition{offsetsPartition(env, body.Group)},
-		Generation: transaction.FirstGeneration,
+		Partitions: []transaction.TopicPartition{offsetsPartition(env, body.Group)},
+		TxnVersion: transaction.Version0,
 	}
 	respond := func(one common.CoordinatorCall) kmsg.Response {
 		response := kmsg.NewPtrAddOffsetsToTxnResponse()

@@ -23,10 +23,10 @@ func EndTxn(env *request.Env, client request.Client, r *protocol.Request) call.T
 	end := transaction.End{
 		Producer:   transaction.Producer{ID: body.ProducerID, Epoch: body.ProducerEpoch},
 		Commit:     body.Commit,
-		Generation: transaction.FirstGeneration,
+		TxnVersion: transaction.Version0,
 	}
 	if body.Version > 4 {
-		end.Generation = transaction.SecondGeneration
+		end.TxnVersion = transaction.Version2
 	}
 	respond := func(one common.CoordinatorCall) kmsg.Response {
 		response := kmsg.NewPtrEndTxnResponse()
