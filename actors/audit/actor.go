@@ -15,7 +15,7 @@ import (
 // Name is the name of the actor.
 const Name = "audit"
 
-// reportEvery is how long events are counted that are left out, until the log says so.
+// reportEvery is the interval at which the number of omitted events is logged.
 const reportEvery = time.Minute
 
 // Options are the parts that the actor works with.
@@ -26,12 +26,12 @@ type Options struct {
 	Log      zerolog.Logger
 }
 
-// Actor writes down who did what. See the package comment for its card.
+// Actor writes the audit log. See the package comment for its card.
 type Actor struct {
-	options   Options
-	limits    *limits
-	reporting bool // report comes
-	journal   *journal
+	options     Options
+	limits      *limits
+	reporting   bool // a report message is scheduled
+	topicWriter *topicWriter
 }
 
 // Spec returns how to spawn the actor.
@@ -49,64 +49,64 @@ func (a *Actor) Receive(c *kit.Context) {
 	case report:
 		a.onReport(c)
 	case flush:
-		a.journal.onFlush(c)
+		a.topicWriter.onFlush(c)
 	case overdue:
-		a.journal.onOverdue(c, m)
+		a.topicWriter.onOverdue(c, m)
 	case metadata.Submitted:
-		a.journal.onSubmitted(c, m)
+		a.topicWriter.onSubmitted(c, m)
 	case group.Proposed:
-		a.journal.onProposed(c, m)
+		a.topicWriter.onProposed(c, m)
 	case link.Returned:
-		a.journal.onReturned(c, m)
+		a.topicWriter.onReturned(c, m)
 	case link.Incoming:
-		a.journal.onIncoming(c, m)
+		a.topicWriter.onIncoming(c, m)
 	case kit.Stopping:
-		a.journal.onStopping()
+		a.topicWriter.onStopping()
 	}
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
 	a.limits = newLimits(c.Now())
-	a.journal = newJournal(a.options.Topic, a.options.Node)
-	a.watch(c)
+	a.topicWriter = newTopicWriter(a.options.Topic, a.options.Node)
+	a.checkLost(c)
 }
 
-// onRecorded writes down an event, or only counts it.
+// onRecorded logs an event, or only counts the event if it exceeds a rate limit.
 func (a *Actor) onRecorded(c *kit.Context, m *recorded) {
 	if a.limits.allow(m.Kind, m.Host, c.Now()) {
 		one := recordOf(&m.Event)
 		a.record(c, m.Kind, &one)
 	} else {
-		a.await(c)
+		a.scheduleReport(c)
 	}
-	a.watch(c)
+	a.checkLost(c)
 	m.settle()
 }
 
 func (a *Actor) record(c *kit.Context, kind Kind, one *Record) {
 	one.Node, one.Number = a.options.Node, a.options.Recorder.number.Add(1)
 	one.write(c.Log(), kind)
-	if !a.journal.add(c, one) {
+	if !a.topicWriter.add(c, one) {
 		a.options.Recorder.unwritten.Add(1)
-		a.await(c)
+		a.scheduleReport(c)
 	}
 }
 
-// watch has a report come if events were lost before they got here.
-func (a *Actor) watch(c *kit.Context) {
+// checkLost schedules a report if events were dropped before they reached the actor or the topic.
+func (a *Actor) checkLost(c *kit.Context) {
 	if a.options.Recorder.hasLost() {
-		a.await(c)
+		a.scheduleReport(c)
 	}
 }
 
-func (a *Actor) await(c *kit.Context) {
+func (a *Actor) scheduleReport(c *kit.Context) {
 	if !a.reporting {
 		a.reporting = true
 		c.After(reportEvery, report{})
 	}
 }
 
-// onReport says what was left out. While that goes on there is a report every minute.
+// onReport logs how many events were omitted since the last report.
 func (a *Actor) onReport(c *kit.Context) {
 	a.reporting = false
 	for _, one := range a.limits.report(c.Now()) {

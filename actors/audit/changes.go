@@ -11,9 +11,9 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// changing are the APIs by which clients change the cluster. What they do with their own groups, offsets and
-// transactions is everyday work, and no change in this sense.
-var changing = []kmsg.Key{
+// mutatingAPIs are the APIs that change the cluster. Routine requests for a client's own group membership,
+// offsets and transactions are not audited as changes.
+var mutatingAPIs = []kmsg.Key{
 	kmsg.CreateTopics, kmsg.DeleteTopics, kmsg.DeleteRecords, kmsg.CreateACLs, kmsg.DeleteACLs,
 	kmsg.AlterConfigs, kmsg.AlterReplicaLogDirs, kmsg.CreatePartitions, kmsg.CreateDelegationToken,
 	kmsg.RenewDelegationToken, kmsg.ExpireDelegationToken, kmsg.DeleteGroups, kmsg.ElectLeaders,
@@ -21,8 +21,8 @@ var changing = []kmsg.Key{
 	kmsg.AlterUserSCRAMCredentials, kmsg.UpdateFeatures, kmsg.UnregisterBroker,
 }
 
-// IsChange tells whether requests of an API change the cluster.
-func IsChange(key int16) bool { return slices.Contains(changing, kmsg.Key(key)) }
+// IsChange reports whether requests of an API change the cluster.
+func IsChange(key int16) bool { return slices.Contains(mutatingAPIs, kmsg.Key(key)) }
 
 // Change is what a request has done to resources that share an outcome.
 type Change struct {
@@ -33,7 +33,7 @@ type Change struct {
 // changes gathers what one request has done.
 type changes []Change
 
-// add notes what became of a resource. Missing permissions are left out: they are events of their own.
+// add notes the outcome for a resource. Authorization failures are skipped, since they are separate events.
 func (c *changes) add(code int16, resource string) {
 	outcome := protocol.Code(code)
 	switch outcome {
@@ -54,8 +54,8 @@ func partitionName(topic string, partition int32) string {
 	return topicName(topic) + "-" + strconv.Itoa(int(partition))
 }
 
-// Changes returns what a request of one of these APIs has done, by its response: one Change for each outcome,
-// none if it was only to be validated. Secrets of the request are not looked at.
+// Changes returns one Change for each error code in the response to a request for which IsChange is true. It
+// returns nil for a validate-only request, and never reads secrets from the request.
 func Changes(request kmsg.Request, response kmsg.Response) []Change {
 	var c changes
 	switch r := response.(type) {
@@ -97,7 +97,7 @@ func Changes(request kmsg.Request, response kmsg.Response) []Change {
 	default:
 		c.addConfigs(request, response)
 		c.addPartitions(request, response)
-		c.addRights(request, response)
+		c.addSecurity(request, response)
 	}
 	return c
 }
@@ -108,7 +108,7 @@ func (c *changes) addFeatures(request *kmsg.UpdateFeaturesRequest, r *kmsg.Updat
 	}
 	for _, one := range request.FeatureUpdates {
 		code := r.ErrorCode
-		for _, result := range r.Results { // up to version 1, and only then
+		for _, result := range r.Results { // Only versions 0 and 1 have results for each feature.
 			if code == 0 && result.Feature == one.Feature {
 				code = result.ErrorCode
 			}
@@ -194,9 +194,9 @@ func (c *changes) addPartitions(request kmsg.Request, response kmsg.Response) {
 
 const tokenName = "DELEGATION_TOKEN:"
 
-// addRights notes changes of ACLs and tokens. Requests that renew a token or end it name it by its key, which
-// is a secret: the token stays without a name then.
-func (c *changes) addRights(request kmsg.Request, response kmsg.Response) {
+// addSecurity notes changes of ACLs and delegation tokens. Renew and expire requests identify a token by its
+// HMAC, which is a secret, so their events do not name the token.
+func (c *changes) addSecurity(request kmsg.Request, response kmsg.Response) {
 	switch r := response.(type) {
 	case *kmsg.CreateACLsResponse:
 		creations := request.(*kmsg.CreateACLsRequest).Creations

@@ -79,7 +79,7 @@ func TestChangesAreWhatTheAnswerSays(t *testing.T) {
 
 // TestEveryChangeNamesSomething: an API that is listed and not read would be recorded as nothing.
 func TestEveryChangeNamesSomething(t *testing.T) {
-	for _, key := range changing {
+	for _, key := range mutatingAPIs {
 		request := key.Request()
 		request.SetVersion(request.MaxVersion())
 		response := request.ResponseKind()

@@ -1,51 +1,55 @@
-// Package audit records who did what: logins, refusals and changes.
+// Package audit writes the audit log: authentications, authorization failures, changes to the cluster and
+// forced disconnects.
 //
 //	Name      audit
 //	Parent    broker
 //	Children  none
-//	Owns      the counts of what each host may still have recorded; records on their way to the topic
+//	Owns      the rate limits of each host; the records that are queued for the audit topic
 //	On panic  stopped; the broker builds another
-//	Loses     records that were not in the topic yet: their lines are in the log. Events that waited are
-//	          counted as left out. The counts since the last report, and what hosts may still have recorded
-//	Mailbox   one by one; a node that stops in order lets it be emptied first
+//	Loses     records not yet in the topic (the log has them); the rate limits and their counts of
+//	          omitted events. Events in the mailbox are counted as omitted
+//	Mailbox   one by one; drained during a controlled shutdown
 //	Blocks    never, apart from writing to the log
 //	Receives  recorded (Recorder); report, flush, overdue (itself); metadata.Submitted, group.Proposed,
 //	          link.Returned; link.Incoming (the same actor on other nodes)
 //	Sends     metadata.Submit, group.Propose, link.Call, link.Answer
 //
-// Connections, request handlers and the HTTP listener tell a Recorder, by request.Env. That takes less than a
-// microsecond, whatever becomes of the event, and nobody waits for it.
+// Connections, request handlers and the HTTP listener pass events to the Recorder in request.Env. The call
+// takes less than a microsecond and never blocks.
 //
-//	event         is recorded                                           resources
-//	login         when a client has proven who it is, each time         none
-//	failed login  when it could not; the principal is what it claimed   none
-//	refusal       when it lacks a permission                            what it was refused
-//	change        when an API that changes the cluster was answered     what was to be changed, by outcome
+//	event         is recorded when                                   resources
+//	login         a client authenticates or re-authenticates         none
+//	failed login  authentication fails; the principal is unverified  none
+//	refusal       authorization fails                                those denied
+//	change        a request that changes the cluster is answered     those affected, by outcome
+//	disconnect    the broker closes a connection to end its access
 //
 // # Log and topic
 //
-// Each event is one line of the log. If it is switched on, it is also a record of the topic __chronik_audit:
-// a Record in JSON, without a key. The topic has one partition, so that all nodes write in one order; whoever
-// does not lead it sends its records to the leader. A write whose outcome is unknown is repeated, and readers
-// can tell records that come twice by their node and number. The topic is made with the first record.
+// Each event is one log line. If the audit topic is enabled, the event is also appended to __chronik_audit,
+// as a JSON Record without a key. The topic is created on first use. Its single partition orders the events
+// of all nodes, which forward their records to the leader. A write with an unknown outcome is retried, and
+// readers recognize duplicates by node and number.
 //
-// Passwords, keys and tokens are in neither. Clients write part of the text, so each is cut at 256 bytes, and
-// quoted as JSON.
+// Events never contain passwords, keys or tokens. Clients control some fields, so each field is truncated
+// to 256 bytes and quoted as JSON.
 //
 // # Bounds
 //
-//	                     each host, then a minute    all hosts, then a minute
-//	logins               100, 60                     500, 120
-//	failed logins        20, 6                       100, 30
-//	refusals             20, 6                       100, 30
-//	changes              500, 60                     2000, 120
-//	waiting for actor    1024 events of each kind
-//	waiting for topic    4 MiB
-//	topic                1 GiB and 30 days, by its configs
+//	                      each host: burst, per minute  all hosts: burst, per minute
+//	logins                100, 60                       500, 120
+//	failed logins         20, 6                         100, 30
+//	refusals              20, 6                         100, 30
+//	changes               500, 60                       2000, 120
+//	disconnects           20, 6                         100, 30
+//	queued for the actor                                1024 events of each kind
+//	queued for the topic                                4 MiB
+//	topic retention                                     1 GiB and 30 days, configurable
 //
-// What is beyond is counted, and each minute a line, and a record, says how many events of which kind were
-// left out: for the five hosts with the most, and for all others together.
+// Events above a limit are only counted. Once a minute, log lines and records give the number of omitted
+// events of each kind, for the top five hosts and for all other hosts together.
 //
-// It decides nothing: neither who may do something nor who somebody is. Imported by actors/request and
-// actors/broker.
+// The package neither authenticates nor authorizes. It is imported by actors/request and actors/broker.
+//
+// This package is not part of the supported API.
 package audit

@@ -7,13 +7,13 @@ import (
 	"unicode/utf8"
 )
 
-// Kind groups events. Each has limits of its own, so that one cannot crowd out another.
+// Kind classifies events. Each kind has its own rate limits, so a flood of one cannot suppress another.
 type Kind uint8
 
 // Kinds.
 const (
-	LoggedIn     Kind = iota // a client has proven who it is
-	LoginFailed              // a client has not
+	LoggedIn     Kind = iota // a client has authenticated
+	LoginFailed              // a client has failed to authenticate
 	Refused                  // a client lacks a permission
 	Changed                  // a client has changed the cluster, or has tried to
 	Disconnected             // the broker has closed a connection to end its client's access
@@ -26,15 +26,15 @@ func (k Kind) String() string {
 	return [kinds]string{"login", "failed login", "refusal", "change", "disconnect"}[k]
 }
 
-// Event is something that somebody did, tried or was refused. It never holds a password, a key or a token.
+// Event is one audited action of a client. It never holds a password, a key or a token.
 type Event struct {
 	Kind      Kind
 	Time      time.Time
 	Principal string   // such as "User:ann"; of a failed login the name that was given, "" if none was
 	Host      string   // address of the client
-	Listener  string   // that it came in through
-	Client    string   // id that it gives itself
-	Action    string   // mechanism of a login, operation that was refused, API of a change
+	Listener  string   // name of the listener that accepted the connection
+	Client    string   // client.id
+	Action    string   // authentication mechanism, denied operation, or API of a change
 	Resources []string // such as "TOPIC:orders"
 	Outcome   string   // Kafka's name of the error; "" if it was done
 	Reason    string   // why an authentication has failed, or why a connection was closed

@@ -1,9 +1,9 @@
 package audit
 
-// flush makes the actor write what waits for the topic.
+// flush makes the actor write the queued records to the audit topic.
 type flush struct{}
 
-// overdue says that a write had its time.
+// overdue signals that the write with this token has timed out.
 type overdue struct{ write uint64 }
 
 // report makes the actor say how many events were left out.

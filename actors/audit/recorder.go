@@ -9,8 +9,8 @@ import (
 // maxWaiting bounds the events of one kind that wait for the actor. Further ones are only counted.
 const maxWaiting = 1024
 
-// Recorder takes events and passes them on to the actor. Any goroutine may use it, and nobody waits for
-// anything. A nil Recorder drops all events.
+// Recorder sends events to the audit actor. It is safe for concurrent use and never blocks. A nil Recorder
+// drops all events.
 type Recorder struct {
 	to    kit.Address
 	kinds [kinds]struct {
@@ -18,7 +18,7 @@ type Recorder struct {
 		lost    atomic.Uint64 // since the last report
 	}
 
-	// They are here because they outlive the actor.
+	// These counters are kept here so that they survive a failure of the actor.
 	number    atomic.Uint64 // of the last record
 	unwritten atomic.Uint64 // records that the topic does not have, since the last report
 }
@@ -44,7 +44,8 @@ func (r *Recorder) Record(e Event) {
 // lost returns how many events of a kind were lost and not reported yet.
 func (r *Recorder) lost(kind Kind) uint64 { return r.kinds[kind].lost.Load() }
 
-// reported forgets so many of them. If the actor fails before, they are reported twice, not never.
+// reported subtracts count from the lost events. It is called after the report, so a failure of the actor can
+// duplicate a report but cannot lose it.
 func (r *Recorder) reported(kind Kind, count uint64) { r.kinds[kind].lost.Add(-count) }
 
 func (r *Recorder) hasLost() bool {
@@ -56,15 +57,14 @@ func (r *Recorder) hasLost() bool {
 	return r.unwritten.Load() > 0
 }
 
-// recorded brings an event to the actor. It is Refusable so that the counts forget no event, whatever happens
-// to the actor.
+// recorded carries an event to the actor. An event that the actor does not process is counted as lost.
 type recorded struct {
 	Event
 	from    *Recorder
 	settled atomic.Bool
 }
 
-// settle makes room for another event. It returns false if that has happened.
+// settle releases the event's slot in the queue. It returns false if the slot was already released.
 func (m *recorded) settle() bool {
 	if m.settled.Swap(true) {
 		return false
@@ -73,7 +73,7 @@ func (m *recorded) settle() bool {
 	return true
 }
 
-// Refuse implements kit.Refusable.
+// Refuse counts the event as lost, unless it has been processed.
 func (m *recorded) Refuse(error) {
 	if m.settle() {
 		m.from.kinds[m.Kind].lost.Add(1)

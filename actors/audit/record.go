@@ -13,7 +13,7 @@ import (
 type Record struct {
 	Time      time.Time `json:"time"`
 	Node      int32     `json:"node"`
-	Number    uint64    `json:"number"` // of the records of this node since its start: one may come twice
+	Number    uint64    `json:"number"` // sequence number since the node started; reveals duplicates
 	Kind      string    `json:"kind"`
 	Principal string    `json:"principal,omitempty"`
 	Host      string    `json:"host,omitempty"`

@@ -6,27 +6,26 @@ import (
 	"time"
 )
 
-// rate is how many events are recorded: so many at once, and then so many each minute.
+// rate is the capacity and the refill rate of a token bucket, in events.
 type rate struct{ burst, perMinute float64 }
 
-// What is recorded of one host, and of all together. Everything beyond is counted. At the longest, lines have
-// about 400 bytes, so that whoever tries can make a log grow by 200 MB a day.
+// These are the rate limits for each host and for all hosts together. Events above them are only counted.
+// With lines of up to about 400 bytes, an attacker can grow the log by 200 MB a day.
 var (
-	ofHost = [kinds]rate{
+	hostRates = [kinds]rate{
 		LoggedIn: {100, 60}, LoginFailed: {20, 6}, Refused: {20, 6}, Changed: {500, 60},
 		Disconnected: {20, 6},
 	}
-	ofAll = [kinds]rate{
+	totalRates = [kinds]rate{
 		LoggedIn: {500, 120}, LoginFailed: {100, 30}, Refused: {100, 30}, Changed: {2000, 120},
 		Disconnected: {100, 30},
 	}
 )
 
-// maxHosts bounds the memory for hosts. Further ones are treated as one, without a name, until others have
-// been quiet.
+// maxHosts bounds the number of token buckets. Further hosts share one until idle hosts are evicted.
 const maxHosts = 4096
 
-// bucket holds as many tokens as events may be recorded now.
+// bucket is a token bucket. Recording an event takes one token.
 type bucket struct {
 	tokens float64
 	filled time.Time
@@ -53,16 +52,16 @@ type limits struct {
 func newLimits(now time.Time) *limits {
 	l := &limits{hosts: make(map[source]*bucket)}
 	for kind := range l.all {
-		l.all[kind] = bucket{tokens: ofAll[kind].burst, filled: now}
+		l.all[kind] = bucket{tokens: totalRates[kind].burst, filled: now}
 	}
 	return l
 }
 
-// allow tells whether an event is recorded, and counts it if not.
+// allow reports whether an event is recorded, and counts it if not.
 func (l *limits) allow(kind Kind, host string, now time.Time) bool {
 	one, all := l.of(source{kind, host}, now), &l.all[kind]
-	one.fill(ofHost[kind], now)
-	all.fill(ofAll[kind], now)
+	one.fill(hostRates[kind], now)
+	all.fill(totalRates[kind], now)
 	if one.tokens < 1 || all.tokens < 1 {
 		one.left++
 		return false
@@ -72,7 +71,7 @@ func (l *limits) allow(kind Kind, host string, now time.Time) bool {
 	return true
 }
 
-// of returns the bucket of a source, that of all nameless ones if there are too many.
+// of returns the token bucket of a source, or the shared bucket if maxHosts is reached.
 func (l *limits) of(from source, now time.Time) *bucket {
 	if known := l.hosts[from]; known != nil {
 		return known
@@ -83,7 +82,7 @@ func (l *limits) of(from source, now time.Time) *bucket {
 			return known
 		}
 	}
-	one := &bucket{tokens: ofHost[from.kind].burst, filled: now}
+	one := &bucket{tokens: hostRates[from.kind].burst, filled: now}
 	l.hosts[from] = one
 	return one
 }
@@ -97,8 +96,8 @@ type omission struct {
 // maxOmissions bounds a report: the rest of each kind is added up, without a host.
 const maxOmissions = 5
 
-// report returns what was left out since the last one, the most first, and forgets hosts that have been quiet
-// for so long that they have all their tokens again.
+// report returns the counts of events omitted since the last call, largest first within each kind. It also
+// evicts the hosts whose token buckets are full again.
 func (l *limits) report(now time.Time) []omission {
 	var all [kinds][]omission
 	for from, one := range l.hosts {
@@ -106,7 +105,7 @@ func (l *limits) report(now time.Time) []omission {
 			all[from.kind] = append(all[from.kind], omission{from, one.left})
 			one.left = 0
 		}
-		if one.fill(ofHost[from.kind], now); one.tokens >= ofHost[from.kind].burst {
+		if one.fill(hostRates[from.kind], now); one.tokens >= hostRates[from.kind].burst {
 			delete(l.hosts, from)
 		}
 	}

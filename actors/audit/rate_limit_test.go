@@ -44,7 +44,7 @@ func TestAMillionHostsLeaveAFewLines(t *testing.T) {
 			lines++
 		}
 	}
-	if lines != int(ofAll[Refused].burst) || len(l.hosts) > maxHosts+int(kinds) {
+	if lines != int(totalRates[Refused].burst) || len(l.hosts) > maxHosts+int(kinds) {
 		t.Errorf("got %d lines and %d hosts in memory", lines, len(l.hosts))
 	}
 	left, sum := l.report(start), uint64(0)

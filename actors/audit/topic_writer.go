@@ -1,0 +1,269 @@
+package audit
+
+import (
+	"bytes"
+	"errors"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/protocol"
+	"github.com/chronik-go/chronik/protocol/batch"
+	"github.com/chronik-go/chronik/raftactor/group"
+	"github.com/chronik-go/chronik/raftactor/link"
+)
+
+// Configs with which the topic is made. Operators may change them.
+var topicConfigs = map[string]string{
+	kafkaconfig.CleanupPolicy:   kafkaconfig.PolicyDelete,
+	kafkaconfig.RetentionMillis: "2592000000", // 30 days
+	kafkaconfig.RetentionBytes:  "1073741824",
+	kafkaconfig.SegmentBytes:    "67108864", // what retention removes at once
+	kafkaconfig.SegmentMillis:   "86400000",
+}
+
+// Limits of a topicWriter.
+const (
+	linger         = 100 * time.Millisecond // delay of a write, to batch records
+	maxQueuedBytes = 4 << 20                // bytes of records that wait
+	maxWriteBytes  = 256 << 10              // bytes of one write, unless a single record has more
+	timeout        = 30 * time.Second       // for one write
+	maxForwarded   = 64                     // in-flight writes on behalf of other nodes
+)
+
+// Topic gives the actor access to the audit topic, whose single partition orders the records of all nodes.
+type Topic struct {
+	// On enables the topic for this node's events. Records that other nodes forward are written regardless.
+	On       bool
+	Image    func() *image.Image
+	Replicas *partition.Table
+	Leaders  *partition.Leaders // nil: there are no other nodes
+	Links    interface{ Link(node int32) kit.Address }
+	Metadata kit.Address
+	Low      func() bool // the disk is nearly full: clients cannot write either
+}
+
+// topicWriter appends records to the audit topic, with one write in flight. Only the actor uses it.
+type topicWriter struct {
+	topic *Topic
+	node  int32
+
+	waiting  [][]byte // records in JSON, the oldest first
+	bytes    int
+	writing  uint64 // token of the write under way; 0: there is none
+	count    int    // records in the in-flight write
+	timer    kit.Timer
+	flushing bool // a flush message is scheduled
+	failing  bool // the current failure has been logged
+	retries  kit.Restarts
+
+	last      uint64                   // the last token issued
+	forwarded map[uint64]link.Incoming // writes for other nodes, by token
+}
+
+func newTopicWriter(topic *Topic, node int32) *topicWriter {
+	return &topicWriter{
+		topic: topic, node: node, forwarded: make(map[uint64]link.Incoming),
+		retries: kit.Restarts{Limit: kit.NoLimit, Min: linger, Max: 10 * time.Second},
+	}
+}
+
+// add queues a record. It returns false if the queue is full.
+func (w *topicWriter) add(c *kit.Context, one *Record) bool {
+	if !w.topic.On {
+		return true
+	}
+	text := one.encode()
+	if w.bytes+len(text) > maxQueuedBytes {
+		return false
+	}
+	w.waiting, w.bytes = append(w.waiting, text), w.bytes+len(text)
+	w.flushAfter(c, linger)
+	return true
+}
+
+func (w *topicWriter) flushAfter(c *kit.Context, wait time.Duration) {
+	if w.writing == 0 && !w.flushing {
+		w.flushing = true
+		c.After(wait, flush{})
+	}
+}
+
+// onFlush sends the queued records to the partition leader, or creates the topic if it does not exist.
+func (w *topicWriter) onFlush(c *kit.Context) {
+	w.flushing = false
+	if w.writing != 0 || len(w.waiting) == 0 {
+		return
+	}
+	w.last++
+	w.writing = w.last
+	w.timer = c.After(timeout, overdue{w.writing})
+	kept := w.topic.Image().Topic(image.AuditTopic)
+	if kept == nil {
+		w.create(c)
+		return
+	}
+	leader, replica := w.leader(kept)
+	switch {
+	case leader.Node == partition.NoLeader:
+		w.finishWrite(c, errNoLeader)
+	case leader.Node == w.node:
+		if err := w.propose(c, replica, w.next(), w.writing); err != nil {
+			w.finishWrite(c, err)
+		}
+	default:
+		w.topic.Links.Link(leader.Node).Tell(link.Call{
+			Node: leader.Node, Service: link.ServiceAudit, Body: bytes.Join(w.next(), lineBreak), Timeout: timeout,
+			ReplyTo: c.Self(), Token: w.writing,
+		})
+	}
+}
+
+var (
+	errNoLeader = errors.New("the topic has no leader here")
+	errTimeout  = errors.New("no answer came in time")
+	errDiskLow  = errors.New("the disk is nearly full")
+
+	lineBreak = []byte{'\n'}
+)
+
+func (w *topicWriter) create(c *kit.Context) {
+	configs := make(map[string]*string, len(topicConfigs))
+	for name, value := range topicConfigs {
+		configs[name] = &value
+	}
+	w.topic.Metadata.Tell(metadata.Submit{
+		Request: controller.CreateTopic{
+			Name: image.AuditTopic, Partitions: 1, ReplicationFactor: controller.FromDefault, Configs: configs,
+		},
+		Timeout: timeout, ReplyTo: c.Self(), Token: w.writing,
+	})
+}
+
+func (w *topicWriter) leader(kept *image.Topic) (*partition.Leadership, *partition.Replica) {
+	first, _ := kept.Partition(0)
+	replica := w.topic.Replicas.LookupID(kept.ID, 0)
+	return w.topic.Leaders.Newest(first.Group, replica, w.node), replica
+}
+
+// next returns the records of the next write.
+func (w *topicWriter) next() [][]byte {
+	size := 0
+	for w.count = 0; w.count < len(w.waiting); w.count++ {
+		if size += len(w.waiting[w.count]); size > maxWriteBytes && w.count > 0 {
+			break
+		}
+	}
+	return w.waiting[:w.count]
+}
+
+// propose appends records to the partition, which is led here.
+func (w *topicWriter) propose(c *kit.Context, replica *partition.Replica, values [][]byte, token uint64) error {
+	switch {
+	case replica == nil || !replica.Leadership().Ready:
+		return errNoLeader
+	case w.topic.Low != nil && w.topic.Low():
+		return errDiskLow
+	}
+	records := make([]batch.Record, len(values))
+	for i, value := range values {
+		records[i] = batch.Record{Timestamp: c.Now().UnixMilli(), Value: value}
+	}
+	replica.Core.Tell(group.Propose{
+		Request: partition.Append{Batch: batch.Build(batch.Options{}, records...), AppendTime: -1},
+		ReplyTo: c.Self(), Token: token,
+	})
+	return nil
+}
+
+// onSubmitted handles the result of creating the topic. The write is retried, since no leader exists yet.
+func (w *topicWriter) onSubmitted(c *kit.Context, m metadata.Submitted) {
+	if m.Token != w.writing {
+		return
+	}
+	if m.Err == nil || protocol.CodeOf(m.Err) == protocol.TopicAlreadyExists {
+		m.Err = errNoLeader
+	}
+	w.finishWrite(c, m.Err)
+}
+
+// onProposed handles the result of a local append, of this node's records or of forwarded ones.
+func (w *topicWriter) onProposed(c *kit.Context, m group.Proposed) {
+	if m.Token == w.writing {
+		w.finishWrite(c, m.Err)
+		return
+	}
+	if one, waits := w.forwarded[m.Token]; waits {
+		delete(w.forwarded, m.Token)
+		one.ReplyTo.Tell(link.Answer{Token: one.Token, Err: m.Err})
+	}
+}
+
+func (w *topicWriter) onReturned(c *kit.Context, m link.Returned) {
+	if m.Token == w.writing {
+		w.finishWrite(c, m.Err)
+	}
+}
+
+func (w *topicWriter) onOverdue(c *kit.Context, m overdue) {
+	if m.write == w.writing {
+		w.finishWrite(c, errTimeout)
+	}
+}
+
+// finishWrite schedules the next write or, after an error, a retry with backoff. If the failed write was in
+// fact committed, the retry creates duplicates, which readers recognize by node and number.
+func (w *topicWriter) finishWrite(c *kit.Context, err error) {
+	w.timer.Stop()
+	w.writing = 0
+	if err != nil {
+		if !w.failing && !errors.Is(err, errNoLeader) {
+			w.failing = true
+			c.Log().Warn().Err(err).Msg("cannot write to " + image.AuditTopic + "; retrying")
+		}
+		wait, _ := w.retries.Failed(c.Now()) // without a limit there is always a next time
+		w.flushAfter(c, wait)
+		return
+	}
+	for _, one := range w.waiting[:w.count] {
+		w.bytes -= len(one)
+	}
+	w.waiting, w.failing = append([][]byte(nil), w.waiting[w.count:]...), false
+	w.retries.Healthy()
+	if len(w.waiting) > 0 {
+		w.flushAfter(c, 0)
+	}
+}
+
+// onIncoming writes the records of another node.
+func (w *topicWriter) onIncoming(c *kit.Context, m link.Incoming) {
+	kept, err := w.topic.Image().Topic(image.AuditTopic), errNoLeader
+	switch {
+	case kept == nil:
+	case len(w.forwarded) >= maxForwarded:
+		err = link.ErrBusy
+	default:
+		_, replica := w.leader(kept)
+		err = w.propose(c, replica, bytes.Split(m.Body, lineBreak), w.last+1)
+	}
+	if err != nil {
+		m.Refuse(err)
+		return
+	}
+	w.last++
+	w.forwarded[w.last] = m
+}
+
+// onStopping fails the in-flight writes of other nodes. Their records may still be committed.
+func (w *topicWriter) onStopping() {
+	if w == nil {
+		return
+	}
+	for _, one := range kit.InOrder(w.forwarded) {
+		one.Refuse(kit.ErrStopped)
+	}
+}
