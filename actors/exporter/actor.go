@@ -12,25 +12,27 @@ import (
 )
 
 const (
-	// mostQuestions bounds those that wait. Each node has one open at a time.
-	mostQuestions = 64
+	// maxQueries bounds the queued queries. Each node has one query in flight at a time.
+	maxQueries = 64
 	// turnTime is how long the actor works before it looks at its mailbox.
 	turnTime = 20 * time.Millisecond
 )
 
-// Actor says how the partitions stand that this node leads. See the package comment for its card.
+// Actor answers lag queries for the partitions that this node leads. See the package comment for its card.
 type Actor struct {
-	table *partition.Table
-	open  []*question // the first one is being answered
-	times times
+	table          *partition.Table
+	open           []*query // the first one is being answered
+	timestampCache timestampCache
 }
 
-// question is one that is being answered.
-type question struct {
-	places    []Place
-	standings []Standing
-	hurry     time.Time // from then on no record is looked for, or nobody would wait for the answer any more
-	answer    func([]Standing, error)
+// query is a lag query in progress.
+type query struct {
+	positions []Position
+	backlogs  []Backlog
+	// After diskDeadline no timestamp is read from disk, so that the response arrives before the caller times
+	// out.
+	diskDeadline time.Time
+	answer       func([]Backlog, error)
 }
 
 // Spec returns how to spawn the actor.
@@ -42,8 +44,8 @@ func Spec(table *partition.Table, log zerolog.Logger) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case Locate:
-		a.ask(c, m.Places, patience, func(standings []Standing, err error) {
-			m.ReplyTo.Tell(Located{Standings: standings, Err: err})
+		a.ask(c, m.Positions, queryTimeout, func(backlogs []Backlog, err error) {
+			m.ReplyTo.Tell(Located{Backlogs: backlogs, Err: err})
 		})
 	case link.Incoming:
 		a.onIncoming(c, m)
@@ -57,71 +59,71 @@ func (a *Actor) Receive(c *kit.Context) {
 }
 
 func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
-	places, err := decodePlaces(m.Body)
+	positions, err := decodePositions(m.Body)
 	if err != nil {
 		m.Refuse(err)
 		return
 	}
-	a.ask(c, places, m.Timeout, func(standings []Standing, err error) {
+	a.ask(c, positions, m.Timeout, func(backlogs []Backlog, err error) {
 		if err != nil {
 			m.Refuse(err)
 			return
 		}
-		m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: encodeStandings(standings)})
+		m.ReplyTo.Tell(link.Answer{Token: m.Token, Body: encodeBacklogs(backlogs)})
 	})
 }
 
-// ask begins to answer a question, unless there are too many.
-func (a *Actor) ask(c *kit.Context, places []Place, within time.Duration, answer func([]Standing, error)) {
-	if len(a.open) >= mostQuestions {
+// ask queues a query, or fails it with link.ErrBusy if the queue is full.
+func (a *Actor) ask(c *kit.Context, positions []Position, within time.Duration, answer func([]Backlog, error)) {
+	if len(a.open) >= maxQueries {
 		answer(nil, link.ErrBusy)
 		return
 	}
-	a.open = append(a.open, &question{
-		places: places, standings: make([]Standing, 0, len(places)), hurry: c.Now().Add(within / 2), answer: answer,
+	a.open = append(a.open, &query{
+		positions: positions, backlogs: make([]Backlog, 0, len(positions)), diskDeadline: c.Now().Add(within / 2), answer: answer,
 	})
 	if len(a.open) == 1 {
 		a.work(c)
 	}
 }
 
-// work answers questions for the time of a turn. When half of the time is over it leaves out when the last
-// records were written: the next question gets that, since the times before them are remembered. The rest of
-// the time is for all else, and for the way back: who gets no answer does not know the lag either.
+// work processes queries for up to turnTime. Once half of a query's timeout has passed, only cached
+// timestamps are used, because a late response would lose the lag in records too. The next query gets
+// further, since the timestamps read so far are cached.
 func (a *Actor) work(c *kit.Context) {
 	began := c.Now()
 	for len(a.open) > 0 {
 		one := a.open[0]
-		late := began.After(one.hurry)
-		for len(one.standings) < len(one.places) {
-			one.standings = append(one.standings, a.stand(c, one.places[len(one.standings)], late))
+		late := began.After(one.diskDeadline)
+		for len(one.backlogs) < len(one.positions) {
+			one.backlogs = append(one.backlogs, a.backlogAt(c, one.positions[len(one.backlogs)], late))
 			if !late && c.Now().Sub(began) > turnTime {
 				c.Self().Tell(more{})
 				return
 			}
 		}
-		one.answer(one.standings, nil)
+		one.answer(one.backlogs, nil)
 		a.open = a.open[1:]
 	}
 	a.open = nil
 }
 
-// stand says how a partition stands, without a look at the disk if it is late.
-func (a *Actor) stand(c *kit.Context, at Place, late bool) Standing {
+// backlogAt returns the backlog of a partition from an offset. If late is set, it does not read the disk.
+func (a *Actor) backlogAt(c *kit.Context, at Position, late bool) Backlog {
 	replica := a.table.LookupID(at.Topic, at.Partition)
 	if replica == nil {
-		return Standing{End: protocol.NoOffset, Since: notKnown}
+		return Backlog{End: protocol.NoOffset, Since: notKnown}
 	}
 	view := replica.View() // before the leadership: see partition.Replica
 	if view == nil || !replica.Leadership().Ready {
-		return Standing{End: protocol.NoOffset, Since: notKnown}
+		return Backlog{End: protocol.NoOffset, Since: notKnown}
 	}
-	s, from := Standing{End: view.End(), Since: upToDate}, max(at.Offset, view.Start())
+	s, from := Backlog{End: view.End(), Since: upToDate}, max(at.Offset, view.Start())
 	if from >= s.End {
 		return s
 	}
 	key := recordAt{replica.Group, from}
-	since, known := a.times.get(key, c.Now().UnixMilli())
+	since, known := a.timestampCache.get(key, c.Now().UnixMilli())
 	if known || late {
 		if s.Since = since; !known {
 			s.Since = notKnown
@@ -132,11 +134,11 @@ func (a *Actor) stand(c *kit.Context, at Place, late bool) Standing {
 	if err != nil {
 		c.Log().Debug().Err(err).Str("partition", replica.Name()).Msg("cannot tell how old the unread records are")
 	} else if since >= 0 {
-		one := written{since: since}
+		one := cachedTimestamp{since: since}
 		if replica.Config().Compact {
-			one.until = c.Now().Add(whileCompacted).UnixMilli()
+			one.until = c.Now().Add(compactedTTL).UnixMilli()
 		}
-		a.times.put(key, one)
+		a.timestampCache.put(key, one)
 	}
 	s.Since = since
 	return s

@@ -15,51 +15,51 @@ import (
 )
 
 const (
-	// mostOffsets bounds the committed offsets that a node shows. Each makes three series.
-	mostOffsets = 100_000
-	// mostName bounds the length of an id. Kafka allows 32 KB, which would be repeated in each line.
-	mostName = 512
+	// maxOffsets bounds the committed offsets that a node shows. Each makes three series.
+	maxOffsets = 100_000
+	// maxGroupIDBytes bounds a group id. Kafka allows 32 KB, which would be repeated in each series.
+	maxGroupIDBytes = 512
 )
 
-// reading is what the groups of this node had read at some moment.
-type reading struct {
-	at     time.Time
-	groups []group // by id
-	places []place // of all groups, in their order; by topic and partition
-	left   int     // groups whose lag is not known, or not in full
+// lagSnapshot holds the committed offsets and the lag of the groups that this node coordinates.
+type lagSnapshot struct {
+	at        time.Time
+	groups    []group    // by id
+	positions []position // of all groups, in their order; by topic and partition
+	left      int        // groups whose lag is not known, or not in full
 }
 
 type group struct {
-	id      string // escaped
-	members int
-	actor   kit.Address
-	offsets []groupactor.Committed // nil: not known
-	places  int                    // of reading.places, those that belong to it
-	missing bool                   // something of it is left out
+	id        string // escaped
+	members   int
+	actor     kit.Address
+	offsets   []groupactor.Committed // nil: not known
+	positions int                    // number of its entries in lagSnapshot.positions
+	missing   bool                   // some of its offsets or its lag is unknown
 }
 
-// place is what a group has read of a partition.
-type place struct {
+// position is a group's committed offset in one partition, with the backlog from that offset.
+type position struct {
 	topic     string
 	partition int32
-	committed protocol.Offset // NoOffset: nothing, while it has read other partitions of the topic
-	Standing
+	committed protocol.Offset // NoOffset if the group has committed only in other partitions
+	Backlog
 }
 
-// read asks the groups of this node, and then the leaders of all partitions that they read.
-func (p *Page) read(ctx context.Context) *reading {
-	r, i := &reading{at: p.options.Now()}, p.options.Image()
+// read fetches the committed offsets of this node's groups, and then the backlogs from the partition leaders.
+func (p *Page) read(ctx context.Context) *lagSnapshot {
+	r, i := &lagSnapshot{at: p.options.Now()}, p.options.Image()
 	r.groups, r.left = p.list()
-	askGroups(ctx, r.groups)
+	fetchOffsets(ctx, r.groups)
 	asked := p.collect(r, i)
-	p.askNodes(ctx, r, i, asked)
+	p.queryLeaders(ctx, r, i, asked)
 	first := 0
 	for i := range r.groups {
 		one := &r.groups[i]
-		for _, at := range r.places[first : first+one.places] {
+		for _, at := range r.positions[first : first+one.positions] {
 			one.missing = one.missing || at.committed != protocol.NoOffset && at.End == protocol.NoOffset
 		}
-		if first += one.places; one.missing {
+		if first += one.positions; one.missing {
 			r.left++
 		}
 		one.offsets = nil
@@ -73,7 +73,7 @@ func (p *Page) list() (groups []group, long int) {
 	p.options.Groups.Each(func(one *groupactor.Summary, actor kit.Address) {
 		switch {
 		case one.State == "Dead":
-		case len(one.Group) > mostName:
+		case len(one.Group) > maxGroupIDBytes:
 			long++
 		default:
 			groups = append(groups, group{id: escaped(one.Group), members: one.Members, actor: actor})
@@ -83,11 +83,11 @@ func (p *Page) list() (groups []group, long int) {
 	return slices.CompactFunc(groups, func(a, b group) bool { return a.id == b.id }), long
 }
 
-// askGroups asks all groups for their offsets, and waits for as long as patience lasts.
-func askGroups(ctx context.Context, groups []group) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// fetchOffsets requests the committed offsets of all groups, and waits up to queryTimeout.
+func fetchOffsets(ctx context.Context, groups []group) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	answers := make(chan groupactor.OffsetsRead, len(groups)) // has room for all, so that no group waits
+	answers := make(chan groupactor.OffsetsRead, len(groups)) // buffered so that no group blocks
 	replyTo := kit.AddressFor("scrape", func(m any) { answers <- m.(groupactor.OffsetsRead) })
 	for i := range groups {
 		groups[i].missing = true
@@ -103,29 +103,28 @@ func askGroups(ctx context.Context, groups []group) {
 	}
 }
 
-// collect lists the places of all groups, as far as there is room, and returns for each node which of them it
-// leads.
-func (p *Page) collect(r *reading, i *image.Image) map[int32][]int {
+// collect fills r.positions, up to maxOffsets, and returns their indexes grouped by partition leader.
+func (p *Page) collect(r *lagSnapshot, i *image.Image) map[int32][]int {
 	asked := map[int32][]int{}
 	for g := range r.groups {
 		one := &r.groups[g]
 		slices.SortFunc(one.offsets, func(a, b groupactor.Committed) int {
 			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 		})
-		before, size := len(r.places), 0
+		before, size := len(r.positions), 0
 		for _, offsets := range byTopic(one.offsets) {
 			if topic := i.Topic(offsets[0].Topic); topic != nil {
 				size += len(topic.Partitions)
 			}
 		}
-		if before+size > mostOffsets {
+		if before+size > maxOffsets {
 			one.missing = true
 			continue
 		}
 		for _, offsets := range byTopic(one.offsets) {
-			r.places = p.add(r.places, i.Topic(offsets[0].Topic), offsets, asked)
+			r.positions = p.add(r.positions, i.Topic(offsets[0].Topic), offsets, asked)
 		}
-		one.places = len(r.places) - before
+		one.positions = len(r.positions) - before
 	}
 	return asked
 }
@@ -143,63 +142,62 @@ func byTopic(offsets []groupactor.Committed) (topics [][]groupactor.Committed) {
 	return topics
 }
 
-// add appends the places of a group in one topic: all its partitions, as kafka_exporter does, so that those
-// which the group does not read can be seen.
+// add appends a position for every partition of a topic, as kafka_exporter does, so that partitions without a
+// committed offset are visible.
 func (p *Page) add(
-	places []place, topic *image.Topic, offsets []groupactor.Committed, asked map[int32][]int,
-) []place {
+	positions []position, topic *image.Topic, offsets []groupactor.Committed, asked map[int32][]int,
+) []position {
 	if topic == nil {
-		return places // it was deleted just now
+		return positions // it was deleted just now
 	}
 	local := p.options.Replicas.TopicByID(topic.ID)
 	for _, one := range topic.Partitions {
-		at := place{
+		at := position{
 			topic: topic.Name, partition: one.Index, committed: protocol.NoOffset,
-			Standing: Standing{End: protocol.NoOffset, Since: notKnown},
+			Backlog: Backlog{End: protocol.NoOffset, Since: notKnown},
 		}
 		for len(offsets) > 0 && offsets[0].Partition <= one.Index {
 			if offsets[0].Partition == one.Index {
 				at.committed = offsets[0].Offset
 				leader := p.options.Leaders.Newest(one.Group, local.Replica(one.Index), p.options.NodeID).Node
-				asked[leader] = append(asked[leader], len(places))
+				asked[leader] = append(asked[leader], len(positions))
 			}
 			offsets = offsets[1:]
 		}
-		places = append(places, at)
+		positions = append(positions, at)
 	}
-	return places
+	return positions
 }
 
-// told is what a node says about the places that it was asked for.
-type told struct {
-	node      int32
-	standings []Standing
+// nodeResponse is one node's response to a lag query.
+type nodeResponse struct {
+	node     int32
+	backlogs []Backlog
 }
 
-// askNodes asks every node once how the partitions stand that it leads, and waits for as long as patience
-// lasts.
-func (p *Page) askNodes(ctx context.Context, r *reading, i *image.Image, asked map[int32][]int) {
+// queryLeaders sends one lag query to each leader, and waits up to queryTimeout.
+func (p *Page) queryLeaders(ctx context.Context, r *lagSnapshot, i *image.Image, asked map[int32][]int) {
 	delete(asked, partition.NoLeader)
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	answers := make(chan told, len(asked))
+	answers := make(chan nodeResponse, len(asked))
 	for node, which := range asked {
-		places := make([]Place, len(which))
+		positions := make([]Position, len(which))
 		var topic *image.Topic
 		for n, at := range which {
-			one := &r.places[at]
+			one := &r.positions[at]
 			if topic == nil || topic.Name != one.topic {
 				topic = i.Topic(one.topic)
 			}
-			places[n] = Place{Topic: topic.ID, Partition: one.partition, Offset: max(one.committed, 0)}
+			positions[n] = Position{Topic: topic.ID, Partition: one.partition, Offset: max(one.committed, 0)}
 		}
-		p.ask(node, places, answers)
+		p.ask(node, positions, answers)
 	}
 	for range asked {
 		select {
 		case m := <-answers:
-			for n, standing := range m.standings {
-				r.places[asked[m.node][n]].Standing = standing
+			for n, backlog := range m.backlogs {
+				r.positions[asked[m.node][n]].Backlog = backlog
 			}
 		case <-ctx.Done():
 			return
@@ -207,28 +205,28 @@ func (p *Page) askNodes(ctx context.Context, r *reading, i *image.Image, asked m
 	}
 }
 
-// ask asks one node. There is always an answer, which may be empty.
-func (p *Page) ask(node int32, places []Place, answers chan<- told) {
+// ask sends a lag query to one node. A failure yields an empty response.
+func (p *Page) ask(node int32, positions []Position, answers chan<- nodeResponse) {
 	replyTo := kit.AddressFor("scrape", func(m any) {
-		answer := told{node: node}
+		answer := nodeResponse{node: node}
 		switch m := m.(type) {
 		case Located:
-			answer.standings = m.Standings
+			answer.backlogs = m.Backlogs
 		case link.Returned:
 			if m.Err == nil {
-				answer.standings, _ = decodeStandings(m.Body, len(places)) // nil if it cannot be read
+				answer.backlogs, _ = decodeBacklogs(m.Body, len(positions)) // nil if it cannot be read
 			}
 		}
 		answers <- answer
 	})
 	switch {
 	case node == p.options.NodeID:
-		p.options.Exporter.Tell(Locate{Places: places, ReplyTo: replyTo})
+		p.options.Exporter.Tell(Locate{Positions: positions, ReplyTo: replyTo})
 	case p.options.Links == nil:
-		answers <- told{node: node}
+		answers <- nodeResponse{node: node}
 	default:
 		p.options.Links.Link(node).Tell(link.Call{
-			Node: node, Service: link.ServiceExporter, Body: encodePlaces(places), Timeout: patience, ReplyTo: replyTo,
+			Node: node, Service: link.ServiceExporter, Body: encodePositions(positions), Timeout: queryTimeout, ReplyTo: replyTo,
 		})
 	}
 }

@@ -2,9 +2,8 @@ package exporter
 
 import "github.com/chronik-go/chronik/protocol"
 
-// lag returns how many records a group has not read. Of a partition that it has not begun to read nobody can
-// tell, and kafka_exporter says -1, for alerts.
-func (p *place) lag() (records int64, known bool) {
+// lag returns the consumer lag in offsets. Without a committed offset it is -1, as in kafka_exporter.
+func (p *position) lag() (records int64, known bool) {
 	switch {
 	case p.committed == protocol.NoOffset:
 		return -1, true
@@ -16,7 +15,7 @@ func (p *place) lag() (records int64, known bool) {
 
 // age returns how many milliseconds ago the first record was written that a group has not read, 0 if there is
 // none. A producer's clock may be ahead of ours.
-func (p *place) age(now int64) (ms int64, known bool) {
+func (p *position) age(now int64) (ms int64, known bool) {
 	switch {
 	case p.committed == protocol.NoOffset || p.End == protocol.NoOffset || p.Since == notKnown:
 		return 0, false
@@ -28,10 +27,10 @@ func (p *place) age(now int64) (ms int64, known bool) {
 
 // undated counts the partitions with unread records whose age is not known: it was too late to look, or they
 // have no time.
-func (r *reading) undated() (count int) {
-	for i := range r.places {
-		lag, known := r.places[i].lag()
-		if known && lag > 0 && r.places[i].Since == notKnown {
+func (r *lagSnapshot) undated() (count int) {
+	for i := range r.positions {
+		lag, known := r.positions[i].lag()
+		if known && lag > 0 && r.positions[i].Since == notKnown {
 			count++
 		}
 	}
@@ -44,46 +43,46 @@ type sum struct {
 	known        bool
 }
 
-func sumOf(places []place) sum {
+func sumOf(positions []position) sum {
 	s := sum{known: true}
-	for i := range places {
-		if places[i].committed == protocol.NoOffset {
+	for i := range positions {
+		if positions[i].committed == protocol.NoOffset {
 			continue
 		}
-		s.offsets += int64(places[i].committed)
-		lag, known := places[i].lag()
+		s.offsets += int64(positions[i].committed)
+		lag, known := positions[i].lag()
 		s.lag += lag
 		s.known = s.known && known
 	}
 	return s
 }
 
-// each visits the places of each group.
-func (r *reading) each(visit func(g *group, places []place)) {
-	rest := r.places
+// each calls fn with the positions of each group.
+func (r *lagSnapshot) each(fn func(g *group, positions []position)) {
+	rest := r.positions
 	for i := range r.groups {
-		visit(&r.groups[i], rest[:r.groups[i].places])
-		rest = rest[r.groups[i].places:]
+		fn(&r.groups[i], rest[:r.groups[i].positions])
+		rest = rest[r.groups[i].positions:]
 	}
 }
 
-func (p *Page) writeGroups(t *text, r *reading) {
+func (p *Page) writeGroups(t *text, r *lagSnapshot) {
 	t.family("kafka_consumergroup_members", "Members of the consumer group.")
 	for i := range r.groups {
 		t.series()
 		t.label("consumergroup", r.groups[i].id)
 		t.is(int64(r.groups[i].members))
 	}
-	writePlaces(t, r, "kafka_consumergroup_current_offset",
+	writePositions(t, r, "kafka_consumergroup_current_offset",
 		"The offset up to which the group has read the partition; -1 if it reads only others.",
-		func(at *place) (int64, bool) { return int64(at.committed), true }, t.is)
-	writePlaces(t, r, "kafka_consumergroup_lag",
+		func(at *position) (int64, bool) { return int64(at.committed), true }, t.is)
+	writePositions(t, r, "kafka_consumergroup_lag",
 		"Offsets of the partition that the group has not read, deleted ones included; -1 if it has read none.",
-		(*place).lag, t.is)
+		(*position).lag, t.is)
 	now := r.at.UnixMilli()
-	writePlaces(t, r, "kafka_consumergroup_lag_seconds",
+	writePositions(t, r, "kafka_consumergroup_lag_seconds",
 		"Age of the oldest record of the partition that the group has not read; 0 if there is none.",
-		func(at *place) (int64, bool) { return at.age(now) }, t.seconds)
+		func(at *position) (int64, bool) { return at.age(now) }, t.seconds)
 	writeSums(t, r, "kafka_consumergroup_current_offset_sum", "The group's offsets in the topic, added up.",
 		func(s sum) (int64, bool) { return s.offsets, true })
 	writeSums(t, r, "kafka_consumergroup_lag_sum", "Records of the topic that the group has not read.",
@@ -100,18 +99,18 @@ func (p *Page) writeGroups(t *text, r *reading) {
 	t.is(int64(r.left))
 }
 
-// writePlaces writes a metric of groups by partition.
-func writePlaces(
-	t *text, r *reading, name, help string, value func(*place) (int64, bool), is func(int64),
+// writePositions writes a metric of groups by partition.
+func writePositions(
+	t *text, r *lagSnapshot, name, help string, value func(*position) (int64, bool), is func(int64),
 ) {
 	t.family(name, help)
-	r.each(func(g *group, places []place) {
-		for i := range places {
-			if found, known := value(&places[i]); known {
+	r.each(func(g *group, positions []position) {
+		for i := range positions {
+			if found, known := value(&positions[i]); known {
 				t.series()
 				t.label("consumergroup", g.id)
-				t.number("partition", places[i].partition)
-				t.label("topic", places[i].topic)
+				t.number("partition", positions[i].partition)
+				t.label("topic", positions[i].topic)
 				is(found)
 			}
 		}
@@ -119,21 +118,21 @@ func writePlaces(
 }
 
 // writeSums writes a metric of groups by topic.
-func writeSums(t *text, r *reading, name, help string, value func(sum) (int64, bool)) {
+func writeSums(t *text, r *lagSnapshot, name, help string, value func(sum) (int64, bool)) {
 	t.family(name, help)
-	r.each(func(g *group, places []place) {
-		for len(places) > 0 {
+	r.each(func(g *group, positions []position) {
+		for len(positions) > 0 {
 			same := 1
-			for same < len(places) && places[same].topic == places[0].topic {
+			for same < len(positions) && positions[same].topic == positions[0].topic {
 				same++
 			}
-			if found, known := value(sumOf(places[:same])); known {
+			if found, known := value(sumOf(positions[:same])); known {
 				t.series()
 				t.label("consumergroup", g.id)
-				t.label("topic", places[0].topic)
+				t.label("topic", positions[0].topic)
 				t.is(found)
 			}
-			places = places[same:]
+			positions = positions[same:]
 		}
 	})
 }

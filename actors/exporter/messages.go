@@ -6,17 +6,18 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// Place is an offset in a partition.
-type Place struct {
+// Position is an offset in a partition.
+type Position struct {
 	Topic     image.TopicID
 	Partition int32
 	Offset    protocol.Offset
 }
 
-// Standing is how a partition stands, seen from a Place.
-type Standing struct {
-	End   protocol.Offset // NoOffset: the partition is not led here
-	Since int64           // when the first record from the offset on was written, in ms since 1970; or:
+// Backlog describes the records of a partition from a Position on.
+type Backlog struct {
+	End protocol.Offset // NoOffset: the partition is not led here
+	// Since is the timestamp of the first such record in Unix milliseconds, or notKnown or upToDate.
+	Since int64
 }
 
 // Values of Since that are no times.
@@ -25,23 +26,23 @@ const (
 	upToDate int64 = -2 // there is no record
 )
 
-// Locate asks how partitions of this node stand. Answered with Located.
+// Locate requests the backlogs of partitions that this node leads. The reply is Located.
 type Locate struct {
-	Places  []Place
-	ReplyTo kit.Address
+	Positions []Position
+	ReplyTo   kit.Address
 }
 
-// Refuse implements kit.Refusable.
+// Refuse replies with err when the actor cannot process the request.
 func (m Locate) Refuse(err error) { m.ReplyTo.Tell(Located{Err: err}) }
 
-// Located answers Locate: a Standing for each place, in the same order.
+// Located is the reply to Locate. It has one Backlog for each position, in the same order.
 type Located struct {
-	Standings []Standing
-	Err       error
+	Backlogs []Backlog
+	Err      error
 }
 
 // IsReply implements kit.Reply.
 func (Located) IsReply() {}
 
-// more makes the actor go on with the open questions.
+// more makes the actor continue with the queued queries.
 type more struct{}

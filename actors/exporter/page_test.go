@@ -139,7 +139,7 @@ func TestGroupsAreShownWithTheirLag(t *testing.T) {
 		w.groups.AddGroup(hangs, kit.AddressFor("hangs", func(any) {}))
 		began := time.Now()
 		got := w.scrape()
-		if took := time.Since(began); took > patience {
+		if took := time.Since(began); took > queryTimeout {
 			t.Errorf("the page took %s", took)
 		}
 		w.want(got, map[string]string{
@@ -271,7 +271,7 @@ func BenchmarkScrape(b *testing.B) {
 		w.commit(fmt.Sprintf("group-%d", i), topic, 1, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9)
 	}
 	now := time.Now()
-	w.page.options.Now = func() time.Time { now = now.Add(2 * fresh); return now }
+	w.page.options.Now = func() time.Time { now = now.Add(2 * snapshotTTL); return now }
 	var size countingWriter
 	b.ReportAllocs()
 	for b.Loop() {

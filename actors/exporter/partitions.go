@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// line is what is told of one partition.
+// line holds the metric values of one partition.
 type line struct {
 	topic       string
 	index       int32
@@ -20,13 +20,12 @@ type line struct {
 	preferred   bool  // the leader is the preferred one
 	replicas    int
 	inSync      int
-	least       int             // in-sync replicas that a write with acks=all needs
+	minISR      int             // in-sync replicas that a write with acks=all needs
 	oldest, end protocol.Offset // NoOffset: not known
 }
 
-// partitions returns what this node tells of: the partitions that it leads and, if it speaks for the cluster,
-// those that nobody leads.
-func (p *Page) partitions(i *image.Image, speaks bool) []line {
+// partitions returns the partitions that this node leads and, on the cluster reporter, the leaderless ones.
+func (p *Page) partitions(i *image.Image, isReporter bool) []line {
 	lines := make([]line, 0, i.PartitionCount())
 	for topic := range i.Topics() {
 		local := p.options.Replicas.TopicByID(topic.ID)
@@ -36,10 +35,10 @@ func (p *Page) partitions(i *image.Image, speaks bool) []line {
 			switch {
 			case l.Node == p.options.NodeID && replica != nil:
 				lines = append(lines, led(topic.Name, one, replica, l))
-			case speaks && (l.Node == partition.NoLeader || !p.alive(l.Node)):
+			case isReporter && (l.Node == partition.NoLeader || !p.alive(l.Node)):
 				lines = append(lines, line{
 					topic: topic.Name, index: one.Index, leader: partition.NoLeader, replicas: len(one.Replicas),
-					least: 1, oldest: protocol.NoOffset, end: protocol.NoOffset,
+					minISR: 1, oldest: protocol.NoOffset, end: protocol.NoOffset,
 				})
 			}
 		}
@@ -51,7 +50,7 @@ func (p *Page) partitions(i *image.Image, speaks bool) []line {
 func led(topic string, one image.Partition, replica *partition.Replica, l *partition.Leadership) line {
 	at := line{
 		topic: topic, index: one.Index, leader: l.Node, preferred: one.Replicas[0].Broker() == l.Node,
-		replicas: len(one.Replicas), least: replica.MinInSync(), oldest: protocol.NoOffset, end: protocol.NoOffset,
+		replicas: len(one.Replicas), minISR: replica.MinInSync(), oldest: protocol.NoOffset, end: protocol.NoOffset,
 	}
 	for _, other := range one.Replicas {
 		if broker := other.Broker(); broker == l.Node || l.HasInSync(broker) {
@@ -103,11 +102,11 @@ var partitionMetrics = []struct {
 	},
 	{
 		"kafka_cluster_partition_atminisr", "1 if one replica less would stop writes with acks=all, else 0.",
-		func(l *line) int64 { return flag(l.inSync == l.least) },
+		func(l *line) int64 { return flag(l.inSync == l.minISR) },
 	},
 	{
 		"kafka_cluster_partition_underminisr", "1 if writes with acks=all are refused: too few replicas, else 0.",
-		func(l *line) int64 { return flag(l.inSync < l.least) },
+		func(l *line) int64 { return flag(l.inSync < l.minISR) },
 	},
 }
 
@@ -132,7 +131,7 @@ func writePartitions(t *text, lines []line) {
 	}
 }
 
-// writeCluster writes what one node tells for all.
+// writeCluster writes the cluster-wide series. Only the cluster reporter calls it.
 func (p *Page) writeCluster(t *text, i *image.Image) {
 	t.family("kafka_exporter_build_info", "1, with the version of the program.")
 	t.series()

@@ -14,15 +14,15 @@ import (
 )
 
 const (
-	// patience is how long a scrape waits for the groups of this node, and then for other nodes. Prometheus
-	// itself waits ten seconds by default.
-	patience = time.Second
-	// fresh is how long the lag of groups may be shown again: two Prometheus servers that watch each other
-	// scrape at nearly the same time.
-	fresh = time.Second
+	// queryTimeout is how long a scrape waits for this node's groups, and then again for the partition
+	// leaders. The default scrape timeout of Prometheus is ten seconds.
+	queryTimeout = time.Second
+	// snapshotTTL is how long a lagSnapshot is reused. Redundant Prometheus servers scrape at nearly the same
+	// time.
+	snapshotTTL = time.Second
 )
 
-// Options are what the metrics are made of. Any goroutine may call the functions.
+// Options are the data sources of a Page. The functions must be safe for concurrent use.
 type Options struct {
 	NodeID   int32
 	Version  string // of the program
@@ -36,25 +36,25 @@ type Options struct {
 	Now      func() time.Time
 }
 
-// Page is the page of metrics.
+// Page renders the kafka_exporter metrics of one node.
 type Page struct {
 	options Options
-	turn    chan struct{}         // has a place for the scrape that reads the groups
-	last    weak.Pointer[reading] // guarded by turn; goes with the next garbage collection
+	turn    chan struct{}             // semaphore held by the scrape that reads the groups
+	last    weak.Pointer[lagSnapshot] // guarded by turn; goes with the next garbage collection
 }
 
 // NewPage returns the page of a node.
 func NewPage(options Options) *Page { return &Page{options: options, turn: make(chan struct{}, 1)} }
 
-// Write writes all metrics in the text format of Prometheus. It runs on a goroutine of the HTTP listener, and
-// waits for the answers of other nodes: with what is known here it does not wait.
+// Write writes all metrics in the Prometheus text format. It runs on a goroutine of the HTTP listener, and
+// flushes the locally known metrics before it waits for other nodes.
 func (p *Page) Write(ctx context.Context, to io.Writer) error {
 	t, i := newText(to), p.options.Image()
-	speaks := p.speaks(i)
-	if speaks {
+	isReporter := p.isReporter(i)
+	if isReporter {
 		p.writeCluster(t, i)
 	}
-	writePartitions(t, p.partitions(i, speaks))
+	writePartitions(t, p.partitions(i, isReporter))
 	p.writeSizes(t)
 	if err := t.flush(); err != nil {
 		return err
@@ -63,8 +63,9 @@ func (p *Page) Write(ctx context.Context, to io.Writer) error {
 	return t.flush()
 }
 
-// speaks tells whether this node tells what concerns the whole cluster.
-func (p *Page) speaks(i *image.Image) bool {
+// isReporter reports whether this node is the live node with the lowest id, which exports the cluster-wide
+// series.
+func (p *Page) isReporter(i *image.Image) bool {
 	for _, broker := range i.Brokers() {
 		if p.alive(broker.ID) {
 			return broker.ID == p.options.NodeID
@@ -75,15 +76,15 @@ func (p *Page) speaks(i *image.Image) bool {
 
 func (p *Page) alive(node int32) bool { return node == p.options.NodeID || p.options.Alive(node) }
 
-// groups returns what the groups of this node have read. Only one scrape looks at a time.
-func (p *Page) groups(ctx context.Context) *reading {
+// groups returns a recent lagSnapshot. Only one scrape at a time builds a new snapshot.
+func (p *Page) groups(ctx context.Context) *lagSnapshot {
 	select {
 	case p.turn <- struct{}{}:
 		defer func() { <-p.turn }()
 	case <-ctx.Done():
-		return new(reading)
+		return new(lagSnapshot)
 	}
-	if last := p.last.Value(); last != nil && p.options.Now().Sub(last.at) < fresh {
+	if last := p.last.Value(); last != nil && p.options.Now().Sub(last.at) < snapshotTTL {
 		return last
 	}
 	r := p.read(context.WithoutCancel(ctx)) // others get it too, although this scraper may have gone

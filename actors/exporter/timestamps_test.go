@@ -72,38 +72,38 @@ func TestTheFirstUnreadRecordIsDated(t *testing.T) {
 
 // TestTimesAreForgottenWhenNobodyAsks keeps those that are asked for again and again.
 func TestTimesAreForgottenWhenNobodyAsks(t *testing.T) {
-	var known times
-	known.put(recordAt{offset: 0}, written{since: 7})
-	for i := range 3 * mostTimes {
-		known.put(recordAt{group: 1, offset: protocol.Offset(i)}, written{since: 8})
+	var known timestampCache
+	known.put(recordAt{offset: 0}, cachedTimestamp{since: 7})
+	for i := range 3 * maxTimestamps {
+		known.put(recordAt{group: 1, offset: protocol.Offset(i)}, cachedTimestamp{since: 8})
 		if since, has := known.get(recordAt{offset: 0}, 1); !has || since != 7 {
 			t.Fatalf("got %d, %t after %d others", since, has, i)
 		}
 	}
-	if _, has := known.get(recordAt{group: 1}, 1); has || len(known.newer)+len(known.older) > 2*mostTimes {
+	if _, has := known.get(recordAt{group: 1}, 1); has || len(known.newer)+len(known.older) > 2*maxTimestamps {
 		t.Errorf("got %d and %d times, and the first one: %t", len(known.newer), len(known.older), has)
 	}
 }
 
-// TestAllThatANodeShowsIsRemembered asks for as many times as there can be on a page, in the same order twice. Where
+// TestTimestampCacheFitsAWholeQuery asks for as many times as there can be on a page, in the same order twice. Where
 // compaction may remove a record, its time counts for a while only.
-func TestAllThatANodeShowsIsRemembered(t *testing.T) {
-	var known times
+func TestTimestampCacheFitsAWholeQuery(t *testing.T) {
+	var known timestampCache
 	missing := 0
 	for range 2 {
 		missing = 0
-		for i := range mostOffsets {
+		for i := range maxOffsets {
 			at := recordAt{offset: protocol.Offset(i)}
 			if _, has := known.get(at, 5); !has {
 				missing++
-				known.put(at, written{since: 1})
+				known.put(at, cachedTimestamp{since: 1})
 			}
 		}
 	}
 	if missing > 0 {
-		t.Errorf("%d of %d times were forgotten", missing, mostOffsets)
+		t.Errorf("%d of %d times were forgotten", missing, maxOffsets)
 	}
-	known.put(recordAt{}, written{since: 1, until: 10})
+	known.put(recordAt{}, cachedTimestamp{since: 1, until: 10})
 	if _, has := known.get(recordAt{}, 9); !has {
 		t.Error("a time is forgotten too early")
 	}

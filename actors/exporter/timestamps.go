@@ -11,28 +11,25 @@ import (
 )
 
 const (
-	// exact is how far apart the records of a batch may be for its first one to stand for all, in ms.
-	exact = 1000
-	// mostSkipped is how many batches without records of users are passed over: markers of transactions, and
-	// what compaction has left.
-	mostSkipped = 64
-	// mostTimes is how many times of records are remembered, twice. It has room for all that a node asks for:
-	// they come in the same order each time, and with less room each would be forgotten before it is asked for
-	// again.
-	mostTimes = mostOffsets
-	// whileCompacted is how long a time counts where compaction may remove the record.
-	whileCompacted = time.Minute
+	// toleranceMillis is the largest time span of a batch whose base timestamp is used for all its records.
+	toleranceMillis = 1000
+	// maxSkipped bounds the control batches and empty compacted batches that one lookup skips.
+	maxSkipped = 64
+	// maxTimestamps is the capacity of each generation of the cache. It fits a node's whole query: offsets
+	// are looked up in the same order each time, so a smaller cache would evict every entry before its reuse.
+	maxTimestamps = maxOffsets
+	// compactedTTL is how long a timestamp is cached if compaction may remove its record.
+	compactedTTL = time.Minute
 )
 
-// times remembers when records were written. A group that does not read stays at its offset, and its records
-// are on disk alone after a while: each is looked for once. When newer is full it becomes older, and what was
-// older and nobody has asked for since is forgotten.
-type times struct{ newer, older map[recordAt]written }
+// timestampCache caches record timestamps, so that an idle group does not cause a disk read on every scrape.
+// It has two generations: when newer is full it replaces older, and a hit in older is copied to newer.
+type timestampCache struct{ newer, older map[recordAt]cachedTimestamp }
 
-// written is when a record was, in ms since 1970.
-type written struct {
+// cachedTimestamp is an entry of timestampCache. Both fields are Unix milliseconds.
+type cachedTimestamp struct {
 	since int64
-	until int64 // it has to be looked up again then; 0: never
+	until int64 // expiry of the entry; 0 means never
 }
 
 // recordAt is an offset in the log of a Raft group.
@@ -41,7 +38,7 @@ type recordAt struct {
 	offset protocol.Offset
 }
 
-func (t *times) get(at recordAt, now int64) (since int64, known bool) {
+func (t *timestampCache) get(at recordAt, now int64) (since int64, known bool) {
 	one, known := t.newer[at]
 	if !known {
 		if one, known = t.older[at]; known {
@@ -51,17 +48,16 @@ func (t *times) get(at recordAt, now int64) (since int64, known bool) {
 	return one.since, known && (one.until == 0 || now < one.until)
 }
 
-func (t *times) put(at recordAt, one written) {
-	if t.newer == nil || len(t.newer) >= mostTimes {
-		t.newer, t.older = make(map[recordAt]written), t.newer
+func (t *timestampCache) put(at recordAt, one cachedTimestamp) {
+	if t.newer == nil || len(t.newer) >= maxTimestamps {
+		t.newer, t.older = make(map[recordAt]cachedTimestamp), t.newer
 	}
 	t.newer[at] = one
 }
 
-// timeFrom returns when the first record from an offset on was written; see Standing. The offset lies between
-// the start and the end of the view.
+// timeFrom returns Backlog.Since for an offset between the start and the end of the view.
 func timeFrom(view *partitionlog.View, from protocol.Offset) (int64, error) {
-	for range mostSkipped {
+	for range maxSkipped {
 		if from >= view.End() {
 			return upToDate, nil
 		}
@@ -87,7 +83,7 @@ func timeIn(view *partitionlog.View, from protocol.Offset) (since int64, next pr
 		return notKnown, from, fmt.Errorf("read the header of the batch at %d: %w", from, err)
 	}
 	h, ok := batch.PeekHeader(head[:])
-	// Compaction puts the time at which tombstones may go in the place of that of the first record.
+	// Compaction stores the delete horizon in the field of the base timestamp.
 	_, replaced := batch.Batch(head[:]).DeleteHorizon()
 	switch {
 	case !ok:
@@ -98,7 +94,7 @@ func timeIn(view *partitionlog.View, from protocol.Offset) (since int64, next pr
 		return h.MaxTimestamp, from, nil
 	}
 	whole := int64(h.Count) == int64(h.NextOffset()-h.BaseOffset)
-	if whole && !replaced && (from <= h.BaseOffset || h.MaxTimestamp-h.BaseTimestamp <= exact) {
+	if whole && !replaced && (from <= h.BaseOffset || h.MaxTimestamp-h.BaseTimestamp <= toleranceMillis) {
 		return max(h.BaseTimestamp, notKnown), from, nil // producers may write any number
 	}
 	data := make([]byte, h.Size)
