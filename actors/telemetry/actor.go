@@ -11,7 +11,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// sweepEvery is how often clients are forgotten that are gone.
+// sweepEvery is the interval at which expired client instances are removed.
 const sweepEvery = time.Minute
 
 // Options are the parts that the actor works with.
@@ -23,14 +23,14 @@ type Options struct {
 	Log       zerolog.Logger
 }
 
-// Actor takes in what clients report. See the package comment for its card.
+// Actor receives client telemetry (KIP-714). See the package comment for its card.
 type Actor struct {
 	options       Options
 	subscriptions subscriptions
 	instances     *instances
 	sums          *sums
 	outbox        *outbox
-	sweeping      bool // sweep comes
+	sweeping      bool // a sweep message is scheduled
 }
 
 // Spec returns how to spawn the actor.
@@ -94,15 +94,15 @@ func (a *Actor) take(c *kit.Context, m *Push) protocol.Code {
 	return protocol.None
 }
 
-// find returns a client as it is known here, and has it forgotten some time after it is gone.
+// find returns the state of a client instance, creating it if needed, and schedules the expiry check.
 func (a *Actor) find(c *kit.Context, id InstanceID, client *Client) *instance {
 	a.subscriptions.follow(a.options.Image().ClientMetrics())
 	one := a.instances.find(id, client, &a.subscriptions, c.Now())
-	a.await(c)
+	a.scheduleExpiry(c)
 	return one
 }
 
-func (a *Actor) await(c *kit.Context) {
+func (a *Actor) scheduleExpiry(c *kit.Context) {
 	known := len(a.instances.byID)
 	a.options.Metrics.instances.Set(float64(known))
 	if !a.sweeping && known > 0 {
@@ -114,7 +114,7 @@ func (a *Actor) await(c *kit.Context) {
 func (a *Actor) onSweep(c *kit.Context) {
 	a.sweeping = false
 	a.instances.sweep(c.Now())
-	a.await(c)
+	a.scheduleExpiry(c)
 }
 
 // onStopping also comes when the actor has failed, perhaps before it had started.

@@ -258,17 +258,17 @@ func TestReportsAreAddedUpAndForwarded(t *testing.T) {
 	if len(collector.got) != 6 {
 		t.Fatalf("got %d resources, want one for each report", len(collector.got))
 	}
-	said := map[string]string{}
+	logged := map[string]string{}
 	for _, one := range collector.got[0].Resource.Attributes {
-		if _, twice := said[one.Key]; twice {
+		if _, twice := logged[one.Key]; twice {
 			t.Errorf("%s is said twice", one.Key)
 		}
-		said[one.Key] = one.Value.GetStringValue()
+		logged[one.Key] = one.Value.GetStringValue()
 	}
 	for key, want := range map[string]string{"client_rack": "a", "principal": "User:ann", "client_id": "billing",
 		"client_source_address": "10.0.0.1", "client_software_version": "4.4.0", "broker_id": "7"} {
-		if said[key] != want {
-			t.Errorf("%s is %q, want %q", key, said[key], want)
+		if logged[key] != want {
+			t.Errorf("%s is %q, want %q", key, logged[key], want)
 		}
 	}
 	if scopes := collector.got[0].ScopeMetrics; len(scopes) != 2 {
@@ -325,14 +325,14 @@ func TestDeadCollectorCostsClientsNothing(t *testing.T) {
 	}
 	s.awaitWrite()
 	for range 5 {
-		s.clock.Advance(longWait)
+		s.clock.Advance(maxBackoff)
 		s.awaitWrite()
 	}
 	if lost, _ := s.shown("chronik_client_reports_lost_total"); lost < 4 {
 		t.Errorf("%v reports were dropped, want those beyond the bound", lost)
 	}
 	collector.answer(http.StatusOK)
-	s.clock.Advance(longWait)
+	s.clock.Advance(maxBackoff)
 	for done := 0.0; done < maxOutbox/MaxPushBytes-1; done, _ = s.shown("chronik_client_reports_forwarded_total") {
 		s.awaitWrite() // the next one begins at once
 	}
@@ -367,7 +367,7 @@ func TestSeriesAreBounded(t *testing.T) {
 	if _, series := s.shown("chronik_client_counters_total"); series != maxVersions {
 		t.Errorf("got %d versions, want %d", series, maxVersions)
 	}
-	s.clock.Advance(quietTime)
+	s.clock.Advance(idleTimeout)
 	s.push(ann, batch.NoCompression, encode(t, report("x")))
 	for i := range maxMetrics {
 		s.push(ann, batch.NoCompression, encode(t, report(fmt.Sprint(i))))

@@ -39,7 +39,7 @@ func newExporter(to Collector) *exporter {
 		urls: candidateURLs(to.Endpoint), name: redact.URL(to.Endpoint),
 		headers: http.Header{"User-Agent": {"Chronik-OTLP-Exporter-Go/" + to.Version}},
 		client: &http.Client{CheckRedirect: checkRedirect, Transport: &http.Transport{
-			Proxy: http.ProxyFromEnvironment, MaxIdleConns: 1, IdleConnTimeout: longWait,
+			Proxy: http.ProxyFromEnvironment, MaxIdleConns: 1, IdleConnTimeout: maxBackoff,
 			TLSClientConfig: &tls.Config{RootCAs: to.Roots}, ForceAttemptHTTP2: true,
 		}},
 	}

@@ -1,59 +1,55 @@
-// Package telemetry takes in what clients report about themselves (KIP-714).
+// Package telemetry receives the metrics that clients push to the broker (KIP-714).
 //
 //	actor     telemetry
 //	parent    broker
 //	children  none
-//	owns      which clients report what and how often; the sums of what they have reported; what is on its
-//	          way to the collector
-//	on panic  stopped and rebuilt by the broker; clients that wait are told to ask again
-//	loses     what had not reached the collector. Clients go on as with a node that they have not asked before
-//	mailbox   one by one: so only one report at a time takes memory
-//	blocks    never; the collector is written to by a goroutine
+//	owns      client instances and their subscriptions; aggregated metrics; the queue for the collector
+//	on panic  stopped and rebuilt by the broker; waiting clients get a retriable error
+//	loses     reports that have not reached the collector. Clients continue as with a new broker
+//	mailbox   one by one, so only one decoded report is in memory
+//	blocks    never; a goroutine writes to the collector
 //	receives  Subscribe, Push, sweep, flush, delivered
 //	sends     Subscribed, Pushed
 //
-// # What a client and a broker say to each other
+// # Protocol
 //
-//	client                                            broker
-//	GetTelemetrySubscriptions                   ─>    which subscriptions match the client?
-//	                                            <─    metrics, interval, id of the subscription
-//	after 0.5 to 1.5 intervals: PushTelemetry   ─>    is the id the one of now, and the time up?
-//	each interval: PushTelemetry                ─>
-//	before it closes: PushTelemetry, the last   ─>    at any time, once
+// A client sends GetTelemetrySubscriptions and receives the requested metrics, a push interval and a
+// subscription id. It sends the first PushTelemetry after 0.5 to 1.5 intervals, and then one per interval.
+// Before it closes, it may send one terminating push at any time.
 //
-// Subscriptions are configs of the resource type client-metrics, which the metadata holds. The id of a
-// subscription is computed from what is asked for, so that a client may push to another node than the one
-// it has asked.
+// Subscriptions are configs of the resource type client-metrics in the cluster metadata. The subscription
+// id is a hash of the subscription, so a client may subscribe at one node and push to another.
 //
-//	a request is refused with       if
-//	THROTTLING_QUOTA_EXCEEDED       the interval is not over
-//	UNKNOWN_SUBSCRIPTION_ID         something else is asked for by now
-//	UNSUPPORTED_COMPRESSION_TYPE    nobody knows the codec
-//	TELEMETRY_TOO_LARGE             it has more than MaxPushBytes
-//	INVALID_RECORD                  it cannot be read, or grows beyond the bounds below
-//	INVALID_REQUEST                 the client has said before that it closes
+//	error                         cause
+//	THROTTLING_QUOTA_EXCEEDED     the push interval has not elapsed
+//	UNKNOWN_SUBSCRIPTION_ID       the subscription has changed
+//	UNSUPPORTED_COMPRESSION_TYPE  the codec is unknown
+//	TELEMETRY_TOO_LARGE           the payload exceeds MaxPushBytes
+//	INVALID_RECORD                the payload is malformed or exceeds the bounds below
+//	INVALID_REQUEST               the client has already sent its terminating push
 //
-// # What becomes of a report
+// # Aggregation and forwarding
 //
-// Reports are metrics in the format of OpenTelemetry. They are added up for each software of clients and
-// its version, which Prometheus sees at /metrics, and forwarded to a collector if there is one. For the
-// collector, each resource says which client it is about, in attributes with the names of KIP-714; nobody
-// can claim to be another one there. Counters that began with the client (cumulative ones) cannot be added
-// up, so clients are asked for differences.
+// A report is the OpenTelemetry payload of one push. Reports are summed by client software and version for
+// /metrics, and forwarded over OTLP/HTTP if a collector is configured. The broker sets the KIP-714
+// attributes that identify the client on each forwarded resource, so a payload cannot forge them.
+// Cumulative counters cannot be summed, so the broker requests delta temporality.
 //
 // # Bounds
 //
-//	what                                bound          what happens there
-//	clients that are remembered         maxInstances   the one that has been silent for longest is forgotten
-//	bytes of a report, compressed       MaxPushBytes   TELEMETRY_TOO_LARGE
-//	and decompressed                    maxPlainBytes  INVALID_RECORD
-//	its fields                          maxFields      INVALID_RECORD
-//	versions of software with sums      maxVersions    one that is silent for an hour makes room, or it is
-//	and metrics of each                 maxMetrics     left out and counted
-//	bytes that wait for the collector   maxOutbox      the oldest are dropped and counted
-//	resources of a report               maxResources   it is not forwarded
-//	one write to the collector          patience       it is repeated after a pause
-//	a pause that the collector asks for maxRetryAfter  the write is repeated then
+//	what                            bound          what happens there
+//	client instances                maxInstances   the least recently seen is evicted
+//	compressed bytes of a report    MaxPushBytes   TELEMETRY_TOO_LARGE
+//	decompressed bytes              maxPlainBytes  INVALID_RECORD
+//	protobuf fields of a report     maxFields      INVALID_RECORD
+//	aggregated client versions      maxVersions    one idle for an hour is evicted, or the new one is omitted
+//	metrics of each version         maxMetrics     further metrics are omitted; omitted values are counted
+//	bytes queued for the collector  maxOutbox      the oldest reports are dropped and counted
+//	resources of a report           maxResources   the report is not forwarded
+//	one write to the collector      writeTimeout   the write is retried with backoff
+//	the collector's Retry-After     maxRetryAfter  the write is retried at the bound
 //
-// It knows no Kafka request; actors/request/api does. Imported by that and by actors/broker.
+// The Kafka requests are decoded in actors/request/api. That package and actors/broker import this one.
+//
+// This package is not part of the supported API.
 package telemetry

@@ -9,16 +9,16 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// maxInstances is as many as Kafka remembers.
+// maxInstances is the size of Kafka's cache of client instances.
 const maxInstances = 16384
 
-// shortestMemory is how long a silent client is remembered at least; else it is three intervals.
-const shortestMemory = time.Minute
+// minInstanceTTL is the lower bound on the expiry of an idle client, which is otherwise three push intervals.
+const minInstanceTTL = time.Minute
 
 // String returns the id as Kafka writes it.
 func (id InstanceID) String() string { return base64.RawURLEncoding.EncodeToString(id[:]) }
 
-// reserved tells whether no client can have this id: Kafka keeps 0 and 1 for itself.
+// reserved reports whether no client can have this id: Kafka keeps 0 and 1 for itself.
 func (id InstanceID) reserved() bool {
 	last := id[len(id)-1]
 	id[len(id)-1] = 0
@@ -31,19 +31,20 @@ type instance struct {
 	client       Client
 	subscription Subscription
 	since        image.ClientMetrics // what the subscription was made from
-	asked        time.Time           // the last question that was answered
-	pushed       time.Time           // the last report that came in time
-	heard        time.Time
-	refused      protocol.Code // the last report
+	asked        time.Time           // the last accepted GetTelemetrySubscriptions
+	pushed       time.Time           // the last PushTelemetry that was not early
+	lastSeen     time.Time
+	refused      protocol.Code // the error code of the last PushTelemetry
 	closing      bool
 }
 
-// forgotten tells whether the client has been silent for so long that it must be gone.
-func (i *instance) forgotten(now time.Time) bool {
-	return now.Sub(i.heard) >= max(shortestMemory, 3*i.subscription.Interval)
+// expired reports whether the client has been idle for long enough to be evicted.
+func (i *instance) expired(now time.Time) bool {
+	return now.Sub(i.lastSeen) >= max(minInstanceTTL, 3*i.subscription.Interval)
 }
 
-// ask counts a question, or returns why it is refused. Clients that were told to ask again need not wait.
+// ask records a GetTelemetrySubscriptions request and returns its error code. A client whose last push failed
+// with an error that requires a new subscription is not throttled.
 func (i *instance) ask(now time.Time) protocol.Code {
 	last := i.asked
 	if i.pushed.After(last) {
@@ -60,8 +61,8 @@ func (i *instance) ask(now time.Time) protocol.Code {
 	return protocol.None
 }
 
-// push counts a report, or returns why it is refused. The first one after a question may come early:
-// clients wait for a random part of the interval, so that not all of them report at once.
+// push records a PushTelemetry request and returns its error code. The first push after subscribing may come
+// early, because clients add jitter to the first interval.
 func (i *instance) push(m *Push, now time.Time) protocol.Code {
 	i.refused = i.check(m, now)
 	return i.refused
@@ -89,20 +90,20 @@ func (i *instance) check(m *Push, now time.Time) protocol.Code {
 	return protocol.None
 }
 
-// instances are the clients that were heard of lately.
+// instances is an LRU cache of client instances.
 type instances struct {
 	byID  map[InstanceID]*list.Element
-	order *list.List // of *instance, the one heard of last in front
+	order *list.List // of *instance, most recently used first
 }
 
 func newInstances() *instances {
 	return &instances{byID: make(map[InstanceID]*list.Element), order: list.New()}
 }
 
-// find returns a client, which may be new here, with what it shall report now.
+// find returns a client instance with its current subscription, and creates the instance if it is unknown.
 func (s *instances) find(id InstanceID, client *Client, all *subscriptions, now time.Time) *instance {
 	element := s.byID[id]
-	if element != nil && element.Value.(*instance).forgotten(now) {
+	if element != nil && element.Value.(*instance).expired(now) {
 		s.remove(element)
 		element = nil
 	}
@@ -118,7 +119,7 @@ func (s *instances) find(id InstanceID, client *Client, all *subscriptions, now 
 	if one.since != all.from {
 		*one = instance{id: id, client: one.client, since: all.from, subscription: all.of(id, &one.client)}
 	}
-	one.heard = now
+	one.lastSeen = now
 	return one
 }
 
@@ -127,11 +128,11 @@ func (s *instances) remove(element *list.Element) {
 	s.order.Remove(element)
 }
 
-// sweep removes the clients that must be gone.
+// sweep removes the expired instances.
 func (s *instances) sweep(now time.Time) {
 	for element := s.order.Back(); element != nil; {
 		before := element.Prev()
-		if element.Value.(*instance).forgotten(now) {
+		if element.Value.(*instance).expired(now) {
 			s.remove(element)
 		}
 		element = before

@@ -5,19 +5,19 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// InstanceID is the id of a running client. Clients are given one with their first question.
+// InstanceID is a client instance id, which a broker assigns in the first GetTelemetrySubscriptions response.
 type InstanceID [16]byte
 
-// Client is who asks, or reports.
+// Client identifies the sender of a telemetry request.
 type Client struct {
-	ID              string // of the header of its requests
+	ID              string // client.id from the request header
 	Host            string
 	Principal       string
 	Software        string
 	SoftwareVersion string
 }
 
-// Subscribe asks what a client shall report. Answered with Subscribed.
+// Subscribe carries a GetTelemetrySubscriptions request. The reply is Subscribed.
 type Subscribe struct {
 	Instance InstanceID // zero: it has none yet
 	Client   Client
@@ -25,8 +25,8 @@ type Subscribe struct {
 	Token    uint64
 }
 
-// Refuse implements kit.Refusable.
-func (m Subscribe) Refuse(error) { m.ReplyTo.Tell(Subscribed{Token: m.Token, Code: askAgain}) }
+// Refuse replies with a retriable error when the actor cannot process the request.
+func (m Subscribe) Refuse(error) { m.ReplyTo.Tell(Subscribed{Token: m.Token, Code: retriable}) }
 
 // Subscribed answers Subscribe. If the code is not None, the rest is empty.
 type Subscribed struct {
@@ -39,7 +39,7 @@ type Subscribed struct {
 // IsReply implements kit.Reply.
 func (Subscribed) IsReply() {}
 
-// Push is what a client reports. Answered with Pushed. The metrics are not changed, and not kept.
+// Push carries a PushTelemetry request. The reply is Pushed. The actor neither modifies nor retains Metrics.
 type Push struct {
 	Instance     InstanceID
 	Client       Client
@@ -51,8 +51,8 @@ type Push struct {
 	Token        uint64
 }
 
-// Refuse implements kit.Refusable.
-func (m Push) Refuse(error) { m.ReplyTo.Tell(Pushed{Token: m.Token, Code: askAgain}) }
+// Refuse replies with a retriable error when the actor cannot process the request.
+func (m Push) Refuse(error) { m.ReplyTo.Tell(Pushed{Token: m.Token, Code: retriable}) }
 
 // Pushed answers Push.
 type Pushed struct {
@@ -63,19 +63,19 @@ type Pushed struct {
 // IsReply implements kit.Reply.
 func (Pushed) IsReply() {}
 
-// askAgain is what clients are told that could not be answered: they try again later, like after a timeout.
-const askAgain = protocol.RequestTimedOut
+// retriable is the error code for a request that the actor could not process. Clients retry after it.
+const retriable = protocol.RequestTimedOut
 
-// sweep makes the actor forget clients that are gone.
+// sweep makes the actor remove expired client instances.
 type sweep struct{}
 
-// flush makes it write to the collector.
+// flush makes the actor resume writing to the collector after a backoff.
 type flush struct{}
 
 // delivered says how a write to the collector has ended.
 type delivered struct {
 	err        error
-	final      bool   // there is no use in repeating it
+	final      bool   // the error is not retriable
 	noBackend  bool   // a 5xx that is not final and asks for no pause, as from a gateway without a route
 	retryAfter string // the Retry-After header of a failure that is not final
 	rejected   int64  // data points that the collector has dropped from a successful write

@@ -18,17 +18,17 @@ import (
 
 // Limits of what is on its way to the collector.
 const (
-	maxOutbox = 16 << 20         // bytes that wait
-	maxWrite  = 4 << 20          // bytes of one write, unless a single report has more
-	patience  = 10 * time.Second // with one write
-	firstWait = time.Second      // after a failed one
-	longWait  = time.Minute      // after many
-	warnEvery = 10 * time.Minute // about partial successes
+	maxOutbox    = 16 << 20         // bytes that wait
+	maxWrite     = 4 << 20          // bytes of one write, unless a single report has more
+	writeTimeout = 10 * time.Second // for one write
+	minBackoff   = time.Second      // after the first failed write
+	maxBackoff   = time.Minute      // after repeated failures
+	warnEvery    = 10 * time.Minute // about partial successes
 
-	maxResources = 64 // that one report is about; clients are about one
+	maxResources = 64 // in one report; clients normally send one
 )
 
-// outbox brings reports to the collector, one write after the other. It belongs to the actor.
+// outbox queues reports for the collector, with one write in flight. Only the actor uses it.
 type outbox struct {
 	collector *exporter // nil: there is none
 	metrics   *Metrics
@@ -36,9 +36,9 @@ type outbox struct {
 
 	waiting [][]byte // encoded reports, the oldest first
 	bytes   int
-	writing int // of them are being written; 0: there is no write
+	writing int // number of reports in the in-flight write
 	cancel  context.CancelFunc
-	paused  bool      // flush comes
+	paused  bool      // backing off until a flush message arrives
 	last    delivered // the result of the last write
 	warned  time.Time // when a partial success was last logged
 	retries kit.Restarts
@@ -47,7 +47,7 @@ type outbox struct {
 func newOutbox(options *Options) *outbox {
 	o := &outbox{
 		metrics: options.Metrics, node: options.Node,
-		retries: kit.Restarts{Limit: kit.NoLimit, Min: firstWait, Max: longWait},
+		retries: kit.Restarts{Limit: kit.NoLimit, Min: minBackoff, Max: maxBackoff},
 	}
 	if options.Collector.Endpoint != "" {
 		o.collector = newExporter(options.Collector)
@@ -60,7 +60,7 @@ func (o *outbox) add(c *kit.Context, id InstanceID, client *Client, report *otlp
 	if o.collector == nil || len(report.GetResourceMetrics()) == 0 {
 		return
 	}
-	join(report)
+	mergeResources(report)
 	if len(report.ResourceMetrics) > maxResources {
 		o.metrics.lost.Inc()
 		return
@@ -69,7 +69,7 @@ func (o *outbox) add(c *kit.Context, id InstanceID, client *Client, report *otlp
 		if one.Resource == nil {
 			one.Resource = new(resource.Resource)
 		}
-		o.sign(one.Resource, id, client)
+		o.identify(one.Resource, id, client)
 	}
 	encoded, err := proto.Marshal(report)
 	if err != nil { // it was decoded a moment ago, and all that was added is valid
@@ -84,8 +84,8 @@ func (o *outbox) add(c *kit.Context, id InstanceID, client *Client, report *otlp
 	o.write(c)
 }
 
-// join puts neighbours together that are about the same resource: Java clients repeat it with each metric.
-func join(report *otlp.MetricsData) {
+// mergeResources merges adjacent entries with the same resource, which Java clients repeat for each metric.
+func mergeResources(report *otlp.MetricsData) {
 	var joined []*otlp.ResourceMetrics
 	for _, one := range report.ResourceMetrics {
 		if len(joined) > 0 {
@@ -100,8 +100,8 @@ func join(report *otlp.MetricsData) {
 	report.ResourceMetrics = joined
 }
 
-// sign says in a resource which client it is about, in the place of what the client says there.
-func (o *outbox) sign(about *resource.Resource, id InstanceID, client *Client) {
+// identify sets the resource attributes that identify the client, and overwrites any that the client has set.
+func (o *outbox) identify(about *resource.Resource, id InstanceID, client *Client) {
 	attributes := client.attributes(id)
 	attributes["principal"], attributes["broker_id"] = client.Principal, fmt.Sprint(o.node)
 	about.Attributes = slices.DeleteFunc(about.Attributes, func(one *common.KeyValue) bool {
@@ -120,7 +120,7 @@ func (o *outbox) write(c *kit.Context) {
 	if o.writing > 0 || o.paused || len(o.waiting) == 0 {
 		return
 	}
-	var body []byte // encoded messages with nothing but lists are joined by writing them one behind the other
+	var body []byte // Concatenating protobuf messages concatenates their repeated fields.
 	for _, one := range o.waiting {
 		if o.writing > 0 && len(body)+len(one) > maxWrite {
 			break
@@ -128,7 +128,7 @@ func (o *outbox) write(c *kit.Context) {
 		body = append(body, one...)
 		o.writing++
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), writeTimeout)
 	o.cancel = cancel
 	go o.collector.write(ctx, c.Self(), body)
 }
@@ -148,10 +148,10 @@ func (o *outbox) onDelivered(c *kit.Context, m delivered) {
 		o.retries.Healthy()
 		o.metrics.forwarded.Add(float64(o.writing))
 		o.metrics.rejected.Add(float64(m.rejected))
-		o.forget()
+		o.dropWritten()
 	case m.final:
 		o.metrics.lost.Add(float64(o.writing))
-		o.forget()
+		o.dropWritten()
 	}
 	o.writing = 0
 	if m.err == nil {
@@ -184,8 +184,8 @@ func (o *outbox) logChange(c *kit.Context, m delivered) {
 	}
 }
 
-// forget removes the reports that were written.
-func (o *outbox) forget() {
+// dropWritten removes the reports that were written.
+func (o *outbox) dropWritten() {
 	for _, one := range o.waiting[:o.writing] {
 		o.bytes -= len(one)
 	}

@@ -16,8 +16,8 @@ import (
 const (
 	MaxPushBytes  = 1 << 20 // as it comes, which clients are told; Kafka's telemetry.max.bytes
 	maxPlainBytes = 4 << 20 // decompressed
-	// maxFields bounds the fields of all its messages: one without content takes two bytes there, and up to
-	// two hundred in memory. A measurement has about fifteen.
+	// maxFields bounds the protobuf fields in a report. An empty field takes two bytes on the wire but up to
+	// two hundred in memory. A data point has about fifteen fields.
 	maxFields = 200_000
 	maxDepth  = 16 // of messages in messages
 )
@@ -38,14 +38,14 @@ func read(codec int8, data []byte) (*otlp.MetricsData, error) {
 		return nil, fmt.Errorf("decompress %s: %w", batch.Codec(codec), err)
 	}
 	report, left := &otlp.MetricsData{}, maxFields
-	if err := weigh(report.ProtoReflect().Descriptor(), plain, maxDepth, &left); err != nil {
+	if err := checkFields(report.ProtoReflect().Descriptor(), plain, maxDepth, &left); err != nil {
 		return nil, err
 	}
 	return report, proto.UnmarshalOptions{DiscardUnknown: true}.Unmarshal(plain, report)
 }
 
-// weigh returns an error if an encoded message has more fields than are left, or is nested too deeply.
-func weigh(message protoreflect.MessageDescriptor, data []byte, depth int, left *int) error {
+// checkFields returns an error if an encoded message has more fields than are left, or is nested too deeply.
+func checkFields(message protoreflect.MessageDescriptor, data []byte, depth int, left *int) error {
 	for len(data) > 0 {
 		if *left--; *left < 0 || depth == 0 {
 			return errFields
@@ -61,7 +61,7 @@ func weigh(message protoreflect.MessageDescriptor, data []byte, depth int, left 
 		field := message.Fields().ByNumber(number)
 		if field != nil && field.Message() != nil && kind == protowire.BytesType {
 			inner, _ := protowire.ConsumeBytes(data[tag:])
-			if err := weigh(field.Message(), inner, depth-1, left); err != nil {
+			if err := checkFields(field.Message(), inner, depth-1, left); err != nil {
 				return err
 			}
 		}

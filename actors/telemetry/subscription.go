@@ -18,7 +18,7 @@ const everyMetric = "*"
 // Subscription is what one client shall report.
 type Subscription struct {
 	ID       int32
-	Metrics  []string // beginnings of their names, or everyMetric; none: nothing
+	Metrics  []string // name prefixes, or everyMetric; empty requests no metrics
 	Interval time.Duration
 }
 
@@ -28,7 +28,7 @@ type subscriptions struct {
 	reports []kafkaconfig.Report
 }
 
-// follow reads the subscriptions again if there are others by now.
+// follow parses the client-metrics configs again if they have changed.
 func (s *subscriptions) follow(now image.ClientMetrics) {
 	if s.from == now {
 		return
@@ -40,8 +40,7 @@ func (s *subscriptions) follow(now image.ClientMetrics) {
 	}
 }
 
-// of returns what a client shall report: all that any subscription wants of it, as often as the most
-// impatient one.
+// of merges the subscriptions that match a client: the union of their metrics, at the shortest interval.
 func (s *subscriptions) of(id InstanceID, client *Client) Subscription {
 	one := Subscription{Interval: kafkaconfig.ReportOf(nil).Interval}
 	attributes := client.attributes(id)
@@ -68,15 +67,15 @@ func (s *Subscription) add(report *kafkaconfig.Report) {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// number computes the id as Kafka does: the same on all nodes, and another one when anything else is asked
-// for.
+// number computes the subscription id as Kafka does. The id is the same on all nodes, and changes with the
+// metrics or the interval.
 func (s *Subscription) number(id InstanceID) int32 {
 	asked := fmt.Sprintf("[%s]%d", strings.Join(s.Metrics, ", "), s.Interval.Milliseconds())
 	folded := binary.BigEndian.Uint64(id[:8]) ^ binary.BigEndian.Uint64(id[8:])
 	return int32(crc32.Checksum([]byte(asked), castagnoli) ^ uint32(folded>>32) ^ uint32(folded))
 }
 
-// attributes are what a client can be told apart by, under the names of KIP-714.
+// attributes returns the properties of a client that subscriptions can match, named as in KIP-714.
 func (c *Client) attributes(id InstanceID) map[string]string {
 	return map[string]string{
 		"client_instance_id": id.String(), "client_id": c.ID, "client_software_name": c.Software,

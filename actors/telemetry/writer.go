@@ -11,8 +11,8 @@ import (
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
-// maxAnswer bounds what is read of an answer: the connection can be used again only if that was all of it.
-const maxAnswer = 64 << 10
+// maxResponseBytes bounds the read of a response body. The connection is reused only after a complete read.
+const maxResponseBytes = 64 << 10
 
 // write sends reports and tells the actor how that has ended. It runs on a goroutine of its own, no longer
 // than its context allows.
@@ -60,6 +60,6 @@ func (e *exporter) post(ctx context.Context, address string, body []byte) delive
 		return delivered{err: err}
 	}
 	defer response.Body.Close()
-	answer, _ := io.ReadAll(io.LimitReader(response.Body, maxAnswer)) // The status holds without a body.
+	answer, _ := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes)) // The status holds without a body.
 	return e.resultOf(response, answer)
 }

@@ -19,11 +19,11 @@ const (
 	maxVersions = 16
 	maxMetrics  = 400       // a producer and a consumer in Java have 200 together
 	maxName     = 128       // bytes of a name or a version
-	quietTime   = time.Hour // until a version of clients makes room for another one
+	idleTimeout = time.Hour // after which an idle client version may be evicted
 )
 
-// Metrics is what Prometheus sees of clients. It outlives the actor, which alone changes it; nodes in one
-// process may share it.
+// Metrics exposes aggregated client telemetry to Prometheus. It outlives the actor, which is its only writer.
+// Nodes in one process may share it.
 type Metrics struct {
 	cells     sync.Map // series → *cell
 	counters  *prometheus.Desc
@@ -36,14 +36,14 @@ type Metrics struct {
 	instances prometheus.Gauge
 }
 
-// series is what a cell is about.
+// series identifies one aggregated time series.
 type series struct {
 	version
 	metric  string
 	counter bool // a sum of differences; else measurements
 }
 
-// version is a software of clients in one version.
+// version is a client software name with its version.
 type version struct{ software, number string }
 
 // cell adds up a series.
@@ -119,11 +119,11 @@ type sums struct {
 
 // summed is what clients of one version have reported.
 type summed struct {
-	heard time.Time
-	cells map[series]*cell
+	lastSeen time.Time
+	cells    map[series]*cell
 }
 
-// newSums goes on with what an actor before has added up.
+// newSums resumes from the series that a previous instance of the actor has left in metrics.
 func newSums(metrics *Metrics, now time.Time) *sums {
 	s := &sums{metrics: metrics, versions: make(map[version]*summed)}
 	metrics.cells.Range(func(key, value any) bool {
@@ -153,24 +153,24 @@ func (s *sums) add(client *Client, report *otlp.MetricsData, now time.Time) {
 	}
 }
 
-// of returns where a version is added up, nil if there are too many that are in use.
+// of returns the aggregates of a client version, or nil if maxVersions other versions are active.
 func (s *sums) of(one version, now time.Time) *summed {
 	known := s.versions[one]
 	if known == nil {
-		if len(s.versions) >= maxVersions && !s.makeRoom(now) {
+		if len(s.versions) >= maxVersions && !s.evictIdle(now) {
 			return nil
 		}
 		known = &summed{cells: make(map[series]*cell)}
 		s.versions[one] = known
 	}
-	known.heard = now
+	known.lastSeen = now
 	return known
 }
 
-// makeRoom removes a version of which nothing was heard for an hour.
-func (s *sums) makeRoom(now time.Time) bool {
+// evictIdle removes one client version that has been idle for idleTimeout, and reports whether it found one.
+func (s *sums) evictIdle(now time.Time) bool {
 	for one, known := range s.versions {
-		if now.Sub(known.heard) >= quietTime {
+		if now.Sub(known.lastSeen) >= idleTimeout {
 			for of := range known.cells {
 				s.metrics.cells.Delete(of)
 			}
@@ -199,5 +199,5 @@ func (s *sums) addValue(into *summed, of version, name string, one value) bool {
 	return true
 }
 
-// bounded cuts what a client says of itself.
+// bounded truncates a client-supplied label value to maxName bytes of valid UTF-8.
 func bounded(text string) string { return strings.ToValidUTF8(text[:min(len(text), maxName)], "") }

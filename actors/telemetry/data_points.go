@@ -11,10 +11,10 @@ type value struct {
 	sum     float64
 	count   uint64
 	counter bool // an increase since the last report
-	total   bool // counted since the client began: it cannot be added
+	total   bool // cumulative temporality, which cannot be summed
 }
 
-// usable tells whether a sum survives the value.
+// usable reports whether the value is finite, not cumulative and, for a counter, not negative.
 func (v value) usable() bool {
 	return !v.total && !math.IsNaN(v.sum) && !math.IsInf(v.sum, 0) && (!v.counter || v.sum >= 0)
 }
@@ -34,17 +34,17 @@ func valuesOf(metric *otlp.Metric) []value {
 		}
 	case *otlp.Metric_Sum:
 		rises := data.Sum.GetIsMonotonic()
-		total := rises && isTotal(data.Sum.GetAggregationTemporality())
+		total := rises && isCumulative(data.Sum.GetAggregationTemporality())
 		for _, point := range data.Sum.GetDataPoints() {
 			values = append(values, value{sum: numberOf(point), count: 1, counter: rises, total: total})
 		}
 	case *otlp.Metric_Histogram:
-		total := isTotal(data.Histogram.GetAggregationTemporality())
+		total := isCumulative(data.Histogram.GetAggregationTemporality())
 		for _, point := range data.Histogram.GetDataPoints() {
 			values = append(values, value{sum: point.GetSum(), count: point.GetCount(), total: total})
 		}
 	case *otlp.Metric_ExponentialHistogram:
-		total := isTotal(data.ExponentialHistogram.GetAggregationTemporality())
+		total := isCumulative(data.ExponentialHistogram.GetAggregationTemporality())
 		for _, point := range data.ExponentialHistogram.GetDataPoints() {
 			values = append(values, value{sum: point.GetSum(), count: point.GetCount(), total: total})
 		}
@@ -56,7 +56,7 @@ func valuesOf(metric *otlp.Metric) []value {
 	return values
 }
 
-func isTotal(how otlp.AggregationTemporality) bool {
+func isCumulative(how otlp.AggregationTemporality) bool {
 	return how != otlp.AggregationTemporality_AGGREGATION_TEMPORALITY_DELTA
 }
 
