@@ -18,13 +18,13 @@ import (
 
 // The package comment says what these are for.
 const (
-	firstTime = 2 * time.Second
-	lookTime  = time.Second
-	retryTime = 30 * time.Second
-	logTime   = 10 * time.Minute
+	initialDelay        = 2 * time.Second
+	leaderCheckInterval = time.Second
+	retryDelay          = 30 * time.Second
+	logInterval         = 10 * time.Minute
 
-	mostOpen     = 8
-	mostFinished = 8
+	maxOpen     = 8
+	maxFinished = 8
 )
 
 var (
@@ -47,7 +47,7 @@ type Options struct {
 // Actor runs backups and restores. See the package comment for its card.
 type Actor struct {
 	options Options
-	errands kit.BackgroundTasks
+	tasks   kit.Errands
 	open    []*job // waiting and running, oldest first
 	ended   []Described
 	logged  time.Time     // when a failure was last logged; zero after a success
@@ -55,11 +55,11 @@ type Actor struct {
 	monitor monitor
 }
 
-// job is one that has not finished.
+// job is a queued or running task.
 type job struct {
 	state Described
 	Task
-	scheduled bool // the next due is armed at its end
+	scheduled bool // started by the schedule; its end schedules the next backup
 	running   bool
 }
 
@@ -103,14 +103,14 @@ func (a *Actor) Receive(c *kit.Context) {
 	case finished:
 		a.onFinished(c, m)
 	case kit.Stopped:
-		a.errands.End()
+		a.tasks.End()
 	}
 }
 
 func (a *Actor) onStarted(c *kit.Context) {
 	a.monitor = monitor{since: c.Now(), peers: map[int32]nodeHealth{}, polled: map[int32]bool{}}
-	a.arm(c, firstTime)
-	c.Every(tickTime, tick{})
+	a.arm(c, initialDelay)
+	c.Every(tickInterval, tick{})
 	a.onTick(c)
 }
 
@@ -121,7 +121,7 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 		return
 	}
 	node, answer := a.options.Node, link.Answer{Token: m.Token}
-	a.errands.Go(c, func(ctx context.Context) (err error) {
+	a.tasks.Go(c, func(ctx context.Context) (err error) {
 		ctx, cancel := context.WithTimeout(ctx, m.Timeout)
 		defer cancel()
 		answer.Body, err = node.Answer(ctx, m.Body)
@@ -132,17 +132,18 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 	})
 }
 
-// arm has due come after some time, or after the interval if that is shorter.
+// arm schedules a due message after a delay, capped at the backup interval.
 func (a *Actor) arm(c *kit.Context, after time.Duration) {
 	if a.options.Interval > 0 {
 		c.After(min(after, a.options.Interval), due{})
 	}
 }
 
-// onDue adds a backup beyond mostOpen too: there is only one of the schedule at a time.
+// onDue starts a scheduled backup on the controller. It ignores maxOpen, since only one such job exists at a
+// time.
 func (a *Actor) onDue(c *kit.Context) {
 	if env := a.options.Node.Env; env.Controller() != env.NodeID || env.Image().ClusterID() == "" {
-		a.arm(c, lookTime)
+		a.arm(c, leaderCheckInterval)
 		return
 	}
 	a.add(c, &job{Task: Task{Kind: Write}, scheduled: true})
@@ -156,7 +157,7 @@ func (a *Actor) onBegin(c *kit.Context, m Begin) {
 			return
 		}
 	}
-	if len(a.open) >= mostOpen {
+	if len(a.open) >= maxOpen {
 		m.Refuse(errBusy)
 		return
 	}
@@ -182,7 +183,7 @@ func (a *Actor) maybeRun(c *kit.Context) {
 		}
 		one.running, one.state.Step = true, "looking at the bucket"
 		w := work{node: a.options.Node, actor: c.Self(), job: one.state.Job, Task: one.Task}
-		w.start(c, &a.errands)
+		w.start(c, &a.tasks)
 	}
 }
 
@@ -213,9 +214,9 @@ func (a *Actor) onFinished(c *kit.Context, m finished) {
 	at := a.find(m.job)
 	one := a.open[at]
 	a.open = slices.Delete(a.open, at, at+1)
-	if !one.scheduled { // nobody asks for those, and they must not push out the others
+	if !one.scheduled { // Scheduled jobs are never polled, and must not evict other results.
 		a.ended = append(a.ended, Described{Job: m.job, Result: m.result, Err: m.err})
-		a.ended = slices.Delete(a.ended, 0, max(0, len(a.ended)-mostFinished))
+		a.ended = slices.Delete(a.ended, 0, max(0, len(a.ended)-maxFinished))
 	}
 	switch {
 	case one.Kind == Write:
@@ -242,10 +243,10 @@ func (a *Actor) noteBackup(c *kit.Context, one *job, m finished) {
 	if written == nil || err == nil {
 		a.backoff = 0
 	} else { // each incomplete backup pushes out an older one
-		a.backoff = min(max(2*a.backoff, retryTime), next)
+		a.backoff = min(max(2*a.backoff, retryDelay), next)
 	}
 	if err != nil {
-		next = max(a.backoff, retryTime)
+		next = max(a.backoff, retryDelay)
 		a.options.Metrics.failures.Inc()
 		a.maybeWarn(c, err, "cannot write a backup")
 	} else {
@@ -271,9 +272,9 @@ func (a *Actor) noteWritten(c *kit.Context, written *jobs.Written) {
 	}
 }
 
-// maybeWarn logs at most once in logTime, also if the clock is set back.
+// maybeWarn logs at most once in logInterval, also if the clock is set back.
 func (a *Actor) maybeWarn(c *kit.Context, err error, message string) {
-	if a.logged.IsZero() || c.Now().Sub(a.logged).Abs() >= logTime {
+	if a.logged.IsZero() || c.Now().Sub(a.logged).Abs() >= logInterval {
 		a.logged = c.Now()
 		c.Log().Warn().Err(err).Stringer("bucket", a.options.Node.Store).Msg(message)
 	}
@@ -291,7 +292,7 @@ func (a *Actor) noteRestore(c *kit.Context, one *job, m finished) {
 	case report.State == jobs.Restored:
 		c.Log().Info().Str("bucket", report.Bucket).Int("topics", len(report.Topics)).Msg("cluster is restored")
 		a.monitor.since = c.Now()
-		clear(a.monitor.peers) // they have said that the bucket is another cluster's
+		clear(a.monitor.peers) // Their last reports name another cluster as the bucket's owner.
 		a.announce(c)
 		a.add(c, &job{Task: Task{Kind: Write}})
 	}

@@ -1,5 +1,5 @@
-// Package backup writes backups to the bucket, restores from them, and tells whether both can be relied on.
-// Package jobs does the work, package chunks moves the records, and package manifest has the format.
+// Package backup schedules backups to the bucket, runs restores, and monitors the health of both. Package
+// jobs implements the steps, package chunks transfers the records, and package manifest defines the format.
 //
 //	actor     backup
 //	parent    broker, if remote.url is set
@@ -16,39 +16,43 @@
 //
 // # Jobs
 //
-// A restore may take longer than any request, so Begin only starts a job and Describe says how far it is. A
-// job goes on when its asker is gone.
+// A restore can outlast any request, so Begin only starts a job and Describe polls its progress. A job
+// continues when its caller disconnects.
 //
-//	waiting    only jobs that write wait, for the one before them   → running
-//	running    its goroutine tells the progress                     → finished
-//	finished   the result is kept until mostFinished newer ones are
+//	waiting   a job that writes waits for earlier jobs that write  → running
+//	running   the job's goroutine reports progress                 → finished
+//	finished  the results of the last maxFinished jobs are kept
 //
-// A restore that is complete is followed by a backup at once: until then the newest one has the offsets of
-// the old cluster.
+// A full restore is followed by an immediate backup, because until then the newest backup has the offsets
+// of the old cluster.
 //
 // # The schedule
 //
-// Only the node that leads the metadata writes backups by itself: the first one firstTime after its start,
-// then one in each interval. The others look every lookTime whether they lead by now. A backup that fails is
-// tried again after retryTime, an incomplete one after pauses that double from there, and both are logged at
-// most once in logTime.
+// Only the controller (the metadata leader) writes scheduled backups: initialDelay after its start, and
+// then once per interval. Other nodes check every leaderCheckInterval whether they have become the
+// controller. A failed backup is retried after retryDelay, and an incomplete backup with exponential
+// backoff from retryDelay. Failures are logged at most once per logInterval.
 //
 // # Health
 //
-// Every node probes the bucket itself: it reads the owner and looks for a newer backup, every probeTime,
-// every reprobeTime while that fails, and when another node announces a backup. Every tickTime it asks the
-// other nodes for their problems, and waits up to pollTime. So each node's status has those of all.
+// Every node probes the bucket by reading its owner and checking for a newer backup. It does so every
+// probeInterval, every reprobeInterval while probes fail, and when another node announces a backup. Every
+// tickInterval it polls the other nodes for up to pollTimeout, so each node's status lists the problems of
+// the whole cluster.
 //
-// It is a problem that there is no backup, from startupTime after the start, and that the newest one is older
-// than overdueFactor intervals and overdueMargin.
+// Health reports a problem if no backup exists startupGrace after the start, or if the newest backup is
+// older than overdueFactor intervals plus overdueMargin.
 //
 // # Bounds
 //
-//	what                 bound          what happens there
-//	unfinished jobs      mostOpen       Begin is refused
-//	finished jobs        mostFinished   the oldest is forgotten
+//	what             bound        what happens there
+//	unfinished jobs  maxOpen      Begin is refused
+//	finished jobs    maxFinished  the oldest result is dropped
 //
-// A job has no deadline as a whole, since its time follows the amount of records. Each of its steps has one.
+// Each step of a job has a timeout. The job as a whole has none, since its duration depends on the amount
+// of data.
 //
-// Imported by actors/broker.
+// The package is imported by actors/broker.
+//
+// This package is not part of the supported API.
 package backup

@@ -19,17 +19,17 @@ import (
 
 // The package comment says what these are for.
 const (
-	tickTime      = time.Second
-	pollTime      = 5 * time.Second
-	probeTime     = 30 * time.Second
-	reprobeTime   = 3 * time.Second
-	startupTime   = 5 * time.Second
-	overdueFactor = 3
-	overdueMargin = time.Minute
+	tickInterval    = time.Second
+	pollTimeout     = 5 * time.Second
+	probeInterval   = 30 * time.Second
+	reprobeInterval = 3 * time.Second
+	startupGrace    = 5 * time.Second
+	overdueFactor   = 3
+	overdueMargin   = time.Minute
 )
 
-// maxDamagedTold bounds nodeHealth.Damaged. A further verification finds the others again.
-const maxDamagedTold = 1000
+// maxDamagedReported bounds nodeHealth.Damaged. A further verification finds the others again.
+const maxDamagedReported = 1000
 
 // Health is what a node knows about the backups of its cluster and about the bucket. It is immutable.
 type Health struct {
@@ -55,7 +55,7 @@ type monitor struct {
 	probing    bool
 	probed     time.Time // when the last probe ended; zero if one is due
 	probeErr   error
-	generation int // counts what has outdated a running probe
+	generation int // incremented to invalidate the result of a running probe
 
 	peers  map[int32]nodeHealth
 	polled map[int32]bool // the nodes whose answer is awaited
@@ -66,8 +66,8 @@ func NoBucket(node int32) error {
 	return fmt.Errorf("node %d has no remote.url, so it neither uploads nor backs up records", node)
 }
 
-// WithoutBucket returns what answers other nodes in the place of the actor, on a node without a bucket. It
-// calls asked whenever a node that has one asks for the health of this one.
+// WithoutBucket returns a stub for the backup actor on a node without a bucket. The stub calls asked whenever
+// a node with a bucket polls this node's health.
 func WithoutBucket(node int32, asked func()) kit.Address {
 	return kit.AddressFor("backup", func(message any) {
 		if m, is := message.(link.Incoming); is && len(m.Body) > 0 {
@@ -105,7 +105,7 @@ func (a *Actor) onTick(c *kit.Context) {
 		if !m.polled[node] {
 			m.polled[node] = true
 			a.options.Node.Link(node).Tell(link.Call{
-				Node: node, Service: link.ServiceBackup, Timeout: pollTime, ReplyTo: c.Self(), Token: uint64(node),
+				Node: node, Service: link.ServiceBackup, Timeout: pollTimeout, ReplyTo: c.Self(), Token: uint64(node),
 			})
 		}
 	}
@@ -143,20 +143,20 @@ func (a *Actor) onBucketChanged(c *kit.Context) {
 
 // maybeProbe reads the owner of the bucket and looks for a newer backup, if that is due.
 func (a *Actor) maybeProbe(c *kit.Context) {
-	m, node, pause := &a.monitor, a.options.Node, probeTime
+	m, node, pause := &a.monitor, a.options.Node, probeInterval
 	elsewhere := ""
 	for _, peer := range m.peers {
 		elsewhere = max(elsewhere, peer.Newest)
 	}
 	if m.probeErr != nil || m.newest == nil && elsewhere != "" {
-		pause = reprobeTime
+		pause = reprobeInterval
 	}
 	if m.probing || c.Now().Sub(m.probed).Abs() < pause || node.Env.Image().ClusterID() == "" {
 		return
 	}
 	m.probing = true
 	result := probed{generation: m.generation, newest: m.newest}
-	a.errands.Go(c, func(ctx context.Context) (err error) {
+	a.tasks.Go(c, func(ctx context.Context) (err error) {
 		result.newest, err = node.Newest(ctx, result.newest)
 		if result.newest == nil && err == nil && elsewhere != "" {
 			err = fmt.Errorf("%s lacks backup %s, which another node sees: all nodes need the same bucket, and a "+
@@ -225,7 +225,7 @@ func (a *Actor) ownHealth(upload *error) (health nodeHealth) {
 		add("use the bucket", &m.probeErr)
 	}
 	if v := m.verified; v != nil && len(v.Problems) > 0 {
-		health.Damaged = v.DamagedChunks[:min(len(v.DamagedChunks), maxDamagedTold)]
+		health.Damaged = v.DamagedChunks[:min(len(v.DamagedChunks), maxDamagedReported)]
 		health.Problems = append(health.Problems, fmt.Sprintf("backup %s failed its verification at node %d: %s; "+
 			"write a new one and verify that there", v.Backup.Name, a.options.Node.Env.NodeID, v.Problems[0]))
 	}
@@ -244,7 +244,7 @@ func (a *Actor) backupProblems(now time.Time) (problems []string) {
 	m, interval := &a.monitor, a.options.Interval
 	running := now.Sub(m.since).Abs()
 	if m.newest == nil {
-		if m.probeErr == nil && (running >= startupTime || interval < 0 && !m.probed.IsZero()) {
+		if m.probeErr == nil && (running >= startupGrace || interval < 0 && !m.probed.IsZero()) {
 			problems = append(problems, fmt.Sprintf("%s has no backup; chronik-server backup writes one",
 				a.options.Node.Store))
 		}
@@ -261,7 +261,8 @@ func (a *Actor) backupProblems(now time.Time) (problems []string) {
 	return problems
 }
 
-// publish leaves out why this node cannot upload, since its status has that as a field of its own.
+// publish stores the current Health. It omits this node's upload problem, for which the status has its own
+// field.
 func (a *Actor) publish(c *kit.Context) {
 	problems := append(a.backupProblems(c.Now()), a.ownHealth(nil).Problems...)
 	for _, node := range slices.Sorted(maps.Keys(a.monitor.peers)) {

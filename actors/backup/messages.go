@@ -12,7 +12,7 @@ type Begin struct {
 	ReplyTo kit.Address
 }
 
-// Refuse implements kit.Refusable.
+// Refuse replies with err when the actor cannot process the request.
 func (m Begin) Refuse(err error) { m.ReplyTo.Tell(Described{Err: err}) }
 
 // Task is what a job is asked to do.
@@ -34,13 +34,13 @@ const (
 	Orphans             // *jobs.Orphans
 )
 
-// Describe asks how far a job is. It is answered with Described.
+// Describe polls the progress of a job. The reply is Described.
 type Describe struct {
 	Job     uint64
 	ReplyTo kit.Address
 }
 
-// Refuse implements kit.Refusable.
+// Refuse replies with err when the actor cannot process the request.
 func (m Describe) Refuse(err error) { m.ReplyTo.Tell(Described{Err: err}) }
 
 // Described is the state of a job. It is finished if it has a Result or an Err.
@@ -55,7 +55,7 @@ type Described struct {
 // IsReply implements kit.Reply.
 func (Described) IsReply() {}
 
-// due says that it is time for a backup, or to look whether this node writes them.
+// due triggers a scheduled backup, if this node is the controller.
 type due struct{}
 
 // progressed says what a job does.
@@ -97,5 +97,5 @@ type served struct {
 	answer link.Answer
 }
 
-// Refuse implements kit.Refusable: the other node is answered also if the actor has stopped.
+// Refuse sends the response to the other node even though the actor has stopped.
 func (m served) Refuse(error) { m.to.Tell(m.answer) }

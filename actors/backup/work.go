@@ -7,7 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-// work is what the goroutine of a job has. It is immutable.
+// work is the immutable input of a job's background task.
 type work struct {
 	node  *jobs.Node
 	actor kit.Address
@@ -15,10 +15,10 @@ type work struct {
 	Task
 }
 
-// start runs the job, and has its end told to the actor.
-func (w work) start(c *kit.Context, errands *kit.BackgroundTasks) {
+// start runs the job as a background task, which sends finished to the actor.
+func (w work) start(c *kit.Context, tasks *kit.Errands) {
 	var result any
-	errands.Go(c, func(ctx context.Context) (err error) {
+	tasks.Go(c, func(ctx context.Context) (err error) {
 		result, err = w.do(ctx)
 		return err
 	}, func(err error) any {

@@ -19,6 +19,8 @@
 //	chunks in memory on one node     maxTransfers  the other requests wait
 //	batches proposed and unanswered  maxProposals  the rest of the chunk waits
 //
-// Its functions wait for the bucket, the disk and Raft groups, so no actor calls them in a turn. The package
-// is not supported for other programs. Imported by actors/backup, actors/backup/jobs and actors/broker.
+// The functions block on the bucket, the disk and Raft, so an actor must call them from a background task.
+// The package is imported by actors/backup, actors/backup/jobs and actors/broker.
+//
+// This package is not part of the supported API.
 package chunks

@@ -23,14 +23,14 @@ const (
 // Leader answers requests for the partitions that this node leads. Any goroutine may use it.
 type Leader struct {
 	table     *partition.Table
-	place     *archive.Prefix
+	prefix    *archive.Place
 	transfers chan struct{}             // holds one value for each running Save and Load
 	confirmed atomic.Pointer[time.Time] // when the bucket last named this cluster as its owner
 }
 
 // NewLeader returns the leader for the replicas of a node and its bucket.
-func NewLeader(table *partition.Table, place *archive.Prefix) *Leader {
-	return &Leader{table: table, place: place, transfers: make(chan struct{}, maxTransfers)}
+func NewLeader(table *partition.Table, prefix *archive.Place) *Leader {
+	return &Leader{table: table, prefix: prefix, transfers: make(chan struct{}, maxTransfers)}
 }
 
 var errNotLeader = errors.New("the partition has no leader on this node")
@@ -75,15 +75,15 @@ func (l *Leader) describe(partitions []Partition) []Log {
 	return logs
 }
 
-// ledLog is a partition that this node leads, at one moment.
-type ledLog struct {
+// leaderLog is a partition that this node leads, at one moment.
+type leaderLog struct {
 	replica *partition.Replica
 	log     *partitionlog.Log
 	view    *partitionlog.View // taken after the compaction state
 	state   Log
 }
 
-func (l *Leader) open(p Partition) (*ledLog, error) {
+func (l *Leader) open(p Partition) (*leaderLog, error) {
 	replica := l.table.LookupID([16]byte(p.Topic), p.Index)
 	if replica == nil {
 		return nil, errNotLeader
@@ -111,7 +111,7 @@ func (l *Leader) open(p Partition) (*ledLog, error) {
 	if replica.Config().Tiered {
 		state.Untiered, state.Uploads = int64(view.Remote().End), uploadsOf(view.Remote().Segments)
 	}
-	return &ledLog{replica, log, view, state}, nil
+	return &leaderLog{replica, log, view, state}, nil
 }
 
 func uploadsOf(segments []partitionlog.RemoteSegment) *manifest.Uploads {
@@ -130,9 +130,9 @@ func uploadsOf(segments []partitionlog.RemoteSegment) *manifest.Uploads {
 	return u
 }
 
-// read returns the batches from one offset up to another, as far as so many bytes and one segment reach, but
-// at least one. It also returns how many bytes it has read.
-func (l *ledLog) read(from, to protocol.Offset, maxBytes int) (scanned, int, error) {
+// read returns the batches in [from, to) and the number of bytes read. It stops at maxBytes or at the end of
+// a segment, but reads at least one batch.
+func (l *leaderLog) read(from, to protocol.Offset, maxBytes int) (scanned, int, error) {
 	region, err := l.view.ReadCommitted(from, maxBytes, true)
 	if err != nil {
 		return scanned{}, 0, err
@@ -163,9 +163,9 @@ func (l *ledLog) read(from, to protocol.Offset, maxBytes int) (scanned, int, err
 
 var errReplaced = errors.New("the log was replaced while it was read")
 
-// lacks reports whether the log has something else in the place of a batch. It cannot tell, and returns
-// false, where the records are no longer local or may have been compacted.
-func (l *ledLog) lacks(expected manifest.Fingerprint) (bool, error) {
+// lacks reports whether the log has diverged from the expected batch. It returns false if that cannot be
+// checked, because the records are no longer local or may have been compacted.
+func (l *leaderLog) lacks(expected manifest.Fingerprint) (bool, error) {
 	at := protocol.Offset(expected.Offset)
 	if at < l.view.LocalStart() || expected.Offset < l.state.Mapped {
 		return false, nil

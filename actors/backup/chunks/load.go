@@ -36,11 +36,11 @@ func (l *Leader) load(ctx context.Context, r *Load) error {
 	case !pending:
 		return errSkipped(source)
 	}
-	if _, err := l.place.Root(ctx); err != nil { // a folder that is not shared must not look like lost objects
+	if _, err := l.prefix.Root(ctx); err != nil { // a folder that is not shared must not look like lost objects
 		return bucketError{err}
 	}
 	var refused error
-	err = source.Read(ctx, l.place.Bucket(), r.Range.Start, func(batches []batch.Batch) error {
+	err = source.Read(ctx, l.prefix.Bucket(), r.Range.Start, func(batches []batch.Batch) error {
 		batches = slices.DeleteFunc(batches, func(b batch.Batch) bool {
 			return int64(b.NextOffset()) <= r.Range.Start
 		})
@@ -58,8 +58,9 @@ func (l *Leader) load(ctx context.Context, r *Load) error {
 	return err
 }
 
-// checkLoaded makes sure that an earlier attempt, which has come beyond a batch of a source, has appended it.
-func (l *ledLog) checkLoaded(source *Source, one manifest.Fingerprint) error {
+// checkLoaded verifies that an earlier attempt, whose log end is past a batch of source, did not skip that
+// batch.
+func (l *leaderLog) checkLoaded(source *Source, one manifest.Fingerprint) error {
 	if lacks, err := l.lacks(one); !lacks || err != nil {
 		return err
 	}
@@ -109,7 +110,7 @@ func (a *appender) finish(ctx context.Context, start protocol.Offset) error {
 	return a.flush(ctx)
 }
 
-// skipTo covers the offsets up to one with batches that have no records, as compaction does.
+// skipTo fills the gap up to offset with empty batches, as compaction does.
 func (a *appender) skipTo(ctx context.Context, offset protocol.Offset) error {
 	for a.next < offset {
 		last := a.next + min(offset-a.next, math.MaxInt32) - 1

@@ -23,7 +23,8 @@ type Save struct {
 	Backup   manifest.Name
 	// Known are chunks in the bucket that begin at From. One with the same content is used instead of an upload.
 	Known []manifest.ChunkID
-	// Expect is a batch that the log had at the backup before. If it has another one now, nothing is uploaded.
+	// Expect is a batch that the log had at the previous backup. If the log has diverged, nothing is
+	// uploaded.
 	Expect *manifest.Fingerprint
 }
 

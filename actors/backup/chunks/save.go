@@ -13,8 +13,8 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// ownershipTime is how long uploads rely on what the bucket has said about its owner.
-const ownershipTime = 10 * time.Second
+// ownershipTTL is how long uploads rely on one check of bucket ownership.
+const ownershipTTL = 10 * time.Second
 
 // save reads the next chunk from the log, and uploads it unless the bucket has the same one.
 func (l *Leader) save(ctx context.Context, r *Save) (Saved, error) {
@@ -56,7 +56,7 @@ func (l *Leader) save(ctx context.Context, r *Save) (Saved, error) {
 }
 
 // pack returns the chunk that begins at an offset, its content, and scanned.thinned for its offsets.
-func (l *ledLog) pack(from, to int64) (chunk manifest.Chunk, data []byte, thinned int64, err error) {
+func (l *leaderLog) pack(from, to int64) (chunk manifest.Chunk, data []byte, thinned int64, err error) {
 	chunk.Base, chunk.End, chunk.MaxTimestamp = from, from, batch.NoTimestamp
 	var batches []batch.Batch
 	for left := TargetBytes; chunk.End < to && left > 0; {
@@ -79,7 +79,7 @@ func (l *ledLog) pack(from, to int64) (chunk manifest.Chunk, data []byte, thinne
 
 // mappedFor returns the offset below which the records lie that may have replaced those missing below
 // thinned. A log that was copied, imported or restored does not know how far its origin was compacted.
-func (l *ledLog) mappedFor(thinned int64) int64 {
+func (l *leaderLog) mappedFor(thinned int64) int64 {
 	switch {
 	case thinned == 0:
 		return 0
@@ -91,17 +91,17 @@ func (l *ledLog) mappedFor(thinned int64) int64 {
 
 // upload stores a chunk. Its name has its checksum, so an object of that name is the same chunk.
 func (l *Leader) upload(ctx context.Context, of partitionlog.Origin, id manifest.ChunkID, data []byte) error {
-	if last, now := l.confirmed.Load(), time.Now(); last == nil || now.Sub(*last) > ownershipTime {
-		if _, err := l.place.Confirm(ctx); err != nil {
+	if last, now := l.confirmed.Load(), time.Now(); last == nil || now.Sub(*last) > ownershipTTL {
+		if _, err := l.prefix.Confirm(ctx); err != nil {
 			return err
 		}
 		l.confirmed.Store(&now)
 	}
-	root, err := l.place.Root(ctx)
+	root, err := l.prefix.Root(ctx)
 	if err != nil {
 		return err
 	}
-	err = l.place.Bucket().Put(ctx, Name(root, of, id), bucket.BodyOf(data))
+	err = l.prefix.Bucket().Put(ctx, Name(root, of, id), bucket.BodyOf(data))
 	if errors.Is(err, bucket.ErrExists) {
 		return nil
 	}

@@ -48,19 +48,17 @@ func SegmentSource(root string, of partitionlog.Origin, s partitionlog.RemoteSeg
 	}
 }
 
-// Read visits the batches with committed records, a few megabytes at a time and after their checksums are
-// compared. It may leave out batches before an offset. A wrong checksum makes it read once more, since the
-// bytes may have changed on the way, so batches can come twice.
-//
-// Errors: ErrUnusable, and those of the bucket and of visit.
-func (s *Source) Read(ctx context.Context, b bucket.Bucket, from int64, visit func([]batch.Batch) error,
+// Read calls fn with the committed batches, a few megabytes at a time, after verifying their checksums. It
+// may skip batches below from. A checksum mismatch may be corruption in transit and causes one more read, so
+// fn can see a batch twice. Read returns ErrUnusable, or an error of the bucket or of fn.
+func (s *Source) Read(ctx context.Context, b bucket.Bucket, from int64, fn func([]batch.Batch) error,
 ) error {
 	split := func(data []byte, aborted []partitionlog.AbortedTransaction) error {
 		found, err := scan(data, aborted, protocol.Offset(s.End))
 		if err != nil {
 			return fmt.Errorf("%w: %w", partitionlog.ErrChanged, err)
 		}
-		return visit(found.committed)
+		return fn(found.committed)
 	}
 	err := s.parts(ctx, b, from, split)
 	if errors.Is(err, partitionlog.ErrChanged) {
@@ -76,7 +74,7 @@ func (s *Source) Read(ctx context.Context, b bucket.Bucket, from int64, visit fu
 }
 
 func (s *Source) parts(ctx context.Context, b bucket.Bucket, from int64,
-	visit func([]byte, []partitionlog.AbortedTransaction) error,
+	fn func([]byte, []partitionlog.AbortedTransaction) error,
 ) error {
 	if s.Chunk != nil {
 		data, err := b.Read(ctx, s.Name, manifest.MaxChunkBytes)
@@ -86,7 +84,7 @@ func (s *Source) parts(ctx context.Context, b bucket.Bucket, from int64,
 		if sumOf(data) != s.Chunk.Sum {
 			return partitionlog.ErrChanged
 		}
-		return visit(data, nil)
+		return fn(data, nil)
 	}
 	index, err := b.Read(ctx, s.Name+archive.SuffixIndex, partitionlog.MaxRemoteIndexBytes)
 	if err != nil {
@@ -95,7 +93,7 @@ func (s *Source) parts(ctx context.Context, b bucket.Bucket, from int64,
 	segment := partitionlog.RemoteScan{ID: s.Segment, Index: index, ReadAt: func(into []byte, at int64) error {
 		return b.ReadAt(ctx, s.Name+archive.SuffixLog, into, at)
 	}}
-	return segment.Parts(protocol.Offset(from), visit)
+	return segment.Parts(protocol.Offset(from), fn)
 }
 
 func fingerprintOf(b batch.Batch) manifest.Fingerprint {
@@ -107,7 +105,7 @@ func sumOf(data []byte) string {
 	return hex.EncodeToString(sum[:manifest.SumBytes])
 }
 
-// scanned is what scan has found in a piece of a log.
+// scanned is the result of scan.
 type scanned struct {
 	committed []batch.Batch   // as chunks have them
 	next      protocol.Offset // after the last whole batch; 0 if there is none

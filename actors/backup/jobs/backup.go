@@ -13,8 +13,8 @@ import (
 	"github.com/chronik-go/chronik/storage/archive"
 )
 
-// retaining are the configs of a topic that decide how long its records stay.
-var retaining = []string{
+// retentionConfigs are the configs of a topic that decide how long its records stay.
+var retentionConfigs = []string{
 	kafkaconfig.CleanupPolicy, kafkaconfig.RetentionBytes, kafkaconfig.RetentionMillis,
 	kafkaconfig.LocalRetentionBytes, kafkaconfig.LocalRetentionMillis,
 	kafkaconfig.DeleteRetention, kafkaconfig.MinCompactionLag,
@@ -25,9 +25,9 @@ const backupAttempts = 5
 
 // Backup writes a backup, and removes old ones. If the records of some partitions cannot be saved, it still
 // writes the rest and names those in Summary.Unsaved.
-func (n *Node) Backup(ctx context.Context, tell Progress) (written *Written, err error) {
+func (n *Node) Backup(ctx context.Context, progress Progress) (written *Written, err error) {
 	for range backupAttempts {
-		written, err = n.tryBackup(ctx, tell)
+		written, err = n.tryBackup(ctx, progress)
 		if !errors.Is(err, errOvertaken) && !errors.Is(err, errTruncated) {
 			break
 		}
@@ -35,13 +35,13 @@ func (n *Node) Backup(ctx context.Context, tell Progress) (written *Written, err
 	return written, err
 }
 
-func (n *Node) tryBackup(ctx context.Context, tell Progress) (*Written, error) {
-	tell("reading the backup before", 0, 0)
-	claim, err := n.Store.claim(ctx)
+func (n *Node) tryBackup(ctx context.Context, progress Progress) (*Written, error) {
+	progress("reading the backup before", 0, 0)
+	ownership, err := n.Store.acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all, err := n.Store.list(ctx, claim)
+	all, err := n.Store.list(ctx, ownership)
 	if err != nil {
 		return nil, err
 	}
@@ -49,26 +49,26 @@ func (n *Node) tryBackup(ctx context.Context, tell Progress) (*Written, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := n.newSaver(ctx, claim.Root, nextName(claim, all))
+	s, err := n.newSaver(ctx, ownership.Root, nextName(ownership, all))
 	if err != nil {
 		return nil, err
 	}
-	m, err := s.collect(ctx, claim, before, tell)
+	m, err := s.collect(ctx, ownership, before, progress)
 	if err != nil {
 		return nil, err
 	}
-	tell("writing the backup", 0, 0)
+	progress("writing the backup", 0, 0)
 	unseen := s.confirm(ctx, m) // a faster backup removes the chunks of this one, so errOvertaken comes first
 	if all, err = n.Store.checkNext(ctx, s.name); err != nil || unseen != nil {
 		return nil, cmp.Or(err, unseen)
 	}
-	one, err := n.Store.put(ctx, claim, s.name, m)
+	one, err := n.Store.put(ctx, ownership, s.name, m)
 	if err != nil {
 		return nil, err
 	}
 	written := n.Store.writtenOf(one, m)
 	written.UploadedBytes = s.uploaded.Load()
-	if err := n.prune(ctx, claim, slices.Insert(all, 0, one), s.stored); err != nil {
+	if err := n.prune(ctx, ownership, slices.Insert(all, 0, one), s.stored); err != nil {
 		written.NotPruned = err.Error()
 	}
 	return written, nil
@@ -89,10 +89,10 @@ func (n *Node) previous(ctx context.Context, all []stored) (*manifest.Manifest, 
 	}
 }
 
-// collect asks the cluster for all that a backup has. A topic that is half restored counts as deleted.
-func (s *saver) collect(ctx context.Context, claim archive.Ownership, before *manifest.Manifest, tell Progress,
+// collect builds the manifest and saves the records. A partially restored topic counts as deleted.
+func (s *saver) collect(ctx context.Context, ownership archive.Claim, before *manifest.Manifest, progress Progress,
 ) (*manifest.Manifest, error) {
-	folders, err := archive.TopicNames(ctx, s.Store.place.Bucket(), claim)
+	folders, err := archive.TopicNames(ctx, s.Store.prefix.Bucket(), ownership)
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ func (s *saver) collect(ctx context.Context, claim archive.Ownership, before *ma
 			m.Deleted = append(m.Deleted, one.ID)
 		}
 	}
-	tell("asking groups", 0, 0)
+	progress("asking groups", 0, 0)
 	if m.Groups, m.Unlisted, err = s.positions(ctx, i, before); err != nil {
 		return nil, err
 	}
@@ -122,15 +122,15 @@ func (s *saver) collect(ctx context.Context, claim archive.Ownership, before *ma
 		kept.FormerlyTiered = kept.Covered && !kept.Tiered && hasFolder[topic.ID]
 		m.Topics = append(m.Topics, kept)
 	}
-	return m, s.collectPartitions(ctx, m, extentsOf(topics), before, tell)
+	return m, s.collectPartitions(ctx, m, extentsOf(topics), before, progress)
 }
 
 // collectPartitions fills in the offsets and the records of all partitions.
 func (s *saver) collectPartitions(ctx context.Context, m *manifest.Manifest, extents []*extent,
-	before *manifest.Manifest, tell Progress,
+	before *manifest.Manifest, progress Progress,
 ) error {
-	if _, err := s.askLeaders(ctx, extents, askTime, s.measureAt, func(done int) {
-		tell("asking partitions", done, len(extents))
+	if _, err := s.askLeaders(ctx, extents, queryTimeout, s.measureAt, func(done int) {
+		progress("asking partitions", done, len(extents))
 	}); err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func (s *saver) collectPartitions(ctx context.Context, m *manifest.Manifest, ext
 	if err := s.describeStable(ctx, described, topics); err != nil {
 		return err
 	}
-	done := tell.counter("saving records of partitions", len(covered))
+	done := progress.counter("saving records of partitions", len(covered))
 	err := each(ctx, len(covered), func(ctx context.Context, i int) error {
 		defer done()
 		p := &topics[covered[i].partition().Topic].Partitions[covered[i].index]
@@ -174,7 +174,7 @@ func (s *saver) collectPartitions(ctx context.Context, m *manifest.Manifest, ext
 func (s *saver) describeStable(ctx context.Context, all []*extent,
 	topics map[manifest.TopicID]*manifest.Topic,
 ) error {
-	_, err := s.askLeaders(ctx, all, askTime, func(ctx context.Context, leader int32, batch []*extent) {
+	_, err := s.askLeaders(ctx, all, queryTimeout, func(ctx context.Context, leader int32, batch []*extent) {
 		s.describeAt(ctx, leader, batch)
 		for _, e := range batch {
 			if topic := topics[e.partition().Topic]; e.err == nil {
@@ -211,7 +211,7 @@ func (n *Node) topicOf(i *image.Image, topic *image.Topic) manifest.Topic {
 	for _, p := range topic.Partitions {
 		kept.Copies = max(kept.Copies, len(p.Target()))
 	}
-	for _, name := range retaining {
+	for _, name := range retentionConfigs {
 		local := name == kafkaconfig.LocalRetentionBytes || name == kafkaconfig.LocalRetentionMillis
 		compaction := name == kafkaconfig.DeleteRetention || name == kafkaconfig.MinCompactionLag
 		if _, own := topic.Configs[name]; !own && (kept.Tiered || !local) && (kept.Covered || !compaction) {

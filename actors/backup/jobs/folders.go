@@ -12,9 +12,9 @@ import (
 	"github.com/chronik-go/chronik/storage/bucket"
 )
 
-// mostPartitions bounds the number of a partition that only the name of a folder tells: one stray folder must
-// not make a topic of millions.
-const mostPartitions = 100_000
+// maxPartitions bounds a partition index that is parsed from a folder name, so that one stray folder cannot
+// create a topic with millions of partitions.
+const maxPartitions = 100_000
 
 // folder is the folder of a topic in tiered storage.
 type folder struct {
@@ -33,8 +33,8 @@ func (f folder) compareAge(other folder) int {
 // folders returns the topics that have a folder, with their numbers of partitions. It leaves out those
 // that were only half restored.
 func (r *restore) folders(ctx context.Context) ([]folder, error) {
-	b := r.Store.place.Bucket()
-	topics, err := archive.TopicNames(ctx, b, r.claim)
+	b := r.Store.prefix.Bucket()
+	topics, err := archive.TopicNames(ctx, b, r.ownership)
 	if err != nil {
 		return nil, err
 	}
@@ -46,13 +46,13 @@ func (r *restore) folders(ctx context.Context) ([]folder, error) {
 		name := r.incompleteObject(t.ID)
 		return slices.ContainsFunc(markers, func(m bucket.Object) bool { return m.Name == name })
 	})
-	all, done := make([]folder, len(topics)), r.tell.counter("listing topics", len(topics))
+	all, done := make([]folder, len(topics)), r.progress.counter("listing topics", len(topics))
 	return all, each(ctx, len(all), func(ctx context.Context, i int) error {
 		defer done()
 		all[i].TopicFolder = topics[i]
-		names, err := b.Folders(ctx, archive.FolderOfTopic(r.claim.Root, all[i].Name, all[i].ID))
+		names, err := b.Folders(ctx, archive.FolderOfTopic(r.ownership.Root, all[i].Name, all[i].ID))
 		for _, name := range names {
-			if index, err := strconv.ParseUint(name, 10, 31); err == nil && index < mostPartitions {
+			if index, err := strconv.ParseUint(name, 10, 31); err == nil && index < maxPartitions {
 				all[i].Partitions = max(all[i].Partitions, int32(index)+1)
 			}
 		}
@@ -68,7 +68,7 @@ func (r *restore) dateFolders(ctx context.Context, all []folder, known map[manif
 		if known[f.ID] != nil {
 			return nil
 		}
-		objects, err := r.Store.place.Bucket().List(ctx, archive.FolderOfTopic(r.claim.Root, f.Name, f.ID))
+		objects, err := r.Store.prefix.Bucket().List(ctx, archive.FolderOfTopic(r.ownership.Root, f.Name, f.ID))
 		for _, object := range objects {
 			id, _, ok := archive.Parse(object.Name)
 			if ok && f.compareAge(folder{owner: id.Owner, group: id.Group}) < 0 {

@@ -15,7 +15,7 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// inventory is what the bucket has of one partition.
+// inventory lists the segments and chunks of one partition in the bucket.
 type inventory struct {
 	topic   *Topic
 	index   int32
@@ -30,7 +30,7 @@ type inventory struct {
 
 func (v *inventory) String() string { return fmt.Sprintf("%s-%d", v.topic.source.Name, v.index) }
 
-// offsets returns which offsets come back. live is the restored partition, nil before there is one.
+// offsets returns the restorable offsets. live is the restored partition, or nil before it is created.
 func (v *inventory) offsets(live *extent) Partition {
 	available := union(v.segments, v.saved)
 	if live != nil && live.log != nil && live.log.Uploads != nil && v.topic.adopts() {
@@ -40,17 +40,17 @@ func (v *inventory) offsets(live *extent) Partition {
 	return partitionOf(v.topic.Tiered || v.topic.Covered, v.index, v.was, available, live)
 }
 
-// lose notes that the records of a source cannot be had.
-func (v *inventory) lose(source *chunks.Source, reason string) {
+// markLost removes the offsets of an unusable source from the inventory, and records the reason.
+func (v *inventory) markLost(source *chunks.Source, reason string) {
 	if source.Chunk != nil {
 		v.saved = without(v.saved, []Range{source.Range})
 	} else {
 		v.segments = without(v.segments, []Range{source.Range})
 	}
-	v.complain(source.Range, reason)
+	v.addProblem(source.Range, reason)
 }
 
-func (v *inventory) complain(offsets Range, reason string) {
+func (v *inventory) addProblem(offsets Range, reason string) {
 	v.problems = append(v.problems,
 		fmt.Sprintf("%s, offsets %d-%d: %s", v, offsets.Start, offsets.End-1, reason))
 }
@@ -65,26 +65,26 @@ func inventoriesOf(topics ...*Topic) (all []*inventory) {
 	return all
 }
 
-// survey finds the objects of partitions, and compares their sizes. It reads no records.
-func (r *restore) survey(ctx context.Context, all []*inventory) error {
-	listing, err := r.Store.listChunks(ctx, r.claim.Root)
+// takeInventory lists the objects of partitions and checks their sizes. It reads no records.
+func (r *restore) takeInventory(ctx context.Context, all []*inventory) error {
+	listing, err := r.Store.listChunks(ctx, r.ownership.Root)
 	if err != nil {
 		return err
 	}
-	done := r.tell.counter("listing partitions", len(all))
+	done := r.progress.counter("listing partitions", len(all))
 	return each(ctx, len(all), func(ctx context.Context, i int) error {
 		defer done()
 		v, source := all[i], all[i].topic.source
 		origin := partitionlog.Origin{Topic: source.Name, TopicID: source.ID, Partition: v.index}
 		if v.topic.Tiered {
 			backup := baselineOf(source.owner, v.was)
-			found, err := archive.Inspect(ctx, r.Store.place.Bucket(), r.claim, origin, backup)
+			found, err := archive.Inspect(ctx, r.Store.prefix.Bucket(), r.ownership, origin, backup)
 			if err != nil {
 				return err
 			}
 			r.addSegments(v, origin, found)
 		}
-		v.addChunks(r.claim.Root, origin, listing, r.adoptedEnd(v))
+		v.addChunks(r.ownership.Root, origin, listing, r.adoptedEnd(v))
 		if v.was.Unsaved != "" {
 			v.problems = append(v.problems, fmt.Sprintf("the newest records of %s were not saved (%s), so groups may "+
 				"be ahead of them; backup list shows the complete backups", v, v.was.Unsaved))
@@ -95,13 +95,13 @@ func (r *restore) survey(ctx context.Context, all []*inventory) error {
 }
 
 func (r *restore) addSegments(v *inventory, origin partitionlog.Origin, found archive.Inspection) {
-	// What this cluster has uploaded since it began to take the place of the old one is no part of the restore.
-	resumed := r.succeeds && r.claim.Cluster == r.Env.Image().ClusterID()
+	// Segments that this cluster has uploaded since it took over the bucket are not part of the restore.
+	resumed := r.takesOver && r.ownership.Cluster == r.Env.Image().ClusterID()
 	wanted := func(id partitionlog.RemoteID) bool {
-		return int64(id.End) > v.was.Start && (!resumed || id.Owner != r.claim.Owner)
+		return int64(id.End) > v.was.Start && (!resumed || id.Owner != r.ownership.Owner)
 	}
 	for _, segment := range found.Segments {
-		if source := chunks.SegmentSource(r.claim.Root, origin, segment); wanted(segment.RemoteID) {
+		if source := chunks.SegmentSource(r.ownership.Root, origin, segment); wanted(segment.RemoteID) {
 			v.sources, v.segments = append(v.sources, source), append(v.segments, source.Range)
 		}
 	}
@@ -111,26 +111,26 @@ func (r *restore) addSegments(v *inventory, origin partitionlog.Origin, found ar
 		switch offsets := (Range{Start: int64(one.Base), End: int64(one.End)}); {
 		case !wanted(one.RemoteID):
 		case one.Damaged:
-			v.complain(offsets, one.Object+": "+one.Reason)
+			v.addProblem(offsets, one.Object+": "+one.Reason)
 			explained = append(explained, offsets)
 		default:
 			v.ignored = append(v.ignored, one.Object)
 		}
 	}
 	// The rebuilding of a cluster takes what there is of a tiered topic that the backup does not cover.
-	if r.succeeds && !v.topic.Covered {
+	if r.takesOver && !v.topic.Covered {
 		return
 	}
 	for _, gone := range without(r.expectedSegments(v), union(v.segments, explained)) {
-		if !r.succeeds || !v.mayHaveExpired(gone, r.Env.Now()) {
-			v.complain(gone, "their segments are no longer in the bucket")
+		if !r.takesOver || !v.mayHaveExpired(gone, r.Env.Now()) {
+			v.addProblem(gone, "their segments are no longer in the bucket")
 		}
 	}
 }
 
 // adoptedEnd returns where the segments end that a partition adopts. Chunks can only be appended after them.
 func (r *restore) adoptedEnd(v *inventory) int64 {
-	if len(r.asked.Topics) > 0 || len(v.segments) == 0 {
+	if len(r.opts.Topics) > 0 || len(v.segments) == 0 {
 		return 0
 	}
 	return v.segments[len(v.segments)-1].End
@@ -195,9 +195,9 @@ func (v *inventory) addChunks(root string, origin partitionlog.Origin, listing c
 		switch bytes, has := listing[source.Name]; {
 		case chunk.End <= max(v.was.Start, from) || len(without([]Range{source.Range}, v.segments)) == 0:
 		case !has:
-			v.lose(&source, source.Name+" is missing")
+			v.markLost(&source, source.Name+" is missing")
 		case bytes != chunk.Bytes:
-			v.lose(&source, fmt.Sprintf("%s has %d bytes instead of %d", source.Name, bytes, chunk.Bytes))
+			v.markLost(&source, fmt.Sprintf("%s has %d bytes instead of %d", source.Name, bytes, chunk.Bytes))
 		default:
 			v.sources = append(v.sources, source)
 		}
@@ -221,7 +221,7 @@ func (r *restore) summarize(live []*extent) {
 
 // checkProblems refuses to go on without records that the bucket should have, unless the operator agrees.
 func (r *restore) checkProblems(problems []string) error {
-	if len(problems) == 0 || r.asked.AllowMissing {
+	if len(problems) == 0 || r.opts.AllowMissing {
 		return nil
 	}
 	return fmt.Errorf("some records cannot be restored: %s. Put the objects back, choose another --backup, or "+

@@ -25,7 +25,7 @@ type bucketFailure struct {
 
 func (e bucketFailure) Error() string { return fmt.Sprintf("node %d: %s", e.node, e.cause) }
 
-// callNode has a node, which may be this one, answer a request about partitions that it leads.
+// callNode sends a request to a partition leader, which may be this node, and waits for the response.
 func (n *Node) callNode(ctx context.Context, node int32, r chunks.Request, timeout time.Duration,
 ) (response chunks.Response, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -49,7 +49,7 @@ func (n *Node) callNode(ctx context.Context, node int32, r chunks.Request, timeo
 	return response, json.Unmarshal(returned.Body, &response)
 }
 
-// Answer serves the callNode of another node.
+// Answer handles a JSON chunks.Request from another node, and returns the JSON response.
 func (n *Node) Answer(ctx context.Context, body []byte) ([]byte, error) {
 	var request chunks.Request
 	if err := json.Unmarshal(body, &request); err != nil {
@@ -62,16 +62,16 @@ func (n *Node) Answer(ctx context.Context, body []byte) ([]byte, error) {
 	return json.Marshal(response)
 }
 
-// callLeader has the leader of a partition answer a request, and follows changes of leadership for some time.
+// callLeader sends a request to a partition's leader, and retries across leader changes for up to limit.
 func (n *Node) callLeader(ctx context.Context, p chunks.Partition, r chunks.Request, limit time.Duration,
 ) (chunks.Response, error) {
-	for wait := (patience{limit: limit}); ; {
+	for wait := (backoff{limit: limit}); ; {
 		topic := n.Env.Image().TopicByID(image.TopicID(p.Topic))
 		if topic == nil {
 			return chunks.Response{}, errDeleted
 		}
 		leader := n.leader(topic, p.Index)
-		response, err := n.callNode(ctx, leader, r, transferTime)
+		response, err := n.callNode(ctx, leader, r, transferTimeout)
 		if response.BucketError != "" {
 			return response, bucketFailure{leader, response.BucketError}
 		}
@@ -91,7 +91,7 @@ func (n *Node) describeAt(ctx context.Context, leader int32, batch []*extent) {
 	for _, one := range batch {
 		request.Describe = append(request.Describe, one.partition())
 	}
-	response, err := n.callNode(ctx, leader, request, requestTime)
+	response, err := n.callNode(ctx, leader, request, requestTimeout)
 	for i, one := range batch {
 		switch {
 		case err != nil:

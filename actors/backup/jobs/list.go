@@ -9,17 +9,17 @@ import (
 	"github.com/chronik-go/chronik/storage/bucket"
 )
 
-// List reads all backups, whoever owns them.
+// List summarizes all backups in the bucket, including those of other clusters.
 func (n *Node) List(ctx context.Context) (*Listing, error) {
 	listing := &Listing{Bucket: n.Store.String(), Backups: []Summary{}}
-	claim, err := n.Store.place.ReadOwnership(ctx)
+	ownership, err := n.Store.prefix.Look(ctx)
 	if errors.Is(err, archive.ErrEmpty) {
 		return listing, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	all, err := n.Store.list(ctx, claim)
+	all, err := n.Store.list(ctx, ownership)
 	if err != nil {
 		return nil, err
 	}
@@ -42,14 +42,14 @@ func (n *Node) List(ctx context.Context) (*Listing, error) {
 // cannot be read or is not this cluster's, and if that backup is damaged. It does not read a known backup
 // again.
 func (n *Node) Newest(ctx context.Context, known *Written) (*Written, error) {
-	claim, err := n.Store.settled(n.Store.place.Confirm(ctx))
+	ownership, err := n.Store.settled(n.Store.prefix.Confirm(ctx))
 	if errors.Is(err, archive.ErrEmpty) && known == nil {
 		return nil, nil
 	}
 	if err != nil {
 		return known, err
 	}
-	all, err := n.Store.list(ctx, claim)
+	all, err := n.Store.list(ctx, ownership)
 	switch {
 	case err != nil:
 		return known, err
@@ -63,7 +63,7 @@ func (n *Node) Newest(ctx context.Context, known *Written) (*Written, error) {
 		known = n.Store.writtenOf(all[0], m)
 	}
 	if known.sample != "" {
-		err = n.Store.place.Bucket().ReadAt(ctx, known.sample, make([]byte, 1), 0)
+		err = n.Store.prefix.Bucket().ReadAt(ctx, known.sample, make([]byte, 1), 0)
 	}
 	return known, err
 }

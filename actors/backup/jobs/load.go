@@ -16,7 +16,7 @@ func (r *restore) loadRecords(ctx context.Context) error {
 			loading, objects = append(loading, v), objects+len(v.sources)
 		}
 	}
-	done := r.tell.counter("loading objects with records", objects)
+	done := r.progress.counter("loading objects with records", objects)
 	err := each(ctx, len(loading), func(ctx context.Context, i int) error {
 		return r.load(ctx, loading[i], done)
 	})
@@ -30,12 +30,12 @@ func (r *restore) load(ctx context.Context, v *inventory, done func()) error {
 	send := func(source *chunks.Source) error {
 		offsets := v.offsets(nil)
 		load := chunks.Load{Partition: p, Source: source, Range: Range{Start: offsets.Start, End: offsets.End}}
-		response, err := r.callLeader(ctx, p, chunks.Request{Load: &load}, stallTime)
+		response, err := r.callLeader(ctx, p, chunks.Request{Load: &load}, stallTimeout)
 		if err != nil {
 			return fmt.Errorf("load the records of %s: %w", v, err)
 		}
 		if response.Unusable != "" {
-			v.lose(source, response.Unusable)
+			v.markLost(source, response.Unusable)
 		}
 		return r.checkProblems(v.problems)
 	}

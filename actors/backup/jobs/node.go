@@ -22,19 +22,19 @@ import (
 
 // Bounds of jobs; the package comment says what happens at them.
 const (
-	atOnce       = 16
-	perRequest   = 2000
-	askTime      = 2 * time.Second
-	readsAtOnce  = 4
-	transferTime = 10 * time.Minute
-	stallTime    = 2 * time.Minute
+	maxParallel      = 16
+	perRequest       = 2000
+	queryTimeout     = 2 * time.Second
+	maxParallelReads = 4
+	transferTimeout  = 10 * time.Minute
+	stallTimeout     = 2 * time.Minute
 
-	requestTime = 10 * time.Second
-	leastPause  = 10 * time.Millisecond
-	mostPause   = time.Second
+	requestTimeout = 10 * time.Second
+	minBackoff     = 10 * time.Millisecond
+	maxBackoff     = time.Second
 )
 
-// Node is what jobs work with. Any goroutine may use it.
+// Node runs backup and restore jobs on one broker. It is safe for concurrent use.
 type Node struct {
 	Env    *request.Env
 	Store  *Store
@@ -43,8 +43,8 @@ type Node struct {
 	Topics string                       // remote.backup_topics
 }
 
-// Progress is told what a job does, and how many of how many things are done; total is 0 if it does not
-// count. It is called on any goroutine and must not wait.
+// Progress receives a job's current step and its count of finished items; total is 0 for a step without a
+// count. It may be called from any goroutine and must not block.
 type Progress func(step string, done, total int)
 
 // errNoLeader is why a partition or a coordinator was not asked.
@@ -78,8 +78,8 @@ func (n *Node) submit(ctx context.Context, change any) error {
 	return submitted.Err
 }
 
-// current returns an image that has every change that was complete before the call. It asks for a change that
-// changes nothing, which only the controller can answer.
+// current returns a metadata image with every change that completed before the call. It submits a no-op to
+// the controller as a read barrier.
 func (n *Node) current(ctx context.Context) (*image.Image, error) {
 	if err := n.submit(ctx, controller.AlterConfig{AllBrokers: true}); err != nil {
 		return nil, fmt.Errorf("ask the node that leads the metadata: %w", err)
@@ -87,14 +87,14 @@ func (n *Node) current(ctx context.Context) (*image.Image, error) {
 	return n.Env.Image(), nil
 }
 
-// ask has a broker answer a request, whose version is set.
+// ask sends a Kafka request to a broker and waits for the response. The caller sets the request version.
 func ask[T kmsg.Response](ctx context.Context, n *Node, broker int32, r kmsg.Request) (T, error) {
 	var none T
 	if broker < 0 {
 		return none, errNoLeader
 	}
 	answered, err := await[interbroker.Answered](ctx, n.Env.Brokers, func(replyTo kit.Address) any {
-		return interbroker.Ask{Node: broker, Request: r, Timeout: requestTime, ReplyTo: replyTo}
+		return interbroker.Ask{Node: broker, Request: r, Timeout: requestTimeout, ReplyTo: replyTo}
 	})
 	if err == nil {
 		err = answered.Err
@@ -118,10 +118,10 @@ func errorOf(code int16) error {
 	return &protocol.Error{Code: protocol.Code(code)}
 }
 
-// each calls a function for the numbers from 0 to count, atOnce at a time, and ends at the first error. A
+// each calls a function for the numbers from 0 to count, maxParallel at a time, and ends at the first error. A
 // panic becomes an error: on a goroutine of its own it would end the process.
 func each(ctx context.Context, count int, do func(ctx context.Context, i int) error) error {
-	return eachOf(ctx, count, atOnce, do)
+	return eachOf(ctx, count, maxParallel, do)
 }
 
 // eachOf is each with another limit.
@@ -154,29 +154,29 @@ func inOrder(ctx context.Context, steps ...func(context.Context) error) error {
 	return nil
 }
 
-// counter begins a step and returns what counts one of its things as done.
-func (tell Progress) counter(step string, total int) func() {
+// counter starts a step, and returns a function to call for each finished item.
+func (progress Progress) counter(step string, total int) func() {
 	var done atomic.Int64
-	tell(step, 0, total)
-	return func() { tell(step, int(done.Add(1)), total) }
+	progress(step, 0, total)
+	return func() { progress(step, int(done.Add(1)), total) }
 }
 
-// patience paces the repetitions of something that may succeed later.
-type patience struct {
+// backoff paces retries exponentially, until limit has passed without progress.
+type backoff struct {
 	limit  time.Duration
 	since  time.Time // zero before the first pause, and after progress
 	length time.Duration
 }
 
-// pause waits before the next attempt, longer each time. It returns false if there shall be none.
-func (p *patience) pause(ctx context.Context) bool {
+// pause sleeps before the next attempt. It returns false if the limit has passed or ctx is done.
+func (p *backoff) pause(ctx context.Context) bool {
 	if p.since.IsZero() {
 		p.since = time.Now()
 	}
 	if time.Since(p.since) >= p.limit {
 		return false
 	}
-	p.length = min(max(2*p.length, leastPause), mostPause)
+	p.length = min(max(2*p.length, minBackoff), maxBackoff)
 	timer := time.NewTimer(p.length)
 	defer timer.Stop()
 	select {
@@ -187,5 +187,5 @@ func (p *patience) pause(ctx context.Context) bool {
 	}
 }
 
-// renew notes progress.
-func (p *patience) renew() { p.since = time.Time{} }
+// reset restarts the time limit after progress.
+func (p *backoff) reset() { p.since = time.Time{} }

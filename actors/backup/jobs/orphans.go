@@ -31,8 +31,8 @@ type Orphan struct {
 
 // Orphans lists the orphans. With the digest of an earlier list it removes them, unless the list has changed:
 // an object that has arrived since must not go unseen.
-func (n *Node) Orphans(ctx context.Context, remove string, tell Progress) (*Orphans, error) {
-	claim, err := n.Store.settled(n.Store.place.Confirm(ctx))
+func (n *Node) Orphans(ctx context.Context, remove string, progress Progress) (*Orphans, error) {
+	ownership, err := n.Store.settled(n.Store.prefix.Confirm(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -40,12 +40,12 @@ func (n *Node) Orphans(ctx context.Context, remove string, tell Progress) (*Orph
 	if err != nil {
 		return nil, err
 	}
-	backups, err := n.Store.list(ctx, claim)
+	backups, err := n.Store.list(ctx, ownership)
 	if err != nil {
 		return nil, err
 	}
 	found := &Orphans{Bucket: n.Store.String()}
-	if found.Objects, err = n.findOrphans(ctx, claim, backups); err != nil {
+	if found.Objects, err = n.findOrphans(ctx, ownership, backups); err != nil {
 		return nil, err
 	}
 	digest, names := sha256.New(), make([]string, len(found.Objects))
@@ -60,17 +60,17 @@ func (n *Node) Orphans(ctx context.Context, remove string, tell Progress) (*Orph
 	default:
 		return nil, errors.New("the orphans have changed since they were listed; nothing was removed")
 	}
-	if err := n.checkIndependent(ctx, i, claim, backups); err != nil {
+	if err := n.checkIndependent(ctx, i, ownership, backups); err != nil {
 		return nil, fmt.Errorf("nothing was removed: %w", err)
 	}
-	tell("removing objects", 0, 0)
+	progress("removing objects", 0, 0)
 	found.Removed = true
 	return found, n.Store.remove(ctx, names, 1)
 }
 
 // findOrphans returns the orphans in the order of their removal: what refers to an object goes before it.
-func (n *Node) findOrphans(ctx context.Context, claim archive.Ownership, backups []stored) ([]Orphan, error) {
-	segments, err := archive.Orphans(ctx, n.Store.place.Bucket(), claim, func(id [16]byte) bool {
+func (n *Node) findOrphans(ctx context.Context, ownership archive.Claim, backups []stored) ([]Orphan, error) {
+	segments, err := archive.Orphans(ctx, n.Store.prefix.Bucket(), ownership, func(id [16]byte) bool {
 		return n.Env.Image().TopicByID(id) != nil
 	})
 	if err != nil {
@@ -82,16 +82,16 @@ func (n *Node) findOrphans(ctx context.Context, claim archive.Ownership, backups
 	}
 	for _, one := range backups {
 		if needed[one.Name] { // it would look whole without its chunks
-			refers, err := n.Store.referencesOf(ctx, claim.Root, one)
+			refers, err := n.Store.referencesOf(ctx, ownership.Root, one)
 			needed[one.Name] = err != nil || len(refers.chunks) == 0
 		}
-		if one.name.Owner < claim.Owner && !needed[one.Name] {
+		if one.name.Owner < ownership.Owner && !needed[one.Name] {
 			found = append(found, Orphan{one.Name, one.Bytes, "a backup of an earlier cluster"})
 		}
 	}
-	listing, err := n.Store.listChunks(ctx, claim.Root)
+	listing, err := n.Store.listChunks(ctx, ownership.Root)
 	for _, object := range slices.Sorted(maps.Keys(listing)) {
-		if id, ok := chunks.Parse(object); ok && id.Owner < claim.Owner {
+		if id, ok := chunks.Parse(object); ok && id.Owner < ownership.Owner {
 			found = append(found, Orphan{object, listing[object], "records in the backups of an earlier cluster"})
 		}
 	}
@@ -99,7 +99,7 @@ func (n *Node) findOrphans(ctx context.Context, claim archive.Ownership, backups
 }
 
 // checkIndependent makes sure that this cluster can do without the backups of earlier ones.
-func (n *Node) checkIndependent(ctx context.Context, i *image.Image, claim archive.Ownership, backups []stored,
+func (n *Node) checkIndependent(ctx context.Context, i *image.Image, ownership archive.Claim, backups []stored,
 ) error {
 	if pending := Pending(i); len(pending) > 0 {
 		return fmt.Errorf("the restore of these topics is not complete: %s", named(pending))
@@ -108,7 +108,7 @@ func (n *Node) checkIndependent(ctx context.Context, i *image.Image, claim archi
 	if err != nil {
 		return err
 	}
-	if m == nil || which.name.Owner != claim.Owner || len(summaryOf(which, m).Unsaved) > 0 {
+	if m == nil || which.name.Owner != ownership.Owner || len(summaryOf(which, m).Unsaved) > 0 {
 		return errors.New("this cluster has no complete backup of its own; run chronik-server backup first")
 	}
 	return nil

@@ -92,15 +92,15 @@ func (t *Topic) adopts() bool { return t.configs[kafkaconfig.RemoteRestored] != 
 // incompleteObject names the marker of a tiered topic that uploads while it is loaded. Without the marker, a
 // later restore would take its folder for the newest topic of that name.
 func (r *restore) incompleteObject(id manifest.TopicID) string {
-	return r.claim.Backups() + "/incomplete/" + image.TopicID(id).String()
+	return r.ownership.Backups() + "/incomplete/" + image.TopicID(id).String()
 }
 
 // markIncomplete returns the step that writes or removes those markers.
 func (r *restore) markIncomplete(incomplete bool) func(context.Context) error {
 	return func(ctx context.Context) (err error) {
 		for _, topic := range r.report.Topics {
-			switch b, name := r.Store.place.Bucket(), r.incompleteObject(topic.ID); {
-			case !topic.Tiered || r.claim.Cluster != r.Env.Image().ClusterID(): // it uploads nothing
+			switch b, name := r.Store.prefix.Bucket(), r.incompleteObject(topic.ID); {
+			case !topic.Tiered || r.ownership.Cluster != r.Env.Image().ClusterID(): // it uploads nothing
 			case incomplete:
 				err = b.Put(ctx, name, bucket.BodyOf([]byte(topic.Name+"\n")))
 			default:

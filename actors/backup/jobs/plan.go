@@ -13,10 +13,10 @@ import (
 	"github.com/chronik-go/chronik/storage/archive"
 )
 
-// mostNamed bounds the names in one sentence.
-const mostNamed = 10
+// maxNamed bounds the names in one sentence.
+const maxNamed = 10
 
-// cutMark ends the name of a topic that was too long for its folder, and cutEnding takes its place.
+// cutMark ends a topic name that was truncated for its folder. cutEnding replaces it in the restored name.
 const cutMark, cutEnding = "~", "-restored"
 
 // planner decides which topics come back, and how. It is pure.
@@ -30,7 +30,7 @@ type planner struct {
 	nodes   int
 	layers  kafkaconfig.Layers // of this cluster, with the defaults of the backup
 
-	about map[string][]string // names of topics, by the sentence that is about them
+	about map[string][]string // topic names, keyed by the note that applies to them
 }
 
 // topics returns the topics by name, and notes about them.
@@ -65,7 +65,7 @@ func (p *planner) topics() (topics []*Topic, notes []string) {
 	return topics, p.notes()
 }
 
-// notes returns what was said about topics.
+// notes returns the planner's notes for the report, each with the topics that it applies to.
 func (p *planner) notes() (notes []string) {
 	for _, sentence := range slices.Sorted(maps.Keys(p.about)) {
 		notes = append(notes, sentence+": "+named(p.about[sentence])+".")
@@ -73,14 +73,14 @@ func (p *planner) notes() (notes []string) {
 	return notes
 }
 
-func (p *planner) say(topic, sentence string) {
+func (p *planner) addNote(topic, sentence string) {
 	if p.about == nil {
 		p.about = map[string][]string{}
 	}
 	p.about[sentence] = append(p.about[sentence], topic)
 }
 
-// known returns a topic of the backup, which has so many partitions in the bucket.
+// known plans a topic of the backup. inBucket is its number of partitions in tiered storage.
 func (p *planner) known(was *manifest.Topic, inBucket int32) *Topic {
 	topic := &Topic{
 		Name: was.Name, ID: was.ID, Copies: was.Copies, Tiered: was.Tiered, InBackup: true, was: was,
@@ -92,35 +92,35 @@ func (p *planner) known(was *manifest.Topic, inBucket int32) *Topic {
 		switch definition := kafkaconfig.Topic.Lookup(name); {
 		case name == kafkaconfig.LeaderThrottled || name == kafkaconfig.FollowerThrottled: // they name old nodes
 		case definition == nil || definition.Check(value) != "":
-			p.say(was.Name, fmt.Sprintf("This version does not take %s=%s, so these topics lose it", name, value))
+			p.addNote(was.Name, fmt.Sprintf("This version does not take %s=%s, so these topics lose it", name, value))
 		default:
 			topic.configs[name] = value
 		}
 	}
-	for _, name := range retaining {
+	for _, name := range retentionConfigs {
 		if value, had := was.Inherited[name]; had && value != p.layers.TopicValue(name) {
 			topic.configs[name] = value
-			p.say(was.Name, fmt.Sprintf("The old cluster had another default, so these topics get %s=%s", name, value))
+			p.addNote(was.Name, fmt.Sprintf("The old cluster had another default, so these topics get %s=%s", name, value))
 		}
 	}
 	if !was.Tiered && !was.FormerlyTiered && inBucket > 0 {
 		topic.Tiered = true
 		p.keepAll(topic)
-		p.say(was.Name, "These topics have records in the bucket although the backup does not say that they are "+
+		p.addNote(was.Name, "These topics have records in the bucket although the backup does not say that they are "+
 			"tiered; they get tiered storage and unlimited retention")
 	}
 	return topic
 }
 
-// late returns a topic that was made after the backup, nil if it cannot come back.
+// late plans a topic that was created after the backup. It returns nil if the topic cannot be restored.
 func (p *planner) late(folder folder) *Topic {
 	name := folder.Name
 	if cut, is := strings.CutSuffix(name, cutMark); is {
 		name = cut + cutEnding // it has the same folder
-		p.say(name, "The bucket has only the beginning of these long names")
+		p.addNote(name, "The bucket has only the beginning of these long names")
 	}
 	if image.IsInternal(name) || image.InvalidTopicName(name) != "" || image.TopicID(folder.ID).Reserved() {
-		p.say(name, "These folders are not those of topics of users, and are left out")
+		p.addNote(name, "These folders are not those of topics of users, and are left out")
 		return nil
 	}
 	topic := &Topic{
@@ -132,7 +132,7 @@ func (p *planner) late(folder folder) *Topic {
 	return topic
 }
 
-// keepAll configures a topic of which it is unknown how long its records were to stay.
+// keepAll gives unlimited retention to a topic whose original retention is unknown.
 func (p *planner) keepAll(topic *Topic) {
 	topic.configs[kafkaconfig.RetentionMillis], topic.configs[kafkaconfig.RetentionBytes] = "-1", "-1"
 	topic.configs[kafkaconfig.CleanupPolicy] = kafkaconfig.PolicyDelete
@@ -160,7 +160,7 @@ func (p *planner) distinct(topics []*Topic) []*Topic {
 		key := strings.ReplaceAll(one.Name, ".", "_") // such names collide
 		lost := taken[key]
 		if taken[key] = true; lost {
-			p.say(one.Name+" with the id "+image.TopicID(one.ID).String(), "These topics are left out, and their "+
+			p.addNote(one.Name+" with the id "+image.TopicID(one.ID).String(), "These topics are left out, and their "+
 				"records stay in the bucket, because another topic has had the name before or since")
 		}
 		return lost
@@ -174,15 +174,15 @@ func (p *planner) distinct(topics []*Topic) []*Topic {
 func (p *planner) finish(topic *Topic) {
 	if topic.Copies > p.nodes {
 		topic.Copies = p.nodes
-		p.say(topic.Name,
-			fmt.Sprintf("These topics had more copies than this cluster has nodes, and get %d", p.nodes))
+		p.addNote(topic.Name,
+			fmt.Sprintf("These topics had more replicas than this cluster has nodes, and get %d", p.nodes))
 	}
 	switch {
 	case !topic.InBackup:
-		p.say(topic.Name, "These topics are not in the backup, so their configs are unknown; they get unlimited "+
+		p.addNote(topic.Name, "These topics are not in the backup, so their configs are unknown; they get unlimited "+
 			"retention")
 	case len(topic.Partitions) > len(topic.was.Partitions):
-		p.say(topic.Name, "These topics have got more partitions since the backup")
+		p.addNote(topic.Name, "These topics have got more partitions since the backup")
 	}
 	if topic.Tiered {
 		topic.configs[kafkaconfig.RemoteStorage], topic.configs[kafkaconfig.RemoteRestored] = "true", p.object
@@ -190,7 +190,7 @@ func (p *planner) finish(topic *Topic) {
 	if topic.Covered {
 		topic.configs[kafkaconfig.RestorePending] = pendingRestore{backup: p.object, topic: topic.ID}.String()
 	} else if !topic.Tiered {
-		p.say(topic.Name, "These topics were neither tiered nor covered by the backup, and come back empty")
+		p.addNote(topic.Name, "These topics were neither tiered nor covered by the backup, and come back empty")
 	}
 }
 
@@ -199,8 +199,8 @@ func named(names []string) string { return listed(names, ", ") }
 
 // listed joins the first texts, and counts the others.
 func listed(texts []string, separator string) string {
-	text := strings.Join(texts[:min(len(texts), mostNamed)], separator)
-	if more := len(texts) - mostNamed; more > 0 {
+	text := strings.Join(texts[:min(len(texts), maxNamed)], separator)
+	if more := len(texts) - maxNamed; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text

@@ -19,7 +19,7 @@ import (
 
 // plan finds out what the restore will do, and whether it may. It changes nothing.
 func (r *restore) plan(ctx context.Context) error {
-	r.tell("reading the backup", 0, 0)
+	r.progress("reading the backup", 0, 0)
 	i, err := r.current(ctx)
 	if err != nil {
 		return err
@@ -45,11 +45,11 @@ func (r *restore) plan(ctx context.Context) error {
 	if err := checkTopics(i, r.report.Topics, p.layers); err != nil {
 		return err
 	}
-	if err := r.survey(ctx, r.inventories); err != nil {
+	if err := r.takeInventory(ctx, r.inventories); err != nil {
 		return err
 	}
 	r.noteExpired(p.layers)
-	if r.summarize(nil); r.asked.DryRun {
+	if r.summarize(nil); r.opts.DryRun {
 		return nil
 	}
 	return r.checkProblems(r.report.Problems)
@@ -97,7 +97,7 @@ func (r *restore) checkCluster(i *image.Image) error {
 	if err := checkFormat(i); err != nil {
 		return err
 	}
-	if own := userTopics(i); len(own) > 0 && r.claim.Cluster != i.ClusterID() {
+	if own := userTopics(i); len(own) > 0 && r.ownership.Cluster != i.ClusterID() {
 		return fmt.Errorf("a restore needs a new cluster, and this one has topics: %s; if clients have made them, "+
 			"stop the clients and delete the topics. --topic restores single topics", named(own))
 	}
@@ -131,7 +131,7 @@ func checkTopics(i *image.Image, topics []*Topic, layers kafkaconfig.Layers) err
 // those that it has passed over.
 func (r *restore) choose(ctx context.Context, wanted string, p *planner) ([]error, error) {
 	p.backup, p.object, r.report.Backup, r.report.Notes = new(manifest.Manifest), None, nil, []string{}
-	all, err := r.Store.list(ctx, r.claim)
+	all, err := r.Store.list(ctx, r.ownership)
 	if err != nil {
 		return nil, err
 	}
@@ -158,10 +158,10 @@ func (r *restore) choose(ctx context.Context, wanted string, p *planner) ([]erro
 // wanted returns the name of the backup to use, "" for the newest. Once a restore has created topics it goes
 // on with the backup that it began with, since they have their records and offsets from that.
 func (r *restore) wanted(ctx context.Context, i *image.Image) (string, error) {
-	if r.claim.Cluster != i.ClusterID() || len(userTopics(i)) == 0 {
-		return r.asked.Backup, nil
+	if r.ownership.Cluster != i.ClusterID() || len(userTopics(i)) == 0 {
+		return r.opts.Backup, nil
 	}
-	text, err := r.Store.place.Bucket().Read(ctx, r.choiceObject(), maxChoiceBytes)
+	text, err := r.Store.prefix.Bucket().Read(ctx, r.choiceObject(), maxChoiceBytes)
 	if err != nil && !errors.Is(err, bucket.ErrMissing) {
 		return "", err
 	}
@@ -169,23 +169,23 @@ func (r *restore) wanted(ctx context.Context, i *image.Image) (string, error) {
 	for object := range restoredFrom(i) {
 		begun = path.Base(object)
 	}
-	if begun != "" && r.asked.Backup != "" && r.asked.Backup != begun {
+	if begun != "" && r.opts.Backup != "" && r.opts.Backup != begun {
 		return "", fmt.Errorf("the restore was begun with --backup %s; finish it with that, or delete all topics "+
 			"first", begun)
 	}
-	return cmp.Or(begun, r.asked.Backup), nil
+	return cmp.Or(begun, r.opts.Backup), nil
 }
 
 // maxChoiceBytes bounds the object that has the name of the backup which a restore has begun with.
 const maxChoiceBytes = 64
 
 func (r *restore) choiceObject() string {
-	return fmt.Sprintf("%s/%d-choice.txt", r.claim.Backups(), r.claim.Owner)
+	return fmt.Sprintf("%s/%d-choice.txt", r.ownership.Backups(), r.ownership.Owner)
 }
 
 // recordChoice stores the name of the backup before the first topic is created.
 func (r *restore) recordChoice(ctx context.Context) error {
-	name, b := None, r.Store.place.Bucket()
+	name, b := None, r.Store.prefix.Bucket()
 	if r.report.Backup != nil {
 		name = r.report.Backup.Name
 	}

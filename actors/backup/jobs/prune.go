@@ -22,14 +22,14 @@ import (
 // a kept backup. It fails if another one has become backup N meanwhile. So once backup N exists, a chunk with
 // a number up to N that no kept backup refers to will never be referred to.
 
-// removalsPerClaim is how many objects are removed on the strength of one look at the owner of the bucket.
-const removalsPerClaim = 100
+// removalsPerCheck is the number of objects that are removed after one check of bucket ownership.
+const removalsPerCheck = 100
 
 // chunkListing has the sizes of the objects in the folder of the chunks, by their names.
 type chunkListing map[string]int64
 
 func (s *Store) listChunks(ctx context.Context, root string) (chunkListing, error) {
-	objects, err := s.place.Bucket().List(ctx, chunks.Root(root))
+	objects, err := s.prefix.Bucket().List(ctx, chunks.Root(root))
 	listing := make(chunkListing, len(objects))
 	for _, one := range objects {
 		listing[one.Name] = one.Bytes
@@ -97,13 +97,13 @@ func restoredFrom(i *image.Image) map[string]bool {
 	return objects
 }
 
-// prune removes the spare backups of this cluster, and then its chunks that no kept backup refers to. all has
+// prune removes the obsolete backups of this cluster, and then its chunks that no kept backup refers to. all has
 // the backups from new to old, beginning with the one just written. Those of earlier clusters stay.
-func (n *Node) prune(ctx context.Context, claim archive.Ownership, all []stored, listing chunkListing) error {
-	own := slices.DeleteFunc(all, func(one stored) bool { return one.name.Owner != claim.Owner })
+func (n *Node) prune(ctx context.Context, ownership archive.Claim, all []stored, listing chunkListing) error {
+	own := slices.DeleteFunc(all, func(one stored) bool { return one.name.Owner != ownership.Owner })
 	pinned := restoredFrom(n.Env.Image())
 	for _, one := range own { // incomplete backups must not push out the last complete one
-		found, err := n.Store.referencesOf(ctx, claim.Root, one)
+		found, err := n.Store.referencesOf(ctx, ownership.Root, one)
 		if err != nil && !errors.Is(err, manifest.ErrDamaged) {
 			return err
 		}
@@ -119,29 +119,29 @@ func (n *Node) prune(ctx context.Context, claim archive.Ownership, all []stored,
 	if planted.RemoveNeededChunks {
 		kept = kept[:1]
 	}
-	var spare []string
+	var obsolete []string
 	for object := range listing {
-		if id, ok := chunks.Parse(object); ok && id.Owner == claim.Owner && id.Sequence <= kept[0].name.Sequence {
-			spare = append(spare, object)
+		if id, ok := chunks.Parse(object); ok && id.Owner == ownership.Owner && id.Sequence <= kept[0].name.Sequence {
+			obsolete = append(obsolete, object)
 		}
 	}
-	for i := 0; i < len(kept) && len(spare) > 0; i++ {
-		needed, err := n.Store.referencesOf(ctx, claim.Root, kept[i])
+	for i := 0; i < len(kept) && len(obsolete) > 0; i++ {
+		needed, err := n.Store.referencesOf(ctx, ownership.Root, kept[i])
 		if errors.Is(err, bucket.ErrMissing) { // a newer backup has pruned it
 			continue
 		}
 		if err != nil {
 			return fmt.Errorf("it is not known which records %s needs; repair or remove it: %w", kept[i].Name, err)
 		}
-		spare = slices.DeleteFunc(spare, func(object string) bool {
+		obsolete = slices.DeleteFunc(obsolete, func(object string) bool {
 			_, found := slices.BinarySearch(needed.chunks, maphash.String(nameSeed, object))
 			return found
 		})
 	}
-	return n.Store.remove(ctx, spare, atOnce)
+	return n.Store.remove(ctx, obsolete, maxParallel)
 }
 
-// pruneBackups removes the backups that are spare and not needed, and returns the others.
+// pruneBackups removes the backups that are obsolete and not needed, and returns the others.
 func (s *Store) pruneBackups(ctx context.Context, all []stored, needed map[string]bool) ([]stored, error) {
 	if len(all) <= manifest.KeptNewest {
 		return all, nil
@@ -155,11 +155,11 @@ func (s *Store) pruneBackups(ctx context.Context, all []stored, needed map[strin
 		dated[i] = manifest.Dated{Name: one.name, Time: when}
 	}
 	var kept []stored
-	spare := manifest.Spare(dated)
+	obsolete := manifest.Spare(dated)
 	for _, one := range all {
-		if needed[one.Name] || !slices.Contains(spare, one.name) {
+		if needed[one.Name] || !slices.Contains(obsolete, one.name) {
 			kept = append(kept, one)
-		} else if err := s.place.Bucket().Remove(ctx, one.Name); err != nil {
+		} else if err := s.prefix.Bucket().Remove(ctx, one.Name); err != nil {
 			return nil, err
 		}
 	}
@@ -168,12 +168,12 @@ func (s *Store) pruneBackups(ctx context.Context, all []stored, needed map[strin
 
 // remove removes objects for as long as the bucket belongs to this cluster.
 func (s *Store) remove(ctx context.Context, objects []string, concurrency int) error {
-	for some := range slices.Chunk(objects, removalsPerClaim) {
-		if _, err := s.claim(ctx); err != nil {
+	for some := range slices.Chunk(objects, removalsPerCheck) {
+		if _, err := s.acquire(ctx); err != nil {
 			return err
 		}
 		if err := eachOf(ctx, len(some), concurrency, func(ctx context.Context, i int) error {
-			return s.place.Bucket().Remove(ctx, some[i])
+			return s.prefix.Bucket().Remove(ctx, some[i])
 		}); err != nil {
 			return err
 		}
@@ -189,16 +189,16 @@ func (s *Store) Keeps(ctx context.Context, i *image.Image, id [16]byte) (bool, e
 			return true, nil
 		}
 	}
-	claim, err := s.place.ReadOwnership(ctx)
+	ownership, err := s.prefix.Look(ctx)
 	if err != nil {
 		return false, err
 	}
-	all, err := s.list(ctx, claim)
+	all, err := s.list(ctx, ownership)
 	for _, one := range all {
-		if one.name.Owner != claim.Owner {
+		if one.name.Owner != ownership.Owner {
 			continue
 		}
-		switch needed, err := s.referencesOf(ctx, claim.Root, one); {
+		switch needed, err := s.referencesOf(ctx, ownership.Root, one); {
 		case errors.Is(err, bucket.ErrMissing): // it was pruned meanwhile
 		case err != nil:
 			return false, err

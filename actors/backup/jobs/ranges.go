@@ -7,7 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/backup/manifest"
 )
 
-// Range is the offsets from Start up to, and without, End.
+// Range is the half-open offset range [Start, End).
 type Range = manifest.Range
 
 // union returns the offsets of some ranges as ascending ranges that neither touch nor are empty.

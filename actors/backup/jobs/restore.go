@@ -19,7 +19,7 @@ import (
 // ErrIncomplete is in the error of a restore of a whole cluster that has failed after its plan was accepted.
 var ErrIncomplete = errors.New("restore is not complete")
 
-// Wish says how to restore.
+// RestoreOptions selects what to restore, and from which backup.
 type Wish struct {
 	From         string // URL of the bucket, which has to be that of this node; may be empty with Topics
 	Backup       string // a name, None, or "" for the newest
@@ -31,57 +31,57 @@ type Wish struct {
 	Until  time.Time // leave out later records of Topics; zero: none
 }
 
-// restore is one attempt.
+// restore is the state of one attempt at a restore.
 type restore struct {
 	*Node
-	asked    Wish
-	succeeds bool // this cluster takes the place of the owner of the bucket
-	tell     Progress
-	claim    archive.Ownership
-	backup   *manifest.Manifest // empty if none is used
-	report   *Report
+	opts      Wish
+	takesOver bool // a full restore, in which this cluster becomes the bucket's owner
+	progress  Progress
+	ownership archive.Claim
+	backup    *manifest.Manifest // empty if none is used
+	report    *Report
 
 	inventories []*inventory // of all partitions of the report, in their order
 	cuts        sync.Map     // the results of firstLater, since backups share most of their objects
 }
 
-func (n *Node) newRestore(ctx context.Context, asked Wish, tell Progress) (*restore, error) {
-	if name, is := manifest.ParseName(asked.Backup); is {
-		asked.Backup = name.String()
+func (n *Node) newRestore(ctx context.Context, opts Wish, progress Progress) (*restore, error) {
+	if name, is := manifest.ParseName(opts.Backup); is {
+		opts.Backup = name.String()
 	}
-	asked.Until = asked.Until.Truncate(time.Millisecond)
-	claim, err := n.Store.place.ReadOwnership(ctx)
+	opts.Until = opts.Until.Truncate(time.Millisecond)
+	ownership, err := n.Store.prefix.Look(ctx)
 	report := &Report{Bucket: n.Store.String(), Notes: []string{}}
-	return &restore{Node: n, asked: asked, tell: tell, claim: claim, report: report}, err
+	return &restore{Node: n, opts: opts, progress: progress, ownership: ownership, report: report}, err
 }
 
-// Restore brings single topics back, or makes this cluster the successor of the one that owns the bucket. It
-// goes on with a restore that was interrupted. A cluster that is restored only returns the report of that.
-func (n *Node) Restore(ctx context.Context, asked Wish, tell Progress) (*Report, error) {
-	if asked.From != "" {
-		if err := n.checkURL(asked.From); err != nil {
+// Restore restores single topics, or the whole cluster that owns the bucket. It resumes an interrupted
+// restore. If this cluster has already been restored, it only returns the stored report.
+func (n *Node) Restore(ctx context.Context, opts Wish, progress Progress) (*Report, error) {
+	if opts.From != "" {
+		if err := n.checkURL(opts.From); err != nil {
 			return nil, err
 		}
 	}
-	r, err := n.newRestore(ctx, asked, tell)
+	r, err := n.newRestore(ctx, opts, progress)
 	if err != nil {
 		return nil, err
 	}
-	if len(asked.Topics) > 0 {
+	if len(opts.Topics) > 0 {
 		return r.restoreTopics(ctx)
 	}
-	claim := r.claim
-	r.succeeds, r.report.State = true, Interrupted
-	switch ours := claim.Cluster == n.Env.Image().ClusterID(); {
-	case ours && claim.Settled:
+	ownership := r.ownership
+	r.takesOver, r.report.State = true, Interrupted
+	switch ours := ownership.Cluster == n.Env.Image().ClusterID(); {
+	case ours && ownership.Settled:
 		return r.earlier(ctx)
 	case !ours:
-		r.report.State, r.report.Former = Planned, claim.Cluster
+		r.report.State, r.report.Former = Planned, ownership.Cluster
 	}
 	if err := r.plan(ctx); err != nil {
 		return nil, err
 	}
-	if asked.DryRun {
+	if opts.DryRun {
 		return r.report, nil
 	}
 	if err := r.run(ctx); err != nil {
@@ -94,7 +94,7 @@ func (n *Node) Restore(ctx context.Context, asked Wish, tell Progress) (*Report,
 // checkURL refuses another bucket than that of this node: records stay where they are, so all nodes must have
 // it in their configuration.
 func (n *Node) checkURL(from string) error {
-	wanted, err := bucket.Open(bucket.Options{URL: from}) // asks nobody; for the usual form of the URL
+	wanted, err := bucket.Open(bucket.Options{URL: from}) // only normalizes the URL
 	if err != nil {
 		return err
 	}
@@ -107,11 +107,11 @@ func (n *Node) checkURL(from string) error {
 
 func (r *restore) run(ctx context.Context) error {
 	if r.report.State == Planned {
-		claim, err := r.Store.place.TakeOver(ctx)
+		ownership, err := r.Store.prefix.TakeOver(ctx)
 		if err != nil {
 			return err
 		}
-		if r.claim = claim; claim.Settled { // by another node, meanwhile
+		if r.ownership = ownership; ownership.Settled { // by another node, meanwhile
 			return errors.New("another restore has been faster")
 		}
 		if err := r.plan(ctx); err != nil {
@@ -138,7 +138,7 @@ func (r *restore) restoreConfigs(ctx context.Context) error {
 
 func (r *restore) createTopics(ctx context.Context) error {
 	topics := r.report.Topics
-	done := r.tell.counter("creating topics", len(topics))
+	done := r.progress.counter("creating topics", len(topics))
 	return each(ctx, len(topics), func(ctx context.Context, i int) error {
 		defer done()
 		if err := r.createTopic(ctx, topics[i]); err != nil {
@@ -171,7 +171,7 @@ func (r *restore) createTopic(ctx context.Context, topic *Topic) error {
 			}
 			request = create
 		}
-		refused := r.insist(ctx, request)
+		refused := r.submitWithRetry(ctx, request)
 		code := protocol.CodeOf(refused)
 		if code == protocol.TopicAlreadyExists || code == protocol.InvalidPartitions {
 			if _, err := r.current(ctx); err != nil {
@@ -191,8 +191,8 @@ func (n *Node) partitionsOf(id image.TopicID) int32 {
 	return 0
 }
 
-// awaitPartitions waits until all partitions tell their offsets, which they do once they have adopted what
-// the bucket has, and puts these into the report.
+// awaitPartitions waits until all partitions have adopted their remote segments and serve ListOffsets, and
+// adds their offsets to the report.
 func (r *restore) awaitPartitions(ctx context.Context) error {
 	var all []*extent
 	for _, one := range r.report.Topics {
@@ -202,11 +202,11 @@ func (r *restore) awaitPartitions(ctx context.Context) error {
 		}
 		all = append(all, extentsOf([]*image.Topic{topic})[:len(one.Partitions)]...)
 	}
-	left, err := r.askLeaders(ctx, all, stallTime, r.measureAt, func(done int) {
-		r.tell("waiting for partitions", done, len(all))
+	left, err := r.askLeaders(ctx, all, stallTimeout, r.measureAt, func(done int) {
+		r.progress("waiting for partitions", done, len(all))
 	})
 	if err == nil && len(left) == 0 {
-		left, err = r.askLeaders(ctx, all, stallTime, r.describeAt, func(int) {})
+		left, err = r.askLeaders(ctx, all, stallTimeout, r.describeAt, func(int) {})
 	}
 	if err != nil {
 		return err
@@ -219,11 +219,10 @@ func (r *restore) awaitPartitions(ctx context.Context) error {
 	return nil
 }
 
-// settle keeps the report and ends the restore. Of two attempts that come this far, the report of the first
-// stays.
+// settle stores the report and marks the restore as complete. If two attempts race, the first report is kept.
 func (r *restore) settle(ctx context.Context) error {
-	r.tell("finishing", 0, 0)
-	if _, err := r.Store.place.Acquire(ctx); err != nil {
+	r.progress("finishing", 0, 0)
+	if _, err := r.Store.prefix.Claim(ctx); err != nil {
 		return err
 	}
 	r.report.State = Restored
@@ -231,24 +230,24 @@ func (r *restore) settle(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = r.Store.place.Bucket().Put(ctx, r.reportObject(), bucket.BodyOf(text))
+	err = r.Store.prefix.Bucket().Put(ctx, r.reportObject(), bucket.BodyOf(text))
 	if err != nil && !errors.Is(err, bucket.ErrExists) {
 		return err
 	}
-	return r.Store.place.Settle(ctx, r.claim)
+	return r.Store.prefix.Settle(ctx, r.ownership)
 }
 
 func (r *restore) reportObject() string {
-	return fmt.Sprintf("%s/%d-report.json", r.claim.Backups(), r.claim.Owner)
+	return fmt.Sprintf("%s/%d-report.json", r.ownership.Backups(), r.ownership.Owner)
 }
 
 // earlier returns the report of the restore that made this cluster the owner.
 func (r *restore) earlier(ctx context.Context) (*Report, error) {
-	if r.claim.Owner == 1 {
+	if r.ownership.Owner == 1 {
 		return nil, fmt.Errorf("%s has never belonged to another cluster than this one, so there is nothing to "+
 			"restore; a restore needs a new cluster with the remote.url of the old one, or --topic", r.Store)
 	}
-	text, err := r.Store.place.Bucket().Read(ctx, r.reportObject(), manifest.MostBytes)
+	text, err := r.Store.prefix.Bucket().Read(ctx, r.reportObject(), manifest.MostBytes)
 	report := new(Report)
 	if err == nil {
 		err = json.Unmarshal(text, report)
@@ -261,7 +260,7 @@ func (r *restore) earlier(ctx context.Context) (*Report, error) {
 	return report, nil
 }
 
-// note adds a sentence to the report. It is not for the goroutines of each.
+// note adds a sentence to the report. It is not safe for concurrent use.
 func (r *restore) note(format string, values ...any) {
 	r.report.Notes = append(r.report.Notes, fmt.Sprintf(format, values...))
 }

@@ -17,7 +17,7 @@ import (
 // restoreTopics brings single topics back into a running cluster. Each gets a new id and a copy of all its
 // records, so the original may still exist.
 func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
-	if r.asked.As != "" && len(r.asked.Topics) > 1 {
+	if r.opts.As != "" && len(r.opts.Topics) > 1 {
 		return nil, errors.New("--as names one topic, so it takes one --topic")
 	}
 	i, err := r.current(ctx)
@@ -27,7 +27,7 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 	if err := checkFormat(i); err != nil {
 		return nil, err
 	}
-	if r.claim.Cluster == i.ClusterID() && !r.claim.Settled {
+	if r.ownership.Cluster == i.ClusterID() && !r.ownership.Settled {
 		return nil, r.Store.errUnsettled()
 	}
 	r.report.State, r.backup = Planned, new(manifest.Manifest)
@@ -35,7 +35,7 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(r.asked.Topics))) {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(r.opts.Topics))) {
 		if err := r.planTopic(ctx, i, name, versions[name]); err != nil {
 			return nil, err
 		}
@@ -44,7 +44,7 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	r.noteExpired(r.Env.Layers(i, nil))
-	if r.summarize(nil); r.asked.DryRun {
+	if r.summarize(nil); r.opts.DryRun {
 		return r.report, nil
 	}
 	if err := r.checkProblems(r.report.Problems); err != nil {
@@ -66,8 +66,8 @@ func (r *restore) restoreTopics(ctx context.Context) (*Report, error) {
 // planTopic adds a topic to the report, from the best of its versions.
 func (r *restore) planTopic(ctx context.Context, i *image.Image, name string, versions []*version) error {
 	target := name
-	if r.asked.As != "" {
-		target = r.asked.As
+	if r.opts.As != "" {
+		target = r.opts.As
 	}
 	if reason := image.InvalidTopicName(target); reason != "" || image.IsInternal(target) {
 		return fmt.Errorf("%q cannot be the name of a restored topic: %s", target,
@@ -88,11 +88,11 @@ func (r *restore) planTopic(ctx context.Context, i *image.Image, name string, ve
 	topic := chosen.topic
 	topic.Name, topic.ID, topic.Backup = target, manifest.TopicID(id), path.Base(chosen.object)
 	delete(topic.configs, kafkaconfig.RemoteRestored)
-	pending := pendingRestore{chosen.object, topic.source.ID, r.asked.Until}
+	pending := pendingRestore{chosen.object, topic.source.ID, r.opts.Until}
 	topic.configs[kafkaconfig.RestorePending] = pending.String()
 	r.report.Topics, r.inventories = append(r.report.Topics, topic), append(r.inventories, chosen.inventories...)
 	r.report.Notes = append(r.report.Notes, chosen.notes...)
-	if len(r.asked.Topics) == 1 {
+	if len(r.opts.Topics) == 1 {
 		r.report.Backup = chosen.summary
 	}
 	if target == name {
@@ -111,7 +111,7 @@ func (r *restore) resume(topic *image.Topic, versions []*version) ([]*version, e
 	at := slices.IndexFunc(versions, func(v *version) bool {
 		return v.object == pending.backup && v.topic.source.ID == pending.topic
 	})
-	if at < 0 || !pending.until.Equal(r.asked.Until) {
+	if at < 0 || !pending.until.Equal(r.opts.Until) {
 		return nil, fmt.Errorf("another restore into topic %s was begun; go on with it by the same --topic and "+
 			"%s, or delete the topic", topic.Name, pending.flags())
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/backup/manifest"
 )
 
-// Summary says what a backup has.
+// Summary describes the contents of a backup.
 type Summary struct {
 	Name    string    `json:"name"`
 	Bytes   int64     `json:"bytes"`
@@ -35,13 +35,13 @@ type Summary struct {
 	// Unstable are the partitions whose records end at a transaction that was open.
 	Unstable []string `json:"open_transactions,omitempty"`
 
-	// These did not answer, and have the values of the backup before, if that had any.
+	// These count the partitions and groups that did not respond, and keep the values of the previous backup.
 	CarriedPartitions int  `json:"carried_partitions,omitempty"`
 	CarriedGroups     int  `json:"carried_groups,omitempty"`
 	Unlisted          bool `json:"groups_at_least,omitempty"` // some coordinators did not list their groups
 }
 
-// Complete tells whether everything answered when the backup was made.
+// Complete reports whether all partitions and group coordinators responded during the backup.
 func (s *Summary) Complete() bool {
 	return s.CarriedPartitions == 0 && s.CarriedGroups == 0 && !s.Unlisted
 }
@@ -127,7 +127,7 @@ type Listing struct {
 	Backups []Summary `json:"backups"`
 }
 
-// How far a restore is.
+// These are the values of Report.State.
 const (
 	Planned     = "planned"     // nothing is changed
 	Interrupted = "interrupted" // one was begun, and this is the plan to finish it
@@ -151,7 +151,7 @@ type Report struct {
 	DamagedChunks []string `json:"-"`                    // that a verification has found
 }
 
-// Topic is a topic that comes back.
+// Topic describes a restored topic.
 type Topic struct {
 	Name       string           `json:"name"`
 	ID         manifest.TopicID `json:"id"`
@@ -167,8 +167,7 @@ type Topic struct {
 	was     *manifest.Topic // nil unless InBackup
 }
 
-// Partition says which offsets of a partition come back: those from Start up to End, without the missing
-// ones.
+// Partition describes the restored offsets of a partition: [Start, End) without the Missing ranges.
 type Partition struct {
 	Partition int32   `json:"partition"`
 	Start     int64   `json:"start"`
@@ -177,7 +176,7 @@ type Partition struct {
 	Missing   []Range `json:"missing"`    // known to have existed: before Start, in gaps, and after End
 }
 
-// Counts returns how many offsets come back, and how many do not.
+// Counts returns the numbers of restored and of missing offsets.
 func (p *Partition) Counts() (there, missing int64) {
 	there = p.End - p.Start
 	for _, one := range p.Missing {

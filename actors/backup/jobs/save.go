@@ -47,7 +47,7 @@ func originOf(topic *manifest.Topic, index int32) partitionlog.Origin {
 	return partitionlog.Origin{Topic: topic.Name, TopicID: topic.ID, Partition: index}
 }
 
-// save brings the records of a partition up to date. p has those of the backup before, and keeps them if that
+// save brings the records of a partition up to date. p has those of the previous backup, and keeps them if that
 // fails.
 func (s *saver) save(ctx context.Context, e *extent, p *manifest.Partition) error {
 	if e.log == nil {
@@ -99,7 +99,7 @@ func (s *saver) read(ctx context.Context, p chunks.Partition, n *increment,
 ) error {
 	for from, to, more := n.next(); more; from, to, more = n.next() {
 		save := chunks.Save{Partition: p, From: from, To: to, Backup: s.name, Known: known[from], Expect: n.expect}
-		response, err := s.callLeader(ctx, p, chunks.Request{Save: &save}, requestTime)
+		response, err := s.callLeader(ctx, p, chunks.Request{Save: &save}, requestTimeout)
 		if err != nil {
 			return err
 		}
@@ -134,7 +134,7 @@ func (s *saver) confirm(ctx context.Context, m *manifest.Manifest) (err error) {
 		}
 	}
 	if len(truncated) > 0 {
-		return errors.Join(fmt.Errorf("%s %w", truncated[0], errTruncated), s.Store.remove(ctx, truncated, atOnce))
+		return errors.Join(fmt.Errorf("%s %w", truncated[0], errTruncated), s.Store.remove(ctx, truncated, maxParallel))
 	}
 	return nil
 }

@@ -17,18 +17,18 @@ import (
 	"github.com/chronik-go/chronik/storage/partitionlog"
 )
 
-// None stands for the name of a backup in a restore that uses none.
+// None is the backup name that selects a restore from tiered storage alone.
 const None = "none"
 
-// mostStarts bounds the backups whose start offsets are kept in memory. A cluster is restored from one.
-const mostStarts = 4
+// maxStarts bounds the backups whose start offsets are kept in memory. A cluster is restored from one.
+const maxStarts = 4
 
 // errOvertaken says that another node has written a backup since this one began.
 var errOvertaken = errors.New("other nodes write backups at the same time")
 
-// Store is the backups in a bucket. Any goroutine may use it.
+// Store reads and writes the backups in a bucket. It is safe for concurrent use.
 type Store struct {
-	place *archive.Prefix
+	prefix *archive.Place
 
 	// These cache what was read of the backups in the last listing.
 	times      sync.Map // stored → time.Time
@@ -36,21 +36,21 @@ type Store struct {
 
 	damaged sync.Map // string → bool: the names of chunks that no further backup may refer to
 
-	reading chan struct{} // holds one while starts is used; unlike with a mutex, a wait can be called off
+	reading chan struct{} // guards starts; unlike with a mutex, a wait can be cancelled
 	starts  map[string]map[manifest.TopicID]*manifest.Topic
 }
 
-// NewStore returns the backups of a place.
-func NewStore(place *archive.Prefix) *Store {
+// NewStore returns the Store for a cluster's bucket prefix.
+func NewStore(prefix *archive.Place) *Store {
 	return &Store{
-		place: place, reading: make(chan struct{}, 1), starts: map[string]map[manifest.TopicID]*manifest.Topic{},
+		prefix: prefix, reading: make(chan struct{}, 1), starts: map[string]map[manifest.TopicID]*manifest.Topic{},
 	}
 }
 
 // String returns the URL of the bucket.
-func (s *Store) String() string { return s.place.Bucket().String() }
+func (s *Store) String() string { return s.prefix.Bucket().String() }
 
-// Distrust has the next backups of this node upload the records of some chunks again.
+// Distrust marks chunks as damaged, so that this node's next backup uploads their records again.
 func (s *Store) Distrust(objects []string) {
 	for _, object := range objects {
 		s.damaged.Store(object, true)
@@ -64,14 +64,14 @@ type stored struct {
 }
 
 // list returns the backups from new to old. Other objects in their folder are left out.
-func (s *Store) list(ctx context.Context, claim archive.Ownership) ([]stored, error) {
-	objects, err := s.place.Bucket().List(ctx, claim.Backups())
+func (s *Store) list(ctx context.Context, ownership archive.Claim) ([]stored, error) {
+	objects, err := s.prefix.Bucket().List(ctx, ownership.Backups())
 	if err != nil {
 		return nil, err
 	}
 	var all []stored
 	for _, one := range objects {
-		if name, is := manifest.ParseName(path.Base(one.Name)); is && objectOf(claim, name) == one.Name {
+		if name, is := manifest.ParseName(path.Base(one.Name)); is && objectOf(ownership, name) == one.Name {
 			all = append(all, stored{one, name})
 		}
 	}
@@ -86,15 +86,15 @@ func (s *Store) list(ctx context.Context, claim archive.Ownership) ([]stored, er
 	return all, nil
 }
 
-func objectOf(claim archive.Ownership, name manifest.Name) string {
-	return claim.Backups() + "/" + name.String()
+func objectOf(ownership archive.Claim, name manifest.Name) string {
+	return ownership.Backups() + "/" + name.String()
 }
 
 // read returns a backup. One that looks damaged is read once more, since that may have happened on the way.
 func (s *Store) read(ctx context.Context, object string) (m *manifest.Manifest, err error) {
 	for range 2 {
 		var data []byte
-		if data, err = s.place.Bucket().Read(ctx, object, manifest.MostBytes); err != nil {
+		if data, err = s.prefix.Bucket().Read(ctx, object, manifest.MostBytes); err != nil {
 			return nil, err
 		}
 		if m, err = manifest.Decode(data); err == nil {
@@ -127,8 +127,8 @@ func (s *Store) newest(ctx context.Context, all []stored,
 }
 
 // nextName returns the name of the backup that follows all.
-func nextName(claim archive.Ownership, all []stored) manifest.Name {
-	name := manifest.Name{Owner: claim.Owner, Sequence: 1}
+func nextName(ownership archive.Claim, all []stored) manifest.Name {
+	name := manifest.Name{Owner: ownership.Owner, Sequence: 1}
 	for _, one := range all {
 		name.Sequence = max(name.Sequence, one.name.Sequence+1)
 	}
@@ -137,26 +137,26 @@ func nextName(claim archive.Ownership, all []stored) manifest.Name {
 
 // checkNext returns all backups, or errOvertaken if a name is no longer the next one.
 func (s *Store) checkNext(ctx context.Context, name manifest.Name) ([]stored, error) {
-	claim, err := s.claim(ctx)
+	ownership, err := s.acquire(ctx)
 	if err != nil {
 		return nil, err
 	}
-	all, err := s.list(ctx, claim)
-	if err == nil && nextName(claim, all) != name {
+	all, err := s.list(ctx, ownership)
+	if err == nil && nextName(ownership, all) != name {
 		err = errOvertaken
 	}
 	return all, err
 }
 
 // put stores a backup and reads it back.
-func (s *Store) put(ctx context.Context, claim archive.Ownership, name manifest.Name, m *manifest.Manifest,
+func (s *Store) put(ctx context.Context, ownership archive.Claim, name manifest.Name, m *manifest.Manifest,
 ) (stored, error) {
 	data, err := manifest.Encode(m)
 	if err != nil {
 		return stored{}, err
 	}
-	one := stored{bucket.Object{Name: objectOf(claim, name), Bytes: int64(len(data))}, name}
-	switch err = s.place.Bucket().Put(ctx, one.Name, bucket.BodyOf(data)); {
+	one := stored{bucket.Object{Name: objectOf(ownership, name), Bytes: int64(len(data))}, name}
+	switch err = s.prefix.Bucket().Put(ctx, one.Name, bucket.BodyOf(data)); {
 	case errors.Is(err, bucket.ErrExists):
 		err = errOvertaken
 	case err == nil:
@@ -165,18 +165,18 @@ func (s *Store) put(ctx context.Context, claim archive.Ownership, name manifest.
 	return one, err
 }
 
-// claim makes sure that this cluster may write backups. One of a cluster that is half restored would become
-// the newest, and lack what has not come back yet.
-func (s *Store) claim(ctx context.Context) (archive.Ownership, error) {
-	return s.settled(s.place.Acquire(ctx))
+// acquire checks that this cluster owns the bucket and is not partially restored. A backup of a partially
+// restored cluster would become the newest backup while lacking data.
+func (s *Store) acquire(ctx context.Context) (archive.Claim, error) {
+	return s.settled(s.prefix.Claim(ctx))
 }
 
-// settled passes a claim on, and refuses that of a cluster whose restore is not complete.
-func (s *Store) settled(claim archive.Ownership, err error) (archive.Ownership, error) {
-	if err == nil && !claim.Settled {
+// settled returns its arguments, with an error if the restore of the bucket's owner is incomplete.
+func (s *Store) settled(ownership archive.Claim, err error) (archive.Claim, error) {
+	if err == nil && !ownership.Settled {
 		err = s.errUnsettled()
 	}
-	return claim, err
+	return ownership, err
 }
 
 func (s *Store) errUnsettled() error {
@@ -197,7 +197,7 @@ func (s *Store) timeOf(ctx context.Context, one stored) (time.Time, error) {
 		return time.Time{}, nil
 	}
 	header := make([]byte, manifest.HeaderBytes)
-	err := s.place.Bucket().ReadAt(ctx, one.Name, header, 0)
+	err := s.prefix.Bucket().ReadAt(ctx, one.Name, header, 0)
 	if err != nil && !errors.Is(err, bucket.ErrMissing) { // another node may have removed it
 		return time.Time{}, err
 	}
@@ -208,9 +208,9 @@ func (s *Store) timeOf(ctx context.Context, one stored) (time.Time, error) {
 	return when, nil
 }
 
-// Baseline returns what a backup, which is named by its object, says about a partition. That is nothing if
-// the backup is None or lacks the partition. So it is if somebody has removed the backup: records that had
-// been deleted may come back then, which is better than a partition that never does.
+// Baseline returns the state of a partition in the backup stored as object. The result is zero if the backup
+// is None, lacks the partition, or has been removed. In the last case deleted records may reappear, which is
+// better than a partition that stays offline.
 func (s *Store) Baseline(ctx context.Context, object string, of partitionlog.Origin,
 ) (none archive.Baseline, err error) {
 	name, is := manifest.ParseName(path.Base(object))
@@ -232,7 +232,7 @@ func (s *Store) Baseline(ctx context.Context, object string, of partitionlog.Ori
 		if err != nil {
 			return none, err
 		}
-		if len(s.starts) >= mostStarts {
+		if len(s.starts) >= maxStarts {
 			clear(s.starts)
 		}
 		topics = m.TopicsByID()

@@ -12,16 +12,16 @@ import (
 
 // Verify rehearses the restore of a backup, "" for the newest. It reads every object that the restore would
 // use and compares all checksums. It writes nothing, and works whoever owns the bucket.
-func (n *Node) Verify(ctx context.Context, backup string, tell Progress) (*Report, error) {
-	r, err := n.newRestore(ctx, Wish{Backup: backup}, tell)
+func (n *Node) Verify(ctx context.Context, backup string, progress Progress) (*Report, error) {
+	r, err := n.newRestore(ctx, Wish{Backup: backup}, progress)
 	if err != nil {
 		return nil, err
 	}
 	r.report.State = Verified
 	p := r.newPlanner(n.Env.Image())
 	p.image = image.New() // the topics of this cluster do not decide which ones a new cluster would get
-	skipped, err := r.choose(ctx, r.asked.Backup, p)
-	if err == nil && r.report.Backup == nil && r.asked.Backup != None {
+	skipped, err := r.choose(ctx, r.opts.Backup, p)
+	if err == nil && r.report.Backup == nil && r.opts.Backup != None {
 		err = fmt.Errorf("%s has no backup", r.Store)
 	}
 	if err == nil {
@@ -33,7 +33,7 @@ func (n *Node) Verify(ctx context.Context, backup string, tell Progress) (*Repor
 	if err := r.skipExpired(ctx); err != nil {
 		return nil, err
 	}
-	if err := r.survey(ctx, r.inventories); err != nil {
+	if err := r.takeInventory(ctx, r.inventories); err != nil {
 		return nil, err
 	}
 	if err := r.readSources(ctx); err != nil {
@@ -62,7 +62,7 @@ func (r *restore) skipExpired(ctx context.Context) error {
 			extents = append(extents, live[v])
 		}
 	}
-	_, err := r.askLeaders(ctx, extents, askTime, r.measureAt, func(int) {})
+	_, err := r.askLeaders(ctx, extents, queryTimeout, r.measureAt, func(int) {})
 	for v, e := range live {
 		v.expired = e.start
 	}
@@ -82,11 +82,11 @@ func (r *restore) readSources(ctx context.Context) error {
 			checks = append(checks, check{of: v, source: &v.sources[i]})
 		}
 	}
-	done := r.tell.counter("reading objects with records", len(checks))
-	err := eachOf(ctx, len(checks), readsAtOnce, func(ctx context.Context, i int) error {
+	done := r.progress.counter("reading objects with records", len(checks))
+	err := eachOf(ctx, len(checks), maxParallelReads, func(ctx context.Context, i int) error {
 		defer done()
 		c := &checks[i]
-		c.err = c.source.Read(ctx, r.Store.place.Bucket(), 0, func([]batch.Batch) error { return nil })
+		c.err = c.source.Read(ctx, r.Store.prefix.Bucket(), 0, func([]batch.Batch) error { return nil })
 		if errors.Is(c.err, chunks.ErrUnusable) {
 			return nil
 		}
@@ -97,7 +97,7 @@ func (r *restore) readSources(ctx context.Context) error {
 			r.report.ReadBytes += c.source.Bytes
 			continue
 		}
-		if c.of.lose(c.source, c.err.Error()); c.source.Chunk != nil {
+		if c.of.markLost(c.source, c.err.Error()); c.source.Chunk != nil {
 			r.report.DamagedChunks = append(r.report.DamagedChunks, c.source.Name)
 		}
 	}

@@ -20,17 +20,17 @@ type version struct {
 	groups  []manifest.Group // with their positions in this topic
 	notes   []string
 
-	inventories []*inventory // nil until it is surveyed
+	inventories []*inventory // nil until inspectVersion has run
 }
 
 // findVersions returns the versions of the wanted topics that have records in the bucket, by name and from
 // new to old.
 func (r *restore) findVersions(ctx context.Context, i *image.Image) (map[string][]*version, error) {
-	all, err := r.Store.list(ctx, r.claim)
+	all, err := r.Store.list(ctx, r.ownership)
 	if err != nil {
 		return nil, err
 	}
-	if wanted := r.asked.Backup; wanted != "" {
+	if wanted := r.opts.Backup; wanted != "" {
 		all = slices.DeleteFunc(all, func(one stored) bool { return one.name.String() != wanted })
 		if len(all) == 0 && wanted != None {
 			return nil, r.Store.errNoBackup(wanted)
@@ -40,13 +40,13 @@ func (r *restore) findVersions(ctx context.Context, i *image.Image) (map[string]
 	if err != nil {
 		return nil, err
 	}
-	found, done := map[string][]*version{}, r.tell.counter("reading backups", len(all))
+	found, done := map[string][]*version{}, r.progress.counter("reading backups", len(all))
 	var newest *manifest.Manifest
 	for _, one := range all {
 		m, err := r.Store.open(ctx, one)
 		switch done(); {
-		case r.asked.Backup == "" && errors.Is(err, bucket.ErrMissing): // it was pruned meanwhile
-		case r.asked.Backup == "" && errors.Is(err, manifest.ErrDamaged):
+		case r.opts.Backup == "" && errors.Is(err, bucket.ErrMissing): // it was pruned meanwhile
+		case r.opts.Backup == "" && errors.Is(err, manifest.ErrDamaged):
 			r.note("One backup is passed over, because %v.", err)
 		case err != nil:
 			return nil, err
@@ -57,7 +57,7 @@ func (r *restore) findVersions(ctx context.Context, i *image.Image) (map[string]
 			}
 		}
 	}
-	if r.asked.Backup == "" || r.asked.Backup == None {
+	if r.opts.Backup == "" || r.opts.Backup == None {
 		err = r.addUnlisted(ctx, found, i, newest, folders)
 	}
 	return found, err
@@ -69,7 +69,7 @@ func (r *restore) addVersions(found map[string][]*version, i *image.Image, one s
 ) {
 	summary := summaryOf(one, m)
 	for _, was := range m.Topics { // a copy, so that the rest of the backup can be freed
-		if !slices.Contains(r.asked.Topics, was.Name) {
+		if !slices.Contains(r.opts.Topics, was.Name) {
 			continue
 		}
 		p, inBucket := r.newPlanner(i), int32(0)
@@ -98,7 +98,7 @@ func (r *restore) addUnlisted(ctx context.Context, found map[string][]*version, 
 	newest *manifest.Manifest, folders []folder,
 ) error {
 	folders = slices.DeleteFunc(slices.Clone(folders), func(f folder) bool {
-		return !slices.Contains(r.asked.Topics, f.Name) || f.Partitions == 0 ||
+		return !slices.Contains(r.opts.Topics, f.Name) || f.Partitions == 0 ||
 			slices.ContainsFunc(found[f.Name], func(v *version) bool { return v.topic.source.ID == f.ID })
 	})
 	if err := r.dateFolders(ctx, folders, nil); err != nil {
@@ -123,7 +123,7 @@ func (r *restore) addUnlisted(ctx context.Context, found map[string][]*version, 
 	return nil
 }
 
-// chooseVersion returns the version of a topic that is to be restored, surveyed.
+// chooseVersion returns the version of a topic to restore, with its inventories.
 func (r *restore) chooseVersion(ctx context.Context, name string, all []*version,
 ) (chosen *version, err error) {
 	kept := func(v *version) bool { return v.topic.Tiered || v.topic.Covered }
@@ -133,7 +133,7 @@ func (r *restore) chooseVersion(ctx context.Context, name string, all []*version
 	case first < 0:
 		return nil, fmt.Errorf("the backups of %s have no records of topic %s, since it was neither tiered nor "+
 			"covered by remote.backup_topics or remote.backup.enable", r.Store, name)
-	case !r.asked.Until.IsZero():
+	case !r.opts.Until.IsZero():
 		chosen, err = r.chooseUntil(ctx, slices.DeleteFunc(slices.Clone(all), func(v *version) bool {
 			return !kept(v)
 		}))
@@ -141,7 +141,7 @@ func (r *restore) chooseVersion(ctx context.Context, name string, all []*version
 		return nil, fmt.Errorf("the newest backup with topic %s has none of its records, since it was not "+
 			"covered then; --backup %s has older ones", name, path.Base(all[first].object))
 	default:
-		chosen, err = all[0], r.surveyVersion(ctx, all[0])
+		chosen, err = all[0], r.inspectVersion(ctx, all[0])
 	}
 	if err != nil {
 		return nil, err
@@ -157,7 +157,7 @@ func (r *restore) chooseVersion(ctx context.Context, name string, all []*version
 	return chosen, nil
 }
 
-func (r *restore) surveyVersion(ctx context.Context, v *version) error {
+func (r *restore) inspectVersion(ctx context.Context, v *version) error {
 	v.inventories = inventoriesOf(v.topic)
-	return r.survey(ctx, v.inventories)
+	return r.takeInventory(ctx, v.inventories)
 }

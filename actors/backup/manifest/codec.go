@@ -25,17 +25,17 @@ const (
 	// HeaderBytes is how much of a backup TimeOf needs.
 	HeaderBytes = 32
 
-	// MostBytes bounds a stored backup, and mostTextBytes its JSON, which has room for several million
-	// positions. Encode refuses what Decode would.
-	MostBytes     = 128 << 20
-	mostTextBytes = 512 << 20
-	windowBytes   = 1 << 20
+	// MaxBytes bounds a stored backup, and maxJSONBytes bounds its JSON, which fits several million group
+	// offsets. Encode enforces the same limits as Decode.
+	MaxBytes     = 128 << 20
+	maxJSONBytes = 512 << 20
+	windowBytes  = 1 << 20
 )
 
 var (
-	// ErrDamaged is returned for bytes that no version has written. Take an older backup.
+	// ErrDamaged is returned for a corrupt backup. The caller should fall back to an older backup.
 	ErrDamaged = errors.New("is damaged")
-	// ErrNewer is returned for an intact backup of a later format. Take a newer program.
+	// ErrNewer is returned for an intact backup in a format that needs a newer version of Chronik.
 	ErrNewer = errors.New("was written by a newer version of Chronik")
 
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -52,9 +52,9 @@ func Encode(m *Manifest) ([]byte, error) {
 		panic("BUG: options of zstd: " + err.Error())
 	}
 	data := packer.EncodeAll(text, make([]byte, HeaderBytes))
-	if len(text) > mostTextBytes || len(data) > MostBytes {
+	if len(text) > maxJSONBytes || len(data) > MaxBytes {
 		return nil, fmt.Errorf("encode backup: it has %d bytes, %d compressed; the limits are %d and %d",
-			len(text), len(data), mostTextBytes, MostBytes)
+			len(text), len(data), maxJSONBytes, MaxBytes)
 	}
 	copy(data, magic)
 	binary.BigEndian.PutUint32(data[atVersion:], m.version())
@@ -112,7 +112,7 @@ func checksum(data []byte) uint32 {
 	return crc32.Update(crc32.Checksum(data[:atChecksum], castagnoli), castagnoli, data[HeaderBytes:])
 }
 
-// unpack reads the frame as a stream, so that memory is taken for what it holds and not for what it claims.
+// unpack decompresses the frame as a stream, so that a forged content size cannot cause a large allocation.
 func unpack(frame []byte) (*Manifest, error) {
 	unpacker, err := zstd.NewReader(bytes.NewReader(frame), zstd.WithDecoderConcurrency(1),
 		zstd.WithDecoderMaxWindow(2*windowBytes))
@@ -121,10 +121,10 @@ func unpack(frame []byte) (*Manifest, error) {
 	}
 	defer unpacker.Close()
 	m := new(Manifest)
-	return m, json.NewDecoder(io.LimitReader(unpacker, mostTextBytes)).Decode(m)
+	return m, json.NewDecoder(io.LimitReader(unpacker, maxJSONBytes)).Decode(m)
 }
 
-// check finds what a restore relies on and no cluster can have had.
+// check validates the invariants that a restore relies on.
 func (m *Manifest) check() error {
 	names, ids := map[string]bool{}, map[TopicID]bool{}
 	for i := range m.Topics {
@@ -135,7 +135,7 @@ func (m *Manifest) check() error {
 		case names[t.Name] || ids[t.ID]:
 			return fmt.Errorf("topic %q is there twice", t.Name)
 		case t.Copies < 1 || len(t.Partitions) == 0:
-			return fmt.Errorf("topic %q has no partitions or no copies", t.Name)
+			return fmt.Errorf("topic %q has no partitions or no replicas", t.Name)
 		}
 		names[t.Name], ids[t.ID] = true, true
 		for index, p := range t.Partitions {

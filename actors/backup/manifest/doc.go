@@ -1,20 +1,22 @@
-// Package manifest is the format of a backup: the metadata of a cluster, and the list of its record chunks.
+// Package manifest defines the format of a backup: a cluster's metadata and the list of its record chunks.
 //
 //	| "CHRKBACK" | version u32 | time i64 | length u64 | crc32c u32 | zstd frame ... |
-//	  8 bytes      1 or 2        ms, UTC    of the frame   of the 28 bytes before it, and the frame
+//	  8 bytes      1 to 3        ms, UTC    of the frame   of the 28 bytes before it, and the frame
 //
-// Numbers are big endian. The frame holds a Manifest as JSON, so `tail -c +33 FILE | zstd -d` shows it
-// without this program. The time is in the header too, so that finding old backups does not take reading
-// them.
+// Numbers are big endian. The frame holds a Manifest as JSON, so `tail -c +33 FILE | zstd -d` prints it
+// without Chronik. The header repeats the time, so pruning does not have to read whole backups.
 //
-// The checksum is checked before the version, and later versions keep the header. That tells a damaged
-// backup, in whose place an older one is taken, from one of a newer program, which is refused. Within a
-// version fields are only added, and only such that an older program can do without. Version 2 adds
-// Topic.Covered and Partition.Records, without which an older program would restore topics empty. Version 3
-// adds Manifest.Members, without which users would escape the DENYs of their groups.
+// The checksum is verified before the version, and later versions keep the header. A reader can thus
+// distinguish a corrupt backup, for which it falls back to an older backup, from a newer format, which it
+// rejects. Within a version, only fields that older readers can safely ignore may be added. Version 2 adds
+// Topic.Covered and Partition.Records, without which topics would be restored empty. Version 3 adds
+// Manifest.Members, without which users would escape the DENY ACLs of their groups.
 //
-// A backup is named <owner>-<sequence>: the number of the cluster among the owners of the bucket, and one
-// more than the highest sequence there was. The order of backups never depends on a clock.
+// A backup is named <owner>-<sequence>. The owner is the cluster's ordinal among the successive owners of
+// the bucket, and the sequence is one more than the highest existing sequence. The order of backups
+// therefore never depends on a clock.
 //
-// The package is pure. Imported by actors/backup and the packages below it.
+// The package does no I/O. It is imported by actors/backup and its subpackages.
+//
+// This package is not part of the supported API.
 package manifest

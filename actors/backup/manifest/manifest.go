@@ -6,8 +6,8 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
-// Manifest is the content of one backup. Its types are its own and not those of the image, so that no change
-// of those changes the format.
+// Manifest is the content of one backup. It does not reuse the types of the metadata image, so that a change
+// to those types cannot change the format.
 type Manifest struct {
 	Time           time.Time `json:"time"`
 	Cluster        string    `json:"cluster"`
@@ -27,8 +27,8 @@ type Manifest struct {
 	Quotas        []Quota            `json:"quotas,omitempty"`
 
 	Groups []Group `json:"groups,omitempty"`
-	// Unlisted says that some coordinators did not tell which groups they have. Groups of theirs that are newer
-	// than the backup before are missing.
+	// Unlisted is set if some coordinators did not list their groups. Groups that were created on those
+	// coordinators since the previous backup are missing.
 	Unlisted bool `json:"unlisted,omitempty"`
 }
 
@@ -48,7 +48,7 @@ func (id *TopicID) UnmarshalText(text []byte) error {
 	return err
 }
 
-// Topic is a topic of users; those of the brokers are not kept.
+// Topic is a user topic. Internal topics are not backed up.
 type Topic struct {
 	Name    string  `json:"name"`
 	ID      TopicID `json:"id"`
@@ -67,11 +67,12 @@ type Topic struct {
 // Unknown is the end of a partition that has never answered.
 const Unknown = -1
 
-// Partition has the offsets from Start up to, and without, End.
+// Partition describes a partition with the offsets [Start, End).
 type Partition struct {
-	Start   int64 `json:"start"`
-	End     int64 `json:"end"`               // or Unknown
-	Carried bool  `json:"carried,omitempty"` // it did not answer: the offsets are those of the backup before
+	Start int64 `json:"start"`
+	End   int64 `json:"end"` // or Unknown
+	// Carried is set if the leader did not respond, and the offsets come from the previous backup.
+	Carried bool `json:"carried,omitempty"`
 
 	Uploads *Uploads `json:"uploads,omitempty"` // nil unless it is tiered
 	Records *Records `json:"records,omitempty"` // nil unless its topic is Covered
@@ -79,7 +80,7 @@ type Partition struct {
 	Unsaved string `json:"unsaved,omitempty"`
 }
 
-// Credential is what checks the password of a user by one SCRAM mechanism.
+// Credential is a user's SCRAM credential for one mechanism.
 type Credential struct {
 	User       string `json:"user"`
 	Mechanism  int8   `json:"mechanism"` // by Kafka's number

@@ -192,14 +192,14 @@ func TestTheNewestAndTheLastOfEachDayStay(t *testing.T) {
 		all = append(all, Dated{Name{1, uint64(hour)}, time.Date(2026, 3, 1, hour, 0, 0, 0, time.UTC)})
 	}
 	all[24].Time = time.Time{} // unreadable, so the one before it stands for its day
-	spare := Spare(all)
+	obsolete := Obsolete(all)
 	var kept []uint64
 	for _, one := range all[KeptNewest:] {
-		if !slices.Contains(spare, one.Name) {
+		if !slices.Contains(obsolete, one.Name) {
 			kept = append(kept, one.Name.Sequence)
 		}
 	}
-	if want := []uint64{214, 191, 167, 143, 119, 95}; !slices.Equal(kept, want) || len(spare) != hours-KeptNewest-len(want) {
-		t.Errorf("got %v and %d spare ones, want %v and the newest", kept, len(spare), want)
+	if want := []uint64{214, 191, 167, 143, 119, 95}; !slices.Equal(kept, want) || len(obsolete) != hours-KeptNewest-len(want) {
+		t.Errorf("got %v and %d spare ones, want %v and the newest", kept, len(obsolete), want)
 	}
 }

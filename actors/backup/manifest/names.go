@@ -43,10 +43,10 @@ type Dated struct {
 	Time time.Time
 }
 
-// Spare returns the backups that may be removed; all is ordered from new to old. The days are those that have
-// backups and not those of the calendar, so that neither a long pause nor a wrong clock removes them all.
-func Spare(all []Dated) []Name {
-	var spare []Name
+// Obsolete returns the backups that may be removed; all is ordered from new to old. KeptDays counts only days
+// that have a backup, so neither a long pause nor a wrong clock removes all daily backups.
+func Obsolete(all []Dated) []Name {
+	var obsolete []Name
 	days := map[string]bool{}
 	for i, one := range all {
 		day := one.Time.UTC().Format(time.DateOnly)
@@ -55,8 +55,8 @@ func Spare(all []Dated) []Name {
 			days[day] = true
 		}
 		if i >= KeptNewest && !lastOfDay {
-			spare = append(spare, one.Name)
+			obsolete = append(obsolete, one.Name)
 		}
 	}
-	return spare
+	return obsolete
 }

@@ -54,7 +54,7 @@ type Fingerprint struct {
 	CRC    uint32 `json:"crc"`
 }
 
-// Range is the offsets from Start up to, and without, End.
+// Range is the half-open offset range [Start, End).
 type Range struct {
 	Start int64 `json:"start"`
 	End   int64 `json:"end"`
@@ -110,7 +110,7 @@ func (id ChunkID) Valid() bool {
 	return err == nil && len(sum) == SumBytes && id.Base >= 0 && id.End > id.Base
 }
 
-// check finds what a restore relies on and no backup can have written. r may be nil.
+// check validates the invariants that a restore relies on. r may be nil.
 func (r *Records) check() error {
 	if r != nil && (r.Start < 0 || r.End < r.Start) {
 		return fmt.Errorf("its records go from %d to %d", r.Start, r.End)

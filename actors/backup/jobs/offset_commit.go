@@ -20,8 +20,8 @@ const (
 	offsetCommitVersion    = 8
 )
 
-// placed is a position in a topic of the restored cluster.
-type placed struct {
+// groupOffset is a position in a topic of the restored cluster.
+type groupOffset struct {
 	manifest.Position
 	topic string
 }
@@ -33,8 +33,9 @@ func (r *restore) commitConsumerGroups(ctx context.Context) error { return r.com
 
 func (r *restore) commitShareGroups(ctx context.Context) error { return r.commitAll(ctx, true) }
 
-// commitAll gives the groups their positions. A position beyond what came back moves to the end of that: new
-// records get the offsets of the lost ones, and the group must not skip them.
+// commitAll commits the offsets of the consumer groups or of the share groups. An offset beyond the restored
+// log is lowered to the log end: new records reuse the offsets of lost ones, and the group must not skip
+// them.
 func (r *restore) commitAll(ctx context.Context, share bool) error {
 	groups := slices.DeleteFunc(slices.Clone(r.backup.Groups), func(g manifest.Group) bool {
 		return g.Share != share
@@ -44,7 +45,7 @@ func (r *restore) commitAll(ctx context.Context, share bool) error {
 		topics[one.source.ID] = one
 	}
 	var moved atomic.Int64
-	refusals, done := make([]error, len(groups)), r.tell.counter("setting positions of groups", len(groups))
+	refusals, done := make([]error, len(groups)), r.progress.counter("setting positions of groups", len(groups))
 	err := each(ctx, len(groups), func(ctx context.Context, i int) error {
 		positions, changed := clamped(groups[i].Positions, topics)
 		moved.Add(int64(changed))
@@ -69,8 +70,8 @@ func (r *restore) commitAll(ctx context.Context, share bool) error {
 	return err
 }
 
-// clamped returns the positions in partitions that came back, each within its offsets, and how many it moved.
-func clamped(positions []manifest.Position, topics map[manifest.TopicID]*Topic) (all []placed, moved int) {
+// clamped clamps group offsets to the restored range of their partitions, and counts those that it changed.
+func clamped(positions []manifest.Position, topics map[manifest.TopicID]*Topic) (all []groupOffset, moved int) {
 	for _, one := range positions {
 		topic := topics[one.Topic]
 		if topic == nil || one.Partition < 0 || int(one.Partition) >= len(topic.Partitions) {
@@ -81,19 +82,19 @@ func clamped(positions []manifest.Position, topics map[manifest.TopicID]*Topic) 
 			one.Offset = offset
 			moved++
 		}
-		all = append(all, placed{one, topic.Name})
+		all = append(all, groupOffset{one, topic.Name})
 	}
 	return all, moved
 }
 
-// commit sets positions, and tries again until the group has a coordinator. Refused is what no repetition of
-// the restore would change.
-func (r *restore) commit(ctx context.Context, group *manifest.Group, batch []placed) (refused, err error) {
+// commit commits offsets, and retries until the group has a coordinator. The result refused is a permanent
+// rejection, which repeating the restore would not fix.
+func (r *restore) commit(ctx context.Context, group *manifest.Group, batch []groupOffset) (refused, err error) {
 	name, send := string(group.Name), r.commitOffsets
 	if group.Share {
 		send = r.alterShares
 	}
-	for wait := (patience{limit: stallTime}); ; {
+	for wait := (backoff{limit: stallTimeout}); ; {
 		coordinator, err := r.findCoordinator(ctx, name)
 		if err == nil {
 			err = send(ctx, coordinator, name, batch)
@@ -103,7 +104,7 @@ func (r *restore) commit(ctx context.Context, group *manifest.Group, batch []pla
 			return nil, nil
 		case protocol.UnknownMemberID, protocol.NonEmptyGroup, protocol.IllegalGeneration,
 			protocol.RebalanceInProgress, protocol.StaleMemberEpoch:
-			if !r.succeeds { // the group may be at work on other topics
+			if !r.takesOver { // the group may be at work on other topics
 				return errHasMembers, nil
 			}
 			return nil, fmt.Errorf("%w, so stop them first: %w", errHasMembers, err)
@@ -117,7 +118,8 @@ func (r *restore) commit(ctx context.Context, group *manifest.Group, batch []pla
 	}
 }
 
-// findCoordinator asks as a client does, since the first such question makes the topic of the coordinators.
+// findCoordinator returns a group's coordinator. If none is known it sends FindCoordinator like a client,
+// which also creates the offsets topic.
 func (n *Node) findCoordinator(ctx context.Context, group string) (int32, error) {
 	if known := n.Env.Coordinator(image.OffsetsTopic, group); known >= 0 {
 		return known, nil
@@ -131,7 +133,7 @@ func (n *Node) findCoordinator(ctx context.Context, group string) (int32, error)
 }
 
 // commitOffsets names no leader epochs: those of the old cluster mean nothing here.
-func (n *Node) commitOffsets(ctx context.Context, coordinator int32, group string, batch []placed) error {
+func (n *Node) commitOffsets(ctx context.Context, coordinator int32, group string, batch []groupOffset) error {
 	r := kmsg.NewPtrOffsetCommitRequest()
 	r.Version, r.Group = offsetCommitVersion, group
 	for _, one := range batch {
@@ -154,7 +156,7 @@ func (n *Node) commitOffsets(ctx context.Context, coordinator int32, group strin
 	return err
 }
 
-func (n *Node) alterShares(ctx context.Context, coordinator int32, group string, batch []placed) error {
+func (n *Node) alterShares(ctx context.Context, coordinator int32, group string, batch []groupOffset) error {
 	r := &kmsg.AlterShareGroupOffsetsRequest{GroupID: group}
 	for _, one := range batch {
 		if len(r.Topics) == 0 || r.Topics[len(r.Topics)-1].Topic != one.topic {

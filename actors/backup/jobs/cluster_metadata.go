@@ -27,9 +27,9 @@ const (
 	aclsPerChange = 100
 )
 
-// settingsOf returns a backup with all that an image has besides topics. Tokens and the secret of the cluster
-// stay out: whoever can read the bucket must not be able to log in by that. Configs of single brokers stay
-// out too, since a new cluster has other brokers.
+// settingsOf returns a manifest with the cluster metadata other than topics. Delegation tokens and the
+// cluster secret are omitted, so that read access to the bucket is not enough to authenticate. Per-broker
+// configs are omitted because a new cluster has other brokers.
 func settingsOf(i *image.Image) *manifest.Manifest {
 	m := &manifest.Manifest{
 		Cluster: i.ClusterID(), NextProducerID: i.NextProducerID(), Defaults: i.DefaultConfigs(),
@@ -70,7 +70,7 @@ func settingsOf(i *image.Image) *manifest.Manifest {
 	return m
 }
 
-// change is a request for the controller that can be repeated.
+// change is an idempotent request to the controller.
 type change struct {
 	what    string // names it in a sentence
 	request any
@@ -81,10 +81,10 @@ type change struct {
 
 // apply makes changes in any order, and repeats those that may succeed later.
 func (r *restore) apply(ctx context.Context, step string, changes []change) error {
-	refusals, done := make([]error, len(changes)), r.tell.counter(step, len(changes))
+	refusals, done := make([]error, len(changes)), r.progress.counter(step, len(changes))
 	err := each(ctx, len(changes), func(ctx context.Context, i int) error {
 		defer done()
-		err := r.insist(ctx, changes[i].request)
+		err := r.submitWithRetry(ctx, changes[i].request)
 		switch code := protocol.CodeOf(err); {
 		case err == nil:
 		case changes[i].optional && (code == protocol.InvalidConfig || code == protocol.InvalidRequest):
@@ -102,9 +102,9 @@ func (r *restore) apply(ctx context.Context, step string, changes []change) erro
 	return err
 }
 
-// insist repeats a change while there is no controller, or while it is unknown what became of it.
-func (n *Node) insist(ctx context.Context, request any) error {
-	for wait := (patience{limit: stallTime}); ; {
+// submitWithRetry retries a change while there is no controller, or the request times out or is throttled.
+func (n *Node) submitWithRetry(ctx context.Context, request any) error {
+	for wait := (backoff{limit: stallTimeout}); ; {
 		err := n.submit(ctx, request)
 		switch protocol.CodeOf(err) {
 		case protocol.RequestTimedOut, protocol.NotController, protocol.ThrottlingQuotaExceeded:
@@ -124,7 +124,7 @@ func (r *restore) skipProducerIDs(ctx context.Context) error {
 			return nil
 		}
 		skip := controller.AllocateProducerIDs{Broker: r.Env.NodeID, Count: int32(min(lack, math.MaxInt32))}
-		if err := r.insist(ctx, skip); err != nil {
+		if err := r.submitWithRetry(ctx, skip); err != nil {
 			return fmt.Errorf("skip the producer ids of the old cluster: %w", err)
 		}
 	}

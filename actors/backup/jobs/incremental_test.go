@@ -57,15 +57,15 @@ func TestWhatABackupReadsAgain(t *testing.T) {
 		after  time.Duration
 		want   int64
 	}{
-		{"only new records", func(*chunks.Log) {}, refreshTime, added},
+		{"only new records", func(*chunks.Log) {}, refreshInterval, added},
 		{"compacted today", compact, time.Hour, added},
-		{"compacted, a day later", compact, refreshTime, old + added},
-		{"compacted, with the clock set back", compact, -refreshTime, old + added},
+		{"compacted, a day later", compact, refreshInterval, old + added},
+		{"compacted, with the clock set back", compact, -refreshInterval, old + added},
 		{"compacted to half", func(l *chunks.Log) { compact(l); l.Bytes = old << 9 }, 0, old + added},
 		{"saved tombstones are purged", func(l *chunks.Log) { compact(l); l.Purged = old }, 0, added},
 		{"unseen tombstones are purged", func(l *chunks.Log) { l.Compacted, l.Mapped, l.Purged = old+1, old+1, old+1 }, 0, old + added},
 		{"trimmed today", func(l *chunks.Log) { l.Start, l.Untiered = 10, 10 }, 0, added},
-		{"trimmed, a day later", func(l *chunks.Log) { l.Start, l.Untiered = 10, 10 }, refreshTime, perChunk - 10 + added},
+		{"trimmed, a day later", func(l *chunks.Log) { l.Start, l.Untiered = 10, 10 }, refreshInterval, perChunk - 10 + added},
 		{"unclean recovery", func(l *chunks.Log) { l.Group++ }, 0, old + added},
 		{"the log has become shorter", func(l *chunks.Log) { l.Stable = old - 1 }, 0, old - 1},
 	} {

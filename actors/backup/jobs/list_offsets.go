@@ -19,13 +19,13 @@ const (
 	latest, earliest   = -1, -2
 )
 
-// extent is a partition and what its leader has said of it.
+// extent is a partition with the offsets and the log state that its leader has reported.
 type extent struct {
 	topic      *image.Topic
 	index      int32
 	start, end int64
 	log        *chunks.Log // nil until describeAt has an answer
-	err        error       // why the last question has no answer
+	err        error       // the error of the last request
 }
 
 var errNotAnswered = errors.New("its leader has not answered")
@@ -41,12 +41,12 @@ func extentsOf(topics []*image.Topic) []*extent {
 	return all
 }
 
-// askLeaders asks the leaders of partitions until all have answered, or none has for some time. It returns
-// the partitions without an answer.
+// askLeaders queries partition leaders until all have responded, or until limit passes without progress. It
+// returns the partitions without a response.
 func (n *Node) askLeaders(ctx context.Context, all []*extent, limit time.Duration,
-	ask func(ctx context.Context, leader int32, batch []*extent), tell func(done int),
+	ask func(ctx context.Context, leader int32, batch []*extent), progress func(done int),
 ) (left []*extent, err error) {
-	left, wait := slices.Clone(all), patience{limit: limit}
+	left, wait := slices.Clone(all), backoff{limit: limit}
 	for {
 		leaders, batches := n.byLeader(left)
 		err := each(ctx, len(batches), func(ctx context.Context, i int) error {
@@ -55,9 +55,9 @@ func (n *Node) askLeaders(ctx context.Context, all []*extent, limit time.Duratio
 		})
 		before := len(left)
 		if left = slices.DeleteFunc(left, func(one *extent) bool { return one.err == nil }); len(left) < before {
-			wait.renew()
+			wait.reset()
 		}
-		tell(len(all) - len(left))
+		progress(len(all) - len(left))
 		if err != nil || len(left) == 0 {
 			return left, err
 		}
@@ -67,7 +67,7 @@ func (n *Node) askLeaders(ctx context.Context, all []*extent, limit time.Duratio
 	}
 }
 
-// byLeader parts partitions into requests, and says for which node each is.
+// byLeader groups partitions into request batches, and returns the leader for each batch.
 func (n *Node) byLeader(all []*extent) (leaders []int32, batches [][]*extent) {
 	led := map[int32][]*extent{}
 	for _, one := range all {
@@ -82,7 +82,7 @@ func (n *Node) byLeader(all []*extent) (leaders []int32, batches [][]*extent) {
 	return leaders, batches
 }
 
-// measureAt asks for the starts before the ends, so that no start is beyond its end.
+// measureAt fetches start offsets before end offsets, so that no start is beyond its end.
 func (n *Node) measureAt(ctx context.Context, leader int32, batch []*extent) {
 	starts, err := n.listOffsets(ctx, leader, batch, earliest)
 	var ends []kmsg.ListOffsetsResponseTopicPartition

@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit/planted"
 )
 
-// A backup usually keeps the chunks of the backup before and adds the new records. Compaction makes two ways
+// A backup usually keeps the chunks of the previous backup and adds the new records. Compaction makes two ways
 // of doing that wrong:
 //
 //	a chunk has k=1; the log gets a tombstone for k,    k would come back. So if tombstones may be gone from
@@ -21,9 +21,9 @@ import (
 //
 // Records that the log has dropped stay in the kept chunks until a refresh, which reads the log again and
 // uploads the chunks that differ. A few changed keys alter every chunk, so a refresh waits until it is cheap,
-// halves the backup, or is due by refreshTime. This file is pure.
+// halves the backup, or is due by refreshInterval. This file is pure.
 const (
-	refreshTime       = 24 * time.Hour
+	refreshInterval   = 24 * time.Hour
 	cheapRefreshBytes = 256 << 10
 
 	// Small chunks at the end are merged, so that their number does not grow with each backup. That may upload
@@ -40,7 +40,7 @@ var (
 	errPurged   = errors.New("compaction keeps purging tombstones while the log is read")
 )
 
-// increment turns the records of a partition in the backup before into those of a new backup.
+// increment turns the records of a partition in the previous backup into those of a new backup.
 type increment struct {
 	records manifest.Records // so far; reading goes on at their End
 	log     chunks.Log       // as last seen
@@ -99,7 +99,7 @@ func missesTombstones(r *manifest.Records, log chunks.Log) bool {
 func refreshDue(r *manifest.Records, log chunks.Log, now time.Time) bool {
 	dropped := log.Compacted > r.Compacted || r.Chunks[0].Base < log.Start
 	cheap := log.Bytes <= max(cheapRefreshBytes, r.Bytes()/2)
-	return dropped && (cheap || now.Sub(r.Refreshed).Abs() >= refreshTime)
+	return dropped && (cheap || now.Sub(r.Refreshed).Abs() >= refreshInterval)
 }
 
 // reopenSmallChunks drops chunks of similar sizes from the end, so that they are read again with the new

@@ -19,28 +19,28 @@ const (
 	shareType          = "share"
 )
 
-// census finds out where the groups of a cluster are.
-type census struct {
+// groupScan collects the committed offsets of all groups.
+type groupScan struct {
 	*Node
 	image  *image.Image
-	before map[string]*manifest.Group // in the backup before, by name
+	before map[string]*manifest.Group // in the previous backup, by name
 }
 
-// positions returns all groups that have any, and whether some coordinators did not list theirs. Groups of
-// the backup before are asked for even if nobody lists them: a coordinator without a leader is in no list,
-// and only the answer of the group's own coordinator says that the group is gone.
+// positions returns the groups with committed offsets, and whether some coordinator failed to list its
+// groups. Groups of the previous backup are queried even if unlisted: a leaderless coordinator partition
+// lists nothing, and only a group's own coordinator can confirm that the group is gone.
 func (n *Node) positions(ctx context.Context, i *image.Image, before *manifest.Manifest,
 ) (groups []manifest.Group, unlisted bool, err error) {
 	if i.Topic(image.OffsetsTopic) == nil {
 		return nil, false, nil // no group was ever used
 	}
-	c, shares := census{Node: n, image: i, before: map[string]*manifest.Group{}}, map[string]bool{}
+	c, shares := groupScan{Node: n, image: i, before: map[string]*manifest.Group{}}, map[string]bool{}
 	for at := range before.Groups {
 		one := &before.Groups[at]
 		c.before[string(one.Name)], shares[string(one.Name)] = one, one.Share
 	}
 	complete := c.list(ctx, shares)
-	for wait := (patience{limit: askTime}); !complete && wait.pause(ctx); {
+	for wait := (backoff{limit: queryTimeout}); !complete && wait.pause(ctx); {
 		complete = c.list(ctx, shares)
 	}
 	var left []*manifest.Group
@@ -49,7 +49,7 @@ func (n *Node) positions(ctx context.Context, i *image.Image, before *manifest.M
 		groups[at] = manifest.Group{Name: []byte(name), Share: shares[name]}
 		left = append(left, &groups[at])
 	}
-	for wait := (patience{limit: askTime}); ; {
+	for wait := (backoff{limit: queryTimeout}); ; {
 		if err := each(ctx, len(left), func(ctx context.Context, at int) error {
 			c.fill(ctx, left[at])
 			return nil
@@ -69,7 +69,7 @@ func (n *Node) positions(ctx context.Context, i *image.Image, before *manifest.M
 
 // list adds the groups of all coordinators, each with whether it is a share group. It returns false if some
 // may be missing.
-func (c *census) list(ctx context.Context, shares map[string]bool) (complete bool) {
+func (c *groupScan) list(ctx context.Context, shares map[string]bool) (complete bool) {
 	topic, leaders := c.image.Topic(image.OffsetsTopic), map[int32]bool{}
 	for index := range topic.Partitions {
 		leaders[c.leader(topic, int32(index))] = true
@@ -89,8 +89,8 @@ func (c *census) list(ctx context.Context, shares map[string]bool) (complete boo
 	return complete
 }
 
-// fill asks for the positions of a group, and takes those that it does not get from the backup before.
-func (c *census) fill(ctx context.Context, group *manifest.Group) {
+// fill fetches the offsets of a group. If the response is incomplete, the previous backup supplies the rest.
+func (c *groupScan) fill(ctx context.Context, group *manifest.Group) {
 	name, fetch := string(group.Name), c.committed
 	if group.Share {
 		fetch = c.shared
@@ -111,7 +111,7 @@ func (c *census) fill(ctx context.Context, group *manifest.Group) {
 }
 
 // committed returns the positions of a consumer group.
-func (c *census) committed(ctx context.Context, coordinator int32, name string,
+func (c *groupScan) committed(ctx context.Context, coordinator int32, name string,
 ) (positions []manifest.Position, complete bool) {
 	wanted := kmsg.NewOffsetFetchRequestGroup()
 	wanted.Group = name
@@ -138,8 +138,8 @@ func (c *census) committed(ctx context.Context, coordinator int32, name string,
 	return positions, complete
 }
 
-// shared returns the positions of a share group: in each partition the first record that is not dealt with.
-func (c *census) shared(ctx context.Context, coordinator int32, name string,
+// shared returns the share-partition start offsets of a share group.
+func (c *groupScan) shared(ctx context.Context, coordinator int32, name string,
 ) (positions []manifest.Position, complete bool) {
 	r := &kmsg.DescribeShareGroupOffsetsRequest{
 		Groups: []kmsg.DescribeShareGroupOffsetsRequestGroup{{GroupID: name}},
@@ -161,5 +161,5 @@ func (c *census) shared(ctx context.Context, coordinator int32, name string,
 	return positions, complete
 }
 
-// isFinal tells whether an answer with this code says all that there is.
+// isFinal reports whether a response with this error code is complete and needs no retry.
 func isFinal(code int16) bool { return code == 0 || protocol.Code(code) == protocol.GroupIDNotFound }

@@ -32,7 +32,7 @@ func (r *restore) chooseUntil(ctx context.Context, all []*version) (*version, er
 		all = others
 	}
 	return nil, fmt.Errorf("the bucket has no record of topic %s up to %s", name,
-		r.asked.Until.UTC().Format(time.RFC3339))
+		r.opts.Until.UTC().Format(time.RFC3339))
 }
 
 // bestUntil compares the versions of one topic, and returns nil if none has a record up to the time. A backup
@@ -47,7 +47,7 @@ func (r *restore) bestUntil(ctx context.Context, versions []*version) (best *ver
 		if err != nil {
 			return nil, err
 		}
-		earlier := v.summary != nil && v.summary.Time.Before(r.asked.Until)
+		earlier := v.summary != nil && v.summary.Time.Before(r.opts.Until)
 		better := best == nil || problems < fewest || problems == fewest && offsets >= most
 		if earlier && best != nil && !(better && v.includes(best)) {
 			if fewest > 0 || !best.includes(v) {
@@ -66,7 +66,7 @@ func (r *restore) bestUntil(ctx context.Context, versions []*version) (best *ver
 	return best, nil
 }
 
-// includes reports whether a version has all offsets of another one. Both are surveyed.
+// includes reports whether v has all offsets of other. Both versions must have their inventories.
 func (v *version) includes(other *version) bool {
 	for index, one := range other.inventories {
 		wanted, has := one.offsets(nil), Partition{}
@@ -80,12 +80,12 @@ func (v *version) includes(other *version) bool {
 	return true
 }
 
-// cutVersion surveys a version, and drops its records after the time.
+// cutVersion takes the inventory of a version, and drops its records after RestoreOptions.Until.
 func (r *restore) cutVersion(ctx context.Context, v *version) (offsets int64, problems int, err error) {
-	if err := r.surveyVersion(ctx, v); err != nil {
+	if err := r.inspectVersion(ctx, v); err != nil {
 		return 0, 0, err
 	}
-	err = eachOf(ctx, len(v.inventories), readsAtOnce, func(ctx context.Context, i int) error {
+	err = eachOf(ctx, len(v.inventories), maxParallelReads, func(ctx context.Context, i int) error {
 		return r.cut(ctx, v.inventories[i])
 	})
 	for _, one := range v.inventories {
@@ -103,7 +103,7 @@ func (r *restore) cut(ctx context.Context, v *inventory) error {
 		end, err := r.firstLater(ctx, &v.sources[at], v.was.Start)
 		switch {
 		case errors.Is(err, chunks.ErrUnusable):
-			v.lose(&v.sources[at], err.Error())
+			v.markLost(&v.sources[at], err.Error())
 			end = max(v.sources[at].Start, v.was.Start)
 		case err != nil:
 			return err
@@ -114,7 +114,7 @@ func (r *restore) cut(ctx context.Context, v *inventory) error {
 		v.segments, v.saved, v.was.End = without(v.segments, later), without(v.saved, later), end
 		v.sources = slices.DeleteFunc(v.sources, func(s chunks.Source) bool { return s.Start >= end })
 		if records := v.was.Records; records != nil && v.was.Start < end && end < records.Mapped {
-			v.complain(Range{Start: v.was.Start, End: end},
+			v.addProblem(Range{Start: v.was.Start, End: end},
 				"compaction may have removed values of that time before they were backed up")
 		}
 		return nil
@@ -125,7 +125,7 @@ func (r *restore) cut(ctx context.Context, v *inventory) error {
 // firstLater returns the offset of the first record of a source, from an offset on, that is later than the
 // time; -1 if there is none.
 func (r *restore) firstLater(ctx context.Context, source *chunks.Source, from int64) (int64, error) {
-	until, found := r.asked.Until.UnixMilli(), int64(-1)
+	until, found := r.opts.Until.UnixMilli(), int64(-1)
 	if source.MaxTimestamp <= until {
 		return found, nil
 	}
@@ -133,7 +133,7 @@ func (r *restore) firstLater(ctx context.Context, source *chunks.Source, from in
 	if known, is := r.cuts.Load(key); is {
 		return known.(int64), nil
 	}
-	err := source.Read(ctx, r.Store.place.Bucket(), from, func(batches []batch.Batch) (err error) {
+	err := source.Read(ctx, r.Store.prefix.Bucket(), from, func(batches []batch.Batch) (err error) {
 		for i := 0; i < len(batches) && found < 0 && err == nil; i++ {
 			if batches[i].MaxTimestamp() > until {
 				err = batches[i].Records(func(record batch.Record) bool {
