@@ -162,7 +162,9 @@ func (w *topicWriter) next() [][]byte {
 }
 
 // propose appends records to the partition, which is led here.
-func (w *topicWriter) propose(c *kit.Context, replica *partition.Replica, values [][]byte, token uint64) error {
+func (w *topicWriter) propose(
+	c *kit.Context, replica *partition.Replica, values [][]byte, token uint64,
+) error {
 	switch {
 	case replica == nil || !replica.Leadership().Ready:
 		return errNoLeader

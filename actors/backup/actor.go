@@ -47,7 +47,7 @@ type Options struct {
 // Actor runs backups and restores. See the package comment for its card.
 type Actor struct {
 	options Options
-	tasks   kit.Errands
+	tasks   kit.BackgroundTasks
 	open    []*job // waiting and running, oldest first
 	ended   []Described
 	logged  time.Time     // when a failure was last logged; zero after a success

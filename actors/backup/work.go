@@ -16,7 +16,7 @@ type work struct {
 }
 
 // start runs the job as a background task, which sends finished to the actor.
-func (w work) start(c *kit.Context, tasks *kit.Errands) {
+func (w work) start(c *kit.Context, tasks *kit.BackgroundTasks) {
 	var result any
 	tasks.Go(c, func(ctx context.Context) (err error) {
 		result, err = w.do(ctx)

@@ -74,13 +74,16 @@ func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
 }
 
 // ask queues a query, or fails it with link.ErrBusy if the queue is full.
-func (a *Actor) ask(c *kit.Context, positions []Position, within time.Duration, answer func([]Backlog, error)) {
+func (a *Actor) ask(
+	c *kit.Context, positions []Position, within time.Duration, answer func([]Backlog, error),
+) {
 	if len(a.open) >= maxQueries {
 		answer(nil, link.ErrBusy)
 		return
 	}
 	a.open = append(a.open, &query{
-		positions: positions, backlogs: make([]Backlog, 0, len(positions)), diskDeadline: c.Now().Add(within / 2), answer: answer,
+		positions: positions, backlogs: make([]Backlog, 0, len(positions)),
+		diskDeadline: c.Now().Add(within / 2), answer: answer,
 	})
 	if len(a.open) == 1 {
 		a.work(c)

@@ -226,7 +226,8 @@ func (p *Page) ask(node int32, positions []Position, answers chan<- nodeResponse
 		answers <- nodeResponse{node: node}
 	default:
 		p.options.Links.Link(node).Tell(link.Call{
-			Node: node, Service: link.ServiceExporter, Body: encodePositions(positions), Timeout: queryTimeout, ReplyTo: replyTo,
+			Node: node, Service: link.ServiceExporter, Body: encodePositions(positions),
+			Timeout: queryTimeout, ReplyTo: replyTo,
 		})
 	}
 }

@@ -23,13 +23,13 @@ const (
 // Leader answers requests for the partitions that this node leads. Any goroutine may use it.
 type Leader struct {
 	table     *partition.Table
-	prefix    *archive.Place
+	prefix    *archive.Prefix
 	transfers chan struct{}             // holds one value for each running Save and Load
 	confirmed atomic.Pointer[time.Time] // when the bucket last named this cluster as its owner
 }
 
 // NewLeader returns the leader for the replicas of a node and its bucket.
-func NewLeader(table *partition.Table, prefix *archive.Place) *Leader {
+func NewLeader(table *partition.Table, prefix *archive.Prefix) *Leader {
 	return &Leader{table: table, prefix: prefix, transfers: make(chan struct{}, maxTransfers)}
 }
 

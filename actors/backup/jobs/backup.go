@@ -90,7 +90,8 @@ func (n *Node) previous(ctx context.Context, all []stored) (*manifest.Manifest, 
 }
 
 // collect builds the manifest and saves the records. A partially restored topic counts as deleted.
-func (s *saver) collect(ctx context.Context, ownership archive.Claim, before *manifest.Manifest, progress Progress,
+func (s *saver) collect(
+	ctx context.Context, ownership archive.Ownership, before *manifest.Manifest, progress Progress,
 ) (*manifest.Manifest, error) {
 	folders, err := archive.TopicNames(ctx, s.Store.prefix.Bucket(), ownership)
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/chronik-go/chronik/actors/kit/planted"
 )
 
-// A backup usually keeps the chunks of the previous backup and adds the new records. Compaction makes two ways
-// of doing that wrong:
+// A backup usually keeps the chunks of the previous backup and adds the new records. Compaction makes two
+// ways of doing that wrong:
 //
 //	a chunk has k=1; the log gets a tombstone for k,    k would come back. So if tombstones may be gone from
 //	and purges it before the next chunk is read         what is read, the whole log is read again.

@@ -12,7 +12,7 @@ import (
 // List summarizes all backups in the bucket, including those of other clusters.
 func (n *Node) List(ctx context.Context) (*Listing, error) {
 	listing := &Listing{Bucket: n.Store.String(), Backups: []Summary{}}
-	ownership, err := n.Store.prefix.Look(ctx)
+	ownership, err := n.Store.prefix.ReadOwnership(ctx)
 	if errors.Is(err, archive.ErrEmpty) {
 		return listing, nil
 	}

@@ -118,8 +118,8 @@ func errorOf(code int16) error {
 	return &protocol.Error{Code: protocol.Code(code)}
 }
 
-// each calls a function for the numbers from 0 to count, maxParallel at a time, and ends at the first error. A
-// panic becomes an error: on a goroutine of its own it would end the process.
+// each calls a function for the numbers from 0 to count, maxParallel at a time, and ends at the first error.
+// A panic becomes an error: on a goroutine of its own it would end the process.
 func each(ctx context.Context, count int, do func(ctx context.Context, i int) error) error {
 	return eachOf(ctx, count, maxParallel, do)
 }

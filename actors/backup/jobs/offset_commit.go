@@ -71,7 +71,9 @@ func (r *restore) commitAll(ctx context.Context, share bool) error {
 }
 
 // clamped clamps group offsets to the restored range of their partitions, and counts those that it changed.
-func clamped(positions []manifest.Position, topics map[manifest.TopicID]*Topic) (all []groupOffset, moved int) {
+func clamped(
+	positions []manifest.Position, topics map[manifest.TopicID]*Topic,
+) (all []groupOffset, moved int) {
 	for _, one := range positions {
 		topic := topics[one.Topic]
 		if topic == nil || one.Partition < 0 || int(one.Partition) >= len(topic.Partitions) {
@@ -89,7 +91,9 @@ func clamped(positions []manifest.Position, topics map[manifest.TopicID]*Topic) 
 
 // commit commits offsets, and retries until the group has a coordinator. The result refused is a permanent
 // rejection, which repeating the restore would not fix.
-func (r *restore) commit(ctx context.Context, group *manifest.Group, batch []groupOffset) (refused, err error) {
+func (r *restore) commit(
+	ctx context.Context, group *manifest.Group, batch []groupOffset,
+) (refused, err error) {
 	name, send := string(group.Name), r.commitOffsets
 	if group.Share {
 		send = r.alterShares
@@ -133,7 +137,9 @@ func (n *Node) findCoordinator(ctx context.Context, group string) (int32, error)
 }
 
 // commitOffsets names no leader epochs: those of the old cluster mean nothing here.
-func (n *Node) commitOffsets(ctx context.Context, coordinator int32, group string, batch []groupOffset) error {
+func (n *Node) commitOffsets(
+	ctx context.Context, coordinator int32, group string, batch []groupOffset,
+) error {
 	r := kmsg.NewPtrOffsetCommitRequest()
 	r.Version, r.Group = offsetCommitVersion, group
 	for _, one := range batch {

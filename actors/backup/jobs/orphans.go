@@ -69,7 +69,9 @@ func (n *Node) Orphans(ctx context.Context, remove string, progress Progress) (*
 }
 
 // findOrphans returns the orphans in the order of their removal: what refers to an object goes before it.
-func (n *Node) findOrphans(ctx context.Context, ownership archive.Claim, backups []stored) ([]Orphan, error) {
+func (n *Node) findOrphans(
+	ctx context.Context, ownership archive.Ownership, backups []stored,
+) ([]Orphan, error) {
 	segments, err := archive.Orphans(ctx, n.Store.prefix.Bucket(), ownership, func(id [16]byte) bool {
 		return n.Env.Image().TopicByID(id) != nil
 	})
@@ -99,7 +101,8 @@ func (n *Node) findOrphans(ctx context.Context, ownership archive.Claim, backups
 }
 
 // checkIndependent makes sure that this cluster can do without the backups of earlier ones.
-func (n *Node) checkIndependent(ctx context.Context, i *image.Image, ownership archive.Claim, backups []stored,
+func (n *Node) checkIndependent(
+	ctx context.Context, i *image.Image, ownership archive.Ownership, backups []stored,
 ) error {
 	if pending := Pending(i); len(pending) > 0 {
 		return fmt.Errorf("the restore of these topics is not complete: %s", named(pending))

@@ -100,14 +100,15 @@ func (p *planner) known(was *manifest.Topic, inBucket int32) *Topic {
 	for _, name := range retentionConfigs {
 		if value, had := was.Inherited[name]; had && value != p.layers.TopicValue(name) {
 			topic.configs[name] = value
-			p.addNote(was.Name, fmt.Sprintf("The old cluster had another default, so these topics get %s=%s", name, value))
+			p.addNote(was.Name,
+				fmt.Sprintf("The old cluster had another default, so these topics get %s=%s", name, value))
 		}
 	}
 	if !was.Tiered && !was.FormerlyTiered && inBucket > 0 {
 		topic.Tiered = true
 		p.keepAll(topic)
-		p.addNote(was.Name, "These topics have records in the bucket although the backup does not say that they are "+
-			"tiered; they get tiered storage and unlimited retention")
+		p.addNote(was.Name, "These topics have records in the bucket although the backup does not say that "+
+			"they are tiered; they get tiered storage and unlimited retention")
 	}
 	return topic
 }
@@ -179,8 +180,8 @@ func (p *planner) finish(topic *Topic) {
 	}
 	switch {
 	case !topic.InBackup:
-		p.addNote(topic.Name, "These topics are not in the backup, so their configs are unknown; they get unlimited "+
-			"retention")
+		p.addNote(topic.Name, "These topics are not in the backup, so their configs are unknown; they get "+
+			"unlimited retention")
 	case len(topic.Partitions) > len(topic.was.Partitions):
 		p.addNote(topic.Name, "These topics have got more partitions since the backup")
 	}

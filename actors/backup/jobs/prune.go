@@ -97,9 +97,11 @@ func restoredFrom(i *image.Image) map[string]bool {
 	return objects
 }
 
-// prune removes the obsolete backups of this cluster, and then its chunks that no kept backup refers to. all has
-// the backups from new to old, beginning with the one just written. Those of earlier clusters stay.
-func (n *Node) prune(ctx context.Context, ownership archive.Claim, all []stored, listing chunkListing) error {
+// prune removes the obsolete backups of this cluster, and then its chunks that no kept backup refers to. all
+// has the backups from new to old, beginning with the one just written. Those of earlier clusters stay.
+func (n *Node) prune(
+	ctx context.Context, ownership archive.Ownership, all []stored, listing chunkListing,
+) error {
 	own := slices.DeleteFunc(all, func(one stored) bool { return one.name.Owner != ownership.Owner })
 	pinned := restoredFrom(n.Env.Image())
 	for _, one := range own { // incomplete backups must not push out the last complete one
@@ -121,7 +123,8 @@ func (n *Node) prune(ctx context.Context, ownership archive.Claim, all []stored,
 	}
 	var obsolete []string
 	for object := range listing {
-		if id, ok := chunks.Parse(object); ok && id.Owner == ownership.Owner && id.Sequence <= kept[0].name.Sequence {
+		id, ok := chunks.Parse(object)
+		if ok && id.Owner == ownership.Owner && id.Sequence <= kept[0].name.Sequence {
 			obsolete = append(obsolete, object)
 		}
 	}
@@ -155,7 +158,7 @@ func (s *Store) pruneBackups(ctx context.Context, all []stored, needed map[strin
 		dated[i] = manifest.Dated{Name: one.name, Time: when}
 	}
 	var kept []stored
-	obsolete := manifest.Spare(dated)
+	obsolete := manifest.Obsolete(dated)
 	for _, one := range all {
 		if needed[one.Name] || !slices.Contains(obsolete, one.name) {
 			kept = append(kept, one)
@@ -189,7 +192,7 @@ func (s *Store) Keeps(ctx context.Context, i *image.Image, id [16]byte) (bool, e
 			return true, nil
 		}
 	}
-	ownership, err := s.prefix.Look(ctx)
+	ownership, err := s.prefix.ReadOwnership(ctx)
 	if err != nil {
 		return false, err
 	}

@@ -37,7 +37,7 @@ type restore struct {
 	opts      Wish
 	takesOver bool // a full restore, in which this cluster becomes the bucket's owner
 	progress  Progress
-	ownership archive.Claim
+	ownership archive.Ownership
 	backup    *manifest.Manifest // empty if none is used
 	report    *Report
 
@@ -50,7 +50,7 @@ func (n *Node) newRestore(ctx context.Context, opts Wish, progress Progress) (*r
 		opts.Backup = name.String()
 	}
 	opts.Until = opts.Until.Truncate(time.Millisecond)
-	ownership, err := n.Store.prefix.Look(ctx)
+	ownership, err := n.Store.prefix.ReadOwnership(ctx)
 	report := &Report{Bucket: n.Store.String(), Notes: []string{}}
 	return &restore{Node: n, opts: opts, progress: progress, ownership: ownership, report: report}, err
 }
@@ -222,7 +222,7 @@ func (r *restore) awaitPartitions(ctx context.Context) error {
 // settle stores the report and marks the restore as complete. If two attempts race, the first report is kept.
 func (r *restore) settle(ctx context.Context) error {
 	r.progress("finishing", 0, 0)
-	if _, err := r.Store.prefix.Claim(ctx); err != nil {
+	if _, err := r.Store.prefix.Acquire(ctx); err != nil {
 		return err
 	}
 	r.report.State = Restored
@@ -247,7 +247,7 @@ func (r *restore) earlier(ctx context.Context) (*Report, error) {
 		return nil, fmt.Errorf("%s has never belonged to another cluster than this one, so there is nothing to "+
 			"restore; a restore needs a new cluster with the remote.url of the old one, or --topic", r.Store)
 	}
-	text, err := r.Store.prefix.Bucket().Read(ctx, r.reportObject(), manifest.MostBytes)
+	text, err := r.Store.prefix.Bucket().Read(ctx, r.reportObject(), manifest.MaxBytes)
 	report := new(Report)
 	if err == nil {
 		err = json.Unmarshal(text, report)

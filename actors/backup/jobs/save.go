@@ -47,8 +47,8 @@ func originOf(topic *manifest.Topic, index int32) partitionlog.Origin {
 	return partitionlog.Origin{Topic: topic.Name, TopicID: topic.ID, Partition: index}
 }
 
-// save brings the records of a partition up to date. p has those of the previous backup, and keeps them if that
-// fails.
+// save brings the records of a partition up to date. p has those of the previous backup, and keeps them if
+// that fails.
 func (s *saver) save(ctx context.Context, e *extent, p *manifest.Partition) error {
 	if e.log == nil {
 		return e.err
@@ -134,7 +134,8 @@ func (s *saver) confirm(ctx context.Context, m *manifest.Manifest) (err error) {
 		}
 	}
 	if len(truncated) > 0 {
-		return errors.Join(fmt.Errorf("%s %w", truncated[0], errTruncated), s.Store.remove(ctx, truncated, maxParallel))
+		return errors.Join(fmt.Errorf("%s %w", truncated[0], errTruncated),
+			s.Store.remove(ctx, truncated, maxParallel))
 	}
 	return nil
 }

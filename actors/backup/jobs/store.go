@@ -28,7 +28,7 @@ var errOvertaken = errors.New("other nodes write backups at the same time")
 
 // Store reads and writes the backups in a bucket. It is safe for concurrent use.
 type Store struct {
-	prefix *archive.Place
+	prefix *archive.Prefix
 
 	// These cache what was read of the backups in the last listing.
 	times      sync.Map // stored → time.Time
@@ -41,7 +41,7 @@ type Store struct {
 }
 
 // NewStore returns the Store for a cluster's bucket prefix.
-func NewStore(prefix *archive.Place) *Store {
+func NewStore(prefix *archive.Prefix) *Store {
 	return &Store{
 		prefix: prefix, reading: make(chan struct{}, 1), starts: map[string]map[manifest.TopicID]*manifest.Topic{},
 	}
@@ -64,7 +64,7 @@ type stored struct {
 }
 
 // list returns the backups from new to old. Other objects in their folder are left out.
-func (s *Store) list(ctx context.Context, ownership archive.Claim) ([]stored, error) {
+func (s *Store) list(ctx context.Context, ownership archive.Ownership) ([]stored, error) {
 	objects, err := s.prefix.Bucket().List(ctx, ownership.Backups())
 	if err != nil {
 		return nil, err
@@ -86,7 +86,7 @@ func (s *Store) list(ctx context.Context, ownership archive.Claim) ([]stored, er
 	return all, nil
 }
 
-func objectOf(ownership archive.Claim, name manifest.Name) string {
+func objectOf(ownership archive.Ownership, name manifest.Name) string {
 	return ownership.Backups() + "/" + name.String()
 }
 
@@ -94,7 +94,7 @@ func objectOf(ownership archive.Claim, name manifest.Name) string {
 func (s *Store) read(ctx context.Context, object string) (m *manifest.Manifest, err error) {
 	for range 2 {
 		var data []byte
-		if data, err = s.prefix.Bucket().Read(ctx, object, manifest.MostBytes); err != nil {
+		if data, err = s.prefix.Bucket().Read(ctx, object, manifest.MaxBytes); err != nil {
 			return nil, err
 		}
 		if m, err = manifest.Decode(data); err == nil {
@@ -106,7 +106,7 @@ func (s *Store) read(ctx context.Context, object string) (m *manifest.Manifest, 
 
 // open is read for a backup whose size is known.
 func (s *Store) open(ctx context.Context, one stored) (*manifest.Manifest, error) {
-	if one.Bytes > manifest.MostBytes {
+	if one.Bytes > manifest.MaxBytes {
 		return nil, fmt.Errorf("backup %s in %s %w: it has %d bytes", one.name, s, manifest.ErrDamaged, one.Bytes)
 	}
 	return s.read(ctx, one.Name)
@@ -127,7 +127,7 @@ func (s *Store) newest(ctx context.Context, all []stored,
 }
 
 // nextName returns the name of the backup that follows all.
-func nextName(ownership archive.Claim, all []stored) manifest.Name {
+func nextName(ownership archive.Ownership, all []stored) manifest.Name {
 	name := manifest.Name{Owner: ownership.Owner, Sequence: 1}
 	for _, one := range all {
 		name.Sequence = max(name.Sequence, one.name.Sequence+1)
@@ -149,7 +149,8 @@ func (s *Store) checkNext(ctx context.Context, name manifest.Name) ([]stored, er
 }
 
 // put stores a backup and reads it back.
-func (s *Store) put(ctx context.Context, ownership archive.Claim, name manifest.Name, m *manifest.Manifest,
+func (s *Store) put(
+	ctx context.Context, ownership archive.Ownership, name manifest.Name, m *manifest.Manifest,
 ) (stored, error) {
 	data, err := manifest.Encode(m)
 	if err != nil {
@@ -167,12 +168,12 @@ func (s *Store) put(ctx context.Context, ownership archive.Claim, name manifest.
 
 // acquire checks that this cluster owns the bucket and is not partially restored. A backup of a partially
 // restored cluster would become the newest backup while lacking data.
-func (s *Store) acquire(ctx context.Context) (archive.Claim, error) {
-	return s.settled(s.prefix.Claim(ctx))
+func (s *Store) acquire(ctx context.Context) (archive.Ownership, error) {
+	return s.settled(s.prefix.Acquire(ctx))
 }
 
 // settled returns its arguments, with an error if the restore of the bucket's owner is incomplete.
-func (s *Store) settled(ownership archive.Claim, err error) (archive.Claim, error) {
+func (s *Store) settled(ownership archive.Ownership, err error) (archive.Ownership, error) {
 	if err == nil && !ownership.Settled {
 		err = s.errUnsettled()
 	}
