@@ -19,7 +19,7 @@ type aclPlan struct {
 	foreign  []permission // No import has seen them in the source.
 	filtered []permission // They are for topics that are not selected.
 	unusable []permission // They can match no client, so the new cluster refuses them.
-	withheld []permission // They are ALLOWs that an unusable DENY may restrict in the source.
+	blocked  []permission // They are ALLOWs that an unusable DENY may restrict in the source.
 	retained []permission // They are revoked DENYs that an unusable DENY may replace in the source.
 	changes  state        // Records the ACLs that both clusters have, and forgets those that neither has.
 }
@@ -97,13 +97,13 @@ func (r *run) compareACLs(there, here []permission) aclPlan {
 func (p *aclPlan) leaveOutUnusable() {
 	p.unusable = filter(p.add, func(one permission) bool { return one.check() != nil })
 	denied, usable := filter(p.unusable, permission.denies), missing(p.add, p.unusable)
-	p.withheld = filter(usable, func(one permission) bool {
+	p.blocked = filter(usable, func(one permission) bool {
 		return one.allows() && slices.ContainsFunc(denied, one.overlaps)
 	})
 	p.retained = filter(p.remove, func(one permission) bool {
 		return one.denies() && slices.ContainsFunc(denied, one.overlaps)
 	})
-	p.add, p.remove = missing(usable, p.withheld), missing(p.remove, p.retained)
+	p.add, p.remove = missing(usable, p.blocked), missing(p.remove, p.retained)
 }
 
 // problems returns an error for each ACL that should be copied or removed and is not.
@@ -112,7 +112,7 @@ func (p *aclPlan) problems() (problems []error) {
 		problems = append(problems, fmt.Errorf("the ACL %q is left out, since it can match no client here: "+
 			"replace it in the source, or give --without acls (%w)", one, one.check()))
 	}
-	for _, one := range p.withheld {
+	for _, one := range p.blocked {
 		problems = append(problems, fmt.Errorf("the ACL %q is left out with a DENY that may restrict it", one))
 	}
 	for _, one := range p.retained {
@@ -220,7 +220,7 @@ func (r *run) addACLs(ctx context.Context, all []permission) error {
 		return err
 	}
 	for some := range slices.Chunk(all, aclsPerRequest) {
-		if err := r.to.permit(ctx, some); err != nil {
+		if err := r.to.createACLs(ctx, some); err != nil {
 			return err
 		}
 		r.ACLs += len(some)

@@ -57,17 +57,17 @@ func TestRevokedACLsAreRemovedIfAnImportCreatedThem(t *testing.T) {
 		others[0].Kind, others[1].Kind = kmsg.ACLResourceTypeGroup, kmsg.ACLResourceTypeTransactionalId
 		others[2].Kind = kmsg.ACLResourceTypeCluster
 		m.from.create("a")
-		m.from.must(m.from.permit(ctx, aclsOf("+* -secret* +later +both* -both-x")), m.to.permit(ctx, aclsOf("+own +both*")))
+		m.from.must(m.from.createACLs(ctx, aclsOf("+* -secret* +later +both* -both-x")), m.to.createACLs(ctx, aclsOf("+own +both*")))
 		m.begin(Command{})
 		m.hasACLs(aclsOf("+own +both* -secret* -both-x"))
-		m.from.must(m.from.permit(ctx, others))
+		m.from.must(m.from.createACLs(ctx, others))
 		m.imports(Command{})
 		m.hasACLs(append(aclsOf("+own +* -secret* +later +both* -both-x"), others...))
 
 		m.from.must(m.from.revoke(ctx, append(aclsOf("+* -secret* +later +both* -both-x"), others...)))
 		m.contains(m.imports(Command{}, "revoked", "PREFIXED TOPIC both"), `TOPIC own": it stays`)
 		m.hasACLs(aclsOf("+own +both* -both-x"))
-		m.to.must(m.to.revoke(ctx, aclsOf("+both*")), m.to.permit(ctx, aclsOf("+later")))
+		m.to.must(m.to.revoke(ctx, aclsOf("+both*")), m.to.createACLs(ctx, aclsOf("+later")))
 		m.imports(Command{})
 		m.hasACLs(aclsOf("+own +later"))
 	})
@@ -90,9 +90,9 @@ func TestARevokedReaderGetsNoNewRecords(t *testing.T) {
 	testMove(t, func(m move) {
 		ctx := m.to.ctx
 		m.from.create("a")
-		m.from.must(m.from.permit(ctx, aclsOf("+a +team-x")))
+		m.from.must(m.from.createACLs(ctx, aclsOf("+a +team-x")))
 		m.imports(Command{})
-		m.from.must(m.from.revoke(ctx, aclsOf("+a +team-x")), m.from.permit(ctx, aclsOf("+team*")))
+		m.from.must(m.from.revoke(ctx, aclsOf("+a +team-x")), m.from.createACLs(ctx, aclsOf("+team*")))
 		m.begin(Command{})
 		m.hasACLs(aclsOf("+team-x")) // It stays until the ACL that replaces it is added.
 		m.imports(Command{})
@@ -115,9 +115,9 @@ func TestARevokedACLThatAnotherSourceHasIsNotRemoved(t *testing.T) {
 func TestAnInterruptionLeavesNoTopicWithoutACLs(t *testing.T) {
 	testMove(t, func(m move) {
 		ctx := m.to.ctx
-		m.from.must(m.from.permit(ctx, aclsOf("+team-x")))
+		m.from.must(m.from.createACLs(ctx, aclsOf("+team-x")))
 		m.imports(Command{})
-		m.from.must(m.from.revoke(ctx, aclsOf("+team-x")), m.from.permit(ctx, aclsOf("+team*")))
+		m.from.must(m.from.revoke(ctx, aclsOf("+team-x")), m.from.createACLs(ctx, aclsOf("+team*")))
 		r, versions := m.begin(Command{}), kversion.Stable()
 		versions.SetMaxKeyVersion(kmsg.CreateACLs.Int16(), -1)
 		r.to = newCluster(m.to.broker.Client(m.T, kgo.MaxVersions(versions)), "the new cluster")

@@ -58,8 +58,7 @@ func describeACLs(all []permission) []string {
 	return texts
 }
 
-// permissions returns all ACLs of the cluster. The error is kerr.SecurityDisabled if everybody may do
-// everything.
+// permissions returns all ACLs of the cluster, or kerr.SecurityDisabled if it has no authorizer.
 func (c *cluster) permissions(ctx context.Context) ([]permission, error) {
 	req := kmsg.NewPtrDescribeACLsRequest()
 	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
@@ -118,8 +117,8 @@ func missing(there, here []permission) []permission {
 	return slices.DeleteFunc(slices.Clone(there), func(one permission) bool { return known[one] })
 }
 
-// permit adds ACLs.
-func (c *cluster) permit(ctx context.Context, all []permission) error {
+// createACLs adds ACLs.
+func (c *cluster) createACLs(ctx context.Context, all []permission) error {
 	req := kmsg.NewPtrCreateACLsRequest()
 	for _, one := range all {
 		wanted := kmsg.NewCreateACLsRequestCreation()

@@ -18,54 +18,55 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// How long a cluster may fail to answer for a partition: a new leader, a full disk that somebody clears, a
-// node that starts again. In between it is asked again and again.
+// Requests are retried with exponential backoff for retryTimeout, which covers a leader election, a node
+// restart or the clearing of a full disk.
 const (
-	patience   = 2 * time.Minute
-	firstPause = 20 * time.Millisecond
-	mostPause  = 2 * time.Second
+	retryTimeout = 2 * time.Minute
+	minBackoff   = 20 * time.Millisecond
+	maxBackoff   = 2 * time.Second
 )
 
-// cluster is one of the two, with the leaders of its partitions.
+// cluster is a client of the source or the target cluster, with cached partition leaders.
 type cluster struct {
 	role   string // in errors: "the source"
 	client *kgo.Client
 	admin  *kadm.Client
 
 	mu     sync.Mutex
-	topics kadm.TopicDetails // as they were found last
+	topics kadm.TopicDetails // cached metadata
 	ids    map[string]kadm.TopicID
 }
 
-// errAnew says that a topic is not the one that the import began with.
-var errAnew = errors.New("the topic was deleted and made anew meanwhile: run the command again")
+// errRecreated is returned when a topic is deleted and created again during the import.
+var errRecreated = errors.New("the topic was deleted and made anew meanwhile: run the command again")
 
-// same makes sure that a topic is the one that was found first. Without ids nobody can tell.
-func (c *cluster) same(topic string, id kadm.TopicID) error {
+// checkTopicID verifies that a topic still has the id first seen. It detects nothing on a cluster without
+// ids.
+func (c *cluster) checkTopicID(topic string, id kadm.TopicID) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if known, found := c.ids[topic]; found && known != id {
-		return fmt.Errorf("%s, topic %s: %w", c.role, topic, errAnew)
+		return fmt.Errorf("%s, topic %s: %w", c.role, topic, errRecreated)
 	}
 	c.ids[topic] = id
 	return nil
 }
 
-// place is one partition.
-type place struct {
+// topicPartition identifies a partition.
+type topicPartition struct {
 	topic  string
 	number int32
 }
 
-func (p place) String() string { return fmt.Sprintf("%s-%d", p.topic, p.number) }
+func (p topicPartition) String() string { return fmt.Sprintf("%s-%d", p.topic, p.number) }
 
 func connect(s *session.Session, role string) (*cluster, error) {
 	client, err := s.Client()
 	if err != nil {
 		return nil, err
 	}
-	// The library takes a new connection that is cut for a mistake in TLS or the login, and gives up. The first
-	// client has shown that both are right, so a second one may retry.
+	// franz-go treats EOF on a new connection as a TLS or SASL misconfiguration, and does not retry. The
+	// first client has shown that both are correct, so a second client may retry.
 	if retrying, err := s.Client(kgo.AlwaysRetryEOF()); err == nil {
 		client = retrying
 	}
@@ -82,7 +83,7 @@ func newCluster(client *kgo.Client, role string) *cluster {
 // uncached has kadm ask the cluster for metadata. Its cache may lack new partitions, or have deleted topics.
 func uncached(ctx context.Context) context.Context { return kadm.WithAuthorizedOps(ctx) }
 
-// find asks for a topic, unless it is known.
+// find returns the metadata of a topic, from the cache if possible.
 func (c *cluster) find(ctx context.Context, name string) (kadm.TopicDetail, error) {
 	c.mu.Lock()
 	found, known := c.topics[name]
@@ -97,7 +98,7 @@ func (c *cluster) find(ctx context.Context, name string) (kadm.TopicDetail, erro
 	if found = all[name]; found.Err != nil {
 		return found, found.Err
 	}
-	if err := c.same(name, found.ID); err != nil {
+	if err := c.checkTopicID(name, found.ID); err != nil {
 		return found, err
 	}
 	c.mu.Lock()
@@ -112,10 +113,11 @@ func (c *cluster) forget(name string) {
 	delete(c.topics, name)
 }
 
-// atLeader sends a request about a partition to its leader, and again until the cluster answers or patience
-// ends.
-func (c *cluster) atLeader(ctx context.Context, at place, ask func(*kgo.Broker, kadm.TopicID) error) error {
-	return c.patiently(ctx, at.topic, func(topic kadm.TopicDetail) error {
+// atLeader calls ask with the leader of a partition, and retries for up to retryTimeout.
+func (c *cluster) atLeader(
+	ctx context.Context, at topicPartition, ask func(*kgo.Broker, kadm.TopicID) error,
+) error {
+	return c.retry(ctx, at.topic, func(topic kadm.TopicDetail) error {
 		leader, there := topic.Partitions[at.number]
 		if !there {
 			return kerr.UnknownTopicOrPartition // it is new, and not all nodes have heard of it
@@ -127,9 +129,9 @@ func (c *cluster) atLeader(ctx context.Context, at place, ask func(*kgo.Broker, 
 	})
 }
 
-// patiently does something with a topic, and again until it succeeds, cannot, or patience ends.
-func (c *cluster) patiently(ctx context.Context, topic string, try func(kadm.TopicDetail) error) error {
-	err := patiently(ctx, func() error {
+// retry calls try with a topic's metadata, which it refreshes after each retriable error.
+func (c *cluster) retry(ctx context.Context, topic string, try func(kadm.TopicDetail) error) error {
+	err := retry(ctx, func() error {
 		found, err := c.find(ctx, topic)
 		if err != nil {
 			return err
@@ -142,11 +144,12 @@ func (c *cluster) patiently(ctx context.Context, topic string, try func(kadm.Top
 	return err
 }
 
-// patiently calls try until it succeeds, cannot, or patience ends; failed comes before each other time.
-func patiently(ctx context.Context, try func() error, failed func()) error {
-	for began, wait := time.Now(), firstPause; ; wait = min(2*wait, mostPause) {
+// retry calls try until it succeeds, fails permanently or exceeds retryTimeout. It calls failed before each
+// retry.
+func retry(ctx context.Context, try func() error, failed func()) error {
+	for began, wait := time.Now(), minBackoff; ; wait = min(2*wait, maxBackoff) {
 		err := try()
-		if err == nil || ctx.Err() != nil || isFinal(err) || time.Since(began) > patience {
+		if err == nil || ctx.Err() != nil || isFinal(err) || time.Since(began) > retryTimeout {
 			return err
 		}
 		failed()
@@ -156,12 +159,12 @@ func patiently(ctx context.Context, try func() error, failed func()) error {
 	}
 }
 
-// isFinal tells whether asking again is in vain.
+// isFinal reports whether err is not retriable.
 func isFinal(err error) bool {
 	if refused, ok := errors.AsType[*kerr.Error](err); ok {
 		return !refused.Retriable
 	}
-	return errors.Is(err, errMisplaced) || errors.Is(err, errAnew)
+	return errors.Is(err, errMisplaced) || errors.Is(err, errRecreated)
 }
 
 func pause(ctx context.Context, length time.Duration) error {
@@ -175,7 +178,7 @@ func pause(ctx context.Context, length time.Duration) error {
 	}
 }
 
-// fetched is what a leader has brought of a partition.
+// fetched is one partition of a Fetch response.
 type fetched struct {
 	records []byte // whole batches; the last one may be cut off
 	aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction
@@ -188,7 +191,9 @@ const fetchWait = 5 * time.Second
 // only for offsets that the log has, so an empty answer is asked for again: the records are on their way from
 // tiered storage, or a quota holds them back. The error is kerr.OffsetOutOfRange if the log begins later or
 // ends earlier.
-func (c *cluster) fetch(ctx context.Context, at place, from protocol.Offset, bytes int32) (fetched, error) {
+func (c *cluster) fetch(
+	ctx context.Context, at topicPartition, from protocol.Offset, bytes int32,
+) (fetched, error) {
 	var found fetched
 	err := c.atLeader(ctx, at, func(leader *kgo.Broker, id kadm.TopicID) error {
 		part := kmsg.NewFetchRequestTopicPartition()
@@ -219,14 +224,14 @@ func (c *cluster) fetch(ctx context.Context, at place, from protocol.Offset, byt
 	return found, err
 }
 
-// The offsets that a leader can be asked for.
+// These are the special timestamps of ListOffsets.
 const (
 	logEnd   = -1
 	logStart = -2
 )
 
 // offset asks where the log of a partition begins or ends.
-func (c *cluster) offset(ctx context.Context, at place, which int64) (protocol.Offset, error) {
+func (c *cluster) offset(ctx context.Context, at topicPartition, which int64) (protocol.Offset, error) {
 	found := protocol.NoOffset
 	err := c.atLeader(ctx, at, func(leader *kgo.Broker, _ kadm.TopicID) error {
 		part := kmsg.NewListOffsetsRequestTopicPartition()
@@ -250,15 +255,15 @@ func (c *cluster) offset(ctx context.Context, at place, which int64) (protocol.O
 	return found, err
 }
 
-// errMisplaced says that the next offset of the log is another one than that of the first batch. Some or all
-// of the batches may have been written.
+// errMisplaced is returned when a batch's offset is not the log end offset. Some or all batches of the
+// request may have been written.
 var errMisplaced = errors.New("the log does not end where the batch belongs")
 
-// answerTime is how long a leader may take for the copies of what it is sent.
-const answerTime = 30 * time.Second
+// produceTimeout is how long the leader may wait for replication.
+const produceTimeout = 30 * time.Second
 
-// write appends batches that say where they belong. After any error a part of them may have been written.
-func (c *cluster) write(ctx context.Context, at place, batches []batch.Batch) error {
+// write appends batches at their explicit offsets. After an error, some of them may have been written.
+func (c *cluster) write(ctx context.Context, at topicPartition, batches []batch.Batch) error {
 	return c.atLeader(ctx, at, func(leader *kgo.Broker, id kadm.TopicID) error {
 		answers, err := produce(ctx, leader, id, at.topic, at.number, batches)
 		if err != nil {
@@ -266,7 +271,7 @@ func (c *cluster) write(ctx context.Context, at place, batches []batch.Batch) er
 		}
 		for i, one := range answers {
 			err := kerr.ErrorForCode(one.ErrorCode)
-			place, _ := batches[i].Place()
+			offset, _ := batches[i].Place()
 			switch {
 			case errors.Is(err, kerr.OffsetOutOfRange):
 				return errMisplaced
@@ -274,8 +279,8 @@ func (c *cluster) write(ctx context.Context, at place, batches []batch.Batch) er
 				return ops.Refused(err, *one.ErrorMessage)
 			case err != nil:
 				return err
-			case one.BaseOffset != int64(place):
-				return fmt.Errorf("offset %d instead of %d: %w", one.BaseOffset, place, errMisplaced)
+			case one.BaseOffset != int64(offset):
+				return fmt.Errorf("offset %d instead of %d: %w", one.BaseOffset, offset, errMisplaced)
 			}
 		}
 		return nil
@@ -294,7 +299,7 @@ func produce(
 		topic.Partitions = append(topic.Partitions, part)
 	}
 	req := kmsg.NewPtrProduceRequest()
-	req.Acks, req.TimeoutMillis, req.Topics = -1, int32(answerTime.Milliseconds()), append(req.Topics, topic)
+	req.Acks, req.TimeoutMillis, req.Topics = -1, int32(produceTimeout.Milliseconds()), append(req.Topics, topic)
 	response, err := leader.Request(ctx, req)
 	if err != nil {
 		return nil, err
@@ -306,28 +311,27 @@ func produce(
 	return answer.Topics[0].Partitions, nil
 }
 
-// errUnable says that a cluster cannot keep the offsets of what is copied.
-var errUnable = errors.New("the new cluster is no Chronik, or an older one: it cannot keep the offsets of " +
-	"copied records. Nothing was copied")
+// errUnsupported says that a cluster cannot keep the offsets of what is copied.
+var errUnsupported = errors.New("the new cluster is no Chronik, or an older one: it cannot keep the " +
+	"offsets of copied records. Nothing was copied")
 
-// probe finds out whether the cluster takes batches that say where they belong, and takes them from this
-// user. It sends one whose checksum is wrong, which nobody writes: Kafka refuses it for its offset before it
-// looks at that.
+// probe checks that the cluster accepts batches with explicit offsets from this user. It sends a batch with a
+// bad CRC, which is never appended: Chronik rejects the CRC, whereas Kafka rejects the offset first.
 func (c *cluster) probe(ctx context.Context, topic string) error {
 	damaged := batch.Filler(0, 0, 0)
 	damaged.SetPlace(0)
 	damaged[batch.HeaderSize-1] ^= 1
-	var verdict error
-	err := c.atLeader(ctx, place{topic, 0}, func(leader *kgo.Broker, id kadm.TopicID) error {
+	var probeErr error
+	err := c.atLeader(ctx, topicPartition{topic, 0}, func(leader *kgo.Broker, id kadm.TopicID) error {
 		answer, err := produce(ctx, leader, id, topic, 0, []batch.Batch{damaged})
 		if err != nil {
 			return err
 		}
 		switch err := kerr.ErrorForCode(answer[0].ErrorCode); {
 		case errors.Is(err, kerr.CorruptMessage):
-			verdict = nil
+			probeErr = nil
 		case errors.Is(err, kerr.InvalidRecord):
-			verdict = errUnable
+			probeErr = errUnsupported
 		default:
 			return err
 		}
@@ -336,12 +340,12 @@ func (c *cluster) probe(ctx context.Context, topic string) error {
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		return fmt.Errorf("copying records with their offsets takes ClusterAction on the new cluster: %w", err)
 	}
-	return errors.Join(err, verdict)
+	return errors.Join(err, probeErr)
 }
 
-// widen gives a topic as many partitions as the source has.
-func (c *cluster) widen(ctx context.Context, topic string, partitions int) error {
-	return c.patiently(ctx, topic, func(now kadm.TopicDetail) error {
+// addPartitions gives a topic as many partitions as the source has.
+func (c *cluster) addPartitions(ctx context.Context, topic string, partitions int) error {
+	return c.retry(ctx, topic, func(now kadm.TopicDetail) error {
 		if len(now.Partitions) >= partitions {
 			return nil
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-var orders = place{"orders", 0}
+var orders = topicPartition{"orders", 0}
 
 func clusterOf(t *testing.T, b *chroniktest.Broker) *cluster {
 	return newCluster(b.Client(t), "the cluster")
@@ -171,7 +171,7 @@ func TestAnInterruptedCopyEndsEqual(t *testing.T) {
 			t.Fatal(err)
 		}
 		comparison := &comparison{
-			source: from.reading(bounded(t), orders, 0, 200), copy: to.reading(bounded(t), orders, 0, 200),
+			source: from.logReader(bounded(t), orders, 0, 200), copy: to.logReader(bounded(t), orders, 0, 200),
 		}
 		if err := comparison.run(); err != nil || comparison.equal != 200 {
 			t.Errorf("got %d equal records, %v, want 200", comparison.equal, err)

@@ -24,7 +24,7 @@ type Command struct {
 	Topics    []string `arg:"" optional:"" name:"topic" help:"Names or patterns such as 'orders-*' (default all)."`
 	Except    []string `name:"except" placeholder:"TOPIC" help:"Leave out these topics; patterns too."`
 	Without   []string `name:"without" enum:"configs,acls,groups" placeholder:"PART" help:"Leave out configs, acls or groups."`
-	Copies    int      `name:"replication-factor" aliases:"copies" short:"r" placeholder:"N" help:"On how many nodes each record is (default as in the source, as far as there are nodes)."`
+	Replicas  int      `name:"replication-factor" aliases:"copies" short:"r" placeholder:"N" help:"Number of replicas of each partition (default as in the source, up to the number of nodes)."`
 	AtOnce    int      `name:"at-once" default:"8" placeholder:"N" help:"Copy so many partitions at the same time (default 8); each takes some 10 MiB of memory."`
 	Unchecked bool     `name:"unchecked" help:"Do not read all copied records again to compare them."`
 	Yes       bool     `name:"yes" short:"y" help:"Do not ask."`
@@ -55,7 +55,7 @@ func (r *run) wants(part string) bool { return !slices.Contains(r.command.Withou
 
 // Run shows what there is to copy, asks, and copies it.
 func (c *Command) Run(s *session.Session) error {
-	if c.AtOnce < 1 || c.Copies < 0 {
+	if c.AtOnce < 1 || c.Replicas < 0 {
 		return ops.Misuse("--at-once and --replication-factor take numbers from 1 on")
 	}
 	there, err := c.From.session(s)
@@ -81,14 +81,14 @@ func (c *Command) Run(s *session.Session) error {
 		}
 		return cmp.Or(r.problem(), errors.New("the source has no topics to copy"))
 	}
-	if err := r.findAble(s.Context); err != nil {
+	if err := r.checkTarget(s.Context); err != nil {
 		return err
 	}
 	if err := s.Confirm(c.Yes, fmt.Sprintf("Copy %s?", counted(len(r.Topics), "topic", "topics"))); err != nil {
 		return err
 	}
 	if err := r.work(s); err != nil {
-		if !errors.Is(err, errUnable) {
+		if !errors.Is(err, errUnsupported) {
 			s.Note("What was copied is kept: run the command again to go on.")
 		}
 		return err
@@ -121,19 +121,19 @@ func (c *Command) begin(s, there *session.Session) (*run, error) {
 	return r, nil
 }
 
-// findAble finds out early whether the new cluster takes copies, where it has a topic to ask about.
-func (r *run) findAble(ctx context.Context) error {
+// checkTarget fails early if the new cluster does not accept explicit offsets. It needs a topic to probe.
+func (r *run) checkTarget(ctx context.Context) error {
 	others, err := r.to.admin.ListTopics(ctx)
 	if err != nil {
 		return err
 	}
 	for _, other := range others.Sorted() {
 		err := r.to.probe(ctx, other.Topic)
-		if err == nil || errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, errUnable) {
+		if err == nil || errors.Is(err, kerr.ClusterAuthorizationFailed) || errors.Is(err, errUnsupported) {
 			return err
 		}
 	}
-	return nil // there is none that this user may write to: StateTopic will tell
+	return nil // No topic is writable, so StateTopic is probed later.
 }
 
 // work does what was planned.
@@ -157,7 +157,7 @@ func (r *run) work(s *session.Session) error {
 		err = r.finish(s.Context)
 	}
 	if err == nil {
-		r.Users, err = r.strangers(s.Context)
+		r.Users, err = r.missingUsers(s.Context)
 	}
 	r.Bytes, r.Seconds = r.written.Load(), time.Since(began).Seconds()
 	return err
@@ -165,7 +165,7 @@ func (r *run) work(s *session.Session) error {
 
 // releaseRest releases the topics that an interruption or an error has left held, or names them.
 func (r *run) releaseRest(s *session.Session) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Context), releaseTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Context), releaseTimeout)
 	defer cancel()
 	var names []string
 	for _, one := range r.Topics {
@@ -178,11 +178,12 @@ func (r *run) releaseRest(s *session.Session) {
 	}
 }
 
-// strangers returns the users of the source that the new cluster does not have. Passwords cannot be copied.
-func (r *run) strangers(ctx context.Context) ([]string, error) {
+// missingUsers returns the users of the source that the new cluster does not have. Passwords cannot be
+// copied.
+func (r *run) missingUsers(ctx context.Context) ([]string, error) {
 	there, err := r.from.admin.DescribeUserSCRAMs(ctx)
 	if err != nil {
-		return []string{}, ctx.Err() // whoever may not see users does without this
+		return []string{}, ctx.Err() // The list is optional, and needs permission to describe users.
 	}
 	here, err := r.to.admin.DescribeUserSCRAMs(ctx)
 	if err != nil {
@@ -197,7 +198,7 @@ func (r *run) strangers(ctx context.Context) ([]string, error) {
 	return names, nil
 }
 
-// report prints what came of it.
+// report prints the result of the import.
 func (r *run) report(s *session.Session) error {
 	if s.JSON {
 		return errors.Join(s.Value(r.result), r.problem())

@@ -16,7 +16,7 @@ import (
 // comparison reads a range of offsets from both logs and finds the first difference between their records.
 // Batches that are equal as they are need no decompression; that is nearly all of them.
 type comparison struct {
-	source, copy *reading
+	source, copy *logReader
 	from         protocol.Offset
 	seed         maphash.Seed
 
@@ -32,9 +32,10 @@ type comparison struct {
 // errDifferent says that the copy is not one of the source's log.
 var errDifferent = errors.New("the records differ")
 
-// reading hands out the committed records of a log.
-type reading struct {
-	fetch func(from protocol.Offset) (fetched, protocol.Offset, error) // from where the log really goes on
+// logReader iterates over the committed records of a partition.
+type logReader struct {
+	// also returns the offset at which the log continues
+	fetch func(from protocol.Offset) (fetched, protocol.Offset, error)
 	next  protocol.Offset
 	until protocol.Offset
 	start protocol.Offset // what is before it has been deleted
@@ -50,8 +51,8 @@ type entry struct {
 	tombstone bool
 }
 
-// reading returns the records of a partition between two offsets.
-func (c *cluster) reading(ctx context.Context, at place, from, until protocol.Offset) *reading {
+// logReader returns a reader for the offsets [from, until) of a partition.
+func (c *cluster) logReader(ctx context.Context, at topicPartition, from, until protocol.Offset) *logReader {
 	fetch := func(next protocol.Offset) (fetched, protocol.Offset, error) {
 		found, err := c.fetch(ctx, at, next, loadBytes)
 		if !errors.Is(err, kerr.OffsetOutOfRange) {
@@ -63,11 +64,11 @@ func (c *cluster) reading(ctx context.Context, at place, from, until protocol.Of
 		}
 		return fetched{}, start, err
 	}
-	return &reading{next: from, until: until, fetch: fetch}
+	return &logReader{next: from, until: until, fetch: fetch}
 }
 
 // head returns the next batch with committed records, nil after the last one.
-func (r *reading) head() (batch.Batch, error) {
+func (r *logReader) head() (batch.Batch, error) {
 	for idle := 0; len(r.queue) == 0 && r.next < r.until; {
 		found, next, err := r.fetch(r.next)
 		if err != nil {
@@ -94,7 +95,7 @@ func (r *reading) head() (batch.Batch, error) {
 }
 
 // all yields the remaining batches with committed records. An error is the last thing that it yields.
-func (r *reading) all(yield func(batch.Batch, error) bool) {
+func (r *logReader) all(yield func(batch.Batch, error) bool) {
 	for {
 		b, err := r.head()
 		if b == nil && err == nil || !yield(b, err) || err != nil {
@@ -115,8 +116,8 @@ func committed(found fetched, next protocol.Offset) ([]batch.Batch, protocol.Off
 	return all, t.seen, err
 }
 
-// pop takes the next record, false after the last one.
-func (r *reading) pop(seed maphash.Seed, from protocol.Offset) (entry, bool, error) {
+// peek returns the next record without consuming it, or false at the end.
+func (r *logReader) peek(seed maphash.Seed, from protocol.Offset) (entry, bool, error) {
 	for len(r.left) == 0 {
 		b, err := r.head()
 		if b == nil || err != nil {
@@ -169,11 +170,11 @@ func (c *comparison) run() error {
 		} else if same {
 			continue
 		}
-		ours, more, err := c.copy.pop(c.seed, c.from)
+		ours, more, err := c.copy.peek(c.seed, c.from)
 		if err != nil {
 			return err
 		}
-		theirs, also, err := c.source.pop(c.seed, c.from)
+		theirs, also, err := c.source.peek(c.seed, c.from)
 		switch {
 		case err != nil:
 			return err
@@ -221,7 +222,7 @@ func (c *comparison) skipEqual() (bool, error) {
 	return true, nil
 }
 
-// equal tells whether two batches have the same records for all that their bytes say.
+// equal reports whether two batches have identical records, without decompressing them.
 func equal(a, b batch.Batch) bool {
 	return a.BaseOffset() == b.BaseOffset() && a.Count() == b.Count() && a.Codec() == b.Codec() &&
 		a.BaseTimestamp() == b.BaseTimestamp() && a.TimestampType() == b.TimestampType() &&

@@ -10,9 +10,9 @@ import (
 )
 
 // readingOf reads batches that are in memory.
-func readingOf(batches []batch.Batch, until protocol.Offset) *reading {
+func readingOf(batches []batch.Batch, until protocol.Offset) *logReader {
 	done := false
-	return &reading{until: until, fetch: func(next protocol.Offset) (fetched, protocol.Offset, error) {
+	return &logReader{until: until, fetch: func(next protocol.Offset) (fetched, protocol.Offset, error) {
 		var all fetched
 		if !done {
 			for _, b := range batches {
@@ -66,7 +66,7 @@ func TestAComparisonFindsEachDifference(t *testing.T) {
 }
 
 // batchesEnd appends a hole up to the end, as brokers have it.
-func (r *reading) batchesEnd(end protocol.Offset) {
+func (r *logReader) batchesEnd(end protocol.Offset) {
 	inner := r.fetch
 	r.fetch = func(next protocol.Offset) (fetched, protocol.Offset, error) {
 		found, at, err := inner(next)

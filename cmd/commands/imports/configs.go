@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	leastInSync     = "min.insync.replicas"
+	minISR          = "min.insync.replicas"
 	policy          = "cleanup.policy"
 	retentionTime   = "retention.ms"
 	retentionBytes  = "retention.bytes"
@@ -148,7 +148,7 @@ func (r *run) wantedConfigs(one *work) map[string]string {
 		delete(one.imported, tiered)
 		r.note("Topic %s keeps %s=true: without it, its records in the bucket would be deleted.", one.Name, tiered)
 	}
-	within(wanted, one.Copies)
+	capMinISR(wanted, one.Replicas)
 	for _, key := range slices.Sorted(maps.Keys(operator)) {
 		if value, set := wanted[key]; set && value != operator[key] {
 			r.note("Topic %s gets %s=%s as in the source, in place of %s.", one.Name, key, value, operator[key])
@@ -157,7 +157,7 @@ func (r *run) wantedConfigs(one *work) map[string]string {
 	return wanted
 }
 
-// differs tells whether a config was set to something that a new topic elsewhere would not have.
+// differs reports whether a config is set on the topic or differs from the built-in default.
 func differs(config *kadm.Config) bool {
 	if config.Value == nil || config.Source == kmsg.ConfigSourceDefaultConfig {
 		return false
@@ -181,9 +181,11 @@ type leftOut struct {
 	Topics []string `json:"topics"`
 }
 
-// fit removes from the configs of topics what the new cluster does not take, and returns that. Nothing is
-// created.
-func (c *cluster) fit(ctx context.Context, configs map[string]map[string]string) ([]leftOut, error) {
+// dropUnsupported removes and returns the configs that the new cluster rejects. It uses validate-only
+// requests.
+func (c *cluster) dropUnsupported(
+	ctx context.Context, configs map[string]map[string]string,
+) ([]leftOut, error) {
 	type pair struct{ key, value string }
 	users := map[pair][]string{}
 	for _, topic := range slices.Sorted(maps.Keys(configs)) {
@@ -217,11 +219,10 @@ func (c *cluster) fit(ctx context.Context, configs map[string]map[string]string)
 // trialName returns the name of a topic that does not exist and is never created.
 func trialName() string { return "chronik-import-trial-" + rand.Text() }
 
-// within limits how many replicas have to be in sync to how many there are: a copy with fewer could not be
-// written.
-func within(configs map[string]string, copies int) {
-	if least, err := strconv.Atoi(configs[leastInSync]); err == nil && least > copies {
-		configs[leastInSync] = strconv.Itoa(copies)
+// capMinISR lowers min.insync.replicas to the replication factor, so that the topic remains writable.
+func capMinISR(configs map[string]string, copies int) {
+	if least, err := strconv.Atoi(configs[minISR]); err == nil && least > copies {
+		configs[minISR] = strconv.Itoa(copies)
 	}
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/chronik-go/chronik/protocol/batch"
 )
 
-// What is read at once of a partition, and how many batches are sent at once. A partition has at most three
-// such loads in memory: one being written, one that waits, and one being read.
+// These bound the bytes of one fetch and the batches of one produce request. A partition has at most three
+// loads in memory: one being written, one queued and one being read.
 const (
 	loadBytes   = 2 << 20
 	loadBatches = 2000
@@ -42,7 +42,7 @@ func (l load) bytes() int64 {
 }
 
 // copy continues the copy of a partition until it has all committed records below an offset.
-func (c *copier) copy(ctx context.Context, at place, until protocol.Offset) error {
+func (c *copier) copy(ctx context.Context, at topicPartition, until protocol.Offset) error {
 	end, err := c.to.offset(ctx, at, logEnd)
 	if err != nil || end >= until {
 		return err
@@ -66,7 +66,9 @@ func (c *copier) copy(ctx context.Context, at place, until protocol.Offset) erro
 }
 
 // read fetches what the copy lacks.
-func (c *copier) read(ctx context.Context, at place, from, until protocol.Offset, loads chan<- load) error {
+func (c *copier) read(
+	ctx context.Context, at topicPartition, from, until protocol.Offset, loads chan<- load,
+) error {
 	t := translator{covered: from, seen: from}
 	send := func(one load) error {
 		select {
@@ -97,10 +99,10 @@ func (c *copier) read(ctx context.Context, at place, from, until protocol.Offset
 			if err := send(batches); err != nil {
 				return err
 			}
-		case time.Since(moved) > patience:
+		case time.Since(moved) > retryTimeout:
 			return fmt.Errorf("%s, partition %s: nothing comes from offset %d on", c.from.role, at, t.seen)
-		default: // a new leader may not know yet how far the log is committed
-			if err := pause(ctx, firstPause); err != nil {
+		default: // A new leader may not know the high watermark yet.
+			if err := pause(ctx, minBackoff); err != nil {
 				return err
 			}
 		}
@@ -113,8 +115,8 @@ func (c *copier) read(ctx context.Context, at place, from, until protocol.Offset
 	return send(rest)
 }
 
-// skipDeleted goes on where the source begins.
-func (c *copier) skipDeleted(ctx context.Context, at place, t *translator) error {
+// skipDeleted advances the translator to the source's log start offset.
+func (c *copier) skipDeleted(ctx context.Context, at topicPartition, t *translator) error {
 	start, err := c.from.offset(ctx, at, logStart)
 	if err != nil {
 		return err
@@ -127,8 +129,8 @@ func (c *copier) skipDeleted(ctx context.Context, at place, t *translator) error
 	return nil
 }
 
-// write writes batches in order, and finds out what was written where that is in doubt.
-func (c *copier) write(ctx context.Context, at place, batches []batch.Batch) error {
+// write appends batches in order. After an ambiguous result it resumes from the target's log end offset.
+func (c *copier) write(ctx context.Context, at topicPartition, batches []batch.Batch) error {
 	for began := time.Now(); len(batches) > 0; {
 		some := batches[:min(len(batches), loadBatches)]
 		err := c.to.write(ctx, at, some)
@@ -144,13 +146,13 @@ func (c *copier) write(ctx context.Context, at place, batches []batch.Batch) err
 			return err
 		}
 		left := after(batches, end)
-		first, place := placeOf(batches, end), placeOf(left, end)
-		if place != end && end > first || time.Since(began) > patience {
+		first, next := placeOf(batches, end), placeOf(left, end)
+		if next != end && end > first || time.Since(began) > retryTimeout {
 			return fmt.Errorf("%s, partition %s: the log ends at offset %d, and the copy goes on at %d. Somebody "+
-				"else writes to the topic: delete it to import it anew", c.to.role, at, end, place)
+				"else writes to the topic: delete it to import it anew", c.to.role, at, end, next)
 		}
 		if len(left) == len(batches) { // an earlier request is still being written, or the leader is a new one
-			if err := pause(ctx, firstPause); err != nil {
+			if err := pause(ctx, minBackoff); err != nil {
 				return err
 			}
 		}
@@ -167,24 +169,24 @@ func after(batches []batch.Batch, end protocol.Offset) []batch.Batch {
 	return batches
 }
 
-// placeOf returns where the first batch belongs; without one the log is where it should be.
+// placeOf returns the target offset of the first batch, or end if there are no batches.
 func placeOf(batches []batch.Batch, end protocol.Offset) protocol.Offset {
 	if len(batches) == 0 {
 		return end
 	}
-	place, _ := batches[0].Place()
-	return place
+	offset, _ := batches[0].Place()
+	return offset
 }
 
 // trim deletes the records of the copy before an offset.
-func (c *copier) trim(ctx context.Context, at place, start protocol.Offset) error {
+func (c *copier) trim(ctx context.Context, at topicPartition, start protocol.Offset) error {
 	now, err := c.to.offset(ctx, at, logStart)
 	if err != nil || now >= start {
 		return err
 	}
 	offsets := kadm.Offsets{}
 	offsets.AddOffset(at.topic, at.number, int64(start), -1)
-	err = patiently(ctx, func() error {
+	err = retry(ctx, func() error {
 		answers, err := c.to.admin.DeleteRecords(ctx, offsets)
 		if err = errors.Join(err, answers.Error()); errors.Is(err, kerr.PolicyViolation) {
 			return errors.New("the leader still has the topic as compacted")

@@ -40,7 +40,9 @@ func (s *staleKeys) add(record entry) error {
 
 // compareKeys compares all of a partition from an offset on, and fails if a key that the source has deleted
 // has a value in the copy. An import cannot repair that: a tombstone would take the offset of a later record.
-func (r *run) compareKeys(ctx context.Context, one *work, at place, from protocol.Offset, limit int) error {
+func (r *run) compareKeys(
+	ctx context.Context, one *work, at topicPartition, from protocol.Offset, limit int,
+) error {
 	seed := maphash.MakeSeed()
 	for pass, passes := uint64(0), uint64(1); pass < passes; {
 		c := r.comparison(ctx, one, at, from, one.parts[at.number].end)
@@ -67,8 +69,8 @@ func (r *run) compareKeys(ctx context.Context, one *work, at place, from protoco
 }
 
 // dropReplaced forgets the stale keys that the source has written again or cut off since the copy was made.
-func (r *run) dropReplaced(ctx context.Context, at place, c *comparison) error {
-	logs, err := r.from.survey(ctx, []string{at.topic})
+func (r *run) dropReplaced(ctx context.Context, at topicPartition, c *comparison) error {
+	logs, err := r.from.describeTopics(ctx, []string{at.topic})
 	if err != nil {
 		return err
 	}
@@ -77,7 +79,7 @@ func (r *run) dropReplaced(ctx context.Context, at place, c *comparison) error {
 	}
 	now := logs[at.topic].spans[at.number]
 	maps.DeleteFunc(c.stale.offsets, func(_ uint64, offset protocol.Offset) bool { return offset < now.start })
-	for b, err := range r.from.reading(ctx, at, c.source.until, now.stable).all {
+	for b, err := range r.from.logReader(ctx, at, c.source.until, now.stable).all {
 		if err != nil {
 			return err
 		}

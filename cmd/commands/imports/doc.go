@@ -1,10 +1,11 @@
-// Package imports copies topics with their offsets, configs, permissions and group positions from a running
-// Kafka cluster into one of Chronik's.
+// Package imports implements the command import, which migrates a running Kafka cluster to Chronik. It
+// copies topics with their offsets and configs, ACLs, and the committed offsets of groups. A "copy" in this
+// package is the imported topic in the new cluster, not a replica.
 //
-//	command.go       chronik-server import: plans, asks, copies, reports
-//	from.go          where the other cluster is, and who asks there
-//	cluster.go       one of the two clusters: its leaders, and requests that find them
-//	state.go         records in the new cluster what imports have put there
+//	command.go       plans, asks for confirmation, copies and reports
+//	source_flags.go  holds the address and credentials of the source cluster
+//	cluster.go       sends requests to partition leaders, with retries
+//	state.go         records in the new cluster what imports have created there
 //	recognize.go     decides whether an existing topic is a copy
 //	hold.go          suspends retention and compaction while a topic is copied
 //	retention.go     finds records that the new cluster would delete, or has deleted, too early
@@ -13,19 +14,18 @@
 //	deleted_keys.go  finds keys whose tombstones were purged between two imports
 //	acl_plan.go      decides which ACLs are added and removed, and in which order
 //
-// # How offsets stay equal
+// # How offsets are preserved
 //
-// The copy of a partition is written batch by batch, and each batch says at which offset it belongs
-// (protocol/batch, Place): the leader takes it there and nowhere else. What the copy leaves out, the markers
-// of transactions, aborted records, what compaction or retention has removed, becomes batches without records
-// that cover the same offsets, as compaction leaves them. So the end of the copy is all that has to be known
-// to go on after an interruption, and a request that was sent twice, or by two at once, is written once.
+// Each copied batch carries an explicit offset (Batch.Place in protocol/batch), and the leader appends it
+// only at that offset. Empty batches fill the offsets of transaction markers, aborted records, and records
+// that compaction or retention has removed. The log end offset of the copy is therefore enough to resume
+// after an interruption, and a retried or concurrent request cannot create duplicates.
 //
-// Only Chronik takes such batches, from users with ClusterAction on the cluster.
+// Only Chronik accepts such batches, from users with ClusterAction on the cluster.
 //
 // # What a repeated import may remove
 //
-// An import removes only configs, ACLs and committed offsets that an import has put there. It records them in
+// An import removes only configs, ACLs and committed offsets that an import has created. It records them in
 // StateTopic before it makes the change. Keys and values are JSON (stateKey and stateValue), and each value
 // begins with the version of its format:
 //
@@ -33,5 +33,7 @@
 //	{"source":ID,"topic":NAME,"group":NAME}  committed offsets
 //	{"source":ID,"acl":[...]}                whether an import has created the ACL
 //
-// It never deletes a copy, which may hold the only records that are left of a topic.
+// An import never deletes a copy, which may hold the only remaining records of a topic.
+//
+// This package is not part of the supported API.
 package imports

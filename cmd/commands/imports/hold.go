@@ -13,8 +13,8 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/ops"
 )
 
-// held are the configs that a topic has while records are copied: nothing may be deleted or compacted before
-// it was compared, and what was accepted once is accepted again.
+// held are the temporary configs of a topic while it is copied. They suspend retention and compaction until
+// the records are compared, and raise the message size limit for batches that the source has accepted.
 var held = map[string]string{
 	policy: "delete", retentionTime: "-1", retentionBytes: "-1", maxMessageBytes: "104857600",
 }
@@ -78,7 +78,7 @@ func (r *run) create(ctx context.Context, one *work) error {
 	for key, value := range merged(one.Configs, held) {
 		configs[key] = &value
 	}
-	answer, err := r.to.admin.CreateTopic(ctx, int32(one.Partitions), int16(one.Copies), configs, one.Name)
+	answer, err := r.to.admin.CreateTopic(ctx, int32(one.Partitions), int16(one.Replicas), configs, one.Name)
 	if err != nil {
 		return fmt.Errorf("%s, topic %s: %w", r.to.role, one.Name, ops.Refused(err, answer.ErrMessage))
 	}

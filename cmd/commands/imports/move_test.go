@@ -171,11 +171,11 @@ func (s side) cut(topic string, before int64) {
 // records returns the records of partition 0 as "offset:key=value".
 func (s side) records(topic string) string {
 	s.t.Helper()
-	logs, err := s.survey(s.ctx, []string{topic})
+	logs, err := s.describeTopics(s.ctx, []string{topic})
 	s.must(err, logs[topic].check(1))
 	var all []string
 	has := logs[topic].spans[0]
-	for b, err := range s.reading(s.ctx, place{topic, 0}, has.start, has.end).all {
+	for b, err := range s.logReader(s.ctx, topicPartition{topic, 0}, has.start, has.end).all {
 		s.must(err)
 		s.must(b.Records(func(r batch.Record) bool {
 			all = append(all, fmt.Sprintf("%d:%s=%s", r.Offset, r.Key, r.Value))

@@ -14,12 +14,12 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// work is what is to be done for one topic.
+// work is the plan and the progress for one topic.
 type work struct {
 	Name       string            `json:"name"`
-	State      string            `json:"state"` // before
+	State      string            `json:"state"` // before the import
 	Partitions int               `json:"partitions"`
-	Copies     int               `json:"copies"`
+	Replicas   int               `json:"copies"`
 	Records    int64             `json:"records"`           // offsets that the copy lacked
 	Bytes      *int64            `json:"bytes"`             // about; null: the source does not say
 	Configs    map[string]string `json:"configs"`           // that the copy has; null: none were to be copied
@@ -66,9 +66,9 @@ func (d *differentError) Error() string {
 
 // workOn plans the work for a topic by what both clusters have of it; copy is nil if there is none.
 func workOn(source, copy *log) (*work, error) {
-	w := &work{Name: source.name, State: isNew, Copies: source.copies, sourceID: source.id}
+	w := &work{Name: source.name, State: isNew, Replicas: source.copies, sourceID: source.id}
 	if copy != nil {
-		w.Copies, w.State, w.copyID = copy.copies, isWhole, copy.id
+		w.Replicas, w.State, w.copyID = copy.copies, isWhole, copy.id
 		if len(copy.spans) > len(source.spans) {
 			reason := fmt.Sprintf("it has %d partitions and not %d", len(copy.spans), len(source.spans))
 			return nil, &differentError{source.name, reason}
@@ -96,7 +96,7 @@ func workOn(source, copy *log) (*work, error) {
 // left returns how many offsets with records the copy lacked.
 func (p *part) left() int64 { return int64(max(p.there.stable-max(p.before, p.there.start), 0)) }
 
-// follow takes note of what the source has now.
+// follow updates the partitions with the source's current offsets.
 func (w *work) follow(source *log) {
 	w.parts = append(w.parts, make([]part, len(source.spans)-len(w.parts))...) // a topic never has fewer
 	w.Partitions = len(w.parts)
@@ -118,11 +118,11 @@ func (r *run) plan(ctx context.Context) (err error) {
 	if r.defaults, err = r.to.defaults(ctx); err != nil {
 		return err
 	}
-	sources, err := r.from.survey(ctx, names)
+	sources, err := r.from.describeTopics(ctx, names)
 	if err != nil {
 		return err
 	}
-	copies, err := r.to.survey(ctx, names)
+	copies, err := r.to.describeTopics(ctx, names)
 	if err != nil {
 		return err
 	}
@@ -194,7 +194,7 @@ func (r *run) matchTopic(source, copy *log, there, here topicConfigs) (*work, er
 // planTopic checks the records of an existing copy, and decides on replicas and configs.
 func (r *run) planTopic(ctx context.Context, one *work, copy *log) error {
 	if copy == nil {
-		one.Copies = cmp.Or(r.command.Copies, min(one.Copies, r.nodes))
+		one.Replicas = cmp.Or(r.command.Replicas, min(one.Replicas, r.nodes))
 	} else if err := r.recognize(ctx, one, copy, r.stateOf(copy)); err != nil {
 		return err
 	} else if err := r.checkStart(ctx, one, copy); err != nil {
@@ -226,7 +226,7 @@ func (r *run) fitConfigs(ctx context.Context) (err error) {
 	for _, one := range r.Topics {
 		configs[one.Name] = one.Configs
 	}
-	r.ConfigsLeftOut, err = r.to.fit(ctx, configs)
+	r.ConfigsLeftOut, err = r.to.dropUnsupported(ctx, configs)
 	for _, out := range r.ConfigsLeftOut {
 		for _, one := range r.Topics {
 			if slices.Contains(recordConfigs, out.Key) && slices.Contains(out.Topics, one.Name) {
@@ -239,10 +239,10 @@ func (r *run) fitConfigs(ctx context.Context) (err error) {
 }
 
 // estimate takes note of the sizes of the source's partitions, which lack what is only in tiered storage.
-func (w *work) estimate(source *log, sizes map[place]int64) {
+func (w *work) estimate(source *log, sizes map[topicPartition]int64) {
 	total := int64(0)
 	for i := range w.parts {
-		size, known := sizes[place{w.Name, int32(i)}]
+		size, known := sizes[topicPartition{w.Name, int32(i)}]
 		if !known {
 			return
 		}
@@ -279,7 +279,7 @@ func (r *run) show(s *session.Session) error {
 			size = show.Bytes(*one.Bytes)
 		}
 		left := show.Right(show.Count(one.Records))
-		table.Row(one.Name, one.Partitions, one.Copies, left, show.Right(size), one.State)
+		table.Row(one.Name, one.Partitions, one.Replicas, left, show.Right(size), one.State)
 	}
 	if err := table.End(); err != nil {
 		return err

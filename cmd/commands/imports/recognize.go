@@ -16,7 +16,7 @@ const window = 500
 func (r *run) recognize(ctx context.Context, one *work, here *log, known *stateValue) error {
 	common, unproven := false, false
 	for i, copy := range here.spans {
-		at, low, high := place{one.Name, int32(i)}, max(copy.start, one.parts[i].there.start), copy.end
+		at, low, high := topicPartition{one.Name, int32(i)}, max(copy.start, one.parts[i].there.start), copy.end
 		if known != nil {
 			if err := r.checkWriters(ctx, at, copy, known); err != nil {
 				return err
@@ -43,7 +43,7 @@ func (r *run) recognize(ctx context.Context, one *work, here *log, known *stateV
 
 // checkWriters refuses a copy to which a client has written. After an interrupted import the end of the copy
 // is unknown; then a producer id gives a client away, since copied batches have none.
-func (r *run) checkWriters(ctx context.Context, at place, copy span, known *stateValue) error {
+func (r *run) checkWriters(ctx context.Context, at topicPartition, copy span, known *stateValue) error {
 	written := &differentError{at.topic, fmt.Sprintf("somebody has written to partition %d", at.number)}
 	if known.Ends != nil {
 		if copy.end > offsetAt(known.Ends, at.number) {
@@ -51,7 +51,7 @@ func (r *run) checkWriters(ctx context.Context, at place, copy span, known *stat
 		}
 		return nil
 	}
-	for b, err := range r.to.reading(ctx, at, max(copy.start, copy.stable-window), copy.stable).all {
+	for b, err := range r.to.logReader(ctx, at, max(copy.start, copy.stable-window), copy.stable).all {
 		if err != nil {
 			return err
 		}

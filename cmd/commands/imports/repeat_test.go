@@ -26,7 +26,7 @@ func TestDeletedRecordsAndNewPartitionsAreCarriedOver(t *testing.T) {
 		m.from.must(err, answers.Error())
 		m.imports(Command{})
 		m.equal(m.to.records("a"), "3:k=3")
-		logs, err := m.to.survey(m.to.ctx, []string{"a"})
+		logs, err := m.to.describeTopics(m.to.ctx, []string{"a"})
 		m.to.must(err)
 		m.equal(logs["a"].spans, "[{3 4 4} {0 0 0}]")
 	})
@@ -94,7 +94,7 @@ func TestAPurgedTombstoneFailsUntilTheKeyIsEqualAgain(t *testing.T) {
 		m.from.put("a", 0, "p=old", "p=new", "q=new", "r=new", "brief=1", "brief")
 		r := m.begin(Command{})
 		m.from.compactAway("a", "brief")
-		keysInPasses := func() error { return r.compareKeys(m.to.ctx, r.Topics[0], place{"a", 0}, 0, 1) }
+		keysInPasses := func() error { return r.compareKeys(m.to.ctx, r.Topics[0], topicPartition{"a", 0}, 0, 1) }
 		m.to.must(keysInPasses()) // The source has replaced the keys beyond the end of the copy.
 		m.imports(Command{})
 
@@ -167,12 +167,12 @@ func TestAnOffsetBehindAnOpenTransactionIsNotCommitted(t *testing.T) {
 func TestAnEmptyFetchAnswerIsNotTheEnd(t *testing.T) {
 	testMove(t, func(m move) {
 		m.from.create("orders")
-		_, err := m.from.reading(m.from.ctx, orders, 0, 1).head()
+		_, err := m.from.logReader(m.from.ctx, orders, 0, 1).head()
 		m.equal(err, "the cluster, topic orders: partition 0: nothing comes from offset 0 on")
 		written, late := make(chan error, 1), []batch.Batch{copyAt(m.T, 0)}
 		writer := clusterOf(m.T, m.from.broker)
 		time.AfterFunc(time.Minute, func() { written <- writer.write(m.from.ctx, orders, late) })
-		first, err := m.from.reading(m.from.ctx, orders, 0, 1).head()
+		first, err := m.from.logReader(m.from.ctx, orders, 0, 1).head()
 		m.from.must(err, <-written)
 		m.equal(first.Count(), "1")
 	})

@@ -60,7 +60,8 @@ func (r *run) checkRetention(ctx context.Context, one *work) error {
 // reaches reports whether a config with the given limit applies to records that the source has now.
 func (r *run) reaches(ctx context.Context, one *work, key string, limit int64) (bool, error) {
 	for i, p := range one.parts {
-		first, err := r.from.reading(ctx, place{one.Name, int32(i)}, p.there.start, p.there.stable).head()
+		at := topicPartition{one.Name, int32(i)}
+		first, err := r.from.logReader(ctx, at, p.there.start, p.there.stable).head()
 		switch {
 		case err != nil:
 			return false, err
@@ -85,7 +86,8 @@ func (r *run) checkStart(ctx context.Context, one *work, copy *log) error {
 		if p.exceeds(bytes) {
 			continue
 		}
-		for b, err := range r.from.reading(ctx, place{one.Name, int32(i)}, p.there.start, here.start).all {
+		at := topicPartition{one.Name, int32(i)}
+		for b, err := range r.from.logReader(ctx, at, p.there.start, here.start).all {
 			if err != nil {
 				return err
 			}

@@ -16,7 +16,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// run is one import: what it knows of both clusters, and what comes of it.
+// run is the state of one import.
 type run struct {
 	result
 	command  *Command
@@ -63,15 +63,15 @@ func emptyResult() result {
 }
 
 const (
-	// Records that come in while others are copied are copied in another round, until a round is short, or as
-	// long as the one before: then they come as fast as they are copied.
+	// Records produced during a round are copied in another round. The rounds end when one is shorter than
+	// shortRound, or no shorter than the last, which means that the import is not catching up.
 	shortRound = 2 * time.Second
-	// openTime is how long to wait for transactions that are open when all else is copied. Kafka ends them
+	// openTxnTimeout is how long to wait for transactions that are open when all else is copied. Kafka ends them
 	// after a minute, unless their producer has asked for more time.
-	openTime  = 75 * time.Second
-	openPause = 500 * time.Millisecond
-	// releaseTime is how long an interrupted import tries to give topics their configs back.
-	releaseTime = 3 * time.Second
+	openTxnTimeout      = 75 * time.Second
+	openTxnPollInterval = 500 * time.Millisecond
+	// releaseTimeout is how long an interrupted import tries to give topics their configs back.
+	releaseTimeout = 3 * time.Second
 )
 
 func (r *run) note(format string, values ...any) {
@@ -114,11 +114,11 @@ func (r *run) prepare(ctx context.Context) error {
 
 // copyAll copies in rounds until the copy has all that the source has.
 func (r *run) copyAll(ctx context.Context) error {
-	var goals map[place]protocol.Offset // what has to be committed at the end
-	var since time.Time                 // of them
+	var goals map[topicPartition]protocol.Offset // offsets that the last stable offsets must reach
+	var since time.Time                          // when the goals were set
 	for last := time.Duration(1<<63 - 1); ; {
 		began := time.Now()
-		if err := r.look(ctx); err != nil {
+		if err := r.refreshSource(ctx); err != nil {
 			return err
 		}
 		r.UpTo = began
@@ -132,25 +132,25 @@ func (r *run) copyAll(ctx context.Context) error {
 		if goals == nil {
 			goals, since = r.ends(), time.Now()
 		}
-		if r.Open = r.short(goals); len(r.Open) == 0 || time.Since(since) > openTime {
+		if r.Open = r.short(goals); len(r.Open) == 0 || time.Since(since) > openTxnTimeout {
 			return nil
 		}
-		if err := pause(ctx, openPause); err != nil {
+		if err := pause(ctx, openTxnPollInterval); err != nil {
 			return err
 		}
 	}
 }
 
-// look finds out what the source has now. The positions of groups come first, so that they are not beyond it.
-func (r *run) look(ctx context.Context) error {
+// refreshSource fetches the source's offsets. Group offsets come first, so that none is beyond a log end.
+func (r *run) refreshSource(ctx context.Context) error {
 	if r.wants(groupsPart) {
-		r.positionsErr = patiently(ctx, func() error { return r.fetchPositions(ctx) }, func() {})
+		r.positionsErr = retry(ctx, func() error { return r.fetchPositions(ctx) }, func() {})
 	}
 	var names []string
 	for _, one := range r.active() {
 		names = append(names, one.Name)
 	}
-	found, err := r.from.survey(ctx, names)
+	found, err := r.from.describeTopics(ctx, names)
 	if err != nil {
 		return err
 	}
@@ -158,7 +158,7 @@ func (r *run) look(ctx context.Context) error {
 		err := found[one.Name].check(one.Partitions)
 		if err == nil {
 			one.follow(found[one.Name])
-			err = r.to.widen(ctx, one.Name, one.Partitions)
+			err = r.to.addPartitions(ctx, one.Name, one.Partitions)
 		}
 		r.failTopic(one, err)
 	}
@@ -186,7 +186,7 @@ func (r *run) round(ctx context.Context) error {
 	group.SetLimit(r.command.AtOnce)
 	for i, one := range steps {
 		group.Go(func() error {
-			failures[i] = r.copyPartition(ctx, one.topic, place{one.topic.Name, one.number})
+			failures[i] = r.copyPartition(ctx, one.topic, topicPartition{one.topic.Name, one.number})
 			return ctx.Err()
 		})
 	}
@@ -202,7 +202,7 @@ func (r *run) round(ctx context.Context) error {
 }
 
 // copyPartition copies one partition, has it begin where the source begins, and compares it.
-func (r *run) copyPartition(ctx context.Context, one *work, at place) error {
+func (r *run) copyPartition(ctx context.Context, one *work, at topicPartition) error {
 	p := &one.parts[at.number]
 	copier := &copier{from: r.from, to: r.to, copied: func(bytes int64) {
 		r.progress.Add(bytes)
@@ -241,9 +241,11 @@ func (r *run) copyPartition(ctx context.Context, one *work, at place) error {
 }
 
 // comparison prepares to compare a range of offsets.
-func (r *run) comparison(ctx context.Context, one *work, at place, from, until protocol.Offset) *comparison {
+func (r *run) comparison(
+	ctx context.Context, one *work, at topicPartition, from, until protocol.Offset,
+) *comparison {
 	c := &comparison{
-		source: r.from.reading(ctx, at, from, until), copy: r.to.reading(ctx, at, from, until), from: from,
+		source: r.from.logReader(ctx, at, from, until), copy: r.to.logReader(ctx, at, from, until), from: from,
 		compacted: one.mayCompact() || r.copyCompacts(one),
 	}
 	if one.mayCompact() || !r.wants(configsPart) && c.compacted {
@@ -253,22 +255,22 @@ func (r *run) comparison(ctx context.Context, one *work, at place, from, until p
 }
 
 // ends returns where the logs of the source end, committed or not.
-func (r *run) ends() map[place]protocol.Offset {
-	ends := map[place]protocol.Offset{}
+func (r *run) ends() map[topicPartition]protocol.Offset {
+	ends := map[topicPartition]protocol.Offset{}
 	for _, one := range r.Topics {
 		for i, part := range one.parts {
-			ends[place{one.Name, int32(i)}] = part.there.end
+			ends[topicPartition{one.Name, int32(i)}] = part.there.end
 		}
 	}
 	return ends
 }
 
-// short returns the partitions that are not committed up to their goals.
-func (r *run) short(goals map[place]protocol.Offset) []string {
+// short returns the partitions whose last stable offset is below their goal.
+func (r *run) short(goals map[topicPartition]protocol.Offset) []string {
 	open := []string{}
 	for _, one := range r.active() {
 		for i, part := range one.parts {
-			if at := (place{one.Name, int32(i)}); part.there.stable < goals[at] {
+			if at := (topicPartition{one.Name, int32(i)}); part.there.stable < goals[at] {
 				open = append(open, at.String())
 			}
 		}
@@ -287,7 +289,7 @@ func (r *run) releaseAll(ctx context.Context) {
 	}
 }
 
-// finish gives topics, groups and users what they had.
+// finish applies the final topic configs, the group offsets and the ACLs.
 func (r *run) finish(ctx context.Context) error {
 	r.releaseAll(ctx)
 	r.fail(r.positionsErr)

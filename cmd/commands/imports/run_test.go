@@ -80,11 +80,11 @@ func TestWhatComesMeanwhileIsCopied(t *testing.T) {
 		if err := r.finish(bounded(t)); err != nil {
 			t.Fatal(err)
 		}
-		there, err := from.survey(bounded(t), []string{orders.topic})
+		there, err := from.describeTopics(bounded(t), []string{orders.topic})
 		if err != nil {
 			t.Fatal(err)
 		}
-		here, err := to.survey(bounded(t), []string{orders.topic})
+		here, err := to.describeTopics(bounded(t), []string{orders.topic})
 		if err != nil {
 			t.Fatal(err)
 		}

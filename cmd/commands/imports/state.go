@@ -65,7 +65,7 @@ type state map[stateKey]*stateValue
 // loadState reads StateTopic, which need not exist.
 func (c *cluster) loadState(ctx context.Context) (state, error) {
 	all := state{}
-	logs, err := c.survey(ctx, []string{StateTopic})
+	logs, err := c.describeTopics(ctx, []string{StateTopic})
 	found := logs[StateTopic]
 	if err != nil || found == nil {
 		return all, err
@@ -73,7 +73,8 @@ func (c *cluster) loadState(ctx context.Context) (state, error) {
 	if found.err != nil {
 		return nil, found.err
 	}
-	for b, err := range c.reading(ctx, place{StateTopic, 0}, found.spans[0].start, found.spans[0].stable).all {
+	at := topicPartition{StateTopic, 0}
+	for b, err := range c.logReader(ctx, at, found.spans[0].start, found.spans[0].stable).all {
 		if err != nil {
 			return nil, err
 		}
@@ -113,7 +114,7 @@ func (s state) decode(record batch.Record) error {
 // createStateTopic creates StateTopic unless it exists. It leaves none in a cluster that takes no copies.
 func (r *run) createStateTopic(ctx context.Context) error {
 	configs := map[string]*string{
-		policy: new("compact"), leastInSync: new("1"), maxMessageBytes: new(held[maxMessageBytes]),
+		policy: new("compact"), minISR: new("1"), maxMessageBytes: new(held[maxMessageBytes]),
 		"segment.bytes": new("16777216"),
 	}
 	answer, err := r.to.admin.CreateTopic(ctx, 1, int16(min(r.nodes, stateReplicas)), configs, StateTopic)
@@ -165,8 +166,8 @@ func encodeState(key stateKey, value *stateValue) (record batch.Record, err erro
 // appendState appends records to StateTopic. They go as a copied batch, for which the leader checks no
 // timestamps, and which cannot land behind a later batch when its request is delayed.
 func (c *cluster) appendState(ctx context.Context, records []batch.Record) error {
-	at := place{StateTopic, 0}
-	return patiently(ctx, func() error {
+	at := topicPartition{StateTopic, 0}
+	return retry(ctx, func() error {
 		end, err := c.offset(ctx, at, logEnd)
 		if err != nil {
 			return err

@@ -18,7 +18,7 @@ type translator struct {
 	gaps    bool            // compaction has removed records from what was fetched
 }
 
-// translate returns the batches to write for what was fetched at t.seen. The bytes of records become theirs.
+// translate returns the batches to write for a fetch at t.seen. They share memory with records.
 func (t *translator) translate(records []byte, aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction) (
 	[]batch.Batch, error,
 ) {
@@ -43,9 +43,9 @@ func (t *translator) translate(records []byte, aborted []kmsg.FetchResponseTopic
 	return copies, err
 }
 
-// each visits the batches with committed records from t.seen on, and moves that behind the last batch.
+// each calls fn for the committed batches from t.seen on, and advances t.seen past the last batch.
 func (t *translator) each(
-	records []byte, aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction, visit func(batch.Batch) error,
+	records []byte, aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction, fn func(batch.Batch) error,
 ) error {
 	uncommitted := batch.NewAborted(aborted)
 	for len(records) > 0 {
@@ -67,7 +67,7 @@ func (t *translator) each(
 		t.gaps = t.gaps || next > t.seen && protocol.Offset(one.Count()) < next-min(t.seen, one.BaseOffset())
 		drop := uncommitted.Hides(one) || one.Count() == 0
 		if next > t.seen && !drop {
-			if err := visit(one); err != nil {
+			if err := fn(one); err != nil {
 				return err
 			}
 		}
@@ -76,7 +76,7 @@ func (t *translator) each(
 	return nil
 }
 
-// check refuses what is no sound batch before it is changed: its CRC is computed anew then.
+// check rejects a corrupt batch before rewriting would give it a valid CRC.
 func (t *translator) check(b batch.Batch) error {
 	if _, ok := batch.PeekHeader(b); !ok || b.LastOffset() == math.MaxInt64 || !b.VerifyCRC() {
 		return fmt.Errorf("the batch after offset %d is damaged", t.seen)
@@ -84,21 +84,21 @@ func (t *translator) check(b batch.Batch) error {
 	return nil
 }
 
-// finish returns what covers the rest up to the end of the log.
+// finish returns empty batches that fill the remaining offsets up to end.
 func (t *translator) finish(end protocol.Offset) ([]batch.Batch, error) {
 	rest, err := holes(nil, t.covered, end)
 	t.covered, t.seen = max(t.covered, end), max(t.seen, end)
 	return rest, err
 }
 
-// largestHole bounds what is covered at once: no log has lost so many records, eight thousand billion.
+// largestHole bounds an offset gap, at far more records than any real log has deleted.
 const largestHole = 1 << 43
 
 func errHole(from, until protocol.Offset) error {
 	return fmt.Errorf("after offset %d comes %d, which cannot be right", from, until)
 }
 
-// holes appends batches without records for the offsets from one up to, but not with, another.
+// holes appends empty batches that cover the offsets [from, until).
 func holes(to []batch.Batch, from, until protocol.Offset) ([]batch.Batch, error) {
 	if until-from > largestHole {
 		return nil, errHole(from, until)

@@ -152,8 +152,8 @@ func contents(t *testing.T, copies []batch.Batch, end protocol.Offset) (all []st
 		if err != nil {
 			t.Fatal(err)
 		}
-		if place, _ := checked.Place(); place != next {
-			t.Fatalf("got a batch for offset %d, want %d", place, next)
+		if offset, _ := checked.Place(); offset != next {
+			t.Fatalf("got a batch for offset %d, want %d", offset, next)
 		}
 		checked.Stamp(next, 0)
 		next = checked.NextOffset()
@@ -215,9 +215,9 @@ func FuzzTranslate(f *testing.F) {
 		copies, _ := one.translate(records, aborted) // what came before an error counts too
 		next := protocol.Offset(0)
 		for _, b := range copies {
-			place, placed := b.Place()
-			if !placed || place != next || b.LastOffsetDelta() < 0 || !b.VerifyCRC() {
-				t.Fatalf("got a batch for %d, want %d", place, next)
+			offset, placed := b.Place()
+			if !placed || offset != next || b.LastOffsetDelta() < 0 || !b.VerifyCRC() {
+				t.Fatalf("got a batch for %d, want %d", offset, next)
 			}
 			next += protocol.Offset(b.LastOffsetDelta()) + 1
 			if len(copies) > 1000 {

@@ -15,11 +15,10 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// span is what a partition has: offsets from start up to, but not with, end. What follows stable may still be
-// aborted.
+// span holds the log start offset, the last stable offset and the high watermark of a partition.
 type span struct{ start, stable, end protocol.Offset }
 
-// log is what one cluster has of a topic.
+// log describes a topic in one cluster.
 type log struct {
 	name   string
 	copies int
@@ -37,7 +36,7 @@ func (l *log) check(partitions int) error {
 	case l == nil:
 		return errDeleted
 	case l.err == nil && len(l.spans) < partitions:
-		return errAnew
+		return errRecreated
 	}
 	return l.err
 }
@@ -74,8 +73,9 @@ func (r *run) choose(ctx context.Context) ([]string, error) {
 		}
 	}
 	slices.Sort(names)
-	if _, strange := ops.MatchNames(names, slices.Concat(r.command.Topics, r.command.Except)); len(strange) > 0 {
-		return nil, fmt.Errorf("%s has no topic %q", r.from.role, show.Cut(show.Text(strange[0]), longestName))
+	_, unmatched := ops.MatchNames(names, slices.Concat(r.command.Topics, r.command.Except))
+	if len(unmatched) > 0 {
+		return nil, fmt.Errorf("%s has no topic %q", r.from.role, show.Cut(show.Text(unmatched[0]), longestName))
 	}
 	return filter(names, r.command.selects), nil
 }
@@ -83,11 +83,11 @@ func (r *run) choose(ctx context.Context) ([]string, error) {
 // longestName is how much of a name an error shows.
 const longestName = 249
 
-// survey returns what the cluster has of some topics, by name. Those that it lacks are left out. A topic for
-// which it does not answer until patience ends has an error of its own.
-func (c *cluster) survey(ctx context.Context, names []string) (found map[string]*log, err error) {
-	_ = patiently(ctx, func() error { // The last error is in err or in found.
-		found, err = c.surveyOnce(uncached(ctx), names)
+// describeTopics returns the metadata and offsets of the named topics that exist. A topic whose requests
+// still fail after retryTimeout has its err field set.
+func (c *cluster) describeTopics(ctx context.Context, names []string) (found map[string]*log, err error) {
+	_ = retry(ctx, func() error { // The last error is in err or in found.
+		found, err = c.describeOnce(uncached(ctx), names)
 		for _, topic := range found {
 			if err == nil && topic.err != nil && !isFinal(topic.err) {
 				return topic.err
@@ -98,7 +98,7 @@ func (c *cluster) survey(ctx context.Context, names []string) (found map[string]
 	return found, cmp.Or(ctx.Err(), err)
 }
 
-func (c *cluster) surveyOnce(ctx context.Context, names []string) (map[string]*log, error) {
+func (c *cluster) describeOnce(ctx context.Context, names []string) (map[string]*log, error) {
 	found := make(map[string]*log, len(names))
 	if len(names) == 0 {
 		return found, nil
@@ -116,7 +116,7 @@ func (c *cluster) surveyOnce(ctx context.Context, names []string) (map[string]*l
 		if one.Err != nil {
 			topic.err = fmt.Errorf("%s: %w", c.role, one.Err)
 		} else {
-			topic.err = c.same(name, one.ID)
+			topic.err = c.checkTopicID(name, one.ID)
 		}
 		for _, part := range one.Partitions {
 			topic.copies = max(topic.copies, len(part.Replicas))
@@ -149,9 +149,9 @@ func (c *cluster) measure(ctx context.Context, topics map[string]*log) error {
 				case topic.err != nil:
 				case !there:
 					topic.err = fmt.Errorf("%s does not say what is in partition %s; does it have a leader?",
-						c.role, place{name, int32(i)})
+						c.role, topicPartition{name, int32(i)})
 				case one.Err != nil:
-					topic.err = fmt.Errorf("%s, partition %s: %w", c.role, place{name, int32(i)}, one.Err)
+					topic.err = fmt.Errorf("%s, partition %s: %w", c.role, topicPartition{name, int32(i)}, one.Err)
 				}
 				set(&topic.spans[i], protocol.Offset(one.Offset))
 			}
@@ -165,15 +165,15 @@ func (c *cluster) measure(ctx context.Context, topics map[string]*log) error {
 	)
 }
 
-// someAnswered tells whether some nodes have answered and others have not.
+// someAnswered reports whether some nodes have answered and others have not.
 func someAnswered(err error) bool {
 	_, some := errors.AsType[*kadm.ShardErrors](err)
 	return some
 }
 
 // sizes returns how many bytes the leaders have of each partition, nothing for those that are unknown.
-func (c *cluster) sizes(ctx context.Context, topics map[string]*log) map[place]int64 {
-	sizes := map[place]int64{}
+func (c *cluster) sizes(ctx context.Context, topics map[string]*log) map[topicPartition]int64 {
+	sizes := map[topicPartition]int64{}
 	if len(topics) == 0 {
 		return sizes
 	}
@@ -185,11 +185,11 @@ func (c *cluster) sizes(ctx context.Context, topics map[string]*log) map[place]i
 	}
 	folders, err := c.admin.DescribeAllLogDirs(ctx, wanted)
 	if err != nil {
-		return sizes // only who may see the cluster's configuration is told; the copy does not need it
+		return sizes // Sizes are optional, and need permission to describe the cluster.
 	}
 	folders.Each(func(folder kadm.DescribedLogDir) {
 		folder.Topics.Each(func(one kadm.DescribedLogDirPartition) {
-			at := place{one.Topic, one.Partition}
+			at := topicPartition{one.Topic, one.Partition}
 			sizes[at] = max(sizes[at], one.Size)
 		})
 	})

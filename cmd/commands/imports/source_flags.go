@@ -10,8 +10,7 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
-// From says where the cluster to copy from is, and who asks there. Its flags are those of every command, with
-// another name.
+// From holds the connection flags of the source cluster. They mirror session.Flags with the prefix --from.
 type From struct {
 	Server       []string `name:"from" placeholder:"HOST:PORT" group:"from" help:"Copy from this cluster; any of its nodes will do."`
 	Profile      *string  `name:"from-profile" placeholder:"NAME" group:"from" help:"Take all of this from ~/.config/chronik/profiles.toml."`
@@ -31,7 +30,7 @@ type From struct {
 // password is the variable of the environment with the password for the other cluster.
 const password = "CHRONIK_FROM_PASSWORD="
 
-// session returns a session with the other cluster. What the environment says about this one is not for that.
+// session returns a session with the source cluster. It hides the CHRONIK_ variables of the target cluster.
 func (f *From) session(here *session.Session) (*session.Session, error) {
 	if len(f.Server) == 0 && f.Profile == nil && f.Connect == nil {
 		return nil, ops.Misuse("--from says which cluster to copy from: --from HOST:PORT")
@@ -53,7 +52,7 @@ func (f *From) session(here *session.Session) (*session.Session, error) {
 	}), nil
 }
 
-// fromError is an error of the other cluster, which names its flags.
+// fromError is an error of the source cluster. Its message names the --from flags.
 type fromError struct{ error }
 
 var ownFlags = strings.NewReplacer(

@@ -14,7 +14,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// group is what is printed about one.
+// group is the reported result for one group.
 type group struct {
 	Name      string `json:"name"`
 	Positions int    `json:"positions"`         // that were copied
@@ -22,7 +22,7 @@ type group struct {
 	Problem   string `json:"problem,omitempty"` // why some or all were not
 }
 
-// share is the type of groups whose positions are no offsets that members commit.
+// share is the group type of share groups, which have no committed offsets.
 const share = "share"
 
 // fetchPositions asks the source for the offsets of its groups. It asks by name for the groups of earlier
@@ -122,7 +122,7 @@ func offsetIn(all kadm.OffsetResponses, topic string, partition int32) kadm.Offs
 	return kadm.Offset{At: -1}
 }
 
-// syncGroups gives the groups their positions, where nobody is using them yet.
+// syncGroups copies the committed offsets of the groups that have no members in the new cluster.
 func (r *run) syncGroups(ctx context.Context) {
 	names := slices.Sorted(maps.Keys(r.positions))
 	now := r.to.admin.FetchManyOffsets(ctx, names...)
@@ -171,7 +171,7 @@ func (r *run) syncGroup(ctx context.Context, done *group, plan groupPlan) error 
 func (c *cluster) changeOffsets(ctx context.Context, done *group, plan groupPlan) error {
 	if len(plan.commit) > 0 {
 		commit := func() error { return c.admin.CommitAllOffsets(ctx, done.Name, plan.commit) }
-		if err := patiently(ctx, commit, func() {}); err != nil {
+		if err := retry(ctx, commit, func() {}); err != nil {
 			return err
 		}
 		plan.commit.Each(func(kadm.Offset) { done.Positions++ })
