@@ -116,7 +116,7 @@ func contents(one *jobs.Summary) string {
 		counted(one.Users, "user"), counted(one.ACLs, "ACL"), counted(one.Quotas, "quota"))
 }
 
-// gaps says what did not answer.
+// gaps describes the partitions and groups that did not respond during a backup.
 func gaps(one *jobs.Summary) string {
 	text := fmt.Sprintf("%s and %s did not answer; the backup has their offsets from the one before.",
 		counted(one.CarriedPartitions, "partition"), counted(one.CarriedGroups, "group"))
@@ -151,9 +151,9 @@ func list(s *session.Session, node *nodeapi.Client) error {
 		} else if !one.Complete() {
 			state = show.Marked("some offsets are older", s.Odd)
 		}
-		table.Row(one.Name, moment(one.Time), one.Topics, one.Partitions, one.Groups, one.Users, size, state)
+		table.Row(one.Name, formatTime(one.Time), one.Topics, one.Partitions, one.Groups, one.Users, size, state)
 	}
 	return table.End()
 }
 
-func moment(at time.Time) string { return at.UTC().Format(time.DateTime) + " UTC" }
+func formatTime(at time.Time) string { return at.UTC().Format(time.DateTime) + " UTC" }

@@ -1,6 +1,6 @@
-// Package backup has the commands backup and restore. A node does the work, since it has the keys of the
-// bucket: the commands start a job at its HTTP listener, wait for that, and print the result. They need the
-// configuration of a node, and do not work with other brokers.
+// Package backup implements the commands backup and restore. A node does the work, since it has the
+// bucket's credentials: the commands start a job through the admin HTTP API, poll it and print the result.
+// They need a node's configuration, and work only with Chronik.
 //
-// Imported by cmd.
+// This package is not part of the supported API.
 package backup

@@ -12,13 +12,13 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
-// A node is asked how far a job is after leastPause, then less and less often.
+// The interval at which a job is polled doubles from minPollInterval to maxPollInterval.
 const (
-	leastPause = 5 * time.Millisecond
-	mostPause  = 250 * time.Millisecond
+	minPollInterval = 5 * time.Millisecond
+	maxPollInterval = 250 * time.Millisecond
 )
 
-// call begins a job.
+// call is the HTTP request that starts a job.
 type call struct {
 	method, path string
 	body         any
@@ -36,12 +36,12 @@ func restoring(request admin.Restore) call {
 	return call{http.MethodPost, "/admin/restore", request}
 }
 
-// run has the node do a job, shows how far it is, and returns its result. The node bounds its time.
+// run starts a job on the node, shows its progress and returns its result. The node enforces the timeouts.
 func run[T any](s *session.Session, node *nodeapi.Client, begin call) (*T, error) {
 	result, shown := new(T), meter{session: s}
 	defer shown.end()
 	job, err := node.Job(s.Context, begin.method, begin.path, begin.body, result)
-	for length := leastPause; err == nil && job.UnderWay; length = min(2*length, mostPause) {
+	for length := minPollInterval; err == nil && job.UnderWay; length = min(2*length, maxPollInterval) {
 		shown.show(&job)
 		if err = pause(s.Context, length); err == nil {
 			job, err = node.Job(s.Context, http.MethodGet, "/admin/jobs/"+job.ID, nil, result)

@@ -291,20 +291,20 @@ func TestBackupsAtSeveralNodesAtOnceAreAllWhole(t *testing.T) {
 func TestOfTopicsWithOneNameTheNewestComesBackAndOnlyTheOperatorRemovesTheOthers(t *testing.T) {
 	virtual(t, func(t *testing.T) {
 		old := twoChunks(t)
-		const lives = 6
-		for life := range int64(lives) {
-			if life > 0 {
+		const generations = 6
+		for generation := range int64(generations) {
+			if generation > 0 {
 				old.delete("orders")
 			}
 			old.create("orders", 1, tiered)
-			old.upload("orders", 0, 0, life+1)
+			old.upload("orders", 0, 0, generation+1)
 		}
 		old.Kill()
 
 		left := old.files(".log")
 		next := start(t, old.bucket, 1, func(s *config.Config) { s.Remote.Grace = time.Second })
 		next.fails(&Backup{Action: "orphans", Remove: true, Yes: true}, "belongs to another cluster")
-		has(t, next.restore(), "orders", 0, fmt.Sprint("0 to ", lives))
+		has(t, next.restore(), "orders", 0, fmt.Sprint("0 to ", generations))
 		for range manifest.KeptNewest + 1 {
 			time.Sleep(time.Second)
 			next.backup()
@@ -318,10 +318,10 @@ func TestOfTopicsWithOneNameTheNewestComesBackAndOnlyTheOperatorRemovesTheOthers
 		})
 		says(t, fmt.Sprint(err), "have changed since they were listed")
 		removed := result[jobs.Orphans](next, &Backup{Action: "orphans", Remove: true, Yes: true})
-		if got := next.files(".log"); len(removed.Objects) != 2*(lives-1)+3 || len(got) != 2 {
+		if got := next.files(".log"); len(removed.Objects) != 2*(generations-1)+3 || len(got) != 2 {
 			t.Errorf("removed %v and left %v, want one segment and one chunk left", removed.Objects, got)
 		}
 		has(t, result[jobs.Report](next, &Backup{Action: "verify"}), "state", 0, "0 to 20")
-		next.reads("orders", 0, 0, lives)
+		next.reads("orders", 0, 0, generations)
 	})
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
-// mostRanges bounds the missing ranges in one row of the table; JSON has all.
-const mostRanges = 5
+// maxRanges bounds the missing ranges in one row of the table; JSON has all.
+const maxRanges = 5
 
-// printReport shows what comes back or has, partition by partition.
+// printReport prints the planned or restored offsets of each partition.
 func printReport(s *session.Session, report *jobs.Report) error {
 	if s.JSON {
 		return s.Value(report)
@@ -45,7 +45,7 @@ func printReport(s *session.Session, report *jobs.Report) error {
 	return s.Line("nothing was changed; a restore would bring %s", sum)
 }
 
-// printSource says where things come from. The lines after it meet the same error, if there is one.
+// printSource prints the backup that is used. A write error is ignored here, since later lines report it.
 func printSource(s *session.Session, report *jobs.Report) {
 	if one := report.Backup; one != nil {
 		_ = s.Line("backup %s in %s, of %s", show.Text(one.Name), show.Text(report.Bucket), show.Ago(one.Time))
@@ -59,7 +59,7 @@ func printSource(s *session.Session, report *jobs.Report) {
 	}
 }
 
-// printNotes says what does not come back as it was. The lines after it meet the same error, if there is one.
+// printNotes prints the notes and problems of a report. Later lines report any write error.
 func printNotes(s *session.Session, report *jobs.Report) {
 	_ = s.Line("")
 	for _, note := range report.Notes {
@@ -88,14 +88,14 @@ func counts(topics ...*jobs.Topic) (there, missing int64) {
 // ranges writes offsets with the first and the last of each range: "7, 100-199".
 func ranges(all []jobs.Range) string {
 	var texts []string
-	for _, one := range all[:min(len(all), mostRanges)] {
+	for _, one := range all[:min(len(all), maxRanges)] {
 		text := fmt.Sprint(one.Start)
 		if one.End-1 > one.Start {
 			text += fmt.Sprint("-", one.End-1)
 		}
 		texts = append(texts, text)
 	}
-	if more := len(all) - mostRanges; more > 0 {
+	if more := len(all) - maxRanges; more > 0 {
 		texts = append(texts, fmt.Sprintf("and %d more, see --json", more))
 	}
 	return strings.Join(texts, ", ")

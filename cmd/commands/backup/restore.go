@@ -73,7 +73,7 @@ func (r *Restore) request() (request admin.Restore, err error) {
 	return request, err
 }
 
-// Run shows the plan, asks, restores, and says which offsets are there.
+// Run prints the plan, asks for confirmation, runs the restore and prints the restored offsets.
 func (r *Restore) Run(s *session.Session) error {
 	request, err := r.request()
 	if err != nil {

@@ -462,9 +462,9 @@ func TestWhatCannotBeRestoredIsRefusedBeforeAnyChange(t *testing.T) {
 		next.fails(&Backup{}, "belongs to another cluster")
 		next.create("mine", 1)
 		next.fails(&Restore{From: next.bucket, Yes: true}, "this one has topics: mine")
-		stranger := nodeapi.Over(withKey{next, "another key"}, 1)
+		unauthorized := nodeapi.Over(withKey{next, "another key"}, 1)
 		for _, one := range []call{writing, listing, restoring(admin.Restore{From: next.bucket}), {method: http.MethodGet, path: "/admin/jobs/1"}} {
-			_, err := stranger.Job(next.ctx, one.method, one.path, one.body, nil)
+			_, err := unauthorized.Job(next.ctx, one.method, one.path, one.body, nil)
 			if refused, is := errors.AsType[*nodeapi.RefusedError](err); !is || refused.Code != http.StatusUnauthorized {
 				t.Errorf("%s: got %v without the key, want it refused", one.path, err)
 			}
