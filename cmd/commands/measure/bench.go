@@ -23,8 +23,8 @@ type Bench struct {
 	Size        string        `name:"size" default:"1KiB" placeholder:"SIZE" help:"Size of a record (default 1KiB)."`
 	Rate        int64         `name:"rate" placeholder:"N" help:"Write so many records a second instead of as many as go."`
 	Partitions  int32         `short:"p" name:"partitions" default:"6" placeholder:"N" help:"Partitions of the topic (default 6)."`
-	Copies      int16         `name:"replication-factor" aliases:"copies" default:"-1" placeholder:"N" help:"Copies of each partition (default what the cluster gives)."`
-	Acks        string        `name:"acks" enum:"all,1,0" default:"all" placeholder:"WHICH" help:"What a write waits for: all copies in sync, the leader (1) or nothing (0) (default all)."`
+	Replicas    int16         `name:"replication-factor" aliases:"copies" default:"-1" placeholder:"N" help:"Number of replicas of each partition (default what the cluster gives)."`
+	Acks        string        `name:"acks" enum:"all,1,0" default:"all" placeholder:"WHICH" help:"What a write waits for: all in-sync replicas, the leader (1) or nothing (0) (default all)."`
 	Compression string        `name:"compression" enum:"none,gzip,snappy,lz4,zstd" default:"none" placeholder:"NAME" help:"gzip, snappy, lz4, zstd or none (default none)."`
 	WarmUp      time.Duration `name:"warm-up" default:"1s" placeholder:"TIME" help:"Write this long before anything is counted (default 1s)."`
 	Topic       string        `name:"topic" placeholder:"NAME" help:"Use this topic, which keeps the records, instead of one that is made and removed."`
@@ -37,7 +37,7 @@ acknowledgement, with the time in this program's own short queue; --rate shows i
 is meant to carry. The latency of reading is that of one answer, which has up to 1 MiB of each partition.`
 }
 
-// result is what one direction came to.
+// result holds the throughput and latency of the write or the read phase.
 type result struct {
 	Records int64   `json:"records"`
 	Bytes   int64   `json:"bytes"`
@@ -48,27 +48,27 @@ type result struct {
 	Longest float64 `json:"longest_ms"`
 }
 
-func resultOf(records, bytes int64, took time.Duration, times *spread) result {
+func resultOf(records, bytes int64, took time.Duration, times *histogram) result {
 	return result{
 		records, bytes, took.Seconds(), milliseconds(times.percentile(50)), milliseconds(times.percentile(99)),
 		milliseconds(times.percentile(99.9)), milliseconds(times.percentile(100)),
 	}
 }
 
-// load is what the flags come to.
+// load is a benchmark run with its parsed flags.
 type load struct {
 	*Bench
-	size, most int64
-	topic      *workbench
+	size, maxBytes int64
+	topic          *benchTopic
 }
 
 // Run measures.
 func (b *Bench) Run(s *session.Session) (err error) {
 	l := &load{Bench: b}
-	if l.size, l.most, err = b.check(); err != nil {
+	if l.size, l.maxBytes, err = b.check(); err != nil {
 		return err
 	}
-	if l.topic, err = open(s, b.Topic, b.Partitions, b.Copies); err != nil {
+	if l.topic, err = open(s, b.Topic, b.Partitions, b.Replicas); err != nil {
 		return err
 	}
 	defer func() { err = l.topic.end(s, err) }()
@@ -88,7 +88,7 @@ func (b *Bench) Run(s *session.Session) (err error) {
 	if err != nil {
 		return fmt.Errorf("read: %w", err)
 	}
-	if l.topic.copies < 1 { // it was not told when the topic was made
+	if l.topic.replicas < 1 { // The CreateTopics response omitted it.
 		admin, err := s.Admin()
 		if err != nil {
 			return err
@@ -97,12 +97,12 @@ func (b *Bench) Run(s *session.Session) (err error) {
 		if err != nil {
 			return err
 		}
-		l.topic.copies = int16(found[l.topic.name].Partitions.NumReplicas())
+		l.topic.replicas = int16(found[l.topic.name].Partitions.NumReplicas())
 	}
 	return l.print(s, written, read)
 }
 
-func (b *Bench) check() (size, most int64, err error) {
+func (b *Bench) check() (size, maxBytes int64, err error) {
 	sizes := make([]config.Size, 2)
 	for i, one := range []struct{ flag, text string }{{"--size", b.Size}, {"--most", b.Most}} {
 		if sizes[i], err = config.ParseSize(one.text); err == nil && sizes[i] <= 0 {
@@ -115,8 +115,8 @@ func (b *Bench) check() (size, most int64, err error) {
 	switch {
 	case b.For <= 0 || b.WarmUp < 0 || b.Rate < 0 || b.Partitions < 1:
 		return 0, 0, ops.Misuse("--for, --warm-up, --rate and --partitions want positive values")
-	case sizes[0] > largestRecord:
-		return 0, 0, ops.Misuse("--size: a record has at most %s here", show.Bytes(largestRecord))
+	case sizes[0] > maxRecordBytes:
+		return 0, 0, ops.Misuse("--size: a record has at most %s here", show.Bytes(maxRecordBytes))
 	}
 	return int64(sizes[0]), int64(sizes[1]), nil
 }
@@ -127,7 +127,7 @@ func (l *load) ends(s *session.Session) (map[int32]int64, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(s.Context, leaderTime)
+	ctx, cancel := context.WithTimeout(s.Context, leaderTimeout)
 	defer cancel()
 	for again := time.NewTicker(50 * time.Millisecond); ; {
 		listed, err := admin.ListEndOffsets(ctx, l.topic.name)
@@ -155,15 +155,15 @@ func (l *load) print(s *session.Session, written, read result) error {
 	if s.JSON {
 		return s.Value(struct {
 			Partitions int32  `json:"partitions"`
-			Copies     int16  `json:"copies"`
+			Replicas   int16  `json:"copies"`
 			Size       int64  `json:"record_size"`
 			Acks       string `json:"acks"`
 			Write      result `json:"write"`
 			Read       result `json:"read"`
-		}{l.topic.partitions, l.topic.copies, l.size, l.Acks, written, read})
+		}{l.topic.partitions, l.topic.replicas, l.size, l.Acks, written, read})
 	}
 	if err := s.Line("%s records, %d partitions, %d copies, acks %s", show.Bytes(l.size), l.topic.partitions,
-		l.topic.copies, l.Acks); err != nil {
+		l.topic.replicas, l.Acks); err != nil {
 		return err
 	}
 	table := s.Table("", "RECORDS/S", "BYTES/S", "P50", "P99", "P99.9", "LONGEST")
@@ -181,7 +181,7 @@ func (l *load) print(s *session.Session, written, read result) error {
 	return table.End()
 }
 
-// acks are the ways to wait. Only with all of them can a client number its records against doubles.
+// acks maps --acks to client options. An idempotent producer requires acks=all.
 var acks = map[string][]kgo.Opt{
 	"all": {kgo.RequiredAcks(kgo.AllISRAcks())},
 	"1":   {kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()},

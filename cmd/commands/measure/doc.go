@@ -1,6 +1,6 @@
-// Package measure writes to a cluster and reads back to tell how long that takes and how much of it goes:
-// ping with one record at a time, bench with as many as the cluster takes. Both work in a topic of their own
-// and remove it, also when they are ended before.
+// Package measure implements the commands ping and bench. ping measures the produce and fetch latency of
+// single records, and bench measures throughput and latency under load. Unless --topic is given, both use a
+// temporary topic and delete it afterwards, even when they are interrupted.
 //
-// Imported by cmd.
+// This package is not part of the supported API.
 package measure

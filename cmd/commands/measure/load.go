@@ -19,44 +19,45 @@ import (
 )
 
 const (
-	largestRecord = 1_000_000 // what clusters take unless they are told otherwise
+	maxRecordBytes = 1_000_000 // just below Kafka's default message size limit
 
-	// queued bounds the records that wait in this program. More would make every latency that of the queue.
-	queued = 4 << 20
+	// maxBufferedBytes bounds the producer's buffer, so that queueing does not dominate the latency.
+	maxBufferedBytes = 4 << 20
 
-	// timedOneIn saves most of the cost of looking at the clock.
+	// timedOneIn is the sampling interval for latencies, in records. Sampling saves most clock reads.
 	timedOneIn = 16
 
-	silence = 30 * time.Second // without an answer while reading, the cluster is given up
+	readTimeout = 30 * time.Second // the longest wait for the next records
 )
 
 // write sends records until time or amount are used up, and waits for all acknowledgements.
 func (l *load) write(s *session.Session) (result, error) {
 	client, err := s.Client(append(acks[l.Acks],
 		kgo.DefaultProduceTopic(l.topic.name), kgo.ProducerBatchCompression(codecs[l.Compression]),
-		kgo.MaxBufferedBytes(int(max(queued, 2*l.size))), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()),
+		kgo.MaxBufferedBytes(int(max(maxBufferedBytes, 2*l.size))),
+		kgo.RecordPartitioner(kgo.RoundRobinPartitioner()),
 	)...)
 	if err != nil {
 		return result{}, err
 	}
 	value := text(l.size)
-	var times spread
+	var times histogram
 	var warm, count atomic.Int64
-	most := l.most
-	l.most = most / 10 // what the warm-up writes is on the disks too
-	if err := l.send(s, client, value, l.WarmUp, new(spread), &warm); err != nil {
+	maxBytes := l.maxBytes
+	l.maxBytes = maxBytes / 10 // what the warm-up writes is on the disks too
+	if err := l.send(s, client, value, l.WarmUp, new(histogram), &warm); err != nil {
 		return result{}, err
 	}
-	l.most = max(1, most-warm.Load()*l.size)
+	l.maxBytes = max(1, maxBytes-warm.Load()*l.size)
 	began := time.Now()
 	err = l.send(s, client, value, l.For, &times, &count)
 	return resultOf(count.Load(), count.Load()*l.size, time.Since(began), &times), err
 }
 
-// send writes for a time, and no more than was allowed.
+// send produces records until the duration or the byte limit is reached.
 func (l *load) send(
 	s *session.Session, client *kgo.Client, value []byte, length time.Duration,
-	times *spread, count *atomic.Int64,
+	times *histogram, count *atomic.Int64,
 ) error {
 	if length == 0 {
 		return nil
@@ -66,7 +67,7 @@ func (l *load) send(
 	ctx, fail := context.WithCancelCause(s.Context)
 	defer fail(nil)
 	began := time.Now()
-	for sent := int64(0); sent*l.size < l.most && ctx.Err() == nil; sent++ {
+	for sent := int64(0); sent*l.size < l.maxBytes && ctx.Err() == nil; sent++ {
 		if sent%timedOneIn == 0 || l.Rate > 0 {
 			if time.Since(began) >= length {
 				break
@@ -111,14 +112,14 @@ func (l *load) keepPace(ctx context.Context, began time.Time, sent int64) {
 	}
 }
 
-// answers notes how long the cluster takes to answer who reads.
-type answers struct {
-	times spread
+// fetchLatencies is a client hook that records the latency of Fetch requests.
+type fetchLatencies struct {
+	times histogram
 	on    atomic.Bool
 }
 
 // OnBrokerE2E implements kgo.HookBrokerE2E.
-func (a *answers) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, took kgo.BrokerE2E) {
+func (a *fetchLatencies) OnBrokerE2E(_ kgo.BrokerMetadata, key int16, took kgo.BrokerE2E) {
 	if key == int16(kmsg.Fetch) && took.ReadErr == nil && took.WriteErr == nil && a.on.Load() {
 		a.times.add(took.DurationE2E())
 	}
@@ -136,7 +137,7 @@ func (l *load) read(s *session.Session, from, to map[int32]int64) (result, error
 			total += to[number] - offset
 		}
 	}
-	var timed answers
+	var timed fetchLatencies
 	timed.on.Store(true)
 	client, err := s.Client(
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{l.topic.name: begin}), kgo.WithHooks(&timed),
@@ -176,7 +177,7 @@ func (l *load) read(s *session.Session, from, to map[int32]int64) (result, error
 // nextRecords polls until there are records. If none come for too long, it returns the cluster's last error.
 func nextRecords(ctx context.Context, client *kgo.Client) (kgo.Fetches, error) {
 	const backoff = 100 * time.Millisecond
-	waiting, cancel := context.WithTimeout(ctx, silence)
+	waiting, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	cause := context.DeadlineExceeded
 	for waiting.Err() == nil {
@@ -196,7 +197,7 @@ func nextRecords(ctx context.Context, client *kgo.Client) (kgo.Fetches, error) {
 		case <-waiting.Done():
 		}
 	}
-	return nil, cmp.Or(ctx.Err(), fmt.Errorf("no record came for %s: %w", silence, cause))
+	return nil, cmp.Or(ctx.Err(), fmt.Errorf("no record came for %s: %w", readTimeout, cause))
 }
 
 // text returns bytes that compress to half, as much data does.

@@ -28,8 +28,8 @@ type Ping struct {
 
 // Help is printed by ping --help.
 func (*Ping) Help() string {
-	return `Writes a record, which the cluster has to acknowledge as it does for careful programs, and reads it back.
-Connecting includes TLS and the login. With --json each time is a line with write_ms and read_ms, and the first
+	return `Writes a record, waits for its acknowledgement with acks=all, and reads it back.
+Connecting includes TLS and SASL. With --json each time is a line with write_ms and read_ms, and the first
 has connect_ms too.`
 }
 
@@ -56,20 +56,20 @@ func (p *Ping) Run(s *session.Session) (err error) {
 		return err
 	}
 	defer func() { err = topic.end(s, err) }()
-	place, err := find(s.Context, client, topic.name)
+	pingTarget, err := find(s.Context, client, topic.name)
 	if err != nil {
 		return err
 	}
-	if _, err := place.write(s.Context); err != nil { // the first one looks up where to go
+	if _, err := pingTarget.write(s.Context); err != nil { // An untimed write loads the metadata.
 		return fmt.Errorf("write: %w", err)
 	}
-	if err := p.rounds(s, place, connected); !s.Interrupted(err) || p.Count > 0 {
+	if err := p.rounds(s, pingTarget, connected); !s.Interrupted(err) || p.Count > 0 {
 		return err
 	}
 	return nil // Ctrl-C is the way to end it
 }
 
-func (p *Ping) rounds(s *session.Session, place *place, connected time.Duration) error {
+func (p *Ping) rounds(s *session.Session, pingTarget *pingTarget, connected time.Duration) error {
 	if !s.JSON {
 		if err := s.Line("connect  %s", show.Time(connected)); err != nil {
 			return err
@@ -79,12 +79,12 @@ func (p *Ping) rounds(s *session.Session, place *place, connected time.Duration)
 	defer next.Stop()
 	for round := 1; ; round++ {
 		written := time.Now()
-		offset, err := place.write(s.Context)
+		offset, err := pingTarget.write(s.Context)
 		if err != nil {
 			return fmt.Errorf("write: %w", err)
 		}
 		read := time.Now()
-		if err := place.read(s.Context, offset); err != nil {
+		if err := pingTarget.read(s.Context, offset); err != nil {
 			return fmt.Errorf("read: %w", err)
 		}
 		if err := p.print(s, round, connected, read.Sub(written), time.Since(read)); err != nil {
@@ -119,18 +119,18 @@ func (p *Ping) print(s *session.Session, round int, connect, write, read time.Du
 // milliseconds keeps microseconds, which is as exact as a network is.
 func milliseconds(length time.Duration) float64 { return float64(length.Microseconds()) / 1000 }
 
-// place is the first partition of a topic.
-type place struct {
+// pingTarget is the first partition of a topic.
+type pingTarget struct {
 	client *kgo.Client
 	topic  kadm.TopicDetail
 }
 
-// leaderTime bounds how long a new topic may take to get a leader.
-const leaderTime = 15 * time.Second
+// leaderTimeout bounds how long a new topic may take to get a leader.
+const leaderTimeout = 15 * time.Second
 
 // find waits until the topic can be used.
-func find(ctx context.Context, client *kgo.Client, name string) (*place, error) {
-	ctx, cancel := context.WithTimeout(ctx, leaderTime)
+func find(ctx context.Context, client *kgo.Client, name string) (*pingTarget, error) {
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	admin := kadm.NewClient(client)
 	again := time.NewTicker(20 * time.Millisecond)
@@ -142,7 +142,7 @@ func find(ctx context.Context, client *kgo.Client, name string) (*place, error) 
 		}
 		topic := found[name]
 		if first, there := topic.Partitions[0]; there && topic.Err == nil && first.Leader >= 0 && first.Err == nil {
-			return &place{client, topic}, nil
+			return &pingTarget{client, topic}, nil
 		}
 		select {
 		case <-again.C:
@@ -153,21 +153,21 @@ func find(ctx context.Context, client *kgo.Client, name string) (*place, error) 
 }
 
 // write returns the offset of the record when the cluster has acknowledged it.
-func (p *place) write(ctx context.Context) (int64, error) {
+func (p *pingTarget) write(ctx context.Context) (int64, error) {
 	record := &kgo.Record{Topic: p.topic.Topic, Value: []byte("ping")}
 	err := p.client.ProduceSync(ctx, record).FirstErr()
 	return record.Offset, err
 }
 
 // read asks the leader for a record that is there. Finding a leader that has moved is a part of the time.
-func (p *place) read(ctx context.Context, offset int64) error {
-	ctx, cancel := context.WithTimeout(ctx, leaderTime)
+func (p *pingTarget) read(ctx context.Context, offset int64) error {
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
 	again := time.NewTicker(20 * time.Millisecond)
 	defer again.Stop()
 	for {
-		passes, err := p.fetch(ctx, offset)
-		if err == nil || !passes {
+		retriable, err := p.fetch(ctx, offset)
+		if err == nil || !retriable {
 			return err
 		}
 		select {
@@ -181,8 +181,8 @@ func (p *place) read(ctx context.Context, offset int64) error {
 	}
 }
 
-// fetch asks once. An error can pass if the leader has moved, is not reached, or answers without records.
-func (p *place) fetch(ctx context.Context, offset int64) (passes bool, err error) {
+// fetch sends one Fetch request. A leader change, a network error and an empty response are retriable.
+func (p *pingTarget) fetch(ctx context.Context, offset int64) (retriable bool, err error) {
 	req := kmsg.NewPtrFetchRequest()
 	req.MaxWaitMillis, req.MinBytes, req.MaxBytes, req.SessionEpoch = 1000, 1, 1<<20, -1
 	topic := kmsg.NewFetchRequestTopic()

@@ -15,19 +15,19 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
-// changeTime is for making or removing the topic of a command that was ended.
-const changeTime = 15 * time.Second
+// adminTimeout bounds the creation and deletion of the topic, which continue after an interrupt.
+const adminTimeout = 15 * time.Second
 
-// workbench is the topic that is measured with.
-type workbench struct {
+// benchTopic is the topic that a measurement uses.
+type benchTopic struct {
 	name       string
 	partitions int32
-	copies     int16
+	replicas   int16
 	remove     func() error
 }
 
-// open makes a topic with a name that nobody else has, or takes the one that was given and leaves it there.
-func open(s *session.Session, given string, partitions int32, copies int16) (*workbench, error) {
+// open creates a temporary topic with a random name, or uses the given topic, which is never deleted.
+func open(s *session.Session, given string, partitions int32, replicas int16) (*benchTopic, error) {
 	admin, err := s.Admin()
 	if err != nil {
 		return nil, err
@@ -40,17 +40,17 @@ func open(s *session.Session, given string, partitions int32, copies int16) (*wo
 		if topic := found[given]; topic.Err != nil {
 			return nil, fmt.Errorf("topic %q: %w", given, topic.Err)
 		}
-		return &workbench{
+		return &benchTopic{
 			name: given, partitions: int32(len(found[given].Partitions)),
-			copies: int16(found[given].Partitions.NumReplicas()), remove: func() error { return nil },
+			replicas: int16(found[given].Partitions.NumReplicas()), remove: func() error { return nil },
 		}, nil
 	}
 	name := "chronik-measure-" + strings.ToLower(rand.Text()[:8])
-	hour := "3600000" // what a killed command leaves behind is small after that
+	hour := "3600000" // Retention limits the data that a killed command leaves behind.
 	settings := map[string]*string{"retention.ms": &hour}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Context), changeTime)
-	defer cancel() // whoever ends the command meanwhile: only a topic that is known to be there can be removed
-	made, err := admin.CreateTopic(ctx, partitions, copies, settings, name)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Context), adminTimeout)
+	defer cancel() // An interrupt does not cancel the creation, whose result the cleanup needs.
+	made, err := admin.CreateTopic(ctx, partitions, replicas, settings, name)
 	if err != nil {
 		if errors.Is(err, kerr.TopicAuthorizationFailed) || errors.Is(err, kerr.ClusterAuthorizationFailed) {
 			return nil, fmt.Errorf("make a topic to measure with: %w (--topic takes one that exists)", err)
@@ -60,16 +60,16 @@ func open(s *session.Session, given string, partitions int32, copies int16) (*wo
 	if made.NumPartitions < 1 { // the cluster says it only to those who may see configs
 		made.NumPartitions = partitions
 	}
-	return &workbench{name, made.NumPartitions, made.ReplicationFactor, func() error {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Context), changeTime)
+	return &benchTopic{name, made.NumPartitions, made.ReplicationFactor, func() error {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Context), adminTimeout)
 		defer cancel()
 		return remove(ctx, admin, name)
 	}}, nil
 }
 
-// end removes the topic and joins its errors with the one before. Who has ended the command hears of a topic
-// that is left, and of nothing else.
-func (w *workbench) end(s *session.Session, err error) error {
+// end deletes a temporary topic and joins any failure with err. After an interrupt, such a failure replaces
+// err.
+func (w *benchTopic) end(s *session.Session, err error) error {
 	left := w.remove()
 	if left != nil && s.Interrupted(err) {
 		return left
