@@ -23,7 +23,7 @@ type Check struct {
 	Production bool `help:"Also apply the checklist for production: authentication, TLS, ACLs and auditing."`
 }
 
-// checked is what is printed for a program.
+// checked is the JSON output of config check.
 type checked struct {
 	File     string    `json:"file"`
 	Usable   bool      `json:"usable"`
@@ -37,8 +37,8 @@ type problem struct {
 	Reason string `json:"reason"`
 }
 
-// Run reads everything that a start reads before it touches data, and the files with certificates and keys.
-// It ends as the start would: with status 2 for wrong settings, and 1 for what does not fit them.
+// Run validates the configuration and its certificate and key files without starting a node. The exit status
+// is that of a start: 2 for invalid settings, and 1 for other problems.
 func (c *Check) Run(s *session.Session, line *kong.Context) error {
 	path := config.Path(s.Environ)
 	if c.Config != nil {
@@ -59,7 +59,7 @@ func (c *Check) Run(s *session.Session, line *kong.Context) error {
 	title := "a node could not start:"
 	if wrong == nil {
 		tls := checkTLS(&settings)
-		later = slices.Concat(refusedLater(&settings), tls.fatal, badIssuerFiles(&settings))
+		later = slices.Concat(startupProblems(&settings), tls.fatal, badIssuerFiles(&settings))
 		if len(later) == 0 {
 			title = "a node would start, but some of its connections would fail:"
 		}

@@ -51,10 +51,10 @@ func (f *tlsFindings) checkEndpoint(key string, endpoint tlsfiles.Endpoint) {
 		return
 	}
 	endpoint.Options.Strict = true
-	if keeper, err := certs.Open(endpoint.Files, endpoint.Options); err != nil {
+	if reloader, err := certs.Open(endpoint.Files, endpoint.Options); err != nil {
 		f.refuse(key, err)
 	} else {
-		f.collect(key, keeper.Monitor)
+		f.collect(key, reloader.Monitor)
 	}
 }
 

@@ -1,6 +1,9 @@
-// Package settings shows which settings a node has and where each comes from, and checks a configuration
-// without starting a node.
+// Package settings implements "config show", which prints a node's settings and their origins, and "config
+// check", which validates a configuration without starting a node.
 //
-// It reads a configuration exactly as a start does: the file, then the environment, then flags. What a node
-// that runs already has, which may have been changed since, is asked of the node.
+// Both read the configuration exactly as a starting node does: the file, then the environment, then the
+// flags. With --node, "config show" instead fetches the current configs of a running node with
+// DescribeConfigs.
+//
+// This package is not part of the supported API.
 package settings

@@ -41,7 +41,7 @@ func sourceOf(path string, environ []string, line *kong.Context) (config.Source,
 	return source, err
 }
 
-// startable tells whether a node could start with a configuration, by what can be seen from outside.
+// startable loads a configuration as a start does, and checks it with OverlookedData.
 func startable(source config.Source) (settings config.Config, notes []string, err error) {
 	settings, notes, err = config.Load(source)
 	if err == nil {

@@ -26,7 +26,7 @@ type Show struct {
 	NodeID    *string `name:"node-id" placeholder:"N" help:"As with start."`
 }
 
-// setting is what is printed about one.
+// setting is one row of the output.
 type setting struct {
 	Key   string `json:"key"`
 	Value string `json:"value"`

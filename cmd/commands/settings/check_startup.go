@@ -11,9 +11,9 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
-// refusedLater returns what a start would only find out once it works with the settings: they are right by
-// themselves, and do not fit each other, the data, or what a cluster takes.
-func refusedLater(settings *config.Config) []config.Problem {
+// startupProblems returns the errors that a start would hit after parsing: settings that are valid alone, but
+// conflict with each other, with the data directory or with the cluster's rules.
+func startupProblems(settings *config.Config) []config.Problem {
 	problems := sharedPorts(settings)
 	for _, reason := range broker.Problems(*settings) {
 		problems = append(problems, config.Problem{Reason: reason})
@@ -35,20 +35,20 @@ func refusedLater(settings *config.Config) []config.Problem {
 	return problems
 }
 
-// sharedPorts returns the addresses of the node that another one of its own keeps it from listening on.
+// sharedPorts returns a problem for each pair of the node's bind addresses that conflict.
 func sharedPorts(settings *config.Config) []config.Problem {
-	type place struct{ key, address string }
-	places := []place{{"bind.metrics", settings.Bind.Metrics}, {"bind.raft", settings.Bind.Raft}}
-	for _, door := range settings.KafkaListeners() {
-		key := "listener " + door.Name
-		if door.Name == config.DefaultListener {
+	type binding struct{ key, address string }
+	bindings := []binding{{"bind.metrics", settings.Bind.Metrics}, {"bind.raft", settings.Bind.Raft}}
+	for _, listener := range settings.KafkaListeners() {
+		key := "listener " + listener.Name
+		if listener.Name == config.DefaultListener {
 			key = "bind.kafka"
 		}
-		places = append(places, place{key, door.Bind})
+		bindings = append(bindings, binding{key, listener.Bind})
 	}
 	var problems []config.Problem
-	for i, one := range places {
-		for _, other := range places[:i] {
+	for i, one := range bindings {
+		for _, other := range bindings[:i] {
 			if overlap(one.address, other.address) {
 				problems = append(problems, config.Problem{Key: one.key, Reason: fmt.Sprintf(
 					"%s takes the port of %s, which is %s", one.address, other.key, other.address)})
@@ -58,7 +58,7 @@ func sharedPorts(settings *config.Config) []config.Problem {
 	return problems
 }
 
-// overlap tells whether nobody can listen on both addresses. Of names only the same one is known to be so.
+// overlap reports whether two bind addresses conflict. Host names are compared without being resolved.
 func overlap(a, b string) bool {
 	hostA, portA, errA := net.SplitHostPort(a)
 	hostB, portB, errB := net.SplitHostPort(b)
@@ -68,7 +68,7 @@ func overlap(a, b string) bool {
 	return hostA == hostB || covers(hostA, hostB) || covers(hostB, hostA)
 }
 
-// covers tells whether a host stands for all addresses of the machine, and the other for one of them.
+// covers reports whether the host all is a wildcard address that includes the host one.
 func covers(all, one string) bool {
 	address, err := netip.ParseAddr(all)
 	other, noAddress := netip.ParseAddr(one)
