@@ -15,29 +15,29 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
-// part is something to collect.
+// part names a file of the archive and the function that collects it.
 type part struct {
 	name string
 	get  func(context.Context) ([]byte, error)
 }
 
-// file is what became of a part.
+// file is the result of collecting a part.
 type file struct {
 	name string
 	text []byte
-	err  error // why there is none, or not all
+	err  error // why the text is missing or incomplete
 }
 
-// collect gets all parts, in their order. One that fails or panics stops no other.
+// collect fetches the parts concurrently and returns them in order. An error or panic affects only its part.
 func collect(ctx context.Context, parts []part, done func()) []file {
-	const atOnce = 8
+	const maxParallel = 8
 	files := make([]file, len(parts))
 	var work errgroup.Group
-	work.SetLimit(atOnce)
+	work.SetLimit(maxParallel)
 	for i, one := range parts {
 		work.Go(func() error {
 			defer done()
-			limited, cancel := context.WithTimeout(ctx, partTime)
+			limited, cancel := context.WithTimeout(ctx, partTimeout)
 			defer cancel()
 			files[i] = one.file(limited)
 			return nil
@@ -58,7 +58,7 @@ func (p part) file(ctx context.Context) (got file) {
 	return got
 }
 
-// contents is the first page of the archive.
+// contents returns the README.txt of the archive.
 func contents(files []file, hasNode bool) []byte {
 	var b strings.Builder
 	b.WriteString("Collected by chronik-server debug bundle. Read it before you pass it on: it has names of\n" +
@@ -82,8 +82,8 @@ func contents(files []file, hasNode bool) []byte {
 	return []byte(b.String())
 }
 
-// missing says what could not be had, or not in full, and why. What follows each other for the same reason,
-// as all of a node that is down, is one line.
+// missing lists the missing or incomplete files with their errors. Consecutive files with the same error,
+// such as those of a node that is down, share a line.
 func missing(files []file) (lines []string) {
 	for i := 0; i < len(files); {
 		if files[i].err == nil {

@@ -39,11 +39,11 @@ oauth.jwks = "https://bob:url-p@s5w0rd@keys.example/jwks"`)}
 	}
 	var hidden secrets
 	hidden.add(&settings)
-	const said = `{"error":"a the pass:word b old-peer-secret-of-32-characters c url-p@s5w0rd d token-secret ` +
+	const leaked = `{"error":"a the pass:word b old-peer-secret-of-32-characters c url-p@s5w0rd d token-secret ` +
 		`e https://of-another-node@keys.example/?key=hush failed"}`
 	const want = `{"error":"a (secret) b (secret) c (secret) d (secret) e https://xxxxx@keys.example/?xxxxx failed"}`
 	for _, name := range []string{"node-1/log.txt", "node-1/status.json", "node-1/metrics.txt"} {
-		got := file{name, []byte(said), errors.New(said)}
+		got := file{name, []byte(leaked), errors.New(leaked)}
 		if hidden.removeFrom(&got); string(got.text) != want || got.err.Error() != want {
 			t.Errorf("%s: got %s and the error %v, want %s", name, got.text, got.err, want)
 		}

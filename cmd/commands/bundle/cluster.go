@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/internal/redact"
 )
 
-// clusterParts is what any Kafka cluster tells about itself, or why it does not.
+// clusterParts returns the parts that use the Kafka protocol. If unreached is set, each part fails with it.
 func clusterParts(client *kadm.Client, unreached error) []part {
 	asked := func(name string, get func(context.Context, *kadm.Client) (any, error)) part {
 		return part{"cluster/" + name, func(ctx context.Context) ([]byte, error) {
@@ -43,7 +43,7 @@ func brokers(ctx context.Context, client *kadm.Client) (any, error) {
 		Host     string  `json:"host"`
 		Port     int32   `json:"port"`
 		Rack     *string `json:"rack,omitempty"`
-		Versions string  `json:"versions"` // of Kafka, by the requests that it answers
+		Versions string  `json:"versions"` // the Kafka version, guessed from ApiVersions
 	}
 	answer := struct {
 		Cluster    string   `json:"cluster_id"`

@@ -29,19 +29,19 @@ type Command struct {
 type Bundle struct {
 	Output string        `name:"output" short:"o" placeholder:"FILE" help:"File to write; - is standard output (default chronik-bundle-TIME.tar.gz here)."`
 	Also   []string      `name:"also" placeholder:"FILE" help:"Configuration of another node, to have its settings too, and the rest if the first one cannot pass it on."`
-	CPU    time.Duration `name:"cpu" default:"5s" placeholder:"TIME" help:"How long to watch what the processor does; 0s leaves it out (default 5s)."`
+	CPU    time.Duration `name:"cpu" default:"5s" placeholder:"TIME" help:"Duration of the CPU profile; 0s leaves it out (default 5s)."`
 }
 
 // Bounds of the collection.
 const (
-	longestCPU = 20 * time.Second // an HTTP listener takes no longer for an answer
-	partTime   = 30 * time.Second
+	maxCPUProfile = 20 * time.Second // must fit into the HTTP listener's response timeout
+	partTimeout   = 30 * time.Second
 )
 
 // Run collects and writes.
 func (b *Bundle) Run(s *session.Session) error {
-	if b.CPU < 0 || b.CPU > longestCPU {
-		return ops.Misuse("--cpu: %s is not between 0s and %s", b.CPU, longestCPU)
+	if b.CPU < 0 || b.CPU > maxCPUProfile {
+		return ops.Misuse("--cpu: %s is not between 0s and %s", b.CPU, maxCPUProfile)
 	}
 	now := time.Now()
 	name := "chronik-bundle-" + now.Format("20060102-150405")
@@ -66,7 +66,7 @@ func (b *Bundle) Run(s *session.Session) error {
 	if err := s.Context.Err(); err != nil {
 		return err
 	}
-	refusal := refusedLogin(files)
+	refusal := authError(files)
 	for i := range files {
 		hidden.removeFrom(&files[i])
 	}
@@ -74,12 +74,13 @@ func (b *Bundle) Run(s *session.Session) error {
 	if err := b.write(s, name, files, now); err != nil {
 		return err
 	}
-	return errors.Join(b.tell(s, files), refusal)
+	return errors.Join(b.printResult(s, files), refusal)
 }
 
-// refusedLogin returns an error if a Kafka listener has refused the credentials, or an HTTP listener has and
-// the cluster has told nothing. A cluster that is down is no error, since the archive is meant for that case.
-func refusedLogin(files []file) error {
+// authError returns an error if a Kafka listener has rejected the credentials, or if an HTTP listener has and
+// no cluster state was collected. A cluster that is down is no error, since the archive is meant for that
+// case.
+func authError(files []file) error {
 	answered := slices.ContainsFunc(files, func(one file) bool {
 		return one.err == nil && strings.HasSuffix(one.name, ".json")
 	})
@@ -119,7 +120,7 @@ func (b *Bundle) nodes(s *session.Session) (nodes members, hidden secrets, err e
 	return nodes, hidden, nil
 }
 
-// write makes the file, which nobody else may read, or none at all.
+// write creates the archive with mode 0600, and removes it if writing fails.
 func (b *Bundle) write(s *session.Session, name string, files []file, now time.Time) error {
 	if b.Output == "-" {
 		return archive(s, name, files, now)
@@ -138,14 +139,14 @@ func (b *Bundle) write(s *session.Session, name string, files []file, now time.T
 	return err
 }
 
-// printed is what is said about a file of the archive.
+// printed describes a file of the archive in the JSON output.
 type printed struct {
 	Name    string `json:"name"`
 	Bytes   int    `json:"bytes"`
 	Problem string `json:"problem,omitempty"`
 }
 
-func (b *Bundle) tell(s *session.Session, files []file) error {
+func (b *Bundle) printResult(s *session.Session, files []file) error {
 	if b.Output == "-" {
 		return nil
 	}
@@ -168,10 +169,10 @@ func (b *Bundle) tell(s *session.Session, files []file) error {
 	return s.Line("%s", show.Text(b.Output))
 }
 
-// ask returns a node's answer to a GET, whatever it is made of.
+// ask returns the body of a GET from a node. missing is the error text for status 404.
 func ask(ctx context.Context, node *nodeapi.Client, path string, missing string) ([]byte, error) {
 	const found, absent = 200, 404
-	code, body, err := node.Call(ctx, partTime, "GET", path, nil)
+	code, body, err := node.Call(ctx, partTimeout, "GET", path, nil)
 	switch {
 	case err != nil:
 		return nil, err

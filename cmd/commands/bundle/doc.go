@@ -1,9 +1,9 @@
-// Package bundle collects what a bug report needs into one archive.
+// Package bundle implements "debug bundle", which collects diagnostics for a bug report into one archive.
 //
-// One node passes on the questions to all others, so that the configuration of one is enough. It asks for no
-// records and keeps out what is secret: settings that are never leave this machine, and are looked for in
-// everything else before it is written. A part that cannot be had is told in the archive and stops nothing:
-// often a bundle is made because something does not work.
+// One node relays requests to its peers, so one node's configuration is enough. The archive contains no
+// records. Secret settings are omitted, and their values are redacted from the other files before the
+// archive is written. A part that cannot be collected is listed in the archive and does not stop the
+// others, because bundles are often taken from a failing cluster.
 //
-// Imported by cmd.
+// This package is not part of the supported API.
 package bundle

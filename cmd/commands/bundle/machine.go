@@ -15,7 +15,7 @@ import (
 func machine() []byte {
 	var b bytes.Buffer
 	zone, _ := time.Now().Zone()
-	fmt.Fprintf(&b, "%s\n%s/%s, %d processors\n%s %s\n", admin.ReadBuild(), runtime.GOOS, runtime.GOARCH,
+	fmt.Fprintf(&b, "%s\n%s/%s, %d CPUs\n%s %s\n", admin.ReadBuild(), runtime.GOOS, runtime.GOARCH,
 		runtime.NumCPU(), time.Now().Format(time.RFC3339), zone)
 	for _, path := range []string{ // on other systems than Linux there are none of these
 		"/proc/version", "/etc/os-release", "/proc/meminfo", "/proc/loadavg", "/proc/pressure/io",

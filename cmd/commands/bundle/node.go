@@ -33,7 +33,7 @@ func (m *members) configured(s *session.Session, settings *config.Config, source
 func (m *members) addWithPeers(ctx context.Context, one member) {
 	var others []*nodeapi.Client
 	if one.client != nil {
-		// One that does not answer is asked for each part all the same: some may be there.
+		// If this request fails, each part is still tried, since some routes may work.
 		others, _, _ = one.client.AllNodes(ctx)
 	}
 	for _, other := range others {
@@ -49,8 +49,8 @@ func (m *members) addWithPeers(ctx context.Context, one member) {
 	}
 }
 
-// add gives a node a folder. Two that claim to be the same one are both there, unless it is known to be the
-// same: one that was found through others gives way to its configuration.
+// add assigns a folder to a node. Two configurations with the same node id get separate folders. A node that
+// was discovered through a peer is replaced by the entry with its configuration.
 func (m *members) add(one member) {
 	same := 0
 	for i, other := range *m {
@@ -85,19 +85,19 @@ func (m *member) parts(cpu time.Duration) []part {
 		return append(parts, part{m.folder + "status.json", none})
 	}
 	const (
-		old  = "the node is older than this command and does not have it"
-		dark = "profiles are switched off there; admin.pprof = true in the configuration switches them on"
+		old      = "the node is older than this command and does not have it"
+		pprofOff = "profiles are switched off there; admin.pprof = true in the configuration switches them on"
 	)
 	pages := []struct{ name, path, missing string }{
 		{"status.json", "/admin/status", old}, {"tree.json", "/admin/tree", old},
 		{"metrics.txt", "/metrics", old}, {"metrics-kafka.txt", "/metrics/kafka", old},
 		{"log.txt", "/admin/log", old},
-		{"goroutines.txt", "/debug/pprof/goroutine?debug=1", dark},
-		{"heap.pprof", "/debug/pprof/heap", dark},
+		{"goroutines.txt", "/debug/pprof/goroutine?debug=1", pprofOff},
+		{"heap.pprof", "/debug/pprof/heap", pprofOff},
 	}
 	if seconds := int(cpu.Round(time.Second).Seconds()); seconds > 0 {
 		path := fmt.Sprintf("/debug/pprof/profile?seconds=%d", seconds)
-		pages = append(pages, struct{ name, path, missing string }{"cpu.pprof", path, dark})
+		pages = append(pages, struct{ name, path, missing string }{"cpu.pprof", path, pprofOff})
 	}
 	for _, page := range pages {
 		parts = append(parts, part{m.folder + page.name, func(ctx context.Context) ([]byte, error) {
