@@ -13,8 +13,8 @@ import (
 	"github.com/chronik-go/chronik/cmd/commands/session"
 )
 
-// lookTime is how long the cluster may take to tell names. A person waits with a finger on the key.
-const lookTime = time.Second
+// lookupTimeout bounds a name lookup in the cluster. It is short because the user is waiting.
+const lookupTimeout = time.Second
 
 // candidates returns what may be typed at the end of a line, which begins with current.
 func candidates(s *session.Session, root *kong.Node, before []string, current string) []candidate {
@@ -23,10 +23,10 @@ func candidates(s *session.Session, root *kong.Node, before []string, current st
 		name, value, isValue := strings.Cut(current, "=")
 		flag := at.find(name)
 		if !isValue || flag == nil {
-			return fitting(at.flags(), current)
+			return matching(at.flags(), current)
 		}
 		at.flag = flag
-		found := fitting(at.values(s), value)
+		found := matching(at.values(s), value)
 		for i := range found {
 			if found[i].word != files {
 				found[i].word = name + "=" + found[i].word
@@ -42,7 +42,7 @@ func candidates(s *session.Session, root *kong.Node, before []string, current st
 			}
 		}
 	}
-	return fitting(all, current)
+	return matching(all, current)
 }
 
 // flags returns what may be given here, the command's own first.
@@ -66,11 +66,11 @@ func (at *cursor) values(s *session.Session) []candidate {
 	case "FILE", "DIR":
 		return []candidate{{word: files}}
 	case "TOPIC", "ON":
-		names = look(s, at.where, "TOPIC")
+		names = lookupNames(s, at.where, "TOPIC")
 	case "USER", "WHO":
-		names = look(s, at.where, "USER")
+		names = lookupNames(s, at.where, "USER")
 	case "GROUP":
-		names = look(s, at.where, "GROUP")
+		names = lookupNames(s, at.where, "GROUP")
 	}
 	var found []candidate
 	for _, name := range names {
@@ -79,17 +79,16 @@ func (at *cursor) values(s *session.Session) []candidate {
 	return found
 }
 
-// fitting keeps what begins with what was typed. A name that could do something to the terminal is none that
-// people type.
-func fitting(all []candidate, typed string) []candidate {
+// matching keeps the candidates with the typed prefix, except those that are unsafe to print to a terminal.
+func matching(all []candidate, typed string) []candidate {
 	return slices.DeleteFunc(all, func(one candidate) bool {
 		return one.word != files && !strings.HasPrefix(one.word, typed) || one.word != show.Text(one.word)
 	})
 }
 
-// look asks the cluster for names, as the line says where it is. Nobody is asked for a password, and whatever
-// goes wrong there are no names.
-func look(s *session.Session, where []string, kind string) []string {
+// lookupNames lists the topics, groups or users of the cluster that the flags in where select. It never
+// prompts for a password, and ignores errors.
+func lookupNames(s *session.Session, where []string, kind string) []string {
 	flags := new(struct{ session.Flags })
 	parser, err := kong.New(flags, kong.Exit(func(int) {}), kong.Writers(io.Discard, io.Discard),
 		kong.ExplicitGroups([]kong.Group{{Key: session.Group}}))
@@ -99,7 +98,7 @@ func look(s *session.Session, where []string, kind string) []string {
 	if _, err := parser.Parse(where); err != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(s.Context, lookTime)
+	ctx, cancel := context.WithTimeout(s.Context, lookupTimeout)
 	defer cancel()
 	asking := session.New(session.World{
 		Context: ctx, Environ: s.Environ, Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: io.Discard,

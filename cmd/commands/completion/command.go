@@ -19,8 +19,7 @@ type Command struct {
 	Words []string `arg:"" optional:"" hidden:"" help:"What was typed so far; the script passes it."`
 }
 
-// Where implements what the program asks of commands that work in a session. The flags for it are on the line
-// that is completed.
+// Where returns empty connection flags. The real flags are on the command line that is being completed.
 func (c *Command) Where() *session.Flags { return new(session.Flags) }
 
 // Run prints the script of a shell, or what may come next on a command line.

@@ -131,7 +131,7 @@ func FuzzSplit(f *testing.F) {
 // Names that would do something to the terminal are not offered.
 func TestNamesThatActAreNotOffered(t *testing.T) {
 	names := []candidate{{word: "a\x1b[2J"}, {word: "a\u202egpj"}, {word: "a\x9b2J"}, {word: "a größe 👩‍🚀"}}
-	if got := fitting(names, "a"); len(got) != 1 || got[0].word != "a größe 👩‍🚀" {
+	if got := matching(names, "a"); len(got) != 1 || got[0].word != "a größe 👩‍🚀" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -1,12 +1,12 @@
-// Package completion lets shells complete command lines: commands and flags from the model that kong has of
-// them, and names of topics, groups and users from the cluster.
+// Package completion implements shell completion. Commands and flags come from kong's model, and the names
+// of topics, groups and users come from the cluster.
 //
-// A shell gets a small script, which calls the program for each word: so the script need not change when the
-// program does. The libraries for this and kong have not been kept for years, and know neither quotes nor
+// Each shell gets a small script that calls the program for every completion, so the script stays valid
+// across versions. The completion libraries for kong are unmaintained, and support neither quoting nor
 // descriptions.
 //
-// What a flag or argument takes is known by its placeholder: TOPIC, GROUP, USER, FILE or DIR,
-// and for permissions WHO has them ON what.
+// The placeholder of a flag or argument selects its candidates: TOPIC, GROUP, USER, FILE or DIR. In ACL
+// commands, WHO completes users and ON completes topics.
 //
-// Imported by cmd.
+// This package is not part of the supported API.
 package completion

@@ -42,7 +42,7 @@ func split(line string) (words []string, open quote) {
 	return append(words, word.String()), open
 }
 
-// write quotes a word in the way that was begun, and tells whether that is possible.
+// write quotes a word in the way that was begun, and reports whether that is possible.
 func (q quote) write(word string) (string, bool) {
 	switch q {
 	case single:

@@ -12,14 +12,13 @@ import (
 // cursor is where on a command line the next word goes.
 type cursor struct {
 	node      *kong.Node
-	arguments int        // that the command has got
+	arguments int        // number of positional arguments so far
 	flag      *kong.Flag // that waits for its value
 	onlyArgs  bool       // behind --
 	where     []string   // the flags that say where the cluster is, as they were typed
 }
 
-// walk follows the words of a line through the commands. What it does not understand it passes over: the line
-// is not ready.
+// walk follows words through the command tree. It skips unknown words, since the line is incomplete.
 func walk(root *kong.Node, words []string) cursor {
 	at := cursor{node: root}
 	for _, word := range words {
@@ -48,8 +47,8 @@ func (at *cursor) step(word string) {
 	}
 }
 
-// FlagsFirst returns the words of a line with the flags of a command before its arguments. The library takes
-// arguments in a row only: of "topic set orders -p 3 retention.ms=1h" the last word would be left over.
+// FlagsFirst moves a command's flags before its positional arguments. kong needs those arguments to be
+// adjacent, and would reject the last word of "topic set orders -p 3 retention.ms=1h".
 func FlagsFirst(root *kong.Node, words []string) []string {
 	at := cursor{node: root}
 	var commands, flags, arguments []string
