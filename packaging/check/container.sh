@@ -29,9 +29,9 @@ in_image() {
 until_well() {
   local said
   for _ in {1..100}; do
-    if said=$("$@" 2>&1); then return; fi
+    if output=$("$@" 2>&1); then return; fi
     sleep 0.2
   done
-  echo "$said"
+  echo "$output"
   return 1
 }

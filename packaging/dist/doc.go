@@ -1,20 +1,22 @@
-// Command dist builds what people install: for each system an archive, for Linux also a .deb, an .rpm and an
-// image for containers, then the Helm chart, and the checksums of them all.
+// Command dist builds the release artifacts: an archive for each platform; a .deb, an .rpm and a container
+// image for Linux; the Helm chart; and their checksums.
 //
 //	make dist
 //	go run -C packaging/dist . [-only linux/amd64] [-out DIR]
 //
-// It needs Go and git and nothing else: no Docker engine, no dpkg, no rpm. The version is the one that Go writes
-// into the program: the tag of the checkout, or else one made of the time and the commit. The same commit and
-// the same Go give the same bytes, whoever builds them, and wherever.
+// It needs only Go and git, not Docker, dpkg or rpm. The version is the one that Go stamps into the binary:
+// the tag of the checkout, or else a pseudo-version. The build is reproducible for a given commit and Go
+// version.
 //
-//	release.go     which version, compiled for which systems
-//	tree.go        files, folders and links on their way into an archive
-//	archive.go     .tar.gz
-//	packages.go    .deb and .rpm, with the files of packaging/linux
-//	image.go       the image, for docker load and for registries
-//	notices.go     the licences of the libraries that are linked in
-//	chart.go       packaging/helm, with the version in it
+//	release.go   determines the version and compiles for each platform
+//	tree.go      writes reproducible tar files
+//	archive.go   builds the .tar.gz archives
+//	packages.go  builds the .deb and .rpm from the files in packaging/linux
+//	image.go     builds the image, for docker load and for registries
+//	notices.go   collects the licences of the linked libraries
+//	chart.go     packages packaging/helm with the release version
 //
-// It is a module of its own, so that the broker does not depend on what packs it.
+// dist is a separate module, so that the broker does not depend on the packaging libraries.
+//
+// This package is not part of the supported API.
 package main

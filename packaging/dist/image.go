@@ -21,10 +21,10 @@ import (
 	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
-// user is who runs the program in a container: a number, since Kubernetes cannot tell whether a name is root.
+// user is the container's UID. It is numeric because Kubernetes cannot verify that a name is not root.
 const user = 65532
 
-// images writes one file for docker load for each kind of processor, and one with all of them for registries.
+// images writes a docker load archive for each CPU architecture, and a multi-platform index for registries.
 func (r *release) images() error {
 	var all v1.ImageIndex = mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
 	count := 0
@@ -134,8 +134,7 @@ func (r *release) config(image v1.Image, t target) *v1.ConfigFile {
 	return config
 }
 
-// authorities are those that Mozilla trusts, as far as a file can say it: a few are trusted for some names or
-// for a time only, and those are left out.
+// authorities returns Mozilla's root CAs as PEM. It omits roots with constraints, which PEM cannot express.
 func authorities() []byte {
 	var out bytes.Buffer
 	for root := range bundle.Roots() {

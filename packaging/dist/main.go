@@ -47,7 +47,7 @@ func run(only, out string) error {
 	return r.checksums()
 }
 
-// together runs functions that do not need each other at the same time: most of their time goes into compressing.
+// together runs independent steps concurrently, since each spends most of its time on compression.
 func together(steps ...func() error) error {
 	failures := make([]error, len(steps))
 	var running sync.WaitGroup

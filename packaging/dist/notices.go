@@ -12,10 +12,10 @@ import (
 	"strings"
 )
 
-// legal are the files in which a library says on what terms it may be passed on.
+// legal matches the names of licence files.
 var legal = regexp.MustCompile(`(?i)^(licen[cs]e|copying|notice)`)
 
-// notices returns the licences of all that is linked into the program. Most of them want to come along.
+// notices returns the licences of all linked libraries, most of which must be distributed with the binary.
 func notices() ([]byte, error) {
 	list := exec.Command("go", "list", "-deps", "-f",
 		"{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}\t{{.Dir}}{{end}}{{end}}", "./cmd/chronik-server")

@@ -21,7 +21,7 @@ const (
 		"has been synced to disk, in a cluster on most of its replicas."
 )
 
-// packages writes a .deb and an .rpm for each kind of processor.
+// packages writes a .deb and an .rpm for each CPU architecture.
 func (r *release) packages() error {
 	shared, err := r.sharedFiles()
 	if err != nil {
@@ -90,7 +90,7 @@ func (r *release) programFiles(t target) files.Contents {
 	}
 }
 
-// sharedFiles are the same for all processors. Both kinds of package have their own places for documents.
+// sharedFiles returns the architecture-independent files, at the paths that each package format expects.
 func (r *release) sharedFiles() (files.Contents, error) {
 	linux := func(name string) string { return filepath.Join(root, "packaging", "linux", name) }
 	all := files.Contents{

@@ -72,11 +72,11 @@ func (r *release) compile(t target) error {
 	if err != nil {
 		return err
 	}
-	// The tables for debuggers are left out: they are a third of the program, and stack traces do without.
+	// Debug symbols are stripped: they are a third of the binary, and stack traces do not need them.
 	build := exec.Command("go", "build", "-trimpath", "-buildvcs=true", "-ldflags=-s -w", "-o", program,
 		"./cmd/chronik-server")
 	build.Dir, build.Stdout, build.Stderr = root, os.Stderr, os.Stderr
-	// What the person who builds has set for the own machine must not change the result.
+	// The builder's Go environment must not affect the result.
 	build.Env = append(os.Environ(), "GOOS="+t.os, "GOARCH="+t.arch, "CGO_ENABLED=0", "GOFLAGS=", "GOWORK=off",
 		"GOEXPERIMENT=", "GOAMD64=v1", "GOARM64=v8.0")
 	if err := build.Run(); err != nil {
@@ -109,7 +109,8 @@ func (r *release) identify(program string) error {
 	return nil
 }
 
-// packageVersion is the version as dpkg and rpm sort it right: what comes before a release has a tilde.
+// packageVersion converts a version for dpkg and rpm, in which a tilde sorts a pre-release before its
+// release.
 func packageVersion(version string) string {
 	version, build, changed := strings.Cut(version, "+")
 	number, before, early := strings.Cut(version, "-")

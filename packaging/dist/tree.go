@@ -18,7 +18,7 @@ type entry struct {
 	owner int    // user and group
 }
 
-// pack writes entries as a tar file. Nothing in it tells who made it, or when.
+// pack writes entries as a reproducible tar file, with fixed owners and timestamps.
 func pack(entries []entry, at time.Time) ([]byte, error) {
 	var out bytes.Buffer
 	archive := tar.NewWriter(&out)

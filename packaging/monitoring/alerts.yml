@@ -25,7 +25,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} refuses records: its disk is full"
-          description: "Make room or add some, or shorten the retention of large topics. Records are taken again as soon as there is space."
+          description: "Free or add disk space, or shorten the retention of large topics. Records are taken again as soon as there is space."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#full-disks
 
       - alert: ChronikUploadsFail
@@ -43,7 +43,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot write backups to its bucket"
-          description: "A restore would bring back older topics, users and positions of groups. The log of the node names the cause."
+          description: "A restore would bring back older topics, users and committed offsets. The log of the node names the cause."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
 
       - alert: ChronikDiskFillsUp
@@ -52,7 +52,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} will be full within six hours"
-          description: "{{ $value | humanize1024 }}B would be missing by then. Shorten the retention of the topics that grow, or add room."
+          description: "{{ $value | humanize1024 }}B would be missing by then. Shorten the retention of the topics that grow, or add disk space."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#full-disks
 
       - alert: ChronikDiskSlow
@@ -61,15 +61,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} waits {{ $value | humanizeDuration }} for its disk"
-          description: "Every write waits as long. See what else uses the disk, and whether it fails."
+          description: "Every write waits for this fsync latency. See what else uses the disk, and whether it fails."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
 
       - alert: ChronikPartFailed
         expr: sum by (instance, kind) (increase(chronik_actor_failures_total[15m])) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A part of {{ $labels.instance }} has failed and was restarted: {{ $labels.kind }}"
-          description: "Clients have been served on. Report the fault, with the stack from the node's log."
+          summary: "An actor on {{ $labels.instance }} has failed and was restarted: {{ $labels.kind }}"
+          description: "The node has continued to serve clients. Report the fault, with the stack from the node's log."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
 
       - alert: ChronikPartSlow
@@ -77,8 +77,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A part of {{ $labels.instance }} takes too long: {{ $labels.kind }}"
-          description: "The node's log says what it was doing. Mostly the disk is slow, or the machine has too little processor time."
+          summary: "An actor on {{ $labels.instance }} takes too long: {{ $labels.kind }}"
+          description: "The node's log says what it was doing. Mostly the disk is slow, or the machine has too little CPU time."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
 
       - alert: ChronikCompactionFails
@@ -86,7 +86,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot compact a log"
-          description: "The node's log says which, and why. Until that is mended the log only grows."
+          description: "The node's log says which, and why. Until that is fixed the log only grows."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#alerts
 
       - alert: ChronikCertificateExpires
@@ -123,7 +123,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.instance }} refuse writes with acks=all"
-          description: "Fewer replicas are in sync than min.insync.replicas says. Start the nodes that are down, or wait until they have caught up."
+          description: "The ISR is smaller than min.insync.replicas. Start the nodes that are down, or wait until they have caught up."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#cluster-status
 
       - alert: ChronikUnderReplicated
@@ -131,7 +131,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} partitions of {{ $labels.instance }} lack a replica"
+          summary: "{{ $value }} partitions of {{ $labels.instance }} are under-replicated"
           description: "A node is down or still catching up. `chronik-server cluster status` names the partitions."
           runbook_url: https://github.com/chronik-go/chronik/blob/main/docs/operating.md#cluster-status
 

@@ -1,4 +1,4 @@
-# How many nodes: one, or three and more. Most of them have to run for the cluster to work.
+# How many nodes: one, or three and more. A majority (quorum) has to run for the cluster to work.
 # Before you raise it in a running cluster, announce the new node; NOTES.txt has the command. Before you lower it,
 # take the last nodes out: chronik cluster remove-node.
 nodes: 3
@@ -8,7 +8,7 @@ image:
   repository: chronik
   # The version of the chart if it is empty.
   tag: ""
-  # Names of Secrets with the login to the registry.
+  # Names of Secrets with the credentials for the registry.
   pullSecrets: []
 
 storage:
@@ -47,7 +47,7 @@ secrets:
   restartOnChange: true
 
 # Turns on admin.require_login, admin.require_tls and access.disconnect_revoked, unless settings has them. They have no
-# effect without logins or ACLs. With auto they are on in a new installation, and an upgrade keeps what the release has.
+# effect without authentication or ACLs. With auto they are on in a new installation, and an upgrade keeps what the release has.
 # Tools that only run "helm template", such as Argo CD, cannot tell the two apart: set true or false there.
 secureDefaults: auto
 

@@ -20,7 +20,7 @@
 {{- end -}}
 {{- range .Values.env }}{{ $given = append $given .name }}{{ end -}}
 {{- $defaults := list "admin.require_login" "admin.require_tls" "access.disconnect_revoked" -}}
-{{- /* Without TLS a scraper cannot log in. */ -}}
+{{- /* Without TLS a scraper cannot authenticate. */ -}}
 {{- if not (or (dig "admin" "tls" "cert" "" $settings) (has "CHRONIK_ADMIN_TLS_CERT" $given)) -}}
   {{- $defaults = append $defaults "admin.public_metrics" -}}
 {{- end -}}

@@ -10,7 +10,7 @@ spec:
   replicas: {{ .Values.nodes }}
   serviceName: {{ .Release.Name }}-nodes
   # Nodes start together, since a new cluster needs them all. Upgrades still go one by one: the next node is
-  # restarted when the last one is ready, and so it is when a machine is emptied.
+  # restarted when the last one is ready, also when a machine is drained.
   podManagementPolicy: Parallel
   ordinals:
     start: 1
@@ -101,7 +101,7 @@ spec:
             {{- end }}
             - {name: raft, containerPort: 5001}
             - {name: http, containerPort: 10001}
-          # Whether the process lives. The HTTP listener may want TLS and a certificate, of which Kubernetes has none.
+          # Checks that the process is alive. The HTTP listener may want TLS and a certificate, of which Kubernetes has none.
           # After a crash a node reads its log first. That may take minutes on a slow disk.
           startupProbe:
             tcpSocket: {port: http}
@@ -112,7 +112,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Whether clients are served, and the node has what it missed, so that the next one can be stopped. The command
+          # Whether clients are served, and the replicas have caught up, so that the next one can be stopped. The command
           # knows how the listener wants to be asked. A node whose disk is full serves consumers, so it stays.
           readinessProbe:
             exec:
@@ -122,7 +122,7 @@ spec:
           lifecycle:
             preStop:
               exec:
-                # Whoever stops this node, the others may lack records just now: another machine may have failed.
+                # Other replicas may be out of sync when this node is stopped: another machine may have failed.
                 {{- $mayNeedLogin := or (eq (include "secureDefaults" .) "true") (toJson .Values | lower | contains "require_login") }}
                 {{- if or $mayNeedLogin (not .Values.image.tag) }}
                 command: [/usr/bin/chronik-server, cluster, ready, --healthy, --wait, 60s]
