@@ -69,7 +69,7 @@ func (f slowFile) ReadAt(p []byte, offset int64) (int, error) {
 	return f.File.ReadAt(p, offset)
 }
 
-// newWorld returns an empty node. A scrape leaves out what takes longer than patience, so tests call it inside
+// newWorld returns an empty node. A scrape leaves out what takes longer than queryTimeout, so tests call it inside
 // testing/synctest.
 func newWorld(t testing.TB) *world { return newWorldOn(t, vfs.NewMem()) }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-var somePlaces = []Position{
+var somePositions = []Position{
 	{Topic: image.TopicID{1}, Partition: 0, Offset: 0},
 	{Topic: image.TopicID{1}, Partition: 300, Offset: 1 << 40},
 	{Topic: image.TopicID{2}, Partition: 7, Offset: 5},
@@ -17,10 +17,10 @@ var somePlaces = []Position{
 
 // TestQuestionsArriveAsTheyWereAsked sends places and standings of every sort through their encoding.
 func TestQuestionsArriveAsTheyWereAsked(t *testing.T) {
-	for n := range len(somePlaces) + 1 {
-		got, err := decodePositions(encodePositions(somePlaces[:n]))
-		if err != nil || !slices.Equal(got, somePlaces[:n]) {
-			t.Errorf("got %v, %v, want %v", got, err, somePlaces[:n])
+	for n := range len(somePositions) + 1 {
+		got, err := decodePositions(encodePositions(somePositions[:n]))
+		if err != nil || !slices.Equal(got, somePositions[:n]) {
+			t.Errorf("got %v, %v, want %v", got, err, somePositions[:n])
 		}
 	}
 	backlogs := []Backlog{{protocol.NoOffset, notKnown}, {0, upToDate}, {1 << 40, 1 << 41}}
@@ -46,9 +46,9 @@ func TestQuestionsAreBounded(t *testing.T) {
 	}
 }
 
-// FuzzQuestion reads anything as a question: it is refused, or means the same when it is asked again.
+// FuzzQuestion decodes arbitrary bytes as a query: it is refused, or means the same when it is asked again.
 func FuzzQuestion(f *testing.F) {
-	f.Add(encodePositions(somePlaces))
+	f.Add(encodePositions(somePositions))
 	f.Add([]byte{queryVersion, 1})
 	f.Add([]byte{queryVersion, 0xff, 0xff, 0xff, 0xff, 0x0f})
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -258,17 +258,17 @@ func TestReportsAreAddedUpAndForwarded(t *testing.T) {
 	if len(collector.got) != 6 {
 		t.Fatalf("got %d resources, want one for each report", len(collector.got))
 	}
-	logged := map[string]string{}
+	attrs := map[string]string{}
 	for _, one := range collector.got[0].Resource.Attributes {
-		if _, twice := logged[one.Key]; twice {
+		if _, twice := attrs[one.Key]; twice {
 			t.Errorf("%s is said twice", one.Key)
 		}
-		logged[one.Key] = one.Value.GetStringValue()
+		attrs[one.Key] = one.Value.GetStringValue()
 	}
 	for key, want := range map[string]string{"client_rack": "a", "principal": "User:ann", "client_id": "billing",
 		"client_source_address": "10.0.0.1", "client_software_version": "4.4.0", "broker_id": "7"} {
-		if logged[key] != want {
-			t.Errorf("%s is %q, want %q", key, logged[key], want)
+		if attrs[key] != want {
+			t.Errorf("%s is %q, want %q", key, attrs[key], want)
 		}
 	}
 	if scopes := collector.got[0].ScopeMetrics; len(scopes) != 2 {

@@ -29,7 +29,7 @@ type Backup struct {
 func (b *Backup) Help() string {
 	return `
 A cluster with remote.url writes a backup by itself every remote.backup_interval. It has topics, configs, users, ACLs,
-quotas, the positions of groups, and the records of the topics that remote.backup_topics names.
+quotas, committed offsets of groups, and the records of the topics that remote.backup_topics names.
 
   backup          writes a backup now
   backup list     lists the backups in the bucket

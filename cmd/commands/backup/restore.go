@@ -35,7 +35,7 @@ func (r *Restore) Help() string {
 	return `
 To rebuild a lost cluster, start a new one with the same remote.url, keep clients away from it, and run this with
 --from. Topics come back with their configs and with the records that the bucket has; so do users, ACLs, quotas and the
-positions of groups. The bucket then belongs to the new cluster, and the old one writes nothing to it any more.
+committed offsets of groups. The bucket then belongs to the new cluster, and the old one writes nothing to it any more.
 
 With --topic it brings single topics back into a running cluster, from the newest backup that has them.
 

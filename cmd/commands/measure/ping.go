@@ -56,20 +56,20 @@ func (p *Ping) Run(s *session.Session) (err error) {
 		return err
 	}
 	defer func() { err = topic.end(s, err) }()
-	pingTarget, err := find(s.Context, client, topic.name)
+	target, err := find(s.Context, client, topic.name)
 	if err != nil {
 		return err
 	}
-	if _, err := pingTarget.write(s.Context); err != nil { // An untimed write loads the metadata.
+	if _, err := target.write(s.Context); err != nil { // An untimed write loads the metadata.
 		return fmt.Errorf("write: %w", err)
 	}
-	if err := p.rounds(s, pingTarget, connected); !s.Interrupted(err) || p.Count > 0 {
+	if err := p.rounds(s, target, connected); !s.Interrupted(err) || p.Count > 0 {
 		return err
 	}
 	return nil // Ctrl-C is the way to end it
 }
 
-func (p *Ping) rounds(s *session.Session, pingTarget *pingTarget, connected time.Duration) error {
+func (p *Ping) rounds(s *session.Session, target *pingTarget, connected time.Duration) error {
 	if !s.JSON {
 		if err := s.Line("connect  %s", show.Time(connected)); err != nil {
 			return err
@@ -79,12 +79,12 @@ func (p *Ping) rounds(s *session.Session, pingTarget *pingTarget, connected time
 	defer next.Stop()
 	for round := 1; ; round++ {
 		written := time.Now()
-		offset, err := pingTarget.write(s.Context)
+		offset, err := target.write(s.Context)
 		if err != nil {
 			return fmt.Errorf("write: %w", err)
 		}
 		read := time.Now()
-		if err := pingTarget.read(s.Context, offset); err != nil {
+		if err := target.read(s.Context, offset); err != nil {
 			return fmt.Errorf("read: %w", err)
 		}
 		if err := p.print(s, round, connected, read.Sub(written), time.Since(read)); err != nil {

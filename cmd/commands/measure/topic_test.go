@@ -65,18 +65,18 @@ func TestPingFollowsTheLeader(t *testing.T) {
 		ctx := bounded(t)
 		b := chroniktest.Start(t, chroniktest.Nodes(3), chroniktest.Topics(1, "pings"),
 			chroniktest.Configure(func(c *config.Config) { c.ReplicationFactor = 1 }))
-		pingTarget, err := find(ctx, b.Client(t), "pings")
+		target, err := find(ctx, b.Client(t), "pings")
 		if err != nil {
 			t.Fatal(err)
 		}
-		offset, err := pingTarget.write(ctx)
+		offset, err := target.write(ctx)
 		if err != nil {
 			t.Fatal(err)
 		}
-		first := pingTarget.topic.Partitions[0]
+		first := target.topic.Partitions[0]
 		first.Leader = first.Leader%3 + 1 // where it was before
-		pingTarget.topic.Partitions[0] = first
-		if err := pingTarget.read(ctx, offset); err != nil {
+		target.topic.Partitions[0] = first
+		if err := target.read(ctx, offset); err != nil {
 			t.Error(err)
 		}
 	})
