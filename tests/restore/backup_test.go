@@ -109,7 +109,7 @@ func (h *history) verify() {
 	h.bucket.setObserver(func(op vfs.Op) {
 		chunk := strings.Contains(op.Name, chunkFolder)
 		writes := op.Kind == vfs.OpCreate || op.Kind == vfs.OpRemove
-		if chunk && op.Kind == vfs.OpRead {
+		if chunk && op.Kind == vfs.OpRead && op.Length > 1 { // The health check reads one byte of another backup at any time.
 			read = append(read, op.Name)
 		} else if writes && (chunk || strings.Contains(op.Name, manifestFolder)) {
 			changed = append(changed, op.Name)
