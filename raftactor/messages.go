@@ -53,7 +53,7 @@ type Started struct {
 	Err   error // ErrExists, or kit.ErrStopped
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Start) Refuse(err error) { m.ReplyTo.Tell(Started{Group: m.Group, Token: m.Token, Err: err}) }
 
 // Stop asks for a replica to be stopped. With Remove the write-ahead log forgets it; a group that is not
@@ -73,7 +73,7 @@ type Stopped struct {
 	Err   error // the tombstone could not be written, or kit.ErrStopped
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Stop) Refuse(err error) { m.ReplyTo.Tell(Stopped{Group: m.Group, Token: m.Token, Err: err}) }
 
 // Offline tells Spec.Events that a replica has failed and is no longer rebuilt. The node runs without the
@@ -110,7 +110,7 @@ type Described struct {
 	Err    error
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Describe) Refuse(err error) { m.ReplyTo.Tell(Described{Token: m.Token, Err: err}) }
 
 // GroupStatus is the state of one group on this node.
@@ -167,7 +167,7 @@ type Resign struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Resign) Refuse(err error) { m.ReplyTo.Tell(Resigned{Token: m.Token, Err: err}) }
 
 // Resigned is the response to Resign. Left is the number of groups with other members that this node still

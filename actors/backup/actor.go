@@ -63,11 +63,11 @@ type job struct {
 	running   bool
 }
 
-func (j *job) restores() bool { return j.Kind == Restore && !j.Wish.DryRun }
+func (j *job) restores() bool { return j.Kind == Restore && !j.Options.DryRun }
 
 // writes reports whether the job changes the backups or the owner of the bucket.
 func (j *job) writes() bool {
-	return j.Kind == Write || j.Digest != "" || j.restores() && len(j.Wish.Topics) == 0
+	return j.Kind == Write || j.Digest != "" || j.restores() && len(j.Options.Topics) == 0
 }
 
 // Spec returns how to spawn the actor.
@@ -222,7 +222,7 @@ func (a *Actor) onFinished(c *kit.Context, m finished) {
 	case one.Kind == Write:
 		a.noteBackup(c, one, m)
 	case one.Kind == Verify && m.err == nil:
-		a.noteVerified(m.result.(*jobs.Report), one.Wish.Backup == "")
+		a.noteVerified(m.result.(*jobs.Report), one.Options.Backup == "")
 	case one.restores():
 		a.noteRestore(c, one, m)
 	}
@@ -282,7 +282,7 @@ func (a *Actor) maybeWarn(c *kit.Context, err error, message string) {
 
 func (a *Actor) noteRestore(c *kit.Context, one *job, m finished) {
 	report, _ := m.result.(*jobs.Report)
-	switch topics := one.Wish.Topics; {
+	switch topics := one.Options.Topics; {
 	case m.err != nil && len(topics) > 0:
 		c.Log().Error().Err(m.err).Strs("topics", topics).Msg("cannot restore topics")
 	case m.err != nil:

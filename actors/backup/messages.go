@@ -17,9 +17,9 @@ func (m Begin) Refuse(err error) { m.ReplyTo.Tell(Described{Err: err}) }
 
 // Task is what a job is asked to do.
 type Task struct {
-	Kind   Kind
-	Wish   jobs.Wish // of a Restore; Verify takes its Backup
-	Digest string    // of the Orphans to remove; "": they are only listed
+	Kind    Kind
+	Options jobs.RestoreOptions // of a Restore; Verify takes its Backup
+	Digest  string              // of the Orphans to remove; "": they are only listed
 }
 
 // Kind is what a job does.

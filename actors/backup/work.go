@@ -35,9 +35,9 @@ func (w work) do(ctx context.Context) (any, error) {
 	case List:
 		return w.node.List(ctx)
 	case Restore:
-		return w.node.Restore(ctx, w.Wish, tell)
+		return w.node.Restore(ctx, w.Options, tell)
 	case Verify:
-		return w.node.Verify(ctx, w.Wish.Backup, tell)
+		return w.node.Verify(ctx, w.Options.Backup, tell)
 	case Orphans:
 		return w.node.Orphans(ctx, w.Digest, tell)
 	}

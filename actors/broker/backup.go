@@ -100,14 +100,14 @@ func messageFor(request any, replyTo kit.Address) any {
 	case admin.JobNumber:
 		return backup.Describe{Job: uint64(m), ReplyTo: replyTo}
 	case admin.Restore:
-		task.Kind, task.Wish = backup.Restore, jobs.Wish{
+		task.Kind, task.Options = backup.Restore, jobs.RestoreOptions{
 			From: m.From, Backup: m.Backup, DryRun: m.DryRun, AllowMissing: m.AllowMissing,
 			Topics: m.Topics, As: m.As, Until: m.Until.UTC(),
 		}
 	case admin.ListBackups:
 		task.Kind = backup.List
 	case admin.VerifyBackup:
-		task.Kind, task.Wish.Backup = backup.Verify, m.Backup
+		task.Kind, task.Options.Backup = backup.Verify, m.Backup
 	case admin.ListOrphans:
 		task.Kind = backup.Orphans
 	case admin.RemoveOrphans:

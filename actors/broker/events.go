@@ -85,7 +85,7 @@ func (a *Actor) forward(c *kit.Context, message any) {
 	if a.phase < serving {
 		err = errNotYet
 	}
-	if m, ok := message.(kit.Refusable); ok {
+	if m, ok := message.(kit.Request); ok {
 		m.Refuse(err)
 	}
 }

@@ -42,10 +42,10 @@ func (c *credentials) status(options *Options, opened, now time.Time) (s Status)
 			s.Problems = append(s.Problems, d.err.Error())
 		}
 	}
-	life := lifetime(c.chain[0])
-	s.addExpiry(options.Listener, c.files.cert.Path, c.chain, life, now)
+	validity := lifetime(c.chain[0])
+	s.addExpiry(options.Listener, c.files.cert.Path, c.chain, validity, now)
 	if c.files.auth != tls.NoClientCert {
-		s.addCAs(options.Listener+":ca", c.files.ca.Path, c.cas, c.chain, life, opened, now)
+		s.addCAs(options.Listener+":ca", c.files.ca.Path, c.cas, c.chain, validity, opened, now)
 	}
 	return s
 }

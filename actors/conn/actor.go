@@ -193,7 +193,7 @@ func (a *Actor) onBatch(c *kit.Context, messages []any) {
 			failed.Refuse(kit.ErrStopped)
 		}
 		for _, message := range messages[handled+1:] {
-			if m, ok := message.(kit.Refusable); ok {
+			if m, ok := message.(kit.Request); ok {
 				m.Refuse(kit.ErrStopped)
 			}
 		}

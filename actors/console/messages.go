@@ -21,7 +21,7 @@ type Enter struct {
 	Socket net.Conn
 }
 
-// Refuse implements kit.Refusable: a client whose connection ends connects again.
+// Refuse implements kit.Request: a client whose connection ends connects again.
 func (m Enter) Refuse(error) { _ = m.Socket.Close() }
 
 // Search asks for one step of a search in partitions that this node leads. It is answered with search.Found.
@@ -31,7 +31,7 @@ type Search struct {
 	ReplyTo kit.Address
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Search) Refuse(err error) { m.ReplyTo.Tell(search.Found{Err: err}) }
 
 // tunnelEnded says that the connection of a person on another node is over.

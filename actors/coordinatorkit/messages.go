@@ -22,7 +22,7 @@ type List struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m List) Refuse(err error) { m.ReplyTo.Tell(Listed{Token: m.Token, Err: err}) }
 
 // Listed is the reply to List. Err is set if the list would be incomplete.

@@ -18,7 +18,7 @@ type Ask struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Ask) Refuse(err error) { m.ReplyTo.Tell(Answered{Token: m.Token, Err: err}) }
 
 // Answered answers Ask. If there is no response, Err is an error of package link, or kit.ErrStopped. Unless

@@ -40,7 +40,7 @@ func (f *function) deliver(message any) bool {
 func (f *function) path() string { return f.id }
 
 // Tell sends a message without blocking. Any goroutine may call it. Messages from one sender to one receiver
-// arrive in the order in which they were sent. The zero Address refuses a Refusable message and drops any
+// arrive in the order in which they were sent. The zero Address refuses a Request and drops any
 // other. Tell panics if message is nil.
 func (a Address) Tell(message any) { a.tell(message) }
 

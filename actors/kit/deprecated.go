@@ -14,3 +14,8 @@ type Postponed = Stash
 //
 // Deprecated: Use NewStash.
 func NewPostponed(limit int) *Stash { return NewStash(limit) }
+
+// Refusable is an alias of Request.
+//
+// Deprecated: Use Request.
+type Refusable = Request

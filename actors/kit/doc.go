@@ -15,12 +15,12 @@
 //
 // A turn is one run of an actor's mailbox on a goroutine; the turns of one actor never overlap. An
 // incarnation is one instance of an actor, from Started to Stopped. To refuse a request is to send its caller
-// an error response because no actor will handle it (see [Refusable]).
+// an error response because no actor will handle it (see [Request]).
 //
 // # Guarantees
 //
 //   - Messages from one sender to one receiver arrive in order, and at most once.
-//   - Every Refusable is either handled or refused, exactly once, even if its receiver has stopped or panics.
+//   - Every Request is either handled or refused, exactly once, even if its receiver has stopped or panics.
 //   - An Address refers to one incarnation. No message for an actor reaches its successor, unless it was sent
 //     by name (Address.Child).
 //   - An actor receives Started, messages, Stopping, Stopped, in this order. Lifecycle messages are never
@@ -74,7 +74,7 @@
 //  1. A message belongs to its receiver once it is sent. Data that several actors read is immutable.
 //  2. A request carries a reply Address and a token that the response repeats. The caller tracks the deadline
 //     (Pending) and ignores responses that it no longer waits for.
-//  3. A request implements Refusable, and its Refuse only notifies the caller. A response implements Reply.
+//  3. A request implements Request, and its Refuse only notifies the caller. A response implements Reply.
 //  4. A turn does not block: no lock, no sleep, no network, no Ask, no Budget.Acquire. It may block on disk
 //     only if the actor's card, the table in its package comment, says so.
 //  5. A Context is used only in its actor's turns. I/O goroutines get Addresses.

@@ -34,7 +34,7 @@ const (
 	// Stall blocks the actor and its worker goroutine for Fault.For, or until the fault is removed.
 	Stall Effect = "stall"
 	// Drop discards the matching message or, with After, the next one. Lifecycle messages are exempt, because
-	// an actor whose termination goes unnoticed would never be rebuilt. A Refusable message is refused, so
+	// an actor whose termination goes unnoticed would never be rebuilt. A Request is refused, so
 	// its caller gets an error. Any other message is silently lost, which never happens in normal operation.
 	Drop Effect = "drop"
 )
@@ -452,7 +452,7 @@ func (s *injectedFault) lose(c *cell, message any) {
 		lost = b.Messages[s.at]
 		b.Messages = slices.Delete(b.Messages, s.at, s.at+1)
 	}
-	if m, ok := lost.(Refusable); ok {
+	if m, ok := lost.(Request); ok {
 		c.system.refuse(c.kind, m, refusedError{who: c.path(), failed: true})
 	}
 	if batched && len(b.Messages) > 0 {

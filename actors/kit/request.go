@@ -12,7 +12,7 @@ import (
 // only code outside actors may call it.
 //
 // Ask returns an error if ctx ends first or if the response is not a T; a response that is itself an error is
-// wrapped in that case. If the request cannot be delivered and is not Refusable, the error wraps ErrStopped.
+// wrapped in that case. If the request cannot be delivered and is not a Request, the error wraps ErrStopped.
 func Ask[T any](ctx context.Context, s *System, to Address, build func(replyTo Address) any) (T, error) {
 	var none T
 	answers := make(chan any, 1)
@@ -23,7 +23,7 @@ func Ask[T any](ctx context.Context, s *System, to Address, build func(replyTo A
 		}
 	}))
 	if !to.tell(question) {
-		if _, ok := question.(Refusable); !ok {
+		if _, ok := question.(Request); !ok {
 			return none, fmt.Errorf("ask %s: %w", to.ID(), ErrStopped)
 		}
 	}
@@ -51,14 +51,14 @@ func answerAs[T any](to Address, answer any) (T, error) {
 // The caller may retry once it knows a new receiver.
 var ErrStopped = errors.New("actor has stopped")
 
-// Refusable is a request that is failed with an error response when it is undeliverable: its receiver has
+// Request is a request that is failed with an error response when it is undeliverable: its receiver has
 // terminated, stops while the request is queued, or panics while handling it. kit then calls Refuse exactly
 // once, on any goroutine, with an error that wraps ErrStopped. Refuse must send the response and do nothing
 // else.
 //
 // If a handler responds to or forwards the request and then panics, the caller gets two responses. So callers
 // match responses by token and ignore those that they do not wait for (see Pending).
-type Refusable interface{ Refuse(err error) }
+type Request interface{ Refuse(err error) }
 
 // Reply marks a message as a response. A response whose caller has terminated is counted as a dead letter but
 // not logged.
@@ -87,7 +87,7 @@ func (e refusedError) Unwrap() error { return ErrStopped }
 func (s *System) undelivered(kind *kind, who string, message any) {
 	switch message := message.(type) {
 	case *timer, poison:
-	case Refusable:
+	case Request:
 		s.refuse(kind, message, refusedError{who: who})
 	default:
 		s.deadLetter(kind, who, message)
@@ -104,14 +104,14 @@ func (c *cell) refuseFailed(message any) {
 		messages = b.Messages
 	}
 	for _, message := range messages {
-		if message, ok := message.(Refusable); ok {
+		if message, ok := message.(Request); ok {
 			c.system.refuse(c.kind, message, err)
 		}
 	}
 }
 
 // refuse keeps a Refuse that panics from harming the goroutine that happens to run it.
-func (s *System) refuse(kind *kind, message Refusable, err refusedError) {
+func (s *System) refuse(kind *kind, message Request, err refusedError) {
 	kind.refused.Inc()
 	defer func() {
 		if reason := recover(); reason != nil {
@@ -131,7 +131,7 @@ func (s *System) deadLetter(kind *kind, who string, message any) {
 }
 
 func refuseNowhere(message any) {
-	if message, ok := message.(Refusable); ok {
+	if message, ok := message.(Request); ok {
 		message.Refuse(refusedError{})
 	}
 }

@@ -28,10 +28,10 @@ func (p *Stash) Take() []any {
 	return messages
 }
 
-// Refuse empties the stash and refuses its Refusable messages with err. Other messages are dropped.
+// Refuse empties the stash and refuses its Requests with err. Other messages are dropped.
 func (p *Stash) Refuse(err error) {
 	for _, message := range p.Take() {
-		if message, ok := message.(Refusable); ok {
+		if message, ok := message.(Request); ok {
 			message.Refuse(err)
 		}
 	}

@@ -24,7 +24,7 @@ type DescribeQuorum struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m DescribeQuorum) Refuse(err error) {
 	m.ReplyTo.Tell(QuorumDescribed{Token: m.Token, Err: callerError(err)})
 }

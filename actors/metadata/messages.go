@@ -17,7 +17,7 @@ type Submit struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Submit) Refuse(err error) { m.ReplyTo.Tell(Submitted{Token: m.Token, Err: callerError(err)}) }
 
 // Submitted answers Submit. Event is what changed, or would have changed, as package controller lists it.
@@ -55,7 +55,7 @@ type AllocateProducerID struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m AllocateProducerID) Refuse(err error) {
 	m.ReplyTo.Tell(ProducerIDAllocated{Token: m.Token, Err: callerError(err)})
 }
@@ -84,7 +84,7 @@ type Bootstrap struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Bootstrap) Refuse(err error) { m.ReplyTo.Tell(BootstrapAccepted{Token: m.Token, Err: err}) }
 
 // BootstrapAccepted answers Bootstrap. If Err is nil, the cluster is bootstrapped as soon as the other
@@ -105,7 +105,7 @@ type CheckDiskReplacement struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m CheckDiskReplacement) Refuse(err error) {
 	m.ReplyTo.Tell(DiskReplacementChecked{Token: m.Token, Err: err})
 }

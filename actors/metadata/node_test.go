@@ -351,7 +351,7 @@ func TestErrorsOfTheLogHaveCodes(t *testing.T) {
 			t.Errorf("%v: got %v, want %v", c.err, got, c.code)
 		}
 	}
-	for _, message := range []kit.Refusable{Submit{}, AllocateProducerID{}} {
+	for _, message := range []kit.Request{Submit{}, AllocateProducerID{}} {
 		message.Refuse(kit.ErrStopped) // to nobody: nothing happens
 	}
 }

@@ -21,7 +21,7 @@ type AwaitLeaders struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable. It sends LeadersReady at once, and the caller reports the leaders it
+// Refuse implements kit.Request. It sends LeadersReady at once, and the caller reports the leaders it
 // finds.
 func (a AwaitLeaders) Refuse(error) { a.ReplyTo.Tell(LeadersReady{Token: a.Token}) }
 
@@ -40,7 +40,7 @@ type TransferLeadership struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (h TransferLeadership) Refuse(err error) {
 	h.ReplyTo.Tell(group.Transferred{Group: h.Group, Token: h.Token, Err: err})
 }
@@ -59,7 +59,7 @@ type ForceRemove struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (f ForceRemove) Refuse(err error) { f.ReplyTo.Tell(ForceRemoved{Token: f.Token, Err: err}) }
 
 // ForceRemoved answers ForceRemove.

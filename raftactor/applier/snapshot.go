@@ -10,7 +10,7 @@ type Have struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Have) Refuse(err error) { m.ReplyTo.Tell(Held{Token: m.Token, Err: err}) }
 
 // Held answers Have with what Snapshotter.Have returned.
@@ -30,7 +30,7 @@ type OpenSnapshot struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m OpenSnapshot) Refuse(err error) { m.ReplyTo.Tell(SnapshotOpened{Token: m.Token, Err: err}) }
 
 // SnapshotOpened is the response to OpenSnapshot. Source yields the state at Index and Term, whose membership
@@ -54,7 +54,7 @@ type Take struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Take) Refuse(err error) { m.ReplyTo.Tell(Taken{Token: m.Token, Err: err}) }
 
 // Taken answers Take.
@@ -73,7 +73,7 @@ type Finish struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Finish) Refuse(err error) { m.ReplyTo.Tell(Finished{Token: m.Token, Err: err}) }
 
 // Finished answers Finish. Machine is the data with which the machine is opened after a restart.

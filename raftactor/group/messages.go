@@ -113,7 +113,7 @@ type Transferred struct {
 // IsReply implements kit.Reply.
 func (Transferred) IsReply() {}
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Transfer) Refuse(err error) { m.ReplyTo.Tell(Transferred{Token: m.Token, Err: err}) }
 
 // DescribeMembers asks what this replica knows about the members. It is answered with MembersDescribed.
@@ -122,7 +122,7 @@ type DescribeMembers struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m DescribeMembers) Refuse(err error) {
 	m.ReplyTo.Tell(MembersDescribed{Token: m.Token, Err: err})
 }

@@ -20,7 +20,7 @@ type DescribeReplica struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m DescribeReplica) Refuse(err error) {
 	m.ReplyTo.Tell(ReplicaDescribed{Token: m.Token, Err: err})
 }

@@ -20,7 +20,7 @@ import (
 
 const second = time.Second // how long probes wait at most
 
-// idle is a machine and a placer that do nothing.
+// idle is a machine and a direct writer that do nothing.
 type idle struct{ applier.Machine }
 
 func (idle) Apply(entries []applier.Entry) ([]any, error) { return make([]any, len(entries)), nil }
@@ -93,7 +93,7 @@ func newFetching(t *testing.T, changes ...func(*Config)) *fetching {
 	}})
 	f.Run()
 	if len(f.directWriter.loaded) != 1 {
-		t.Fatalf("got %d entries for the placer, want what was loaded", len(f.directWriter.loaded))
+		t.Fatalf("got %d entries for the direct writer, want what was loaded", len(f.directWriter.loaded))
 	}
 	return f
 }
@@ -120,7 +120,7 @@ func (f *fetching) entry(index uint64) walactor.Append {
 	}}})
 	m := kittest.Expect[walactor.Append](f.t, f.log, second)
 	if m.DirectWriter != f.directWriter {
-		f.t.Fatal("got an append without the placer of the group")
+		f.t.Fatal("got an append without the direct writer of the group")
 	}
 	m.ReplyTo.Tell(walactor.Appended{Group: 7, Token: m.Token})
 	f.Run()

@@ -48,7 +48,7 @@ type Call struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Call) Refuse(err error) { m.ReplyTo.Tell(Returned{Token: m.Token, Err: err}) }
 
 // Returned answers Call. After ErrDown, ErrBusy or kit.ErrStopped nothing has happened; after ErrLost or
@@ -79,7 +79,7 @@ type Incoming struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Incoming) Refuse(err error) { m.ReplyTo.Tell(Answer{Token: m.Token, Err: err}) }
 
 // Answer is the response to Incoming. Only the text of Err reaches the peer.

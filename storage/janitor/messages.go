@@ -24,7 +24,7 @@ type Capture struct {
 	ReplyTo kit.Address
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Capture) Refuse(err error) { m.ReplyTo.Tell(Captured{Group: m.Group, Err: err}) }
 
 // Captured answers Capture. Flush makes everything up to Index durable in the machine's own files and returns
@@ -70,7 +70,7 @@ type CheckpointNow struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m CheckpointNow) Refuse(err error) { m.ReplyTo.Tell(CheckpointsMade{Token: m.Token, Err: err}) }
 
 // CheckpointsMade answers CheckpointNow with the number of groups that wrote a checkpoint, and of those

@@ -56,7 +56,7 @@ type Config struct {
 	// Handles bounds the open files and loaded indexes of all logs that share it; nil gives the log one of
 	// its own.
 	Handles *HandleCache
-	// DirectWriter receives the partition's WAL updates. If it is nil, no batch is written directly.
+	// Placer receives the partition's WAL updates. If it is nil, no batch is written directly.
 	Placer *DirectWriter
 	// indexLag is how far index files may be behind (checkpoint_segment.go); tests take less.
 	indexLag SegmentPosition

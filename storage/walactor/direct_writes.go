@@ -41,7 +41,7 @@ type directWrite struct {
 	bytes   int64       // that the groups had when they were chosen
 	writers []DirectWriter
 	writing batch
-	waiting []kit.Refusable // later messages of these groups, in order
+	waiting []kit.Request // later messages of these groups, in order
 }
 
 func newDirectWrites(minBytes int64, most int) directWrites {
@@ -191,7 +191,7 @@ func (d *directWrites) by(child kit.Address) *directWrite {
 }
 
 // stash queues m if its group waits for a direct write, and reports whether it did.
-func (d *directWrites) stash(group wal.GroupID, m kit.Refusable) bool {
+func (d *directWrites) stash(group wal.GroupID, m kit.Request) bool {
 	one := d.of[group]
 	if one != nil {
 		one.waiting = append(one.waiting, m)

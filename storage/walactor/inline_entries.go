@@ -17,7 +17,7 @@ type InlineEntries struct {
 	Token        uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m InlineEntries) Refuse(err error) {
 	m.ReplyTo.Tell(EntriesInlined{Group: m.Group, Token: m.Token, Err: err})
 }

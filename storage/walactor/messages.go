@@ -30,7 +30,7 @@ type Append struct {
 	followed bool // the DirectWriter has been told
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Append) Refuse(err error) {
 	m.ReplyTo.Tell(Appended{Group: m.Update.Group, Token: m.Token, Err: err})
 }
@@ -55,7 +55,7 @@ type Load struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Load) Refuse(err error) { m.ReplyTo.Tell(Loaded{Group: m.Group, Token: m.Token, Err: err}) }
 
 // Loaded answers Load. Found is false for a group that the log does not know. Err is a *wal.CorruptError if
@@ -85,7 +85,7 @@ type Pins struct {
 	Token    uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Pins) Refuse(err error) { m.ReplyTo.Tell(Pinned{Token: m.Token, Err: err}) }
 
 // Pinned answers Pins: the groups with the oldest entries first, or with the most.
@@ -105,7 +105,7 @@ type Release struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Release) Refuse(err error) { m.ReplyTo.Tell(Released{Token: m.Token, Err: err}) }
 
 // Released answers Release.

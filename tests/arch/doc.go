@@ -7,6 +7,8 @@
 //	sizes_test     files, functions and lines are short
 //	tree_test      the live tree of a node is the one that actors/doc.go draws
 //
+// vocabulary_test checks that file names, identifiers, comments and the manual have no retired metaphors.
+//
 // The limits and exceptions are in table_test.go. The checks read the source with go/parser. They compare the
 // types in a case by their names as written, which is enough as long as packages are imported under their own
 // names.

@@ -20,7 +20,7 @@ import (
 var ErrIncomplete = errors.New("restore is not complete")
 
 // RestoreOptions selects what to restore, and from which backup.
-type Wish struct {
+type RestoreOptions struct {
 	From         string // URL of the bucket, which has to be that of this node; may be empty with Topics
 	Backup       string // a name, None, or "" for the newest
 	DryRun       bool   // only plan
@@ -34,7 +34,7 @@ type Wish struct {
 // restore is the state of one attempt at a restore.
 type restore struct {
 	*Node
-	opts      Wish
+	opts      RestoreOptions
 	takesOver bool // a full restore, in which this cluster becomes the bucket's owner
 	progress  Progress
 	ownership archive.Ownership
@@ -45,7 +45,7 @@ type restore struct {
 	cuts        sync.Map     // the results of firstLater, since backups share most of their objects
 }
 
-func (n *Node) newRestore(ctx context.Context, opts Wish, progress Progress) (*restore, error) {
+func (n *Node) newRestore(ctx context.Context, opts RestoreOptions, progress Progress) (*restore, error) {
 	if name, is := manifest.ParseName(opts.Backup); is {
 		opts.Backup = name.String()
 	}
@@ -57,7 +57,7 @@ func (n *Node) newRestore(ctx context.Context, opts Wish, progress Progress) (*r
 
 // Restore restores single topics, or the whole cluster that owns the bucket. It resumes an interrupted
 // restore. If this cluster has already been restored, it only returns the stored report.
-func (n *Node) Restore(ctx context.Context, opts Wish, progress Progress) (*Report, error) {
+func (n *Node) Restore(ctx context.Context, opts RestoreOptions, progress Progress) (*Report, error) {
 	if opts.From != "" {
 		if err := n.checkURL(opts.From); err != nil {
 			return nil, err

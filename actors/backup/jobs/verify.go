@@ -13,7 +13,7 @@ import (
 // Verify rehearses the restore of a backup, "" for the newest. It reads every object that the restore would
 // use and compares all checksums. It writes nothing, and works whoever owns the bucket.
 func (n *Node) Verify(ctx context.Context, backup string, progress Progress) (*Report, error) {
-	r, err := n.newRestore(ctx, Wish{Backup: backup}, progress)
+	r, err := n.newRestore(ctx, RestoreOptions{Backup: backup}, progress)
 	if err != nil {
 		return nil, err
 	}

@@ -350,7 +350,7 @@ func (w *world) checkBalance(name string, id records.TopicID) {
 	}
 }
 
-var onlySeed = flag.Uint64("seed", 0, "the only seed of TestRandomLives")
+var onlySeed = flag.Uint64("seed", 0, "the only seed of TestRandomHistories")
 
 // TestRandomHistories lets members join, leave and crash, topics change, answers and writes be lost and the
 // coordinator be built anew. No partition is ever worked on by two members, nobody is fenced for answers that

@@ -12,7 +12,7 @@ type List struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable: the list is empty, because another coordinator now lists these groups.
+// Refuse implements kit.Request: the list is empty, because another coordinator now lists these groups.
 func (m List) Refuse(error) { m.ReplyTo.Tell(Listed{Token: m.Token}) }
 
 // Listed answers List. Code is COORDINATOR_LOAD_IN_PROGRESS while the log is being read.

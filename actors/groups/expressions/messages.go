@@ -16,7 +16,7 @@ type Follow struct {
 // ErrAway is the error of a Matched when the expressions actor is not running at the moment: retry soon.
 var ErrAway = errors.New("regular expressions cannot be matched at the moment")
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Follow) Refuse(error) { m.Who.Tell(Matched{Expression: m.Expression, Err: ErrAway}) }
 
 // Leave ends Follow.

@@ -23,7 +23,7 @@ type Ask struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable: the group has moved, or is being rebuilt.
+// Refuse implements kit.Request: the group has moved, or is being rebuilt.
 func (m Ask) Refuse(error) { m.Answer(protocol.NotCoordinator, nil) }
 
 // Answer answers the request.
@@ -99,7 +99,7 @@ type ReadOffsets struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m ReadOffsets) Refuse(err error) { m.ReplyTo.Tell(OffsetsRead{Token: m.Token, Err: err}) }
 
 // OffsetsRead answers ReadOffsets, in no order. Err says that the group is not here any more.

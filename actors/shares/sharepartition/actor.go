@@ -128,13 +128,13 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onIdle(c)
 		return
 	}
-	if request, asks := message.(kit.Refusable); asks && a.shouldStop() {
+	if request, asks := message.(kit.Request); asks && a.shouldStop() {
 		request.Refuse(kit.ErrStopped)
 		return
 	}
 	if a.window == nil {
 		if !a.stash.Add(message) {
-			if request, asks := message.(kit.Refusable); asks {
+			if request, asks := message.(kit.Request); asks {
 				request.Refuse(kit.ErrStopped)
 			}
 		}

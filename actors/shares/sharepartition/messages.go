@@ -31,7 +31,7 @@ type Acquire struct {
 	Token      uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Acquire) Refuse(err error) { m.ReplyTo.Tell(Acquired{Token: m.Token, Err: err}) }
 
 // Acquired is the reply to Acquire. If it has no Records, Code or Err, the session has been queued as a
@@ -98,7 +98,7 @@ type Acknowledge struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable.
+// Refuse implements kit.Request.
 func (m Acknowledge) Refuse(err error) { m.ReplyTo.Tell(Acknowledged{Token: m.Token, Err: err}) }
 
 // Acknowledged is the reply to Acknowledge. If Code or Err is set, none of the acknowledgements took effect,

@@ -22,7 +22,7 @@ type Ask struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable: the id has moved, or its coordinator is being rebuilt.
+// Refuse implements kit.Request: the id has moved, or its coordinator is being rebuilt.
 func (m Ask) Refuse(error) { m.Answer(protocol.NotCoordinator, nil) }
 
 // Answer answers the request.
@@ -59,7 +59,7 @@ type List struct {
 	Token   uint64
 }
 
-// Refuse implements kit.Refusable: the list is empty, because another coordinator now lists these ids.
+// Refuse implements kit.Request: the list is empty, because another coordinator now lists these ids.
 func (m List) Refuse(error) { m.ReplyTo.Tell(Listed{Token: m.Token}) }
 
 // Listed answers List. Code is COORDINATOR_LOAD_IN_PROGRESS while the log is being read.
