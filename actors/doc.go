@@ -48,7 +48,7 @@
 // A test compares this drawing with the tree of a running broker. Actor paths are a released interface, so
 // some of them differ from the names of their packages.
 //
-//	broker                     starts the other actors in order, and stops them in reverse order
+//	broker                     starts the other actors and stops them, in dependency order
 //	├─ storage                 locks and opens the data directory
 //	│  ├─ wal                  group commit: one write and one fsync for all pending entries
 //	│  │  ├─ sync-<n>          runs a slow fsync while the next WAL frame is written
@@ -99,14 +99,15 @@
 //
 // # Failures
 //
-// To restart an actor, its parent stops it and spawns a new instance.
+// To restart an actor, its parent stops it and spawns a new instance. If a child of broker fails more than 10
+// times in a minute, the node stops.
 //
 //	failed actor               consequence
 //	write, fetch, call         The client gets an error response to that request.
 //	conn                       The socket closes, and its requests end.
 //	listener, admin            It is restarted with backoff.
 //	local, pull                Waiting callers get an error, and local is restarted.
-//	applier or group           Both restart from the WAL. After 5 failures in 30 s the replica goes offline.
+//	applier or group           Both restart from the WAL. A sixth failure in 30 s takes the replica offline.
 //	partition                  It is restarted, and waiting fetches read again.
 //	cleaner                    It is restarted, and the interrupted compaction starts over.
 //	metadata, partitions       It is restarted from the image and the running Raft groups.
@@ -118,11 +119,13 @@
 //	groups, its coordinator    It is restarted, and groups are loaded from the log again.
 //	expressions                It is restarted, and groups have their expressions matched again.
 //	consumers                  The coordinator loads the group from the log, and its members rejoin.
-//	shares and its children    It is restarted, and unacknowledged records are delivered again.
-//	remote fetch               It is restarted. Fetches of tiered records fail and are retried.
+//	shares, share              It is restarted, and unacknowledged records are delivered again.
+//	"letters" (DLQ writer)     It is restarted. Its pending records wait until their share-partition reloads.
+//	"recall" (remote fetch)    It is restarted. Fetches of tiered records fail and are retried.
 //	tier                       It is restarted, and interrupted uploads start over.
 //	backup                     It is restarted and soon writes a backup. A restore has to be repeated.
 //	transactions, its child    It is restarted, and completes the transactions that the log shows as decided.
+//	raft                       It is restarted together with metadata and partitions.
 //	link, server               It is restarted with backoff. Queued messages are lost, as on a network.
 //	catchup                    Its group is restarted, and keeps the chunks that it has received.
 //	place                      The batch is written to the WAL instead.

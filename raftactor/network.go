@@ -340,7 +340,9 @@ func (h *host) fetch() catchup.Open {
 	case n.Limit == nil:
 		return n.Peers.CatchUp
 	}
-	return func(ctx context.Context, node int32, group wal.GroupID, have []byte) (applier.SnapshotSource, error) {
+	return func(
+		ctx context.Context, node int32, group wal.GroupID, have []byte,
+	) (applier.SnapshotSource, error) {
 		source, err := n.Peers.CatchUp(ctx, node, group, have)
 		if err != nil {
 			return nil, err

@@ -48,7 +48,9 @@ func (h *host) openSnapshot(
 }
 
 // throttled applies the replication throttle, if there is one, to an outgoing snapshot.
-func (h *host) throttled(ctx context.Context, id wal.GroupID, source applier.SnapshotSource) applier.SnapshotSource {
+func (h *host) throttled(
+	ctx context.Context, id wal.GroupID, source applier.SnapshotSource,
+) applier.SnapshotSource {
 	if h.config.Network.Limit == nil {
 		return source
 	}

@@ -51,8 +51,8 @@ type Rebalance struct{}
 // request returns once the reassignments are planned. Status.Reassigning counts those that remain.
 type AddReplicas struct{}
 
-// Bootstrap bootstraps a cluster without some of the configured initial voters, for which the other nodes would
-// wait. It is refused once a cluster exists.
+// Bootstrap bootstraps a cluster without some of the configured initial voters, for which the other nodes
+// would wait. It is refused once a cluster exists.
 type Bootstrap struct {
 	Without []int32 `json:"without"` // nodes that will not come; they may join later
 }

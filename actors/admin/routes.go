@@ -87,7 +87,8 @@ var table = []Route{
 	route("POST /admin/remove-node", alterCluster, removeNode, "`cluster remove-node`").when(hasChanges),
 	route("POST /admin/rebalance", alterCluster, rebalance, "`cluster rebalance`").when(hasChanges),
 	route("POST /admin/raise-copies", alterCluster, addReplicas, "`cluster add-replicas`").when(hasChanges),
-	route("POST /admin/found", alterCluster, bootstrapCluster, "`cluster bootstrap`").when(hasChanges).forBootstrap(),
+	route("POST /admin/found", alterCluster, bootstrapCluster, "`cluster bootstrap`").
+		when(hasChanges).forBootstrap(),
 
 	// Jobs that only read need Alter too: they cause requests to the bucket, and all results share one route.
 	route("POST /admin/backup", alterCluster, writeBackup, "`backup`, as a job").when(hasJobs),

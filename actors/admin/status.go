@@ -47,7 +47,7 @@ type BackupStatus struct {
 	Name         string    `json:"name,omitempty"` // empty if the node knows no backup
 	Time         time.Time `json:"time,omitzero"`
 	NewestRecord time.Time `json:"newest_record,omitzero"` // the largest timestamp in the covered topics
-	// Uncovered are the topics whose records are not in the bucket, up to MostUncovered of UncoveredCount.
+	// Uncovered are the topics whose records are not in the bucket, up to MaxUncovered of UncoveredCount.
 	Uncovered      []string `json:"uncovered_topics"`
 	UncoveredCount int      `json:"uncovered_count"`
 	Restoring      []string `json:"restoring,omitempty"` // topics that are closed until their restore is complete
@@ -91,7 +91,7 @@ type ClusterStatus struct {
 	OfflineCount    int          `json:"offline"`     // partitions that have no leader
 	Reassigning     int          `json:"reassigning"` // partitions whose replicas are being moved
 	FewReplicas     int          `json:"few_copies"`  // partitions below the configured replication factor
-	// Unsettled are partitions that are offline, under-replicated or being moved, up to MostUnsettled.
+	// Unsettled are partitions that are offline, under-replicated or being moved, up to MaxUnsettled.
 	Unsettled []PartitionStatus `json:"unsettled"`
 }
 

@@ -50,9 +50,10 @@ func (r changer) change(ctx context.Context, change any) error {
 	case admin.RemoveNode:
 		return r.remove(ctx, m)
 	case admin.Bootstrap:
-		accepted, err := kit.Ask[metadata.BootstrapAccepted](ctx, r.system, r.metadata, func(replyTo kit.Address) any {
-			return metadata.Bootstrap{Without: m.Without, ReplyTo: replyTo}
-		})
+		accepted, err := kit.Ask[metadata.BootstrapAccepted](ctx, r.system, r.metadata,
+			func(replyTo kit.Address) any {
+				return metadata.Bootstrap{Without: m.Without, ReplyTo: replyTo}
+			})
 		return errors.Join(err, accepted.Err)
 	case admin.AddReplicas:
 		_, err := r.submit(ctx, controller.RaiseReplication{})

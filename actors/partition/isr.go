@@ -14,7 +14,8 @@ import (
 // The Raft leader alone shrinks and expands it (raftactor/group/isr.go). A follower leaves the ISR when its
 // node is unreachable or it lags behind the commit index for too long, and rejoins when it has caught up.
 // The group reports each change in a group.MembersChanged, Actor.publish stores the result in the Replica,
-// and the replica manager announces it to the other nodes. Learners and witnesses are never in the ISR.
+// and the replica manager announces it to the other nodes. The group's ISR includes learners that have caught
+// up, and this function removes them. Witnesses are in neither ISR.
 //
 // Unlike in Kafka, ISR shrinking does not lower the number of votes that a commit needs, which is always a
 // Raft quorum. The ISR is what clients see in Metadata responses, what min.insync.replicas is checked

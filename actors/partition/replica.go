@@ -135,8 +135,8 @@ func (r *Replica) publishLog(log *partitionlog.Log) { r.log.Store(log) }
 
 var _ walactor.WriteStarter = (*partitionlog.DirectWriter)(nil)
 
-// startDirectWriter creates the direct writer, which writes batches directly to the segments of the log that is
-// opened next.
+// startDirectWriter creates the direct writer, which writes batches directly to the segments of the log that
+// is opened next.
 func (r *Replica) startDirectWriter(loaded []wal.Entry) walactor.DirectWriter {
 	directWriter := partitionlog.NewDirectWriter(loaded, isShares)
 	r.directWriter.Store(directWriter)

@@ -65,7 +65,7 @@
 // # Controlled shutdown
 //
 // Unlike in Kafka, the controller takes no part in a controlled shutdown. The broker
-// (actors/broker/stop.go) asks the Raft host to transfer its leaderships to other nodes
+// (actors/broker/controlled_shutdown.go) asks the Raft host to transfer its leaderships to other nodes
 // (raftactor/controlled_shutdown.go), and stops this manager only after that. The managers announce the new
 // leaders like any others, and their preferred leader election skips a node that is shutting down
 // (Peers.Leaving). Once the restarted node is back in the ISR, preferred leader election returns its

@@ -14,9 +14,10 @@ import (
 	"github.com/chronik-go/chronik/storage/wal"
 )
 
-// Unclean recovery brings back a partition whose Raft group has permanently lost its quorum, by a forced
-// reconfiguration: the partition gets a new group, seeded with the best remaining log. It takes the place
-// of Kafka's unclean leader election, which Raft never performs.
+// Quorum-loss recovery, which is called unclean recovery if it may lose records, brings back a partition
+// whose Raft group has permanently lost its quorum, by a forced reconfiguration: the partition gets a new
+// group, seeded with the best remaining log. It takes the place of Kafka's unclean leader election, which
+// Raft never performs.
 //
 // A group without a quorum cannot report that, and the image does not know the actual voters. So the
 // manager runs a quorum-loss check, either for a leaderless local replica whose partition no longer has its

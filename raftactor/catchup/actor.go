@@ -13,7 +13,9 @@ import (
 
 // Open opens a snapshot of a group on another node, for a state machine that holds the state have. It may
 // block on the network.
-type Open func(ctx context.Context, node int32, group wal.GroupID, have []byte) (applier.SnapshotSource, error)
+type Open func(
+	ctx context.Context, node int32, group wal.GroupID, have []byte,
+) (applier.SnapshotSource, error)
 
 // Pull is the non-blocking form of Open. It calls arrived for each chunk that Stream.More has requested. It
 // calls ended with nil after the last chunk, or with the error that ended the transfer.

@@ -10,7 +10,7 @@
 //	Parent    group-<name>
 //	Children  none
 //	Owns      the stream from the other replica
-//	On panic  the unit of the group is rebuilt
+//	On panic  the group's core and applier are restarted
 //	Loses     nothing: what the machine has taken stays with it
 //	Mailbox   one by one
 //	Blocks    never; its reader does, on the network

@@ -35,7 +35,7 @@ type cluster struct {
 	t        *testing.T
 	random   *rand.Rand
 	replicas []*replica
-	voters   []uint64 // the founders; the others join
+	voters   []uint64 // the initial voters; the others join
 	nodeOf   func(replica uint64) int32
 	cut      map[[2]int32]bool
 	deaf     uint64 // the replica that flow brings no messages, though its links are up

@@ -38,11 +38,14 @@ func ForceNewCluster(s wal.State, replica uint64) (ForcedCluster, error) {
 			continue
 		}
 		if now, err = now.after(e); err != nil {
-			return ForcedCluster{}, fmt.Errorf("change of the members of group %d at %d: %w", s.Group, e.GetIndex(), err)
+			return ForcedCluster{}, fmt.Errorf("change of the members of group %d at %d: %w",
+				s.Group, e.GetIndex(), err)
 		}
 	}
 	if !slices.Contains(now.Voters, replica) {
-		return ForcedCluster{}, &StateError{s.Group, fmt.Sprintf("replica %x has no vote among %x", replica, now.Voters)}
+		return ForcedCluster{}, &StateError{
+			s.Group, fmt.Sprintf("replica %x has no vote among %x", replica, now.Voters),
+		}
 	}
 	last, _ := log.End()
 	one := ForcedCluster{Update: wal.Update{Group: s.Group}}

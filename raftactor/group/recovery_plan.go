@@ -19,7 +19,8 @@ import (
 //
 // Recovery is also unclean if a witness has a more up-to-date log than every remaining data replica. Unclean
 // recovery is the counterpart of Kafka's unclean leader election. This file only reports whether a plan is
-// lossless; the controller carries out an unclean one only when an operator force-removes a dead broker.
+// lossless; the controller carries out an unclean one only when an operator force-removes one of the
+// partition's brokers.
 //
 // No replica knows the current voters for certain. But a membership change is committed by a quorum of the
 // old voters. So a set of replicas that intersects every such quorum has the change in one of its logs, and

@@ -22,7 +22,9 @@ type Throttle struct {
 const stepsPerSecond = 10
 
 // Slow returns a source whose chunks come no faster than the limit allows, until ctx ends.
-func (t *Throttle) Slow(ctx context.Context, source applier.SnapshotSource, limit Limit) applier.SnapshotSource {
+func (t *Throttle) Slow(
+	ctx context.Context, source applier.SnapshotSource, limit Limit,
+) applier.SnapshotSource {
 	return &throttledSource{SnapshotSource: source, ctx: ctx, throttle: t, limit: limit}
 }
 

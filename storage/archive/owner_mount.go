@@ -14,7 +14,7 @@ import (
 // reclaimName is the file by which an operator says that an empty folder replaces one that is lost.
 const reclaimName = folderOwners + "/reclaim"
 
-// maxRecordBytes bounds the file of RecordClaimIn, which has a cluster id and an escaped path.
+// maxRecordBytes bounds the file of RecordOwnershipIn, which has a cluster id and an escaped path.
 const maxRecordBytes = 16 << 10
 
 // ownershipRecord records that this node has seen an owner in its folder. Without it, the mount point of an

@@ -29,9 +29,9 @@ type Options struct {
 	// Owner is the id of the data directory. A log that names another one is refused with a *[MissingError]: it
 	// was copied here in the place of the right one. Zero, here or there, is not looked at.
 	Owner [16]byte
-	// RecordPosition records, durably and outside of the log's directory, the durable position. It is called when a
-	// file was started, before anything is written to it or an older file is reused, and by Close. An error
-	// makes the log fail. May be nil.
+	// RecordPosition records, durably and outside of the log's directory, the durable position. It is called
+	// when a file was started, before anything is written to it or an older file is reused, and by Close. An
+	// error makes the log fail. May be nil.
 	RecordPosition func(DurablePosition) error
 	// Durable is kept up to date with the last frame that is durable, for any goroutine to read; may be nil.
 	Durable *atomic.Uint64

@@ -41,7 +41,7 @@ func TestOnlyTheCurrentGenerationWritesCheckpoints(t *testing.T) {
 	other := load(2)
 	for name, generation := range map[string]uint64{"none": 0, "before": first.Generation, "other": other.Generation} {
 		if err := checkpoint(1, 2, generation); !errors.Is(err, walactor.ErrStaleGeneration) {
-			t.Errorf("%s: got %v, want ErrOutlived", name, err)
+			t.Errorf("%s: got %v, want ErrStaleGeneration", name, err)
 		}
 	}
 	if err := checkpoint(1, 2, second.Generation); err != nil {
@@ -50,7 +50,7 @@ func TestOnlyTheCurrentGenerationWritesCheckpoints(t *testing.T) {
 	append(wal.Update{Group: 1, Remove: true})
 	append(entries(1, 1, 10, 10, 10))
 	if err := checkpoint(1, 3, second.Generation); !errors.Is(err, walactor.ErrStaleGeneration) {
-		t.Errorf("from before the removal: got %v, want ErrOutlived", err)
+		t.Errorf("from before the removal: got %v, want ErrStaleGeneration", err)
 	}
 	if got := load(1); got.State.Checkpoint.Index != 0 || len(got.State.Entries) != 3 {
 		t.Errorf("got checkpoint %d and %d entries, want those of the new group", got.State.Checkpoint.Index,

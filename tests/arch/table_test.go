@@ -112,7 +112,7 @@ const (
 // files may block, and a go statement may start only the functions that they declare.
 var ioFiles = []string{
 	"reader.go", "writer.go", "acceptor.go", "server.go", "dialer.go", "heartbeat.go", "ticker_portable.go",
-	"start.go", "metrics_export.go", "pace.go", "errand.go",
+	"start.go", "metrics_export.go",
 }
 
 // banned is what the code of actors must not do in a turn, with what to do instead.
@@ -141,6 +141,8 @@ var allowed = map[string]string{
 	"actors/conn/tls_transport.go":     "runs below TLS, whose reader and writer share it for a moment",
 	"actors/broker/cluster_changes.go": "runs on the goroutines of the HTTP listener, which may wait",
 	"actors/broker/backup.go":          "runs on the goroutines of the HTTP listener, which may wait",
+	"actors/tier/throttle.go":          "runs in background tasks, which may wait",
+	"actors/tier/upload.go":            "runs in background tasks, which may wait",
 	"storage/walactor/stall.go":        "watches from outside whether the disk answers during a turn",
 
 	"actors/request/fetch/session_cache.go": "a table that connections share, locked for a moment: sessions outlive them",

@@ -43,7 +43,7 @@ func TestNodeWithoutVoteSaysSo(t *testing.T) {
 		n.stop()
 		n.fs, n.log = vfs.NewMem(), zerolog.New(log)
 		deaf, err := n.faults.Add(kit.Fault{
-			Path: "broker/metadata", Message: "group.StandingDescribed", Times: -1, Do: kit.Drop,
+			Path: "broker/metadata", Message: "group.ReplicaDescribed", Times: -1, Do: kit.Drop,
 		})
 		if err != nil {
 			t.Fatal(err)

@@ -60,7 +60,7 @@ func TestOneNodeBecomesThreeAndOneAgain(t *testing.T) {
 	awaitBrokers(c, 3)
 	c.AwaitInSync(lab.Patience, topic)
 	restarted := load.Window{From: from, To: l.Now()}
-	if out := command(t, first, "cluster", "rebalance"); !strings.Contains(out, "fewer copies than replication_factor") {
+	if out := command(t, first, "cluster", "rebalance"); !strings.Contains(out, "fewer replicas than replication_factor") {
 		t.Errorf("partitions with one copy are balanced, and nobody says more:\n%s", out)
 	}
 

@@ -79,7 +79,7 @@ func TestABundleHasEverythingButSecrets(t *testing.T) {
 	}
 	files := unpack(t, file)
 	for name, want := range map[string]string{
-		"README.txt": "node-1/status.json", "machine.txt": "processors", "node-1/status.json": `"ready": true`,
+		"README.txt": "node-1/status.json", "machine.txt": "CPUs", "node-1/status.json": `"ready": true`,
 		"node-1/tree.json": "broker", "node-1/metrics.txt": "chronik_connections", "node-1/goroutines.txt": "goroutine profile",
 		"node-1/configuration.txt": "admin.api_key = (set)", "node-1/log.txt": "chronik is ready", "node-1/heap.pprof": "",
 		"node-1/cpu.pprof": "", "cluster/brokers.json": kafka[strings.LastIndex(kafka, ":")+1:], "cluster/topics.json": "[",

@@ -51,16 +51,16 @@ type RecoveryPlan struct {
 func (i *QuorumCheck) PlanRecovery() RecoveryPlan {
 	p := &i.Partition
 	j := RecoveryPlan{Reconfiguration: Reconfiguration{Partition: p.Index, Group: p.Group}}
-	leaver, held := p.ReplicaOn(i.ForceRemoved)
-	removed := i.ForceRemoved != NoBroker && !i.Alive(i.ForceRemoved)
-	if held && removed && i.Gone && slices.Contains(p.Removing, leaver) && !slices.Contains(p.Lost, leaver) {
+	leaver, leaverHasReplica := p.ReplicaOn(i.ForceRemoved)
+	leaverIsDown := i.ForceRemoved != NoBroker && !i.Alive(i.ForceRemoved)
+	if leaverHasReplica && leaverIsDown && i.Gone && slices.Contains(p.Removing, leaver) && !slices.Contains(p.Lost, leaver) {
 		j.Lost = []image.ReplicaID{leaver}
 	}
 	members := slices.Concat(p.Replicas, p.Witnesses())
 	result := group.PlanRecovery(i.States, numbersOf(members), func(id uint64) bool {
 		replica := replicaIDOf(id)
 		return planted.GiveUpLiving || i.diskLost(replica) || i.notStarted(id) || i.declaredLost(id) ||
-			removed && replica.Broker() == i.ForceRemoved
+			leaverIsDown && replica.Broker() == i.ForceRemoved
 	})
 	switch {
 	case result.HasQuorum:
@@ -68,9 +68,9 @@ func (i *QuorumCheck) PlanRecovery() RecoveryPlan {
 		for _, id := range result.WaitFor {
 			j.Waits = append(j.Waits, replicaIDOf(id).Broker())
 		}
-	case !result.Lossless && !held && !removed: // recovery may lose records, and no operator has allowed it
+	case !result.Lossless && !leaverHasReplica && !leaverIsDown: // recovery may lose records, and no operator has allowed it
 		j.NeedsOperator = true
-	case !result.Lossless && removed && !i.Gone:
+	case !result.Lossless && leaverIsDown && !i.Gone:
 		j.Waits = []int32{i.ForceRemoved}
 	default:
 		j.NewGroup, j.Seeds, j.Unreachable = true, replicasOf(result.InitialVoters), i.unreachable()

@@ -60,6 +60,7 @@ func reconfiguration(tail *image.Image, p image.Partition, s Reconfiguration) *m
 	if s.Group != p.Group {
 		return nil
 	}
+	// The protobuf schema calls a Reconfiguration Succession, NewGroup Found, and Seeds Heirs.
 	next := &metadatapb.Succession{Group: uint64(s.Group), Found: s.NewGroup}
 	for _, replica := range s.Lost {
 		if slices.Contains(p.Removing, replica) && !slices.Contains(p.Lost, replica) {

@@ -63,7 +63,8 @@ func (w *pendingRequest) setLimits(r *kmsg.ShareFetchRequest, most int) {
 	w.fetches = r.MaxRecords > 0
 	w.limits = sharepartition.Acquire{
 		Session: w.session.number, MaxRecords: int(r.MaxRecords), Exact: r.ShareAcquireMode == 1,
-		BatchSize: int(r.BatchSize), MaxBytes: min(max(0, int(r.MaxBytes)), most), MinBytes: max(1, int(r.MinBytes)),
+		BatchSize: int(r.BatchSize),
+		MaxBytes:  min(max(0, int(r.MaxBytes)), most), MinBytes: max(1, int(r.MinBytes)),
 	}
 	w.limits.MinBytes = min(w.limits.MinBytes, max(1, w.limits.MaxBytes))
 }

@@ -44,7 +44,7 @@ const (
 	// maxInflight bounds the active jobs and, separately, the appends that other nodes have forwarded. Further
 	// jobs are queued, and further forwarded appends fail with link.ErrBusy.
 	maxInflight = 64
-	// attempts, is the number of consecutive failures after which a job is abandoned. The backoff between
+	// maxAttempts is the number of consecutive failures after which a job is abandoned. The backoff between
 	// attempts doubles from minBackoff up to maxBackoff.
 	maxAttempts = 5
 	minBackoff  = time.Second
@@ -184,7 +184,8 @@ func (a *Actor) append(c *kit.Context, token uint64, topic *image.Topic, setting
 	default:
 		body := binary.BigEndian.AppendUint32(append([]byte(nil), topic.ID[:]...), uint32(index))
 		a.options.Links.Link(leader.Node).Tell(link.Call{
-			Node: leader.Node, Service: link.ServiceDeadLetter, Body: append(body, records...), Timeout: requestTimeout,
+			Node: leader.Node, Service: link.ServiceDeadLetter, Body: append(body, records...),
+			Timeout: requestTimeout,
 			ReplyTo: c.Self(), Token: token,
 		})
 	}
@@ -258,7 +259,7 @@ func (a *Actor) abandon(c *kit.Context, token uint64, err error) {
 	a.log.Error().Err(err).Str("group", one.Group).Str("letters", a.options.Settings(one.Group).Topic).
 		Str("topic", one.Source.Topic).Int32("partition", one.Source.Partition).
 		Int64("first", int64(one.next)).Int64("last", int64(one.Last)).
-		Msg("cannot write to a dead-letter topic; the records are given up without")
+		Msg("cannot write to a dead-letter topic; archiving the records without DLQ records")
 	a.finish(c, token)
 }
 

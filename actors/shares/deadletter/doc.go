@@ -38,7 +38,7 @@
 //	the topic is not enabled as a DLQ, or its      the write is abandoned at once
 //	name is not allowed
 //	no leader, a full disk, a lost connection      retried with backoff, abandoned after maxAttempts
-//	the source record is too large to copy         the DLQ record has only the six headers
+//	a copy exceeds 256 KiB or max.message.bytes    the DLQ record has only the six headers
 //	the source record cannot be read               the same, after maxAttempts reads; the error is logged
 //
 // A record whose DLQ write is abandoned is still archived, as in Kafka, so that it does not block its share

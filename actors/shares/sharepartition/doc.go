@@ -30,8 +30,8 @@
 // Unlike Kafka, Chronik has no separate share coordinator: the partition's own Raft group replicates the
 // share state. Acquisitions and lock renewals exist only in the leader's memory. Every other state change is
 // proposed to the Raft group, and an acknowledgement gets its reply when a quorum has committed it. Several
-// proposals may be in flight. A rejected proposal is rolled back, which leaves its records acquired by the
-// same session as before.
+// proposals may be in flight. A proposal that is refused with group.ErrBusy is rolled back, which leaves its
+// records acquired by the same session as before. Any other failure stops the actor, which loses its locks.
 //
 // # Waiting for records
 //

@@ -120,7 +120,7 @@ func (r *Restore) refusal(plan *jobs.Report) error {
 func (r *Restore) confirm(s *session.Session, plan *jobs.Report) error {
 	if !s.JSON {
 		printSource(s, plan)
-		table := s.Table("TOPIC", "PARTITIONS", "COPIES", "OFFSETS", "MISSING")
+		table := s.Table("TOPIC", "PARTITIONS", "REPLICAS", "OFFSETS", "MISSING")
 		for _, topic := range plan.Topics {
 			there, missing := counts(topic)
 			table.Row(topic.Name, len(topic.Partitions), topic.Copies, show.Right(show.Count(there)),

@@ -272,7 +272,7 @@ func portion(size, some, all int64) int64 {
 
 // show prints the plan.
 func (r *run) show(s *session.Session) error {
-	table := s.Table("TOPIC", "PARTITIONS", "COPIES", "TO COPY", "SIZE", "STATE")
+	table := s.Table("TOPIC", "PARTITIONS", "REPLICAS", "TO COPY", "SIZE", "STATE")
 	for _, one := range r.Topics {
 		size := "-"
 		if one.Bytes != nil {

@@ -162,7 +162,7 @@ func (l *load) print(s *session.Session, written, read result) error {
 			Read       result `json:"read"`
 		}{l.topic.partitions, l.topic.replicas, l.size, l.Acks, written, read})
 	}
-	if err := s.Line("%s records, %d partitions, %d copies, acks %s", show.Bytes(l.size), l.topic.partitions,
+	if err := s.Line("%s records, %d partitions, %d replicas, acks %s", show.Bytes(l.size), l.topic.partitions,
 		l.topic.replicas, l.Acks); err != nil {
 		return err
 	}

@@ -73,7 +73,9 @@ func (s *Session) Confirm(yes bool, question string) error {
 		return ops.Misuse("nothing was changed: there is no terminal to ask at, so this needs --yes")
 	}
 	fmt.Fprintf(s.Stderr, "%s [y/N] ", question)
-	answer, err := s.ReadInterruptibly(func() (string, error) { return bufio.NewReader(s.Stdin).ReadString('\n') })
+	answer, err := s.ReadInterruptibly(func() (string, error) {
+		return bufio.NewReader(s.Stdin).ReadString('\n')
+	})
 	if err != nil {
 		fmt.Fprintln(s.Stderr)
 	}
@@ -87,8 +89,8 @@ func (s *Session) Confirm(yes bool, question string) error {
 	return errors.New("nothing was changed")
 }
 
-// ReadInterruptibly returns the result of read, or the context's error if the command is interrupted first. A read
-// from a terminal or a pipe cannot be cancelled, so its goroutine then ends with the process.
+// ReadInterruptibly returns the result of read, or the context's error if the command is interrupted first. A
+// read from a terminal or a pipe cannot be cancelled, so its goroutine then ends with the process.
 func (s *Session) ReadInterruptibly(read func() (string, error)) (string, error) {
 	type answer struct {
 		text string

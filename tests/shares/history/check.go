@@ -136,7 +136,8 @@ func (c *checker) checkLocks(l *timeline, a, b Delivery) {
 	aFirst := a.Count <= b.Count && c.freed(l, a) <= b.When.To
 	bFirst := b.Count <= a.Count && c.freed(l, b) <= a.When.To
 	if a.Consumer != b.Consumer && !aFirst && !bFirst {
-		c.report(Shared, "%v went to %s by %v and to %s by %v", a.Record, a.Consumer, a.When.To, b.Consumer, b.When.To)
+		c.report(Shared, "%v went to %s by %v and to %s by %v",
+			a.Record, a.Consumer, a.When.To, b.Consumer, b.When.To)
 	}
 }
 

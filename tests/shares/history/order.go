@@ -46,7 +46,8 @@ func (c *checker) responses() map[topicPartition][]response {
 		list := all[h.topicPartition()]
 		if i > 0 {
 			before := c.Deliveries[i-1]
-			if before.topicPartition() == h.topicPartition() && before.Consumer == h.Consumer && before.When == h.When {
+			if before.topicPartition() == h.topicPartition() && before.Consumer == h.Consumer &&
+				before.When == h.When {
 				if before.Offset >= h.Offset {
 					c.report(Overtaken, "%v came after %d in one answer to %s", h.Record, before.Offset, h.Consumer)
 				}

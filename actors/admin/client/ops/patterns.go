@@ -6,8 +6,9 @@ import (
 	"strings"
 )
 
-// MatchNames returns the names that match any pattern, in the order of names, and the patterns that match no name.
-// In a pattern, * matches any text and ? one character. A pattern that equals a name matches only that name.
+// MatchNames returns the names that match any pattern, in the order of names, and the patterns that match no
+// name. In a pattern, * matches any text and ? one character. A pattern that equals a name matches only that
+// name.
 func MatchNames(names, patterns []string) (picked, unmatched []string) {
 	chosen := make(map[string]bool)
 	for _, pattern := range patterns {

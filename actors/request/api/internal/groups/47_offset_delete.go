@@ -28,7 +28,8 @@ func OffsetDelete(env *request.Env, client request.Client, r *protocol.Request) 
 				continue
 			}
 			d.outcomes = append(d.outcomes, common.Forwarded)
-			wanted.Partitions = append(wanted.Partitions, offsets.TopicPartition{Topic: topic.Topic, Partition: p.Partition})
+			wanted.Partitions = append(wanted.Partitions,
+				offsets.TopicPartition{Topic: topic.Topic, Partition: p.Partition})
 		}
 	}
 	task := common.NewGroupsTask(env, client).ForKey(body.Group, wanted, protocol.InvalidGroupID, d.response)

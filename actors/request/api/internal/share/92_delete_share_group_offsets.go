@@ -73,7 +73,8 @@ func deletedShare(topic [16]byte, outcomes share.Outcomes) (code int16, message 
 func sortedPartitions(starts map[share.TopicPartition]int64) []share.TopicPartition {
 	partitions := make([]share.TopicPartition, 0, len(starts))
 	for at, start := range starts {
-		partitions = append(partitions, share.TopicPartition{Topic: at.Topic, Partition: at.Partition, Start: start})
+		partitions = append(partitions,
+			share.TopicPartition{Topic: at.Topic, Partition: at.Partition, Start: start})
 	}
 	slices.SortFunc(partitions, func(a, b share.TopicPartition) int {
 		return cmp.Or(bytes.Compare(a.Topic[:], b.Topic[:]), cmp.Compare(a.Partition, b.Partition))
