@@ -53,7 +53,8 @@ func (i *QuorumCheck) PlanRecovery() RecoveryPlan {
 	j := RecoveryPlan{Reconfiguration: Reconfiguration{Partition: p.Index, Group: p.Group}}
 	leaver, leaverHasReplica := p.ReplicaOn(i.ForceRemoved)
 	leaverIsDown := i.ForceRemoved != NoBroker && !i.Alive(i.ForceRemoved)
-	if leaverHasReplica && leaverIsDown && i.Gone && slices.Contains(p.Removing, leaver) && !slices.Contains(p.Lost, leaver) {
+	if leaverHasReplica && leaverIsDown && i.Gone && slices.Contains(p.Removing, leaver) &&
+		!slices.Contains(p.Lost, leaver) {
 		j.Lost = []image.ReplicaID{leaver}
 	}
 	members := slices.Concat(p.Replicas, p.Witnesses())
@@ -68,7 +69,8 @@ func (i *QuorumCheck) PlanRecovery() RecoveryPlan {
 		for _, id := range result.WaitFor {
 			j.Waits = append(j.Waits, replicaIDOf(id).Broker())
 		}
-	case !result.Lossless && !leaverHasReplica && !leaverIsDown: // recovery may lose records, and no operator has allowed it
+	case !result.Lossless && !leaverHasReplica && !leaverIsDown:
+		// Recovery may lose records, and no operator has allowed that.
 		j.NeedsOperator = true
 	case !result.Lossless && leaverIsDown && !i.Gone:
 		j.Waits = []int32{i.ForceRemoved}
