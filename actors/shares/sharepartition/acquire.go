@@ -21,7 +21,7 @@ func (a *Actor) available() int {
 	a.window.AdvanceStart(view.Start())
 	next := a.window.Next()
 	switch {
-	case a.fetchingRemote:
+	case a.fetchingRemote, a.pendingChecks > 0:
 		return 0
 	case next < a.window.End():
 		return math.MaxInt

@@ -52,7 +52,9 @@ type Actor struct {
 	stopping    bool            // the actor stops at the end of this turn
 	startOffset protocol.Offset // initial start offset of a new group, while it is being written
 
-	fetchingRemote bool // the next records are being fetched from remote storage
+	isr            []int32 // the ISR at the last acquisition
+	pendingChecks  int     // unanswered leadership checks; no records are acquired meanwhile
+	fetchingRemote bool    // the next records are being fetched from remote storage
 }
 
 // pendingWrite is an uncommitted state write, with the callers whose acknowledgements it contains.
@@ -85,8 +87,10 @@ const (
 	// idleInterval is the interval between idle checks. An actor that was unused for a whole interval stops.
 	idleInterval = time.Minute
 	// readState and writeStart are the tokens of the proposals that load the durable state and write the
-	// initial start offset. Other proposals use their 16-bit write number as the token.
+	// initial start offset. State writes use their 16-bit write number as the token.
 	readState, writeStart uint64 = 1 << 32, 1<<32 + 1
+	// checkLeadership is the token of a leadership check.
+	checkLeadership = writeStart + 1
 )
 
 // Spec returns how to spawn the actor.
@@ -192,6 +196,7 @@ func (a *Actor) onAcquire(c *kit.Context, m Acquire) {
 	a.busy = true
 	a.clearNotified(m.Session)
 	a.removeWaiter(m.Session)
+	a.maybeCheckLeadership(c)
 	reply := a.acquire(c, &m)
 	reply.Token, reply.From = m.Token, c.Self()
 	if reply.Records == nil && reply.Code == protocol.None {
@@ -373,7 +378,7 @@ func (w *pendingWrite) reply(code protocol.Code) {
 // open builds the window from the durable state, resends the records that are still Archiving to the DLQ
 // writer, and handles the stashed messages.
 func (a *Actor) open(c *kit.Context, state *shares.State) {
-	a.window = window.Open(state)
+	a.window, a.isr = window.Open(state), a.replica.Leadership().InSync
 	for _, dlqRange := range a.window.PendingDLQ(a.settings().Limits) {
 		a.sendToDLQ(c, dlqRange)
 	}

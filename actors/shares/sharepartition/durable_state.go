@@ -20,6 +20,8 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 		a.onRead(c, m)
 	case m.Token == writeStart:
 		a.onStartWritten(c, m)
+	case m.Token == checkLeadership:
+		a.onLeadershipChecked(m)
 	default:
 		a.onWritten(c, m)
 	}
