@@ -135,7 +135,7 @@ func TestThePageQuotesWhatTheProgramSays(t *testing.T) {
 	}
 	_, table, _ := strings.Cut(string(text), "| it says | do this |\n| --- | --- |\n")
 	table, _, _ = strings.Cut(table, "\n\n")
-	sources := sourcesOf(t, "../../storage", "../../raftactor", "../../actors", "../../cmd", "../../commands")
+	sources := sourcesOf(t, "../../storage", "../../raftactor", "../../actors", "../../cmd")
 	rows := strings.Split(table, "\n")
 	if len(rows) < 5 {
 		t.Fatalf("the table has only %d rows", len(rows))
