@@ -33,13 +33,26 @@ func (r *report) Cluster() admin.ClusterStatus {
 	for _, node := range nodes {
 		s.Nodes = append(s.Nodes, *node)
 	}
-	for _, expected := range i.Expected() {
+	for _, expected := range unregisteredNodes(i) {
 		s.Nodes = append(s.Nodes, admin.NodeStatus{
 			ID: expected.ID, Alive: r.alive(expected.ID), Kafka: expected.Kafka, Raft: expected.Raft,
 		})
 	}
 	slices.SortFunc(s.Nodes, func(a, b admin.NodeStatus) int { return int(a.ID) - int(b.ID) })
 	return s
+}
+
+// unregisteredNodes returns the members of the cluster that cannot hold replicas yet: nodes that an operator
+// has added, and initial voters that have not registered since the bootstrap.
+func unregisteredNodes(i *image.Image) []image.ExpectedBroker {
+	nodes := i.Expected()
+	for _, id := range i.Founders() {
+		added := slices.ContainsFunc(nodes, func(n image.ExpectedBroker) bool { return n.ID == id })
+		if i.Broker(id) == nil && !added {
+			nodes = append(nodes, image.ExpectedBroker{ID: id})
+		}
+	}
+	return nodes
 }
 
 // count adds a partition to the figures of the nodes and the cluster.

@@ -4,4 +4,6 @@
 // -update writes them. cmd/chronik-server does the same for the page of commands. Everything else that can be
 // looked up has to exist: links, files, settings, metrics, HTTP paths and make targets that a document names.
 // Go examples have to compile. Package tests/pages runs whole procedures.
+//
+// This package is not part of the supported API.
 package docs
