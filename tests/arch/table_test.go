@@ -70,7 +70,7 @@ var ladder = [][]string{
 	{"storage/vfs"},
 	{"actors/kit"},
 	{"actors/kit/planted"},
-	{"actors/memnet", "internal/pemfile", "internal/redact"},
+	{"actors/memnet", "internal/pemfile", "internal/redact", "internal/slogbridge"},
 	{"protocol/batch"},
 	{"protocol"},
 	{"actors"}, // only the embedded package comments
