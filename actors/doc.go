@@ -27,6 +27,7 @@
 //
 //   - metadata: the controller, the metadata image and the bootstrap of a cluster
 //   - replicamanager: the replicas of this node, retention and unclean recovery
+//   - tunnel: Kafka connections from this process to any node, without a Kafka port
 //   - interbroker: Kafka requests from one broker to another
 //
 // The operations packages serve operators:
@@ -90,8 +91,9 @@
 //	│  ├─ call-<id>            serves one request that waits for other actors or for the disk
 //	│  └─ pull-<id>            decodes the records of one Fetch or Watch
 //	│     └─ fetch-<id>        reads those records, and waits for new ones
-//	├─ console                 gives console users in-process Kafka connections
-//	│  ├─ conn-<n>             serves one Kafka connection of a console user
+//	├─ tunnel                  accepts Kafka connections from the embedding program and the console
+//	│  └─ conn-<n>             serves one such connection
+//	├─ console                 queues the searches of console users
 //	│  └─ search-<n>           runs one step of a record search
 //	├─ telemetry               aggregates client metrics, and forwards them to a collector
 //	├─ exporter                looks up end offsets and record timestamps for lag metrics
@@ -112,6 +114,7 @@
 //	cleaner                    It is restarted, and the interrupted compaction starts over.
 //	metadata, partitions       It is restarted from the image and the running Raft groups.
 //	audit                      It is restarted. Events not yet in the topic remain only in the log.
+//	tunnel                     Its connections close, and their clients connect again.
 //	console, search            Waiting pages get an error and retry; a search resumes at its position.
 //	telemetry                  It is restarted, and clients fetch their subscriptions again.
 //	exporter                   It is restarted, and one scrape lacks the lag of some groups.

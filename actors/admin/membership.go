@@ -24,7 +24,7 @@ const (
 // started with a peer list that names the other nodes.
 type AddNode struct {
 	ID    int32  `json:"node_id"`
-	Kafka string `json:"kafka_addr"`         // HOST:PORT that clients are told
+	Kafka string `json:"kafka_addr"`         // HOST:PORT that clients are told; empty without a Kafka listener
 	WAL   string `json:"wal_addr,omitempty"` // accepted and not used
 	Raft  string `json:"raft_addr"`          // HOST:PORT that the other nodes connect to
 }
@@ -77,7 +77,7 @@ func (m AddNode) check() error {
 	for _, address := range []struct {
 		key, text string
 		required  bool
-	}{{"kafka_addr", m.Kafka, true}, {"wal_addr", m.WAL, false}, {"raft_addr", m.Raft, true}} {
+	}{{"kafka_addr", m.Kafka, false}, {"wal_addr", m.WAL, false}, {"raft_addr", m.Raft, true}} {
 		if address.text == "" && !address.required {
 			continue
 		}

@@ -47,6 +47,7 @@ const (
 	nameExporter     = "exporter"
 	nameTelemetry    = "telemetry"
 	nameConsole      = "console"
+	nameTunnel       = "tunnel"
 	nameShares       = "shares"
 )
 
@@ -120,6 +121,7 @@ type Actor struct {
 	draining bool // controlled shutdown has not reached its last step
 	err      error
 
+	undrained   []string      // the listeners' actors that have not replied to Drain
 	stopWaiters []kit.Address // callers of any further Stop
 	subscribers []Subscribe
 	notified    bool // the subscribers have been sent Stopped
@@ -324,7 +326,7 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	}
 	a.shared.Env.Quotas.Refresh()
 	a.caughtUp = a.caughtUp || m.CaughtUp
-	known := registered(m.Image, a.options.Config.NodeID, a.listeners.endpoints())
+	known := registered(m.Image, a.options.Config.NodeID, a.endpoints())
 	if a.phase != joining || !a.caughtUp || !known || a.electing {
 		return
 	}
@@ -494,7 +496,7 @@ func (a *Actor) onDataLost(c *kit.Context, m raftactor.DataLost) {
 // publish updates the readiness and the other state that the HTTP listener reports.
 func (a *Actor) publish(notReady error) {
 	now := &reported{notReady: notReady}
-	if endpoints := a.listeners.endpoints(); endpoints != nil {
+	if endpoints := a.listeners.endpoints(); len(endpoints) > 0 {
 		now.kafka = net.JoinHostPort(endpoints[0].Host, strconv.Itoa(int(endpoints[0].Port)))
 	}
 	if a.shared != nil {

@@ -200,7 +200,9 @@ func (a *Actor) spawn(c *kit.Context, name string) {
 			Log: a.options.Log,
 		}))
 	case nameConsole:
-		c.Spawn(name, a.consoleSpec())
+		c.Spawn(name, a.consoleSpec(c))
+	case nameTunnel:
+		c.Spawn(name, a.tunnelSpec())
 	case nameAdmin:
 		if a.options.Config.Bind.Metrics != config.Off {
 			c.Spawn(name, a.adminSpec(c))
@@ -240,7 +242,7 @@ func (a *Actor) metadataSpec(c *kit.Context) (kit.Spec, error) {
 	options := metadata.Options{
 		NodeID:    settings.NodeID,
 		Directory: id,
-		Endpoints: a.listeners.endpoints(),
+		Endpoints: a.endpoints(),
 		Rack:      settings.Rack,
 		ClusterID: a.storage.Dir.ClusterID(),
 		Features:  features.Initial(),

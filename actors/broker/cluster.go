@@ -91,7 +91,7 @@ func (a *Actor) network(c *kit.Context) *raftactor.Network {
 			Listen: a.options.listen(), Address: address, Self: a.cluster.self, TLS: a.cluster.tls,
 			Transport: a.options.Transport, Log: a.options.Log,
 			Known: a.known(), Rate: int(settings.Limits.CatchupRate), CatchUps: int(settings.Limits.Catchups),
-			TrustsPosition: a.trustsPosition(), Addresses: a.addresses(),
+			TrustsPosition: a.trustsPosition(), Addresses: a.addresses(), Tunnel: a.tunnelDialer(c).Accept,
 			Services: map[link.Service]kit.Address{
 				link.ServiceMetadata:   c.Self().Child(nameMetadata),
 				link.ServiceLeaders:    c.Self().Child(namePartitions),

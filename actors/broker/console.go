@@ -10,8 +10,10 @@ import (
 
 // consoleSpec returns the spec of the console actor. It runs even on nodes that serve no pages, because the
 // consoles of other nodes forward requests to it.
-func (a *Actor) consoleSpec() kit.Spec {
-	return console.Spec(console.Options{NodeID: a.options.Config.NodeID, Shared: a.shared, Log: a.options.Log})
+func (a *Actor) consoleSpec(c *kit.Context) kit.Spec {
+	return console.Spec(console.Options{
+		NodeID: a.options.Config.NodeID, Tunnel: c.Self().Child(nameTunnel), Shared: a.shared, Log: a.options.Log,
+	})
 }
 
 // pagesOf returns the console's HTTP handler, or nil without a console. The handler is created once, so that

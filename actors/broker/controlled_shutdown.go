@@ -91,11 +91,7 @@ func (a *Actor) onLeadershipTransferred(c *kit.Context, m raftactor.Resigned) {
 	// Stop the group coordinators first. Requests that wait for a rebalance would otherwise hold up the
 	// drain until its deadline.
 	c.Stop(c.Self().Child(nameGroups))
-	within := a.stopping.Within / 2
-	for _, one := range a.listeners {
-		name := one.settings.Name
-		c.Self().Child(listenerPrefix + name).Tell(listener.Drain{Name: name, Within: within, ReplyTo: c.Self()})
-	}
+	a.drainListeners(c, a.stopping.Within/2)
 }
 
 // onDrained drains the in-process requests (step 3) once all listeners have drained. Their deadline is

@@ -5,7 +5,7 @@
 //	actor     broker
 //	parent    none, or whoever embeds the node
 //	children  storage, raft, metadata, audit, partitions, brokers, groups, transactions, exporter,
-//	          telemetry, shares, recall, tier, backup, local, console, listener-<name>, admin
+//	          telemetry, shares, recall, tier, backup, local, tunnel, console, listener-<name>, admin
 //	owns      the order in which children start and stop; the backoff between their restarts
 //	on panic  the node stops
 //	loses     nothing that is not in the write-ahead log
@@ -65,7 +65,8 @@
 //
 //	setting                  note
 //	DataDir                  each node has its own, and locks it
-//	Bind.Kafka               with port 0 the node picks a free one: see Running.Addr, Ready.Kafka
+//	Bind.Kafka               with port 0 the node picks a free one: see Running.Addr, Ready.Kafka;
+//	                         config.Off opens no Kafka port
 //	Bind.Metrics             HTTP on 127.0.0.1:(10000 + node id), unless it is config.Off
 //	Peers, NodeID, Bind.Raft a cluster: the same list on all nodes; it sets the default replication factor
 //	Storage.WALFileBytes     64 MiB; a new node makes four such files at once, in memory with a vfs.Mem

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/conn"
@@ -26,7 +27,6 @@ type kafkaListener struct {
 	bound    net.Addr            // nil until it is bound
 	endpoint image.Endpoint      // the advertised endpoint
 	conn     conn.ListenerConfig // TLS and SASL
-	drained  bool                // it has replied to Drain
 }
 
 // kafkaListeners lists all Kafka listeners, beginning with the listener of bind.kafka.
@@ -54,13 +54,14 @@ func (ls kafkaListeners) of(name string) *kafkaListener {
 	return nil
 }
 
-// names returns the names of the listeners' actors.
+// names returns the names of the listeners' actors, and of the tunnel actor, which opens, drains and stops
+// with them.
 func (ls kafkaListeners) names() []string {
 	names := make([]string, len(ls))
 	for i, one := range ls {
 		names[i] = listenerPrefix + one.settings.Name
 	}
-	return names
+	return append(names, nameTunnel)
 }
 
 // bound reports whether all listeners have bound their addresses.
@@ -78,6 +79,15 @@ func (ls kafkaListeners) endpoints() []image.Endpoint {
 		endpoints[i] = one.endpoint
 	}
 	return endpoints
+}
+
+// endpoints returns the endpoints that the node registers, or nil until all listeners are bound. A
+// registration needs an endpoint, so a node without listeners has its pseudo-address.
+func (a *Actor) endpoints() []image.Endpoint {
+	if len(a.listeners) == 0 {
+		return []image.Endpoint{image.InsideOf(a.options.Config.NodeID)}
+	}
+	return a.listeners.endpoints()
 }
 
 // first returns the bound address of the first listener, which Ready.Kafka reports.
@@ -161,15 +171,28 @@ func (a *Actor) stopListeners(c *kit.Context) {
 	}
 }
 
+// drainListeners asks all listeners to drain. The tunnel actor goes by image.Inside, which no listener can.
+func (a *Actor) drainListeners(c *kit.Context, within time.Duration) {
+	a.undrained = a.listeners.names()
+	for _, actor := range a.undrained {
+		c.Self().Child(actor).Tell(listener.Drain{Name: listenerOf(actor), Within: within, ReplyTo: c.Self()})
+	}
+}
+
+func listenerOf(actor string) string {
+	if name, is := strings.CutPrefix(actor, listenerPrefix); is {
+		return name
+	}
+	return image.Inside
+}
+
 // drained marks the named listener as drained, and reports whether all listeners are. A listener that has
 // failed counts as drained.
 func (a *Actor) drained(c *kit.Context, name string) bool {
-	all := true
-	for _, one := range a.listeners {
-		one.drained = one.drained || one.settings.Name == name || !a.alive(c, listenerPrefix+one.settings.Name)
-		all = all && one.drained
-	}
-	return all
+	a.undrained = slices.DeleteFunc(a.undrained, func(actor string) bool {
+		return listenerOf(actor) == name || !a.alive(c, actor)
+	})
+	return len(a.undrained) == 0
 }
 
 // warnOfOpenListeners logs the listeners that give unauthenticated clients on other machines full access.

@@ -29,7 +29,7 @@ func (m Await) AnswerTo(a kit.Address) any {
 
 // Ready is the reply to Await. Subscribers also receive it when the node begins to serve clients.
 type Ready struct {
-	// Kafka is the bound address of the first Kafka listener.
+	// Kafka is the bound address of the first Kafka listener, or nil if there is none.
 	Kafka net.Addr
 	// Admin is the bound address of the HTTP listener, or nil if that listener is off.
 	Admin net.Addr

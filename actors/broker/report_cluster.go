@@ -124,7 +124,7 @@ func (r *report) links() []admin.LinkStatus {
 
 func clientAddress(broker *image.Broker) string {
 	endpoint, has := broker.Endpoint(image.NoListener)
-	if !has {
+	if !has || len(broker.Listeners()) == 0 {
 		return ""
 	}
 	return net.JoinHostPort(endpoint.Host, strconv.Itoa(int(endpoint.Port)))

@@ -44,7 +44,7 @@ func listenerProblems(brokers []*image.Broker) (problems []string) {
 func listenerNames(brokers []*image.Broker) []string {
 	names := map[string]string{}
 	for _, broker := range brokers {
-		for _, endpoint := range broker.Endpoints {
+		for _, endpoint := range broker.Listeners() {
 			names[strings.ToLower(endpoint.Listener)] = endpoint.Listener
 		}
 	}

@@ -90,8 +90,13 @@ func (r *Running) forceStop(ctx context.Context) error {
 var errHangs = errors.New("a part of the node hangs and keeps the rest from stopping")
 
 // Addr returns the HOST:PORT that the first Kafka listener is bound to. If port 0 was configured, it has the
-// port that the system chose.
-func (r *Running) Addr() string { return r.ready.Kafka.String() }
+// port that the system chose. It is "" on a node without Kafka listeners.
+func (r *Running) Addr() string {
+	if r.ready.Kafka == nil {
+		return ""
+	}
+	return r.ready.Kafka.String()
+}
 
 // AdminAddr returns the HOST:PORT that the HTTP listener is bound to, or "" if that listener is off.
 func (r *Running) AdminAddr() string {

@@ -9,8 +9,9 @@ import (
 )
 
 // NeedsPasswords reports whether every Kafka listener admits only users whose passwords the cluster stores.
+// It is false without listeners.
 func (c *Config) NeedsPasswords() bool {
-	return !slices.ContainsFunc(c.KafkaListeners(), func(one Listener) bool {
+	return len(c.KafkaListeners()) > 0 && !slices.ContainsFunc(c.KafkaListeners(), func(one Listener) bool {
 		return len(one.SASL) == 0 || slices.Contains(one.SASL, OAuthBearer)
 	})
 }

@@ -176,6 +176,8 @@ func (c *Config) completeRaft(found *problems) {
 	first := c.Bind.Kafka
 	if first == Off && len(c.Listeners) > 0 {
 		first = c.Listeners[0].Bind
+	} else if first == Off {
+		first = "0.0.0.0:0"
 	}
 	bindHost, _, err := net.SplitHostPort(first)
 	if err != nil {

@@ -97,9 +97,6 @@ func (c *Config) KafkaListeners() []Listener {
 // that a secured node does not also open an unauthenticated port by accident.
 func (c *Config) completeListeners(found *problems) (notes []string) {
 	if len(c.Listeners) == 0 {
-		if c.Bind.Kafka == Off {
-			found.add("", "bind.kafka", "is off, and there are no [[listeners]]: clients have no way in")
-		}
 		return nil
 	}
 	if len(c.Listeners) > maxListeners {

@@ -76,7 +76,6 @@ func TestListedListenersReplaceTheDefault(t *testing.T) {
 func TestListenersThatCannotBe(t *testing.T) {
 	entry := func(rest string) string { return "[[listeners]]\nname = \"a\"\nbind = \":9094\"\n" + rest }
 	for text, want := range map[string]string{
-		"[bind]\nkafka = \"off\"":                                     "there are no [[listeners]]",
 		"[listeners]\nname = \"a\"":                                   "is a list; begin each entry with [[listeners]]",
 		"[[listeners]]\nbind = \":9094\"":                             `entry 1: "" is no name`,
 		"[[listeners]]\nname = \"::1\"\nbind = \":9094\"":             `entry 1: "::1" is no name`,

@@ -37,7 +37,7 @@ func (c *Config) completePeers(found *problems) {
 	c.Peers = slices.Clone(c.Peers) // the caller's stay as they are
 	before := len(*found)
 	for i := range c.Peers {
-		c.Peers[i].complete(i, len(c.Peers) > 1, found)
+		c.Peers[i].complete(i, len(c.Peers) > 1, len(c.KafkaListeners()) > 0, found)
 	}
 	if len(*found) > before {
 		return // further checks would only report the same entries again
@@ -71,15 +71,16 @@ func (p *Peer) addresses() []peerAddress {
 }
 
 // complete writes the addresses of the entry at a position of the list as HOST:PORT. A single entry may leave
-// them out, since there is no other node that needs them.
-func (p *Peer) complete(position int, several bool, found *problems) {
+// them out, since there is no other node that needs them. A node that listens for no Kafka clients needs no
+// Kafka addresses.
+func (p *Peer) complete(position int, several, listens bool, found *problems) {
 	if p.ID < 0 {
 		found.add("", "peers.id",
 			fmt.Sprintf("entry %d has no id; give it a unique number, 0 or more", position+1))
 		return
 	}
 	for _, address := range p.addresses() {
-		reason := address.complete(several)
+		reason := address.complete(several && (listens || address.text != &p.Kafka))
 		if reason != "" {
 			found.add("", "peers."+address.name, fmt.Sprintf("node %d: %s", p.ID, reason))
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/console/search"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
+	"github.com/chronik-go/chronik/actors/tunnel"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -29,7 +30,7 @@ func (oldNodes) Link(int32) kit.Address {
 }
 
 func TestAnOldNodeServesOnlyPeopleWithoutGroups(t *testing.T) {
-	for groups, want := range map[acl.Groups]error{{}: nil, acl.NewGroups("interns"): errNodeTooOld} {
+	for groups, want := range map[acl.Groups]error{{}: nil, acl.NewGroups("interns"): tunnel.ErrNodeTooOld} {
 		synctest.Test(t, func(t *testing.T) {
 			host := &Host{NodeID: 1, Links: oldNodes{}}
 			who := Person{Principal: "User:ann", Address: "127.0.0.1:1", Groups: groups}
@@ -41,10 +42,10 @@ func TestAnOldNodeServesOnlyPeopleWithoutGroups(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer socket.Close()
-			if err := writeFrame(socket, []byte("request")); err != nil {
+			if _, err := socket.Write([]byte("\x00\x00\x00\x07request")); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := readFrame(socket); !errors.Is(err, want) {
+			if _, err := socket.Read(make([]byte, 6)); !errors.Is(err, want) {
 				t.Errorf("a request: got %v, want %v", err, want)
 			}
 		})

@@ -1,8 +1,6 @@
 package console
 
 import (
-	"net"
-
 	"github.com/chronik-go/chronik/actors/console/search"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
@@ -15,15 +13,6 @@ type Person struct {
 	Groups    acl.Groups // from the claim of the token with which the person has signed on
 }
 
-// Enter asks the actor to serve Socket as a Kafka connection that is authenticated as Who.
-type Enter struct {
-	Who    Person
-	Socket net.Conn
-}
-
-// Refuse implements kit.Request: a client whose connection ends connects again.
-func (m Enter) Refuse(error) { _ = m.Socket.Close() }
-
 // Search asks for one step of a search in partitions that this node leads. It is answered with search.Found.
 type Search struct {
 	Who     Person
@@ -33,6 +22,3 @@ type Search struct {
 
 // Refuse implements kit.Request.
 func (m Search) Refuse(err error) { m.ReplyTo.Tell(search.Found{Err: err}) }
-
-// tunnelEnded says that the connection of a person on another node is over.
-type tunnelEnded struct{ from end }

@@ -10,6 +10,8 @@ import (
 	"github.com/chronik-go/chronik/actors/console/search"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/tunnel"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
@@ -45,7 +47,8 @@ func (a *Actor) onSearch(c *kit.Context, m Search) {
 func (a *Actor) search(c *kit.Context, m Search) {
 	a.searches.running++
 	ours, theirs := memnet.Pipe(m.Who.Address, Address(a.options.NodeID))
-	a.serveConn(c, m.Who, theirs)
+	a.options.Tunnel.Tell(tunnel.Enter{Who: tunnel.Client(m.Who), Listener: image.Inside, Socket: theirs})
+	a.spawned++
 	step := search.Spec(ours, m.Query, m.ReplyTo, a.options.Shared.Metrics.Answered, &a.options.Log)
 	c.Spawn(searchKind+strconv.FormatUint(a.spawned, 10), step)
 }
@@ -72,13 +75,14 @@ func (s *searches) refuse() {
 }
 
 // onSearchCall runs a search step for a console user on another node.
-func (a *Actor) onSearchCall(c *kit.Context, m link.Incoming, request call) {
+func (a *Actor) onSearchCall(c *kit.Context, m link.Incoming, request tunnel.Call) {
 	var query search.Query
-	if err := json.Unmarshal(request.body, &query); err != nil {
+	if err := json.Unmarshal(request.Body, &query); err != nil {
 		m.Refuse(err)
 		return
 	}
-	a.onSearch(c, Search{Who: request.who, Query: query, ReplyTo: kit.AddressFor("search", func(message any) {
+	who := Person(request.Who)
+	a.onSearch(c, Search{Who: who, Query: query, ReplyTo: kit.AddressFor("search", func(message any) {
 		found, is := message.(search.Found)
 		if !is {
 			return
@@ -104,7 +108,8 @@ func (h *Host) Search(ctx context.Context, who Person, node int32, query search.
 		if err != nil {
 			return found, err
 		}
-		body, err = callPeer(ctx, h.Links.Link(node), node, &call{kind: searchCall, who: who, body: body})
+		call := tunnel.Call{Kind: tunnel.SearchCall, Who: tunnel.Client(who), Body: body}
+		body, err = tunnel.CallPeer(ctx, h.Links.Link(node), node, &call)
 		if err == nil {
 			err = json.Unmarshal(body, &found)
 		}

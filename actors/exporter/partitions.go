@@ -149,7 +149,7 @@ func (p *Page) writeCluster(t *text, i *image.Image) {
 		}
 		alive++
 		address := ""
-		if len(broker.Endpoints) > 0 {
+		if len(broker.Listeners()) > 0 {
 			address = net.JoinHostPort(broker.Endpoints[0].Host, strconv.Itoa(int(broker.Endpoints[0].Port)))
 		}
 		t.series()

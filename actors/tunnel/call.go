@@ -1,4 +1,4 @@
-package console
+package tunnel
 
 import (
 	"encoding/binary"
@@ -11,9 +11,10 @@ import (
 
 // Kinds of calls, see the package comment.
 const (
-	kafkaCall  = 1
-	endNotice  = 2
-	searchCall = 3
+	kafkaCall    = 1
+	endNotice    = 2
+	SearchCall   = 3
+	tunnelHeader = 4
 )
 
 // A call has the newer version only if the person has groups. A node that knows no groups then refuses the
@@ -23,26 +24,26 @@ const (
 	callVersion          = 2
 )
 
-// call is a message that one node sends to another on behalf of a console user.
-type call struct {
-	kind   byte
+// Call is a message that one node sends to another on behalf of a client in its process.
+type Call struct {
+	Kind   byte
 	number uint64 // of the connection
-	who    Person
-	body   []byte
+	Who    Client
+	Body   []byte
 }
 
-func (c *call) encode() []byte {
-	b := make([]byte, 0, 32+len(c.who.Principal)+len(c.who.Address)+len(c.body))
-	b = binary.BigEndian.AppendUint64(append(b, versionWithoutGroups, c.kind), c.number)
-	b = appendText(appendText(b, c.who.Principal), c.who.Address)
-	if c.who.Groups != (acl.Groups{}) {
+func (c *Call) encode() []byte {
+	b := make([]byte, 0, 32+len(c.Who.Principal)+len(c.Who.Address)+len(c.Body))
+	b = binary.BigEndian.AppendUint64(append(b, versionWithoutGroups, c.Kind), c.number)
+	b = appendText(appendText(b, c.Who.Principal), c.Who.Address)
+	if c.Who.Groups != (acl.Groups{}) {
 		b[0] = callVersion
-		for name := range c.who.Groups.All() {
+		for name := range c.Who.Groups.All() {
 			b = appendText(b, name)
 		}
 		b = appendText(b, "")
 	}
-	return append(b, c.body...)
+	return append(b, c.Body...)
 }
 
 func appendText(b []byte, text string) []byte {
@@ -51,34 +52,34 @@ func appendText(b []byte, text string) []byte {
 
 var errShortCall = errors.New("the call of a console is incomplete")
 
-// parseCall reads what encode has written. The body stays a part of the bytes.
-func parseCall(b []byte) (call, error) {
+// ParseCall reads what encode has written. The body stays a part of the bytes.
+func ParseCall(b []byte) (Call, error) {
 	const head = 10
 	switch {
 	case len(b) < head:
-		return call{}, errShortCall
+		return Call{}, errShortCall
 	case b[0] != callVersion && b[0] != versionWithoutGroups:
-		return call{}, fmt.Errorf("the call of a console has version %d, and this node knows %d", b[0], callVersion)
-	case b[1] < kafkaCall || b[1] > searchCall:
-		return call{}, fmt.Errorf("the call of a console has the unknown kind %d", b[1])
+		return Call{}, fmt.Errorf("the call of a console has version %d, and this node knows %d", b[0], callVersion)
+	case b[1] < kafkaCall || b[1] > tunnelHeader:
+		return Call{}, fmt.Errorf("the call of a console has the unknown kind %d", b[1])
 	}
-	c := call{kind: b[1], number: binary.BigEndian.Uint64(b[2:])}
+	c := Call{Kind: b[1], number: binary.BigEndian.Uint64(b[2:])}
 	rest := b[head:]
 	var err error
-	for _, text := range []*string{&c.who.Principal, &c.who.Address} {
+	for _, text := range []*string{&c.Who.Principal, &c.Who.Address} {
 		if *text, rest, err = cutText(rest); err != nil {
-			return call{}, err
+			return Call{}, err
 		}
 	}
 	if b[0] == callVersion {
-		if c.who.Groups, rest, err = cutGroups(rest); err != nil {
-			return call{}, err
+		if c.Who.Groups, rest, err = cutGroups(rest); err != nil {
+			return Call{}, err
 		}
 	}
-	if c.who.Principal == "" && c.kind != endNotice {
-		return call{}, errors.New("the call of a console does not say who asks") // "" would be a broker
+	if c.Who.Principal == "" && c.Kind != endNotice {
+		return Call{}, errors.New("the call of a console does not say who asks") // "" would be a broker
 	}
-	c.body = rest
+	c.Body = rest
 	return c, nil
 }
 

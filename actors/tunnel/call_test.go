@@ -1,4 +1,4 @@
-package console
+package tunnel
 
 import (
 	"bytes"
@@ -10,24 +10,24 @@ import (
 
 // FuzzCall: bytes of another node never break this one, and what is understood means the same when it is sent on.
 func FuzzCall(f *testing.F) {
-	one := call{
-		kind: kafkaCall, number: 1 << 63, who: Person{Principal: "User:ann", Address: "192.0.2.1:1"}, body: []byte("x"),
+	one := Call{
+		Kind: kafkaCall, number: 1 << 63, Who: Client{Principal: "User:ann", Address: "192.0.2.1:1"}, Body: []byte("x"),
 	}
-	over := call{kind: endNotice, number: 7}
+	over := Call{Kind: endNotice, number: 7}
 	for _, seed := range [][]byte{one.encode(), over.encode(), one.encode()[:12], {callVersion + 1}, nil} {
 		f.Add(seed)
 	}
-	one.who.Groups = acl.NewGroups("payments", "interns")
+	one.Who.Groups = acl.NewGroups("payments", "interns")
 	f.Add(one.encode())
 	f.Fuzz(func(t *testing.T, sent []byte) {
-		got, err := parseCall(sent)
+		got, err := ParseCall(sent)
 		if err != nil {
 			return
 		}
-		if got.kind == kafkaCall && got.who.Principal == "" {
+		if got.Kind == kafkaCall && got.Who.Principal == "" {
 			t.Error("a request without a person would have the rights of the broker")
 		}
-		again, err := parseCall(got.encode())
+		again, err := ParseCall(got.encode())
 		if err != nil || !reflect.DeepEqual(got, again) {
 			t.Errorf("got %+v, %v, want %+v", again, err, got)
 		}

@@ -1,4 +1,4 @@
-package console
+package tunnel
 
 import (
 	"errors"
@@ -7,30 +7,90 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
 
-// idleTimeout is how long a tunnel may go without requests. The relay announces the end of a connection, so
+// idleTimeout is how long a relayed connection may go without requests. The relay announces its end, so
 // this matters only if the relay's node has stopped.
 const idleTimeout = 2 * time.Minute
 
-// tunnel is this node's end of a connection from another one.
-type tunnel struct {
+var (
+	errPipelined = errors.New("a request came before the answer to the one before it")
+	errEnded     = errors.New("the connection has ended; connect again")
+)
+
+// end identifies a relayed connection by the node that opened it and its number there.
+type end struct {
+	node   int32
+	number uint64
+}
+
+// onIncoming serves a Kafka request that another node relays.
+func (a *Actor) onIncoming(c *kit.Context, m link.Incoming) {
+	request, err := ParseCall(m.Body)
+	if err == nil && request.Kind != kafkaCall {
+		err = fmt.Errorf("a call of kind %d is no Kafka request", request.Kind)
+	}
+	if err != nil {
+		m.Refuse(err)
+		return
+	}
+	from := end{m.From, request.number}
+	one := a.relayed[from]
+	if one == nil {
+		ours, theirs := memnet.Pipe(request.Who.Address, Address(a.options.NodeID))
+		if err := a.serve(c, Enter{Who: request.Who, Listener: image.Inside, Socket: theirs}); err != nil {
+			m.Refuse(err)
+			return
+		}
+		one = newRelayServer(from, ours, c.Self())
+		a.relayed[from] = one
+		go one.run()
+	}
+	select {
+	case one.calls <- relayedRequest{request.Body, m}:
+	default:
+		m.Refuse(errPipelined)
+	}
+}
+
+// onNoticed closes a relayed connection whose remote end has closed. Its goroutine then sends relayEnded.
+func (a *Actor) onNoticed(m link.Noticed) {
+	request, err := ParseCall(m.Body)
+	if one := a.relayed[end{m.From, request.number}]; err == nil && request.Kind == endNotice && one != nil {
+		one.end()
+	}
+}
+
+// onRelayEnded forgets a connection. A request may have come while it ended.
+func (a *Actor) onRelayEnded(m relayEnded) {
+	one := a.relayed[m.from]
+	if one == nil {
+		return
+	}
+	delete(a.relayed, m.from)
+	one.refuse()
+}
+
+// relayServer is this node's end of a relayed connection from another one.
+type relayServer struct {
 	from   end
 	socket net.Conn // conn-<n> is at its other end
-	calls  chan tunnelled
+	calls  chan relayedRequest
 	over   chan struct{} // has something when the other side has ended
 	to     kit.Address
 }
 
-func newTunnel(from end, socket net.Conn, to kit.Address) *tunnel {
-	return &tunnel{
-		from: from, socket: socket, calls: make(chan tunnelled, 1), over: make(chan struct{}, 1), to: to,
+func newRelayServer(from end, socket net.Conn, to kit.Address) *relayServer {
+	return &relayServer{
+		from: from, socket: socket, calls: make(chan relayedRequest, 1), over: make(chan struct{}, 1), to: to,
 	}
 }
 
-// end stops the tunnel's goroutine, even while it waits for a request.
-func (t *tunnel) end() {
+// end stops the goroutine, even while it waits for a request.
+func (t *relayServer) end() {
 	_ = t.socket.Close() // a second time does no harm
 	select {
 	case t.over <- struct{}{}:
@@ -38,14 +98,14 @@ func (t *tunnel) end() {
 	}
 }
 
-// tunnelled is a request that waits for its response.
-type tunnelled struct {
+// relayedRequest is a request that waits for its response.
+type relayedRequest struct {
 	frame []byte
 	call  link.Incoming
 }
 
 // refuse answers a request that nobody has taken.
-func (t *tunnel) refuse() {
+func (t *relayServer) refuse() {
 	select {
 	case one := <-t.calls:
 		one.call.Refuse(errEnded)
@@ -54,11 +114,11 @@ func (t *tunnel) refuse() {
 }
 
 // run passes one request after the other to the connection, and its responses back.
-func (t *tunnel) run() {
+func (t *relayServer) run() {
 	defer func() {
 		_ = recover() // the connection ends, and who asks connects again
 		_ = t.socket.Close()
-		t.to.Tell(tunnelEnded{t.from})
+		t.to.Tell(relayEnded{t.from})
 	}()
 	idle := time.NewTimer(idleTimeout)
 	defer idle.Stop()
@@ -78,7 +138,7 @@ func (t *tunnel) run() {
 }
 
 // roundTrip forwards one request and its response. It reports whether the connection is still usable.
-func (t *tunnel) roundTrip(one tunnelled) bool {
+func (t *relayServer) roundTrip(one relayedRequest) bool {
 	err := errors.Join(t.socket.SetDeadline(time.Now().Add(responseTimeout)), writeFrame(t.socket, one.frame))
 	var response []byte
 	if err == nil {

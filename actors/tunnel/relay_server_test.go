@@ -1,4 +1,4 @@
-package console
+package tunnel
 
 import (
 	"testing"
@@ -17,14 +17,14 @@ func TestAConnectionEndsWithItsOtherEnd(t *testing.T) {
 		ours, _ := memnet.Pipe("a:1", "b:1")
 		ended := make(chan any, 1)
 		from := end{node: 2, number: 7}
-		one := newTunnel(from, ours, kit.AddressFor("console", func(m any) { ended <- m }))
-		a := &Actor{tunnels: map[end]*tunnel{from: one}}
+		one := newRelayServer(from, ours, kit.AddressFor("console", func(m any) { ended <- m }))
+		a := &Actor{relayed: map[end]*relayServer{from: one}}
 		go one.run()
 		synctest.Wait()
 		begun := time.Now()
-		over := call{kind: endNotice, number: from.number}
+		over := Call{Kind: endNotice, number: from.number}
 		a.onNoticed(link.Noticed{From: from.node, Body: over.encode()})
-		if m := <-ended; m != (tunnelEnded{from}) || time.Since(begun) > 0 {
+		if m := <-ended; m != (relayEnded{from}) || time.Since(begun) > 0 {
 			t.Errorf("got %v after %v, want the end at once", m, time.Since(begun))
 		}
 	})

@@ -67,3 +67,10 @@ func TestErrorsAndTheLogHideTheSecretsOfURLs(t *testing.T) {
 		}
 	}
 }
+
+func TestServerNeedsAKafkaListener(t *testing.T) {
+	o := runWith(nil, nil, nil, "start", "--bind", "off")
+	if o.status != exitUsage || !strings.Contains(o.stderr.String(), "there are no [[listeners]]") {
+		t.Errorf("got status %d and %s, want a refusal", o.status, o.stderr.String())
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console/pages"
+	checks "github.com/chronik-go/chronik/cmd/commands/settings"
 )
 
 // node is a running broker, as much of it as the command needs.
@@ -50,6 +51,9 @@ func stopSignals() <-chan os.Signal {
 // start runs a node until it is told to stop or has to.
 func start(p process, line *commandLine) int {
 	settings, notes, err := line.settings(p.environ, false)
+	if problems := checks.MissingListener(&settings); err == nil && problems != nil {
+		err = &config.Error{Problems: problems}
+	}
 	if err == nil {
 		err = overlookedData(&settings)
 	}

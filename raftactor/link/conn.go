@@ -104,8 +104,8 @@ func (c *connection) authenticate(
 }
 
 // connect returns a gRPC connection that dials when its first stream is opened. It is used for one attempt
-// only, because links have their own backoff.
-func (p *Peers) connect(address string) (*connection, error) {
+// only, because links have their own backoff. window bounds the unread bytes of each stream.
+func (p *Peers) connect(address string, window int32) (*connection, error) {
 	options, known := &p.options, p.Secret()
 	transport := insecure.NewCredentials()
 	if options.TLS != nil {
@@ -134,7 +134,7 @@ func (p *Peers) connect(address string) (*connection, error) {
 			grpc.ForceCodecV2(wire.Codec{}),
 			grpc.MaxCallRecvMsgSize(wire.MaxFrame), grpc.MaxCallSendMsgSize(wire.MaxFrame),
 		),
-		grpc.WithInitialWindowSize(wire.Window), grpc.WithInitialConnWindowSize(wire.Window),
+		grpc.WithInitialWindowSize(window), grpc.WithInitialConnWindowSize(wire.Window),
 		grpc.WithReadBufferSize(ioBuffer), grpc.WithWriteBufferSize(ioBuffer),
 		grpc.WithDisableRetry(), grpc.WithDisableServiceConfig(), grpc.WithNoProxy(), grpc.WithIdleTimeout(0),
 	)

@@ -50,7 +50,7 @@ func (d *dialer) run(parent context.Context) {
 func (d *dialer) serve(parent context.Context) error {
 	ctx, cancel := context.WithCancelCause(parent)
 	defer cancel(nil)
-	conn, err := d.peers.connect(d.address)
+	conn, err := d.peers.connect(d.address, wire.Window)
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (d *dialer) serve(parent context.Context) error {
 		return err
 	}
 	s := d.session(*welcome, cancel, time.Now)
-	s.done = ctx.Done()
+	s.ctx = ctx
 	s.failureDetector = &failureDetector{session: s, limit: d.peers.options.Silence}
 	pings, leave, err := d.peers.heartbeatScheduler.join(s.failureDetector)
 	if err != nil {
@@ -215,7 +215,7 @@ func (d *dialer) session(hello Hello, cancel context.CancelCauseFunc, now func()
 // node.
 func (r *remoteSnapshot) follow(s *session) {
 	select {
-	case <-s.done:
+	case <-s.ctx.Done():
 		r.cancel(ErrDown)
 	case <-r.ctx.Done():
 	}

@@ -29,6 +29,9 @@
 // delay. Calls and answers above 64 KiB have another one, and smaller ones that were sent later may overtake
 // them. All other messages are small and use Control. Package wire has the formats.
 //
+// A tunnel (Peers.Tunnel) is a byte stream to a peer that ends with the link. The tunnels to one peer share a
+// further connection, which exists only while there are any. Each has its own flow-control window.
+//
 // # States
 //
 //	state     what happens             then
@@ -64,6 +67,7 @@
 //	large calls that wait              64 MiB; further ones get ErrBusy
 //	calls open on one link             1024; further ones get ErrBusy
 //	one message, one call              128 MiB, 64 MiB
+//	unread bytes of one tunnel         16 MiB to the peer, 2 MiB from it; the writer waits
 //
 // It does not interpret Raft messages, calls and notices. Imported by raftactor, raftactor/group and the
 // packages that talk to their counterparts on other nodes.

@@ -2,6 +2,7 @@ package link
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
@@ -19,11 +20,14 @@ const (
 type session struct {
 	attempt uint64
 	hello   Hello           // of the peer
-	done    <-chan struct{} // nil over a Transport
+	ctx     context.Context // ends with the session; nil over a Transport
 	cancel  context.CancelCauseFunc
 
 	control, bulk *wire.Outbox
 	aside         *wire.Outbox // large calls
+
+	tunnels      tunnelPool
+	lacksTunnels atomic.Bool // the peer has answered that it does not know tunnels
 
 	positions    PositionTracker // nil if the peer does not understand wire.Mark
 	sentPosition datadir.Mark    // the last position sent; owned by the control stream's writer

@@ -34,7 +34,7 @@ func (p *Peers) CatchUp(ctx context.Context, node int32, group wal.GroupID, have
 		return nil, ErrDown
 	}
 	address, _ := one.address.Load().(string)
-	conn, err := p.connect(address)
+	conn, err := p.connect(address, wire.Window)
 	if err != nil {
 		return nil, err
 	}

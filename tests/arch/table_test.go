@@ -18,6 +18,7 @@ var ladder = [][]string{
 	{"actors/admin/client"}, // only a package comment
 	{"actors/broker"},
 	{"actors/console", "actors/backup", "internal/tlsfiles"},
+	{"actors/tunnel"},
 	{"actors/backup/jobs"},
 	{"actors/backup/chunks"},
 	{"actors/backup/manifest"},

@@ -41,6 +41,9 @@ func (b *Broker) Replica() ReplicaID { return NewReplicaID(b.ID, b.Incarnation) 
 // all other brokers through that broker. No configured listener can have this name.
 const Inside = "(console)"
 
+// Embedded is like Inside, for the Kafka clients of the program that embeds a broker.
+const Embedded = "(embedded)"
+
 // InsideHost, followed by a broker id, is the host name of that broker on the Inside listener.
 const InsideHost = "node-"
 
@@ -65,7 +68,7 @@ func (b *Broker) Endpoint(listener string) (Endpoint, bool) {
 		return Endpoint{}, false
 	}
 	switch listener {
-	case Inside:
+	case Inside, Embedded:
 		return InsideOf(b.ID), true
 	case NoListener:
 		if endpoint, found := b.Endpoint(mainListener); found {
@@ -83,6 +86,15 @@ func (b *Broker) Endpoint(listener string) (Endpoint, bool) {
 		}
 	}
 	return otherCase, otherCase.Listener != ""
+}
+
+// Listeners returns the endpoints that clients can reach over a network. A broker without any registers
+// InsideOf as its only endpoint.
+func (b *Broker) Listeners() []Endpoint {
+	if len(b.Endpoints) == 1 && b.Endpoints[0].Listener == Inside {
+		return nil
+	}
+	return b.Endpoints
 }
 
 // HasListener reports whether clients of a listener can reach the broker, which may be nil.

@@ -144,7 +144,7 @@ func (t *target) override(flags *Flags, environ []string) {
 
 // chooseListener prefers a SASL listener if a user is given, and a listener without SASL otherwise.
 func (t *target) chooseListener() error {
-	var refused error
+	refused := ops.Misuse("the node has no Kafka listener: bind.kafka is off, and there are no [[listeners]]")
 	for _, wanted := range []bool{true, false} {
 		for _, listener := range t.settings.KafkaListeners() {
 			if fits := (len(listener.SASL) > 0) == (t.User != ""); fits != wanted {

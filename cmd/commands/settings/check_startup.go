@@ -14,7 +14,7 @@ import (
 // startupProblems returns the errors that a start would hit after parsing: settings that are valid alone, but
 // conflict with each other, with the data directory or with the cluster's rules.
 func startupProblems(settings *config.Config) []config.Problem {
-	problems := sharedPorts(settings)
+	problems := append(MissingListener(settings), sharedPorts(settings)...)
 	for _, reason := range broker.Problems(*settings) {
 		problems = append(problems, config.Problem{Reason: reason})
 	}
@@ -33,6 +33,16 @@ func startupProblems(settings *config.Config) []config.Problem {
 		}
 	}
 	return problems
+}
+
+// MissingListener returns a problem if there is no Kafka listener, which only an embedded node can do without.
+func MissingListener(settings *config.Config) []config.Problem {
+	if len(settings.KafkaListeners()) > 0 {
+		return nil
+	}
+	return []config.Problem{
+		{Key: "bind.kafka", Reason: "is off, and there are no [[listeners]]: clients have no way in"},
+	}
 }
 
 // sharedPorts returns a problem for each pair of the node's bind addresses that conflict.

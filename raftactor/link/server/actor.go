@@ -19,9 +19,8 @@ const Name = "server"
 
 // Limits of connections.
 const (
-	ioBuffer   = 128 << 10 // the most that one system call reads or writes
-	maxStreams = 16        // on one connection; a peer opens three, and one for each catch-up on its own
-	handshake  = 5 * time.Second
+	ioBuffer  = 128 << 10 // the most that one system call reads or writes
+	handshake = 5 * time.Second
 )
 
 // keepaliveParams detects peers that vanished without closing their connection. A live peer pings every 100
@@ -87,7 +86,7 @@ func (a *Actor) serverOptions() []grpc.ServerOption {
 		grpc.MaxRecvMsgSize(wire.MaxFrame), grpc.MaxSendMsgSize(wire.MaxFrame),
 		grpc.InitialWindowSize(wire.Window), grpc.InitialConnWindowSize(wire.Window),
 		grpc.ReadBufferSize(ioBuffer), grpc.WriteBufferSize(ioBuffer),
-		grpc.MaxConcurrentStreams(maxStreams), grpc.ConnectionTimeout(handshake),
+		grpc.MaxConcurrentStreams(wire.MaxStreams), grpc.ConnectionTimeout(handshake),
 		grpc.KeepaliveParams(keepaliveParams),
 		grpc.WaitForHandlers(true), grpc.StreamInterceptor(a.handler.guard),
 	}

@@ -53,6 +53,9 @@ type Config struct {
 	CatchUp func(ctx context.Context, from int32, group wal.GroupID, have []byte) (applier.SnapshotSource, error)
 	// OpenSnapshot is the non-blocking form of CatchUp, for a Transport. replyTo gets applier.SnapshotOpened.
 	OpenSnapshot func(group wal.GroupID, have []byte, replyTo kit.Address)
+	// Tunnel returns the socket for a peer's link.Peers.Tunnel. It runs on its own goroutine and may block
+	// until ctx ends. If it is nil, this node refuses tunnels.
+	Tunnel func(ctx context.Context, header []byte) (link.Socket, error)
 	// Rate limits all outgoing snapshot transfers together, in bytes per second; 0 for DefaultRate.
 	Rate int
 	// CatchUps limits the concurrent outgoing snapshot transfers; 0 for DefaultCatchUps.

@@ -37,6 +37,7 @@ type session struct {
 	directory string // of the peer
 	attempt   uint64 // number of the connection attempt within that process
 	cancel    context.CancelCauseFunc
+	done      <-chan struct{} // closed by cancel; nil over a Transport
 	over      atomic.Bool
 	hello     chan wire.Item              // delivers the peer's hello, once
 	admitted  chan struct{}               // closed when the hello was accepted

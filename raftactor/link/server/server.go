@@ -115,7 +115,7 @@ func (h *handler) Control(stream grpc.ServerStream) error {
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
 	s := newSession(h, stream, cancel)
-	s.certificate = certificateOf(ctx)
+	s.certificate, s.done = certificateOf(ctx), ctx.Done()
 	h.others.Go(func() { s.read(ctx, stream) })
 	greet, err := s.await(ctx)
 	if err != nil {

@@ -22,24 +22,9 @@ const (
 // CatchUp implements wire.Server. It is the sending side of a snapshot transfer: it authenticates the peer,
 // takes one of the limited transfer slots, and streams the chunks within the rate limit.
 func (h *handler) CatchUp(stream grpc.ServerStream) error {
-	var request wire.Frame
-	if err := stream.RecvMsg(&request); err != nil {
+	item, err := h.receiveRequest(stream)
+	if item == nil {
 		return err
-	}
-	items, err := wire.Unseal(keyOf(stream.Context()), wire.Dialler, request.Items)
-	if err != nil {
-		return err
-	}
-	if len(items) != 1 || items[0].Kind != wire.Request {
-		return errNoHello
-	}
-	item := &items[0]
-	if err = h.authenticate(stream.Context(), item.Hello); err == nil {
-		err = h.check(item.Hello)
-	}
-	if err != nil {
-		h.refuse(item.Hello.Node, err)
-		return decline(stream, err)
 	}
 	if h.config.CatchUp == nil {
 		return decline(stream, errors.New("this node has nothing to copy from"))
@@ -74,7 +59,7 @@ func (h *handler) send(stream grpc.ServerStream, source applier.SnapshotSource) 
 		if err := h.throttle(stream.Context(), len(chunk)); err != nil {
 			return err
 		}
-		if err := stream.SendMsg(&wire.Frame{Items: []wire.Item{{Kind: wire.Chunk, Body: chunk}}}); err != nil {
+		if err := wire.SendChunk(stream, chunk); err != nil {
 			return err
 		}
 	}
@@ -90,9 +75,4 @@ func (h *handler) throttle(ctx context.Context, bytes int) error {
 		bytes -= n
 	}
 	return nil
-}
-
-// decline ends a snapshot transfer by sending err to the peer.
-func decline(stream grpc.ServerStream, err error) error {
-	return stream.SendMsg(&wire.Frame{Items: []wire.Item{{Kind: wire.Refuse, Text: err.Error()}}})
 }

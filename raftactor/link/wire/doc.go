@@ -5,8 +5,9 @@
 //
 // # Streams
 //
-// The service chronik.peer.v1.Peer has three kinds of streams. A node opens Control and two of Bulk to each
-// of its peers, on one connection, and CatchUp on a connection of its own.
+// The service chronik.peer.v1.Peer has four kinds of streams. A node opens Control and two of Bulk to each
+// of its peers, on one connection, and CatchUp on a connection of its own. All Tunnel streams to a peer share
+// one further connection.
 //
 //	stream       from the node that dials          from the node that is dialed
 //	Control      Greet, then Raft, Ping, Pong,     Welcome or Refuse, then Pong, Return
@@ -14,6 +15,10 @@
 //	Bulk         Join, then Raft                   nothing
 //	Bulk, aside  Join, then Call                   Return
 //	CatchUp      Request                           Refuse or Chunk; Chunk; ...
+//	Tunnel       Request, then Chunk               Refuse or an empty Chunk, then Chunk
+//
+// In an accepted tunnel, an empty Chunk ends the bytes of its direction. Builds that do not know Tunnel answer
+// with the gRPC status Unimplemented.
 //
 // Calls and answers above 64 KiB go aside, over a second Bulk stream: gRPC sends the streams of a connection
 // in turns of 16 KiB, while everything on one stream waits for the end of a frame. The header "chronik-aside"
@@ -44,7 +49,7 @@
 //	Call      number, service (1 byte), timeout in milliseconds, length of the body
 //	Return    number, 0 or 1 and the string of an error, length of the body
 //	Notice    service (1 byte), length of the body
-//	Request   hello, group, length of the body: what the caller has
+//	Request   hello, group, length of the body: what the caller has, or the header of a tunnel
 //	Chunk     length of the body
 //	Mark      starts, id of the last start, frame: of a data directory, as a rule the dialling node's
 //	Sealed    string: HMAC-SHA256 of the frame without this item, see Seal
@@ -61,7 +66,8 @@
 // by a second Greet, which only names that directory, and by its Mark.
 //
 // Between nodes with a secret (package secret) the first frame of each side on Control, and the Request of
-// CatchUp, end with a Sealed. Its key belongs to the connection, so a hello cannot be changed on the way.
+// CatchUp and Tunnel, end with a Sealed. Its key belongs to the connection, so a hello cannot be changed on
+// the way.
 //
 //	hello     node, directory, cluster (strings), state (1 byte), count of initial voters,
 //	          each with node and directory,

@@ -15,6 +15,7 @@ const (
 	ControlMethod = "/" + ServiceName + "/Control"
 	BulkMethod    = "/" + ServiceName + "/Bulk"
 	CatchUpMethod = "/" + ServiceName + "/CatchUp"
+	TunnelMethod  = "/" + ServiceName + "/Tunnel"
 )
 
 // Window is the HTTP/2 flow-control window. It covers the bandwidth-delay product of a fast network, so that
@@ -26,6 +27,7 @@ var (
 	ControlStream = grpc.StreamDesc{StreamName: "Control", ServerStreams: true, ClientStreams: true}
 	BulkStream    = grpc.StreamDesc{StreamName: "Bulk", ServerStreams: true, ClientStreams: true}
 	CatchUpStream = grpc.StreamDesc{StreamName: "CatchUp", ServerStreams: true, ClientStreams: true}
+	TunnelStream  = grpc.StreamDesc{StreamName: "Tunnel", ServerStreams: true, ClientStreams: true}
 )
 
 // aside is the header of the stream for large items.
@@ -45,6 +47,7 @@ type Server interface {
 	Control(stream grpc.ServerStream) error
 	Bulk(stream grpc.ServerStream) error
 	CatchUp(stream grpc.ServerStream) error
+	Tunnel(stream grpc.ServerStream) error
 }
 
 // Service returns the service descriptor to register with a gRPC server.
@@ -60,6 +63,7 @@ func Service() *grpc.ServiceDesc {
 			describe(ControlStream, Server.Control),
 			describe(BulkStream, Server.Bulk),
 			describe(CatchUpStream, Server.CatchUp),
+			describe(TunnelStream, Server.Tunnel),
 		},
 	}
 }

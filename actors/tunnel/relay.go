@@ -1,0 +1,124 @@
+package tunnel
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/raftactor/link"
+)
+
+// Bounds of relayed connections.
+const (
+	maxFrameBytes   = 32 << 20
+	responseTimeout = 40 * time.Second
+)
+
+// ErrNodeTooOld says that a node cannot act for a person with groups.
+var ErrNodeTooOld = errors.New("must be upgraded before it can serve people with groups from single sign-on")
+
+// relayedConn is the client's end of a relay. It reports ErrNodeTooOld in place of a bare end of file, so
+// that the page names the cause.
+type relayedConn struct {
+	net.Conn
+	relay *relay
+}
+
+func (c relayedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if refusal := c.relay.refusal.Load(); err != nil && refusal != nil {
+		return n, *refusal
+	}
+	return n, err
+}
+
+// relay passes the requests of one connection on to a node that has no tunnels.
+type relay struct {
+	socket net.Conn // the client is at its other end
+	node   int32
+	link   kit.Address
+	who    Client
+	number uint64
+
+	refusal atomic.Pointer[error] // is set before socket is closed, if the node is too old
+}
+
+// run ends when the client closes the connection, or when a request gets no answer: the client connects
+// again.
+func (r *relay) run() {
+	defer func() {
+		_ = recover() // a broken answer; the connection ends, and the client says so
+		_ = r.socket.Close()
+		over := Call{Kind: endNotice, number: r.number}
+		r.link.Tell(link.Notice{Service: link.ServiceConsole, Body: over.encode()})
+	}()
+	for {
+		frame, err := readFrame(r.socket)
+		if err != nil {
+			return
+		}
+		unwanted := requireAck(frame)
+		request := Call{Kind: kafkaCall, number: r.number, Who: r.who, Body: frame}
+		answer, err := CallPeer(context.Background(), r.link, r.node, &request)
+		if errors.Is(err, ErrNodeTooOld) {
+			r.refusal.Store(&err)
+		}
+		if err == nil && unwanted != nil && succeeded(unwanted, answer) {
+			continue
+		}
+		// As in Kafka, a producer with acks=0 learns of an error by the end of its connection.
+		if err != nil || unwanted != nil || writeFrame(r.socket, answer) != nil {
+			return
+		}
+	}
+}
+
+// CallPeer sends a call over a peer link and waits for the response. The link always responds, with an error
+// if need be.
+func CallPeer(ctx context.Context, to kit.Address, node int32, request *Call) ([]byte, error) {
+	returned := make(chan link.Returned, 1)
+	to.Tell(link.Call{
+		Node: node, Service: link.ServiceConsole, Body: request.encode(), Timeout: responseTimeout,
+		ReplyTo: kit.AddressFor("console", func(message any) {
+			if m, is := message.(link.Returned); is {
+				returned <- m
+			}
+		}),
+	})
+	select {
+	case m := <-returned:
+		if isVersionRefusal(m.Err) {
+			return nil, fmt.Errorf("node %d %w", node, ErrNodeTooOld)
+		}
+		return m.Body, m.Err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// readFrame reads a Kafka request or response and strips its length prefix.
+func readFrame(from io.Reader) ([]byte, error) {
+	var prefix [4]byte
+	if _, err := io.ReadFull(from, prefix[:]); err != nil {
+		return nil, err
+	}
+	size := binary.BigEndian.Uint32(prefix[:])
+	if size > maxFrameBytes {
+		return nil, fmt.Errorf("%d bytes in one frame are more than a node without tunnels relays", size)
+	}
+	frame := make([]byte, size)
+	_, err := io.ReadFull(from, frame)
+	return frame, err
+}
+
+func writeFrame(to io.Writer, frame []byte) error {
+	whole := binary.BigEndian.AppendUint32(make([]byte, 0, 4+len(frame)), uint32(len(frame)))
+	_, err := to.Write(append(whole, frame...))
+	return err
+}
