@@ -1,7 +1,7 @@
 // Package arch checks the architectural rules that the compiler cannot enforce.
 //
 //	file           checks
-//	layers_test    imports point to lower layers; a reserved library has one importer; one doc.go each
+//	layers_test    imports point to lower layers; a reserved library has listed importers; one doc.go each
 //	cards_test     each actor has a card; the card, messages.go and Receive agree
 //	bans_test      actors do not wait, lock or read the clock; only I/O code runs in goroutines
 //	sizes_test     files, functions and lines are short

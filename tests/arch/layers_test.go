@@ -86,8 +86,9 @@ func TestReservedLibraries(t *testing.T) {
 			}
 			for _, imported := range f.imports() {
 				for library, only := range reserved {
-					if within(imported, library) && !within(d.path, only.by) && !isHelper(d.path) {
-						t.Errorf("%s imports %s: only %s may, %s", f.path, imported, only.by, only.why)
+					permitted := slices.ContainsFunc(only.by, func(by string) bool { return within(d.path, by) })
+					if within(imported, library) && !permitted && !isHelper(d.path) {
+						t.Errorf("%s imports %s: only %s may, %s", f.path, imported, strings.Join(only.by, " and "), only.why)
 					}
 				}
 			}

@@ -73,7 +73,7 @@ var ladder = [][]string{
 	{"actors/kit/planted"},
 	{"actors/memnet", "internal/pemfile", "internal/redact", "internal/slogbridge"},
 	{"protocol/batch"},
-	{"protocol"},
+	{"protocol", "actors/eventstore"},
 	{"actors"}, // only the embedded package comments
 }
 
@@ -83,23 +83,27 @@ var helpers = []string{"chroniktest", "actors/groups/grouptest", "actors/kit/kit
 // reserved says who alone may import a library, and why.
 var reserved = map[string]reservation{
 	"github.com/asynkron/protoactor-go": {
-		"actors/kit", "so that its hazards are dealt with once and a fork touches one package",
+		[]string{"actors/kit", "actors/eventstore"}, // the latter implements its persistence.Provider
+		"so that its hazards are dealt with once and a fork touches few packages",
 	},
 	"github.com/alecthomas/kong": {
-		"cmd", "so that a program that embeds the broker or its console links no command line",
+		[]string{"cmd"}, "so that a program that embeds the broker or its console links no command line",
 	},
 	"go.etcd.io/raft/v3": {
-		"raftactor", "so that nothing else depends on how consensus is done",
+		[]string{"raftactor"}, "so that nothing else depends on how consensus is done",
 	},
 	"google.golang.org/grpc": {
-		"raftactor/link", "so that nothing else depends on how nodes are connected",
+		[]string{"raftactor/link"}, "so that nothing else depends on how nodes are connected",
 	},
 	"github.com/minio/minio-go/v7": {
-		"storage/bucket", "so that nothing else depends on how S3 is spoken",
+		[]string{"storage/bucket"}, "so that nothing else depends on how S3 is spoken",
 	},
 }
 
-type reservation struct{ by, why string }
+type reservation struct {
+	by  []string
+	why string
+}
 
 // Limits of files and functions in lines, and of lines in characters. Tests and generated files have none:
 // their tables are better wide than broken.

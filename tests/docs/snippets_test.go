@@ -6,11 +6,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+	"github.com/asynkron/protoactor-go/persistence"
 	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/chronik-go/chronik/actors/broker"
 	"github.com/chronik-go/chronik/actors/config"
+	"github.com/chronik-go/chronik/actors/eventstore"
 	"github.com/chronik-go/chronik/actors/memnet"
 	"github.com/chronik-go/chronik/chroniktest"
 )
@@ -62,5 +66,46 @@ func TestOrders(t *testing.T) {
 	}
 	if got := string(fetches.Records()[0].Value); got != "hello" {
 		t.Errorf("got %q", got)
+	}
+}
+
+// The Example of actors/eventstore runs the same actor.
+var _ = eventSourcingExample
+
+func eventSourcingExample(ctx context.Context, system *actor.ActorSystem, client *kgo.Client) error {
+	store, err := eventstore.Open(ctx, client, eventstore.Options{Topic: "accounts"})
+	if err != nil {
+		return err
+	}
+	defer store.Close() // Stop the actors first.
+	props := actor.PropsFromProducer(func() actor.Actor { return &account{} },
+		actor.WithReceiverMiddleware(persistence.Using(store)))
+	pid, err := system.Root.SpawnNamed(props, "account-17")
+	if err != nil {
+		return err
+	}
+	return system.Root.StopFuture(pid).Wait()
+}
+
+type account struct {
+	persistence.Mixin
+	balance int64
+}
+
+func (a *account) Receive(c actor.Context) {
+	switch m := c.Message().(type) {
+	case *wrapperspb.Int32Value: // The event is a deposit.
+		sender := c.Sender() // PersistReceive may clear the sender.
+		if !a.Recovering() {
+			a.PersistReceive(m)
+		}
+		a.balance += int64(m.Value) // The state changes after PersistReceive.
+		if sender != nil {
+			c.Send(sender, a.balance)
+		}
+	case *persistence.RequestSnapshot:
+		a.PersistSnapshot(wrapperspb.Int64(a.balance))
+	case *wrapperspb.Int64Value: // The snapshot is the balance.
+		a.balance = m.Value
 	}
 }

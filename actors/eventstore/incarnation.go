@@ -1,0 +1,150 @@
+package eventstore
+
+import (
+	"fmt"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+)
+
+// incarnation is a persistence.ProviderState. It remembers how far its actor knows the history, and makes
+// that the condition of each write.
+type incarnation struct {
+	store *Store
+
+	mu         sync.Mutex
+	known      map[string]entry
+	recovering bool // from Restart to GetEvents, which must see the same history as GetSnapshot
+}
+
+// Restart begins a recovery.
+func (c *incarnation) Restart() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.known, c.recovering = nil, true
+}
+
+// GetSnapshotInterval returns Options.SnapshotInterval.
+func (c *incarnation) GetSnapshotInterval() int { return c.store.options.SnapshotInterval }
+
+// GetSnapshot returns the latest snapshot, and the index of the first event that it does not include.
+func (c *incarnation) GetSnapshot(name string) (snapshot any, eventIndex int, ok bool) {
+	e := c.mustLookUp(name)
+	if e.snapshotIndex == none {
+		return nil, 0, false
+	}
+	snapshot, err := c.store.partitionOf(name).readSnapshot(name, e)
+	must(err, "read the snapshot", name)
+	return snapshot, int(e.snapshotIndex), true
+}
+
+// GetEvents calls deliver for the events with start <= index < end. An end of 0 means no limit.
+func (c *incarnation) GetEvents(name string, start, end int, deliver func(any)) {
+	const action = "replay the events"
+	c.mu.Lock()
+	e, ok := c.known[name]
+	ok, c.recovering = ok && c.recovering, false
+	c.mu.Unlock()
+	if !ok {
+		e = c.mustLookUp(name)
+	}
+	from, to := int64(max(0, start)), e.next
+	if end != 0 {
+		to = min(to, int64(end))
+	}
+	if from >= to {
+		return
+	}
+	if from < e.first {
+		must(fmt.Errorf("%w: events %d to %d were deleted", ErrGap, from, e.first-1), action, name)
+	}
+	must(c.store.partitionOf(name).replay(name, link{e.next - 1, e.last}, from, to, deliver), action, name)
+}
+
+// PersistEvent returns once the event is part of the history.
+func (c *incarnation) PersistEvent(name string, index int, event proto.Message) {
+	const action = "persist an event"
+	body, err := encodeMessage(event)
+	must(err, action, name)
+	r := c.mustFollow(kindEvent, name, index)
+	r.body = body
+	result, err := c.store.partitionOf(name).commit(r)
+	must(err, action, name)
+	c.remember(name, result.after)
+}
+
+// PersistSnapshot replaces the snapshot with one that includes the events before index.
+func (c *incarnation) PersistSnapshot(name string, index int, snapshot proto.Message) {
+	const action = "persist a snapshot"
+	body, err := encodeMessage(snapshot)
+	must(err, action, name)
+	commit := c.mustFollow(kindCommitSnapshot, name, index)
+	must(c.store.partitionOf(name).writeSnapshot(commit, body), action, name)
+}
+
+// DeleteEvents removes the existing events with index <= through from the history.
+func (c *incarnation) DeleteEvents(name string, through int) {
+	e := c.mustLookUp(name)
+	if keep := min(int64(through), e.next-1) + 1; keep > e.first {
+		r := record{key: name, kind: kindDeleteEvents, index: keep, previous: e.last}
+		result, err := c.store.partitionOf(name).commit(r)
+		must(err, "delete events", name)
+		c.remember(name, result.after)
+	}
+}
+
+// DeleteSnapshots deletes the snapshot if its index is at most through.
+func (c *incarnation) DeleteSnapshots(name string, through int) {
+	const action = "delete the snapshot"
+	p, e := c.store.partitionOf(name), c.mustLookUp(name)
+	if e.snapshotOffset == none || e.snapshotIndex > int64(through) {
+		return
+	}
+	if e.snapshotIndex != none { // Otherwise an earlier call may have failed before its tombstone.
+		result, err := p.commit(record{key: name, kind: kindDeleteSnapshot, target: e.snapshotOffset})
+		must(err, action, name)
+		c.remember(name, result.after)
+	}
+	must(p.removeSnapshot(name, e.snapshotID), action, name)
+}
+
+// mustFollow returns a record whose condition is that the history ends where this incarnation saw it end.
+func (c *incarnation) mustFollow(k kind, name string, index int) record {
+	c.mu.Lock()
+	e, ok := c.known[name]
+	c.recovering = false
+	c.mu.Unlock()
+	if !ok {
+		e = c.mustLookUp(name)
+	}
+	if index < 0 || int64(index) > e.next {
+		must(fmt.Errorf("%w: got index %d, and the next is %d", ErrGap, index, e.next), "extend the history", name)
+	}
+	return record{key: name, kind: k, index: int64(index), previous: e.last}
+}
+
+func (c *incarnation) mustLookUp(name string) entry {
+	const action = "find the history"
+	if len(name) > maxNameBytes {
+		must(fmt.Errorf("the name is longer than %d bytes", maxNameBytes), action, name)
+	}
+	e, err := c.store.partitionOf(name).lookup(name)
+	must(err, action, name)
+	c.remember(name, e)
+	return e
+}
+
+func (c *incarnation) remember(name string, e entry) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.known == nil {
+		c.known = map[string]entry{}
+	}
+	c.known[name] = e
+}
+
+func must(err error, action, name string) {
+	if err != nil {
+		panic(fmt.Errorf("eventstore: %s of %q: %w", action, name, err))
+	}
+}
