@@ -36,7 +36,8 @@ type Socket interface {
 // until the node has accepted, so actors must not call it; ctx bounds only that wait. Bytes are then copied
 // both ways until the node ends its side or the link goes down, which closes socket.
 //
-// The error is ErrDown, ErrNoTunnels, ErrTimeout, a RemoteError, or a connection error. It leaves socket open.
+// The error is ErrDown, ErrNoTunnels, ErrTimeout, a RemoteError, or a connection error. The socket stays
+// open then.
 func (p *Peers) Tunnel(ctx context.Context, node int32, header []byte, socket net.Conn) error {
 	one := p.peer(node)
 	if one == nil {
@@ -54,15 +55,15 @@ func (p *Peers) Tunnel(ctx context.Context, node int32, header []byte, socket ne
 	if err != nil {
 		return err
 	}
-	life, end := context.WithCancelCause(s.ctx)
-	context.AfterFunc(life, func() { s.tunnels.release(conn) })
+	streamCtx, end := context.WithCancelCause(s.ctx)
+	context.AfterFunc(streamCtx, func() { s.tunnels.release(conn) })
 	ctx, cancel := context.WithTimeoutCause(ctx, tunnelTimeout, ErrTimeout)
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { end(context.Cause(ctx)) })()
-	stream, err := conn.open(life, p.self.Hello(), header)
+	stream, err := conn.open(streamCtx, p.self.Hello(), header)
 	switch status.Code(err) {
 	case codes.OK:
-		context.AfterFunc(life, func() { _ = socket.Close() }) // Nothing can be done about an error.
+		context.AfterFunc(streamCtx, func() { _ = socket.Close() }) // Nothing can be done about an error.
 		// After a failed send the receiver still delivers what has arrived, and then learns of the end.
 		go func() { _ = wire.SendBytes(stream, socket) }()
 		go func() { end(wire.ReceiveBytes(socket, stream)) }()

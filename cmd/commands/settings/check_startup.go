@@ -35,7 +35,7 @@ func startupProblems(settings *config.Config) []config.Problem {
 	return problems
 }
 
-// MissingListener returns a problem if there is no Kafka listener, which only an embedded node can do without.
+// MissingListener returns a problem if there is no Kafka listener. Only an embedded node needs none.
 func MissingListener(settings *config.Config) []config.Problem {
 	if len(settings.KafkaListeners()) > 0 {
 		return nil

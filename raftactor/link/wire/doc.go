@@ -17,8 +17,8 @@
 //	CatchUp      Request                           Refuse or Chunk; Chunk; ...
 //	Tunnel       Request, then Chunk               Refuse or an empty Chunk, then Chunk
 //
-// In an accepted tunnel, an empty Chunk ends the bytes of its direction. Builds that do not know Tunnel answer
-// with the gRPC status Unimplemented.
+// In an accepted tunnel, an empty Chunk ends the bytes of its direction. Builds that do not know Tunnel
+// answer with the gRPC status Unimplemented.
 //
 // Calls and answers above 64 KiB go aside, over a second Bulk stream: gRPC sends the streams of a connection
 // in turns of 16 KiB, while everything on one stream waits for the end of a frame. The header "chronik-aside"
