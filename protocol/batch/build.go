@@ -2,6 +2,7 @@ package batch
 
 import (
 	"encoding/binary"
+	"math/bits"
 
 	"github.com/chronik-go/chronik/protocol"
 )
@@ -29,23 +30,64 @@ type Options struct {
 // own Offset does not count. It is for internal topics, transaction markers, tests, and topics that want
 // another codec than the client's. Without records, the batch is one that Check refuses.
 func Build(o Options, records ...Record) Batch {
-	b := make(Batch, HeaderSize, HeaderSize+64*len(records))
-	base, newest := NoTimestamp, NoTimestamp
-	if len(records) > 0 {
-		base = records[0].Timestamp
-	}
-	var body []byte
+	size := HeaderSize
 	for i := range records {
-		body = appendRecord(body, &records[i], base, int32(i))
-		newest = max(newest, records[i].Timestamp)
+		size += records[i].MaxSize()
 	}
-	b = append(b, compress(o.Codec, o.Level, body)...)
+	builder := NewBuilder(make([]byte, 0, size))
+	for i := range records {
+		builder.Add(&records[i])
+	}
+	return builder.Batch(o)
+}
+
+// MaxSize returns an upper bound of the bytes that the record takes in an uncompressed batch.
+func (r *Record) MaxSize() int {
+	size := 1 + binary.MaxVarintLen64 + 5*binary.MaxVarintLen32 + len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		size += 2*binary.MaxVarintLen32 + len(h.Key) + len(h.Value)
+	}
+	return size
+}
+
+// Builder encodes a batch one record at a time.
+type Builder struct {
+	// Buffer has room for the header, followed by the records. The caller may move it to a larger array.
+	Buffer []byte
+
+	count        int32
+	base, newest int64 // timestamps
+}
+
+// NewBuilder returns an empty Builder that overwrites buffer.
+func NewBuilder(buffer []byte) Builder {
+	var header [HeaderSize]byte
+	return Builder{Buffer: append(buffer[:0], header[:]...), base: NoTimestamp, newest: NoTimestamp}
+}
+
+// Add appends a copy of the record, at the next offset.
+func (u *Builder) Add(r *Record) {
+	if u.count == 0 {
+		u.base = r.Timestamp
+	}
+	u.Buffer = appendRecord(u.Buffer, r, u.base, u.count)
+	u.newest = max(u.newest, r.Timestamp)
+	u.count++
+}
+
+// Batch returns the batch of all records so far. Without compression it shares the memory of Buffer, and the
+// next call overwrites its header.
+func (u *Builder) Batch(o Options) Batch {
+	b := Batch(u.Buffer)
+	if o.Codec != NoCompression {
+		b = append(make(Batch, HeaderSize), compress(o.Codec, o.Level, b[HeaderSize:])...)
+	}
 	b.Stamp(o.BaseOffset, o.LeaderEpoch)
 	binary.BigEndian.PutUint32(b[atLength:], uint32(len(b)-Overhead))
 	b[atMagic] = Magic
 	binary.BigEndian.PutUint16(b[atAttributes:], uint16(o.attributes()))
-	binary.BigEndian.PutUint32(b[atLastOffsetDelta:], uint32(len(records)-1))
-	binary.BigEndian.PutUint64(b[atBaseTimestamp:], uint64(base))
+	binary.BigEndian.PutUint32(b[atLastOffsetDelta:], uint32(u.count-1))
+	binary.BigEndian.PutUint64(b[atBaseTimestamp:], uint64(u.base))
 	p := Producer{NoProducerID, NoProducerEpoch, NoSequence}
 	if o.Producer != nil {
 		p = *o.Producer
@@ -53,8 +95,8 @@ func Build(o Options, records ...Record) Batch {
 	binary.BigEndian.PutUint64(b[atProducerID:], uint64(p.ID))
 	binary.BigEndian.PutUint16(b[atProducerEpoch:], uint16(p.Epoch))
 	binary.BigEndian.PutUint32(b[atBaseSequence:], uint32(p.Sequence))
-	binary.BigEndian.PutUint32(b[atCount:], uint32(len(records)))
-	b.setMaxTimestamp(newest)
+	binary.BigEndian.PutUint32(b[atCount:], uint32(u.count))
+	b.setMaxTimestamp(u.newest)
 	return b
 }
 
@@ -97,20 +139,30 @@ func (b Batch) Ends() (commit, ends bool) {
 }
 
 func appendRecord(to []byte, r *Record, base int64, delta int32) []byte {
-	body := []byte{0}
-	body = binary.AppendVarint(body, r.Timestamp-base)
-	body = binary.AppendVarint(body, int64(delta))
-	body = appendBytes(body, r.Key)
-	body = appendBytes(body, r.Value)
-	body = binary.AppendVarint(body, int64(len(r.Headers)))
+	size := 1 + varintSize(r.Timestamp-base) + varintSize(int64(delta)) + bytesSize(len(r.Key)) +
+		bytesSize(len(r.Value)) + varintSize(int64(len(r.Headers)))
 	for _, h := range r.Headers {
-		body = binary.AppendVarint(body, int64(len(h.Key)))
-		body = append(body, h.Key...)
-		body = appendBytes(body, h.Value)
+		size += bytesSize(len(h.Key)) + bytesSize(len(h.Value))
 	}
-	to = binary.AppendVarint(to, int64(len(body)))
-	return append(to, body...)
+	to = append(binary.AppendVarint(to, int64(size)), 0)
+	to = binary.AppendVarint(to, r.Timestamp-base)
+	to = binary.AppendVarint(to, int64(delta))
+	to = appendBytes(to, r.Key)
+	to = appendBytes(to, r.Value)
+	to = binary.AppendVarint(to, int64(len(r.Headers)))
+	for _, h := range r.Headers {
+		to = binary.AppendVarint(to, int64(len(h.Key)))
+		to = append(to, h.Key...)
+		to = appendBytes(to, h.Value)
+	}
+	return to
 }
+
+// varintSize returns the length of a zigzag varint.
+func varintSize(value int64) int { return (bits.Len64(uint64(value<<1^value>>63)|1) + 6) / 7 }
+
+// bytesSize returns the encoded length of n bytes. Null takes one byte, like an empty value.
+func bytesSize(n int) int { return varintSize(int64(n)) + n }
 
 func appendBytes(to, value []byte) []byte {
 	if value == nil {

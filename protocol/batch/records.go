@@ -49,6 +49,32 @@ func (b Batch) Records(fn func(r Record) bool) error {
 	return nil
 }
 
+// RecordsInPlace calls fn for each record in order, and returns the size of the uncompressed records. Unlike
+// with Records, keys and values stay valid: they refer to b, or to one decompressed copy of it. Only the
+// Record itself and its slice of headers are reused. The errors are those of Records.
+func (b Batch) RecordsInPlace(fn func(r *Record)) (int, error) {
+	data, err := Decompress(b.Codec(), b[HeaderSize:], MaxDecompressedBytes)
+	if err != nil {
+		return 0, protocol.Errorf(protocol.InvalidRecord, "decompress the records: %v", err)
+	}
+	size := len(data)
+	var one raw
+	var r Record
+	for i := range b.Count() {
+		body, rest, ok := cutRecord(data)
+		if !ok || !one.parse(body) {
+			return 0, protocol.Errorf(protocol.InvalidRecord, "record %d of %d is malformed", i, b.Count())
+		}
+		b.decode(&r, &one)
+		fn(&r)
+		data = rest
+	}
+	if len(data) > 0 {
+		return 0, protocol.Errorf(protocol.InvalidRecord, "%d bytes follow the last record", len(data))
+	}
+	return size, nil
+}
+
 // decode fills r from one, reusing the slice r.Headers.
 func (b Batch) decode(r *Record, one *raw) {
 	r.Offset = b.BaseOffset() + protocol.Offset(one.offsetDelta)
