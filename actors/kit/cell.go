@@ -266,6 +266,10 @@ func (c *cell) adopt(child *cell) {
 // onChildTerminated frees the name and tells the actor. The name is compared with the incarnation because
 // protoactor identifies actors by name alone.
 func (c *cell) onChildTerminated(who *actor.PID) {
+	if _, is := c.user.(*hostAdapter); is {
+		c.mailbox.post(hostedEnded{})
+		return
+	}
 	name := who.Id[len(c.pid.Id)+1:]
 	child := c.children.find(name)
 	if child == nil || child.pid != who {

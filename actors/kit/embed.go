@@ -2,6 +2,7 @@ package kit
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 )
@@ -24,6 +25,13 @@ type Embedding struct {
 	// a function that returns the Spec of the root. Calling fail makes the proxy actor fail with that error,
 	// which the host's supervisor then handles.
 	Live func(fail func(error)) (SystemConfig, func(*System) Spec)
+	// Drain, if not nil, is called when the host stops or restarts the proxy actor. If it returns a message,
+	// the proxy sends that to the root, and waits up to DrainTimeout for the root to stop by itself.
+	Drain        func(restarting bool) any
+	DrainTimeout time.Duration
+	// Direct, if not nil, selects messages that bypass the proxy's mailbox. That is faster, and they still
+	// reach the root while the proxy waits for it to drain. They may overtake other messages.
+	Direct func(message any) bool
 }
 
 // Asking is implemented by requests that a host actor can send to an embedded tree with protoactor's Request.
@@ -39,13 +47,22 @@ type Asking interface{ AnswerTo(Address) any }
 //	└─ name chosen by the host   the proxy: a plain protoactor actor that owns a System
 //	   └─ Name                   the root of the tree of kit actors
 func (e Embedding) Props() *HostProps {
-	return actor.PropsFromProducer(func() actor.Actor { return &hostProxy{embedding: e} })
+	props := actor.PropsFromProducer(func() actor.Actor { return &hostProxy{embedding: e} })
+	if e.Direct == nil {
+		return props
+	}
+	return props.Configure(actor.WithMailbox(func() actor.Mailbox {
+		return &proxyMailbox{Mailbox: actor.Unbounded()(), isDirect: e.Direct}
+	}))
 }
 
 // AddressOf returns the Address of an actor of a host application.
 func AddressOf(host *HostSystem, pid *HostPID) Address {
 	return Address{hosted{host: host, address: pid.Address, id: pid.Id}}
 }
+
+// Host returns the protoactor system in which the actors of s run.
+func (s *System) Host() *HostSystem { return s.actors }
 
 // hosted is a recipient in the host's actor system. It is a value, so that two for the same actor compare
 // equal.
@@ -71,9 +88,9 @@ func (h hosted) path() string { return h.id }
 type hostProxy struct {
 	embedding Embedding
 	system    *System
-	root      Address
-	reason    any  // why the root has failed
-	closing   bool // the host is stopping or restarting the proxy
+	route
+	reason  any  // why the root has failed
+	closing bool // the host is stopping or restarting the proxy
 }
 
 // ended says that the tree cannot go on.
@@ -84,15 +101,17 @@ func (d *hostProxy) Receive(c actor.Context) {
 	switch m := c.Message().(type) {
 	case *actor.Started:
 		d.open(c)
-	case *actor.Stopping, *actor.Restarting:
-		d.close()
+	case *actor.Stopping:
+		d.close(false)
+	case *actor.Restarting:
+		d.close(true)
 	case *actor.Terminated:
 		d.onTerminated(c, m)
 	case ended:
 		panic(m.err)
-	case *actor.Stopped, *actor.PoisonPill, actor.SystemMessage:
+	case *actor.Stopped, *actor.PoisonPill, actor.SystemMessage, setRoute:
 	default:
-		d.pass(c, m)
+		d.forward(m, c.Sender())
 	}
 }
 
@@ -105,16 +124,25 @@ func (d *hostProxy) open(c actor.Context) {
 	s.topLevel.spawn(one, func(props *actor.Props) (*actor.PID, error) {
 		return c.SpawnNamed(props, d.embedding.Name)
 	})
-	d.system, d.root = s, Address{one}
+	d.system, d.route = s, route{host: host, proxy: self, root: Address{one}}
 	one.mailbox.begin()
+	d.setRoute(&d.route)
 }
 
 // close ends the workers as soon as they are free. The remaining turns, such as those for stopping the tree,
 // run on goroutines that live for one turn.
-func (d *hostProxy) close() {
+func (d *hostProxy) close(restarting bool) {
 	d.closing = true
 	if d.system == nil {
 		return
+	}
+	if restarting {
+		d.setRoute(nil)
+	} else {
+		d.setRoute(&d.route) // a stop can interrupt a restart, whose waiting messages need a response
+	}
+	if d.embedding.Drain != nil {
+		d.drain(d.embedding.Drain(restarting))
 	}
 	d.system.closing.Store(true)
 	if own, ok := d.system.dispatcher.(*workers); ok {
@@ -143,12 +171,17 @@ func (d *hostProxy) onTerminated(c actor.Context, m *actor.Terminated) {
 	}
 }
 
-// pass hands a message of the host to the root.
-func (d *hostProxy) pass(c actor.Context, message any) {
-	if m, ok := message.(Asking); ok {
-		if sender := c.Sender(); sender != nil {
-			message = m.AnswerTo(Address{hosted{c.ActorSystem(), c.Self(), sender.Address, sender.Id}})
-		}
+// drain blocks, because protoactor stops the children of an actor as soon as it has handled Stopping.
+func (d *hostProxy) drain(message any) {
+	if message == nil || !d.root.tell(message) {
+		return
 	}
-	d.root.Tell(message)
+	timeout := time.NewTimer(d.embedding.DrainTimeout)
+	defer timeout.Stop()
+	select {
+	case <-d.root.Done():
+	case <-timeout.C:
+	}
 }
+
+func (d *hostProxy) setRoute(to *route) { d.host.Root.Send(d.proxy, setRoute{to}) }

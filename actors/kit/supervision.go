@@ -29,6 +29,10 @@ const (
 func (c *cell) HandleFailure(_ *actor.ActorSystem, parent actor.Supervisor, who *actor.PID,
 	_ *actor.RestartStatistics, reason, message any,
 ) {
+	if _, is := c.user.(*hostAdapter); is {
+		c.mailbox.post(hostedEnded{reason})
+		return
+	}
 	child := c.children.find(who.Id[len(c.pid.Id)+1:])
 	if child == nil || child.pid != who {
 		return
