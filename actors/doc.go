@@ -9,6 +9,7 @@
 //   - request: a handler for each Kafka API, and authorization
 //   - login, certs, quota: SASL authentication, TLS certificates, client quotas
 //   - local: requests from actors of the same process
+//   - kafkaclient: the producer, consumer groups and workers of an application
 //
 // The data packages own the records of partitions:
 //
@@ -91,6 +92,7 @@
 //	│  ├─ call-<id>            serves one request that waits for other actors or for the disk
 //	│  └─ pull-<id>            decodes the records of one Fetch or Watch
 //	│     └─ fetch-<id>        reads those records, and waits for new ones
+//	├─ producer                writes the records that the embedding program sends
 //	├─ tunnel                  accepts Kafka connections from the embedding program and the console
 //	│  └─ conn-<n>             serves one such connection
 //	├─ console                 queues the searches of console users

@@ -18,7 +18,6 @@ import (
 	"github.com/chronik-go/chronik/actors/groups/groupactor"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/listener"
-	"github.com/chronik-go/chronik/actors/local"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/partition"
@@ -29,7 +28,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link/server"
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/datadir"
-	"github.com/chronik-go/chronik/storage/janitor"
 )
 
 // The names of the child actors. actors/doc.go draws the supervision tree.
@@ -121,7 +119,10 @@ type Actor struct {
 	draining bool // controlled shutdown has not reached its last step
 	err      error
 
-	undrained   []string      // the listeners' actors that have not replied to Drain
+	undrained   []string // the listeners' actors that have not replied to Drain
+	application clientActors
+	dialing     []describeEndpoint // wait for the end of the startup
+
 	stopWaiters []kit.Address // callers of any further Stop
 	subscribers []Subscribe
 	notified    bool // the subscribers have been sent Stopped
@@ -163,7 +164,7 @@ func spec(system *kit.System, options Options, fail func(error), configErr error
 					image.OffsetsTopic: {}, image.TransactionsTopic: {},
 				},
 				lost: new(raftactor.OfflineReplicas), listeners: newKafkaListeners(&options.Config),
-				restarts: map[string]*kit.Restarts{},
+				restarts: map[string]*kit.Restarts{}, application: clientActors{options: options.Producer},
 			}
 			a.report = &report{
 				node: options.Config.NodeID, begun: system.Now(), current: a.current, table: a.table,
@@ -219,8 +220,10 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onTerminated(c, m)
 	case rebuild:
 		a.onRebuild(c, m)
-	case Stop:
-		a.onStop(c, m)
+	case Send:
+		a.application.onSend(c)
+	case describeEndpoint:
+		a.onDescribeEndpoint(c, m)
 	case Subscribe:
 		a.onSubscribe(c, m)
 	case Unsubscribe:
@@ -230,19 +233,11 @@ func (a *Actor) Receive(c *kit.Context) {
 	case Produce, Request, Fetch, Watch, Next, Unwatch:
 		a.forward(c, m)
 	case kit.Stopping:
-		a.onStopping()
+		a.onStopping(c)
 	case kit.Stopped:
 		a.closeRemote()
-	case raftactor.Resigned:
-		a.onLeadershipTransferred(c, m)
-	case listener.Drained:
-		a.onDrained(c, m)
-	case local.Drained:
-		a.onLocalDrained(c)
-	case janitor.CheckpointsMade:
-		a.onCheckpointsMade(c, m)
-	case shutdownExpired:
-		a.onShutdownExpired(c)
+	default:
+		a.receiveShutdown(c)
 	}
 }
 
@@ -392,6 +387,7 @@ func (a *Actor) serve(c *kit.Context) {
 	}
 	a.publish(nil)
 	a.export(c)
+	a.resumeDialing(c)
 	a.answer(Ready{Kafka: a.listeners.first(), Admin: a.http})
 	a.notify(Ready{Kafka: a.listeners.first(), Admin: a.http})
 }
@@ -463,6 +459,8 @@ func (a *Actor) onFatal(c *kit.Context, err error) {
 	a.answer(Ready{Err: err})
 	a.notify(Failed{Err: err})
 	a.fail(err)
+	a.resumeDialing(c)
+	a.application.abort(c)
 	a.stopListeners(c)
 	a.maybeStopped(c)
 }

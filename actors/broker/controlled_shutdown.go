@@ -1,10 +1,12 @@
 package broker
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/listener"
 	"github.com/chronik-go/chronik/actors/local"
@@ -21,7 +23,46 @@ var stopOrder = []string{
 	nameStorage,
 }
 
-// onStop begins a controlled shutdown (graceful shutdown), which lets a node leave with little disturbance
+// receiveShutdown handles the messages that stop the node.
+func (a *Actor) receiveShutdown(c *kit.Context) {
+	switch m := c.Message().(type) {
+	case Stop:
+		a.onStop(c, m)
+	case hostStopping:
+		a.application.drain(c, hostStopTime, func(c *kit.Context) { c.Stop(c.Self()) })
+	case Stopped:
+		a.application.onMemberStopped(m)
+	case kafkaclient.Drained:
+		a.application.onFlushed(c, m)
+	case kafkaclient.Continuation:
+		m(c)
+	case raftactor.Resigned:
+		a.onLeadershipTransferred(c, m)
+	case listener.Drained:
+		a.onDrained(c, m)
+	case local.Drained:
+		a.onLocalDrained(c)
+	case janitor.CheckpointsMade:
+		a.onCheckpointsMade(c, m)
+	case shutdownExpired:
+		a.onShutdownExpired(c)
+	}
+}
+
+// onStop first lets the client actors of the application finish, for up to half of Within, since they need
+// a node that serves.
+func (a *Actor) onStop(c *kit.Context, m Stop) {
+	a.stopWaiters = append(a.stopWaiters, m.ReplyTo)
+	if m.Within == 0 {
+		m.Within = a.options.Config.Limits.DrainTime
+	}
+	if m.Within < 0 {
+		a.application.abort(c)
+	}
+	a.application.drain(c, m.Within/2, func(c *kit.Context) { a.shutDown(c, m) })
+}
+
+// shutDown begins a controlled shutdown (graceful shutdown), which lets a node leave with little disturbance
 // to clients. Unlike in Kafka, the controller takes no part: each Raft group that this node leads transfers
 // its own leadership. Each step begins when the previous one has replied:
 //
@@ -35,17 +76,13 @@ var stopOrder = []string{
 // Steps 1 to 4 only shorten the outage and the next start, since acknowledged records are durable already.
 // They are skipped if the node is not serving or Within is negative, and are cut short after 1.5 times
 // Within. A second Stop waits for the first, and skips to step 5 if its Within is negative.
-func (a *Actor) onStop(c *kit.Context, m Stop) {
+func (a *Actor) shutDown(c *kit.Context, m Stop) {
 	if a.stopping != nil {
-		a.stopWaiters = append(a.stopWaiters, m.ReplyTo)
 		if m.Within < 0 {
 			a.draining = false
 			a.maybeStopped(c)
 		}
 		return
-	}
-	if m.Within == 0 {
-		m.Within = a.options.Config.Limits.DrainTime
 	}
 	a.stopping = &m
 	a.answer(Ready{Err: errStopping})
@@ -176,12 +213,13 @@ func (a *Actor) end(stopped Stopped) {
 		a.pages.Close()
 		a.pages = nil
 	}
-	if a.stopping != nil {
-		for _, caller := range append(a.stopWaiters, a.stopping.ReplyTo) {
-			caller.Tell(stopped)
-		}
-		a.stopping, a.stopWaiters = nil, nil
+	if a.application.err != nil {
+		stopped.Err = errors.Join(stopped.Err, a.application.err)
 	}
+	for _, caller := range a.stopWaiters {
+		caller.Tell(stopped)
+	}
+	a.stopping, a.stopWaiters = nil, nil
 	if !a.notified {
 		a.notified = true
 		a.notify(stopped)
@@ -189,7 +227,9 @@ func (a *Actor) end(stopped Stopped) {
 }
 
 // onStopping also runs without a controlled shutdown, when the parent stops the broker or the broker panics.
-func (a *Actor) onStopping() {
+func (a *Actor) onStopping(c *kit.Context) {
+	a.resumeDialing(c)
+	a.application.close()
 	a.answer(Ready{Err: errStopping})
 	a.end(Stopped{Err: a.err})
 }

@@ -5,7 +5,8 @@
 //	actor     broker
 //	parent    none, or whoever embeds the node
 //	children  storage, raft, metadata, audit, partitions, brokers, groups, transactions, exporter,
-//	          telemetry, shares, recall, tier, backup, local, tunnel, console, listener-<name>, admin
+//	          telemetry, shares, recall, tier, backup, local, tunnel, console, listener-<name>, admin,
+//	          producer
 //	owns      the order in which children start and stop; the backoff between their restarts
 //	on panic  the node stops
 //	loses     nothing that is not in the write-ahead log
@@ -17,10 +18,24 @@
 //	          listener.Drained, local.Drained, admin.Opened, admin.Failed, metadata.ImageChanged,
 //	          metadata.Removed, replicamanager.LeadersReady, checkReadiness, electionOver, shutdownExpired,
 //	          raftactor.Offline, raftactor.Resigned, janitor.CheckpointsMade, raftactor.DataLost,
-//	          link.Refused, link.Up, link.Returned, askSettings, rebuild
+//	          link.Refused, link.Up, link.Returned, askSettings, rebuild, Send, describeEndpoint,
+//	          hostStopping, Stopped, kafkaclient.Drained, kafkaclient.Continuation
 //	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
 //	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
 //	          janitor.CheckpointNow, link.Call
+//
+// Group, Workers and Remote have root actors of their own, above the actors of actors/kafkaclient:
+//
+//	actor     group, remote
+//	parent    whoever spawns them
+//	children  member, or producer
+//	owns      the connections to the brokers
+//	on panic  the supervisor of the host decides
+//	loses     uncommitted offsets, or unacknowledged records
+//	mailbox   one by one
+//	blocks    never
+//	receives  Await, Stop, kafkaclient.Joined, kafkaclient.Drained, Send, describeEndpoint, hostStopping
+//	sends     Ready, Stopped, kafkaclient.Drain
 //
 // # Startup
 //
@@ -38,13 +53,14 @@
 //
 // # Controlled shutdown
 //
+//	clients finish      Group and Workers leave their groups, and the records of Send are acknowledged
 //	leaders move        Raft groups transfer leadership, while clients can still ask for the new leaders
 //	listener drains     connections respond to their outstanding requests and close
 //	local drains        outstanding in-process requests finish
 //	janitor             writes checkpoints, so that the next start has little of the WAL to replay
 //	children stop       each before the children that it sends requests to
 //
-// Stop begins these steps. The first four have time limits, and skipping them loses no acknowledged record.
+// Stop begins these steps. The first five have time limits, and skipping them loses no acknowledged record.
 // controlled_shutdown.go has the details.
 //
 // # Supervision
@@ -57,6 +73,9 @@
 //
 // Start runs a node in a program that has no actors of its own. Any Kafka client can connect to the node, as
 // the examples of Start show.
+//
+// Send, Group and Workers produce and consume at any node, and Client returns a franz-go client. All four
+// also work with Remote in place of Props. docs/embedding.md is their tutorial.
 //
 // Props makes the node an actor of an application that uses protoactor already, under that application's
 // supervisor. The examples of this package show both, a cluster in one process, and a node that is
@@ -82,7 +101,8 @@
 //	Await                         Ready                   when the node serves, or why it does not
 //	Subscribe, Unsubscribe        Ready, LeaderChanged,   events of the node
 //	                              Failed, Stopped
-//	Produce                       Produced                records, durable on a quorum
+//	Send                          Sent                    a record, to whichever node leads its partition
+//	Produce                       Produced                a batch, to a partition that this node leads
 //	Fetch                         Fetched                 records, within limits, with or without waiting
 //	Watch, Next, Unwatch          Arrived                 records as they arrive, at the pace of the caller
 //	Request                       Responded               any other Kafka request
@@ -101,7 +121,7 @@
 //	                           of Props fails                       of the host restarts it
 //	the node is not serving    Err wraps kit.ErrStopped             retry after Ready
 //	another node leads         protocol.NotLeaderOrFollower         ask the node that LeaderChanged names, or
-//	                                                                use a Kafka client, which does that itself
+//	                                                                use Send and Group, which follow leaders
 //	the request is refused     Err with Kafka's code, which         what a Kafka client would do
 //	                           protocol.CodeOf returns
 //

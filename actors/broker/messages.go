@@ -62,7 +62,8 @@ func (m Stop) AnswerTo(a kit.Address) any {
 // too, whatever has ended the node.
 type Stopped struct {
 	// Err is the fatal error that the node had hit earlier, if any. A shutdown that runs out of time is not
-	// an error: no acknowledged record is lost, and the next start replays the WAL.
+	// an error: no acknowledged record is lost, and the next start replays the WAL. Err also says if
+	// records of Send were not acknowledged, or if a Group or Workers could not finish.
 	Err error
 }
 

@@ -57,6 +57,11 @@ type Options struct {
 	// Pages creates the web console that the HTTP listener serves. Set it to New of actors/console/pages. If
 	// it is nil, the node has no console, and the program need not link that package.
 	Pages func(*console.Host) console.Pages
+	// Principal is who Send, Group, Workers and Client act as at every node, for ACLs, quotas and the audit
+	// log. It has the form User:NAME and needs no password. The default is User:ANONYMOUS.
+	Principal string
+	// Producer configures the producer that serves Send.
+	Producer ProducerOptions
 	// Faults injects failures into the node's actors, for tests. If it is nil, fault injection is off unless
 	// admin.faults is set.
 	Faults *kit.Faults
@@ -108,6 +113,9 @@ func WithFaults(faults *kit.Faults) Option { return func(o *Options) { o.Faults 
 
 // configure completes and checks the configuration.
 func (o *Options) configure() error {
+	if err := o.checkClients(); err != nil {
+		return err
+	}
 	o.defaultMemnetBinds()
 	notes, err := o.Config.Complete()
 	for _, note := range notes {

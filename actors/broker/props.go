@@ -10,10 +10,11 @@ import (
 //
 // Any number of nodes can run in one process. Props completes and validates the configuration. If it is
 // invalid, Await gets the error and the actor fails. The actor accepts Await, Stop, Subscribe, Unsubscribe,
-// Produce, Request, Fetch, Watch, Next and Unwatch, and replies to the sender.
+// Send, Produce, Request, Fetch, Watch, Next and Unwatch, and replies to the sender.
 //
 // After a Stop, the actor ends when the controlled shutdown is complete. If the host stops the actor
-// directly, the node stops at once: no acknowledged record is lost, and the next start replays the WAL.
+// directly, the node waits only for its Group and Workers actors and for the records of Send, up to 8 s.
+// No acknowledged record is lost, and the next start replays the WAL.
 // After a fatal error the actor fails, and the host's supervisor decides. A restart recovers the node from
 // its data directory.
 func Props(settings config.Config, options ...Option) *kit.HostProps {
@@ -30,5 +31,5 @@ func Props(settings config.Config, options ...Option) *kit.HostProps {
 		run.complete()
 		return run.system(), func(s *kit.System) kit.Spec { return spec(s, run, fail, configErr) }
 	}
-	return kit.Embedding{Name: o.Name, Live: live}.Props()
+	return hostProps(o.Name, live)
 }

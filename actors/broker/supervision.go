@@ -23,7 +23,7 @@ func (a *Actor) onChildFailed(c *kit.Context, m kit.ChildFailed) {
 // onTerminated schedules the restart of a child that has ended unexpectedly, or takes the next step of a
 // shutdown. Subscribers are checked first, because a subscriber may have the same name as a child.
 func (a *Actor) onTerminated(c *kit.Context, m kit.Terminated) {
-	if a.unsubscribe(m.Who) {
+	if a.unsubscribe(m.Who) || a.application.onTerminated(c, m.Who) {
 		return
 	}
 	name := m.Who.Name()

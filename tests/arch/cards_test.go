@@ -13,7 +13,7 @@ type card map[string]string
 
 var cardLine = regexp.MustCompile(`^\t([A-Za-z]+(?: panic)?)  +(.*)$`)
 
-// card reads the card. Lines that begin with spaces continue the one before.
+// card reads the card, or merges the cards of several actors. Lines that begin with spaces continue the one before.
 func (d *directory) card() card {
 	c := card{}
 	last := ""
@@ -23,7 +23,7 @@ func (d *directory) card() card {
 		switch {
 		case match != nil && slices.Contains(cardKeys, strings.ToLower(match[1])):
 			last = strings.ToLower(match[1])
-			c[last] = match[2]
+			c[last] = strings.TrimPrefix(c[last]+"; "+match[2], "; ")
 		case last != "" && strings.HasPrefix(text, "\t "):
 			c[last] += " " + strings.TrimSpace(text)
 		default:

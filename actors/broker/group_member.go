@@ -1,0 +1,195 @@
+package broker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/actors/kafkaclient"
+	"github.com/chronik-go/chronik/actors/kafkaclient/connection"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/slogbridge"
+)
+
+// memberStopTime is the default of Stop.Within for Group and Workers.
+const memberStopTime = 5 * time.Second
+
+// memberSpec returns the Spec of a member of a consumer group or a share group.
+type memberSpec func(kafkaclient.Transport, *zerolog.Logger) kit.Spec
+
+// memberProps returns the Props of Group or Workers. If invalid is not nil, the actor fails with it.
+func memberProps(kafka *kit.HostPID, group string, invalid error, member memberSpec) *kit.HostProps {
+	if kafka == nil {
+		invalid = errNoCluster
+	}
+	live := func(fail func(error)) (kit.SystemConfig, func(*kit.System) kit.Spec) {
+		return kit.SystemConfig{}, func(s *kit.System) kit.Spec {
+			log := slogbridge.Logger(s.Host().Logger()).With().Str("group", group).Logger()
+			return kit.Spec{Log: &log, New: func() kit.Actor {
+				if invalid != nil {
+					return misconfigured(invalid, fail)
+				}
+				return &memberRoot{kafka: kafka, newSpec: member}
+			}}
+		}
+	}
+	return kit.Embedding{
+		Name: "group", Live: live, Drain: func(bool) any { return Stop{} }, DrainTimeout: hostStopTime,
+	}.Props()
+}
+
+// checkSubscription validates the options that Group and Workers have in common.
+func checkSubscription(options, name string, topics []string, from StartOffset) error {
+	switch {
+	case strings.TrimSpace(name) == "":
+		return fmt.Errorf("%s.Name is empty", options)
+	case len(topics) == 0 || slices.Contains(topics, ""):
+		return fmt.Errorf("%s.Topics needs the name of at least one topic, and no empty name", options)
+	case from != Earliest && from != Latest:
+		return fmt.Errorf("%s.From is %d, which is neither Earliest nor Latest", options, from)
+	}
+	return nil
+}
+
+// misconfigured returns a root actor that fails with err, and refuses all requests with it.
+func misconfigured(err error, fail func(error)) kit.Actor {
+	return kit.Func(func(c *kit.Context) {
+		switch m := c.Message().(type) {
+		case kit.Started:
+			c.Log().Error().Err(err).Msg("the options are invalid")
+			// A supervisor gives up after a few failures in a row. The delay lets an Await get the error first.
+			c.After(100*time.Millisecond, kafkaclient.Continuation(func(*kit.Context) { fail(err) }))
+		case kafkaclient.Continuation:
+			m(c)
+		case Stop:
+			m.Refuse(err)
+			c.Stop(c.Self())
+		case hostStopping:
+			c.Stop(c.Self())
+		case kit.Request:
+			m.Refuse(err)
+		}
+	})
+}
+
+// memberRoot is the root actor of Group and Workers. It owns the connections, restarts the member after a
+// panic, and responds to Await and Stop.
+type memberRoot struct {
+	kafka   *kit.HostPID
+	newSpec memberSpec
+
+	pool     *connection.Pool
+	spec     kit.Spec
+	member   kit.Address // zero during a backoff
+	restarts kit.Restarts
+	joined   *kafkaclient.Joined // nil before the first result
+	waiting  []Await
+
+	stopWaiters []kit.Address
+	drained     *kafkaclient.Drained
+}
+
+var (
+	errClusterStopped = errors.New("the actor of the node or the remote cluster has stopped")
+	errNotDrained     = errors.New("the member was stopped before it had left its group")
+)
+
+// Receive implements kit.Actor.
+func (a *memberRoot) Receive(c *kit.Context) {
+	switch m := c.Message().(type) {
+	case kit.Started:
+		a.onStarted(c)
+	case Await:
+		a.waiting = append(a.waiting, m)
+		a.respondToAwait()
+	case kafkaclient.Joined:
+		a.joined = &m
+		a.respondToAwait()
+	case Stop:
+		a.onStop(c, m)
+	case kafkaclient.Drained:
+		a.end(c, m.Err)
+	case kit.Terminated:
+		a.onTerminated(c, m.Who)
+	case rebuild:
+		a.member = c.Spawn("member", a.spec)
+	case kit.Stopping:
+		a.onStopping()
+	case kit.Request:
+		m.Refuse(fmt.Errorf("a group accepts only Await and Stop, and not %T", m))
+	}
+}
+
+func (a *memberRoot) onStarted(c *kit.Context) {
+	host, self := c.System().Host(), c.Self()
+	ask := hostedEndpoint(host, a.kafka)
+	a.pool = connection.NewPool(func(ctx context.Context) (connection.Endpoint, error) {
+		return ask(ctx, describeEndpoint{member: self})
+	})
+	a.restarts = kit.Restarts{
+		Limit: kit.NoLimit, Within: time.Minute, Min: 20 * time.Millisecond, Max: time.Second,
+	}
+	a.spec = a.newSpec(a.pool, c.Log())
+	a.member = c.Spawn("member", a.spec)
+	c.Watch(kit.AddressOf(host, a.kafka))
+}
+
+func (a *memberRoot) respondToAwait() {
+	if a.joined == nil {
+		return
+	}
+	for _, m := range a.waiting {
+		m.ReplyTo.Tell(Ready{Err: a.joined.Err})
+	}
+	a.waiting = nil
+}
+
+func (a *memberRoot) onTerminated(c *kit.Context, who kit.Address) {
+	if who != a.member {
+		a.end(c, errClusterStopped)
+		return
+	}
+	a.member = kit.Address{}
+	wait, _ := a.restarts.Failed(c.Now()) // there is no limit
+	c.After(wait, rebuild{})
+}
+
+func (a *memberRoot) onStop(c *kit.Context, m Stop) {
+	a.stopWaiters = append(a.stopWaiters, m.ReplyTo)
+	switch {
+	case m.Within < 0 || a.member.IsZero():
+		a.end(c, errNotDrained)
+	case len(a.stopWaiters) == 1:
+		a.member.Tell(kafkaclient.Drain{Within: cmp.Or(m.Within, memberStopTime), ReplyTo: c.Self()})
+	}
+}
+
+func (a *memberRoot) end(c *kit.Context, err error) {
+	if err != nil {
+		c.Log().Warn().Err(err).Msg("the group member stops unfinished; records may be delivered again")
+	}
+	a.drained = &kafkaclient.Drained{Err: err}
+	c.Stop(c.Self())
+}
+
+// onStopping responds without waiting for the children, since one of the application's may block.
+func (a *memberRoot) onStopping() {
+	if a.pool != nil {
+		a.pool.Close()
+	}
+	err := errNotDrained
+	if a.drained != nil {
+		err = a.drained.Err
+	}
+	a.joined = &kafkaclient.Joined{Err: cmp.Or(err, kit.ErrStopped)}
+	a.respondToAwait()
+	for _, caller := range a.stopWaiters {
+		caller.Tell(Stopped{Err: err})
+	}
+}

@@ -1,0 +1,163 @@
+package consumer
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/chronik-go/chronik/actors/kafkaclient"
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+const (
+	// leaveEpoch is the member epoch with which a member leaves its group.
+	leaveEpoch = -1
+	// rejoinPause is the pause after a heartbeat that was refused for a reason that may last.
+	rejoinPause = 5 * time.Second
+	// minHeartbeatPause is the first pause after a change of the assignment. Pauses then double up to the
+	// group's interval. Each step of a rebalance takes a heartbeat, so this shortens rebalances.
+	minHeartbeatPause = 50 * time.Millisecond
+)
+
+// membership is the state of the heartbeats.
+type membership struct {
+	epoch         int32 // 0 until the member has joined
+	heartbeating  bool
+	heartbeatSoon bool // the heartbeat in flight is out of date
+	leaving       bool // the heartbeat in flight leaves the group
+	pause         time.Duration
+	timer         kit.Timer
+	warned        map[string]bool // the topics that were logged as missing
+}
+
+// heartbeat sends a heartbeat now, or after the one in flight.
+func (m *member) heartbeat(c *kit.Context) {
+	if m.heartbeating {
+		m.heartbeatSoon = true
+		return
+	}
+	if m.timer != nil {
+		m.timer.Stop()
+	}
+	m.heartbeating = true
+	kafkaclient.CoordinatorRequest[*kmsg.ConsumerGroupHeartbeatResponse]{
+		Build: m.heartbeatRequest,
+		Check: func(r *kmsg.ConsumerGroupHeartbeatResponse) error {
+			return kafkaclient.ErrorOf(r.ErrorCode, r.ErrorMessage)
+		},
+		Then: m.onHeartbeat,
+	}.Send(c, &m.coordinator)
+}
+
+// heartbeatRequest always sets all fields, so a lost request or response needs no special care. It reports
+// assigned partitions as owned even before they have an actor: the coordinator would give a partition that is
+// not reported to another member at once, while this member may be starting it.
+func (m *member) heartbeatRequest() kmsg.Request {
+	r := kmsg.NewPtrConsumerGroupHeartbeatRequest()
+	r.Group, r.MemberID, r.MemberEpoch = m.options.Group, m.id, m.epoch
+	m.heartbeatSoon, m.leaving = false, m.draining && len(m.claims) == 0
+	if m.leaving {
+		r.MemberEpoch = leaveEpoch
+		return r
+	}
+	r.RebalanceTimeoutMillis = int32(min(m.options.HandoverTimeout.Milliseconds(), math.MaxInt32))
+	r.SubscribedTopicNames = m.options.Topics
+	owned := make(map[partitionID]bool)
+	maps.Copy(owned, m.assigned)
+	for _, one := range m.claims {
+		if one.state != lost {
+			owned[one.id] = true
+		}
+	}
+	r.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
+	for id := range kit.InOrderOf(owned, partitionID.compare) {
+		if len(r.Topics) == 0 || r.Topics[len(r.Topics)-1].TopicID != id.topic {
+			r.Topics = append(r.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{TopicID: id.topic})
+		}
+		last := &r.Topics[len(r.Topics)-1]
+		last.Partitions = append(last.Partitions, id.index)
+	}
+	return r
+}
+
+func (m *member) onHeartbeat(c *kit.Context, r *kmsg.ConsumerGroupHeartbeatResponse, err error) {
+	code := protocol.CodeOf(err)
+	fenced := code == protocol.FencedMemberEpoch || code == protocol.UnknownMemberID ||
+		code == protocol.GroupIDNotFound && (m.epoch > 0 || m.leaving)
+	if m.leaving || err != nil && m.draining && len(m.claims) == 0 {
+		if fenced || m.epoch == 0 {
+			err = nil
+		}
+		m.endDrain(err)
+		return
+	}
+	switch {
+	case err == nil:
+		m.onAccepted(c, r)
+	case fenced:
+		c.Log().Warn().Err(err).Msg("the group has removed this member; joining again")
+		m.loseAll(c)
+		m.pause = minHeartbeatPause
+	default:
+		c.Log().Error().Err(err).Msg("cannot take part in the group; trying again")
+		c.Parent().Tell(kafkaclient.Joined{Err: fmt.Errorf("join group %s: %w", m.options.Group, err)})
+		m.loseAll(c)
+		m.pause = rejoinPause
+	}
+	m.reconcile(c)
+	m.heartbeating = false
+	if m.heartbeatSoon {
+		m.heartbeat(c)
+		return
+	}
+	m.timer = c.After(m.pause, kafkaclient.Continuation(m.heartbeat))
+}
+
+func (m *member) onAccepted(c *kit.Context, r *kmsg.ConsumerGroupHeartbeatResponse) {
+	interval := time.Duration(r.HeartbeatIntervalMillis) * time.Millisecond
+	m.pause = max(min(2*m.pause, interval), minHeartbeatPause)
+	m.metadata.RefreshIfOld(c, c.Now())
+	if m.epoch == 0 {
+		c.Parent().Tell(kafkaclient.Joined{})
+	}
+	if m.epoch != r.MemberEpoch {
+		m.epoch, m.pause = r.MemberEpoch, minHeartbeatPause
+		for _, one := range m.claims {
+			if one.state != lost {
+				one.actor.Tell(epochChanged{m.epoch})
+			}
+		}
+	}
+	if r.Assignment == nil {
+		return
+	}
+	assigned := make(map[partitionID]bool)
+	for _, topic := range r.Assignment.Topics {
+		for _, index := range topic.Partitions {
+			assigned[partitionID{topic.TopicID, index}] = true
+		}
+	}
+	if !maps.Equal(assigned, m.assigned) {
+		m.assigned, m.pause = assigned, minHeartbeatPause
+		c.Log().Info().Int("partitions", len(assigned)).Int32("epoch", m.epoch).Msg("assignment changed")
+	}
+}
+
+// warnOfMissingTopics logs each missing topic once. The coordinator accepts a subscription to such a topic,
+// so a misspelled name would show nowhere else.
+func (m *member) warnOfMissingTopics(c *kit.Context) {
+	missing := make(map[string]bool)
+	for _, name := range m.options.Topics {
+		err := m.metadata.Topic(name).Err
+		code := protocol.CodeOf(err)
+		missing[name] = code == protocol.UnknownTopicOrPartition || code == protocol.InvalidTopicException
+		if missing[name] && !m.warned[name] {
+			c.Log().Warn().Err(err).Str("topic", name).Msg("a subscribed topic does not exist; waiting for it")
+		}
+	}
+	m.warned = missing
+}

@@ -1,0 +1,37 @@
+// Package producer writes the records of an application: partitioned by key, batched, idempotent (KIP-98)
+// and with acks=all. Transaction does the same for a consumer that commits its offsets with its output.
+//
+//	actor     producer
+//	parent    broker, or the root of a remote client
+//	children  none
+//	owns      the unacknowledged records, the producer id and the sequence numbers
+//	on panic  rebuilt at the next Send; all unacknowledged records get an error
+//	loses     unacknowledged records, which may have been written
+//	mailbox   batched: the records of a turn share requests
+//	blocks    never
+//	receives  Send, kafkaclient.Drain, kafkaclient.Continuation
+//	sends     Sent, kafkaclient.Drained
+//
+// # Batching
+//
+// No timer delays a record. Records accumulate while earlier requests to their leader are in flight, so
+// batches grow with the load.
+//
+// # Order
+//
+// Each partition has a queue of batches. Up to five are in flight, which is as many as a broker remembers to
+// detect duplicates. Only the response for the oldest batch decides:
+//
+//	response                        action
+//	success                         acknowledge the batch
+//	retriable error, or none        wait for the other responses, then send all batches again
+//	a record is invalid or large    split the batch until that record is alone, and fail only that record
+//	the broker lost the sequence    number all batches anew, if none can have been written
+//	other error, or Timeout passed  fail all batches of the partition
+//
+// Batches are numbered anew with a higher producer epoch (KIP-360), which fences delayed requests. A broker
+// accepts any sequence number from a producer that it does not know. So only one batch is in flight until
+// the partition has a recent acknowledgement.
+//
+// This package is not part of the supported API, except for the types that actors/broker exposes.
+package producer
