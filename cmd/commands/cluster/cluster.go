@@ -39,7 +39,7 @@ type readyCommand struct {
 
 type addNodeCommand struct {
 	ID    int32  `arg:"" name:"id" help:"Id of the new node."`
-	Kafka string `name:"kafka" required:"" placeholder:"HOST:PORT" help:"Address that clients connect to."`
+	Kafka string `name:"kafka" placeholder:"HOST:PORT" help:"Address that clients connect to, if any."`
 	WAL   string `name:"wal" placeholder:"HOST:PORT" help:"Accepted but not used."`
 	Raft  string `name:"raft" required:"" placeholder:"HOST:PORT" help:"Address that the other nodes connect to."`
 }
