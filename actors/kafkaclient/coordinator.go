@@ -11,8 +11,7 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// RetryTimeout is the time after which a CoordinatorRequest begins no further attempt. Even with the timeout
-// of the last attempt, a group member that is cut off learns of that before its default session of 45 s ends.
+// RetryTimeout is the time after which a CoordinatorRequest begins no further attempt.
 const RetryTimeout = 20 * time.Second
 
 // Coordinator finds the coordinator of a group or a transactional id, and remembers it. It belongs to one

@@ -99,10 +99,10 @@ func ErrorOf(code int16, message *string) error {
 }
 
 // Retriable reports whether a request that failed with err may succeed when it is repeated. That holds for
-// all errors of the network.
+// all errors of the network, and for UNKNOWN_SERVER_ERROR, with which Chronik reports a failed actor.
 func Retriable(err error) bool {
 	if refusal, is := errors.AsType[*protocol.Error](err); is {
-		return refusal.Code == protocol.ConcurrentTransactions ||
+		return refusal.Code == protocol.ConcurrentTransactions || refusal.Code == protocol.UnknownServerError ||
 			kerr.IsRetriable(kerr.ErrorForCode(int16(refusal.Code)))
 	}
 	return err != nil

@@ -18,6 +18,9 @@ const (
 	leaveEpoch = -1
 	// rejoinPause is the pause after a heartbeat that was refused for a reason that may last.
 	rejoinPause = 5 * time.Second
+	// heartbeatTimeout is how long children run while a heartbeat has no result. With the default interval of
+	// 5 s, they stop before the default session of 45 s ends.
+	heartbeatTimeout = 30 * time.Second
 	// minHeartbeatPause is the first pause after a change of the assignment. Pauses then double up to the
 	// group's interval. Each step of a rebalance takes a heartbeat, so this shortens rebalances.
 	minHeartbeatPause = 50 * time.Millisecond
@@ -30,7 +33,7 @@ type membership struct {
 	heartbeatSoon bool // the heartbeat in flight is out of date
 	leaving       bool // the heartbeat in flight leaves the group
 	pause         time.Duration
-	timer         kit.Timer
+	timer         kit.Timer       // ends the pause, or bounds the heartbeat in flight
 	warned        map[string]bool // the topics that were logged as missing
 }
 
@@ -44,6 +47,7 @@ func (m *member) heartbeat(c *kit.Context) {
 		m.timer.Stop()
 	}
 	m.heartbeating = true
+	m.timer = c.After(heartbeatTimeout, kafkaclient.Continuation(m.onHeartbeatOverdue))
 	kafkaclient.CoordinatorRequest[*kmsg.ConsumerGroupHeartbeatResponse]{
 		Build: m.heartbeatRequest,
 		Check: func(r *kmsg.ConsumerGroupHeartbeatResponse) error {
@@ -84,7 +88,16 @@ func (m *member) heartbeatRequest() kmsg.Request {
 	return r
 }
 
+func (m *member) onHeartbeatOverdue(c *kit.Context) {
+	if len(m.claims) > 0 {
+		c.Log().Warn().Msg("the group's coordinator does not respond; giving up all partitions")
+		m.loseAll(c)
+		m.reconcile(c)
+	}
+}
+
 func (m *member) onHeartbeat(c *kit.Context, r *kmsg.ConsumerGroupHeartbeatResponse, err error) {
+	m.timer.Stop()
 	code := protocol.CodeOf(err)
 	fenced := code == protocol.FencedMemberEpoch || code == protocol.UnknownMemberID ||
 		code == protocol.GroupIDNotFound && (m.epoch > 0 || m.leaving)

@@ -1,6 +1,8 @@
 package consumer
 
 import (
+	"time"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
@@ -12,6 +14,12 @@ import (
 const (
 	latestTimestamp   = -1
 	earliestTimestamp = -2
+)
+
+// A leader is confirmed by leaderChecks metadata refreshes, which rotate through several brokers.
+const (
+	leaderChecks     = 20
+	leaderCheckPause = 500 * time.Millisecond
 )
 
 // seekStart moves a cursor to where Options.From says.
@@ -43,15 +51,38 @@ func (f *fetcher) onOutOfRange(c *kit.Context, one *cursor) {
 			f.seek(c, one, start)
 			return
 		}
+		leader := one.topic.Leader(one.id.index)
 		f.listOffset(c, one, latestTimestamp, 0, func(c *kit.Context, end int64) {
 			if one.offset <= end {
 				f.onError(c, one, protocol.Errorf(protocol.OffsetNotAvailable, ""))
 				return
 			}
-			log.Error().Int64("log_end", end).Msg("the group's offset is beyond the end of the log; resetting it")
-			f.seekStart(c, one)
+			f.confirmLeader(c, one, leader, leaderChecks, func(c *kit.Context) {
+				log.Error().Int64("log_end", end).Msg("the group's offset is beyond the end of the log; resetting it")
+				f.seekStart(c, one)
+			})
 		})
 	})
+}
+
+// confirmLeader suspends a cursor, and calls then if its partition keeps the leader. Otherwise the cursor
+// fetches again. A deposed leader that is cut off has a short log, and its own metadata still names it.
+func (f *fetcher) confirmLeader(c *kit.Context, one *cursor, leader kafkaclient.Leader, checks int,
+	then func(*kit.Context),
+) {
+	one.suspended = false
+	switch {
+	case one.actor.IsZero() || one.topic.Leader(one.id.index) != leader:
+		f.poll(c)
+	case checks == 0:
+		then(c)
+	default:
+		one.suspended = true
+		f.metadata.Refresh(c)
+		c.After(leaderCheckPause, kafkaclient.Continuation(func(c *kit.Context) {
+			f.confirmLeader(c, one, leader, checks-1, then)
+		}))
+	}
 }
 
 // listOffset suspends a cursor until its leader has responded. It calls then only after a success.

@@ -26,6 +26,7 @@
 //	success                         acknowledge the batch
 //	retriable error, or none        wait for the other responses, then send all batches again
 //	a record is invalid or large    split the batch until that record is alone, and fail only that record
+//	the same, after a lost attempt  fail the batches that may have been written, with ErrTimeout
 //	the broker lost the sequence    number all batches anew, if none can have been written
 //	other error, or Timeout passed  fail all batches of the partition
 //

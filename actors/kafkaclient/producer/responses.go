@@ -90,17 +90,11 @@ func (w *writer) recoverFrom(c *kit.Context, q *queue, err error) {
 	switch code := protocol.CodeOf(err); code {
 	case protocol.MessageTooLarge, protocol.RecordListTooLarge, protocol.InvalidRecord,
 		protocol.InvalidTimestamp:
-		// The broker has refused the content, so it has refused earlier attempts too.
-		if len(oldest.callers) == 1 {
-			oldest.maybeWritten = false
-			w.failBatches(q, 1, err)
-			return
-		}
-		if code == protocol.MessageTooLarge || code == protocol.RecordListTooLarge {
+		tooLarge := code == protocol.MessageTooLarge || code == protocol.RecordListTooLarge
+		if tooLarge && len(oldest.callers) > 1 {
 			q.topic.batchBytes = min(q.topic.batchBytes, len(oldest.builder.Buffer)/2)
 		}
-		q.splitOldest()
-		w.renumber(q, oldest)
+		w.isolateRefused(q, err)
 	case protocol.OutOfOrderSequenceNumber, protocol.UnknownProducerID:
 		if w.transactionalID != nil || slices.ContainsFunc(q.batches, (*pendingBatch).isMaybeWritten) {
 			w.failBatches(q, len(q.batches), err)
@@ -111,13 +105,31 @@ func (w *writer) recoverFrom(c *kit.Context, q *queue, err error) {
 		w.renumber(q, oldest)
 		w.backOff(c, q)
 	default:
-		// Chronik responds with UNKNOWN_SERVER_ERROR when the actor of the request has failed.
-		if code != protocol.UnknownServerError && !kafkaclient.Retriable(err) {
+		if !kafkaclient.Retriable(err) {
 			w.failBatches(q, len(q.batches), err)
 			return
 		}
 		w.metadata.Refresh(c)
 		w.backOff(c, q)
+	}
+}
+
+// isolateRefused handles an oldest batch whose content the broker has refused.
+func (w *writer) isolateRefused(q *queue, err error) {
+	switch oldest := q.batches[0]; {
+	case oldest.maybeWritten:
+		// A broker checks the content before it looks for duplicates, and its limits and its clock change. So
+		// an earlier attempt may have stored this batch and its successors, and new numbers would repeat them.
+		n := len(q.batches)
+		for !q.batches[n-1].maybeWritten {
+			n--
+		}
+		w.failBatches(q, n, err)
+	case len(oldest.callers) == 1:
+		w.failBatches(q, 1, err)
+	default:
+		q.splitOldest()
+		w.renumber(q, oldest)
 	}
 }
 
