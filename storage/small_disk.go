@@ -16,7 +16,17 @@ const (
 	walFileShare    = 32 // four files: the current one and three that wait
 
 	smallestWALFile = 1 << 20
+	defaultWALFile  = 64 << 20
 )
+
+// initialWALFileBytes returns the size of the files of a new WAL. With the default size they start small. An
+// operator who has chosen another size gets it from the start.
+func (c Config) initialWALFileBytes() int64 {
+	if cmp.Or(c.WALFileBytes, defaultWALFile) == defaultWALFile {
+		return smallestWALFile
+	}
+	return c.WALFileBytes
+}
 
 // fit lowers the disk reserve and the WAL sizes if they would fill the disks by themselves. data and log are
 // the sizes of the two disks, or 0 if unknown. The defaults fit a disk of 2 GiB or more.
@@ -25,7 +35,7 @@ func (c Config) fit(data, log int64) Config {
 		c.ReserveBytes = min(c.ReserveBytes, data/reserveShare)
 	}
 	if log > 0 {
-		c.WALFileBytes = min(cmp.Or(c.WALFileBytes, 64<<20), max(log/walFileShare, smallestWALFile))
+		c.WALFileBytes = min(cmp.Or(c.WALFileBytes, defaultWALFile), max(log/walFileShare, smallestWALFile))
 		c.CheckpointBytes = min(cmp.Or(c.CheckpointBytes, 256<<20), max(log/checkpointShare, c.WALFileBytes))
 	}
 	return c
@@ -37,7 +47,7 @@ func (c Config) fitted(log *zerolog.Logger) Config {
 	data, _ := c.FS.Free(c.Dir)
 	logs, _ := c.FS.Free(cmp.Or(c.WALDir, c.Dir))
 	small := c.fit(data.Total, logs.Total)
-	if small.ReserveBytes != c.ReserveBytes || small.WALFileBytes < cmp.Or(c.WALFileBytes, 64<<20) {
+	if small.ReserveBytes != c.ReserveBytes || small.WALFileBytes < cmp.Or(c.WALFileBytes, defaultWALFile) {
 		log.Warn().Int64("disk", min(data.Total, logs.Total)).Int64("storage.reserve_bytes", small.ReserveBytes).
 			Int64("storage.wal_file_bytes", small.WALFileBytes).
 			Int64("storage.checkpoint_bytes", small.CheckpointBytes).

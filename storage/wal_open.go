@@ -22,18 +22,22 @@ func (s *storage) openLog(dir *datadir.Dir, logger *zerolog.Logger) (*wal.WAL, e
 	if err := s.lockLog(dir, minimum); err != nil {
 		return nil, s.refusal(dir, err)
 	}
+	initial := s.config.initialWALFileBytes()
 	s.config = s.config.fitted(logger)
 	durable := new(atomic.Uint64)
 	dir.Follow(durable)
 	log, err := wal.Open(s.config.FS, s.logDir(dir), wal.Options{
-		FileBytes:      s.config.WALFileBytes,
-		Incarnation:    s.config.Incarnation,
-		Root:           dir.Path(""),
-		Syncs:          walactor.Syncs,
-		MinPosition:    minimum,
-		Durable:        durable,
-		Owner:          ownerOf(dir),
-		RecordPosition: func(m wal.DurablePosition) error { return dir.RecordWALPosition(datadir.WALPosition(m)) },
+		FileBytes:        s.config.WALFileBytes,
+		InitialFileBytes: initial,
+		Incarnation:      s.config.Incarnation,
+		Root:             dir.Path(""),
+		Syncs:            walactor.Syncs,
+		MinPosition:      minimum,
+		Durable:          durable,
+		Owner:            ownerOf(dir),
+		RecordPosition: func(m wal.DurablePosition) error {
+			return dir.RecordWALPosition(datadir.WALPosition(m))
+		},
 	})
 	if err != nil {
 		return nil, s.refusal(dir, err)

@@ -195,7 +195,7 @@ type Limits struct {
 // space.
 type Storage struct {
 	WALDir          string `toml:"wal_dir" is:"path" default:"wal in data_dir" help:"directory for the write-ahead log (WAL), outside data_dir and not shared with other nodes; useful on a separate disk with fast fsync. To change it, stop the node and move the files"`
-	WALFileBytes    Size   `toml:"wal_file_bytes" default:"64MiB" help:"size of each file of the write-ahead log; files are allocated in full and reused"`
+	WALFileBytes    Size   `toml:"wal_file_bytes" default:"64MiB" help:"size of each file of the write-ahead log; files are allocated in full and reused. With the default size, a new node starts with files of 1MiB, which double as the log is written"`
 	CheckpointBytes Size   `toml:"checkpoint_bytes" default:"256MiB" help:"bytes of write-ahead log between checkpoints; limits how long a start after a crash takes"`
 	PlaceBytes      Size   `toml:"place_bytes" default:"0" help:"a partition with at least this much to write at once writes its large batches directly to their segment and bypasses the WAL, which costs another fsync. 0 takes 256KiB, and 32KiB while many partitions share the disk; unlimited writes everything to the WAL first"`
 	ReserveBytes    Size   `toml:"reserve_bytes" default:"256MiB" help:"free disk space below which producers are refused; they are served again at 1.25 times this"`

@@ -42,7 +42,7 @@ func (w *WAL) checkFreeSpace() error {
 		return nil
 	}
 	space, err := w.fsys.Free(w.dir)
-	if err != nil || space.Free >= 2*w.usual {
+	if err != nil || space.Free >= 2*max(w.usual, w.options.FileBytes) {
 		return nil // a disk that cannot say is found out when it is written to
 	}
 	return fmt.Errorf("%w: each write takes new space, and %s has only %d bytes", ErrNoSpace, w.dir, space.Free)

@@ -68,6 +68,9 @@ func newCrashRun(seed uint64) *crashRun {
 		RecordPosition: r.reached,
 		Syncs:          rng.IntN(4),
 	}
+	if seed%2 == 0 {
+		r.options.InitialFileBytes = 16 << 10
+	}
 	return r
 }
 

@@ -111,6 +111,7 @@
 // Files may have any size: Options.FileBytes is the size of new ones, and of others when they are reused and
 // there is space for it. Only the blocks that a file really has on the disk count (size.go). All this
 // requires a file system that overwrites in place; copy_on_write.go explains what still holds on others.
+// A new log may start with smaller files, which grow as it is used (growth.go).
 //
 // This package is not part of the supported API.
 package wal

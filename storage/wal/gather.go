@@ -37,7 +37,7 @@ func (w *WAL) gather() error {
 
 // smallFiles returns from which sequence on the live files are small in sum, and how many those are.
 func (w *WAL) smallFiles() (from uint64, few int) {
-	space := w.options.FileBytes / gatherShare
+	space := w.fileBytes / gatherShare
 	for _, f := range slices.Backward(w.liveFiles()) {
 		if space -= f.end + f.referenced; space < 0 {
 			break

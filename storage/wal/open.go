@@ -56,6 +56,9 @@ func (w *WAL) open() error {
 	if err := w.adopt(spares); err != nil {
 		return err
 	}
+	if err := w.resumeGrowth(); err != nil {
+		return err
+	}
 	if err := w.retire(logs); err != nil {
 		return err
 	}

@@ -12,6 +12,9 @@ type Options struct {
 	// FileBytes is the size of a file. 0 means 64 MiB, the limits are 16 KiB and 1 GiB. Larger appends get
 	// a larger file. It may be another one at each Open.
 	FileBytes int64
+	// InitialFileBytes is the size of the files of a new log, which grows to FileBytes as the log is used
+	// (growth.go). 0 means FileBytes.
+	InitialFileBytes int64
 	// Spares is how many files wait preallocated; at least 3, and 0 means 3: two make the reserve that
 	// keeps the log usable on a full disk, the third lets the next file start without waiting for an
 	// allocation.
@@ -52,6 +55,10 @@ func (o Options) withDefaults(dir string) Options {
 		o.FileBytes = 64 << 20
 	}
 	o.FileBytes = alignUp(min(max(o.FileBytes, 4*pageSize), maxFileBytes), pageSize)
+	if o.InitialFileBytes == 0 {
+		o.InitialFileBytes = o.FileBytes
+	}
+	o.InitialFileBytes = alignUp(min(max(o.InitialFileBytes, 4*pageSize), o.FileBytes), pageSize)
 	o.Spares = max(o.Spares, 3)
 	if o.KeepSpares == 0 {
 		o.KeepSpares = 8

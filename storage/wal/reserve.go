@@ -122,12 +122,15 @@ func (w *WAL) sparePath() string {
 	return path.Join(w.dir, fileName(w.nextName, spareSuffix))
 }
 
-// Maintain does work for future appends that is not urgent: it allocates spare files up to Options.Spares and
-// removes those beyond Options.KeepSpares. Its owner calls it when nobody waits. A full disk is no error
-// here: it shows in Stats, and in Append when it matters.
+// Maintain does work for future appends that is not urgent: it lets spare files grow, allocates them up to
+// Options.Spares and removes those beyond Options.KeepSpares. Its owner calls it when nobody waits. A full
+// disk is no error here: it shows in Stats, and in Append when it matters.
 func (w *WAL) Maintain() error {
 	if w.failed != nil {
 		return w.failed
+	}
+	if err := w.maybeGrow(); err != nil {
+		return err
 	}
 	for w.ready()+w.dead() < w.options.Spares && w.checkFreeSpace() == nil {
 		if err := w.allocate(); err != nil {
@@ -163,7 +166,7 @@ func (w *WAL) discard(s spare) error {
 }
 
 // recycle turns the dead files into spares. The file that does not name them any more must be durable, and
-// named so.
+// named so. A file that the log has outgrown is removed instead if there are enough spares.
 func (w *WAL) recycle() error {
 	for _, key := range sortedKeys(w.files) {
 		f := w.files[key]
@@ -171,7 +174,13 @@ func (w *WAL) recycle() error {
 			continue
 		}
 		delete(w.files, key)
-		if err := w.toSpare(f.handle, f.path, f.capacity); err != nil {
+		var err error
+		if f.capacity < w.fileBytes && w.ready() >= w.options.Spares {
+			err = w.discard(spare{f.handle, f.path, f.capacity})
+		} else {
+			err = w.toSpare(f.handle, f.path, f.capacity)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -106,6 +106,7 @@ func TestNoOrderOfSizesStartsAndFullDisksBreaksTheLog(t *testing.T) {
 			for start := range uint64(15) {
 				o := seededOptions(seed<<20 + start)
 				o.FileBytes = 16 << 10 << random.IntN(5)
+				o.InitialFileBytes = int64(seed%2) * 16 << 10
 				w := mustOpen(t, disk, o)
 				for range random.IntN(30) {
 					last = randomStep(t, disk, w, random, last)

@@ -18,6 +18,7 @@ type WAL struct {
 	files       map[uint32]*file // live ones and the current one, by sequence
 	current     *file            // takes the frames
 	spares      []spare          // largest first
+	fileBytes   int64            // size that files have grown to, see growth.go
 	usual       int64            // size of a new file, see size.go
 	least       int64            // size below which a file is no part of the reserve
 	copyOnWrite bool             // to overwrite a file takes new space, see copy_on_write.go
