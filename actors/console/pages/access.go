@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
-func init() {
+func addAccessPage() {
 	add(page{
 		name: "access", path: "/access", title: "Access", place: 6, show: showAccess,
 		does: map[string]action{"create": {do: createUser}},

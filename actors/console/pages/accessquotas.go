@@ -7,7 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/access"
 )
 
-func init() {
+func addQuotasPage() {
 	add(page{
 		name: "accessquotas", path: "/access/quotas", title: "Quotas", show: showQuotas,
 		does: map[string]action{

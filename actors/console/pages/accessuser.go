@@ -12,7 +12,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/users"
 )
 
-func init() {
+func addUserPage() {
 	add(page{
 		name: "accessuser", path: "/access/users/{user}", show: showPerson,
 		does: map[string]action{

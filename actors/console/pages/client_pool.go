@@ -116,6 +116,7 @@ func (p *clientPool) connect(who console.Person, more ...kgo.Opt) (*kgo.Client, 
 
 // retire closes a client that nobody has used for a while.
 func (p *clientPool) retire(key identity, one *client) {
+	defer logPanic(&p.host.Log)
 	p.mu.Lock()
 	left := clientIdle - time.Since(one.used)
 	if left > 0 && !p.closed {

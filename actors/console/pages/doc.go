@@ -15,6 +15,7 @@
 //	request.go       what a page can call: operations, a Kafka client, the admin API
 //	live.go          live updates with server-sent events
 //	history.go       recent samples, for rates and sparklines
+//	load.go          the list of pages, and what the first console of a program sets up
 //	render.go        templates
 //	pagination.go    server-side search and paging of long lists
 //

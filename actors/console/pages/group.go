@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/groups"
 )
 
-func init() {
+func addGroupPage() {
 	add(page{
 		name: "group", path: "/groups/{group}", every: 3 * time.Second, show: showGroup,
 		does: map[string]action{

@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/groups"
 )
 
-func init() {
+func addGroupsPage() {
 	add(page{
 		name: "groups", path: "/groups", title: "Groups", place: 4, every: 3 * time.Second, show: showGroups,
 	})

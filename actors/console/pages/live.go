@@ -131,6 +131,7 @@ func (a *liveUpdates) leave(key rendererKey, changes chan []byte) {
 
 // run renders the live part periodically until the last subscriber has left.
 func (a *liveUpdates) run(running *renderer, one *page, v *pageRequest) {
+	defer logPanic(&a.site.host.Log)
 	pause := one.every
 	for {
 		select {

@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin"
 )
 
-func init() {
+func addNodesPage() {
 	add(page{
 		name: "nodes", path: "/nodes", title: "Nodes", place: 5, every: 2 * time.Second, show: showNodes,
 		does: map[string]action{

@@ -84,6 +84,7 @@ func (r *removals) drive(s *site, node *nodeapi.Client, request admin.RemoveNode
 		defer func() {
 			if reason := recover(); reason != nil {
 				s.logFailure("nodes", fmt.Errorf("removal: %v", reason))
+				r.giveUp(one, "its removal has stopped; the log of the node says why")
 			}
 		}()
 		for {

@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin"
 )
 
-func init() {
+func addOverviewPage() {
 	add(page{
 		name: "overview", path: "/{$}", title: "Overview", place: 1, every: 3 * time.Second, show: showOverview,
 		fallback: "/topics", // every login leads here, and should not end in a refusal
@@ -97,6 +97,7 @@ func (v *pageRequest) statuses(own admin.Status) map[int32]*admin.Status {
 			continue
 		}
 		all.Go(func() {
+			defer logPanic(&v.host.Log)
 			if status, err := v.node(one.ID).Status(ctx); err == nil {
 				mu.Lock()
 				defer mu.Unlock()

@@ -52,7 +52,7 @@ type plan struct {
 // known are all pages, in the order of the navigation.
 var known []*page
 
-// add makes a page known. Each calls it from an init function in its own file.
+// add makes a page known. Each page has a function in its own file for that, which load calls.
 func add(one page) {
 	known = append(known, &one)
 	slices.SortStableFunc(known, func(a, b *page) int { return cmp.Compare(a.place, b.place) })

@@ -16,7 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/console/search"
 )
 
-func init() {
+func addRecordsPage() {
 	add(page{
 		name: "records", path: "/records", title: "Records", place: 3, show: showRecords,
 		does: map[string]action{"write": {do: writeRecord}, "lines": {do: writeLines}},

@@ -67,7 +67,7 @@ func (v *pageRequest) find(query search.Query, topic kadm.TopicDetail) (search.F
 		asked.Go(func() {
 			own := query
 			own.Parts = slices.Clone(parts)
-			found, err := v.host.Search(v.ctx, v.who, leader, own)
+			found, err := v.searchAt(leader, own)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
@@ -90,6 +90,13 @@ func (v *pageRequest) find(query search.Query, topic kadm.TopicDetail) (search.F
 	slices.SortFunc(all.Parts, func(a, b search.Part) int { return int(a.Partition) - int(b.Partition) })
 	hits := search.Order(all.Parts, query.Most, query.Newest)
 	return all, hits, v.settleParts(topic.Topic, all.Parts)
+}
+
+// searchAt asks one node. It turns a panic into an error, so that the page names the node that is missing.
+func (v *pageRequest) searchAt(node int32, query search.Query) (found search.Found, err error) {
+	defer logPanic(&v.host.Log)
+	err = errors.New("the search has failed; the log of this node says why") // A panic leaves this result.
+	return v.host.Search(v.ctx, v.who, node, query)
 }
 
 // settleParts deals with what could not be read: a leader that has moved is found by the next step, and what

@@ -14,7 +14,7 @@ import (
 	"github.com/chronik-go/chronik/actors/console/search"
 )
 
-func init() {
+func addRecordPage() {
 	add(page{name: "record", path: "/records/{topic}/{partition}/{offset}", title: "Record", show: showRecord})
 	add(page{name: "lines", path: "/records/lines", send: sendLines})
 }

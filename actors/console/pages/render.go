@@ -61,10 +61,10 @@ func (v *pageRequest) frame(one *page, data any) *frame {
 }
 
 // templates are those of the pages by name, each with the layout and the partials.
-var templates = parseTemplates()
+var templates map[string]*template.Template
 
 func parseTemplates() map[string]*template.Template {
-	layout := template.Must(template.New("").Funcs(functions).ParseFS(embedded, "templates/layout/*.html"))
+	layout := template.Must(template.New("").Funcs(functions()).ParseFS(embedded, "templates/layout/*.html"))
 	entries, err := embedded.ReadDir("templates")
 	if err != nil {
 		panic("BUG: embedded templates: " + err.Error())

@@ -24,8 +24,9 @@ type site struct {
 	all            http.Handler
 }
 
-// New returns the web console of a node. Pass it as broker.Options.Pages.
+// New returns the web console of a node. Pass it as broker.Options.Pages, or use broker.WithConsole.
 func New(host *console.Host) console.Pages {
+	load()
 	s := &site{host: host, sessions: newSessions(host), history: newHistory(), pages: http.NewServeMux()}
 	s.ctx, s.end = context.WithCancel(context.Background())
 	s.states = newStateCipher()

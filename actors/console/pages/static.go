@@ -35,7 +35,7 @@ type static struct {
 	kind, tag string
 }
 
-var statics = readStatics()
+var statics map[string]static
 
 func readStatics() map[string]static {
 	found := map[string]static{}

@@ -11,21 +11,25 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/show"
 )
 
-// functions are those of templates. Numbers may be pointers; what is unknown is shown as a dash.
-var functions = template.FuncMap{
-	"bytes":  func(n any) string { return number(n, func(f float64) string { return show.Bytes(int64(f)) }) },
-	"count":  func(n any) string { return number(n, func(f float64) string { return show.Count(int64(f)) }) },
-	"rate":   func(n any) string { return number(n, rateText) },
-	"length": func(n any) string { return number(n, lengthText) },
-	"time":   timeElement,
-	"spark":  spark,
-	"path":   url.PathEscape,
-	"plural": plural,
-	"join":   func(values any, by string) string { return joined(values, by) },
-	"full":   full,
-	"there":  there,
-	"soon":   func(at time.Time) bool { return time.Until(at) < soon },
+// functions returns those of templates. Numbers may be pointers; what is unknown is shown as a dash.
+func functions() template.FuncMap {
+	return template.FuncMap{
+		"bytes":  bytesText,
+		"count":  func(n any) string { return number(n, func(f float64) string { return show.Count(int64(f)) }) },
+		"rate":   func(n any) string { return number(n, rateText) },
+		"length": func(n any) string { return number(n, lengthText) },
+		"time":   timeElement,
+		"spark":  spark,
+		"path":   url.PathEscape,
+		"plural": plural,
+		"join":   func(values any, by string) string { return joined(values, by) },
+		"full":   full,
+		"there":  there,
+		"soon":   func(at time.Time) bool { return time.Until(at) < soon },
+	}
 }
+
+func bytesText(n any) string { return number(n, func(f float64) string { return show.Bytes(int64(f)) }) }
 
 // soon is how long before its end a certificate stands out.
 const soon = 30 * 24 * time.Hour

@@ -11,7 +11,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin/client/topics"
 )
 
-func init() {
+func addTopicPage() {
 	add(page{
 		name: "topic", path: "/topics/{topic}", every: 3 * time.Second, show: showTopic,
 		does: map[string]action{
@@ -195,7 +195,7 @@ func planDeletion(v *pageRequest) (*plan, error) {
 	p := &plan{Title: "Delete topic " + t.Name + "?", Word: t.Name, Button: "Delete for good"}
 	p.Sentences = []string{
 		number(t.Records, func(n float64) string { return plural(int(n), "record", "records") }) + " (" +
-			number(t.Bytes, func(n float64) string { return functions["bytes"].(func(any) string)(n) }) +
+			bytesText(t.Bytes) +
 			") will be gone. Nothing brings them back.",
 	}
 	for _, one := range t.Groups {

@@ -16,7 +16,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
-func init() {
+func addTopicsPage() {
 	add(page{
 		name: "topics", path: "/topics", title: "Topics", place: 2, every: 5 * time.Second, show: showTopics,
 		does: map[string]action{"create": {do: createTopic}},

@@ -9,7 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin"
 )
 
-func init() {
+func addTreePage() {
 	add(page{name: "tree", path: "/tree", title: "Tree", place: 7, every: time.Second, show: showTree})
 }
 

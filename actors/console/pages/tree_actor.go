@@ -10,7 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/admin"
 )
 
-func init() {
+func addActorPage() {
 	add(page{
 		name: "tree_actor", path: "/tree/{node}/{actor...}", every: time.Second, show: showActor,
 		does: map[string]action{

@@ -50,7 +50,18 @@ type actorDocs struct {
 	roles map[string]string // what an actor is for, by the kinds on the way to it: broker/raft/group
 }
 
-var sources = sync.OnceValue(func() *actorDocs {
+var (
+	sourcesOnce   sync.Once
+	parsedSources *actorDocs
+)
+
+// sources parses the documents at the first call. See load for why it is no sync.OnceValue.
+func sources() *actorDocs {
+	sourcesOnce.Do(func() { parsedSources = parseSources() })
+	return parsedSources
+}
+
+func parseSources() *actorDocs {
 	k := &actorDocs{}
 	for folder, files := range map[string]embed.FS{
 		"actors": actors.Docs, "raftactor": raftactor.Docs, "storage": storage.Docs,
@@ -77,7 +88,7 @@ var sources = sync.OnceValue(func() *actorDocs {
 	}
 	k.roles = readDrawing(commentOf(string(drawing)))
 	return k
-})
+}
 
 // cardOf returns the card of an actor, nil if its package has none for it. Kinds are those on the way to it:
 // some names, such as coordinator, are those of several kinds, which have different parents.

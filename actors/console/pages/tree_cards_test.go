@@ -78,6 +78,7 @@ func largeTree() *admin.Tree {
 
 // BenchmarkLargeTree is what a look at 10,000 actors costs the node that shows the page.
 func BenchmarkLargeTree(b *testing.B) {
+	load()
 	text, err := json.Marshal(largeTree())
 	if err != nil {
 		b.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/chronik-go/chronik/actors/admin/client/ops"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
 )
 
@@ -61,7 +62,11 @@ func (c *cluster) measureTimeLag(groups []*group, most int) error {
 	for _, one := range wanted {
 		work.Go(func() error {
 			defer progress.Add(1)
-			timestamp, err := c.nextTimestamp(ctx, topics[one.Topic], one)
+			var timestamp time.Time
+			err := ops.CatchPanic(func() (err error) {
+				timestamp, err = c.nextTimestamp(ctx, topics[one.Topic], one)
+				return err
+			})
 			if err != nil {
 				unknown.Add(1)
 				return fmt.Errorf("%s-%d: %w", one.Topic, one.Partition, err)

@@ -76,7 +76,7 @@ func (p *producer) writeAll(ctx context.Context, next func() (*kgo.Record, error
 	defer p.giveUp()
 	read := make(chan error, 1)
 	go func() { // reading a terminal cannot be cut short
-		err := p.sendAll(next)
+		err := ops.CatchPanic(func() error { return p.sendAll(next) })
 		if unsent := p.client.Flush(p.alive); err == nil {
 			err = unsent
 		}

@@ -1,8 +1,9 @@
-package records
+package records_test
 
 import (
 	"context"
 	"io"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/chronik-go/chronik/actors/admin/client/records"
 	"github.com/chronik-go/chronik/chroniktest"
 )
 
@@ -27,24 +29,29 @@ func TestAWriteWaitsForItsQuota(t *testing.T) {
 		if err != nil || len(answers) != 1 || answers[0].Err != nil {
 			t.Fatal(answers, err)
 		}
-		throttle := new(throttle)
-		alive, giveUp := context.WithCancel(ctx)
-		p := &producer{
-			client: b.Client(t, kgo.DefaultProduceTopic("orders"), kgo.WithHooks(throttle), kgo.RecordDeliveryTimeout(0),
-				kgo.ProducerBatchCompression(kgo.NoCompression())),
-			alive: alive, giveUp: giveUp, throttle: throttle, topic: "orders", failed: make(chan struct{}), written: map[int32]*span{},
-		}
+		connect := func(options ...kgo.Opt) *kgo.Client { return b.Client(t, options...) }
 		left := 3
-		err = p.writeAll(ctx, func() (*kgo.Record, error) {
+		count, until, err := records.WriteAll(ctx, connect, "orders", func() (*kgo.Record, error) {
 			if left == 0 {
 				return nil, io.EOF
 			}
 			left--
 			return &kgo.Record{Value: make([]byte, 900_000)}, nil
 		})
-		if err != nil || p.count != 3 {
-			t.Errorf("got %v after %d records, want all 3", err, p.count)
+		if err != nil || count != 3 {
+			t.Errorf("got %v after %d records, want all 3", err, count)
 		}
-		time.Sleep(time.Until(throttle.until())) // the broker looks at the connection again, and sees it closed
+		time.Sleep(time.Until(until)) // the broker looks at the connection again, and sees it closed
+	})
+}
+
+func TestAPanicWhileReadingFailsTheWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := chroniktest.Start(t)
+		connect := func(options ...kgo.Opt) *kgo.Client { return b.Client(t, options...) }
+		_, _, err := records.WriteAll(t.Context(), connect, "orders", func() (*kgo.Record, error) { panic("a bug") })
+		if err == nil || !strings.Contains(err.Error(), "a bug") {
+			t.Errorf("got %v, want the panic", err)
+		}
 	})
 }

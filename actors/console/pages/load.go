@@ -1,0 +1,27 @@
+package pages
+
+import "sync"
+
+var loadOnce sync.Once
+
+// load registers the pages, parses the templates and reads the static files, once for all consoles. Every
+// program that embeds a node imports this package. A package initialiser, even one that only calls
+// sync.OnceValue, would keep the linker from leaving the console out of programs that do not use it.
+func load() {
+	loadOnce.Do(func() {
+		addAccessPage()
+		addQuotasPage()
+		addUserPage()
+		addGroupPage()
+		addGroupsPage()
+		addNodesPage()
+		addOverviewPage()
+		addRecordsPage()
+		addRecordPage()
+		addTopicPage()
+		addTopicsPage()
+		addTreePage()
+		addActorPage()
+		templates, statics = parseTemplates(), readStatics()
+	})
+}
