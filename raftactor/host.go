@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/slogbridge"
 	"github.com/chronik-go/chronik/raftactor/catchup"
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
@@ -94,9 +95,9 @@ const electionBurst = 20
 
 func newHost(config Config) *host {
 	sampled := config.Log
-	if max(sampled.GetLevel(), zerolog.GlobalLevel()) > zerolog.DebugLevel {
+	if slogbridge.Level(sampled) > zerolog.DebugLevel {
 		burst := &zerolog.BurstSampler{Burst: electionBurst, Period: time.Second}
-		sampled = sampled.Sample(zerolog.LevelSampler{InfoSampler: burst})
+		sampled = slogbridge.Sample(sampled, zerolog.LevelSampler{InfoSampler: burst})
 	}
 	if config.NodeOf == nil {
 		config.NodeOf = nodeOf

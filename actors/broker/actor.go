@@ -115,6 +115,7 @@ type Actor struct {
 	caughtUp bool // the image has everything committed before this start
 	electing bool // startup has begun to wait for partition leaders
 	elected  bool // that wait has ended
+	creation topicCreation
 	stopping *Stop
 	draining bool // controlled shutdown has not reached its last step
 	err      error
@@ -150,7 +151,7 @@ const (
 // stop it. Most programs use Start or Props instead.
 func Spec(system *kit.System, options Options, fail func(error)) kit.Spec {
 	options.complete()
-	return spec(system, options, fail, nil)
+	return spec(system, options, fail, options.check())
 }
 
 // spec is like Spec. If configErr is not nil, the node fails with that error as soon as it starts.
@@ -210,6 +211,8 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onImageChanged(c, m)
 	case replicamanager.LeadersReady, checkReadiness:
 		a.onLeadersReady(c)
+	case metadata.Submitted, retryTopic:
+		a.onTopicCreation(c)
 	case electionOver:
 		a.onElectionOver(c)
 	case Await:
@@ -322,7 +325,7 @@ func (a *Actor) onImageChanged(c *kit.Context, m metadata.ImageChanged) {
 	a.shared.Env.Quotas.Refresh()
 	a.caughtUp = a.caughtUp || m.CaughtUp
 	known := registered(m.Image, a.options.Config.NodeID, a.endpoints())
-	if a.phase != joining || !a.caughtUp || !known || a.electing {
+	if a.phase != joining || !a.caughtUp || !known || a.electing || !a.ensureTopics(c, m.Image) {
 		return
 	}
 	a.electing = true

@@ -19,10 +19,11 @@
 //	          metadata.Removed, replicamanager.LeadersReady, checkReadiness, electionOver, shutdownExpired,
 //	          raftactor.Offline, raftactor.Resigned, janitor.CheckpointsMade, raftactor.DataLost,
 //	          link.Refused, link.Up, link.Returned, askSettings, rebuild, Send, describeEndpoint,
-//	          hostStopping, Stopped, kafkaclient.Drained, kafkaclient.Continuation
+//	          hostStopping, Stopped, kafkaclient.Drained, kafkaclient.Continuation, metadata.Submitted,
+//	          retryTopic
 //	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
 //	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
-//	          janitor.CheckpointNow, link.Call
+//	          janitor.CheckpointNow, link.Call, metadata.Submit
 //
 // Group, Workers and Remote have root actors of their own, above the actors of actors/kafkaclient:
 //
@@ -44,6 +45,7 @@
 //	partitions          a new cluster is bootstrapped, or an existing one joined
 //	listener binds      the port is known and taken; clients that connect wait in the backlog
 //	broker registers    the metadata image lists this node with its endpoints
+//	topics exist        those of Options.Topics that are missing are created
 //	leaders are ready   all partitions have leaders, the local replicas are open, the group and
 //	                    transaction coordinators have loaded their logs, and the node is a voter of
 //	                    the metadata quorum; or 5 s have passed

@@ -3,7 +3,10 @@ package broker
 import (
 	"cmp"
 	"context"
+	"errors"
+	"log/slog"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -11,8 +14,10 @@ import (
 
 	"github.com/chronik-go/chronik/actors/config"
 	"github.com/chronik-go/chronik/actors/console"
+	"github.com/chronik-go/chronik/actors/console/pages"
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/memnet"
+	"github.com/chronik-go/chronik/internal/slogbridge"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
 	"github.com/chronik-go/chronik/storage/vfs"
@@ -27,6 +32,10 @@ type Options struct {
 	Name string
 	// Log is the node's logger. The zero value logs nothing.
 	Log zerolog.Logger
+	// Slog, if set, is the node's logger in the place of Log. See WithSlog.
+	Slog *slog.Logger
+	// Topics are created before the node is ready, unless they exist. See WithTopic.
+	Topics []TopicSpec
 	// FS is the file system that holds the data directory. The default is that of the operating system.
 	FS vfs.FS
 	// SetLogLevel is called when an administrator changes the log level at run time. If it is nil, the level
@@ -54,8 +63,8 @@ type Options struct {
 	// Trace, if set, is called on an actor's goroutine right before the actor handles a message. It is for
 	// tests.
 	Trace func(who kit.Address, message any)
-	// Pages creates the web console that the HTTP listener serves. Set it to New of actors/console/pages. If
-	// it is nil, the node has no console, and the program need not link that package.
+	// Pages creates the web console that the HTTP listener serves. WithConsole sets it to New of
+	// actors/console/pages. If it is nil, the node has no console, and the linker leaves the pages out.
 	Pages func(*console.Host) console.Pages
 	// Principal is who Send, Group, Workers and Client act as at every node, for ACLs, quotas and the audit
 	// log. It has the form User:NAME and needs no password. The default is User:ANONYMOUS.
@@ -66,7 +75,8 @@ type Options struct {
 	// admin.faults is set.
 	Faults *kit.Faults
 
-	registry *prometheus.Registry // the node's own, behind its /metrics
+	registry     *prometheus.Registry // the node's own, behind its /metrics
+	needsConsole bool                 // settings that turn the console off are an error
 }
 
 // Network opens a node's listeners (Kafka, HTTP and peer) and dials its peers. The methods have the meaning
@@ -91,7 +101,30 @@ type Option func(*Options)
 func WithName(name string) Option { return func(o *Options) { o.Name = name } }
 
 // WithLogger sets the node's logger. By default the node logs nothing.
-func WithLogger(log zerolog.Logger) Option { return func(o *Options) { o.Log = log } }
+func WithLogger(log zerolog.Logger) Option { return func(o *Options) { o.Log, o.Slog = log, nil } }
+
+// WithSlog makes the node log to log, with its fields as attributes. The handler decides which levels are
+// logged, and a line of a disabled level is not built. Of WithLogger and WithSlog, the last one applies.
+func WithSlog(log *slog.Logger) Option {
+	return func(o *Options) { o.Log, o.Slog = zerolog.Nop(), log }
+}
+
+// WithTopic makes sure that a topic exists before the node is ready. configs are Kafka topic configs:
+//
+//	broker.WithTopic("prices", 6, "cleanup.policy=compact", "segment.ms=3600000")
+//
+// All nodes of a cluster may declare the same topic, at every start. An existing topic is never changed; a
+// difference is logged as a warning. A new topic gets the cluster's default replication factor, and startup
+// waits until that many nodes have registered. No ACL is needed. An invalid name, number of partitions or
+// config fails the start.
+func WithTopic(name string, partitions int, configs ...string) Option {
+	topic := TopicSpec{Name: name, Partitions: partitions, Configs: slices.Clone(configs)}
+	return func(o *Options) { o.Topics = append(slices.Clip(o.Topics), topic) }
+}
+
+// WithConsole serves the web console on the node's HTTP listener, whose address is Ready.Admin. The start
+// fails if Bind.Metrics is config.Off or Admin.Console is false.
+func WithConsole() Option { return func(o *Options) { o.Pages, o.needsConsole = pages.New, true } }
 
 // WithMetrics registers the node's metrics with a Prometheus registry of the host. See Options.Metrics.
 func WithMetrics(registry prometheus.Registerer) Option {
@@ -113,6 +146,7 @@ func WithFaults(faults *kit.Faults) Option { return func(o *Options) { o.Faults 
 
 // configure completes and checks the configuration.
 func (o *Options) configure() error {
+	o.bridgeSlog()
 	if err := o.checkClients(); err != nil {
 		return err
 	}
@@ -121,7 +155,28 @@ func (o *Options) configure() error {
 	for _, note := range notes {
 		o.Log.Warn().Msg(note)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return o.check()
+}
+
+// check validates the options other than Config.
+func (o *Options) check() error {
+	switch {
+	case o.needsConsole && o.Config.Bind.Metrics == config.Off:
+		return errors.New("WithConsole needs the HTTP listener, but Bind.Metrics is off; set it to an address")
+	case o.needsConsole && !o.Config.Admin.Console:
+		return errors.New("WithConsole asks for the web console, but Admin.Console is false")
+	}
+	return checkTopics(o.Topics)
+}
+
+// bridgeSlog makes Log write to Slog, if that is set.
+func (o *Options) bridgeSlog() {
+	if o.Slog != nil {
+		o.Log = slogbridge.Logger(o.Slog)
+	}
 }
 
 // defaultMemnetBinds makes a node on an in-memory network bind the addresses of its own [[peers]] entry. The
@@ -144,6 +199,7 @@ func (o *Options) defaultMemnetBinds() {
 
 // complete fills in the defaults.
 func (o *Options) complete() {
+	o.bridgeSlog()
 	if o.Name == "" {
 		o.Name = "broker"
 	}

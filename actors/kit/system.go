@@ -12,6 +12,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/internal/slogbridge"
 )
 
 // SystemConfig configures a System. The zero value is usable.
@@ -94,7 +96,7 @@ func Attach(actors *actor.ActorSystem, config SystemConfig) *System {
 	if config.Name != "" {
 		s.log = s.log.With().Str("system", config.Name).Logger()
 	}
-	s.sampled = s.log.Sample(&zerolog.BurstSampler{Burst: deadLetterBurst, Period: time.Second})
+	s.sampled = slogbridge.Sample(s.log, &zerolog.BurstSampler{Burst: deadLetterBurst, Period: time.Second})
 	if s.clock == nil {
 		s.clock = RealClock{}
 	}

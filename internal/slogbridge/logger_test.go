@@ -56,3 +56,19 @@ func TestTheHandlerDecidesTheLevel(t *testing.T) {
 		t.Errorf("got %swant %s", out, want)
 	}
 }
+
+func TestLevelAndSampleFollowTheHandler(t *testing.T) {
+	log, out := recorded(slog.LevelWarn)
+	if got := Level(log); got != zerolog.WarnLevel {
+		t.Errorf("got level %v", got)
+	}
+	sampled := Sample(log, &zerolog.BasicSampler{N: 2})
+	if sampled.Info() != nil {
+		t.Error("an event of a disabled level is built")
+	}
+	sampled.Warn().Msg("first")
+	sampled.Warn().Msg("second")
+	if want := `{"level":"WARN","msg":"first"}` + "\n"; out.String() != want {
+		t.Errorf("got %swant %s", out, want)
+	}
+}

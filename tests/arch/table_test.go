@@ -11,12 +11,12 @@ var ladder = [][]string{
 	{"cmd/commands/*"},
 	{"cmd/commands/session"},
 	{"cmd/commands"}, // only a package comment
+	{"actors/broker"},
 	{"actors/console/pages"},
 	{"actors/admin/client/*"},
 	{"actors/admin/client/ops"},
 	{"actors/admin/client/show", "actors/admin/client/nodeapi"},
 	{"actors/admin/client"}, // only a package comment
-	{"actors/broker"},
 	{"actors/console", "actors/backup", "internal/tlsfiles"},
 	{"actors/tunnel"},
 	{"actors/kafkaclient/consumer"},

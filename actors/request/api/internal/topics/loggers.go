@@ -9,6 +9,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/request"
+	"github.com/chronik-go/chronik/internal/slogbridge"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -33,7 +34,7 @@ func (d configDescriber) loggers(name string) ([]describedEntry, error) {
 	if err := checkBrokerID(d.env, name); err != nil {
 		return nil, err
 	}
-	level := max(d.env.Log.GetLevel(), zerolog.GlobalLevel())
+	level := slogbridge.Level(d.env.Log)
 	value := strings.ToUpper(level.String()) // of one that Kafka does not have
 	for _, one := range logLevels {
 		if one.level == level {

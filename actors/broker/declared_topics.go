@@ -1,0 +1,191 @@
+package broker
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
+	"github.com/chronik-go/chronik/protocol"
+)
+
+// TopicSpec declares a topic that exists before the node is ready. See WithTopic.
+type TopicSpec struct {
+	// Name is the name of the topic.
+	Name string
+	// Partitions is the number of partitions, at least 1.
+	Partitions int
+	// Configs are Kafka topic configs in the form "name=value", such as "cleanup.policy=compact".
+	Configs []string
+}
+
+const (
+	// topicRetryInterval is the time between two attempts to create a declared topic.
+	topicRetryInterval = 100 * time.Millisecond
+	// topicWarnInterval is the time between two warnings that startup waits for a declared topic.
+	topicWarnInterval = 5 * time.Second
+)
+
+// topicCreation is the progress of startup through Options.Topics, which are created one after the other.
+type topicCreation struct {
+	next      int       // index of the first topic that has not been seen in the metadata image
+	submitted bool      // a request for that topic, or the pause after one, is under way
+	warnAt    time.Time // when a further wait for that topic is logged
+}
+
+// retryTopic is the timer message that submits the declared topic with this index again.
+type retryTopic struct{ index int }
+
+// checkTopics finds the mistakes that do not depend on the cluster, whether or not the topics exist.
+func checkTopics(topics []TopicSpec) error {
+	seen := map[string]TopicSpec{}
+	for _, topic := range topics {
+		if err := topic.check(); err != nil {
+			return fmt.Errorf("topic %q: %w", topic.Name, err)
+		}
+		other, twice := seen[topic.Name]
+		if twice && (other.Partitions != topic.Partitions || !maps.Equal(other.configs(), topic.configs())) {
+			return fmt.Errorf("topic %q is declared twice, with different partitions or configs", topic.Name)
+		}
+		seen[topic.Name] = topic
+	}
+	return nil
+}
+
+func (t TopicSpec) check() error {
+	if reason := image.InvalidTopicName(t.Name); reason != "" {
+		return errors.New(reason)
+	}
+	if image.IsInternal(t.Name) {
+		return errors.New("the node creates its internal topics itself")
+	}
+	if t.Partitions < 1 || t.Partitions > controller.MaxPartitions {
+		return fmt.Errorf("got %d partitions, want 1 to %d", t.Partitions, controller.MaxPartitions)
+	}
+	configs := t.configs()
+	for _, text := range t.Configs {
+		name, value, ok := cutConfig(text)
+		definition := kafkaconfig.Topic.Lookup(name)
+		switch {
+		case !ok:
+			return fmt.Errorf("config %q does not have the form name=value", text)
+		case definition == nil:
+			return fmt.Errorf("there is no topic config %q", name)
+		case configs[name] != value:
+			return fmt.Errorf("config %s has two different values", name)
+		}
+		if reason := definition.Check(value); reason != "" {
+			return errors.New(reason)
+		}
+	}
+	return nil
+}
+
+func (t TopicSpec) configs() map[string]string {
+	configs := map[string]string{}
+	for _, text := range t.Configs {
+		name, value, _ := cutConfig(text) // check reports a wrong form.
+		configs[name] = value
+	}
+	return configs
+}
+
+func cutConfig(text string) (name, value string, ok bool) {
+	name, value, ok = strings.Cut(text, "=")
+	return strings.TrimSpace(name), strings.TrimSpace(value), ok
+}
+
+// ensureTopics reports whether all declared topics exist, and otherwise asks for the first missing one. Its
+// creation changes the image, whichever node has asked for it, and so leads to the next call.
+func (a *Actor) ensureTopics(c *kit.Context, i *image.Image) bool {
+	for _, declared := range a.options.Topics[a.creation.next:] {
+		topic := i.Topic(declared.Name)
+		if topic == nil {
+			if !a.creation.submitted {
+				a.creation.submitted, a.creation.warnAt = true, c.Now().Add(topicWarnInterval)
+				a.submitTopic(c)
+			}
+			return false
+		}
+		layers := kafkaconfig.LayersOf(i, a.options.Config.NodeID, a.report.static, topic)
+		if differences := declared.differences(topic, layers); len(differences) > 0 {
+			c.Log().Warn().Str("topic", topic.Name).Strs("differences", differences).
+				Msg("existing topic differs from its declaration and is left unchanged")
+		}
+		a.creation = topicCreation{next: a.creation.next + 1}
+	}
+	return true
+}
+
+// differences compares the number of partitions and the declared configs with those in effect.
+func (t TopicSpec) differences(topic *image.Topic, layers kafkaconfig.Layers) []string {
+	var found []string
+	if has := len(topic.Partitions); has != t.Partitions {
+		found = append(found, fmt.Sprintf("%d partitions, declared %d", has, t.Partitions))
+	}
+	configs := t.configs()
+	for _, name := range slices.Sorted(maps.Keys(configs)) {
+		if has := layers.TopicValue(name); has != configs[name] && topic.Configs[name] != configs[name] {
+			found = append(found, fmt.Sprintf("%s=%s, declared %s", name, has, configs[name]))
+		}
+	}
+	return found
+}
+
+// submitTopic asks the controller directly, so no ACL applies: the topic is a part of the configuration.
+func (a *Actor) submitTopic(c *kit.Context) {
+	declared := a.options.Topics[a.creation.next]
+	request := controller.CreateTopic{
+		Name: declared.Name, Partitions: int32(declared.Partitions), ReplicationFactor: controller.FromDefault,
+		Configs: map[string]*string{},
+	}
+	for name, value := range declared.configs() {
+		request.Configs[name] = &value
+	}
+	submit := metadata.Submit{Request: request, ReplyTo: c.Self(), Token: uint64(a.creation.next)}
+	c.Self().Child(nameMetadata).Tell(submit)
+}
+
+// onTopicCreation handles the messages about the topic that startup waits for, and ignores late ones.
+func (a *Actor) onTopicCreation(c *kit.Context) {
+	if a.phase != joining {
+		return
+	}
+	switch m := c.Message().(type) {
+	case retryTopic:
+		if m.index == a.creation.next {
+			a.submitTopic(c)
+		}
+	case metadata.Submitted:
+		if int(m.Token) == a.creation.next {
+			a.onTopicSubmitted(c, m.Err)
+		}
+	}
+}
+
+// onTopicSubmitted fails the start or schedules another attempt. It does so after a success too, because the
+// topic may be deleted before this node's image shows it.
+func (a *Actor) onTopicSubmitted(c *kit.Context, err error) {
+	name := a.options.Topics[a.creation.next].Name
+	switch protocol.CodeOf(err) {
+	case protocol.None, protocol.TopicAlreadyExists:
+	case protocol.InvalidReplicationFactor, protocol.NotController, protocol.RequestTimedOut:
+		// The default replication factor is invalid for as long as too few brokers have registered.
+		a.publish(fmt.Errorf("%w: waiting to create topic %q: %w", errStarting, name, err))
+		if !c.Now().Before(a.creation.warnAt) {
+			a.creation.warnAt = c.Now().Add(topicWarnInterval)
+			c.Log().Warn().Err(err).Str("topic", name).Msg("startup waits until a declared topic can be created")
+		}
+	default:
+		a.onFatal(c, fmt.Errorf("create topic %q: %w", name, err))
+		return
+	}
+	c.After(topicRetryInterval, retryTopic{a.creation.next})
+}
