@@ -65,7 +65,7 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case kit.Started, respawnDLQWriter:
-		c.Spawn(DLQWriterName, deadletter.Spec(a.options.DLQ))
+		a.spawnDLQWriter(c)
 	case sharepartition.Acquire:
 		a.onAcquire(c, m)
 	case sharepartition.Acknowledge:
@@ -80,6 +80,13 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onChildFailed(c, m)
 	case kit.Terminated:
 		a.onTerminated(c, m)
+	}
+}
+
+func (a *Actor) spawnDLQWriter(c *kit.Context) {
+	c.Spawn(DLQWriterName, deadletter.Spec(a.options.DLQ))
+	for _, key := range kit.InOrder(a.keys) {
+		a.partitions[key].Tell(sharepartition.DLQWriterStarted{})
 	}
 }
 

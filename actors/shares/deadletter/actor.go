@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,6 +29,7 @@ type Actor struct {
 	active    map[uint64]*job          // jobs that are being written, by token
 	queue     []*job                   // jobs that wait because maxInflight are active
 	forwarded map[uint64]link.Incoming // appends that other nodes have forwarded, by token
+	senders   map[kit.Address]bool     // the share-partitions that are watched
 	last      uint64                   // last token issued
 }
 
@@ -59,7 +61,8 @@ func Spec(options Options) kit.Spec {
 		New: func() kit.Actor {
 			return &Actor{
 				options: options, active: map[uint64]*job{}, forwarded: map[uint64]link.Incoming{},
-				log: options.Log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),
+				senders: map[kit.Address]bool{},
+				log:     options.Log.Sample(&zerolog.BurstSampler{Burst: 3, Period: time.Minute}),
 			}
 		},
 		Log: &options.Log,
@@ -70,8 +73,9 @@ func Spec(options Options) kit.Spec {
 func (a *Actor) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
 	case Send:
-		a.queue = append(a.queue, &job{Send: m, next: m.First})
-		a.startQueued(c)
+		a.onSend(c, m)
+	case kit.Terminated:
+		a.onTerminated(m.Who)
 	case again:
 		a.write(c, m.token)
 	case group.Proposed:
@@ -87,6 +91,22 @@ func (a *Actor) Receive(c *kit.Context) {
 			one.Refuse(kit.ErrStopped)
 		}
 	}
+}
+
+func (a *Actor) onSend(c *kit.Context, m Send) {
+	if !a.senders[m.ReplyTo] {
+		a.senders[m.ReplyTo] = true
+		c.Watch(m.ReplyTo)
+	}
+	a.queue = append(a.queue, &job{Send: m, next: m.First})
+	a.startQueued(c)
+}
+
+// onTerminated drops the queued jobs of a share-partition that has stopped, since its successor sends them
+// again. Each running share-partition limits its jobs, so the queue is bounded.
+func (a *Actor) onTerminated(who kit.Address) {
+	delete(a.senders, who)
+	a.queue = slices.DeleteFunc(a.queue, func(one *job) bool { return one.ReplyTo.Equal(who) })
 }
 
 // startQueued starts queued jobs until maxInflight are active.
@@ -171,6 +191,12 @@ func (a *Actor) append(c *kit.Context, token uint64, topic *image.Topic, setting
 			Int32("partition", one.Source.Partition).Int64("offset", int64(one.next)).
 			Msg("cannot read records; their dead letters go without content")
 		records, err = one.nextBatch(c.Now(), false, maxBytes)
+	}
+	if len(records) > maxBytes && settings.Copy {
+		c.Log().Error().Str("group", one.Group).Str("topic", one.Source.Topic).
+			Int32("partition", one.Source.Partition).Int64("offset", int64(one.next)).Int("bytes", len(records)).
+			Msg("a record exceeds max.message.bytes of the dead-letter topic; its dead letter goes without content")
+		records = batch.Build(batch.Options{}, one.dlqRecord(one.next, batch.Record{}, c.Now()))
 	}
 	switch {
 	case err != nil:

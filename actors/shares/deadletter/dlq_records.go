@@ -35,9 +35,10 @@ const (
 
 // nextBatch returns the next batch of DLQ records and sets the job's end to the source offset after it. If
 // copyContent is set, the DLQ records carry the content of their source records, unless a source record has
-// been deleted or is too large. An error means that the source log cannot be read now.
-func (j *job) nextBatch(now time.Time, copyContent bool, maxBytes int) (batch.Batch, error) {
-	maxBytes = min(maxBytes-batch.HeaderSize, maxBatchBytes)
+// been deleted. A batch exceeds limit only if it has a single record that does so even when it is compressed.
+// An error means that the source log cannot be read now.
+func (j *job) nextBatch(now time.Time, copyContent bool, limit int) (batch.Batch, error) {
+	maxBytes := min(limit-batch.HeaderSize, maxBatchBytes)
 	last := min(j.Last, j.next+maxRecords-1)
 	var contents map[protocol.Offset]batch.Record
 	if copyContent {
@@ -50,17 +51,16 @@ func (j *job) nextBatch(now time.Time, copyContent bool, maxBytes int) (batch.Ba
 	size := 0
 	for j.end = j.next; j.end <= last; j.end++ {
 		record := j.dlqRecord(j.end, contents[j.end], now)
-		bytes := sizeOf(record)
-		if bytes > maxBytes {
-			record = j.dlqRecord(j.end, batch.Record{}, now)
-			bytes = sizeOf(record)
-		}
-		if size += bytes; size > maxBytes && len(records) > 0 {
+		if size += sizeOf(record); size > maxBytes && len(records) > 0 {
 			break
 		}
 		records = append(records, record)
 	}
-	return batch.Build(batch.Options{}, records...), nil
+	built := batch.Build(batch.Options{}, records...)
+	if len(built) > limit { // The record may have fitted into its source topic only because it was compressed.
+		built = batch.Build(batch.Options{Codec: batch.Gzip}, records...)
+	}
+	return built, nil
 }
 
 func sizeOf(r batch.Record) int {

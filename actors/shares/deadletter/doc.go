@@ -7,8 +7,7 @@
 //	children  none
 //	owns      the queued and in-flight DLQ writes
 //	on panic  stopped; the share-partition manager respawns it after a backoff
-//	loses     pending DLQ writes: their records stay Archiving, and are sent again when their share-partition
-//	          is next loaded (after a leader change or a restart of its actor)
+//	loses     pending DLQ writes: the share-partitions send them again to the next writer
 //	mailbox   one by one
 //	blocks    on disk, when it reads source records to copy them
 //	receives  Send, group.Proposed, link.Incoming, link.Returned, metadata.Submitted, again
@@ -38,7 +37,7 @@
 //	the topic is not enabled as a DLQ, or its      the write is abandoned at once
 //	name is not allowed
 //	no leader, a full disk, a lost connection      retried with backoff, abandoned after maxAttempts
-//	a copy exceeds 256 KiB or max.message.bytes    the DLQ record has only the six headers
+//	a compressed copy exceeds max.message.bytes    the DLQ record has only the six headers; logged
 //	the source record cannot be read               the same, after maxAttempts reads; the error is logged
 //
 // A record whose DLQ write is abandoned is still archived, as in Kafka, so that it does not block its share

@@ -55,6 +55,9 @@ type Actor struct {
 	isr            []int32 // the ISR at the last acquisition
 	pendingChecks  int     // unanswered leadership checks; no records are acquired meanwhile
 	fetchingRemote bool    // the next records are being fetched from remote storage
+
+	archiving []window.DLQRange // ranges that are not in the dead-letter topic yet, oldest first
+	dlqSends  int               // how many of them the DLQ writer has
 }
 
 // pendingWrite is an uncommitted state write, with the callers whose acknowledgements it contains.
@@ -132,6 +135,9 @@ func (a *Actor) on(c *kit.Context, message any) {
 		a.onIdle(c)
 		return
 	}
+	if _, is := message.(DLQWriterStarted); is && a.window == nil {
+		return // Nothing was sent to the earlier writer.
+	}
 	if request, asks := message.(kit.Request); asks && a.shouldStop() {
 		request.Refuse(kit.ErrStopped)
 		return
@@ -163,7 +169,9 @@ func (a *Actor) serve(c *kit.Context, message any) {
 	case partition.Woken:
 		a.watched = a.watched && m.Token != a.watch
 	case deadletter.Delivered:
-		a.window.FinishArchiving(m.First, m.Last)
+		a.onDelivered(c, m)
+	case DLQWriterStarted:
+		a.onDLQWriterStarted(c)
 	case expired:
 		a.onExpired(c)
 	}
@@ -379,18 +387,8 @@ func (w *pendingWrite) reply(code protocol.Code) {
 // writer, and handles the stashed messages.
 func (a *Actor) open(c *kit.Context, state *shares.State) {
 	a.window, a.isr = window.Open(state), a.replica.Leadership().InSync
-	for _, dlqRange := range a.window.PendingDLQ(a.settings().Limits) {
-		a.sendToDLQ(c, dlqRange)
-	}
+	a.sendToDLQ(c, a.window.PendingDLQ(a.settings().Limits)...)
 	for _, message := range a.stash.Take() {
 		a.serve(c, message)
 	}
-}
-
-// sendToDLQ asks the DLQ writer to write a range of records to the group's dead-letter topic.
-func (a *Actor) sendToDLQ(c *kit.Context, dlqRange window.DLQRange) {
-	a.options.DLQWriter.Tell(deadletter.Send{
-		Group: a.options.Group, Source: a.replica, First: dlqRange.First, Last: dlqRange.Last,
-		Deliveries: dlqRange.Deliveries, Rejected: dlqRange.Rejected, ReplyTo: c.Self(),
-	})
 }

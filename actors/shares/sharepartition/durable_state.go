@@ -122,9 +122,7 @@ func (a *Actor) onWritten(c *kit.Context, m group.Proposed) {
 	a.writes = append(a.writes[:at], a.writes[at+1:]...)
 	if m.Err == nil {
 		write.reply(protocol.None)
-		for _, dlqRange := range a.window.Commit(write.number) {
-			a.sendToDLQ(c, dlqRange)
-		}
+		a.sendToDLQ(c, a.window.Commit(write.number)...)
 		return
 	}
 	code := codeOf(m.Err)

@@ -124,6 +124,10 @@ type Reload struct {
 	Key
 }
 
+// DLQWriterStarted reports that a new DLQ writer has replaced a failed one. The actor sends its pending
+// ranges again. Unlike Reload, this keeps the acquisition locks.
+type DLQWriterStarted struct{}
+
 // expired triggers the check for expired acquisition locks.
 type expired struct{}
 
