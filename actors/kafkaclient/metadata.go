@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/protocol"
 )
 
 // metadataMaxAge is how long topic metadata is used without a refresh. New partitions appear within it.
@@ -33,6 +34,8 @@ type Topic struct {
 	Leaders []Leader
 	// Err is the error of the last refresh. The other fields keep their earlier values then.
 	Err error
+
+	missing bool // and logged as such
 }
 
 // Leader is the leader of a partition. Its Address is empty if none is known.
@@ -68,6 +71,18 @@ func (m *Metadata) TopicByID(id [16]byte) *Topic {
 		}
 	}
 	return nil
+}
+
+// WarnOfMissingTopics logs each missing topic once. A coordinator accepts a subscription to such a topic, so
+// a misspelled name would show nowhere else.
+func (m *Metadata) WarnOfMissingTopics(c *kit.Context) {
+	for name, topic := range kit.InOrder(m.topics) {
+		code, logged := protocol.CodeOf(topic.Err), topic.missing
+		topic.missing = code == protocol.UnknownTopicOrPartition || code == protocol.InvalidTopicException
+		if topic.missing && !logged {
+			c.Log().Warn().Err(topic.Err).Str("topic", name).Msg("a subscribed topic does not exist; waiting for it")
+		}
+	}
 }
 
 // Forget removes a topic from the cache.

@@ -70,6 +70,10 @@ func Versions(request kmsg.Request) (lowest, highest int16) {
 		return 5, 5
 	case *kmsg.ConsumerGroupHeartbeatRequest, *kmsg.SASLHandshakeRequest:
 		return 1, 1
+	case *kmsg.ShareGroupHeartbeatRequest:
+		return 1, 1
+	case *kmsg.ShareFetchRequest, *kmsg.ShareAcknowledgeRequest:
+		return 2, 2 // has strict record limits (KIP-1206) and lock renewal (KIP-1222)
 	case *kmsg.ApiVersionsRequest:
 		return 3, 3
 	}

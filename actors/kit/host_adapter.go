@@ -9,18 +9,27 @@ import (
 // HostActor returns the Spec of an adapter through which a kit actor supervises an actor of the host
 // application. The adapter spawns props() as its child, and forwards messages of type M to it as requests.
 // All other messages, such as the responses, go to the adapter's parent. The adapter fails when the host's
-// actor panics, and stops when it stops.
-func HostActor[M any](props func() *HostProps) Spec {
+// actor panics, and stops when it stops. The observers are called, on any goroutine, just before the host's
+// actor receives an M, and again if it panics at one.
+func HostActor[M any](props func() *HostProps, observers ...func(M)) Spec {
 	isRequest := func(message any) bool {
 		_, is := message.(M)
 		return is
 	}
-	return Spec{New: func() Actor { return &hostAdapter{props: props, isRequest: isRequest} }}
+	observe := func(message any) {
+		if request, is := message.(M); is {
+			for _, observer := range observers {
+				observer(request)
+			}
+		}
+	}
+	return Spec{New: func() Actor { return &hostAdapter{props: props, isRequest: isRequest, observe: observe} }}
 }
 
 type hostAdapter struct {
 	props     func() *HostProps
 	isRequest func(message any) bool
+	observe   func(message any)
 	child     *actor.PID
 }
 
@@ -40,7 +49,7 @@ func (loggedPanic) Explained() {}
 func (a *hostAdapter) Receive(c *Context) {
 	switch m := c.Message().(type) {
 	case Started:
-		props := a.props().Clone(actor.WithReceiverMiddleware(c.cell.logPanics))
+		props := a.props().Clone(actor.WithReceiverMiddleware(a.callObservers, c.cell.logPanics))
 		var err error
 		if a.child, err = c.cell.inner.SpawnNamed(props, "actor"); err != nil {
 			panic(err)
@@ -57,6 +66,13 @@ func (a *hostAdapter) Receive(c *Context) {
 		} else {
 			c.Parent().Tell(m)
 		}
+	}
+}
+
+func (a *hostAdapter) callObservers(next actor.ReceiverFunc) actor.ReceiverFunc {
+	return func(inner actor.ReceiverContext, envelope *actor.MessageEnvelope) {
+		a.observe(envelope.Message)
+		next(inner, envelope)
 	}
 }
 

@@ -29,7 +29,8 @@ const (
 func (c *cell) HandleFailure(_ *actor.ActorSystem, parent actor.Supervisor, who *actor.PID,
 	_ *actor.RestartStatistics, reason, message any,
 ) {
-	if _, is := c.user.(*hostAdapter); is {
+	if adapter, is := c.user.(*hostAdapter); is {
+		adapter.observe(actor.UnwrapEnvelopeMessage(message)) // The host's own middleware may have panicked.
 		c.mailbox.post(hostedEnded{reason})
 		return
 	}

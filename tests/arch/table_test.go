@@ -19,7 +19,7 @@ var ladder = [][]string{
 	{"actors/admin/client"}, // only a package comment
 	{"actors/console", "actors/backup", "internal/tlsfiles"},
 	{"actors/tunnel"},
-	{"actors/kafkaclient/consumer"},
+	{"actors/kafkaclient/consumer", "actors/kafkaclient/workers"},
 	{"actors/kafkaclient/producer", "actors/kafkaclient/connection"},
 	{"actors/kafkaclient"},
 	{"actors/backup/jobs"},

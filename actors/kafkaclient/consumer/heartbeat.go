@@ -33,8 +33,7 @@ type membership struct {
 	heartbeatSoon bool // the heartbeat in flight is out of date
 	leaving       bool // the heartbeat in flight leaves the group
 	pause         time.Duration
-	timer         kit.Timer       // ends the pause, or bounds the heartbeat in flight
-	warned        map[string]bool // the topics that were logged as missing
+	timer         kit.Timer // ends the pause, or bounds the heartbeat in flight
 }
 
 // heartbeat sends a heartbeat now, or after the one in flight.
@@ -158,19 +157,4 @@ func (m *member) onAccepted(c *kit.Context, r *kmsg.ConsumerGroupHeartbeatRespon
 		m.assigned, m.pause = assigned, minHeartbeatPause
 		c.Log().Info().Int("partitions", len(assigned)).Int32("epoch", m.epoch).Msg("assignment changed")
 	}
-}
-
-// warnOfMissingTopics logs each missing topic once. The coordinator accepts a subscription to such a topic,
-// so a misspelled name would show nowhere else.
-func (m *member) warnOfMissingTopics(c *kit.Context) {
-	missing := make(map[string]bool)
-	for _, name := range m.options.Topics {
-		err := m.metadata.Topic(name).Err
-		code := protocol.CodeOf(err)
-		missing[name] = code == protocol.UnknownTopicOrPartition || code == protocol.InvalidTopicException
-		if missing[name] && !m.warned[name] {
-			c.Log().Warn().Err(err).Str("topic", name).Msg("a subscribed topic does not exist; waiting for it")
-		}
-	}
-	m.warned = missing
 }

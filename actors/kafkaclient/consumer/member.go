@@ -92,7 +92,7 @@ func (m *member) onStarted(c *kit.Context) {
 }
 
 func (m *member) onMetadata(c *kit.Context) {
-	m.warnOfMissingTopics(c)
+	m.metadata.WarnOfMissingTopics(c)
 	m.reconcile(c)
 	m.fetcher.poll(c)
 }

@@ -1,0 +1,98 @@
+package broker
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/chronik-go/chronik/actors/kafkaclient"
+	"github.com/chronik-go/chronik/actors/kafkaclient/workers"
+	"github.com/chronik-go/chronik/actors/kit"
+)
+
+type (
+	// Job delivers a record to a worker, which responds with the result of its method Done, Retry or Reject.
+	Job = workers.Job
+	// Outcome is the response to a Job.
+	Outcome = workers.Outcome
+)
+
+// WorkerOptions configures a member of a share group. Name, Topics and Worker are required.
+//
+// From, ReadUncommitted, MaxDeliveries and DeadLetterTopic are configs of the whole group, which the member
+// sets before it joins. An option with its zero value never changes a config that was set for the group.
+type WorkerOptions struct {
+	// Name is the group id.
+	Name   string
+	Topics []string
+	// From is where a new group begins.
+	From StartOffset
+	// Worker is the actor that receives Job, one at a time.
+	Worker *kit.HostProps
+	// Count is the number of workers. The default is 1.
+	Count int
+	// MaxDeliveries is the number of deliveries after which a record is given up. By default, brokers use 5
+	// and allow 2 to 10.
+	MaxDeliveries int
+	// DeadLetterTopic gets the records that are rejected or given up. It is created if necessary. By default,
+	// brokers require its name to begin with "dlq.". A group without such a topic skips those records.
+	DeadLetterTopic string
+	// ReadUncommitted also delivers the records of open and aborted transactions.
+	ReadUncommitted bool
+	// Preconfigured uses the group's configs as they are, so the principal needs only the right to read the
+	// group and the topics. The brokers' defaults are to begin at the latest offset and to read uncommitted.
+	Preconfigured bool
+	// JobTimeout is how long a worker may take to respond. After that its record is released and the worker is
+	// replaced, even if it still blocks. The default is 5 minutes.
+	JobTimeout time.Duration
+	// MaxPrefetch bounds the records that wait for a worker. Within it, the member acquires about 100 ms of
+	// work in advance. The default is 500, and -1 acquires records only for idle workers.
+	MaxPrefetch int
+}
+
+// Workers returns the Props of a member of a share group (KIP-932) in the cluster of kafka, which is an actor
+// of Props or Remote. The member supervises a pool of workers, which get each record at least once and in no
+// particular order. A worker that panics or stops is started again after a backoff, and its record is
+// released as by Job.Retry.
+//
+// The actor responds to Await when it has joined the group, or with the reason why it cannot; it keeps trying
+// then. When it gets Stop, when the host stops it, and when kafka is stopped, it finishes the records that it
+// has acquired and leaves the group. It logs to the logger of the actor system. If the options are invalid,
+// the actor fails.
+func Workers(kafka *kit.HostPID, o WorkerOptions) *kit.HostProps {
+	topics := slices.Compact(slices.Sorted(slices.Values(o.Topics)))
+	worker := kit.HostActor(func() *kit.HostProps { return o.Worker }, workers.MarkReceived)
+	return memberProps(kafka, o.Name, o.validate(), func(t kafkaclient.Transport, log *zerolog.Logger) kit.Spec {
+		return workers.Spec(workers.Options{
+			Transport: t, Log: log, Group: o.Name, Topics: topics, From: o.From, Count: o.Count,
+			MaxDeliveries: o.MaxDeliveries, DeadLetterTopic: o.DeadLetterTopic, ReadUncommitted: o.ReadUncommitted,
+			Preconfigured: o.Preconfigured, JobTimeout: o.JobTimeout, MaxPrefetch: o.MaxPrefetch,
+			Worker: func() kit.Spec { return worker }, MarksReceived: true,
+		})
+	})
+}
+
+func (o *WorkerOptions) validate() error {
+	configures := o.From != Earliest || o.ReadUncommitted || o.MaxDeliveries != 0 || o.DeadLetterTopic != ""
+	switch {
+	case o.Worker == nil:
+		return errors.New("WorkerOptions.Worker is nil")
+	case o.Count < 0:
+		return fmt.Errorf("WorkerOptions.Count is %d, and must not be negative", o.Count)
+	case o.MaxDeliveries < 0:
+		return fmt.Errorf("WorkerOptions.MaxDeliveries is %d, and must not be negative", o.MaxDeliveries)
+	case o.MaxPrefetch < -1:
+		return fmt.Errorf("WorkerOptions.MaxPrefetch is %d, and must be at least -1", o.MaxPrefetch)
+	case o.JobTimeout != 0 && o.JobTimeout < time.Second:
+		return fmt.Errorf("WorkerOptions.JobTimeout is %v, and must be at least 1s", o.JobTimeout)
+	case o.DeadLetterTopic != "" && slices.Contains(o.Topics, o.DeadLetterTopic):
+		return errors.New("WorkerOptions.DeadLetterTopic is one of Topics, so failed records would never end")
+	case o.Preconfigured && configures:
+		return errors.New("WorkerOptions.Preconfigured cannot be combined with From, ReadUncommitted, " +
+			"MaxDeliveries or DeadLetterTopic")
+	}
+	return checkSubscription("WorkerOptions", o.Name, o.Topics, o.From)
+}

@@ -1,0 +1,62 @@
+package workers
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kafkaclient"
+	"github.com/chronik-go/chronik/actors/local/pull"
+)
+
+// Job delivers one record to a worker, which may keep the record. The worker gets its next Job after it has
+// responded with the result of Done, Retry or Reject, now or in a later turn.
+type Job struct {
+	Partition kafkaclient.Partition
+	Record    pull.Record
+	// Delivery counts the deliveries of the record to the group. It is 1 for the first.
+	Delivery int
+
+	attempt *attempt
+}
+
+// attempt identifies one Job, so that a repeated or late Outcome acknowledges nothing.
+type attempt struct {
+	worker   *worker
+	record   *acquired
+	started  time.Time
+	received atomic.Bool // the only field that a worker touches
+}
+
+// Done returns the response that accepts the record as processed.
+func (j Job) Done() Outcome { return Outcome{j.attempt, accept} }
+
+// Retry returns the response that releases the record for another delivery, at once and to any worker of the
+// group. At the delivery limit it has the effect of Reject.
+func (j Job) Retry() Outcome { return Outcome{j.attempt, release} }
+
+// Reject returns the response that gives up the record. It goes to the dead-letter topic, if there is one.
+func (j Job) Reject() Outcome { return Outcome{j.attempt, reject} }
+
+// Outcome is the response to a Job. Only the methods of Job make a valid one.
+type Outcome struct {
+	attempt *attempt
+	ack     ackType
+}
+
+// MarkReceived notes that a worker is about to handle a job. See Options.MarksReceived.
+func MarkReceived(j Job) {
+	if j.attempt != nil {
+		j.attempt.received.Store(true)
+	}
+}
+
+// ackType is an acknowledgement type, with Kafka's values.
+type ackType int8
+
+const (
+	gap ackType = iota // the offset has no record
+	accept
+	release
+	reject
+	renew
+)
