@@ -31,9 +31,9 @@ const groupConfigSource kmsg.ConfigSource = 8
 
 func (c config) is(value string) bool { return strings.EqualFold(c.value, value) }
 
-// describe reads the configs of a resource at a broker.
-func (s *setup) describe(c *kit.Context, broker string, of resource, then func(*kit.Context, configs, error)) {
-	call := kafkaclient.Call{Address: broker, Request: &kmsg.DescribeConfigsRequest{
+// describe reads the configs of a resource at the broker with the given address.
+func (s *setup) describe(c *kit.Context, at string, of resource, then func(*kit.Context, configs, error)) {
+	call := kafkaclient.Call{Address: at, Request: &kmsg.DescribeConfigsRequest{
 		Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: of.kind, ResourceName: of.name}},
 	}}
 	kafkaclient.Send(c, s.options.Transport, call,
