@@ -129,8 +129,8 @@ measure: bench-short ## print a few figures in real time: bench-short, a failove
 	@$(RUNNER) stage measure bash -ec 'tests/cluster/measure.sh --quick; \
 	  go test -vet=off -run "^$$" -bench Guessers/TLS -benchtime 2x ./tests/hostile'
 
-sim: ## simulate clusters in virtual time for SIMTIME (1m), with new seeds, and check that planted bugs are found
-	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^TestSeeds$$' ./tests/sim $(SIM)
+sim: ## simulate clusters, then applications, for SIMTIME (1m) each, with new seeds, and check that planted bugs are found
+	CHRONIK_SIM_TIME=$(SIMTIME) go test -timeout 0 -count=1 -v -run '^Test(Seeds|Applications)$$' ./tests/sim $(SIM)
 	go test -timeout 0 -count=1 -v -tags simbugs -run '^TestPlanted' ./tests/sim | grep -v -- '--- PASS: .*/.*/\|=== RUN'
 
 soak: ## ten thousand crashes of actors, then crash, transaction and hostile-client runs for SOAKTIME (30m)

@@ -23,17 +23,24 @@ func (n *nemesis) configure() bool {
 	topic := n.world.options.topics[random.IntN(len(n.world.options.topics))]
 	setting := harmless[random.IntN(len(harmless))]
 	value := setting.values[random.IntN(len(setting.values))]
+	n.world.log("%s of %s is to be %s", setting.name, topic.name, value)
+	n.request(alterConfigs(kmsg.ConfigResourceTypeTopic, topic.name, [2]string{setting.name, value}))
+	return true
+}
+
+// alterConfigs returns the request that changes settings, each given as its name and its value.
+func alterConfigs(kind kmsg.ConfigResourceType, name string, settings ...[2]string) kmsg.Request {
 	r := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	r.SetVersion(1)
 	one := kmsg.NewIncrementalAlterConfigsRequestResource()
-	one.ResourceType, one.ResourceName = kmsg.ConfigResourceTypeTopic, topic.name
-	change := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-	change.Name, change.Value = setting.name, &value
-	one.Configs = append(one.Configs, change)
+	one.ResourceType, one.ResourceName = kind, name
+	for _, setting := range settings {
+		change := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
+		change.Name, change.Value = setting[0], &setting[1]
+		one.Configs = append(one.Configs, change)
+	}
 	r.Resources = append(r.Resources, one)
-	n.world.log("%s of %s is to be %s", setting.name, topic.name, value)
-	n.request(r)
-	return true
+	return r
 }
 
 // mostPartitions is how many a topic may get.

@@ -26,6 +26,8 @@ type bug struct {
 	breaks shares.Kind            // the rule of share groups that it breaks, "": none of them
 	deed   string                 // of theirs that does so most likely
 	plant  func(bool)             // switches a mistake of package planted on and off
+
+	inApplications string // what the checks of TestApplications say of it; "": TestSeeds finds it
 }
 
 // bugs are those that need no build of their own; those of the tag simbugs are in planted_test.go.
@@ -95,11 +97,14 @@ func find(t *testing.T, b *bug) {
 		if b.people && nodesOf(seed) != 0 || b.logins && !hasLogins(seed) || b.breaks != "" && !hasShares(seed) {
 			continue
 		}
-		o := optionsOf(seed)
+		o, want := optionsOf(seed), string(b.breaks)
+		if b.inApplications != "" {
+			o, want = applicationOptions(seed), b.inApplications
+		}
 		o.bug = b
 		var r result
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { r = simulate(t, o) })
-		if r.broken != nil && strings.Contains(r.broken.Error(), string(b.breaks)) {
+		if r.broken != nil && strings.Contains(r.broken.Error(), want) {
 			t.Logf("%s: found by seed %d in %v: %v", b.name, seed, time.Since(begun).Round(time.Millisecond), r.broken)
 			return
 		}

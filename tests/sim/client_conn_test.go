@@ -96,7 +96,7 @@ func (l *line) answered(reply []byte) {
 		return
 	}
 	body := reply[4:]
-	if response.IsFlexible() && len(body) > 0 {
+	if response.IsFlexible() && response.Key() != int16(kmsg.ApiVersions) && len(body) > 0 {
 		body = body[1:] // the header has tags, none of them
 	}
 	if err := response.ReadFrom(body); err != nil {

@@ -3,6 +3,7 @@
 //
 //	go test ./tests/sim                                           144 seeds (4 with -short), and all scenarios
 //	go test ./tests/sim -run TestSeeds -seed 7 -seeds 1 -story    one seed, with all that happens in it
+//	go test ./tests/sim -run TestApplications -seeds 100          the client actors of applications
 //	go test -tags simbugs -run Planted ./tests/sim                do the checks find planted bugs?
 //	make sim                                                      new seeds for SIMTIME, on all CPUs
 //	make sim SIMTIME=6m SIM="-nodes 3"                            only clusters of three nodes
@@ -69,6 +70,18 @@
 //
 // A learner may lose its disk at any moment. Its Raft group then stalls only if the learner has just
 // confirmed its promotion and the quorum needs its vote. promotion_test.go shows the stall and the recovery.
+//
+// # Applications
+//
+// TestApplications has its own seeds, in which the clients are the actors of actors/kafkaclient. Each of
+// several applications has a producer, a member of an at-least-once group, members of two groups that form an
+// exactly-once chain, and workers. Besides the faults of the cluster, applications are killed, paused, cut
+// off and drained, their actors panic or stall, responses are lost, and requests arrive after their retries.
+//
+// Each Send must have one reply that agrees with the log, and keep its order within its key. The groups must
+// miss no record and keep the order, and the chain must repeat none. A record of the workers is done, is in
+// the dead-letter topic, or a node has logged that it could not be written there. After the faults, all must
+// catch up and take new records.
 //
 // # Time bounds
 //

@@ -170,45 +170,52 @@ func (n *node) segments(place history.Place, end int64) []byte {
 func (w *world) readAll(c *caller) (final []history.Seen, ends map[history.Place]int64) {
 	ends = map[history.Place]int64{}
 	for _, place := range w.places {
-		next, ended := int64(0), false
-		var read func()
-		read = func() {
-			c.ask(c.node(place), func(replyTo kit.Address) any {
-				return broker.Fetch{
-					Topic: place.Topic, Partition: place.Partition, Offset: next, Committed: true, ReplyTo: replyTo,
-				}
-			}, func(message any, err error) {
-				m, is := message.(broker.Fetched)
-				if err != nil || !is || m.Err != nil {
-					c.again(read)
-					return
-				}
-				for i := range m.Records {
-					seen, err := seenOf(place, &m.Records[i])
-					if err != nil {
-						w.violate("a record that nobody wrote stands at %d: %v", m.Records[i].Offset, err)
-					}
-					final = append(final, seen)
-				}
-				moved := m.Next > next
-				next = m.Next
-				switch {
-				case next >= m.HighWatermark:
-					ended = true
-				case moved:
-					read()
-				default: // a transaction is open yet; it will be aborted
-					c.again(read)
-				}
-			})
-		}
-		read()
-		if !w.await(recoveryTimeout, func() bool { return ended }) {
-			w.violate("%s cannot be read to its end, only to %d", nameOf(place), next)
-		}
-		ends[place] = next
+		ends[place] = w.readToEnd(c, place, func(r *broker.Record) {
+			seen, err := seenOf(place, r)
+			if err != nil {
+				w.violate("a record that nobody wrote stands at %d: %v", r.Offset, err)
+			}
+			final = append(final, seen)
+		})
 	}
 	return final, ends
+}
+
+// readToEnd passes each committed record of a partition to take, and returns the end offset.
+func (w *world) readToEnd(c *caller, place history.Place, take func(*broker.Record)) int64 {
+	next, ended := int64(0), false
+	var read func()
+	read = func() {
+		c.ask(c.node(place), func(replyTo kit.Address) any {
+			return broker.Fetch{
+				Topic: place.Topic, Partition: place.Partition, Offset: next, Committed: true, ReplyTo: replyTo,
+			}
+		}, func(message any, err error) {
+			m, is := message.(broker.Fetched)
+			if err != nil || !is || m.Err != nil {
+				c.again(read)
+				return
+			}
+			for i := range m.Records {
+				take(&m.Records[i])
+			}
+			moved := m.Next > next
+			next = m.Next
+			switch {
+			case next >= m.HighWatermark:
+				ended = true
+			case moved:
+				read()
+			default: // a transaction is open yet; it will be aborted
+				c.again(read)
+			}
+		})
+	}
+	read()
+	if !w.await(recoveryTimeout, func() bool { return ended }) {
+		w.violate("%s cannot be read to its end, only to %d", nameOf(place), next)
+	}
+	return next
 }
 
 // checkHistory looks for what must not be in the history.

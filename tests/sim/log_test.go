@@ -39,6 +39,9 @@ func (e logWatcher) Write(line []byte) (int, error) {
 	if bytes.Contains(line, offline) && !e.process.node.disk.faulted {
 		w.violate("node %d: %s", e.process.node.id, line)
 	}
+	if bytes.Contains(line, []byte("cannot write to a dead-letter topic")) {
+		w.droppedDeadLetters = true
+	}
 	if bytes.Contains(line, notTaken) { // a warning: lines that only a story has must change nothing
 		e.process.onRegistrationDelayed(line)
 	}

@@ -29,5 +29,11 @@ func init() {
 		bug{name: "accepted early", within: 60, breaks: shares.Returned, plant: func(on bool) { planted.AcceptEarly = on }},
 		bug{name: "returned records passed", within: 60, breaks: shares.Overtaken,
 			plant: func(on bool) { planted.PassReturned = on }},
+		bug{name: "retries renumbered", within: 20, skip: 3, inApplications: "stored twice",
+			plant: func(on bool) { planted.RenumberRetries = on }},
+		bug{name: "committed on delivery", within: 20, inApplications: "at least once",
+			plant: func(on bool) { planted.CommitOnDelivery = on }},
+		bug{name: "start of the batch committed", within: 20, inApplications: "exactly once",
+			plant: func(on bool) { planted.CommitBatchStart = on }},
 	)
 }

@@ -17,7 +17,7 @@ import (
 
 var (
 	firstSeed  = flag.Uint64("seed", 1, "first seed")
-	seedCount  = flag.Uint64("seeds", 0, "number of seeds; 0: 144, or 4 with -short")
+	seedCount  = flag.Uint64("seeds", 0, "number of seeds; 0: the test's own number")
 	nodeCount  = flag.Int("nodes", 0, "a soak run leaves out clusters of another size; 0: none")
 	onlyPeople = flag.Bool("people", false, "a soak run leaves out runs in which people do nothing")
 	every      = flag.Bool("every", false, "people also do what nodes cannot bear yet")
@@ -28,15 +28,15 @@ var (
 // runLength is for how long things go wrong in the run of a seed.
 const runLength = 5 * time.Minute
 
-// seeds is how many seeds TestSeeds runs. Any four in a row have every kind of cluster: see nodesOf.
-func seeds() uint64 {
+// seeds is how many seeds a test runs. Any four in a row have every kind of cluster: see nodesOf.
+func seeds(usual, short uint64) uint64 {
 	switch {
 	case *seedCount > 0:
 		return *seedCount
 	case testing.Short():
-		return 4
+		return short
 	}
-	return 144
+	return usual
 }
 
 // TestMain lets garbage gather: a run makes much of it and keeps little.
@@ -84,9 +84,21 @@ func optionsOf(seed uint64) options {
 	return o
 }
 
+// kind is the number of nodes, or 0 if people change it.
+func (o *options) kind() int {
+	if o.people {
+		return 0
+	}
+	return o.nodes
+}
+
 // again is how a seed is run by itself.
-func again(seed uint64) string {
-	return fmt.Sprintf("again: go test ./tests/sim -run TestSeeds -seed %d -seeds 1 -story", seed)
+func (o *options) again() string {
+	test := "TestSeeds"
+	if o.applications {
+		test = "TestApplications"
+	}
+	return fmt.Sprintf("again: go test ./tests/sim -run %s -seed %d -seeds 1 -story", test, o.seed)
 }
 
 // tell fails the test if a promise was broken, with what went wrong before.
@@ -96,7 +108,7 @@ func tell(t *testing.T, r result) {
 		t.Log(strings.Join(r.story, "\n"))
 	}
 	if r.broken != nil {
-		t.Errorf("seed %d: %v\n%s\n%s", r.seed, r.broken, lastOf(r.story), again(r.seed))
+		t.Errorf("seed %d: %v\n%s\n%s", r.seed, r.broken, lastOf(r.story), r.again)
 	}
 }
 
@@ -121,8 +133,8 @@ func newTotal() *total {
 
 func (s *total) add(r result) {
 	s.seeds++
-	s.used[nodesOf(r.seed)] += r.used
-	s.virtual[nodesOf(r.seed)] += r.virtual
+	s.used[r.kind] += r.used
+	s.virtual[r.kind] += r.virtual
 	s.turns += r.turns
 	s.crashes += r.crashes
 	s.pulls += r.pulls
@@ -156,21 +168,23 @@ func (s *total) report(took time.Duration) string {
 
 // TestSeeds runs clusters, each with the faults and clients of its seed: a fixed number of seeds, or new ones
 // for as long as timeVariable says.
-func TestSeeds(t *testing.T) {
+func TestSeeds(t *testing.T) { testSeeds(t, optionsOf, seeds(144, 4)) }
+
+func testSeeds(t *testing.T, optionsOf func(seed uint64) options, count uint64) {
 	switch {
 	case os.Getenv(workerVariable) != "":
-		soakWorker(t)
+		soakWorker(t, optionsOf)
 	case os.Getenv(timeVariable) != "":
 		soak(t)
 	default:
-		runSeeds(t)
+		runSeeds(t, optionsOf, count)
 	}
 }
 
 // runSeeds runs a fixed number of seeds, up to the first that fails.
-func runSeeds(t *testing.T) {
+func runSeeds(t *testing.T, optionsOf func(seed uint64) options, count uint64) {
 	begun, sum := time.Now(), newTotal()
-	for seed := *firstSeed; seed < *firstSeed+seeds(); seed++ {
+	for seed := *firstSeed; seed < *firstSeed+count; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := simulate(t, optionsOf(seed))
 			sum.add(r)

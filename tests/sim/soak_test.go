@@ -113,7 +113,7 @@ const mark = "outcome: "
 
 // work runs one worker.
 func work(t *testing.T, first uint64, i, workers int, length time.Duration) (*outcome, error) {
-	command := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^TestSeeds$", "-test.v", "-seed", fmt.Sprint(first),
+	command := exec.CommandContext(t.Context(), os.Args[0], "-test.run", "^"+t.Name()+"$", "-test.v", "-seed", fmt.Sprint(first),
 		"-nodes", fmt.Sprint(*nodeCount), fmt.Sprintf("-people=%t", *onlyPeople), fmt.Sprintf("-every=%t", *every), "-test.timeout", flag.Lookup("test.timeout").Value.String())
 	command.Env = append(os.Environ(), "GOMAXPROCS=1", fmt.Sprintf("%s=%d/%d", workerVariable, i, workers),
 		fmt.Sprintf("%s=%v", timeVariable, length))
@@ -128,7 +128,7 @@ func work(t *testing.T, first uint64, i, workers int, length time.Duration) (*ou
 }
 
 // soakWorker runs this process's share of the seeds of a soak run, and prints the outcome.
-func soakWorker(t *testing.T) {
+func soakWorker(t *testing.T, optionsOf func(seed uint64) options) {
 	var i, workers uint64
 	if _, err := fmt.Sscanf(os.Getenv(workerVariable), "%d/%d", &i, &workers); err != nil {
 		t.Fatalf("%s: %v", workerVariable, err)
@@ -143,7 +143,8 @@ func soakWorker(t *testing.T) {
 	var broken []string
 	wanted := uint64(0)
 	for seed := *firstSeed; time.Since(begun) < length; seed++ {
-		if *nodeCount != 0 && nodesOf(seed) != *nodeCount || *onlyPeople && nodesOf(seed) != 0 {
+		o := optionsOf(seed)
+		if *nodeCount != 0 && o.kind() != *nodeCount || *onlyPeople && o.kind() != 0 {
 			continue
 		}
 		if wanted++; wanted%workers != i {
@@ -152,14 +153,14 @@ func soakWorker(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			defer func() { // the other seeds go on
 				if reason := recover(); reason != nil {
-					broken = append(broken, fmt.Sprintf("seed %d: panic: %v\n%s\n%s", seed, reason, debug.Stack(), again(seed)))
+					broken = append(broken, fmt.Sprintf("seed %d: panic: %v\n%s\n%s", seed, reason, debug.Stack(), o.again()))
 				}
 			}()
-			r := simulate(t, optionsOf(seed))
+			r := simulate(t, o)
 			sum.add(r)
 			if r.broken != nil {
 				last := r.story[max(0, len(r.story)-10):]
-				broken = append(broken, fmt.Sprintf("seed %d: %v\n%s\n%s", seed, r.broken, strings.Join(last, "\n"), again(seed)))
+				broken = append(broken, fmt.Sprintf("seed %d: %v\n%s\n%s", seed, r.broken, strings.Join(last, "\n"), o.again()))
 			}
 		})
 	}

@@ -37,8 +37,9 @@ type options struct {
 	atEnd  func(*world)  // looks at a run that is over; nil: nobody does
 	script func(*world)  // takes the place of the ordinary run, beginning with nodes that are off; nil: none
 
-	largeFiles bool   // the nodes keep the default sizes of their files
-	minISR     string // min.insync.replicas of the topics; "": the default
+	applications bool   // the run belongs to TestApplications
+	largeFiles   bool   // the nodes keep the default sizes of their files
+	minISR       string // min.insync.replicas of the topics; "": the default
 }
 
 // world is the state of one run: the cluster, its clients, the fault injector and the invariant checks.
@@ -68,6 +69,8 @@ type world struct {
 	story      []string                // what went wrong and when, for who looks at a failure
 	timers     int                     // that the nodes have set
 	observe    func(message any)       // sees each message before its actor, those in batches one by one; may be nil
+
+	droppedDeadLetters bool // a node has logged that it cannot write to a dead-letter topic
 }
 
 type hint struct {
@@ -80,6 +83,8 @@ type groupTerm struct{ group, term uint64 }
 // result is the outcome of a run, with its statistics.
 type result struct {
 	seed    uint64
+	kind    int    // see options.kind
+	again   string // see options.again
 	broken  error
 	digest  uint64
 	virtual time.Duration
@@ -131,7 +136,7 @@ func simulate(t *testing.T, o options) result {
 	r := result{
 		seed: o.seed, broken: w.broken, digest: w.scheduler.digest, virtual: w.scheduler.now.Sub(epoch),
 		turns: w.scheduler.turns, crashes: w.crashes, pulls: w.wire.pulls, counts: w.ledger.counts,
-		faults: w.nemesis.done, story: w.story, used: cpuTime() - before,
+		faults: w.nemesis.done, story: w.story, used: cpuTime() - before, kind: o.kind(), again: o.again(),
 	}
 	for _, n := range w.nodes { // their goroutines end, and with them what keeps their memory
 		w.scheduler.over = true

@@ -10,6 +10,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kafkaclient/producer"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/kit/planted"
 )
 
 // slowBatchTime is how often a batch without a response is logged.
@@ -161,6 +162,9 @@ func (a *partitionActor) deliver(c *kit.Context) bool {
 	case len(records) > 0:
 		a.delivery = &delivery{next}
 		a.child.Tell(Batch{Partition: a.partition, Records: records, delivery: a.delivery})
+		if planted.CommitOnDelivery {
+			c.Parent().Tell(processed{a.claim, next})
+		}
 	case next != a.position:
 		a.commit(c, next, nil)
 	case a.buffer.err != nil:
@@ -195,6 +199,9 @@ func (a *partitionActor) commit(c *kit.Context, next int64, output []producer.Se
 		a.transaction.Commit(c, output, func(r *kmsg.TxnOffsetCommitRequest) {
 			p := kmsg.NewTxnOffsetCommitRequestTopicPartition()
 			p.Partition, p.Offset = a.partition.Index, next
+			if planted.CommitBatchStart {
+				p.Offset = a.position
+			}
 			r.MemberID, r.Generation = a.member, a.epoch
 			r.Topics = []kmsg.TxnOffsetCommitRequestTopic{
 				{Topic: a.partition.Topic, Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{p}},

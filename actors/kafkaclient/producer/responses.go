@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/kit/planted"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -108,6 +109,9 @@ func (w *writer) recoverFrom(c *kit.Context, q *queue, err error) {
 		if !kafkaclient.Retriable(err) {
 			w.failBatches(q, len(q.batches), err)
 			return
+		}
+		if planted.RenumberRetries {
+			w.renumber(q, oldest)
 		}
 		w.metadata.Refresh(c)
 		w.backOff(c, q)

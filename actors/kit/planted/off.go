@@ -21,4 +21,7 @@ const (
 	PassReturned         = false
 	MissPurgedTombstones = false
 	RemoveNeededChunks   = false
+	RenumberRetries      = false
+	CommitOnDelivery     = false
+	CommitBatchStart     = false
 )

@@ -42,4 +42,10 @@ var (
 	MissPurgedTombstones bool
 	// RemoveNeededChunks has a backup remove the chunks of records that only older, kept backups refer to.
 	RemoveNeededChunks bool
+	// RenumberRetries has the producer actor retry a batch with a new epoch, so it may be stored twice.
+	RenumberRetries bool
+	// CommitOnDelivery has a group member commit a batch before its child has processed it.
+	CommitOnDelivery bool
+	// CommitBatchStart has a group member's transaction commit the offset before its batch, not after it.
+	CommitBatchStart bool
 )
