@@ -49,11 +49,7 @@ func (loggedPanic) Explained() {}
 func (a *hostAdapter) Receive(c *Context) {
 	switch m := c.Message().(type) {
 	case Started:
-		props := a.props().Clone(actor.WithReceiverMiddleware(a.callObservers, c.cell.logPanics))
-		var err error
-		if a.child, err = c.cell.inner.SpawnNamed(props, "actor"); err != nil {
-			panic(err)
-		}
+		a.spawn(c)
 	case hostedEnded:
 		if m.reason != nil {
 			panic(m.reason)
@@ -69,6 +65,18 @@ func (a *hostAdapter) Receive(c *Context) {
 	}
 }
 
+func (a *hostAdapter) spawn(c *Context) {
+	props := a.props()
+	if props == nil {
+		panic("the application returned nil as the Props of its actor")
+	}
+	props = props.Clone(actor.WithReceiverMiddleware(a.callObservers, c.cell.logPanics))
+	var err error
+	if a.child, err = c.cell.inner.SpawnNamed(props, "actor"); err != nil {
+		panic(err)
+	}
+}
+
 func (a *hostAdapter) callObservers(next actor.ReceiverFunc) actor.ReceiverFunc {
 	return func(inner actor.ReceiverContext, envelope *actor.MessageEnvelope) {
 		a.observe(envelope.Message)
@@ -76,19 +84,22 @@ func (a *hostAdapter) callObservers(next actor.ReceiverFunc) actor.ReceiverFunc 
 	}
 }
 
-// logPanics is a middleware that logs the stack trace of a panic, which protoactor discards. It swallows a
-// panic in Stopping or Stopped, after which protoactor would never terminate the actor.
+// logPanics is a middleware that logs the stack trace of a panic, which protoactor discards. It swallows all
+// panics from Stopping on, such as one at the Terminated of a child, because protoactor would never terminate
+// the actor after them.
 func (c *cell) logPanics(next actor.ReceiverFunc) actor.ReceiverFunc {
+	stopping := false
 	return func(inner actor.ReceiverContext, envelope *actor.MessageEnvelope) {
+		if _, is := envelope.Message.(*actor.Stopping); is {
+			stopping = true
+		}
 		defer func() {
 			reason := recover()
 			if reason == nil {
 				return
 			}
 			c.reportPanic(reason, envelope.Message)
-			switch envelope.Message.(type) {
-			case *actor.Stopping, *actor.Stopped:
-			default:
+			if !stopping {
 				panic(loggedPanic{reason})
 			}
 		}()
