@@ -98,6 +98,9 @@ func (c *conn) saslStep(message []byte) (challenge []byte, err error) {
 
 // roundTrip writes a request of the connection itself, and waits for the response.
 func roundTrip[R kmsg.Response](c *conn, request kmsg.Request) (none R, err error) {
+	if err := c.setVersion(request); err != nil {
+		return none, err
+	}
 	responses := make(chan kmsg.Response, 1)
 	err = c.write(&exchange{
 		Call: kafkaclient.Call{Request: request, Timeout: kafkaclient.RequestTimeout},

@@ -142,7 +142,11 @@ func (c *conn) writeQueued() error {
 				return err
 			}
 		}
-		if err := c.write(c.writing); err != nil {
+		// An unsupported request fails alone: for a request in flight, that error would mean that the broker
+		// had refused it.
+		if err := c.setVersion(c.writing.Request); err != nil {
+			c.writing.done(nil, fmt.Errorf("broker %s: %w", c.peer, err))
+		} else if err := c.write(c.writing); err != nil {
 			return err
 		}
 	}
@@ -152,9 +156,6 @@ func (c *conn) writeQueued() error {
 // write passes a request to the reader before it writes it, so that the reader's deadline also ends a write
 // that blocks.
 func (c *conn) write(one *exchange) error {
-	if err := c.setVersion(one.Request); err != nil {
-		return err
-	}
 	c.correlation++
 	one.correlation = c.correlation
 	frame := c.formatter.AppendRequest(kafkaclient.Buffer(sizeHint(one.Request)), one.Request, c.correlation)
