@@ -21,6 +21,9 @@ const (
 	hostStopTime = 8 * time.Second
 )
 
+var errDrainCutShort = errors.New(
+	"the stop was cut short before all group members had finished and all records were acknowledged")
+
 // hostStopping tells the root of Props or Remote that the host is stopping it.
 type hostStopping struct{}
 
@@ -176,10 +179,15 @@ func (a *clientActors) onFlushed(c *kit.Context, m kafkaclient.Drained) {
 func (a *clientActors) abort(c *kit.Context) {
 	c.Stop(a.producer)
 	a.flushing = true
+	a.close()
 	a.onFlushed(c, kafkaclient.Drained{})
 }
 
+// close ends the connections of the producer. A drain that is in progress has failed.
 func (a *clientActors) close() {
+	if a.draining && !a.drained {
+		a.drained, a.err = true, errors.Join(a.err, errDrainCutShort)
+	}
 	if a.pool != nil {
 		a.pool.Close()
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -13,7 +14,10 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 )
 
-var errNoCluster = errors.New("the PID of the node or the remote cluster is nil")
+var (
+	errNoCluster    = errors.New("the PID of the node or the remote cluster is nil")
+	errProxyStopped = fmt.Errorf("%w, and will not restart", kit.ErrStopped)
+)
 
 // Client returns a franz-go client for the cluster of kafka, which is an actor of Props or Remote. Use it for
 // all that the client actors do not cover, such as admin requests with kadm. With an embedded node it reaches
@@ -23,7 +27,7 @@ func Client(system *kit.HostSystem, kafka *kit.HostPID, options ...kgo.Opt) (*kg
 	if kafka == nil {
 		return nil, errNoCluster
 	}
-	return newClient(hostedEndpoint(system, kafka), options)
+	return newClient(hostedEndpoint(system, kafka).acrossRestarts, options)
 }
 
 // Client returns a franz-go client that reaches every node through this one, like the function Client.
@@ -34,6 +38,23 @@ func (r *Running) Client(options ...kgo.Opt) (*kgo.Client, error) {
 }
 
 type endpointSource func(context.Context, describeEndpoint) (connection.Endpoint, error)
+
+// acrossRestarts asks again while the node has ended and the host's supervisor may restart it. franz-go does
+// not repeat a request whose dial has failed, unless it knows another broker.
+func (ask endpointSource) acrossRestarts(ctx context.Context, m describeEndpoint,
+) (connection.Endpoint, error) {
+	for failures := 0; ; failures++ {
+		endpoint, err := ask(ctx, m)
+		if !errors.Is(err, kit.ErrStopped) || errors.Is(err, errProxyStopped) {
+			return endpoint, err
+		}
+		select {
+		case <-time.After(kafkaclient.Backoff(failures)):
+		case <-ctx.Done():
+			return endpoint, err
+		}
+	}
+}
 
 func newClient(ask endpointSource, options []kgo.Opt) (*kgo.Client, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), kafkaclient.RequestTimeout)
@@ -47,7 +68,7 @@ func newClient(ask endpointSource, options []kgo.Opt) (*kgo.Client, error) {
 		defer cancel()
 		current, err := ask(ctx, describeEndpoint{})
 		if err != nil {
-			return nil, &net.OpError{Op: "dial", Net: network, Err: err} // the kind that franz-go retries
+			return nil, &net.OpError{Op: "dial", Net: network, Err: err} // franz-go then tries another broker
 		}
 		return current.Dial(ctx, network, address)
 	}
@@ -61,7 +82,7 @@ func newClient(ask endpointSource, options []kgo.Opt) (*kgo.Client, error) {
 func hostedEndpoint(system *kit.HostSystem, kafka *kit.HostPID) endpointSource {
 	return func(ctx context.Context, m describeEndpoint) (connection.Endpoint, error) {
 		if _, found := system.ProcessRegistry.GetLocal(kafka.Id); !found {
-			return connection.Endpoint{}, fmt.Errorf("connect through %s: %w", kafka.Id, kit.ErrStopped)
+			return connection.Endpoint{}, fmt.Errorf("connect through %s: %w", kafka.Id, errProxyStopped)
 		}
 		return askEndpoint(ctx, kit.AddressOf(system, kafka), m)
 	}

@@ -171,6 +171,9 @@ func (a *memberRoot) onStop(c *kit.Context, m Stop) {
 }
 
 func (a *memberRoot) end(c *kit.Context, err error) {
+	if errors.Is(err, kit.ErrStopped) { // in a Stopped, that error would mean that the group had ended earlier
+		err = fmt.Errorf("%w: %v", errNotDrained, err)
+	}
 	if err != nil {
 		c.Log().Warn().Err(err).Msg("the group member stops unfinished; records may be delivered again")
 	}

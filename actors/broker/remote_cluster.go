@@ -6,9 +6,11 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl"
@@ -107,7 +109,7 @@ func (a *remoteCluster) Receive(c *kit.Context) {
 		a.application.addMember(c, m.member)
 		m.respond(a.endpoint, nil)
 	case Await:
-		a.probe(c, m, len(a.endpoint.Seeds))
+		a.probe(c, m)
 	case Stop:
 		a.onStop(c, m)
 	case hostStopping:
@@ -129,21 +131,35 @@ func (a *remoteCluster) Receive(c *kit.Context) {
 
 // probe asks one broker after the other for metadata. The reply does not pass through the actor, so that the
 // caller gets one even if the actor stops.
-func (a *remoteCluster) probe(c *kit.Context, m Await, attempts int) {
+func (a *remoteCluster) probe(c *kit.Context, m Await) {
 	pool := a.application.connections(c)
-	var ask func(left int)
-	ask = func(left int) {
+	var failures []error
+	var ask func()
+	ask = func() {
 		request := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}
 		call := kafkaclient.Call{Request: request, Timeout: kafkaclient.RequestTimeout}
 		pool.Send(call, func(_ kmsg.Response, err error) {
-			if kafkaclient.Retriable(err) && left > 0 {
-				ask(left - 1)
-				return
+			failures = append(failures, err)
+			switch {
+			case !kafkaclient.Retriable(err):
+				m.ReplyTo.Tell(Ready{Err: err})
+			case len(failures) <= len(a.endpoint.Seeds):
+				ask()
+			default: // the first attempt may have used a connection that had broken before
+				m.ReplyTo.Tell(Ready{Err: explainUnreachable(failures[1:])})
 			}
-			m.ReplyTo.Tell(Ready{Err: err})
 		})
 	}
-	ask(attempts)
+	ask()
+}
+
+// explainUnreachable keeps the error of each broker, since that of a dead one would hide the cause.
+func explainUnreachable(failures []error) error {
+	err := errors.Join(failures...)
+	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
+		return fmt.Errorf("%w; check that RemoteOptions.TLS and RemoteOptions.SASL match the listener", err)
+	}
+	return err
 }
 
 func (a *remoteCluster) onStop(c *kit.Context, m Stop) {
