@@ -33,7 +33,8 @@ CONCURRENT := ./actors/broker ./actors/console/pages ./cmd/commands/backup ./cmd
               ./actors/request/produce ./actors/telemetry ./actors/tier ./actors/transactions/coordinator \
               ./cmd/chronik-server ./cmd/commands/records ./raftactor/catchup ./raftactor/throttle ./storage/bucket \
               ./storage/vfs ./storage/walactor ./tests/monitoring ./tests/quota ./tests/rights ./tests/revocation \
-              ./actors/admin/client/records
+              ./actors/admin/client/records ./actors/tunnel ./actors/eventstore ./actors/kafkaclient/connection \
+              ./tests/embedding
 # In these packages only the tests named TestConcurrent... do.
 MIXED      := ./storage/partitionlog ./storage/wal ./storage/datadir ./actors/partition ./actors/quota
 # These tests of actors/conn move hundreds of megabytes, or count allocations.

@@ -29,6 +29,7 @@ func embed(ctx context.Context, node *broker.Running) {
 			return broker.Produce{Topic: "local", Partition: p, Records: []broker.Record{record}, ReplyTo: a}
 		})
 	}
+	root.Tell(broker.Send{Topic: "local", Value: []byte("two")})
 	_, _ = kit.Ask[broker.Fetched](ctx, s, root, func(a kit.Address) any {
 		return broker.Fetch{Topic: "local", ReplyTo: a}
 	})
