@@ -94,7 +94,9 @@
 //	│     └─ fetch-<id>        reads those records, and waits for new ones
 //	├─ producer                writes the records that the embedding program sends
 //	├─ tunnel                  accepts Kafka connections from the embedding program and the console
-//	│  └─ conn-<n>             serves one such connection
+//	│  └─ conn-<n>             serves one such connection, with children as below a listener, such as:
+//	│     ├─ write-<id>        collects the results of one produce request, and owns its deadline
+//	│     └─ call-<id>         serves one request that waits for other actors or for the disk
 //	├─ console                 queues the searches of console users
 //	│  └─ search-<n>           runs one step of a record search
 //	├─ telemetry               aggregates client metrics, and forwards them to a collector

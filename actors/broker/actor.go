@@ -223,7 +223,7 @@ func (a *Actor) Receive(c *kit.Context) {
 		a.onTerminated(c, m)
 	case rebuild:
 		a.onRebuild(c, m)
-	case Send:
+	case Send, *kit.HostRequest:
 		a.application.onSend(c)
 	case describeEndpoint:
 		a.onDescribeEndpoint(c, m)

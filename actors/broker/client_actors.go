@@ -88,8 +88,8 @@ func (a *clientActors) connections(c *kit.Context) *connection.Pool {
 }
 
 func (a *clientActors) refuseSend(c *kit.Context) {
-	m := c.Message().(Send)
-	if m.Refuse(errNotServing); m.ReplyTo.IsZero() {
+	c.Message().(kit.Request).Refuse(errNotServing)
+	if m, is := c.Message().(Send); is && m.ReplyTo.IsZero() {
 		if a.sampler == nil {
 			a.sampler = &zerolog.BurstSampler{Burst: 1, Period: time.Second}
 		}

@@ -103,7 +103,7 @@ var errNeedsNode = errors.New("this message needs an embedded node; use Send, Gr
 // Receive implements kit.Actor.
 func (a *remoteCluster) Receive(c *kit.Context) {
 	switch m := c.Message().(type) {
-	case Send:
+	case Send, *kit.HostRequest:
 		a.application.onSend(c)
 	case describeEndpoint:
 		a.application.addMember(c, m.member)

@@ -7,8 +7,8 @@
 //   - [Faults] makes actors panic, stall or drop messages in tests.
 //   - [HostProps] spawns a broker inside the program's own protoactor system.
 //
-// The rest is for writing actors; start with [Actor], [Spec], [Context] and [System]. kit is the only package
-// that imports protoactor-go. It uses that library's supervision tree, registry and lifecycle, and has its
+// The rest is for writing actors; start with [Actor], [Spec], [Context] and [System]. The broker imports
+// protoactor-go only here. kit uses that library's supervision tree, registry and lifecycle, and has its
 // own mailbox, dispatcher, timers and death watch.
 //
 // # Terms

@@ -12,7 +12,8 @@ import (
 type proxyMailbox struct {
 	actor.Mailbox
 	isDirect func(message any) bool
-	route    atomic.Pointer[route] // nil while the proxy has no root
+	route    atomic.Pointer[route]      // nil while the proxy has no root
+	sender   atomic.Pointer[hostSender] // of the last request; most requests come in runs
 
 	mu      sync.Mutex
 	waiting []any
@@ -29,7 +30,7 @@ func (m *proxyMailbox) PostUserMessage(envelope any) {
 	} else if !m.isDirect(message) {
 		m.Mailbox.PostUserMessage(envelope)
 	} else if to := m.routeOrWait(envelope); to != nil {
-		to.forward(message, sender)
+		m.forward(to, message, sender)
 	}
 }
 
@@ -53,12 +54,56 @@ func (m *proxyMailbox) setRoute(to *route) {
 	if to != nil {
 		for _, envelope := range m.waiting {
 			_, message, sender := actor.UnwrapEnvelope(envelope)
-			to.forward(message, sender)
+			m.forward(to, message, sender)
 		}
 		m.waiting = nil
 	}
 	m.route.Store(to)
 }
+
+func (m *proxyMailbox) forward(to *route, message any, sender *actor.PID) {
+	asking, is := message.(Asking)
+	if !is || sender == nil {
+		to.root.Tell(message)
+		return
+	}
+	from := m.sender.Load()
+	if from == nil || from.pid != sender {
+		from = &hostSender{to.host, sender}
+		m.sender.Store(from)
+	}
+	to.root.Tell(&HostRequest{Message: asking, sender: from})
+}
+
+// HostRequest is how the root receives an Asking message of Embedding.Direct that has a sender. It saves the
+// copy that Asking.AnswerTo makes.
+type HostRequest struct {
+	Message Asking
+	sender  *hostSender
+}
+
+// Sender returns the address for the response. It cannot be watched or compared.
+func (r *HostRequest) Sender() Address { return Address{r.sender} }
+
+// Refuse implements Request.
+func (r *HostRequest) Refuse(err error) {
+	if request, is := r.Message.AnswerTo(r.Sender()).(Request); is {
+		request.Refuse(err)
+	}
+}
+
+// hostSender is a recipient that, unlike hosted, needs no lookup in the host's registry for each message.
+type hostSender struct {
+	host *actor.ActorSystem
+	pid  *actor.PID
+}
+
+func (s *hostSender) deliver(message any) bool {
+	s.host.Root.Send(s.pid, message)
+	return true
+}
+
+func (s *hostSender) path() string { return s.pid.Id }
 
 // route leads from a proxy actor to one incarnation of its root.
 type route struct {

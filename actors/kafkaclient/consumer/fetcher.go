@@ -9,6 +9,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/slogbridge"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/protocol/batch"
 )
@@ -51,7 +52,7 @@ type cursor struct {
 func newFetcher(options *Options, metadata *kafkaclient.Metadata) fetcher {
 	return fetcher{
 		options: options, metadata: metadata, sessions: make(map[string]*fetchSession),
-		log: options.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: 10 * time.Second}),
+		log: slogbridge.Sample(*options.Log, &zerolog.BurstSampler{Burst: 1, Period: 10 * time.Second}),
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/slogbridge"
 )
 
 // maxTurn bounds the messages that the producer handles before it sends requests.
@@ -28,7 +29,7 @@ type Actor struct {
 func Spec(transport kafkaclient.Transport, options Options, log *zerolog.Logger) kit.Spec {
 	return kit.Spec{
 		New: func() kit.Actor {
-			a := &Actor{log: log.Sample(&zerolog.BurstSampler{Burst: 5, Period: time.Second})}
+			a := &Actor{log: slogbridge.Sample(*log, &zerolog.BurstSampler{Burst: 5, Period: time.Second})}
 			a.writer = newWriter(transport, "produce", options, a.onFailed)
 			return a
 		},
@@ -54,6 +55,12 @@ func (a *Actor) onBatch(c *kit.Context, messages kit.Batch) {
 		switch m := message.(type) {
 		case Send:
 			a.onSend(&m, now)
+		case *kit.HostRequest:
+			send := m.Message.(Send)
+			if send.ReplyTo.IsZero() {
+				send.ReplyTo = m.Sender()
+			}
+			a.onSend(&send, now)
 		case kafkaclient.Continuation:
 			m(c)
 		case kafkaclient.Drain:

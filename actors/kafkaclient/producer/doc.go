@@ -9,7 +9,7 @@
 //	loses     unacknowledged records, which may have been written
 //	mailbox   batched: the records of a turn share requests
 //	blocks    never
-//	receives  Send, kafkaclient.Drain, kafkaclient.Continuation
+//	receives  Send (also within a kit.HostRequest), kafkaclient.Drain, kafkaclient.Continuation
 //	sends     Sent, kafkaclient.Drained
 //
 // # Batching

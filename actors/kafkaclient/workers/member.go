@@ -11,6 +11,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kafkaclient"
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/internal/slogbridge"
 )
 
 const (
@@ -70,7 +71,7 @@ func Spec(options Options) kit.Spec {
 	id := kafkaclient.NewMemberID()
 	return kit.Spec{Log: options.Log, Mailbox: kit.Batched(maxBatch), New: func() kit.Actor {
 		m := &member{options: &options, id: id}
-		m.log = options.Log.Sample(&zerolog.BurstSampler{Burst: 3, Period: 10 * time.Second})
+		m.log = slogbridge.Sample(*options.Log, &zerolog.BurstSampler{Burst: 3, Period: 10 * time.Second})
 		m.coordinator = kafkaclient.Coordinator{Transport: options.Transport, Lane: "group", Key: options.Group}
 		m.metadata = kafkaclient.Metadata{Transport: options.Transport, Updated: m.onMetadata}
 		m.setup = setup{options: &options, done: m.onConfigured}
