@@ -4,7 +4,7 @@ SHELL       := bash
 .DEFAULT_GOAL := help
 MAKEFLAGS   += --no-print-directory
 .PHONY: help build run test test-changed lint unit race faults processes seeds report fuzz interop imports console \
-        answers-record bench bench-peers bench-publish bench-short measure sim soak dist packages
+        answers-record bench bench-peers bench-publish bench-embedded lint-bench bench-short measure sim soak dist packages
 
 # Everything but `make race` is built in this one configuration, so Go compiles each package once. With -trimpath,
 # all checkouts share the build cache.
@@ -20,7 +20,7 @@ SIMTIME  ?= 1m
 # These packages start server processes, and mostly wait for them. The longest come first.
 PROCESSES  := ./tests/cluster ./tests/txn ./tests/tiered ./tests/crash ./tests/shares ./tests/upgrade ./tests/hostile \
               ./tests/hostile/smallnode ./tests/commands ./tests/pages ./tests/released ./tests/disk ./tests/packages \
-              ./tests/certs ./tests/bench/peers
+              ./tests/certs ./tests/bench/peers ./examples/shop
 # These packages take more seeds or larger inputs without -short.
 SEEDED     := ./tests/powerloss ./storage ./storage/partitionlog ./storage/wal ./raftactor ./raftactor/group \
               ./protocol/batch ./actors/conn ./actors/kit ./actors/metadata ./actors/groups/consumer \
@@ -122,6 +122,13 @@ bench-publish: ## measure for docs/performance.md and the README, and rewrite th
 
 bench-peers: ## measure beside Apache Kafka and NATS JetStream; needs Java, Maven and an hour
 	go run ./tests/bench/peers $(BENCH_PEERS)
+
+lint-bench: ## lint the embedded benchmark, which is a module of its own and needs NATS
+	@GOGC=400 $(RUNNER) stage lint-bench bash -euc 'staticcheck=$$(go tool -n staticcheck); \
+	  cd tests/bench/embedded; go vet .; "$$staticcheck" .'
+
+bench-embedded: ## measure the client actors beside franz-go and an embedded NATS JetStream; five minutes
+	go -C tests/bench/embedded run . $(BENCH)
 
 bench-short: ## one node beside the floor in a minute; fails when a ratio is grossly worse than it was
 	@$(RUNNER) stage bench-short go run ./tests/bench/peers -short

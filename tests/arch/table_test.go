@@ -7,7 +7,7 @@ const module = "github.com/chronik-go/chronik"
 // ladder holds the packages, the highest rung first. A package imports only what is below its own rung; what
 // stands on one rung knows nothing of each other. A pattern that ends in /* stands for any one further part.
 var ladder = [][]string{
-	{"cmd/chronik-server"},
+	{"cmd/chronik-server", "examples/*"},
 	{"cmd/commands/*"},
 	{"cmd/commands/session"},
 	{"cmd/commands"}, // only a package comment
@@ -86,7 +86,7 @@ var helpers = []string{"chroniktest", "actors/groups/grouptest", "actors/kit/kit
 // reserved says who alone may import a library, and why.
 var reserved = map[string]reservation{
 	"github.com/asynkron/protoactor-go": {
-		[]string{"actors/kit", "actors/eventstore"}, // the latter implements its persistence.Provider
+		[]string{"actors/kit", "actors/eventstore", "examples"}, // the latter implements its persistence.Provider
 		"so that its hazards are dealt with once and a fork touches few packages",
 	},
 	"github.com/alecthomas/kong": {

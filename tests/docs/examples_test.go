@@ -15,7 +15,12 @@ var goBlock = regexp.MustCompile("(?s)```go\n(.*?)```")
 // Each Go block of the manual is a quotation from snippets_test.go, so the compiler has checked it.
 func TestGoExamplesOfTheManualAreCompiled(t *testing.T) {
 	withoutTabs := strings.NewReplacer("\t", "")
-	compiled, blocks := withoutTabs.Replace(read(t, "tests/docs/snippets_test.go")), 0
+	compiled, blocks := "", 0
+	for _, file := range []string{
+		"tests/docs/snippets_test.go", "tests/embedding/program_test.go", "examples/shop/main.go", "examples/shop/actors.go",
+	} {
+		compiled += withoutTabs.Replace(read(t, file))
+	}
 	for _, d := range documents(t) {
 		for _, match := range goBlock.FindAllStringSubmatch(d.text, -1) {
 			if blocks++; !strings.Contains(compiled, withoutTabs.Replace(match[1])) {

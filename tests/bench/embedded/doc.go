@@ -1,0 +1,5 @@
+// Command embedded measures the way of a record from a producer to a consumer, with the broker in the same
+// process. `make bench-embedded` runs it, and docs/performance.md has the method and the results.
+//
+// It is a module of its own, so that Chronik does not depend on NATS. It is not part of the supported API.
+package main
