@@ -19,7 +19,8 @@
 //	          metadata.Removed, replicamanager.LeadersReady, checkReadiness, electionOver, shutdownExpired,
 //	          raftactor.Offline, raftactor.Resigned, janitor.CheckpointsMade, raftactor.DataLost,
 //	          link.Refused, link.Up, link.Returned, askSettings, rebuild, Send, describeEndpoint,
-//	          *kit.HostRequest, hostStopping, Stopped, kafkaclient.Drained, kafkaclient.Continuation, metadata.Submitted,
+//	          *kit.HostRequest, hostStopping, Stopped, kafkaclient.Drained,
+//	          kafkaclient.Continuation, metadata.Submitted,
 //	          retryTopic
 //	sends     Ready, Failed, LeaderChanged and Stopped; requests to local; listener.Open, listener.Drain,
 //	          local.Drain, metadata.Announce, coordinatorkit.Look, raftactor.Subscribe, raftactor.Resign,
