@@ -84,26 +84,26 @@ func (c *incarnation) PersistSnapshot(name string, index int, snapshot proto.Mes
 
 // DeleteEvents removes the existing events with index <= through from the history.
 func (c *incarnation) DeleteEvents(name string, through int) {
-	e := c.mustLookUp(name)
+	e := c.mustFind(name)
 	if keep := min(int64(through), e.next-1) + 1; keep > e.first {
 		r := record{key: name, kind: kindDeleteEvents, index: keep, previous: e.last}
 		result, err := c.store.partitionOf(name).commit(r)
 		must(err, "delete events", name)
-		c.remember(name, result.after)
+		c.rememberDeletion(name, result)
 	}
 }
 
 // DeleteSnapshots deletes the snapshot if its index is at most through.
 func (c *incarnation) DeleteSnapshots(name string, through int) {
 	const action = "delete the snapshot"
-	p, e := c.store.partitionOf(name), c.mustLookUp(name)
+	p, e := c.store.partitionOf(name), c.mustFind(name)
 	if e.snapshotOffset == none || e.snapshotIndex > int64(through) {
 		return
 	}
 	if e.snapshotIndex != none { // Otherwise an earlier call may have failed before its tombstone.
 		result, err := p.commit(record{key: name, kind: kindDeleteSnapshot, target: e.snapshotOffset})
 		must(err, action, name)
-		c.remember(name, result.after)
+		c.rememberDeletion(name, result)
 	}
 	must(p.removeSnapshot(name, e.snapshotID), action, name)
 }
@@ -123,15 +123,30 @@ func (c *incarnation) mustFollow(k kind, name string, index int) record {
 	return record{key: name, kind: k, index: int64(index), previous: e.last}
 }
 
+// mustLookUp returns the current entry, and makes it the condition of the next write.
 func (c *incarnation) mustLookUp(name string) entry {
+	e := c.mustFind(name)
+	c.remember(name, e)
+	return e
+}
+
+func (c *incarnation) mustFind(name string) entry {
 	const action = "find the history"
 	if len(name) > maxNameBytes {
 		must(fmt.Errorf("the name is longer than %d bytes", maxNameBytes), action, name)
 	}
 	e, err := c.store.partitionOf(name).lookup(name)
 	must(err, action, name)
-	c.remember(name, e)
 	return e
+}
+
+// rememberDeletion leaves an outdated incarnation outdated, because a deletion shows it no events.
+func (c *incarnation) rememberDeletion(name string, result outcome) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if e, ok := c.known[name]; ok && e.last == result.before.last {
+		c.known[name] = result.after
+	}
 }
 
 func (c *incarnation) remember(name string, e entry) {

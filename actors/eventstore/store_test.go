@@ -172,3 +172,17 @@ func TestAFullDiskIsNamedAndWritesResumeAfterIt(t *testing.T) {
 		wantHistory(t, open(t, b, Options{}), "x", recoverJournal(s, "x").add("c").events...)
 	})
 }
+
+func TestDeletingLeavesAnOutdatedIncarnationFenced(t *testing.T) {
+	withBroker(t, func(t *testing.T, b *chroniktest.Broker) {
+		s := open(t, b, Options{Partitions: 1})
+		outdated := recoverJournal(s, "a").add("old-1", "old-2")
+		s.GetState().DeleteEvents("a", 1)
+		recoverJournal(s, "a").add("new-1").snapshot().add("new-2")
+		outdated.DeleteSnapshots("a", 0)
+		outdated.DeleteEvents("a", 0)
+		wantPanic(t, ErrConflict, func() { outdated.snapshot() })
+		wantPanic(t, ErrConflict, func() { outdated.add("old-3") })
+		wantHistory(t, s, "a", "new-1", "new-2")
+	})
+}
