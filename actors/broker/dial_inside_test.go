@@ -35,11 +35,19 @@ type emptyPages struct{ http.Handler }
 func (emptyPages) Close() {}
 
 func startPortless(t *testing.T, network *memnet.Network) []*portless {
-	peers := []config.Peer{{ID: 1, Raft: "a:5001"}, {ID: 2, Raft: "b:5001"}, {ID: 3, Raft: "c:5001"}}
+	return startPortlessOf(t, network, portlessPeers[:3], portlessPeers[:3])
+}
+
+var portlessPeers = []config.Peer{
+	{ID: 1, Raft: "a:5001"}, {ID: 2, Raft: "b:5001"}, {ID: 3, Raft: "c:5001"}, {ID: 4, Raft: "d:5001"},
+}
+
+// startPortlessOf starts some of the peers.
+func startPortlessOf(t *testing.T, network *memnet.Network, peers, some []config.Peer) []*portless {
 	var nodes []*portless
 	var started sync.WaitGroup
 	t.Cleanup(func() { time.Sleep(time.Minute) }) // gRPC closes connections on timers.
-	for _, peer := range peers {
+	for _, peer := range some {
 		n, host := &portless{node: node{t: t, network: network}}, peer.Raft[:1]
 		nodes = append(nodes, n)
 		started.Go(func() {
@@ -110,6 +118,31 @@ func TestClusterWithoutKafkaPortsServesItsPrograms(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestANodeWithoutAKafkaAddressJoins(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network := memnet.New()
+		first := startPortless(t, network)[0]
+		body := strings.NewReader(`{"node_id": 4, "raft_addr": "d:5001"}`)
+		client := &http.Client{Transport: first.routes}
+		response, err := client.Post("http://localhost/admin/add-node", "application/json", body)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer response.Body.Close()
+		if text, err := io.ReadAll(response.Body); err != nil || response.StatusCode != http.StatusOK {
+			t.Fatalf("got %s, %v, want the node to be added", text, err)
+		}
+		added := startPortlessOf(t, network, portlessPeers, portlessPeers[3:])[0]
+		time.Sleep(5 * time.Second)
+		for to, from := range map[int]*portless{4: first, 1: added} {
+			got, err := kmsg.NewPtrMetadataRequest().RequestWith(bounded(t), from.connect().Broker(to))
+			if err != nil || len(got.Brokers) != 4 {
+				t.Fatalf("node %d: got %+v, %v, want four brokers", to, got, err)
+			}
+		}
+	})
 }
 
 func TestInsideConnectionsEndWithTheirNode(t *testing.T) {

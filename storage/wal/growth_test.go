@@ -109,3 +109,36 @@ func TestPowerFailsAtEachOperationOfGrowth(t *testing.T) {
 		t.Errorf("the power failed at %v, want four doublings of three spares and a removal", seen)
 	}
 }
+
+func TestAnEntryLargerThanTheInitialFilesWaitsForSpace(t *testing.T) {
+	disk, o := vfs.NewMem(), growingOptions(1<<20)
+	w := mustOpen(t, disk, o)
+	commit(t, w, entry(1, 100))
+
+	full := disk.DurableClone()
+	cramped := mustOpen(t, full, o)
+	occupy(t, full, 0)
+	if err := cramped.Append([]wal.Update{entry(2, 300<<10)}); !errors.Is(err, wal.ErrNoSpace) {
+		t.Fatalf("got %v on a full disk, want ErrNoSpace", err)
+	}
+	commit(t, cramped, checkpoint(1))
+
+	mustAppend(t, w, entry(2, 300<<10))
+	disk = disk.DurableClone()
+	occupy(t, disk, 0)
+	w = mustOpen(t, disk, o)
+	if state, _, err := w.Load(1); err != nil || last(state) != 2 {
+		t.Fatalf("the log ends at %d, %v; want 2", last(state), err)
+	}
+	commit(t, w, checkpoint(2))
+}
+
+func TestALogWithFullSizeFilesKeepsThem(t *testing.T) {
+	disk, o := vfs.NewMem(), growingOptions(256<<10)
+	fixed := o
+	fixed.InitialFileBytes = 0
+	mustOpen(t, disk, fixed)
+	disk = disk.DurableClone()
+	mustOpen(t, disk, o)
+	wantSize(t, disk, o.FileBytes)
+}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
+	"io"
 	"net"
 	"strings"
 	"testing"
@@ -11,6 +13,7 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/raftactor/link/server"
@@ -44,8 +47,12 @@ func (w *world) certifiedNode(id int32, ca *authority.Authority, known map[int32
 
 // exchange sends items on a new connection, and returns the first item of the answer.
 func (w *world) exchange(to *node, config *tls.Config, method string, items ...wire.Item) (wire.Item, error) {
+	transport := insecure.NewCredentials()
+	if config != nil {
+		transport = credentials.NewTLS(config)
+	}
 	conn, err := grpc.NewClient("passthrough:///"+to.address, grpc.WithDefaultCallOptions(grpc.ForceCodecV2(wire.Codec{})),
-		grpc.WithTransportCredentials(credentials.NewTLS(config)),
+		grpc.WithTransportCredentials(transport),
 		grpc.WithContextDialer(func(ctx context.Context, at string) (net.Conn, error) { return w.dial(ctx, "tcp", at) }))
 	if err != nil {
 		w.t.Fatal(err)
@@ -56,8 +63,8 @@ func (w *world) exchange(to *node, config *tls.Config, method string, items ...w
 	if err == nil {
 		err = stream.SendMsg(&wire.Frame{Items: items})
 	}
-	if err != nil {
-		w.t.Fatal(err)
+	if err != nil && !errors.Is(err, io.EOF) { // After io.EOF, RecvMsg has the cause.
+		return wire.Item{}, err
 	}
 	var answer wire.Frame
 	if err := stream.RecvMsg(&answer); err != nil {

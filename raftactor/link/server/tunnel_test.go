@@ -21,21 +21,27 @@ import (
 	"github.com/chronik-go/chronik/raftactor/link/wire"
 )
 
-// tunnels are two nodes with a secret. The second accepts tunnels with an empty header.
+// tunnels are two linked nodes. The second accepts tunnels with an empty header.
 type tunnels struct {
+	world    *world
 	from, to *node
 	link     kit.Address
 	accepted chan net.Conn
 }
 
 func newTunnels(t *testing.T) *tunnels {
-	w, p := inMemory(t), &tunnels{accepted: make(chan net.Conn, 1)}
 	known, err := secret.Parse("0123456789abcdef0123456789abcdef")
 	if err != nil {
 		t.Fatal(err)
 	}
+	return newTunnelsWith(t, func(_ *server.Config, o *link.Options) { o.Secret = known })
+}
+
+func newTunnelsWith(t *testing.T, secure func(*server.Config, *link.Options)) *tunnels {
+	w := inMemory(t)
+	p := &tunnels{world: w, accepted: make(chan net.Conn, 1)}
 	configure := func(c *server.Config, o *link.Options) {
-		o.Secret = known
+		secure(c, o)
 		c.Peers = link.NewPeers(c.Self, *o)
 		c.Tunnel = func(_ context.Context, header []byte) (link.Socket, error) {
 			if len(header) > 0 {
