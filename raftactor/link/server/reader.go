@@ -280,3 +280,21 @@ func (s *session) answerAside(stream grpc.ServerStream) {
 func (s *session) fail(number uint64, text string) {
 	s.outbox.Add(wire.Item{Kind: wire.Return, Number: number, Failed: true, Text: text})
 }
+
+// requestTimeout is how long the stream of a snapshot transfer or a tunnel may stay open without a request.
+const requestTimeout = 30 * time.Second
+
+// awaitRequest returns the first frame of a stream. After a timeout, the end of the stream's handler ends the
+// read.
+func (h *handler) awaitRequest(stream grpc.ServerStream) (*wire.Frame, error) {
+	frame, received := new(wire.Frame), make(chan error, 1)
+	h.others.Go(func() { received <- stream.RecvMsg(frame) })
+	late := time.NewTimer(requestTimeout)
+	defer late.Stop()
+	select {
+	case err := <-received:
+		return frame, err
+	case <-late.C:
+		return nil, errNoHello
+	}
+}

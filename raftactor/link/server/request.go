@@ -9,8 +9,8 @@ import (
 // receiveRequest returns the Request that begins a snapshot transfer or a tunnel, if the peer is
 // authenticated and may connect. Otherwise it returns nil, and the result for the stream's handler.
 func (h *handler) receiveRequest(stream grpc.ServerStream) (*wire.Item, error) {
-	var request wire.Frame
-	if err := stream.RecvMsg(&request); err != nil {
+	request, err := h.awaitRequest(stream)
+	if err != nil {
 		return nil, err
 	}
 	items, err := wire.Unseal(keyOf(stream.Context()), wire.Dialler, request.Items)

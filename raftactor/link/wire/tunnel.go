@@ -3,6 +3,7 @@ package wire
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"sync"
 )
@@ -28,7 +29,8 @@ func SendChunk(to Sender, body []byte) error {
 
 // SendBytes copies from a socket to a Tunnel stream. At the end of the data it sends an empty Chunk and
 // returns nil.
-func SendBytes(to Sender, from io.Reader) error {
+func SendBytes(to Sender, from io.Reader) (err error) {
+	defer recoverAs(&err)
 	buffer := make([]byte, smallChunk)
 	for {
 		full, err := sendOnce(to, from, buffer)
@@ -56,7 +58,8 @@ func sendOnce(to Sender, from io.Reader, buffer []byte) (full bool, err error) {
 }
 
 // ReceiveBytes copies from a Tunnel stream to a socket. It returns nil after the empty Chunk.
-func ReceiveBytes(to io.Writer, from Receiver) error {
+func ReceiveBytes(to io.Writer, from Receiver) (err error) {
+	defer recoverAs(&err)
 	var frame Frame
 	for {
 		switch err := from.RecvMsg(&frame); {
@@ -71,5 +74,12 @@ func ReceiveBytes(to io.Writer, from Receiver) error {
 			return err
 		}
 		clear(frame.Items)
+	}
+}
+
+// recoverAs turns a panic into an error, so that it ends one tunnel and not the process.
+func recoverAs(err *error) {
+	if reason := recover(); reason != nil {
+		*err = fmt.Errorf("panic in a tunnel: %v", reason)
 	}
 }
