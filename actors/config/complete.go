@@ -32,6 +32,11 @@ const Off = "off"
 // that the listener is bound to.
 func (c *Config) Complete() (notes []string, err error) {
 	var found problems
+	for _, address := range []*string{&c.Bind.Kafka, &c.Bind.Metrics} {
+		if strings.EqualFold(strings.TrimSpace(*address), Off) {
+			*address = Off
+		}
+	}
 	if !c.Enabled {
 		notes = c.leaveCluster()
 	}
