@@ -29,7 +29,9 @@ func functions() template.FuncMap {
 	}
 }
 
-func bytesText(n any) string { return number(n, func(f float64) string { return show.Bytes(int64(f)) }) }
+func bytesText(n any) string {
+	return number(n, func(f float64) string { return show.Bytes(int64(f)) })
+}
 
 // soon is how long before its end a certificate stands out.
 const soon = 30 * 24 * time.Hour
