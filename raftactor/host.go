@@ -33,6 +33,9 @@ type Config struct {
 	Network *Network
 	// NodeOf returns the node that hosts a replica. By default that is the upper half of the replica id.
 	NodeOf func(replica uint64) int32
+	// InMaintenance reports whether a node is in maintenance, so that leaders avoid it when they transfer their
+	// leadership. It is called on any goroutine, and may be nil.
+	InMaintenance func(node int32) bool
 	// TailBytes bounds what all groups together keep in memory for peers that lag; 0 stands for 256 MiB.
 	TailBytes int64
 	Lost      *OfflineReplicas // updated by the host; may be nil
@@ -77,6 +80,7 @@ type host struct {
 	routes             routes
 	early              early
 	tails              *group.TailBudget
+	successors         group.RoundRobin
 	network            network
 	subscribers        []kit.Address
 	sending            throttle.Throttle   // for outgoing snapshots
@@ -209,6 +213,7 @@ func (h *host) spawn(c *kit.Context, u *unit) {
 		WAL: h.config.WAL, Janitor: h.config.Janitor, Links: h.links(), Status: u.status,
 		NodeOf: h.config.NodeOf, Alive: h.alive, Leaving: h.leaving, Fetch: h.fetch(), Pull: h.pull(),
 		Admission: c.Self(), Tails: h.tails, Wanted: u.wanted,
+		InMaintenance: h.config.InMaintenance, Successors: &h.successors,
 	})
 	spec.Log = &h.sampled
 	if h.wrap != nil {

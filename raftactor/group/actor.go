@@ -46,6 +46,9 @@ type Config struct {
 	Pull      catchup.Pull // instead of Fetch, if it is not nil
 	Admission kit.Address  // admission queue for snapshot transfers
 	Tails     *TailBudget
+	// InMaintenance and Successors guide leadership transfers; see CoreConfig.
+	InMaintenance func(node int32) bool
+	Successors    *RoundRobin
 	// Wanted holds the target membership, so that it survives a rebuild of the actor.
 	Wanted *atomic.Pointer[Want]
 }
@@ -293,6 +296,7 @@ func (a *Actor) start(c *kit.Context, state wal.State) {
 	core, err := NewCore(CoreConfig{
 		Group: a.config.Group, Replica: a.config.Replica, Incarnation: a.config.Incarnation, Log: log,
 		NodeOf: a.config.NodeOf, Alive: a.config.Alive, Leaving: a.config.Leaving,
+		InMaintenance: a.config.InMaintenance, Successors: a.config.Successors,
 		Want: a.config.Wanted.Load(), Prompt: a.config.Prompt, Tails: a.config.Tails,
 	}, state)
 	if err != nil {

@@ -25,6 +25,11 @@ type CoreConfig struct {
 	// Leaving reports whether a node is in controlled shutdown, so that its replicas must not become leaders.
 	// It may be nil.
 	Leaving func(node int32) bool
+	// InMaintenance reports whether a node is in maintenance, so that leadership is transferred to it only as
+	// a last resort. It may be nil.
+	InMaintenance func(node int32) bool
+	// Successors spreads the leadership transfers of the node's groups. It may be nil.
+	Successors *RoundRobin
 	// Want is the target membership, if it is known at the start.
 	Want *Want
 	// Prompt sends each new commit index to the followers at once, even under load; see commitNotifier.
@@ -82,6 +87,8 @@ type Core struct {
 	nodeOf           func(replica uint64) int32
 	alive            func(node int32) bool
 	leaving          func(node int32) bool
+	inMaintenance    func(node int32) bool
+	successors       *RoundRobin
 	election         election
 	want             wanted
 	isr              isr
@@ -153,8 +160,8 @@ func NewCore(config CoreConfig, state wal.State) (*Core, error) {
 		group: config.Group, replica: config.Replica, incarnation: config.Incarnation, tail: t,
 		term: hard.Term, members: membersOf(t.InitialConf()), last: t.Last(),
 		nodeOf: config.NodeOf, alive: config.Alive,
-		leaving: config.Leaving,
-		handed:  state.Checkpoint.Index, applied: state.Checkpoint.Index, hard: hard, written: state.Hard,
+		leaving: config.Leaving, inMaintenance: config.InMaintenance, successors: config.Successors,
+		handed: state.Checkpoint.Index, applied: state.Checkpoint.Index, hard: hard, written: state.Hard,
 		commitNotifier: commitNotifier{prompt: config.Prompt}, dirty: true,
 	}
 	c.complete(config)

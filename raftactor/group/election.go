@@ -12,8 +12,7 @@ import (
 // safety.
 //
 // A voter campaigns when it knows no leader and can reach a quorum. To avoid split votes, the reachable
-// voters campaign one after the other, by rank: the preferred replica first, then the others by id. The order
-// of ids is rotated by the group id, so that the leaderships of a dead node spread over the remaining nodes.
+// voters campaign one after the other, by their rank in campaignOrder.
 //
 //	event                               reaction
 //	the leader's node goes down         the leader is forgotten; rank 0 campaigns at once, the others later
@@ -296,18 +295,12 @@ func (c *Core) mayBeElected() bool {
 // campaignRank returns how many eligible voters campaign before this replica. No two voters have the same
 // rank, or they would split the votes repeatedly.
 func (c *Core) campaignRank() int {
-	voters := WithoutWitnesses(c.members.allVoters())
-	first := int(uint64(c.group) % uint64(max(1, len(voters))))
-	order := make([]uint64, 0, len(voters)+1)
-	order = append(order, c.want.Preferred)
-	order = append(append(order, voters[first:]...), voters[:first]...)
-	rank := 0
-	for i, id := range order {
-		switch {
-		case id == c.replica:
-			return rank
-		case i > 0 && id == c.want.Preferred: // already counted
-		case slices.Contains(voters, id) && c.eligible(id):
+	rank, voters := 0, WithoutWitnesses(c.members.allVoters())
+	for _, id := range campaignOrder(uint64(c.group), voters, c.want.Preferred) {
+		if id == c.replica {
+			break
+		}
+		if c.eligible(id) {
 			rank++
 		}
 	}

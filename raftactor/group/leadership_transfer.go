@@ -5,7 +5,6 @@ import (
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
-	"go.etcd.io/raft/v3/tracker"
 
 	"github.com/chronik-go/chronik/actors/kit"
 )
@@ -37,12 +36,12 @@ func (c *Core) transferring() bool { return c.transfer.to != 0 }
 func (c *Core) Transfer(m Transfer) {
 	to := m.To
 	if to == 0 {
-		to = c.transferTarget(c.members.voters)
+		to = c.transferTarget(c.members.voters, c.active)
 	}
 	switch {
 	case !c.leading:
 		c.answerTransfer(transferCaller{m.ReplyTo, m.Token}, ErrNotLeader{Leader: c.leader, Term: c.term})
-	case to == c.replica || !slices.Contains(c.members.voters, to) || !c.eligible(to) || !c.isr.has(to):
+	case to == c.replica || !slices.Contains(c.members.voters, to) || !c.active(to) || !c.isr.has(to):
 		c.answerTransfer(transferCaller{m.ReplyTo, m.Token}, ErrNoTransfer)
 	default:
 		c.beginTransfer(to, &transferCaller{m.ReplyTo, m.Token})
@@ -62,26 +61,8 @@ func (c *Core) Resign() {
 // be.
 func (c *Core) maybeHandOver() {
 	if c.election.shuttingDown && c.leading && !c.transferring() {
-		c.beginTransfer(c.transferTarget(c.members.voters), nil)
+		c.beginTransfer(c.successor(c.members.voters), nil)
 	}
-}
-
-// eligible reports whether a replica is reachable and its node is not in controlled shutdown.
-func (c *Core) eligible(replica uint64) bool {
-	return c.reachable(replica) && !c.leaving(c.nodeOf(replica))
-}
-
-// transferTarget returns the eligible ISR member among voters that has the longest log, or 0 if there is
-// none. The preferred replica wins a tie.
-func (c *Core) transferTarget(voters []uint64) (best uint64) {
-	most := uint64(0)
-	c.node.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
-		good := id != c.replica && slices.Contains(voters, id) && c.members.votes(id) && c.isr.has(id)
-		if good && c.eligible(id) && (pr.Match > most || pr.Match == most && id == c.want.Preferred) {
-			best, most = id, pr.Match
-		}
-	})
-	return best
 }
 
 func (c *Core) beginTransfer(to uint64, who *transferCaller) {

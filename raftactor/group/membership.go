@@ -198,7 +198,7 @@ func (c *Core) wants() bool { return c.want.open && len(c.want.Voters) > 0 }
 // and may need the vote of a replica that has a longer log than theirs but cannot campaign itself.
 func (c *Core) leaveJoint() {
 	if !slices.Contains(c.members.voters, c.replica) {
-		c.beginTransfer(c.transferTarget(c.members.voters), nil)
+		c.beginTransfer(c.successor(c.members.voters), nil)
 		return
 	}
 	c.proposeChange(&raftpb.ConfChangeV2{})
@@ -264,7 +264,7 @@ func (c *Core) nextChanges() (changes []*raftpb.ConfChangeSingle, done bool) {
 	case leaves && len(changes) > 0 && !slices.Contains(want.Voters, c.replica):
 		return changes, false // promote first, so that there is a voter to transfer leadership to
 	case leaves && !slices.Contains(want.Voters, c.replica):
-		c.beginTransfer(c.transferTarget(want.Voters), nil)
+		c.beginTransfer(c.successor(want.Voters), nil)
 		return nil, false // the next leader continues
 	case leaves:
 		for _, id := range present {

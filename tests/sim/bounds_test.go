@@ -8,8 +8,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/chronik-go/chronik/actors/broker"
-	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
@@ -261,12 +259,8 @@ func longestWait(t *testing.T, do func(*world)) (longest time.Duration) {
 func TestRollingRestartHardlyDelaysWrites(t *testing.T) {
 	atMost(t, "longest wait", 300*time.Millisecond, longestWait(t, func(w *world) {
 		for i := 0; i < trials(15) && w.broken == nil; i++ {
-			n, stopped := w.cluster[i%3], false
-			n.process.broker.Tell(broker.Stop{
-				Within: 5 * time.Second, ReplyTo: kit.AddressFor("stop", func(any) { stopped = true }),
-			})
-			w.must("the node has stopped", func() bool { return stopped })
-			n.crash("it has stopped")
+			n := w.cluster[i%3]
+			w.stopInOrder(n)
 			n.start()
 			w.awaitInSync()
 			w.pass(time.Second)
