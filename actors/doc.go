@@ -34,6 +34,7 @@
 // The operations packages serve operators:
 //
 //   - admin, console: the HTTP API with its client, and the web console
+//   - reconciler: repair, drain and balance of a cluster
 //   - backup: backup and restore
 //   - audit, exporter, telemetry: the audit log, topic and lag metrics, client metrics (KIP-714)
 //
@@ -100,6 +101,7 @@
 //	├─ console                 queues the searches of console users
 //	│  └─ search-<n>           runs one step of a record search
 //	├─ telemetry               aggregates client metrics, and forwards them to a collector
+//	├─ reconciler              in a cluster: repairs, drains and balances
 //	├─ exporter                looks up end offsets and record timestamps for lag metrics
 //	└─ admin                   serves HTTP: metrics, health, status and administration
 //
@@ -121,6 +123,7 @@
 //	tunnel                     Its connections close, and their clients connect again.
 //	console, search            Waiting pages get an error and retry; a search resumes at its position.
 //	telemetry                  It is restarted, and clients fetch their subscriptions again.
+//	reconciler                 It is restarted, and plans again from the metadata.
 //	exporter                   It is restarted, and one scrape lacks the lag of some groups.
 //	brokers                    It is restarted. Pending requests to other brokers fail and are retried.
 //	groups, its coordinator    It is restarted, and groups are loaded from the log again.

@@ -42,6 +42,7 @@ const (
 	nameTransactions = "transactions"
 	nameLocal        = "local"
 	nameAdmin        = "admin"
+	nameReconciler   = "reconciler"
 	nameExporter     = "exporter"
 	nameTelemetry    = "telemetry"
 	nameConsole      = "console"
@@ -266,6 +267,9 @@ func (a *Actor) onStorageOpened(c *kit.Context, m storage.Opened) {
 	children := []string{
 		nameRaft, nameMetadata, nameAudit, namePartitions, nameBrokers, nameGroups, nameTransactions, nameExporter,
 		nameTelemetry, nameShares,
+	}
+	if a.cluster != nil {
+		children = append(children, nameReconciler)
 	}
 	children = append(children, a.remoteChildren()...)
 	children = slices.Concat(children, a.listeners.names(), []string{nameLocal, nameConsole, nameAdmin})

@@ -34,7 +34,6 @@ import (
 	"github.com/chronik-go/chronik/storage"
 	"github.com/chronik-go/chronik/storage/partitionlog"
 	"github.com/chronik-go/chronik/storage/vfs"
-	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // Bounds that all partition logs of the node share.
@@ -171,6 +170,8 @@ func (a *Actor) spawn(c *kit.Context, name string) {
 		c.Spawn(name, spec)
 	case namePartitions:
 		c.Spawn(name, a.partitionsSpec(c))
+	case nameReconciler:
+		c.Spawn(name, a.reconcilerSpec(c))
 	case nameAudit:
 		c.Spawn(name, a.auditSpec(c))
 	case nameBrokers:
@@ -265,7 +266,6 @@ func (a *Actor) metadataSpec(c *kit.Context) (kit.Spec, error) {
 		options.Peers, options.Self = a.cluster.peers, a.cluster.self
 		options.RaftAddress = settings.Advertise.Raft
 		options.Replicas = c.Self().Child(namePartitions)
-		options.Learning = func(group wal.GroupID) []int32 { return a.leaders.Of(group).Learners }
 		for _, peer := range settings.Peers {
 			options.Configured = append(options.Configured, peer.ID)
 		}

@@ -95,6 +95,7 @@ func (a *Actor) network(c *kit.Context) *raftactor.Network {
 			Services: map[link.Service]kit.Address{
 				link.ServiceMetadata:   c.Self().Child(nameMetadata),
 				link.ServiceLeaders:    c.Self().Child(namePartitions),
+				link.ServiceReconciler: c.Self().Child(nameReconciler),
 				link.ServiceKafka:      c.Self().Child(nameBrokers),
 				link.ServiceAudit:      c.Self().Child(nameAudit),
 				link.ServiceExporter:   c.Self().Child(nameExporter),

@@ -19,8 +19,8 @@ import (
 // children that it sends requests to.
 var stopOrder = []string{
 	nameLocal, nameAdmin, nameConsole, nameBackup, nameExporter, nameTelemetry, nameShares, nameGroups,
-	nameTransactions, nameTier, nameRemoteFetch, nameBrokers, namePartitions, nameMetadata, nameRaft, nameAudit,
-	nameStorage,
+	nameTransactions, nameTier, nameRemoteFetch, nameBrokers, nameReconciler, namePartitions, nameMetadata,
+	nameRaft, nameAudit, nameStorage,
 }
 
 // receiveShutdown handles the messages that stop the node.

@@ -6,7 +6,7 @@
 //	parent    none, or whoever embeds the node
 //	children  storage, raft, metadata, audit, partitions, brokers, groups, transactions, exporter,
 //	          telemetry, shares, recall, tier, backup, local, tunnel, console, listener-<name>, admin,
-//	          producer
+//	          producer, reconciler
 //	owns      the order in which children start and stop; the backoff between their restarts
 //	on panic  the node stops
 //	loses     nothing that is not in the write-ahead log

@@ -10,9 +10,11 @@ import (
 )
 
 // replicationThrottle returns a function that gives the leader or follower replication throttle of a Raft
-// group (KIP-73). It reads the topic and broker configs that kafka-reassign-partitions --throttle sets.
+// group (KIP-73). It reads the topic and broker configs that kafka-reassign-partitions --throttle sets. The
+// moves of the reconciler are limited by reconciler.move_rate.
 func (a *Actor) replicationThrottle() func(group wal.GroupID, sends bool) throttle.Limit {
 	node, current, configs := a.options.Config.NodeID, a.current, a.configs()
+	moveRate := int64(a.options.Config.Reconciler.MoveRate)
 	return func(group wal.GroupID, sends bool) throttle.Limit {
 		rate, replicas := kafka.FollowerThrottle, kafka.FollowerThrottled
 		if sends {
@@ -22,15 +24,16 @@ func (a *Actor) replicationThrottle() func(group wal.GroupID, sends bool) thrott
 		var index int32
 		return func() (perSecond int64, throttled bool) {
 			perSecond = configs().BrokerInt(rate)
-			if perSecond == math.MaxInt64 {
-				return 0, false // the usual case, which needs no search for the partition
-			}
 			i := current.Image()
 			if id.IsZero() {
 				id, index = partitionOf(i, group)
 			}
 			topic := i.TopicByID(id)
-			return perSecond, topic != nil && kafka.Throttled(topic, replicas, index, node)
+			if perSecond != math.MaxInt64 && topic != nil && kafka.Throttled(topic, replicas, index, node) {
+				return perSecond, true
+			}
+			p, _ := topic.Partition(index)
+			return moveRate, moveRate > 0 && p.Reason != image.ByHand
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/partition"
+	"github.com/chronik-go/chronik/actors/reconciler"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/janitor"
 )
@@ -39,6 +40,7 @@ type report struct {
 
 	issuerProblems atomic.Pointer[func() []string] // nil without a token issuer
 
+	plan      reconciler.Latest
 	elections elections
 	settings  nodeSettings
 

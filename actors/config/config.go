@@ -37,6 +37,7 @@ type Config struct {
 	Remote       Remote       `toml:"remote"`
 	Memory       Memory       `toml:"memory"`
 	Admin        Admin        `toml:"admin"`
+	Reconciler   Reconciler   `toml:"reconciler"`
 
 	ClientMetrics ClientMetrics `toml:"client_metrics"`
 

@@ -16,7 +16,6 @@ import (
 	"github.com/chronik-go/chronik/raftactor/group"
 	"github.com/chronik-go/chronik/raftactor/link"
 	"github.com/chronik-go/chronik/storage/vfs"
-	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // Options holds the dependencies and settings of the metadata actor.
@@ -44,9 +43,6 @@ type Options struct {
 	RaftAddress string   // where the other nodes reach this one
 	Self        *link.Self
 	Replicas    kit.Address // receives CheckDiskReplacement; may be zero
-	// Learning returns the brokers whose replicas of a group are still learners, according to its leader.
-	// It may be nil.
-	Learning func(wal.GroupID) []int32
 }
 
 // Actor keeps the metadata. See the package comment for its card.
@@ -62,6 +58,7 @@ type Actor struct {
 	image           *image.Image
 	caughtUp        bool // the image has caught up with the log since startup
 	subscribers     []kit.Address
+	reconciler      kit.Address // the subscriber that has set Subscribe.Reconciler
 	proposals       proposals
 	ids             producerIDs
 	membership      membership
@@ -73,7 +70,6 @@ type Actor struct {
 	removals        removals           // brokers that are being unregistered
 	voting          []uint64           // voters as last described for a removal; nil if unknown
 	voterPoll       voterPoll          // polls the voters while a promotion is pending
-	draining        draining           // the broker that is being drained
 	wanted          group.Want         // the target membership last sent to the group
 	linked          raftactor.SetPeers // the peer list last sent to the links
 	asked           int32              // the member last used in place of an unknown leader
@@ -91,7 +87,7 @@ func Spec(options Options) (kit.Spec, error) {
 		return kit.Spec{}, err
 	}
 	if options.Peers != nil {
-		planner = planner.In(clusterOf(options.Peers, options.Learning))
+		planner = planner.In(clusterOf(options.Peers))
 	}
 	options.Configured = slices.Sorted(slices.Values(options.Configured))
 	return kit.Spec{New: func() kit.Actor { return newActor(options, planner) }, Log: &options.Log}, nil
@@ -124,15 +120,14 @@ func newActor(options Options, planner *controller.Planner) *Actor {
 	}
 }
 
-// clusterOf returns the state of the brokers as the links know it, and that of their replicas.
-func clusterOf(peers Peers, learning func(wal.GroupID) []int32) controller.Cluster {
+// clusterOf returns the state of the brokers as the links know it.
+func clusterOf(peers Peers) controller.Cluster {
 	return controller.Cluster{
 		Alive: peers.Alive,
 		Directory: func(node int32) (string, bool) {
 			hello, up := peers.Hello(node)
 			return hello.Directory, up
 		},
-		Learning: learning,
 	}
 }
 

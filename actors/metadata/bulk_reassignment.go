@@ -2,12 +2,11 @@ package metadata
 
 import (
 	"github.com/chronik-go/chronik/actors/kit"
-	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// planProgress tracks a request, such as Drain or Rebalance, that expands to reassignments of many topics.
+// planProgress tracks a request, such as RaiseReplication, that expands to reassignments of many topics.
 type planProgress struct {
 	left int // reassignments not yet committed
 	done image.ReassignmentsPlanned
@@ -17,16 +16,9 @@ type planProgress struct {
 // executePlan proposes the reassignments of a plan, and answers the plan when all of them are answered. A
 // plan is not atomic, and may be repeated.
 func (a *Actor) executePlan(c *kit.Context, plan *proposal) {
-	if drain, is := plan.request.(controller.Drain); is {
-		drain.Away = a.draining.away(c.Now(), a.image.Brokers(), a.available)
-		plan.request = drain
-	}
-	moves, err := a.planner.Moves(a.image, plan.request)
-	if err == nil {
-		a.draining.noteDrain(c, plan.request)
-	}
-	if err != nil || len(moves) == 0 {
-		a.settle(c, plan, image.ReassignmentsPlanned{}, err)
+	moves := a.planner.Moves(a.image, plan.request)
+	if len(moves) == 0 {
+		a.settle(c, plan, image.ReassignmentsPlanned{}, nil)
 		return
 	}
 	plan.planProgress = planProgress{left: len(moves)}
@@ -50,11 +42,6 @@ func (a *Actor) onMoved(c *kit.Context, one *proposal, event image.Event, err er
 	p.left--
 	if moved, is := event.(image.PartitionsReassigned); is && err == nil {
 		p.done.Partitions += int32(len(moved.Partitions))
-		p.done.Refounded = append(p.done.Refounded, moved.Refounded...)
-		for _, one := range moved.Refounded {
-			c.Log().Warn().Str("topic", one.Topic).Int32("partition", one.Partition).Ints32("kept", one.Kept).
-				Msg("partition lost its majority for good; it continues with the records that these nodes have")
-		}
 	}
 	if p.err == nil && protocol.CodeOf(err) != protocol.UnknownTopicID {
 		p.err = err

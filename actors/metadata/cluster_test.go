@@ -446,7 +446,7 @@ func TestLostNodeIsGivenUpThroughAnyNode(t *testing.T) {
 			}
 			w.crash(lost)
 			w.advance(3 * time.Second)
-			event, err := via.do(controller.Drain{Broker: lost, Force: true})
+			event, err := via.do(controller.Drain{Broker: lost, FewerReplicas: true})
 			planned, is := event.(image.ReassignmentsPlanned)
 			if err != nil || !is || planned.Partitions != 1 || len(planned.Refounded) > 0 {
 				t.Fatalf("got %+v, %v, want the one partition that the node had moved, and nothing given up", event, err)

@@ -22,7 +22,8 @@
 //	sends     raftactor.Start, raftactor.Describe, raftactor.Subscribe, raftactor.SetPeers; group.Propose,
 //	          group.Want, group.DescribeMembers, group.DescribeReplica; link.Call, link.Notice, link.Answer;
 //	          Submitted, ImageChanged, ProducerIDAllocated, QuorumDescribed, BootstrapAccepted,
-//	          CheckDiskReplacement; raftactor.Offline and Removed to its parent
+//	          CheckDiskReplacement, ControllerChanged, DrainRequested; raftactor.Offline and Removed to its
+//	          parent
 //
 // # Bootstrapping or joining a cluster
 //
@@ -37,13 +38,13 @@
 // A bootstrapping node records the initial voters in its data directory before its replica starts, so that
 // it uses the same voters after a crash. A joining node records the incarnation that the cluster gave it:
 // its replica has a Raft id that was never used, and gets the whole log from the leader. All brokers are
-// members of the metadata log, the first five as voters and the others as learners. A joining broker is
+// members of the metadata log, up to five as voters (see placement.Voters). A joining broker is
 // promoted only when it has caught up, and Current.PendingVoters lists it until then.
 //
 // # Removing a broker or replacing its disk
 //
-// A broker is decommissioned by draining its replicas (drain.go), demoting it to a learner and
-// unregistering it (unregister.go). A broker with a new, empty disk is registered only if the other brokers
+// Once actors/reconciler has drained a broker, the broker is demoted to a learner and then
+// unregistered (unregister.go). A broker with a new, empty disk is registered only if the other brokers
 // have all its data (disk_replacement.go). A controlled shutdown changes no metadata, and the broker stays
 // registered: see raftactor/controlled_shutdown.go.
 //

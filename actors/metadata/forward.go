@@ -53,7 +53,7 @@ func (a *Actor) forward(c *kit.Context, one *proposal, node int32) {
 		a.end(c, one, err)
 		return
 	}
-	question, can := controller.EncodeRequest(one.request)
+	question, can := controller.EncodeRequest(controller.Downgrade(one.request, a.image.Broker(node)))
 	if !can {
 		a.end(c, one, errNotController)
 		return

@@ -61,7 +61,7 @@ func TestNobodyStaysVoteless(t *testing.T) {
 			}
 			return w.formed(w.configured...)
 		}
-		for id := int32(4); id <= maxVoters+1; id++ {
+		for id := int32(4); id <= 5+1; id++ {
 			w.configured = append(slices.Clone(w.configured), id)
 			if _, err := w.nodes[1].do(controller.ExpectBroker{ID: id, Raft: fmt.Sprint("localhost:", id)}); err != nil {
 				t.Fatal(err)

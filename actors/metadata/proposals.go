@@ -40,6 +40,7 @@ type proposal struct {
 	callerToken uint64      // token of the caller, or of the plan
 	hops        uint32      // how often it has been forwarded
 	confirming  bool        // awaits a leadership check: see confirm_leader.go
+	expands     bool        // becomes many reassignments: see bulk_reassignment.go
 	checksDisk  bool        // awaits DiskReplacementChecked: see disk_replacement.go
 	gone        bool        // it has timed out
 	neededSince time.Time   // since when the quorum needs the leaving broker: see unregister.go
@@ -58,7 +59,8 @@ type remoteResult struct {
 func (p *proposal) idempotent() bool {
 	switch p.request.(type) {
 	case controller.RegisterBroker, controller.CompleteReassignment, controller.AllocateProducerIDs,
-		controller.ForceReconfigure:
+		controller.ForceReconfigure, controller.Drain, controller.CancelDrain, controller.SetMaintenance,
+		controller.SetAutomaticMoves:
 		return true
 	}
 	return false

@@ -13,11 +13,21 @@ func (a *Actor) onSubscribe(c *kit.Context, m Subscribe) {
 		a.subscribers = append(a.subscribers, m.Who)
 		c.Watch(m.Who)
 	}
+	if m.Reconciler {
+		a.reconciler = m.Who
+	}
 	m.Who.Tell(ImageChanged{Image: a.image, First: true, CaughtUp: a.caughtUp})
 }
 
 func (a *Actor) onTerminated(m kit.Terminated) {
 	a.subscribers = slices.DeleteFunc(a.subscribers, m.Who.Equal)
+}
+
+// tellReconciler sends a message to the reconciler, if it is subscribed.
+func (a *Actor) tellReconciler(message any) {
+	if !a.reconciler.IsZero() && slices.ContainsFunc(a.subscribers, a.reconciler.Equal) {
+		a.reconciler.Tell(message)
+	}
 }
 
 // onApplied publishes a change to the subscribers. A machine that was rebuilt from a checkpoint replays

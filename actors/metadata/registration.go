@@ -207,6 +207,7 @@ func (a *Actor) lead(c *kit.Context, replica uint64, ready bool) {
 		leader = image.ReplicaID(replica).Broker()
 	}
 	a.options.Current.controller.Store(leader)
+	a.tellReconciler(ControllerChanged{})
 	if leader == NoController && a.clustered() {
 		c.After(reregisterAfter, checkRegistration{})
 	}

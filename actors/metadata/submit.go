@@ -72,9 +72,9 @@ func (a *Actor) send(c *kit.Context, one *proposal) {
 	if a.maybeCheckDisk(c, one) {
 		return
 	}
-	request := a.draining.avoidDrained(c, one.request)
+	request := one.request
 	one.confirming = replaces(request)
-	if controller.IsPlan(request) || one.confirming {
+	if one.expands = controller.IsPlan(a.image, request); one.expands || one.confirming {
 		request = group.Confirm{}
 	}
 	a.core.Tell(group.Propose{Request: request, ReplyTo: c.Self(), Token: one.token})
@@ -94,7 +94,7 @@ func (a *Actor) onProposed(c *kit.Context, m group.Proposed) {
 		a.proposeConfirmed(c, one)
 		return
 	}
-	if m.Err == nil && controller.IsPlan(one.request) {
+	if m.Err == nil && one.expands {
 		a.executePlan(c, one)
 		return
 	}
@@ -125,6 +125,9 @@ func (a *Actor) retry(c *kit.Context, one *proposal) {
 // settle passes the outcome of a change to its caller.
 func (a *Actor) settle(c *kit.Context, one *proposal, event image.Event, err error) {
 	a.endRemoval(c, one.token)
+	if drain, is := one.request.(controller.Drain); is && err == nil && !a.image.Reads(image.PlacementFormat) {
+		a.tellReconciler(DrainRequested(drain))
+	}
 	switch one.purpose {
 	case forCaller:
 		one.replyTo.Tell(Submitted{Token: one.callerToken, Event: event, Err: err})

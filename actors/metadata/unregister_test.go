@@ -178,7 +178,7 @@ func TestWhoLeavesWaitsForNobodyWithoutAVote(t *testing.T) {
 						w.start(id)
 					}
 					w.eventually(time.Second, "a cluster is formed", func() bool { return w.formed(one.all...) })
-					w.checkVoters(one.all[:min(maxVoters, len(one.all))]...)
+					w.checkVoters(one.all[:min(5, len(one.all))]...)
 					away := one.away(w)
 					if !runs {
 						w.crash(1)

@@ -1,53 +1,18 @@
 package metadata
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/raftactor"
 	"github.com/chronik-go/chronik/raftactor/group"
 )
 
-// maxVoters bounds the voters of the metadata log. More would not make it safer, and each change would wait
-// for more disks.
-const maxVoters = 5
-
-// members returns the target membership of the metadata log: the first maxVoters brokers are voters and the
-// rest are learners. The initial voters come first, including those that have not registered yet, since
-// they may be running. The others follow in the order of their registration, so that a new broker never
-// displaces a voter. Replicas for which without returns true are always learners; without may be nil.
-func members(i *image.Image, without func(image.ReplicaID) bool) group.Want {
-	type member struct {
-		replica image.ReplicaID
-		joined  uint64
-	}
-	var all []member
-	initialVoters := i.Founders()
-	for _, id := range initialVoters {
-		if i.Broker(id) == nil {
-			all = append(all, member{replica: image.NewReplicaID(id, 1)})
-		}
-	}
-	for _, broker := range i.Brokers() {
-		joined := broker.Joined
-		if slices.Contains(initialVoters, broker.ID) {
-			joined = 0
-		}
-		all = append(all, member{broker.Replica(), joined})
-	}
-	slices.SortFunc(all, func(a, b member) int {
-		return cmp.Or(cmp.Compare(a.joined, b.joined), cmp.Compare(a.replica, b.replica))
-	})
-	var want group.Want
-	for _, one := range all {
-		if len(want.Voters) < maxVoters && (without == nil || !without(one.replica)) {
-			want.Voters = append(want.Voters, uint64(one.replica))
-		} else {
-			want.Learners = append(want.Learners, uint64(one.replica))
-		}
-	}
+// members returns the target membership of the metadata log, as placement.Voters chooses it.
+func members(i *image.Image, without func(image.ReplicaID) bool) (want group.Want) {
+	want.Voters, want.Learners = placement.Voters(i, without)
 	if len(want.Voters) > 0 {
 		want.Preferred = slices.Min(want.Voters)
 	}

@@ -91,6 +91,7 @@ func (r *Replica) received(batches []batch.Batch) {
 			records += int64(one.Count())
 		}
 	}
+	r.served.Add(bytes)
 	if to := r.counters(); to != nil {
 		to.bytesIn.Add(bytes)
 		to.recordsIn.Add(records)
@@ -104,12 +105,16 @@ func (r *Replica) Sent(region partitionlog.Region, from protocol.Offset) {
 	if to == nil || view == nil || region.Length == 0 {
 		return
 	}
+	r.served.Add(region.Length)
 	to.bytesOut.Add(region.Length)
 	// An error says that the segment has gone meanwhile. Its bytes are sent all the same.
 	if next, err := view.Next(region); err == nil && next > from {
 		to.recordsOut.Add(int64(next - from))
 	}
 }
+
+// Served returns the bytes that clients have written to this replica and read from it since it started.
+func (r *Replica) Served() int64 { return r.served.Load() }
 
 // The series of a topic.
 var (

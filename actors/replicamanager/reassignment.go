@@ -83,7 +83,7 @@ func (a *Actor) maybeComplete(c *kit.Context, replica *partition.Replica) {
 		return
 	}
 	a.completing[p.Group] = controller.CompleteReassignment{
-		ID: replica.TopicID, Partition: replica.Partition, Target: p.Target(),
+		ID: replica.TopicID, Partition: replica.Partition, Target: p.Target(), Epoch: p.Epoch,
 	}
 	replica.Core.Tell(group.Propose{
 		Request: group.Confirm{Term: uint64(l.Epoch)}, ReplyTo: c.Self(), Token: confirmToken | uint64(p.Group),

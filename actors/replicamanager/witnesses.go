@@ -24,11 +24,11 @@ import (
 //	a replica with data     a dismissed witness   the replica waits until the group has let the witness go
 //	nothing, or another     a witness             it is stopped, and the write-ahead log forgets it
 //
-// It also looks for missing witnesses: of the nodes that lead partitions of a topic, the one that leads the
-// first of them asks the controller for the missing ones.
+// It reports to the controller the witnesses that have failed here, and those that a group which this node
+// leads has removed. The reconciler assigns new ones.
 
 const (
-	// witnessCheckDelay batches changes before topics are checked for missing witnesses.
+	// witnessCheckDelay batches changes before topics are checked for released witnesses.
 	witnessCheckDelay = 100 * time.Millisecond
 	// assignTimeout is how long the controller has to answer.
 	assignTimeout = 5 * time.Second
@@ -38,7 +38,7 @@ const (
 	witnessToken = 1 << 62
 )
 
-// checkWitnesses is the timer message that checks for missing, released and failed witnesses.
+// checkWitnesses is the timer message that checks for released and failed witnesses.
 type checkWitnesses struct{}
 
 // witnesses is the manager's state about the local witnesses. The witnesses themselves are listed in
@@ -228,9 +228,7 @@ func (a *Actor) scheduleWitnessCheck(c *kit.Context) {
 	}
 }
 
-// onCheckWitnesses asks the controller to assign the missing witnesses of topics that this node is
-// responsible for. It also reports witnesses that groups have removed, and local witnesses that have
-// failed.
+// onCheckWitnesses reports the witnesses that groups have removed, and local witnesses that have failed.
 func (a *Actor) onCheckWitnesses(c *kit.Context) {
 	a.witnesses.scheduled = false
 	if a.image == nil || !controller.WitnessesAllowed(a.image) {
@@ -239,9 +237,7 @@ func (a *Actor) onCheckWitnesses(c *kit.Context) {
 	for topic := range a.image.Topics() {
 		a.reconcileWitnesses(c, topic.ID, topic)
 		request := controller.AssignWitnesses{ID: topic.ID, Avoid: controller.NoBroker}
-		lacks := false
 		for _, p := range topic.Partitions {
-			lacks = lacks || a.lacksWitness(p)
 			if left := a.leftWitnesses(topic, p); len(left) > 0 {
 				request.Left = append(request.Left, controller.LeftWitnesses{Partition: p.Index, Replicas: left})
 			}
@@ -252,26 +248,13 @@ func (a *Actor) onCheckWitnesses(c *kit.Context) {
 				})
 			}
 		}
-		if len(request.Left) == 0 && !(lacks && a.responsibleFor(topic)) {
+		if len(request.Left) == 0 {
 			continue
 		}
 		a.options.Metadata.Tell(metadata.Submit{
 			Request: request, Timeout: assignTimeout, ReplyTo: c.Self(), Token: witnessToken,
 		})
 	}
-}
-
-// lacksWitness reports whether a partition should have a witness and there is a node for it.
-func (a *Actor) lacksWitness(p image.Partition) bool {
-	gone := p.Witness != 0 && a.image.Broker(p.Witness.Broker()) == nil
-	if gone {
-		return true
-	}
-	return p.NeedsWitness() && slices.ContainsFunc(a.image.Brokers(), func(broker *image.Broker) bool {
-		_, replica := p.ReplicaOn(broker.ID)
-		_, witness := p.WitnessOn(broker.ID)
-		return !replica && !witness && a.alive(broker.ID)
-	})
 }
 
 // leftWitnesses returns the dismissed witnesses that the local leader has removed from its group.
@@ -293,17 +276,6 @@ func (a *Actor) leftWitnesses(topic *image.Topic, p image.Partition) (left []ima
 		}
 	}
 	return left
-}
-
-// responsibleFor reports whether this node leads the first partition of topic that has a leader. That node
-// requests the topic's missing witnesses.
-func (a *Actor) responsibleFor(topic *image.Topic) bool {
-	for _, p := range topic.Partitions {
-		if l := a.options.Leaders.Of(p.Group); a.served(l) {
-			return l.Node == a.options.NodeID
-		}
-	}
-	return false
 }
 
 // witnessOf returns the witness of a group on this node, nil if there is none.

@@ -21,6 +21,7 @@ const (
 	ServiceConsole    Service = 8  // console requests that another node forwards
 	ServiceDeadLetter Service = 9  // records for the dead-letter topics of share groups
 	ServiceBackup     Service = 10 // saving and loading the records of backups; problems with the bucket
+	ServiceReconciler Service = 11 // the usage of a node, and the plan of the controller
 
 	ServiceAddresses Service = 16 // the known addresses of a node, to check its certificate against
 	ServiceSettings  Service = 17 // the security settings that all nodes should share

@@ -46,11 +46,13 @@ var ladder = [][]string{
 	{"actors/groups/sticky", "actors/groups/membership"},
 	{"actors/coordinatorkit"},
 	{"actors/groups/records", "actors/transactions/transaction"},
+	{"actors/reconciler"},
 	{"actors/replicamanager"},
 	{"actors/cleaner", "actors/tier", "actors/remotefetch"},
 	{"actors/partition", "actors/metadata"},
 	{"actors/partition/shares"},
 	{"actors/metadata/controller"},
+	{"actors/metadata/placement"},
 	{"actors/metadata/image/kafkaconfig"},
 	{"actors/metadata/image"},
 	{

@@ -238,7 +238,7 @@ func (n *nemesis) remove(one *node, force bool, then func()) bool {
 
 // drain moves the node's replicas to other nodes.
 func (r *removal) drain() {
-	r.submit(controller.Drain{Broker: r.node.id, Force: r.force}, r.node, func(_ image.Event, err error) {
+	r.submit(controller.Drain{Broker: r.node.id, FewerReplicas: r.force}, r.node, func(_ image.Event, err error) {
 		if err == nil && r.world.holds(r.node) {
 			r.told = false // it has not left, and has been given replicas that may have to wait for anything
 		}

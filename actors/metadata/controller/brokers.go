@@ -2,6 +2,7 @@ package controller
 
 import (
 	"math"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -39,7 +40,19 @@ func (p *Planner) registerBroker(tail *image.Image, r RegisterBroker) (*metadata
 	if err := checkFeatureLevels(tail, r.Features); err != nil {
 		return nil, err
 	}
-	return &metadatapb.Command{Kind: &metadatapb.Command_RegisterBroker{RegisterBroker: registration(r)}}, nil
+	if !(&image.Broker{Features: r.Features}).Reads(tail.Format()) {
+		return nil, refuse(protocol.InvalidRegistration, "Broker %d runs an older version, which cannot read the "+
+			"metadata of this cluster: upgrade it.", r.ID)
+	}
+	register := registration(r)
+	command := &metadatapb.Command{Kind: &metadatapb.Command_RegisterBroker{RegisterBroker: register}}
+	if known == nil && (!tail.HasBrokers() || slices.Contains(tail.Founders(), r.ID)) {
+		// A cluster is new, and not upgraded, if its last initial voter registers and none has an older version.
+		if next, _ := tail.Apply(command); next.Reads(image.PlacementFormat) {
+			register.AutomaticMoves, command.Format = true, image.PlacementFormat
+		}
+	}
+	return command, nil
 }
 
 func registration(r RegisterBroker) *metadatapb.RegisterBroker {
@@ -90,6 +103,9 @@ func (p *Planner) available(id int32, known *image.Broker) bool {
 func unregisterBroker(tail *image.Image, r UnregisterBroker) (*metadatapb.Command, error) {
 	if !tail.Known(r.ID) {
 		return nil, refuse(protocol.BrokerIDNotRegistered, "Broker ID %d is not currently registered.", r.ID)
+	}
+	if r.IfDraining && tail.StateOf(r.ID) != image.Draining {
+		return nil, refuse(protocol.InvalidRequest, "The removal of broker %d has been cancelled.", r.ID)
 	}
 	for topic := range tail.Topics() {
 		for _, partition := range topic.Partitions {

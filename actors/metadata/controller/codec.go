@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/acl"
@@ -31,7 +32,7 @@ func EncodeRequest(request any) (*metadatapb.Question, bool) {
 			RegisterBroker: registration(r)}}, true
 	case UnregisterBroker:
 		return &metadatapb.Question{Kind: &metadatapb.Question_UnregisterBroker{
-			UnregisterBroker: &metadatapb.UnregisterBroker{Id: r.ID}}}, true
+			UnregisterBroker: &metadatapb.UnregisterBroker{Id: r.ID}}}, !r.IfDraining
 	case ExpectBroker:
 		return &metadatapb.Question{Kind: &metadatapb.Question_ExpectBroker{
 			ExpectBroker: &metadatapb.ExpectBroker{Broker: &metadatapb.Expected{
@@ -86,10 +87,18 @@ func encodeReassignment(request any) (*metadatapb.Question, bool) {
 			CompleteReassignment: completion(r)}}, true
 	case Drain:
 		return &metadatapb.Question{Kind: &metadatapb.Question_Drain{
-			Drain: &metadatapb.DrainRequest{Broker: r.Broker, Fewer: r.Force}}}, true
+			Drain: &metadatapb.DrainRequest{Broker: r.Broker,
+				Fewer: r.FewerReplicas, ForceAfterMs: r.ForceAfter.Milliseconds()}}}, true
+	case CancelDrain:
+		return &metadatapb.Question{Kind: &metadatapb.Question_CancelDrain{CancelDrain: r.Broker}}, true
+	case SetMaintenance:
+		return &metadatapb.Question{Kind: &metadatapb.Question_SetMaintenance{
+			SetMaintenance: &metadatapb.MaintenanceRequest{Broker: r.Broker, On: r.On}}}, true
+	case SetAutomaticMoves:
+		return &metadatapb.Question{Kind: &metadatapb.Question_SetAutomaticMoves{SetAutomaticMoves: r.On}}, true
 	case Rebalance:
 		return &metadatapb.Question{Kind: &metadatapb.Question_Rebalance{
-			Rebalance: &metadatapb.RebalanceRequest{}}}, true
+			Rebalance: &metadatapb.RebalanceRequest{KeepManual: r.KeepManual}}}, true
 	}
 	return nil, false
 }
@@ -158,15 +167,26 @@ func decodeReassignment(q *metadatapb.Question) (any, error) {
 		return decodeAssignWitnesses(k.SeatWitnesses)
 	case *metadatapb.Question_CompleteReassignment:
 		id, err := decodeID(k.CompleteReassignment.GetId())
-		r := CompleteReassignment{ID: id, Partition: k.CompleteReassignment.GetPartition()}
+		r := CompleteReassignment{
+			ID: id, Partition: k.CompleteReassignment.GetPartition(), Epoch: k.CompleteReassignment.GetEpoch(),
+		}
 		for _, replica := range k.CompleteReassignment.GetTarget() {
 			r.Target = append(r.Target, image.ReplicaID(replica))
 		}
 		return r, err
 	case *metadatapb.Question_Drain:
-		return Drain{Broker: k.Drain.GetBroker(), Force: k.Drain.GetForce() || k.Drain.GetFewer()}, nil
+		return Drain{
+			Broker: k.Drain.GetBroker(), FewerReplicas: k.Drain.GetForce() || k.Drain.GetFewer(),
+			ForceAfter: time.Duration(k.Drain.GetForceAfterMs()) * time.Millisecond,
+		}, nil
+	case *metadatapb.Question_CancelDrain:
+		return CancelDrain{Broker: k.CancelDrain}, nil
+	case *metadatapb.Question_SetMaintenance:
+		return SetMaintenance{Broker: k.SetMaintenance.GetBroker(), On: k.SetMaintenance.GetOn()}, nil
+	case *metadatapb.Question_SetAutomaticMoves:
+		return SetAutomaticMoves{On: k.SetAutomaticMoves}, nil
 	case *metadatapb.Question_Rebalance:
-		return Rebalance{}, nil
+		return Rebalance{KeepManual: k.Rebalance.GetKeepManual()}, nil
 	}
 	return nil, fmt.Errorf("%w: question %T", metadatapb.ErrUnknown, q.GetKind())
 }

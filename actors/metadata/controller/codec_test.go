@@ -43,7 +43,7 @@ func requests() []any {
 		controller.AssignWitnesses{ID: id, Avoid: 3, Left: []controller.LeftWitnesses{
 			{Partition: 2, Replicas: []image.ReplicaID{1<<63 | 3<<32}},
 			{Partition: 3, Replicas: []image.ReplicaID{1<<63 | 3<<32}, Failed: true}}},
-		controller.Drain{Broker: 3, Force: true},
+		controller.Drain{Broker: 3, FewerReplicas: true},
 		controller.Rebalance{},
 		controller.UpdateFeatures{ValidateOnly: true, Updates: []features.Update{
 			{Name: "f", Level: 2, Upgrade: features.UpgradeOnly}, {Name: "g", Upgrade: features.SafeDowngrade}}},

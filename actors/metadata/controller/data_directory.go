@@ -99,6 +99,9 @@ func onlyOn(tail *image.Image, broker int32) (alone []string) {
 	return alone
 }
 
+// maxNamed bounds the partitions or topics that a refusal names.
+const maxNamed = 5
+
 func named(partitions []string) string {
 	if more := len(partitions) - maxNamed; more > 0 {
 		return fmt.Sprintf("%s and %d more partitions", strings.Join(partitions[:maxNamed], ", "), more)

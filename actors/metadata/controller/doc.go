@@ -19,6 +19,13 @@
 //	ForceReconfigure      ReassignPartitions     image.PartitionsReassigned
 //	CompleteReassignment  CompleteReassignment   image.ReassignmentCompleted
 //	AssignWitnesses       SeatWitnesses          image.PartitionsReassigned
+//	MoveReplicas          ReassignPartitions     image.PartitionsReassigned
+//	MoveWitnesses         SeatWitnesses          image.PartitionsReassigned
+//	Drain, CancelDrain    AlterPlacement         image.PlacementAltered
+//	SetMaintenance        AlterPlacement         image.PlacementAltered
+//	SetAutomaticMoves     AlterPlacement         image.PlacementAltered
+//	Rebalance             AlterPlacement         image.PlacementAltered
+//	RecordFindings        AlterPlacement         image.PlacementAltered
 //	AllocateProducerIDs   AllocateProducerIds    image.ProducerIDsAllocated
 //	UpdateFeatures        UpdateFeatures         image.FeaturesUpdated
 //	AlterMembers          AlterMembers           image.MembersAltered
@@ -31,10 +38,10 @@
 //	SweepTokens           AlterTokens            image.TokensAltered
 //	FormCluster           FormCluster            image.ClusterFormed
 //
-// Drain, Rebalance and RaiseReplication expand to one ReassignPartitions for each affected topic: see
-// Planner.Moves. For unclean recovery, quorum_loss.go plans a ForceReconfigure and unclean_recovery.go
-// validates it. The controller neither elects partition leaders nor shrinks the ISR; each partition's Raft
-// group does both.
+// Package placement chooses the brokers of replicas. RaiseReplication expands to one ReassignPartitions for
+// each affected topic: see Planner.Moves. For unclean recovery, quorum_loss.go plans a ForceReconfigure and
+// unclean_recovery.go validates it. The controller neither elects partition leaders nor shrinks the ISR; each
+// partition's Raft group does both.
 //
 // Errors are *protocol.Error with the code and the message of Kafka's controller.
 //

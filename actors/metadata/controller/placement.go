@@ -7,6 +7,7 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -48,10 +49,11 @@ func (p *Planner) placeMore(tail *image.Image, t *image.Topic, r CreatePartition
 	}
 	assignments := make([]*metadatapb.Assignment, 0, len(r.Assignments))
 	for _, brokers := range r.Assignments {
-		if err := checkAssignment(tail, brokers, replicas); err != nil {
+		one, err := manualPartition(tail, brokers, replicas)
+		if err != nil {
 			return nil, err
 		}
-		assignments = append(assignments, &metadatapb.Assignment{Brokers: brokers})
+		assignments = append(assignments, one)
 	}
 	return assignments, nil
 }
@@ -69,32 +71,33 @@ func manualAssignment(tail *image.Image, r CreateTopic) ([]*metadatapb.Assignmen
 	if len(r.Assignments) > MaxPartitions {
 		return nil, refuse(protocol.PolicyViolation, "Excessively large number of partitions per request.")
 	}
-	byPartition := make(map[int32][]int32, len(r.Assignments))
+	byPartition := make(map[int32]*metadatapb.Assignment, len(r.Assignments))
 	replicas := 0 // any number for the first
 	for _, assignment := range r.Assignments {
 		if _, twice := byPartition[assignment.Partition]; twice {
 			return nil, refuse(protocol.InvalidReplicaAssignment,
 				"Found multiple manual partition assignments for partition %d", assignment.Partition)
 		}
-		if err := checkAssignment(tail, assignment.Brokers, replicas); err != nil {
+		one, err := manualPartition(tail, assignment.Brokers, replicas)
+		if err != nil {
 			return nil, err
 		}
 		replicas = len(assignment.Brokers)
-		byPartition[assignment.Partition] = assignment.Brokers
+		byPartition[assignment.Partition] = one
 	}
 	return consecutive(byPartition)
 }
 
 // consecutive lists assignments by partition, which must be numbered 0, 1, 2 and so on.
-func consecutive(byPartition map[int32][]int32) ([]*metadatapb.Assignment, error) {
+func consecutive(byPartition map[int32]*metadatapb.Assignment) ([]*metadatapb.Assignment, error) {
 	assignments := make([]*metadatapb.Assignment, len(byPartition))
 	for i := range assignments {
-		brokers, found := byPartition[int32(i)]
+		one, found := byPartition[int32(i)]
 		if !found {
 			return nil, refuse(protocol.InvalidReplicaAssignment,
 				"partitions should be a consecutive 0-based integer sequence")
 		}
-		assignments[i] = &metadatapb.Assignment{Brokers: brokers}
+		assignments[i] = one
 	}
 	return assignments, nil
 }
@@ -124,69 +127,46 @@ func checkAssignment(tail *image.Image, brokers []int32, replicas int) error {
 	return nil
 }
 
-// place assigns partitions to brokers round-robin. The preferred leader of each partition is the broker
-// after that of the previously created partition, of whatever topic, and the other replicas follow in the
-// same order. The order alternates between racks, which puts a partition's replicas on different racks
-// where possible.
-//
-// The position is the number of Raft groups ever created, not of existing partitions: otherwise a client
-// that deletes a topic for each one that it creates would get the same brokers every time.
-//
-// Brokers that are down are used only when too few are running, and never as preferred leaders.
-func (p *Planner) place(tail *image.Image, count, replicas int) ([]*metadatapb.Assignment, error) {
-	var running, others []*image.Broker
-	for _, broker := range tail.Brokers() {
-		if p.available(broker.ID, broker) {
-			running = append(running, broker)
-		} else {
-			others = append(others, broker)
+// checkNotDraining rejects an assignment that gives a draining broker a replica which is not among held.
+func checkNotDraining(tail *image.Image, brokers, held []int32) error {
+	for _, broker := range brokers {
+		if tail.StateOf(broker) == image.Draining && !slices.Contains(held, broker) {
+			return refuse(protocol.InvalidReplicaAssignment, "The manual partition assignment includes "+
+				"broker %d, which is being removed from the cluster.", broker)
 		}
 	}
-	if len(running) == 0 {
-		return nil, refuse(protocol.InvalidReplicationFactor, "Unable to replicate the partition %d time(s): "+
-			"All brokers are currently fenced.", replicas)
-	}
-	if registered := len(running) + len(others); replicas > registered {
-		return nil, refuse(protocol.InvalidReplicationFactor, "Unable to replicate the partition %d time(s): "+
-			"The target replication factor of %d cannot be reached because only %d broker(s) are registered.",
-			replicas, replicas, registered)
-	}
-	first, rest := byRack(running), byRack(others)
-	made := int(tail.NextGroup() - image.MetadataGroup - 1)
-	assignments := make([]*metadatapb.Assignment, count)
-	for i := range assignments {
-		at := made + i
-		chosen := make([]int32, 0, replicas)
-		for n := range min(replicas, len(first)) {
-			chosen = append(chosen, first[(at+n)%len(first)])
-		}
-		for n := range replicas - len(chosen) {
-			chosen = append(chosen, rest[(at+n)%len(rest)])
-		}
-		assignments[i] = &metadatapb.Assignment{Brokers: chosen}
-	}
-	return assignments, nil
+	return nil
 }
 
-// byRack lists brokers so that neighbours stand on different racks as far as possible.
-func byRack(brokers []*image.Broker) []int32 {
-	turn := make(map[string]int)
-	type slot struct {
-		turn int
-		rack string
-		id   int32
+// manualPartition returns a new partition on the brokers that a client has chosen.
+func manualPartition(tail *image.Image, brokers []int32, replicas int) (*metadatapb.Assignment, error) {
+	err := cmp.Or(checkAssignment(tail, brokers, replicas), checkNotDraining(tail, brokers, nil))
+	return &metadatapb.Assignment{Brokers: brokers, Pinned: tail.Reads(image.PlacementFormat)}, err
+}
+
+// ring returns the brokers that can take new partitions.
+func (p *Planner) ring(tail *image.Image) *placement.Ring {
+	return placement.NewRing(tail, func(broker *image.Broker) bool { return p.available(broker.ID, broker) })
+}
+
+// place chooses the brokers of new partitions.
+func (p *Planner) place(tail *image.Image, count, replicas int) ([]*metadatapb.Assignment, error) {
+	const unable = "Unable to replicate the partition %d time(s): "
+	ring := p.ring(tail)
+	switch registered := len(tail.Brokers()); {
+	case !ring.HasLeader():
+		return nil, refuse(protocol.InvalidReplicationFactor, unable+"All brokers are currently fenced.", replicas)
+	case replicas > registered:
+		return nil, refuse(protocol.InvalidReplicationFactor, unable+
+			"The target replication factor of %d cannot be reached because only %d broker(s) are registered.",
+			replicas, replicas, registered)
+	case replicas > ring.Len():
+		return nil, refuse(protocol.InvalidReplicationFactor, unable+
+			"Only %d broker(s) remain, because the others are being removed from the cluster.", replicas, ring.Len())
 	}
-	slots := make([]slot, 0, len(brokers))
-	for _, broker := range brokers {
-		slots = append(slots, slot{turn[broker.Rack], broker.Rack, broker.ID})
-		turn[broker.Rack]++
+	assignments := make([]*metadatapb.Assignment, count)
+	for i, brokers := range ring.Place(count, replicas) {
+		assignments[i] = &metadatapb.Assignment{Brokers: brokers}
 	}
-	slices.SortFunc(slots, func(a, b slot) int {
-		return cmp.Or(cmp.Compare(a.turn, b.turn), cmp.Compare(a.rack, b.rack), cmp.Compare(a.id, b.id))
-	})
-	ids := make([]int32, len(slots))
-	for i, slot := range slots {
-		ids[i] = slot.id
-	}
-	return ids
+	return assignments, nil
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata/image/kafkaconfig"
 	"github.com/chronik-go/chronik/actors/metadata/metadatapb"
 	"github.com/chronik-go/chronik/protocol"
-	"github.com/chronik-go/chronik/storage/wal"
 )
 
 // MaxPartitions bounds the partitions that one request may make, as Kafka's controller does.
@@ -30,7 +29,6 @@ type Cluster struct {
 	Alive     func(broker int32) bool           // nil: all brokers are alive
 	Directory func(broker int32) (string, bool) // directory id of a running broker; nil: unknown
 	Features  features.Ranges                   // supported levels; nil: features.Supported
-	Learning  func(wal.GroupID) []int32         // brokers with learners of a group; nil: unknown
 }
 
 // NewPlanner returns the planner of a broker. static holds the settings of its configuration file under
@@ -98,7 +96,7 @@ func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
 	case CompleteReassignment:
 		return completeReassignment(tail, r)
 	case AssignWitnesses:
-		return p.assignWitnesses(tail, r)
+		return releaseWitnesses(tail, r)
 	case AllocateProducerIDs:
 		command, err := allocateProducerIDs(tail, r)
 		return finish(tail, command, err, false)
@@ -109,7 +107,7 @@ func (p *Planner) Plan(tail *image.Image, request any) (Plan, error) {
 		command, err := p.formCluster(tail, r)
 		return finish(tail, command, err, false)
 	}
-	return p.planAccess(tail, request)
+	return p.planPlacement(tail, request)
 }
 
 // planAccess plans the changes of ACLs, members, users, quotas and tokens.
@@ -148,6 +146,7 @@ func finish(tail *image.Image, command *metadatapb.Command, err error, validateO
 	if err != nil {
 		return Plan{}, err
 	}
+	requireFormat(tail, command)
 	next, event := tail.Apply(command)
 	if rejected, is := event.(image.Rejected); is {
 		panic(fmt.Sprintf("BUG: got %v for a checked command, want none", rejected.Err))

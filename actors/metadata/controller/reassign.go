@@ -20,25 +20,29 @@ func reassignPartition(tail *image.Image, r ReassignPartition) (*metadatapb.Comm
 			r.Topic, r.Partition)
 	}
 	if r.Brokers == nil {
-		if !p.Reassigning() || cancelled(p) {
+		if !p.Reassigning() || p.Cancelled() {
 			return nil, refuse(protocol.NoReassignmentInProgress, "No partition reassignment is in progress.")
 		}
-		return reassignment(topic.ID, []Assignment{{Partition: r.Partition}}), nil
+		return manualReassignment(tail, topic.ID, r), nil
 	}
 	if err := checkAssignment(tail, r.Brokers, 0); err != nil {
+		return nil, err
+	}
+	if err := checkNotDraining(tail, r.Brokers, image.BrokersOf(p.Target())); err != nil {
 		return nil, err
 	}
 	if replicas := len(p.Original()); !r.AllowRFChange && len(r.Brokers) != replicas {
 		return nil, refuse(protocol.InvalidReplicationFactor,
 			"The replication factor is changed from %d to %d", replicas, len(r.Brokers))
 	}
-	return reassignment(topic.ID, []Assignment{{Partition: r.Partition, Brokers: r.Brokers}}), nil
+	return manualReassignment(tail, topic.ID, r), nil
 }
 
-// cancelled reports whether a reassignment has been cancelled, and only its added replicas remain to be
-// removed.
-func cancelled(p image.Partition) bool {
-	return len(p.Adding) == 0 && len(p.Removing) == len(p.Aborted)
+// manualReassignment pins the partition, so that the reconciler does not undo what a client has asked for.
+func manualReassignment(tail *image.Image, id image.TopicID, r ReassignPartition) *metadatapb.Command {
+	command := reassignment(id, []Assignment{{Partition: r.Partition, Brokers: r.Brokers}})
+	command.GetReassignPartitions().Partitions[0].Pin = tail.Reads(image.PlacementFormat)
+	return command
 }
 
 func reassignPartitions(tail *image.Image, r ReassignPartitions) (*metadatapb.Command, error) {
@@ -69,8 +73,8 @@ func reassignment(id image.TopicID, partitions []Assignment) *metadatapb.Command
 }
 
 // completeReassignment answers at once when the partition has these replicas already, since the leader of its
-// group repeats the request until it has been confirmed. If the target is not the current one, the
-// reassignment has been changed meanwhile.
+// group repeats the request until it has been confirmed. If the epoch or the target is not the current one,
+// the reassignment has been changed meanwhile.
 func completeReassignment(tail *image.Image, r CompleteReassignment) (Plan, error) {
 	topic := tail.TopicByID(r.ID)
 	p, found := topic.Partition(r.Partition)
@@ -78,7 +82,7 @@ func completeReassignment(tail *image.Image, r CompleteReassignment) (Plan, erro
 		return Plan{}, refuse(protocol.UnknownTopicOrPartition, "Unable to find partition %s:%d.",
 			r.ID, r.Partition)
 	}
-	if !sameReplicas(p.Target(), r.Target) {
+	if r.Epoch != p.Epoch || !sameReplicas(p.Target(), r.Target) {
 		return Plan{}, refuse(protocol.NoReassignmentInProgress,
 			"Partition %s:%d is to have other replicas meanwhile.", topic.Name, r.Partition)
 	}
@@ -92,7 +96,7 @@ func completeReassignment(tail *image.Image, r CompleteReassignment) (Plan, erro
 }
 
 func completion(r CompleteReassignment) *metadatapb.CompleteReassignment {
-	complete := &metadatapb.CompleteReassignment{Id: r.ID[:], Partition: r.Partition}
+	complete := &metadatapb.CompleteReassignment{Id: r.ID[:], Partition: r.Partition, Epoch: r.Epoch}
 	for _, replica := range r.Target {
 		complete.Target = append(complete.Target, uint64(replica))
 	}

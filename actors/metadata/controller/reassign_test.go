@@ -372,11 +372,11 @@ func TestDrainWithoutATaker(t *testing.T) {
 		protocol.InvalidReplicationFactor {
 		t.Errorf("got %v", err)
 	}
-	w.carryOut(controller.Drain{Broker: 2, Force: true})
+	w.carryOut(controller.Drain{Broker: 2, FewerReplicas: true})
 	w.expect("a", 0, "[1] [] []")
 	w.do(onBrokers("b", 2))
 	w.planner = w.planner.In(controller.Cluster{Alive: func(id int32) bool { return id == 2 }})
-	if _, err := w.planner.Moves(w.tail, controller.Drain{Broker: 2, Force: true}); err == nil {
+	if _, err := w.planner.Moves(w.tail, controller.Drain{Broker: 2, FewerReplicas: true}); err == nil {
 		t.Error("the last replica is gone")
 	}
 	if _, err := w.planner.Moves(w.tail, controller.Drain{Broker: 7}); protocol.CodeOf(err) !=

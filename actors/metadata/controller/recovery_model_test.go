@@ -98,7 +98,7 @@ func (p *play) step() {
 		p.planRecovery(controller.NoBroker)
 	case 10:
 		if p.down[broker] {
-			if moves, err := p.planner.Moves(p.tail, controller.Drain{Broker: broker, Force: true}); err == nil {
+			if moves, err := p.planner.Moves(p.tail, controller.Drain{Broker: broker, FewerReplicas: true}); err == nil {
 				for _, move := range moves {
 					p.do(move)
 				}

@@ -95,6 +95,8 @@ type RegisterBroker struct {
 // rejected while the broker hosts replicas: use Drain first.
 type UnregisterBroker struct {
 	ID int32
+	// IfDraining rejects the request if the drain has been cancelled. Such a request is never forwarded.
+	IfDraining bool
 }
 
 // ExpectBroker announces a new broker, so that the other brokers admit it.
@@ -148,22 +150,8 @@ type CompleteReassignment struct {
 	ID        image.TopicID
 	Partition int32
 	Target    []image.ReplicaID // in any order
+	Epoch     uint64            // of the assignment that the group has reached
 }
-
-// Drain moves all replicas of a broker to other brokers, to decommission it. With Force, a partition
-// continues with fewer replicas if no broker can take one. Drain never loses data: a group that needs the
-// broker waits for it.
-type Drain struct {
-	Broker int32
-	Force  bool
-
-	// Away lists the brokers that have been unavailable for so long that replicas on their way there are
-	// placed elsewhere. Only the controller sets it.
-	Away []int32
-}
-
-// Rebalance evens out how many replicas and preferred leaders the brokers have.
-type Rebalance struct{}
 
 // UpdateFeatures finalizes features at other levels (KIP-584), all of them or none.
 type UpdateFeatures struct {

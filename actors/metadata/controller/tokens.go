@@ -112,5 +112,5 @@ func CheckFormat(i *image.Image, request any) error {
 	case CreateToken, LimitToken:
 		return checkAccessFormat(i, "Delegation tokens")
 	}
-	return nil
+	return checkPlacementFormat(i, request)
 }

@@ -226,7 +226,7 @@ func TestFewerReplicasHaveToBeAllowed(t *testing.T) {
 	if protocol.CodeOf(err) != protocol.InvalidReplicationFactor || *protocol.MessageOf(err) != want {
 		t.Errorf("got %v", err)
 	}
-	w.carryOut(controller.Drain{Broker: 3, Force: true})
+	w.carryOut(controller.Drain{Broker: 3, FewerReplicas: true})
 	w.expect("a", 0, "[1 2] [] []")
 }
 

@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/chronik-go/chronik/actors/metadata/image"
@@ -9,12 +8,15 @@ import (
 	"github.com/chronik-go/chronik/protocol"
 )
 
-// AssignWitnesses assigns the missing witnesses of a topic's partitions (see image/witness.go), and drops
-// dismissed witnesses that have left their groups. It may be sent at any time, and usually changes nothing.
+// AssignWitnesses drops the dismissed witnesses of a topic that have left their groups, and dismisses those
+// that have failed (see image/witness.go). The reconciler then assigns the missing ones. The request may be
+// sent at any time.
 type AssignWitnesses struct {
-	ID    image.TopicID
-	Left  []LeftWitnesses
-	Avoid int32 // a broker being drained, which must host no witness; or NoBroker
+	ID   image.TopicID
+	Left []LeftWitnesses
+	// Avoid is a broker that is being drained, or NoBroker. Only controllers of older versions need it, which
+	// have no reconciler and assign witnesses when they get this request.
+	Avoid int32
 }
 
 // LeftWitnesses lists dismissed witnesses that have been removed from the Raft group of a partition. If
@@ -25,20 +27,17 @@ type LeftWitnesses struct {
 	Failed    bool
 }
 
-// witnessFormat is the first metadata format that has witnesses: see features.Format.
-const witnessFormat = 2
-
 // WitnessesAllowed reports whether partitions may have witnesses: every broker has to support them.
-func WitnessesAllowed(i *image.Image) bool { return i.Reads(witnessFormat) }
+func WitnessesAllowed(i *image.Image) bool { return i.Reads(image.WitnessFormat) }
 
-func (p *Planner) assignWitnesses(tail *image.Image, r AssignWitnesses) (Plan, error) {
+func releaseWitnesses(tail *image.Image, r AssignWitnesses) (Plan, error) {
 	topic := tail.TopicByID(r.ID)
 	if topic == nil {
 		return Plan{}, refuse(protocol.UnknownTopicID, "This server does not host this topic ID.")
 	}
 	command := &metadatapb.SeatWitnesses{Id: r.ID[:]}
 	for _, partition := range topic.Partitions {
-		if change := p.witnessChange(tail, partition, r); change != nil {
+		if change := witnessChange(partition, r); change != nil {
 			command.Seats = append(command.Seats, change)
 		}
 	}
@@ -50,17 +49,14 @@ func (p *Planner) assignWitnesses(tail *image.Image, r AssignWitnesses) (Plan, e
 }
 
 // witnessChange returns the change of a partition's witness, nil if there is none.
-func (p *Planner) witnessChange(
-	tail *image.Image, partition image.Partition, r AssignWitnesses,
-) *metadatapb.Seat {
+func witnessChange(partition image.Partition, r AssignWitnesses) *metadatapb.Seat {
 	change := &metadatapb.Seat{Partition: partition.Index}
-	failed := false
 	for _, one := range r.Left {
 		if one.Partition != partition.Index {
 			continue
 		}
 		if one.Failed {
-			failed = failed || slices.Contains(one.Replicas, partition.Witness)
+			change.Dismiss = change.Dismiss || slices.Contains(one.Replicas, partition.Witness)
 			continue
 		}
 		for _, replica := range one.Replicas {
@@ -69,19 +65,7 @@ func (p *Planner) witnessChange(
 			}
 		}
 	}
-	leaves := partition.Witness != 0 &&
-		(failed || partition.Witness.Broker() == r.Avoid || tail.Broker(partition.Witness.Broker()) == nil)
-	if (partition.NeedsWitness() || leaves) && !partition.Reassigning() && WitnessesAllowed(tail) {
-		taken := slices.Concat(partition.Brokers(), image.BrokersOf(partition.Dismissed), []int32{r.Avoid})
-		if partition.Witness != 0 {
-			taken = append(taken, partition.Witness.Broker())
-		}
-		if broker, found := p.pickWitness(tail, taken, partition.Brokers(), int(partition.Group)); found {
-			change.Broker = &broker
-		}
-	}
-	change.Dismiss = leaves && change.Broker == nil
-	if change.Broker == nil && !change.Dismiss && len(change.Left) == 0 {
+	if !change.Dismiss && len(change.Left) == 0 {
 		return nil
 	}
 	return change
@@ -92,39 +76,15 @@ func (p *Planner) addWitnesses(tail *image.Image, partitions []*metadatapb.Assig
 	if !WitnessesAllowed(tail) {
 		return
 	}
+	ring := p.ring(tail)
 	for i, one := range partitions {
 		if len(one.GetBrokers()) != image.ReplicasWithWitness {
 			continue
 		}
-		turn := int(tail.NextGroup()) + i
-		if broker, found := p.pickWitness(tail, one.GetBrokers(), one.GetBrokers(), turn); found {
+		if broker, found := ring.Witness(i, one.GetBrokers()); found {
 			one.Witness = &broker
 		}
 	}
-}
-
-// pickWitness chooses a running broker that is not in taken. It prefers one that shares no rack with the
-// replicas, so that a rack failure costs only one of the three voters. turn rotates among equally good
-// brokers.
-func (p *Planner) pickWitness(tail *image.Image, taken, replicas []int32, turn int) (int32, bool) {
-	racks := racksOf(tail, replicas)
-	var free []*image.Broker
-	for _, broker := range tail.Brokers() {
-		if p.available(broker.ID, broker) && !slices.Contains(taken, broker.ID) {
-			free = append(free, broker)
-		}
-	}
-	if len(free) == 0 {
-		return 0, false
-	}
-	slices.SortStableFunc(free, func(a, b *image.Broker) int {
-		return cmp.Compare(racks[a.Rack], racks[b.Rack])
-	})
-	best := 1
-	for best < len(free) && racks[free[best].Rack] == racks[free[0].Rack] {
-		best++
-	}
-	return free[turn%best].ID, true
 }
 
 func encodeAssignWitnesses(r AssignWitnesses) *metadatapb.SeatWitnessesRequest {

@@ -21,6 +21,7 @@ var ErrConflict = errors.New("command does not fit the metadata")
 func (i *Image) Apply(command *metadatapb.Command) (*Image, Event) {
 	next := *i
 	next.version++
+	next.format = max(next.format, command.GetFormat())
 	event, err := next.apply(command)
 	if err != nil {
 		rejected := *i
@@ -68,6 +69,8 @@ func (i *Image) apply(command *metadatapb.Command) (Event, error) {
 		return i.alterQuota(kind.AlterQuota)
 	case *metadatapb.Command_AlterTokens:
 		return i.alterTokens(kind.AlterTokens)
+	case *metadatapb.Command_AlterPlacement:
+		return i.alterPlacement(kind.AlterPlacement)
 	case *metadatapb.Command_ExpectBroker:
 		return i.expectBroker(kind.ExpectBroker.GetBroker())
 	}

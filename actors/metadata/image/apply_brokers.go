@@ -25,7 +25,10 @@ func (i *Image) registerBroker(c *metadatapb.RegisterBroker) (Event, error) {
 		Features:  Ranges(c.GetFeatures()),
 	}
 	if previous != nil {
-		broker.Joined = previous.Joined
+		broker.Joined, broker.Lifecycle = previous.Joined, previous.Lifecycle
+	}
+	if c.GetAutomaticMoves() {
+		i.automaticMoves = MovesOn
 	}
 	broker.Incarnation = i.incarnation(previous, broker, c.GetEmpty())
 	if broker.Incarnation > maxIncarnation {

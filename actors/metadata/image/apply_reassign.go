@@ -31,6 +31,13 @@ func (i *Image) reassignPartitions(c *metadatapb.ReassignPartitions) (Event, err
 		if next.Group != p.Group {
 			recovered = append(recovered, Refounded{Topic: topic.Name, Partition: p.Index, Kept: BrokersOf(kept)})
 		}
+		next.Epoch, next.Pinned = i.epoch(), p.Pinned || one.GetPin()
+		if one.GetSuccession() == nil {
+			next.Reason = Reason(one.GetReason())
+		}
+		if !next.Reassigning() {
+			next.Reason = ByHand
+		}
 		changed.Partitions[p.Index] = next
 		touched = append(touched, p.Index)
 	}
@@ -117,6 +124,7 @@ func (i *Image) completeReassignment(c *metadatapb.CompleteReassignment) (Event,
 	changed := *topic
 	changed.Partitions = slices.Clone(topic.Partitions)
 	p.Replicas, p.Adding, p.Removing, p.Aborted, p.Lost = target, nil, nil, nil, nil
+	p.Reason = ByHand
 	changed.Partitions[p.Index] = p
 	i.replaceTopic(topic, &changed)
 	return ReassignmentCompleted{Topic: &changed, Partition: p.Index}, nil
@@ -170,6 +178,7 @@ func (i *Image) replaceReplicas(broker *Broker) ([]*Topic, error) {
 			if &changed.Partitions[0] == &topic.Partitions[0] {
 				changed.Partitions = slices.Clone(topic.Partitions)
 			}
+			p.Epoch = i.epoch()
 			changed.Partitions[index] = p
 		}
 		if &changed.Partitions[0] != &topic.Partitions[0] {

@@ -105,6 +105,7 @@ func (i *Image) appendPartitions(old []Partition, added []*metadatapb.Assignment
 			Replicas:     replicas,
 			Founders:     replicas,
 			NextAddition: 1,
+			Pinned:       assignment.GetPinned(),
 		}
 		if err := i.addInitialWitness(&p, assignment); err != nil {
 			return nil, err

@@ -26,6 +26,8 @@ type Broker struct {
 	Raft        string          // address that the other brokers reach it at; "" on a cluster of one
 	Joined      uint64          // the image version of its first registration
 	Features    features.Ranges // the feature levels that it supports; nil if none
+
+	Lifecycle
 }
 
 // ExpectedBroker is a broker that has been announced and has not registered yet.

@@ -35,6 +35,9 @@ func EncodeEvent(event Event) *metadatapb.Event {
 		return &metadatapb.Event{Kind: &metadatapb.Event_ReassignmentsPlanned{
 			ReassignmentsPlanned: &metadatapb.ReassignmentsPlanned{
 				Partitions: e.Partitions, Refounded: refoundedTo(e.Refounded)}}}
+	case PlacementAltered:
+		return &metadatapb.Event{Kind: &metadatapb.Event_PlacementAltered{
+			PlacementAltered: &metadatapb.PlacementAltered{}}}
 	case FeaturesUpdated:
 		return &metadatapb.Event{Kind: &metadatapb.Event_FeaturesUpdated{FeaturesUpdated: LevelsProto(e.Levels)}}
 	case ACLsAltered:
@@ -122,6 +125,8 @@ func DecodeEvent(stored *metadatapb.Event) (Event, error) {
 		planned := e.ReassignmentsPlanned
 		return ReassignmentsPlanned{
 			Partitions: planned.GetPartitions(), Refounded: refoundedFrom(planned.GetRefounded())}, nil
+	case *metadatapb.Event_PlacementAltered:
+		return PlacementAltered{}, nil
 	case *metadatapb.Event_FeaturesUpdated:
 		return FeaturesUpdated{Levels: levelsFrom(e.FeaturesUpdated.GetFeatures())}, nil
 	case *metadatapb.Event_AclsAltered:

@@ -57,6 +57,9 @@ type ReassignmentsPlanned struct {
 	Refounded  []Refounded
 }
 
+// PlacementAltered says that the state of a node, or a switch of the reconciler, has changed.
+type PlacementAltered struct{}
+
 // TopicCreated says that there is a new topic.
 type TopicCreated struct{ Topic *Topic }
 
@@ -126,6 +129,7 @@ func (BrokerExpected) isEvent()        {}
 func (PartitionsReassigned) isEvent()  {}
 func (ReassignmentCompleted) isEvent() {}
 func (ReassignmentsPlanned) isEvent()  {}
+func (PlacementAltered) isEvent()      {}
 func (TopicCreated) isEvent()          {}
 func (TopicDeleted) isEvent()          {}
 func (PartitionsCreated) isEvent()     {}

@@ -12,9 +12,18 @@ func (i *Image) Reads(format int32) bool {
 		}
 	}
 	for _, broker := range i.brokers {
-		if max(broker.Features[features.Format].Max, 1) < format {
+		if !broker.Reads(format) {
 			return false
 		}
 	}
 	return len(i.brokers) > 0
 }
+
+// Reads reports whether the broker, which may be nil, can read a metadata format.
+func (b *Broker) Reads(format int32) bool {
+	return b != nil && max(b.Features[features.Format].Max, 1) >= format
+}
+
+// Format returns the metadata format that a broker has to read in order to register. It is 0 until the first
+// command of PlacementFormat or a later one.
+func (i *Image) Format() int32 { return i.format }

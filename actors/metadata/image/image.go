@@ -41,6 +41,11 @@ type Image struct {
 	tokens         users.Tokens
 	nextGroup      wal.GroupID
 	nextProducerID int64
+
+	format           int32 // see Format
+	automaticMoves   AutomaticMoves
+	balancing        Balancing
+	placementVersion uint64
 }
 
 // New returns the image before the first command: no cluster has been formed.

@@ -67,6 +67,12 @@ type Partition struct {
 
 	NextAddition uint16 // the Addition of the next new replica; at least 1
 
+	// Epoch is the image version at which the target voters, or their order, were last set. It is 0 for the
+	// assignment that the partition was created with, and for all changes before PlacementFormat.
+	Epoch  uint64
+	Pinned bool   // a client chose the brokers, so only a repair or a drain moves the replicas
+	Reason Reason // why the partition is being reassigned
+
 	// Former lists the partition's earlier Raft groups, the newest first: see unclean_recovery.go.
 	Former []wal.GroupID
 }
@@ -116,6 +122,12 @@ func (p Partition) Target() []ReplicaID {
 
 // Reassigning reports whether replicas are being added or removed.
 func (p Partition) Reassigning() bool { return len(p.Adding) > 0 || len(p.Removing) > 0 }
+
+// Cancelled reports whether a reassignment has been cancelled, and only the replicas that it added remain to
+// be removed.
+func (p Partition) Cancelled() bool {
+	return len(p.Adding) == 0 && len(p.Removing) > 0 && len(p.Removing) == len(p.Aborted)
+}
 
 // Preferred returns the preferred leader.
 func (p Partition) Preferred() ReplicaID { return p.Target()[0] }

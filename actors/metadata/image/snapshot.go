@@ -20,6 +20,11 @@ func (i *Image) Snapshot() *metadatapb.Snapshot {
 		NextProducerId: i.nextProducerID,
 		DefaultConfigs: configsTo(i.defaults),
 		Topics:         make([]*metadatapb.Topic, 0, i.TopicCount()),
+
+		Format:           i.format,
+		AutomaticMoves:   uint32(i.automaticMoves),
+		Balancing:        uint32(i.balancing),
+		PlacementVersion: i.placementVersion,
 	}
 	for _, broker := range i.Brokers() {
 		s.Brokers = append(s.Brokers, brokerTo(broker))
@@ -69,6 +74,8 @@ func FromSnapshot(s *metadatapb.Snapshot) (*Image, error) {
 	i.nextProducerID = s.GetNextProducerId()
 	i.defaults = configsFrom(s.GetDefaultConfigs())
 	i.secret = s.GetSecret()
+	i.format, i.placementVersion = s.GetFormat(), s.GetPlacementVersion()
+	i.automaticMoves, i.balancing = AutomaticMoves(s.GetAutomaticMoves()), Balancing(s.GetBalancing())
 	if i.nextGroup <= MetadataGroup || i.nextProducerID < 0 {
 		return nil, corrupt("next group %d, next producer id %d", i.nextGroup, i.nextProducerID)
 	}

@@ -20,6 +20,8 @@ func partitionTo(p Partition) *metadatapb.Partition {
 
 		Witness:   uint64(p.Witness),
 		Dismissed: idsTo(p.Dismissed),
+
+		Epoch: p.Epoch, Pinned: p.Pinned, Reason: uint32(p.Reason),
 	}
 	if !slices.Equal(p.Founders, p.Replicas) {
 		stored.Founders = idsTo(p.Founders)
@@ -46,6 +48,8 @@ func partitionFrom(stored *metadatapb.Partition) (Partition, error) {
 
 		Witness:   ReplicaID(stored.GetWitness()),
 		Dismissed: idsFrom(stored.GetDismissed()),
+
+		Epoch: stored.GetEpoch(), Pinned: stored.GetPinned(), Reason: Reason(stored.GetReason()),
 	}
 	if p.Founders == nil {
 		p.Founders = p.Replicas
@@ -122,6 +126,7 @@ func brokerTo(broker *Broker) *metadatapb.Broker {
 		Raft:        broker.Raft,
 		Joined:      broker.Joined,
 		Features:    RangesProto(broker.Features),
+		State:       LifecycleProto(broker.Lifecycle),
 	}
 	for _, endpoint := range broker.Endpoints {
 		stored.Endpoints = append(stored.Endpoints, EndpointProto(endpoint))
@@ -132,7 +137,7 @@ func brokerTo(broker *Broker) *metadatapb.Broker {
 func brokerFrom(stored *metadatapb.Broker) (*Broker, error) {
 	incarnation := stored.GetIncarnation()
 	counted := incarnation > 0 && incarnation <= maxIncarnation
-	if stored.GetId() < 0 || len(stored.GetDirectory()) != 16 || !counted {
+	if stored.GetId() < 0 || len(stored.GetDirectory()) != 16 || !counted || !validState(stored.GetState()) {
 		return nil, corrupt("malformed broker %d", stored.GetId())
 	}
 	return &Broker{
@@ -145,5 +150,6 @@ func brokerFrom(stored *metadatapb.Broker) (*Broker, error) {
 		Raft:        stored.GetRaft(),
 		Joined:      stored.GetJoined(),
 		Features:    Ranges(stored.GetFeatures()),
+		Lifecycle:   lifecycleFrom(stored.GetState()),
 	}, nil
 }

@@ -16,10 +16,13 @@ import (
 //	a replica is assigned to its broker           is dismissed: a broker hosts one voter of a group
 //	the witness is to move to another broker      is dismissed, and a new one is assigned
 //	its broker has lost its disk                  gets a new id, as replicas do
-//	there are two replicas and no witness         is assigned by controller.AssignWitnesses
+//	there are two replicas and no witness         is assigned by the reconciler
 //
 // A dismissed witness keeps running until the leader reports that it has left the group, because the quorum
 // needs its vote while a replica is down.
+
+// WitnessFormat is the first metadata format that has witnesses: see features.Format.
+const WitnessFormat = 2
 
 // Witness reports whether the replica is a voter without data.
 func (r ReplicaID) Witness() bool { return group.IsWitness(uint64(r)) }
@@ -96,6 +99,9 @@ func (i *Image) assignWitnesses(c *metadatapb.SeatWitnesses) (Event, error) {
 			if err := i.assignWitness(&p, seat.GetBroker()); err != nil {
 				return nil, err
 			}
+		}
+		if p.Witness != topic.Partitions[p.Index].Witness {
+			p.Epoch = i.epoch()
 		}
 		changed.Partitions[p.Index] = p
 		touched = append(touched, p.Index)

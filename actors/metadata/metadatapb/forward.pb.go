@@ -107,6 +107,9 @@ type Question struct {
 	//	*Question_CreateToken
 	//	*Question_LimitToken
 	//	*Question_AlterMembers
+	//	*Question_CancelDrain
+	//	*Question_SetMaintenance
+	//	*Question_SetAutomaticMoves
 	Kind          isQuestion_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -379,6 +382,33 @@ func (x *Question) GetAlterMembers() *AlterMembers {
 	return nil
 }
 
+func (x *Question) GetCancelDrain() int32 {
+	if x != nil {
+		if x, ok := x.Kind.(*Question_CancelDrain); ok {
+			return x.CancelDrain
+		}
+	}
+	return 0
+}
+
+func (x *Question) GetSetMaintenance() *MaintenanceRequest {
+	if x != nil {
+		if x, ok := x.Kind.(*Question_SetMaintenance); ok {
+			return x.SetMaintenance
+		}
+	}
+	return nil
+}
+
+func (x *Question) GetSetAutomaticMoves() bool {
+	if x != nil {
+		if x, ok := x.Kind.(*Question_SetAutomaticMoves); ok {
+			return x.SetAutomaticMoves
+		}
+	}
+	return false
+}
+
 type isQuestion_Kind interface {
 	isQuestion_Kind()
 }
@@ -479,6 +509,18 @@ type Question_AlterMembers struct {
 	AlterMembers *AlterMembers `protobuf:"bytes,26,opt,name=alter_members,json=alterMembers,proto3,oneof"`
 }
 
+type Question_CancelDrain struct {
+	CancelDrain int32 `protobuf:"varint,27,opt,name=cancel_drain,json=cancelDrain,proto3,oneof"` // the broker; this kind and the next two since format 8
+}
+
+type Question_SetMaintenance struct {
+	SetMaintenance *MaintenanceRequest `protobuf:"bytes,28,opt,name=set_maintenance,json=setMaintenance,proto3,oneof"`
+}
+
+type Question_SetAutomaticMoves struct {
+	SetAutomaticMoves bool `protobuf:"varint,29,opt,name=set_automatic_moves,json=setAutomaticMoves,proto3,oneof"`
+}
+
 func (*Question_CreateTopic) isQuestion_Kind() {}
 
 func (*Question_DeleteTopic) isQuestion_Kind() {}
@@ -526,6 +568,12 @@ func (*Question_CreateToken) isQuestion_Kind() {}
 func (*Question_LimitToken) isQuestion_Kind() {}
 
 func (*Question_AlterMembers) isQuestion_Kind() {}
+
+func (*Question_CancelDrain) isQuestion_Kind() {}
+
+func (*Question_SetMaintenance) isQuestion_Kind() {}
+
+func (*Question_SetAutomaticMoves) isQuestion_Kind() {}
 
 // SeatWitnessesRequest asks for the witnesses that partitions of a topic lack.
 type SeatWitnessesRequest struct {
@@ -1099,8 +1147,9 @@ func (x *ReassignPartitionRequest) GetAllowRfChange() bool {
 type DrainRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Broker        int32                  `protobuf:"varint,1,opt,name=broker,proto3" json:"broker,omitempty"`
-	Force         bool                   `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"` // of versions that give up what is on a broker which does not run; here it is the same as fewer
-	Fewer         bool                   `protobuf:"varint,3,opt,name=fewer,proto3" json:"fewer,omitempty"` // partitions may go on with fewer replicas
+	Force         bool                   `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`                                     // of versions that give up what is on a broker which does not run; here it is the same as fewer
+	Fewer         bool                   `protobuf:"varint,3,opt,name=fewer,proto3" json:"fewer,omitempty"`                                     // partitions may go on with fewer replicas
+	ForceAfterMs  int64                  `protobuf:"varint,4,opt,name=force_after_ms,json=forceAfterMs,proto3" json:"force_after_ms,omitempty"` // only for a controller that reads format 8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1156,6 +1205,65 @@ func (x *DrainRequest) GetFewer() bool {
 	return false
 }
 
+func (x *DrainRequest) GetForceAfterMs() int64 {
+	if x != nil {
+		return x.ForceAfterMs
+	}
+	return 0
+}
+
+type MaintenanceRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Broker        int32                  `protobuf:"varint,1,opt,name=broker,proto3" json:"broker,omitempty"`
+	On            bool                   `protobuf:"varint,2,opt,name=on,proto3" json:"on,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MaintenanceRequest) Reset() {
+	*x = MaintenanceRequest{}
+	mi := &file_forward_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MaintenanceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MaintenanceRequest) ProtoMessage() {}
+
+func (x *MaintenanceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_forward_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MaintenanceRequest.ProtoReflect.Descriptor instead.
+func (*MaintenanceRequest) Descriptor() ([]byte, []int) {
+	return file_forward_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *MaintenanceRequest) GetBroker() int32 {
+	if x != nil {
+		return x.Broker
+	}
+	return 0
+}
+
+func (x *MaintenanceRequest) GetOn() bool {
+	if x != nil {
+		return x.On
+	}
+	return false
+}
+
 // SucceedRequest asks for other groups in the place of such that cannot decide anything any more.
 type SucceedRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1168,7 +1276,7 @@ type SucceedRequest struct {
 
 func (x *SucceedRequest) Reset() {
 	*x = SucceedRequest{}
-	mi := &file_forward_proto_msgTypes[10]
+	mi := &file_forward_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1180,7 +1288,7 @@ func (x *SucceedRequest) String() string {
 func (*SucceedRequest) ProtoMessage() {}
 
 func (x *SucceedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[10]
+	mi := &file_forward_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1193,7 +1301,7 @@ func (x *SucceedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SucceedRequest.ProtoReflect.Descriptor instead.
 func (*SucceedRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{10}
+	return file_forward_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SucceedRequest) GetId() []byte {
@@ -1228,7 +1336,7 @@ type PartitionSuccession struct {
 
 func (x *PartitionSuccession) Reset() {
 	*x = PartitionSuccession{}
-	mi := &file_forward_proto_msgTypes[11]
+	mi := &file_forward_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1240,7 +1348,7 @@ func (x *PartitionSuccession) String() string {
 func (*PartitionSuccession) ProtoMessage() {}
 
 func (x *PartitionSuccession) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[11]
+	mi := &file_forward_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1253,7 +1361,7 @@ func (x *PartitionSuccession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionSuccession.ProtoReflect.Descriptor instead.
 func (*PartitionSuccession) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{11}
+	return file_forward_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PartitionSuccession) GetPartition() int32 {
@@ -1279,13 +1387,14 @@ func (x *PartitionSuccession) GetSilent() []int32 {
 
 type RebalanceRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	KeepManual    bool                   `protobuf:"varint,1,opt,name=keep_manual,json=keepManual,proto3" json:"keep_manual,omitempty"` // since format 8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RebalanceRequest) Reset() {
 	*x = RebalanceRequest{}
-	mi := &file_forward_proto_msgTypes[12]
+	mi := &file_forward_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1297,7 +1406,7 @@ func (x *RebalanceRequest) String() string {
 func (*RebalanceRequest) ProtoMessage() {}
 
 func (x *RebalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[12]
+	mi := &file_forward_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1310,7 +1419,14 @@ func (x *RebalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalanceRequest.ProtoReflect.Descriptor instead.
 func (*RebalanceRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{12}
+	return file_forward_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *RebalanceRequest) GetKeepManual() bool {
+	if x != nil {
+		return x.KeepManual
+	}
+	return false
 }
 
 type DescribeQuorumRequest struct {
@@ -1321,7 +1437,7 @@ type DescribeQuorumRequest struct {
 
 func (x *DescribeQuorumRequest) Reset() {
 	*x = DescribeQuorumRequest{}
-	mi := &file_forward_proto_msgTypes[13]
+	mi := &file_forward_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1333,7 +1449,7 @@ func (x *DescribeQuorumRequest) String() string {
 func (*DescribeQuorumRequest) ProtoMessage() {}
 
 func (x *DescribeQuorumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[13]
+	mi := &file_forward_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1346,7 +1462,7 @@ func (x *DescribeQuorumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeQuorumRequest.ProtoReflect.Descriptor instead.
 func (*DescribeQuorumRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{13}
+	return file_forward_proto_rawDescGZIP(), []int{14}
 }
 
 type UpdateFeaturesRequest struct {
@@ -1359,7 +1475,7 @@ type UpdateFeaturesRequest struct {
 
 func (x *UpdateFeaturesRequest) Reset() {
 	*x = UpdateFeaturesRequest{}
-	mi := &file_forward_proto_msgTypes[14]
+	mi := &file_forward_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1371,7 +1487,7 @@ func (x *UpdateFeaturesRequest) String() string {
 func (*UpdateFeaturesRequest) ProtoMessage() {}
 
 func (x *UpdateFeaturesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[14]
+	mi := &file_forward_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1384,7 +1500,7 @@ func (x *UpdateFeaturesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateFeaturesRequest.ProtoReflect.Descriptor instead.
 func (*UpdateFeaturesRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{14}
+	return file_forward_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UpdateFeaturesRequest) GetUpdates() []*FeatureUpdate {
@@ -1412,7 +1528,7 @@ type FeatureUpdate struct {
 
 func (x *FeatureUpdate) Reset() {
 	*x = FeatureUpdate{}
-	mi := &file_forward_proto_msgTypes[15]
+	mi := &file_forward_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1424,7 +1540,7 @@ func (x *FeatureUpdate) String() string {
 func (*FeatureUpdate) ProtoMessage() {}
 
 func (x *FeatureUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[15]
+	mi := &file_forward_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1437,7 +1553,7 @@ func (x *FeatureUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeatureUpdate.ProtoReflect.Descriptor instead.
 func (*FeatureUpdate) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{15}
+	return file_forward_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FeatureUpdate) GetName() string {
@@ -1470,7 +1586,7 @@ type CreateAclsRequest struct {
 
 func (x *CreateAclsRequest) Reset() {
 	*x = CreateAclsRequest{}
-	mi := &file_forward_proto_msgTypes[16]
+	mi := &file_forward_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1482,7 +1598,7 @@ func (x *CreateAclsRequest) String() string {
 func (*CreateAclsRequest) ProtoMessage() {}
 
 func (x *CreateAclsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[16]
+	mi := &file_forward_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1495,7 +1611,7 @@ func (x *CreateAclsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAclsRequest.ProtoReflect.Descriptor instead.
 func (*CreateAclsRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{16}
+	return file_forward_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CreateAclsRequest) GetAcls() []*Acl {
@@ -1514,7 +1630,7 @@ type DeleteAclsRequest struct {
 
 func (x *DeleteAclsRequest) Reset() {
 	*x = DeleteAclsRequest{}
-	mi := &file_forward_proto_msgTypes[17]
+	mi := &file_forward_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1526,7 +1642,7 @@ func (x *DeleteAclsRequest) String() string {
 func (*DeleteAclsRequest) ProtoMessage() {}
 
 func (x *DeleteAclsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[17]
+	mi := &file_forward_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1539,7 +1655,7 @@ func (x *DeleteAclsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAclsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteAclsRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{17}
+	return file_forward_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DeleteAclsRequest) GetFilters() []*AclFilter {
@@ -1560,7 +1676,7 @@ type AlterQuotaRequest struct {
 
 func (x *AlterQuotaRequest) Reset() {
 	*x = AlterQuotaRequest{}
-	mi := &file_forward_proto_msgTypes[18]
+	mi := &file_forward_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1572,7 +1688,7 @@ func (x *AlterQuotaRequest) String() string {
 func (*AlterQuotaRequest) ProtoMessage() {}
 
 func (x *AlterQuotaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[18]
+	mi := &file_forward_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1585,7 +1701,7 @@ func (x *AlterQuotaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterQuotaRequest.ProtoReflect.Descriptor instead.
 func (*AlterQuotaRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{18}
+	return file_forward_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AlterQuotaRequest) GetEntity() []*EntityPart {
@@ -1622,7 +1738,7 @@ type LimitTokenRequest struct {
 
 func (x *LimitTokenRequest) Reset() {
 	*x = LimitTokenRequest{}
-	mi := &file_forward_proto_msgTypes[19]
+	mi := &file_forward_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1634,7 +1750,7 @@ func (x *LimitTokenRequest) String() string {
 func (*LimitTokenRequest) ProtoMessage() {}
 
 func (x *LimitTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[19]
+	mi := &file_forward_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1647,7 +1763,7 @@ func (x *LimitTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitTokenRequest.ProtoReflect.Descriptor instead.
 func (*LimitTokenRequest) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{19}
+	return file_forward_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *LimitTokenRequest) GetDigest() []byte {
@@ -1696,7 +1812,7 @@ type LimitChange struct {
 
 func (x *LimitChange) Reset() {
 	*x = LimitChange{}
-	mi := &file_forward_proto_msgTypes[20]
+	mi := &file_forward_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1708,7 +1824,7 @@ func (x *LimitChange) String() string {
 func (*LimitChange) ProtoMessage() {}
 
 func (x *LimitChange) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[20]
+	mi := &file_forward_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1721,7 +1837,7 @@ func (x *LimitChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
 func (*LimitChange) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{20}
+	return file_forward_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *LimitChange) GetKey() string {
@@ -1761,7 +1877,7 @@ type AclFilter struct {
 
 func (x *AclFilter) Reset() {
 	*x = AclFilter{}
-	mi := &file_forward_proto_msgTypes[21]
+	mi := &file_forward_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1773,7 +1889,7 @@ func (x *AclFilter) String() string {
 func (*AclFilter) ProtoMessage() {}
 
 func (x *AclFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[21]
+	mi := &file_forward_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1786,7 +1902,7 @@ func (x *AclFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AclFilter.ProtoReflect.Descriptor instead.
 func (*AclFilter) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{21}
+	return file_forward_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AclFilter) GetResourceType() int32 {
@@ -1853,7 +1969,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_forward_proto_msgTypes[22]
+	mi := &file_forward_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1865,7 +1981,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[22]
+	mi := &file_forward_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1878,7 +1994,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{22}
+	return file_forward_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Outcome) GetCode() int32 {
@@ -1949,6 +2065,7 @@ type Event struct {
 	//	*Event_TokensAltered
 	//	*Event_ClientMetricsConfigured
 	//	*Event_MembersAltered
+	//	*Event_PlacementAltered
 	Kind          isEvent_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1956,7 +2073,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_forward_proto_msgTypes[23]
+	mi := &file_forward_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1968,7 +2085,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[23]
+	mi := &file_forward_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1981,7 +2098,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{23}
+	return file_forward_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Event) GetKind() isEvent_Kind {
@@ -2180,6 +2297,15 @@ func (x *Event) GetMembersAltered() *AlterMembers {
 	return nil
 }
 
+func (x *Event) GetPlacementAltered() *PlacementAltered {
+	if x != nil {
+		if x, ok := x.Kind.(*Event_PlacementAltered); ok {
+			return x.PlacementAltered
+		}
+	}
+	return nil
+}
+
 type isEvent_Kind interface {
 	isEvent_Kind()
 }
@@ -2268,6 +2394,10 @@ type Event_MembersAltered struct {
 	MembersAltered *AlterMembers `protobuf:"bytes,22,opt,name=members_altered,json=membersAltered,proto3,oneof"`
 }
 
+type Event_PlacementAltered struct {
+	PlacementAltered *PlacementAltered `protobuf:"bytes,23,opt,name=placement_altered,json=placementAltered,proto3,oneof"`
+}
+
 func (*Event_ClusterFormed) isEvent_Kind() {}
 
 func (*Event_BrokerRegistered) isEvent_Kind() {}
@@ -2310,6 +2440,44 @@ func (*Event_ClientMetricsConfigured) isEvent_Kind() {}
 
 func (*Event_MembersAltered) isEvent_Kind() {}
 
+func (*Event_PlacementAltered) isEvent_Kind() {}
+
+type PlacementAltered struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlacementAltered) Reset() {
+	*x = PlacementAltered{}
+	mi := &file_forward_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlacementAltered) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlacementAltered) ProtoMessage() {}
+
+func (x *PlacementAltered) ProtoReflect() protoreflect.Message {
+	mi := &file_forward_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlacementAltered.ProtoReflect.Descriptor instead.
+func (*PlacementAltered) Descriptor() ([]byte, []int) {
+	return file_forward_proto_rawDescGZIP(), []int{25}
+}
+
 type ClusterFormed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ClusterId     string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
@@ -2319,7 +2487,7 @@ type ClusterFormed struct {
 
 func (x *ClusterFormed) Reset() {
 	*x = ClusterFormed{}
-	mi := &file_forward_proto_msgTypes[24]
+	mi := &file_forward_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2331,7 +2499,7 @@ func (x *ClusterFormed) String() string {
 func (*ClusterFormed) ProtoMessage() {}
 
 func (x *ClusterFormed) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[24]
+	mi := &file_forward_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2344,7 +2512,7 @@ func (x *ClusterFormed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterFormed.ProtoReflect.Descriptor instead.
 func (*ClusterFormed) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{24}
+	return file_forward_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ClusterFormed) GetClusterId() string {
@@ -2365,7 +2533,7 @@ type BrokerRegistered struct {
 
 func (x *BrokerRegistered) Reset() {
 	*x = BrokerRegistered{}
-	mi := &file_forward_proto_msgTypes[25]
+	mi := &file_forward_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2377,7 +2545,7 @@ func (x *BrokerRegistered) String() string {
 func (*BrokerRegistered) ProtoMessage() {}
 
 func (x *BrokerRegistered) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[25]
+	mi := &file_forward_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2390,7 +2558,7 @@ func (x *BrokerRegistered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerRegistered.ProtoReflect.Descriptor instead.
 func (*BrokerRegistered) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{25}
+	return file_forward_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *BrokerRegistered) GetBroker() *Broker {
@@ -2424,7 +2592,7 @@ type PartitionsCreated struct {
 
 func (x *PartitionsCreated) Reset() {
 	*x = PartitionsCreated{}
-	mi := &file_forward_proto_msgTypes[26]
+	mi := &file_forward_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2436,7 +2604,7 @@ func (x *PartitionsCreated) String() string {
 func (*PartitionsCreated) ProtoMessage() {}
 
 func (x *PartitionsCreated) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[26]
+	mi := &file_forward_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2449,7 +2617,7 @@ func (x *PartitionsCreated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsCreated.ProtoReflect.Descriptor instead.
 func (*PartitionsCreated) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{26}
+	return file_forward_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PartitionsCreated) GetTopic() *Topic {
@@ -2476,7 +2644,7 @@ type BrokerConfigured struct {
 
 func (x *BrokerConfigured) Reset() {
 	*x = BrokerConfigured{}
-	mi := &file_forward_proto_msgTypes[27]
+	mi := &file_forward_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2488,7 +2656,7 @@ func (x *BrokerConfigured) String() string {
 func (*BrokerConfigured) ProtoMessage() {}
 
 func (x *BrokerConfigured) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[27]
+	mi := &file_forward_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2501,7 +2669,7 @@ func (x *BrokerConfigured) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerConfigured.ProtoReflect.Descriptor instead.
 func (*BrokerConfigured) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{27}
+	return file_forward_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *BrokerConfigured) GetBroker() int32 {
@@ -2529,7 +2697,7 @@ type ProducerIdsAllocated struct {
 
 func (x *ProducerIdsAllocated) Reset() {
 	*x = ProducerIdsAllocated{}
-	mi := &file_forward_proto_msgTypes[28]
+	mi := &file_forward_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2709,7 @@ func (x *ProducerIdsAllocated) String() string {
 func (*ProducerIdsAllocated) ProtoMessage() {}
 
 func (x *ProducerIdsAllocated) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[28]
+	mi := &file_forward_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2722,7 @@ func (x *ProducerIdsAllocated) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducerIdsAllocated.ProtoReflect.Descriptor instead.
 func (*ProducerIdsAllocated) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{28}
+	return file_forward_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ProducerIdsAllocated) GetBroker() int32 {
@@ -2589,7 +2757,7 @@ type TokensAltered struct {
 
 func (x *TokensAltered) Reset() {
 	*x = TokensAltered{}
-	mi := &file_forward_proto_msgTypes[29]
+	mi := &file_forward_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2601,7 +2769,7 @@ func (x *TokensAltered) String() string {
 func (*TokensAltered) ProtoMessage() {}
 
 func (x *TokensAltered) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[29]
+	mi := &file_forward_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2614,7 +2782,7 @@ func (x *TokensAltered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokensAltered.ProtoReflect.Descriptor instead.
 func (*TokensAltered) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{29}
+	return file_forward_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TokensAltered) GetId() string {
@@ -2649,7 +2817,7 @@ type CredentialAltered struct {
 
 func (x *CredentialAltered) Reset() {
 	*x = CredentialAltered{}
-	mi := &file_forward_proto_msgTypes[30]
+	mi := &file_forward_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2661,7 +2829,7 @@ func (x *CredentialAltered) String() string {
 func (*CredentialAltered) ProtoMessage() {}
 
 func (x *CredentialAltered) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[30]
+	mi := &file_forward_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2674,7 +2842,7 @@ func (x *CredentialAltered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CredentialAltered.ProtoReflect.Descriptor instead.
 func (*CredentialAltered) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{30}
+	return file_forward_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CredentialAltered) GetUser() string {
@@ -2709,7 +2877,7 @@ type PartitionsReassigned struct {
 
 func (x *PartitionsReassigned) Reset() {
 	*x = PartitionsReassigned{}
-	mi := &file_forward_proto_msgTypes[31]
+	mi := &file_forward_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +2889,7 @@ func (x *PartitionsReassigned) String() string {
 func (*PartitionsReassigned) ProtoMessage() {}
 
 func (x *PartitionsReassigned) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[31]
+	mi := &file_forward_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +2902,7 @@ func (x *PartitionsReassigned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionsReassigned.ProtoReflect.Descriptor instead.
 func (*PartitionsReassigned) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{31}
+	return file_forward_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PartitionsReassigned) GetTopic() *Topic {
@@ -2768,7 +2936,7 @@ type ReassignmentsPlanned struct {
 
 func (x *ReassignmentsPlanned) Reset() {
 	*x = ReassignmentsPlanned{}
-	mi := &file_forward_proto_msgTypes[32]
+	mi := &file_forward_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2780,7 +2948,7 @@ func (x *ReassignmentsPlanned) String() string {
 func (*ReassignmentsPlanned) ProtoMessage() {}
 
 func (x *ReassignmentsPlanned) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[32]
+	mi := &file_forward_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2793,7 +2961,7 @@ func (x *ReassignmentsPlanned) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignmentsPlanned.ProtoReflect.Descriptor instead.
 func (*ReassignmentsPlanned) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{32}
+	return file_forward_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReassignmentsPlanned) GetPartitions() int32 {
@@ -2822,7 +2990,7 @@ type Refounded struct {
 
 func (x *Refounded) Reset() {
 	*x = Refounded{}
-	mi := &file_forward_proto_msgTypes[33]
+	mi := &file_forward_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2834,7 +3002,7 @@ func (x *Refounded) String() string {
 func (*Refounded) ProtoMessage() {}
 
 func (x *Refounded) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[33]
+	mi := &file_forward_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2847,7 +3015,7 @@ func (x *Refounded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refounded.ProtoReflect.Descriptor instead.
 func (*Refounded) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{33}
+	return file_forward_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Refounded) GetTopic() string {
@@ -2881,7 +3049,7 @@ type ReassignmentCompleted struct {
 
 func (x *ReassignmentCompleted) Reset() {
 	*x = ReassignmentCompleted{}
-	mi := &file_forward_proto_msgTypes[34]
+	mi := &file_forward_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2893,7 +3061,7 @@ func (x *ReassignmentCompleted) String() string {
 func (*ReassignmentCompleted) ProtoMessage() {}
 
 func (x *ReassignmentCompleted) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[34]
+	mi := &file_forward_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2906,7 +3074,7 @@ func (x *ReassignmentCompleted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignmentCompleted.ProtoReflect.Descriptor instead.
 func (*ReassignmentCompleted) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{34}
+	return file_forward_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReassignmentCompleted) GetTopic() *Topic {
@@ -2936,7 +3104,7 @@ type Quorum struct {
 
 func (x *Quorum) Reset() {
 	*x = Quorum{}
-	mi := &file_forward_proto_msgTypes[35]
+	mi := &file_forward_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2948,7 +3116,7 @@ func (x *Quorum) String() string {
 func (*Quorum) ProtoMessage() {}
 
 func (x *Quorum) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[35]
+	mi := &file_forward_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2961,7 +3129,7 @@ func (x *Quorum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quorum.ProtoReflect.Descriptor instead.
 func (*Quorum) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{35}
+	return file_forward_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Quorum) GetLeader() int32 {
@@ -3005,7 +3173,7 @@ type QuorumMember struct {
 
 func (x *QuorumMember) Reset() {
 	*x = QuorumMember{}
-	mi := &file_forward_proto_msgTypes[36]
+	mi := &file_forward_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3017,7 +3185,7 @@ func (x *QuorumMember) String() string {
 func (*QuorumMember) ProtoMessage() {}
 
 func (x *QuorumMember) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[36]
+	mi := &file_forward_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3030,7 +3198,7 @@ func (x *QuorumMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuorumMember.ProtoReflect.Descriptor instead.
 func (*QuorumMember) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{36}
+	return file_forward_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *QuorumMember) GetReplica() uint64 {
@@ -3091,7 +3259,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_forward_proto_msgTypes[37]
+	mi := &file_forward_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3103,7 +3271,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[37]
+	mi := &file_forward_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3116,7 +3284,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{37}
+	return file_forward_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Standing) GetState() State {
@@ -3207,7 +3375,7 @@ type Founder struct {
 
 func (x *Founder) Reset() {
 	*x = Founder{}
-	mi := &file_forward_proto_msgTypes[38]
+	mi := &file_forward_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3219,7 +3387,7 @@ func (x *Founder) String() string {
 func (*Founder) ProtoMessage() {}
 
 func (x *Founder) ProtoReflect() protoreflect.Message {
-	mi := &file_forward_proto_msgTypes[38]
+	mi := &file_forward_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3232,7 +3400,7 @@ func (x *Founder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Founder.ProtoReflect.Descriptor instead.
 func (*Founder) Descriptor() ([]byte, []int) {
-	return file_forward_proto_rawDescGZIP(), []int{38}
+	return file_forward_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Founder) GetNode() int32 {
@@ -3253,7 +3421,7 @@ var File_forward_proto protoreflect.FileDescriptor
 
 const file_forward_proto_rawDesc = "" +
 	"\n" +
-	"\rforward.proto\x12\x13chronik.metadata.v1\x1a\x0emetadata.proto\"\xc9\x0f\n" +
+	"\rforward.proto\x12\x13chronik.metadata.v1\x1a\x0emetadata.proto\"\xf4\x10\n" +
 	"\bQuestion\x12\x12\n" +
 	"\x04hops\x18\x01 \x01(\rR\x04hops\x12\x1d\n" +
 	"\n" +
@@ -3286,7 +3454,10 @@ const file_forward_proto_rawDesc = "" +
 	"\fcreate_token\x18\x18 \x01(\v2\x1a.chronik.metadata.v1.TokenH\x00R\vcreateToken\x12I\n" +
 	"\vlimit_token\x18\x19 \x01(\v2&.chronik.metadata.v1.LimitTokenRequestH\x00R\n" +
 	"limitToken\x12H\n" +
-	"\ralter_members\x18\x1a \x01(\v2!.chronik.metadata.v1.AlterMembersH\x00R\falterMembersB\x06\n" +
+	"\ralter_members\x18\x1a \x01(\v2!.chronik.metadata.v1.AlterMembersH\x00R\falterMembers\x12#\n" +
+	"\fcancel_drain\x18\x1b \x01(\x05H\x00R\vcancelDrain\x12R\n" +
+	"\x0fset_maintenance\x18\x1c \x01(\v2'.chronik.metadata.v1.MaintenanceRequestH\x00R\x0esetMaintenance\x120\n" +
+	"\x13set_automatic_moves\x18\x1d \x01(\bH\x00R\x11setAutomaticMovesB\x06\n" +
 	"\x04kind\"z\n" +
 	"\x14SeatWitnessesRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12-\n" +
@@ -3335,11 +3506,15 @@ const file_forward_proto_rawDesc = "" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x18\n" +
 	"\abrokers\x18\x03 \x03(\x05R\abrokers\x12\x16\n" +
 	"\x06cancel\x18\x04 \x01(\bR\x06cancel\x12&\n" +
-	"\x0fallow_rf_change\x18\x05 \x01(\bR\rallowRfChange\"R\n" +
+	"\x0fallow_rf_change\x18\x05 \x01(\bR\rallowRfChange\"x\n" +
 	"\fDrainRequest\x12\x16\n" +
 	"\x06broker\x18\x01 \x01(\x05R\x06broker\x12\x14\n" +
 	"\x05force\x18\x02 \x01(\bR\x05force\x12\x14\n" +
-	"\x05fewer\x18\x03 \x01(\bR\x05fewer\"\x84\x01\n" +
+	"\x05fewer\x18\x03 \x01(\bR\x05fewer\x12$\n" +
+	"\x0eforce_after_ms\x18\x04 \x01(\x03R\fforceAfterMs\"<\n" +
+	"\x12MaintenanceRequest\x12\x16\n" +
+	"\x06broker\x18\x01 \x01(\x05R\x06broker\x12\x0e\n" +
+	"\x02on\x18\x02 \x01(\bR\x02on\"\x84\x01\n" +
 	"\x0eSucceedRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12H\n" +
 	"\n" +
@@ -3351,8 +3526,10 @@ const file_forward_proto_rawDesc = "" +
 	"\n" +
 	"succession\x18\x02 \x01(\v2\x1f.chronik.metadata.v1.SuccessionR\n" +
 	"succession\x12\x16\n" +
-	"\x06silent\x18\x03 \x03(\x05R\x06silent\"\x12\n" +
-	"\x10RebalanceRequest\"\x17\n" +
+	"\x06silent\x18\x03 \x03(\x05R\x06silent\"3\n" +
+	"\x10RebalanceRequest\x12\x1f\n" +
+	"\vkeep_manual\x18\x01 \x01(\bR\n" +
+	"keepManual\"\x17\n" +
 	"\x15DescribeQuorumRequest\"z\n" +
 	"\x15UpdateFeaturesRequest\x12<\n" +
 	"\aupdates\x18\x01 \x03(\v2\".chronik.metadata.v1.FeatureUpdateR\aupdates\x12#\n" +
@@ -3399,7 +3576,7 @@ const file_forward_proto_rawDesc = "" +
 	"\tnot_begun\x18\x03 \x01(\bR\bnotBegun\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\x04R\aversion\x120\n" +
 	"\x05event\x18\x05 \x01(\v2\x1a.chronik.metadata.v1.EventR\x05event\x123\n" +
-	"\x06quorum\x18\x06 \x01(\v2\x1b.chronik.metadata.v1.QuorumR\x06quorum\"\xa6\r\n" +
+	"\x06quorum\x18\x06 \x01(\v2\x1b.chronik.metadata.v1.QuorumR\x06quorum\"\xfc\r\n" +
 	"\x05Event\x12K\n" +
 	"\x0ecluster_formed\x18\x01 \x01(\v2\".chronik.metadata.v1.ClusterFormedH\x00R\rclusterFormed\x12T\n" +
 	"\x11broker_registered\x18\x02 \x01(\v2%.chronik.metadata.v1.BrokerRegisteredH\x00R\x10brokerRegistered\x12N\n" +
@@ -3422,8 +3599,10 @@ const file_forward_proto_rawDesc = "" +
 	"\rquota_altered\x18\x13 \x01(\v2\x1a.chronik.metadata.v1.QuotaH\x00R\fquotaAltered\x12K\n" +
 	"\x0etokens_altered\x18\x14 \x01(\v2\".chronik.metadata.v1.TokensAlteredH\x00R\rtokensAltered\x12<\n" +
 	"\x19client_metrics_configured\x18\x15 \x01(\tH\x00R\x17clientMetricsConfigured\x12L\n" +
-	"\x0fmembers_altered\x18\x16 \x01(\v2!.chronik.metadata.v1.AlterMembersH\x00R\x0emembersAlteredB\x06\n" +
-	"\x04kindJ\x04\b\x0e\x10\x0fR\x0ffeature_changed\".\n" +
+	"\x0fmembers_altered\x18\x16 \x01(\v2!.chronik.metadata.v1.AlterMembersH\x00R\x0emembersAltered\x12T\n" +
+	"\x11placement_altered\x18\x17 \x01(\v2%.chronik.metadata.v1.PlacementAlteredH\x00R\x10placementAlteredB\x06\n" +
+	"\x04kindJ\x04\b\x0e\x10\x0fR\x0ffeature_changed\"\x12\n" +
+	"\x10PlacementAltered\".\n" +
 	"\rClusterFormed\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\"\xb4\x01\n" +
@@ -3517,7 +3696,7 @@ func file_forward_proto_rawDescGZIP() []byte {
 }
 
 var file_forward_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_forward_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_forward_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_forward_proto_goTypes = []any{
 	(State)(0),                       // 0: chronik.metadata.v1.State
 	(*Question)(nil),                 // 1: chronik.metadata.v1.Question
@@ -3530,131 +3709,135 @@ var file_forward_proto_goTypes = []any{
 	(*ConfigChange)(nil),             // 8: chronik.metadata.v1.ConfigChange
 	(*ReassignPartitionRequest)(nil), // 9: chronik.metadata.v1.ReassignPartitionRequest
 	(*DrainRequest)(nil),             // 10: chronik.metadata.v1.DrainRequest
-	(*SucceedRequest)(nil),           // 11: chronik.metadata.v1.SucceedRequest
-	(*PartitionSuccession)(nil),      // 12: chronik.metadata.v1.PartitionSuccession
-	(*RebalanceRequest)(nil),         // 13: chronik.metadata.v1.RebalanceRequest
-	(*DescribeQuorumRequest)(nil),    // 14: chronik.metadata.v1.DescribeQuorumRequest
-	(*UpdateFeaturesRequest)(nil),    // 15: chronik.metadata.v1.UpdateFeaturesRequest
-	(*FeatureUpdate)(nil),            // 16: chronik.metadata.v1.FeatureUpdate
-	(*CreateAclsRequest)(nil),        // 17: chronik.metadata.v1.CreateAclsRequest
-	(*DeleteAclsRequest)(nil),        // 18: chronik.metadata.v1.DeleteAclsRequest
-	(*AlterQuotaRequest)(nil),        // 19: chronik.metadata.v1.AlterQuotaRequest
-	(*LimitTokenRequest)(nil),        // 20: chronik.metadata.v1.LimitTokenRequest
-	(*LimitChange)(nil),              // 21: chronik.metadata.v1.LimitChange
-	(*AclFilter)(nil),                // 22: chronik.metadata.v1.AclFilter
-	(*Outcome)(nil),                  // 23: chronik.metadata.v1.Outcome
-	(*Event)(nil),                    // 24: chronik.metadata.v1.Event
-	(*ClusterFormed)(nil),            // 25: chronik.metadata.v1.ClusterFormed
-	(*BrokerRegistered)(nil),         // 26: chronik.metadata.v1.BrokerRegistered
-	(*PartitionsCreated)(nil),        // 27: chronik.metadata.v1.PartitionsCreated
-	(*BrokerConfigured)(nil),         // 28: chronik.metadata.v1.BrokerConfigured
-	(*ProducerIdsAllocated)(nil),     // 29: chronik.metadata.v1.ProducerIdsAllocated
-	(*TokensAltered)(nil),            // 30: chronik.metadata.v1.TokensAltered
-	(*CredentialAltered)(nil),        // 31: chronik.metadata.v1.CredentialAltered
-	(*PartitionsReassigned)(nil),     // 32: chronik.metadata.v1.PartitionsReassigned
-	(*ReassignmentsPlanned)(nil),     // 33: chronik.metadata.v1.ReassignmentsPlanned
-	(*Refounded)(nil),                // 34: chronik.metadata.v1.Refounded
-	(*ReassignmentCompleted)(nil),    // 35: chronik.metadata.v1.ReassignmentCompleted
-	(*Quorum)(nil),                   // 36: chronik.metadata.v1.Quorum
-	(*QuorumMember)(nil),             // 37: chronik.metadata.v1.QuorumMember
-	(*Standing)(nil),                 // 38: chronik.metadata.v1.Standing
-	(*Founder)(nil),                  // 39: chronik.metadata.v1.Founder
-	(*RegisterBroker)(nil),           // 40: chronik.metadata.v1.RegisterBroker
-	(*UnregisterBroker)(nil),         // 41: chronik.metadata.v1.UnregisterBroker
-	(*ExpectBroker)(nil),             // 42: chronik.metadata.v1.ExpectBroker
-	(*ReassignPartitions)(nil),       // 43: chronik.metadata.v1.ReassignPartitions
-	(*CompleteReassignment)(nil),     // 44: chronik.metadata.v1.CompleteReassignment
-	(*AllocateProducerIds)(nil),      // 45: chronik.metadata.v1.AllocateProducerIds
-	(*AlterCredential)(nil),          // 46: chronik.metadata.v1.AlterCredential
-	(*Token)(nil),                    // 47: chronik.metadata.v1.Token
-	(*AlterMembers)(nil),             // 48: chronik.metadata.v1.AlterMembers
-	(*Seat)(nil),                     // 49: chronik.metadata.v1.Seat
-	(*Reassignment)(nil),             // 50: chronik.metadata.v1.Reassignment
-	(*Assignment)(nil),               // 51: chronik.metadata.v1.Assignment
-	(*Succession)(nil),               // 52: chronik.metadata.v1.Succession
-	(*Acl)(nil),                      // 53: chronik.metadata.v1.Acl
-	(*EntityPart)(nil),               // 54: chronik.metadata.v1.EntityPart
-	(*Broker)(nil),                   // 55: chronik.metadata.v1.Broker
-	(*Expected)(nil),                 // 56: chronik.metadata.v1.Expected
-	(*Topic)(nil),                    // 57: chronik.metadata.v1.Topic
-	(*UpdateFeatures)(nil),           // 58: chronik.metadata.v1.UpdateFeatures
-	(*AlterAcls)(nil),                // 59: chronik.metadata.v1.AlterAcls
-	(*Quota)(nil),                    // 60: chronik.metadata.v1.Quota
+	(*MaintenanceRequest)(nil),       // 11: chronik.metadata.v1.MaintenanceRequest
+	(*SucceedRequest)(nil),           // 12: chronik.metadata.v1.SucceedRequest
+	(*PartitionSuccession)(nil),      // 13: chronik.metadata.v1.PartitionSuccession
+	(*RebalanceRequest)(nil),         // 14: chronik.metadata.v1.RebalanceRequest
+	(*DescribeQuorumRequest)(nil),    // 15: chronik.metadata.v1.DescribeQuorumRequest
+	(*UpdateFeaturesRequest)(nil),    // 16: chronik.metadata.v1.UpdateFeaturesRequest
+	(*FeatureUpdate)(nil),            // 17: chronik.metadata.v1.FeatureUpdate
+	(*CreateAclsRequest)(nil),        // 18: chronik.metadata.v1.CreateAclsRequest
+	(*DeleteAclsRequest)(nil),        // 19: chronik.metadata.v1.DeleteAclsRequest
+	(*AlterQuotaRequest)(nil),        // 20: chronik.metadata.v1.AlterQuotaRequest
+	(*LimitTokenRequest)(nil),        // 21: chronik.metadata.v1.LimitTokenRequest
+	(*LimitChange)(nil),              // 22: chronik.metadata.v1.LimitChange
+	(*AclFilter)(nil),                // 23: chronik.metadata.v1.AclFilter
+	(*Outcome)(nil),                  // 24: chronik.metadata.v1.Outcome
+	(*Event)(nil),                    // 25: chronik.metadata.v1.Event
+	(*PlacementAltered)(nil),         // 26: chronik.metadata.v1.PlacementAltered
+	(*ClusterFormed)(nil),            // 27: chronik.metadata.v1.ClusterFormed
+	(*BrokerRegistered)(nil),         // 28: chronik.metadata.v1.BrokerRegistered
+	(*PartitionsCreated)(nil),        // 29: chronik.metadata.v1.PartitionsCreated
+	(*BrokerConfigured)(nil),         // 30: chronik.metadata.v1.BrokerConfigured
+	(*ProducerIdsAllocated)(nil),     // 31: chronik.metadata.v1.ProducerIdsAllocated
+	(*TokensAltered)(nil),            // 32: chronik.metadata.v1.TokensAltered
+	(*CredentialAltered)(nil),        // 33: chronik.metadata.v1.CredentialAltered
+	(*PartitionsReassigned)(nil),     // 34: chronik.metadata.v1.PartitionsReassigned
+	(*ReassignmentsPlanned)(nil),     // 35: chronik.metadata.v1.ReassignmentsPlanned
+	(*Refounded)(nil),                // 36: chronik.metadata.v1.Refounded
+	(*ReassignmentCompleted)(nil),    // 37: chronik.metadata.v1.ReassignmentCompleted
+	(*Quorum)(nil),                   // 38: chronik.metadata.v1.Quorum
+	(*QuorumMember)(nil),             // 39: chronik.metadata.v1.QuorumMember
+	(*Standing)(nil),                 // 40: chronik.metadata.v1.Standing
+	(*Founder)(nil),                  // 41: chronik.metadata.v1.Founder
+	(*RegisterBroker)(nil),           // 42: chronik.metadata.v1.RegisterBroker
+	(*UnregisterBroker)(nil),         // 43: chronik.metadata.v1.UnregisterBroker
+	(*ExpectBroker)(nil),             // 44: chronik.metadata.v1.ExpectBroker
+	(*ReassignPartitions)(nil),       // 45: chronik.metadata.v1.ReassignPartitions
+	(*CompleteReassignment)(nil),     // 46: chronik.metadata.v1.CompleteReassignment
+	(*AllocateProducerIds)(nil),      // 47: chronik.metadata.v1.AllocateProducerIds
+	(*AlterCredential)(nil),          // 48: chronik.metadata.v1.AlterCredential
+	(*Token)(nil),                    // 49: chronik.metadata.v1.Token
+	(*AlterMembers)(nil),             // 50: chronik.metadata.v1.AlterMembers
+	(*Seat)(nil),                     // 51: chronik.metadata.v1.Seat
+	(*Reassignment)(nil),             // 52: chronik.metadata.v1.Reassignment
+	(*Assignment)(nil),               // 53: chronik.metadata.v1.Assignment
+	(*Succession)(nil),               // 54: chronik.metadata.v1.Succession
+	(*Acl)(nil),                      // 55: chronik.metadata.v1.Acl
+	(*EntityPart)(nil),               // 56: chronik.metadata.v1.EntityPart
+	(*Broker)(nil),                   // 57: chronik.metadata.v1.Broker
+	(*Expected)(nil),                 // 58: chronik.metadata.v1.Expected
+	(*Topic)(nil),                    // 59: chronik.metadata.v1.Topic
+	(*UpdateFeatures)(nil),           // 60: chronik.metadata.v1.UpdateFeatures
+	(*AlterAcls)(nil),                // 61: chronik.metadata.v1.AlterAcls
+	(*Quota)(nil),                    // 62: chronik.metadata.v1.Quota
 }
 var file_forward_proto_depIdxs = []int32{
 	3,  // 0: chronik.metadata.v1.Question.create_topic:type_name -> chronik.metadata.v1.CreateTopicRequest
 	4,  // 1: chronik.metadata.v1.Question.delete_topic:type_name -> chronik.metadata.v1.DeleteTopicRequest
 	6,  // 2: chronik.metadata.v1.Question.create_partitions:type_name -> chronik.metadata.v1.CreatePartitionsRequest
 	7,  // 3: chronik.metadata.v1.Question.alter_config:type_name -> chronik.metadata.v1.AlterConfigRequest
-	40, // 4: chronik.metadata.v1.Question.register_broker:type_name -> chronik.metadata.v1.RegisterBroker
-	41, // 5: chronik.metadata.v1.Question.unregister_broker:type_name -> chronik.metadata.v1.UnregisterBroker
-	42, // 6: chronik.metadata.v1.Question.expect_broker:type_name -> chronik.metadata.v1.ExpectBroker
+	42, // 4: chronik.metadata.v1.Question.register_broker:type_name -> chronik.metadata.v1.RegisterBroker
+	43, // 5: chronik.metadata.v1.Question.unregister_broker:type_name -> chronik.metadata.v1.UnregisterBroker
+	44, // 6: chronik.metadata.v1.Question.expect_broker:type_name -> chronik.metadata.v1.ExpectBroker
 	9,  // 7: chronik.metadata.v1.Question.reassign_partition:type_name -> chronik.metadata.v1.ReassignPartitionRequest
-	43, // 8: chronik.metadata.v1.Question.reassign_partitions:type_name -> chronik.metadata.v1.ReassignPartitions
-	44, // 9: chronik.metadata.v1.Question.complete_reassignment:type_name -> chronik.metadata.v1.CompleteReassignment
+	45, // 8: chronik.metadata.v1.Question.reassign_partitions:type_name -> chronik.metadata.v1.ReassignPartitions
+	46, // 9: chronik.metadata.v1.Question.complete_reassignment:type_name -> chronik.metadata.v1.CompleteReassignment
 	10, // 10: chronik.metadata.v1.Question.drain:type_name -> chronik.metadata.v1.DrainRequest
-	13, // 11: chronik.metadata.v1.Question.rebalance:type_name -> chronik.metadata.v1.RebalanceRequest
-	45, // 12: chronik.metadata.v1.Question.allocate_producer_ids:type_name -> chronik.metadata.v1.AllocateProducerIds
-	14, // 13: chronik.metadata.v1.Question.describe_quorum:type_name -> chronik.metadata.v1.DescribeQuorumRequest
-	15, // 14: chronik.metadata.v1.Question.update_features:type_name -> chronik.metadata.v1.UpdateFeaturesRequest
-	17, // 15: chronik.metadata.v1.Question.create_acls:type_name -> chronik.metadata.v1.CreateAclsRequest
-	18, // 16: chronik.metadata.v1.Question.delete_acls:type_name -> chronik.metadata.v1.DeleteAclsRequest
-	11, // 17: chronik.metadata.v1.Question.succeed:type_name -> chronik.metadata.v1.SucceedRequest
+	14, // 11: chronik.metadata.v1.Question.rebalance:type_name -> chronik.metadata.v1.RebalanceRequest
+	47, // 12: chronik.metadata.v1.Question.allocate_producer_ids:type_name -> chronik.metadata.v1.AllocateProducerIds
+	15, // 13: chronik.metadata.v1.Question.describe_quorum:type_name -> chronik.metadata.v1.DescribeQuorumRequest
+	16, // 14: chronik.metadata.v1.Question.update_features:type_name -> chronik.metadata.v1.UpdateFeaturesRequest
+	18, // 15: chronik.metadata.v1.Question.create_acls:type_name -> chronik.metadata.v1.CreateAclsRequest
+	19, // 16: chronik.metadata.v1.Question.delete_acls:type_name -> chronik.metadata.v1.DeleteAclsRequest
+	12, // 17: chronik.metadata.v1.Question.succeed:type_name -> chronik.metadata.v1.SucceedRequest
 	2,  // 18: chronik.metadata.v1.Question.seat_witnesses:type_name -> chronik.metadata.v1.SeatWitnessesRequest
-	46, // 19: chronik.metadata.v1.Question.alter_credential:type_name -> chronik.metadata.v1.AlterCredential
-	19, // 20: chronik.metadata.v1.Question.alter_quota:type_name -> chronik.metadata.v1.AlterQuotaRequest
-	47, // 21: chronik.metadata.v1.Question.create_token:type_name -> chronik.metadata.v1.Token
-	20, // 22: chronik.metadata.v1.Question.limit_token:type_name -> chronik.metadata.v1.LimitTokenRequest
-	48, // 23: chronik.metadata.v1.Question.alter_members:type_name -> chronik.metadata.v1.AlterMembers
-	49, // 24: chronik.metadata.v1.SeatWitnessesRequest.left:type_name -> chronik.metadata.v1.Seat
-	50, // 25: chronik.metadata.v1.CreateTopicRequest.assignments:type_name -> chronik.metadata.v1.Reassignment
-	5,  // 26: chronik.metadata.v1.CreateTopicRequest.configs:type_name -> chronik.metadata.v1.OptionalConfig
-	51, // 27: chronik.metadata.v1.CreatePartitionsRequest.assignments:type_name -> chronik.metadata.v1.Assignment
-	8,  // 28: chronik.metadata.v1.AlterConfigRequest.changes:type_name -> chronik.metadata.v1.ConfigChange
-	12, // 29: chronik.metadata.v1.SucceedRequest.partitions:type_name -> chronik.metadata.v1.PartitionSuccession
-	52, // 30: chronik.metadata.v1.PartitionSuccession.succession:type_name -> chronik.metadata.v1.Succession
-	16, // 31: chronik.metadata.v1.UpdateFeaturesRequest.updates:type_name -> chronik.metadata.v1.FeatureUpdate
-	53, // 32: chronik.metadata.v1.CreateAclsRequest.acls:type_name -> chronik.metadata.v1.Acl
-	22, // 33: chronik.metadata.v1.DeleteAclsRequest.filters:type_name -> chronik.metadata.v1.AclFilter
-	54, // 34: chronik.metadata.v1.AlterQuotaRequest.entity:type_name -> chronik.metadata.v1.EntityPart
-	21, // 35: chronik.metadata.v1.AlterQuotaRequest.limits:type_name -> chronik.metadata.v1.LimitChange
-	24, // 36: chronik.metadata.v1.Outcome.event:type_name -> chronik.metadata.v1.Event
-	36, // 37: chronik.metadata.v1.Outcome.quorum:type_name -> chronik.metadata.v1.Quorum
-	25, // 38: chronik.metadata.v1.Event.cluster_formed:type_name -> chronik.metadata.v1.ClusterFormed
-	26, // 39: chronik.metadata.v1.Event.broker_registered:type_name -> chronik.metadata.v1.BrokerRegistered
-	55, // 40: chronik.metadata.v1.Event.broker_unregistered:type_name -> chronik.metadata.v1.Broker
-	56, // 41: chronik.metadata.v1.Event.broker_expected:type_name -> chronik.metadata.v1.Expected
-	57, // 42: chronik.metadata.v1.Event.topic_created:type_name -> chronik.metadata.v1.Topic
-	57, // 43: chronik.metadata.v1.Event.topic_deleted:type_name -> chronik.metadata.v1.Topic
-	27, // 44: chronik.metadata.v1.Event.partitions_created:type_name -> chronik.metadata.v1.PartitionsCreated
-	57, // 45: chronik.metadata.v1.Event.topic_configured:type_name -> chronik.metadata.v1.Topic
-	28, // 46: chronik.metadata.v1.Event.broker_configured:type_name -> chronik.metadata.v1.BrokerConfigured
-	29, // 47: chronik.metadata.v1.Event.producer_ids_allocated:type_name -> chronik.metadata.v1.ProducerIdsAllocated
-	32, // 48: chronik.metadata.v1.Event.partitions_reassigned:type_name -> chronik.metadata.v1.PartitionsReassigned
-	35, // 49: chronik.metadata.v1.Event.reassignment_completed:type_name -> chronik.metadata.v1.ReassignmentCompleted
-	33, // 50: chronik.metadata.v1.Event.reassignments_planned:type_name -> chronik.metadata.v1.ReassignmentsPlanned
-	58, // 51: chronik.metadata.v1.Event.features_updated:type_name -> chronik.metadata.v1.UpdateFeatures
-	59, // 52: chronik.metadata.v1.Event.acls_altered:type_name -> chronik.metadata.v1.AlterAcls
-	31, // 53: chronik.metadata.v1.Event.credential_altered:type_name -> chronik.metadata.v1.CredentialAltered
-	60, // 54: chronik.metadata.v1.Event.quota_altered:type_name -> chronik.metadata.v1.Quota
-	30, // 55: chronik.metadata.v1.Event.tokens_altered:type_name -> chronik.metadata.v1.TokensAltered
-	48, // 56: chronik.metadata.v1.Event.members_altered:type_name -> chronik.metadata.v1.AlterMembers
-	55, // 57: chronik.metadata.v1.BrokerRegistered.broker:type_name -> chronik.metadata.v1.Broker
-	55, // 58: chronik.metadata.v1.BrokerRegistered.previous:type_name -> chronik.metadata.v1.Broker
-	57, // 59: chronik.metadata.v1.BrokerRegistered.topics:type_name -> chronik.metadata.v1.Topic
-	57, // 60: chronik.metadata.v1.PartitionsCreated.topic:type_name -> chronik.metadata.v1.Topic
-	57, // 61: chronik.metadata.v1.PartitionsReassigned.topic:type_name -> chronik.metadata.v1.Topic
-	34, // 62: chronik.metadata.v1.PartitionsReassigned.refounded:type_name -> chronik.metadata.v1.Refounded
-	34, // 63: chronik.metadata.v1.ReassignmentsPlanned.refounded:type_name -> chronik.metadata.v1.Refounded
-	57, // 64: chronik.metadata.v1.ReassignmentCompleted.topic:type_name -> chronik.metadata.v1.Topic
-	37, // 65: chronik.metadata.v1.Quorum.members:type_name -> chronik.metadata.v1.QuorumMember
-	0,  // 66: chronik.metadata.v1.Standing.state:type_name -> chronik.metadata.v1.State
-	39, // 67: chronik.metadata.v1.Standing.founders:type_name -> chronik.metadata.v1.Founder
-	68, // [68:68] is the sub-list for method output_type
-	68, // [68:68] is the sub-list for method input_type
-	68, // [68:68] is the sub-list for extension type_name
-	68, // [68:68] is the sub-list for extension extendee
-	0,  // [0:68] is the sub-list for field type_name
+	48, // 19: chronik.metadata.v1.Question.alter_credential:type_name -> chronik.metadata.v1.AlterCredential
+	20, // 20: chronik.metadata.v1.Question.alter_quota:type_name -> chronik.metadata.v1.AlterQuotaRequest
+	49, // 21: chronik.metadata.v1.Question.create_token:type_name -> chronik.metadata.v1.Token
+	21, // 22: chronik.metadata.v1.Question.limit_token:type_name -> chronik.metadata.v1.LimitTokenRequest
+	50, // 23: chronik.metadata.v1.Question.alter_members:type_name -> chronik.metadata.v1.AlterMembers
+	11, // 24: chronik.metadata.v1.Question.set_maintenance:type_name -> chronik.metadata.v1.MaintenanceRequest
+	51, // 25: chronik.metadata.v1.SeatWitnessesRequest.left:type_name -> chronik.metadata.v1.Seat
+	52, // 26: chronik.metadata.v1.CreateTopicRequest.assignments:type_name -> chronik.metadata.v1.Reassignment
+	5,  // 27: chronik.metadata.v1.CreateTopicRequest.configs:type_name -> chronik.metadata.v1.OptionalConfig
+	53, // 28: chronik.metadata.v1.CreatePartitionsRequest.assignments:type_name -> chronik.metadata.v1.Assignment
+	8,  // 29: chronik.metadata.v1.AlterConfigRequest.changes:type_name -> chronik.metadata.v1.ConfigChange
+	13, // 30: chronik.metadata.v1.SucceedRequest.partitions:type_name -> chronik.metadata.v1.PartitionSuccession
+	54, // 31: chronik.metadata.v1.PartitionSuccession.succession:type_name -> chronik.metadata.v1.Succession
+	17, // 32: chronik.metadata.v1.UpdateFeaturesRequest.updates:type_name -> chronik.metadata.v1.FeatureUpdate
+	55, // 33: chronik.metadata.v1.CreateAclsRequest.acls:type_name -> chronik.metadata.v1.Acl
+	23, // 34: chronik.metadata.v1.DeleteAclsRequest.filters:type_name -> chronik.metadata.v1.AclFilter
+	56, // 35: chronik.metadata.v1.AlterQuotaRequest.entity:type_name -> chronik.metadata.v1.EntityPart
+	22, // 36: chronik.metadata.v1.AlterQuotaRequest.limits:type_name -> chronik.metadata.v1.LimitChange
+	25, // 37: chronik.metadata.v1.Outcome.event:type_name -> chronik.metadata.v1.Event
+	38, // 38: chronik.metadata.v1.Outcome.quorum:type_name -> chronik.metadata.v1.Quorum
+	27, // 39: chronik.metadata.v1.Event.cluster_formed:type_name -> chronik.metadata.v1.ClusterFormed
+	28, // 40: chronik.metadata.v1.Event.broker_registered:type_name -> chronik.metadata.v1.BrokerRegistered
+	57, // 41: chronik.metadata.v1.Event.broker_unregistered:type_name -> chronik.metadata.v1.Broker
+	58, // 42: chronik.metadata.v1.Event.broker_expected:type_name -> chronik.metadata.v1.Expected
+	59, // 43: chronik.metadata.v1.Event.topic_created:type_name -> chronik.metadata.v1.Topic
+	59, // 44: chronik.metadata.v1.Event.topic_deleted:type_name -> chronik.metadata.v1.Topic
+	29, // 45: chronik.metadata.v1.Event.partitions_created:type_name -> chronik.metadata.v1.PartitionsCreated
+	59, // 46: chronik.metadata.v1.Event.topic_configured:type_name -> chronik.metadata.v1.Topic
+	30, // 47: chronik.metadata.v1.Event.broker_configured:type_name -> chronik.metadata.v1.BrokerConfigured
+	31, // 48: chronik.metadata.v1.Event.producer_ids_allocated:type_name -> chronik.metadata.v1.ProducerIdsAllocated
+	34, // 49: chronik.metadata.v1.Event.partitions_reassigned:type_name -> chronik.metadata.v1.PartitionsReassigned
+	37, // 50: chronik.metadata.v1.Event.reassignment_completed:type_name -> chronik.metadata.v1.ReassignmentCompleted
+	35, // 51: chronik.metadata.v1.Event.reassignments_planned:type_name -> chronik.metadata.v1.ReassignmentsPlanned
+	60, // 52: chronik.metadata.v1.Event.features_updated:type_name -> chronik.metadata.v1.UpdateFeatures
+	61, // 53: chronik.metadata.v1.Event.acls_altered:type_name -> chronik.metadata.v1.AlterAcls
+	33, // 54: chronik.metadata.v1.Event.credential_altered:type_name -> chronik.metadata.v1.CredentialAltered
+	62, // 55: chronik.metadata.v1.Event.quota_altered:type_name -> chronik.metadata.v1.Quota
+	32, // 56: chronik.metadata.v1.Event.tokens_altered:type_name -> chronik.metadata.v1.TokensAltered
+	50, // 57: chronik.metadata.v1.Event.members_altered:type_name -> chronik.metadata.v1.AlterMembers
+	26, // 58: chronik.metadata.v1.Event.placement_altered:type_name -> chronik.metadata.v1.PlacementAltered
+	57, // 59: chronik.metadata.v1.BrokerRegistered.broker:type_name -> chronik.metadata.v1.Broker
+	57, // 60: chronik.metadata.v1.BrokerRegistered.previous:type_name -> chronik.metadata.v1.Broker
+	59, // 61: chronik.metadata.v1.BrokerRegistered.topics:type_name -> chronik.metadata.v1.Topic
+	59, // 62: chronik.metadata.v1.PartitionsCreated.topic:type_name -> chronik.metadata.v1.Topic
+	59, // 63: chronik.metadata.v1.PartitionsReassigned.topic:type_name -> chronik.metadata.v1.Topic
+	36, // 64: chronik.metadata.v1.PartitionsReassigned.refounded:type_name -> chronik.metadata.v1.Refounded
+	36, // 65: chronik.metadata.v1.ReassignmentsPlanned.refounded:type_name -> chronik.metadata.v1.Refounded
+	59, // 66: chronik.metadata.v1.ReassignmentCompleted.topic:type_name -> chronik.metadata.v1.Topic
+	39, // 67: chronik.metadata.v1.Quorum.members:type_name -> chronik.metadata.v1.QuorumMember
+	0,  // 68: chronik.metadata.v1.Standing.state:type_name -> chronik.metadata.v1.State
+	41, // 69: chronik.metadata.v1.Standing.founders:type_name -> chronik.metadata.v1.Founder
+	70, // [70:70] is the sub-list for method output_type
+	70, // [70:70] is the sub-list for method input_type
+	70, // [70:70] is the sub-list for extension type_name
+	70, // [70:70] is the sub-list for extension extendee
+	0,  // [0:70] is the sub-list for field type_name
 }
 
 func init() { file_forward_proto_init() }
@@ -3688,11 +3871,14 @@ func file_forward_proto_init() {
 		(*Question_CreateToken)(nil),
 		(*Question_LimitToken)(nil),
 		(*Question_AlterMembers)(nil),
+		(*Question_CancelDrain)(nil),
+		(*Question_SetMaintenance)(nil),
+		(*Question_SetAutomaticMoves)(nil),
 	}
 	file_forward_proto_msgTypes[1].OneofWrappers = []any{}
 	file_forward_proto_msgTypes[4].OneofWrappers = []any{}
-	file_forward_proto_msgTypes[21].OneofWrappers = []any{}
-	file_forward_proto_msgTypes[23].OneofWrappers = []any{
+	file_forward_proto_msgTypes[22].OneofWrappers = []any{}
+	file_forward_proto_msgTypes[24].OneofWrappers = []any{
 		(*Event_ClusterFormed)(nil),
 		(*Event_BrokerRegistered)(nil),
 		(*Event_BrokerUnregistered)(nil),
@@ -3714,6 +3900,7 @@ func file_forward_proto_init() {
 		(*Event_TokensAltered)(nil),
 		(*Event_ClientMetricsConfigured)(nil),
 		(*Event_MembersAltered)(nil),
+		(*Event_PlacementAltered)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -3721,7 +3908,7 @@ func file_forward_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_forward_proto_rawDesc), len(file_forward_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   39,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

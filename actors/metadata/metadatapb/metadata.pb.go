@@ -100,7 +100,9 @@ type Command struct {
 	//	*Command_AlterQuota
 	//	*Command_AlterTokens
 	//	*Command_AlterMembers
+	//	*Command_AlterPlacement
 	Kind          isCommand_Kind `protobuf_oneof:"kind"`
+	Format        int32          `protobuf:"varint,21,opt,name=format,proto3" json:"format,omitempty"` // if set, every broker has to read this format from this command on; since format 8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -304,6 +306,22 @@ func (x *Command) GetAlterMembers() *AlterMembers {
 	return nil
 }
 
+func (x *Command) GetAlterPlacement() *AlterPlacement {
+	if x != nil {
+		if x, ok := x.Kind.(*Command_AlterPlacement); ok {
+			return x.AlterPlacement
+		}
+	}
+	return nil
+}
+
+func (x *Command) GetFormat() int32 {
+	if x != nil {
+		return x.Format
+	}
+	return 0
+}
+
 type isCommand_Kind interface {
 	isCommand_Kind()
 }
@@ -380,6 +398,10 @@ type Command_AlterMembers struct {
 	AlterMembers *AlterMembers `protobuf:"bytes,20,opt,name=alter_members,json=alterMembers,proto3,oneof"`
 }
 
+type Command_AlterPlacement struct {
+	AlterPlacement *AlterPlacement `protobuf:"bytes,22,opt,name=alter_placement,json=alterPlacement,proto3,oneof"`
+}
+
 func (*Command_FormCluster) isCommand_Kind() {}
 
 func (*Command_RegisterBroker) isCommand_Kind() {}
@@ -415,6 +437,8 @@ func (*Command_AlterQuota) isCommand_Kind() {}
 func (*Command_AlterTokens) isCommand_Kind() {}
 
 func (*Command_AlterMembers) isCommand_Kind() {}
+
+func (*Command_AlterPlacement) isCommand_Kind() {}
 
 // FormCluster is the first command of a cluster: it gives the cluster its id and its feature levels.
 type FormCluster struct {
@@ -514,10 +538,11 @@ type RegisterBroker struct {
 	Raft      string                 `protobuf:"bytes,5,opt,name=raft,proto3" json:"raft,omitempty"` // address that the other brokers reach it at
 	// The directory holds nothing yet: the broker was not there when the metadata log began, or has lost what
 	// it held. Such a broker is never taken for the first incarnation of a founder.
-	Empty         bool            `protobuf:"varint,6,opt,name=empty,proto3" json:"empty,omitempty"`
-	Features      []*FeatureRange `protobuf:"bytes,7,rep,name=features,proto3" json:"features,omitempty"` // that the broker serves, by name
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Empty          bool            `protobuf:"varint,6,opt,name=empty,proto3" json:"empty,omitempty"`
+	Features       []*FeatureRange `protobuf:"bytes,7,rep,name=features,proto3" json:"features,omitempty"`                                    // that the broker serves, by name
+	AutomaticMoves bool            `protobuf:"varint,8,opt,name=automatic_moves,json=automaticMoves,proto3" json:"automatic_moves,omitempty"` // this registration completes the bootstrap of a cluster; since format 8
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RegisterBroker) Reset() {
@@ -597,6 +622,13 @@ func (x *RegisterBroker) GetFeatures() []*FeatureRange {
 		return x.Features
 	}
 	return nil
+}
+
+func (x *RegisterBroker) GetAutomaticMoves() bool {
+	if x != nil {
+		return x.AutomaticMoves
+	}
+	return false
 }
 
 // FeatureRange is the levels of a feature that a broker serves, both included.
@@ -848,6 +880,7 @@ type Assignment struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Brokers       []int32                `protobuf:"varint,1,rep,packed,name=brokers,proto3" json:"brokers,omitempty"`
 	Witness       *int32                 `protobuf:"varint,2,opt,name=witness,proto3,oneof" json:"witness,omitempty"` // broker of a voter without data
+	Pinned        bool                   `protobuf:"varint,3,opt,name=pinned,proto3" json:"pinned,omitempty"`         // a client chose the brokers; since format 8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -894,6 +927,13 @@ func (x *Assignment) GetWitness() int32 {
 		return *x.Witness
 	}
 	return 0
+}
+
+func (x *Assignment) GetPinned() bool {
+	if x != nil {
+		return x.Pinned
+	}
+	return false
 }
 
 // DeleteTopic removes a topic with its partitions and configs.
@@ -1984,6 +2024,8 @@ type Reassignment struct {
 	Partition     int32                  `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	Brokers       []int32                `protobuf:"varint,2,rep,packed,name=brokers,proto3" json:"brokers,omitempty"` // the preferred leader first; empty to go back to what was before
 	Succession    *Succession            `protobuf:"bytes,3,opt,name=succession,proto3" json:"succession,omitempty"`   // since format 2 of the metadata
+	Reason        uint32                 `protobuf:"varint,4,opt,name=reason,proto3" json:"reason,omitempty"`          // an image.Reason; since format 8
+	Pin           bool                   `protobuf:"varint,5,opt,name=pin,proto3" json:"pin,omitempty"`                // a client chose the brokers; since format 8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2037,6 +2079,20 @@ func (x *Reassignment) GetSuccession() *Succession {
 		return x.Succession
 	}
 	return nil
+}
+
+func (x *Reassignment) GetReason() uint32 {
+	if x != nil {
+		return x.Reason
+	}
+	return 0
+}
+
+func (x *Reassignment) GetPin() bool {
+	if x != nil {
+		return x.Pin
+	}
+	return false
 }
 
 // Succession says what the members of a group have told of it: some will never speak again. If the others cannot
@@ -2117,6 +2173,7 @@ type CompleteReassignment struct {
 	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"` // 16 bytes
 	Partition     int32                  `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	Target        []uint64               `protobuf:"varint,3,rep,packed,name=target,proto3" json:"target,omitempty"` // replica ids in any order
+	Epoch         uint64                 `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`          // of the assignment that the group has reached; since format 8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2170,6 +2227,13 @@ func (x *CompleteReassignment) GetTarget() []uint64 {
 		return x.Target
 	}
 	return nil
+}
+
+func (x *CompleteReassignment) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
 }
 
 // SeatWitnesses says which brokers hold the voters without data of partitions of one topic.
@@ -2294,6 +2358,197 @@ func (x *Seat) GetDismiss() bool {
 	return false
 }
 
+// AlterPlacement changes what the reconciler works towards. Since format 8 of the metadata.
+type AlterPlacement struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Nodes          []*NodeChange          `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	AutomaticMoves *uint32                `protobuf:"varint,2,opt,name=automatic_moves,json=automaticMoves,proto3,oneof" json:"automatic_moves,omitempty"` // an image.AutomaticMoves
+	Balancing      *uint32                `protobuf:"varint,3,opt,name=balancing,proto3,oneof" json:"balancing,omitempty"`                                 // an image.Balancing
+	Unpin          bool                   `protobuf:"varint,4,opt,name=unpin,proto3" json:"unpin,omitempty"`                                               // all partitions may be moved again
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *AlterPlacement) Reset() {
+	*x = AlterPlacement{}
+	mi := &file_metadata_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AlterPlacement) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AlterPlacement) ProtoMessage() {}
+
+func (x *AlterPlacement) ProtoReflect() protoreflect.Message {
+	mi := &file_metadata_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AlterPlacement.ProtoReflect.Descriptor instead.
+func (*AlterPlacement) Descriptor() ([]byte, []int) {
+	return file_metadata_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *AlterPlacement) GetNodes() []*NodeChange {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+func (x *AlterPlacement) GetAutomaticMoves() uint32 {
+	if x != nil && x.AutomaticMoves != nil {
+		return *x.AutomaticMoves
+	}
+	return 0
+}
+
+func (x *AlterPlacement) GetBalancing() uint32 {
+	if x != nil && x.Balancing != nil {
+		return *x.Balancing
+	}
+	return 0
+}
+
+func (x *AlterPlacement) GetUnpin() bool {
+	if x != nil {
+		return x.Unpin
+	}
+	return false
+}
+
+// NodeChange replaces the state of a registered broker.
+type NodeChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            int32                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	State         *NodeState             `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"` // not set for an active broker that has not failed
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeChange) Reset() {
+	*x = NodeChange{}
+	mi := &file_metadata_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeChange) ProtoMessage() {}
+
+func (x *NodeChange) ProtoReflect() protoreflect.Message {
+	mi := &file_metadata_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeChange.ProtoReflect.Descriptor instead.
+func (*NodeChange) Descriptor() ([]byte, []int) {
+	return file_metadata_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *NodeChange) GetId() int32 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *NodeChange) GetState() *NodeState {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+// NodeState is the stored form of image.Lifecycle.
+type NodeState struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	State         uint32                 `protobuf:"varint,1,opt,name=state,proto3" json:"state,omitempty"` // an image.NodeState
+	Failed        bool                   `protobuf:"varint,2,opt,name=failed,proto3" json:"failed,omitempty"`
+	FewerReplicas bool                   `protobuf:"varint,3,opt,name=fewer_replicas,json=fewerReplicas,proto3" json:"fewer_replicas,omitempty"`
+	ForceAfterMs  int64                  `protobuf:"varint,4,opt,name=force_after_ms,json=forceAfterMs,proto3" json:"force_after_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeState) Reset() {
+	*x = NodeState{}
+	mi := &file_metadata_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeState) ProtoMessage() {}
+
+func (x *NodeState) ProtoReflect() protoreflect.Message {
+	mi := &file_metadata_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeState.ProtoReflect.Descriptor instead.
+func (*NodeState) Descriptor() ([]byte, []int) {
+	return file_metadata_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *NodeState) GetState() uint32 {
+	if x != nil {
+		return x.State
+	}
+	return 0
+}
+
+func (x *NodeState) GetFailed() bool {
+	if x != nil {
+		return x.Failed
+	}
+	return false
+}
+
+func (x *NodeState) GetFewerReplicas() bool {
+	if x != nil {
+		return x.FewerReplicas
+	}
+	return false
+}
+
+func (x *NodeState) GetForceAfterMs() int64 {
+	if x != nil {
+		return x.ForceAfterMs
+	}
+	return 0
+}
+
 // ExpectBroker announces a broker that will register.
 type ExpectBroker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2304,7 +2559,7 @@ type ExpectBroker struct {
 
 func (x *ExpectBroker) Reset() {
 	*x = ExpectBroker{}
-	mi := &file_metadata_proto_msgTypes[30]
+	mi := &file_metadata_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2316,7 +2571,7 @@ func (x *ExpectBroker) String() string {
 func (*ExpectBroker) ProtoMessage() {}
 
 func (x *ExpectBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[30]
+	mi := &file_metadata_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2329,7 +2584,7 @@ func (x *ExpectBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectBroker.ProtoReflect.Descriptor instead.
 func (*ExpectBroker) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{30}
+	return file_metadata_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ExpectBroker) GetBroker() *Expected {
@@ -2351,7 +2606,7 @@ type Expected struct {
 
 func (x *Expected) Reset() {
 	*x = Expected{}
-	mi := &file_metadata_proto_msgTypes[31]
+	mi := &file_metadata_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2363,7 +2618,7 @@ func (x *Expected) String() string {
 func (*Expected) ProtoMessage() {}
 
 func (x *Expected) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[31]
+	mi := &file_metadata_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2376,7 +2631,7 @@ func (x *Expected) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expected.ProtoReflect.Descriptor instead.
 func (*Expected) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{31}
+	return file_metadata_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Expected) GetId() int32 {
@@ -2402,34 +2657,38 @@ func (x *Expected) GetKafka() string {
 
 // Snapshot is the whole image. Lists are sorted, so equal images have equal snapshots.
 type Snapshot struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	ClusterId      string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
-	Version        uint64                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"` // commands applied
-	NextGroup      uint64                 `protobuf:"varint,3,opt,name=next_group,json=nextGroup,proto3" json:"next_group,omitempty"`
-	NextProducerId int64                  `protobuf:"varint,4,opt,name=next_producer_id,json=nextProducerId,proto3" json:"next_producer_id,omitempty"`
-	Brokers        []*Broker              `protobuf:"bytes,5,rep,name=brokers,proto3" json:"brokers,omitempty"`                                     // by id
-	Topics         []*Topic               `protobuf:"bytes,6,rep,name=topics,proto3" json:"topics,omitempty"`                                       // by name
-	DefaultConfigs []*Config              `protobuf:"bytes,7,rep,name=default_configs,json=defaultConfigs,proto3" json:"default_configs,omitempty"` // of all brokers, by name
-	BrokerConfigs  []*BrokerConfigs       `protobuf:"bytes,8,rep,name=broker_configs,json=brokerConfigs,proto3" json:"broker_configs,omitempty"`    // by broker
-	Features       []*Feature             `protobuf:"bytes,9,rep,name=features,proto3" json:"features,omitempty"`                                   // by name
-	Expected       []*Expected            `protobuf:"bytes,10,rep,name=expected,proto3" json:"expected,omitempty"`                                  // by id
-	Retired        []*Retired             `protobuf:"bytes,11,rep,name=retired,proto3" json:"retired,omitempty"`                                    // by id
-	Founders       []int32                `protobuf:"varint,12,rep,packed,name=founders,proto3" json:"founders,omitempty"`                          // ascending
-	GroupConfigs   []*GroupConfigs        `protobuf:"bytes,13,rep,name=group_configs,json=groupConfigs,proto3" json:"group_configs,omitempty"`      // by group
-	Acls           []*Acl                 `protobuf:"bytes,14,rep,name=acls,proto3" json:"acls,omitempty"`                                          // by resource
-	Credentials    []*Credential          `protobuf:"bytes,15,rep,name=credentials,proto3" json:"credentials,omitempty"`                            // by user and mechanism
-	Secret         []byte                 `protobuf:"bytes,16,opt,name=secret,proto3" json:"secret,omitempty"`                                      // random, and never told to clients
-	Quotas         []*Quota               `protobuf:"bytes,17,rep,name=quotas,proto3" json:"quotas,omitempty"`                                      // in the order of their entities
-	Tokens         []*Token               `protobuf:"bytes,18,rep,name=tokens,proto3" json:"tokens,omitempty"`                                      // by id
-	ClientMetrics  []*ClientMetrics       `protobuf:"bytes,19,rep,name=client_metrics,json=clientMetrics,proto3" json:"client_metrics,omitempty"`   // by name
-	Members        []*Member              `protobuf:"bytes,20,rep,name=members,proto3" json:"members,omitempty"`                                    // by principal and group
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	ClusterId        string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	Version          uint64                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"` // commands applied
+	NextGroup        uint64                 `protobuf:"varint,3,opt,name=next_group,json=nextGroup,proto3" json:"next_group,omitempty"`
+	NextProducerId   int64                  `protobuf:"varint,4,opt,name=next_producer_id,json=nextProducerId,proto3" json:"next_producer_id,omitempty"`
+	Brokers          []*Broker              `protobuf:"bytes,5,rep,name=brokers,proto3" json:"brokers,omitempty"`                                     // by id
+	Topics           []*Topic               `protobuf:"bytes,6,rep,name=topics,proto3" json:"topics,omitempty"`                                       // by name
+	DefaultConfigs   []*Config              `protobuf:"bytes,7,rep,name=default_configs,json=defaultConfigs,proto3" json:"default_configs,omitempty"` // of all brokers, by name
+	BrokerConfigs    []*BrokerConfigs       `protobuf:"bytes,8,rep,name=broker_configs,json=brokerConfigs,proto3" json:"broker_configs,omitempty"`    // by broker
+	Features         []*Feature             `protobuf:"bytes,9,rep,name=features,proto3" json:"features,omitempty"`                                   // by name
+	Expected         []*Expected            `protobuf:"bytes,10,rep,name=expected,proto3" json:"expected,omitempty"`                                  // by id
+	Retired          []*Retired             `protobuf:"bytes,11,rep,name=retired,proto3" json:"retired,omitempty"`                                    // by id
+	Founders         []int32                `protobuf:"varint,12,rep,packed,name=founders,proto3" json:"founders,omitempty"`                          // ascending
+	GroupConfigs     []*GroupConfigs        `protobuf:"bytes,13,rep,name=group_configs,json=groupConfigs,proto3" json:"group_configs,omitempty"`      // by group
+	Acls             []*Acl                 `protobuf:"bytes,14,rep,name=acls,proto3" json:"acls,omitempty"`                                          // by resource
+	Credentials      []*Credential          `protobuf:"bytes,15,rep,name=credentials,proto3" json:"credentials,omitempty"`                            // by user and mechanism
+	Secret           []byte                 `protobuf:"bytes,16,opt,name=secret,proto3" json:"secret,omitempty"`                                      // random, and never told to clients
+	Quotas           []*Quota               `protobuf:"bytes,17,rep,name=quotas,proto3" json:"quotas,omitempty"`                                      // in the order of their entities
+	Tokens           []*Token               `protobuf:"bytes,18,rep,name=tokens,proto3" json:"tokens,omitempty"`                                      // by id
+	ClientMetrics    []*ClientMetrics       `protobuf:"bytes,19,rep,name=client_metrics,json=clientMetrics,proto3" json:"client_metrics,omitempty"`   // by name
+	Members          []*Member              `protobuf:"bytes,20,rep,name=members,proto3" json:"members,omitempty"`                                    // by principal and group
+	Format           int32                  `protobuf:"varint,21,opt,name=format,proto3" json:"format,omitempty"`                                     // the highest of all commands; this field and the following ones since format 8
+	AutomaticMoves   uint32                 `protobuf:"varint,22,opt,name=automatic_moves,json=automaticMoves,proto3" json:"automatic_moves,omitempty"`
+	Balancing        uint32                 `protobuf:"varint,23,opt,name=balancing,proto3" json:"balancing,omitempty"`
+	PlacementVersion uint64                 `protobuf:"varint,24,opt,name=placement_version,json=placementVersion,proto3" json:"placement_version,omitempty"` // image version of the last AlterPlacement
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Snapshot) Reset() {
 	*x = Snapshot{}
-	mi := &file_metadata_proto_msgTypes[32]
+	mi := &file_metadata_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2441,7 +2700,7 @@ func (x *Snapshot) String() string {
 func (*Snapshot) ProtoMessage() {}
 
 func (x *Snapshot) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[32]
+	mi := &file_metadata_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2454,7 +2713,7 @@ func (x *Snapshot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snapshot.ProtoReflect.Descriptor instead.
 func (*Snapshot) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{32}
+	return file_metadata_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Snapshot) GetClusterId() string {
@@ -2597,6 +2856,34 @@ func (x *Snapshot) GetMembers() []*Member {
 	return nil
 }
 
+func (x *Snapshot) GetFormat() int32 {
+	if x != nil {
+		return x.Format
+	}
+	return 0
+}
+
+func (x *Snapshot) GetAutomaticMoves() uint32 {
+	if x != nil {
+		return x.AutomaticMoves
+	}
+	return 0
+}
+
+func (x *Snapshot) GetBalancing() uint32 {
+	if x != nil {
+		return x.Balancing
+	}
+	return 0
+}
+
+func (x *Snapshot) GetPlacementVersion() uint64 {
+	if x != nil {
+		return x.PlacementVersion
+	}
+	return 0
+}
+
 // Broker is a registered broker.
 type Broker struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2609,13 +2896,14 @@ type Broker struct {
 	Raft          string                 `protobuf:"bytes,7,opt,name=raft,proto3" json:"raft,omitempty"`
 	Joined        uint64                 `protobuf:"varint,8,opt,name=joined,proto3" json:"joined,omitempty"`    // image version of its first registration
 	Features      []*FeatureRange        `protobuf:"bytes,9,rep,name=features,proto3" json:"features,omitempty"` // that it serves, by name
+	State         *NodeState             `protobuf:"bytes,10,opt,name=state,proto3" json:"state,omitempty"`      // since format 8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_metadata_proto_msgTypes[33]
+	mi := &file_metadata_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2627,7 +2915,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[33]
+	mi := &file_metadata_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2640,7 +2928,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{33}
+	return file_metadata_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Broker) GetId() int32 {
@@ -2706,6 +2994,13 @@ func (x *Broker) GetFeatures() []*FeatureRange {
 	return nil
 }
 
+func (x *Broker) GetState() *NodeState {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
 // Retired is a broker that was unregistered.
 type Retired struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2717,7 +3012,7 @@ type Retired struct {
 
 func (x *Retired) Reset() {
 	*x = Retired{}
-	mi := &file_metadata_proto_msgTypes[34]
+	mi := &file_metadata_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2729,7 +3024,7 @@ func (x *Retired) String() string {
 func (*Retired) ProtoMessage() {}
 
 func (x *Retired) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[34]
+	mi := &file_metadata_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2742,7 +3037,7 @@ func (x *Retired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retired.ProtoReflect.Descriptor instead.
 func (*Retired) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{34}
+	return file_metadata_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Retired) GetId() int32 {
@@ -2772,7 +3067,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_metadata_proto_msgTypes[35]
+	mi := &file_metadata_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2784,7 +3079,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[35]
+	mi := &file_metadata_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2797,7 +3092,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{35}
+	return file_metadata_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Topic) GetName() string {
@@ -2842,13 +3137,16 @@ type Partition struct {
 	Former        []uint64               `protobuf:"varint,9,rep,packed,name=former,proto3" json:"former,omitempty"`                          // groups that the partition had before, the newest first
 	Witness       uint64                 `protobuf:"varint,10,opt,name=witness,proto3" json:"witness,omitempty"`                              // voter without data, which is none of `replicas`; 0 for none
 	Dismissed     []uint64               `protobuf:"varint,11,rep,packed,name=dismissed,proto3" json:"dismissed,omitempty"`                   // earlier witnesses that the group may still count on
+	Epoch         uint64                 `protobuf:"varint,12,opt,name=epoch,proto3" json:"epoch,omitempty"`                                  // this field and the following ones since format 8
+	Pinned        bool                   `protobuf:"varint,13,opt,name=pinned,proto3" json:"pinned,omitempty"`
+	Reason        uint32                 `protobuf:"varint,14,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_metadata_proto_msgTypes[36]
+	mi := &file_metadata_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2860,7 +3158,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[36]
+	mi := &file_metadata_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2873,7 +3171,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{36}
+	return file_metadata_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Partition) GetGroup() uint64 {
@@ -2953,6 +3251,27 @@ func (x *Partition) GetDismissed() []uint64 {
 	return nil
 }
 
+func (x *Partition) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *Partition) GetPinned() bool {
+	if x != nil {
+		return x.Pinned
+	}
+	return false
+}
+
+func (x *Partition) GetReason() uint32 {
+	if x != nil {
+		return x.Reason
+	}
+	return 0
+}
+
 // Config is one dynamic config.
 type Config struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2964,7 +3283,7 @@ type Config struct {
 
 func (x *Config) Reset() {
 	*x = Config{}
-	mi := &file_metadata_proto_msgTypes[37]
+	mi := &file_metadata_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2976,7 +3295,7 @@ func (x *Config) String() string {
 func (*Config) ProtoMessage() {}
 
 func (x *Config) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[37]
+	mi := &file_metadata_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2989,7 +3308,7 @@ func (x *Config) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Config.ProtoReflect.Descriptor instead.
 func (*Config) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{37}
+	return file_metadata_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Config) GetName() string {
@@ -3017,7 +3336,7 @@ type BrokerConfigs struct {
 
 func (x *BrokerConfigs) Reset() {
 	*x = BrokerConfigs{}
-	mi := &file_metadata_proto_msgTypes[38]
+	mi := &file_metadata_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3029,7 +3348,7 @@ func (x *BrokerConfigs) String() string {
 func (*BrokerConfigs) ProtoMessage() {}
 
 func (x *BrokerConfigs) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[38]
+	mi := &file_metadata_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +3361,7 @@ func (x *BrokerConfigs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerConfigs.ProtoReflect.Descriptor instead.
 func (*BrokerConfigs) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{38}
+	return file_metadata_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *BrokerConfigs) GetBroker() int32 {
@@ -3070,7 +3389,7 @@ type GroupConfigs struct {
 
 func (x *GroupConfigs) Reset() {
 	*x = GroupConfigs{}
-	mi := &file_metadata_proto_msgTypes[39]
+	mi := &file_metadata_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3082,7 +3401,7 @@ func (x *GroupConfigs) String() string {
 func (*GroupConfigs) ProtoMessage() {}
 
 func (x *GroupConfigs) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[39]
+	mi := &file_metadata_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3095,7 +3414,7 @@ func (x *GroupConfigs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupConfigs.ProtoReflect.Descriptor instead.
 func (*GroupConfigs) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{39}
+	return file_metadata_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *GroupConfigs) GetGroup() string {
@@ -3123,7 +3442,7 @@ type ClientMetrics struct {
 
 func (x *ClientMetrics) Reset() {
 	*x = ClientMetrics{}
-	mi := &file_metadata_proto_msgTypes[40]
+	mi := &file_metadata_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3135,7 +3454,7 @@ func (x *ClientMetrics) String() string {
 func (*ClientMetrics) ProtoMessage() {}
 
 func (x *ClientMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[40]
+	mi := &file_metadata_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3148,7 +3467,7 @@ func (x *ClientMetrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientMetrics.ProtoReflect.Descriptor instead.
 func (*ClientMetrics) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{40}
+	return file_metadata_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ClientMetrics) GetName() string {
@@ -3176,7 +3495,7 @@ type Feature struct {
 
 func (x *Feature) Reset() {
 	*x = Feature{}
-	mi := &file_metadata_proto_msgTypes[41]
+	mi := &file_metadata_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3188,7 +3507,7 @@ func (x *Feature) String() string {
 func (*Feature) ProtoMessage() {}
 
 func (x *Feature) ProtoReflect() protoreflect.Message {
-	mi := &file_metadata_proto_msgTypes[41]
+	mi := &file_metadata_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3201,7 +3520,7 @@ func (x *Feature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Feature.ProtoReflect.Descriptor instead.
 func (*Feature) Descriptor() ([]byte, []int) {
-	return file_metadata_proto_rawDescGZIP(), []int{41}
+	return file_metadata_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Feature) GetName() string {
@@ -3222,7 +3541,7 @@ var File_metadata_proto protoreflect.FileDescriptor
 
 const file_metadata_proto_rawDesc = "" +
 	"\n" +
-	"\x0emetadata.proto\x12\x13chronik.metadata.v1\"\xa5\v\n" +
+	"\x0emetadata.proto\x12\x13chronik.metadata.v1\"\x8d\f\n" +
 	"\aCommand\x12E\n" +
 	"\fform_cluster\x18\x01 \x01(\v2 .chronik.metadata.v1.FormClusterH\x00R\vformCluster\x12N\n" +
 	"\x0fregister_broker\x18\x02 \x01(\v2#.chronik.metadata.v1.RegisterBrokerH\x00R\x0eregisterBroker\x12T\n" +
@@ -3244,7 +3563,9 @@ const file_metadata_proto_rawDesc = "" +
 	"\valter_quota\x18\x12 \x01(\v2\x1a.chronik.metadata.v1.QuotaH\x00R\n" +
 	"alterQuota\x12E\n" +
 	"\falter_tokens\x18\x13 \x01(\v2 .chronik.metadata.v1.AlterTokensH\x00R\valterTokens\x12H\n" +
-	"\ralter_members\x18\x14 \x01(\v2!.chronik.metadata.v1.AlterMembersH\x00R\falterMembersB\x06\n" +
+	"\ralter_members\x18\x14 \x01(\v2!.chronik.metadata.v1.AlterMembersH\x00R\falterMembers\x12N\n" +
+	"\x0falter_placement\x18\x16 \x01(\v2#.chronik.metadata.v1.AlterPlacementH\x00R\x0ealterPlacement\x12\x16\n" +
+	"\x06format\x18\x15 \x01(\x05R\x06formatB\x06\n" +
 	"\x04kindJ\x04\b\t\x10\n" +
 	"R\vset_feature\"\xda\x02\n" +
 	"\vFormCluster\x12\x1d\n" +
@@ -3257,7 +3578,7 @@ const file_metadata_proto_rawDesc = "" +
 	"\x06secret\x18\x06 \x01(\fR\x06secret\x1a;\n" +
 	"\rFeaturesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\xf8\x01\n" +
+	"\x05value\x18\x02 \x01(\x05R\x05value:\x028\x01\"\xa1\x02\n" +
 	"\x0eRegisterBroker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x1c\n" +
 	"\tdirectory\x18\x02 \x01(\fR\tdirectory\x12;\n" +
@@ -3265,7 +3586,8 @@ const file_metadata_proto_rawDesc = "" +
 	"\x04rack\x18\x04 \x01(\tR\x04rack\x12\x12\n" +
 	"\x04raft\x18\x05 \x01(\tR\x04raft\x12\x14\n" +
 	"\x05empty\x18\x06 \x01(\bR\x05empty\x12=\n" +
-	"\bfeatures\x18\a \x03(\v2!.chronik.metadata.v1.FeatureRangeR\bfeatures\"F\n" +
+	"\bfeatures\x18\a \x03(\v2!.chronik.metadata.v1.FeatureRangeR\bfeatures\x12'\n" +
+	"\x0fautomatic_moves\x18\b \x01(\bR\x0eautomaticMoves\"F\n" +
 	"\fFeatureRange\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03min\x18\x02 \x01(\x05R\x03min\x12\x10\n" +
@@ -3286,11 +3608,12 @@ const file_metadata_proto_rawDesc = "" +
 	"\aconfigs\x18\x04 \x03(\v2-.chronik.metadata.v1.CreateTopic.ConfigsEntryR\aconfigs\x1a:\n" +
 	"\fConfigsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"Q\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"i\n" +
 	"\n" +
 	"Assignment\x12\x18\n" +
 	"\abrokers\x18\x01 \x03(\x05R\abrokers\x12\x1d\n" +
-	"\awitness\x18\x02 \x01(\x05H\x00R\awitness\x88\x01\x01B\n" +
+	"\awitness\x18\x02 \x01(\x05H\x00R\awitness\x88\x01\x01\x12\x16\n" +
+	"\x06pinned\x18\x03 \x01(\bR\x06pinnedB\n" +
 	"\n" +
 	"\b_witness\"\x1d\n" +
 	"\vDeleteTopic\x12\x0e\n" +
@@ -3385,23 +3708,26 @@ const file_metadata_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2!.chronik.metadata.v1.ReassignmentR\n" +
 	"partitions\x12\x12\n" +
-	"\x04lost\x18\x03 \x03(\x05R\x04lost\"\x87\x01\n" +
+	"\x04lost\x18\x03 \x03(\x05R\x04lost\"\xb1\x01\n" +
 	"\fReassignment\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12\x18\n" +
 	"\abrokers\x18\x02 \x03(\x05R\abrokers\x12?\n" +
 	"\n" +
 	"succession\x18\x03 \x01(\v2\x1f.chronik.metadata.v1.SuccessionR\n" +
-	"succession\"b\n" +
+	"succession\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\rR\x06reason\x12\x10\n" +
+	"\x03pin\x18\x05 \x01(\bR\x03pin\"b\n" +
 	"\n" +
 	"Succession\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x12\n" +
 	"\x04lost\x18\x02 \x03(\x04R\x04lost\x12\x14\n" +
 	"\x05found\x18\x03 \x01(\bR\x05found\x12\x14\n" +
-	"\x05heirs\x18\x04 \x03(\x04R\x05heirs\"\\\n" +
+	"\x05heirs\x18\x04 \x03(\x04R\x05heirs\"r\n" +
 	"\x14CompleteReassignment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x16\n" +
-	"\x06target\x18\x03 \x03(\x04R\x06target\"P\n" +
+	"\x06target\x18\x03 \x03(\x04R\x06target\x12\x14\n" +
+	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\"P\n" +
 	"\rSeatWitnesses\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12/\n" +
 	"\x05seats\x18\x02 \x03(\v2\x19.chronik.metadata.v1.SeatR\x05seats\"z\n" +
@@ -3410,13 +3736,30 @@ const file_metadata_proto_rawDesc = "" +
 	"\x06broker\x18\x02 \x01(\x05H\x00R\x06broker\x88\x01\x01\x12\x12\n" +
 	"\x04left\x18\x03 \x03(\x04R\x04left\x12\x18\n" +
 	"\adismiss\x18\x04 \x01(\bR\adismissB\t\n" +
-	"\a_broker\"E\n" +
+	"\a_broker\"\xd0\x01\n" +
+	"\x0eAlterPlacement\x125\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x1f.chronik.metadata.v1.NodeChangeR\x05nodes\x12,\n" +
+	"\x0fautomatic_moves\x18\x02 \x01(\rH\x00R\x0eautomaticMoves\x88\x01\x01\x12!\n" +
+	"\tbalancing\x18\x03 \x01(\rH\x01R\tbalancing\x88\x01\x01\x12\x14\n" +
+	"\x05unpin\x18\x04 \x01(\bR\x05unpinB\x12\n" +
+	"\x10_automatic_movesB\f\n" +
+	"\n" +
+	"_balancing\"R\n" +
+	"\n" +
+	"NodeChange\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x05R\x02id\x124\n" +
+	"\x05state\x18\x02 \x01(\v2\x1e.chronik.metadata.v1.NodeStateR\x05state\"\x86\x01\n" +
+	"\tNodeState\x12\x14\n" +
+	"\x05state\x18\x01 \x01(\rR\x05state\x12\x16\n" +
+	"\x06failed\x18\x02 \x01(\bR\x06failed\x12%\n" +
+	"\x0efewer_replicas\x18\x03 \x01(\bR\rfewerReplicas\x12$\n" +
+	"\x0eforce_after_ms\x18\x04 \x01(\x03R\fforceAfterMs\"E\n" +
 	"\fExpectBroker\x125\n" +
 	"\x06broker\x18\x01 \x01(\v2\x1d.chronik.metadata.v1.ExpectedR\x06broker\"D\n" +
 	"\bExpected\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04raft\x18\x02 \x01(\tR\x04raft\x12\x14\n" +
-	"\x05kafka\x18\x03 \x01(\tR\x05kafka\"\x8c\b\n" +
+	"\x05kafka\x18\x03 \x01(\tR\x05kafka\"\x98\t\n" +
 	"\bSnapshot\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x18\n" +
@@ -3440,7 +3783,11 @@ const file_metadata_proto_rawDesc = "" +
 	"\x06quotas\x18\x11 \x03(\v2\x1a.chronik.metadata.v1.QuotaR\x06quotas\x122\n" +
 	"\x06tokens\x18\x12 \x03(\v2\x1a.chronik.metadata.v1.TokenR\x06tokens\x12I\n" +
 	"\x0eclient_metrics\x18\x13 \x03(\v2\".chronik.metadata.v1.ClientMetricsR\rclientMetrics\x125\n" +
-	"\amembers\x18\x14 \x03(\v2\x1b.chronik.metadata.v1.MemberR\amembers\"\xaa\x02\n" +
+	"\amembers\x18\x14 \x03(\v2\x1b.chronik.metadata.v1.MemberR\amembers\x12\x16\n" +
+	"\x06format\x18\x15 \x01(\x05R\x06format\x12'\n" +
+	"\x0fautomatic_moves\x18\x16 \x01(\rR\x0eautomaticMoves\x12\x1c\n" +
+	"\tbalancing\x18\x17 \x01(\rR\tbalancing\x12+\n" +
+	"\x11placement_version\x18\x18 \x01(\x04R\x10placementVersion\"\xe0\x02\n" +
 	"\x06Broker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12 \n" +
@@ -3450,7 +3797,9 @@ const file_metadata_proto_rawDesc = "" +
 	"\x04rack\x18\x06 \x01(\tR\x04rack\x12\x12\n" +
 	"\x04raft\x18\a \x01(\tR\x04raft\x12\x16\n" +
 	"\x06joined\x18\b \x01(\x04R\x06joined\x12=\n" +
-	"\bfeatures\x18\t \x03(\v2!.chronik.metadata.v1.FeatureRangeR\bfeatures\";\n" +
+	"\bfeatures\x18\t \x03(\v2!.chronik.metadata.v1.FeatureRangeR\bfeatures\x124\n" +
+	"\x05state\x18\n" +
+	" \x01(\v2\x1e.chronik.metadata.v1.NodeStateR\x05state\";\n" +
 	"\aRetired\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\rR\vincarnation\"\xa2\x01\n" +
@@ -3460,7 +3809,7 @@ const file_metadata_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x03 \x03(\v2\x1e.chronik.metadata.v1.PartitionR\n" +
 	"partitions\x125\n" +
-	"\aconfigs\x18\x04 \x03(\v2\x1b.chronik.metadata.v1.ConfigR\aconfigs\"\xb0\x02\n" +
+	"\aconfigs\x18\x04 \x03(\v2\x1b.chronik.metadata.v1.ConfigR\aconfigs\"\xf6\x02\n" +
 	"\tPartition\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x1a\n" +
 	"\breplicas\x18\x02 \x03(\x04R\breplicas\x12\x1a\n" +
@@ -3473,7 +3822,10 @@ const file_metadata_proto_rawDesc = "" +
 	"\x06former\x18\t \x03(\x04R\x06former\x12\x18\n" +
 	"\awitness\x18\n" +
 	" \x01(\x04R\awitness\x12\x1c\n" +
-	"\tdismissed\x18\v \x03(\x04R\tdismissed\"2\n" +
+	"\tdismissed\x18\v \x03(\x04R\tdismissed\x12\x14\n" +
+	"\x05epoch\x18\f \x01(\x04R\x05epoch\x12\x16\n" +
+	"\x06pinned\x18\r \x01(\bR\x06pinned\x12\x16\n" +
+	"\x06reason\x18\x0e \x01(\rR\x06reason\"2\n" +
 	"\x06Config\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"^\n" +
@@ -3507,7 +3859,7 @@ func file_metadata_proto_rawDescGZIP() []byte {
 }
 
 var file_metadata_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_metadata_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_metadata_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_metadata_proto_goTypes = []any{
 	(Resource)(0),                // 0: chronik.metadata.v1.Resource
 	(*Command)(nil),              // 1: chronik.metadata.v1.Command
@@ -3540,21 +3892,24 @@ var file_metadata_proto_goTypes = []any{
 	(*CompleteReassignment)(nil), // 28: chronik.metadata.v1.CompleteReassignment
 	(*SeatWitnesses)(nil),        // 29: chronik.metadata.v1.SeatWitnesses
 	(*Seat)(nil),                 // 30: chronik.metadata.v1.Seat
-	(*ExpectBroker)(nil),         // 31: chronik.metadata.v1.ExpectBroker
-	(*Expected)(nil),             // 32: chronik.metadata.v1.Expected
-	(*Snapshot)(nil),             // 33: chronik.metadata.v1.Snapshot
-	(*Broker)(nil),               // 34: chronik.metadata.v1.Broker
-	(*Retired)(nil),              // 35: chronik.metadata.v1.Retired
-	(*Topic)(nil),                // 36: chronik.metadata.v1.Topic
-	(*Partition)(nil),            // 37: chronik.metadata.v1.Partition
-	(*Config)(nil),               // 38: chronik.metadata.v1.Config
-	(*BrokerConfigs)(nil),        // 39: chronik.metadata.v1.BrokerConfigs
-	(*GroupConfigs)(nil),         // 40: chronik.metadata.v1.GroupConfigs
-	(*ClientMetrics)(nil),        // 41: chronik.metadata.v1.ClientMetrics
-	(*Feature)(nil),              // 42: chronik.metadata.v1.Feature
-	nil,                          // 43: chronik.metadata.v1.FormCluster.FeaturesEntry
-	nil,                          // 44: chronik.metadata.v1.CreateTopic.ConfigsEntry
-	nil,                          // 45: chronik.metadata.v1.AlterConfig.SetEntry
+	(*AlterPlacement)(nil),       // 31: chronik.metadata.v1.AlterPlacement
+	(*NodeChange)(nil),           // 32: chronik.metadata.v1.NodeChange
+	(*NodeState)(nil),            // 33: chronik.metadata.v1.NodeState
+	(*ExpectBroker)(nil),         // 34: chronik.metadata.v1.ExpectBroker
+	(*Expected)(nil),             // 35: chronik.metadata.v1.Expected
+	(*Snapshot)(nil),             // 36: chronik.metadata.v1.Snapshot
+	(*Broker)(nil),               // 37: chronik.metadata.v1.Broker
+	(*Retired)(nil),              // 38: chronik.metadata.v1.Retired
+	(*Topic)(nil),                // 39: chronik.metadata.v1.Topic
+	(*Partition)(nil),            // 40: chronik.metadata.v1.Partition
+	(*Config)(nil),               // 41: chronik.metadata.v1.Config
+	(*BrokerConfigs)(nil),        // 42: chronik.metadata.v1.BrokerConfigs
+	(*GroupConfigs)(nil),         // 43: chronik.metadata.v1.GroupConfigs
+	(*ClientMetrics)(nil),        // 44: chronik.metadata.v1.ClientMetrics
+	(*Feature)(nil),              // 45: chronik.metadata.v1.Feature
+	nil,                          // 46: chronik.metadata.v1.FormCluster.FeaturesEntry
+	nil,                          // 47: chronik.metadata.v1.CreateTopic.ConfigsEntry
+	nil,                          // 48: chronik.metadata.v1.AlterConfig.SetEntry
 }
 var file_metadata_proto_depIdxs = []int32{
 	2,  // 0: chronik.metadata.v1.Command.form_cluster:type_name -> chronik.metadata.v1.FormCluster
@@ -3567,7 +3922,7 @@ var file_metadata_proto_depIdxs = []int32{
 	12, // 7: chronik.metadata.v1.Command.allocate_producer_ids:type_name -> chronik.metadata.v1.AllocateProducerIds
 	25, // 8: chronik.metadata.v1.Command.reassign_partitions:type_name -> chronik.metadata.v1.ReassignPartitions
 	28, // 9: chronik.metadata.v1.Command.complete_reassignment:type_name -> chronik.metadata.v1.CompleteReassignment
-	31, // 10: chronik.metadata.v1.Command.expect_broker:type_name -> chronik.metadata.v1.ExpectBroker
+	34, // 10: chronik.metadata.v1.Command.expect_broker:type_name -> chronik.metadata.v1.ExpectBroker
 	13, // 11: chronik.metadata.v1.Command.update_features:type_name -> chronik.metadata.v1.UpdateFeatures
 	14, // 12: chronik.metadata.v1.Command.alter_acls:type_name -> chronik.metadata.v1.AlterAcls
 	29, // 13: chronik.metadata.v1.Command.seat_witnesses:type_name -> chronik.metadata.v1.SeatWitnesses
@@ -3575,56 +3930,60 @@ var file_metadata_proto_depIdxs = []int32{
 	20, // 15: chronik.metadata.v1.Command.alter_quota:type_name -> chronik.metadata.v1.Quota
 	23, // 16: chronik.metadata.v1.Command.alter_tokens:type_name -> chronik.metadata.v1.AlterTokens
 	16, // 17: chronik.metadata.v1.Command.alter_members:type_name -> chronik.metadata.v1.AlterMembers
-	43, // 18: chronik.metadata.v1.FormCluster.features:type_name -> chronik.metadata.v1.FormCluster.FeaturesEntry
-	19, // 19: chronik.metadata.v1.FormCluster.credentials:type_name -> chronik.metadata.v1.Credential
-	15, // 20: chronik.metadata.v1.FormCluster.acls:type_name -> chronik.metadata.v1.Acl
-	6,  // 21: chronik.metadata.v1.RegisterBroker.endpoints:type_name -> chronik.metadata.v1.Endpoint
-	4,  // 22: chronik.metadata.v1.RegisterBroker.features:type_name -> chronik.metadata.v1.FeatureRange
-	8,  // 23: chronik.metadata.v1.CreateTopic.partitions:type_name -> chronik.metadata.v1.Assignment
-	44, // 24: chronik.metadata.v1.CreateTopic.configs:type_name -> chronik.metadata.v1.CreateTopic.ConfigsEntry
-	8,  // 25: chronik.metadata.v1.CreatePartitions.partitions:type_name -> chronik.metadata.v1.Assignment
-	0,  // 26: chronik.metadata.v1.AlterConfig.resource:type_name -> chronik.metadata.v1.Resource
-	45, // 27: chronik.metadata.v1.AlterConfig.set:type_name -> chronik.metadata.v1.AlterConfig.SetEntry
-	42, // 28: chronik.metadata.v1.UpdateFeatures.features:type_name -> chronik.metadata.v1.Feature
-	15, // 29: chronik.metadata.v1.AlterAcls.add:type_name -> chronik.metadata.v1.Acl
-	15, // 30: chronik.metadata.v1.AlterAcls.remove:type_name -> chronik.metadata.v1.Acl
-	17, // 31: chronik.metadata.v1.AlterMembers.add:type_name -> chronik.metadata.v1.Member
-	17, // 32: chronik.metadata.v1.AlterMembers.remove:type_name -> chronik.metadata.v1.Member
-	19, // 33: chronik.metadata.v1.AlterCredential.credential:type_name -> chronik.metadata.v1.Credential
-	21, // 34: chronik.metadata.v1.Quota.entity:type_name -> chronik.metadata.v1.EntityPart
-	22, // 35: chronik.metadata.v1.Quota.limits:type_name -> chronik.metadata.v1.Limit
-	24, // 36: chronik.metadata.v1.AlterTokens.set:type_name -> chronik.metadata.v1.Token
-	19, // 37: chronik.metadata.v1.Token.credentials:type_name -> chronik.metadata.v1.Credential
-	26, // 38: chronik.metadata.v1.ReassignPartitions.partitions:type_name -> chronik.metadata.v1.Reassignment
-	27, // 39: chronik.metadata.v1.Reassignment.succession:type_name -> chronik.metadata.v1.Succession
-	30, // 40: chronik.metadata.v1.SeatWitnesses.seats:type_name -> chronik.metadata.v1.Seat
-	32, // 41: chronik.metadata.v1.ExpectBroker.broker:type_name -> chronik.metadata.v1.Expected
-	34, // 42: chronik.metadata.v1.Snapshot.brokers:type_name -> chronik.metadata.v1.Broker
-	36, // 43: chronik.metadata.v1.Snapshot.topics:type_name -> chronik.metadata.v1.Topic
-	38, // 44: chronik.metadata.v1.Snapshot.default_configs:type_name -> chronik.metadata.v1.Config
-	39, // 45: chronik.metadata.v1.Snapshot.broker_configs:type_name -> chronik.metadata.v1.BrokerConfigs
-	42, // 46: chronik.metadata.v1.Snapshot.features:type_name -> chronik.metadata.v1.Feature
-	32, // 47: chronik.metadata.v1.Snapshot.expected:type_name -> chronik.metadata.v1.Expected
-	35, // 48: chronik.metadata.v1.Snapshot.retired:type_name -> chronik.metadata.v1.Retired
-	40, // 49: chronik.metadata.v1.Snapshot.group_configs:type_name -> chronik.metadata.v1.GroupConfigs
-	15, // 50: chronik.metadata.v1.Snapshot.acls:type_name -> chronik.metadata.v1.Acl
-	19, // 51: chronik.metadata.v1.Snapshot.credentials:type_name -> chronik.metadata.v1.Credential
-	20, // 52: chronik.metadata.v1.Snapshot.quotas:type_name -> chronik.metadata.v1.Quota
-	24, // 53: chronik.metadata.v1.Snapshot.tokens:type_name -> chronik.metadata.v1.Token
-	41, // 54: chronik.metadata.v1.Snapshot.client_metrics:type_name -> chronik.metadata.v1.ClientMetrics
-	17, // 55: chronik.metadata.v1.Snapshot.members:type_name -> chronik.metadata.v1.Member
-	6,  // 56: chronik.metadata.v1.Broker.endpoints:type_name -> chronik.metadata.v1.Endpoint
-	4,  // 57: chronik.metadata.v1.Broker.features:type_name -> chronik.metadata.v1.FeatureRange
-	37, // 58: chronik.metadata.v1.Topic.partitions:type_name -> chronik.metadata.v1.Partition
-	38, // 59: chronik.metadata.v1.Topic.configs:type_name -> chronik.metadata.v1.Config
-	38, // 60: chronik.metadata.v1.BrokerConfigs.configs:type_name -> chronik.metadata.v1.Config
-	38, // 61: chronik.metadata.v1.GroupConfigs.configs:type_name -> chronik.metadata.v1.Config
-	38, // 62: chronik.metadata.v1.ClientMetrics.configs:type_name -> chronik.metadata.v1.Config
-	63, // [63:63] is the sub-list for method output_type
-	63, // [63:63] is the sub-list for method input_type
-	63, // [63:63] is the sub-list for extension type_name
-	63, // [63:63] is the sub-list for extension extendee
-	0,  // [0:63] is the sub-list for field type_name
+	31, // 18: chronik.metadata.v1.Command.alter_placement:type_name -> chronik.metadata.v1.AlterPlacement
+	46, // 19: chronik.metadata.v1.FormCluster.features:type_name -> chronik.metadata.v1.FormCluster.FeaturesEntry
+	19, // 20: chronik.metadata.v1.FormCluster.credentials:type_name -> chronik.metadata.v1.Credential
+	15, // 21: chronik.metadata.v1.FormCluster.acls:type_name -> chronik.metadata.v1.Acl
+	6,  // 22: chronik.metadata.v1.RegisterBroker.endpoints:type_name -> chronik.metadata.v1.Endpoint
+	4,  // 23: chronik.metadata.v1.RegisterBroker.features:type_name -> chronik.metadata.v1.FeatureRange
+	8,  // 24: chronik.metadata.v1.CreateTopic.partitions:type_name -> chronik.metadata.v1.Assignment
+	47, // 25: chronik.metadata.v1.CreateTopic.configs:type_name -> chronik.metadata.v1.CreateTopic.ConfigsEntry
+	8,  // 26: chronik.metadata.v1.CreatePartitions.partitions:type_name -> chronik.metadata.v1.Assignment
+	0,  // 27: chronik.metadata.v1.AlterConfig.resource:type_name -> chronik.metadata.v1.Resource
+	48, // 28: chronik.metadata.v1.AlterConfig.set:type_name -> chronik.metadata.v1.AlterConfig.SetEntry
+	45, // 29: chronik.metadata.v1.UpdateFeatures.features:type_name -> chronik.metadata.v1.Feature
+	15, // 30: chronik.metadata.v1.AlterAcls.add:type_name -> chronik.metadata.v1.Acl
+	15, // 31: chronik.metadata.v1.AlterAcls.remove:type_name -> chronik.metadata.v1.Acl
+	17, // 32: chronik.metadata.v1.AlterMembers.add:type_name -> chronik.metadata.v1.Member
+	17, // 33: chronik.metadata.v1.AlterMembers.remove:type_name -> chronik.metadata.v1.Member
+	19, // 34: chronik.metadata.v1.AlterCredential.credential:type_name -> chronik.metadata.v1.Credential
+	21, // 35: chronik.metadata.v1.Quota.entity:type_name -> chronik.metadata.v1.EntityPart
+	22, // 36: chronik.metadata.v1.Quota.limits:type_name -> chronik.metadata.v1.Limit
+	24, // 37: chronik.metadata.v1.AlterTokens.set:type_name -> chronik.metadata.v1.Token
+	19, // 38: chronik.metadata.v1.Token.credentials:type_name -> chronik.metadata.v1.Credential
+	26, // 39: chronik.metadata.v1.ReassignPartitions.partitions:type_name -> chronik.metadata.v1.Reassignment
+	27, // 40: chronik.metadata.v1.Reassignment.succession:type_name -> chronik.metadata.v1.Succession
+	30, // 41: chronik.metadata.v1.SeatWitnesses.seats:type_name -> chronik.metadata.v1.Seat
+	32, // 42: chronik.metadata.v1.AlterPlacement.nodes:type_name -> chronik.metadata.v1.NodeChange
+	33, // 43: chronik.metadata.v1.NodeChange.state:type_name -> chronik.metadata.v1.NodeState
+	35, // 44: chronik.metadata.v1.ExpectBroker.broker:type_name -> chronik.metadata.v1.Expected
+	37, // 45: chronik.metadata.v1.Snapshot.brokers:type_name -> chronik.metadata.v1.Broker
+	39, // 46: chronik.metadata.v1.Snapshot.topics:type_name -> chronik.metadata.v1.Topic
+	41, // 47: chronik.metadata.v1.Snapshot.default_configs:type_name -> chronik.metadata.v1.Config
+	42, // 48: chronik.metadata.v1.Snapshot.broker_configs:type_name -> chronik.metadata.v1.BrokerConfigs
+	45, // 49: chronik.metadata.v1.Snapshot.features:type_name -> chronik.metadata.v1.Feature
+	35, // 50: chronik.metadata.v1.Snapshot.expected:type_name -> chronik.metadata.v1.Expected
+	38, // 51: chronik.metadata.v1.Snapshot.retired:type_name -> chronik.metadata.v1.Retired
+	43, // 52: chronik.metadata.v1.Snapshot.group_configs:type_name -> chronik.metadata.v1.GroupConfigs
+	15, // 53: chronik.metadata.v1.Snapshot.acls:type_name -> chronik.metadata.v1.Acl
+	19, // 54: chronik.metadata.v1.Snapshot.credentials:type_name -> chronik.metadata.v1.Credential
+	20, // 55: chronik.metadata.v1.Snapshot.quotas:type_name -> chronik.metadata.v1.Quota
+	24, // 56: chronik.metadata.v1.Snapshot.tokens:type_name -> chronik.metadata.v1.Token
+	44, // 57: chronik.metadata.v1.Snapshot.client_metrics:type_name -> chronik.metadata.v1.ClientMetrics
+	17, // 58: chronik.metadata.v1.Snapshot.members:type_name -> chronik.metadata.v1.Member
+	6,  // 59: chronik.metadata.v1.Broker.endpoints:type_name -> chronik.metadata.v1.Endpoint
+	4,  // 60: chronik.metadata.v1.Broker.features:type_name -> chronik.metadata.v1.FeatureRange
+	33, // 61: chronik.metadata.v1.Broker.state:type_name -> chronik.metadata.v1.NodeState
+	40, // 62: chronik.metadata.v1.Topic.partitions:type_name -> chronik.metadata.v1.Partition
+	41, // 63: chronik.metadata.v1.Topic.configs:type_name -> chronik.metadata.v1.Config
+	41, // 64: chronik.metadata.v1.BrokerConfigs.configs:type_name -> chronik.metadata.v1.Config
+	41, // 65: chronik.metadata.v1.GroupConfigs.configs:type_name -> chronik.metadata.v1.Config
+	41, // 66: chronik.metadata.v1.ClientMetrics.configs:type_name -> chronik.metadata.v1.Config
+	67, // [67:67] is the sub-list for method output_type
+	67, // [67:67] is the sub-list for method input_type
+	67, // [67:67] is the sub-list for extension type_name
+	67, // [67:67] is the sub-list for extension extendee
+	0,  // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_metadata_proto_init() }
@@ -3651,17 +4010,19 @@ func file_metadata_proto_init() {
 		(*Command_AlterQuota)(nil),
 		(*Command_AlterTokens)(nil),
 		(*Command_AlterMembers)(nil),
+		(*Command_AlterPlacement)(nil),
 	}
 	file_metadata_proto_msgTypes[7].OneofWrappers = []any{}
 	file_metadata_proto_msgTypes[20].OneofWrappers = []any{}
 	file_metadata_proto_msgTypes[29].OneofWrappers = []any{}
+	file_metadata_proto_msgTypes[30].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_metadata_proto_rawDesc), len(file_metadata_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   45,
+			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

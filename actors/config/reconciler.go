@@ -1,0 +1,37 @@
+package config
+
+import (
+	"strings"
+	"time"
+)
+
+// Reconciler is the table [reconciler]: the settings of repair and balancing. MoveRate applies to each node,
+// and the other fields to the node that is the controller.
+type Reconciler struct {
+	AutomaticMoves string        `toml:"automatic_moves" help:"on or off: whether replicas move without a command, for repair, racks, disks and balance; if it is not set, the command cluster automatic-moves decides, and before that they are on in a new cluster and off in an upgraded one"`
+	RepairAfter    time.Duration `toml:"repair_after" default:"15m" help:"how long a node has to be unreachable before its replicas and its metadata vote are replaced"`
+	DiskPercent    int32         `toml:"disk_percent" default:"80" help:"how full a disk may be, in percent, before replicas move to nodes with room"`
+	MovesPerNode   int32         `toml:"moves_per_node" default:"16" help:"maximum number of moves that a node sends or receives at a time; balancing uses half of them"`
+	MoveRate       Size          `toml:"move_rate" default:"64MiB" help:"bytes per second that this node sends, and that it receives, for the moves of the reconciler; unlimited leaves only limits.catchup_rate"`
+}
+
+// Automatic returns the meaning of AutomaticMoves, and false for set if it has none.
+func (r *Reconciler) Automatic() (on, set bool) {
+	switch strings.ToLower(strings.TrimSpace(r.AutomaticMoves)) {
+	case "on", "true", "yes":
+		return true, true
+	case "off", "false", "no":
+		return false, true
+	}
+	return false, false
+}
+
+func (v validator) reconciler(r *Reconciler) {
+	if _, set := r.Automatic(); !set && r.AutomaticMoves != "" {
+		v.oneOf("reconciler.automatic_moves", r.AutomaticMoves, []string{"on", "off"})
+	}
+	v.duration("reconciler.repair_after", r.RepairAfter, time.Second, false)
+	v.number("reconciler.disk_percent", int64(r.DiskPercent), 10, 100)
+	v.number("reconciler.moves_per_node", int64(r.MovesPerNode), 1, 10_000)
+	v.unlimitedSize("reconciler.move_rate", r.MoveRate, 1<<10)
+}

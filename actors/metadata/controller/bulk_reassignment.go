@@ -1,0 +1,41 @@
+package controller
+
+import (
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
+)
+
+// IsPlan reports whether a request becomes reassignments of many topics, so that Moves has to be called. A
+// Rebalance does so only while it cannot be stored, because a broker runs an older version.
+func IsPlan(i *image.Image, request any) bool {
+	switch r := request.(type) {
+	case RaiseReplication:
+		return true
+	case Rebalance:
+		return !r.KeepManual && !i.Reads(image.PlacementFormat)
+	}
+	return false
+}
+
+// Moves expands a request for which IsPlan is true into reassignments, one for each topic that changes.
+func (p *Planner) Moves(tail *image.Image, request any) (requests []ReassignPartitions) {
+	in := placement.Input{Image: tail, Nodes: make(map[int32]placement.Node)}
+	for _, broker := range tail.Brokers() {
+		in.Nodes[broker.ID] = placement.Node{Available: p.available(broker.ID, broker), For: placement.SettleTime}
+	}
+	var moves []placement.Move
+	if _, raises := request.(RaiseReplication); raises {
+		layers := p.layers(tail, nil)
+		moves = placement.RaiseReplication(in, func(topic string) int { return replicationFactor(layers, topic) })
+	} else {
+		moves = placement.RebalanceAtOnce(in)
+	}
+	for _, ofTopic := range placement.ByTopic(moves) {
+		one := ReassignPartitions{ID: ofTopic[0].Topic.ID}
+		for _, move := range ofTopic {
+			one.Partitions = append(one.Partitions, Assignment{Partition: move.Partition.Index, Brokers: move.To})
+		}
+		requests = append(requests, one)
+	}
+	return requests
+}

@@ -1,0 +1,97 @@
+package placement
+
+import (
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+)
+
+// observeTraffic is how long the traffic has to be measured before it alone moves leaders.
+const observeTraffic = 5 * time.Minute
+
+// balance plans the moves that even out the nodes, and returns the next state of the balancing.
+//
+//	state          condition                         what happens
+//	not balancing  the replicas are very uneven      balancing starts
+//	not balancing  the leaders are very uneven       the leaders are evened out, in this round
+//	balancing      a move would help, or is running  replicas move
+//	balancing      otherwise                         the leaders are evened out, and balancing ends
+func (m *model) balance() image.Balancing {
+	state := m.Image.Balancing()
+	if !m.improves() {
+		return image.NotBalancing
+	}
+	if len(m.moves) > 0 || !m.steady(state == image.BalancingOnRequest) {
+		return state
+	}
+	replicas := m.replicaBalancer()
+	if state == image.NotBalancing && replicas.due() {
+		state = image.BalancingAutomatically
+	}
+	if state != image.NotBalancing {
+		replicas.run()
+	}
+	if len(m.moves) > 0 || m.moving() {
+		return state
+	}
+	if leaders := m.leaderBalancer(); state != image.NotBalancing || m.Observed >= observeTraffic && leaders.due() {
+		leaders.run()
+	}
+	if m.full() {
+		return state
+	}
+	return image.NotBalancing
+}
+
+// steady reports whether the sizes are known and the set of nodes is not changing. A rebalance on request
+// does not wait for the latter, and leaves out the nodes that are not usable.
+func (m *model) steady(requested bool) bool {
+	return !slices.ContainsFunc(m.nodes, func(n *node) bool {
+		settled := n.usable() && n.For >= SettleTime || n.Failed || n.State == image.Draining
+		return n.usable() && !n.Measured || !settled && !requested
+	})
+}
+
+// moving reports whether a move that an earlier plan started is still running.
+func (m *model) moving() bool {
+	for p := range m.each {
+		if p.Reason != image.ByHand {
+			return true
+		}
+	}
+	return false
+}
+
+// replicaBalancer evens out the bytes and the number of replicas.
+func (m *model) replicaBalancer() *balancer {
+	return m.newBalancer(dimension{
+		unit: 1 << 20, worthwhile: 64 << 20,
+		share:   func(n *node) *share { return &n.replicas },
+		weight:  func(p *partition) int64 { return p.Bytes },
+		holders: func(p *partition) []*node { return p.replicas },
+		allowed: func(p *partition, from, to *node) bool {
+			// If all disks are nearly full, a node that is no fuller than the others still takes its share.
+			return p.keepsSpread(from, to) && to.fits(p) &&
+				(m.hasRoom(to, p) || to.percent(p.Bytes) <= from.percent(0)+1)
+		},
+		move: func(p *partition, from, to *node) { m.replace(p, from, to, image.ForBalance) },
+	})
+}
+
+// leaderBalancer evens out the traffic and the number of preferred leaders.
+func (m *model) leaderBalancer() *balancer {
+	return m.newBalancer(dimension{
+		unit: 1 << 10, worthwhile: 256 << 10, free: true,
+		share:   func(n *node) *share { return &n.leaders },
+		weight:  func(p *partition) int64 { return p.Traffic },
+		holders: func(p *partition) []*node { return p.replicas[:1] },
+		allowed: func(p *partition, _, to *node) bool { return slices.Contains(p.replicas, to) },
+		move: func(p *partition, from, to *node) {
+			next := slices.Clone(p.replicas)
+			next[slices.Index(next, to)] = from
+			next[0] = to
+			m.assign(p, next, Leader, image.ForBalance)
+		},
+	})
+}

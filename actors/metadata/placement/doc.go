@@ -1,0 +1,30 @@
+// Package placement decides where replicas, witnesses, preferred leaders and metadata voters belong. It is
+// pure and keeps no state: the same input gives the same result on every node, so a new controller continues
+// where the old one stopped.
+//
+//	Ring       the brokers of new partitions
+//	Voters     the voters of the metadata log
+//	Reconcile  the moves that bring the cluster closer to its desired state
+//	RackRisks  the racks that are a single point of failure
+//
+// # One round
+//
+// Reconcile builds a model of the cluster in which all running moves are complete, and changes the model step
+// by step. Each step sees the moves of the steps before it:
+//
+//	failures.go   finds the nodes that have been unreachable for too long
+//	evacuate.go   replaces the replicas on failed and draining nodes
+//	racks.go      moves replicas out of a rack that holds the quorum of their partition
+//	witnesses.go  assigns missing witnesses, and moves those on the wrong node or rack
+//	disks.go      moves replicas off disks that are too full
+//	balance.go    evens out bytes and replicas, and then the traffic and the number of preferred leaders
+//	schedule.go   chooses the moves that start now, within the limit of each node
+//
+// Every step chooses its destinations by rack first, so no later step undoes an earlier one. A move cannot
+// lose data, because a Raft group removes a replica only after the new one has caught up.
+//
+// The package neither observes the cluster nor changes it; actors/reconciler does both. It is imported by
+// actors/metadata, its controller, actors/reconciler and actors/broker.
+//
+// This package is not part of the supported API.
+package placement

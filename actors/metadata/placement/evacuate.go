@@ -1,0 +1,150 @@
+package placement
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+)
+
+// blocked counts the replicas that cannot leave a node for one cause.
+type blocked struct {
+	count   int
+	example *partition
+}
+
+// The causes for which a replica cannot leave its node.
+const (
+	noLeader = iota
+	noDestination
+)
+
+// evacuate replaces the replicas on failed and draining nodes, and corrects the running moves that have become
+// pointless or cannot finish.
+func (m *model) evacuate() {
+	stuck := make(map[*node]*[2]blocked)
+	block := func(n *node, cause int, p *partition) {
+		if stuck[n] == nil {
+			stuck[n] = new([2]blocked)
+		}
+		stuck[n][cause] = blocked{stuck[n][cause].count + 1, p}
+	}
+	for p := range m.each {
+		if p.Reassigning() {
+			m.correct(p)
+		}
+		for _, replica := range p.Removing {
+			n := m.byID[replica.Broker()]
+			if _, leaves := m.replaced(n); leaves && !m.led(p) && !n.forced() {
+				block(n, noLeader, p)
+			}
+		}
+		for _, n := range p.replicas {
+			switch reason, leaves := m.replaced(n); {
+			case !leaves:
+			case !m.led(p) && !n.forced():
+				block(n, noLeader, p)
+			case !m.moveOff(p, n, reason, n.FewerReplicas):
+				block(n, noDestination, p)
+			}
+		}
+	}
+	for _, n := range m.nodes {
+		if stuck[n] != nil {
+			m.reportBlocked(n, stuck[n])
+		}
+	}
+}
+
+func (m *model) reportBlocked(n *node, causes *[2]blocked) {
+	texts := [...]string{
+		noLeader:      "their partitions have no leader",
+		noDestination: "no other node is active, has room and lacks them",
+	}
+	if n.down() {
+		texts[noLeader] += fmt.Sprintf("; start the missing nodes, or give up what only node %d has with "+
+			"chronik-server cluster remove-node %d --force", n.id, n.id)
+	}
+	for cause, one := range causes {
+		if one.count > 0 {
+			m.addObstacle(n.id, "%d replicas on node %d, such as %s-%d, cannot move: %s",
+				one.count, n.id, one.example.topic.Name, one.example.Index, texts[cause])
+		}
+	}
+}
+
+// forced reports whether a drain may end in an unclean recovery, which needs the new assignment of the
+// partitions without a leader. A broker of an older version does not say whether it forces a drain.
+func (n *node) forced() bool { return n.ForceAfter > 0 || n.Unstored != nil && n.FewerReplicas }
+
+// moveOff moves the replica on a node to another one, and reports whether it could. With fewer it drops the
+// replica if every node that stays in the cluster and runs has one already.
+func (m *model) moveOff(p *partition, from *node, reason image.Reason, fewer bool) bool {
+	to := m.destination(p, from, (*node).eligible)
+	if to == nil {
+		spare := slices.ContainsFunc(m.nodes, func(n *node) bool {
+			runs := n.eligible() || n.State == image.Maintenance
+			return runs && !slices.Contains(p.replicas, n)
+		})
+		if !fewer || spare || len(p.replicas) == 1 {
+			return false
+		}
+	}
+	if p.Reassigning() && p.Reason == image.ByHand && !p.Cancelled() {
+		reason = image.ByHand // a cancelled drain must not take back the whole move
+	}
+	m.replace(p, from, to, reason)
+	return true
+}
+
+// correct cancels or redirects a running move if necessary.
+func (m *model) correct(p *partition) {
+	var leaving *node // a draining or failed node that waits for this move
+	for _, replica := range p.Removing {
+		if n := m.byID[replica.Broker()]; n.State == image.Draining || n.Failed && leaving == nil {
+			leaving = n
+		}
+	}
+	// A group removes no replica while another one is a learner, which it also is after a disk replacement.
+	stalled := slices.DeleteFunc(slices.Clone(p.replicas), func(n *node) bool {
+		learner := slices.Contains(image.BrokersOf(p.Adding), n.id) ||
+			leaving != nil && leaving.State == image.Draining && slices.Contains(p.Learners, n.id)
+		return !learner || !n.down() || n.State == image.Maintenance
+	})
+	switch {
+	case leaving == nil:
+		if p.Reason == image.ForDrain || p.Reason != image.ByHand && len(stalled) > 0 {
+			m.cancel(p)
+		}
+	case leaving.State == image.Draining || m.repairs:
+		for _, n := range stalled {
+			if m.led(p) || leaving.forced() {
+				m.moveOff(p, n, p.Reason, leaving.FewerReplicas)
+			}
+		}
+	}
+}
+
+// cancel returns a partition to the replicas that it had before its running move.
+func (m *model) cancel(p *partition) {
+	if p.Cancelled() || len(p.Lost) > 0 {
+		return
+	}
+	var original []*node
+	for _, replica := range p.Original() {
+		original = append(original, m.byID[replica.Broker()])
+	}
+	m.assign(p, original, Replicas, p.Reason)
+}
+
+// drained returns the draining brokers that no partition needs any more. A forced removal does not wait for
+// witnesses, since their groups may have no leader that could remove them.
+func (m *model) drained() (brokers []int32) {
+	for _, n := range m.nodes {
+		gone := n.ForceAfter > 0 && !n.Available && n.For >= n.ForceAfter
+		if n.State == image.Draining && !n.hostsReplicas && (!n.hostsWitnesses || gone) {
+			brokers = append(brokers, n.id)
+		}
+	}
+	return brokers
+}

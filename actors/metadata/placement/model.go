@@ -1,0 +1,262 @@
+package placement
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+)
+
+// model is the cluster as it will be when the running and the planned moves are complete.
+type model struct {
+	Input
+	nodes      []*node // by id
+	byID       map[int32]*node
+	partitions []partition
+	meanBytes  float64 // of a replica
+	repairs    bool    // the replicas on failed nodes may be replaced now
+
+	limit     int // of moves
+	moves     []Move
+	moved     []*partition // the partition of each move
+	obstacles []Obstacle
+}
+
+// node is a registered broker.
+type node struct {
+	Node
+	image.Lifecycle
+	id   int32
+	rack int // see rackNumbers
+
+	replicas  share // weighted by bytes
+	leaders   share // preferred leaders, weighted by traffic
+	witnesses int
+
+	hostsReplicas, hostsWitnesses bool // now, including those that are moving away
+}
+
+// share is the load of a node in one dimension.
+type share struct {
+	count  int
+	weight int64
+	swing  float64 // the sum of the squares of Load.Swing
+}
+
+// partition is a partition with the nodes that will hold it.
+type partition struct {
+	*image.Partition
+	Load
+	topic    *image.Topic
+	replicas []*node // the preferred leader first
+	witness  *node   // nil if there is none, or if its broker was unregistered
+	move     int     // 1 + the index of its move; 0 if it has none
+}
+
+func newModel(in Input, limit int) *model {
+	m := &model{Input: in, limit: limit, byID: make(map[int32]*node)}
+	brokers := in.Image.Brokers()
+	for at, rack := range rackNumbers(brokers) {
+		n := &node{Node: in.Nodes[brokers[at].ID], Lifecycle: brokers[at].Lifecycle, id: brokers[at].ID, rack: rack}
+		if n.Unstored != nil {
+			n.Lifecycle = *n.Unstored
+		}
+		m.nodes, m.byID[n.id] = append(m.nodes, n), n
+	}
+	m.partitions = make([]partition, 0, in.Image.PartitionCount())
+	for topic := range in.Image.Topics() {
+		for index := range topic.Partitions {
+			m.addPartition(topic, &topic.Partitions[index])
+		}
+	}
+	m.meanBytes /= float64(max(len(m.partitions), 1))
+	return m
+}
+
+// addPartition adds a partition with its target replicas. A broker with a replica is always registered.
+func (m *model) addPartition(topic *image.Topic, stored *image.Partition) {
+	p := partition{Partition: stored, topic: topic, replicas: make([]*node, 0, len(stored.Replicas))}
+	p.Leader = stored.Replicas[0].Broker()
+	if m.Load != nil {
+		p.Load = m.Load(stored.Group)
+	}
+	for _, replica := range stored.Replicas {
+		n := m.byID[replica.Broker()]
+		n.hostsReplicas = true
+		if !slices.Contains(stored.Removing, replica) {
+			p.replicas = append(p.replicas, n)
+		}
+	}
+	for _, witness := range stored.Witnesses() {
+		if n := m.byID[witness.Broker()]; n != nil {
+			n.hostsWitnesses = true
+			if witness == stored.Witness {
+				p.witness = n
+				n.witnesses++
+			}
+		}
+	}
+	p.count(1)
+	m.meanBytes += float64(p.Bytes)
+	m.partitions = append(m.partitions, p)
+}
+
+// count adds the partition to the shares of its nodes, or subtracts it if sign is -1.
+func (p *partition) count(sign int) {
+	for _, n := range p.replicas {
+		n.replicas.count += sign
+		n.replicas.weight += int64(sign) * p.Bytes
+		n.replicas.swing += float64(sign) * float64(p.Swing) * float64(p.Swing)
+	}
+	p.replicas[0].leaders.count += sign
+	p.replicas[0].leaders.weight += int64(sign) * p.Traffic
+}
+
+// each iterates over the partitions until the plan is full.
+func (m *model) each(yield func(*partition) bool) {
+	for index := range m.partitions {
+		if m.full() || !yield(&m.partitions[index]) {
+			return
+		}
+	}
+}
+
+func (m *model) full() bool { return len(m.moves) >= m.limit }
+
+// improves reports whether replicas may move although their nodes neither have failed nor are draining.
+func (m *model) improves() bool {
+	return m.Automatic || m.Image.Balancing() == image.BalancingOnRequest
+}
+
+// led reports whether a partition has a leader, without which it cannot change its replicas.
+func (m *model) led(p *partition) bool {
+	leader := m.byID[p.Leader]
+	return leader != nil && leader.Available
+}
+
+// usable reports whether a node can take replicas now.
+func (n *node) usable() bool { return n.Available && n.State == image.Active }
+
+// eligible reports whether a node is usable, or may just be restarting.
+func (n *node) eligible() bool { return n.State == image.Active && !n.Failed && !n.down() }
+
+// down reports whether a node has been unavailable for longer than a restart takes.
+func (n *node) down() bool { return !n.Available && n.For >= SettleTime }
+
+// movable reports whether a partition may move for the sake of racks, disks or balance.
+func (p *partition) movable() bool {
+	for _, n := range p.replicas {
+		if !n.usable() {
+			return false
+		}
+	}
+	return !p.Pinned && len(p.Adding) == 0 && len(p.Removing) == 0
+}
+
+// hostsWitness reports whether a node has the witness of the partition, or one that has yet to leave.
+func (p *partition) hostsWitness(n *node) bool {
+	onNode := func(witness image.ReplicaID) bool { return witness.Broker() == n.id }
+	return n == p.witness || slices.ContainsFunc(p.Dismissed, onNode)
+}
+
+// crowding measures how much of the partition is in a rack, without its replica on a node, which may be nil.
+// A witness counts less than a replica, because it is cheap to move.
+func (p *partition) crowding(rack int, without *node) (crowding int) {
+	for _, n := range p.replicas {
+		if n != without && n.rack == rack {
+			crowding += 2
+		}
+	}
+	if p.witness != nil && p.witness != without && p.witness.rack == rack {
+		crowding++
+	}
+	return crowding
+}
+
+// load orders nodes by the bytes and the number of their replicas.
+func (m *model) load(n *node) float64 {
+	return float64(n.replicas.weight) + float64(n.replicas.count)*max(countWeight*m.meanBytes, 1)
+}
+
+// destination returns the best node for the replica on from, or for an additional one if from is nil. It
+// returns nil if no accepted node has room.
+func (m *model) destination(p *partition, from *node, accepts func(*node) bool) (best *node) {
+	var bestRank [5]int
+	for _, n := range m.nodes {
+		if slices.Contains(p.replicas, n) || !accepts(n) || !n.fits(p) {
+			continue
+		}
+		hasData := slices.ContainsFunc(p.Removing, func(r image.ReplicaID) bool { return r.Broker() == n.id })
+		rank := [...]int{
+			oneIf(p.hostsWitness(n)), // the group would lose that vote before the replica has caught up
+			p.crowding(n.rack, from), oneIf(!n.Available), oneIf(!hasData), oneIf(!m.hasRoom(n, p)),
+		}
+		if best == nil || cmp.Or(slices.Compare(rank[:], bestRank[:]), cmp.Compare(m.load(n), m.load(best))) < 0 {
+			best, bestRank = n, rank
+		}
+	}
+	return best
+}
+
+func oneIf(applies bool) int {
+	if applies {
+		return 1
+	}
+	return 0
+}
+
+// replace moves a replica from one node to another. Without from it adds one, and without to it drops one.
+func (m *model) replace(p *partition, from, to *node, reason image.Reason) {
+	next := slices.Clone(p.replicas)
+	switch at := slices.Index(next, from); {
+	case from == nil:
+		next = append(next, to)
+	case to == nil:
+		next = slices.Delete(next, at, at+1)
+	default:
+		next[at] = to
+	}
+	m.assign(p, next, Replicas, reason)
+}
+
+// assign gives a partition other replicas. Several changes of one partition become one move.
+func (m *model) assign(p *partition, next []*node, kind Kind, reason image.Reason) {
+	if p.move == 0 {
+		m.addMove(p, Move{Kind: kind, From: idsOf(p.replicas), Reason: reason})
+	}
+	p.count(-1)
+	p.replicas = next
+	p.count(1)
+	move := &m.moves[p.move-1]
+	move.To, move.Bytes = idsOf(next), p.Bytes*int64(len(p.receivers()))
+}
+
+func (m *model) addMove(p *partition, move Move) {
+	move.Topic, move.Partition = p.topic, p.Partition
+	m.moves, m.moved = append(m.moves, move), append(m.moved, p)
+	p.move = len(m.moves)
+}
+
+// receivers returns the nodes to which the planned move of a partition copies it.
+func (p *partition) receivers() []*node {
+	return slices.DeleteFunc(slices.Clone(p.replicas), func(n *node) bool {
+		_, has := p.ReplicaOn(n.id)
+		return has
+	})
+}
+
+func idsOf(nodes []*node) []int32 {
+	ids := make([]int32, len(nodes))
+	for at, n := range nodes {
+		ids[at] = n.id
+	}
+	return ids
+}
+
+// noNode is the Node of an Obstacle that concerns the whole cluster.
+const noNode = -1
+
+func (m *model) addObstacle(node int32, format string, values ...any) {
+	m.obstacles = append(m.obstacles, Obstacle{Node: node, Text: fmt.Sprintf(format, values...)})
+}

@@ -1,0 +1,160 @@
+package placement
+
+import (
+	"time"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// Input is everything that a plan depends on.
+type Input struct {
+	Image *image.Image
+	Nodes map[int32]Node
+	// Load describes a partition. If it is nil, all partitions are empty and led by their preferred leaders.
+	Load func(wal.GroupID) Load
+	// Observed is how long the traffic has been measured.
+	Observed time.Duration
+	Settings
+}
+
+// Settings are those of the table [reconciler].
+type Settings struct {
+	Automatic    bool // replicas may move without a command
+	RepairAfter  time.Duration
+	DiskPercent  int
+	MovesPerNode int
+}
+
+// Node is what the controller has observed of a broker.
+type Node struct {
+	Available bool          // it runs on its registered data directory
+	For       time.Duration // how long Available has had this value
+	Measured  bool          // it has reported its replicas recently
+	Disk      Disk
+	// Unstored replaces the state in the image, for a drain that could not be stored. It is usually nil.
+	Unstored *image.Lifecycle
+}
+
+// Disk is the file system of a data directory, in bytes. The zero value stands for an unknown disk.
+type Disk struct {
+	Total, Free int64
+	Reserve     int64 // the part of Free that replicas must not use
+	Replicas    int64 // what the replicas occupied when Free was measured
+}
+
+// Load is the live state of a partition.
+type Load struct {
+	Leader   int32   // negative if there is none
+	Learners []int32 // brokers whose replicas do not vote yet
+	Bytes    int64   // on the disk of one replica
+	Swing    int64   // by how much Bytes drops whenever retention or compaction removes a segment
+	Traffic  int64   // bytes per second from and to clients
+}
+
+// SettleTime is how long a node has to be up before replicas are balanced, and how long it has to be down
+// before the moves to it get another destination. It is longer than a restart takes.
+const SettleTime = 30 * time.Second
+
+// MaxMoves bounds the moves of a plan. Later rounds plan the rest.
+const MaxMoves = 10_000
+
+// Kind says what a move changes.
+type Kind uint8
+
+// The kinds of moves.
+const (
+	Replicas Kind = iota
+	Witness
+	Leader
+)
+
+// String returns the name of the kind.
+func (k Kind) String() string { return [...]string{"replicas", "witness", "leader"}[k] }
+
+// Move changes the assignment of one partition.
+type Move struct {
+	Topic     *image.Topic
+	Partition *image.Partition // as it is before the move
+	Kind      Kind
+	// From and To list the brokers of all replicas, the preferred leader first. For a Witness they have the
+	// broker of the witness, or nothing.
+	From, To []int32
+	Reason   image.Reason
+	Bytes    int64 // what has to be copied
+	Start    bool  // false: the move waits for other moves, for a node or for a leader
+}
+
+// Findings are the results of a round that are stored in the image.
+type Findings struct {
+	Failed    []int32 // all failed brokers, ascending
+	Balancing image.Balancing
+}
+
+// Obstacle tells the operator why the cluster cannot reach its desired state.
+type Obstacle struct {
+	Node int32  `json:"node_id"` // -1 if it concerns no single node
+	Text string `json:"text"`
+}
+
+// Plan is the result of one round.
+type Plan struct {
+	Moves     []Move    // in the order of their priority, at most one for each partition
+	Findings  *Findings // nil if the image has them already
+	Remove    []int32   // brokers that are drained, and can be unregistered
+	Obstacles []Obstacle
+}
+
+// Reconcile plans the moves that bring the cluster closer to its desired state.
+func Reconcile(in Input) Plan {
+	m := newModel(in, MaxMoves)
+	m.findFailures()
+	m.evacuate()
+	if m.improves() {
+		m.spreadOverRacks()
+	}
+	m.placeWitnesses()
+	if m.improves() {
+		m.relieveDisks()
+	}
+	balancing := m.balance()
+	m.schedule()
+	return Plan{Moves: m.moves, Findings: m.findings(balancing), Remove: m.drained(), Obstacles: m.obstacles}
+}
+
+// RebalanceAtOnce returns all moves that correct the racks and even out the replicas and preferred leaders.
+func RebalanceAtOnce(in Input) []Move {
+	m := newModel(in, in.Image.PartitionCount()+1)
+	m.spreadOverRacks()
+	m.replicaBalancer().run()
+	m.leaderBalancer().run()
+	return m.moves
+}
+
+// RaiseReplication returns the moves that give each partition the replication factor of its topic, as far as
+// there are brokers for it. It skips partitions that are being reassigned.
+func RaiseReplication(in Input, factor func(topic string) int) []Move {
+	m := newModel(in, in.Image.PartitionCount()+1)
+	for p := range m.each {
+		for missing := factor(p.topic.Name) - len(p.replicas); missing > 0 && !p.Reassigning(); missing-- {
+			if to := m.destination(p, nil, (*node).usable); to != nil {
+				m.replace(p, nil, to, image.ByHand)
+			}
+		}
+	}
+	return m.moves
+}
+
+// ByTopic groups moves by their topic, and keeps their order.
+func ByTopic(moves []Move) (groups [][]Move) {
+	indexes := make(map[*image.Topic]int)
+	for _, move := range moves {
+		index, known := indexes[move.Topic]
+		if !known {
+			index, indexes[move.Topic] = len(groups), len(groups)
+			groups = append(groups, nil)
+		}
+		groups[index] = append(groups[index], move)
+	}
+	return groups
+}

@@ -1,0 +1,133 @@
+package placement
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+)
+
+// Ring places the new partitions of one request. It does not look at the existing partitions, so its cost does
+// not grow with the cluster.
+//
+// The brokers stand in a ring that alternates between racks, and take turns as preferred leaders. The position
+// is the number of Raft groups ever created: with the number of existing partitions, a client that deletes a
+// topic for each one that it creates would get the same brokers every time.
+type Ring struct {
+	members  []*member // all brokers that are not draining
+	leaders  []*member
+	position int
+}
+
+// member is a broker of a Ring.
+type member struct {
+	*image.Broker
+	at, rack int
+	running  bool
+	taken    int // replicas or witnesses that it gets in this request
+}
+
+// NewRing returns the ring of the brokers of an image.
+func NewRing(i *image.Image, running func(*image.Broker) bool) *Ring {
+	r := &Ring{position: int(i.NextGroup() - image.MetadataGroup - 1)}
+	brokers := slices.DeleteFunc(i.Brokers(), func(b *image.Broker) bool { return b.State == image.Draining })
+	turns := make(map[string]int)
+	for at, rack := range rackNumbers(brokers) {
+		broker := brokers[at]
+		r.members = append(r.members, &member{Broker: broker, at: turns[broker.Rack], rack: rack, running: running(broker)})
+		turns[broker.Rack]++
+	}
+	slices.SortFunc(r.members, func(a, b *member) int {
+		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.Rack, b.Rack))
+	})
+	var inMaintenance []*member
+	for at, one := range r.members {
+		switch one.at = at; {
+		case one.running && one.State == image.Active:
+			r.leaders = append(r.leaders, one)
+		case one.running:
+			inMaintenance = append(inMaintenance, one)
+		}
+	}
+	if len(r.leaders) == 0 {
+		r.leaders = inMaintenance
+	}
+	return r
+}
+
+// Len returns the highest possible replication factor.
+func (r *Ring) Len() int { return len(r.members) }
+
+// HasLeader reports whether a broker of the ring is running.
+func (r *Ring) HasLeader() bool { return len(r.leaders) > 0 }
+
+// Place returns the brokers of count new partitions, the preferred leader first. It requires HasLeader, and
+// at most Len replicas.
+func (r *Ring) Place(count, replicas int) [][]int32 {
+	leader := func(index int) *member { return r.leaders[(r.position+index)%len(r.leaders)] }
+	for index := range count {
+		leader(index).taken++
+	}
+	placed := make([][]int32, count)
+	for index := range placed {
+		chosen := append(make([]*member, 0, replicas), leader(index))
+		for len(chosen) < replicas {
+			chosen = append(chosen, r.next(index, chosen, replicas))
+		}
+		slices.SortFunc(chosen[1:], func(a, b *member) int {
+			return cmp.Compare(r.distance(chosen[0], a), r.distance(chosen[0], b))
+		})
+		for _, one := range chosen {
+			placed[index] = append(placed[index], one.ID)
+		}
+	}
+	return placed
+}
+
+// Witness returns the broker for the witness of the new partition with an index, if there is a third broker.
+func (r *Ring) Witness(index int, replicas []int32) (broker int32, found bool) {
+	chosen := slices.DeleteFunc(slices.Clone(r.members), func(one *member) bool {
+		return !slices.Contains(replicas, one.ID)
+	})
+	if witness := r.next(index, chosen, len(replicas)+1); witness != nil {
+		return witness.ID, true
+	}
+	return 0, false
+}
+
+// next chooses another voter of a new partition. A broker that is down is chosen if the spread over the racks
+// needs it, because it is usually just restarting, but not if the partition would begin without a quorum.
+func (r *Ring) next(index int, chosen []*member, voters int) (best *member) {
+	down := 0
+	for _, one := range chosen {
+		down += oneIf(!one.running)
+	}
+	// The followers of a leader change with each round, so that many brokers share its load when it stops.
+	others := max(len(r.members)-1, 1)
+	shift := (r.position + index) / len(r.members) % others
+	var bestRank [6]int
+	for _, one := range r.members {
+		if slices.Contains(chosen, one) {
+			continue
+		}
+		inRack := 0
+		for _, other := range chosen {
+			inRack += oneIf(other.rack == one.rack)
+		}
+		rank := [...]int{
+			oneIf(!one.running && one.Failed), oneIf(!one.running && holdsQuorum(down+1, voters)), inRack,
+			oneIf(!one.running), one.taken, (r.distance(chosen[0], one) - 1 - shift + others) % others,
+		}
+		if best == nil || slices.Compare(rank[:], bestRank[:]) < 0 {
+			best, bestRank = one, rank
+		}
+	}
+	if best != nil {
+		best.taken++
+	}
+	return best
+}
+
+func (r *Ring) distance(from, to *member) int {
+	return (to.at - from.at + len(r.members)) % len(r.members)
+}

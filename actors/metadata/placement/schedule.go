@@ -1,0 +1,72 @@
+package placement
+
+import (
+	"slices"
+
+	"github.com/chronik-go/chronik/actors/metadata/image"
+)
+
+// schedule marks the moves that start now. A node sends or receives at most Settings.MovesPerNode replicas at
+// a time, and balancing uses only half of that, so that a repair need not wait for it.
+func (m *model) schedule() {
+	busy := m.runningMoves()
+	// Repairs go first, because their partitions have fewer copies than they should.
+	for _, repairs := range []bool{true, false} {
+		for at := range m.moves {
+			if move := &m.moves[at]; repairs == (move.Reason == image.ForRepair) {
+				move.Start = m.starts(move, m.moved[at], busy)
+			}
+		}
+	}
+	m.moves = slices.DeleteFunc(m.moves, func(move Move) bool { return slices.Equal(move.From, move.To) })
+}
+
+// runningMoves counts the replicas that each node sends or receives. Moves by hand and moves that make no
+// progress are left out, because they may never end.
+func (m *model) runningMoves() map[*node]int {
+	busy := make(map[*node]int)
+	reasonsKnown := m.Image.Reads(image.PlacementFormat)
+	for index := range m.partitions {
+		p := &m.partitions[index]
+		if len(p.Adding) == 0 || reasonsKnown && p.Reason == image.ByHand || !m.led(p) {
+			continue
+		}
+		for _, replica := range p.Adding {
+			if to := m.byID[replica.Broker()]; !to.down() {
+				busy[to]++
+				busy[m.byID[p.Leader]] += oneIf(p.Leader != to.id)
+			}
+		}
+	}
+	return busy
+}
+
+// starts reports whether a move can start, and if so counts it in busy.
+func (m *model) starts(move *Move, p *partition, busy map[*node]int) bool {
+	if move.Kind == Witness {
+		return p.witness == nil || p.witness.Available
+	}
+	receivers := p.receivers()
+	switch {
+	case len(receivers) == 0:
+		return true
+	case slices.ContainsFunc(receivers, func(n *node) bool { return !n.Available }):
+		return false
+	case !m.led(p):
+		return slices.ContainsFunc(p.Brokers(), func(id int32) bool { return m.byID[id].forced() })
+	}
+	limit, leader := m.MovesPerNode, m.byID[p.Leader]
+	if move.Reason == image.ForBalance {
+		limit = (limit + 1) / 2
+	}
+	// The correction of a running move does not wait, because that move may be what the nodes are busy with.
+	atLimit := func(n *node) bool { return busy[n] >= limit }
+	if len(p.Adding) == 0 && (atLimit(leader) || slices.ContainsFunc(receivers, atLimit)) {
+		return false
+	}
+	for _, n := range receivers {
+		busy[n]++
+		busy[leader]++
+	}
+	return true
+}

@@ -1,0 +1,116 @@
+package reconciler
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
+	"github.com/chronik-go/chronik/actors/replicamanager"
+)
+
+// removal tracks the two steps of a drain that are no moves: the unclean recovery of a forced drain, and the
+// unregistration at the end.
+type removal struct {
+	active  time.Time // when the broker was last seen draining
+	token   uint64    // of the pending step, or 0
+	began   time.Time // of the last step
+	silence time.Duration
+
+	obstacle  string // from the last step
+	recovered []image.Refounded
+
+	unstored  image.Lifecycle // see older_versions.go
+	requested time.Time
+}
+
+const (
+	// stepEvery is the least time between two attempts of a step.
+	stepEvery = 500 * time.Millisecond
+	// keepRecoveries is how long the Report lists the unclean recoveries of a removal that has ended.
+	keepRecoveries = time.Hour
+)
+
+func (a *Actor) removalOf(broker int32, now time.Time) *removal {
+	if a.removals[broker] == nil {
+		a.removals[broker] = new(removal)
+	}
+	a.removals[broker].active = now
+	return a.removals[broker]
+}
+
+// advanceRemovals takes the next step for each draining broker.
+func (a *Actor) advanceRemovals(c *kit.Context, in placement.Input, plan placement.Plan) {
+	now := c.Now()
+	maps.DeleteFunc(a.removals, func(id int32, r *removal) bool {
+		broker := in.Image.Broker(id)
+		return now.Sub(r.active) > keepRecoveries || broker != nil && lifecycleOf(in, broker).State != image.Draining
+	})
+	for _, broker := range in.Image.Brokers() {
+		lifecycle := lifecycleOf(in, broker)
+		if lifecycle.State != image.Draining {
+			continue
+		}
+		switch r := a.removalOf(broker.ID, now); {
+		case r.token != 0 || now.Sub(r.began).Abs() < stepEvery:
+		case slices.Contains(plan.Remove, broker.ID):
+			request := controller.UnregisterBroker{ID: broker.ID, IfDraining: broker.State == image.Draining}
+			r.token, r.began = a.submit(c, request), now
+		case lifecycle.ForceAfter == 0:
+			r.obstacle = ""
+		case len(a.submitted) == 0 && (a.usage.complete || !a.controls()): // it needs the new assignments
+			r.token, r.began, r.silence = a.nextToken(), now, lifecycle.ForceAfter
+			a.options.Partitions.Tell(replicamanager.ForceRemove{
+				Broker: broker.ID, Silence: r.silence, ReplyTo: c.Self(), Token: r.token,
+			})
+		}
+	}
+}
+
+// endStep returns the removal whose step has a token, or nil.
+func (a *Actor) endStep(token uint64) (int32, *removal) {
+	for broker, r := range a.removals {
+		if r.token == token {
+			r.token, r.obstacle, a.reported = 0, "", time.Time{}
+			return broker, r
+		}
+	}
+	return 0, nil
+}
+
+func (a *Actor) onUnregistered(m metadata.Submitted) {
+	if _, r := a.endStep(m.Token); r != nil && m.Err != nil {
+		r.obstacle = m.Err.Error()
+	}
+}
+
+func (a *Actor) onForceRemoved(m replicamanager.ForceRemoved) {
+	broker, r := a.endStep(m.Token)
+	if r == nil {
+		return
+	}
+	r.recovered = append(r.recovered, m.Refounded...)
+	r.obstacle = describeBlocked(m.Waiting, broker, r.silence)
+	if m.Err != nil {
+		r.obstacle = "partitions without a quorum cannot be recovered yet: " + m.Err.Error()
+	}
+}
+
+// describeRemovals adds the results of the steps to a report.
+func (a *Actor) describeRemovals(report *Report) {
+	for broker, r := range kit.InOrder(a.removals) {
+		draining := func(n Node) bool { return n.ID == broker && n.State == image.Draining.String() }
+		if r.obstacle != "" && slices.ContainsFunc(report.Nodes, draining) {
+			report.Obstacles = append(report.Obstacles, placement.Obstacle{Node: broker, Text: r.obstacle})
+		}
+		if len(r.recovered) > 0 {
+			report.Recoveries = append(report.Recoveries, placement.Obstacle{
+				Node: broker, Text: "the majority of some partitions is lost: " + describeRecovered(r.recovered),
+			})
+		}
+	}
+}

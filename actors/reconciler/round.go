@@ -1,0 +1,194 @@
+package reconciler
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata"
+	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/image"
+	"github.com/chronik-go/chronik/actors/metadata/placement"
+	"github.com/chronik-go/chronik/storage/wal"
+)
+
+// The times between two rounds.
+const (
+	afterChange  = 50 * time.Millisecond // lets changes that come together share a round
+	whileBusy    = time.Second
+	whileWaiting = 3 * time.Second // for a node to settle or to fail
+	whileSteady  = 30 * time.Second
+	// perPartition lengthens all of these, so that the rounds of a large cluster take a small part of a core.
+	perPartition = 10 * time.Microsecond
+)
+
+// submitTimeout is how long the metadata log has to commit a request of the reconciler.
+const submitTimeout = 10 * time.Second
+
+// onChange notes who is reachable, and brings the next round forward.
+func (a *Actor) onChange(c *kit.Context) {
+	a.observe(a.options.Image(), c.Now())
+	if !a.soon && (a.controls() || a.timer != nil || a.standsIn(c.Now())) {
+		a.schedule(c, afterChange)
+		a.soon = true
+	}
+}
+
+func (a *Actor) schedule(c *kit.Context, after time.Duration) {
+	if a.timer != nil {
+		a.timer.Stop()
+	}
+	a.timer = c.After(after+time.Duration(a.options.Image().PartitionCount())*perPartition, round{})
+}
+
+func (a *Actor) onRound(c *kit.Context) {
+	a.timer, a.soon = nil, false
+	if !a.controls() {
+		a.usage, a.progress = usage{}, progress{}
+		a.standIn(c)
+		return
+	}
+	in, plan := a.plan(c.Now())
+	if len(a.submitted) == 0 { // otherwise the image lacks moves that count towards the limits
+		a.submitPlan(c, in.Image, plan)
+	}
+	a.advanceRemovals(c, in, plan)
+	a.logObstacles(c, plan.Obstacles)
+	pause := a.pause(in)
+	a.maybePoll(c, in, pause == whileBusy)
+	if !a.soon {
+		a.schedule(c, pause)
+	}
+}
+
+// plan runs the planner, and publishes the report on its result.
+func (a *Actor) plan(now time.Time) (placement.Input, placement.Plan) {
+	in := a.input(now)
+	plan := placement.Reconcile(in)
+	a.report, a.reported = a.describe(now, in, plan), now
+	a.options.Latest.store(a.report)
+	return in, plan
+}
+
+func (a *Actor) input(now time.Time) placement.Input {
+	i := a.options.Image()
+	a.observe(i, now)
+	in := placement.Input{
+		Image: i, Nodes: make(map[int32]placement.Node), Observed: a.usage.observed, Settings: a.options.Settings,
+		Load: func(group wal.GroupID) placement.Load {
+			load, leadership := a.usage.load(group), a.options.Leaders.Of(group)
+			load.Leader, load.Learners = leadership.Node, leadership.Learners
+			return load
+		},
+	}
+	in.Automatic = a.automatic(i) == image.MovesOn
+	for id, one := range a.liveness {
+		node := placement.Node{Available: one.available, For: now.Sub(one.since), Unstored: a.unstored(i, id, now)}
+		if reported := a.usage.nodes[id]; reported != nil {
+			node.Disk, node.Measured = reported.Disk, a.usage.placementVersion == i.PlacementVersion()
+		}
+		in.Nodes[id] = node
+	}
+	return in
+}
+
+// automatic returns the switch that is in effect.
+func (a *Actor) automatic(i *image.Image) image.AutomaticMoves {
+	if !i.Reads(image.PlacementFormat) {
+		return image.MovesUndecided
+	}
+	return cmp.Or(a.options.Automatic, i.AutomaticMoves())
+}
+
+// pause returns the time until the next round, if nothing changes before.
+func (a *Actor) pause(in placement.Input) time.Duration {
+	if a.report.Busy() || !a.usage.told.equal(a.report) {
+		return whileBusy
+	}
+	for id, node := range in.Nodes {
+		if node.For < placement.SettleTime || !node.Available && !in.Image.Broker(id).Failed {
+			return whileWaiting
+		}
+	}
+	return whileSteady
+}
+
+// submitPlan starts the moves of a plan. Its findings come last, because they make the plan stale.
+func (a *Actor) submitPlan(c *kit.Context, i *image.Image, plan placement.Plan) {
+	var replicas, witnesses []placement.Move
+	for _, move := range plan.Moves {
+		switch {
+		case !move.Start:
+		case move.Kind == placement.Witness:
+			witnesses = append(witnesses, move)
+		case a.usage.complete || !i.Reads(image.PlacementFormat): // the disks must be known
+			replicas = append(replicas, move)
+		}
+	}
+	request := func(moves []placement.Move) controller.Moves {
+		return controller.Moves{ID: moves[0].Topic.ID, PlacementVersion: i.PlacementVersion(), Moves: moves}
+	}
+	for _, moves := range placement.ByTopic(replicas) {
+		logMoves(c, moves)
+		a.submitted[a.submit(c, controller.MoveReplicas(request(moves)))] = struct{}{}
+	}
+	for _, moves := range placement.ByTopic(witnesses) {
+		a.submitted[a.submit(c, controller.MoveWitnesses(request(moves)))] = struct{}{}
+	}
+	if plan.Findings != nil {
+		logFindings(c, i, plan.Findings)
+		findings := controller.RecordFindings{PlacementVersion: i.PlacementVersion(), Findings: *plan.Findings}
+		a.submitted[a.submit(c, findings)] = struct{}{}
+	}
+}
+
+func (a *Actor) submit(c *kit.Context, request any) (token uint64) {
+	token = a.nextToken()
+	a.options.Metadata.Tell(metadata.Submit{
+		Request: request, Timeout: submitTimeout, ReplyTo: c.Self(), Token: token,
+	})
+	return token
+}
+
+// onSubmitted does not retry a request that has failed. A later round plans it again if it is still needed.
+func (a *Actor) onSubmitted(c *kit.Context, m metadata.Submitted) {
+	delete(a.submitted, m.Token)
+	a.onUnregistered(m)
+	if m.Err != nil {
+		c.Log().Debug().Err(m.Err).Msg("a planned change was not made")
+	}
+}
+
+func logMoves(c *kit.Context, moves []placement.Move) {
+	for _, move := range moves {
+		if move.Kind == placement.Replicas {
+			c.Log().Info().Str("topic", move.Topic.Name).Int32("partition", move.Partition.Index).
+				Ints32("from", move.From).Ints32("to", move.To).Stringer("reason", move.Reason).
+				Int64("bytes", move.Bytes).Msg("moving replicas")
+		}
+	}
+}
+
+func logFindings(c *kit.Context, i *image.Image, found *placement.Findings) {
+	for _, broker := range i.Brokers() {
+		switch failed := slices.Contains(found.Failed, broker.ID); {
+		case failed && !broker.Failed:
+			c.Log().Warn().Int32("peer", broker.ID).
+				Msg("node has been unreachable for longer than reconciler.repair_after; replacing its replicas")
+		case !failed && broker.Failed:
+			c.Log().Info().Int32("peer", broker.ID).Msg("failed node is back")
+		}
+	}
+}
+
+// logObstacles logs the obstacles of a node when it begins to have any.
+func (a *Actor) logObstacles(c *kit.Context, obstacles []placement.Obstacle) {
+	logged := a.obstacles
+	a.obstacles = make(map[int32]bool)
+	for _, one := range obstacles {
+		if a.obstacles[one.Node] = true; !logged[one.Node] {
+			c.Log().Info().Str("reason", one.Text).Msg("replicas cannot move")
+		}
+	}
+}
