@@ -42,6 +42,9 @@ func (e logWatcher) Write(line []byte) (int, error) {
 	if bytes.Contains(line, []byte("cannot write to a dead-letter topic")) {
 		w.droppedDeadLetters = true
 	}
+	if w.options.people && bytes.Contains(line, quorumLost) {
+		w.nemesis.onQuorumLost(line)
+	}
 	if bytes.Contains(line, notTaken) { // a warning: lines that only a story has must change nothing
 		e.process.onRegistrationDelayed(line)
 	}

@@ -1,8 +1,6 @@
 package sim
 
 import (
-	"cmp"
-	"errors"
 	"slices"
 	"time"
 
@@ -10,7 +8,6 @@ import (
 	"github.com/chronik-go/chronik/actors/metadata"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
 	"github.com/chronik-go/chronik/actors/metadata/image"
-	"github.com/chronik-go/chronik/actors/replicamanager"
 	"github.com/chronik-go/chronik/protocol"
 )
 
@@ -54,8 +51,6 @@ func refused(err error) bool {
 
 // late reports whether the command's deadline has passed.
 func (c *command) late() bool { return c.world.scheduler.now.After(c.until) }
-
-var errLate = errors.New("it takes too long")
 
 // outsiders returns the machines that are not in the cluster.
 func (n *nemesis) outsiders() (all []*node) {
@@ -207,144 +202,6 @@ func (n *nemesis) removable() bool {
 	w := n.world
 	unmounted := func(one *node) bool { return one.unmountedDisk != nil }
 	return w.leaving == nil && w.joining == nil && len(w.cluster) > 1 && !slices.ContainsFunc(w.cluster, unmounted)
-}
-
-// removal is a remove-node command, with all that is done until the node has left.
-type removal struct {
-	*command
-	node    *node
-	force   bool
-	silence time.Duration // after which a node is given up, with force
-	told    bool          // to be forgotten: it may have left, whatever the answers say
-	then    func()        // when it has left; nil: nothing
-}
-
-// remove starts the removal of a node. If the cluster rejects the removal, the node is started again.
-func (n *nemesis) remove(one *node, force bool, then func()) bool {
-	w := n.world
-	if !n.removable() {
-		return false
-	}
-	w.log("node %d is to be removed, with force: %t", one.id, force)
-	w.leaving = one
-	r := &removal{command: n.command("remove-node"), node: one, force: force, then: then}
-	r.silence = time.Minute
-	if one.out { // it will not come back, and who takes it out knows that
-		r.silence = w.scheduler.between(2*time.Second, 20*time.Second)
-	}
-	r.drain()
-	return true
-}
-
-// drain moves the node's replicas to other nodes.
-func (r *removal) drain() {
-	r.submit(controller.Drain{Broker: r.node.id, FewerReplicas: r.force}, r.node, func(_ image.Event, err error) {
-		if err == nil && r.world.holds(r.node) {
-			r.told = false // it has not left, and has been given replicas that may have to wait for anything
-		}
-		switch {
-		case codeOf(err) == protocol.BrokerIDNotRegistered:
-			r.end(nil)
-		case err != nil:
-			r.again(err)
-		case !r.world.holds(r.node):
-			r.forget()
-		case r.force:
-			r.forceRemove()
-		default:
-			r.again(nil)
-		}
-	})
-}
-
-// forceRemove gives up the replicas of an unreachable node. If their partitions wait for other nodes that
-// have lost their disks too, the removal fails, because those nodes must be removed first.
-func (r *removal) forceRemove() {
-	r.command.forceRemove(r.node, r.silence, func(m replicamanager.ForceRemoved) {
-		others := slices.ContainsFunc(m.Waiting, func(one replicamanager.BlockedPartition) bool {
-			return slices.ContainsFunc(one.For, func(id int32) bool {
-				return id != r.node.id && r.world.nodes[id-1].diskless()
-			})
-		})
-		if others && m.Silent >= r.silence {
-			r.end(errOthers)
-			return
-		}
-		r.again(nil)
-	})
-}
-
-var errOthers = errors.New("its partitions wait for others that have lost their disks")
-
-func (c *command) forceRemove(one *node, silence time.Duration, answered func(replicamanager.ForceRemoved)) {
-	c.askPart(c.anyNode(), func(broker kit.Address) kit.Address { return broker.Child("partitions") },
-		func(replyTo kit.Address) any {
-			return replicamanager.ForceRemove{Broker: one.id, Silence: silence, ReplyTo: replyTo}
-		}, func(message any, _ error) {
-			m, _ := message.(replicamanager.ForceRemoved) // without an answer nothing is known
-			answered(m)
-		})
-}
-
-// recoverLostQuorums periodically confirms that replaced disks are lost. A partition that lost a majority of
-// its disks at once waits for that confirmation. It has no effect for a node that has lost nothing.
-func (n *nemesis) recoverLostQuorums() {
-	// Nobody is to be given up for his silence. Unlike a real one, a simulated clock that jumps makes it longer.
-	const never = 10_000 * time.Hour
-	s := n.world.scheduler
-	s.after(10*time.Second, func() {
-		for _, one := range n.world.cluster {
-			if one.renewed && one.unmountedDisk == nil {
-				n.command("remove-node").forceRemove(one, never, func(replicamanager.ForceRemoved) {})
-			}
-		}
-		n.recoverLostQuorums()
-	})
-}
-
-// forget unregisters a node that has no replicas left.
-func (r *removal) forget() {
-	r.told = true
-	r.submit(controller.UnregisterBroker{ID: r.node.id}, r.node, func(_ image.Event, err error) {
-		if err != nil && codeOf(err) != protocol.BrokerIDNotRegistered {
-			r.again(err)
-			return
-		}
-		r.end(nil)
-	})
-}
-
-func (r *removal) again(err error) {
-	switch {
-	case refused(err):
-		r.end(err)
-	case r.late() && !r.told:
-		r.end(cmp.Or(err, errLate))
-	default:
-		r.world.scheduler.after(time.Second, r.drain)
-	}
-}
-
-func (r *removal) end(err error) {
-	w, one := r.world, r.node
-	w.leaving = nil
-	if err != nil {
-		w.log("node %d stays: %v", one.id, err)
-		one.out, one.doubtful = false, false
-		one.restart(w.scheduler.between(0, 5*time.Second))
-		return
-	}
-	w.log("node %d has left", one.id)
-	one.out = true
-	w.cluster = slices.DeleteFunc(slices.Clone(w.cluster), func(other *node) bool { return other == one })
-	w.scheduler.after(w.scheduler.between(0, 10*time.Second), func() {
-		if one.out && !one.maybeRejoined() {
-			one.crash("it is not needed any more")
-		}
-		if r.then != nil {
-			r.then()
-		}
-	})
 }
 
 // maybeRejoined reports whether a removed node has registered again, and then counts it as a member. That

@@ -44,9 +44,9 @@ func TestNodeLeavesThoughANewDiskIsAway(t *testing.T) {
 	}
 }
 
-// TestNodeLeavesAfterTheOneThatItWaitsFor takes a node out that held nothing when it was to be forgotten, and has been
-// given a partition since whose only copy is on a lost disk. Its removal waits for that of the other node. The person
-// has to give up for now, and can take out both in the other order.
+// TestNodeLeavesAfterTheOneThatItWaitsFor drains a node that has been given a partition whose only copy is on a
+// lost disk. Its removal waits for that of the other node. The operator cancels it, and can remove both in the
+// other order.
 func TestNodeLeavesAfterTheOneThatItWaitsFor(t *testing.T) {
 	o := options{seed: 1, nodes: 4, topics: []topic{{"alone", 1, 1}}, length: 5 * time.Second, calm: true}
 	o.atEnd = func(w *world) {
@@ -65,9 +65,7 @@ func TestNodeLeavesAfterTheOneThatItWaitsFor(t *testing.T) {
 			w.violate("node %d does not get the partition", leaver.id)
 		}
 		ended := func() bool { return w.await(recoveryTimeout, func() bool { return w.leaving == nil }) }
-		w.leaving = leaver
-		c := w.nemesis.command("remove-node")
-		(&removal{command: c, node: leaver, force: true, silence: time.Minute, told: true}).drain()
+		w.nemesis.remove(leaver, true, nil)
 		if !ended() {
 			w.violate("the removal of node %d does not end", leaver.id)
 		}

@@ -167,9 +167,6 @@ func (w *world) live() {
 	w.startClients()
 	if !w.options.calm {
 		w.nemesis.begin()
-		if w.options.people {
-			w.nemesis.recoverLostQuorums()
-		}
 	}
 	w.pass(w.options.length)
 	w.nemesis.end()
