@@ -413,6 +413,7 @@ func (a *Actor) export(c *kit.Context) {
 
 func (a *Actor) onAdminOpened(c *kit.Context, m admin.Opened) {
 	a.http = m.Addr
+	a.publishAdminURL()
 	if a.elected {
 		a.serve(c)
 	}

@@ -264,7 +264,10 @@ func (a *Actor) metadataSpec(c *kit.Context) (kit.Spec, error) {
 	}
 	if a.cluster != nil {
 		options.Peers, options.Self = a.cluster.peers, a.cluster.self
-		options.RaftAddress = settings.Advertise.Raft
+		options.RaftAddress, options.Join = settings.Advertise.Raft, settings.JoinAddresses()
+		options.Discoverer = &discoverer{
+			settings: settings, peers: a.cluster.peers, dir: a.storage.Dir, dial: a.options.dial(),
+		}
 		options.Replicas = c.Self().Child(namePartitions)
 		for _, peer := range settings.Peers {
 			options.Configured = append(options.Configured, peer.ID)

@@ -3,7 +3,8 @@ package broker
 import (
 	"crypto/tls"
 	"fmt"
-	"slices"
+	"net"
+	"sync/atomic"
 
 	"github.com/chronik-go/chronik/actors/admin"
 	"github.com/chronik-go/chronik/actors/kit"
@@ -21,10 +22,15 @@ type cluster struct {
 	peers *link.Peers
 	tls   *tls.Config
 	nodes []raftactor.Peer // the configured peers, without this node
+
+	adminURL atomic.Value // a string, once the HTTP listener is bound
 }
 
 // joinNetwork prepares the links. It does not connect yet.
 func (a *Actor) joinNetwork() error {
+	if err := a.loadAddresses(); err != nil {
+		return err
+	}
 	settings := a.options.Config
 	if settings.Bind.Raft == "" {
 		return nil
@@ -84,14 +90,17 @@ func (a *Actor) network(c *kit.Context) *raftactor.Network {
 	if a.raft != nil {
 		address = a.raft.String() // the port that peers know
 	}
+	admission := a.peerAdmission(c)
 	return &raftactor.Network{
 		Peers: a.cluster.peers, Nodes: a.cluster.nodes, Fetches: int(settings.Limits.Catchups),
 		Limit: a.replicationThrottle(),
 		Server: server.Config{
 			Listen: a.options.listen(), Address: address, Self: a.cluster.self, TLS: a.cluster.tls,
 			Transport: a.options.Transport, Log: a.options.Log,
-			Known: a.known(), Rate: int(settings.Limits.CatchupRate), CatchUps: int(settings.Limits.Catchups),
-			TrustsPosition: a.trustsPosition(), Addresses: a.addresses(), Tunnel: a.tunnelDialer(c).Accept,
+			Known: admission.known, Screen: admission.screen, Postpone: admission.postpone,
+			Discover: admission.discover, JoinHosts: settings.PeerTLS.JoinHostPatterns(),
+			Rate: int(settings.Limits.CatchupRate), CatchUps: int(settings.Limits.Catchups),
+			TrustsPosition: a.trustsPosition(), Addresses: admission.addresses, Tunnel: a.tunnelDialer(c).Accept,
 			Services: map[link.Service]kit.Address{
 				link.ServiceMetadata:   c.Self().Child(nameMetadata),
 				link.ServiceLeaders:    c.Self().Child(namePartitions),
@@ -121,36 +130,41 @@ func (a *Actor) trustsPosition() func(node int32) bool {
 	}
 }
 
-// addresses returns a function that lists a node's peer addresses from the configuration and the metadata.
-func (a *Actor) addresses() func(node int32) []string {
-	peers, current := a.options.Config.Peers, a.current
-	return func(node int32) (found []string) {
-		for _, peer := range peers {
-			if peer.ID == node {
-				found = append(found, peer.Raft)
-			}
-		}
-		known := current.Image()
-		if broker := known.Broker(node); broker != nil && broker.Raft != "" {
-			found = append(found, broker.Raft)
-		}
-		for _, expected := range known.Expected() {
-			if expected.ID == node {
-				found = append(found, expected.Raft)
-			}
-		}
-		return found
+// loadAddresses reads the addresses that the data directory has stored. A node that has joined a cluster and
+// is restarted without the setting join gets its Raft listener back.
+func (a *Actor) loadAddresses() error {
+	settings, dir := &a.options.Config, a.storage.Dir
+	stored, err := dir.Addresses()
+	if err != nil {
+		a.options.Log.Warn().Err(err).Msg("ignoring the stored addresses of the nodes; the metadata has them too")
 	}
+	a.current.Addresses.Learn("", stored)
+	own := stored.Nodes[settings.NodeID]
+	joined := len(dir.InitialVoters()) == 0 && len(stored.Nodes) > 1 && own != ""
+	if !joined || !settings.Enabled || settings.Bind.Raft != "" {
+		return nil
+	}
+	_, port, _ := net.SplitHostPort(own) // The data directory has checked the address.
+	settings.Bind.Raft = ":" + port
+	notes, err := settings.Complete()
+	if err == nil && settings.Advertise.Raft != own {
+		err = fmt.Errorf("this node has joined a cluster with the Raft address %s: start it with --join again, "+
+			"or set bind.raft and the advertised addresses", own)
+	}
+	for _, note := range notes {
+		a.options.Log.Warn().Msg(note)
+	}
+	a.report.static = staticConfigs(*settings)
+	return err
 }
 
-// known returns a function that reports whether a peer may connect, which it may if the configuration or the
-// metadata lists it. A node that has joined but has no metadata image yet accepts every peer: its
-// configuration may predate the metadata leader, which is the only node that can send it an image.
-func (a *Actor) known() func(node int32) bool {
-	nodes, current, dir := a.cluster.nodes, a.current, a.storage.Dir
-	return func(node int32) bool {
-		taken := dir.Incarnation() > 0 && current.Image().ClusterID() == ""
-		return taken || slices.ContainsFunc(nodes, func(p raftactor.Peer) bool { return p.Node == node }) ||
-			current.Image().Known(node)
+// publishAdminURL tells joining nodes where they can call add-node.
+func (a *Actor) publishAdminURL() {
+	switch {
+	case a.cluster == nil:
+	case a.security.http != nil:
+		a.cluster.adminURL.Store("https://" + a.http.String())
+	default:
+		a.cluster.adminURL.Store("http://" + a.http.String())
 	}
 }

@@ -29,7 +29,7 @@ func (a *Actor) changer(c *kit.Context) func(ctx context.Context, change any) er
 
 // errStandalone fails cluster changes on a node that has no peer listener.
 var errStandalone = errors.New("this node was started without [[peers]] and is a cluster of its own; " +
-	"docs/nodes-and-disks.md says how others join it")
+	"set bind.raft: docs/nodes-and-disks.md says how others join it")
 
 type changer struct {
 	system   *kit.System

@@ -91,6 +91,7 @@
 //	                         config.Off opens no Kafka port
 //	Bind.Metrics             HTTP on 127.0.0.1:(10000 + node id), unless it is config.Off
 //	Peers, NodeID, Bind.Raft a cluster: the same list on all nodes; it sets the default replication factor
+//	Join                     in place of Peers: the Raft address of a node of a running cluster
 //	Storage.WALFileBytes     by default four files of 1 MiB at first, which grow to 64 MiB with the load
 //	LogLevel, Memory         ignored: the host configures the logger and the garbage collector
 //

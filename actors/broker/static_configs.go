@@ -34,6 +34,16 @@ func staticConfigs(c config.Config) map[string]string {
 		}
 		return value == standard && !slices.Contains(alwaysStatic, name)
 	})
+	for _, one := range []struct{ key, name string }{
+		{"replication_factor", kafka.DefaultReplicationFactor},
+		{"min_insync_replicas", kafka.MinInsyncReplicas},
+		{"groups.offsets_replication_factor", kafka.OffsetsReplication},
+		{"transactions.state_replication_factor", kafka.TransactionsReplication},
+	} {
+		if c.GrowsWithCluster(one.key) {
+			static[kafka.Unconfigured] += one.name + " "
+		}
+	}
 	return static
 }
 

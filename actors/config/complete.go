@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"net"
@@ -41,6 +42,7 @@ func (c *Config) Complete() (notes []string, err error) {
 		notes = c.leaveCluster()
 	}
 	c.completePeers(&found)
+	c.completeJoin(&found)
 	c.completeReplication()
 	notes = append(notes, c.completeListeners(&found)...)
 	notes = append(notes, c.completeIssuers(&found)...)
@@ -81,40 +83,15 @@ func (c *Config) peerAuthWarnings() []string {
 
 // leaveCluster turns the configuration of a cluster member into that of a standalone node.
 func (c *Config) leaveCluster() (notes []string) {
-	if len(c.Peers) > 1 && (c.ReplicationFactor > 1 || c.MinInsyncReplicas > 1) {
+	if c.maxReplication() > 1 && (c.ReplicationFactor > 1 || c.MinInsyncReplicas > 1) {
 		c.ReplicationFactor, c.MinInsyncReplicas = 1, 1
 		notes = append(notes, "replication_factor and min_insync_replicas are 1, "+
 			"since enabled = false leaves one node")
 	}
 	c.Groups.OffsetsReplication = min(c.Groups.OffsetsReplication, 1)
 	c.Transactions.StateReplication = min(c.Transactions.StateReplication, 1)
-	c.Peers, c.Bind.Raft, c.Advertise.Raft = nil, "", ""
+	c.Peers, c.Join, c.Bind.Raft, c.Advertise.Raft = nil, "", "", ""
 	return notes
-}
-
-// Values of settings that follow from the number of nodes.
-const (
-	defaultReplication = 3
-	// With three replicas one may fail, and every acknowledged record is still on two disks.
-	defaultMinISR = 2
-)
-
-func (c *Config) completeReplication() {
-	if c.ReplicationFactor == 0 {
-		c.ReplicationFactor = int16(min(defaultReplication, max(1, len(c.Peers))))
-	}
-	if c.Groups.OffsetsReplication == 0 {
-		c.Groups.OffsetsReplication = int32(min(defaultReplication, max(1, len(c.Peers))))
-	}
-	if c.Transactions.StateReplication == 0 {
-		c.Transactions.StateReplication = int32(min(defaultReplication, max(1, len(c.Peers))))
-	}
-	if c.MinInsyncReplicas == 0 {
-		c.MinInsyncReplicas = 1
-		if c.ReplicationFactor >= defaultReplication {
-			c.MinInsyncReplicas = defaultMinISR
-		}
-	}
 }
 
 func (c *Config) completeBind(found *problems) {
@@ -154,6 +131,9 @@ func (c *Config) completeAdvertise(found *problems) (notes []string) {
 	if c.Advertise.Kafka == "" {
 		c.Advertise.Kafka = c.own().Kafka
 	}
+	if wildcard(bindHost) {
+		bindHost = c.joinHost()
+	}
 	given := c.Advertise.Kafka != ""
 	advertised, err := hostPort(c.Advertise.Kafka, reachable(bindHost), bindPort)
 	if err != nil {
@@ -175,7 +155,7 @@ func (c *Config) completeAdvertise(found *problems) (notes []string) {
 	return notes
 }
 
-// completeRaft finds the addresses of the listener for other nodes. A node without peers and without a
+// completeRaft finds the addresses of the listener for other nodes. A node without peers, join and a
 // configured address has no such listener, since no other node could know it.
 func (c *Config) completeRaft(found *problems) {
 	first := c.Bind.Kafka
@@ -189,11 +169,11 @@ func (c *Config) completeRaft(found *problems) {
 		return // reported by completeBind
 	}
 	own := c.own().Raft
-	if c.Bind.Raft == "" && own == "" {
+	if c.Bind.Raft == "" && own == "" && c.Join == "" {
 		c.Advertise.Raft = ""
 		return
 	}
-	bound, err := hostPort(c.Bind.Raft, bindHost, portOf(own, defaultRaftPort))
+	bound, err := hostPort(c.Bind.Raft, bindHost, c.raftPort())
 	if err != nil {
 		found.add("", "bind.raft", err.Error())
 		return
@@ -203,6 +183,9 @@ func (c *Config) completeRaft(found *problems) {
 		c.Advertise.Raft = own
 	}
 	bindHost, bindPort, _ := net.SplitHostPort(bound) // hostPort just made it
+	if wildcard(bindHost) {
+		bindHost, _, _ = net.SplitHostPort(cmp.Or(c.Advertise.Kafka, c.ownKafka())) // There may be no address.
+	}
 	advertised, err := hostPort(c.Advertise.Raft, reachable(bindHost), bindPort)
 	if err != nil {
 		found.add("", "advertise.raft", err.Error())
@@ -210,6 +193,9 @@ func (c *Config) completeRaft(found *problems) {
 	}
 	if host, _, _ := net.SplitHostPort(advertised); wildcard(host) {
 		found.add("", "advertise.raft", host+" is an address to listen on; others need one they can connect to")
+	}
+	if c.Join != "" && portOf(advertised, "") == "0" {
+		found.add("", "bind.raft", "port 0 picks any free port, which the other nodes cannot know")
 	}
 	c.Advertise.Raft = advertised
 }

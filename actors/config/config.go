@@ -9,13 +9,15 @@ import (
 // it. The help tag of each field documents it, and the toml tags along its path form its key, such as
 // log.segment_bytes.
 type Config struct {
-	Enabled           bool   `toml:"enabled" default:"true" help:"false ignores [[peers]], so that a cluster's file can start a single node"`
+	Enabled           bool   `toml:"enabled" default:"true" help:"false ignores [[peers]] and join, so that a cluster's file can start a single node"`
 	NodeID            int32  `toml:"node_id" default:"1" flag:"--node-id" help:"id of this node; it never changes for a data directory"`
 	DataDir           string `toml:"data_dir" is:"path" default:"./data" flag:"--data-dir" help:"directory for all data of this node (log.dirs)"`
 	LogLevel          string `toml:"log_level" default:"info" flag:"--log-level" help:"lowest level that is logged: trace, debug, info, warn or error"`
 	Rack              string `toml:"rack" help:"location of the node (broker.rack): replicas are spread over racks, and clients that name their rack read from a replica in it"`
 	ReplicationFactor int16  `toml:"replication_factor" default:"the number of nodes, 3 at most" help:"replication factor of topics that are created without one (default.replication.factor); at most the number of nodes; 0 takes the default"`
 	MinInsyncReplicas int16  `toml:"min_insync_replicas" default:"2 with three replicas or more, else 1" help:"default of the topic config min.insync.replicas; 0 takes the default"`
+
+	Join string `toml:"join" flag:"--join" help:"Raft addresses of running nodes, as HOST:PORT separated by commas: a node with an empty data directory joins their cluster, and never bootstraps one"`
 
 	Bind       Bind      `toml:"bind"`
 	Advertise  Advertise `toml:"advertise"`
@@ -24,6 +26,7 @@ type Config struct {
 	Listeners    []Listener   `toml:"listeners"`
 	Peers        []Peer       `toml:"peers"`
 	PeerTLS      PeerTLS      `toml:"peer_tls"`
+	JoinLogin    JoinLogin    `toml:"join_login"`
 	Topics       Topics       `toml:"topics"`
 	Log          Log          `toml:"log"`
 	Groups       Groups       `toml:"groups"`
@@ -41,7 +44,8 @@ type Config struct {
 
 	ClientMetrics ClientMetrics `toml:"client_metrics"`
 
-	dataDirWritten string
+	dataDirWritten      string
+	replicationDefaults replicationDefaults
 }
 
 // DataDirAsWritten returns data_dir as it was given, including the surrounding blanks and quotes that Load
@@ -54,20 +58,20 @@ type Bind struct {
 	Kafka   string `toml:"kafka" default:"all addresses, port of the own [[peers]] entry or 9092" env:"CHRONIK_BIND,CHRONIK_BIND_ADDR" flag:"--bind" help:"address of the plaintext Kafka listener: HOST, HOST:PORT or :PORT; off disables it, which is the default if there are [[listeners]]"`
 	Metrics string `toml:"metrics" default:"127.0.0.1:(10000 + node id)" help:"address of the HTTP listener for metrics, health and administration; off disables it"`
 	WAL     string `toml:"wal" help:"ignored, and accepted for compatibility: the WAL has no port"`
-	Raft    string `toml:"raft" default:"host of bind.kafka, port of the own [[peers]] entry" help:"address of the listener for Raft and other traffic between nodes; a node without [[peers]] opens it only if this is set"`
+	Raft    string `toml:"raft" default:"host of bind.kafka, port of the own [[peers]] entry or 5001; 5000 + node id if join is on loopback" help:"address of the listener for Raft and other traffic between nodes; a node without [[peers]] or join opens it only if this is set"`
 }
 
 // Advertise is the table [advertise]: the addresses at which clients and peers are told to reach the node.
 type Advertise struct {
-	Kafka     string `toml:"kafka" default:"the own [[peers]] entry, else the bound host, localhost for a wildcard" env:"CHRONIK_ADVERTISE,CHRONIK_ADVERTISED_ADDR" flag:"--advertise" help:"address of the bind.kafka listener that is advertised to clients (advertised.listeners): HOST or HOST:PORT; the port defaults to the listener's"`
+	Kafka     string `toml:"kafka" default:"the own [[peers]] entry, else the bound host; for a wildcard localhost, or the machine's name if join names another machine" env:"CHRONIK_ADVERTISE,CHRONIK_ADVERTISED_ADDR" flag:"--advertise" help:"address of the bind.kafka listener that is advertised to clients (advertised.listeners): HOST or HOST:PORT; the port defaults to the listener's"`
 	KafkaPort int32  `toml:"kafka_port" default:"0" env:"CHRONIK_ADVERTISED_PORT" help:"port that is advertised to clients in place of the port of advertise.kafka; 0 changes nothing"`
 	Metrics   string `toml:"metrics" help:"ignored, and accepted for compatibility"`
 	WAL       string `toml:"wal" help:"ignored, and accepted for compatibility: the WAL has no port"`
-	Raft      string `toml:"raft" default:"the own [[peers]] entry, else as bind.raft" help:"address of the bind.raft listener that is advertised to the other nodes"`
+	Raft      string `toml:"raft" default:"the own [[peers]] entry, else as bind.raft, with the host of advertise.kafka for a wildcard" help:"address of the bind.raft listener that is advertised to the other nodes"`
 }
 
-// Peer is an entry of [[peers]], which lists the nodes of a cluster and is the same on all of them. ID is
-// the entry's node id. Config.Complete normalizes the addresses to HOST:PORT.
+// Peer is an entry of [[peers]], which lists the first nodes of a cluster and is the same on all of them. ID
+// is the entry's node id. Config.Complete normalizes the addresses to HOST:PORT.
 type Peer struct {
 	ID int32 `toml:"id"`
 	// Kafka is the address that the node advertises to clients.
@@ -83,6 +87,8 @@ type PeerTLS struct {
 	Cert string `toml:"cert" is:"path" help:"PEM file with this node's certificate for connections between nodes; leave cert, key and ca empty for plain TCP"`
 	Key  string `toml:"key" is:"path" help:"PEM file with the private key of peer_tls.cert"`
 	CA   string `toml:"ca" is:"path" help:"PEM file with the CAs that sign the certificates of all nodes"`
+
+	JoinHosts string `toml:"join_hosts" help:"hosts, or patterns such as *.kafka.example, separated by commas: a certificate from peer_tls.ca for such a host lets a new node join without a login"`
 }
 
 // Topics is the table [topics]: the defaults for topic creation.

@@ -33,7 +33,11 @@ func InForce(source Source) (values []Value, notes []string, err error) {
 	}
 	whole := reflect.ValueOf(&c).Elem()
 	for _, s := range settings {
-		values = append(values, Value{s.Key, s.text(whole.FieldByIndex(s.path)), source.origins[s.Key]})
+		text := s.text(whole.FieldByIndex(s.path))
+		if c.Join != "" && c.GrowsWithCluster(s.Key) {
+			text = "0" // The default depends on the cluster.
+		}
+		values = append(values, Value{s.Key, text, source.origins[s.Key]})
 	}
 	for _, name := range []string{peersKey, listenersKey, issuersKey} {
 		entries, _ := fieldOf(whole, name)

@@ -111,7 +111,7 @@ func (c *Config) completeListeners(found *problems) (notes []string) {
 	names, addresses := map[string]bool{}, map[string]string{}
 	if c.Bind.Kafka != Off {
 		names[DefaultListener] = true
-		if first, err := hostPort(c.Bind.Kafka, "0.0.0.0", portOf(c.own().Kafka, defaultKafkaPort)); err == nil {
+		if first, err := hostPort(c.Bind.Kafka, "0.0.0.0", portOf(c.ownKafka(), defaultKafkaPort)); err == nil {
 			addresses[first] = "bind.kafka"
 		}
 	} else if given := c.Advertise.Kafka; given != "" && given != c.Listeners[0].Advertise {

@@ -69,6 +69,7 @@ func Load(source Source) (Config, []string, error) {
 		return c, notes, &Error{Problems: found}
 	}
 	c.findNodeID(&source, &found)
+	c.applyLoginVariables(source.Environ)
 	c.applyAdvertiseVariables(&source, &found)
 	more, err := c.Complete()
 	if others, ok := errors.AsType[*Error](err); ok {
@@ -156,14 +157,14 @@ func applyFlags(c *Config, flags map[string]string, origins origins, found *prob
 // notGiven is the node id until a source names one.
 const notGiven = math.MinInt32
 
-// findNodeID determines the id of a node that was not given one. With several peers it must not guess: two
-// nodes with the same id would write over each other's records.
+// findNodeID determines the id of a node that was not given one. With several peers or join it must not
+// guess: two nodes with the same id would write over each other's records.
 func (c *Config) findNodeID(source *Source, found *problems) {
 	if c.NodeID != notGiven {
 		return
 	}
 	c.NodeID = 1
-	if !c.Enabled || source.Asking || len(c.Peers) == 0 {
+	if !c.Enabled || source.Asking || len(c.Peers) == 0 && c.Join == "" {
 		return
 	}
 	if len(c.Peers) == 1 && c.Peers[0].ID >= 0 {
@@ -175,6 +176,11 @@ func (c *Config) findNodeID(source *Source, found *problems) {
 			c.NodeID = id
 			return
 		}
+	}
+	if len(c.Peers) == 0 {
+		found.add("", "node_id", "is missing, and a node that joins needs an id that is not in use; "+
+			"give one with node_id, CHRONIK_NODE_ID or --node-id")
+		return
 	}
 	example := "1"
 	if c.Peers[0].ID >= 0 {

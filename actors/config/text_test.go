@@ -35,7 +35,7 @@ func TestATextMeansTheSameHoweverItIsSaved(t *testing.T) {
 		}
 		c, _, err := Load(Source{Environ: environ})
 		check("the environment", c, err)
-		if c.PeerTLS != (PeerTLS{"/home/ada/c", "k", "a"}) || len(c.Access.Principals()) != 2 || c.Access.Principals()[1] != "User:b" {
+		if c.PeerTLS != (PeerTLS{Cert: "/home/ada/c", Key: "k", CA: "a"}) || len(c.Access.Principals()) != 2 || c.Access.Principals()[1] != "User:b" {
 			t.Errorf("%q: got %+v, super users %q", form, c.PeerTLS, c.Access.Principals())
 		}
 		if got := Path([]string{"CHRONIK_CONFIG=" + put("/etc/c.toml")}); got != "/etc/c.toml" {

@@ -60,7 +60,7 @@ func (c *Config) validate(found *problems) {
 type validator struct{ found *problems }
 
 func (v validator) replication(c *Config) {
-	nodes := max(1, len(c.Peers))
+	nodes := c.maxReplication()
 	if int(c.ReplicationFactor) > nodes {
 		v.found.add("", "replication_factor",
 			fmt.Sprintf("%d is more than the number of nodes, %d", c.ReplicationFactor, nodes))
@@ -118,7 +118,7 @@ func (v validator) log(l *Log) {
 func (v validator) transactions(c *Config) {
 	t := &c.Transactions
 	v.number("transactions.state_partitions", int64(t.StatePartitions), 1, largestOffsets)
-	v.number("transactions.state_replication_factor", int64(t.StateReplication), 1, int64(max(1, len(c.Peers))))
+	v.number("transactions.state_replication_factor", int64(t.StateReplication), 1, int64(c.maxReplication()))
 	v.duration("transactions.max_time", t.MaxTime, time.Millisecond, false)
 	v.duration("transactions.id_expiration", t.IDExpiration, time.Millisecond, false)
 	v.duration("transactions.abort_check_interval", t.AbortCheckInterval, time.Millisecond, false)
@@ -128,7 +128,7 @@ func (v validator) transactions(c *Config) {
 func (v validator) groups(c *Config) {
 	g := &c.Groups
 	v.number("groups.offsets_partitions", int64(g.OffsetsPartitions), 1, largestOffsets)
-	v.number("groups.offsets_replication_factor", int64(g.OffsetsReplication), 1, int64(max(1, len(c.Peers))))
+	v.number("groups.offsets_replication_factor", int64(g.OffsetsReplication), 1, int64(c.maxReplication()))
 	v.duration("groups.offsets_retention", g.OffsetsRetention, time.Minute, false)
 	v.duration("groups.retention_check_interval", g.RetentionCheckInterval, time.Millisecond, false)
 	v.size("groups.offset_metadata_bytes", g.OffsetMetadataBytes, 0, math.MaxInt16)

@@ -38,9 +38,11 @@ type Options struct {
 
 	// The following fields are needed in a cluster of several nodes. Peers is nil on a single node.
 	Peers       Peers
-	Identity    Identity // of the data directory
-	Configured  []int32  // nodes that bootstrap the cluster together, including this one
-	RaftAddress string   // where the other nodes reach this one
+	Identity    Identity   // of the data directory
+	Configured  []int32    // nodes that bootstrap the cluster together, including this one
+	RaftAddress string     // where the other nodes reach this one
+	Join        []string   // addresses of the cluster to join; with any, the node never bootstraps
+	Discoverer  Discoverer // may be nil without Join
 	Self        *link.Self
 	Replicas    kit.Address // receives CheckDiskReplacement; may be zero
 }
@@ -63,6 +65,7 @@ type Actor struct {
 	ids             producerIDs
 	membership      membership
 	bootstrap       bootstrap
+	search          search
 	told            bootstrapStatus    // the status last sent to the peers
 	waits           string             // the published reason for waiting
 	loggedWait      string             // the reason that was logged last
@@ -89,6 +92,9 @@ func Spec(options Options) (kit.Spec, error) {
 	if options.Peers != nil {
 		planner = planner.In(clusterOf(options.Peers))
 	}
+	if len(options.Configured) == 0 {
+		options.Configured = []int32{options.NodeID}
+	}
 	options.Configured = slices.Sorted(slices.Values(options.Configured))
 	return kit.Spec{New: func() kit.Actor { return newActor(options, planner) }, Log: &options.Log}, nil
 }
@@ -114,7 +120,10 @@ func newActor(options Options, planner *controller.Planner) *Actor {
 			met:        make(map[int32]bool),
 			members:    make(map[int32]bool),
 			before:     heard,
+			joins:      len(options.Join) > 0,
+			listening:  len(options.Configured) == 1,
 		},
+		search:    search{reasons: make(map[string]string)},
 		differing: make(map[int32]bool),
 		removals:  make(removals),
 	}
@@ -175,7 +184,9 @@ func (a *Actor) Receive(c *kit.Context) {
 	case link.Greeted:
 		a.onGreeted(c, m.Hello)
 	case link.Refused:
-		a.onGreeted(c, m.By)
+		a.onRefused(c, m)
+	case Discovered:
+		a.onDiscovered(c, m)
 	case link.Noticed:
 		a.onNoticed(c, m)
 	case link.Incoming:
@@ -198,6 +209,10 @@ func (a *Actor) receiveTimer(c *kit.Context) {
 		a.onTick(c)
 	case peerWaitExpired:
 		a.onPeerWaitExpired(c)
+	case listenExpired:
+		a.onListenExpired(c)
+	case discover:
+		a.onDiscover(c)
 	case flush:
 		a.onFlush(c)
 	case sweep:

@@ -33,9 +33,11 @@ type bootstrapStatus struct {
 //	what the node knows                                      what it does
 //	a reachable peer has not reported its status             waits for the report
 //	a peer is a member of a cluster                          joins: this node is new, or was wiped
+//	it has the setting join                                  waits
 //	a member was heard of, and is unreachable                waits, unless both are initial voters
 //	a peer bootstraps, with this directory as initial voter  bootstraps with the same initial voters
 //	a peer bootstraps without this directory                 waits to join
+//	it has no peers, and has just started                    waits: its former cluster may dial it
 //	all configured nodes have empty directories              bootstraps with them
 //	otherwise                                                waits
 //
@@ -62,6 +64,8 @@ type bootstrap struct {
 	met        map[int32]bool // peers that could be reached since this node started
 	members    map[int32]bool // nodes that were heard as members of a cluster since then
 	before     []int32        // members known from an earlier run or from a peer, ascending
+	joins      bool           // the node has the setting join
+	listening  bool           // the node has no peers, and a cluster may still dial it
 }
 
 // bootstrapStep is what a node with an empty directory does next. Exactly one field is set.
@@ -87,11 +91,18 @@ func (f *bootstrap) decide(reachable []int32) bootstrapStep {
 			bootstrapping = append(bootstrapping, peer)
 		}
 	}
+	if f.joins {
+		return bootstrapStep{waits: errJoins.Error()}
+	}
 	if len(bootstrapping) > 0 {
 		return f.follow(bootstrapping)
 	}
 	if members := f.otherMembers(nil); len(members) > 0 {
 		return bootstrapStep{waits: unreachableCluster(members)}
+	}
+	if f.listening {
+		return bootstrapStep{waits: fmt.Sprintf("the data directory is empty, so this node listens for %v whether "+
+			"a cluster knows it, and then bootstraps one", peerWait)}
 	}
 	return f.begin(reachable)
 }
@@ -201,6 +212,9 @@ func (f *bootstrap) objection(node int32, peer bootstrapStatus) string {
 // on what it saw then, and an excluded majority would form a second cluster.
 func (f *bootstrap) exclude(nodes, reachable []int32) error {
 	nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
+	if f.joins {
+		return errJoins
+	}
 	if len(nodes) == 0 {
 		return fmt.Errorf("name the nodes to bootstrap the cluster without")
 	}
@@ -252,9 +266,10 @@ func (f *bootstrap) recordStatus(node int32, peer bootstrapStatus) {
 	}
 }
 
-// hears reports whether a reachable peer knows of a cluster, or this node has heard of a cluster member.
+// hears reports whether a reachable peer knows of a cluster, or this node has heard of a cluster member or
+// was told to join one.
 func (f *bootstrap) hears(reachable []int32) bool {
-	return len(f.otherMembers(nil)) > 0 || slices.ContainsFunc(reachable, func(node int32) bool {
+	return f.joins || len(f.otherMembers(nil)) > 0 || slices.ContainsFunc(reachable, func(node int32) bool {
 		state := f.peers[node].state
 		return state == link.Founded || state == link.Member
 	})

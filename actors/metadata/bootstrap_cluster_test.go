@@ -118,7 +118,7 @@ func TestOneNodeBecomesThree(t *testing.T) {
 							w.world.Step()
 						}
 					} else {
-						w.eventually(time.Second, "one forms a cluster", func() bool { return w.formed(1) })
+						w.eventually(peerWait+time.Second, "one forms a cluster", func() bool { return w.formed(1) })
 						if _, err := w.nodes[1].do(controller.CreateTopic{Name: "a", Partitions: 1, ReplicationFactor: 1}); err != nil {
 							t.Fatal(err)
 						}

@@ -142,6 +142,7 @@ func (a *Actor) onDown(c *kit.Context, m link.Down) {
 	delete(a.bootstrap.peers, m.Node)
 	a.broadcastStatus()
 	a.advance(c)
+	a.scheduleDiscovery(c)
 }
 
 // onGreeted records a cluster member from its handshake, even if the link is not up yet or is refused. A
@@ -205,7 +206,7 @@ func (a *Actor) remember(c *kit.Context) {
 
 // checkPeerConfig logs, once, that this node and a peer are about to bootstrap with different [[peers]].
 func (a *Actor) checkPeerConfig(c *kit.Context, node int32, peer bootstrapStatus) {
-	differ := a.bootstrapStatus().state == link.Fresh && peer.state == link.Fresh &&
+	differ := a.bootstrapStatus().state == link.Fresh && peer.state == link.Fresh && !a.joins() && !peer.hears &&
 		!slices.Equal(peer.configured, a.options.Configured)
 	if differ && !a.differing[node] {
 		c.Log().Error().Int32("node", node).Ints32("here", a.options.Configured).Ints32("there", peer.configured).
@@ -233,6 +234,11 @@ func (a *Actor) advance(c *kit.Context) {
 	case next.join:
 		a.join(c)
 	}
+}
+
+func (a *Actor) onListenExpired(c *kit.Context) {
+	a.bootstrap.listening = false
+	a.advance(c)
 }
 
 // onBootstrap handles an operator's request to bootstrap the cluster without some nodes.

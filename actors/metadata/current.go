@@ -4,6 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/chronik-go/chronik/actors/metadata/discovery"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
@@ -13,6 +14,9 @@ const NoController int32 = -1
 // Current holds the newest image of this node. Any goroutine may read it. It outlives the actor and the
 // machine, so that readers have an image while those are rebuilt.
 type Current struct {
+	// Addresses has the addresses of nodes that the image may not know yet.
+	Addresses discovery.AddressCache
+
 	image      atomic.Pointer[image.Image]
 	controller atomic.Int32
 	caughtUp   atomic.Bool // the image had everything that was committed before this process began
@@ -61,6 +65,9 @@ func (c *Current) noteDeleted(before, next *image.Image, events []image.Event) {
 
 // Controller returns the broker that leads the metadata log, or NoController.
 func (c *Current) Controller() int32 { return c.controller.Load() }
+
+// CaughtUp reports whether the image has everything that was committed before this process began.
+func (c *Current) CaughtUp() bool { return c.caughtUp.Load() }
 
 // WaitReason returns a text for operators that says which nodes this node waits for before it can serve,
 // and what to do about it. It is empty if the node is not waiting.

@@ -12,13 +12,13 @@
 //	          producer ids, which stay unused. What peers have reported: they are asked again
 //	mailbox   one by one
 //	blocks    on disk, for one small file: when the node hears of a cluster, bootstraps or joins one, and
-//	          before it starts the metadata log
+//	          before it starts the metadata log; and when the addresses of the nodes change
 //	receives  Submit, Subscribe, AllocateProducerID, Announce, DescribeQuorum, Bootstrap,
 //	          DiskReplacementChecked; raftactor.Started, raftactor.Described, raftactor.Offline;
 //	          group.Proposed, group.LeaderChanged, group.CaughtUp, group.MembersDescribed,
 //	          group.ReplicaDescribed; link.Up, link.Down, link.Greeted, link.Refused, link.Noticed,
 //	          link.Incoming, link.Returned; applied, tick, flush, sweep, rejoin, checkRegistration,
-//	          logWaitReason, leave, peerWaitExpired, recount
+//	          logWaitReason, leave, peerWaitExpired, recount, Discovered, discover, listenExpired
 //	sends     raftactor.Start, raftactor.Describe, raftactor.Subscribe, raftactor.SetPeers; group.Propose,
 //	          group.Want, group.DescribeMembers, group.DescribeReplica; link.Call, link.Notice, link.Answer;
 //	          Submitted, ImageChanged, ProducerIDAllocated, QuorumDescribed, BootstrapAccepted,
@@ -27,7 +27,8 @@
 //
 // # Bootstrapping or joining a cluster
 //
-// A node without peers bootstraps a cluster of one at once. A node with peers and an empty data directory
+// A node with the setting join asks to be accepted, and never bootstraps; see package discovery. A node
+// without a peer port bootstraps a cluster of one at once. A node with peers and an empty data directory
 // waits until it knows whether a cluster exists; bootstrap.go has the decision table. Nodes send each other
 // their bootstrap status whenever it changes and whenever a link comes up, so there is no polling and no
 // timeout. Current.WaitReason says which nodes this one waits for, and a long wait is also logged.

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/discovery"
 	"github.com/chronik-go/chronik/protocol"
 	"github.com/chronik-go/chronik/raftactor/group"
 )
@@ -34,8 +35,9 @@ var (
 	errRegistration = &protocol.Error{Code: protocol.InvalidRegistration} // compares by code
 	errRemoved      = &protocol.Error{
 		Code:    protocol.BrokerIDNotRegistered,
-		Message: "this node was removed from the cluster; empty its data directory to let it join again",
+		Message: discovery.RemovedReason,
 	}
+	errJoins         = errors.New("this node was started with join, so it never bootstraps a cluster")
 	errClusterKnown  = errors.New("this node belongs to a cluster or is bootstrapping one already")
 	errNoProducerIDs = &protocol.Error{
 		Code:    protocol.CoordinatorLoadInProgress,

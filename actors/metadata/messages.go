@@ -5,6 +5,7 @@ import (
 
 	"github.com/chronik-go/chronik/actors/kit"
 	"github.com/chronik-go/chronik/actors/metadata/controller"
+	"github.com/chronik-go/chronik/actors/metadata/discovery"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 )
 
@@ -170,3 +171,15 @@ type rejoin struct{}
 
 // sweep makes the actor look for delegation tokens that have expired.
 type sweep struct{}
+
+// Discovered is the result of Discoverer.Ask. A request that has failed has the outcome discovery.Wait.
+type Discovered struct {
+	Address string
+	discovery.Response
+}
+
+// discover begins the next round of discovery requests.
+type discover struct{}
+
+// listenExpired says that an empty node without peers has waited long enough for a cluster to dial it.
+type listenExpired struct{}

@@ -51,6 +51,7 @@ func (a *Actor) onApplied(c *kit.Context, m applied) {
 	a.settleApplied(c)
 	a.flush(c) // changes that waited for the first broker
 	a.broadcastStatus()
+	a.syncPeers(c)
 	wanted := a.wanted.Voters
 	if a.syncMembers(); !slices.Equal(wanted, a.wanted.Voters) {
 		a.askVoters(c)

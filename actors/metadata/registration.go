@@ -43,11 +43,11 @@ type membership struct {
 	why       string // why the controller does not admit this broker yet, or ""
 }
 
-// onStarted starts the metadata log, or finds it running, unless the data directory is empty and there are
-// peers to bootstrap a cluster with.
+// onStarted starts the metadata log, or finds it running, unless the data directory is empty and there may
+// be other nodes.
 func (a *Actor) onStarted(c *kit.Context) {
 	a.core = a.options.Raft.Child("group-" + groupName)
-	alone := !a.clustered() || len(a.options.Configured) == 1
+	alone := !a.clustered()
 	if alone {
 		if err := a.bootstrapAlone(); err != nil {
 			c.Parent().Tell(Removed{Err: err})
@@ -56,10 +56,16 @@ func (a *Actor) onStarted(c *kit.Context) {
 	}
 	if alone || a.bootstrapStatus().state != link.Fresh {
 		a.startLog(c)
+	} else if a.bootstrap.listening {
+		c.After(peerWait, listenExpired{})
 	}
 	if a.clustered() {
 		a.broadcastStatus()
 		a.options.Raft.Tell(raftactor.Subscribe{Who: c.Self()})
+		a.syncPeers(c)
+	}
+	if a.joins() {
+		a.discover(c)
 	}
 	a.publishWaitReason(c)
 }
@@ -78,6 +84,8 @@ func (a *Actor) bootstrapAlone() error {
 // startLog starts the replica of the metadata log, once this node has heard from its peers.
 func (a *Actor) startLog(c *kit.Context) {
 	a.started = true
+	a.syncPeers(c)
+	a.scheduleDiscovery(c)
 	if a.openLog(c); !a.opened && !a.requiresPeers() {
 		c.After(a.peerTimeout(), peerWaitExpired{})
 	}
@@ -214,6 +222,7 @@ func (a *Actor) lead(c *kit.Context, replica uint64, ready bool) {
 	if a.ready {
 		a.catchUp()
 	}
+	a.scheduleDiscovery(c)
 	a.watchTokens(c)
 	a.resetVoterPoll(c)
 	a.flush(c)

@@ -28,6 +28,7 @@ func (a *Actor) onStopping(c *kit.Context) {
 		}
 	}
 	a.ids.stop(failed)
+	a.search.tasks.End()
 }
 
 // isAnswered reports whether a request is the message that made the actor panic, which kit has answered.

@@ -56,7 +56,7 @@ func TestDiskFromWhenTheNodeVotedAlone(t *testing.T) {
 	for n := range runs(10) {
 		inCluster(t, seed+n, []int32{1}, func(w *cluster) {
 			w.start(1)
-			w.eventually(time.Second, "one forms a cluster", func() bool { return w.formed(1) })
+			w.eventually(peerWait+time.Second, "one forms a cluster", func() bool { return w.formed(1) })
 			disk := w.nodes[1].fs.CrashClone(w.rng)
 			w.crash(1)
 			w.configured = three

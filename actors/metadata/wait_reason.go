@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/discovery"
 	"github.com/chronik-go/chronik/actors/metadata/image"
 	"github.com/chronik-go/chronik/raftactor/link"
 )
@@ -49,6 +50,8 @@ func (a *Actor) waitsFor() string {
 	case a.started && !a.opened:
 		return fmt.Sprintf("none of [[peers]] has answered; this node goes on without them %v after its start",
 			peerWait)
+	case a.started && a.search.outcome == discovery.OtherCluster:
+		return a.leaderless() + "; " + a.joinFailures()
 	case a.started:
 		return a.leaderless()
 	}
@@ -59,6 +62,8 @@ func (a *Actor) waitsFor() string {
 	case next.join:
 		return "its data directory is empty, and it joins as soon as the cluster of the others has a " +
 			"leader; if this node had data before, mount its disk and start it again"
+	case a.joins():
+		return a.joinWaitReason()
 	}
 	return next.waits
 }

@@ -110,12 +110,19 @@ func (a *Actor) onEvent(c *kit.Context, event image.Event) {
 		a.follow(c, e.Topic.ID)
 	case image.BrokerRegistered:
 		a.onBrokerRegistered(c, e)
+		if e.Previous == nil { // The default of min.insync.replicas depends on the number of brokers.
+			a.configureAll()
+		}
 	case image.TopicConfigured:
 		a.configure(e.Topic)
-	case image.BrokerConfigured:
-		for topic := range a.image.Topics() {
-			a.configure(topic)
-		}
+	case image.BrokerConfigured, image.BrokerUnregistered:
+		a.configureAll()
+	}
+}
+
+func (a *Actor) configureAll() {
+	for topic := range a.image.Topics() {
+		a.configure(topic)
 	}
 }
 

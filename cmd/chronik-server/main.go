@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/alecthomas/kong"
 
@@ -73,10 +74,13 @@ type commandLine struct {
 }
 
 type startCommand struct {
-	Config    *string `short:"c" name:"config" placeholder:"FILE" help:"TOML file with settings ($CHRONIK_CONFIG)."`
-	Bind      *string `name:"bind" placeholder:"ADDR" help:"Address of the Kafka listener: HOST, HOST:PORT or :PORT (default 0.0.0.0 and the port of this node in [[peers]], or 9092)."`
-	Advertise *string `name:"advertise" placeholder:"HOST[:PORT]" help:"Address that clients connect to."`
-	NodeID    *string `name:"node-id" placeholder:"N" help:"Id of this node (default 1)."`
+	Config    *string  `short:"c" name:"config" placeholder:"FILE" help:"TOML file with settings ($CHRONIK_CONFIG)."`
+	Bind      *string  `name:"bind" placeholder:"ADDR" help:"Address of the Kafka listener: HOST, HOST:PORT or :PORT (default 0.0.0.0 and the port of this node in [[peers]], or 9092)."`
+	Advertise *string  `name:"advertise" placeholder:"HOST[:PORT]" help:"Address that clients connect to."`
+	NodeID    *string  `name:"node-id" placeholder:"N" help:"Id of this node (default 1)."`
+	Join      []string `name:"join" sep:"none" placeholder:"HOST:PORT,..." help:"Raft address of a running node whose cluster this node joins ($CHRONIK_JOIN)."`
+	User      *string  `name:"user" placeholder:"NAME" help:"Administrator who lets this node join, if it has no other proof; the password is in $CHRONIK_PASSWORD."`
+	CA        *string  `name:"ca" placeholder:"FILE" help:"CAs of the HTTPS listener of the node that --join names."`
 }
 
 type versionCommand struct{}
@@ -165,10 +169,14 @@ func (line *commandLine) settings(environ []string, asking bool) (config.Config,
 	for key, value := range map[string]*string{
 		"data_dir": line.DataDir, "log_level": line.LogLevel, "node_id": line.Start.NodeID,
 		"bind.kafka": line.Start.Bind, "advertise.kafka": line.Start.Advertise,
+		"join_login.user": line.Start.User, "join_login.ca": line.Start.CA,
 	} {
 		if value != nil {
 			source.Flags[key] = *value
 		}
+	}
+	if len(line.Start.Join) > 0 { // With the last comma, an empty flag is an error and bootstraps no cluster.
+		source.Flags["join"] = strings.Join(line.Start.Join, ",") + ","
 	}
 	return config.Load(source)
 }

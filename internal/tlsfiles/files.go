@@ -70,7 +70,7 @@ func Peers(c *config.Config) Endpoint {
 	}
 	return Endpoint{
 		certs.Files{Cert: t.Cert, Key: t.Key, CA: t.CA, Clients: config.CertificatesRequired},
-		certs.Options{Listener: "peers", Peer: true, Hosts: hosts, HasPeers: len(c.Peers) > 1},
+		certs.Options{Listener: "peers", Peer: true, Hosts: hosts, HasPeers: len(c.Peers) > 1 || c.Join != ""},
 	}
 }
 

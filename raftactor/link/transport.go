@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/chronik-go/chronik/raftactor/applier"
@@ -35,6 +36,7 @@ type End struct {
 	transport Transport
 	session   *session // nil until the hello is answered
 	over      bool
+	discovery *discovery // nil for a link
 }
 
 // over begins an attempt over a transport and returns how to give it up.
@@ -51,15 +53,24 @@ func (e *End) hangUp() {
 	}
 }
 
-// Node returns the id of the node that is dialled.
+// Node returns the id of the node that is dialled, or AnyNode if only its address is known.
 func (e *End) Node() int32 { return e.dialer.node }
 
 // Greet returns the hello, which the Transport passes to the peer's server.Listener.Enter.
-func (e *End) Greet() wire.Item { return e.dialer.hello() }
+func (e *End) Greet() wire.Item {
+	if e.discovery != nil {
+		return e.discovery.greet
+	}
+	return e.dialer.hello()
+}
 
 // Welcome handles the peer's response to Greet. If it returns an error, the Transport must pass that to Fail.
 // Otherwise the link is up, and notify is called whenever Control or Bulk has items.
 func (e *End) Welcome(answer []wire.Item, notify func()) error {
+	if e.discovery != nil {
+		e.discovery.response = answer
+		return io.EOF
+	}
 	hello, _, err := e.dialer.welcome(answer)
 	if err != nil {
 		return err

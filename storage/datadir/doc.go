@@ -21,6 +21,8 @@
 //
 //	peers.seen        the durable positions that other nodes have reported: see peers.go
 //
+//	peers.addresses   the Raft addresses of the cluster's nodes: see addresses.go
+//
 // Keys that this version does not know are kept. The file is replaced as a whole, by rename, so a crash
 // leaves either the old or the new one.
 //

@@ -51,7 +51,7 @@ var ladder = [][]string{
 	{"actors/cleaner", "actors/tier", "actors/remotefetch"},
 	{"actors/partition", "actors/metadata"},
 	{"actors/partition/shares"},
-	{"actors/metadata/controller"},
+	{"actors/metadata/controller", "actors/metadata/discovery"},
 	{"actors/metadata/placement"},
 	{"actors/metadata/image/kafkaconfig"},
 	{"actors/metadata/image"},

@@ -26,6 +26,7 @@ type Options struct {
 	Data    string
 	Address string   // of the Kafka listener
 	Env     []string // "CHRONIK_...=..."
+	Args    []string // further flags of start, without Config
 	// Config, if set, is a file that says all of it; Address and HTTP are what it names, and Data is not used.
 	Config string
 	HTTP   string // of the HTTP listener; a free address if empty
@@ -42,7 +43,8 @@ func (o Options) command() *exec.Cmd {
 	if o.Config != "" {
 		return exec.Command(o.Binary, "start", "--config", o.Config)
 	}
-	return exec.Command(o.Binary, "start", "--data-dir", o.Data, "--bind", o.Address)
+	args := []string{"start", "--data-dir", o.Data, "--bind", o.Address}
+	return exec.Command(o.Binary, append(args, o.Args...)...)
 }
 
 // Process is a running server.

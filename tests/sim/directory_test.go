@@ -2,7 +2,6 @@ package sim
 
 import (
 	"bytes"
-	"slices"
 	"strconv"
 	"time"
 )
@@ -74,21 +73,3 @@ func (l *process) onRegistrationDelayed(line []byte) {
 
 // awaited precedes, in that log line, the ids of the peers that the node waits for.
 const awaited = "unless a broker has it that does not answer ("
-
-// A node logs these texts when it rejects a connection from an unknown peer.
-const refusedNode, notListed = "refused a connection from another node", "add it to [[peers]]"
-
-// onUnknownPeer handles the log line of a node that has rejected an unknown peer. A node learns of new peers
-// from the metadata leader, which is impossible if that leader joined while the node was down. Contrary to
-// the manual, the simulated operators do not update all peer lists when they add a node. They do so here, if
-// the node is still not serving after a minute.
-func (l *process) onUnknownPeer() {
-	n, w := l.node, l.node.world
-	w.scheduler.after(time.Minute, func() {
-		if all := idsOf(w.cluster); !l.dead && !l.serving && !n.out && !slices.Equal(n.file, all) {
-			n.crash("it gets the nodes that were added into its configuration")
-			n.file = all
-			n.restart(0)
-		}
-	})
-}

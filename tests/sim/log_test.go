@@ -48,9 +48,6 @@ func (e logWatcher) Write(line []byte) (int, error) {
 	if bytes.Contains(line, notTaken) { // a warning: lines that only a story has must change nothing
 		e.process.onRegistrationDelayed(line)
 	}
-	if bytes.Contains(line, []byte(notListed)) && bytes.Contains(line, []byte(refusedNode)) {
-		e.process.onUnknownPeer()
-	}
 	return len(line), nil
 }
 

@@ -78,7 +78,7 @@ func TestNodeLeavesAfterTheOneThatItWaitsFor(t *testing.T) {
 	tell(t, simulate(t, o))
 }
 
-// TestNodeThatWasOffWhileItsLeaderWasAdded does not know that one, and comes up once its configuration has it.
+// TestNodeThatWasOffWhileItsLeaderWasAdded does not know that one, and finds it without help.
 func TestNodeThatWasOffWhileItsLeaderWasAdded(t *testing.T) {
 	o := options{seed: 1, nodes: 5, topics: []topic{{"several", 1, 3}}, length: 5 * time.Second, calm: true}
 	o.atEnd = func(w *world) {
@@ -104,9 +104,6 @@ func TestNodeThatWasOffWhileItsLeaderWasAdded(t *testing.T) {
 		late.out = false
 		late.start()
 		step("node 5 serves", serves(late))
-		if !slices.Contains(late.file, first.id) {
-			w.violate("node 5 serves with %v: it has needed no help", late.file)
-		}
 	}
 	tell(t, simulate(t, o))
 }

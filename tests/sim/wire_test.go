@@ -190,6 +190,9 @@ type lane struct {
 func (c *conn) sendHello(at string, greet frames.Item) {
 	w := c.wire
 	d := w.endpoints[at]
+	if c.node == link.AnyNode && d != nil { // A discovery request names only an address.
+		c.node = d.process.node.id
+	}
 	switch {
 	case c.over:
 		return

@@ -28,7 +28,7 @@ type nodesShown struct {
 	Moves    moves
 	Few      int    // partitions with fewer replicas than they should have
 	Versions string // a sentence, if there are several
-	Peers    string // for the configuration of a node that is expected
+	Join     string // for the configuration of a node that is expected
 }
 
 // nodeShown is one node, and what it lacks.
@@ -74,7 +74,9 @@ func showNodes(v *pageRequest) (any, error) {
 			build := versionOf(row.Status.Build)
 			versions[build] = append(versions[build], joined(row.ID, ""))
 		}
-		shown.Peers += fmt.Sprintf("\n[[peers]]\nid = %d\nkafka = %q\nraft = %q\n", row.ID, row.Kafka, row.Raft)
+		if row.Registered && row.Raft != "" {
+			shown.Join = strings.TrimPrefix(shown.Join+","+row.Raft, ",")
+		}
 	}
 	shown.Links = linksBetween(shown.Nodes)
 	shown.Versions = differing(versions)

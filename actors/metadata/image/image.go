@@ -161,6 +161,20 @@ func (i *Image) Known(node int32) bool {
 // Retired reports whether a broker was unregistered and has not come back.
 func (i *Image) Retired(node int32) bool { return i.retired[node] != 0 }
 
+// RetiredIncarnation returns the last incarnation of a broker that is Retired, and 0 for any other.
+func (i *Image) RetiredIncarnation(node int32) uint32 { return i.retired[node] }
+
+// MemberCount is like Size, without the brokers that are only expected and may never start.
+func (i *Image) MemberCount() int {
+	count := len(i.brokers)
+	for _, id := range i.initialVoters {
+		if i.brokers[id] == nil {
+			count++
+		}
+	}
+	return count
+}
+
 // DefaultConfigs returns the dynamic configs of all brokers.
 func (i *Image) DefaultConfigs() Configs { return i.defaults }
 

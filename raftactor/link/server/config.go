@@ -35,6 +35,16 @@ type Config struct {
 
 	// Known reports whether a node may connect; nil allows all nodes. It is called on any goroutine.
 	Known func(node int32) bool
+	// Screen returns an error if a peer may not connect although it may be Known. It sees the authenticated
+	// hellos that pass link.Check. It may be nil, and is called on any goroutine.
+	Screen func(link.Hello) error
+	// Postpone reports whether to close a peer's connection without a refusal, so that the peer dials again and
+	// logs no error. It may be nil, and is called on any goroutine.
+	Postpone func(link.Hello) bool
+	// Discover returns the response to a discovery request. It must not block, and is called on any goroutine.
+	Discover func(Discovery) ([]byte, error)
+	// JoinHosts are patterns of path.Match. A certificate for such a host is Proven in a discovery request.
+	JoinHosts []string
 	// Addresses returns the addresses of a node according to the configuration and the metadata. With TLS, the
 	// certificate of the node has to name one of their hosts; nil: none is known. Called on any goroutine.
 	Addresses func(node int32) []string

@@ -27,10 +27,11 @@ import (
 const helloTimeout = time.Second
 
 var (
-	errNoHello  = errors.New("no hello came")
+	errNoHello  = errors.New(wire.NoHello)
 	errReplaced = errors.New("replaced by another connection of the same node")
 	errBulk     = errors.New("the bulk stream has ended")
 	errStale    = errors.New("a later connection of the same node is already open")
+	errJoining  = errors.New("the node is still asking to join a cluster")
 )
 
 // rawIOListener wraps each accepted connection with link.WithRawIO.
@@ -121,11 +122,20 @@ func (h *handler) Control(stream grpc.ServerStream) error {
 	if err != nil {
 		return err
 	}
+	if len(greet.Body) > 0 {
+		return h.serveDiscovery(stream, &greet)
+	}
 	if err := h.authenticate(ctx, greet.Hello); err != nil {
+		if h.postpones(greet.Hello) {
+			return errJoining
+		}
 		return h.refuseCertificate(stream, &greet, err)
 	}
 	answer, admitted := h.welcome(s, &greet)
 	if !admitted && answer.Kind == 0 {
+		if h.postpones(greet.Hello) {
+			return errJoining
+		}
 		return errStale
 	}
 	if admitted {
@@ -157,9 +167,13 @@ func (h *handler) refuseCertificate(stream grpc.ServerStream, greet *wire.Item, 
 }
 
 // welcome returns the response to a hello, and reports whether s is now the peer's session. The response is
-// zero for an attempt that the peer has abandoned.
+// zero for an attempt that the peer has abandoned, or that Config.Postpone drops.
 func (h *handler) welcome(s *session, greet *wire.Item) (answer wire.Item, admitted bool) {
-	if err := h.check(greet.Hello); err != nil {
+	err := h.check(greet.Hello)
+	if h.postpones(greet.Hello) {
+		return wire.Item{}, false
+	}
+	if err != nil {
 		if h.shouldAskPosition(greet.Hello) && greet.Text == h.config.Self.Hello().Directory {
 			err = cmp.Or(h.positions().Verify(greet.Mark, greet.Hello.Node), err)
 		}
@@ -248,9 +262,14 @@ func (h *handler) check(hello *link.Hello) error {
 	if err := link.Check(local, *hello); err != nil {
 		return err
 	}
+	if h.config.Screen != nil {
+		if err := h.config.Screen(*hello); err != nil {
+			return err
+		}
+	}
 	if h.config.Known != nil && !h.config.Known(hello.Node) && !mayJoinClusterOf(*hello, local) {
-		return fmt.Errorf("node %d (%s) is not a peer of node %d: add it to [[peers]], or to the cluster with "+
-			"cluster add-node", hello.Node, hello.Raft, local.Node)
+		return fmt.Errorf("node %d (%s) is not a peer of node %d: if it is new, start it with --join, or "+
+			"announce it with cluster add-node", hello.Node, hello.Raft, local.Node)
 	}
 	return nil
 }

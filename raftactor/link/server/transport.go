@@ -40,6 +40,9 @@ func (a *Actor) listenOnTransport(c *kit.Context) {
 // abandoned this attempt, and the connection, which is nil unless the peer is accepted. notify is called
 // whenever Answers has items, and hangUp when the server closes the connection.
 func (l *Listener) Enter(greet wire.Item, notify, hangUp func()) (answer []wire.Item, conn *PeerConn) {
+	if len(greet.Body) > 0 {
+		return l.handler.discover(Discovery{From: *greet.Hello, Proof: Proven, Body: greet.Body}), nil
+	}
 	s := newSession(l.handler, nil, func(error) { hangUp() })
 	s.outbox.Notify(notify)
 	one, admitted := l.handler.welcome(s, &greet)

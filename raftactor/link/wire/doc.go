@@ -65,6 +65,9 @@
 // for the position that the dialler last saw of the refusing node. The dialler's next Greet is then followed
 // by a second Greet, which only names that directory, and by its Mark.
 //
+// A Greet that is followed by a Chunk is a discovery request. The response is a Chunk or a Refuse, and ends
+// the stream. Older builds end the stream with NoHello.
+//
 // Between nodes with a secret (package secret) the first frame of each side on Control, and the Request of
 // CatchUp and Tunnel, end with a Sealed. Its key belongs to the connection, so a hello cannot be changed on
 // the way.

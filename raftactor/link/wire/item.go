@@ -37,9 +37,15 @@ const FlagPositions = 1 << 62
 // followed by a hello.
 const FlagRefuserHello = 1 << 61
 
+// NoHello is the error text with which a node ends a stream whose first frame it does not understand.
+const NoHello = "no hello came"
+
 // Unfold returns the items that encode a Greet. A Greet with a WAL position, which belongs to the directory
-// named in Text, takes three items.
+// named in Text, takes three items. A Greet with a Body is a discovery request, and takes two.
 func Unfold(greet Item) []Item {
+	if len(greet.Body) > 0 {
+		return []Item{{Kind: Greet, Hello: greet.Hello}, {Kind: Chunk, Body: greet.Body}}
+	}
 	if greet.Mark.Starts == 0 {
 		return []Item{greet}
 	}
@@ -53,6 +59,10 @@ func Fold(items []Item) (greet Item, is bool) {
 		return Item{}, false
 	}
 	greet = items[0]
+	if len(items) == 2 && items[1].Kind == Chunk {
+		greet.Body = items[1].Body
+		return greet, len(greet.Body) > 0
+	}
 	if len(items) == 3 && items[1].Kind == Greet && items[2].Kind == Mark {
 		greet.Text, greet.Mark = items[1].Hello.Directory, items[2].Mark
 		return greet, true

@@ -57,9 +57,6 @@ func New(t testing.TB, options Options) *Cluster {
 	if !options.Strict {
 		c.Expect(slowMachineWarnings...)
 	}
-	if options.Spare > 0 { // nodes that are started again miss it in their configuration once it was added
-		c.Expect(`^\[\[peers\]\] of this node lacks nodes of the cluster`)
-	}
 	for _, line := range options.Lines {
 		c.lines = append(c.lines, regexp.MustCompile(line))
 	}

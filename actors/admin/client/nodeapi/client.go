@@ -75,6 +75,11 @@ func At(base, key string, encryption *tls.Config) *Client {
 	return client
 }
 
+// DialEachRequest makes the client connect with dial, which is nil for TCP, and keep no connection open.
+func (a *Client) DialEachRequest(dial func(ctx context.Context, network, address string) (net.Conn, error)) {
+	a.http.Transport = &http.Transport{TLSClientConfig: a.tls, DialContext: dial, DisableKeepAlives: true}
+}
+
 // PreferCertificate makes a client from New present this certificate in place of the node's own, provided
 // that the listener accepts its CA: it may be meant for the Kafka listeners only.
 func (a *Client) PreferCertificate(certificate *tls.Certificate) {
@@ -299,7 +304,7 @@ func (a *Client) send(
 	}
 	if response.StatusCode == http.StatusBadRequest && bytes.Contains(body, []byte(wantsHTTPS)) {
 		if a.id == unknownID {
-			return reply{}, fmt.Errorf("%s speaks HTTPS: begin the admin URL with https://", a.base)
+			return reply{}, fmt.Errorf("%s %w: begin the admin URL with https://", a.base, ErrHTTPS)
 		}
 		return reply{}, fmt.Errorf("%s at %s speaks HTTPS, but this configuration has no admin.tls.cert; "+
 			"give the command the configuration of the node", a.name(), a.base)
@@ -311,6 +316,9 @@ func (a *Client) send(
 	}
 	return reply{response.StatusCode, response.Header, body}, nil
 }
+
+// ErrHTTPS says that the listener at an http:// URL expects TLS.
+var ErrHTTPS = errors.New("speaks HTTPS")
 
 // wantsHTTPS is what net/http answers a request without TLS where it expects some.
 const wantsHTTPS = "HTTP request to an HTTPS server"

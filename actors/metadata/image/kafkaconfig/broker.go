@@ -380,6 +380,9 @@ func fromUnit(value string, factor int64) string {
 func CheckStatic(static map[string]string) []string {
 	var problems []string
 	for _, name := range slices.Sorted(maps.Keys(static)) {
+		if name == Unconfigured {
+			continue
+		}
 		definition := Broker.Lookup(name)
 		if definition == nil {
 			problems = append(problems, "Unknown broker config name: "+name)

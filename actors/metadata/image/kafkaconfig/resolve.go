@@ -30,11 +30,13 @@ type Layers struct {
 	Broker  map[string]string // dynamic, of one broker
 	Default map[string]string // dynamic, of all brokers
 	Static  map[string]string // the broker's configuration file
+
+	image *image.Image // for the size of the cluster; may be nil
 }
 
 // LayersOf returns the layers of a topic on a broker; topic may be nil for the defaults alone.
 func LayersOf(i *image.Image, broker int32, static map[string]string, topic *image.Topic) Layers {
-	layers := Layers{Broker: i.BrokerConfigs(broker), Default: i.DefaultConfigs(), Static: static}
+	layers := Layers{Broker: i.BrokerConfigs(broker), Default: i.DefaultConfigs(), Static: static, image: i}
 	if topic != nil {
 		layers.Topic = topic.Configs
 	}
@@ -109,6 +111,9 @@ func (l Layers) brokerValues(t Type, names []Synonym, found []Value) []Value {
 	for _, layer := range layers {
 		for _, synonym := range names {
 			value, set := layer.values[synonym.Name]
+			if layer.source == SourceStatic {
+				value, set = l.static(synonym.Name)
+			}
 			if !set && synonym.Name == MinInsyncReplicas && layer.source == SourceDefaultBroker {
 				value, set = l.clusterMinInsync(), true
 			}
@@ -131,7 +136,7 @@ func (l Layers) brokerValues(t Type, names []Synonym, found []Value) []Value {
 // reported as a cluster-wide dynamic default, as in Kafka, so that tools that compare two clusters see no
 // difference.
 func (l Layers) clusterMinInsync() string {
-	if value, set := l.Static[MinInsyncReplicas]; set {
+	if value, set := l.static(MinInsyncReplicas); set {
 		return value
 	}
 	return Broker.Lookup(MinInsyncReplicas).Default

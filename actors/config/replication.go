@@ -1,0 +1,64 @@
+package config
+
+import "math"
+
+// Values of settings that follow from the number of nodes.
+const (
+	defaultReplication = 3
+	// With three replicas one may fail, and every acknowledged record is still on two disks.
+	defaultMinISR = 2
+)
+
+// replicationDefaults has the values that Complete has filled in, and 0 for those that were configured.
+type replicationDefaults struct {
+	factor, minInsync int16
+	offsets, state    int32
+}
+
+// maxReplication returns the largest valid replication factor. Only [[peers]] tells the size of a cluster.
+func (c *Config) maxReplication() int {
+	if c.Join != "" || len(c.Peers) == 0 && c.Bind.Raft != "" {
+		return math.MaxInt16
+	}
+	return max(1, len(c.Peers))
+}
+
+func (c *Config) completeReplication() {
+	nodes, filled := min(defaultReplication, max(1, len(c.Peers))), &c.replicationDefaults
+	if c.ReplicationFactor == 0 {
+		filled.factor = int16(max(nodes, min(int(c.MinInsyncReplicas), defaultReplication, c.maxReplication())))
+		c.ReplicationFactor = filled.factor
+	}
+	if c.Groups.OffsetsReplication == 0 {
+		c.Groups.OffsetsReplication, filled.offsets = int32(nodes), int32(nodes)
+	}
+	if c.Transactions.StateReplication == 0 {
+		c.Transactions.StateReplication, filled.state = int32(nodes), int32(nodes)
+	}
+	if c.MinInsyncReplicas == 0 {
+		filled.minInsync = 1
+		if c.ReplicationFactor >= defaultReplication {
+			filled.minInsync = defaultMinISR
+		}
+		c.MinInsyncReplicas = filled.minInsync
+	}
+}
+
+// GrowsWithCluster reports whether the replication setting with a key, such as "replication_factor", has a
+// default that rises when nodes join. Complete knows only [[peers]], so the field then has a lower bound.
+func (c *Config) GrowsWithCluster(key string) bool {
+	if c.Bind.Raft == "" || len(c.Peers) >= defaultReplication {
+		return false
+	}
+	switch filled := c.replicationDefaults; key {
+	case "replication_factor":
+		return c.ReplicationFactor == filled.factor
+	case "min_insync_replicas":
+		return c.MinInsyncReplicas == filled.minInsync
+	case "groups.offsets_replication_factor":
+		return c.Groups.OffsetsReplication == filled.offsets
+	case "transactions.state_replication_factor":
+		return c.Transactions.StateReplication == filled.state
+	}
+	return false
+}

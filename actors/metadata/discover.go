@@ -1,0 +1,186 @@
+package metadata
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chronik-go/chronik/actors/kit"
+	"github.com/chronik-go/chronik/actors/metadata/discovery"
+	"github.com/chronik-go/chronik/raftactor/link"
+	"github.com/chronik-go/chronik/storage/datadir"
+)
+
+// Discoverer does the I/O with which a node finds the other nodes; see package discovery.
+type Discoverer interface {
+	// Ask sends a request, as one of tasks if that blocks, and tells the actor Discovered once. join says that
+	// the address is one of Options.Join.
+	Ask(c *kit.Context, tasks *kit.BackgroundTasks, address string, join bool)
+	// Store keeps addresses in the data directory.
+	Store(datadir.Addresses) error
+}
+
+const (
+	// discoverInterval is the pause between two rounds of requests. Most elections are over sooner.
+	discoverInterval = time.Second
+	// unprovenInterval is the longest pause, to which it grows while a node lacks proof. Each attempt is an
+	// entry in the audit log of the other node.
+	unprovenInterval = 5 * time.Second
+	// peersPerRound bounds how many known nodes are asked in one round. They take turns.
+	peersPerRound = 3
+)
+
+// search is this node's progress in discovering the other nodes. It asks one address at a time.
+type search struct {
+	tasks       kit.BackgroundTasks
+	queue       []string // the rest of the round, whose first address is being asked
+	scheduled   bool     // the timer for the next round is running
+	pause       time.Duration
+	turn        int               // the position among the known nodes
+	checked     bool              // the cluster at the join addresses was compared with this node's
+	outcome     discovery.Outcome // the last response of a join address
+	reasons     map[string]string // why each join address has not accepted this node
+	stored      map[int32]string  // the addresses on the disk
+	storeFailed bool
+}
+
+// searches reports whether this node has a reason to ask for addresses.
+func (a *Actor) searches() bool {
+	switch {
+	case a.options.Discoverer == nil:
+		return false
+	case !a.started:
+		return a.joins()
+	}
+	return a.lacksController() || a.joins() && !a.search.checked
+}
+
+// joins reports whether this node has the setting join, and so never bootstraps a cluster.
+func (a *Actor) joins() bool { return len(a.options.Join) > 0 }
+
+func (a *Actor) lacksController() bool {
+	leader := a.options.Current.Controller()
+	return leader != a.options.NodeID && !a.options.Peers.Alive(leader)
+}
+
+// scheduleDiscovery starts the timer for the next round, if one is needed.
+func (a *Actor) scheduleDiscovery(c *kit.Context) {
+	s := &a.search
+	if s.scheduled || len(s.queue) > 0 || !a.searches() {
+		return
+	}
+	switch {
+	case a.started:
+		s.pause = discoverInterval
+	case s.outcome == discovery.Unproven:
+		s.pause = min(max(2*s.pause, discoverInterval), unprovenInterval)
+	default:
+		s.pause = min(max(2*s.pause, rejoinMin), discoverInterval)
+	}
+	s.scheduled = true
+	c.After(s.pause, discover{})
+}
+
+func (a *Actor) onDiscover(c *kit.Context) {
+	a.search.scheduled = false
+	a.discover(c)
+}
+
+// onRefused asks a node that has refused a link for the reason, which may be that this node was removed.
+func (a *Actor) onRefused(c *kit.Context, m link.Refused) {
+	a.onGreeted(c, m.By)
+	if a.started && m.By.Cluster != "" {
+		a.options.Current.Addresses.NoteCaller(m.By.Raft)
+		a.discover(c)
+	}
+}
+
+// discover begins a round of requests, unless one is under way.
+func (a *Actor) discover(c *kit.Context) {
+	s := &a.search
+	if len(s.queue) > 0 || !a.searches() {
+		return
+	}
+	s.queue = slices.Concat(a.options.Join, a.options.Current.Addresses.TakeCallers())
+	if peers := a.linked.Peers; a.started && a.lacksController() {
+		for range min(peersPerRound, len(peers)) {
+			s.turn++
+			s.queue = append(s.queue, peers[s.turn%len(peers)].Address)
+		}
+	}
+	a.askNext(c)
+}
+
+func (a *Actor) askNext(c *kit.Context) {
+	s := &a.search
+	if len(s.queue) > 0 && a.searches() {
+		a.options.Discoverer.Ask(c, &s.tasks, s.queue[0], slices.Contains(a.options.Join, s.queue[0]))
+		return
+	}
+	s.queue, s.checked = nil, s.checked || !a.ranAlone()
+	a.scheduleDiscovery(c)
+}
+
+// ranAlone reports whether this node has bootstrapped a cluster that has no other node. With the setting
+// join, it was probably started once without it, and must not serve as if it had joined.
+func (a *Actor) ranAlone() bool {
+	return a.started && len(a.voters()) == 1 && len(a.linked.Peers) == 0
+}
+
+// onDiscovered handles the response of one address.
+func (a *Actor) onDiscovered(c *kit.Context, m Discovered) {
+	s := &a.search
+	if len(s.queue) == 0 || s.queue[0] != m.Address {
+		return // An earlier instance of this actor has sent the request.
+	}
+	s.queue = s.queue[1:]
+	join := slices.Contains(a.options.Join, m.Address)
+	if join {
+		s.outcome, s.reasons[m.Address] = m.Outcome, m.Reason
+	}
+	switch {
+	case m.Outcome == discovery.Refused && m.Reason == discovery.RemovedReason:
+		c.Parent().Tell(Removed{Err: errRemoved})
+		return
+	case m.Outcome == discovery.Refused && join, m.Outcome == discovery.OtherCluster && join && a.ranAlone():
+		c.Parent().Tell(Removed{Err: fmt.Errorf("cannot join %s: %s", m.Address, m.Reason)})
+		return
+	case m.Outcome == discovery.OtherCluster && join && !s.checked:
+		// The address may have been reused since this node joined, which must not keep it from starting.
+		c.Log().Warn().Str("address", m.Address).Str("reason", m.Reason).
+			Msg("join names a node of another cluster; this node stays in its own")
+	case m.Outcome == discovery.Accepted:
+		s.checked = true
+		a.options.Current.Addresses.Learn(m.Cluster, m.Addresses)
+		a.syncPeers(c)
+	}
+	if !a.started && (m.Outcome == discovery.Accepted || m.Outcome == discovery.Announcing) {
+		s.queue = nil
+	}
+	a.askNext(c)
+	a.publishWaitReason(c)
+}
+
+// joinFailures says why the join addresses have not accepted this node. It is empty if none has objected.
+func (a *Actor) joinFailures() string {
+	var parts []string
+	for _, address := range a.options.Join {
+		if reason := a.search.reasons[address]; reason != "" {
+			parts = append(parts, fmt.Sprintf("cannot join %s: %s", address, reason))
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// joinWaitReason says why a node with an empty directory and the setting join has no link to a member.
+func (a *Actor) joinWaitReason() string {
+	switch failures := a.joinFailures(); {
+	case a.search.outcome == discovery.Accepted:
+		return fmt.Sprintf("the cluster has accepted this node, but their links are not up: check that the other "+
+			"nodes reach %s (advertise.raft), and that this node reaches them", a.options.RaftAddress)
+	case failures != "":
+		return failures
+	}
+	return "asking " + strings.Join(a.options.Join, ", ") + " to let this node join"
+}
